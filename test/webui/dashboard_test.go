@@ -103,7 +103,7 @@ func testFailedStart(t *testing.T, b *browser, w *world) {
 	tb.until("the log has stderr too", `T.find('.log .l.stderr', 'cannot open /etc/missing')`)
 	tb.until("the title and the icon tell of it, and a beep", `document.title.startsWith('(1!) batch:flaky') && document.querySelector('link[rel=icon]').href.includes('c62828') && window.beeps === 2`)
 	tb.click("main [data-do=start]", "")
-	tb.until("the second start fails", `document.querySelectorAll('.toast.failed').length === 2 &&
+	tb.until("the second start fails", `T.find('.toast.failed') && T.find('#toasts', '1 earlier failure') &&
 		document.title.startsWith('(1!)')`)
 	if beeps := get[int](tb, "window.beeps"); beeps != 2 {
 		t.Errorf("got %d beeps after further attempts, want still 2", beeps)

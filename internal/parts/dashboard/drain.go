@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 	"github.com/supvisors/supvisors/rpc"
+	"github.com/supvisors/supvisors/rules"
 )
 
 func drained(n *cluster.InstanceView) bool {
@@ -39,6 +40,11 @@ func (d *Dashboard) forecastDrain(ctx context.Context, v *cluster.View, r JobReq
 		return f, nil
 	}
 	for _, app := range v.Applications {
+		for _, p := range app.Processes {
+			if p.IsJob() && p.Rules.Partition == rules.Quorum && v.NodeOfJob(p.Namespec) == n {
+				f.Jobs = append(f.Jobs, Place{Process: p.Namespec.String(), Node: r.Node})
+			}
+		}
 		reason := "no other node can take it"
 		switch {
 		case !app.Rules.Managed:

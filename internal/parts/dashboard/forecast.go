@@ -20,6 +20,7 @@ type Forecast struct {
 	Starts []Place `json:"starts"`
 	Leaves []Place `json:"leaves"` // processes that remain stopped, with the reason
 	Stays  []Place `json:"stays"`  // processes that keep running on a drained node, with the reason
+	Jobs   []Place `json:"jobs"`   // scheduled jobs whose next run leaves a drained node
 	// usesSequence is set if the application is started as a whole by its start_sequence, not process by
 	// process.
 	usesSequence bool
@@ -294,7 +295,7 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 	if !readJSON(w, r, &requests) {
 		return
 	}
-	all := Forecast{Stops: []Place{}, Starts: []Place{}, Leaves: []Place{}, Stays: []Place{}}
+	all := Forecast{Stops: []Place{}, Starts: []Place{}, Leaves: []Place{}, Stays: []Place{}, Jobs: []Place{}}
 	v := d.newest()
 	// Starts without a node are grouped by rule. The application is set only if it starts as a whole.
 	type rule struct{ strategy, application string }
@@ -325,6 +326,7 @@ func (d *Dashboard) serveForecast(w http.ResponseWriter, r *http.Request) {
 		all.Stops = append(all.Stops, f.Stops...)
 		all.Leaves = append(all.Leaves, f.Leaves...)
 		all.Stays = append(all.Stays, f.Stays...)
+		all.Jobs = append(all.Jobs, filter(userScope, f.Jobs, userScope.allowsPlacement)...)
 		for _, p := range f.Starts {
 			if p.Node != "" {
 				all.Starts = append(all.Starts, p)

@@ -104,7 +104,7 @@ func (h *history) update(v *cluster.View, now float64) (n additions) {
 	if !h.hasView {
 		h.hasView = true
 		for _, app := range v.Applications {
-			h.apps[app.Name] = appPast{state: app.State, since: now}
+			h.apps[app.Name] = appPast{state: withoutJobs(app).State, since: now}
 		}
 		return n
 	}
@@ -238,6 +238,7 @@ func levelOf(s cluster.State) string {
 
 // recordApplication records when an application changed state, and updates its start or stop sequence.
 func (t *historyUpdate) recordApplication(is *cluster.ApplicationView) {
+	is = withoutJobs(is)
 	was, known := t.apps[is.Name]
 	if !known || was.state != is.State {
 		t.apps[is.Name] = appPast{state: is.State, since: t.now}

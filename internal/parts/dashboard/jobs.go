@@ -221,11 +221,14 @@ func (j *jobs) publishJob(job Job) { j.d.stream.publish("job", job) }
 // describe returns a short human-readable description of a job request.
 func (d *Dashboard) describe(r JobRequest) string {
 	words := strings.ReplaceAll(r.Action, "_", " ")
+	if r.Strategy == d.strategyOf(appOf(r)) {
+		r.Strategy = "" // The default is not worth a mention.
+	}
 	for _, part := range []struct{ before, value string }{
 		{before: "", value: r.Signal},
 		{before: "", value: r.Target},
 		{before: "on ", value: d.nick(r.Node)},
-		{before: "with ", value: r.Strategy},
+		{before: "with the strategy ", value: r.Strategy},
 	} {
 		if part.value != "" {
 			words += " " + part.before + part.value

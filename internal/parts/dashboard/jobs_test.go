@@ -433,3 +433,15 @@ func TestNameOf(t *testing.T) {
 		}
 	}
 }
+
+func TestDescriptionOmitsDefaultStrategy(t *testing.T) {
+	l := newLab(t, "", "shop:web")
+	for strategy, want := range map[string]string{
+		"CONFIG": "start application shop",
+		"LOCAL":  "start application shop with the strategy LOCAL",
+	} {
+		if got := l.describe(JobRequest{Action: "start_application", Target: "shop", Strategy: strategy}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -76,7 +76,7 @@ func (s renderer) application(a *cluster.ApplicationView) Application {
 	app := Application{
 		Name:      a.Name,
 		Managed:   a.Rules.Managed,
-		State:     a.State.String(),
+		State:     withoutJobs(a).State.String(),
 		Since:     s.past.apps[a.Name].since,
 		Major:     a.Major,
 		Minor:     a.Minor,

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	records "github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
@@ -27,7 +28,7 @@ type Run struct {
 	Node   string  `json:"node"`
 	Began  float64 `json:"began"`
 	Ended  float64 `json:"ended"`  // 0 while running, or if the exit was not recorded
-	Result string  `json:"result"` // running, succeeded, failed, stopped or unknown
+	Result string  `json:"result"` // waiting, running, succeeded, failed, stopped or unknown
 	How    string  `json:"how"`    // for example "exit status 3"
 	By     string  `json:"by"`     // "its schedule", a user, or empty if the daemon started it for another reason
 	Line   string  `json:"line"`   // the last line of output
@@ -62,12 +63,25 @@ func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
 		if run.Result == "running" && !slices.Contains(p.Running, run.Node) {
 			run.Result = "unknown"
 		}
+		run.markWaiting(p.At(run.Node))
 		if r.FormValue("lines") != "" {
 			reading.Go(func() { run.Line = d.lastLine(ctx, name, run) })
 		}
 	}
 	reading.Wait()
 	writeJSON(w, http.StatusOK, runs)
+}
+
+// markWaiting corrects a run that is due but has no process yet, for example because it lacks the lease. The argument
+// is the job's present state on the node of the run, or nil.
+func (run *Run) markWaiting(info *cluster.ProcessInfo) {
+	if run.Result != "running" || run.pid != 0 || info == nil {
+		return
+	}
+	if info.State == process.Starting && info.PID == 0 && info.Waiting != "" {
+		run.Result = "waiting"
+		run.How = "for " + info.Waiting
+	}
 }
 
 // runsOf extracts the latest runs from the history records of one process, which must be sorted oldest first.

@@ -19,6 +19,22 @@ type openSequence struct {
 	seen      []*cluster.ProcessView // the process states that the steps currently reflect
 }
 
+// withoutJobs returns an application without its scheduled jobs, and in the state that its other processes give it. To
+// a user, the run of a job is no start of the application. An application that has only jobs is returned unchanged.
+func withoutJobs(app *cluster.ApplicationView) *cluster.ApplicationView {
+	isJob := (*cluster.ProcessView).RunsOnSchedule
+	if !slices.ContainsFunc(app.Processes, isJob) {
+		return app
+	}
+	rest := *app
+	rest.Processes = slices.DeleteFunc(slices.Clone(app.Processes), isJob)
+	if len(rest.Processes) == 0 {
+		return app
+	}
+	rest.State = stateOf(&rest)
+	return &rest
+}
+
 // recordSequence tracks the start or stop of an application. If a start turns into a stop, or the reverse, a
 // new sequence begins.
 func (t *historyUpdate) recordSequence(was cluster.ApplicationState, is *cluster.ApplicationView) {
@@ -70,7 +86,7 @@ func (t *historyUpdate) closeSequences() {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.open)) {
-		if sequenceKinds[t.view.Application(name).State] == "" {
+		if sequenceKinds[withoutJobs(t.view.Application(name)).State] == "" {
 			t.closeSequence(t.open[name])
 		}
 	}

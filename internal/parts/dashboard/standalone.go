@@ -277,7 +277,7 @@ func localProcessView(self string, p supervisor.Process) *cluster.ProcessView {
 func stateOf(app *cluster.ApplicationView) cluster.ApplicationState {
 	state := cluster.ApplicationStopped
 	for _, p := range app.Processes {
-		switch p.State {
+		switch p.Shown {
 		case process.Stopping:
 			return cluster.ApplicationStopping
 		case process.Starting, process.Backoff:

@@ -27,7 +27,7 @@ interface PlanStep { process: string; number: number; state: string; node: strin
 interface Plan { steps: PlanStep[]; }
 interface Preview { process: string; strategy: string; stops: string[]; keeps: string[]; then: string; }
 interface Place { process: string; node: string; why: string; }
-interface Forecast { stops: Place[]; starts: Place[]; leaves: Place[]; stays: Place[]; }
+interface Forecast { stops: Place[]; starts: Place[]; leaves: Place[]; stays: Place[]; jobs: Place[]; }
 interface Entry { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; key: string; state: string; login: string; }
 interface Run { node: string; began: number; ended: number; result: string; how: string; by: string; line: string; }
 interface Check { time: number; failure: string; }

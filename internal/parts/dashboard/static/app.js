@@ -7,7 +7,6 @@ import { awaitedNames, countStates, isDelayed, readOnly, isServing, subjectOf, t
 import { Menu, toggleMenu } from './menu.js';
 import { Notices } from './notices.js';
 import { Dialogs } from './dialog.js';
-import { Toasts } from './jobs.js';
 import { Reasons } from './ops.js';
 import { OverviewPage } from './pages/overview.js';
 import { ServicesPage } from './pages/services.js';
@@ -182,6 +181,6 @@ const unsubscribe = listen(['cluster'], () => {
   render(html`<${Header} />`, mountPoint('header', 'top'));
   render(html`<${Menu} />`, mountPoint('nav', 'nav'));
   render(html`<${Root} />`, mountPoint('main', 'main'));
-  render(html`<${Toasts} /><${Notices} />`, mountPoint('div', 'toasts'));
+  render(html`<${Notices} />`, mountPoint('div', 'toasts'));
   render(html`<${Dialogs} /><${Palette} /><${Reasons} />`, mountPoint('div', 'dialogs'));
 });

@@ -1,6 +1,6 @@
 // This module has the buttons that roll back, scale and restart an app. Each says beforehand what will happen.
-import { html, Button, formatTime, plural } from './ui.js';
-import { findApp, state } from './store.js';
+import { html, Button, formatTime, plural, useFetch } from './ui.js';
+import { findApp } from './store.js';
 import { get, post } from './router.js';
 import { isAdmin, isAnonymous } from './facts.js';
 import { showDialog } from './dialog.js';
@@ -24,29 +24,79 @@ async function awaitRollout(begun) {
   return r.lines.at(-1);
 }
 
-/** @type {(d: Deployment, to?: Doc.Release) => string[]} */
-function describeRollback({ rollout, current }, to) {
+/**
+ * reload returns d with its present roll-out and versions. The page receives the two separately, so its own copies can
+ * describe different moments.
+ * @type {(d: Deployment) => Promise<Deployment>}
+ */
+async function reload(d) {
+  /** @type {Doc.ReleaseStatus} */
+  const { rollouts: [rollout], releases: versions } = await get('ops/releases', { names: d.name });
+  return { ...d, rollout, versions, current: versions.find((v) => v.nodes.length > 0) };
+}
+
+/**
+ * PastFailures warns about the processes that were failing when the version next was deployed.
+ * @param {{ d: Deployment, next: Doc.Release }} props
+ */
+function PastFailures({ d, next }) {
+  const until = new Date(next.since * 1000).toISOString();
+  /** @type {{ value?: { moments: Doc.Entry[] }, error?: string }} */
+  const { value, error } = useFetch(() => get('moments', { app: findApp(d.name)?.name, until, limit: 500 }), []);
+  if (!value) return error ? `The history cannot be checked for failures: ${error}` : 'Checking the history…';
+  const results = value.moments.filter((e) => ['RUNNING', 'EXITED', 'BACKOFF', 'FATAL'].includes(e.state));
+  const failing = d.processes.filter((p) => {
+    const last = results.findLast((e) => e.process === p.name);
+    return last?.level === 'bad' || last?.state === 'BACKOFF';
+  });
+  if (!failing.length) return null;
+  const subject = failing.length > 1 ? `and ${plural(failing.length - 1, 'other process', 'other processes')} were` : 'was';
+  return html`<b class="bad" role="alert">
+    ${failing[0].name} ${subject} failing before version ${next.number} was deployed, and may fail again.</b>`;
+}
+
+/** @type {(d: Deployment, to?: Doc.Release) => unknown[]} */
+function describeRollback(d, to) {
+  const { rollout, current } = d;
+  const next = d.versions.findLast((v) => v.number > to?.number);
+  const warning = next && html`<${PastFailures} d=${d} next=${next} />`;
   if (rollout.state === 'running') {
     const before = rollout.rollback_to ? `version ${rollout.rollback_to}` : 'their previous state';
-    return [`The deploy of version ${rollout.number} is cancelled. Nodes that have changed return to ${before}.`];
+    return [`The deploy of version ${rollout.number} is cancelled. Nodes that have changed return to ${before}.`, warning];
   }
   const target = `version ${to.number} (deployed ${formatTime(to.since)})`;
   return [
     rollout.state === 'back' && `Version ${rollout.number} is already withdrawn.`,
-    current ? `Version ${current.number} is replaced by ${target} on ${current.nodes.join(', ')}.`
-      : `The nodes change to ${target}.`,
+    rollout.state === 'done' && `The roll-out of version ${rollout.number} has ended.`,
+    current ? `Version ${current.number} is replaced by ${target} on all its nodes.` : `The nodes change to ${target}.`,
     'The programs restart. Migrations are not undone, and the rollback stays even if programs fail.',
-  ].filter(Boolean);
+    warning,
+  ];
 }
 
-/** @type {(d: Deployment, to?: Doc.Release) => Promise<void>} */
-async function rollBack(d, to) {
-  const title = `Roll back ${d.name}`;
-  const say = describeRollback(d, to || previousVersion(d));
+/** rollbackBlocker says why a rollback is impossible, or returns "". @type {(d: Deployment, to?: Doc.Release) => string} */
+function rollbackBlocker(d, to) {
+  if (d.rollout.state === 'running') return to || d.rollout.withdrawn ? 'A roll-out is running' : '';
+  return to || previousVersion(d) ? '' : 'No previous version is kept';
+}
+
+/** @type {(shown: Deployment, to?: Doc.Release) => Promise<void>} */
+async function rollBack(shown, to) {
+  const title = `Roll back ${shown.name}`;
+  let d = shown;
+  try {
+    d = await reload(shown);
+    const blocker = rollbackBlocker(d, to);
+    if (blocker) throw new Error(blocker);
+  } catch (e) {
+    withNotice(title, () => Promise.reject(e));
+    return;
+  }
+  const say = describeRollback(d, to || previousVersion(d)).filter(Boolean);
   if (!await showDialog({ title: `${title}?`, say, danger: true, verb: 'Roll back' })) return;
   withNotice(title, async () => {
     // If the deploy has been withdrawn meanwhile, the same call would replace the good version.
-    const latest = state.rollouts.get(d.name);
+    const { rollout: latest } = await reload(d);
     if (latest.serial !== d.rollout.serial || latest.state !== d.rollout.state) {
       throw new Error('Nothing was done, because a roll-out has begun or ended meanwhile. Check the version in use.');
     }
@@ -60,11 +110,7 @@ async function rollBack(d, to) {
  */
 export function RollbackButton({ d, to }) {
   if (isAnonymous || (d.needsAdmin && !isAdmin)) return null;
-  let reason = '';
-  if (d.rollout.state === 'running') {
-    if (to || d.rollout.withdrawn) reason = 'A roll-out is running';
-  } else if (!to && !previousVersion(d)) reason = 'No previous version is kept';
-  return html`<${Button} mutates icon="undo" name=${to ? 'use' : 'rollback'} disabledBy=${reason}
+  return html`<${Button} mutates icon="undo" name=${to ? 'use' : 'rollback'} disabledBy=${rollbackBlocker(d, to)}
     label=${to ? `Use ${to.number}` : 'Roll back'} onClick=${() => rollBack(d, to)} />`;
 }
 
@@ -75,7 +121,12 @@ async function scale(p) {
     title: `Scale ${name}`,
     say: [`It has ${plural(p.replicas.length, 'replica')}. A higher count starts replicas on the nodes with the fewest.
       A lower count stops those with the highest numbers. The others keep running.`],
-    fields: [{ name: 'count', label: 'Replicas', hint: '0 to 1000, or "default" for the count in the configuration' }],
+    fields: [{
+      name: 'count',
+      label: 'Replicas',
+      hint: '0 to 1000, or "default" for the count in the configuration',
+      pattern: ' *([0-9]{1,3}|1000|default) *',
+    }],
     verb: 'Scale',
   });
   if (!answer) return;
@@ -99,7 +150,7 @@ async function restart(p) {
   withNotice(`Restart ${name}`, async () => {
     const results = await post('ops/restart_replicas', [{ names: [name] }]);
     const failed = results.filter((r) => r.status !== success);
-    if (failed.length) throw new Error(failed.map((r) => `${r.name}: ${r.description}`).join('; '));
+    if (failed.length) throw new Error(failed.map((r) => `${r.name}: ${r.description}`).join('\n'));
     return `${plural(results.length, 'replica')} restarted.`;
   });
 }

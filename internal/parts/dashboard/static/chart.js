@@ -123,8 +123,10 @@ const Key = ({ colour, width, dash }) => html`<svg class="key ${colour}" viewBox
 export const cpuUnit = (cores) => (cores > 1 ? `% of ${cores} cores` : '% of a core');
 
 // Chart draws data, which holds the times followed by one series for each name. The first series is emphasized
-// unless equal is set. marks become vertical lines, and limits horizontal ones.
-export function Chart({ title, names, data, unit, max, equal = false, marks: allMarks = [], limits = [] }) {
+// unless equal is set. marks become vertical lines, and limits horizontal ones. For recorded data, step is the
+// number of seconds that each value covers.
+export function Chart({ title, names, data, unit, max, equal = false, marks: allMarks = [], limits = [], step = 0 }) {
+  const peakName = step > 60 ? `highest ${step / 60}-minute mean` : 'max';
   const marks = allMarks.filter((m) => m.time >= data[0][0]);
   useStore('cursor');
   const box = useRef();
@@ -155,7 +157,7 @@ export function Chart({ title, names, data, unit, max, equal = false, marks: all
       onPointerLeave=${() => { cursor = null; notify('cursor'); }}><canvas /></div>
     <ul class="keys">${facts.map(([name, value, mean, most], i) => html`<li><${Key} ...${lineStyle(i, equal)} />
       ${name} <b class="n">${value}</b>
-      <span class="muted n"> mean ${mean}, max ${most}</span></li>`)}
+      <span class="muted n"> mean ${mean}, ${peakName} ${most}</span></li>`)}
       ${[...Map.groupBy(marks, (m) => m.kind)].map(([kind, same]) =>
         html`<li><${Key} ...${markStyles[kind]} />${plural(same.length, kind)}</li>`)}
       ${limits.map((l) => html`<li><${Key} ...${markStyles.limit} />${l.option} ${formatValue(l.value)}</li>`)}</ul></figure>`;

@@ -25,11 +25,13 @@ export function Dialogs() {
   return question && html`<${Question} key=${question} q=${question} />`;
 }
 
-// formField draws one form field. If f has no value, typed input survives a redraw.
+// formField draws one form field. If f has no value, typed input survives a redraw. The browser refuses to submit
+// input that does not match f.pattern.
 export const formField = (f) => html`<label class="field"><span>${f.label}</span>${f.options
   ? html`<select name=${f.name}>
     ${f.options.map(([v, text = v]) => html`<option value=${v} selected=${v === f.value}>${text}</option>`)}</select>`
-  : html`<input name=${f.name} value=${f.value} autocomplete="off" spellcheck=${false} />`}
+  : html`<input name=${f.name} value=${f.value} autocomplete="off" spellcheck=${false}
+    ...${f.pattern && { pattern: f.pattern, required: true, title: f.hint }} />`}
   ${f.hint && html`<small>${f.hint}</small>`}</label>`;
 
 function Question({ q }) {

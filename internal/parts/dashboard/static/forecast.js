@@ -24,20 +24,25 @@ export function failureWarnings(stops) {
 // onNode returns " on NODE" in a cluster, and "" for a standalone daemon.
 export const onNode = (id) => (state.cluster.clustered && id ? ` on ${nick(id)}` : '');
 
+// onNextNode names the node to which a process moves. The node of a replica cannot be promised, because the Master
+// chooses it only when the replica's turn comes.
+const onNextNode = (/** @type {Doc.Place} */ p) => (findProcess(p.process)?.replica ? ' on another node' : onNode(p.node));
+
 // describeOutcomes returns the outcome for each affected process as [kind, sentence].
 /** @param {Doc.Forecast} forecast */
-export function describeOutcomes({ stops, starts, leaves, stays }) {
+export function describeOutcomes({ stops, starts, leaves, stays, jobs }) {
   const open = [...starts];
   const take = (test) => { const i = open.findIndex(test); return i >= 0 && open.splice(i, 1)[0]; };
   return [
     ...stops.map((s) => [s, take((t) => t.process === s.process && t.node === s.node)]).map(([s, restart]) => {
       if (restart) return ['restarts', `${s.process} restarts${onNode(s.node)}`];
       const next = take((t) => t.process === s.process);
-      return next ? ['moves', `${s.process} ends${onNode(s.node)} and starts${onNode(next.node)}`]
+      return next ? ['moves', `${s.process} ends${onNode(s.node)} and starts${onNextNode(next)}`]
         : ['ends', `${s.process} ends${onNode(s.node)}${s.why && `: ${s.why}`}`];
     }),
     ...open.map((t) =>
       ['starts', `${t.process} starts${onNode(t.node)}${t.why && `, though ${t.why}: that is a conflict`}`]),
+    ...jobs.map((j) => ['moves', `${j.process} has its next run on another node, if one can take it`]),
     ...leaves.map((l) => ['stays down', `${l.process} stays down: ${l.why}`]),
     ...stays.map((s) => ['stays up', `${s.process} stays${onNode(s.node)}: ${s.why}`]),
   ];

@@ -1,12 +1,13 @@
 // This module runs user actions. It asks for confirmation if something may be lost, submits a job to the
 // daemon, and shows the result in a toast.
-import { html, useEffect } from './vendor/standalone.module.js';
-import { state, addJob, nick, findNode, findProcess, notify, useStore } from './store.js';
+import { html } from './vendor/standalone.module.js';
+import { state, addJob, nick, findNode, findProcess, notify } from './store.js';
 import { post } from './router.js';
 import { startBlocker, conciliations, readOnly, strategies, disabledReason, appDisabledReason } from './facts.js';
 import { describeClear, describeOutcomes, failureWarnings, onNode, summarizeOutcomes } from './forecast.js';
 import { showDialog } from './dialog.js';
-import { Button, Icon, State, plural, processPath } from './ui.js';
+import { Message, addNotice } from './notices.js';
+import { Button, Icon, plural, processPath } from './ui.js';
 
 const verbs = {
   start: 'Start', stop: 'Stop', restart: 'Restart', signal: 'Signal', clear: 'Clear the logs of', enable: 'Enable',
@@ -83,13 +84,9 @@ export async function runAction(...requests) {
   send(requests, forecast.starts);
 }
 
-let toasts = [];
-let lastToastKey = 0;
-
 function addToast(requests, starts = []) {
-  const toast = { key: ++lastToastKey, requests, starts, ids: new Map(), errors: new Map() };
-  toasts = [...toasts, toast];
-  notify('jobs');
+  const toast = { requests, starts, ids: new Map(), errors: new Map() };
+  addNotice(() => describeToast(toast));
   return toast;
 }
 
@@ -113,19 +110,12 @@ async function send(requests, starts = requests.filter((r) => r.action === 'star
   }
 }
 
-const dismiss = (t) => { toasts = toasts.filter((o) => o !== t); notify('jobs'); };
-
 function result(t, r) {
   if (t.errors.has(r)) return { ...r, state: 'failed', text: t.errors.get(r), tail: '' };
   return state.jobs.get(t.ids.get(r)) || { ...r, state: 'asked', text: '', tail: '' };
 }
 
-export const Toasts = () => {
-  useStore('jobs', 'cluster');
-  return toasts.slice(-6).map((t) => html`<${Toast} key=${t.key} t=${t} />`);
-};
-
-function Toast({ t }) {
+function describeToast(t) {
   const results = t.requests.map((r) => result(t, r));
   const bad = results.filter((r) => r.state === 'failed');
   const open = results.filter((r) => r.state === 'running' || r.state === 'asked');
@@ -134,30 +124,22 @@ function Toast({ t }) {
     .map((s) => ({ action: 'stop', target: s.process })) : [];
   const all = open.length ? (results.length > 1 || open[0].state === 'running' ? 'running' : 'asked')
     : bad.length ? 'failed' : 'done';
-  useEffect(() => {
-    if (all !== 'done') return undefined;
-    const timer = setTimeout(() => dismiss(t), 6000);
-    return () => clearTimeout(timer);
-  }, [all]);
   const one = results.length === 1;
   const head = one ? requestTitle(results[0])
     : `${verbs[t.requests[0].action]}: ${results.length - open.length - bad.length} of ${results.length} done`;
-  return html`<section class="toast ${all}">
-    <div class="row"><${State} word=${all} /><b class="grow">${head}</b>
-      <button type="button" class="b bare" aria-label=${`Dismiss: ${head}`} onClick=${() => dismiss(t)}><${Icon}
-      name="cross" /></button></div>
-    ${one ? html`<${Outcome} job=${results[0]} />`
+  const body = html`${one ? html`<${Outcome} job=${results[0]} />`
       : bad.slice(0, 5).map((r) => html`<p><b>${r.target}</b></p><${Outcome} job=${r} />`)}
     ${bad.length > 5 && !one && html`<p>and ${bad.length - 5} more</p>`}
     ${starts.length > 0 && html`<${Button} mutates label=${`Cancel: stop ${starts.length > 1 ? plural(starts.length,
-      'process', 'processes') : starts[0].target}`} onClick=${() => runAction(...starts)} />`}</section>`;
+      'process', 'processes') : starts[0].target}`} onClick=${() => runAction(...starts)} />`}`;
+  return { title: head, state: all, body };
 }
 
 // Outcome shows the result of a job, with the end of stderr if a start failed.
 function Outcome({ job }) {
   const p = findProcess(job.target);
   const href = p && job.state === 'failed' && processPath(p.name, { tab: 'log', node: job.node || p.where });
-  return html`${job.text && html`<p>${job.text}</p>`}
+  return html`<${Message} text=${job.text} />
     ${job.tail && html`<pre class="tail" tabindex="0">${job.tail}</pre>`}
     ${href && html`<p><a href=${href}>Open the log of ${p.name}</a></p>`}`;
 }

@@ -1,6 +1,7 @@
 // This module shows the roll-out of a set or a release. Its texts quote program output and must be sanitized.
 import { html, NodeLink, State } from './ui.js';
-import { stateStyle } from './facts.js';
+import { findNode, useStore } from './store.js';
+import { isServing, stateStyle } from './facts.js';
 import { stripAnsi } from './ansi.js';
 import { UserLink, sanitize } from './ops.js';
 
@@ -20,19 +21,29 @@ const nodeStyles = {
   unchanged: 'stopped', rolling_back: 'back', rolled_back: 'back', unknown: 'unknown',
 };
 
-/** @param {{ r: Doc.Rollout }} props */
-const Progress = ({ r }) => html`<ol class="turns">${r.progress.map(({ node, state }) => {
-  const word = state === 'changed' && r.failing.length ? 'warn' : nodeStyles[state];
-  return html`<li class=${stateStyle(word)[1]}><b>${node}</b>
-    <${State} word=${word} as=${state.replace('_', ' ')} /></li>`;
-})}</ol>`;
+/**
+ * Progress shows what the roll-out did on each node. A success is past, so it is green only while the node is up and
+ * nothing is failing.
+ * @param {{ r: Doc.Rollout, isFailing: boolean }} props
+ */
+function Progress({ r, isFailing }) {
+  useStore('cluster');
+  return html`<ol class="turns">${r.progress.map(({ node, state }) => {
+    const isDown = findNode(node) && !isServing(findNode(node));
+    const [icon, tone] = stateStyle(state === 'changed' && r.failing.length ? 'warn' : nodeStyles[state]);
+    const colour = tone === 'good' && (isDown || isFailing) ? 'idle' : tone;
+    return html`<li class=${colour}><b>${node}</b>
+      <${State} word=${state === 'healthy' ? 'passed' : state.replace('_', ' ')} kind=${[icon, colour]} />
+      ${isDown && html` <${State} word="bad" as="now down" />`}</li>`;
+  })}</ol>`;
+}
 
 const Output = ({ label, lines }) => lines.length > 0
   && html`<pre class="tail" tabindex="0" role="log" aria-label=${label}>${cleanOutput(lines.join('\n'))}</pre>`;
 
-/** @param {{ r: Doc.Rollout, title: string, output?: Doc.OutputLine[] }} props */
-export const Rollout = ({ r, title, output = [] }) => html`<div class="rollout">
-  <${RolloutFacts} r=${r} title=${title} /><${Progress} r=${r} />
+/** @param {{ r: Doc.Rollout, title: string, output?: Doc.OutputLine[], isFailing?: boolean }} props */
+export const Rollout = ({ r, title, output = [], isFailing }) => html`<div class="rollout">
+  <${RolloutFacts} r=${r} title=${title} /><${Progress} r=${r} isFailing=${isFailing} />
   ${r.cause && html`<p class="note sentence ${r.state === 'failed' ? 'bad' : 'warn'}">
     ${cleanOutput(r.cause)}</p>`}
   <${Output} label=${title} lines=${r.lines} />

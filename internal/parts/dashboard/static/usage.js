@@ -138,14 +138,27 @@ function UsageTable({ past }) {
       'Downtime']}>${rows()}<//>`}</details>`;
 }
 
+/**
+ * shorterPeriod returns the shortest period below seconds that holds all measurements, if there is one. Shorter periods
+ * have finer steps, and do not squeeze a young process against the edge of the chart.
+ * @type {(past: Past, seconds: number) => string[] | undefined}
+ */
+function shorterPeriod({ times, step, programs }, seconds) {
+  const first = times.findIndex((_, i) => programs.some((p) => p.steps[i].memory != null));
+  if (first < 0) return undefined;
+  return periods.find(([length]) => Number(length) < seconds && Number(length) >= (times.length - first) * step);
+}
+
 // UsageHistory compares programs over a period that the user chooses. The drop callback removes a program.
 export function UsageHistory({ names, query, drop = undefined, children }) {
   const seconds = query.time || '3600';
   const { past, error } = useUsage(names, Number(seconds));
+  const [zoom, zoomName] = (past && shorterPeriod(past, Number(seconds))) || [];
+  const charted = useUsage(zoom ? names : [], Number(zoom || 0)).past || past;
   const marks = useMarks(names, Number(seconds));
   const limits = useLimits(names.length === 1 ? names[0] : '', past?.cores);
   const data = (/** @type {'cpu' | 'memory'} */ k) =>
-    [past.times, ...past.programs.map((p) => p.steps.map((s) => s[k]))];
+    [charted.times, ...charted.programs.map((p) => p.steps.map((s) => s[k]))];
   return html`<div class="acts">${children}<${Choice} label="Time" value=${seconds} options=${periods} onChange=${(v) =>
     updateQuery({ time: v })} /></div>
     ${error && html`<p class="note bad">${error}</p>`}
@@ -160,12 +173,13 @@ export function UsageHistory({ names, query, drop = undefined, children }) {
           <td class="n">${share}</td><td class="n">${missed}</td>`}</tr>`;
     })}<//>
     <p class="legend">
-      A full bar means up, half a bar downtime, and a line a stopped process. Hatched periods have no data.</p>
+      A full bar means up, half a bar downtime, and a line a stopped process. Hatched periods have no data.
+      ${zoom && charted !== past && ` The charts show ${zoomName}, because nothing was measured earlier.`}</p>
     ${past.programs.some((p) => p.steps.some((s) => s.cpu != null)) ? html`<div class="charts"><${Chart} equal
       title="CPU" unit=${cpuUnit(past.cores)} names=${names} data=${data('cpu')} marks=${marks}
-        limits=${limits.cpu} />
+        limits=${limits.cpu} step=${charted.step} />
       <${Chart} equal title="Memory" unit="MB" names=${names} data=${data('memory')} marks=${marks}
-        limits=${limits.memory} /></div>
+        limits=${limits.memory} step=${charted.step} /></div>
       <${UsageTable} past=${past} />`
     : html`<${Empty}>
       There are no measurements in this period. The daemon measures running processes once a minute.<//>`}`}`;
@@ -201,9 +215,9 @@ function HostCharts({ usage: { host, from, step }, marks }) {
     ...series.map((values) => values.map((v) => (v < 0 ? null : v)))];
   const disks = Object.keys(host.disks).sort();
   return html`<div class="charts"><${Chart} title="CPU usage" unit="% of the host" max=${100} names=${['average']}
-    data=${data(host.cpu)} marks=${marks} />
+    data=${data(host.cpu)} marks=${marks} step=${step} />
     <${Chart} title="Memory in use" unit="% of the host" max=${100} names=${['used']} data=${data(host.memory)}
-      marks=${marks} />
+      marks=${marks} step=${step} />
     ${disks.length > 0 && html`<${Chart} equal title="Disk space in use" unit="%" max=${100} names=${disks}
-      data=${data(...disks.map((k) => host.disks[k]))} />`}</div>`;
+      data=${data(...disks.map((k) => host.disks[k]))} step=${step} />`}</div>`;
 }

@@ -1,13 +1,14 @@
 // This module has the parts of an application's page that only apps and releases have.
-import { html, Icon, NodeLink, Panel, State, Table, formatTime, processPath } from '../ui.js';
+import { html, Icon, NodeLink, Panel, State, Table, formatTime, plural, processPath } from '../ui.js';
 import { findNode, findProcess } from '../store.js';
 import { get } from '../router.js';
-import { copyAt, copyDisplayState, isIdleJob, readOnly, stateStyle } from '../facts.js';
+import { activeProblems, copyAt, copyDisplayState, copyStyle, isIdleJob, readOnly, stateStyle } from '../facts.js';
 import { namespec } from '../apps.js';
 import { ProgramButtons, RollbackButton } from '../appactions.js';
 import { useLive } from '../live.js';
 import { sanitize } from '../ops.js';
 import { Rollout } from '../rollout.js';
+import { isBlockedJob } from '../runs.js';
 import { Count, tallyReplicas } from './running.js';
 
 /** @import { Deployment, Program } from '../apps.js' */
@@ -17,8 +18,8 @@ function Replica({ group, r }) {
   const p = findProcess(namespec(group, r.name));
   const copy = p && copyAt(p, findNode(r.node)?.id);
   if (!copy) return html`<li>${r.name}: ${r.reason || r.state}</li>`;
-  const word = isIdleJob(p) ? 'SCHEDULED' : copyDisplayState(copy);
-  const [icon, colour] = stateStyle(word);
+  const word = isBlockedJob(p) ? 'BLOCKED' : isIdleJob(p) ? 'SCHEDULED' : copyDisplayState(copy);
+  const [icon, colour] = (!isIdleJob(p) && copyStyle(copy)) || stateStyle(isBlockedJob(p) ? 'warn' : word);
   return html`<li><a class="chip ${colour}" title=${r.reason || word} href=${processPath(p.name, { node: r.node })}>
     <${Icon} name=${icon} /><span>${r.name}</span><span class="sr"> ${word}</span>
     ${r.version > 0 && html`<small>v${r.version}</small>`}</a></li>`;
@@ -31,20 +32,27 @@ export function Replicas({ programs }) {
     const here = p.replicas.filter((r) => r.node === node).map((r) => html`<${Replica} group=${p.group} r=${r} />`);
     return html`<td>${here.length > 0 && html`<ul class="chips">${here}</ul>`}</td>`;
   };
+  const count = (tally) => (tally.processes.some(isBlockedJob) ? html`<${State} word="warn" as="blocked" />`
+    : html`<${Count} ...${tally} />`);
   const heads = ['Program', 'Running', ...nodes.map((n) => n || 'No node'), ...(readOnly ? [] : ['Actions'])];
   return html`<${Table} label="Replicas" kind="roomy" heads=${heads}>${programs.map((p) => html`<tr key=${p.name}>
-    <th scope="row">${p.name}</th><td><${Count} ...${tallyReplicas(p)} /></td>${nodes.map((n) => cell(p, n))}
+    <th scope="row">${p.name}</th><td>${count(tallyReplicas(p))}</td>${nodes.map((n) => cell(p, n))}
     ${!readOnly && html`<td class="tools"><${ProgramButtons} p=${p} /></td>`}</tr>`)}<//>`;
 }
 
 /** @param {{ d: Deployment }} props */
-export function LatestRollout({ d: { name, rollout, differences } }) {
+export function LatestRollout({ d: { name, rollout, differences, versions, processes } }) {
   const isRunning = rollout.state === 'running';
   /** @type {{ value?: Doc.RolloutOutput, error?: string }} */
   const { value, error } = useLive(() => get('ops/rollout_output', { release: name }), ['output', 'rollouts'],
     [rollout.serial], 500);
-  return html`<${Panel} title="Roll-out" error=${error}>
-    <${Rollout} r=${rollout} title=${`Version ${rollout.number}`} output=${value?.output} />
+  const version = versions.find((v) => v.number === rollout.number);
+  const failing = isRunning ? 0 : processes.filter((p) => activeProblems(p).length).length;
+  return html`<${Panel} title="Roll-out" error=${error}
+    more=${version && html`<small>version first deployed ${formatTime(version.since)}</small>`}>
+    ${failing > 0 && html`<p class="note warn">
+      This roll-out has ended. ${plural(failing, 'process has', 'processes have')} a problem now.</p>`}
+    <${Rollout} r=${rollout} title=${`Version ${rollout.number}`} output=${value?.output} isFailing=${failing > 0} />
     ${!isRunning && differences.map((x) => html`<p class="note warn">
       <${NodeLink} id=${x.node} />: ${sanitize(x.text)}</p>`)}<//>`;
 }
