@@ -97,7 +97,7 @@ func TestOverviewOfFailures(t *testing.T) {
 	w.nodes[2].KillAll()
 	tb.until("the counts admit their gap", `T.find('[aria-label="Last 24 hours"] .note', 'node_b, node_c')`)
 	tb.until("the banner names the effect", `T.find('.note.bad', 'Exclusive processes cannot run')`)
-	tb.until("the job does not look healthy", `T.find('.tally .warn', 'no majority')`)
+	tb.until("the job does not look healthy", `T.find('.tally .warn', 'blocked')`)
 	tb.click("#nav a", "Services")
 	tb.until("the waiting process is listed", `T.find('.rows li', 'store:mailer').innerText.includes('waits for')`)
 }

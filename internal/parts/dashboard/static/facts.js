@@ -14,7 +14,7 @@ const stateStyles = {
   OPERATION: ['dot', 'good'], CONCILIATION: ['alert', 'warn'], RESTARTING: ['redo', 'warn'], RESTART: ['redo', 'warn'],
   SHUTTING_DOWN: ['square', 'warn'], SHUTDOWN: ['square', 'warn'], OFF: ['square', 'idle'],
   done: ['check', 'good'], failed: ['cross', 'bad'], running: ['half', 'busy'], asked: ['half', 'busy'],
-  SCHEDULED: ['clock', 'good'], back: ['undo', 'warn'], degraded: ['alert', 'warn'],
+  SCHEDULED: ['clock', 'good'], BLOCKED: ['alert', 'warn'], back: ['undo', 'warn'], degraded: ['alert', 'warn'],
   info: ['dot', 'idle'], good: ['check', 'good'], warn: ['alert', 'warn'], bad: ['cross', 'bad'],
 };
 export const stateStyle = (word) => stateStyles[word] || ['half', 'busy'];
@@ -27,10 +27,11 @@ export const meanings = {
   FLAPPING: 'The daemon has restarted it three times within ten minutes',
   UNHEALTHY: 'It is up and does not answer its alive_check',
   SCHEDULED: 'It is a job that waits for its next run',
+  BLOCKED: 'It is an exclusive job, and cannot run without a majority',
 };
 
 export const processStates = ['FATAL', 'UNKNOWN', 'FLAPPING', 'UNHEALTHY', 'BACKOFF', 'STARTING', 'STOPPING', 'RUNNING',
-  'SCHEDULED', 'EXITED', 'STOPPED'];
+  'BLOCKED', 'SCHEDULED', 'EXITED', 'STOPPED'];
 export const strategies = {
   CONFIG: 'the first node of the rules that has room', LESS_LOADED: 'the node with the lowest load',
   MOST_LOADED: 'the node with the highest load that has room', LOCAL: 'the node that serves this page',
@@ -104,6 +105,8 @@ export const isDelayed = (p) => !!findProblem(p, 'retrying', 'missing', 'needs')
 /** @type {(p: Doc.Process) => boolean} */
 export const isIdleJob = (p) => ['STOPPED', 'EXITED'].includes(p.state) && p.at.some((c) => c.next_run > 0)
   && !activeProblems(p).length;
+// isBlockedJob reports whether an idle job could not run now, because no majority can grant its lease.
+export const isBlockedJob = (/** @type {Doc.Process} */ p) => p.exclusive && !!state.cluster.no_majority && isIdleJob(p);
 /** @type {(a: Doc.Application) => string} */
 export const appDisplayState = (a) => (a.state === 'STOPPED' && a.processes.every(isIdleJob) ? 'SCHEDULED' : a.state);
 
@@ -113,7 +116,7 @@ export const appDisplayState = (a) => (a.state === 'STOPPED' && a.processes.ever
 export const copyDisplayState = (c) => (c.flapping_until > now() ? 'FLAPPING' : c.unhealthy ? 'UNHEALTHY' : c.state);
 /** @type {(p: Doc.Process) => string} */
 export const displayState = (p) => findProblem(p, 'flapping', 'unhealthy')?.check.toUpperCase()
-  || (isIdleJob(p) ? 'SCHEDULED' : p.state);
+  || (isBlockedJob(p) && 'BLOCKED') || (isIdleJob(p) ? 'SCHEDULED' : p.state);
 // copyStyle and processStyle return the icon and colour of FATAL for an unexpected exit, and otherwise null.
 /** @type {(c: Doc.Copy) => string[] | null} */
 export const copyStyle = (c) => (c?.state === 'EXITED' && !c.expected ? stateStyles.FATAL : null);

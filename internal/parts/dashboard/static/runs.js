@@ -2,13 +2,10 @@
 import { html, Empty, Failure, NodeLink, State, Table, plural, formatDuration, formatTime, useFetch } from './ui.js';
 import { get } from './router.js';
 import { state } from './store.js';
-import { isIdleJob, stateStyle } from './facts.js';
+import { stateStyle } from './facts.js';
 import { stripAnsi } from './ansi.js';
 import { sanitize } from './ops.js';
 import { Strip } from './strip.js';
-
-// isBlockedJob reports whether an idle job could not run now, because no majority can grant its lease.
-export const isBlockedJob = (/** @type {Doc.Process} */ p) => p.exclusive && !!state.cluster.no_majority && isIdleJob(p);
 
 /** @type {(p: Doc.Process, lines?: number) => { value?: Doc.Run[], error?: string }} */
 const useRuns = (p, lines) => useFetch(() => get('runs', { process: p.name, lines }),

@@ -10,7 +10,6 @@ import { AppButtons, ActionButton } from '../jobs.js';
 import { AppWhyButton, HistoryEntry, WhyButton } from '../ops.js';
 import { useLive } from '../live.js';
 import { useDeployments, usePrograms } from '../apps.js';
-import { isBlockedJob } from '../runs.js';
 import { RollbackButton } from '../appactions.js';
 import { LatestRollout, Replicas, Secrets, Versions } from './deployment.js';
 import { Endpoints } from './services.js';
@@ -97,8 +96,7 @@ function Processes({ name, processes, query }) {
       'Actions']}>${processes.flatMap((p) => [
       html`<tr key=${p.name} data-row class=${p.conflict ? 'iswarn' : ''}><th scope="row"><${ProcessLink} name=${p.name}
         as=${p.process} />${p.required && html` <span class="badge">required</span>`}</th>
-        <td>${isBlockedJob(p) ? html`<${State} word="warn" as="BLOCKED" />`
-          : html`<${State} word=${displayState(p)} kind=${processStyle(p)} />`}
+        <td><${State} word=${displayState(p)} kind=${processStyle(p)} />
         <${WhyButton} name=${p.name} word=${displayState(p)} /></td>
         <td>${p.conflict
           ? html`<a class="st warn" href="ui/conflicts"><${Icon} name="alert" />conflict: ${nodeNames(p.on)}</a>`

@@ -2,13 +2,13 @@
 import { html, Icon, NodeLink, Panel, State, Table, formatTime, plural, processPath } from '../ui.js';
 import { findNode, findProcess } from '../store.js';
 import { get } from '../router.js';
-import { activeProblems, copyAt, copyDisplayState, copyStyle, isIdleJob, readOnly, stateStyle } from '../facts.js';
+import { activeProblems, copyAt, copyDisplayState, copyStyle, displayState, isIdleJob, readOnly,
+  stateStyle } from '../facts.js';
 import { namespec } from '../apps.js';
 import { ProgramButtons, RollbackButton } from '../appactions.js';
 import { useLive } from '../live.js';
 import { sanitize } from '../ops.js';
 import { Rollout } from '../rollout.js';
-import { isBlockedJob } from '../runs.js';
 import { Count, tallyReplicas } from './running.js';
 
 /** @import { Deployment, Program } from '../apps.js' */
@@ -18,8 +18,8 @@ function Replica({ group, r }) {
   const p = findProcess(namespec(group, r.name));
   const copy = p && copyAt(p, findNode(r.node)?.id);
   if (!copy) return html`<li>${r.name}: ${r.reason || r.state}</li>`;
-  const word = isBlockedJob(p) ? 'BLOCKED' : isIdleJob(p) ? 'SCHEDULED' : copyDisplayState(copy);
-  const [icon, colour] = (!isIdleJob(p) && copyStyle(copy)) || stateStyle(isBlockedJob(p) ? 'warn' : word);
+  const word = isIdleJob(p) ? displayState(p) : copyDisplayState(copy);
+  const [icon, colour] = (!isIdleJob(p) && copyStyle(copy)) || stateStyle(word);
   return html`<li><a class="chip ${colour}" title=${r.reason || word} href=${processPath(p.name, { node: r.node })}>
     <${Icon} name=${icon} /><span>${r.name}</span><span class="sr"> ${word}</span>
     ${r.version > 0 && html`<small>v${r.version}</small>`}</a></li>`;
@@ -32,11 +32,9 @@ export function Replicas({ programs }) {
     const here = p.replicas.filter((r) => r.node === node).map((r) => html`<${Replica} group=${p.group} r=${r} />`);
     return html`<td>${here.length > 0 && html`<ul class="chips">${here}</ul>`}</td>`;
   };
-  const count = (tally) => (tally.processes.some(isBlockedJob) ? html`<${State} word="warn" as="blocked" />`
-    : html`<${Count} ...${tally} />`);
   const heads = ['Program', 'Running', ...nodes.map((n) => n || 'No node'), ...(readOnly ? [] : ['Actions'])];
   return html`<${Table} label="Replicas" kind="roomy" heads=${heads}>${programs.map((p) => html`<tr key=${p.name}>
-    <th scope="row">${p.name}</th><td>${count(tallyReplicas(p))}</td>${nodes.map((n) => cell(p, n))}
+    <th scope="row">${p.name}</th><td><${Count} ...${tallyReplicas(p)} /></td>${nodes.map((n) => cell(p, n))}
     ${!readOnly && html`<td class="tools"><${ProgramButtons} p=${p} /></td>`}</tr>`)}<//>`;
 }
 

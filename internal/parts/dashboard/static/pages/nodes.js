@@ -8,7 +8,7 @@ import { useStore, useWatch, findNode, now, findProcess, state } from '../store.
 import { get, pagePath, updateQuery } from '../router.js';
 import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, isFailed, appHealth, hostLoad, isUp,
   processStyle, isLost, isMissing, nodeDisplayState, plannedNode, readOnly, isServing, stateStyle,
-  appProblem, appDisplayState, exclusiveJobNode } from '../facts.js';
+  appProblem, appDisplayState, displayState, exclusiveJobNode } from '../facts.js';
 import { AppButtons, ActionButtons, runAction } from '../jobs.js';
 import { Chart } from '../chart.js';
 import { NodeConfig } from '../config.js';
@@ -30,7 +30,7 @@ function chips(a, n) {
     } else if (!p.on.length && plannedNode(p) === n.id && (isMissing(p, a) || isFailed(p))) {
       list.push([p, p.state, 'hollow']);
     } else if (c?.next_run > 0 && isIdleJob(p) && (!p.exclusive || exclusiveJobNode(p) === n.id)) {
-      list.push([p, 'SCHEDULED', '']);
+      list.push([p, displayState(p), '']);
     }
   }
   return list;

@@ -14,7 +14,7 @@ import { ProcessLog } from '../log.js';
 import { Crashes, WhyButton, useCrashes } from '../ops.js';
 import { HistoryList } from '../past.js';
 import { Checks } from '../checks.js';
-import { Runs, RunStrip, isBlockedJob } from '../runs.js';
+import { Runs, RunStrip } from '../runs.js';
 import { useLimits, useMarks } from '../marks.js';
 import { Owner } from './services.js';
 import { useSamples } from './nodes.js';
@@ -55,8 +55,7 @@ function Process({ p, group, query }) {
     'restart', 'signal', 'clear']} />
       <${Button} mutates label="Start with…" disabledBy=${isUp(p.state) ? `It is ${p.state} already`
         : ''} onClick=${() => promptStart(p, appOf(p)?.strategy)} />`}>
-      <span class="big">${isBlockedJob(p) ? html`<${State} word="warn" as="BLOCKED" />`
-        : html`<${State} word=${displayState(p)} kind=${processStyle(p)} />`}</span>
+      <span class="big"><${State} word=${displayState(p)} kind=${processStyle(p)} /></span>
       <${WhyButton} name=${p.name} word=${displayState(p)} full />
       ${p.conflict ? html`<a class="st warn" href="ui/conflicts"><${Icon} name="alert" />conflict: on ${nodeNames(p.on)}
         </a>` : p.where && html`<span>on <${NodeLink} id=${p.where} /></span>`}

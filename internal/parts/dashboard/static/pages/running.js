@@ -1,7 +1,7 @@
 // This module compares, for each program, how many processes run with how many should.
 import { html, AppLink, Panel, State } from '../ui.js';
 import { findProcess, state } from '../store.js';
-import { activeProblems, appProblem, isFailed, isIdleJob, isUp, shortfalls } from '../facts.js';
+import { activeProblems, appProblem, isBlockedJob, isFailed, isIdleJob, isUp, shortfalls } from '../facts.js';
 import { namespec } from '../apps.js';
 
 /**
@@ -41,9 +41,7 @@ export function Count({ group, name, running, desired, processes }) {
     return html`<${State} word=${level} as=${`${running} of ${desired}`} />`;
   }
   if (processes.some(isFailed)) return html`<${State} word="failed" />`;
-  if (state.cluster.no_majority && processes.some((p) => p.exclusive && isIdleJob(p))) {
-    return html`<${State} word="warn" as="no majority" />`;
-  }
+  if (processes.some(isBlockedJob)) return html`<${State} word="BLOCKED" as="blocked" />`;
   const word = processes.some(isIdleJob) ? 'SCHEDULED' : processes[0]?.state || 'STOPPED';
   return html`<${State} word=${word} as=${word.toLowerCase()} />`;
 }
