@@ -278,9 +278,18 @@ func (a *Actor) Restart(ctx context.Context, reason string, hold bool) error {
 	})
 }
 
-// RestartSoon is like Restart, but does not block. The kind decides whether the restart counts as flapping.
+// RestartSoon is like Restart, but does not block. The kind decides whether the restart counts as flapping. If a
+// child is being spawned, the restart follows the spawn.
 func (a *Actor) RestartSoon(kind caller.ReasonKind, reason string) {
-	a.postEvent(process.DoRestart{Why: reason, Kind: kind})
+	request := process.DoRestart{Why: reason, Kind: kind}
+	a.mailbox.post(func() error {
+		if a.launching != nil {
+			// The launch may already have read the outdated files, so its child must be restarted too.
+			a.launching.restart = &request
+			return nil
+		}
+		return a.step(request)
+	})
 }
 
 // StopRun stops the runs of a job, if it has any, and keeps its schedule. hold is as for Stop.

@@ -79,6 +79,8 @@ type launch struct {
 	timer *time.Timer
 	// file names the file that the launch is currently waiting for.
 	file atomic.Pointer[string]
+	// restart is a request that arrived during the launch and applies to its child, or nil. Only the actor uses it.
+	restart *process.DoRestart
 
 	// done is closed when logs, session, failure and execAt are set.
 	done chan struct{}
@@ -265,6 +267,10 @@ func (a *Actor) installLaunch(l *launch) process.Event {
 		info.WaitKind = ""
 		info.Awaited = ""
 	})
+	if l.restart != nil {
+		// The step that handles the returned event handles pending events afterwards.
+		a.pendingEvents = append(a.pendingEvents, *l.restart)
+	}
 	if l.execAt.Sub(a.machine.Info().Start) > inlineWait {
 		return process.ChildSpawnedLate{PID: l.session.pid, At: l.execAt}
 	}

@@ -72,10 +72,14 @@ func (n *node) isRepeatedRestart(ns process.Namespec, h *observedState, cause pr
 		return false
 	}
 	version := n.files.version[ns.Group]
-	// The daemon collects changes for a second. On a busy host the restart then begins late, and a change during that
-	// delay gets a restart of its own.
-	isDuringDelay := time.Since(n.files.changed[ns.Group]) <= busyTime &&
-		time.Since(n.files.earlier[ns.Group]) <= time.Second+busyTime
+	// The daemon collects changes for a second. The restart then begins late on a busy host, or if it has to wait for
+	// an exec. A change during that delay gets a restart of its own.
+	delay := busyTime
+	if h.runningSince.Before(h.startedAt) || time.Since(h.runningSince) == 0 {
+		delay += time.Since(h.startedAt)
+	}
+	isDuringDelay := time.Since(n.files.changed[ns.Group]) <= min(delay, time.Second+busyTime) &&
+		time.Since(n.files.earlier[ns.Group]) <= time.Second+delay
 	if isDuringDelay && h.restartedForVersion < version-1 {
 		version--
 	}

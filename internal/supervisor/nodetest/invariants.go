@@ -16,6 +16,7 @@ type observedState struct {
 	state          process.State
 	since          time.Time
 	startedAt      time.Time // startedAt is the time of the last transition to STARTING.
+	runningSince   time.Time // runningSince is the time of the last transition to RUNNING.
 	leftRunningAt  time.Time // leftRunningAt is the time at which the process last left RUNNING.
 	failures       int       // failures counts consecutive failed starts.
 	unplannedExits int       // unplannedExits counts exits and failed starts that no user requested.
@@ -113,6 +114,7 @@ func (i *generation) checkStateChange(ev event.StateChanged) {
 			h.unplannedExits++
 		}
 	case process.Running:
+		h.runningSince = h.since
 		h.failures = 0
 		missing = n.unmetDependency(h)
 	}

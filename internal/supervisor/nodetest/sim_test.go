@@ -58,6 +58,7 @@ func TestRegressions(t *testing.T) {
 		"a stop overtakes the start of dependencies": 960007012,
 		"a file changes again before a late restart": 970014265,
 		"an interrupted update overrules a stop":     980014343,
+		"a file changes during a slow exec":          990018110,
 	} {
 		t.Run(name, func(t *testing.T) {
 			if violation, _ := generateScenario(seed).play(t, true); violation != "" {
