@@ -94,10 +94,7 @@ func (h *changeQueue) startQueueing() (ends map[process.Namespec]process.Info) {
 func (d *Dashboard) initStandalone(launched float64) {
 	defer close(d.ready)
 	ends := d.queue.startQueueing()
-	// The supervisor announces a change before the change is visible, so wait for changes that were just
-	// announced.
-	d.cfg.Supervisor.UnresponsiveProcesses(context.Background())
-	v := d.standaloneView(nil)
+	v := d.rescan(nil)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.view = v
@@ -140,8 +137,17 @@ func (d *Dashboard) applyQueuedChanges() {
 		changes = later
 	}
 	if reset {
-		d.applyStandaloneView(d.standaloneView(d.current()))
+		d.applyStandaloneView(d.rescan(d.current()))
 	}
+}
+
+// rescan is like standaloneView, but first waits for the changes whose events the queue has dropped. No later event
+// would bring them into the View.
+func (d *Dashboard) rescan(before *cluster.View) *cluster.View {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	d.cfg.Supervisor.AwaitAnnouncedChanges(ctx)
+	return d.standaloneView(before)
 }
 
 // applyStandaloneView makes v the current View. It first generates the facts (change events) that the cluster

@@ -5,11 +5,13 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 )
@@ -113,5 +115,31 @@ func TestFirstRequest(t *testing.T) {
 	}
 	if since := all.Applications[1].Since; since != back.At[0].Started {
 		t.Errorf("the application is up since %v, and its process since %v", since, back.At[0].Started)
+	}
+}
+
+func TestStandaloneWaitsForAnnouncedChange(t *testing.T) {
+	announced, checked := make(chan struct{}), make(chan struct{})
+	sup := supervisortest.New(t, "[program:a]\ncommand=PLAY idle\nstartsecs=0\n",
+		func(_ *supervisortest.Supervisor, deps *supervisor.Deps) {
+			deps.Notify = func(ev event.Event) {
+				if change, ok := ev.(event.StateChanged); ok && change.Info.State == process.Running {
+					close(announced)
+					<-checked
+				}
+			}
+		})
+	var starting sync.WaitGroup
+	defer starting.Wait()
+	starting.Go(sup.Start)
+	<-announced
+	release := sync.OnceFunc(func() { close(checked) })
+	topology := standalone{dashboard: &Dashboard{cfg: Config{Supervisor: sup.Supervisor}}}
+	isShown := topology.waitForView(t.Context(), func(v *cluster.View) bool {
+		release()
+		return v.Process(process.ParseNamespec("a")).State == process.Running
+	})
+	if !isShown {
+		t.Error("the View lacks a change that was announced")
 	}
 }

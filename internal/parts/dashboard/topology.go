@@ -84,8 +84,13 @@ func (s standalone) newest() *cluster.View { return s.dashboard.standaloneView(s
 
 func (standalone) watchViews(int) (<-chan *cluster.View, func()) { return nil, func() {} }
 
-// waitForView checks only once, because the View is always current.
-func (s standalone) waitForView(_ context.Context, check func(*cluster.View) bool) bool {
+// waitForView waits only for changes that have been announced. A request for a replica ends with the event of its
+// change, a moment before the supervisor shows the new state.
+func (s standalone) waitForView(ctx context.Context, check func(*cluster.View) bool) bool {
+	if check(s.newest()) {
+		return true
+	}
+	s.dashboard.cfg.Supervisor.AwaitAnnouncedChanges(ctx)
 	return check(s.newest())
 }
 
