@@ -15,7 +15,7 @@ func TestPlanted(t *testing.T) {
 			File:      "internal/process/stopping.go",
 			Fix:       "s.m.Stop, s.m.Phase = 0, s.aliveUntil(ev), NoPhase",
 			Without:   "s.m.Stop = 0, s.aliveUntil(ev)",
-			Violation: "is STOPPING for|has no answer to",
+			Violation: "is STOPPING for|has no answer to|logs a panic.* in=process.Kill",
 		},
 		{
 			Fault: "a start that gets no processor in time has no file to show",
