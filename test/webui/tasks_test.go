@@ -222,6 +222,9 @@ func testFolded(t *testing.T, b *browser, w *world) {
 		tb.until("the restarts are one row", `/crawler restarted \d+ times on node_b, [\d: -]+ to /.test(T.find('.fold', 'crawler').innerText) && T.text('h1') === 'History'`)
 	}
 	tb.until("it leaves room for the rest", `[...document.querySelectorAll('.moment')].filter((e) => e.innerText.includes('crawler is')).length < 6 && T.find('.moment', 'bob')`)
+	// If the earlier tasks were slow, the crawler's restarts have pushed the runs of the job off the first page.
+	tb.until("all entries are loaded",
+		`(T.find('main button', 'Load older entries')?.click(), T.find('main p', 'There are no older entries'))`)
 	tb.until("a failed run has the symbol of a failure", `T.find('.moment', 'backup is EXITED: exit status 1').querySelector('.st.bad')`)
 	tb.look("history")
 	tb.click(".fold summary", "crawler")
