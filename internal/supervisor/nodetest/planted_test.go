@@ -72,7 +72,7 @@ func TestPlanted(t *testing.T) {
 			File:      "internal/supervisor/update.go",
 			Fix:       "\t\tu.discard(g, m)\n\t}\n\tu.replaceGroups(u.current.Load().replacing(next.withProcs(procs)))\n",
 			Without:   "\t\tdefer u.discard(g, m)\n\t}\n\tu.replaceGroups(u.current.Load().replacing(next.withProcs(procs)))\n",
-			First:     "901",
+			First:     "3401",
 			Violation: "is told to go from",
 		},
 		{
