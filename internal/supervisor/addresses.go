@@ -8,7 +8,7 @@ func (s *Supervisor) AnnounceAddresses() { s.addresses.AnnounceAll() }
 // hasMoved reports whether a managed process that is FATAL here has another state in the cluster. It then runs on
 // another node, or was stopped there.
 func (s *Supervisor) hasMoved(ns process.Namespec) bool {
-	if !s.isManagedByMaster(ns) {
+	if !s.isManagedByMaster(ns.Group) {
 		return false
 	}
 	status, known := s.deps.Remote.Status(ns)

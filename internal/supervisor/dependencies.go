@@ -309,11 +309,11 @@ func (s *Supervisor) replaceGroups(set *groupSet) {
 
 // startDependencies starts the dependencies of m that are not running, except those that the Master manages.
 func (s *Supervisor) startDependencies(ctx context.Context, m *proc) {
-	s.startDependenciesExcept(ctx, m, s.isManagedByMaster)
+	s.startDependenciesExcept(ctx, m, func(ns process.Namespec) bool { return s.isManagedByMaster(ns.Group) })
 }
 
-func (s *Supervisor) isManagedByMaster(ns process.Namespec) bool {
-	return s.deps.Remote != nil && s.deps.Remote.Managed(ns.Group)
+func (s *Supervisor) isManagedByMaster(group string) bool {
+	return s.deps.Remote != nil && s.deps.Remote.Managed(group)
 }
 
 // startDependenciesExcept starts the dependencies of m that are not running. It skips those that an update is

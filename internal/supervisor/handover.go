@@ -104,7 +104,8 @@ func (s *Supervisor) startPending(all []*proc) {
 			}
 			s.startDependenciesExcept(ctx, m, func(dependency process.Namespec) bool {
 				// No user has asked for the start that follows an interrupted update, so it overrules no stop.
-				return s.isManagedByMaster(dependency) || d.cause.Kind == caller.ReasonUpdate && s.IsStopRequested(dependency)
+				return s.isManagedByMaster(dependency.Group) ||
+					d.cause.Kind == caller.ReasonUpdate && s.IsStopRequested(dependency)
 			})
 			// If the process is still stopping, it starts after the stop. A failure shows in the process state.
 			_ = m.StartAsDependency(ctx)

@@ -67,7 +67,7 @@ func (u *update) planProcess(name string) Planned {
 	m, err := u.current.Load().find(p.Namespec)
 	p.Running = err == nil && m.Info().State.IsRunning()
 	p.Starts = spec != nil && (spec.Autostart ||
-		p.Running && u.deps.Remote != nil && u.deps.Remote.Managed(u.name))
+		p.Running && u.isManagedByMaster(u.name))
 	if err == nil && spec != nil && isReplica(spec) {
 		p.Starts = !m.stopRequested.Load() && !isJob(spec)
 	}

@@ -166,7 +166,7 @@ func (u *update) replace(ctx context.Context, names []string) (fresh []*proc, er
 		return nil, err
 	}
 	defer end()
-	clustered := u.deps.Remote != nil && u.deps.Remote.Managed(u.name)
+	clustered := u.isManagedByMaster(u.name)
 	for _, m := range u.active(names) {
 		if info := m.Info(); clustered && info.State.IsRunning() {
 			u.ran[m.spec.Name] = info.ExtraArgs

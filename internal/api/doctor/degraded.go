@@ -52,12 +52,14 @@ func degradedErrorTime(p *cluster.ProgramView) time.Time {
 	return p.DegradedSince.Add(DegradedDelay)
 }
 
-func isMissing(r cluster.ReplicaView) bool { return !r.IsStopped && r.Progress != cluster.ReplicaReady }
-func isStuck(r cluster.ReplicaView) bool   { return !r.IsStopped && r.Progress == cluster.ReplicaStuck }
+// IsMissing reports whether a replica should run and does not.
+func IsMissing(r cluster.ReplicaView) bool { return !r.IsStopped && r.Progress != cluster.ReplicaReady }
+
+func isStuck(r cluster.ReplicaView) bool { return !r.IsStopped && r.Progress == cluster.ReplicaStuck }
 
 // isFailingToStart reports whether a replica is missing because a start has failed, on its node or on an earlier one.
 func isFailingToStart(r cluster.ReplicaView) bool {
-	return isMissing(r) && r.Info != nil && (r.Info.State == process.Backoff || r.Info.Replica.FailedOn != "")
+	return IsMissing(r) && r.Info != nil && (r.Info.State == process.Backoff || r.Info.Replica.FailedOn != "")
 }
 
 // findTroubledReplica returns the index of a replica that is stuck, or else of one that fails to start, or else -1.
@@ -72,7 +74,7 @@ func findTroubledReplica(p *cluster.ProgramView) int {
 func degradedProblem(p *cluster.ProgramView, severity Severity) Problem {
 	i := findTroubledReplica(p)
 	if i < 0 {
-		i = slices.IndexFunc(p.Replicas, isMissing)
+		i = slices.IndexFunc(p.Replicas, IsMissing)
 	}
 	r := p.Replicas[i]
 	summary := fmt.Sprintf("%d of %d replicas are RUNNING", p.Running, p.Desired)

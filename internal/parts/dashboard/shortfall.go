@@ -126,7 +126,7 @@ func newShortfall(p *cluster.ProgramView) ReplicaProblem {
 
 func missingReplicas(p *cluster.ProgramView) []cluster.ReplicaView {
 	return slices.DeleteFunc(slices.Clone(p.Replicas), func(r cluster.ReplicaView) bool {
-		return r.IsStopped || r.Progress == cluster.ReplicaReady
+		return !doctor.IsMissing(r)
 	})
 }
 
