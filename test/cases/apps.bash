@@ -33,7 +33,7 @@ def hold(base):
 for turn in range(45 * 70):
     try: held = hold(base := int(sys.argv[1]) + turn % 45 * 20)
     except OSError: time.sleep(0.02); continue
-    print(base, flush=True); time.sleep(240); break' "${CASE_PORTS:-29000}") || wrong "the case could not be tried: no free ports"
+    print(base, flush=True); time.sleep(240); break' "${CASE_PORTS:-29000}") || untried "no free ports"
 
 # probe FILE CODE: writes the program of all cases. CODE says which code it is. Its arguments:
 #   listen=PORT  answers each request with "NAME CODE"     sick         with status 500      linger=S    needs S seconds to stop
@@ -110,7 +110,7 @@ ended() {
 whole() { if [ "$nodes" = 1 ]; then at 1 pid | grep -qE '^[0-9]+$'; else settled; fi; }
 whole_or_ended() { ended || whole; }
 complete() {
-	soon 40 whole_or_ended || wrong "the cluster is not complete and at rest: $(at 1 sstate | tail -n 1 | tr -s ' ')"
+	soon whole_or_ended || timed_out "the cluster is not complete and at rest: $(at 1 sstate | tail -n 1 | tr -s ' ')"
 	! ended || wrong "n$refused does not start: $(grep -v '^For help' "$d/$refused/out" | tail -n 1 | sed "s|$d/||g")"
 }
 form() {
@@ -123,14 +123,25 @@ bare() {
 }
 # off N...: a power cut. It kills the daemons of this case with these numbers, and all that they have started.
 off() {
-	local i file
+	local i
+	# The programs die before their daemon, or a fast failover would find them alive.
+	for i; do kill -STOP "$(daemon "$i")"; done
+	for i; do kill_programs "$i"; done
 	for i; do kill -9 "$(daemon "$i")"; done
 	for i; do
 		wait "$(daemon "$i")"
-		# shellcheck disable=SC2013 # These paths have no spaces.
-		for file in $(grep -lsazxF "CASE_FOLDER=$d" /proc/[0-9]*/environ); do grep -qsazxF "CASE_NODE=n$i" "$file" && kill -9 "${file//[!0-9]/}"; done
+		kill_programs "$i"
 	done
 } 2>/dev/null
+kill_programs() {
+	local file process own
+	own=$(daemon "$1")
+	# shellcheck disable=SC2013 # These paths have no spaces.
+	for file in $(grep -lsazxF "CASE_FOLDER=$d" /proc/[0-9]*/environ); do
+		process=${file//[!0-9]/}
+		[ "$process" != "$own" ] && grep -qsazxF "CASE_NODE=n$1" "$file" && kill -9 "$process"
+	done
+}
 # master [N]: the number of the Master, as node N sees it. other N...: the first node that is none of these.
 master() {
 	local m
@@ -162,10 +173,14 @@ must() {
 	status=$?
 	[[ $status =~ ^($want)$ ]] || wrong "'$(echo "$*" | head -n 1 | sed -E "s|$d/||g; s/^by [^ ]+/with a token,/; s/\b(sv|sock) ([0-9])/n\2:/; s/ship ([0-9])/n\1: deploy/" | cut -c1-80)' ends with $status, not $want: $(grep . <<<"$said" | tail -n 2 | paste -sd' ')"
 }
-# await SECONDS PROBLEM COMMAND...: soon, or the case ends with the problem and with what runs. now PROBLEM COMMAND... does not wait.
+# await [SECONDS] PROBLEM COMMAND...: soon, or the case ends with the problem and with what runs. now PROBLEM COMMAND... does not wait.
 await() {
-	local s=$1 text=$2; shift 2
-	soon "$s" "$@" || wrong "$text; alive: $(live | awk '{printf "%s@%s(%s) ", $1, $2, $3}' | grep . || echo nothing)"
+	[[ -n $1 && $1 != *[!0-9]* ]] || set -- "$PATIENCE" "$@"
+	local s=$1 text=$2 verdict=timed_out; shift 2
+	soon "$s" "$@" && return
+	# A second copy is a wrong result, even if it shows as a wait that expires.
+	if [ "$s" = 0 ] || [ -s "$d/twice" ]; then verdict=wrong; fi
+	$verdict "$text; alive: $(live | awk '{printf "%s@%s(%s) ", $1, $2, $3}' | grep . || echo nothing)"
 }
 now() { await 0 "$@"; }
 # told N EXPRESSION: a Python expression about `apps -o json` is true. It has apps, shop, and the programs of shop by their names.

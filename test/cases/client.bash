@@ -54,7 +54,7 @@ listens() { [[ $(on "$1" pid) =~ ^[0-9]+$ ]]; }
 boot() {
 	start "$1"
 	disown
-	soon 20 listens "$1" || wrong "the case could not be tried: host $1 does not start: $(tail -n 1 "$d/$1/out")"
+	soon listens "$1" || untried "host $1 does not start: $(tail -n 1 "$d/$1/out")"
 }
 lives() { [ -n "$1" ] && [ -e "/proc/$1/cwd" ]; }
 not() { ! "$@"; }
@@ -62,7 +62,7 @@ runs() {
 	local n
 	for n; do lives "$(tail -n 1 "$d/$n/starts")" || return 1; done
 } 2>/dev/null
-running() { soon 30 runs "$@" || wrong "the case could not be tried: not all programs of the hosts $* run"; }
+running() { soon runs "$@" || untried "not all programs of the hosts $* run"; }
 # untouched: a text that changes when a daemon or a program ends or starts.
 untouched() {
 	local f
@@ -89,7 +89,7 @@ string() { grep -oE "$1_[A-Za-z0-9_.~+/=:-]{20,}" <<<"$2" | head -n 1; }
 first() {
 	host 1
 	guarded 1
-	said=$("$SUPERVISORD" cluster init -c "$d/1/s.conf" --yes 2>&1) || wrong "the case could not be tried: $(last "$said" 2)"
+	said=$("$SUPERVISORD" cluster init -c "$d/1/s.conf" --yes 2>&1) || untried "$(last "$said" 2)"
 	boot 1
 }
 more() {
@@ -97,11 +97,11 @@ more() {
 	for n; do
 		[ -d "$d/$n" ] || host "$n"
 		guarded "$n"
-		said=$("$SUPERVISORD" join "$(string svj "$(on 1 join-token)")" -c "$d/$n/s.conf" --yes 2>&1) || wrong "the case could not be tried: $(last "$said" 2)"
+		said=$("$SUPERVISORD" join "$(string svj "$(on 1 join-token)")" -c "$d/$n/s.conf" --yes 2>&1) || untried "$(last "$said" 2)"
 		boot "$n"
 	done
 	running 1 "$@"
-	for n in 1 "$@"; do soon 30 sees "$n" $(($# + 1)) || wrong "the case could not be tried: the cluster is not complete"; done
+	for n in 1 "$@"; do soon sees "$n" $(($# + 1)) || untried "the cluster is not complete"; done
 }
 # invite N NAME ROLE [FLAGS...]: $svc is a login string of host N. log_in ARGS...: the laptop logs in.
 invite() {
@@ -134,7 +134,7 @@ sso() {
 	X
 	PATH=$PATH:/usr/sbin nginx -e "$d/nginx/log" -p "$d/nginx" -c "$d/nginx/n.conf" &
 	daemons+=($!)
-	soon 10 curl -s "http://127.0.0.1:$1/" || wrong "the case could not be tried: nginx does not start"
+	soon curl -s "http://127.0.0.1:$1/" || untried "nginx does not start"
 }
 proxy_login=("[proxy_login]" "trusted=127.0.0.2, 127.0.9.0/24" "user_header=Remote-User" "groups_header=Remote-Groups" "admin=ops" "operate=developers")
 # recorded N KIND USER ADDRESS: the history of host N has such a record.

@@ -32,16 +32,33 @@ wrong() {
 	echo "wrong: $*" | cut -c1-290
 	exit 1
 }
+# timed_out TEXT and untried TEXT fail the case without a verdict: a wait has expired, or the setup has failed.
+# "test/run --retry" repeats only a case that ends with their status.
+timed_out() {
+	echo "timed out: $*" | cut -c1-290
+	exit 75
+}
+untried() {
+	echo "the case could not be tried: $*" | cut -c1-290
+	exit 75
+}
 # skip REASON: ends a case that this machine cannot try. The runner prints the reason.
 skip() {
 	echo "$*"
 	exit 77
 }
 
-# soon SECONDS COMMAND...: repeats the command until it succeeds, for so many seconds at most.
+# PATIENCE is the number of seconds that a wait for success may take.
+PATIENCE=60
+
+# soon [SECONDS] COMMAND...: repeats the command until it succeeds, and fails if the time runs out.
+# Pass SECONDS only if the deadline is what the case asserts, or if the command is expected never to succeed.
 soon() {
-	local end=$((SECONDS + $1))
-	shift
+	local end=$((SECONDS + PATIENCE))
+	if [[ -n $1 && $1 != *[!0-9]* ]]; then
+		end=$((SECONDS + $1))
+		shift
+	fi
 	until "$@" >/dev/null 2>&1; do
 		[ $SECONDS -lt $end ] || return 1
 		sleep 0.1
@@ -72,13 +89,15 @@ up() {
 	"$SUPERVISORD" -n -c "$d/s.conf" >>"$d/out" 2>&1 &
 	pid=$!
 	daemons+=("$pid")
-	soon 15 answers || wrong "the daemon does not start: $(tail -n 1 "$d/out")"
+	soon answers_or_exited || timed_out "the daemon does not answer: $(tail -n 1 "$d/out")"
+	kill -0 "$pid" 2>/dev/null || wrong "the daemon does not start: $(tail -n 1 "$d/out")"
 }
+answers_or_exited() { answers || ! kill -0 "$pid"; }
 answers() { ctl pid | grep -qE '^[0-9]+$'; }
 state() { ctl status "$1" | awk '{print $2; exit}'; }
 is() { [[ $(state "$1") =~ ^($2)$ ]]; }
 # reach PROGRAM STATE [SECONDS]: waits for a state that the case needs.
-reach() { soon "${3:-15}" is "$1" "$2" || wrong "the case could not be tried: $1 is $(state "$1"), not $2"; }
+reach() { soon "${3:-$PATIENCE}" is "$1" "$2" || untried "$1 is $(state "$1"), not $2"; }
 
 # receiver PORT [LIMIT [REDIRECT]]: a webhook. It refuses texts of more than LIMIT characters with status 400. With REDIRECT
 # (301, 302, 303) it leads every POST to another page. What it accepts is in $d/told, one message a line.
@@ -101,7 +120,7 @@ receiver() {
 		        self.answer(200)
 		http.server.ThreadingHTTPServer(('127.0.0.1', port), Hook).serve_forever()
 	X
-	soon 10 bash -c "exec 3<>/dev/tcp/127.0.0.1/$1" || wrong "the case could not be tried: the webhook does not start"
+	soon bash -c "exec 3<>/dev/tcp/127.0.0.1/$1" || untried "the webhook does not start"
 }
 
 # A case may set these: login is the username and password lines of each node's port, as is the flags of its client.
@@ -152,6 +171,6 @@ settled() {
 cluster() {
 	local i
 	for i in $(seq "$nodes"); do start "$i"; done
-	soon 30 settled || wrong "the case could not be tried: the cluster is not complete"
+	soon settled || untried "the cluster is not complete"
 }
 rules() { echo "<root>$1</root>" >"$d/rules.xml"; }

@@ -28,7 +28,13 @@ import xmlrpc.client
 PORT_FIRST, PORT_LAST = 20000, 20999
 # A factor for all deadlines (never for lower bounds); raise it on a slow machine.
 SLACK = float(os.environ.get("CONFORMANCE_SLACK", "1"))
+# The number of seconds that a wait for success may take.
+PATIENCE = 60
 PY = sys.executable
+
+
+class Timeout(AssertionError, TimeoutError):
+    """A wait has expired. Unlike other failures, "test/run --retry" may repeat the test."""
 
 
 def _command(var, default):
@@ -86,8 +92,8 @@ def free_port():
     raise RuntimeError("no free port in %d-%d" % (PORT_FIRST, PORT_LAST))
 
 
-def wait_until(predicate, timeout=10, interval=0.05, what="condition"):
-    """Poll until predicate() is true and return its value; AssertionError after
+def wait_until(predicate, timeout=PATIENCE, interval=0.05, what="condition"):
+    """Poll until predicate() is true and return its value; Timeout after
     the deadline."""
     deadline = time.monotonic() + timeout * SLACK
     while True:
@@ -95,7 +101,7 @@ def wait_until(predicate, timeout=10, interval=0.05, what="condition"):
         if value:
             return value
         if time.monotonic() > deadline:
-            raise AssertionError("timed out after %ss waiting for %s" % (timeout * SLACK, what))
+            raise Timeout("timed out after %ss waiting for %s" % (timeout * SLACK, what))
         time.sleep(interval)
 
 
@@ -483,7 +489,7 @@ class Daemon:
 
     # -- life of the daemon
 
-    def start(self, wait=True, timeout=20, args=None):
+    def start(self, wait=True, timeout=PATIENCE, args=None):
         argv = list(SUPERVISORD)
         if self.nodaemon:
             argv.append("-n")
@@ -505,7 +511,7 @@ class Daemon:
             self.wait_ready(timeout)
         return self
 
-    def wait_ready(self, timeout=20):
+    def wait_ready(self, timeout=PATIENCE):
         def ready():
             if self.nodaemon and self.popen.poll() is not None:
                 raise AssertionError(
@@ -534,11 +540,11 @@ class Daemon:
     def signal(self, sig):
         os.kill(self.popen.pid, sig)
 
-    def wait_exit(self, timeout=15):
+    def wait_exit(self, timeout=PATIENCE):
         try:
             return self.popen.wait(timeout * SLACK)
         except subprocess.TimeoutExpired:
-            raise AssertionError("the daemon did not exit within %ss" % timeout)
+            raise Timeout("the daemon did not exit within %ss" % timeout)
 
     def pids(self):
         """Every live process that the daemon started, itself included."""
@@ -576,7 +582,7 @@ class Daemon:
 
     # -- talking to it
 
-    def connection(self, timeout=30, inet=None):
+    def connection(self, timeout=PATIENCE, inet=None):
         """A raw HTTP connection (http.client) to the daemon."""
         if inet if inet is not None else not self.unix:
             return http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
@@ -592,7 +598,7 @@ class Daemon:
             s.connect(self.sock)
         return s
 
-    def proxy(self, auth=None, timeout=60, inet=None, **kw):
+    def proxy(self, auth=None, timeout=PATIENCE, inet=None, **kw):
         return xmlrpc.client.ServerProxy(
             "http://localhost/RPC2",
             transport=_Transport(lambda: self.connection(timeout, inet), auth or self.auth),
@@ -632,7 +638,7 @@ class Daemon:
             raise xmlrpc.client.ProtocolError("/RPC2", status, "", headers)
         return xmlrpc.client.loads(data)[0][0]
 
-    def ctl(self, *args, stdin=None, conf=True, timeout=60, env=None):
+    def ctl(self, *args, stdin=None, conf=True, timeout=PATIENCE, env=None):
         """Run the control command; returns a Result."""
         argv = list(SUPERVISORCTL)
         if conf:
@@ -653,7 +659,7 @@ class Daemon:
         except subprocess.TimeoutExpired:
             p.kill()
             out, err = p.communicate()
-            raise AssertionError("ctl %r did not finish: out=%r err=%r" % (args, out, err))
+            raise Timeout("ctl %r did not finish: out=%r err=%r" % (args, out, err))
         return Result(p.returncode, out.decode("utf-8", "replace"), err.decode("utf-8", "replace"))
 
     def ctl_start(self, *args):
@@ -694,7 +700,7 @@ class Daemon:
         while pid and mine and image(pid) == mine and time.monotonic() < deadline:
             time.sleep(0.005)
 
-    def wait_state(self, name, states, timeout=12):
+    def wait_state(self, name, states, timeout=PATIENCE):
         """Wait for a state (or one of several); returns the process info."""
         if isinstance(states, str):
             states = [states]
@@ -706,12 +712,12 @@ class Daemon:
 
         try:
             wait_until(there, timeout, 0.05, "%s to be %s" % (name, "/".join(states)))
-        except AssertionError as e:
-            raise AssertionError("%s; last seen: %r" % (e, last))
+        except Timeout as e:
+            raise Timeout("%s; last seen: %r" % (e, last))
         self.settle(last["pid"])
         return dict(last)
 
-    def wait_all(self, state="RUNNING", timeout=15):
+    def wait_all(self, state="RUNNING", timeout=PATIENCE):
         wait_until(
             lambda: all(i["statename"] == state for i in self.rpc.getAllProcessInfo()),
             timeout,
@@ -721,7 +727,7 @@ class Daemon:
         for info in self.rpc.getAllProcessInfo():
             self.settle(info["pid"])
 
-    def wait_file(self, name, contains="", timeout=10):
+    def wait_file(self, name, contains="", timeout=PATIENCE):
         path = self.path(name)
 
         def there():
@@ -732,14 +738,14 @@ class Daemon:
 
         try:
             wait_until(there, timeout, 0.04, "file")
-        except AssertionError:
-            raise AssertionError("timed out waiting for %r in %s, which has %r" % (contains, name, read(path)[-400:]))
+        except Timeout:
+            raise Timeout("timed out waiting for %r in %s, which has %r" % (contains, name, read(path)[-400:]))
         return read(path)
 
-    def wait_log(self, text, timeout=10):
+    def wait_log(self, text, timeout=PATIENCE):
         return self.wait_file(os.path.basename(self.log), text, timeout)
 
-    def probe(self, name, timeout=10):
+    def probe(self, name, timeout=PATIENCE):
         """The report of a probe.py child."""
         self.wait_file(name, timeout=timeout)
         return json.loads(self.read(name))
@@ -754,12 +760,12 @@ class Daemon:
                 pass
         return out
 
-    def wait_events(self, predicate, name="events", timeout=12):
+    def wait_events(self, predicate, name="events", timeout=PATIENCE):
         """Wait until predicate(list of events) is true; returns the list."""
         try:
             wait_until(lambda: predicate(self.events(name)), timeout, 0.05, "events")
-        except AssertionError:
-            raise AssertionError(
+        except Timeout:
+            raise Timeout(
                 "timed out; events so far: %r" % [(e["h"].get("eventname"), e["p"]) for e in self.events(name)]
             )
         return self.events(name)
@@ -775,14 +781,14 @@ def named(events, name):
     return [e for e in events if e["h"].get("eventname") == name]
 
 
-def read_line(popen, timeout=10):
+def read_line(popen, timeout=PATIENCE):
     """One line from the stdout of a running command, with a deadline."""
     fd, data = popen.stdout.fileno(), b""
     deadline = time.monotonic() + timeout * SLACK
     while not data.endswith(b"\n"):
         left = deadline - time.monotonic()
         if left <= 0 or not select.select([fd], [], [], left)[0]:
-            raise AssertionError("no line of output within %ss, only %r" % (timeout, data))
+            raise Timeout("no line of output within %ss, only %r" % (timeout, data))
         piece = os.read(fd, 1)
         if not piece:
             break
@@ -790,7 +796,7 @@ def read_line(popen, timeout=10):
     return data
 
 
-def run_daemon(d, args=(), timeout=15, conf=True, cwd=None):
+def run_daemon(d, args=(), timeout=PATIENCE, conf=True, cwd=None):
     """Run the target until it ends by itself (bad config, --help ...)."""
     argv = list(SUPERVISORD) + (["-n", "-c", d.conf] if conf else []) + list(args)
     p = subprocess.Popen(
@@ -831,7 +837,7 @@ def cases(**rows):
 class Case(unittest.TestCase):
     """Each test makes its own daemon with self.daemon(...)."""
 
-    heavy = False  # True: run alone at the end
+    heavy = False  # True: the tests load the machine, so no test with tight timing runs beside them
     maxDiff = 2000
 
     def __init_subclass__(cls, **kw):
