@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/testutil/planttest"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 // TestSimulationApps runs the Apps scenario. With -seeds 1, it prints the transcript.
@@ -17,7 +18,7 @@ func TestSimulationApps(t *testing.T) {
 		if err != nil {
 			t.Errorf("-seeds 1 -first %d: %v", s.Seed, err)
 		}
-		if t.Failed() && testing.Short() {
+		if t.Failed() && storytest.IsBrief() {
 			return
 		}
 	}

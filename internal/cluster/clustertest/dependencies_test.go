@@ -21,7 +21,7 @@ func TestSimulationNeeds(t *testing.T) {
 		}
 		sim := Dependencies{Seed: *first + n, Quiet: true}.Faulty()
 		if _, err := sim.Run(); err != nil {
-			t.Fatalf("-run Needs -seeds 1 -first %d, with faults: %v\n%s", sim.Seed, err, sim.Shrink())
+			t.Fatalf("-run Needs -seeds 1 -first %d, with faults: %v\n%s", sim.Seed, err, shrink(sim))
 		}
 	}
 }
@@ -41,7 +41,7 @@ func TestNeedsAgain(t *testing.T) {
 	} {
 		sim := Dependencies{Seed: seed, Quiet: true}.Faulty()
 		if _, err := sim.Run(); err != nil {
-			t.Errorf("%s: %v\n%s", what, err, sim.Shrink())
+			t.Errorf("%s: %v\n%s", what, err, shrink(sim))
 		}
 	}
 }

@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/testutil/planttest"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 // TestSimulationReplicas runs the Replicas scenario. With -seeds 1, it prints the transcript.
 func TestSimulationReplicas(t *testing.T) {
 	t.Parallel()
 	maxFailures := 10
-	if testing.Short() {
+	if storytest.IsBrief() {
 		maxFailures = 1
 	}
 	failures := 0
@@ -42,7 +43,7 @@ func TestReplicasAgain(t *testing.T) {
 }
 
 func TestReplicaStoriesAreDeterministic(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range uint64(storytest.Count(10)) {
 		s := Replicas{Seed: seed, Rules: simRules(t)}
 		first, _ := s.Run()
 		second, _ := s.Run()

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -23,6 +24,7 @@ var (
 // TestMain makes garbage collection less frequent, because the simulations allocate a lot but retain little.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(800)
+	storytest.ParseFlags(seeds)
 	os.Exit(m.Run())
 }
 
@@ -105,9 +107,9 @@ func TestSimulationAgain(t *testing.T) {
 	}
 }
 
-// shrink returns the reduced form of a failing scenario, or "" if -short is set.
+// shrink returns the reduced form of a failing scenario, or "" if -brief is set.
 func shrink(sim Sim) string {
-	if testing.Short() {
+	if storytest.IsBrief() {
 		return ""
 	}
 	return sim.Shrink()
@@ -129,7 +131,7 @@ func TestReplay(t *testing.T) {
 
 // TestSameSeedSameTranscript checks that the simulation is deterministic, by running some seeds twice.
 func TestSameSeedSameTranscript(t *testing.T) {
-	for s := uint64(1); s <= 20; s++ {
+	for s := uint64(1); s <= uint64(storytest.Count(20)); s++ {
 		sim := newSim(t, 5*int(s%2), s)
 		sim.Quiet = false
 		first, _ := sim.Run()
@@ -143,7 +145,7 @@ func TestSameSeedSameTranscript(t *testing.T) {
 // TestUpgradesChangeNothing checks that repeatedly saving and restoring the cores does not change the
 // transcript.
 func TestUpgradesChangeNothing(t *testing.T) {
-	for s := uint64(1); s <= 50; s++ {
+	for s := uint64(1); s <= uint64(storytest.Count(50)); s++ {
 		sim := newSim(t, 5*int(s%2), s)
 		sim.Quiet = false
 		without, _ := sim.Run()

@@ -8,12 +8,18 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/testutil/planttest"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 var (
 	seeds = flag.Int("seeds", 500, "how many stories TestSimulation plays")
 	first = flag.Uint64("first", 1, "the seed of the first story")
 )
+
+func TestMain(m *testing.M) {
+	storytest.ParseFlags(seeds)
+	m.Run()
+}
 
 // TestSimulation runs random scenarios with all kinds of faults. A process must never run on two nodes at once,
 // and one node must run it after the faults have ended.

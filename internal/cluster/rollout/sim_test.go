@@ -8,12 +8,18 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/testutil/planttest"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 var (
 	seeds = flag.Int("seeds", 1000, "how many stories TestSimulation plays")
 	first = flag.Uint64("first", 1, "the seed of the first story")
 )
+
+func TestMain(m *testing.M) {
+	storytest.ParseFlags(seeds)
+	m.Run()
+}
 
 // TestSimulation runs roll-outs while nodes crash, the network is partitioned and several users act at once.
 // After all faults are repaired, the nodes must agree.

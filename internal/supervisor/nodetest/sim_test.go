@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"runtime/debug"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 var (
@@ -15,12 +17,12 @@ var (
 	seed  = flag.Uint64("seed", 0, "replay this one story, with its transcript")
 )
 
-// TestSimulation plays random scenarios. Unless -short is set, a failure is reported with a minimized scenario.
+// TestSimulation plays random scenarios. Unless -brief is set, a failure is reported with a minimized scenario.
 func TestSimulation(t *testing.T) {
 	for n := range uint64(*seeds) {
 		s := generateScenario(*first + n)
 		if violation, _ := s.play(t, true); violation != "" {
-			if testing.Short() {
+			if storytest.IsBrief() {
 				t.Fatalf("-seed %d: %s", *first+n, violation)
 			}
 			t.Fatalf("-seed %d: %s\n%s", *first+n, violation, s.shrink(t))
@@ -45,6 +47,7 @@ func TestReplay(t *testing.T) {
 func TestMain(m *testing.M) {
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(400)
+	storytest.ParseFlags(seeds)
 	os.Exit(m.Run())
 }
 

@@ -51,8 +51,9 @@ func Find(t *testing.T, bugs []Bug) {
 }
 
 func (b Bug) runSimulation(t *testing.T, root string) {
-	args := []string{"test", "-count=1", "-vet=off", "-timeout=30m", "-overlay", b.writeOverlay(t, root),
-		"-run", "^" + orDefault(b.Test, "TestSimulation") + "$", "-short", "-first", orDefault(b.First, "1"), "-seeds",
+	args := []string{"test", "-count=1", "-vet=off", "-ldflags=-s -w", "-timeout=30m",
+		"-overlay", b.writeOverlay(t, root),
+		"-run", "^" + orDefault(b.Test, "TestSimulation") + "$", "-brief", "-first", orDefault(b.First, "1"), "-seeds",
 		orDefault(b.Seeds, "1000")}
 	out, err := exec.Command("go", args...).CombinedOutput()
 	switch found := violationPattern.FindSubmatch(out); {
