@@ -1,1 +1,1 @@
-"""The implementation of test/run: jobs finds the tests, execute runs them, and main prints the results."""
+"""The implementation of test/run: jobs finds the tests, schedule orders them, execute runs them, and main reports."""

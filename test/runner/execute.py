@@ -19,6 +19,9 @@ from .jobs import CONFORMANCE, ROOT, WORKER, Job, Kind, python_for
 # A case exits with this status if it cannot be tried on this machine. The convention is that of Automake.
 EXIT_SKIPPED = 77
 
+# A case exits with this status, 75, if it timed out or could not be set up.
+EXIT_RETRYABLE = os.EX_TEMPFAIL
+
 # This prefix gives a command a network of its own. Tests listen on fixed ports below 50000, so the kernel must take
 # the local ports of clients from above.
 ISOLATE = [
@@ -39,6 +42,7 @@ class Result:
     id: str
     outcome: Literal["passed", "failed", "skipped"]
     text: str = ""  # what a case printed, the traceback of a failure, or the reason for a skip
+    retryable: bool = False  # whether the test failed without a verdict: it timed out or could not be set up
 
 
 def can_isolate() -> bool:
@@ -62,11 +66,17 @@ def run_case(job: Job, prefix: list[str]) -> Result:
         if not (os.geteuid() == 0 if need == "root" else shutil.which(need)):
             return Result(job.file, "skipped", f"needs {need}")
 
+    command = [str(job.path)]
+    if job.path.suffix == ".py":
+        interpreter = source.partition("\n")[0].removeprefix("#!").split()
+        command = [*interpreter, str(WORKER), "case", *command]
     with tempfile.TemporaryDirectory(prefix="case-", ignore_cleanup_errors=True) as folder:
         os.chmod(folder, 0o755)  # Some cases run programs as other users.
         variables = {"TMPDIR": folder, "CONFORMANCE": str(CONFORMANCE)}
-        status, output = run_process([*prefix, str(job.path)], variables, job.timeout)
-    return Result(job.file, "passed" if status == 0 else "skipped" if status == EXIT_SKIPPED else "failed", output)
+        status, output = run_process([*prefix, *command], variables, job.timeout)
+    if status in (0, EXIT_SKIPPED):
+        return Result(job.file, "passed" if status == 0 else "skipped", output)
+    return Result(job.file, "failed", output, retryable=status in (None, EXIT_RETRYABLE))
 
 
 def run_tests(job: Job, prefix: list[str]) -> list[Result]:
@@ -77,19 +87,25 @@ def run_tests(job: Job, prefix: list[str]) -> list[Result]:
 
     results: dict[str, Result] = {}
     for row in rows:
-        result = Result(f"{job.file}::{row['name']}", row["outcome"], row["text"])
+        result = Result(f"{job.file}::{row['name']}", row["outcome"], row["text"], row["retryable"])
         counts = result.outcome == "failed" or not row["is_fixture"]
         if counts and (result.id not in results or results[result.id].outcome != "failed"):
             results[result.id] = result
+        elif result.outcome == "failed":
+            # Subtests and cleanups can fail a test several times. One wrong result among them is final.
+            first = results[result.id]
+            text = f"{first.text}\n{result.text}"
+            results[result.id] = Result(result.id, "failed", text, first.retryable and result.retryable)
 
     # A test has no result of its own if a fixture skipped it or failed, or if the worker ended early.
     skips = [row["text"] for row in rows if row["is_fixture"] and row["outcome"] == "skipped"]
     failed = status != 0 or any(result.outcome == "failed" for result in results.values())
+    retryable = status is None or (status == 0 and any(row["is_fixture"] and row["retryable"] for row in rows))
     for test in job.ids:
         if skips and not failed:
             results.setdefault(test, Result(test, "skipped", skips[0]))
         else:
-            results.setdefault(test, Result(test, "failed", f"the test did not run to its end\n{output}"))
+            results.setdefault(test, Result(test, "failed", f"the test did not run to its end\n{output}", retryable))
     if status != 0 and not any(result.outcome == "failed" for result in results.values()):
         results[job.file] = Result(job.file, "failed", f"the worker failed after its last test\n{output}")
     return list(results.values())

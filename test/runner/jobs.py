@@ -21,7 +21,6 @@ BATCH = 3
 
 class Kind(enum.Enum):
     DAEMON = enum.auto()  # some tests of one class, which use a single daemon at a time
-    HEAVY = enum.auto()  # the same, for a class that puts load on the machine
     CLUSTER = enum.auto()  # the tests of one file, which may share a cluster and depend on their order
     CASE = enum.auto()  # a script
 
@@ -31,6 +30,7 @@ class Job:
     kind: Kind
     path: Path
     tests: tuple[str, ...] = ()  # "Class.method"; a case has none
+    heavy: bool = False  # whether the job puts load on the machine
 
     @property
     def file(self) -> str:
@@ -42,7 +42,13 @@ class Job:
 
     @property
     def timeout(self) -> int:
-        return {Kind.CASE: 240, Kind.CLUSTER: 900}.get(self.kind, 120 + 30 * len(self.tests))
+        return {Kind.CASE: 240, Kind.CLUSTER: 900}.get(self.kind, 120 + 60 * len(self.tests))
+
+    @property
+    def weight(self) -> int:
+        """Returns N of a line "# weight: N", which is roughly the duration in tens of seconds."""
+        found = re.search(r"^# weight: (\d+)", self.path.read_text(), re.MULTILINE)
+        return int(found[1]) if found else {Kind.CLUSTER: 3}.get(self.kind, 0)
 
 
 def python_for(path: Path) -> str:
@@ -67,10 +73,9 @@ def is_cluster_suite(path: Path) -> bool:
     return path.parent.name.startswith("cluster")
 
 
-def weight(path: Path) -> int:
-    """Returns N of a line "# weight: N". Files that take long have a high weight and start first."""
-    found = re.search(r"^# weight: (\d+)", path.read_text(), re.MULTILINE)
-    return int(found[1]) if found else 0
+def case_job(path: Path) -> Job:
+    """Returns the job of a case. A line "# heavy" marks a case that keeps a core busy."""
+    return Job(Kind.CASE, path, heavy="# heavy" in path.read_text().splitlines())
 
 
 def find_jobs(paths: list[Path], keyword: str) -> list[Job]:
@@ -84,7 +89,7 @@ def find_jobs(paths: list[Path], keyword: str) -> list[Job]:
     def select(files: list[Path]) -> list[Path]:
         return [file for file in files if any(file.is_relative_to(path) for path in paths)]
 
-    case_jobs = [Job(Kind.CASE, file) for file in select(cases)]
+    case_jobs = [case_job(file) for file in select(cases)]
     return suite_jobs(select(suites), keyword) + [job for job in case_jobs if keyword in job.file]
 
 
@@ -95,7 +100,7 @@ def suite_jobs(files: list[Path], keyword: str) -> list[Job]:
         classes = json.load(output)
 
     jobs = []
-    for file in sorted(files, key=weight, reverse=True):
+    for file in files:
         for cls in classes[str(file)]:
             cls["tests"] = [test for test in cls["tests"] if keyword in f"{file.relative_to(ROOT)}::{test}"]
         selected = [cls for cls in classes[str(file)] if cls["tests"]]
@@ -103,7 +108,7 @@ def suite_jobs(files: list[Path], keyword: str) -> list[Job]:
             jobs.append(Job(Kind.CLUSTER, file, tuple(test for cls in selected for test in cls["tests"])))
             continue
         for cls in selected:
-            kind, tests = Kind.HEAVY if cls["heavy"] else Kind.DAEMON, tuple(cls["tests"])
+            tests = tuple(cls["tests"])
             size = len(tests) if cls["shares_daemon"] else BATCH
-            jobs += [Job(kind, file, tests[i : i + size]) for i in range(0, len(tests), size)]
+            jobs += [Job(Kind.DAEMON, file, tests[i : i + size], cls["heavy"]) for i in range(0, len(tests), size)]
     return jobs

@@ -10,11 +10,12 @@ import sys
 import textwrap
 import time
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor, as_completed
+from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from pathlib import Path
 
 from .execute import Result, can_isolate, cancelled, run_job
 from .jobs import CASES, CONFORMANCE, ROOT, Job, Kind, can_import, find_jobs
+from .schedule import Limits, start_order
 
 # If more jobs than this fail, the load of the machine is not the cause, and --retry does not run them again.
 MAX_RETRIES = 20
@@ -29,11 +30,11 @@ def parse_arguments() -> argparse.Namespace:
     add = parser.add_argument
     add("paths", nargs="*", type=Path, metavar="PATH", help="files and folders to run (default: all suites and cases)")
     add("-k", dest="keyword", default="", help='run only the tests whose id, "FILE::Class.method", contains KEYWORD')
-    add("-j", dest="jobs", type=int, default=3, help="clusters or cases at once; twice as many daemons (default: 3)")
+    add("-j", dest="jobs", type=int, default=8, help="cases at once; the suites scale with it (default: 8)")
     add("-v", dest="verbose", action="store_true", help="print a line for each test")
     add("--list", action="store_true", help="print the ids of the tests, and run nothing")
     add("--peer", action="store_true", help="test the real Supervisor, and the real Supvisors if it is installed")
-    add("--retry", action="store_true", help="run what failed once more, alone; what passes then is named as flaky")
+    add("--retry", action="store_true", help="repeat once, alone, what timed out or could not be set up")
     arguments = parser.parse_args()
     if arguments.jobs < 1:
         parser.error("-j must be at least 1")
@@ -74,20 +75,28 @@ def has_failure(results: list[Result]) -> bool:
     return any(result.outcome == "failed" for result in results)
 
 
-def run_jobs(jobs: list[Job], parallel: int, isolate: bool, verbose: bool) -> dict[Job, list[Result]]:
+def may_retry(results: list[Result]) -> bool:
+    """Reports whether a job has failed without any wrong result."""
+    return has_failure(results) and all(result.retryable for result in results if result.outcome == "failed")
+
+
+def run_jobs(jobs: list[Job], limits: Limits, verbose: bool) -> dict[Job, list[Result]]:
     """Runs jobs in parallel. It prints each failure at once, and a line for each file when its last job ends."""
     results: dict[Job, list[Result]] = {}
     started: dict[Path, float] = {}
+    waiting = start_order(jobs)
+    running: dict[Future[list[Result]], Job] = {}
 
-    def run(job: Job) -> list[Result]:
-        started.setdefault(job.path, time.monotonic())
-        return run_job(job, isolate)
-
-    pool = ThreadPoolExecutor(parallel)
+    pool = ThreadPoolExecutor(limits.total)
     try:
-        futures = {pool.submit(run, job): job for job in jobs}
-        for future in as_completed(futures):
-            job = futures[future]
+        while waiting or running:
+            for job in list(waiting):
+                if limits.admits(job, list(running.values())):
+                    waiting.remove(job)
+                    started.setdefault(job.path, time.monotonic())
+                    running[pool.submit(run_job, job, limits.isolate)] = job
+            future = wait(running, return_when=FIRST_COMPLETED).done.pop()
+            job = running.pop(future)
             results[job] = future.result()
             for result in results[job]:
                 if result.outcome == "failed":
@@ -146,22 +155,17 @@ def run_all() -> int:
     isolate = not arguments.peer and can_isolate()
     if not isolate and any(job.kind is Kind.CASE for job in jobs):
         print("The cases share ports and run one at a time. With root and iproute2, each gets a network of its own.")
-    parallel = {
-        Kind.DAEMON: 2 * arguments.jobs,
-        Kind.HEAVY: min(2, arguments.jobs),
-        Kind.CLUSTER: arguments.jobs,
-        Kind.CASE: arguments.jobs if isolate else 1,
-    }
-    results: dict[Job, list[Result]] = {}
-    for kind, limit in parallel.items():
-        results |= run_jobs([job for job in jobs if job.kind is kind], limit, isolate, arguments.verbose)
+    results = run_jobs(jobs, Limits(arguments.jobs, isolate), arguments.verbose)
 
     flaky = []
-    failed = [job for job in results if has_failure(results[job])]
+    failed = [job for job in results if may_retry(results[job])]
     if arguments.retry and 0 < len(failed) <= MAX_RETRIES:
-        print("\nRunning what failed once more, alone.")
-        for job, again in run_jobs(failed, 1, isolate, arguments.verbose).items():
+        print("\nRunning what timed out or could not be set up once more, alone.")
+        for job, again in run_jobs(failed, Limits(1, isolate), arguments.verbose).items():
+            failures = {result.id for result in results[job] if result.outcome == "failed"}
             if not has_failure(again):
+                if failures <= {result.id for result in again if result.outcome == "skipped"}:
+                    continue  # A skip does not make up for a failure.
                 flaky += [result for result in results[job] if result.outcome == "failed"]
             results[job] = again
 
