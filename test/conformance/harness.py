@@ -105,6 +105,16 @@ def wait_until(predicate, timeout=PATIENCE, interval=0.05, what="condition"):
         time.sleep(interval)
 
 
+def wait_listening(port):
+    """Wait until a loopback port accepts connections."""
+
+    def accepts():
+        with socket.socket() as s:
+            return s.connect_ex(("127.0.0.1", port)) == 0
+
+    wait_until(accepts, what="port %d to accept connections" % port)
+
+
 def read(path, mode="r"):
     """File content; '' when the file does not exist."""
     try:

@@ -15,6 +15,6 @@ done
 cluster
 said=$("$SUPERVISORCTL" -s "unix://$d/1/s.sock" all_start_args web 5 2>&1) || wrong "$said"
 for i in 1 2; do
-	soon 10 at $i status web >/dev/null || wrong "web does not run on n$i, but the command said: $said"
+	soon at $i status web >/dev/null || timed_out "web does not run on n$i, but the command said: $said"
 done
 right "web runs on both nodes"

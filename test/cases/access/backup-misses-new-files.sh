@@ -13,6 +13,6 @@ add
 ctl update >/dev/null
 reach new RUNNING
 ctl backup "$d/b.tgz" >/dev/null
-tar tzf "$d/b.tgz" | grep -q old.conf || wrong "the case could not be tried: the backup has no configuration"
+tar tzf "$d/b.tgz" | grep -q old.conf || untried "the backup has no configuration"
 tar tzf "$d/b.tgz" | grep -q new.conf || wrong "the program new runs, and the backup does not have its file"
 right "the backup has the new file"

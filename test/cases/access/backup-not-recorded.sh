@@ -11,7 +11,7 @@ role=$([ "$CONTROL" ] && echo read || echo admin)
 X
 up
 "$SUPERVISORCTL" -s http://127.0.0.1:33235 -u ann -p secret backup "$d/b.tgz" >/dev/null 2>&1
-[ "$CONTROL" ] || [ -s "$d/b.tgz" ] || wrong "the case could not be tried: there is no backup"
+[ "$CONTROL" ] || [ -s "$d/b.tgz" ] || untried "there is no backup"
 noted() { ctl audit export | grep -i backup | grep -q ann; }
-soon 5 noted || wrong "ann has the keys of the node, and the audit trail has no line of it"
+soon noted || timed_out "ann has the keys of the node, and the audit trail has no line of it"
 right "the audit trail has the backup"

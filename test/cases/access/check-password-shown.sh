@@ -17,7 +17,7 @@ alive_failures=1
 alive_action=none
 X
 up
-soon 20 test -s "$d/told" || wrong "the case could not be tried: no notification came"
+soon test -s "$d/told" || untried "no notification came"
 found=
 ctl history | grep -q hunter2 && found+=" history"
 grep -q hunter2 "$d/told" && found+=" chat"

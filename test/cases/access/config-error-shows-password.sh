@@ -18,6 +18,6 @@ X
 up
 printf '%s\n' '[program:pay]' 'command=sleep 1000' "environment=DB_PASSWORD='hunter2%${CONTROL:+%}zz'" >"$d/conf.d/new.conf"
 guest() { "$SUPERVISORCTL" -s http://127.0.0.1:33223 -u guest -p guest "$@" 2>&1; }
-guest status web | grep -q web || wrong "the case could not be tried: guest cannot log in"
+guest status web | grep -q web || untried "guest cannot log in"
 guest plan | grep -q hunter2 && wrong "a reader of web alone gets from plan: $(guest plan | grep hunter2 | sed 's/.*environment: //')"
 right "plan shows no password"

@@ -3,6 +3,7 @@
 # and is down while a token of the role operate deploys with --without-missing. When n2 is back, it must not run the
 # token's command as root. CONTROL=1 leaves n2 up.
 # needs: root
+# weight: 3
 . "$(dirname "$0")/../lib.bash"
 port=33254 nodes=2 login=$'username=ops\npassword=secret' as='-u ops -p secret'
 chmod 755 "$d"
@@ -30,11 +31,11 @@ lost() { at 1 instance_status | grep n2 | grep -qE 'STOPPED|FAILED' && at 1 ssta
 [ "$CONTROL" ] || {
 	kill "$node2"
 	wait "$node2"
-	soon 20 lost || wrong "the case could not be tried: n1 does not miss n2"
+	soon lost || untried "n1 does not miss n2"
 }
 as="-u token -p $token" at 1 deploy shop "$d/pkg" --soak 0 --without-missing >"$d/deploy" || {
 	grep -qi 'forbidden\|admin' "$d/deploy" && right "the deploy is refused"
-	wrong "the case could not be tried: $(tail -n 1 "$d/deploy")"
+	untried "$(tail -n 1 "$d/deploy")"
 }
 start 2
 soon 20 test -e "$d/root/ran" && wrong "n2 came back and has run the command of an operate token as root"

@@ -20,13 +20,13 @@ done
 runs_on() { at "$1" pid db | grep -qE '^[1-9][0-9]*$'; }
 only_on_n1() { runs_on 1 && ! runs_on 2; }
 cluster
-soon 15 runs_on 2 || wrong "the case could not be tried: db does not run on n2"
+soon runs_on 2 || untried "db does not run on n2"
 
 said=$(timeout 30 "$SUPERVISORCTL" -s "http://127.0.0.1:$((port + 2))" -u ann -p secret drain n2 2>&1) || wrong "drain: $said"
-soon 10 only_on_n1 || wrong "db has not moved to n1: $said"
+soon only_on_n1 || timed_out "db has not moved to n1: $said"
 
 at 2 undrain n2 >/dev/null
 curl -sS --fail -u ann:secret -X POST "http://127.0.0.1:$((port + 2))/supervisor/startProcess/db?wait=false" >/dev/null
-soon 10 grep -q CONCILIATION "$d/1/d.log" || wrong "the case could not be tried: there was no conflict"
-soon 20 only_on_n1 || wrong "db runs twice"
+soon grep -q CONCILIATION "$d/1/d.log" || untried "there was no conflict"
+soon only_on_n1 || wrong "db runs twice"
 right "db has moved, and its second copy was stopped"

@@ -16,6 +16,6 @@ X
 chmod 600 "$d/s.conf"
 up
 nobody() { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }
-nobody true || wrong "the case could not be tried: no setpriv"
+nobody true || untried "no setpriv"
 nobody curl -s -X POST http://127.0.0.1:33236/ops/backup | tar xzO 2>/dev/null | grep -aq hunter2 && wrong "nobody has the configuration of mode 0600, with its passwords, without any login"
 right "nobody does not get the configuration"

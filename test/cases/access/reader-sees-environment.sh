@@ -26,6 +26,6 @@ X
 up
 reach web RUNNING
 get() { curl -s -u guest:guest "http://127.0.0.1:33227$1"; }
-get /v2/applications/state | grep -q web || wrong "the case could not be tried: $(get /v2/applications/state)"
+get /v2/applications/state | grep -q web || untried "$(get /v2/applications/state)"
 get /v1/apps/7 | grep -q hunter2 && wrong "a reader gets DATABASE_URL with its password from GET /v1/apps/7"
 right "a reader gets no password"

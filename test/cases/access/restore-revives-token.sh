@@ -16,7 +16,7 @@ ctl token revoke leaked >/dev/null
 [ "$CONTROL" ] && ctl backup "$d/b.tgz" >/dev/null
 kill $pid
 wait $pid
-"$SUPERVISORD" restore "$d/b.tgz" -c "$d/s.conf" >"$d/restore" 2>&1 || wrong "the case could not be tried: $(head -n 1 "$d/restore")"
+"$SUPERVISORD" restore "$d/b.tgz" -c "$d/s.conf" >"$d/restore" 2>&1 || untried "$(head -n 1 "$d/restore")"
 grep -qi token "$d/restore" && right "restore tells of tokens"
 up
 status=$(curl -s -o /dev/null -w '%{http_code}' -H "Authorization: Bearer $token" http://127.0.0.1:33252/supervisor/getState)

@@ -34,7 +34,7 @@ up
 token=$(ctl token create ci --role operate --programs shop)
 ci() { "$SUPERVISORCTL" -s http://127.0.0.1:33220 -u token -p "$token" "$@" 2>&1; }
 ci deploy shop "$d/pkg" --soak 1 >"$d/deploy"
-grep -q 'release 1' "$d/deploy" || wrong "the case could not be tried: $(tail -n 1 "$d/deploy")"
+grep -q 'release 1' "$d/deploy" || untried "$(tail -n 1 "$d/deploy")"
 ci tail shop | grep -q only-for-root && wrong "the token reads a file that only root may read"
 [ "$(cat "$d/root/file")" = KEY=only-for-root ] || wrong "the token has changed a file of root"
 right "the file of root is neither read nor changed"

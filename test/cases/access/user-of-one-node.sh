@@ -17,7 +17,7 @@ X
 done
 cluster
 runs() { at 2 status db | grep -q RUNNING; }
-soon 10 runs || wrong "the case could not be tried: db does not run"
+soon runs || untried "db does not run"
 as="-u alice -p alicespassword$CONTROL" at 1 stop --nodes n2 db >/dev/null
 runs || wrong "alice, who has no login on n2, has stopped db there"
 right "db runs on"

@@ -20,7 +20,7 @@ chmod 600 "$d/1/s.conf"
 ann() { as="-u ann -p annspassword" at 1 "$@"; }
 runs() { ann status db | grep -q RUNNING; }
 start 1
-soon 15 runs || wrong "the case could not be tried: $(tail -n 1 "$d/1/out")"
+soon runs || untried "$(tail -n 1 "$d/1/out")"
 start 2
 stops() {
 	at 2 stop --nodes n1 db

@@ -13,6 +13,6 @@ command=false
 startretries=0
 X
 up
-soon 20 grep -q notify:chat "$d/d.log" || wrong "the case could not be tried: the log says nothing of the failure"
+soon grep -q notify:chat "$d/d.log" || untried "the log says nothing of the failure"
 grep -q hunter2 "$d/d.log" && wrong "the log has: $(grep -m 1 hunter2 "$d/d.log" | cut -c25-)"
 right "the log has no secret"

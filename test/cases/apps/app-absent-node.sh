@@ -21,7 +21,7 @@ must 0 ship 1 v2
 grep -q 'n3.*left out' <<<"$said" || wrong "deploy does not name the absent node: $said"
 mark
 boot 3
-await 30 "n3 does not catch up" on web "n1 n2 n3"
+await "n3 does not catch up" on web "n1 n2 n3"
 now "n3 runs the old version" all_have web SUPERVISOR_RELEASE 2
 [ "$(cat "$d"/3/*.apps/shop/current/token)" = tiger ] || wrong "prepare has run without the secret"
 off 3
@@ -29,6 +29,6 @@ must 0 sv 2 undeploy shop --yes
 now "undeploy ended with 0, but web runs" named web ''
 mark
 boot 3
-await 30 "n3 keeps its versions" eval "[ -z \"\$(ls $d/3/*.apps/shop/releases)\" ]"
+await "n3 keeps its versions" eval "[ -z \"\$(ls $d/3/*.apps/shop/releases)\" ]"
 ! seen begin || wrong "n3 has started the removed app"
 right "an absent node is left out, and catches up"

@@ -26,12 +26,12 @@ bare
 	ship 2 v1 >"$d/deploy.out" 2>&1
 	echo $? >"$d/deploy.end"
 } &
-soon 20 eval "grep -q 'fetching 42 packages' $d/deploy.out || [ -s $d/deploy.end ]"
+soon eval "grep -q 'fetching 42 packages' $d/deploy.out || [ -s $d/deploy.end ]"
 grep -q 'fetching 42 packages' "$d/deploy.out" && [ ! -e "$d/deploy.end" ] || wrong "deploy does not show the output of prepare while it runs: $(tail -n 1 "$d/deploy.out")"
 touch "$d/flags/go"
-await 40 "the first deploy does not end with 0" grep -qx 0 "$d/deploy.end"
+await "the first deploy does not end with 0" grep -qx 0 "$d/deploy.end"
 steps() { [ "$(grep " $1 " "$d/flags/steps" | paste -sd,)" = "$(printf "%s $1 orders $2 %s\n" prepare 0 prepare 0 prepare 0 migrate 0 after 3 | paste -sd,)" ]; }
-soon 10 steps v1 1 || wrong "the steps, with version, variable, number and replicas up, were: $(paste -sd, "$d/flags/steps")"
+soon steps v1 1 || wrong "the steps, with version, variable, number and replicas up, were: $(paste -sd, "$d/flags/steps")"
 must '0|1' ship 1 v2
 grep -qE 'the cache is not warm|\bafter\b' <<<"$said" || wrong "deploy does not report that the command 'after' has failed"
 now "the steps of the second deploy are not right" steps v2 2

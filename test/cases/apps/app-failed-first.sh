@@ -36,6 +36,6 @@ sleep 3
 ! seen 'begin|job' || wrong "the failed first version starts after a restart of the nodes"
 must 0 ship 2 v2
 now "the mended version does not run" eval 'runs web 2 v2 && runs worker 3 v2'
-await 15 "its job does not run" seen job tick
+await "its job does not run" seen job tick
 once '(web|worker)'
 right "a failed first version leaves nothing, and the next one works"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The first example of docs/apps.md, on three nodes that have nothing but fleet=true. Only the user and the port are others, and gunicorn is a probe.
 # needs: curl
+# weight: 3
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=3
@@ -67,6 +68,6 @@ grep -qx 'v1 shell HELLO' <<<"$said" || wrong "run printed: $said"
 [ ! -e "$d/flags/reported" ] || [[ $(date +%H%M) == 030[0-2] ]] || wrong "the nightly job has run at a deploy"
 m=$(master)
 off "$m"
-await 25 "after the loss of the Master, five do not serve" serves 5 v1
+await "after the loss of the Master, five do not serve" serves 5 v1
 once
 right "deploy, apps, scale, deploy, rollback, run and a failover, from one file"

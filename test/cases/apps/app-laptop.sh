@@ -40,8 +40,8 @@ grep -q shop-2.tgz <<<"$said" || wrong "releases does not list the archive"
 rm -r "$d"/v[12]
 off 1
 form
-await 15 "after a power cut, the app does not start by itself" runs web 1 v2
-await 10 "apps does not say version 2" told 1 'shop["version"] == 2 and shop["state"] == "ok"'
+await "after a power cut, the app does not start by itself" runs web 1 v2
+await "apps does not say version 2" told 1 'shop["version"] == 2 and shop["state"] == "ok"'
 now "apps is not what runs" honest 1
 once
 right "a folder and an archive run on one daemon, in their own folder and environment"

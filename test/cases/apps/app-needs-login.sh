@@ -20,7 +20,7 @@ use() {
 	local before
 	before=$(records)
 	must 0 sock 1 "$@"
-	soon 5 recorded "$before" || wrong "the history or the audit trail has no record of $1"
+	soon recorded "$before" || timed_out "the history or the audit trail has no record of $1"
 }
 use deploy "$d/v1" --soak 1
 now "v1 does not run" runs web 1 v1

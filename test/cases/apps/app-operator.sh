@@ -27,7 +27,7 @@ by() {
 }
 # shellcheck disable=SC2086 # The variable holds several words.
 put() { printf hush | sock "$1" $as secret set shop TOKEN; }
-await 10 "the case could not be tried: the token does not reach n2" by "$guest" sv 2 pid
+await "the case could not be tried: the token does not reach n2" by "$guest" sv 2 pid
 must 1 by "$ci" ship 1 v1
 ! seen begin || wrong "an operator has deployed the first version"
 must 0 ship 1 v1

@@ -48,6 +48,6 @@ must 0 ship 3 v3
 rolled deploy v3
 now "the proxy runs on although its section has changed" all_have proxy arg_say changed
 must 0 sv 1 start shop:worker_0
-await 5 "the stopped worker does not start with the version in use" runs worker 2 v3
+await "the stopped worker does not start with the version in use" runs worker 2 v3
 once
 right "one replica at a time, each on its node; the stopped one and the proxy were left alone"

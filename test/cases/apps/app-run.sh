@@ -33,9 +33,9 @@ must '[1-9][0-9]*' there ./bin/missing </dev/null
 # shellcheck disable=SC2086 # The variable holds several words.
 "$SUPERVISORCTL" -s "http://127.0.0.1:$((port + 1))" $as run shop:web --nodes n2 -- ./bin/task >"$d/stdout" 2>&1 </dev/null &
 client=$!
-await 15 "the task does not start" test -s "$d/flags/task"
+await "the task does not start" test -s "$d/flags/task"
 kill -TERM $client
-await 15 "the client does not end after SIGTERM" dead $client
+await "the client does not end after SIGTERM" dead $client
 wait $client
 status=$?
 [ $status = 5 ] && grep -q cleaned "$d/stdout" || wrong "SIGTERM does not reach the command: status $status, output '$(<"$d/stdout")'"

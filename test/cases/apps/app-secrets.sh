@@ -45,7 +45,7 @@ for n in 1 2 3; do
 	done
 done
 must 0 sv 2 restart shop:web
-await 5 "web does not run again" runs web 3
+await "web does not run again" runs web 3
 now "after a restart, not all replicas have the new password" all_have web DB_PASSWORD lion-4Rw
 for p in $(pid_of web); do ! fact "$p" TLS_KEY >/dev/null || wrong "a removed secret is still passed"; done
 right "secrets reach programs and commands unchanged, and nothing shows them"

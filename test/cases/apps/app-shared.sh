@@ -34,7 +34,7 @@ for r in web_0 web_1; do
 	now "after three deploys, $r does not see what it has written" intact "$(folder $r)" $r
 	[ "$(cat "$(folder $r)/config/other.ini")" = v4 ] || wrong "a file beside the shared one is not that of the new version"
 done
-await 10 "keep=0 has not removed the first version" test ! -e "${paths[0]}/releases/1"
+await "keep=0 has not removed the first version" test ! -e "${paths[0]}/releases/1"
 must 0 sv 1 rollback shop
 now "after rollback, web_0 does not see what it has written" intact "$(folder web_0)" web_0
 must 0 sv 1 undeploy shop --yes

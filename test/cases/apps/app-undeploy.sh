@@ -30,13 +30,13 @@ now "undeploy without --yes has stopped something" kept "$before"
 must 0 sv 3 undeploy shop --yes
 now "undeploy ended with 0, but web runs" runs web 0
 now "undeploy has restarted the other app" kept "$blog"
-for f in $folders; do await 10 "the version ${f#"$d"/} is still there" test ! -e "$f"; done
-await 10 "a node still has the secret on its disk" eval "! grep -rqs tiger-7Qx $d/[123]"
+for f in $folders; do await "the version ${f#"$d"/} is still there" test ! -e "$f"; done
+await "a node still has the secret on its disk" eval "! grep -rqs tiger-7Qx $d/[123]"
 now "apps still lists shop" told 1 '[a["name"] for a in apps] == ["blog"]'
 mark
 off 1 2 3
 form
-await 20 "blog does not start after a power cut" runs pages 3
+await "blog does not start after a power cut" runs pages 3
 sleep 2
 ! seen begin web || wrong "shop is back after a power cut"
 must 0 ship 1 v2

@@ -10,5 +10,5 @@ must 0 ship 1 v1 --soak 0
 must 0 sv 1 token create blog --role operate --programs 'blog:*'
 ! warns || wrong "doctor warns although only admins may deploy the app"
 must 0 sv 1 token create ci --role operate --programs 'shop:*'
-await 10 "doctor does not warn" warns
+await "doctor does not warn" warns
 right "doctor says when the limits of an operator do not protect the host"

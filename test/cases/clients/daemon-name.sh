@@ -1,21 +1,19 @@
 #!/bin/bash
 # After it has detached itself the daemon is found by its name, as init scripts, check_procs -C, pgrep, pidof and
 # killall do.
-D=$(mktemp -d)
-trap 'rm -rf $D' EXIT
-cat >"$D"/s.conf <<C
+. "$(dirname "$0")/../lib.bash"
+cat >"$d"/s.conf <<C
 [supervisord]
-logfile=$D/log
-pidfile=$D/pid
-childlogdir=$D
+logfile=$d/log
+pidfile=$d/pid
+childlogdir=$d
 C
-ln -s "$SUPERVISORD" "$D"/supervisord
-"$D/supervisord" -c "$D"/s.conf >/dev/null 2>&1
-sleep 2
-p=$(cat "$D"/pid)
+ln -s "$SUPERVISORD" "$d"/supervisord
+"$d/supervisord" -c "$d"/s.conf >/dev/null 2>&1
+soon test -s "$d/pid" || untried "the daemon writes no pid file"
+p=$(cat "$d"/pid)
 c=$(cat /proc/"$p"/comm)
 kill "$p"
-while [ -d /proc/"$p" ]; do sleep .1; done
 [ "$c" = supervisord ] && {
 	echo "right: the daemon's name is supervisord"
 	exit 0

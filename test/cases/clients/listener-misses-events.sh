@@ -1,6 +1,7 @@
 #!/bin/bash
 # An event listener follows all programs, and the daemon is upgraded in place some times. The listener should get every
 # event, in the right order: RUNNING, EXITED, STARTING and so on.
+# heavy
 . "$(dirname "$0")/../lib.bash"
 cat >"$d/listen.py" <<'X'
 import sys
@@ -35,7 +36,7 @@ buffer_size=100000
 priority=1000
 X
 up
-soon 10 test -s "$d/heard"
+soon test -s "$d/heard"
 sleep 1
 for i in $(seq 7); do
 	ctl upgrade >/dev/null

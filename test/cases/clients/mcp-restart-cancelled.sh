@@ -15,11 +15,11 @@ mkfifo "$d/in"
 "$SUPERVISORCTL" -c "$d/s.conf" mcp --allow-actions <"$d/in" >"$d/answers" 2>&1 &
 exec 7>"$d/in"
 echo '{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"2025-06-18","capabilities":{},"clientInfo":{"name":"case","version":"1"}}}' >&7
-soon 15 grep -q serverInfo "$d/answers" || wrong "the case could not be tried: the server does not answer"
+soon grep -q serverInfo "$d/answers" || untried "the server does not answer"
 echo '{"jsonrpc":"2.0","method":"notifications/initialized"}' >&7
 echo '{"jsonrpc":"2.0","id":2,"method":"tools/call","params":{"name":"restart","arguments":{"names":["worker"]}}}' >&7
 reach worker STOPPING
 [ -n "$CONTROL" ] || echo '{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":2,"reason":"timed out"}}' >&7
 again() { is worker RUNNING && [ "$(ctl pid worker)" != "$before" ]; }
-soon 20 again && right "worker runs again"
+soon again && right "worker runs again"
 wrong "the restart has only stopped the program: $(ctl status worker | tr -s ' ')"

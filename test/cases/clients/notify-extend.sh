@@ -19,6 +19,6 @@ ready_timeout=4
 startretries=0
 X
 up
-soon 14 is db 'RUNNING|FATAL'
+soon is db 'RUNNING|FATAL'
 is db RUNNING && right "db runs after its recovery"
 wrong "the daemon ended the recovery: $(ctl status db | tr -s ' ')"

@@ -20,6 +20,6 @@ conf <<<$'[eventlistener:states]\nevents=TICK_60\nstartretries=1\n'"command=pyth
 said=$(check)
 grep -qi 'import\|module\|childutils' <<<"$said" && right "$said"
 up
-soon 8 is states 'RUNNING|FATAL'
+soon is states 'RUNNING|FATAL'
 is states RUNNING && right "the listener runs"
 wrong "the listener is $(state states), and check says '$said'"

@@ -20,6 +20,6 @@ X
 said=$(check)
 grep -q 'imports the Python module supervisor' <<<"$said" && right "$said"
 up
-soon 10 is watch 'RUNNING|FATAL'
+soon is watch 'RUNNING|FATAL'
 is watch RUNNING && right "the script runs"
 wrong "the script is $(state watch), and check says '$said'"

@@ -1,9 +1,8 @@
 #!/bin/bash
 # supervisor-stdout, the usual way to have all programs' output in `docker logs`: a listener with a result_handler that
 # prints.
-D=$(mktemp -d)
-trap 'rm -rf $D' EXIT
-cat >"$D"/l.py <<'P'
+. "$(dirname "$0")/../lib.bash"
+cat >"$d"/l.py <<'P'
 import sys
 def w(s): sys.stdout.write(s); sys.stdout.flush()
 while 1:
@@ -11,29 +10,29 @@ while 1:
     a,b=d.split('\n',1); a=dict(x.split(':') for x in a.split()); r='%s %s | %s'%(a['processname'],a['channel'],b)
     w('RESULT %d\n%s'%(len(r),r))
 P
-printf 'def event_handler(event, response):\n    print(response.decode(), flush=True)\n' >"$D"/supervisor_stdout.py
-cat >"$D"/s.conf <<C
+printf 'def event_handler(event, response):\n    print(response.decode(), flush=True)\n' >"$d"/supervisor_stdout.py
+cat >"$d"/s.conf <<C
 [supervisord]
 nodaemon=true
-logfile=$D/log
-pidfile=$D/pid
-childlogdir=$D
+logfile=$d/log
+pidfile=$d/pid
+childlogdir=$d
 [program:web]
 command=/bin/sh -c 'echo hello; sleep 100'
 stdout_events_enabled=true
 [eventlistener:stdout]
-command=/usr/bin/python3 $D/l.py
+command=/usr/bin/python3 $d/l.py
 events=PROCESS_LOG
 result_handler=supervisor_stdout:event_handler
 C
-PYTHONPATH=$D "$SUPERVISORD" -s -c "$D"/s.conf >"$D"/out 2>&1 &
+PYTHONPATH=$d "$SUPERVISORD" -s -c "$d"/s.conf >"$d"/out 2>&1 &
 p=$!
-sleep 4
+soon grep -q 'web stdout | hello' "$d/out"
 kill $p
 wait $p
-grep -q 'web stdout | hello' "$D"/out && {
+grep -q 'web stdout | hello' "$d"/out && {
 	echo "right: the output of web is on the daemon's standard output"
 	exit 0
 }
-echo "wrong: with result_handler=supervisor_stdout:event_handler nothing is printed; $(grep -c rejected "$D"/log) events rejected"
+echo "wrong: with result_handler=supervisor_stdout:event_handler nothing is printed; $(grep -c rejected "$d"/log) events rejected"
 exit 1

@@ -2,6 +2,7 @@
 # The address of a host changes (DHCP), and its name stands for the new one. All nodes can reach each other again. After
 # a while shop:web should run once, and each node should see the others as RUNNING.
 # needs: root ip
+# weight: 3
 . "$(dirname "$0")/../lib.bash"
 [ "$CASE_NETWORK" ] || {
 	CASE_NETWORK=1 unshare -n -m "$0"
@@ -48,11 +49,11 @@ done
 on() { "$SUPERVISORCTL" -s "unix://$d/$1/s.sock" "${@:2}" 2>&1; }
 copies() { for n in 1 2 3; do on $n status shop:web; done | grep -c RUNNING; }
 good() { [ "$(copies)" = 1 ] && for n in 1 2 3; do [ "$(on "$n" instance_status | grep -c ' RUNNING ')" = 3 ] || return 1; done; }
-soon 20 good || wrong "the case could not be tried: $(copies) copies of web run before the change"
+soon good || wrong "$(copies) copies of web run before the change"
 ip -n n2 addr add 10.77.31.12/24 dev eth0
 ip -n n2 addr del 10.77.31.2/24 dev eth0
 ip -n n2 addr add 10.77.31.12/24 dev eth0 2>/dev/null
 names 12
 sleep 12
-soon 25 eval 'good && sleep 3 && good' && right "web runs once, and all nodes see each other"
-wrong "37 s later web runs $(copies) times, and n1 sees: $(on 1 instance_status | grep n2 | tr -s ' ')"
+soon eval 'good && sleep 3 && good' && right "web runs once, and all nodes see each other"
+wrong "after the change, web runs $(copies) times, and n1 sees: $(on 1 instance_status | grep n2 | tr -s ' ')"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A virtual machine that has joined the cluster (cluster_identity) is cloned, and the clone starts under another name.
 # The administrator revokes the clone. The original node should stay in the cluster.
+# weight: 3
 . "$(dirname "$0")/../lib.bash"
 port=41543
 member() {
@@ -24,10 +25,10 @@ member 1
 member 2
 "$SUPERVISORD" cluster init -c "$d/1/s.conf" --yes >/dev/null 2>&1
 start 1
-soon 15 eval 'on 1 sstate | grep OPERATION'
+soon eval 'on 1 sstate | grep OPERATION'
 "$SUPERVISORD" join "$(on 1 join-token | tail -n 1)" -c "$d/2/s.conf" --yes >/dev/null 2>&1
 start 2
-soon 20 complete 2 || wrong "the case could not be tried: the cluster is not complete"
+soon complete 2 || untried "the cluster is not complete"
 kill -STOP "$node2"
 cp -a "$d/2/state" "$d/copy"
 kill -CONT "$node2"
@@ -40,5 +41,5 @@ sleep 3
 said=$(on 1 revoke n3 | tail -n 1)
 sleep 10
 kill "$node3"
-soon 10 complete 2 && right "n2 is still a member. revoke n3 says: $said"
+soon complete 2 && right "n2 is still a member. revoke n3 says: $said"
 wrong "after \"revoke n3\" the original node is out: $(on 2 sstate | sed -n 2p | tr -s ' '), $(on 1 instance_status | grep 'n2' | tr -s ' ')"

@@ -2,6 +2,7 @@
 # A user's network cuts off n2 for 6 s. Afterwards n1 and n3, which never lost each other, must still be one cluster: no
 # new election, no third copy of what runs on n1.
 # needs: root ip
+# weight: 3
 import os
 import sys
 

@@ -20,7 +20,7 @@ schedule=*/8 * * * * *
 X
 done
 cluster
-soon 12 eval '{ at 1 status shop:backup; at 2 status shop:backup; } | grep RUNNING' || wrong "the case could not be tried: backup does not run"
+soon eval '{ at 1 status shop:backup; at 2 status shop:backup; } | grep RUNNING' || untried "backup does not run"
 sleep 1.5
 state=$(at 1 sstate | sed -n 2p | tr -s ' ' | cut -d' ' -f3)
 said=$(at 1 start_process CONFIG other:other | tail -n 1)

@@ -13,7 +13,7 @@ autostart=false
 X
 done
 cluster
-soon 15 eval '[ "$(at 1 sstatus | grep -c " RUNNING ")" = 2 ]' || wrong "the case could not be tried: web does not run"
+soon eval '[ "$(at 1 sstatus | grep -c " RUNNING ")" = 2 ]' || untried "web does not run"
 at 1 restart_application LESS_LOADED web >/dev/null
 [ "$(at 1 status | grep -c ' RUNNING ')" = 1 ] || wrong "both copies run on one node, the other node is empty"
 right "one copy on each node"

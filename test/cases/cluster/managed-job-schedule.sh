@@ -28,13 +28,13 @@ expect() {
 	local want=$1 said
 	shift
 	said=$(at "$@") || wrong "${*:2} fails: $said"
-	soon 5 is_scheduled "$want" || wrong "after ${*:2} the schedule is on '$(scheduled)', not on '$want': $said"
+	soon is_scheduled "$want" || wrong "after ${*:2} the schedule is on '$(scheduled)', not on '$want': $said"
 }
 why_says() { at "$1" why shop:backup | grep -q "$2"; }
 
 expect n1n2 2 restart all
 expect n1 2 stop shop:backup
-soon 5 why_says 1 'schedule is stopped on n2:' || wrong "why says: $(at 1 why shop:backup)"
+soon why_says 1 'schedule is stopped on n2:' || timed_out "why says: $(at 1 why shop:backup)"
 expect n1n2 1 start --nodes all all
 why_says 2 'schedule is stopped' && wrong "why calls a resumed schedule stopped"
 for selection in 'shop:*' all; do
@@ -50,7 +50,7 @@ expect '' 1 stop_process all
 [ -e "$d/runs" ] && wrong "a command that does not name the job has run it"
 
 at 2 start_process CONFIG shop:backup >/dev/null
-soon 5 is_scheduled n1n2 || wrong "after start_process the schedule is on '$(scheduled)'"
+soon is_scheduled n1n2 || wrong "after start_process the schedule is on '$(scheduled)'"
 expect n1n2 2 restart 'shop:*' # The job ran last on n1.
 touch "$d/slow"
 at 2 start shop:backup >/dev/null

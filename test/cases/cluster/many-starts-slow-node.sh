@@ -1,6 +1,7 @@
 #!/bin/bash
 # An application with 300 programs starts on a node that answers slowly (here it is halted most of the time). The Master
 # gives its orders one after the other. All programs should run in the end.
+# heavy
 . "$(dirname "$0")/../lib.bash"
 port=41555 nodes=2
 rules "<application name='shop'><programs><program pattern='web_'><identifiers>n2</identifiers><start_sequence>1</start_sequence></program></programs></application>"
@@ -27,7 +28,7 @@ begin=$SECONDS
 done) 2>/dev/null &
 halts=$!
 at 1 start_application CONFIG shop >/dev/null &
-soon 40 eval '[ $(at 1 sstatus | grep -c "web_.*RUNNING") = 300 ]' && right "all programs run after $((SECONDS - begin)) s"
+soon eval '[ $(at 1 sstatus | grep -c "web_.*RUNNING") = 300 ]' && right "all programs run after $((SECONDS - begin)) s"
 kill $halts
 kill -CONT "$node2"
 sleep 3

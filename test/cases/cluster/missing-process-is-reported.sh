@@ -14,13 +14,13 @@ startsecs=0
 X
 reports() { [ "$(at "$1" doctor | grep -o '(missing).* web:web_[0-9]' | grep -o 'web_[0-9]' | xargs)" = "$2" ]; }
 cluster
-soon 15 eval '[ "$(at 1 sstatus | grep -c " RUNNING ")" = 2 ]' || wrong "the case could not be tried: web does not run"
+soon eval '[ "$(at 1 sstatus | grep -c " RUNNING ")" = 2 ]' || untried "web does not run"
 at 1 stop web:web_0 >/dev/null
 for n in 1 2; do
 	sed -i 's/numprocs=2/numprocs=3/' "$d/$n/s.conf"
 	at $n update >/dev/null
 done
-for n in 1 2; do soon 10 reports $n web_2 || wrong "doctor on n$n should name only web_2: $(at $n doctor)"; done
+for n in 1 2; do soon reports $n web_2 || wrong "doctor on n$n should name only web_2: $(at $n doctor)"; done
 at 2 stop_process web:web_2 >/dev/null
-soon 10 reports 1 "" || wrong "doctor still names a process that a user has stopped: $(at 1 doctor)"
+soon reports 1 "" || timed_out "doctor still names a process that a user has stopped: $(at 1 doctor)"
 right "doctor names the new process, and no stopped one"

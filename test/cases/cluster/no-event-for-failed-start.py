@@ -14,6 +14,8 @@ from xmlrpc.client import Fault, ServerProxy
 
 import zmq
 
+from harness import PATIENCE
+
 PORT = 41353
 d = tempfile.mkdtemp()
 open(
@@ -47,7 +49,7 @@ daemon = subprocess.Popen([os.environ["SUPERVISORD"], "-n", "-s", "-c", d + "/c.
 seen = []
 try:
     s = ServerProxy(f"http://127.0.0.1:{PORT}")
-    for _ in range(100):
+    for _ in range(PATIENCE * 10):
         try:
             if s.supvisors.get_supvisors_state()["fsm_statename"] == "OPERATION":
                 break

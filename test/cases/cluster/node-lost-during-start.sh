@@ -17,8 +17,8 @@ X
 done
 start 1
 start 2
-soon 20 eval 'at 1 sstatus | grep "db .*STARTING.*41522"' || wrong "the case could not be tried: db does not start on n2"
+soon eval 'at 1 sstatus | grep "db .*STARTING.*41522"' || untried "db does not start on n2"
 sleep 1
 at 2 shutdown >/dev/null
-soon 25 eval 'at 1 sstatus | grep "db .*RUNNING.*41521"' && right "db has come up on n1"
+soon eval 'at 1 sstatus | grep "db .*RUNNING.*41521"' && right "db has come up on n1"
 wrong "25 s after the shutdown of n2 the cluster has: $(at 1 sstatus | grep db | tr -s ' ')"

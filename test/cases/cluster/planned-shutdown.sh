@@ -6,7 +6,7 @@ port=41523 nodes=2 login=$'username=alice\npassword=pw' as='-u alice -p pw'
 for n in 1 2; do node $n </dev/null; done
 cluster
 at 2 shutdown >/dev/null
-soon 15 eval 'at 1 why n2 | grep "n2 is STOPPED"'
+soon eval 'at 1 why n2 | grep "n2 is STOPPED"'
 sleep 1
 seen=$(
 	at 1 why n2

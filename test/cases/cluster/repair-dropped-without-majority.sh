@@ -19,7 +19,7 @@ X
 done
 both() { [ "$(at 1 sstatus | grep -c ' RUNNING ')" = 2 ]; }
 cluster
-soon 20 both || wrong "the case could not be tried: the application does not start"
+soon both || untried "the application does not start"
 dead=("$node3")
 ((CONTROL)) || dead+=("$node2")
 {
@@ -29,6 +29,6 @@ dead=("$node3")
 sleep 6
 ((CONTROL)) || start 2
 start 3
-soon 20 eval 'at 1 sstatus shop:db | grep -q RUNNING' || wrong "db does not run again: $(at 1 why shop:db | head -n 1)"
-soon 15 both && right "both run again"
+soon eval 'at 1 sstatus shop:db | grep -q RUNNING' || wrong "db does not run again: $(at 1 why shop:db | head -n 1)"
+soon both && right "both run again"
 wrong "db runs again, all nodes are back, and worker is still $(at 1 sstatus shop:worker | awk '/worker/ {print $3}'); doctor: $(at 1 doctor | head -n 1)"

@@ -32,19 +32,19 @@ for n in 1 2 3; do member $n; done
 "$SUPERVISORD" cluster init -c "$d/1/s.conf" --yes >/dev/null 2>&1
 with_rules 1
 start 1
-soon 15 eval 'on 1 sstate | grep OPERATION'
+soon eval 'on 1 sstate | grep OPERATION'
 token=$(on 1 join-token --uses 5 | tail -n 1)
 for n in 2 3; do
 	"$SUPERVISORD" join "$token" -c "$d/$n/s.conf" --yes >/dev/null 2>&1
 	with_rules $n
 	start $n
 done
-soon 25 complete || wrong "the case could not be tried: the cluster is not complete"
+soon complete || untried "the cluster is not complete"
 on 1 start_application CONFIG shop >/dev/null
-soon 8 eval 'on 1 sstatus | grep "db .*RUNNING"' || wrong "the case could not be tried: db does not run"
+soon eval 'on 1 sstatus | grep "db .*RUNNING"' || untried "db does not run"
 on 2 restart_application CONFIG shop >/dev/null &
 sleep 1.5
 on 1 revoke n2 >/dev/null
 sleep 5
-soon 12 eval 'on 1 sstatus | grep "db .*RUNNING"' && right "the other nodes finish the restart"
-wrong "17 s later shop:db is $(on 1 sstatus | grep db | tr -s ' ')"
+soon eval 'on 1 sstatus | grep "db .*RUNNING"' && right "the other nodes finish the restart"
+wrong "shop:db is $(on 1 sstatus | grep db | tr -s ' ')"

@@ -1,41 +1,31 @@
 #!/bin/bash
 # After a change of the rules file, supervisorctl update must apply it, or say that it does not.
-: "${SUPERVISORD:?}" "${SUPERVISORCTL:?}"
-D=$(mktemp -d)
-P=()
-end() {
-	kill "${P[@]}" 2>/dev/null
-	wait 2>/dev/null
-	rm -rf "$D"
-}
-trap end EXIT
+. "$(dirname "$0")/../lib.bash"
 conf() { # number, lines of [rpcinterface:supvisors], more sections
-	mkdir -p "$D/$1"
-	cat >"$D/$1.conf" <<X
+	mkdir -p "$d/$1"
+	cat >"$d/$1.conf" <<X
 [inet_http_server]
 port=127.0.0.1:4135$1
 [supervisord]
-logfile=$D/$1/d.log
-pidfile=$D/$1/d.pid
-childlogdir=$D/$1
+logfile=$d/$1/d.log
+pidfile=$d/$1/d.pid
+childlogdir=$d/$1
 [rpcinterface:supvisors]
 $2
 $3
 X
 }
 up() {
-	"$SUPERVISORD" -n -s -c "$D/$1.conf" >/dev/null 2>&1 &
-	P+=($!)
+	"$SUPERVISORD" -n -s -c "$d/$1.conf" >/dev/null 2>&1 &
+	daemons+=($!)
 }
 ctl() { "$SUPERVISORCTL" -s http://127.0.0.1:4135"$1" "${@:2}"; }
-until_ctl() { for _ in $(seq 100); do
-	ctl "$1" "${@:3}" 2>/dev/null | grep -qE "$2" && return
-	sleep .1
-done; }
+prints() { ctl "$1" "${@:3}" | grep -qE "$2"; }
+until_ctl() { soon prints "$@" || untried "${*:3} does not print $2"; }
 
-rules() { echo "<root><application name='app'><programs><program name='web'><expected_loading>$1</expected_loading></program></programs></application></root>" >"$D/rules.xml"; }
+rules() { echo "<root><application name='app'><programs><program name='web'><expected_loading>$1</expected_loading></program></programs></application></root>" >"$d/rules.xml"; }
 rules 10
-conf 1 "rules_files=$D/rules.xml
+conf 1 "rules_files=$d/rules.xml
 synchro_options=LIST" '[program:web]
 command=sleep 1000
 autostart=false
@@ -53,7 +43,7 @@ said=$(
 	ctl 1 reread
 	ctl 1 update
 )
-sleep 1
+grep -qi rules <<<"$said" || soon prints 1 20% process_rules app:web
 ctl 1 process_rules app:web | grep -q 20% && {
 	echo "ok: the new rules hold"
 	exit 0

@@ -20,9 +20,9 @@ X
 done
 cluster
 at 3 start shop:web >/dev/null
-soon 10 eval 'at 4 sstatus | grep "web .*RUNNING"' || wrong "the case could not be tried: web does not start"
+soon eval 'at 4 sstatus | grep "web .*RUNNING"' || untried "web does not start"
 kill "$node1"
 sleep 0.5
 kill -9 "$node3"
-soon 25 eval 'at 4 sstatus | grep "web .*RUNNING.*4153[13]"' && right "web runs on another node"
+soon eval 'at 4 sstatus | grep "web .*RUNNING.*4153[13]"' && right "web runs on another node"
 wrong "25 s later the cluster has: $(at 4 sstatus | grep web | tr -s ' '): $(grep -h shop:web "$d/4/d.log" | tail -n 1 | cut -d' ' -f3-)"

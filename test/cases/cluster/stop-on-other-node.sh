@@ -6,9 +6,8 @@ port=41562 nodes=2
 for n in 1 2; do node $n <<<$'[group:shop]\nprograms=web\n[program:web]\ncommand=sleep 1000\nautostart=false\nstartsecs=0'; done
 cluster
 at 2 start shop:web >/dev/null
-soon 8 eval 'at 1 sstatus | grep "web .*RUNNING"' || wrong "the case could not be tried: web does not run"
+soon eval 'at 1 sstatus | grep "web .*RUNNING"' || untried "web does not run"
 said=$(at 1 stop shop:web)
-sleep 1
 grep -qE 'n2|41564|start_process|stop_process' <<<"$said" && right "$said"
-at 2 status shop:web | grep -q STOPPED && right "web is stopped: $said"
+soon eval 'at 2 status shop:web | grep -q STOPPED' && right "web is stopped: $said"
 wrong "n1 says: $said"

@@ -13,7 +13,7 @@ alive_timeout=60
 X
 for i in 1 2 3; do
 	up
-	soon 5 pgrep -f "^sleep $mark"
+	soon pgrep -f "^sleep $mark"
 	sleep 1
 	kill -9 "$pid"
 	wait "$pid" 2>/dev/null

@@ -12,7 +12,7 @@ check >"$d/check.out"
 grep -q 'app\.env:5: the line is not' "$d/check.out" || wrong "check does not name line 5"
 grep -q 'app\.env:1: earlier releases' "$d/check.out" || wrong "check does not say that line 1 has another meaning"
 up
-soon 8 test -s "$d/seen"
+soon test -s "$d/seen"
 [ "$(cat "$d/seen")" = '[abc] [BEGIN xyz== END]' ] || wrong "the program gets $(cat "$d/seen")"
 grep -q 'app\.env:5: the line is not' "$d/d.log" || wrong "the log does not name line 5"
 grep -q hunter2 "$d/check.out" "$d/d.log" && wrong "a message shows the line"

@@ -11,7 +11,7 @@ for mistake in numprocs=x stdout_logfile=/no/such/folder/new.log user=nosuchuser
 	said=$(ctl reload)
 	status=$?
 	sleep 1.5
-	soon 4 is shop RUNNING || lost+=" $mistake"
+	soon is shop RUNNING || lost+=" $mistake"
 	kill "$pid" 2>/dev/null
 	wait "$pid" 2>/dev/null
 	daemons=()

@@ -10,5 +10,5 @@ reach shop RUNNING
 printf '[fcgi-program:web]\ncommand=sleep 1000\nsocket=tcp://127.0.0.1:41501\n' >>"$d/s.conf"
 said=$(ctl reload)
 sleep 1.5
-soon 8 is shop RUNNING && right "shop runs. reload says: $said"
+soon is shop RUNNING && right "shop runs. reload says: $said"
 wrong "reload says '$said', then the daemon and shop are gone: $(grep -E 'ERRO|CRIT|Error' "$d/out" | tail -n 1)"

@@ -20,5 +20,5 @@ reach old:slow RUNNING
 conf <<<$'[program:new]\ncommand=sleep 1000\nstartsecs=0'
 ctl update >"$d/update"
 status=$?
-[ $status = 0 ] && soon 5 is new RUNNING && ! ctl status | grep -q '^old:' && right "the update is carried out"
+[ $status = 0 ] && soon is new RUNNING && ! ctl status | grep -q '^old:' && right "the update is carried out"
 wrong "status $status, $(tail -n 1 "$d/update"); left: $(ctl status | awk '{printf "%s %s, ", $1, $2}')"

@@ -8,6 +8,8 @@ import sys
 import tempfile
 import time
 
+from harness import PATIENCE
+
 D, C = os.environ["SUPERVISORD"], os.environ["SUPERVISORCTL"]
 d = tempfile.mkdtemp(prefix="case-")
 procs = []
@@ -46,13 +48,19 @@ def skip(reason):
     sys.exit(77)
 
 
+def untried(reason):
+    clean_up()
+    print("the case could not be tried: " + reason)
+    sys.exit(os.EX_TEMPFAIL)
+
+
 def end(ok, text):
     clean_up()
     print(("right: " if ok else "wrong: ") + text)
     sys.exit(not ok)
 
 
-def until(f, seconds=20):
+def until(f, seconds=PATIENCE):
     stop = time.time() + seconds
     while not (v := f()) and time.time() < stop:
         time.sleep(0.2)

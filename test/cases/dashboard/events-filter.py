@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # The page of events finds the words of its filter in any order and also in the name of who did it. Older events must be
 # found like new ones.
+# heavy
 import xmlrpc.client
 
 from _helpers import Page, ctl, end, node, until

@@ -15,6 +15,6 @@ up
 reach backup 'EXITED|FATAL'
 sleep 6
 curl -s 'http://127.0.0.1:41542/ui/api/usage?process=backup&seconds=3600' >"$d/usage"
-missed=$(python3 -c 'import json,sys; print(round(sum(json.load(open(sys.argv[1]))["programs"]["backup"]["missed"])))' "$d/usage") || wrong "the case could not be tried: $(head -c 100 "$d/usage")"
+missed=$(python3 -c 'import json,sys; print(round(sum(json.load(open(sys.argv[1]))["programs"]["backup"]["missed"])))' "$d/usage") || untried "$(head -c 100 "$d/usage")"
 [ "$missed" -lt 2 ] && right "the job counts as missed for $missed s"
 wrong "the next run is on January 1, and the job counts as missed for $missed s since its failure"

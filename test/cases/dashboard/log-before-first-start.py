@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # Somebody opens the page of a program that was never started, starts it there, and wants to see what it writes.
+# heavy
 import time
 
 from _helpers import Page, ctl, end, node, until
@@ -15,6 +16,6 @@ page = Page(f"http://127.0.0.1:{P}/ui/processes/web/web")
 until(lambda: page.js("!!document.querySelector('.pane')"))
 time.sleep(1)
 page.js("document.querySelector('.head [data-do=start]').click()")
-time.sleep(6)
+until(lambda: "hello" in (page.js("document.querySelector('.log').innerText") or ""))
 text = page.js("document.querySelector('.log').innerText.split('\\n').filter(Boolean).slice(-2).join(', ')")
-end("hello" in text, f"5 s after the start, the page shows: {text}")
+end("hello" in text, f"after the start, the page shows: {text}")

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # A program writes 100 lines a second. The page of its log must not be drawn 100 times a second: with some thousand
 # lines that stops the browser.
+# heavy
 import sys
 
 from _helpers import Page, ctl, d, end, node, until

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # A script writes in colours with tput, as many do: "tput sgr0" is ESC ( B ESC [ m, "tput civis" is ESC [ ? 2 5 l.
+# heavy
 from _helpers import Page, ctl, d, end, node, until
 
 P = 41835

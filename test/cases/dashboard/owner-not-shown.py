@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 # A process under QUORUM runs. Its page should tell its fencing token, at once or behind "Why?" (docs/ownership.md).
+# heavy
 import re
 
-from _helpers import Page, ctl, d, end, node, until
+from _helpers import Page, ctl, d, end, node, until, untried
 
 P = 33540
 
@@ -16,8 +17,8 @@ def cluster(programs, more=""):
     )
     for i in (1, 2, 3):
         node(f"n{i}", P + i, programs, section)
-    if not until(lambda: "OPERATION" in ctl("n1", "sstate"), 25):
-        end(False, "the case could not be tried: the cluster is not complete")
+    if not until(lambda: "OPERATION" in ctl("n1", "sstate")):
+        untried("the cluster is not complete")
 
 
 def current_token():
@@ -32,7 +33,7 @@ open(d + "/rules.xml", "w").write(
 )
 cluster("[program:db]\ncommand=sleep 1000\nautostart=false\n", f"rules_files={d}/rules.xml\n")
 if not until(current_token):
-    end(False, "the case could not be tried: db has no owner")
+    untried("db has no owner")
 page = Page(f"http://127.0.0.1:{P + 1}/ui/processes/db/db")
 until(lambda: "RUNNING" in (page.js("document.querySelector('main')?.innerText") or ""))
 page.js("[...document.querySelectorAll('main button')].find((b) => /why/i.test(b.innerText + b.ariaLabel))?.click()")

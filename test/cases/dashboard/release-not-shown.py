@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # A release is rolled out, and soaks. The first page should say so, as it does for a set.
+# heavy
 import os
 import re
 import subprocess
 
-from _helpers import C, Page, ctl, d, end, node, procs, until
+from _helpers import C, Page, ctl, d, end, node, procs, until, untried
 
 P = 33550
 for folder in ("srv", "shop"):
@@ -19,7 +20,7 @@ node(
 )
 until(lambda: "web" in ctl("n1", "status"))
 if "in use" not in ctl("n1", "deploy", "shop", d + "/shop", "--soak", "0"):
-    end(False, "the case could not be tried: the first deploy fails")
+    untried("the first deploy fails")
 page = Page(f"http://127.0.0.1:{P}/ui/")
 
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # Somebody selects all of 100 processes on the page, and restarts them.
+# heavy
 import time
 
 from _helpers import Page, ctl, end, node, until
@@ -20,7 +21,7 @@ time.sleep(1)
 page.js("[...document.querySelectorAll('.bulk button')].find((b) => b.innerText.includes('Restart')).click()")
 until(lambda: page.js("!!document.querySelector('dialog')"))
 page.js("document.querySelector('dialog form .answers button:last-child').click()")
-time.sleep(30)
+until(lambda: not {*before, "0"} & set(ctl("n1", "pid", "all").split()))
 same = len(set(before) & set(ctl("n1", "pid", "all").split()))
 end(
     same == 0,

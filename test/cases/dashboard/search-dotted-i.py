@@ -10,6 +10,8 @@ import time
 import urllib.parse
 import urllib.request
 
+from harness import PATIENCE
+
 D, C = os.environ["SUPERVISORD"], os.environ["SUPERVISORCTL"]
 d = tempfile.mkdtemp(prefix="case-")
 procs = []
@@ -44,7 +46,7 @@ def end(ok, text):
     sys.exit(not ok)
 
 
-def until(f, seconds=20):
+def until(f, seconds=PATIENCE):
     stop = time.time() + seconds
     while not (v := f()) and time.time() < stop:
         time.sleep(0.2)
@@ -56,7 +58,7 @@ word = "\u0130stanbul"
 open(d + "/p.sh", "w").write(f"echo order from {word}; exec sleep 1000\n")
 node("n1", P, f"[program:shop]\ncommand=/bin/sh {d}/p.sh\n")
 until(lambda: "RUNNING" in ctl("n1", "status"))
-time.sleep(1)
+until(lambda: "order" in ctl("n1", "tail", "shop"))
 
 
 def find(text):

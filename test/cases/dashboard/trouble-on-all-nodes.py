@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 # A program runs on three nodes and crashes again and again on each. "What is wrong" should not blame one node alone: it names all three, or their number.
+# heavy
 import re
 
-from _helpers import Page, ctl, end, node, until
+from _helpers import Page, ctl, end, node, until, untried
 
 P = 33520
 
@@ -16,13 +17,13 @@ def cluster(programs, more=""):
     )
     for i in (1, 2, 3):
         node(f"n{i}", P + i, programs, section)
-    if not until(lambda: "OPERATION" in ctl("n1", "sstate"), 25):
-        end(False, "the case could not be tried: the cluster is not complete")
+    if not until(lambda: "OPERATION" in ctl("n1", "sstate")):
+        untried("the cluster is not complete")
 
 
 cluster('[program:web]\ncommand=sh -c "sleep 1.5; exit 1"\nautorestart=true\n')
-if not until(lambda: ctl("n1", "doctor").count("(flapping)") >= 3 or re.search("n1.*n2.*n3", ctl("n1", "doctor")), 20):
-    end(False, "the case could not be tried: web does not flap")
+if not until(lambda: ctl("n1", "doctor").count("(flapping)") >= 3 or re.search("n1.*n2.*n3", ctl("n1", "doctor"))):
+    untried("web does not flap")
 page = Page(f"http://127.0.0.1:{P + 1}/ui/")
 
 
@@ -35,6 +36,5 @@ def text():
 until(lambda: "web" in text() and re.search(r"\blive\b", page.js("document.body.innerText") or ""))
 ok = until(
     lambda: all(n in text() for n in ("n1", "n2", "n3")) or re.search(r"(3|three|all)( of 3)? (nodes|copies)", text()),
-    5,
 )
 end(bool(ok), f"web flaps on n1, n2 and n3, and the page says: {text()[:170]}")

@@ -12,7 +12,7 @@ alive_failures=1
 alive_action=none
 X
 up
-soon 10 grep -q 'not alive' "$d/d.log"
+soon grep -q 'not alive' "$d/d.log"
 sleep 0.5
 seen=$(
 	ctl status

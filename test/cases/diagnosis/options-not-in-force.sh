@@ -5,7 +5,7 @@
 write() { conf "$1" <<<$'[program:web]\ncommand=sleep 1000\nstartsecs=0\n'"$2"; }
 changes() { ctl doctor | grep -A 1 '(changed)' | tr '\n' ' '; }
 expect() { [[ $(changes) =~ $2 ]] || wrong "$1, doctor says: $(changes)"; }
-upgrade() { ctl upgrade >"$d/upgrade" || wrong "the case could not be tried: $(cat "$d/upgrade")"; }
+upgrade() { ctl upgrade >"$d/upgrade" || untried "$(cat "$d/upgrade")"; }
 
 write minprocs=50
 up
@@ -26,7 +26,7 @@ expect "after an edit of [supervisord]" 'minprocs of.*supervisorctl shutdown.*st
 before=$(ctl pid web)
 ctl reload >/dev/null
 reloaded() { is web RUNNING && [ "$(ctl pid web)" != "$before" ]; }
-soon 15 reloaded || wrong "the case could not be tried: web does not run after the reload"
+soon reloaded || untried "web does not run after the reload"
 expect "after reload" '^[^(]*\(changed\)[^(]*minprocs of[^(]*$'
 upgrade
 expect "after reload and an upgrade" 'minprocs of'

@@ -8,7 +8,7 @@ command=true
 schedule=@every 2s
 X
 up
-soon 10 eval 'ctl history backup | grep STARTING'
+soon eval 'ctl history backup | grep STARTING'
 line=$(ctl history backup | grep STARTING | head -n 1 | tr -s ' ')
 grep -qi schedul <<<"$line" && right "$line"
 wrong "a run by its schedule is told as: $line"

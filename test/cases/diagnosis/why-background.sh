@@ -11,7 +11,7 @@ command=/bin/sh $d/run.sh start
 startretries=2
 X
 up
-soon 15 is svc 'FATAL|EXITED'
+soon is svc 'FATAL|EXITED'
 seen=$(
 	check
 	ctl why svc

@@ -19,7 +19,7 @@ startsecs=2
 startretries=0
 X
 up
-soon 10 grep -q listening "$d/web.log"
+soon grep -q listening "$d/web.log"
 reach web RUNNING
 first=$(head -n 1 "$d/pids")
 ctl restart web >/dev/null

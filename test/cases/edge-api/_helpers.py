@@ -10,6 +10,8 @@ import time
 import urllib.error
 import urllib.request
 
+from harness import PATIENCE
+
 DIR = tempfile.mkdtemp(prefix="case-", dir=None)
 PROCS = []
 
@@ -45,7 +47,7 @@ def call(url, method="GET", body=None, headers=None, timeout=60):
         return 0, str(e)
 
 
-def until(f, seconds=20):
+def until(f, seconds=PATIENCE):
     end = time.time() + seconds
     while time.time() < end:
         try:

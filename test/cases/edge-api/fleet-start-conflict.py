@@ -51,7 +51,7 @@ def state():
     return get("supvisors_state")["fsm_statename"]
 
 
-until(lambda: state() == "OPERATION" and len(where()) == 1, 30) or end(False, "the cluster does not begin")
+until(lambda: state() == "OPERATION" and len(where()) == 1) or end(False, "the cluster does not begin")
 D = "http://127.0.0.1:41471/supervisor/v1/apps/1002/"
 for n in range(1, 13):  # the nodes race: it takes a few rounds
     call(D + "stop", "POST", {"appId": 1002})

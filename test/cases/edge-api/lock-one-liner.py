@@ -3,7 +3,6 @@
 # "$SUPVISORS_UPDATE_LOCK" A program that begins with this line must do its work after each start, and must not remove
 # the lock that the daemon holds meanwhile.
 import json
-import time
 
 from _helpers import call, end, node, until
 
@@ -37,7 +36,7 @@ def S():
 
 until(lambda: S() == "RUNNING")
 s, b = call("http://127.0.0.1:41460/v1/restart", "POST", {"appId": "app"})
-time.sleep(1)
+until(lambda: log().count("worked") >= 2)
 end(
     log().count("worked") == log().count("started") >= 2,
     f"restart: {s} {b}; the program was started {log().count('started')} times and did its work {log().count('worked')} times",

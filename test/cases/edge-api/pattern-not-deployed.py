@@ -4,9 +4,9 @@
 import json
 import os
 import subprocess
-import time
 
 from _helpers import PROCS, call, end, node, until
+from harness import PATIENCE
 
 d = node(
     "n",
@@ -33,8 +33,8 @@ open(d + "/rules.xml", "w").write(
 )
 A = "http://127.0.0.1:41462"
 until(lambda: call(A + "/node")[0] == 200)
-PROCS.pop().terminate()
-time.sleep(1.5)  # once more, with the rules there from the start
+PROCS[-1].terminate()
+PROCS.pop().wait(PATIENCE)  # once more, with the rules there from the start
 PROCS.append(
     subprocess.Popen(
         [os.environ["SUPERVISORD"], "-n", "-c", "supervisord.conf"],
@@ -48,7 +48,6 @@ s, b = call(A + "/node", "POST", {"organization": "supvisors", "pattern": "pat3"
 call(A + "/node/configstate", "PUT", {"state": "configured"})
 run = until(
     lambda: json.loads(call("http://127.0.0.1:41461/supervisor/getProcessInfo/netspeed")[1])["statename"] == "RUNNING",
-    8,
 )
 why = [line.split(" WARN ")[1].strip() for line in open(d + "/out") if "no resource" in line]
 end(bool(run), f"POST /node with pattern pat3 is {s}, the service of pat3 runs: {bool(run)} {why[:1]}")

@@ -36,7 +36,7 @@ def state():
     return json.loads(call("http://127.0.0.1:41463/supvisors/supvisors_state")[1])["fsm_statename"]
 
 
-until(lambda: state() == "OPERATION", 30) or end(False, "the cluster does not begin")
+until(lambda: state() == "OPERATION") or end(False, "the cluster does not begin")
 for i in (1, 2):
     call(f"http://127.0.0.1:4146{i}/supervisor/startProcess/front", "POST")
 until(lambda: state() == "CONCILIATION") or end(False, "there is no conflict")

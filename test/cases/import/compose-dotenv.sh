@@ -16,6 +16,6 @@ X
 grep -q '^; differs: \.env.*line 2$' "$d/i.conf" || wrong "the import does not name line 2 of .env"
 conf <"$d/i.conf"
 up
-soon 10 test -s "$d/seen"
+soon test -s "$d/seen"
 [ "$(cat "$d/seen")" = 8080 ] || wrong "the program gets $(cat "$d/seen")"
 right "the reference is reported, and the comment is dropped"

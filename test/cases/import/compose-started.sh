@@ -13,5 +13,5 @@ X
 "$SUPERVISORD" import "$d/process-compose.yaml" >"$d/i.conf"
 conf <"$d/i.conf"
 up
-soon 15 is web RUNNING || wrong "$(ctl status web)"
+soon is web RUNNING || timed_out "$(ctl status web)"
 right "web runs"

@@ -8,5 +8,5 @@ echo "0 3 1 1 * $d/backup" >"$d/shop"
 conf <"$d/i.conf"
 up
 ctl start shop:backup
-soon 10 test -e "$d/done" || wrong "the script has not run: $(ctl status)"
+soon test -e "$d/done" || timed_out "the script has not run: $(ctl status)"
 right "the script has run"

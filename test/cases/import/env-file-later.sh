@@ -19,8 +19,8 @@ X
 "$SUPERVISORD" import "$d/web.service" >"$d/i.conf" || wrong "the import ended with $?"
 conf <"$d/i.conf"
 up
-soon 10 grep -x '8080 8080' "$d/port" || wrong "without the file, the program has: $(cat "$d/port")"
+soon grep -x '8080 8080' "$d/port" || timed_out "without the file, the program has: $(cat "$d/port")"
 echo PORT=9090 >"$d/default"
 ctl restart web
-soon 10 grep -x '9090 9090' "$d/port" || wrong "with the file, the program has: $(cat "$d/port")"
+soon grep -x '9090 9090' "$d/port" || timed_out "with the file, the program has: $(cat "$d/port")"
 right "the file overrides the default"

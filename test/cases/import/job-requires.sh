@@ -23,7 +23,7 @@ X
 "$SUPERVISORD" import "$d/dump.service" "$d/upload.service" >"$d/i.conf" || wrong "the import ended with $?"
 conf <"$d/i.conf"
 up
-soon 25 awk 'END { exit NR < 4 }' "$d/ran" || wrong "the job does not run"
+soon awk 'END { exit NR < 4 }' "$d/ran" || timed_out "the job does not run"
 ran=$(head -n 4 "$d/ran" | xargs)
 [ "$ran" = "dump upload dump upload" ] || wrong "the order is: $ran"
 right "each upload has its dump"

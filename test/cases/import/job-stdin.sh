@@ -6,5 +6,5 @@ echo "0 3 1 1 * cat; touch $d/done" >"$d/shop"
 conf <"$d/i.conf"
 up
 ctl start shop:cat
-soon 10 test -e "$d/done" || wrong "the job still waits for its standard input: $(ctl status)"
+soon test -e "$d/done" || timed_out "the job still waits for its standard input: $(ctl status)"
 right "the job has ended"

@@ -12,7 +12,7 @@ up
 reach app RUNNING
 rm "$d/db"
 started_often() { [ "$(wc -l <"$d/starts")" -ge 8 ]; }
-soon 20 started_often || wrong "the daemon gave up during the outage: the app is $(state app)"
+soon started_often || wrong "the daemon gave up during the outage: the app is $(state app)"
 touch "$d/db"
-soon 15 is app RUNNING || wrong "after the outage the app is $(state app)"
+soon is app RUNNING || timed_out "after the outage the app is $(state app)"
 right "the app is back after the outage"

@@ -11,7 +11,7 @@ echo "import time; print('hello'); time.sleep(100)" >"$d/bot.py"
 echo '{"apps": [{"name": "www", "script": "./bin/www"}, {"name": "bot", "script": "bot.py"}]}' >"$d/ecosystem.config.json"
 PATH=$d/path:$PATH "$SUPERVISORD" import "$d/ecosystem.config.json" | conf
 up
-soon 8 is www RUNNING || wrong "bin/www is $(state www)"
+soon is www RUNNING || timed_out "bin/www is $(state www)"
 has_logged() { ctl tail bot | grep -q hello; }
-soon 8 has_logged || wrong "the log of bot.py is empty"
+soon has_logged || timed_out "the log of bot.py is empty"
 right "both run as under PM2"

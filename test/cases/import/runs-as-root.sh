@@ -10,6 +10,6 @@ echo '{"apps": [{"name": "app", "script": "app.sh"}]}' >"$d/app/ecosystem.config
 chown -R nobody "$d/app"
 setpriv --reuid=nobody --regid="$(id -g nobody)" --clear-groups "$d/supvisors" import "$d/app/ecosystem.config.json" | conf
 up
-soon 10 test -s "$d/app/who" || wrong "the app is $(state app)"
+soon test -s "$d/app/who" || timed_out "the app is $(state app)"
 [ "$(cat "$d/app/who")" = nobody ] || wrong "the app runs as $(cat "$d/app/who")"
 right "the app runs as its user"

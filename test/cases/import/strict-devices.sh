@@ -19,6 +19,6 @@ X
 conf <"$d/i.conf"
 "$SUPERVISORD" check -c "$d/s.conf" | grep -qi 'cannot start.*landlock' && skip "needs Landlock, which Linux has from 5.13 on"
 up
-soon 10 eval 'ctl tail modem | grep end'
+soon eval 'ctl tail modem | grep end'
 ctl tail modem | grep -q sent || wrong "$(ctl tail modem | head -n 1)"
 right "the program can write its device"

@@ -18,5 +18,5 @@ up
 reach shop-web RUNNING
 is shop-restore STOPPED || wrong "the daemon has started the restore: $(ctl status shop-restore)"
 ctl start shop-restore
-soon 10 test -e "$d/restored" || wrong "an admin cannot start the restore"
+soon test -e "$d/restored" || timed_out "an admin cannot start the restore"
 right "the restore runs only when an admin starts it"

@@ -6,8 +6,9 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import xmlrpc.client
+
+from harness import wait_listening
 
 D = os.environ["SUPERVISORD"]
 d = tempfile.mkdtemp()
@@ -20,7 +21,7 @@ def start(programs=""):
         + programs
     )
     p = subprocess.Popen([D, "-n", "-c", d + "/s.conf"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    time.sleep(4)
+    wait_listening(P)
     return p
 
 

@@ -9,6 +9,8 @@ import tempfile
 import time
 import xmlrpc.client
 
+from harness import PATIENCE
+
 D = os.environ["SUPERVISORD"]
 d = tempfile.mkdtemp()
 m = d + "/disk"
@@ -36,7 +38,7 @@ startsecs=0
 def go():
     p = subprocess.Popen([D, "-n", "-c", d + "/s.conf"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     s = None
-    for _ in range(80):
+    for _ in range(PATIENCE * 10):
         time.sleep(0.1)
         if p.poll() is not None:
             break

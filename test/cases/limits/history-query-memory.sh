@@ -1,13 +1,14 @@
 #!/bin/bash
 # history_maxbytes is raised, and the history has 50 MB. "history --since 2d" is too large for one request, so the daemon
 # should refuse it before it takes the memory. CONTROL=1 has 8 MB, whose memory the daemon should return afterwards.
+# heavy
 . "$(dirname "$0")/../lib.bash"
 conf history_maxbytes=400MB <<<$'[program:web]\ncommand=sleep 1000\nstartsecs=0'
 up
 reach web RUNNING
 kill "$pid"
 wait "$pid"
-python3 - "$d" $((CONTROL ? 8 : 50)) <<'X' || wrong "the case could not be tried: no history was found"
+python3 - "$d" $((CONTROL ? 8 : 50)) <<'X' || untried "no history was found"
 import glob, json, os, sys
 first = glob.glob(sys.argv[1] + '/**/process-*.jsonl', recursive=True)[0]
 record = {**json.loads(open(first).readlines()[-1]), 'id': 999999999}

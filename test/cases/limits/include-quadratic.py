@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # Four times as many included files must not take more than eight times the CPU.
+# heavy
 import os
 import resource
 import shutil

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # Eight clients read a whole log of 70 MB at once: the daemon must stay below 512 MiB.
+# heavy
 import http.client
 import os
 import shutil
@@ -7,7 +8,8 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
+
+from harness import wait_listening
 
 D = os.environ["SUPERVISORD"]
 d = tempfile.mkdtemp()
@@ -53,17 +55,15 @@ def rss(k):
 
 
 try:
-    time.sleep(2)
+    wait_listening(P)
     t = [threading.Thread(target=read) for _ in range(8)]
     [x.start() for x in t]
     [x.join() for x in t]
     top = rss("VmHWM")
-    time.sleep(20)
-    after = rss("VmRSS")
 finally:
     p.terminate()
     p.wait()
     shutil.rmtree(d)
 ok = top < 512
-print(f"{'right' if ok else 'wrong'}: 8 readers of 64 MiB: {top} MiB at most, {after} MiB 20 s later")
+print(f"{'right' if ok else 'wrong'}: 8 readers of 64 MiB: {top} MiB at most")
 sys.exit(not ok)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # One call of 90 kB (system.multicall of 400 getAllProcessInfo, 1,000 programs) to a daemon that may take 3 GiB of
 # address space: it must be answered or refused, and the daemon must go on.
+# heavy
 import http.client
 import os
 import resource
@@ -9,6 +10,8 @@ import subprocess
 import sys
 import tempfile
 import time
+
+from harness import wait_listening
 
 D = os.environ["SUPERVISORD"]
 d = tempfile.mkdtemp()
@@ -38,7 +41,7 @@ p = subprocess.Popen(
 )
 call = "<value><struct><member><name>methodName</name><value><string>supervisor.getAllProcessInfo</string></value></member><member><name>params</name><value><array><data></data></array></value></member></struct></value>"
 try:
-    time.sleep(4)
+    wait_listening(P)
     c = http.client.HTTPConnection("127.0.0.1", P, timeout=60)
     n = 0
     t = time.time()

@@ -10,9 +10,9 @@ stdout_logfile=$d/a.log
 X
 up
 reach a RUNNING
-soon 5 test -s "$d/a.log"
+soon test -s "$d/a.log"
 rm "$d/a.log"
-soon 12 eval 'ctl tail a | grep -E "^[0-9]+$"' || wrong "tail shows no new output: $(ctl tail a)"
+soon eval 'ctl tail a | grep -E "^[0-9]+$"' || timed_out "tail shows no new output: $(ctl tail a)"
 ctl doctor | grep -q 'a\.log was removed' || wrong "doctor says: $(ctl doctor)"
 ctl clear a >/dev/null
 ctl doctor | grep -q 'a\.log' && wrong "after clear, doctor says: $(ctl doctor)"

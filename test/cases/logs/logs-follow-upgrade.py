@@ -8,6 +8,8 @@ import sys
 import tempfile
 import time
 
+from harness import PATIENCE
+
 D, C = os.environ["SUPERVISORD"], os.environ["SUPERVISORCTL"]
 d = tempfile.mkdtemp(prefix="case-")
 procs = []
@@ -42,7 +44,7 @@ def end(ok, text):
     sys.exit(not ok)
 
 
-def until(f, seconds=20):
+def until(f, seconds=PATIENCE):
     stop = time.time() + seconds
     while not (v := f()) and time.time() < stop:
         time.sleep(0.2)
@@ -52,7 +54,7 @@ def until(f, seconds=20):
 P = 41850
 node("n1", P, '[program:job]\ncommand=/bin/sh -c "echo ERROR of yesterday; exec sleep 1000"\n')
 until(lambda: "RUNNING" in ctl("n1", "status"))
-time.sleep(1)
+until(lambda: "yesterday" in ctl("n1", "tail", "job"))
 out = open(d + "/out", "w")
 procs.append(subprocess.Popen([C, "-c", d + "/n1/s.conf", "logs", "-f", "-n", "0", "job"], stdout=out))
 time.sleep(2)

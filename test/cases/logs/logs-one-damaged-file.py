@@ -7,6 +7,8 @@ import sys
 import tempfile
 import time
 
+from harness import PATIENCE
+
 D, C = os.environ["SUPERVISORD"], os.environ["SUPERVISORCTL"]
 d = tempfile.mkdtemp(prefix="case-")
 procs = []
@@ -41,7 +43,7 @@ def end(ok, text):
     sys.exit(not ok)
 
 
-def until(f, seconds=20):
+def until(f, seconds=PATIENCE):
     stop = time.time() + seconds
     while not (v := f()) and time.time() < stop:
         time.sleep(0.2)
@@ -55,7 +57,7 @@ node(
     '[program:a]\ncommand=/bin/sh -c "echo one; exec sleep 1000"\nstdout_logfile=@/a.log\n[program:b]\ncommand=/bin/sh -c "echo two; exec sleep 1000"\n',
 )
 until(lambda: ctl("n1", "status").count("RUNNING") == 2)
-time.sleep(1)
+until(lambda: "one" in ctl("n1", "tail", "a") and "two" in ctl("n1", "tail", "b"))
 open(d + "/n1/a.log.1.gz", "wb").write(bytes(300))
 text = ctl("n1", "logs")
 end("two" in text and "one" in text, "logs: " + " | ".join(text.strip().splitlines()))

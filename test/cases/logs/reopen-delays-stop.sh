@@ -19,7 +19,7 @@ sleep 60 <"$d/pipe" &
 "$SUPERVISORD" -n -c "$d/s.conf" >"$d/pipe" 2>&1 &
 pid=$!
 daemons+=("$pid")
-soon 10 answers
+soon answers
 sleep 2
 kill -USR2 "$pid"
 sleep 0.1

@@ -15,8 +15,8 @@ stdout_logfile_maxbytes=1000
 stdout_logfile_backups=1
 X
 up
-soon 10 test -s "$d/a.log.1"
-sleep 0.2
+soon test -s "$d/a.log.1"
+soon eval '[ "$(stat -c "%U %a" "$d/a.log")" = "$before" ]'
 after=$(stat -c '%U %a' "$d/a.log")
 [ "$before" = "$after" ] && right "the new log is '$after', as before"
 wrong "the log was '$before', and after its rotation it is '$after'"

@@ -8,7 +8,7 @@ command=sh -c 'printf "\033[31mred\033[0m\n"; exec sleep 1000'
 startsecs=0
 X
 up
-soon 10 grep -rq --include='web-stdout*' red "$d" || wrong "the program has written nothing"
+soon grep -rq --include='web-stdout*' red "$d" || timed_out "the program has written nothing"
 said=$(ctl tail web)
 [ "$said" = $'\e[31mred\e[0m' ] && right "tail keeps the colours"
 wrong "tail prints $(cat -v <<<"$said")"

@@ -11,7 +11,7 @@ stdout_logfile_maxbytes=0
 X
 "$SUPERVISORD" -n -c "$d/s.conf" > >(cat >"$d/out") 2>&1 &
 daemons+=($!)
-soon 15 grep -q hello "$d/out" || wrong "the case could not be tried: no output"
+soon grep -q hello "$d/out" || untried "no output"
 one=$(ctl tail web | grep . | tail -n 1)
 two=$(timeout 3 "$SUPERVISORCTL" -c "$d/s.conf" tail -f web 2>&1 | grep -v Ctrl-C | tail -n 1)
 told='stdout_logfile|/dev/stdout|standard output|terminal|hello'

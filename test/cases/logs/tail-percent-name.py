@@ -7,6 +7,8 @@ import sys
 import tempfile
 import time
 
+from harness import PATIENCE
+
 D, C = os.environ["SUPERVISORD"], os.environ["SUPERVISORCTL"]
 d = tempfile.mkdtemp(prefix="case-")
 procs = []
@@ -41,7 +43,7 @@ def end(ok, text):
     sys.exit(not ok)
 
 
-def until(f, seconds=20):
+def until(f, seconds=PATIENCE):
     stop = time.time() + seconds
     while not (v := f()) and time.time() < stop:
         time.sleep(0.2)

@@ -18,7 +18,7 @@ class Hook(http.server.BaseHTTPRequestHandler):
         self.send_response(429 if busy else 200); self.send_header('Retry-After', '1'); self.send_header('Content-Length', '0'); self.end_headers()
 http.server.HTTPServer(('127.0.0.1', 32792), Hook).serve_forever()
 X
-soon 15 bash -c 'exec 3<>/dev/tcp/127.0.0.1/32792' || wrong "the case could not be tried: the webhook does not start"
+soon bash -c 'exec 3<>/dev/tcp/127.0.0.1/32792' || untried "the webhook does not start"
 conf <<X
 [notify:chat]
 url=http://127.0.0.1:32792/hook
@@ -32,5 +32,5 @@ startsecs=100
 startretries=0
 X
 up
-soon 35 eval 'grep -q database "$d/told" && grep -q shop "$d/told"' && right "both failures were told"
+soon eval 'grep -q database "$d/told" && grep -q shop "$d/told"' && right "both failures were told"
 wrong "the chat never hears of database: $(grep -a notify "$d/d.log" | tail -n 1 | cut -d' ' -f3-)"

@@ -21,5 +21,5 @@ wait "$pid"
 daemons=()
 receiver 41513
 up
-soon 15 grep -q bad "$d/told" && right "the chat got: $(head -n 1 "$d/told")"
+soon grep -q bad "$d/told" && right "the chat got: $(head -n 1 "$d/told")"
 wrong "15 s after the restart the chat has got no message"

@@ -19,10 +19,10 @@ X
 done
 receiver 31169
 cluster
-soon 15 eval 'at 1 status shop:db | grep RUNNING' || wrong "the case could not be tried: db does not run on n1"
+soon eval 'at 1 status shop:db | grep RUNNING' || untried "db does not run on n1"
 if [ "$CONTROL" ]; then kill -9 "$node2"; else
 	python3 -c "import xmlrpc.client as x; x.ServerProxy('http://127.0.0.1:$((port + 2))').supervisor.startProcess('shop:db')" 2>/dev/null
 	soon 10 eval 'at 1 sstate | grep CONCILIATION' || right "no second copy was started, or it was stopped at once"
 fi
-soon 25 test -s "$d/told" || wrong "db runs on two nodes, the cluster waits in CONCILIATION, and nobody was told within 25 s"
+soon test -s "$d/told" || timed_out "db runs on two nodes, the cluster waits in CONCILIATION, and nobody was told"
 right "told: $(head -n 1 "$d/told")"

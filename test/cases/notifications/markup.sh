@@ -16,6 +16,6 @@ gather=0
 X
 up
 curl -s -o /dev/null -u '<!channel>:x' http://127.0.0.1:41515/supervisor/getState
-soon 8 test -s "$d/told" || wrong "the receiver got no message about the refused login"
+soon test -s "$d/told" || timed_out "the receiver got no message about the refused login"
 grep -q '<!channel>' "$d/told" && wrong "Slack gets: $(head -n 1 "$d/told")"
 right "Slack gets: $(head -n 1 "$d/told")"

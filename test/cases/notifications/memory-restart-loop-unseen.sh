@@ -12,8 +12,8 @@ memory_restart=$((CONTROL ? 500 : 20))MB
 autorestart=true
 X
 up
-soon 40 eval '[ $(wc -l <"$d/starts") -ge 5 ]' || wrong "the case could not be tried: too few restarts"
+soon eval '[ $(wc -l <"$d/starts") -ge 5 ]' || untried "too few restarts"
 soon 4 eval 'ctl doctor | grep -q fat' || bad="doctor says \"$(ctl doctor | head -n 1)\""
-soon 4 grep -q fat "$d/told" || bad+="${bad:+, }no notification"
+soon grep -q fat "$d/told" || bad+="${bad:+, }no notification"
 [ -z "$bad" ] && right "doctor and the notification name the program"
 wrong "after $(($(wc -l <"$d/starts") - 1)) restarts by memory_restart: $bad"

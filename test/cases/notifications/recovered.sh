@@ -12,12 +12,12 @@ command=/bin/sh -c 'test -e $d/good && exec sleep 1000; exit 1'
 startretries=0
 X
 up
-soon 10 grep -q web "$d/told" || wrong "the case could not be tried: no message about the failure"
+soon grep -q web "$d/told" || untried "no message about the failure"
 ctl upgrade >/dev/null
 sleep 1
-soon 5 answers
+soon answers
 touch "$d/good"
 ctl start web >/dev/null
 reach web RUNNING
-soon 6 eval '[ $(wc -l <"$d/told") -gt 1 ]' && right "$(tail -n 1 "$d/told")"
+soon eval '[ $(wc -l <"$d/told") -gt 1 ]' && right "$(tail -n 1 "$d/told")"
 wrong "the receiver knows only: $(tail -n 1 "$d/told")"

@@ -14,5 +14,5 @@ startretries=0
 X
 up
 reach bad FATAL
-soon 8 eval 'grep -q bad "$d/told" || grep -a notify "$d/d.log"' && right "$(cat "$d/told" 2>/dev/null || grep -a notify "$d/d.log" | tail -n 1 | cut -d' ' -f3-)"
+soon eval 'grep -q bad "$d/told" || grep -a notify "$d/d.log"' && right "$(cat "$d/told" 2>/dev/null || grep -a notify "$d/d.log" | tail -n 1 | cut -d' ' -f3-)"
 wrong "the message about bad is lost, and the log of the daemon has no error"

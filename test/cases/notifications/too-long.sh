@@ -24,5 +24,5 @@ up
 ctl start 'worker:*' >/dev/null
 sleep 4
 ctl start later >/dev/null
-soon 20 grep -q later "$d/told" && right "the chat got: $(head -n 1 "$d/told" | cut -c1-100)"
+soon grep -q later "$d/told" && right "the chat got: $(head -n 1 "$d/told" | cut -c1-100)"
 wrong "31 programs are FATAL, and the chat got nothing: $(grep -a notify "$d/d.log" | tail -n 1 | cut -d' ' -f3-)"

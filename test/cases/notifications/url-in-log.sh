@@ -16,6 +16,6 @@ startretries=0
 X
 up
 reach bad FATAL
-soon 15 grep -aq 'notify' "$d/d.log" || wrong "the log does not tell that the webhook cannot be reached"
+soon grep -aq 'notify' "$d/d.log" || timed_out "the log does not tell that the webhook cannot be reached"
 ctl maintail | grep -q $secret && wrong "maintail shows the secret of the webhook: $(grep -a -m 1 $secret "$d/d.log" | cut -d' ' -f3-)"
 right "the log names the receiver without its secret"

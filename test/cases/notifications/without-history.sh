@@ -17,5 +17,5 @@ warned() { {
 } | grep -i notify | grep -i histor; }
 up
 reach web FATAL
-soon 6 eval 'test -s "$d/told" || warned' && right "$(cat "$d/told" 2>/dev/null || warned | head -n 1)"
+soon eval 'test -s "$d/told" || warned' && right "$(cat "$d/told" 2>/dev/null || warned | head -n 1)"
 wrong "web is FATAL, the receiver gets no message, and there is no warning"

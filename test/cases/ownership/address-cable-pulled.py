@@ -8,6 +8,7 @@ import sys
 sys.path.insert(0, os.environ["CONFORMANCE"])
 import time
 
+from harness import PATIENCE
 from partition_harness import Net, Timeout, app, ip, prg, pulse, rules, wait_until
 
 CONTROL = bool(os.environ.get("CONTROL"))
@@ -51,9 +52,9 @@ for i, n in enumerate(C):
     )
     ip("-n", n.space, "-batch", "-", batch="addr add 10.88.0.%d/24 dev eth1\nlink set eth1 up\n" % (i + 1))
     n.start()
-C.wait_run("db", ["n2"], 30)
+C.wait_run("db", ["n2"])
 time.sleep(2)
 if not CONTROL:
     ip("-n", C.hub, "link", "set", "f1", "down")
-good = within(30, lambda: holders(C, "10.88.0.50") == ["n2" if CONTROL else "n3"])
+good = within(PATIENCE, lambda: holders(C, "10.88.0.50") == ["n2" if CONTROL else "n3"])
 end(good, "the address is on %s; doctor on n2: %s" % (holders(C, "10.88.0.50"), C["n2"].ctl("doctor")[1]))

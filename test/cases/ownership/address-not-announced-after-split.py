@@ -10,6 +10,7 @@ sys.path.insert(0, os.environ["CONFORMANCE"])
 import socket
 import time
 
+from harness import PATIENCE
 from partition_harness import Net, Timeout, app, inside, ip, prg, pulse, rules, wait_until
 
 CONTROL = bool(os.environ.get("CONTROL"))
@@ -63,15 +64,15 @@ C = Net(
     options={"conciliation_strategy": "INFANTICIDE"},
 )
 client(C)
-C.wait_run("db", ["n2"], 20)
+C.wait_run("db", ["n2"])
 time.sleep(3)
 C.cut(["n2"])
-second = C.wait_run("db", ["n3", "n1"], 20)
+second = C.wait_run("db", ["n3", "n1"])
 time.sleep(2)
 ip("-n", C.hub, "neigh", "flush", "dev", "b0")  # it asks anew, so its entry is fresh
-assert within(5, lambda: reaches(C, C[second.node])), "no contact in the split"
+assert within(PATIENCE, lambda: reaches(C, C[second.node])), "no contact in the split"
 C.cut()  # it heals
-wait_until(lambda: len(holders(C, "10.77.0.50")) == 1, 25, "one copy")
+wait_until(lambda: len(holders(C, "10.77.0.50")) == 1, PATIENCE, "one copy")
 if CONTROL:
     ip("-n", C.hub, "neigh", "flush", "dev", "b0")
 stays = C[holders(C, "10.77.0.50")[0]]

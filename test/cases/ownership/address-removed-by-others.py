@@ -10,6 +10,7 @@ sys.path.insert(0, os.environ["CONFORMANCE"])
 import re
 import time
 
+from harness import PATIENCE
 from partition_harness import Net, Timeout, app, ip, prg, pulse, rules, wait_until
 
 CONTROL = bool(os.environ.get("CONTROL"))
@@ -50,9 +51,9 @@ def noticed(node):
 
 
 C = Net(programs=pulse("db", address="10.77.0.50/24"), rules=rule())
-C.wait_run("db", ["n2"], 20)
+C.wait_run("db", ["n2"])
 time.sleep(2)
 if not CONTROL:
     ip("-n", C["n2"].space, "addr", "del", "10.77.0.50/24", "dev", "eth0")
-good = within(20, lambda: holders(C, "10.77.0.50") or noticed(C["n2"]))
+good = within(PATIENCE, lambda: holders(C, "10.77.0.50") or noticed(C["n2"]))
 end(good, "the address is on %s; doctor: %s" % (holders(C, "10.77.0.50") or "no node", C["n2"].ctl("doctor")[1]))

@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.environ["CONFORMANCE"])
+from harness import PATIENCE
 from partition_harness import LOGIN, SUPERVISORD, Net, Timeout, app, inside, prg, pulse, rules, wait_until
 
 
@@ -59,21 +60,21 @@ def identity(nodes, rule_text):
         )
     command(C["n1"], "cluster", "init", "--yes")
     C["n1"].start()
-    wait_until(lambda: C["n1"].supervisor.getState(), 20)
+    wait_until(lambda: C["n1"].supervisor.getState(), PATIENCE)
     return C
 
 
 C = identity(("n1",), rule("n1"))
 n1, backup = C["n1"], os.path.join(C.dir, "n1.tar.gz")
-C.wait_run("db", ["n1"], 20)
+C.wait_run("db", ["n1"])
 n1.ctl("backup", backup)
 n1.stop()
 command(n1, "restore", backup)
 n1.start()
 for words in ["doctor"], ["why", "db"]:
-    if not within(20, lambda words=words: "confirm-voters" in n1.ctl(*words)[1]):
+    if not within(PATIENCE, lambda words=words: "confirm-voters" in n1.ctl(*words)[1]):
         end(False, "the way out is not named: " + n1.ctl(*words)[1])
 if C.running("db"):
     end(False, "db runs without a confirmation")
 said = n1.ctl("confirm-voters", "--yes")[1]
-end(within(25, lambda: C.running("db")), "after the confirmation: " + said + n1.ctl("why", "db")[1])
+end(within(PATIENCE, lambda: C.running("db")), "after the confirmation: " + said + n1.ctl("why", "db")[1])

@@ -2,12 +2,14 @@
 # The usual node of a job with catch_up is down, and another one does the run. Then all nodes restart. The run must
 # not be done again.
 # needs: root ip
+# weight: 5
 import os
 import sys
 
 sys.path.insert(0, os.environ["CONFORMANCE"])
 import time
 
+from harness import PATIENCE
 from partition_harness import Net, app, once, prg, rules, wait_until
 
 C = Net(
@@ -19,7 +21,7 @@ try:
     due = (time.time() + 3) // 20 * 20 + 20
 
     C["n2"].stop()
-    wait_until(lambda: [a for a in C.activity("end") if a[0] >= due], 30, "the run on n3")
+    wait_until(lambda: [a for a in C.activity("end") if a[0] >= due], PATIENCE, "the run on n3")
     time.sleep(1)
     for nick in ("n1", "n3"):
         C[nick].stop()

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # The node of a job with catch_up is cut off a second before a run. Another node must do that run.
 # needs: root ip
+# weight: 5
 import os
 import sys
 

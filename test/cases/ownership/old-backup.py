@@ -2,6 +2,7 @@
 # A user saves the first node right after `cluster init`, adds two nodes, and later restores that backup on a host whose
 # network is not up yet.
 # needs: root ip
+# weight: 5
 import os
 import re
 import subprocess
@@ -9,6 +10,7 @@ import sys
 import time
 
 sys.path.insert(0, os.environ["CONFORMANCE"])
+from harness import PATIENCE
 from partition_harness import LOGIN, SUPERVISORD, Net, Timeout, app, inside, prg, pulse, rules, wait_until
 
 
@@ -72,7 +74,7 @@ def identity(nodes, rule_text):
         )
     command(C["n1"], "cluster", "init", "--yes")
     C["n1"].start()
-    wait_until(lambda: C["n1"].supervisor.getState(), 20)
+    wait_until(lambda: C["n1"].supervisor.getState(), PATIENCE)
     return C
 
 
@@ -85,7 +87,7 @@ def join(C):
         lambda: all(
             [i["statename"] for i in n.supvisors.get_all_instances_info()] == ["RUNNING"] * len(C.nodes) for n in C
         ),
-        30,
+        PATIENCE,
         "a cluster",
     )
     time.sleep(2)
@@ -93,11 +95,11 @@ def join(C):
 
 C = identity(("n1", "n2", "n3"), rule())
 n1, backup = C["n1"], os.path.join(C.dir, "n1.tar.gz")
-C.wait_run("db", ["n1"], 20)
+C.wait_run("db", ["n1"])
 n1.ctl("backup", backup)
 join(C)
 n1.stop()
-C.wait_run("db", ["n2", "n3"], 20)
+C.wait_run("db", ["n2", "n3"])
 time.sleep(3)
 command(n1, "restore", backup)
 C.cut(["n1"])

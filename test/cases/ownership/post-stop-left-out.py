@@ -7,13 +7,14 @@ import sys
 sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from _owner import end, start_owner, within
+from harness import PATIENCE
 from partition_harness import pulse
 
 net, _ = start_owner(pulse("db", pre_start="/usr/bin/touch %(here)s/mounted", post_stop="/bin/rm %(here)s/mounted"))
 node = net["n2"]
 node.kill(children=False)
-net.wait_run("db", ["n3", "n1"], 20)
+net.wait_run("db", ["n3", "n1"])
 node.start()
-net.wait_operation(20)
-gone = within(8, lambda: not os.path.exists(os.path.join(node.dir, "mounted")))
+net.wait_operation()
+gone = within(PATIENCE, lambda: not os.path.exists(os.path.join(node.dir, "mounted")))
 end(gone, "post_stop has %s on the former owner" % ("run" if gone else "never run"))

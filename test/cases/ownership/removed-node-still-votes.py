@@ -2,6 +2,7 @@
 # Four nodes with certificates. A user takes n1 out for good with remove-node. Three nodes are left, so the loss of one
 # more must not stop the process. It is right too if remove-node or doctor says that a voter is missing.
 # needs: root ip
+# weight: 3
 import os
 import re
 import subprocess
@@ -9,6 +10,7 @@ import sys
 import time
 
 sys.path.insert(0, os.environ["CONFORMANCE"])
+from harness import PATIENCE
 from partition_harness import LOGIN, SUPERVISORD, Net, Timeout, app, inside, prg, pulse, rules, wait_until
 
 
@@ -60,7 +62,7 @@ def identity(nodes, rule_text):
         )
     command(C["n1"], "cluster", "init", "--yes")
     C["n1"].start()
-    wait_until(lambda: C["n1"].supervisor.getState(), 20)
+    wait_until(lambda: C["n1"].supervisor.getState(), PATIENCE)
     return C
 
 
@@ -73,7 +75,7 @@ def join(C):
         lambda: all(
             [i["statename"] for i in n.supvisors.get_all_instances_info()] == ["RUNNING"] * len(C.nodes) for n in C
         ),
-        30,
+        PATIENCE,
         "a cluster",
     )
     time.sleep(2)
@@ -83,7 +85,7 @@ C = identity(("n1", "n2", "n3", "n4"), rule("n3,n4"))
 join(C)
 n3 = C["n3"]
 C.running("db") or n3.ctl("start", "db")
-C.wait_run("db", timeout=20)
+C.wait_run("db")
 said = n3.ctl("remove-node", "n1")[1]
 C["n1"].stop()
 time.sleep(6)
@@ -93,7 +95,7 @@ if re.search("voter|majority", said):
 C["n2"].kill()
 time.sleep(8)
 end(
-    within(10, lambda: C.running("db")),
+    within(PATIENCE, lambda: C.running("db")),
     "two of three nodes are up, db runs %d times; the voters are %s; the user was told: %s"
     % (len(C.running("db")), n3.ops("voters")["voters"], said),
 )

@@ -2,6 +2,7 @@
 # n1 and n3 are out of reach, and still run. A user takes n1 for dead, replaces it by n4 in core_identifiers where he
 # can, and restarts these daemons. Only `seize` may give a second copy.
 # needs: root ip
+# weight: 3
 import os
 import sys
 
@@ -57,7 +58,7 @@ C = Net(
     rules=rule("n3,n2"),
     options={"core_identifiers": "n1,n2,n3", "synchro_options": "TIMEOUT", "synchro_timeout": 15},
 )
-C.wait_run("db", ["n3"], 20)
+C.wait_run("db", ["n3"])
 C.cut(["n1", "n3"])
 edit(C["n2"], "autostart=false", "autostart=true")
 for nick in "n2", "n4":

@@ -9,6 +9,7 @@ sys.path.insert(0, os.environ["CONFORMANCE"])
 import signal
 import time
 
+from harness import PATIENCE
 from partition_harness import Net, app, prg, pulse, rules, wait_until
 
 CONTROL = bool(os.environ.get("CONTROL"))
@@ -46,8 +47,8 @@ def front(trigger, what):
 
     empty = 0
     for _ in range(3):
-        C.wait_operation(30)
-        wait_until(lambda: text() == "10.77.0.2", 20, "the file")
+        C.wait_operation()
+        wait_until(lambda: text() == "10.77.0.2", PATIENCE, "the file")
         time.sleep(1)
         if not CONTROL:
             trigger(n1)

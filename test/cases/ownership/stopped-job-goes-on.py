@@ -8,6 +8,7 @@ import sys
 sys.path.insert(0, os.environ["CONFORMANCE"])
 import time
 
+from harness import PATIENCE
 from partition_harness import Net, app, once, prg, rules, wait_until
 
 C = Net(
@@ -16,7 +17,7 @@ C = Net(
 )
 try:
     C.mark()
-    wait_until(lambda: C.activity("start"), 20, "a run", 0.05)
+    wait_until(lambda: C.activity("start"), PATIENCE, "a run", 0.05)
     time.sleep(0.3)
     status, said = C["n1"].ctl("stop_process", "job")
     time.sleep(1)

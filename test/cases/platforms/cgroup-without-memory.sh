@@ -17,7 +17,7 @@ pids_max=20
 X
 unshare -mC sh -c 'mount --bind "$1/cgroup" "$2" && exec "$3" -n -c "$1/s.conf"' - "$d" "$at" "$SUPERVISORD" >>"$d/out" 2>&1 &
 daemons+=($!)
-reach web RUNNING 20
+reach web RUNNING
 grep -qs '^20' "$d"/cgroup/*/pids.max || wrong "web runs without pids.max, which the system has"
 ctl doctor | grep -q 'without memory_max, because' || wrong "doctor says: $(ctl doctor)"
 ctl why web | grep -q 'without memory_max, because' || wrong "why says: $(ctl why web)"

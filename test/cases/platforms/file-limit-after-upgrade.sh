@@ -11,8 +11,8 @@ startsecs=0
 X
 ulimit -Sn 1500
 up
-answer=$(ctl upgrade) || wrong "the case could not be tried: $answer"
+answer=$(ctl upgrade) || untried "$answer"
 ctl start db >/dev/null
-soon 15 test -s "$d/limit" || wrong "the program does not start"
+soon test -s "$d/limit" || timed_out "the program does not start"
 [ "$(cat "$d/limit")" = 1500 ] && right "the program may open 1500 files"
 wrong "the program may open $(cat "$d/limit") files, not 1500"

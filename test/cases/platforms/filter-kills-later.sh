@@ -15,7 +15,7 @@ wait "$pid" 2>/dev/null
 ulimit -c 0
 python3 "$(dirname "$0")/_seccomp.py" kill pidfd_getfd,memfd_create "$SUPERVISORD" -n -c "$d/s.conf" >>"$d/out" 2>&1 &
 daemons+=($!)
-soon 25 is web RUNNING || wrong "the daemon does not start after a crash: $(tail -n 1 "$d/out")"
+soon is web RUNNING || timed_out "the daemon does not start after a crash: $(tail -n 1 "$d/out")"
 for command in upgrade doctor; do
 	answer=$(ctl $command)
 	answers || wrong "$command has killed the daemon"

@@ -12,6 +12,6 @@ call=ptrace
 ulimit -Sn 1024
 python3 "$(dirname "$0")/_seccomp.py" errno $call "$SUPERVISORD" -n -c "$d/s.conf" >>"$d/out" 2>&1 &
 daemons+=($!)
-soon 25 test -s "$d/limit" || wrong "the program does not start: $(tail -n 1 "$d/out")"
+soon test -s "$d/limit" || timed_out "the program does not start: $(tail -n 1 "$d/out")"
 [ "$(cat "$d/limit")" -ge 4000 ] && right "the program may open $(cat "$d/limit") files"
 wrong "with minfds=4000 the program may open only $(cat "$d/limit") files"

@@ -17,8 +17,8 @@ ulimit -Sn 1024
 python3 "$(dirname "$0")/_seccomp.py" errno prctl,clone_vm,close_range,memfd_create \
 	"$SUPERVISORD" -n -c "$d/s.conf" >>"$d/out" 2>&1 &
 daemons+=($!)
-soon 25 is web RUNNING || wrong "the program does not start: $(tail -n 1 "$d/out")"
-soon 10 test -s "$d/worker"
+soon is web RUNNING || timed_out "the program does not start: $(tail -n 1 "$d/out")"
+soon test -s "$d/worker"
 [ "$(cat "$d/limit")" = 1024 ] || wrong "the program may open $(cat "$d/limit") files, not 1024"
 ctl stop web >/dev/null
 grep -qs '^State:.[RS]' "/proc/$(cat "$d/worker")/status" && wrong "a process of the group has survived the stop"

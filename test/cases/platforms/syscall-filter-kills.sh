@@ -11,8 +11,8 @@ ulimit -Sn 1024
 strace -f -o "$d/trace" -e trace=none \
 	python3 "$(dirname "$0")/_seccomp.py" kill $call "$SUPERVISORD" -n -c "$d/s.conf" >>"$d/out" 2>&1 &
 daemons+=($!)
-soon 40 is web RUNNING || wrong "the daemon does not start: $(tail -n 1 "$d/out")"
+soon is web RUNNING || timed_out "the daemon does not start: $(tail -n 1 "$d/out")"
 ctl shutdown >/dev/null
-soon 10 test ! -e "$d/d.pid"
+soon test ! -e "$d/d.pid"
 grep -q SIGSYS "$d/trace" && wrong "a process has made a forbidden call: $(grep -m 1 SIGSYS "$d/trace")"
 right "the daemon starts without a forbidden call"

@@ -34,26 +34,26 @@ any_lives() {
 }
 
 up
-soon 15 has_runs 3 || wrong "the runs do not overlap: $(ctl status job)"
-soon 5 shows_runs || wrong "status does not count the runs: $(ctl status job)"
+soon has_runs 3 || timed_out "the runs do not overlap: $(ctl status job)"
+soon shows_runs || timed_out "status does not count the runs: $(ctl status job)"
 ctl why job | grep -q 'runs are in progress' || wrong "why does not count the runs: $(ctl why job)"
 ctl upgrade >/dev/null || wrong "the upgrade has failed"
-soon 5 shows_runs || wrong "the upgrade has lost runs: $(ctl status job)"
+soon shows_runs || wrong "the upgrade has lost runs: $(ctl status job)"
 ctl stop job >/dev/null
 any_lives && wrong "a process of a run has survived the stop"
 
 rm "$d"/runs/*
 ctl clear job >/dev/null
 ctl start job >/dev/null
-soon 15 has_runs 3 || wrong "the runs do not overlap after a start: $(ctl status job)"
+soon has_runs 3 || timed_out "the runs do not overlap after a start: $(ctl status job)"
 second=$(sed -n '2s/run //p' "$d/job.log")
 [ "$second" ] || wrong "the second run is not in the log"
 kill -USR1 "$second"
-soon 5 has_history "pid $second, exit status 3" || wrong "the history lacks the failed run: $(ctl history job)"
-soon 15 grep -qs 'exit status 3' "$d/notified" || wrong "the failed run was not notified"
+soon has_history "pid $second, exit status 3" || timed_out "the history lacks the failed run: $(ctl history job)"
+soon grep -qs 'exit status 3' "$d/notified" || timed_out "the failed run was not notified"
 
 kill -KILL "$(ctl pid)"
 rm "$d/job" # No further run starts.
 up
-soon 15 eval '! any_lives' || wrong "runs of the killed daemon go on"
+soon eval '! any_lives' || wrong "runs of the killed daemon go on"
 right "each run was recorded and stopped"

@@ -1,6 +1,8 @@
 #!/bin/bash
 # The daemon gets no processor for a second now and then (an overloaded or swapping host). Programs that run for 1.2 s with startsecs=1
 # and end with status 0 should never count as "exited too quickly". Supervisor passes.
+# heavy
+# weight: 5
 . "$(dirname "$0")/../lib.bash"
 conf <<X
 [program:p]

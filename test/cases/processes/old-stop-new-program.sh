@@ -19,5 +19,5 @@ again
 reach other RUNNING
 conf restore_state=true <<<"$web"
 again
-soon 4 is web RUNNING && right "the new program starts"
+soon is web RUNNING && right "the new program starts"
 wrong "the new program is $(state web)"

@@ -18,5 +18,5 @@ for i in 1 2 3 4 5; do
 	ctl restart db >/dev/null
 	sleep 1.2
 done
-soon 3 is web RUNNING && right "web runs"
+soon is web RUNNING && right "web runs"
 wrong "web is $(ctl status web | tr -s ' ' | cut -d' ' -f2-)"

@@ -25,7 +25,7 @@ libc.fanotify_mark.argtypes = [ctypes.c_int, ctypes.c_uint, ctypes.c_uint64, cty
 fd = libc.fanotify_init(5, os.O_RDONLY)  # permission events
 print('no' if fd < 0 or libc.fanotify_mark(fd, 1, 0x40000, -100, sys.argv[1].encode()) < 0 else 'yes', flush=True); time.sleep(12)
 X
-soon 5 test -s "$d/held"
+soon test -s "$d/held"
 [ "$(cat "$d/held")" = yes ] || skip "needs root and fanotify"
 old=$(ctl pid other)
 ctl start slow >/dev/null &

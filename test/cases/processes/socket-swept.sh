@@ -8,10 +8,10 @@ conf <<X
 command=/bin/sh -c "echo \$\$ >>$d/started; exec sleep 1000"
 X
 up
-soon 8 test -s "$d/started"
+soon test -s "$d/started"
 rm "$d/s.sock"
-soon 12 answers && right "the daemon creates its socket again"
+soon answers && right "the daemon creates its socket again"
 "$SUPERVISORD" -n -c "$d/s.conf" >"$d/out2" 2>&1 &
 daemons+=($!)
 soon 8 eval '[ $(wc -l <"$d/started") = 2 ]' || right "the second daemon does not start the program: $(grep -E 'Error|ERRO' "$d/out2" | head -n 1)"
-wrong "no socket for 12 s, and the next start runs the program a second time beside the first"
+wrong "the socket is not created again, and the next start runs the program a second time beside the first"

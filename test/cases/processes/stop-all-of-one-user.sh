@@ -20,6 +20,6 @@ ctl -u alice -p secret stop all >/dev/null
 is db RUNNING || wrong "alice could stop db"
 ctl reload >/dev/null
 sleep 1.5
-soon 8 answers
-soon 4 is db RUNNING && right "db runs after the reload"
+soon answers
+soon is db RUNNING && right "db runs after the reload"
 wrong "alice stopped web only, and after the reload db is $(state db)"

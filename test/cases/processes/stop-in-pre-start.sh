@@ -11,11 +11,11 @@ autostart=false
 X
 up
 ctl start web >/dev/null &
-soon 12 eval '[ $(cat "$d/starts" | wc -l) = 2 ]'
-soon 5 eval 'ctl status web | grep pre_start' || wrong "the case could not be tried"
+soon eval '[ $(cat "$d/starts" | wc -l) = 2 ]'
+soon eval 'ctl status web | grep pre_start' || untried "pre_start does not run"
 ctl stop web >/dev/null
 rm "$d/starts"
 ctl start web >/dev/null
-soon 14 is web FATAL
+soon is web FATAL
 [ "$(wc -l <"$d/starts")" = 3 ] && right "the next start has three attempts"
 wrong "the next start has $(wc -l <"$d/starts") attempt(s), not 3 (startretries=2)"

@@ -16,7 +16,7 @@ startsecs=0
 autorestart=false
 X
 up
-soon 5 test -s "$d/child"
+soon test -s "$d/child"
 reach limited 'EXITED|STOPPED|FATAL' 12
 soon 5 eval '! kill -0 $(cat $d/child)' && right "the whole process group has ended"
 wrong "limited is $(state limited), but a process of its group lives on after stopwaitsecs=1"

@@ -13,8 +13,7 @@ stopwaitsecs=2
 X
 up
 reach job RUNNING
-sleep 4
-soon 6 is job 'EXITED|STOPPED|FATAL' || wrong "10 s after its time limit the job is $(ctl status job | tr -s ' '), and its process has ended"
-said=$(timeout 8 "$SUPERVISORCTL" -c "$d/s.conf" start job 2>&1)
+soon is job 'EXITED|STOPPED|FATAL' || timed_out "after its time limit the job is $(ctl status job | tr -s ' '), and its process has ended"
+said=$(timeout "$PATIENCE" "$SUPERVISORCTL" -c "$d/s.conf" start job 2>&1)
 is job RUNNING && right "the job is over, and starts again: $said"
 wrong "the job does not start again: $said"

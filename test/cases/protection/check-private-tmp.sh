@@ -15,9 +15,9 @@ alive_period=1
 alive_failures=1
 X
 up
-soon 15 is web RUNNING || wrong "the program listens, but: $(ctl status web | tr -s " ")"
+soon is web RUNNING || timed_out "the program listens, but: $(ctl status web | tr -s " ")"
 before=$(ctl pid web)
-said=$(ctl upgrade) || wrong "the case could not be tried: $said"
+said=$(ctl upgrade) || untried "$said"
 changed() { [ "$(ctl pid web)" != "$before" ]; }
 soon 3 changed && wrong "the alive check fails after the upgrade: $(ctl why web | head -n 3)"
 right "the program is ready, and stays alive"

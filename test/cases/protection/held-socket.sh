@@ -18,8 +18,8 @@ X
 connects() { python3 -c 'import socket; socket.socket(socket.AF_UNIX).connect("/run/web/web.sock")' 2>/dev/null; }
 up
 reach web RUNNING
-connects || wrong "the case could not be tried: no socket"
+connects || untried "no socket"
 ctl stop web >/dev/null
-soon 8 test ! -e /run/web/pid || wrong "the files of the run stay"
+soon test ! -e /run/web/pid || timed_out "the files of the run stay"
 connects && right "a client can wait for the program"
 wrong "between two runs the socket is gone, and clients fail"

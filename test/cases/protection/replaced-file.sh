@@ -22,8 +22,8 @@ redirect_stderr=true
 X
 check | grep -q Landlock && skip "needs Landlock"
 up
-soon 10 eval 'ctl tail web | grep 127.0.0.53' || wrong "the case could not be tried: $(ctl tail web | head -n 1)"
+soon eval 'ctl tail web | grep 127.0.0.53' || untried "$(ctl tail web | head -n 1)"
 echo 'nameserver 127.0.0.54' >$file.new
 mv $file.new $file
-soon 8 eval 'ctl tail web | grep 127.0.0.54' && right "the program reads the new file"
+soon eval 'ctl tail web | grep 127.0.0.54' && right "the program reads the new file"
 wrong "the program has lost its name servers: $(ctl tail web | grep . | tail -n 1)"

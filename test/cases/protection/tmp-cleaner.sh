@@ -34,9 +34,9 @@ clean() {
 up
 reach web RUNNING
 clean
-said=$(ctl upgrade) || wrong "the case could not be tried: $said"
+said=$(ctl upgrade) || untried "$said"
 clean
 ctl signal USR1 web >/dev/null
-soon 10 eval 'ctl tail web | grep end'
+soon eval 'ctl tail web | grep end'
 ctl tail web | grep -q stored && right "the program still has its /tmp"
 wrong "the program is $(state web), but its /tmp is gone: $(ctl tail web | head -n 1)"

@@ -13,5 +13,5 @@ X
 check | grep -q Landlock && skip "needs Landlock"
 up
 reach web FATAL
-soon 5 eval 'ctl why web | grep "limited by writable=$d/data"' && right "why names writable"
+soon eval 'ctl why web | grep "limited by writable=$d/data"' && right "why names writable"
 wrong "why says: $(ctl why web | head -n 3)"

@@ -7,7 +7,7 @@
 port=34980
 first
 running 1
-soon 30 eval 'on 1 sstate | grep -q OPERATION'
+soon eval 'on 1 sstate | grep -q OPERATION'
 calls() { on 1 history -o json --since 1h | jq -s 'map(select(.kind == "command")) | length'; }
 before="$(untouched) $(calls)"
 commands='status start stop restart signal fg pid services top why history crashes crash doctor audit logs tail maintail clear plan apply fleet deploy releases

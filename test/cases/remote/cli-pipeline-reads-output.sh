@@ -13,7 +13,7 @@ printf '%s\n' "[supervisord]" "fleet=true" >"$d/1/conf.d/fleet.conf"
 for limit in 2s 2m; do own 1 "[program:j$limit]" "command=sh -c 'echo \$\$ >$d/$limit; exec sleep 1000'" "time_limit=$limit" "startsecs=0" "autorestart=false"; done
 boot 1
 running 1
-soon 30 eval 'on 1 sstate | grep -q OPERATION'
+soon eval 'on 1 sstate | grep -q OPERATION'
 soon 15 test -s "$d/2s" && soon 15 not lives "$(cat "$d/2s")" && sleep 1 && lives "$(cat "$d/2m")" || wrong "time_limit=2s and time_limit=2m do not mean that"
 call() { timeout 30 "$SUPERVISORCTL" "$@" >"$d/stdout" 2>"$d/stderr"; }
 shape() { jq -cs '[.[] | [paths | map(strings)]] | add // [] | unique' "$d/stdout" 2>/dev/null; }

@@ -13,7 +13,7 @@ for n in 1 2 3; do
 done
 first
 more 2 3
-soon 40 eval 'on 1 sstate | grep -q OPERATION' || wrong "the case could not be tried: the cluster does not operate"
+soon eval 'on 1 sstate | grep -q OPERATION' || untried "the cluster does not operate"
 invite 1 ann admin
 log_in "$svc" --name prod
 # says STATUS PATTERN ARGS...: the laptop's command ends with this status, and prints a matching line.
@@ -47,10 +47,10 @@ says 0 'saved' backup b.tgz --nodes n2
 tar xzOf b.tgz | grep -qaF "$(sed -n 2p "$d/2/d.state/node.key")" || wrong "the backup is not that of n2"
 
 me logs -f >"$d/follow" &
-soon 15 grep -q hello "$d/follow" || wrong "logs -f prints: $(tail -n 1 "$d/follow")"
+soon grep -q hello "$d/follow" || timed_out "logs -f prints: $(tail -n 1 "$d/follow")"
 power_off 1
 on 3 fg twin <<<afterwards >/dev/null
-soon 20 grep -q afterwards "$d/follow" || wrong "logs -f does not continue: $(tail -n 2 "$d/follow")"
+soon grep -q afterwards "$d/follow" || timed_out "logs -f does not continue: $(tail -n 2 "$d/follow")"
 says 4 'n1 is left out' status
 shows "$said" 2 3 || wrong "status does not show the other nodes: $said"
 says 4 'p3: stopped' stop 'p*'

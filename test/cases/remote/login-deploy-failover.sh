@@ -13,7 +13,7 @@ bare
 must 0 sock 3 token create ci --role admin --login
 export SUPVISORS_LOGIN=$said
 pipeline() { timeout -k 2 75 "$SUPERVISORCTL" "$@"; }
-{ soon 30 seen begin && kill -STOP "$(daemon 3)"; } &
+{ soon seen begin && kill -STOP "$(daemon 3)"; } &
 must 0 pipeline deploy "$d/v1" --soak 2
 off 3
 now "the app does not run on the other nodes" on web "n1 n2"

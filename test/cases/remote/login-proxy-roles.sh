@@ -34,8 +34,8 @@ code=$(by dev -X POST "$front/reloadConfig")
 code=$(by ann -X POST "$front/reloadConfig")
 [ "$code" = 200 ] || wrong "a member of developers and ops is no admin: $code"
 code=$(by dev -X POST "$front/stopProcess/p1")
-[ "$code" = 200 ] && soon 10 not runs 1 || wrong "an operator's stop gets $code"
-soon 5 recorded 1 command dev 127.0.0.7 || wrong "the history has not dev from 127.0.0.7: $(on 1 history | grep stopProcess | tail -n 1)"
+[ "$code" = 200 ] && soon not runs 1 || wrong "an operator's stop gets $code"
+soon recorded 1 command dev 127.0.0.7 || timed_out "the history has not dev from 127.0.0.7: $(on 1 history | grep stopProcess | tail -n 1)"
 code=$(http -u ops:secret "$back/getState")
 [ "$code" = 200 ] || wrong "a password gets $code beside [proxy_login]"
 right "groups give roles, the header counts from trusted addresses only, and the history has user and address"

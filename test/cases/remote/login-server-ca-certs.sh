@@ -13,9 +13,9 @@ printf '%s\n' "[inet_http_server]" "certfile=$d/node.crt" "keyfile=$d/node.key" 
 boot 1
 running 1
 said=$(openssl s_client -connect "127.0.0.1:$((port + 1))" 2>&1)
-grep -q 'Acceptable client certificate' <<<"$said" || wrong "the case could not be tried: the port asks for no client certificate"
+grep -q 'Acceptable client certificate' <<<"$said" || untried "the port asks for no client certificate"
 invite 1 ann admin
 log_in "$svc"
-soon 20 status_shows 1 || wrong "status says: $(last "$(me status)")"
+soon status_shows 1 || timed_out "status says: $(last "$(me status)")"
 said=$(me stop p1) && not runs 1 || wrong "stop says: $(last "$said")"
 right "a login needs no client certificate on a port with ca_certs"

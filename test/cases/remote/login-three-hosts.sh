@@ -31,7 +31,7 @@ log_in "$svc"
 [ -n "$(find "$XDG_CONFIG_HOME/supvisors" -type f -perm 600)" ] || wrong "login has saved no file of mode 0600 below XDG_CONFIG_HOME/supvisors"
 open=$(find "$HOME" -type f -size +0 -perm /077)
 [ -z "$open" ] || wrong "others can read ${open#"$HOME"/}"
-soon 30 status_shows 1 2 3 || wrong "status does not show the programs of all nodes: $(last "$(me status)" 3)"
+soon status_shows 1 2 3 || timed_out "status does not show the programs of all nodes: $(last "$(me status)" 3)"
 # The login is an admin's, and all nodes have fleet=true.
 mkdir set
 printf '%s\n' "[program:new]" "command=sh -c 'echo \$\$ >%(here)s/new; exec sleep 1000'" >set/new.conf

@@ -35,5 +35,5 @@ sleep 1
 [ -e "$d/applied" ] && wrong "the user's fleet=false was overridden: the node ran a set"
 enrol 2 join "$svj" --name n2 --no-fleet
 grep -qiE '^fleet *[=:] *true' "$d/2/s.conf" "$d"/2/conf.d/* && wrong "join --no-fleet has written fleet=true"
-soon 30 status_shows 1 2 || wrong "status does not show both nodes: $(last "$(me status)" 2)"
+soon status_shows 1 2 || timed_out "status does not show both nodes: $(last "$(me status)" 2)"
 right "the user's port, password, name and fleet=false stay"

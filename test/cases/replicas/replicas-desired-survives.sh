@@ -14,8 +14,8 @@ command=$d/probe
 replicas=1
 X
 form
-await 20 "web_0 to web_2 do not run once each" runs web 3
-await 10 "apps is not what runs" honest 1
+await "web_0 to web_2 do not run once each" runs web 3
+await "apps is not what runs" honest 1
 m=$(master)
 o=$(other "$m")
 stopped=$(live web | awk -v n="n$m" '$2 == n {print $1; exit}')
@@ -26,15 +26,15 @@ wished() { named web "$rest" && runs worker 4; }
 now "stop and scale have not had their effect" wished
 mark
 off "$m"
-await 30 "after the loss of the Master, the wishes do not hold" wished
-await 15 "after the loss of the Master, apps does not say ok with 2 and 4" told "$o" 'shop["state"] == "ok" and web["desired"] == 2 and worker["desired"] == 4'
+await "after the loss of the Master, the wishes do not hold" wished
+await "after the loss of the Master, apps does not say ok with 2 and 4" told "$o" 'shop["state"] == "ok" and web["desired"] == 2 and worker["desired"] == 4'
 off "$o" "$(other "$m" "$o")"
 form
-await 20 "after a restart of all nodes, the wishes do not hold" wished
+await "after a restart of all nodes, the wishes do not hold" wished
 sleep 3
 ! seen begin "$stopped" || wrong "$stopped was started although a user had stopped it"
 must 0 sv "$o" apps
 must 0 sv "$o" start "shop:$stopped"
-await 5 "start does not bring $stopped back" runs web 3
+await "start does not bring $stopped back" runs web 3
 once
 right "a stop and a scale survive the loss of the Master and a power cut"

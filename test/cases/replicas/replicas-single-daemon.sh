@@ -25,20 +25,20 @@ port=$((port + 19))
 X
 form
 all() { runs web "$1" && named agent agent && runs db 1 && runs spare "$2" && named plain plain; }
-await 15 "three web, one agent, one db, no spare and one plain do not run" all 3 0
+await "three web, one agent, one db, no spare and one plain do not run" all 3 0
 [ "$(get port+12 /)" = "web_2 own" ] || wrong "web_2 does not answer on port+2"
 [ "$(field 4 plain)" = 0 ] || wrong "port= counts without replicas: plain has PORT=$(field 4 plain)"
-await 10 "apps does not end with 0" sv 1 apps
+await "apps does not end with 0" sv 1 apps
 now "apps does not list web, or lists plain" told 1 '"web" in [a["name"] for a in apps] and "plain" not in [a["name"] for a in apps]'
 must 0 sv 1 scale web:web=4 spare:spare=1
-await 3 "scale has not had its effect" all 4 1
+await "scale has not had its effect" all 4 1
 old=$(pid_of web_1)
 kill -9 "$old"
-await 10 "a replica that was killed does not come back" eval "dead $old && all 4 1"
+await "a replica that was killed does not come back" eval "dead $old && all 4 1"
 must 0 sv 1 shutdown
-await 20 "the daemon does not end" dead "$(daemon 1)"
+await "the daemon does not end" dead "$(daemon 1)"
 now "shutdown has left replicas" named '' ''
 form
-await 15 "after a restart of the daemon, the counts of scale are gone" all 4 1
+await "after a restart of the daemon, the counts of scale are gone" all 4 1
 once
 right "replicas, all, exclusive and scale work on one daemon"

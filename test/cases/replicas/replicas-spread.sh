@@ -18,15 +18,15 @@ command=$d/probe
 replicas=2
 X
 form
-await 20 "web_0 to web_5 do not run once each" runs web 6
-await 10 "worker_0 and worker_1 do not run once each" runs worker 2
+await "web_0 to web_5 do not run once each" runs web 6
+await "worker_0 and worker_1 do not run once each" runs worker 2
 now "web is not spread evenly" spread web "2 2 2"
 now "both workers are on one node" spread worker "1 1"
-for n in 1 2 3; do await 10 "apps -o json on n$n is not what runs" honest $n; done
+for n in 1 2 3; do await "apps -o json on n$n is not what runs" honest $n; done
 for k in 0 1 2 3 4 5; do
 	[ "$(get port+10+k /)" = "web_$k own" ] || wrong "web_$k does not answer on port+$k"
 	[ "$(field 4 web_$k)" = $((port + 10 + k)) ] || wrong "web_$k has PORT=$(field 4 web_$k), not $((port + 10 + k))"
-	await 5 "the service web lacks the port of web_$k" eval "sv 2 services web | grep -q ':$((port + 10 + k))\b'"
+	await "the service web lacks the port of web_$k" eval "sv 2 services web | grep -q ':$((port + 10 + k))\b'"
 done
 must 0 sv 3 apps
 now "apps does not say ok, version 0, 6 of 6" told 3 'shop["state"] == "ok" and shop["version"] == 0 and web["desired"] == web["running"] == 6'

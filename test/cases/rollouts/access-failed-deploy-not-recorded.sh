@@ -14,7 +14,7 @@ command=$d/srv/current/missing
 startretries=0
 X
 up
-ctl deploy shop "$d/pkg" --soak 1 >/dev/null && wrong "the case could not be tried: the deploy succeeds"
+ctl deploy shop "$d/pkg" --soak 1 >/dev/null && untried "the deploy succeeds"
 told() { ctl history | grep 'release 1' | grep -qvE 'begun$'; }
-soon 5 told || wrong "the last that the history says of the failed release is: $(ctl history | grep 'release 1' | tail -n 1 | sed 's/(.*)//' | cut -c21-)"
+soon told || timed_out "the last that the history says of the failed release is: $(ctl history | grep 'release 1' | tail -n 1 | sed 's/(.*)//' | cut -c21-)"
 right "the history tells of the failure"

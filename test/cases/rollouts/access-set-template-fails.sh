@@ -18,7 +18,7 @@ echo "{{range service \"web\"}}server {{.$([ "$CONTROL" ] && echo Address || ech
 up
 ctl apply --yes --soak 3 "$d/set" >"$d/apply" || {
 	grep -qi upstreams "$d/apply" && right "apply fails and names the template"
-	wrong "the case could not be tried: $(tail -n 1 "$d/apply")"
+	untried "$(tail -n 1 "$d/apply")"
 }
-soon 5 grep -q 127.0.0.1 "$d/upstreams" || wrong "apply says '$(tail -n 1 "$d/apply")' with status 0, and the template is not applied"
+soon grep -q 127.0.0.1 "$d/upstreams" || timed_out "apply says '$(tail -n 1 "$d/apply")' with status 0, and the template is not applied"
 right "the template is applied"

@@ -23,7 +23,7 @@ printf '#!/bin/sh\nexec sleep 1000\n' >"$d/v1/web"
 printf '#!/bin/sh\ntouch %s/new$1\n[ $1 = 1 ] || exec sleep 1000\nuntil [ -e %s/new%s ]; do sleep 0.1; done\necho out of connections; exit 1\n' "$d" "$d" $((CONTROL ? 1 : 2)) >"$d/v2/web"
 chmod +x "$d"/v?/web
 cluster
-at 1 deploy shop "$d/v1" --soak 0 >"$d/first" || wrong "the case could not be tried: $(tail -n 1 "$d/first")"
+at 1 deploy shop "$d/v1" --soak 0 >"$d/first" || untried "$(tail -n 1 "$d/first")"
 at 1 deploy shop "$d/v2" --soak 5 >"$d/second"
 status=$?
 [ $status != 0 ] && [ ! -e "$d/new3" ] && right "the roll-out ends before the last node, with status $status"

@@ -7,7 +7,7 @@ echo 'good {{node}}' >"$d/set/proxy.tmpl"
 printf '[template:proxy]\nsource=proxy.tmpl\ntarget=%s/proxy.cfg\ncheck=grep -q good %s/proxy.cfg\n[program:proxy]\ncommand=sleep 1000\n' "$d" "$d" >"$d/set/a.conf"
 up
 ctl apply --yes --soak 0 "$d/set" >/dev/null
-soon 10 grep -q good "$d/proxy.cfg" || wrong "the case could not be tried: the target is not written"
+soon grep -q good "$d/proxy.cfg" || untried "the target is not written"
 echo "${CONTROL:+good }typo {{node}}" >"$d/set/proxy.tmpl"
 said=$(ctl apply --yes --soak 3 "$d/set")
 status=$?

@@ -19,6 +19,6 @@ reach web RUNNING
 printf '[program:web]\nautorestart=false\ncommand=sh -c "[ -n \\"$CONTROL\\" ] || cat /dev/zero >%s/state/log; sleep 2; exit 1"\n' "$d" >"$d/set/a.conf"
 ctl apply "$d/set" --yes --soak 6 >/dev/null
 rm -f "$d/state/log"
-soon 20 is web RUNNING && right "the node is back"
+soon is web RUNNING && right "the node is back"
 ctl fleet >"$d/o" || right "fleet says that the node differs"
 wrong "the node has the withdrawn set, web is $(state web), and fleet ends with 0: $(head -n 1 "$d/o")"

@@ -16,10 +16,10 @@ first=2
 cluster
 workers $first
 at 1 apply --yes --soak 0 "$d/set" >/dev/null
-soon 15 running $first || wrong "the case could not be tried: the first set does not run"
+soon running $first || untried "the first set does not run"
 workers 3
 said=$(at 1 apply --yes --soak 0 "$d/set")
 status=$?
-soon 15 running 3 && right "three workers run"
+soon running 3 && right "three workers run"
 [ $status != 0 ] || grep -iE 'warning|not (be )?start|start_process' <<<"$said" | grep -q worker && right "apply says so: $(tail -n 2 <<<"$said" | xargs)"
 wrong "apply ends with 0 and '$(tail -n 1 <<<"$said")', worker_2 stays STOPPED, and doctor says: $(at 1 doctor | head -n 1)"

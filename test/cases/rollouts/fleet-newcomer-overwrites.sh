@@ -2,6 +2,7 @@
 # A machine was tried out alone, with three applies. Then it joins a cluster that has had one.
 # The cluster must keep its own set. The newcomer may take that set, or be refused.
 # With CONTROL=1 the trigger is left out.
+# weight: 2
 . "$(dirname "$0")/../lib.bash"
 member() {
 	node "$@"
@@ -16,10 +17,10 @@ done
 cp "$d/3/s.conf" "$d/later.conf"
 sed -i '/^\[rpcinterface:supvisors\]/,$d' "$d/3/s.conf"
 start 3
-soon 15 at 3 pid
+soon at 3 pid
 [ "$CONTROL" ] || for i in 1 2 3; do
 	printf '[program:experiment]\ncommand=sleep 100%s\n' $i >"$d/set/a.conf"
-	at 3 apply "$d/set" --yes --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 1 "$d/o")"
+	at 3 apply "$d/set" --yes --soak 0 >"$d/o" || untried "$(tail -n 1 "$d/o")"
 done
 at 3 shutdown >/dev/null
 wait "$node3"
@@ -27,10 +28,10 @@ cp "$d/later.conf" "$d/3/s.conf"
 start 1
 start 2
 printf '[program:db]\ncommand=sleep 1000\n' >"$d/set/a.conf"
-soon 30 eval 'at 1 sstate | grep -q OPERATION && at 1 apply "$d/set" --yes --soak 0 --without-missing' || wrong "the case could not be tried: the cluster takes no set"
+soon eval 'at 1 sstate | grep -q OPERATION && at 1 apply "$d/set" --yes --soak 0 --without-missing' || untried "the cluster takes no set"
 db=$(at 1 pid db)
 start 3
-soon 12 settled
+soon settled
 sleep 5
 [ "$(at 1 pid db)" = "$db" ] && ! at 1 status | grep -q experiment && right "the cluster keeps its own configuration"
 wrong "n3 has joined, and n1 now runs: $(at 1 status | awk '{print $1}' | xargs)"

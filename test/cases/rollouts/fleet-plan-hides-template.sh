@@ -8,7 +8,7 @@ up
 printf '[template:t]\nsource=t.tmpl\ntarget=%%(here)s/target\ncheck=/bin/grep -q valid %%(here)s/target\n[program:p]\ncommand=sleep 1000\n' >"$d/set/a.conf"
 echo valid 1 >"$d/set/t.tmpl"
 ctl apply "$d/set" --yes --soak 0 >/dev/null
-soon 10 grep -q valid "$d/target" || wrong "the case could not be tried: the template is not written"
+soon grep -q valid "$d/target" || untried "the template is not written"
 echo valid 2 >"$d/set/t.tmpl"
 [ "$CONTROL" ] && echo environment=A=1 >>"$d/set/a.conf"
 ctl apply --plan "$d/set" >"$d/o"

@@ -16,9 +16,9 @@ mv "$d/rules.xml" "$d/set/"
 printf '[group:shop]\nprograms=web\n[program:web]\ncommand=sleep 1000\nautostart=false\n' >"$d/set/a.conf"
 copies() { for n in $(seq "$nodes"); do at "$n" status; done | grep -cE '^shop:web.* (RUNNING|STARTING)'; }
 at 1 apply "$d/set" --yes --soak 0 >/dev/null
-soon 15 eval 'at 1 status shop:web | grep -q RUNNING' || wrong "the case could not be tried: web does not run on n1"
+soon eval 'at 1 status shop:web | grep -q RUNNING' || untried "web does not run on n1"
 if [ "$CONTROL" ]; then echo environment=A=1; else printf 'numprocs=2\nprocess_name=web_%%(process_num)d\n'; fi >>"$d/set/a.conf"
 at 1 apply "$d/set" --yes --soak 1 >"$d/o"
 status=$?
-soon 15 eval '[ "$(copies)" -gt 0 ]' && right "web runs after the apply (status $status)"
+soon eval '[ "$(copies)" -gt 0 ]' && right "web runs after the apply (status $status)"
 wrong "web runs on no node; apply ended with $status: $(tail -n 1 "$d/o")"

@@ -9,7 +9,7 @@ printf '[template:proxy]\nsource=proxy.tmpl\ntarget=%s/proxy.cfg\n' "$d" >"$d/se
 up
 [ "$CONTROL" ] && {
 	ctl apply --yes --soak 0 "$d/set" >/dev/null
-	soon 10 test -s "$d/proxy.cfg"
+	soon test -s "$d/proxy.cfg"
 }
 printf '[program:proxy]\ncommand=sh -c "cat %s/proxy.cfg && exec sleep 1000"\n' "$d" >>"$d/set/a.conf"
 said=$(ctl apply --yes --soak 1 "$d/set") || wrong "apply fails: $(tail -n 3 <<<"$said" | xargs)"

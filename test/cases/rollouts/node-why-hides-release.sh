@@ -17,9 +17,9 @@ printf '#!/bin/sh\nuntil [ -e %s/traffic ]; do sleep 0.1; done; sleep 1.5; echo 
 chmod +x "$d"/{one,two}/web
 tar -C "$d" -czf "$d/shop-1.5.tgz" two
 up
-ctl deploy shop "$d/one" --soak 0 >"$d/o" && ctl deploy shop "$d/shop-1.5.tgz" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 1 "$d/o")"
+ctl deploy shop "$d/one" --soak 0 >"$d/o" && ctl deploy shop "$d/shop-1.5.tgz" --soak 0 >"$d/o" || untried "$(tail -n 1 "$d/o")"
 touch "$d/traffic"
-soon 25 eval 'ctl why web | grep -q flapping' || wrong "the case could not be tried: web does not flap"
+soon eval 'ctl why web | grep -q flapping' || untried "web does not flap"
 ctl why web | sed "s|$d/srv[^ ]*||g" >"$d/why"
 grep -qiE 'release|deploy|shop-1\.5' "$d/why" && right "why names the release"
 wrong "why has $(wc -l <"$d/why") lines and none names the release; the last is: $(tail -n 1 "$d/why")"

@@ -24,6 +24,6 @@ up
 release v1
 touch "$d/v1/healthy"
 release v2 "${CONTROL:+exit 1}"
-ctl deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+ctl deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 timeout 52 "$SUPERVISORCTL" -c "$d/s.conf" deploy shop "$d/v2" >"$d/o" 2>&1 || right "the release was not accepted"
 wrong "no alive_check of v2 has passed, but: $(tail -n 1 "$d/o")"

@@ -25,13 +25,13 @@ done
 cluster
 release v1
 release v2
-at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
-at 1 deploy shop "$d/v2" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
+at 1 deploy shop "$d/v2" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 at 2 shutdown >/dev/null
 wait "$node2"
 [ "$CONTROL" ] || rm -rf "$d/2/d.state" "$d"/2/srv/*
 start 2
-soon 30 eval 'settled && at 2 status shop:web | grep -q RUNNING' || wrong "the case could not be tried: n2 does not catch up"
+soon eval 'settled && at 2 status shop:web | grep -q RUNNING' || untried "n2 does not catch up"
 at 1 deploy shop --back >"$d/o"
 status=$?
 [ $status = 0 ] && [ "$(cat "$d"/?/srv/current/version | sort -u)" = v1 ] && right "all nodes are back"

@@ -23,7 +23,7 @@ X
 up
 release v1 "[ -e $d/broken ] && exit 1; exec sleep 1000"
 release v2 "exit 1"
-ctl deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+ctl deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 [ "$CONTROL" ] || {
 	touch "$d/broken"
 	ctl restart shop:web >/dev/null

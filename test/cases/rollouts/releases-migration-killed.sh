@@ -26,9 +26,9 @@ release v2
 printf '#!/bin/sh\n' >"$d/v1/bin/migrate"
 printf '#!/bin/sh\ntrap "echo asked >>%s; exit 1" TERM INT; echo begin >>%s; sleep 5 & wait; echo end >>%s\n' "$d/steps"{,,} >"$d/v2/bin/migrate"
 chmod +x "$d"/v?/bin/migrate
-ctl deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+ctl deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 ctl deploy shop "$d/v2" --soak 0 >/dev/null &
-soon 15 test -e "$d/steps" || wrong "the case could not be tried: the migration does not begin"
+soon test -e "$d/steps" || untried "the migration does not begin"
 [ "$CONTROL" ] || ctl upgrade >/dev/null
-soon 15 grep -qE 'end|asked' "$d/steps" && right "the migration could end in order"
+soon grep -qE 'end|asked' "$d/steps" && right "the migration could end in order"
 wrong "upgrade has killed the migration with SIGKILL"

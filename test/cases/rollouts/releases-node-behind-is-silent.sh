@@ -2,6 +2,7 @@
 # n2 returns, and its prepare fails once, as when the network is not up yet. It serves the old release.
 # It must try again by itself, or releases or doctor on n1 must tell of it.
 # With CONTROL=1 the trigger is left out.
+# weight: 2
 . "$(dirname "$0")/../lib.bash"
 # release NAME [BODY]: a folder with the program bin/web.
 release() {
@@ -26,16 +27,16 @@ X
 done
 for n in 1 2; do sed -i 's/^synchro_options=.*/synchro_options=CORE\ncore_identifiers=n1/' "$d/$n/s.conf"; done
 cluster
-away() { soon 25 at 1 deploy shop "$d/$1" --soak 0 --without-missing || wrong "the case could not be tried: $1 cannot be deployed"; }
+away() { soon at 1 deploy shop "$d/$1" --soak 0 --without-missing || untried "$1 cannot be deployed"; }
 release v1
 release v2
-at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 at 2 shutdown >/dev/null
 wait "$node2"
 away v2
 [ "$CONTROL" ] || touch "$d/2/offline"
 start 2
-soon 20 eval 'settled && at 2 status shop:web | grep -q RUNNING'
+soon eval 'settled && at 2 status shop:web | grep -q RUNNING'
 rm -f "$d/2/offline"
 soon 15 grep -q v2 "$d/2/srv/current/version" && right "n2 has caught up"
 at 1 releases >"$d/o" && ! grep -qiE 'differs|behind|prepare' "$d/o" || right "releases tells of it"

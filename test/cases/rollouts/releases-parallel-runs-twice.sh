@@ -2,6 +2,7 @@
 # The cluster runs web once. It has failed on n2 to n5, because there was no release yet. deploy --parallel 4 must not start it on several nodes.
 # It is a race, so the case has up to four rounds.
 # With CONTROL=1 the trigger is left out.
+# weight: 3
 . "$(dirname "$0")/../lib.bash"
 # release NAME [BODY]: a folder with the program bin/web.
 release() {

@@ -29,11 +29,11 @@ up
 release v1
 release v2
 release v3
-ctl deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+ctl deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 ctl start shop:report >/dev/null
-ctl deploy shop "$d/v2" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
-ctl deploy shop "$d/v3" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+ctl deploy shop "$d/v2" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
+ctl deploy shop "$d/v3" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 sleep 2
 touch "$d/go"
-soon 10 test -s "$d/result" && right "the job still had its files"
+soon test -s "$d/result" && right "the job still had its files"
 wrong "the folder of the running job was removed"

@@ -27,7 +27,7 @@ X
 up
 release v1
 release v2
-ctl deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+ctl deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 ctl start shop:invoices >/dev/null
 reach shop:invoices EXITED
 ctl deploy shop "$d/v2" --soak 1 >/dev/null

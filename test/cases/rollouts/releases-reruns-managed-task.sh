@@ -36,9 +36,9 @@ X
 runs() { sort "$d/runs" | xargs; }
 ran_once() { [ "$(runs)" = "quick slow" ]; }
 cluster
-apply 1 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+apply 1 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 at 2 start shop:quick shop:slow >/dev/null
-soon 5 ran_once || wrong "the case could not be tried: the runs are '$(runs)'"
+soon ran_once || wrong "the runs are '$(runs)'"
 at 1 deploy shop "$d/release" --soak 0 >"$d/o" || wrong "deploy fails: $(tail -n 2 "$d/o" | xargs -0)"
 apply 2 >"$d/o" || wrong "apply fails: $(tail -n 2 "$d/o" | xargs -0)"
 ran_once && right "each task ran once"

@@ -28,9 +28,9 @@ up
 reach shop:web RUNNING
 release v1
 release v2 "exit 1"
-ctl deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+ctl deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 reach shop:web RUNNING
 ctl deploy shop "$d/v2" --soak 4 >"$d/o"
 status=$?
-[ $status != 0 ] && soon 15 is shop:web RUNNING && right "the release was withdrawn, and web runs"
+[ $status != 0 ] && soon is shop:web RUNNING && right "the release was withdrawn, and web runs"
 wrong "deploy ended with $status, and web is $(state shop:web): $(tail -n 1 "$d/o")"

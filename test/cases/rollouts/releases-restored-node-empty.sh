@@ -24,12 +24,12 @@ X
 done
 cluster
 release v1
-at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 at 2 backup "$d/b.tgz" >/dev/null
 at 2 shutdown >/dev/null
 wait "$node2"
 rm -rf "$d/2/d.state" "$d"/2/srv/*
-[ "$CONTROL" ] || "$SUPERVISORD" restore -c "$d/2/s.conf" "$d/b.tgz" >/dev/null 2>&1 || wrong "the case could not be tried: restore fails"
+[ "$CONTROL" ] || "$SUPERVISORD" restore -c "$d/2/s.conf" "$d/b.tgz" >/dev/null 2>&1 || untried "restore fails"
 start 2
-soon 25 eval 'at 2 status shop:web | grep -q RUNNING' && right "n2 runs the release"
+soon eval 'at 2 status shop:web | grep -q RUNNING' && right "n2 runs the release"
 wrong "n2 has no files, and releases says: $(at 1 releases | head -n 1 | tr -s ' ')"

@@ -2,6 +2,7 @@
 # The cluster was started before the first release, so web is FATAL on the nodes where it does not run. A user stops the application.
 # The next deploy must leave it stopped.
 # With CONTROL=1 the trigger is left out.
+# weight: 2
 . "$(dirname "$0")/../lib.bash"
 # release NAME [BODY]: a folder with the program bin/web.
 release() {
@@ -31,11 +32,11 @@ copies() { for n in $(seq $nodes); do at "$n" status; done | grep -cE '^shop:web
 sleep 3
 release v1
 release v2
-at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || wrong "the case could not be tried: $(tail -n 2 "$d/o" | xargs -0)"
+at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
 soon 10 eval '[ "$(copies)" = 1 ]' || at 1 start_application CONFIG shop >/dev/null
-sleep 2
+soon eval 'at 1 sstatus shop:web | grep -q RUNNING && settled' || untried "web does not run"
 at 1 stop_application shop >/dev/null
-[ "$(copies)" = 0 ] || wrong "the case could not be tried: shop does not stop"
+[ "$(copies)" = 0 ] || untried "shop does not stop"
 [ "$CONTROL" ] && for n in 1 2; do
 	at $n start shop:web
 	at $n stop shop:web

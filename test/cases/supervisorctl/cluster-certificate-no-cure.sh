@@ -8,7 +8,7 @@ port=*:31210
 username=ops
 password=secret
 X
-"$SUPERVISORD" cluster init -c "$d/s.conf" --yes >"$d/init" 2>&1 || wrong "the case could not be tried: $(tail -n 1 "$d/init")"
+"$SUPERVISORD" cluster init -c "$d/s.conf" --yes >"$d/init" 2>&1 || untried "$(tail -n 1 "$d/init")"
 up
 mkdir "$d/laptop"
 cd "$d/laptop" || exit

@@ -16,7 +16,7 @@ autostart=false
 X
 done
 cluster
-soon 15 eval 'at 1 logs shop:db | grep "db is up"' || wrong "the case could not be tried: db does not run on n1"
+soon eval 'at 1 logs shop:db | grep "db is up"' || untried "db does not run on n1"
 where=2
 [ "$CONTROL" ] && where=1
 said=$(at $where logs shop:db)

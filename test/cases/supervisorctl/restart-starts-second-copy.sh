@@ -15,7 +15,7 @@ autostart=false
 X
 done
 cluster
-soon 15 eval 'at 1 status shop:db | grep RUNNING' || wrong "the case could not be tried: db does not run on n1"
+soon eval 'at 1 status shop:db | grep RUNNING' || untried "db does not run on n1"
 where=2
 [ "$CONTROL" ] && where=1
 said=$(at $where restart shop:db)

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A program with kill_tree and stopasgroup ends some hundred times, as a job of each minute does in a day. An upgrade in
 # place should not take longer after that: the daemon does not answer and does not restart programs meanwhile.
+# heavy
 . "$(dirname "$0")/../lib.bash"
 conf <<'X'
 [program:flap]

@@ -1,6 +1,7 @@
 #!/bin/bash
 # "supervisorctl update" adds a group with many processes, and an upgrade in place (apt, say) begins meanwhile. All
 # processes of the group should run in the end.
+# heavy
 . "$(dirname "$0")/../lib.bash"
 conf <<<$'[program:one]\ncommand=sleep 1000\nstartsecs=0'
 up
@@ -19,11 +20,8 @@ X
 running() { ctl status 'many:*' | grep -c RUNNING; }
 ctl update >"$d/update" &
 update=$!
-soon 10 eval '[ $(running) -gt 2 ]'
-ctl upgrade >/dev/null
+soon eval '[ $(running) -gt 2 ]' || untried "the update starts nothing"
+said=$(ctl upgrade) || wrong "the upgrade fails: $said"
 wait $update
-soon 6 eval '[ $(running) = 200 ]' && right "all processes run"
-ctl update >/dev/null
-sleep 1
-[ "$(running)" = 200 ] && right "all processes run after one more update"
-wrong "$(running) of 200 processes run, also after one more update. The first one said: $(tail -n 1 "$d/update")"
+soon eval '[ $(running) = 200 ]' && right "all processes run"
+wrong "$(running) of 200 processes run. The update said: $(tail -n 1 "$d/update")"

@@ -12,7 +12,7 @@ restart_on_change=$d/%(process_num)d.conf
 X
 for i in $(seq 0 39); do echo old >"$d/$i.conf"; done
 up
-soon 10 test -e "$d/39.seen"
+soon test -e "$d/39.seen"
 sleep 1.5
 ctl upgrade >/dev/null &
 upgrade=$!
@@ -22,5 +22,5 @@ for i in $(seq 0 39); do
 	sleep 0.01
 done
 wait $upgrade
-soon 8 eval '[ $(cat "$d"/*.seen | grep -c new) = 40 ]' && right "all programs have the new files"
+soon eval '[ $(cat "$d"/*.seen | grep -c new) = 40 ]' && right "all programs have the new files"
 wrong "$(cat "$d"/*.seen | grep -c old) of 40 programs still have the old file"

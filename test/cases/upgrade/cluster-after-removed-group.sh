@@ -8,10 +8,10 @@ rules "$(application first 1 migrate '<wait_exit>true</wait_exit>')$(application
 programs=$'[group:first]\nprograms=migrate\n[program:migrate]\ncommand=sleep 9\nautostart=false\nstartsecs=0\n[group:third]\nprograms=api\n[program:api]\ncommand=sleep 1000\nautostart=false\n'
 node 1 "rules_files=$d/rules.xml" <<<"$programs"$'[group:second]\nprograms=web\n[program:web]\ncommand=sleep 1000\nautostart=false'
 start 1
-soon 10 eval 'at 1 status first:migrate | grep RUNNING' || wrong "the case could not be tried: migrate does not run"
+soon eval 'at 1 status first:migrate | grep RUNNING' || untried "migrate does not run"
 node 1 "rules_files=$d/rules.xml" <<<"$programs"
 at 1 update >/dev/null
 at 1 upgrade >/dev/null
-soon 18 eval 'at 1 status third:api | grep RUNNING' && right "the sequence goes on with the third group"
+soon eval 'at 1 status third:api | grep RUNNING' && right "the sequence goes on with the third group"
 kill -0 "$node1" 2>/dev/null || wrong "the daemon has died: $(grep -a -m1 '^panic' "$d/1/out")"
 wrong "api is $(at 1 status third:api | tr -s ' ')"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Programs of a cluster node end while its daemon is upgraded in place. After that, the cluster should know that they
 # have ended: it takes them for RUNNING for good, and repairs nothing.
+# heavy
 . "$(dirname "$0")/../lib.bash"
 port=41560 nodes=1
 node 1 <<'X'
@@ -16,7 +17,7 @@ X
 cluster
 for try in 1 2 3 4 5; do
 	at 1 start 'p:*' >/dev/null
-	soon 10 eval '[ $(at 1 sstatus | grep -c "p_.*RUNNING") = 300 ]' || wrong "the case could not be tried: not all programs run"
+	soon eval '[ $(at 1 sstatus | grep -c "p_.*RUNNING") = 300 ]' || untried "not all programs run"
 	processes=$(at 1 status 'p:*' | grep -o 'pid [0-9]*' | cut -c5-)
 	at 1 upgrade >/dev/null &
 	upgrade=$!
@@ -26,7 +27,7 @@ for try in 1 2 3 4 5; do
 	done
 	wait $upgrade
 	sleep 2
-	soon 10 settled
+	soon settled
 	own=$(at 1 status 'p:*' | grep -c RUNNING)
 	soon 5 eval '[ $(at 1 sstatus | grep -c "p_.*RUNNING") = '"$own ]" || wrong "$own programs run, and $(at 1 sstatus | grep -c "p_.*RUNNING") for the cluster (upgrade $try)"
 done

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Programs with depends_on=db have ended, and db is stopped. Their automatic restarts come due during an upgrade in
 # place. They should wait for db, as they do without the upgrade.
+# heavy
 . "$(dirname "$0")/../lib.bash"
 conf <<X
 [program:db]
@@ -27,7 +28,7 @@ X
 up
 for try in 1 2 3 4; do
 	ctl start db >/dev/null
-	soon 10 eval '[ $(ctl status "web:*" | grep -c RUNNING) = 60 ]' || wrong "the case could not be tried: web does not start"
+	soon eval '[ $(ctl status "web:*" | grep -c RUNNING) = 60 ]' || untried "web does not start"
 	processes=$(ctl status 'web:*' | grep -o 'pid [0-9]*' | cut -c5-)
 	ctl stop db >/dev/null
 	before=$(wc -l <"$d/starts")

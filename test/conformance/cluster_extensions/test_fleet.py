@@ -26,6 +26,7 @@ from cluster_harness import (
     rules,
     wait_until,
 )
+from harness import PATIENCE
 
 LOGIN = "ops:pw"
 CHANGES = 3  # status of `apply --plan` when something would change
@@ -130,7 +131,7 @@ class FleetCase(ClusterCase):
                 self.fail("the command ended: %r" % proc.stdout.read())
             return self.fleet(node)["rollout"]["state"] == "running"
 
-        wait_until(running, 40, "a roll-out")
+        wait_until(running, PATIENCE, "a roll-out")
         return proc
 
     def end(self, proc):
@@ -223,7 +224,7 @@ class Plan(FleetCase):
             return [node.supvisors.get_process_rules("shop:db")[0]["start_sequence"] for node in C]
 
         self.apply("n1", files(1, "one"))
-        wait_until(lambda: seen() == [1, 1, 1], 20, "the rules")
+        wait_until(lambda: seen() == [1, 1, 1], PATIENCE, "the rules")
         _, text = self.plan("n2", files(2, "one"))
         self.assertRegex(text, r"(?m)^rules: .*shop.*start_sequence.*\b1\b.*\b2\b")
         C.mark()
@@ -233,7 +234,7 @@ class Plan(FleetCase):
                 self.assertEqual([2, 2, 2], seen())
             time.sleep(0.2)
         self.assertEqual(0, proc.returncode)
-        wait_until(lambda: seen() == [2, 2, 2], 20, "the new rules")
+        wait_until(lambda: seen() == [2, 2, 2], PATIENCE, "the new rules")
 
 
 class Where(FleetCase):
@@ -316,7 +317,7 @@ class RollOut(FleetCase):
         text = self.apply("n3", picky("two", "n2") + prog("same"), code=1)
         for word in ("n2", "web", "status 3", "cannot reach db1"):
             self.assertIn(word, text)
-        wait_until(lambda: self.versions() == ONE, 20, "the set before")
+        wait_until(lambda: self.versions() == ONE, PATIENCE, "the set before")
         after = self.processes()
         self.assertEqual(before["n3"], after["n3"])  # never touched
         self.assertEqual({n: before[n]["same"] for n in before}, {n: after[n]["same"] for n in after})
@@ -328,7 +329,7 @@ class RollOut(FleetCase):
 
     def test_newest_first(self):
         self.apply("n1", picky("two", "n3") + prog("same"), code=1)
-        wait_until(lambda: self.versions() == ONE, 20, "the set before")
+        wait_until(lambda: self.versions() == ONE, PATIENCE, "the set before")
         self.assertEqual(["n1", "n2"], self.order())
         self.assertEqual(["n2", "n1"], [nick for nick in self.order("one") if nick != "n3"])
 
@@ -357,7 +358,7 @@ class RollOut(FleetCase):
     def test_back_in_the_middle(self):
         good = self.sets("sum")
         proc = self.begin("n1", prog("web", "two") + prog("same"), 15)
-        wait_until(lambda: self.order() == ["n1"], 30, "the change of n1")
+        wait_until(lambda: self.order() == ["n1"], PATIENCE, "the change of n1")
         self.ctl("n3", "apply", "--back", "--yes", "--soak", "1")
         code, _ = self.end(proc)
         self.assertEqual((1, ONE, good), (code, self.versions(), self.sets("sum")))
@@ -380,9 +381,9 @@ class Zaway(FleetCase):
         C.mark()
         C["n3"].start()
         C.wait_operation()
-        wait_until(lambda: self.versions() == TWO, 40, "the new set on n3")
+        wait_until(lambda: self.versions() == TWO, PATIENCE, "the new set on n3")
         self.assertEqual([("web", "two")], [(a[2], a[4][1]) for a in C.activity("start") if a[3] == "n3"])
-        wait_until(lambda: self.sets()["n3"] == self.sets()["n1"], 20, "n3 to be told of")
+        wait_until(lambda: self.sets()["n3"] == self.sets()["n1"], PATIENCE, "n3 to be told of")
         self.assertEqual("", self.sets("differs")["n3"])
 
     def test_2_who_takes_no_sets(self):

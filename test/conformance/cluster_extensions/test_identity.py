@@ -12,6 +12,7 @@ import time
 import xmlrpc.client
 
 from cluster_harness import SLOW, SUPERVISORD, Cluster, ClusterCase, node_env, wait_until
+from harness import PATIENCE
 
 BASE = """[inet_http_server]
 port=127.0.0.1:%(port)d
@@ -62,7 +63,7 @@ def found():
     code, text = command(n1, "cluster", "init", "--yes")
     assert code == 0, "no cluster init: %r" % text[-200:]
     n1.start()
-    wait_until(lambda: rpc(n1).supervisor.getState(), 30, "the first node to answer")
+    wait_until(lambda: rpc(n1).supervisor.getState(), PATIENCE, "the first node to answer")
     join(n2, n1)
     join(n3, n1)
 
@@ -127,7 +128,7 @@ class Identity(ClusterCase):
             masters = {rpc(n).supvisors.get_master_identifier().get("identifier", "") for n in C}
             return len(masters) == 1 and "" not in masters
 
-        wait_until(agreed, 60, "one Master")
+        wait_until(agreed, PATIENCE, "one Master")
 
     def test_2_certificates(self):
         self.assertEqual([bool(file_of(n, "ca.key")) for n in C], [True, False, False])
@@ -175,7 +176,7 @@ class Identity(ClusterCase):
 
     def test_5_who_was_away_gets_the_new_secret(self):
         self.n3.stop()
-        wait_until(lambda: states(self.n1)["n3"] != "RUNNING", 30, "n3 to be missed")
+        wait_until(lambda: states(self.n1)["n3"] != "RUNNING", PATIENCE, "n3 to be missed")
         code, text = self.n1.ctl("rotate-secret")
         self.assertEqual(code, 0, text)
         self.n3.start()

@@ -23,6 +23,7 @@ from cluster_harness import (
     rules,
     wait_until,
 )
+from harness import PATIENCE
 
 LOGIN = "ops:pw"
 C = None
@@ -82,7 +83,7 @@ class Case(ClusterCase):
 
     def say(self, node, text):
         C[node].supervisor.sendProcessStdin("echo", text + "\n")
-        wait_until(lambda: C[node].supervisor.readProcessStdoutLog("echo", 0, 0).endswith(text + "\n"), 10)
+        wait_until(lambda: C[node].supervisor.readProcessStdoutLog("echo", 0, 0).endswith(text + "\n"), PATIENCE)
         time.sleep(0.02)
 
 
@@ -118,7 +119,7 @@ class Cause(Case):
         def decisions():
             return [r for r in self.rows("n2", "history", "--nodes", "all", "shop:web") if r["kind"] == "master"]
 
-        found = wait_until(decisions, 10, "a decision on shop:web")
+        found = wait_until(decisions, PATIENCE, "a decision on shop:web")
         self.assertEqual({C.master().nick}, {r["node"] for r in found})
         self.assertIn("n2", found[-1]["text"])
 
@@ -169,14 +170,16 @@ class Merged(Case):
                         self.say(node, "hello from " + node)
                         return ("%s echo | hello from %s\n" % (node, node)).encode() in lines
 
-                    wait_until(heard, 15, "a line of " + node, 0.5)
+                    wait_until(heard, PATIENCE, "a line of " + node, 0.5)
             finally:
                 proc.kill()
                 reader.join(5)
 
     def test_crashes_of_all(self):
         C["n3"].supervisor.startProcess("brittle")
-        found = wait_until(lambda: json.loads(self.ok("n1", "crashes", "--nodes", "all", "-o", "json")), 10, "a crash")
+        found = wait_until(
+            lambda: json.loads(self.ok("n1", "crashes", "--nodes", "all", "-o", "json")), PATIENCE, "a crash"
+        )
         self.assertEqual([("n3", "brittle", 3)], [(r["node"], r["name"], r["status"]) for r in found])
         self.assertEqual([], json.loads(self.ok("n1", "crashes", "-o", "json")))
 
@@ -217,7 +220,7 @@ class Zloss(Case):
         here = [n for n in C if n is not lost][0].nick
         self.ok(here, "status", "--nodes", here, "echo")
         lost.kill()
-        wait_until(lambda: C[here].sees(lost) != "RUNNING", 60, "the loss")
+        wait_until(lambda: C[here].sees(lost) != "RUNNING", PATIENCE, "the loss")
         text = self.ok(here, "status", "--nodes", "all", "echo", code=4)
         self.assertEqual(2, len([line for line in text.splitlines() if "RUNNING" in line]))
         self.assertTrue([line for line in text.splitlines() if lost.nick in line], text)

@@ -7,6 +7,7 @@ Master, owns none of them.
 import time
 import xmlrpc.client
 
+from harness import PATIENCE
 from partition_harness import SLOW, NetCase, alone, app, prg, pulse, wait_until
 
 
@@ -137,7 +138,7 @@ class Lease(NetCase):
         self.assertIs(True, net["n1"].supvisors.stop_process("radar"))
         net["n3"].wait_process("radar", "STOPPED")
         self.assertIs(True, net["n3"].supvisors.start_process("LOCAL", "radar", "", False))
-        new = net.wait_run("radar", ["n3"], 30)
+        new = net.wait_run("radar", ["n3"])
         self.assertGreater(new.token, old.token)
         self.assertEqual([], net.twice("radar"))
 
@@ -148,7 +149,7 @@ class Others(NetCase):
         net = self.net(pulse("ice"), alone("ice", partition_policy="FREEZE"))
         run = net.wait_run("ice", ["n2"])
         net.cut(["n2"])
-        wait_until(lambda: net["n1"].sees(net["n2"]) != "RUNNING", 30, "the loss of n2")
+        wait_until(lambda: net["n1"].sees(net["n2"]) != "RUNNING", PATIENCE, "the loss of n2")
         time.sleep(10)
         self.assertEqual([run.pid], [r.pid for r in net.runs("ice")])
         self.assertTrue(run.there)

@@ -10,6 +10,7 @@ import shutil
 import time
 
 import cluster_harness
+from harness import PATIENCE
 from partition_harness import SLOW, SUPERVISORD, NetCase, wait_until
 
 
@@ -86,7 +87,7 @@ class Lost(NetCase):
         def why():
             return re.search(r"waiting for the lease of n2, (\d+) s", net["n1"].ctl("why", "radar")[1])
 
-        self.assertLessEqual(int(wait_until(why, 25, "the reason").group(1)), 20)
+        self.assertLessEqual(int(wait_until(why, PATIENCE, "the reason").group(1)), 20)
         self.assertEqual([old.pid], [run.pid for run in net.runs("radar")])
 
 
@@ -97,7 +98,7 @@ class Untouched(NetCase):
         net, run = self.radar()
         self.assertEqual("n1", net.master().nick)
         net.cut(["n1"])
-        wait_until(lambda: net["n2"].master() != net["n1"].ident, 60, "another Master")
+        wait_until(lambda: net["n2"].master() != net["n1"].ident, PATIENCE, "another Master")
         self.assertKept(net, run, 2 * self.lease)
         net.heal()
         net.wait_operation()
@@ -110,7 +111,7 @@ class Untouched(NetCase):
         shutil.copyfile(cluster_harness._which(SUPERVISORD), binary)
         os.chmod(binary, 0o755)
         self.assertIs(True, node.ops("upgrade", binary))
-        wait_until(lambda: node.ops("info")["upgrades"] == 1, 30, "the new image")
+        wait_until(lambda: node.ops("info")["upgrades"] == 1, PATIENCE, "the new image")
         self.assertKept(net, run, 2 * self.lease)
 
     def test_a_daemon_that_comes_back(self):

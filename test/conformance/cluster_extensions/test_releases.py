@@ -14,6 +14,7 @@ import xmlrpc.client
 
 import cluster_harness
 from cluster_harness import HOST, SLOW, SUPERVISORCTL, Cluster, ClusterCase, group, node_env, program, wait_until
+from harness import PATIENCE
 
 LOGIN = "ops:pw"
 C = None
@@ -131,7 +132,7 @@ class ReleaseCase(ClusterCase):
                 self.fail("the command ended: %r" % proc.stdout.read())
             return self.starts(version)
 
-        wait_until(changed, 60, "the first change")
+        wait_until(changed, PATIENCE, "the first change")
         return proc
 
     def end(self, proc):
@@ -212,10 +213,10 @@ class RollOut(ReleaseCase):
         text = self.deploy("n2", "two", bad="n3", code=1)
         for word in ("n3", "web", "status 3", "cannot reach db1"):
             self.assertIn(word, text)
-        wait_until(lambda: self.versions() == ONE, 20, "the release before")
+        wait_until(lambda: self.versions() == ONE, PATIENCE, "the release before")
         self.assertEqual(["n1", "n2"], self.order("two"))
         self.assertEqual(["n2", "n1"], [n for n in self.order("one") if n != "n3"])
-        wait_until(lambda: self.folders() == folders, 20, "the end of the new folders")
+        wait_until(lambda: self.folders() == folders, PATIENCE, "the end of the new folders")
         self.assertEqual(before, self.used())
 
     def test_one_that_is_not_ready(self):
@@ -224,7 +225,7 @@ class RollOut(ReleaseCase):
         for word in ("n2", "prepare", "no module named shop"):
             self.assertIn(word, text)
         self.assertEqual((before, links, []), (self.processes(), self.links(), C.activity("once")))
-        wait_until(lambda: self.folders() == folders, 20, "the end of the new folders")
+        wait_until(lambda: self.folders() == folders, PATIENCE, "the end of the new folders")
 
     def test_back(self):
         """From another node than the one that deployed. Nothing is prepared again."""
@@ -267,10 +268,10 @@ class Zaway(ReleaseCase):
         C.mark()
         C["n3"].start()
         C.wait_operation()
-        wait_until(lambda: self.versions() == TWO, 60, "the new release on n3")
+        wait_until(lambda: self.versions() == TWO, PATIENCE, "the new release on n3")
         self.assertEqual([], self.starts("one"))  # it never started the old one
         self.assertEqual([("prepare", "n3")], [(a[1], a[3]) for a in C.activity("prepare", "once")])
-        wait_until(lambda: len(set(self.used().values())) == 1 and len(self.used()) == 3, 20, "n3 to be told of")
+        wait_until(lambda: len(set(self.used().values())) == 1 and len(self.used()) == 3, PATIENCE, "n3 to be told of")
 
     def test_2_a_node_without_the_release(self):
         global C

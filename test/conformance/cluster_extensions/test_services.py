@@ -7,6 +7,7 @@ import socket
 import urllib.request
 
 from cluster_harness import HOST, Cluster, ClusterCase, app, group, prg, program, rules, table, wait_until
+from harness import PATIENCE
 from lookup import ask
 
 C = None
@@ -116,7 +117,7 @@ class Endpoints(Case):
         self.assertEqual(
             [], [line for line in C.activity("stop") if line[2] == "slow"], "it was stopped before all nodes had heard"
         )
-        wait_until(lambda: [line for line in C.activity("stop") if line[2] == "slow"], 10, "its signal")
+        wait_until(lambda: [line for line in C.activity("stop") if line[2] == "slow"], PATIENCE, "its signal")
 
     def test_templates_of_other_nodes_follow(self):
         def text(node):
@@ -125,7 +126,7 @@ class Endpoints(Case):
 
         def everywhere(want):
             for node in C:
-                wait_until(lambda: text(node) == want, 10, "%r on %s" % (want, node.nick))
+                wait_until(lambda: text(node) == want, PATIENCE, "%r on %s" % (want, node.nick))
 
         everywhere("n3 10.77.0.3:8000 shop:web\n")
         C["n1"].supvisors.stop_process("shop:web")

@@ -22,6 +22,7 @@ from cluster_harness import (
     rules,
     wait_until,
 )
+from harness import PATIENCE
 
 C = None
 
@@ -83,7 +84,7 @@ def upgrade(node):
         assert not info["last_error"], info
         return info["upgrades"] > before
 
-    wait_until(there, 30, "the new image of %s" % node.nick)
+    wait_until(there, PATIENCE, "the new image of %s" % node.nick)
 
 
 class Watch:
@@ -149,7 +150,7 @@ class Unnoticed(ClusterCase):
         self.assertIs(True, node.supvisors.start_args("free", "more words"))
         self.assertIs(True, node.supvisors.update_numprocs("num", 3))
         self.assertIs(True, node.supvisors.disable("s1"))
-        wait_until(lambda: any(a[2] == "free" for a in C.activity("start")), 20, "the start of free")
+        wait_until(lambda: any(a[2] == "free" for a in C.activity("start")), PATIENCE, "the start of free")
 
         def facts():
             info = {i["name"]: i for i in node.supvisors.get_all_local_process_info()}
@@ -162,7 +163,7 @@ class Unnoticed(ClusterCase):
                 C["n1"].where("free"),
             )
 
-        wait_until(lambda: facts()[4:] == ("more words", ["n2"]), 20, "n1 knows of it")
+        wait_until(lambda: facts()[4:] == ("more words", ["n2"]), PATIENCE, "n1 knows of it")
         before = facts()
         self.assertEqual(("more words", True, 3), (before[0], before[2], len(before[3])))
         upgrade(node)
@@ -173,14 +174,14 @@ class Unnoticed(ClusterCase):
         C.mark()
         master = C.master()
         self.assertIs(True, master.supvisors.start_application("CONFIG", "slow", False))
-        wait_until(lambda: C.activity("start"), 30, "the first start")
+        wait_until(lambda: C.activity("start"), PATIENCE, "the first start")
         upgrade(master)
         wait_until(
             lambda: (
                 master.application("slow")["statename"] == "RUNNING"
                 and not master.supvisors.get_supvisors_state()["starting_jobs"]
             ),
-            60,
+            PATIENCE,
             "the end of the job",
         )
         self.assertEqual(["s1", "s2", "s3"], [a[2] for a in C.activity("start")])

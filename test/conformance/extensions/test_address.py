@@ -49,7 +49,7 @@ class Host:
         )  # it ends with this process
         self.pid = self.popen.pid
         test.addCleanup(lambda: (self.popen.kill(), self.popen.wait()))
-        wait_until(lambda: harness.read("/proc/%d/comm" % self.pid) == "sleep\n", 10, what="a network namespace")
+        wait_until(lambda: harness.read("/proc/%d/comm" % self.pid) == "sleep\n", what="a network namespace")
         self.ip("link set lo up")
 
     def ip(self, command, check=True):
@@ -177,7 +177,7 @@ class Life(Network):
             ["nsenter", "-t", str(host.pid), "-n", "ip", "-o", "monitor", "address"], stdout=subprocess.PIPE
         )
         try:
-            d.wait_file("starts", "x\nx\nx\n", 30)
+            d.wait_file("starts", "x\nx\nx\n")
         finally:
             monitor.kill()
         self.assertNotIn(V4.encode(), monitor.communicate()[0])

@@ -185,7 +185,7 @@ class History(Audit):
                 self.fail("there is no /ops/history: %s" % status)
             return [r for r in json.loads(data) if all(r[k] == v for k, v in members.items())]
 
-        return wait_until(look, 5, what="a record with %r" % members)[-1]
+        return wait_until(look, what="a record with %r" % members)[-1]
 
     @cases(
         rest=("rest", "/supervisor/signalProcess/cat/CONT", "", 200),

@@ -75,7 +75,7 @@ def crashes(d, name, count=1):
         found = d.proxy().ops.crashes({"names": [name]})
         return len(found) >= count and found
 
-    return wait_until(look, 5, what="%d crash reports of %s" % (count, name))
+    return wait_until(look, what="%d crash reports of %s" % (count, name))
 
 
 class Reports(SharedCase):
@@ -157,7 +157,7 @@ class Numbers(Case):
         for i in range(12):
             d.rpc.startProcess("p")
             d.wait_state("p", "EXITED")
-        wait_until(lambda: len(d.proxy().ops.crashes()) == 10, 5, what="ten reports")
+        wait_until(lambda: len(d.proxy().ops.crashes()) == 10, what="ten reports")
         before = crashes(d, "p")
         self.assertEqual([r["number"] for r in before], list(range(1, 11)))
         self.assertEqual([r["time"] for r in before], sorted((r["time"] for r in before), reverse=True))
@@ -193,7 +193,7 @@ startsecs=0
         cls.d.wait_state("full", "RUNNING")
         cls.d.rpc.sendProcessStdin("full", "x\n")
         cls.d.write("supervisord.conf", cls.d.read("supervisord.conf") + "[program:later]\ncommand=/bin/cat\n")
-        wait_until(lambda: len(cls.d.read("runs")) >= 5, 15, what="four restarts of the loop")
+        wait_until(lambda: len(cls.d.read("runs")) >= 5, what="four restarts of the loop")
 
     def problems(self):
         found = self.d.proxy().ops.doctor()

@@ -300,7 +300,7 @@ class Kept(Fleet):
                     with open(path, "w") as f:
                         f.write(text.replace("precious", "changed"))
         self.assertTrue(self.kept(d, 'VERSION="changed"'), "the set is kept as files")
-        wait_until(lambda: self.fleet(d)["differs"], 30, what="the change to be seen")
+        wait_until(lambda: self.fleet(d)["differs"], what="the change to be seen")
         self.assertRegex(self.ctl(d, "fleet", status=(0, 1)), r"(?m)^box1\b.*differs: \S")
 
     def test_who_may(self):
@@ -322,7 +322,7 @@ class Kept(Fleet):
         self.assertEqual("ann", node["user"])
         rows = [json.loads(line) for line in self.ctl(d, "history", "--by", "ann", "-o", "json").splitlines()]
         self.assertTrue([r for r in rows if re.search(r"\bset %d\b" % node["set"], r["text"])], rows)
-        wait_until(lambda: node["sum"] in self.ctl(d, "audit", "export"), 10, what="the sum in the audit")
+        wait_until(lambda: node["sum"] in self.ctl(d, "audit", "export"), what="the sum in the audit")
 
     def test_fleet(self):
         d = self.box()

@@ -7,7 +7,7 @@ import signal
 import time
 import xmlrpc.client
 
-from harness import Case, SharedCase, cases, read_line, wait_until
+from harness import PATIENCE, Case, SharedCase, cases, read_line, wait_until
 
 TIME = r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$"
 MEMBERS = dict.fromkeys("time node kind name state user address door method result text".split(), str)
@@ -43,7 +43,7 @@ def ok(result):
     return result.out
 
 
-def find(d, timeout=5, **members):
+def find(d, timeout=PATIENCE, **members):
     """The newest record with these members; what was just done may take a moment."""
 
     def look():
@@ -66,7 +66,7 @@ class Story(SharedCase):
         d.wait_state("cat", "RUNNING")
         d.wait_state("victim", "RUNNING")
         d.wait_state("gone", "FATAL")
-        d.wait_state("quits", "FATAL", 20)
+        d.wait_state("quits", "FATAL")
         d.proxy(auth=("ops", "pw"), inet=True).supervisor.stopProcess("cat")
         os.kill(d.info("victim")["pid"], signal.SIGKILL)
         d.wait_state("victim", "EXITED")

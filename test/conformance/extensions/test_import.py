@@ -105,7 +105,7 @@ class Procfile(Import):
 
         wait_until(lambda: len(sleeping()) == 2, what="both")
         d.rpc.stopProcess("shop:web")
-        wait_until(lambda: not sleeping(), 3, what="the end of both")
+        wait_until(lambda: not sleeping(), what="the end of both")
 
     def test_two_with_the_same_names(self):
         self.run_it(

@@ -3,7 +3,7 @@
 import re
 import time
 
-from harness import Case, SharedCase, cases, wait_until
+from harness import PATIENCE, Case, SharedCase, cases, wait_until
 
 # Notes the second at which it starts, then does what its arguments say.
 JOB = 'date +%s.%N >> @DIR@/$1; shift; exec "$@"\n'
@@ -28,7 +28,7 @@ class Schedule(Case):
         kw.setdefault("scripts", {})["job"] = JOB
         return self.daemon(config, **kw)
 
-    def runs(self, d, n, timeout=9, name="p"):
+    def runs(self, d, n, timeout=PATIENCE, name="p"):
         wait_until(lambda: len(times(d, name)) >= n, timeout, what="run %d of %s" % (n, name))
         return times(d, name)
 
@@ -64,7 +64,7 @@ class Schedule(Case):
     def test_stop_ends_the_schedule_until_start(self):
         d = self.jobs(job(then="sleep 0.3", schedule="@every 1s"))
         self.runs(d, 1)
-        d.wait_state("p", "EXITED", 3)
+        d.wait_state("p", "EXITED")
         r = d.ctl("stop", "p")
         self.assertEqual((r.rc, r.out), (0, "p: stopped\n"))
         n = len(times(d))
@@ -76,7 +76,7 @@ class Schedule(Case):
 
     def test_time_limit(self):
         d = self.jobs(job(then="sleep 1000", schedule=EVER, time_limit=1, autostart="true"))
-        info = d.wait_state("p", "EXITED", 8)
+        info = d.wait_state("p", "EXITED")
         self.assertIn("time_limit", info["spawnerr"])
         self.assertBetween(0.9, info["stop"] - info["start"], 4)
 
@@ -133,7 +133,7 @@ class Overlap(SharedCase):
 
     @cases(skip=("default", 5.1, 7.5), wait=("wait", 3.9, 5.1), replace=("replace", 2.2, 3.8))
     def test_second_run(self, name, low, high):
-        wait_until(lambda: len(times(self.d, name)) > 1, 11, what="a second run of " + name)
+        wait_until(lambda: len(times(self.d, name)) > 1, what="a second run of " + name)
         a, b = times(self.d, name)[:2]
         self.assertBetween(low, b - a, high)
 

@@ -60,7 +60,7 @@ class Stop(Crashes):
     def test_is_the_default_and_never_runs_two(self):
         d, pid = self.left(traced(linger=1))
         d.start()
-        wait_until(lambda: trace(d).count("start") == 2, 20, what="the new one")
+        wait_until(lambda: trace(d).count("start") == 2, what="the new one")
         self.assertEqual(trace(d), ["start", "stop", "end", "start"])
         self.assertFalse(pid_alive(pid))
         self.assertNotEqual(d.wait_state("p", "RUNNING")["pid"], pid)
@@ -75,7 +75,7 @@ class Stop(Crashes):
         self.assertEqual((info["statename"], info["pid"]), ("STOPPING", pid), "the old one is not being stopped")
         d.wait_state("other", "RUNNING", 3)  # it waits for nobody else's leftovers
         self.assertTrue(pid_alive(pid))
-        new = d.wait_state("p", "RUNNING", 20)["pid"]
+        new = d.wait_state("p", "RUNNING")["pid"]
         self.assertFalse(pid_alive(pid))
         d.wait_file("up", "up %d" % new)
         self.assertEqual(d.read("up").split("\n")[1], "SIGTERM")
@@ -84,7 +84,7 @@ class Stop(Crashes):
         d, pid = self.left(prog(command="@PY@ @HELPERS@/stubborn.py @DIR@/up", stopsignal="INT", stopwaitsecs=1))
         d.configure(prog(command="/bin/sleep 1000", stopsignal="HUP", stopwaitsecs=100))
         d.start()
-        wait_until(lambda: not pid_alive(pid), 15, what="the end of the old one")
+        wait_until(lambda: not pid_alive(pid), what="the end of the old one")
         self.assertEqual(d.read("up").split("\n")[1:], ["SIGINT", ""])
         d.wait_state("p", "RUNNING")
 
@@ -93,7 +93,7 @@ class Stop(Crashes):
         d, pid = self.left(prog())
         d.configure(config)
         d.start()
-        wait_until(lambda: not pid_alive(pid), 15, what="the end of the old one")
+        wait_until(lambda: not pid_alive(pid), what="the end of the old one")
         self.assertIn("p" if "program:p" in config else "other", [i["name"] for i in d.rpc.getAllProcessInfo()])
 
 
@@ -141,7 +141,7 @@ class Keep(Crashes):
         d, pid = self.left(prog(), **self.KEEP)
         d.configure(prog(command="/bin/sleep 2000"))
         d.start()
-        wait_until(lambda: not pid_alive(pid), 15, what="the end of the old one")
+        wait_until(lambda: not pid_alive(pid), what="the end of the old one")
         self.assertNotIn(d.wait_state("p", "RUNNING")["pid"], (0, pid))
 
 
@@ -212,7 +212,7 @@ class Wishes(Crashes):
         d.rpc.startProcess("started")
         self.crash(d)
         d.start()
-        d.wait_state("p", "RUNNING", 20)
+        d.wait_state("p", "RUNNING")
         return d
 
     def test_restore_state(self):

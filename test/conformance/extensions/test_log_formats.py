@@ -73,12 +73,12 @@ class Rotation(Case):
             scripts={"p": COUNT % 60},
             supervisord="identifier=box1",
         )
-        d.wait_state("p", "EXITED", 20)
+        d.wait_state("p", "EXITED")
 
         def names():
             return sorted(n for n in os.listdir(d.dir) if n.startswith("out"))
 
-        wait_until(lambda: names() == ["out", "out.1.gz", "out.2.gz"], 10, what="two compressed files")
+        wait_until(lambda: names() == ["out", "out.1.gz", "out.2.gz"], what="two compressed files")
         text = ""
         for name in ("out.2.gz", "out.1.gz"):
             with gzip.open(d.path(name), "rt") as f:

@@ -88,7 +88,7 @@ class Start(OrderCase):
         )
         self.holds(d, "web", missing.split(":")[1], seconds=2.5)
         d.write(missing.split(":")[1] + ".ok", "")
-        d.wait_state("web", "RUNNING", 20)
+        d.wait_state("web", "RUNNING")
 
     def test_starts_what_it_needs_and_no_more(self):
         d = self.daemon(
@@ -197,7 +197,7 @@ class Stop(OrderCase):
         d.wait_all()
         wait_until(lambda: d.read("tr").count("start") == 3, what="three starts")
         d.ctl(*command.split())
-        d.wait_file("tr", "base end", 20)
+        d.wait_file("tr", "base end")
         t = self.trace(d)
         for one, other in (("left", "right"), ("right", "left")):
             self.before(t, one + " stop", other + " end", "base stop")

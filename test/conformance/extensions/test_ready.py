@@ -99,7 +99,7 @@ class Ready(ReadyCase):
         door = Door(self)
         door.open()
         d = self.daemon(program(ready_check="tcp://127.0.0.1:%d" % door.port, startsecs=600))
-        d.wait_state("p", "RUNNING", 15)
+        d.wait_state("p", "RUNNING")
 
     @cases(
         unix=("unix://@DIR@/p.sock", "listen @DIR@/p.sock"),
@@ -186,7 +186,7 @@ class NotReady(ReadyCase):
             "events=PROCESS_STATE\n" + program(command="@DIR@/p", ready_check=url, ready_timeout=1, startretries=1),
             scripts={"p": "echo x >> @DIR@/count\nexec sleep 1000\n"},
         )
-        info = d.wait_state("p", "FATAL", 25)
+        info = d.wait_state("p", "FATAL")
         self.assertIn(url, info["spawnerr"])
         self.assertIn("refused", info["spawnerr"].lower())
         self.assertEqual(info["description"], info["spawnerr"])

@@ -116,7 +116,7 @@ class Releases(Case):
 
     def assertSoon(self, want, get):
         """Folders may be removed a moment later."""
-        end = time.monotonic() + 10 * harness.SLACK
+        end = time.monotonic() + harness.PATIENCE * harness.SLACK
         while get() != want and time.monotonic() < end:
             time.sleep(0.1)
         self.assertEqual(want, get())
@@ -355,7 +355,6 @@ class Commands(Releases):
         self.assertSoon(before, lambda: self.facts(d))
         wait_until(
             lambda: not [p for p in d.pids() if b"999" in harness.read("/proc/%d/cmdline" % p, "rb").split(b"\0")],
-            10,
             what="the end of the command",
         )
 
@@ -414,7 +413,7 @@ class RollOut(Releases):
         popen = d.ctl_start("deploy", "shop", pack(d.path("two.tgz"), app("two")), "--soak", "100")
         self.addCleanup(lambda: (popen.kill(), popen.communicate()))
         try:
-            wait_until(lambda: self.version(d) == "two", 30, what="the change")
+            wait_until(lambda: self.version(d) == "two", what="the change")
         except AssertionError:
             popen.kill()
             self.fail("no change: %r" % (popen.communicate(),))
@@ -483,7 +482,7 @@ class Access(Releases):
         self.assertEqual("bob", row["user"])
         rows = [json.loads(line) for line in self.ctl(d, "history", "--by", "bob", "-o", "json").splitlines()]
         self.assertTrue([r for r in rows if "shop-1.4.3.tgz" in r["text"]], rows)
-        wait_until(lambda: row["sum"] in self.ctl(d, "audit", "export"), 10, what="the sum in the audit")
+        wait_until(lambda: row["sum"] in self.ctl(d, "audit", "export"), what="the sum in the audit")
 
     def test_releases(self):
         d = self.box()
@@ -503,7 +502,7 @@ class Access(Releases):
         self.assertEqual(("shop", 2, "done"), (rollout["name"], rollout["number"], rollout["state"]))
         self.assertLessEqual({"user", "node", "text"}, set(rollout))
         d.proxy().ops.deploy("shop", {"back": 0})
-        wait_until(lambda: self.version(d) == "one", 30, what="the release before")
+        wait_until(lambda: self.version(d) == "one", what="the release before")
 
     @unittest.skipUnless(shutil.which("curl"), "there is no curl")
     def test_curl(self):

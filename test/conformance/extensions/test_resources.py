@@ -57,7 +57,7 @@ class Limits(Case):
     def eventually(self, want, look):
         """The program's image may be a moment away: look until the value is there."""
         try:
-            wait_until(lambda: look() == want, 3)
+            wait_until(lambda: look() == want)
         except AssertionError:
             self.assertEqual(look(), want)
 
@@ -137,7 +137,7 @@ class Memory(Case):
             files={"hungry.py": HUNGRY},
         )
         old = d.wait_state("p", "RUNNING")["pid"]
-        wait_until(lambda: d.info("p")["pid"] not in (0, old), 12, what="a restart for memory")
+        wait_until(lambda: d.info("p")["pid"] not in (0, old), what="a restart for memory")
         d.wait_state("p", "RUNNING")
         lines = [
             line

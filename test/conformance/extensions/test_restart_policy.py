@@ -5,7 +5,7 @@ import signal
 import time
 import xmlrpc.client
 
-from harness import Case, cases, run_daemon, wait_until
+from harness import PATIENCE, Case, cases, run_daemon, wait_until
 
 # notes its start, lives for so many seconds, ends with the status
 SHORT = "date +%s.%N >> @DIR@/starts\nsleep $1\nexit $2\n"
@@ -23,7 +23,7 @@ class AgainCase(Case):
             program(command="@DIR@/short %s %s" % (life, status), **options), scripts={"short": SHORT}, start=start
         )
 
-    def starts(self, d, count, timeout=15):
+    def starts(self, d, count, timeout=PATIENCE):
         """The moments of the first starts, when there are so many."""
         wait_until(lambda: len(d.read("starts").split()) >= count, timeout, what="%d starts" % count)
         return [float(t) for t in d.read("starts").split()]
@@ -74,17 +74,17 @@ class Delay(AgainCase):
 class Limit(AgainCase):
     def test_too_many_restarts_are_fatal(self):
         d = self.short(restart_limit="2/60")
-        info = d.wait_state("p", "FATAL", 15)
+        info = d.wait_state("p", "FATAL")
         self.assertIn("restart_limit", info["spawnerr"])
         self.assertEqual(len(self.starts(d, 3)), 3)
         self.quiet(d, 1.5)
 
     def test_a_start_by_a_user_counts_anew(self):
         d = self.short(restart_limit="1/60")
-        d.wait_state("p", "FATAL", 15)
+        d.wait_state("p", "FATAL")
         d.rpc.startProcess("p", False)
         self.starts(d, 4)
-        d.wait_state("p", "FATAL", 15)
+        d.wait_state("p", "FATAL")
         self.assertEqual(len(self.starts(d, 4)), 4)
 
 

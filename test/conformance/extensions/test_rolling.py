@@ -97,7 +97,7 @@ class Rolling(Case):
 
     def trace(self, d, n):
         """[(name, what, time)], n of them or more."""
-        wait_until(lambda: d.read("trace").count("\n") >= n, 5, what="%d lines of trace" % n)
+        wait_until(lambda: d.read("trace").count("\n") >= n, what="%d lines of trace" % n)
         return [(a, b, float(t)) for a, b, t in map(str.split, d.read("trace").splitlines())]
 
     def one_by_one(self, d):

@@ -210,7 +210,7 @@ class Life(Case):
             files={"asks.py": ASKS},
         )
         d.wait_state("web", "RUNNING")
-        wait_until(lambda: self.ports() == [8000], 2, what="the endpoint")
+        wait_until(lambda: self.ports() == [8000], what="the endpoint")
         d.rpc.stopProcess("web")
         self.assertEqual("0", d.read(name))
 
@@ -218,7 +218,7 @@ class Life(Case):
         d = self.node(program(service="web:8000"))
         d.configure(program(service="web:8001, new:8002") + dns(self.port))
         d.ctl("update")
-        wait_until(lambda: self.ports() == [8001], 5, what="the new port")
+        wait_until(lambda: self.ports() == [8001], what="the new port")
         self.assertEqual(["127.0.0.1"], ask(self.port, "new." + DOMAIN).values("A"))
 
 
@@ -247,7 +247,7 @@ class Template(Case):
         return "[template:peers]\nsource=@DIR@/peers.tmpl\ntarget=@DIR@/peers\n" + options
 
     def wait(self, d, text):
-        wait_until(lambda: d.read("peers") == text, 5, what="%r in the file" % text)
+        wait_until(lambda: d.read("peers") == text, what="%r in the file" % text)
 
     def test_written_before_programs_start(self):
         d = self.node(

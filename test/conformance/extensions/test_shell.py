@@ -13,7 +13,7 @@ import termios
 import time
 
 import harness
-from harness import Case, SharedCase, cases, wait_until
+from harness import PATIENCE, Case, SharedCase, cases, wait_until
 
 SLEEP = "command=/bin/sleep 1000\nstartsecs=0\n"
 CONFIG = """
@@ -71,7 +71,7 @@ class Terminal:
     def type(self, text):
         os.write(self.fd, text.encode())
 
-    def expect(self, pattern, timeout=15):
+    def expect(self, pattern, timeout=PATIENCE):
         """Wait for text that has not been expected before, and forget all up to its end."""
         deadline = time.monotonic() + timeout * harness.SLACK
         while True:
@@ -81,7 +81,7 @@ class Terminal:
                 return found
             left = deadline - time.monotonic()
             if left <= 0 or not select.select([self.fd], [], [], left)[0]:
-                raise AssertionError("no %r on the terminal, only %r" % (pattern, self.seen[-500:]))
+                raise harness.Timeout("no %r on the terminal, only %r" % (pattern, self.seen[-500:]))
             try:
                 self.seen += os.read(self.fd, 65536).decode("utf-8", "replace")
             except OSError:
@@ -250,7 +250,7 @@ class Acting(Case):
         def rows():
             return {r["name"]: (r["flapping"], r["restarts"] >= 3) for r in d.proxy().ops.status()}
 
-        wait_until(lambda: rows()["loop"] == (True, True), 10, what="loop to be called flapping")
+        wait_until(lambda: rows()["loop"] == (True, True), what="loop to be called flapping")
         self.assertEqual(rows()["calm"], (False, False))
         self.assertIn("flapping", d.ctl("status", "-o", "wide", "loop").out)
 

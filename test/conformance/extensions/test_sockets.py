@@ -180,7 +180,7 @@ class Held(Case):
             other.bind(("127.0.0.1", port))
             other.listen()
             d = self.sockets(prog(sockets="tcp://127.0.0.1:%d" % port, startretries=0) + prog("q", script="given.py"))
-            self.assertIn(str(port), d.wait_state("p", "FATAL", 5)["spawnerr"])
+            self.assertIn(str(port), d.wait_state("p", "FATAL")["spawnerr"])
             self.assertEqual(d.state("q"), "RUNNING")
         self.assertIs(d.rpc.startProcess("p"), True)
         self.assertRegex(ask(port), r"^p \d+$")

@@ -150,7 +150,6 @@ class Use(Tokens, SharedCase):
                 for r in self.d.proxy().ops.history({})
                 if r["user"] == "token:deploy" and r["method"] == "supervisor.signalProcess"
             ],
-            5,
             what="its record",
         )
 
@@ -165,7 +164,7 @@ class Life(Tokens):
         self.assertEnds(stream, 2)
         goes_on.setblocking(False)
         d.rpc.stopProcess("cat")
-        wait_until(lambda: self.more(goes_on), 5, what="an event for the other one")
+        wait_until(lambda: self.more(goes_on), what="an event for the other one")
         self.create("one", d=d)  # its name is free again
         self.assertEqual(self.status(bearer(token), d=d), 401)
 

@@ -10,7 +10,7 @@ import time
 import xmlrpc.client
 
 import harness
-from harness import Case, Daemon, cases, named, wait_until
+from harness import PATIENCE, Case, Daemon, cases, named, wait_until
 
 UNKNOWN_METHOD, BAD_ARGUMENTS, NO_FILE, NOT_EXECUTABLE, FAILED, CANT_REREAD = 1, 3, 20, 21, 30, 92
 
@@ -82,7 +82,7 @@ def ops(d, method, *args):
         raise
 
 
-def done(d, before, timeout=20):
+def done(d, before, timeout=PATIENCE):
     """Wait until a new image has taken over, the one after number `before`."""
 
     def there():
@@ -144,8 +144,8 @@ class Children(Upgrades):
             upgrade(d, times=3)
         finally:
             d.write("end", "")
-        count = int(d.wait_file("end.count", timeout=30))
-        wait_until(lambda: os.path.getsize(d.path("out")) >= count * 10, 30, what="the whole log")
+        count = int(d.wait_file("end.count"))
+        wait_until(lambda: os.path.getsize(d.path("out")) >= count * 10, what="the whole log")
         time.sleep(0.3)
         self.assertEqual(numbered(d.read("out", "rb"), count), "")
         self.assertEqual(d.info("p")["pid"], pid)
@@ -242,7 +242,7 @@ class Around(Upgrades):
         before = descriptors()
         upgrade(d, times=10)
         self.assertEqual(ops(d, "info")["upgrades"], 11)
-        wait_until(lambda: descriptors() <= before + 1, 5, what="no more than %d descriptors" % before)
+        wait_until(lambda: descriptors() <= before + 1, what="no more than %d descriptors" % before)
         children = [int(p) for p in os.listdir("/proc") if p.isdigit() and self.is_child(int(p), d.pid)]
         self.assertEqual(sorted(children), sorted(i["pid"] for i in d.rpc.getAllProcessInfo() if i["pid"]))
         # a child that is started now gets its three streams and nothing else (its own listing is the fourth)
@@ -274,7 +274,7 @@ class Around(Upgrades):
         d.wait_file("tr", "start")
         self.assertIs(ops(d, "upgrade", ""), True)
         d.signal(signal.SIGTERM)
-        self.assertEqual(d.wait_exit(20), 0)
+        self.assertEqual(d.wait_exit(), 0)
         self.assertEqual([line.split()[1] for line in d.read("tr").splitlines()], ["start", "stop", "end"])
         self.assertFalse(os.path.exists(d.pidfile))
 
@@ -326,7 +326,7 @@ class Clients(Upgrades):
         call.start()
         d.wait_file("tr", "start")
         upgrade(d)
-        d.wait_state("p", "RUNNING", 15)
+        d.wait_state("p", "RUNNING")
         call.join(20)
         self.assertIn(answer, ([True], [(503, True)]))
         self.assertEqual(d.read("tr").count("start"), 1)
@@ -343,7 +343,7 @@ class Clients(Upgrades):
         def shown(word):
             line = b"-"
             while word not in line:
-                line = harness.read_line(tail, 15)
+                line = harness.read_line(tail)
                 self.assertNotEqual(line, b"", "tail -f has ended")
 
         shown(b"before")
