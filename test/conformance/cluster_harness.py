@@ -34,9 +34,10 @@ import time
 import unittest
 import xmlrpc.client
 
+from waiting import PATIENCE, SLOW, Timeout
+
 SUPERVISORD = os.environ.get("SUPERVISORD", "supvisors")
 SUPERVISORCTL = os.environ.get("SUPERVISORCTL", "supervisorctl")
-SLOW = float(os.environ.get("CLUSTER_SLOW", "1"))
 
 PORT_MIN, PORT_MAX, BLOCK, STEP = 21000, 21999, 20, 6
 # a cluster is expected to be in OPERATION within this delay (the reference needs 15 to 30 s)
@@ -157,11 +158,7 @@ def proxy(port, timeout=60, host=None):
 GONE = (OSError, http.client.HTTPException, xmlrpc.client.ProtocolError)
 
 
-class Timeout(AssertionError):
-    pass
-
-
-def wait_until(predicate, timeout, what="condition", period=0.25):
+def wait_until(predicate, timeout=PATIENCE, what="condition", period=0.25):
     """Wait for predicate() to return something true and return it."""
     deadline = time.monotonic() + timeout * SLOW
     last = None
@@ -170,6 +167,8 @@ def wait_until(predicate, timeout, what="condition", period=0.25):
             last = predicate()
             if last:
                 return last
+        except Timeout:
+            raise  # A wait inside the predicate ran out. GONE would match it, because it is an OSError.
         except GONE + (xmlrpc.client.Fault,) as exc:
             last = exc
         if time.monotonic() > deadline:
@@ -311,7 +310,7 @@ class Node:
         if children:
             self.cluster.sweep(self.nick)
 
-    def stop(self, timeout=30):
+    def stop(self, timeout=PATIENCE):
         """Orderly end (SIGTERM)."""
         if not self.alive():
             return
@@ -323,8 +322,8 @@ class Node:
         except subprocess.TimeoutExpired:
             self.kill()
 
-    def wait_exit(self, timeout=60):
-        self.popen.wait(timeout * SLOW)
+    def wait_exit(self, timeout=PATIENCE):
+        wait_until(lambda: not self.alive(), timeout, "the exit of %s" % self.nick, 0.05)
         return self.popen.returncode
 
     # requests
@@ -366,28 +365,31 @@ class Node:
 
     def ctl(self, *args, timeout=90):
         """Run the control program, returns (exit code, stdout + stderr)."""
-        res = subprocess.run(
-            [_which(SUPERVISORCTL), "-c", self.conf] + list(args),
-            cwd=self.dir,
-            env=node_env(),
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            timeout=timeout * SLOW,
-        )
+        try:
+            res = subprocess.run(
+                [_which(SUPERVISORCTL), "-c", self.conf] + list(args),
+                cwd=self.dir,
+                env=node_env(),
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                timeout=timeout * SLOW,
+            )
+        except subprocess.TimeoutExpired as exc:
+            raise Timeout(str(exc)) from None
         return res.returncode, res.stdout.decode("utf-8", "replace")
 
     def wait_state(self, *names, timeout=UP):
         return wait_until(lambda: self.state() in names, timeout, "%s in %s" % (self.nick, "/".join(names)))
 
-    def wait_process(self, namespec, *states, timeout=40):
+    def wait_process(self, namespec, *states, timeout=PATIENCE):
         def check():
             info = self.process(namespec)
             return info if info["statename"] in states else None
 
         return wait_until(check, timeout, "%s in %s" % (namespec, "/".join(states)))
 
-    def wait_where(self, namespec, nicks, timeout=60):
+    def wait_where(self, namespec, nicks, timeout=PATIENCE):
         want = sorted(nicks)
         return wait_until(lambda: sorted(self.where(namespec)) == want, timeout, "%s on %s" % (namespec, want))
 
@@ -492,7 +494,7 @@ class Cluster:
                 except OSError:
                     lock.close()
             time.sleep(1)
-        raise RuntimeError("no free block of ports in %d-%d" % (PORT_MIN, PORT_MAX))
+        raise Timeout("no free block of ports in %d-%d" % (PORT_MIN, PORT_MAX))
 
     _turn = 0
     opened = []
@@ -686,7 +688,7 @@ class Events:
         with self.cond:
             self.items.clear()
 
-    def wait(self, header, predicate=lambda body: True, timeout=40):
+    def wait(self, header, predicate=lambda body: True, timeout=PATIENCE):
         """First event of this header that satisfies the predicate, past or to come."""
         deadline = time.monotonic() + timeout * SLOW
         with self.cond:
@@ -706,7 +708,7 @@ class Events:
 class WsEvents(Events):
     """A small websocket client (RFC 6455), text messages only."""
 
-    def __init__(self, port, path="all", host=None, timeout=20):
+    def __init__(self, port, path="all", host=None, timeout=PATIENCE):
         super().__init__()
         host = host or HOST
         deadline = time.monotonic() + timeout * SLOW
@@ -714,9 +716,9 @@ class WsEvents(Events):
             try:
                 self.sock = socket.create_connection((host, port), 10)
                 break
-            except OSError:
+            except OSError as exc:
                 if time.monotonic() > deadline:
-                    raise
+                    raise Timeout("no websocket on port %d in %s s" % (port, timeout * SLOW)) from exc
                 time.sleep(0.5)
         key = base64.b64encode(os.urandom(16)).decode()
         self.sock.sendall(

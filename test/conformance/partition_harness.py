@@ -1,27 +1,21 @@
-"""Clusters that can be torn: each node has a network namespace of its own on one bridge, which can be cut and healed;
-nodes can be frozen, killed and robbed of their disk. What runs at which moment is told by the programs themselves
-(`pulse.py`).
+"""The clusters of cluster_harness on the machines of network.py, for tests of rules files and ownership.
 
-It needs root and iproute2, and skips elsewhere. Everything else is as in cluster_harness, which it extends.
+A test can cut and heal the network, freeze or kill a node, and remove its state. The program pulse.py records what runs
+at which moment. The tests are skipped without root and iproute2.
 """
 
 import contextlib
-import ctypes
 import itertools
 import re
 import urllib.parse
 
 import cluster_harness
 from cluster_harness import *
+from network import Switch, inside, send
+from network import ip as ip
 
-_libc = ctypes.CDLL(None, use_errno=True)
 _ports = {}  # port: node. Nodes of one test process have different ports, whatever their network
 _blocks = itertools.count()
-
-# Ends a cluster when its standard input does, however this process ended: $0 is its folder ('' to keep it), $@ its namespaces.
-GUARD = '''trap '' INT TERM HUP; read -r _
-for n in "$@"; do while p=$(ip netns pids "$n") && [ "$p" ]; do kill -9 $p; sleep 0.05; done; ip netns del "$n"; done 2>/dev/null
-[ -z "$0" ] || rm -rf "$0"'''
 
 PULSE = (
     '''#!%s -SE
@@ -62,31 +56,6 @@ def pulse(name, stop=0, last=0, **options):
     """Text of a [program:name] section that runs pulse.py."""
     options.setdefault("stopwaitsecs", 1)
     return program(name, "%%(here)s/pulse.py %s %s %s" % (name, stop, last), **options)
-
-
-def ip(*args, batch=None):
-    done = subprocess.run(
-        ("ip",) + args, input=batch, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, universal_newlines=True
-    )
-    if done.returncode:
-        raise OSError("ip %s: %s" % (" ".join(args), done.stdout.strip()))
-    return done.stdout
-
-
-@contextlib.contextmanager
-def inside(space):
-    """This thread, and what it connects or starts, is in that network namespace."""
-
-    def enter(fd):
-        if _libc.setns(fd, 0x40000000):
-            raise OSError(ctypes.get_errno(), "setns")
-
-    with open("/proc/thread-self/ns/net") as home, open("/run/netns/" + space) as there:
-        enter(there.fileno())
-        try:
-            yield
-        finally:
-            enter(home.fileno())
 
 
 class _Connection(http.client.HTTPConnection):
@@ -168,10 +137,10 @@ class Run:
 
 # ---------------------------------------------------------------- nodes and their network
 class Host(Node):
-    def __init__(self, cluster, nick, port, address, space):
+    def __init__(self, cluster, nick, port, machine):
         super().__init__(cluster, nick, port)
-        self.address, self.space = address, space
-        self.ident = "%s:%d" % (address, port)
+        self.machine, self.address, self.space = machine, machine.address, machine.space
+        self.ident = "%s:%d" % (self.address, port)
         _ports[port] = self
 
     def start(self):
@@ -207,7 +176,7 @@ class Host(Node):
         """'daemon'; 'programs': it and what it supervises; 'all': also what else there is, like watchdogs."""
         if what == "daemon":
             return [self.pid]
-        found = [int(pid) for pid in ip("netns", "pids", self.space).split()]
+        found = self.machine.pids()
         return found if what == "all" else [pid for pid in found if pid == self.pid or self._supervised(pid)]
 
     @staticmethod
@@ -219,9 +188,7 @@ class Host(Node):
             return False
 
     def send(self, sig, what):
-        for pid in self.pids(what):
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, sig)
+        send(sig, self.pids(what))
 
     def freeze(self, what="all"):
         self.send(signal.SIGSTOP, what)
@@ -232,8 +199,11 @@ class Host(Node):
         self.paused = False
 
     def kill(self, children=True):
-        """Like a power cut; without children the daemon alone dies."""
-        self.send(signal.SIGKILL, "all" if children else "daemon")
+        """Kills all processes of the node, or only the daemon. The link stays up, so peers see connections close."""
+        if children:
+            self.machine.kill_all()
+        else:
+            self.popen.kill()
         self.popen.wait()
         self.paused = False
 
@@ -277,7 +247,7 @@ class Net(Cluster):
         if os.geteuid() or not shutil.which("ip"):
             raise unittest.SkipTest("network namespaces need root and iproute2")
         super().__init__(nodes=(), start=False)
-        self.guard = None
+        self.switch = None
         try:
             self._wire(nodes)
             self.supvisors_list = ",".join("<%s>%s" % (n.nick, n.ident) for n in self)
@@ -313,44 +283,15 @@ class Net(Cluster):
         return PORT_MIN + BLOCK * next(_blocks), socket.socket()  # nobody else is in these networks
 
     def _wire(self, nicks):
-        self.hub = "hub-" + self.tag
-        spaces = [self.hub] + ["%s-%s" % (nick, self.tag) for nick in nicks]
-        self.guard = subprocess.Popen(
-            ["sh", "-c", GUARD, "" if os.environ.get("CLUSTER_KEEP") else self.dir] + spaces,
-            stdin=subprocess.PIPE,
-            start_new_session=True,
-        )
         try:
-            for space in spaces:
-                ip("netns", "add", space)
-            ip(
-                "-n",
-                self.hub,
-                "-batch",
-                "-",
-                batch="".join("link add b%d type bridge\nlink set b%d up\n" % (i, i) for i in range(len(nicks) + 1)),
-            )
+            self.switch = Switch("" if os.environ.get("CLUSTER_KEEP") else self.dir)
         except OSError as e:
             raise unittest.SkipTest("no network namespaces with bridges here: %s" % e)
+        self.hub = self.switch.space
         for i, nick in enumerate(nicks):
-            node = Host(self, nick, self.base + 2 * i, "10.77.0.%d" % (i + 1), spaces[i + 1])
+            node = Host(self, nick, self.base + 2 * i, self.switch.add(nick, "10.77.0.%d" % (i + 1)))
             self.nodes.append(node)
             self.by_nick[nick] = node
-            ip(
-                "-n",
-                self.hub,
-                "-batch",
-                "-",
-                batch="link add %s type veth peer name eth0 netns %s\nlink set %s master b0 up\n"
-                % (nick, node.space, nick),
-            )
-            ip(
-                "-n",
-                node.space,
-                "-batch",
-                "-",
-                batch="addr add %s/24 dev eth0\nlink set lo up\nlink set eth0 up\n" % node.address,
-            )
 
     @staticmethod
     def check(node):
@@ -376,42 +317,21 @@ class Net(Cluster):
         super().close()
         for node in self:
             _ports.pop(node.port, None)
-        if self.guard:
-            self.guard.stdin.close()
-            self.guard.wait()
+        if self.switch:
+            self.switch.close()
 
     # faults
     def cut(self, *groups):
         """Nodes hear only those of their own group; who is in none is with the rest. Each sees its own interface up."""
-        rest = [n.nick for n in self if not any(n.nick in group for group in groups)]
-        ip(
-            "-n",
-            self.hub,
-            "-batch",
-            "-",
-            batch="".join(
-                "link set %s master b%d\n" % (nick, i) for i, group in enumerate((rest,) + groups) for nick in group
-            ),
-        )
+        self.switch.partition(*groups)
         return time.monotonic()
 
     def silence(self, nick, *others):
         """What nick sends to the others is lost; what they send arrives."""
-        ip(
-            "-n",
-            self[nick].space,
-            "-batch",
-            "-",
-            batch="".join(
-                "neigh replace %s lladdr 02:00:00:00:00:01 dev eth0 nud permanent\n" % self[other].address
-                for other in others
-            ),
-        )
+        self[nick].machine.silence(*(self[other].machine for other in others))
 
     def heal(self):
-        for node in self:
-            ip("-n", node.space, "neigh", "flush", "nud", "permanent", "dev", "eth0")
-        self.cut()
+        self.switch.heal()
 
     def calm(self, *names):
         """All faults are over, all nodes are there, and each of these programs runs once."""
@@ -424,7 +344,7 @@ class Net(Cluster):
                 node.start()
         self.wait_operation()
         for name in names:
-            wait_until(lambda: len(self.running(name)) == 1, 60, "one %s" % name)
+            wait_until(lambda: len(self.running(name)) == 1, PATIENCE, "one %s" % name)
 
     # what runs
     def mark(self):
@@ -461,7 +381,7 @@ class Net(Cluster):
         """Those that are there now."""
         return [run for run in self.runs(name) if run.there]
 
-    def wait_run(self, name, nicks=None, timeout=60, but=()):
+    def wait_run(self, name, nicks=None, timeout=PATIENCE, but=()):
         """The run of a program on one of these nodes that is none of those."""
         old = {run.pid for run in but}
         return wait_until(
