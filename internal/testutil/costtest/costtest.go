@@ -15,19 +15,25 @@ type Budget struct {
 	Calls  float64 // Calls counts read and write system calls, the only ones that Linux counts.
 }
 
-// Guard runs operation as the benchmark loop, and fails the benchmark if the average cost exceeds the budget. A
-// first call warms up caches and is not counted.
-func Guard(b *testing.B, budget Budget, operation func()) {
-	b.Helper()
+// Measure runs operation as the benchmark loop, and returns its average allocations and system calls. A first call
+// warms up caches and is not counted.
+func Measure(b *testing.B, operation func()) (allocs, calls float64) {
 	operation()
-	calls := countCalls()
-	allocs := countAllocs()
+	calls = countCalls()
+	allocs = countAllocs()
 	for b.Loop() {
 		operation()
 	}
 	allocs = (countAllocs() - allocs) / float64(b.N)
 	calls = max(0, countCalls()-calls-overheadCalls) / float64(b.N)
 	b.ReportMetric(calls, "calls/op")
+	return allocs, calls
+}
+
+// Guard is like [Measure], and fails the benchmark if the average cost exceeds the budget.
+func Guard(b *testing.B, budget Budget, operation func()) {
+	b.Helper()
+	allocs, calls := Measure(b, operation)
 	if allocs > budget.Allocs || calls > budget.Calls {
 		b.Errorf("an operation takes %.1f allocations and %.1f reads and writes; its budget is %v and %v", allocs,
 			calls, budget.Allocs, budget.Calls)
