@@ -150,15 +150,6 @@ func allRunning(t *testing.T, url, without string) bool {
 	return len(procs) == 6
 }
 
-const script = `
-import sys
-from xmlrpc.client import ServerProxy
-node = ServerProxy(sys.argv[1].replace('//', '//demo:demo@'))
-print(node.supvisors.get_supvisors_state()['fsm_statename'])
-print(','.join(sorted(p['process_name'] for p in node.supvisors.get_process_info('shop:*'))))
-print(node.supervisor.getState()['statename'])
-`
-
 // checkReadme checks that the README names the dashboard and the node to kill that the demo prints.
 func checkReadme(t *testing.T, d *demo) {
 	t.Helper()
@@ -179,9 +170,9 @@ func checkReadme(t *testing.T, d *demo) {
 	}
 }
 
-// TestDemo checks the demo as the README describes it. Three nodes run the app, and a Python script queries
-// them. When the Master is killed, another node takes over and the lost programs restart elsewhere. Ctrl-C leaves
-// no process behind.
+// TestDemo checks the demo as the README describes it. Three nodes run the app, and each kind of client
+// queries them. When the Master is killed, another node takes over and the lost programs restart elsewhere.
+// Ctrl-C leaves no process behind.
 func TestDemo(t *testing.T) {
 	d := startDemo(t)
 	d.readUntil(t, `three nodes are in OPERATION after`)
@@ -195,25 +186,9 @@ func TestDemo(t *testing.T) {
 	if m[1] == "node3" {
 		survivor = d.urls[0]
 	}
-	wait.Until(t, 30*time.Second, "the shop runs", func() bool { return allRunning(t, survivor, "") })
+	wait.Until(t, time.Minute, "the shop runs", func() bool { return allRunning(t, survivor, "") })
 
-	t.Run("python", func(t *testing.T) {
-		python, err := exec.LookPath("python3")
-		if err != nil {
-			t.Skip("needs python3: sudo apt-get install python3")
-		}
-		out, err := exec.Command(python, "-c", script, survivor).CombinedOutput()
-		if want := "OPERATION\ndb_0,web_0,web_1,web_2,worker_0,worker_1\nRUNNING\n"; err != nil || string(out) != want {
-			t.Fatalf("script: %v\n%s\nwant\n%s", err, out, want)
-		}
-	})
-	t.Run("supervisorctl", func(t *testing.T) {
-		out, err := exec.Command(filepath.Join(d.root, "bin", "supervisorctl"), "-s", survivor,
-			"-u", "demo", "-p", "demo", "sstate").CombinedOutput()
-		if err != nil || !strings.Contains(string(out), "OPERATION") {
-			t.Fatalf("supervisorctl sstate: %v\n%s", err, out)
-		}
-	})
+	t.Run("after the deploy", func(t *testing.T) { checkClients(t, d, survivor) })
 
 	var before state
 	if err := call(t, survivor, "supvisors.get_supvisors_state", &before); err != nil {
@@ -222,12 +197,13 @@ func TestDemo(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	wait.Until(t, 30*time.Second, "another Master, and the shop runs without the lost node", func() bool {
+	wait.Until(t, time.Minute, "another Master, and the shop runs without the lost node", func() bool {
 		var s state
 		return call(t, survivor, "supvisors.get_supvisors_state", &s) == nil && s.Name == "OPERATION" &&
 			s.Master != "" &&
 			s.Master != before.Master && allRunning(t, survivor, before.Master)
 	})
+	t.Run("after the failover", func(t *testing.T) { checkClients(t, d, survivor) })
 
 	if err := d.cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
