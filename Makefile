@@ -9,7 +9,12 @@ TIME ?= 1m
 RUFF ?= ruff
 MYPY ?= mypy
 
-.PHONY: go build demo test race conformance sim sim-new planted fuzz e2e upgrade-test systemd platforms webui bench nightly
+# Every go command gets the same flags, also those that tests and linters run, so each package is compiled only once.
+export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath
+export CGO_ENABLED := 0
+
+.PHONY: go build demo test test-all test-skipped race race-short conformance sim sim-new planted fuzz e2e nemesis
+.PHONY: upgrade-test systemd platforms webui bench nightly
 .PHONY: lint lint-go lint-scripts lint-workflows format vulncheck cross-client dist packages packages-test
 
 # The messages of an older Go do not help: before 1.21 it cannot read go.mod, and some distributions have it fetch no other version
@@ -19,20 +24,44 @@ go:
 # everything goes to bin/, as static binaries
 build: go
 	@[ -d bin ] || echo 'The first build takes a few minutes.'
-	CGO_ENABLED=0 $(GO) build -trimpath -o bin/ ./supvisors ./supervisorctl ./examples/shop ./examples/plant ./examples/quickstart/demo
+	$(GO) build -o bin/ ./supvisors ./supervisorctl ./examples/shop ./examples/plant ./examples/quickstart/demo
 
 # deploys an app to three nodes that run in the foreground
 demo: build
 	bin/demo
 
-# all Go tests, with the programs as users get them. The last lines name what was skipped, and how to run it
-# make test SAVE_SKIPPED=FILE writes the skipped tests to a file, and make test ONLY=FILE runs just those
-test: build
-	cd tools && CGO_ENABLED=0 PROGRAMS=$(CURDIR)/bin $(GO) run ./tests -save-skipped "$(abspath $(SAVE_SKIPPED))" -only "$(abspath $(ONLY))" \
-		-- -trimpath -parallel 4 -timeout 20m
+# SLOW matches the packages that test whole daemons. Of these, make test runs only the demo.
+SLOW = ^github.com/supvisors/supvisors/(bench|examples|test/(compat|e2e|faults|importpeers|platforms|upgrade))
+DEMO = examples/quickstart
+# SHORTENED lists the packages whose tests do less with -short.
+SHORTENED = $(sort $(dir $(shell grep -rl --include=*_test.go 'testing.Short()' ./internal ./rest ./rpc ./rules)))
+# RUN_TESTS ends with the commands for failed and skipped tests. With SKIPPED=FILE, it appends the skipped tests to a file.
+RUN_TESTS = PROGRAMS=$(CURDIR)/bin $(GO) -C tools run ./tests -save-skipped "$(abspath $(SKIPPED))"
+# make lint runs go vet.
+TEST_FLAGS = -vet=off -p 4 -parallel 4
 
-race:
-	$(GO) test -race -timeout 60m ./...
+# the unit tests, short simulations, and the demo's failover as four kinds of client see it
+test: build
+	$(RUN_TESTS) -- $(TEST_FLAGS) -short ./$(DEMO) $$($(GO) list ./... | grep -Ev '$(SLOW)')
+
+# the Go tests that make test leaves out or shortens
+test-all: build
+	$(RUN_TESTS) -- $(TEST_FLAGS) -timeout 20m ./test/e2e $$($(GO) list ./... | grep -E '$(SLOW)' | grep -v $(DEMO)) $(SHORTENED)
+
+# make test-skipped SKIPPED=FILE runs the tests that another user had to skip
+test-skipped: build
+	PROGRAMS=$(CURDIR)/bin $(GO) -C tools run ./tests -only "$(abspath $(SKIPPED))" -- $(TEST_FLAGS) -count=1
+
+# all packages under the race detector, which needs a C compiler. The simulations are short, because it slows them tenfold
+race: build
+	CGO_ENABLED=1 $(RUN_TESTS) -- -race -vet=off -short -timeout 60m ./...
+
+# CONCURRENT lists the packages in which the most goroutines share state.
+CONCURRENT = ./internal/supervisor ./internal/supervisor/child ./internal/supervisor/logfile ./internal/node \
+	./internal/node/gossip ./internal/history/eventlog ./internal/listener
+
+race-short:
+	CGO_ENABLED=1 $(RUN_TESTS) -- -race $(TEST_FLAGS) -short $(CONCURRENT)
 
 # the black-box suites and cases, see test/README.md. With PEER=1, the real Supervisor and Supvisors are tested instead
 conformance: $(if $(PEER),,build)
@@ -67,6 +96,10 @@ e2e: build
 	E2E=1 $(GO) test -count=1 -timeout 60m -parallel 2 -v ./test/faults
 	E2E=1 $(GO) test -count=1 -v -run AmidUpgrade ./test/e2e
 
+# random faults and commands on hosts that cluster init and join have formed, with other seeds each day. It needs root
+nemesis: build
+	test/nemesis/run
+
 # upgrades three nodes in place from the released binary, which it builds from the git history and keeps in bin/cache
 upgrade-test: build
 	UPGRADE=1 PROGRAMS=$(CURDIR)/bin $(GO) test -count=1 -v ./test/upgrade
@@ -88,24 +121,25 @@ webui: build
 	cd test/webui && $(GO) vet ./... && ../../bin/staticcheck ./...
 	cd test/webui && $(GO) test -count=1 -timeout 60m -parallel 1 ./...
 
-# a line for each benchmark that lives beside the code, in one to two minutes
+# the size of the daemon as it is packaged, and a line for each benchmark that lives beside the code
 bench:
+	@$(GO) build -ldflags='-s -w' -o bin/cache/stripped ./supvisors && echo "The daemon has $$(wc -c <bin/cache/stripped) bytes."
 	@$(GO) test -run '^$$' -bench . -benchmem -benchtime 200ms \
 		$$(grep -rl '^func Benchmark' --include=*_test.go --exclude-dir=bench --exclude-dir=test . | xargs dirname | sort -u) | awk -f tools/bench.awk
 
 # what takes too long for each change. It goes on after a failure, and takes hours
 nightly:
-	$(MAKE) --keep-going test race e2e systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
+	$(MAKE) --keep-going test test-all race e2e nemesis systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
 		status=$$?; $(MAKE) sim-new && exit $$status
 
 # builds and vets the client for macOS and Windows. Its tests need Linux, so go vet gets the other files by name
 cross-client:
 	@set -e; for target in darwin/arm64 windows/amd64; do \
 		echo "== $$target"; \
-		export CGO_ENABLED=0 GOOS=$${target%/*} GOARCH=$${target#*/}; \
-		$(GO) build -trimpath -o /dev/null ./supervisorctl; \
+		export GOOS=$${target%/*} GOARCH=$${target#*/}; \
+		$(GO) build -o /dev/null ./supervisorctl; \
 		$(GO) list -deps -f '{{if and .Module .Module.Main}}{{range .GoFiles}} {{$$.Dir}}/{{.}}{{end}}{{end}}' ./supervisorctl | \
-			xargs -L 1 $(GO) vet -trimpath; \
+			xargs -L 1 $(GO) vet; \
 	done
 
 lint: lint-go lint-scripts lint-workflows

@@ -20,9 +20,17 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
-      - run: make test SAVE_SKIPPED="$RUNNER_TEMP/skipped"
+      - run: make test test-all SKIPPED="$RUNNER_TEMP/skipped"
       - name: Run the tests that need root
-        run: sudo env "PATH=$PATH" make test ONLY="$RUNNER_TEMP/skipped"
+        run: sudo env "PATH=$PATH" make test-skipped SKIPPED="$RUNNER_TEMP/skipped"
+
+  race:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: make race-short
 
   lint:
     runs-on: ubuntu-24.04

@@ -18,9 +18,10 @@ jobs:
       fail-fast: false
       matrix:
         target:
-          - test
+          - test test-all
           - race
           - e2e
+          - nemesis
           - sim SEEDS=1700
           - sim-new SEEDS=5000
           - planted

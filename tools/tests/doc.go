@@ -1,6 +1,6 @@
-// Command tests runs "go test" on all packages of the module in the parent folder.
+// Command tests runs "go test" in the module in the parent folder.
 //
-//	tests [-save-skipped FILE] [-only FILE] [-- flags of go test]
+//	tests [-save-skipped FILE] [-only FILE] [-- flags and packages of go test]
 //
 // It prints the result of each package and the output of failed tests. Then it lists the skipped tests, each
 // with the command that runs it, because go test mentions them only with -v. The last line counts the tests.

@@ -16,10 +16,10 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	saveSkipped := flag.String("save-skipped", "", "write the skipped tests to this `file`")
+	saveSkipped := flag.String("save-skipped", "", "append the skipped tests to this `file`")
 	only := flag.String("only", "", "run only the tests in this `file`, which -save-skipped has written")
 	flag.Parse()
-	selection := []string{"./..."}
+	var selection []string
 	if *only != "" {
 		tests, err := readTests(*only)
 		if err != nil {
@@ -55,7 +55,7 @@ func main() {
 	}
 	r.printSummary(time.Since(start))
 	if *saveSkipped != "" {
-		if err := writeTests(*saveSkipped, r.allSkipped()); err != nil {
+		if err := appendTests(*saveSkipped, r.allSkipped()); err != nil {
 			log.Fatal(err)
 		}
 	}

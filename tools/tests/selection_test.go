@@ -10,8 +10,10 @@ import (
 func TestSelectSavedTests(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "skipped")
 	saved := []test{{pkg: "rpc", name: "TestB/one"}, {pkg: "rpc", name: "TestB/two"}, {pkg: "rest", name: "TestA"}}
-	if err := writeTests(file, saved); err != nil {
-		t.Fatal(err)
+	for _, run := range [][]test{saved[:2], saved[2:]} {
+		if err := appendTests(file, run); err != nil {
+			t.Fatal(err)
+		}
 	}
 	tests, err := readTests(file)
 	if err != nil {
