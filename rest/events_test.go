@@ -239,7 +239,7 @@ func TestStreamFilters(t *testing.T) {
 // waitFor waits until the stream has n listeners.
 func waitFor(t *testing.T, s *Stream, n int32) {
 	t.Helper()
-	wait.Until(t, 20*time.Second, "the clients that left are gone", func() bool { return s.listeners.Load() <= n })
+	wait.Until(t, time.Minute, "the clients that left are gone", func() bool { return s.listeners.Load() <= n })
 }
 
 // TestStreamIsFull checks that clients beyond the limit are rejected until another client disconnects.

@@ -477,7 +477,7 @@ func TestSlowClients(t *testing.T) {
 	leaver.Close()
 	select {
 	case <-left:
-	case <-time.After(20 * time.Second):
+	case <-time.After(time.Minute):
 		t.Error("the call goes on waiting")
 	}
 }

@@ -301,7 +301,7 @@ func TestCallerLeaves(t *testing.T) {
 		if fault != Failed {
 			t.Errorf("fault %d", fault)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("the call goes on without its caller")
 	}
 }

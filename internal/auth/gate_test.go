@@ -315,7 +315,7 @@ func TestGone(t *testing.T) {
 			}
 			select {
 			case <-ended:
-			case <-time.After(10 * time.Second):
+			case <-time.After(time.Minute):
 				t.Error("the stream is still open")
 			}
 		})

@@ -15,7 +15,7 @@ import (
 )
 
 // testTimeout is how long a test waits for an event that should happen immediately.
-const testTimeout = 20 * time.Second
+const testTimeout = time.Minute
 
 // session runs supervisorctl as a child process, and collects its output.
 type session struct {

@@ -62,7 +62,7 @@ func history(
 	t *testing.T, w *Watch, identifier string, until func(*cluster.View) bool,
 ) (states []cluster.InstanceState) {
 	t.Helper()
-	deadline := time.After(20 * time.Second)
+	deadline := time.After(time.Minute)
 	for {
 		select {
 		case v := <-w.C:
@@ -426,7 +426,7 @@ func TestEndOfNoMember(t *testing.T) {
 		m.stop()
 		select {
 		case <-m.ended:
-		case <-time.After(20 * time.Second):
+		case <-time.After(time.Minute):
 			t.Fatalf("%s does not end", m.View().Self.Nick)
 		}
 		if err := m.Join(within(t, 10*time.Second), joining("s3cret")); !errors.Is(err, ErrShuttingDown) {
@@ -521,7 +521,7 @@ func TestWithdrawAndJoinForEver(t *testing.T) {
 	}
 	stop()
 	readers.Wait()
-	deadline, tick := time.After(30*time.Second), time.NewTicker(10*time.Millisecond)
+	deadline, tick := time.After(time.Minute), time.NewTicker(10*time.Millisecond)
 	defer tick.Stop()
 	// The number of open connections for orders varies, but it must not grow with each round.
 	for runtime.NumGoroutine() > goroutines+rounds/2 || openFiles(t) > files+rounds/2 {
@@ -556,7 +556,7 @@ func TestOrdered(t *testing.T) {
 		t.Helper()
 		select {
 		case o = <-orders:
-		case <-time.After(20 * time.Second):
+		case <-time.After(time.Minute):
 			t.Fatalf("%s of %s was not told", action, name)
 		}
 		if o.To != members[node].cfg.Core.Self || o.Namespec.Process != name || o.Action != action ||

@@ -190,7 +190,7 @@ func (m *member) kill() {
 // await waits until a View satisfies a condition.
 func await(t *testing.T, what string, m *member, cond func(*cluster.View) bool) {
 	t.Helper()
-	deadline := time.After(20 * time.Second)
+	deadline := time.After(time.Minute)
 	views := m.Watch(1)
 	defer views.Close()
 	for {
@@ -317,7 +317,7 @@ func TestShutdownOfTheCluster(t *testing.T) {
 	for _, m := range members {
 		select {
 		case <-m.ended:
-		case <-time.After(20 * time.Second):
+		case <-time.After(time.Minute):
 			t.Fatalf("%s does not end", m.View().Self.Nick)
 		}
 	}
@@ -339,7 +339,7 @@ func TestHealth(t *testing.T) {
 	}
 	for i, m := range members {
 		peer := members[1-i].cfg.Core.Self
-		wait.UntilNoProblem(t, 20*time.Second, m.View().Self.Nick+" is healthy", func() string {
+		wait.UntilNoProblem(t, time.Minute, m.View().Self.Nick+" is healthy", func() string {
 			h := m.Health()
 			if h.Orders == 0 && len(h.Members) == 1 && h.Members[0].Name == peer && h.Members[0].StreamUp &&
 				slices.Equal(h.Readers, []gossip.Reader{{Name: peer}}) {

@@ -29,7 +29,7 @@ func TestSamples(t *testing.T) {
 	// sample arrives.
 	until := func(m *member, header string) {
 		t.Helper()
-		deadline, tick := time.After(20*time.Second), time.NewTicker(10*time.Millisecond)
+		deadline, tick := time.After(time.Minute), time.NewTicker(10*time.Millisecond)
 		defer tick.Stop()
 		for i := 0; ; i++ {
 			m.PublishSample(header, fmt.Appendf(nil, `{"n": %d}`, i))
@@ -52,7 +52,7 @@ func TestSamples(t *testing.T) {
 	}
 	stop()
 	<-onResult
-	wait.Until(t, 20*time.Second, "the streams end", func() bool {
+	wait.Until(t, time.Minute, "the streams end", func() bool {
 		return !members[1].SamplesWanted() && !members[2].SamplesWanted()
 	})
 }

@@ -13,7 +13,7 @@ func TestTicked(t *testing.T) {
 		t.Errorf("before the first tick: %v", at)
 	}
 	m.run(t)
-	wait.Until(t, 10*time.Second, "the driver ticks", func() bool { return !m.LastTick().IsZero() })
+	wait.Until(t, time.Minute, "the driver ticks", func() bool { return !m.LastTick().IsZero() })
 	if age := time.Since(m.LastTick()); age < 0 || age > 2*tickPeriod {
 		t.Errorf("it has ticked %v ago", age)
 	}

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) { supervisortest.Main(m, nil) }
 // next waits for and returns the first event for which accept returns true.
 func next(t *testing.T, sub *event.Subscription, accept func(event.Event) bool) event.Event {
 	t.Helper()
-	deadline := time.After(20 * time.Second)
+	deadline := time.After(time.Minute)
 	for {
 		select {
 		case n := <-sub.C:

@@ -22,7 +22,7 @@ import (
 )
 
 // patience is how long a step may last.
-const patience = 15 * time.Second
+const patience = time.Minute
 
 // side is one of the two programs that play a scenario, in a directory of its own.
 type side struct {

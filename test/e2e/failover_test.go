@@ -56,7 +56,7 @@ func awaitDB(d *daemontest.Daemon, state string) {
 func TestTakeoverCheck(t *testing.T) {
 	t.Parallel()
 	c := startPolicyCluster(t, 3, "QUORUM", `command=sh -c "env > program.env; exec cat"
-takeover_check=sh -c "env > check.env; test -e hang && exec sleep 60; echo lagging; test -e ready"
+takeover_check=sh -c "env > check.env; test -e hang && exec sleep 600; echo lagging; test -e ready"
 takeover_timeout=2
 `)
 	first, second, third := c.Nodes[0], c.Nodes[1], c.Nodes[2]

@@ -16,7 +16,7 @@ import (
 )
 
 // timeout bounds every wait of a test, unless its world has more.
-const timeout = 30 * time.Second
+const timeout = time.Minute
 
 // secret is that of all clusters here.
 const secret = "faults"

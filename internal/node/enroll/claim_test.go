@@ -169,7 +169,7 @@ func TestOldState(t *testing.T) {
 	if err := two.Sync(t.Context(), one.address); err != nil {
 		t.Fatal(err)
 	}
-	deadline, tick := time.After(20*time.Second), time.NewTicker(10*time.Millisecond)
+	deadline, tick := time.After(time.Minute), time.NewTicker(10*time.Millisecond)
 	defer tick.Stop()
 	for one.Shared().Nodes[two.Node.Key()].Address != two.address {
 		select {

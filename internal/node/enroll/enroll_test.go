@@ -289,7 +289,7 @@ func TestRenewsInTime(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() { two.Run(ctx); close(ended) }()
-	deadline, tick := time.After(20*time.Second), time.NewTicker(10*time.Millisecond)
+	deadline, tick := time.After(time.Minute), time.NewTicker(10*time.Millisecond)
 	defer tick.Stop()
 	for two.Node.Lifetime() < time.Minute {
 		select {

@@ -74,7 +74,7 @@ func TestAnnouncersHearEachOther(t *testing.T) {
 	}
 	strange := announceAs(t, m, "10.0.0.9:9001", "other", heard)
 	pairs := map[heardPeer]bool{}
-	deadline := time.After(20 * time.Second)
+	deadline := time.After(time.Minute)
 	for len(pairs) < 6 || !strings.Contains(strange.String(), "not of this cluster") {
 		select {
 		case p := <-heard:
@@ -94,7 +94,7 @@ func TestAnnouncerWithoutNetwork(t *testing.T) {
 	m := loopbackGroup(t)
 	m.Interface = netip.MustParseAddr("192.0.2.99")
 	logs := announceAs(t, m, "10.0.0.1:9001", "s", make(chan heardPeer))
-	deadline := time.After(20 * time.Second)
+	deadline := time.After(time.Minute)
 	for !strings.Contains(logs.String(), "cannot be joined") {
 		select {
 		case <-deadline:

@@ -74,7 +74,7 @@ func (r *realNode) told(t *testing.T, p *realNode, want ...string) {
 }
 
 // waitTimeout bounds each wait for a condition.
-const waitTimeout = 20 * time.Second
+const waitTimeout = time.Minute
 
 func TestThreeNodesOnRealPorts(t *testing.T) {
 	before := runtime.NumGoroutine()

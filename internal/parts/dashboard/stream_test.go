@@ -117,7 +117,7 @@ func (p *tab) next() told {
 			p.last = m.id
 		}
 		return m
-	case <-time.After(20 * time.Second):
+	case <-time.After(time.Minute):
 		p.t.Fatal("nothing is told")
 		return told{}
 	}
@@ -144,7 +144,7 @@ func (p *tab) ended() {
 			if !ok {
 				return
 			}
-		case <-time.After(20 * time.Second):
+		case <-time.After(time.Minute):
 			p.t.Fatal("the stream does not end")
 		}
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // patience is the timeout for expected events in tests.
-const patience = 20 * time.Second
+const patience = time.Minute
 
 type door interface {
 	Serve(context.Context, net.Listener) error

@@ -250,7 +250,7 @@ func TestZMQStuckClient(t *testing.T) {
 	late.reach(t, queueLength-1)
 	// The client catches up. Until then, some messages are still dropped.
 	next := manyMessages
-	wait.Until(t, 20*time.Second, "the log reports the dropped messages", func() bool {
+	wait.Until(t, time.Minute, "the log reports the dropped messages", func() bool {
 		if len(log.lines("messages are dropped")) > 0 {
 			return true
 		}

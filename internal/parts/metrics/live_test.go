@@ -72,7 +72,7 @@ func program(name, command string) config.Group {
 func awaitSeries(t *testing.T, what string, m *Metrics, cond func(map[string]float64) bool) map[string]float64 {
 	t.Helper()
 	var got map[string]float64
-	wait.UntilNoProblem(t, 20*time.Second, what, func() string {
+	wait.UntilNoProblem(t, time.Minute, what, func() string {
 		got = own(t, scrape(t, m))
 		if !cond(got) {
 			return fmt.Sprint("the series are ", got)

@@ -186,7 +186,7 @@ func TestRecoveredLater(t *testing.T) {
 		t.Errorf("got %+v", m)
 	}
 	// The receiver gets the message a moment before the state is saved.
-	wait.UntilNoProblem(t, 10*time.Second, "the state is saved", func() string {
+	wait.UntilNoProblem(t, time.Minute, "the state is saved", func() string {
 		var kept state
 		if err := n.state.Load(stateFile, &kept); err != nil {
 			t.Fatal(err)

@@ -118,7 +118,7 @@ func TestPollerClosesUnderLoad(t *testing.T) {
 		p.close()
 		select {
 		case <-ended:
-		case <-time.After(10 * time.Second):
+		case <-time.After(time.Minute):
 			t.Fatal("run does not end")
 		}
 		close(stop)

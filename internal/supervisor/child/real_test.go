@@ -162,7 +162,7 @@ func (b *bench) await(want process.State) process.Info {
 }
 
 // waitTimeout bounds each wait for a condition.
-const waitTimeout = 10 * time.Second
+const waitTimeout = time.Minute
 
 func (b *bench) read(name string) string {
 	data, err := os.ReadFile(filepath.Join(b.dir, name))

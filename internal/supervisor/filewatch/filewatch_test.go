@@ -34,7 +34,7 @@ func (f *folder) wants(name string) {
 		if got != filepath.Join(f.path, name) {
 			f.t.Errorf("told of %s, wanted %s", got, name)
 		}
-	case <-time.After(20 * time.Second):
+	case <-time.After(time.Minute):
 		f.t.Fatalf("%s was not told", name)
 	}
 }

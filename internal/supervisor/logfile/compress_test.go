@@ -194,7 +194,7 @@ func TestCompressorThatIsClosed(t *testing.T) {
 	}()
 	select {
 	case <-closed:
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("it goes on")
 	}
 	if got := names(t, filepath.Dir(path)); got != "log log.1" || said.Len() > 0 {

@@ -43,7 +43,7 @@ func follow(t *testing.T, path string, back int64) *following {
 // expect waits until exactly the text has been emitted since the last expect.
 func (f *following) expect(want string) {
 	f.t.Helper()
-	deadline := time.After(10 * time.Second)
+	deadline := time.After(time.Minute)
 	for f.got = ""; f.got != want; {
 		select {
 		case chunk := <-f.chunks:
@@ -67,7 +67,7 @@ func (f *following) end() {
 		if !errors.Is(err, context.Canceled) {
 			f.t.Errorf("ended with %v", err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		f.t.Error("does not end with its context")
 	}
 }

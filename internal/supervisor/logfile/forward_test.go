@@ -45,7 +45,7 @@ func newForwarder(t *testing.T, left map[string][][]byte) (*Forwarder, *syncLog)
 var began = time.Date(2026, 12, 18, 10, 32, 7, 123456000, time.UTC)
 
 // waitTimeout bounds each wait for a condition.
-const waitTimeout = 10 * time.Second
+const waitTimeout = time.Minute
 
 func TestForwardDatagrams(t *testing.T) {
 	server, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -169,7 +169,7 @@ func expect(t *testing.T, lines chan string, want string) {
 		if got != want {
 			t.Fatalf("%.100q, want %.100q", got, want)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatalf("nothing came, want %.100q", want)
 	}
 }

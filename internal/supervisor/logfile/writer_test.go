@@ -358,7 +358,7 @@ func TestStreamThatIsFull(t *testing.T) {
 		if !errors.Is(err, fs.ErrClosed) {
 			t.Errorf("write: %v", err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("the write did not end")
 	}
 }

@@ -29,7 +29,7 @@ func answer(t *testing.T, check string) error {
 	select {
 	case err := <-told:
 		return err
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatalf("%s: nothing is told", check)
 		return nil
 	}

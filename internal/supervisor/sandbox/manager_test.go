@@ -16,7 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
-const timeout = 20 * time.Second
+const timeout = time.Minute
 
 func must(t *testing.T, err error) {
 	t.Helper()

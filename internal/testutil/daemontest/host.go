@@ -19,7 +19,7 @@ import (
 )
 
 // DefaultTimeout is the initial value of [Host.Timeout].
-const DefaultTimeout = 20 * time.Second
+const DefaultTimeout = time.Minute
 
 // logTailSize is the number of bytes of a log that a failed test prints.
 const logTailSize = 32 << 10

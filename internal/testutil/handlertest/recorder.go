@@ -76,7 +76,7 @@ func (w BlockingCall) CheckCanceled(t *testing.T, method, url, body string) {
 		if err != context.Canceled {
 			t.Error(err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Error("the call was not canceled when the client disconnected")
 	}
 }

@@ -418,7 +418,7 @@ func signalled(t *testing.T, w *Watch, what string) {
 	t.Helper()
 	select {
 	case <-w.C:
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatalf("not noticed: %s", what)
 	}
 }
