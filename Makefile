@@ -34,7 +34,7 @@ demo: build
 SLOW = ^github.com/supvisors/supvisors/(bench|examples|test/(compat|e2e|faults|importpeers|platforms|upgrade))
 DEMO = examples/quickstart
 # SHORTENED lists the packages whose tests do less with -short.
-SHORTENED = $(sort $(dir $(shell grep -rl --include=*_test.go 'testing.Short()' ./internal ./rest ./rpc ./rules)))
+SHORTENED = $(sort $(dir $(shell grep -rl --include=*_test.go -e 'testing.Short()' -e storytest.ParseFlags ./internal ./rest ./rpc ./rules)))
 # RUN_TESTS ends with the commands for failed and skipped tests. With SKIPPED=FILE, it appends the skipped tests to a file.
 RUN_TESTS = PROGRAMS=$(CURDIR)/bin $(GO) -C tools run ./tests -save-skipped "$(abspath $(SKIPPED))"
 # make lint runs go vet.
