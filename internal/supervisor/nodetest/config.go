@@ -15,8 +15,8 @@ const confPath = "/etc/supervisord.conf"
 
 // program is one program section of the simulated configuration file.
 type program struct {
-	name    string
-	options []string
+	Name    string   `json:"name"`
+	Options []string `json:"options"`
 }
 
 // longestStart is the largest startsecs value that the generator produces.
@@ -28,10 +28,10 @@ func formatConfig(options []string, programs []program) string {
 	fmt.Fprintf(&b, "[supervisord]\n%s\n", strings.Join(options, "\n"))
 	for _, p := range programs {
 		kind := "program"
-		if p.name == "ear" {
+		if p.Name == "ear" {
 			kind = "eventlistener"
 		}
-		fmt.Fprintf(&b, "\n[%s:%s]\n%s\n", kind, p.name, strings.Join(p.options, "\n"))
+		fmt.Fprintf(&b, "\n[%s:%s]\n%s\n", kind, p.Name, strings.Join(p.Options, "\n"))
 	}
 	return b.String()
 }
@@ -40,7 +40,7 @@ func formatConfig(options []string, programs []program) string {
 func (n *node) load() (*config.Config, error) {
 	n.mu.Lock()
 	// AUTO logs must not be in the shared temporary folder, from which every daemon that starts removes them.
-	options := append([]string{"childlogdir=" + n.files.dir}, n.scenario.options...)
+	options := append([]string{"childlogdir=" + n.files.dir}, n.scenario.Options...)
 	text := strings.ReplaceAll(formatConfig(options, n.file), filesPlaceholder, n.files.dir+"/")
 	n.mu.Unlock()
 	return config.LoadPartly(confPath, config.Flags{}, func(string) ([]byte, error) { return []byte(text), nil })
@@ -93,8 +93,8 @@ func (d generator) programs() (list []program) {
 
 // program generates one program section. The program may depend on the programs named in before.
 func (d generator) program(name string, before []string) program {
-	p := program{name: name, options: []string{"stdout_logfile=NONE", "stderr_logfile=NONE"}}
-	add := func(option string, value any) { p.options = append(p.options, fmt.Sprintf("%s=%v", option, value)) }
+	p := program{Name: name, Options: []string{"stdout_logfile=NONE", "stderr_logfile=NONE"}}
+	add := func(option string, value any) { p.Options = append(p.Options, fmt.Sprintf("%s=%v", option, value)) }
 	maybe := func(of int, option string, value any) {
 		if d.hasOption(option, of) {
 			add(option, value)
@@ -125,7 +125,7 @@ func (d generator) program(name string, before []string) program {
 	}
 	if d.hasOption("stdout_logfile", 4) {
 		command += " chats"
-		p.options = append(slices.Clone(logOptions), p.options[1:]...)
+		p.Options = append(slices.Clone(logOptions), p.Options[1:]...)
 	}
 	add("command", "/srv/"+name+"/"+command)
 	if d.hasOption("numprocs", 6) {
@@ -187,17 +187,17 @@ func (d generator) task(name string) string {
 
 // executables returns the paths that the program, its hooks and its health checks execute.
 func (p program) executables() []string {
-	return executable.FindAllString(strings.Join(p.options, "\n"), -1)
+	return executable.FindAllString(strings.Join(p.Options, "\n"), -1)
 }
 
 var executable = regexp.MustCompile("/srv/[a-z]+/[a-z]+")
 
 // has reports whether a section has an option.
-func (p program) has(option string) bool { return slices.Contains(p.options, option) }
+func (p program) has(option string) bool { return slices.Contains(p.Options, option) }
 
 // number returns the integer value of an option, or 0 if the option is not set.
 func (p program) number(option string) (value int) {
-	for _, o := range p.options {
+	for _, o := range p.Options {
 		// The scan fails for all other options and leaves value unchanged.
 		_, _ = fmt.Sscanf(o, option+"=%d", &value)
 	}

@@ -225,7 +225,7 @@ func (n *node) resetExpectations() {
 	n.mu.Unlock()
 	needed := map[string]bool{}
 	for _, p := range file {
-		needed[p.name] = n.isDependency(p.name)
+		needed[p.Name] = n.isDependency(p.Name)
 	}
 	n.users.mu.Lock()
 	defer n.users.mu.Unlock()
@@ -240,8 +240,8 @@ func (n *node) resetExpectations() {
 		}
 	}
 	for ns, w := range n.users.expectations {
-		i := slices.IndexFunc(file, func(p program) bool { return p.name == ns.Group })
-		scheduled := i >= 0 && slices.ContainsFunc(file[i].options, func(o string) bool {
+		i := slices.IndexFunc(file, func(p program) bool { return p.Name == ns.Group })
+		scheduled := i >= 0 && slices.ContainsFunc(file[i].Options, func(o string) bool {
 			return strings.HasPrefix(o, "schedule=")
 		})
 		edited := n.users.edited[ns.Group] || n.disk.lost.Load()

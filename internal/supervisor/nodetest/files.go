@@ -18,6 +18,8 @@ type files struct {
 	changed map[string]time.Time // changed is the time of the last change of each program's file.
 	earlier map[string]time.Time // earlier is the time of the change before the last one.
 	logged  map[string]string    // logged is all data that was written to each log path.
+	// cleared holds, for each log that a user has cleared, how many bytes of logged may be gone.
+	cleared map[string]int
 }
 
 // filesPlaceholder is replaced by the directory of the files when the configuration is loaded.

@@ -269,8 +269,8 @@ func (n *node) checkNumbers(all []supervisor.Process) {
 	file := n.file
 	n.mu.Unlock()
 	for _, p := range file {
-		if wanted := max(1, p.number("numprocs")); processes[p.name] != wanted {
-			n.violate("%s has %d processes, and is to have %d", p.name, processes[p.name], wanted)
+		if wanted := max(1, p.number("numprocs")); processes[p.Name] != wanted {
+			n.violate("%s has %d processes, and is to have %d", p.Name, processes[p.Name], wanted)
 		}
 	}
 }

@@ -58,8 +58,8 @@ func (p *proc) writeStdout(text string) {
 // listener generates an event listener section.
 func (d generator) listener() program {
 	return program{
-		name: "ear",
-		options: []string{"command=/srv/ear/listener", "events=PROCESS_STATE", "buffer_size=10000",
+		Name: "ear",
+		Options: []string{"command=/srv/ear/listener", "events=PROCESS_STATE", "buffer_size=10000",
 			fmt.Sprintf("priority=%d", pick(d, -1, 999, 2000))},
 	}
 }

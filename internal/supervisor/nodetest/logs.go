@@ -1,6 +1,8 @@
 package nodetest
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -10,6 +12,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
 // The log size limit is small, so that every scenario rotates logs.
@@ -46,6 +50,22 @@ func (n *node) hangLogs(program string, pause time.Duration) {
 	for number := range 5 {
 		n.hang(n.logOf(program, number), pause)
 	}
+}
+
+// clearLogs asks the daemon to empty the log of a program that has one process. If the daemon gives up waiting for the
+// disk, the log must keep its content.
+func (n *node) clearLogs(r *request) error {
+	_, err := n.call(r, func(ctx context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
+		err := s.ClearLogs(ctx, process.ParseNamespec(r.target))
+		if !errors.Is(err, child.ErrUnresponsive) {
+			path := n.logOf(r.target, 0)
+			n.mu.Lock()
+			defer n.mu.Unlock()
+			n.files.cleared[path] = len(n.files.logged[path])
+		}
+		return nil, err
+	})
+	return err
 }
 
 func (n *node) logOf(program string, number int) string {
@@ -87,11 +107,12 @@ func (p *proc) writePeriodically() {
 // line returns the last line that the process has written.
 func (p *proc) line() string { return fmt.Sprintf("%s %d: %d\n", p.namespec.Process, p.pid, p.lines) }
 
-// checkLogs checks that the log files contain all data written to them, except for data that rotation has
-// deleted.
+// checkLogs checks that the log files contain all data written to them, except for data that rotation or a
+// user has deleted.
 func (n *node) checkLogs() {
 	n.mu.Lock()
 	logged := maps.Clone(n.files.logged)
+	cleared := maps.Clone(n.files.cleared)
 	n.mu.Unlock()
 	for path, taken := range logged {
 		text, full := "", false
@@ -103,6 +124,10 @@ func (n *node) checkLogs() {
 			data, err := os.ReadFile(name)
 			text = string(data) + text
 			full = err == nil && number == logBackups
+		}
+		if gone := cleared[path]; gone > 0 {
+			taken = taken[gone:]
+			text = text[max(0, len(text)-len(taken)):]
 		}
 		if !strings.HasSuffix(taken, text) || !full && text != taken {
 			n.violate("%s has %q, and the disk has taken %q", filepath.Base(path), text,

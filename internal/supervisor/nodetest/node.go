@@ -31,7 +31,7 @@ type node struct {
 func newNode(s *scenario, quiet bool) *node {
 	h := &host{
 		begin:             time.Now(),
-		seed:              s.seed,
+		seed:              s.Seed,
 		quiet:             quiet,
 		hangs:             map[string]time.Time{},
 		lastListenerEvent: map[string]string{},
@@ -43,6 +43,7 @@ func newNode(s *scenario, quiet bool) *node {
 		version: map[string]int{},
 		changed: map[string]time.Time{},
 		earlier: map[string]time.Time{},
+		cleared: map[string]int{},
 		logged:  map[string]string{},
 	}
 	if err := os.Mkdir(h.files.dir, 0o700); err != nil {
@@ -51,7 +52,7 @@ func newNode(s *scenario, quiet bool) *node {
 	n := &node{
 		host:     h,
 		scenario: s,
-		file:     slices.Clone(s.programs),
+		file:     slices.Clone(s.Programs),
 		observed: map[process.Namespec]*observedState{},
 		users: users{
 			expectations: map[process.Namespec]*expectation{},
@@ -103,17 +104,17 @@ func (n *node) terminate() {
 // edit adds or replaces a section of the configuration file. It deletes the section if now has no options.
 func (n *node) edit(now program) {
 	n.users.mu.Lock()
-	n.users.edited[now.name] = true
+	n.users.edited[now.Name] = true
 	n.users.changes++
 	n.users.mu.Unlock()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	i := slices.IndexFunc(n.file, func(p program) bool { return p.name == now.name })
+	i := slices.IndexFunc(n.file, func(p program) bool { return p.Name == now.Name })
 	n.file = slices.Clone(n.file)
 	switch {
-	case i < 0 && now.options != nil:
+	case i < 0 && now.Options != nil:
 		n.file = append(n.file, now)
-	case i >= 0 && now.options == nil:
+	case i >= 0 && now.Options == nil:
 		n.file = slices.Delete(n.file, i, i+1)
 	case i >= 0:
 		n.file[i] = now
@@ -125,7 +126,7 @@ func (n *node) configured() (names []string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, p := range n.file {
-		names = append(names, p.name)
+		names = append(names, p.Name)
 	}
 	return names
 }

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"reflect"
 	"runtime"
 	"runtime/debug"
 	"testing"
@@ -25,7 +26,7 @@ func TestSimulation(t *testing.T) {
 			if storytest.IsBrief() {
 				t.Fatalf("-seed %d: %s", *first+n, violation)
 			}
-			t.Fatalf("-seed %d: %s\n%s", *first+n, violation, s.shrink(t))
+			t.Fatalf("-seed %d: %s\n%s", *first+n, violation, s.shrink(t).report(t))
 		}
 	}
 }
@@ -37,7 +38,7 @@ func TestReplay(t *testing.T) {
 	}
 	s := generateScenario(*seed)
 	violation, transcript := s.play(t, false)
-	fmt.Printf("%s\n%s\n", formatConfig(s.options, s.programs), transcript)
+	fmt.Printf("%s\n%s\n", storytest.Format(s), transcript)
 	if violation != "" {
 		t.Fatal(violation)
 	}
@@ -51,22 +52,21 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestRegressions plays scenarios that are too rare for TestSimulation to meet.
+// TestRegressions plays the stored scenarios: those that once failed, and those that reveal the planted bugs.
 func TestRegressions(t *testing.T) {
-	for name, seed := range map[string]uint64{
-		"a kept dependency outlives its dependent":   940012091,
-		"numprocs needs the name of an orphan":       940016212,
-		"two rolling updates overlap":                940017814,
-		"a start overtakes a rolling update":         950001042,
-		"a stop overtakes the start of dependencies": 960007012,
-		"a file changes again before a late restart": 970014265,
-		"an interrupted update overrules a stop":     980014343,
-		"a file changes during a slow exec":          990018110,
-	} {
-		t.Run(name, func(t *testing.T) {
-			if violation, _ := generateScenario(seed).play(t, true); violation != "" {
-				t.Errorf("-seed %d: %s", seed, violation)
-			}
-		})
+	storytest.Each(t, "testdata/stories", func(t *testing.T, s *scenario) {
+		if violation, _ := s.play(t, true); violation != "" {
+			t.Fatalf("stored story: %s\n%s", violation, s.report(t))
+		}
+	})
+}
+
+func TestStoredFormIsComplete(t *testing.T) {
+	for seed := range uint64(50) {
+		want := generateScenario(seed)
+		got, err := storytest.Parse[scenario](storytest.Format(want))
+		if err != nil || !reflect.DeepEqual(got, want) {
+			t.Fatalf("seed %d: got %+v, %v, want %+v", seed, got, err, want)
+		}
 	}
 }

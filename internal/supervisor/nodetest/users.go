@@ -60,6 +60,8 @@ func (n *node) sendRequest(r *request) {
 					err = n.update(r)
 				}
 			}
+		case "clear":
+			err = n.clearLogs(r)
 		case "numprocs":
 			n.users.renumber(r.target)
 			var obsolete []process.Namespec

@@ -8,7 +8,9 @@
 //     into Without.
 //  2. Leave Violation empty, and run the row with the command below.
 //  3. The test fails and prints the violation and the seed. Put the distinctive part of the violation into
-//     Violation. Set Seeds if the bug needs more runs than the default, or First if only a late seed finds it.
+//     Violation. Set Seeds if the bug needs more runs than the default.
+//  4. If the simulation has a TestRegressions, remove the fix by hand and run that seed. Save the story that it prints
+//     in testdata/stories, and put its name into Story. The row then survives changes of the generator.
 //
 // This command runs one row:
 //

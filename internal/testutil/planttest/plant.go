@@ -17,6 +17,7 @@ type Bug struct {
 	File      string // File is the path of the fixed file, relative to the repository root.
 	Fix       string // Fix is the source text of the fix. It must occur exactly once in File.
 	Without   string // Without is the source text that replaces the fix.
+	Story     string // Story names the subtest of TestRegressions that finds the bug. It replaces Test, First and Seeds.
 	Test      string // Test names the simulation test. The default is TestSimulation.
 	First     string // First is the first random seed to try. The default is 1.
 	Seeds     string // Seeds is the maximum number of seeds to try. The default is 1000.
@@ -24,7 +25,7 @@ type Bug struct {
 }
 
 // Find checks that the simulation of the calling package finds each bug. That takes minutes, so it happens only
-// if PLANTED is set, as under "make planted". Otherwise Find only checks that each fix is still in the code.
+// if PLANTED is set, as under "make planted". Otherwise Find only checks that each fix and story still exists.
 func Find(t *testing.T, bugs []Bug) {
 	mod, err := exec.Command("go", "env", "GOMOD").Output()
 	if err != nil {
@@ -36,9 +37,11 @@ func Find(t *testing.T, bugs []Bug) {
 			if _, err := bug.sourceWithoutFix(root); err != nil {
 				t.Error(err)
 			}
-		}
-		if !t.Failed() {
-			t.Skip("for make planted")
+			if bug.Story != "" {
+				if _, err := os.Stat(filepath.Join("testdata", "stories", bug.Story+".json")); err != nil {
+					t.Error(err)
+				}
+			}
 		}
 		return
 	}
@@ -51,10 +54,14 @@ func Find(t *testing.T, bugs []Bug) {
 }
 
 func (b Bug) runSimulation(t *testing.T, root string) {
-	args := []string{"test", "-count=1", "-vet=off", "-ldflags=-s -w", "-timeout=30m",
-		"-overlay", b.writeOverlay(t, root),
-		"-run", "^" + orDefault(b.Test, "TestSimulation") + "$", "-brief", "-first", orDefault(b.First, "1"), "-seeds",
-		orDefault(b.Seeds, "1000")}
+	args := []string{"test", "-vet=off", "-ldflags=-s -w", "-timeout=30m", "-overlay", b.writeOverlay(t, root)}
+	if b.Story != "" {
+		// Goroutines that wake at the same virtual time run in any order, so a story may need several tries.
+		args = append(args, "-count=30", "-failfast", "-run", "^TestRegressions$/^"+b.Story+"$")
+	} else {
+		args = append(args, "-count=1", "-run", "^"+orDefault(b.Test, "TestSimulation")+"$", "-brief",
+			"-first", orDefault(b.First, "1"), "-seeds", orDefault(b.Seeds, "1000"))
+	}
 	out, err := exec.Command("go", args...).CombinedOutput()
 	switch found := violationPattern.FindSubmatch(out); {
 	case err == nil:
@@ -62,14 +69,14 @@ func (b Bug) runSimulation(t *testing.T, root string) {
 	case found == nil:
 		t.Errorf("the simulation does not run: %s", out)
 	case b.Violation == "" || !regexp.MustCompile(b.Violation).Match(found[2]):
-		t.Errorf("want %q, and seed %s finds: %s", b.Violation, found[1], found[2])
+		t.Errorf("want %q, and %s finds: %s", b.Violation, found[1], found[2])
 	default:
-		t.Logf("seed %s: %s", found[1], found[2])
+		t.Logf("%s: %s", found[1], found[2])
 	}
 }
 
-// violationPattern extracts the seed and the violation from the output of a failed simulation.
-var violationPattern = regexp.MustCompile(`(?m)-(?:seed|first) (\d+)[^:]*: (.*)$`)
+// violationPattern extracts the origin of the story and the violation from the output of a failed simulation.
+var violationPattern = regexp.MustCompile(`(?m)(-(?:seed|first) \d+|stored story)[^:]*: (.*)$`)
 
 // sourceWithoutFix returns the contents of b.File with the fix removed.
 func (b Bug) sourceWithoutFix(root string) ([]byte, error) {
