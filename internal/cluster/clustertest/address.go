@@ -104,6 +104,6 @@ func (p *plan) addAddressChanges(rnd *rand.Rand) {
 	}
 	for range 1 + rnd.IntN(3) {
 		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)),
-			nodeAction(pick(rnd, p.cfg.Nodes...), "another address for", (*Node).ChangeAddress))
+			action{Do: "change address", Node: pick(rnd, p.cfg.Nodes...)})
 	}
 }

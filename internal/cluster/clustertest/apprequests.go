@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 // This file sends the users' requests about an app, and models what the users expect of them.
@@ -98,10 +99,10 @@ func (s *appStory) operate(r *routine) {
 	if m.inUse.Number == 0 {
 		return
 	}
-	for range s.choices.IntN(3) {
-		p := pick(s.choices, m.content().programs...)
+	for range s.choices.IntN("requests", 3) {
+		p := storytest.Element(s.choices, "program", m.content().programs...)
 		var request cluster.Request
-		if p.IsOnAllNodes || m.count(p) > 0 && s.choices.IntN(2) == 0 {
+		if p.IsOnAllNodes || m.count(p) > 0 && s.choices.OneIn("request is no scale", 2) {
 			request = s.drawControl(p)
 		} else {
 			request = s.drawScale(p)
@@ -115,7 +116,7 @@ func (s *appStory) operate(r *routine) {
 
 func (s *appStory) drawScale(p process.ReplicatedProgram) cluster.Scale {
 	m := &s.model
-	count := s.choices.IntN(maxCount + 1)
+	count := s.choices.IntN("scale to", maxCount+1)
 	m.forgetStops(p.Program, min(count, m.count(p)), max(count, m.count(p)))
 	m.scales[p.Program] = appScale{count: count, configured: p.Count}
 	return cluster.Scale{Counts: []cluster.ReplicaCount{{Program: p.Name(), Count: count}}}
@@ -124,12 +125,12 @@ func (s *appStory) drawScale(p process.ReplicatedProgram) cluster.Scale {
 func (s *appStory) drawControl(p process.ReplicatedProgram) cluster.ControlReplicas {
 	m := &s.model
 	name := p.Name()
-	if p.IsOnAllNodes || s.choices.IntN(3) == 0 {
+	if p.IsOnAllNodes || s.choices.OneIn("whole program", 3) {
 		m.forgetStops(p.Program, 0, maxCount)
 	} else {
-		name.Process = p.ReplicaName(p.Program, s.choices.IntN(m.count(p)))
+		name.Process = p.ReplicaName(p.Program, s.choices.IntN("replica", m.count(p)))
 	}
-	verb := pick(s.choices, cluster.VerbStop, cluster.VerbStop, cluster.VerbStart)
+	verb := storytest.Value(s.choices, "verb", cluster.VerbStop, cluster.VerbStop, cluster.VerbStart)
 	m.stops[name.Process] = verb == cluster.VerbStop
 	return cluster.ControlReplicas{Verb: verb, Names: []process.Namespec{name}, Wait: true}
 }
@@ -137,21 +138,23 @@ func (s *appStory) drawControl(p process.ReplicatedProgram) cluster.ControlRepli
 // drawVersion returns a new version, which may add, change and remove programs, and may have a flaw.
 func (s *appStory) drawVersion() rollout.Version {
 	v := &appVersion{}
-	for _, name := range []string{pick(s.choices, "web", "web", "web", "www"), "worker"}[:1+s.choices.IntN(2)] {
+	web := storytest.Value(s.choices, "web name", "web", "web", "web", "www")
+	for _, name := range []string{web, "worker"}[:1+s.choices.IntN("extra programs", 2)] {
 		p := process.ReplicatedProgram{Group: appName, Program: name}
 		switch old := s.model.content().find(name); {
-		case old != nil && s.choices.IntN(2) == 0:
+		case old != nil && s.choices.OneIn("program is unchanged", 2):
 			p = *old
-		case s.choices.IntN(8) == 0:
+		case s.choices.OneIn("on all nodes", 8):
 			p.IsOnAllNodes = true
 		default:
-			p.Count = 1 + s.choices.IntN(4)
+			p.Count = 1 + s.choices.IntN("extra replicas", 4)
 		}
 		v.programs = append(v.programs, p)
 	}
-	if s.choices.IntN(3) == 0 {
-		v.flawed = pick(s.choices, v.programs...).Program
-		v.crashesAfter = pick(s.choices, 0, s.between(time.Millisecond, rolloutSoak/2))
+	if s.choices.OneIn("version is flawed", 3) {
+		v.flawed = storytest.Element(s.choices, "flawed program", v.programs...).Program
+		v.crashesAfter = storytest.Value(s.choices, "crashes after", 0,
+			s.chooseTime("crash time", time.Millisecond, rolloutSoak/2))
 	}
 	sum := fmt.Sprint("v", len(s.versions))
 	s.versions[sum] = v
@@ -161,16 +164,17 @@ func (s *appStory) drawVersion() rollout.Version {
 // drawRollout returns the request for a deploy, a rollback or an undeploy, without its nodes.
 func (s *appStory) drawRollout() rollout.Request {
 	m := &s.model
-	request := rollout.Request{Subject: appSubject, Parallel: pick(s.choices, 1, 1, 1, 2), Soak: rolloutSoak}
+	request := rollout.Request{Subject: appSubject, Soak: rolloutSoak}
+	request.Parallel = storytest.Value(s.choices, "parallel", 1, 1, 1, 2)
 	earlier := slices.DeleteFunc(slices.Clone(m.kept), m.inUse.Is)
-	switch kind := s.choices.IntN(10); {
+	switch kind := s.choices.IntN("kind of roll-out", 10); {
 	case kind == 0 && m.inUse.Number > 0:
 		request.ReusesVersion = true
 		request.IsAllAtOnce = true
 	case kind < 5 && len(earlier) > 0:
 		request.ReusesVersion = true
-		request.To = pick(s.choices, earlier...)
-		if v := s.versions[request.To.Sum]; s.choices.IntN(4) == 0 {
+		request.To = storytest.Element(s.choices, "earlier version", earlier...)
+		if v := s.versions[request.To.Sum]; s.choices.OneIn("earlier version fails", 4) {
 			v.flawed = v.programs[0].Program // A migration has broken the old code.
 		}
 	default:
@@ -200,7 +204,7 @@ func (s *appStory) rollOut(r *routine) {
 func (s *appStory) begin(master *appDriver, request rollout.Request) (err error) {
 	v := s.versions[request.To.Sum]
 	proposal := cluster.ReplicaProposal{IsRollback: request.ReusesVersion}
-	for _, i := range s.choices.Perm(len(s.drivers)) {
+	for _, i := range storytest.Keep(s.choices, "order of nodes", s.choices.Rand.Perm(len(s.drivers))) {
 		d := s.drivers[i]
 		if d == master || d.rollouts != nil && slices.Contains(master.peers, d.label) && s.linked(master.Node, d.Node) {
 			request.Nodes = append(request.Nodes, d.label)

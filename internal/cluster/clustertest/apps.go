@@ -8,12 +8,13 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 // Apps is a scenario that deploys, rolls back and undeploys an app on one to four nodes. Users scale and stop its
 // programs between the roll-outs, and nodes and links fail during them. The invariants are in appchecks.go.
 type Apps struct {
-	Seed  uint64
+	Story *storytest.Choices
 	Quiet bool
 }
 
@@ -48,7 +49,7 @@ func (v *appVersion) find(program string) *process.ReplicatedProgram {
 // appStory is an Apps scenario in progress.
 type appStory struct {
 	*World
-	choices *rand.Rand
+	choices *storytest.Choices
 	drivers []*appDriver
 	actors  []*routine
 	// versions is keyed by hash. The key "" holds the state without the app.
@@ -61,9 +62,9 @@ type appStory struct {
 
 // Run runs the scenario, and returns the final world and the first failed check.
 func (a Apps) Run() (*World, error) {
-	rnd := rand.New(rand.NewPCG(a.Seed, 17))
-	w := New(replicaConfig(a.Seed, pick(rnd, 1, 2, 3, 3, 3, 4), nil))
-	s := &appStory{World: w, choices: rnd, versions: map[string]*appVersion{"": {}}, model: newAppModel()}
+	choices := a.Story.Begin(rand.New(rand.NewPCG(a.Story.Seed, 17)))
+	w := New(replicaConfig(a.Story.Seed, storytest.Value(choices, "nodes", 1, 2, 3, 3, 3, 4), nil))
+	s := &appStory{World: w, choices: choices, versions: map[string]*appVersion{"": {}}, model: newAppModel()}
 	w.quiet = a.Quiet
 	w.onSpawn = s.spawn
 	w.onStateChange = s.checkAvailability
@@ -89,17 +90,17 @@ func (a Apps) Run() (*World, error) {
 
 // playRound plays the users' requests, and then one roll-out with up to two faults.
 func (s *appStory) playRound() {
-	if s.absent == nil && len(s.nodes) > 1 && s.choices.IntN(8) == 0 {
+	if s.absent == nil && len(s.nodes) > 1 && s.choices.OneIn("node is absent", 8) {
 		s.absent = s.pickDriver()
 		s.absent.powerOff()
 		s.play()
 	}
 	s.play(s.operate)
 	actors := []func(*routine){s.rollOut}
-	for range pick(s.choices, 0, 0, 1, 1, 2) {
-		actors = append(actors, pick(s.choices, s.loseNode, s.loseNode, s.splitNetwork))
+	for range storytest.Value(s.choices, "faults", 0, 0, 1, 1, 2) {
+		actors = append(actors, storytest.Element(s.choices, "fault", s.loseNode, s.loseNode, s.splitNetwork))
 	}
-	if s.absent != nil && s.choices.IntN(2) == 0 {
+	if s.absent != nil && s.choices.OneIn("absent node returns", 2) {
 		s.round.mayLackSettings = len(actors) > 1
 		actors = append(actors, s.returnAbsent)
 	}
@@ -146,7 +147,9 @@ func (s *appStory) liveDrivers() []*appDriver {
 	return slices.DeleteFunc(slices.Clone(s.drivers), func(d *appDriver) bool { return d.rollouts == nil })
 }
 
-func (s *appStory) pickDriver() *appDriver { return pick(s.choices, s.liveDrivers()...) }
+func (s *appStory) pickDriver() *appDriver {
+	return storytest.Element(s.choices, "node", s.liveDrivers()...)
+}
 
 // spawn gives a replica the behavior of its version.
 func (s *appStory) spawn(n *Node, ch *child) {
@@ -162,10 +165,11 @@ func (s *appStory) spawn(n *Node, ch *child) {
 
 // awaitFaultTime waits for a random time. Some waits end in a step of the roll-out that is too short to hit by chance.
 func (s *appStory) awaitFaultTime(r *routine) {
-	phase := pick(s.choices, rollout.Changing, rollout.Changing, rollout.RollingBack, rollout.Committing, rollout.Launching)
-	stage := pick(s.choices, rollout.InTurn, rollout.Starting, rollout.Confirming)
+	phase := storytest.Value(s.choices, "fault phase",
+		rollout.Changing, rollout.Changing, rollout.RollingBack, rollout.Committing, rollout.Launching)
+	stage := storytest.Value(s.choices, "fault stage", rollout.InTurn, rollout.Starting, rollout.Confirming)
 	isInStep := func(d *appDriver) bool { return d.latest.Phase == phase && d.latest.Stage == stage }
-	r.awaitFor(s.between(0, 25*time.Second), func() bool { return slices.ContainsFunc(s.drivers, isInStep) })
+	r.awaitFor(s.chooseTime("fault time", 0, 25*time.Second), func() bool { return slices.ContainsFunc(s.drivers, isInStep) })
 }
 
 // loseNode cuts the power of a node or shuts it down, and boots it again later. It prefers the Master.
@@ -179,13 +183,13 @@ func (s *appStory) loseNode(r *routine) {
 		d = s.pickDriver()
 	}
 	s.noteFault()
-	if s.choices.IntN(3) == 0 {
+	if s.choices.OneIn("node shuts down", 3) {
 		d.stopRollouts()
 		d.Shutdown(false)
 		r.await(func() bool { return d.core == nil })
 	}
 	d.powerOff()
-	r.sleep(s.between(minLoss, pick(s.choices, 2*time.Second, 30*time.Second)))
+	r.sleep(s.chooseTime("downtime", minLoss, storytest.Value(s.choices, "longest downtime", 2*time.Second, 30*time.Second)))
 	d.boot()
 }
 
@@ -193,8 +197,8 @@ func (s *appStory) splitNetwork(r *routine) {
 	s.awaitFaultTime(r)
 	s.noteFault()
 	s.round.hasSplit = true
-	s.Partition(split(s.choices, s.cfg.Nodes)...)
-	r.sleep(s.between(time.Second, 30*time.Second))
+	s.Partition(storytest.Keep(s.choices, "sides", split(s.choices.Rand, s.cfg.Nodes))...)
+	r.sleep(s.chooseTime("split time", time.Second, 30*time.Second))
 	s.Heal()
 }
 
@@ -202,4 +206,9 @@ func (s *appStory) returnAbsent(r *routine) {
 	s.awaitFaultTime(r)
 	s.absent.boot()
 	s.absent = nil
+}
+
+// chooseTime returns a random duration that is part of the story.
+func (s *appStory) chooseTime(name string, from, to time.Duration) time.Duration {
+	return storytest.Keep(s.choices, name, s.between(from, to))
 }

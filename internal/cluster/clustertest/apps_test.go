@@ -12,11 +12,11 @@ import (
 func TestSimulationApps(t *testing.T) {
 	t.Parallel()
 	for n := range uint64(*seeds) {
-		s := Apps{Seed: *first + n, Quiet: *seeds > 1}
+		s := Apps{Story: &storytest.Choices{Seed: *first + n}, Quiet: *seeds > 1}
 		w, err := s.Run()
 		fmt.Print(w.Transcript())
 		if err != nil {
-			t.Errorf("-seeds 1 -first %d: %v", s.Seed, err)
+			t.Errorf("-seeds 1 -first %d: %v\nThe story, for testdata/stories/apps:\n%s", *first+n, err, s.Story)
 		}
 		if t.Failed() && storytest.IsBrief() {
 			return
@@ -24,22 +24,12 @@ func TestSimulationApps(t *testing.T) {
 	}
 }
 
-// TestAppsAgain replays seeds that once revealed a bug.
-func TestAppsAgain(t *testing.T) {
-	for seed, what := range map[uint64]string{
-		23:   "a user stops a FATAL replica before a deploy",
-		39:   "a first version fails after a node has returned that missed an undeploy",
-		487:  "two Masters leave out all nodes between them",
-		598:  "only a node that was left out has the replicas that an undeploy removes",
-		1067: "a node that was left out returns, and a program has replicas=all",
-		1431: "a node that was left out returns, and starts a replica of the old version",
-		1893: "nodes that take no part return from a split with replicas of the old version",
-		2573: "a failed version brings back a scaled program with another count",
-	} {
-		if _, err := (Apps{Seed: seed, Quiet: true}).Run(); err != nil {
-			t.Errorf("-seeds 1 -first %d: %s: %v", seed, what, err)
-		}
-	}
+// TestRegressionsApps plays the stored stories, which once revealed bugs.
+func TestRegressionsApps(t *testing.T) {
+	storytest.Replay(t, "testdata/stories/apps", func(t *testing.T, story *storytest.Choices) error {
+		_, err := Apps{Story: story, Quiet: true}.Run()
+		return err
+	})
 }
 
 // TestPlantedInApps is like TestPlanted, for the roll-outs of apps.

@@ -51,8 +51,8 @@ func dependentPrograms(rnd *rand.Rand, nicks []string) []Program {
 	}
 }
 
-// dependentRules returns rules that start the programs in a random order.
-func dependentRules(rnd *rand.Rand, programs []Program) *rules.Set {
+// dependentRules returns a rules file that starts the programs in a random order.
+func dependentRules(rnd *rand.Rand, programs []Program) string {
 	var text strings.Builder
 	for i, p := range programs {
 		if i == 0 || p.Group != programs[i-1].Group {
@@ -66,7 +66,7 @@ func dependentRules(rnd *rand.Rand, programs []Program) *rules.Set {
 			element("expected_loading", rnd.IntN(10)),
 			element("running_failure_strategy", rules.RunningFailureRestartProcess))
 	}
-	return lazyRules(text.String() + "</programs></application>")()
+	return "<root>" + text.String() + "</programs></application></root>"
 }
 
 // Faulty returns a Sim that subjects the programs of this scenario to all kinds of faults.
@@ -89,8 +89,7 @@ func (p *plan) addHangs(rnd *rand.Rand) {
 		nick := pick(rnd, p.cfg.Nodes...)
 		prog := p.cfg.Programs[rnd.IntN(len(p.cfg.Programs))]
 		name := prog.Group + ":" + prog.Name
-		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)),
-			nodeAction(nick, name+" hangs on", func(n *Node) { n.Hang(name) }))
+		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)), action{Do: "hang", Node: nick, Name: name})
 	}
 }
 
@@ -106,7 +105,7 @@ func (s Dependencies) Run() (*World, error) {
 		cfg.Nodes = append(cfg.Nodes, fmt.Sprintf("n%d", i+1))
 	}
 	cfg.Programs = dependentPrograms(rnd, cfg.Nodes)
-	cfg.Core.Rules = dependentRules(rnd, cfg.Programs)
+	cfg.Core.Rules = mustParseRules(dependentRules(rnd, cfg.Programs))
 	w := New(cfg)
 	if s.Quiet {
 		w.Quiet()

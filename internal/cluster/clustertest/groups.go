@@ -1,13 +1,13 @@
 package clustertest
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 // removeLimit is how long a node tries to stop the processes of a group that it removes.
@@ -101,20 +101,9 @@ func (p *plan) addGroupUpdates(rnd *rand.Rand) {
 	for range 1 + rnd.IntN(8) {
 		nick := pick(rnd, p.cfg.Nodes...)
 		group := p.cfg.Programs[rnd.IntN(len(p.cfg.Programs))].Group
-		all := rnd.IntN(2) == 0
-		away := time.Duration(rnd.IntN(3)) * time.Duration(rnd.Int64N(int64(4*time.Second)))
-		a := action{
-			pause: time.Duration(rnd.Int64N(int64(3 * time.Second))),
-			text:  fmt.Sprintf("update of %s on %s (on all nodes: %v), which is away for %s", group, nick, all, away),
-			do: func(w *World) error {
-				for _, n := range w.nodes {
-					if all || n.label == nick {
-						n.Update(group, away)
-					}
-				}
-				return nil
-			},
-		}
+		a := action{Do: pick(rnd, "update everywhere", "update"), Node: nick, Name: group}
+		a.Time = storytest.Duration(rnd.IntN(3)) * drawTime(rnd, 0, 4*time.Second)
+		a.Pause = drawTime(rnd, 0, 3*time.Second)
 		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)+1), a)
 	}
 }

@@ -21,10 +21,12 @@ func TestLostEvents(t *testing.T) {
 		for _, cfg := range append(slices.Collect(maps.Values(p.cfg.Overrides)), &p.cfg.Core) {
 			cfg.Conciliation = rules.Senicide
 		}
-		p.last = action{do: func(w *World) error {
-			return w.LoseEvents(w.Node(nick), name, core)
-		}}
-		if _, err := p.play(nil, true); err != nil {
+		p.last = action{}
+		w, err := p.play(nil, true)
+		if err == nil {
+			err = w.LoseEvents(w.Node(nick), name, core)
+		}
+		if err != nil {
 			t.Fatalf("-first %d: %v", s.Seed, err)
 		}
 	}

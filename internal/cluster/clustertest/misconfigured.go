@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -18,7 +19,7 @@ import (
 // Nodes start late, one node leaves and returns, and the Master is lost. No other faults occur, so the checks
 // are stricter: no program is started while it already runs, and the remaining nodes recover within seconds.
 type Misconfigured struct {
-	Seed  uint64
+	Story *storytest.Choices
 	Rules *rules.Set
 	Quiet bool
 }
@@ -32,8 +33,8 @@ var misconfiguredPrograms = []Program{
 
 // misconfiguredRun is the state of one run of the Misconfigured scenario.
 type misconfiguredRun struct {
-	w   *World
-	rnd *rand.Rand
+	w       *World
+	choices *storytest.Choices
 	// outsider is a node that some peers cannot stream from or do not have in their list. It is nil if there is
 	// none.
 	outsider *Node
@@ -45,9 +46,9 @@ type misconfiguredRun struct {
 
 // Run runs the scenario, and returns the final world and the first failed check.
 func (s Misconfigured) Run() (*World, error) {
-	rnd := rand.New(rand.NewPCG(s.Seed, 3))
+	choices := s.Story.Begin(rand.New(rand.NewPCG(s.Story.Seed, 3)))
 	cfg := Config{
-		Seed:      s.Seed,
+		Seed:      s.Story.Seed,
 		Programs:  misconfiguredPrograms,
 		Overrides: map[string]*cluster.Config{},
 		Core: cluster.Config{
@@ -55,30 +56,30 @@ func (s Misconfigured) Run() (*World, error) {
 			Strict:       true,
 			SyncTimeout:  15 * time.Second,
 			Conciliation: rules.Senicide,
-			AutoFence:    rnd.IntN(3) == 0,
-			Failure:      rules.FailureStrategy(rnd.IntN(3)),
+			AutoFence:    choices.OneIn("auto_fence", 3),
+			Failure:      rules.FailureStrategy(choices.IntN("failure strategy", 3)),
 		},
 	}
-	for i := range 3 + rnd.IntN(3) {
+	for i := range 3 + choices.IntN("extra nodes", 3) {
 		cfg.Nodes = append(cfg.Nodes, fmt.Sprintf("n%d", i+1))
 	}
 	core := &cfg.Core
-	kind := rnd.IntN(7)
+	kind := choices.IntN("kind", 7)
 	core.Discovery = kind == 0 || kind == 6
 	core.Sync[rules.SyncTimeout] = kind > 1 && kind < 6
 	core.Sync[rules.SyncList] = core.Discovery
 	core.Sync[rules.SyncStrict] = kind == 1 || kind == 5
 	if kind == 5 {
-		cfg.Nodes = append(cfg.Nodes, pick(rnd, cfg.Nodes...)+"'")
+		cfg.Nodes = append(cfg.Nodes, storytest.Value(choices, "twin", cfg.Nodes...)+"'")
 	}
 	// One node has different core_identifiers, so it prefers another Master.
 	if kind == 4 {
 		own := *core
-		core.Core = []string{pick(rnd, cfg.Nodes...)}
-		own.Core = []string{pick(rnd, cfg.Nodes...)}
-		cfg.Overrides[pick(rnd, cfg.Nodes...)] = &own
+		core.Core = []string{storytest.Value(choices, "core", cfg.Nodes...)}
+		own.Core = []string{storytest.Value(choices, "other core", cfg.Nodes...)}
+		cfg.Overrides[storytest.Value(choices, "node with other core", cfg.Nodes...)] = &own
 	}
-	o := misconfiguredRun{w: New(cfg), rnd: rnd, hasDuplicateNick: kind == 6, hasTwins: kind == 5}
+	o := misconfiguredRun{w: New(cfg), choices: choices, hasDuplicateNick: kind == 6, hasTwins: kind == 5}
 	if o.hasDuplicateNick {
 		o.w.nodes[len(o.w.nodes)-1].id.Nick = o.w.nodes[0].id.Nick
 	}
@@ -104,7 +105,7 @@ func (o *misconfiguredRun) separate(blockStream bool) {
 	}
 	for i, n := range o.w.nodes {
 		switch {
-		case n == o.outsider || i > 0 && o.rnd.IntN(2) == 0:
+		case n == o.outsider || i > 0 && o.choices.OneIn("reaches outsider", 2):
 		case blockStream:
 			n.BlockStream(o.outsider, true)
 		default:
@@ -116,7 +117,7 @@ func (o *misconfiguredRun) separate(blockStream bool) {
 // breakOneStream permanently breaks the stream of a random node, while gossip still reports that node as alive.
 // It then waits for a random time, so the other nodes may or may not have noticed the failure.
 func (o *misconfiguredRun) breakOneStream() {
-	o.outsider = pick(o.rnd, o.w.nodes...)
+	o.outsider = storytest.Element(o.choices, "outsider", o.w.nodes...)
 	for _, n := range o.w.nodes {
 		if n != o.outsider {
 			n.BreakStream(o.outsider)
@@ -124,25 +125,25 @@ func (o *misconfiguredRun) breakOneStream() {
 	}
 	o.w.severed = o.outsider
 	o.w.logf(o.outsider, "is no longer heard by any node")
-	o.w.Run(time.Duration(o.rnd.IntN(30)) * time.Second)
+	o.w.Run(time.Duration(o.choices.IntN("seconds after break", 30)) * time.Second)
 }
 
 func (o *misconfiguredRun) play(lose bool) error {
-	w, rnd := o.w, o.rnd
+	w, choices := o.w, o.choices
 	for i, n := range w.nodes {
 		late := time.Duration(0)
 		// Hosts with the same name can find each other only through other nodes, so those other nodes must not
 		// start late.
-		if i > 0 && rnd.IntN(3) == 0 && (!o.hasTwins || n.twin != nil) {
-			late = time.Duration(rnd.IntN(40)) * time.Second
+		if i > 0 && choices.OneIn("boots late", 3) && (!o.hasTwins || n.twin != nil) {
+			late = time.Duration(choices.IntN("boot seconds", 40)) * time.Second
 		}
-		w.after(late+time.Duration(rnd.IntN(2000))*time.Millisecond, n.Start)
+		w.after(late+time.Duration(choices.IntN("boot milliseconds", 2000))*time.Millisecond, n.Start)
 	}
 	w.Run(80 * time.Second)
 	if err := o.check("at rest"); err != nil {
 		return err
 	}
-	leaver := w.nodes[rnd.IntN(len(w.nodes))]
+	leaver := w.nodes[choices.IntN("leaver", len(w.nodes))]
 	if o.hasDuplicateNick {
 		leaver = w.nodes[1]
 	}
@@ -156,7 +157,7 @@ func (o *misconfiguredRun) play(lose bool) error {
 	if !lose {
 		return nil
 	}
-	if o.outsider == nil && !o.hasTwins && !o.hasDuplicateNick && rnd.IntN(2) == 0 {
+	if o.outsider == nil && !o.hasTwins && !o.hasDuplicateNick && choices.OneIn("stream breaks", 2) {
 		o.breakOneStream()
 	}
 	master := w.nodes[slices.IndexFunc(w.nodes, func(n *Node) bool { return !o.isExcluded(n) })]

@@ -1,9 +1,10 @@
 package clustertest
 
 import (
-	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 // TestSimulationOdd runs the Misconfigured scenario with many seeds. A failure message shows how to replay the
@@ -11,21 +12,21 @@ import (
 func TestSimulationOdd(t *testing.T) {
 	t.Parallel()
 	for n := range uint64(*seeds) {
-		story := Misconfigured{Seed: *first + n, Rules: simRules(t), Quiet: true}
+		story := Misconfigured{Story: &storytest.Choices{Seed: *first + n}, Rules: simRules(t), Quiet: true}
 		if _, err := story.Run(); err != nil {
 			story.Quiet = false
 			w, _ := story.Run()
 			lines := strings.Split(w.Transcript(), "\n")
-			t.Fatal(fmt.Sprintf("-run Odd -seeds 1 -first %d: %v\n", story.Seed, err) +
-				strings.Join(lines[max(0, len(lines)-80):], "\n"))
+			t.Fatalf("-run Odd -seeds 1 -first %d: %v\nThe story, for testdata/stories/odd:\n%s%s", *first+n, err,
+				story.Story, strings.Join(lines[max(0, len(lines)-80):], "\n"))
 		}
 	}
 }
 
-// TestOddAgain replays a seed in which the Master's stream breaks, and the Master fails a process over half a
-// second before the last node notices the broken stream.
-func TestOddAgain(t *testing.T) {
-	if _, err := (Misconfigured{Seed: 3055207, Rules: simRules(t), Quiet: true}).Run(); err != nil {
-		t.Error(err)
-	}
+// TestRegressionsOdd plays the stored stories, which once revealed bugs.
+func TestRegressionsOdd(t *testing.T) {
+	storytest.Replay(t, "testdata/stories/odd", func(t *testing.T, story *storytest.Choices) error {
+		_, err := Misconfigured{Story: story, Rules: simRules(t), Quiet: true}.Run()
+		return err
+	})
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// randomPrograms generates random applications and their rules.
-func randomPrograms(rnd *rand.Rand, nicks []string) ([]Program, *rules.Set) {
+// randomPrograms generates random applications and their rules file.
+func randomPrograms(rnd *rand.Rand, nicks []string) ([]Program, string) {
 	var programs []Program
 	var text strings.Builder
 	text.WriteString("<root>")
@@ -47,13 +47,18 @@ func randomPrograms(rnd *rand.Rand, nicks []string) ([]Program, *rules.Set) {
 	}
 	programs = append(programs, Program{Group: "loose", Name: "loose"})
 	text.WriteString("</root>")
-	set, problems := rules.Parse("random.xml", []byte(text.String()))
+	return programs, text.String()
+}
+
+// mustParseRules parses a rules file. It ignores warnings, and panics on an error.
+func mustParseRules(text string) *rules.Set {
+	set, problems := rules.Parse("rules.xml", []byte(text))
 	for _, p := range problems {
 		if !p.Warning {
-			panic(fmt.Sprintf("clustertest: %s in %s", p, &text))
+			panic(fmt.Sprintf("clustertest: %s in %s", p, text))
 		}
 	}
-	return programs, set
+	return set
 }
 
 func randomProgram(rnd *rand.Rand, nicks []string) Program {

@@ -17,53 +17,29 @@ import (
 func (p *plan) drawRecoveryCheck(rnd *rand.Rand, known bool) action {
 	nick := pick(rnd, p.cfg.Nodes...)
 	name := pick(rnd, survivors...)
-	by := time.Duration(rnd.Int64N(int64(2*time.Hour))) - time.Hour
+	by := drawTime(rnd, -time.Hour, time.Hour)
 	if !known {
 		return action{}
 	}
+	ways := []string{"loss", "withdrawal", "end"}
 	switch rnd.IntN(6) {
 	case 0:
-		return action{
-			text: fmt.Sprintf("%s ends on %s, whose clock is off by %s, and is stopped", name, nick, by),
-			do:   func(w *World) error { return w.stopAfterSkewedCrash(w.Node(nick), name, by) },
-		}
+		return action{Do: "stop after skewed crash", Node: nick, Name: name, Time: by}
 	case 1:
-		return action{
-			text: "loss of the Master, and a crash on " + nick,
-			do:   func(w *World) error { return w.crashWithoutMaster(w.Node(nick)) },
-		}
+		return action{Do: "crash without Master", Node: nick}
 	case 2, 3:
-		drain := rnd.IntN(2) == 0
-		after := time.Duration(rnd.Int64N(int64(2 * time.Second)))
-		how := departures[rnd.IntN(len(departures))]
-		return action{
-			text: fmt.Sprintf("%s of the Master, %s after %s was to leave %s (by a drain: %v)", how.name, after,
-				name, nick, drain),
-			do: func(w *World) error { return w.loseMasterDuringMove(w.Node(nick), name, drain, after, how.of) },
-		}
+		return action{Do: pick(rnd, "lose Master during drain", "lose Master during restart"), Node: nick, Name: name,
+			Time: drawTime(rnd, 0, 2*time.Second), Departure: pick(rnd, ways...)}
 	case 4:
-		switch kind := rnd.IntN(len(departures) + 3); {
-		case kind < len(departures):
-			return action{
-				text: fmt.Sprintf("%s of %s while it restarts %s", departures[kind].name, nick, name),
-				do:   func(w *World) error { return w.loseDuringRestart(w.Node(nick), name, departures[kind].of) },
-			}
-		case kind == len(departures):
-			return action{
-				text: fmt.Sprintf("stop of %s while %s restarts it", name, nick),
-				do:   func(w *World) error { return w.stopDuringRestart(w.Node(nick), name) },
-			}
+		switch kind := rnd.IntN(len(ways) + 3); {
+		case kind < len(ways):
+			return action{Do: "lose during restart", Node: nick, Name: name, Departure: ways[kind]}
+		case kind == len(ways):
+			return action{Do: "stop during restart", Node: nick, Name: name}
 		}
-		return action{
-			text: "restart of shop:web, which is to stay where shop:db is",
-			do:   (*World).restartSingleInstance,
-		}
+		return action{Do: "restart single instance"}
 	}
-	returnsAtOnce := rnd.IntN(2) == 0
-	return action{
-		text: fmt.Sprintf("loss of the Master when a wait_exit program is done (back at once: %v)", returnsAtOnce),
-		do:   func(w *World) error { return w.loseMasterAfterWaitExit(returnsAtOnce) },
-	}
+	return action{Do: "lose Master after wait_exit", Returns: rnd.IntN(2) == 0}
 }
 
 // processView returns this node's view of the named process.
@@ -215,13 +191,10 @@ func (w *World) loseDuringRestart(n *Node, name string, depart func(*Node)) erro
 }
 
 // departures lists the ways in which a node can leave the cluster.
-var departures = []struct {
-	name string
-	of   func(*Node)
-}{
-	{name: "loss", of: (*Node).Kill},
-	{name: "withdrawal", of: func(n *Node) { n.SetAvailability(cluster.Withdrawn) }},
-	{name: "end", of: func(n *Node) { n.Shutdown(false) }},
+var departures = map[string]func(*Node){
+	"loss":       (*Node).Kill,
+	"withdrawal": func(n *Node) { n.SetAvailability(cluster.Withdrawn) },
+	"end":        func(n *Node) { n.Shutdown(false) },
 }
 
 // loseMasterDuringMove checks that a process on n runs again after an interrupted move or restart. It drains n

@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 // episode is one thing that happens to a cluster at rest. It concerns one node, and leaves all nodes up or booting.
@@ -30,9 +31,9 @@ var episodes = []episode{
 }
 
 func (s *replicaStory) playEpisode() error {
-	e := pick(s.rnd, episodes...)
+	e := storytest.Element(s.choices, "episode", episodes...)
 	for e.minNodes > len(s.w.nodes) {
-		e = pick(s.rnd, episodes...)
+		e = storytest.Element(s.choices, "episode", episodes...)
 	}
 	n := s.pickNode()
 	s.w.logf(n, "EPISODE %s", e.name)
@@ -60,8 +61,8 @@ func (s *replicaStory) playRequests(n *Node) error {
 
 // playNewCount writes a count that no file has into all files, which replaces a count that a user has set.
 func (s *replicaStory) playNewCount(*Node) error {
-	p := pick(s.rnd, s.programs...)
-	count := s.rnd.IntN(maxCount + 1)
+	p := storytest.Element(s.choices, "edited program", s.programs...)
+	count := s.choices.IntN("new count", maxCount+1)
 	hasCount := func(n *Node) bool { return n.findSection(p.name) != nil && n.findSection(p.name).Count == count }
 	if !p.isCounted() || slices.ContainsFunc(s.w.nodes, hasCount) {
 		return nil
@@ -148,7 +149,7 @@ func (n *Node) drain() {
 func (s *replicaStory) playPowerCut(n *Node) error {
 	s.cutPower()
 	n.Start()
-	s.w.Run(pick(s.rnd, 0, 20*time.Second))
+	s.w.Run(storytest.Value(s.choices, "power cut time", 0, 20*time.Second))
 	s.bootAll()
 	return nil
 }
@@ -197,7 +198,7 @@ func (s *replicaStory) playSplit(n *Node) error {
 	w := s.w
 	s.maySplit = true
 	w.Partition(nil, []string{n.label})
-	w.Run(w.between(maxLoss, 15*time.Second))
+	w.Run(s.chooseTime("split time", maxLoss, 15*time.Second))
 	w.Heal()
 	w.Run(maxReturn + surplusLimit)
 	for _, p := range s.programs {
@@ -217,9 +218,9 @@ func (s *replicaStory) playSplit(n *Node) error {
 func (s *replicaStory) playOldRecords(n *Node) error {
 	n.Kill()
 	s.runToRest()
-	s.sendRandomRequest(pick(s.rnd, s.w.liveNodes()...))
+	s.sendRandomRequest(storytest.Element(s.choices, "asked node", s.w.liveNodes()...))
 	s.runToRest()
-	if s.rnd.IntN(2) == 0 {
+	if s.choices.OneIn("old records in power cut", 2) {
 		s.cutPower()
 	}
 	s.bootAll()
@@ -231,21 +232,21 @@ func (s *replicaStory) playOldRecords(n *Node) error {
 func (s *replicaStory) playForeignRecords(n *Node) error {
 	n.Kill()
 	id := fmt.Sprint("foreign ", s.w.now)
-	n.disk.file = settings.File{Lineage: pick(s.rnd,
+	n.disk.file = settings.File{Lineage: storytest.Element(s.choices, "lineage",
 		settings.Lineage{},
 		settings.Lineage{ID: id, IsStandalone: true},
 		settings.Lineage{ID: id, Members: []string{n.id.Identifier, "x1.test:60000", "x2.test:60000"}},
 	)}
-	if p := pick(s.rnd, s.programs...); n.disk.file.Lineage.ID != "" {
+	if p := storytest.Element(s.choices, "foreign program", s.programs...); n.disk.file.Lineage.ID != "" {
 		n.disk.file.Records = []settings.Record{{
 			Key:   settings.Key{Application: p.name.Group, Kind: settings.Run, Name: p.name.Process},
-			Value: pick(s.rnd, settings.Started, settings.Stopped),
+			Value: storytest.Value(s.choices, "foreign value", settings.Started, settings.Stopped),
 			Clock: int64(n.wall() * 1e6),
 			Node:  n.id.Identifier,
 		}}
 	}
-	s.w.Run(s.w.between(minLoss, 10*time.Second))
-	if s.rnd.IntN(2) == 0 {
+	s.w.Run(s.chooseTime("foreign downtime", minLoss, 10*time.Second))
+	if s.choices.OneIn("foreign records in power cut", 2) {
 		s.cutPower()
 	}
 	s.bootAll()

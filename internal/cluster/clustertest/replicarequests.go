@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 // This file sends the users' requests about replicas, remembers what they have asked for, and checks the replies.
@@ -55,15 +56,15 @@ func (r *register[T]) allows(value, initial T) bool {
 }
 
 func (s *replicaStory) sendRandomRequest(n *Node) {
-	p := pick(s.rnd, s.programs...)
-	verb := pick(s.rnd, cluster.VerbStart, cluster.VerbStop, cluster.VerbRestart)
-	switch kind := s.rnd.IntN(8); {
+	p := storytest.Element(s.choices, "requested program", s.programs...)
+	verb := storytest.Value(s.choices, "verb", cluster.VerbStart, cluster.VerbStop, cluster.VerbRestart)
+	switch kind := s.choices.IntN("kind of request", 8); {
 	case kind == 0:
 		n.SendRequest(cluster.Rebalance{})
 	case kind < 4 && p.isCounted():
-		s.scale(n, p, s.rnd.IntN(maxCount+2)+defaultCount)
+		s.scale(n, p, s.choices.IntN("scale to", maxCount+2)+defaultCount)
 	case kind < 6 && p.isCounted():
-		s.control(n, p, verb, s.rnd.IntN(maxCount/2))
+		s.control(n, p, verb, s.choices.IntN("replica", maxCount/2))
 	default:
 		s.control(n, p, verb, wholeProgram)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 // replicaLab is a cluster of three nodes for tests of single rules.
@@ -23,7 +24,8 @@ type replicaLab struct {
 func newReplicaLab(t *testing.T, others ...Program) *replicaLab {
 	cfg := replicaConfig(1, 3, simRules(t))
 	cfg.Programs = others
-	l := &replicaLab{replicaStory: newReplicaStory(cfg, rand.New(rand.NewPCG(1, 1))), t: t}
+	choices := new(storytest.Choices).Begin(rand.New(rand.NewPCG(1, 1)))
+	l := &replicaLab{replicaStory: newReplicaStory(cfg, choices), t: t}
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(l.w.Transcript())

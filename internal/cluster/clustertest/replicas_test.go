@@ -17,37 +17,32 @@ func TestSimulationReplicas(t *testing.T) {
 	}
 	failures := 0
 	for n := uint64(0); n < uint64(*seeds) && failures < maxFailures; n++ {
-		s := Replicas{Seed: *first + n, Rules: simRules(t), Quiet: *seeds > 1}
+		s := Replicas{Story: &storytest.Choices{Seed: *first + n}, Rules: simRules(t), Quiet: *seeds > 1}
 		w, err := s.Run()
 		fmt.Print(w.Transcript())
 		if err != nil {
 			failures++
-			t.Errorf("-seeds 1 -first %d: %v", s.Seed, err)
+			t.Errorf("-seeds 1 -first %d: %v\nThe story, for testdata/stories/replicas:\n%s", *first+n, err, s.Story)
 		}
 	}
 }
 
-// TestReplicasAgain replays seeds that once revealed a bug.
-func TestReplicasAgain(t *testing.T) {
-	for seed, what := range map[uint64]string{
-		8445:  "a node is undrained during the restart of a program with replicas=all",
-		12972: "a scale removes the start of one replica of a program with autostart=false",
-		26683: "a node is upgraded while it waits for the settings of a peer",
-		41648: "an upgrade interrupts the move of a FATAL replica",
-		95960: "the Master is upgraded while a drain moves a replica",
-	} {
-		if _, err := (Replicas{Seed: seed, Rules: simRules(t), Quiet: true}).Run(); err != nil {
-			t.Errorf("-seeds 1 -first %d: %s: %v", seed, what, err)
-		}
-	}
+// TestRegressionsReplicas plays the stored stories, which once revealed bugs.
+func TestRegressionsReplicas(t *testing.T) {
+	storytest.Replay(t, "testdata/stories/replicas", func(t *testing.T, story *storytest.Choices) error {
+		_, err := Replicas{Story: story, Rules: simRules(t), Quiet: true}.Run()
+		return err
+	})
 }
 
 func TestReplicaStoriesAreDeterministic(t *testing.T) {
 	for seed := range uint64(storytest.Count(10)) {
-		s := Replicas{Seed: seed, Rules: simRules(t)}
+		s := Replicas{Story: &storytest.Choices{Seed: seed}, Rules: simRules(t)}
 		first, _ := s.Run()
+		replayed, _ := s.Run()
+		s.Story = &storytest.Choices{Seed: seed}
 		second, _ := s.Run()
-		if first.Transcript() != second.Transcript() {
+		if first.Transcript() != second.Transcript() || first.Transcript() != replayed.Transcript() {
 			t.Fatalf("seed %d: the transcripts differ", seed)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -18,9 +19,8 @@ import (
 type Sim struct {
 	Nodes int
 	Seed  uint64
-	// Rules are the rules for the programs. If Rules is nil, both the programs and their rules are generated at
-	// random.
-	Rules *rules.Set
+	// Rules is the text of the rules file. If it is empty, both the programs and their rules are generated at random.
+	Rules string
 	// Programs, if not nil, replaces the package's default Programs. Rules must then describe these programs.
 	Programs []Program
 	// Length is the duration of the fault phase. Afterwards the cluster has at least a minute to settle.
@@ -68,22 +68,15 @@ type plan struct {
 	quietTime            time.Duration
 	hasNoClients, faulty bool
 	upgrades             int
+	// rulesXML is the text of cfg.Core.Rules.
+	rulesXML string
 	// drifts holds the clock drift of each node.
 	drifts []float64
 	// boots holds the start time of each node.
 	boots []time.Duration
 	acts  []action
-	// last runs after the cluster has settled. It is skipped if its function is nil.
+	// last runs after the cluster has settled. It is skipped if it is the zero action.
 	last action
-}
-
-// action is one event of a scenario. Its random parameters are chosen in advance, so it stays the same when
-// Shrink removes other actions.
-type action struct {
-	// pause is the time since the previous action.
-	pause time.Duration
-	text  string
-	do    func(*World) error
 }
 
 // plan makes all random choices of the scenario, except for the delays and message faults that the World draws
@@ -92,13 +85,13 @@ func (s Sim) plan() plan {
 	rnd := rand.New(rand.NewPCG(s.Seed, 2))
 	p := plan{
 		quietTime: quietTime,
+		rulesXML:  s.Rules,
 		upgrades:  s.Upgrades,
 		cfg: Config{
 			Seed:      s.Seed,
 			Programs:  Programs,
 			Overrides: map[string]*cluster.Config{},
 			Core: cluster.Config{
-				Rules:          s.Rules,
 				Strict:         true,
 				SyncTimeout:    15 * time.Second,
 				LockLimit:      s.Length + longQuietTime,
@@ -122,10 +115,11 @@ func (s Sim) plan() plan {
 		p.boots = append(p.boots, time.Duration(rnd.Int64N(int64(2*time.Second))))
 		p.drifts = append(p.drifts, 0)
 	}
-	if s.Rules == nil {
+	if s.Rules == "" {
 		p.quietTime = longQuietTime + time.Duration(s.Nodes)*tryTime/3
-		p.cfg.Programs, core.Rules = randomPrograms(rnd, p.cfg.Nodes)
+		p.cfg.Programs, p.rulesXML = randomPrograms(rnd, p.cfg.Nodes)
 	}
+	core.Rules = mustParseRules(p.rulesXML)
 	if s.Programs != nil {
 		// Allow four rounds in which all nodes try a broken program: two distributions, one repair and one
 		// start of a dependent program.
@@ -152,11 +146,11 @@ func (s Sim) plan() plan {
 	}
 	for at := time.Duration(0); at < s.Length; {
 		a := p.drawFault(rnd)
-		a.pause = time.Duration(rnd.Int64N(int64(12 * time.Second)))
-		at += a.pause
+		a.Pause = drawTime(rnd, 0, 12*time.Second)
+		at += time.Duration(a.Pause)
 		p.acts = append(p.acts, a)
 	}
-	p.last = p.drawFinalAction(rnd, s.Rules != nil && s.Programs == nil)
+	p.last = p.drawFinalAction(rnd, s.Rules != "" && s.Programs == nil)
 	p.addBrokenStream(rand.New(rand.NewPCG(s.Seed, 4)))
 	p.addGroupUpdates(rand.New(rand.NewPCG(s.Seed, 6)))
 	p.cfg.OrderTime = drawOrderTime(rand.New(rand.NewPCG(s.Seed, 7)))
@@ -190,21 +184,22 @@ func (p plan) play(acts []action, quiet bool) (w *World, err error) {
 	w.quietTime = p.quietTime
 	w.upgrades = p.upgrades
 	for _, a := range acts {
-		w.Run(a.pause)
-		if err := a.do(w); err != nil || w.Violation != "" {
+		w.Run(time.Duration(a.Pause))
+		w.perform(a)
+		if w.Violation != "" {
 			break
 		}
 	}
 	w.repair()
 	err = w.CheckSettled()
-	if err == nil && p.last.do != nil {
-		err = p.last.do(w)
+	if err == nil {
+		err = w.performAtRest(p.last)
 	}
 	return w, err
 }
 
 // Shrink reduces a failing scenario by removing the actions that are not needed for the failure. It returns the
-// remaining actions and the end of the transcript as text.
+// remaining story in its stored form, and the end of its transcript.
 func (s Sim) Shrink() string {
 	p := s.plan()
 	acts := p.acts
@@ -224,14 +219,8 @@ func (s Sim) Shrink() string {
 	w, err := p.play(acts, false)
 	var b strings.Builder
 	fmt.Fprintf(&b, "seed %d with %d nodes, %d of %d acts: %v\n", s.Seed, s.Nodes, len(acts), len(p.acts), err)
-	at := time.Duration(0)
-	for _, a := range acts {
-		at += a.pause
-		fmt.Fprintf(&b, "  %7.2f %s\n", at.Seconds(), a.text)
-	}
-	if p.last.do != nil {
-		fmt.Fprintf(&b, "  at rest %s\n", p.last.text)
-	}
+	p.acts = acts
+	fmt.Fprintf(&b, "The story, for testdata/stories:\n%s", storytest.Format(p.stored()))
 	lines := strings.Split(w.Transcript(), "\n")
 	fmt.Fprintf(&b, "its end:\n%s", strings.Join(lines[max(0, len(lines)-40):], "\n"))
 	return b.String()
@@ -243,7 +232,7 @@ func withoutActions(acts []action, from, size int) []action {
 	less := slices.Delete(slices.Clone(acts), from, from+size)
 	if from < len(less) {
 		for _, gone := range acts[from : from+size] {
-			less[from].pause += gone.pause
+			less[from].Pause += gone.Pause
 		}
 	}
 	return less
@@ -355,11 +344,6 @@ func (w *World) drainOne(n *Node, movable bool) error {
 	return nil
 }
 
-// nodeAction returns an action that calls do on the named node.
-func nodeAction(nick, text string, do func(n *Node)) action {
-	return action{text: text + " " + nick, do: func(w *World) error { do(w.Node(nick)); return nil }}
-}
-
 // addBrokenStream adds an action to a quarter of the scenarios that permanently breaks one node's stream to
 // some of its peers. Gossip still reports the node as alive.
 func (p *plan) addBrokenStream(rnd *rand.Rand) {
@@ -370,15 +354,7 @@ func (p *plan) addBrokenStream(rnd *rand.Rand) {
 	deaf := slices.DeleteFunc(slices.Clone(p.cfg.Nodes), func(other string) bool {
 		return other == nick || rnd.IntN(4) == 0
 	})
-	a := action{
-		text: fmt.Sprintf("the stream of %s breaks for %v", nick, deaf),
-		do: func(w *World) error {
-			for _, other := range deaf {
-				w.Node(other).BreakStream(w.Node(nick))
-			}
-			return nil
-		},
-	}
+	a := action{Do: "break stream", Node: nick, Others: deaf}
 	p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)), a)
 }
 
@@ -388,73 +364,57 @@ func (p *plan) drawFault(rnd *rand.Rand) action {
 	other := pick(rnd, p.cfg.Nodes...)
 	prog := p.cfg.Programs[rnd.IntN(len(p.cfg.Programs))]
 	name := prog.Group + ":" + prog.Name
-	unless := func(alone bool, a action) action {
-		if alone {
-			return action{text: "nothing", do: func(*World) error { return nil }}
+	byClient := func(a action) action {
+		if p.hasNoClients {
+			return action{Do: "nothing"}
 		}
 		return a
 	}
 	switch rnd.IntN(21) {
 	case 0, 1:
-		return nodeAction(nick, "kill", (*Node).Kill)
+		return action{Do: "kill", Node: nick}
 	case 2, 3:
-		return nodeAction(nick, "start", (*Node).Start)
+		return action{Do: "start", Node: nick}
 	case 4:
-		sides := split(rnd, p.cfg.Nodes)
-		return action{
-			text: fmt.Sprintf("partition %v", sides),
-			do:   func(w *World) error { w.Partition(sides...); return nil },
-		}
+		return action{Do: "partition", Sides: split(rnd, p.cfg.Nodes)}
 	case 5:
-		return action{text: "heal", do: func(w *World) error { w.Heal(); return nil }}
+		return action{Do: "heal"}
 	case 6:
-		return nodeAction(nick, "freeze", func(n *Node) {
-			if n.core != nil {
-				n.Freeze()
-			}
-		})
+		return action{Do: "freeze", Node: nick}
 	case 7:
-		return nodeAction(nick, "thaw", (*Node).Thaw)
+		return action{Do: "thaw", Node: nick}
 	case 8:
-		return nodeAction(nick, "crash of "+name+" on", func(n *Node) { n.Crash(name) })
+		return action{Do: "crash", Node: nick, Name: name}
 	case 9:
-		disabled := rnd.IntN(2) == 0
-		return nodeAction(nick, fmt.Sprintf("disable %s %v on", name, disabled),
-			func(n *Node) { n.Disable(name, disabled) })
+		return action{Do: pick(rnd, "disable", "enable"), Node: nick, Name: name}
 	case 10:
-		return unless(p.hasNoClients, nodeAction(nick, "local start of "+name+" on",
-			func(n *Node) { n.StartLocal(name) }))
+		return byClient(action{Do: "start locally", Node: nick, Name: name})
 	case 11:
 		if rnd.IntN(4) > 0 {
-			return unless(true, action{})
+			return action{Do: "nothing"}
 		}
-		return nodeAction(nick, "restart of the cluster asked of", func(n *Node) { n.SendRequest(cluster.Restart{}) })
+		return action{Do: "request", Node: nick, Request: storedRequest{Method: "restart"}}
 	case 12, 13:
-		hold := rnd.IntN(3) > 0
-		return nodeAction(nick, fmt.Sprintf("lock %s %v on", prog.Group, hold),
-			func(n *Node) { n.Lock(prog.Group, hold) })
+		return action{Do: pick(rnd, "unlock", "lock", "lock"), Node: nick, Name: prog.Group}
 	case 14:
-		standing := cluster.Availability(rnd.IntN(int(cluster.Gone)))
-		return nodeAction(nick, "standing "+standing.String()+" of", func(n *Node) { n.SetAvailability(standing) })
+		return action{Do: "set availability", Node: nick, Availability: cluster.Availability(rnd.IntN(int(cluster.Gone)))}
 	case 15:
-		return action{
-			text: "cut " + nick + " " + other,
-			do:   func(w *World) error { w.Cut(w.Node(nick), w.Node(other)); return nil },
-		}
+		return action{Do: "cut", Node: nick, Others: []string{other}}
 	case 16:
-		by := time.Duration(rnd.Int64N(int64(2*time.Hour))) - time.Hour
-		return nodeAction(nick, "clock jump of "+by.String()+" of", func(n *Node) { n.JumpClock(by) })
+		return action{Do: "jump clock", Node: nick, Time: drawTime(rnd, -time.Hour, time.Hour)}
 	case 17:
-		return nodeAction(nick, "lost disk of", (*Node).LoseDisk)
+		return action{Do: "lose disk", Node: nick}
 	}
-	r := randomRequest(rnd, &p.cfg)
-	cancel := rnd.IntN(6) == 0
-	return unless(p.hasNoClients, nodeAction(nick, fmt.Sprintf("%T%+v asked of", r, r), func(n *Node) {
-		n.SendRequest(r)
-		if cancel {
-			n.Cancel()
-		}
-	}))
+	a := action{Do: "request", Node: nick, Request: randomRequest(rnd, &p.cfg)}
+	if rnd.IntN(6) == 0 {
+		a.Do = "request and cancel"
+	}
+	return byClient(a)
+}
+
+// drawTime returns a random duration that is at least from and less than to.
+func drawTime(rnd *rand.Rand, from, to time.Duration) storytest.Duration {
+	return storytest.Duration(from + time.Duration(rnd.Int64N(int64(to-from))))
 }
 
 // drawFinalAction picks the action that runs after the cluster has settled. known is true if the scenario uses
@@ -465,19 +425,15 @@ func (p *plan) drawFinalAction(rnd *rand.Rand, known bool) action {
 	switch n := rnd.IntN(7); {
 	case n == 6 && known && len(p.cfg.Nodes) > 3:
 		order := rnd.Perm(len(p.cfg.Nodes))
-		return action{
-			text: fmt.Sprintf("end of %s, and loss of %s meanwhile", p.cfg.Nodes[order[0]],
-				p.cfg.Nodes[order[1]]),
-			do: func(w *World) error { return w.loseDuringShutdown(w.nodes[order[0]], w.nodes[order[1]]) },
-		}
+		return action{Do: "lose another during shutdown", Node: p.cfg.Nodes[order[0]],
+			Others: []string{p.cfg.Nodes[order[1]]}}
 	case n < 2 && known && len(p.cfg.Nodes) > 1:
 		secondLoss := time.Duration(rnd.IntN(2)) * time.Millisecond << rnd.IntN(12)
-		return action{
-			text: fmt.Sprintf("loss of %s, and a blow %s after it", nick, secondLoss),
-			do:   func(w *World) error { return w.loseOne(w.Node(nick), returnsAtOnce, secondLoss) },
-		}
+		return action{Do: "lose", Node: nick, Returns: returnsAtOnce, Time: storytest.Duration(secondLoss)}
+	case n == 2 && known:
+		return action{Do: "drain and expect moves", Node: nick}
 	case n == 2:
-		return action{text: "drain of " + nick, do: func(w *World) error { return w.drainOne(w.Node(nick), known) }}
+		return action{Do: "drain", Node: nick}
 	case n > 2:
 		return p.drawRecoveryCheck(rnd, known)
 	}
@@ -485,40 +441,27 @@ func (p *plan) drawFinalAction(rnd *rand.Rand, known bool) action {
 }
 
 // randomRequest returns a random client request.
-func randomRequest(rnd *rand.Rand, cfg *Config) cluster.Request {
+func randomRequest(rnd *rand.Rand, cfg *Config) storedRequest {
 	prog := cfg.Programs[rnd.IntN(len(cfg.Programs))]
-	app := prog.Group
-	proc := pick(rnd, prog.Group+":"+prog.Name, prog.Group+":*")
-	strategy := rules.StartingStrategy(rnd.IntN(6))
-	wait := rnd.IntN(2) == 0
-	switch rnd.IntN(11) {
-	case 0:
-		return cluster.StartApplication{Strategy: strategy, Name: app, Wait: wait}
-	case 1:
-		return cluster.StopApplication{Name: app, Wait: wait}
-	case 2:
-		return cluster.RestartApplication{Strategy: strategy, Name: app, Wait: wait}
-	case 3:
-		return cluster.StartProcesses{Strategy: strategy, Namespec: proc, ExtraArgs: pick(rnd, "", "-x"), Wait: wait}
-	case 4:
-		return cluster.StopProcesses{Namespec: proc, Wait: wait}
-	case 5:
-		return cluster.TestStartApplication{Strategy: strategy, Name: app}
-	case 6:
-		return cluster.TestStartProcess{Strategy: strategy, Namespec: proc}
-	case 7:
-		return cluster.StartAny{
-			Strategy: strategy,
-			Regex:    "work",
-			Match:    func(name string) bool { return strings.Contains(name, "work") },
-			Wait:     wait,
-		}
-	case 8:
-		return cluster.RestartSequence{Wait: wait}
-	case 9:
-		return cluster.Conciliate{Strategy: rules.ConciliationStrategy(rnd.IntN(6))}
+	r := storedRequest{
+		Name:     pick(rnd, prog.Group+":"+prog.Name, prog.Group+":*"),
+		Strategy: rules.StartingStrategy(rnd.IntN(6)),
+		Wait:     rnd.IntN(2) == 0,
+		Method: pick(rnd, "start_application", "stop_application", "restart_application", "start_process",
+			"stop_process", "test_start_application", "test_start_process", "start_any_process", "restart_sequence",
+			"conciliate", "restart_process"),
 	}
-	return cluster.RestartProcesses{Strategy: strategy, Namespec: proc, Wait: wait}
+	switch {
+	case strings.HasSuffix(r.Method, "_application"):
+		r.Name = prog.Group
+	case r.Method == "start_process":
+		r.Args = pick(rnd, "", "-x")
+	case r.Method == "start_any_process":
+		r.Name = "work"
+	case r.Method == "conciliate":
+		r.Conciliation = rules.ConciliationStrategy(rnd.IntN(6))
+	}
+	return r
 }
 
 // split randomly divides the nodes into the two sides of a partition. An empty side is omitted.

@@ -58,9 +58,7 @@ func (p *plan) addShutdowns(rnd *rand.Rand) {
 	for range 1 + rnd.IntN(4) {
 		nick := pick(rnd, p.cfg.Nodes...)
 		restart := rnd.IntN(2) == 0
-		a := nodeAction(nick, fmt.Sprintf("end (with a restart: %v) of", restart),
-			func(n *Node) { n.Shutdown(restart) })
-		a.pause = time.Duration(rnd.Int64N(int64(3 * time.Second)))
+		a := action{Do: "shut down", Node: nick, Returns: restart, Pause: drawTime(rnd, 0, 3*time.Second)}
 		p.acts = slices.Insert(p.acts, rnd.IntN(len(p.acts)+1), a)
 	}
 }

@@ -46,7 +46,11 @@ var simRulesOnce = sync.OnceValues(func() (*rules.Set, []rules.Problem) {
 func newSim(t testing.TB, nodes int, seed uint64) Sim {
 	s := Sim{Nodes: nodes, Seed: seed, Length: 2 * time.Minute, Quiet: true}
 	if nodes > 0 {
-		s.Rules = simRules(t)
+		text, err := os.ReadFile("testdata/sim_rules.xml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Rules = string(text)
 	} else {
 		s.Nodes = 1 + int(seed*2654435761>>7%15)
 	}
@@ -80,29 +84,6 @@ func TestSimulationLarge(t *testing.T) {
 		sim.Many, sim.Upgrades = 1, 29
 		if _, err := sim.Run(); err != nil {
 			t.Fatalf("-first %d: %v\n%s", seed, err, shrink(sim))
-		}
-	}
-}
-
-// TestSimulationAgain replays seeds that once revealed a bug.
-func TestSimulationAgain(t *testing.T) {
-	for _, story := range []struct {
-		seed uint64
-		size int
-		what string
-	}{
-		{211223, 3, "a node that does not hear the Master is halted, and gets an old order when it goes on"},
-		{214365, 0,
-			"a client has a program started where the place is reserved for an application that stays together"},
-		{219041, 0, "a program ends elsewhere while its application, which stays together, starts"},
-		{2002677, 0, "a program still stops when a node is reserved for its application"},
-		{1028481, 3, "a node that was asked for a restart begins to end, and refuses its own order to start"},
-		{1007309, 0, "a stream loses two ticks in a row"},
-		{2000062, 3,
-			"a node is lost when its order to stop for a restart has reached the Master, and its stream has not"},
-	} {
-		if _, err := newSim(t, story.size, story.seed).Run(); err != nil {
-			t.Errorf("-seed %d -nodes %d: %s: %v", story.seed, story.size, story.what, err)
 		}
 	}
 }

@@ -14,31 +14,32 @@ import (
 
 // Program describes a simulated program. It is configured on all nodes, unless On lists specific nodes.
 type Program struct {
-	Group, Name string
+	Group string `json:"group,omitzero"`
+	Name  string `json:"name,omitzero"`
 	// ProgramName is the name of the program if the program has several processes. It defaults to Name.
-	ProgramName string
+	ProgramName string `json:"program_name,omitzero"`
 	// Index is the number of this process among the processes of its program.
-	Index int
+	Index int `json:"index,omitzero"`
 	// On lists the nicknames of the nodes that have the program. Nil means all nodes.
-	On        []string
-	StartSecs int
+	On        []string `json:"on,omitzero"`
+	StartSecs int      `json:"start_secs,omitzero"`
 	// ExitsAfter is how long the process runs before it exits by itself. Zero means that it never exits.
-	ExitsAfter time.Duration
-	ExitCode   int
+	ExitsAfter time.Duration `json:"exits_after,omitzero"`
+	ExitCode   int           `json:"exit_code,omitzero"`
 	// FailStart makes every start of the process fail before startsecs have passed.
-	FailStart bool
+	FailStart bool `json:"fail_start,omitzero"`
 	// StopDuration is how long the process takes to exit after the stop signal.
-	StopDuration time.Duration
+	StopDuration time.Duration `json:"stop_duration,omitzero"`
 
 	// ReadyAfter is the time from the spawn until the ready_check passes, and replaces StartSecs. Zero means
 	// that the program has no ready_check.
-	ReadyAfter   time.Duration
-	ReadyTimeout time.Duration
+	ReadyAfter   time.Duration `json:"ready_after,omitzero"`
+	ReadyTimeout time.Duration `json:"ready_timeout,omitzero"`
 	// DependsOn lists the processes, as "group:name", that must be RUNNING before each spawn.
-	DependsOn []string
+	DependsOn []string `json:"depends_on,omitzero"`
 
 	// Every, if not zero, makes the program a periodic job that runs on all nodes at this interval.
-	Every time.Duration
+	Every time.Duration `json:"every,omitzero"`
 }
 
 // Config describes a simulated cluster.

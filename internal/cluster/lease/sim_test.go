@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"errors"
 	"flag"
 	"slices"
 	"testing"
@@ -34,35 +35,47 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-// TestSimulationAgain replays a seed that once failed: a delayed hello makes the leader replace the only other
-// voter, whose responses then do not count.
-func TestSimulationAgain(t *testing.T) {
-	const seed = 10072704
-	cryptotest.SetGlobalRandom(t, seed)
-	if w := play(seed); w.fault != "" {
-		t.Fatal(w.fault)
-	}
+// TestRegressions plays the stored stories, which once revealed bugs.
+func TestRegressions(t *testing.T) {
+	storytest.Replay(t, "testdata/stories", func(t *testing.T, story *storytest.Choices) error {
+		cryptotest.SetGlobalRandom(t, story.Seed)
+		if w := playStory(story); w.fault != "" {
+			return errors.New(w.fault)
+		}
+		return nil
+	})
 }
 
 func play(seed uint64) *world {
-	shape := [][2]int{{3, 3}, {3, 3}, {3, 3}, {4, 3}, {5, 5}, {2, 2}, {2, 1}}[seed%7]
-	w := newWorld(seed, shape[0], shape[1], 5*time.Second)
-	wrongClocks, copies := w.rand.IntN(3) == 0, map[*host]Saved{}
+	story := &storytest.Choices{Seed: seed}
+	w := playStory(story)
+	if w.fault != "" {
+		w.fault += "\nThe story, for testdata/stories:\n" + story.String()
+	}
+	return w
+}
+
+func playStory(story *storytest.Choices) *world {
+	story.Begin(newRand(story.Seed))
+	shapes := [][2]int{{3, 3}, {3, 3}, {3, 3}, {4, 3}, {5, 5}, {2, 2}, {2, 1}}
+	shape := storytest.Keep(story, "nodes and voters", shapes[story.Seed%7])
+	w := newWorldFor(story, shape[0], shape[1], 5*time.Second)
+	wrongClocks, copies := w.choices.OneIn("wrong clocks", 3), map[*host]Saved{}
 	for _, h := range w.hosts {
 		h.wants["radar"] = 0
 		if wrongClocks {
-			h.wall = w.rand.Int64N(2_000_000_000)
+			h.wall = storytest.Keep(w.choices, "date", w.rand.Int64N(2_000_000_000))
 		}
 	}
-	for range 3 + w.rand.IntN(8) {
-		w.run(w.upTo(4*time.Second), nil)
-		h := w.hosts[w.rand.IntN(len(w.hosts))]
-		if owners := w.owners("radar"); len(owners) > 0 && w.rand.IntN(3) == 0 {
+	for range 3 + w.choices.IntN("extra faults", 8) {
+		w.run(storytest.Keep(w.choices, "pause", w.upTo(4*time.Second)), nil)
+		h := w.hosts[w.choices.IntN("host", len(w.hosts))]
+		if owners := w.owners("radar"); len(owners) > 0 && w.choices.OneIn("hits owner", 3) {
 			h = owners[0]
 		}
 		w.injectFault(h, wrongClocks, copies)
 	}
-	w.run(w.upTo(8*time.Second), nil)
+	w.run(storytest.Keep(w.choices, "last pause", w.upTo(8*time.Second)), nil)
 	w.note("the faults are over")
 	w.cut()
 	w.loss = 0
@@ -83,8 +96,8 @@ func play(seed uint64) *world {
 
 // injectFault applies one random fault to a host.
 func (w *world) injectFault(h *host, wrongClocks bool, copies map[*host]Saved) {
-	other := w.hosts[w.rand.IntN(len(w.hosts))]
-	switch kind := w.rand.IntN(16); kind {
+	other := w.hosts[w.choices.IntN("other host", len(w.hosts))]
+	switch kind := w.choices.IntN("kind of fault", 16); kind {
 	case 0, 1, 2:
 		w.note("%s and %s are cut off", h.name, other.name)
 		w.cut(h, other)
@@ -95,23 +108,23 @@ func (w *world) injectFault(h *host, wrongClocks bool, copies map[*host]Saved) {
 		w.note("the network heals")
 		w.cut()
 	case 5:
-		w.loss = w.rand.IntN(40)
+		w.loss = w.choices.IntN("loss", 40)
 		w.note("%d %% of the messages are lost", w.loss)
 	case 6:
-		h.thaws = max(h.thaws, w.now+w.upTo(2*w.lease))
+		h.thaws = max(h.thaws, w.now+storytest.Keep(w.choices, "freeze time", w.upTo(2*w.lease)))
 		w.note("%s is frozen until %v", h.name, h.thaws)
 	case 7:
 		w.note("%s stops radar", h.name)
 		w.stop(h, "radar")
-		w.after(w.upTo(w.lease), func() { w.want(h, "radar", 0) })
+		w.after(storytest.Keep(w.choices, "stop time", w.upTo(w.lease)), func() { w.want(h, "radar", 0) })
 	case 8:
 		w.note("all daemons are killed")
 		for _, h := range w.hosts {
-			w.crash(h, w.rand.IntN(2) == 0)
+			w.crash(h, w.choices.OneIn("power cut", 2))
 		}
 	// Restart the host. In half of these cases, it returns with an empty or outdated disk.
 	case 9, 10, 11, 12:
-		w.crash(h, w.rand.IntN(2) == 0)
+		w.crash(h, w.choices.OneIn("power cut", 2))
 		if old := copies[h]; kind > 10 {
 			w.note("%s has the disk %v", h.name, old)
 			h.disk, w.untrusted = old, w.untrusted || wrongClocks || w.tokens["radar"] >= w.time(h).Unix-tokenEpoch-1
@@ -132,7 +145,7 @@ func (w *world) crash(h *host, power bool) {
 	if power {
 		clear(h.leases)
 	}
-	w.after(w.upTo(w.lease), func() { w.boot(h) })
+	w.after(storytest.Keep(w.choices, "downtime", w.upTo(w.lease)), func() { w.boot(h) })
 }
 
 func TestPlanted(t *testing.T) {

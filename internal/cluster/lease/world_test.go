@@ -7,17 +7,20 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 // world simulates a cluster of cores that use the real Raft library. Its clocks drift, and its network loses,
 // duplicates and delays messages. Each node runs a process for as long as it holds the lease. A watchdog kills
 // the process when the lease expires, even if the daemon is dead or frozen.
 type world struct {
-	rand  *rand.Rand
-	now   time.Duration
-	queue queue
-	hosts []*host
-	lease time.Duration
+	choices *storytest.Choices
+	rand    *rand.Rand
+	now     time.Duration
+	queue   queue
+	hosts   []*host
+	lease   time.Duration
 	// loss is the percentage of messages that the network drops.
 	loss int
 	log  []string
@@ -82,7 +85,14 @@ type host struct {
 }
 
 func newWorld(seed uint64, size, voters int, lease time.Duration) *world {
-	w := &world{rand: rand.New(rand.NewPCG(seed, 9)), lease: lease, tokens: map[string]int64{}}
+	return newWorldFor(new(storytest.Choices).Begin(newRand(seed)), size, voters, lease)
+}
+
+func newRand(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 9)) }
+
+// newWorldFor is like newWorld, for a story that has begun.
+func newWorldFor(story *storytest.Choices, size, voters int, lease time.Duration) *world {
+	w := &world{choices: story, rand: story.Rand, lease: lease, tokens: map[string]int64{}}
 	for i := range size {
 		w.hosts = append(w.hosts, &host{
 			name:   fmt.Sprint("n", i+1),
