@@ -150,6 +150,7 @@ lint-go:
 	$(GO) tool -modfile=tools/go.mod staticcheck ./...
 
 LINTER = $(GO) tool -modfile=tools/lint/go.mod
+TYPED_HARNESS = $(patsubst %,test/conformance/%.py,hosts network probes waiting) test/nemesis/run test/nemesis/play.py
 SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/* test/platforms/run test/platforms/*.sh)
 
 lint-scripts:
@@ -159,6 +160,7 @@ lint-scripts:
 	$(RUFF) check
 	$(RUFF) format --diff
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/runner
+	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS)
 	@echo shellcheck; shellcheck $(SCRIPTS)
 	@echo shfmt; $(LINTER) shfmt --diff $(SCRIPTS)
 

@@ -3,7 +3,6 @@ See docs/services.md. Each test has a network of its own: a switch, where the cl
 each.
 """
 
-import concurrent.futures
 import ctypes
 import json
 import os
@@ -17,7 +16,8 @@ import time
 import unittest
 
 import harness
-from harness import Case, cases, wait_until
+from harness import Case, cases
+from network import Switch, inside, ip
 
 libc = ctypes.CDLL(None, use_errno=True)
 CAP_NET_ADMIN = 12
@@ -41,27 +41,16 @@ while True:
 
 
 class Host:
-    """A network namespace, held by a process that sleeps."""
+    """The network namespace of a machine or of the switch."""
 
-    def __init__(self, test):
-        self.popen = subprocess.Popen(
-            ["unshare", "-n", "sleep", "100000"], stdin=subprocess.DEVNULL, preexec_fn=lambda: libc.prctl(1, 9)
-        )  # it ends with this process
-        self.pid = self.popen.pid
-        test.addCleanup(lambda: (self.popen.kill(), self.popen.wait()))
-        wait_until(lambda: harness.read("/proc/%d/comm" % self.pid) == "sleep\n", what="a network namespace")
-        self.ip("link set lo up")
+    def __init__(self, space):
+        self.space = space
 
-    def ip(self, command, check=True):
-        p = subprocess.run(
-            ["nsenter", "-t", str(self.pid), "-n", "ip"] + command.split(),
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-        )
-        if check and p.returncode:
-            raise unittest.SkipTest("ip %s: %s" % (command, p.stdout))
-        return p.stdout
+    def ip(self, command):
+        try:
+            return ip("-n", self.space, *command.split())
+        except OSError as error:
+            raise unittest.SkipTest(str(error))
 
     def addresses(self):
         """{address: interface}"""
@@ -72,16 +61,10 @@ class Host:
             if "local" in a
         }
 
-    def enter(self):
-        fd = os.open("/proc/%d/ns/net" % self.pid, os.O_RDONLY)
-        if libc.setns(fd, 0x40000000):
-            raise OSError(ctypes.get_errno(), "setns")
-        os.close(fd)
-
     def do(self, function, *args):
         """Call it in this network."""
-        with concurrent.futures.ThreadPoolExecutor(1, initializer=self.enter) as pool:
-            return pool.submit(function, *args).result()
+        with inside(self.space):
+            return function(*args)
 
     def ask(self, address):
         """What the program at this address answers a client here."""
@@ -93,40 +76,27 @@ class Host:
         return self.do(connect)
 
 
-@unittest.skipIf(
-    os.getuid() or not all(map(shutil.which, ("ip", "unshare", "nsenter"))), "needs root, ip, unshare and nsenter"
-)
+@unittest.skipIf(os.getuid() or not shutil.which("ip"), "needs root and ip")
 class Network(Case):
     def setUp(self):
-        self.switch, self.hosts = Host(self), 0
-        for command in (
-            "link add br0 type bridge",
-            "link set br0 up",
-            "addr add 10.9.9.1/24 dev br0",
-            "addr add fd99::1/64 dev br0 nodad",
-        ):
-            self.switch.ip(command)
+        self.network = Switch()
+        self.addCleanup(self.network.close)
+        self.switch = Host(self.network.space)
+        self.switch.ip("addr add 10.9.9.1/24 dev b0")
+        self.switch.ip("addr add fd99::1/64 dev b0 nodad")
 
     def host(self):
         """Another one, with eth0 at 10.9.9.11, 10.9.9.12 …"""
-        host, self.hosts = Host(self), self.hosts + 1
-        self.switch.ip("link add v%d type veth peer name eth0 netns %d" % (self.hosts, host.pid))
-        for command in ("link set v%d master br0", "link set v%d up"):
-            self.switch.ip(command % self.hosts)
-        for command in (
-            "link set eth0 up",
-            "addr add 10.9.9.1%d/24 dev eth0" % self.hosts,
-            "addr add fd99::1%d/64 dev eth0 nodad" % self.hosts,
-        ):
-            host.ip(command)
+        number = 11 + len(self.network.machines)
+        host = Host(self.network.add("v%d" % number, "10.9.9.%d" % number).space)
+        host.ip("addr add fd99::%d/64 dev eth0 nodad" % number)
         return host
 
     def node(self, host, config, preexec=lambda: None, **kw):
         """A daemon on this host."""
         kw.setdefault("files", {"server.py": SERVER})
-        return self.daemon(
-            config, preexec=lambda: (host.enter(), preexec()), supervisord="state_dir=@DIR@/state\n", **kw
-        )
+        with inside(host.space):
+            return self.daemon(config, preexec=preexec, supervisord="state_dir=@DIR@/state\n", **kw)
 
     def why(self, d, name="web"):
         return d.ctl("why", name).out
@@ -173,9 +143,7 @@ class Life(Network):
             sleeper(command='/bin/sh -c "echo x >> @DIR@/starts; sleep 1.5; exit 1"', startsecs=1, autorestart="true"),
         )
         d.rpc.startProcess("web")
-        monitor = subprocess.Popen(
-            ["nsenter", "-t", str(host.pid), "-n", "ip", "-o", "monitor", "address"], stdout=subprocess.PIPE
-        )
+        monitor = subprocess.Popen(["ip", "-n", host.space, "-o", "monitor", "address"], stdout=subprocess.PIPE)
         try:
             d.wait_file("starts", "x\nx\nx\n")
         finally:
@@ -244,12 +212,12 @@ class Neighbours(Network):
 
     def test_in_use_elsewhere(self):
         host = self.host()
-        self.switch.ip("addr add %s/32 dev br0" % V4)
+        self.switch.ip("addr add %s/32 dev b0" % V4)
         d = self.node(host, sleeper(command='/bin/sh -c "echo x > @DIR@/ran; sleep 1000"'))
         self.assertFault(50, None, d.rpc.startProcess, "web")
         self.assertIn(V4, self.why(d))
         self.assertEqual((False, "FATAL", ""), (V4 in host.addresses(), d.state("web"), d.read("ran")))
-        self.switch.ip("addr del %s/32 dev br0" % V4)
+        self.switch.ip("addr del %s/32 dev b0" % V4)
         d.rpc.startProcess("web")
         self.assertIn(V4, host.addresses())
 
