@@ -69,9 +69,9 @@ conformance: $(if $(PEER),,build)
 
 # make sim SEEDS=100000, or make sim SEED=42 NODES=5 to replay one story with its transcript
 sim:
-	$(GO) test ./internal/cluster/clustertest -count=1 -timeout 0 -run 'TestSimulation|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -nodes $(NODES) -v
-	$(GO) test ./internal/supervisor/nodetest -count=1 -timeout 0 -run 'TestSimulation|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -v
-	$(GO) test ./internal/cluster/rollout ./internal/cluster/lease -count=1 -timeout 0 -run TestSimulation -seeds $(SEEDS) -first $(FIRST)
+	$(GO) test ./internal/cluster/clustertest -count=1 -timeout 0 -run 'TestSimulation|TestRegressions|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -nodes $(NODES) -v
+	$(GO) test ./internal/supervisor/nodetest -count=1 -timeout 0 -run 'TestSimulation|TestRegressions|TestReplay' -seeds $(SEEDS) -first $(FIRST) -seed $(SEED) -v
+	$(GO) test ./internal/cluster/rollout ./internal/cluster/lease -count=1 -timeout 0 -run 'TestSimulation|TestRegressions' -seeds $(SEEDS) -first $(FIRST)
 
 # the simulations with other seeds each day. A failure prints its seed
 sim-new:
