@@ -10,11 +10,14 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
 // autoFile is the log file name that asks the daemon to create a file with a unique name.
@@ -71,55 +74,69 @@ func replicaLogKey(spec *process.Spec, channel string) string {
 	return key
 }
 
-// createAutoLog creates the log file NAME-CHANNEL---IDENTIFIER-xxxxxx.log in dir, readable only by its owner.
-// The caller must close the file.
-func createAutoLog(dir, name, channel, identifier string) (*os.File, error) {
+// newAutoLogPath returns a path NAME-CHANNEL---IDENTIFIER-xxxxxx.log in dir. The random part is long enough to be
+// unique without a look at the disk.
+func newAutoLogPath(dir, name, channel, identifier string) (string, error) {
 	prefix := fmt.Sprintf("%s-%s---%s-", name, channel, identifier)
 	if strings.Contains(prefix, "/") {
-		return nil, fmt.Errorf("the file name %s*.log contains a slash", prefix)
+		return "", fmt.Errorf("the file name %s*.log contains a slash", prefix)
 	}
-	for {
-		path := filepath.Join(cmp.Or(dir, os.TempDir()), fmt.Sprintf("%s%d.log", prefix, rand.Uint32()))
-		file, err := safepath.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
-		if !errors.Is(err, fs.ErrExist) {
-			return file, err
-		}
-	}
+	return filepath.Join(cmp.Or(dir, os.TempDir()), fmt.Sprintf("%s%d.log", prefix, rand.Uint64())), nil
 }
 
-// prepareAutoLog creates an AUTO log file for a process, sets its permissions and returns its path. It fails
-// after diskTimeout if the disk hangs.
-func (s *Supervisor) prepareAutoLog(spec *process.Spec, l process.LogSpec, channel string) (string, error) {
-	type result struct {
-		name string
-		err  error
+// createAutoLog creates an empty log file, unless the start of its process has already done so.
+func createAutoLog(path string, access logfile.Access) error {
+	file, err := safepath.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, fs.ErrExist) {
+		return nil
 	}
-	made := make(chan result, 1)
-	folder := s.daemon.ChildLogDir
+	if err != nil {
+		return err
+	}
+	access.Apply(file)
+	return file.Close()
+}
+
+// prepareAutoLog creates an AUTO log file for a process and returns its path. A slow disk is not an error: the
+// file is then created in the background. The start of the process opens the same path, so it waits for the disk
+// and reports a failure, as it does for a named log. The caller must hold mu.
+func (s *Supervisor) prepareAutoLog(spec *process.Spec, l process.LogSpec, channel string) (string, error) {
+	path, err := newAutoLogPath(s.daemon.ChildLogDir, spec.Name, channel, s.daemon.Identifier)
+	if err != nil {
+		return "", err
+	}
+	l.File = path
+	l.Auto = true
+	access := child.LogAccess(spec.Name, &l, path, s.deps.Log.Logger)
+	return path, s.autoLogs.run(func() error { return createAutoLog(path, access) })
+}
+
+// diskQueue runs file operations one at a time, so that a hanging disk occupies one thread and delays one caller.
+// The zero value is ready to use.
+type diskQueue struct {
+	running sync.Mutex
+	pending atomic.Int64
+}
+
+// run queues an operation, and returns its error if it ends within diskTimeout. If an earlier operation is still
+// pending, run returns nil at once.
+func (q *diskQueue) run(operation func() error) error {
+	isBacklogged := q.pending.Add(1) > 1
+	result := make(chan error, 1)
 	go func() {
-		file, err := createAutoLog(folder, spec.Name, channel, s.daemon.Identifier)
-		if err != nil {
-			made <- result{err: err}
-			return
-		}
-		defer file.Close()
-		l.File = file.Name()
-		l.Auto = true
-		child.LogAccess(spec.Name, &l, l.File, s.deps.Log.Logger).Apply(file)
-		made <- result{name: file.Name()}
+		q.running.Lock()
+		defer q.running.Unlock()
+		err := operation()
+		q.pending.Add(-1)
+		result <- err
 	}()
-	timer := time.NewTimer(diskTimeout)
-	defer timer.Stop()
+	if isBacklogged {
+		return nil
+	}
 	select {
-	case file := <-made:
-		return file.name, file.err
-	case <-timer.C:
-		go func() {
-			if file := <-made; file.err == nil {
-				// If the removal fails, the next start of the daemon deletes the file.
-				_ = safepath.Remove(file.name)
-			}
-		}()
-		return "", fmt.Errorf("%s: %w", folder, errStuck)
+	case err := <-result:
+		return err
+	case <-time.After(diskTimeout):
+		return nil
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
-	"github.com/supvisors/supvisors/internal/testutil/holdtest"
 )
 
 // inWorldOfFile is like inWorld, but uses a configuration file. The configure callback replaces its program
@@ -137,26 +136,6 @@ func TestAddGroupThatCannotBeMade(t *testing.T) {
 	cfg.Supervisord.ChildLogDir = filepath.Join(t.TempDir(), "none")
 	s, err := New(cfg, Deps{Spawner: &fakeSpawner{}, Log: &ActivityLog{}, Bus: event.NewBus()})
 	if err == nil || !strings.Contains(err.Error(), "add group bad: create log of bad") {
-		t.Errorf("got %v, %v", s, err)
-	}
-}
-
-// TestAutoLogOnDeadDisk checks that creating a program fails instead of blocking when the disk of its log
-// hangs.
-func TestAutoLogOnDeadDisk(t *testing.T) {
-	dir := t.TempDir()
-	release, err := holdtest.BlockFolder(dir)
-	if err != nil {
-		t.Skip(err)
-	}
-	defer release()
-	cfg := &config.Config{Groups: []config.Group{program("p", "run", func(s *process.Spec) { s.Stdout.File = "AUTO" })}}
-	cfg.Supervisord.ChildLogDir = dir
-	if s, err := New(cfg, Deps{
-		Spawner: &fakeSpawner{},
-		Log:     &ActivityLog{},
-		Bus:     event.NewBus(),
-	}); !errors.Is(err, errStuck) {
 		t.Errorf("got %v, %v", s, err)
 	}
 }

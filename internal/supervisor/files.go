@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -65,11 +66,32 @@ func startsWith(path string, text []byte) bool {
 // ClearChildLogs removes the AUTO log files, and their backups, that a daemon with the given identifier created
 // in dir. It removes only files that belong to the current user or to one of owners (see LogOwners), because by
 // default all daemons of a host share the temporary directory. It returns an error for each file that it could
-// not remove.
+// not remove. It waits at most cleanupTimeout, so that a hanging disk does not block the daemon's start.
 func ClearChildLogs(dir, identifier string, owners ...int) []error {
+	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
+	defer cancel()
+	done := make(chan []error, 1)
+	go func() { done <- clearChildLogs(ctx, dir, identifier, owners) }()
+	select {
+	case failed := <-done:
+		return failed
+	case <-ctx.Done():
+		return []error{fmt.Errorf("could not clear childlog dir: %s: %w", dir, errStuck)}
+	}
+}
+
+// cleanupTimeout is how long the daemon's start waits for the removal of old AUTO logs.
+const cleanupTimeout = 5 * time.Second
+
+// clearChildLogs does the work of ClearChildLogs. It removes nothing if ctx ends before dir is listed, because the
+// list may then include the logs of running programs.
+func clearChildLogs(ctx context.Context, dir, identifier string, owners []int) []error {
 	auto := regexp.MustCompile(`^.+?---` + regexp.QuoteMeta(identifier) + `-\S+\.log\.?\d{0,4}`)
 	owners = append(owners, os.Geteuid())
 	entries, err := os.ReadDir(dir)
+	if err == nil {
+		err = ctx.Err()
+	}
 	if err != nil {
 		return []error{fmt.Errorf("could not clear childlog dir: %w", err)}
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
 func TestWritePIDFile(t *testing.T) {
@@ -35,12 +37,14 @@ func TestWritePIDFile(t *testing.T) {
 
 func TestAutoLogsAreFoundByTheCleaner(t *testing.T) {
 	dir := t.TempDir()
-	file, err := createAutoLog(dir, "p_00", "stdout", "my.id")
+	path, err := newAutoLogPath(dir, "p_00", "stdout", "my.id")
 	if err != nil {
 		t.Fatal(err)
 	}
-	path := file.Name()
-	file.Close()
+	access := logfile.Access{UID: -1, GID: -1}
+	if err := createAutoLog(path, access); err != nil {
+		t.Fatal(err)
+	}
 	if !regexp.MustCompile(`^p_00-stdout---my\.id-\w+\.log$`).MatchString(filepath.Base(path)) {
 		t.Errorf("name %s", filepath.Base(path))
 	}
@@ -61,8 +65,8 @@ func TestAutoLogsAreFoundByTheCleaner(t *testing.T) {
 	if !slices.Equal(left, keep) {
 		t.Errorf("left %v, want %v", left, keep)
 	}
-	if file, err := createAutoLog(filepath.Join(dir, "none"), "p", "stdout", "id"); err == nil {
-		t.Errorf("created %s without its folder", file.Name())
+	if err := createAutoLog(filepath.Join(dir, "none", "p.log"), access); err == nil {
+		t.Error("created a log without its folder")
 	}
 }
 

@@ -194,6 +194,8 @@ type Supervisor struct {
 	updates map[*update]bool
 	// replicaLogs has the paths of the AUTO log files of all replicas that this node has held; see replicaLogKey.
 	replicaLogs map[string]string
+	// autoLogs creates the AUTO log files.
+	autoLogs diskQueue
 	// memoryTimer triggers the next memory check. It is nil if no program has memory_restart.
 	memoryTimer *time.Timer
 	// bypassStops tracks the stops of children whose actors are unresponsive.

@@ -10,12 +10,10 @@ import (
 )
 
 // reporter returns the section of a program that writes one line to the file NAME.log, and then idles. The shell
-// expands the text of the line. No log is AUTO, because a starved virtual machine misses the daemon's deadline for
-// creating such files.
+// expands the text of the line.
 func reporter(name, line string, options ...string) string {
 	return fmt.Sprintf("[program:%[1]s]\ncommand=/bin/sh -c 'echo %[2]s; exec sleep 600'\nstartsecs=0\n"+
-		"stdout_logfile=@DIR@/%[1]s.log\nstderr_logfile=@DIR@/%[1]s.err\n%[3]s\n",
-		name, line, strings.Join(options, "\n"))
+		"stdout_logfile=@DIR@/%[1]s.log\n%[3]s\n", name, line, strings.Join(options, "\n"))
 }
 
 func TestDirectoryAndUmask(t *testing.T) {
