@@ -8,27 +8,56 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// lookupTimeout limits the total time of the DNS lookups about this host.
-const lookupTimeout = 2 * time.Second
+const (
+	// lookupTimeout limits the total time of the DNS lookups that the node can start without.
+	lookupTimeout = 2 * time.Second
+	// slowLookupTimeout limits the DNS lookups that the node needs to start.
+	slowLookupTimeout = 30 * time.Second
+)
+
+// selectLocal returns the instances for which isSelf is true. If lookupTimeout passes without a match, it tries again
+// with slowLookupTimeout. The lookups run side by side, so that the names of other hosts cannot use up the time.
+func selectLocal(
+	ctx context.Context, instances []cluster.Identity, isSelf func(context.Context, cluster.Identity) bool,
+) (found []cluster.Identity) {
+	for _, timeout := range []time.Duration{lookupTimeout, slowLookupTimeout} {
+		deadline := time.Now().Add(timeout)
+		ctx, cancel := context.WithDeadline(ctx, deadline)
+		matches := make([]bool, len(instances))
+		var lookups sync.WaitGroup
+		for i, id := range instances {
+			lookups.Go(func() { matches[i] = isSelf(ctx, id) })
+		}
+		lookups.Wait()
+		cancel()
+		for i, id := range instances {
+			if matches[i] {
+				found = append(found, id)
+			}
+		}
+		if len(found) > 0 || time.Now().Before(deadline) {
+			break
+		}
+	}
+	return found
+}
 
 // FindSelf returns the entry of supvisors_list that describes this node. That entry has the given HTTP port,
 // and its host is an address, name or alias of this host. If several entries match, the address on which this
 // node listens decides.
 func FindSelf(ctx context.Context, instances []cluster.Identity, address string, port int) (cluster.Identity, error) {
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-	defer cancel()
-	var found []cluster.Identity
-	for _, id := range instances {
-		if id.Port == port && isLocal(ctx, id.Host) {
-			found = append(found, id)
-		}
-	}
+	found := selectLocal(ctx, instances, func(ctx context.Context, id cluster.Identity) bool {
+		return id.Port == port && isLocal(ctx, id.Host)
+	})
 	if len(found) > 1 {
+		ctx, cancel := context.WithTimeout(ctx, slowLookupTimeout)
+		defer cancel()
 		listens := slices.DeleteFunc(slices.Clone(found), func(id cluster.Identity) bool {
 			return !hasAddress(ctx, id.Host, net.ParseIP(address))
 		})
