@@ -224,11 +224,12 @@ func TestClosedOutletRefusesItsKindOnly(t *testing.T) {
 
 // Closing and reopening the gossip outlets does not affect HTTP on the same port.
 func TestOutletIsOpenedAgain(t *testing.T) {
-	s, addr := start(t, FirstByteTimeout)
+	// The timeout outlasts the test, so only a closed outlet can end a connection.
+	s, addr := start(t, time.Hour)
 	say := func(first byte) net.Conn {
 		t.Helper()
 		c := dial(t, addr)
-		if err := c.SetDeadline(time.Now().Add(10 * time.Second)); err != nil {
+		if err := c.SetDeadline(time.Now().Add(time.Minute)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := c.Write([]byte{first, 'x'}); err != nil {
@@ -249,10 +250,8 @@ func TestOutletIsOpenedAgain(t *testing.T) {
 			}
 		}
 		for _, first := range []byte{StreamByte, PacketByte} {
-			began := time.Now()
-			if n, err := say(first).Read(make([]byte, 1)); n != 0 || errors.Is(err, os.ErrDeadlineExceeded) ||
-				time.Since(began) > 2*time.Second {
-				t.Errorf("byte %#x: read %d after %v: %v", first, n, time.Since(began), err)
+			if n, err := say(first).Read(make([]byte, 1)); n != 0 || errors.Is(err, os.ErrDeadlineExceeded) {
+				t.Errorf("byte %#x: read %d bytes (%v), want a closed connection", first, n, err)
 			}
 		}
 		if got := get(t, addr); got != "hello" {
