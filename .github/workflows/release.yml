@@ -18,8 +18,10 @@ jobs:
           fetch-depth: 0 # Go takes the version from the tags
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x # go.mod has only the minimum, which lacks security fixes
+          check-latest: true
 
+      - run: make vulncheck
       - name: Check that the tag is the version of the programs
         run: test "$GITHUB_REF_NAME" = "v$(go run ./supvisors version | cut -d ' ' -f 2)"
       - run: make test
