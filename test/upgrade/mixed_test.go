@@ -29,7 +29,7 @@ func TestMixedClusterTellsTheTruth(t *testing.T) {
 	if os.Getenv("UPGRADE") == "" {
 		t.Skip("for make upgrade-test")
 	}
-	released, current := buildRelease(t), t.TempDir()
+	released, current := buildRelease(t, releaseWithSets), t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	ctl, daemon := filepath.Join(current, "supervisorctl"), filepath.Join(current, "supvisors")
 	c := startCluster(t, filepath.Join(released, "supvisors"))

@@ -7,26 +7,29 @@ import (
 	"testing"
 )
 
-// releasedCommit is the release that the test upgrades from.
-const releasedCommit = "6b3611c5"
+// These are the commits of the releases that the tests upgrade from.
+const (
+	releaseWithSets = "6b3611c5"
+	releaseWithApps = "f4466b3b"
+)
 
-// buildRelease returns a folder with supvisors and supervisorctl of releasedCommit. It builds them from the history of
+// buildRelease returns a folder with supvisors and supervisorctl of a commit. It builds them from the history of
 // the repository, and keeps them in bin/cache for the next run.
-func buildRelease(t *testing.T) string {
+func buildRelease(t *testing.T, commit string) string {
 	t.Helper()
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	cached := filepath.Join(root, "bin", "cache", "release-"+releasedCommit)
+	cached := filepath.Join(root, "bin", "cache", "release-"+commit)
 	if _, err := os.Stat(cached); err == nil {
 		return cached
 	}
-	if err := exec.Command("git", "-C", root, "cat-file", "-e", releasedCommit+"^{commit}").Run(); err != nil {
-		t.Skipf("needs commit %s, which a shallow clone or a tarball lacks: git fetch --unshallow", releasedCommit)
+	if err := exec.Command("git", "-C", root, "cat-file", "-e", commit+"^{commit}").Run(); err != nil {
+		t.Skipf("needs commit %s, which a shallow clone or a tarball lacks: git fetch --unshallow", commit)
 	}
 	source := t.TempDir()
-	run(t, root, "git", "archive", "--output", filepath.Join(source, "source.tar"), releasedCommit)
+	run(t, root, "git", "archive", "--output", filepath.Join(source, "source.tar"), commit)
 	run(t, source, "tar", "xf", "source.tar")
 	// The folder gets its name only when it is complete, so that an interrupted build is not taken for a cached one.
 	partial := cached + ".partial"

@@ -79,7 +79,7 @@ func TestUpgradeFromRelease(t *testing.T) {
 	if os.Getenv("UPGRADE") == "" {
 		t.Skip("for make upgrade-test")
 	}
-	released, current := buildRelease(t), t.TempDir()
+	released, current := buildRelease(t, releaseWithSets), t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	oldCtl, newCtl := filepath.Join(released, "supervisorctl"), filepath.Join(current, "supervisorctl")
 
