@@ -78,6 +78,12 @@ func (s *section) completeForApp(spec *process.Spec) {
 		return
 	}
 	spec.App = s.scope.App
+	if spec.Replica != nil {
+		applyAppDefaults(spec, func(option string) bool {
+			_, isSet := s.lookup(option)
+			return isSet
+		})
+	}
 	if !restartsOnDeploy {
 		spec.App.SectionSum = s.hashSection()
 	}

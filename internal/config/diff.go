@@ -131,11 +131,12 @@ func copyIgnoredFields(old, new *process.Spec) process.Spec {
 }
 
 // Canonical returns copies of the specs sorted by name, each with its environment sorted by name. The result
-// does not depend on the order in the configuration file.
+// does not depend on the order in the configuration file, and lacks the defaults of an app.
 func Canonical(specs []*process.Spec) []*process.Spec {
 	all := make([]*process.Spec, len(specs))
 	for i, s := range specs {
 		c := *s
+		removeAppDefaults(&c)
 		c.Environment = slices.Clone(s.Environment)
 		sort.Slice(c.Environment, func(i, j int) bool { return c.Environment[i].Name < c.Environment[j].Name })
 		all[i] = &c

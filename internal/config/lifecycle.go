@@ -60,7 +60,8 @@ func (p *programSpec) extensionOptions(s *section) []option {
 			"N/SECONDS: after N restarts caused by failures within this time, "+
 				"the next failure makes the program FATAL",
 			&p.RestartLimit, process.ParseRestartLimit).defaultingTo("no limit").open(),
-		newOption("retry_fatal", "0", "seconds after which a FATAL program is started again; 0 for never",
+		newOption("retry_fatal", "0",
+			"seconds after which a FATAL program is started again; 0 for never; in an app, the default grows from 5 to 60",
 			&p.RetryFatal, process.ParseSeconds).open(),
 		p.restartOnDeployOption().open(),
 		newOption("end_daemon", "never",
@@ -189,7 +190,8 @@ func (p *programSpec) extensionOptions(s *section) []option {
 		newOption("memory_restart", "1GB",
 			"restart the program when its resident memory, including descendants, exceeds this size",
 			&p.MemoryRestart, parseMemory).withoutDefault().open(),
-		newOption("kill_tree", "false", "kill all remaining descendants when the program exits",
+		newOption("kill_tree", "false",
+			"kill all remaining descendants when the program exits; an app without this option stops them gracefully",
 			&p.KillTree, ini.Bool).openIf(enabled()),
 		manualOption("sockets", "unix:///tmp/web.sock",
 			"listening sockets that the daemon passes to the program and keeps open across restarts: "+

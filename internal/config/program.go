@@ -50,7 +50,7 @@ func (p *programSpec) sharedOptions(s *section) []option {
 			&p.StartRetries, ini.Int).open(),
 		newOption("stopsignal", "TERM", "the signal that stops the program: TERM, HUP, INT, QUIT, KILL, USR1 or USR2",
 			&p.StopSignal, ini.Signal).open(),
-		newOption("stopwaitsecs", "10", "seconds between the stop signal and SIGKILL",
+		newOption("stopwaitsecs", "10", "seconds between the stop signal and SIGKILL; in an app, the default is 30",
 			&p.StopWaitSecs, timespec.WithUnits(ini.Int)).open(),
 		newOption("stopasgroup", "false", "send the stop signal to the whole process group",
 			&p.StopAsGroup, ini.Bool).open(),

@@ -13,6 +13,7 @@ type StopRules struct {
 	AsGroup     bool           `json:"as_group,omitempty"`
 	KillAsGroup bool           `json:"kill_as_group,omitempty"`
 	KillTree    bool           `json:"kill_tree,omitempty"`
+	StopsTree   bool           `json:"stops_tree,omitempty"`
 	PreStop     string         `json:"pre_stop,omitempty"`
 	Command     string         `json:"command,omitempty"`
 	HookTimeout time.Duration  `json:"hook_timeout,omitempty"`
@@ -26,6 +27,7 @@ func (s *Spec) StopRules() StopRules {
 		AsGroup:     s.StopAsGroup,
 		KillAsGroup: s.KillAsGroup,
 		KillTree:    s.KillTree,
+		StopsTree:   s.AppDefaults.StopsTree,
 		PreStop:     s.Hooks[PreStop],
 		Command:     s.Hooks[StopCommand],
 		HookTimeout: s.HookTimeout,
@@ -40,6 +42,7 @@ func (r StopRules) With(spec *Spec) *Spec {
 	s.StopAsGroup = r.AsGroup
 	s.KillAsGroup = r.KillAsGroup
 	s.KillTree = r.KillTree
+	s.AppDefaults.StopsTree = s.AppDefaults.StopsTree || r.StopsTree // Earlier releases did not record it.
 	s.Hooks[PreStop], s.Hooks[StopCommand], s.HookTimeout = r.PreStop, r.Command, r.HookTimeout
 	return &s
 }

@@ -48,3 +48,13 @@ func QualifyProgram(program Namespec, version int) string {
 	}
 	return program.Process
 }
+
+// AppDefaults says which defaults of an app apply to a process, because its file does not set the respective option.
+type AppDefaults struct {
+	// StopsTree stops the descendants of the child when it exits. See [Machine.PlanTreeStop].
+	StopsTree bool
+	// HasLongStopWait is true if StopWaitSecs holds the default of an app.
+	HasLongStopWait bool
+	// RetriesFatal starts a FATAL process again after a growing delay.
+	RetriesFatal bool
+}

@@ -37,6 +37,11 @@ type Info struct {
 	Unhealthy Unhealthy // Unhealthy is set if a RUNNING process fails a health check.
 	// Leased is true if the process has a child and needs a cluster lease to run (partition policy QUORUM).
 	Leased bool
+	// IsExiting is true if the child has exited by itself, and the state will change when its descendants have too.
+	IsExiting bool
+	// FatalRetries counts the automatic starts of an app's replica since it became FATAL. It returns to 0 when the
+	// replica is RUNNING, or is started on request.
+	FatalRetries int
 
 	// ShellStatus is how a shell would report the end of the last child: its exit code, or 128 plus the number of the
 	// signal. It is 0 if no child has ended.

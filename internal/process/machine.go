@@ -80,6 +80,9 @@ type Snapshot struct {
 	Delay time.Duration `json:"delay,omitempty"`
 	// CountedRestarts holds the times of the automatic restarts that count towards restart_limit.
 	CountedRestarts []time.Time `json:"counted,omitempty"`
+	FatalRetries    int         `json:"fatal_retries,omitempty"`
+	// AwaitsTree is true from a TreeStopping event until the exit is reported.
+	AwaitsTree bool `json:"awaits_tree,omitempty"`
 
 	// RetryAt is the time of the next attempt in BACKOFF, in FATAL, or while an IP address is in use.
 	// In STOPPING, it is the end of the stop delay of a replica.
@@ -317,6 +320,8 @@ func (m *Machine) Info() Info {
 	if len(m.m.Parallel) > 0 {
 		info.Runs = len(m.m.Parallel) + 1
 	}
+	info.IsExiting = m.isExiting()
+	info.FatalRetries = m.m.FatalRetries
 	info.PendingRun = m.m.PendingRun
 	info.PostStop = m.m.RunningHooks[PostStop]
 	info.Again = m.m.StartAgain || m.startExpected && (info.State == Stopping || info.State == Stopped)
@@ -344,7 +349,7 @@ func (m *Machine) Step(now time.Time, ev Event) ([]Effect, error) {
 		// Forget the timer that has fired, so that it is set again if it fired too early.
 		m.timer = time.Time{}
 	}
-	err := table[m.m.State][ev.kind()](s, ev)
+	err := m.actionFor(ev.kind())(s, ev)
 	s.runDueSchedule()
 	s.superviseParallel()
 	s.releaseUnused(!m.m.RestartAt.IsZero())
@@ -369,6 +374,9 @@ func (m *Machine) deadline() time.Time {
 
 // stateDeadline returns the next timeout of the current state, or zero if there is none.
 func (m *Machine) stateDeadline() time.Time {
+	if m.isExiting() {
+		return time.Time{}
+	}
 	idle := m.m.Disabled || m.m.Held
 	switch m.m.State {
 	case Starting:
@@ -510,6 +518,9 @@ func (s *step) changeState(to State, pid int) {
 		s.m.Cause = s.cause
 	}
 	s.m.State = to
+	if to == Running || to == Stopped {
+		s.m.FatalRetries = 0
+	}
 	s.m.Unhealthy = [signCount]Unhealthy{}
 	s.m.Extended = time.Time{}
 	if to.IsStopped() && s.plan != nil {

@@ -154,6 +154,7 @@ func orPromote(last action) action {
 		next := s.m.Parallel[0]
 		s.m.Parallel = slices.Delete(s.m.Parallel, 0, 1)
 		s.m.PID = next.PID
+		s.m.AwaitsTree = false
 		s.m.Start = next.Start
 		s.m.KillAt = next.KillAt
 		s.m.Killing = next.Killing

@@ -36,6 +36,9 @@ func startProcess(s *step, ev Event) error {
 	request, _ := ev.(DoStart)
 	repair := request.For.By.API == caller.Repair && !s.m.Start.IsZero()
 	s.m.IsRequested = !repair
+	if ev.kind() != onTimer {
+		s.m.FatalRetries = 0
+	}
 	switch {
 	case repair:
 		s.m.Restarts.add(s.now)
@@ -325,9 +328,10 @@ func backOff(s *step) {
 	s.changeState(Backoff, 0)
 }
 
-// giveUpIfExhausted makes the process FATAL if the number of failed starts exceeds startretries.
+// giveUpIfExhausted makes the process FATAL if the number of failed starts exceeds startretries. The retry of
+// a FATAL replica is a single attempt.
 func giveUpIfExhausted(s *step) {
-	if s.m.Backoff <= s.spec.StartRetries {
+	if s.m.Backoff <= s.spec.StartRetries && s.m.FatalRetries == 0 {
 		return
 	}
 	_ = enterFatal(s, nil)
@@ -341,6 +345,7 @@ func enterFatal(s *step, _ Event) error {
 		s.m.RetryAt = s.now.Add(s.spec.RetryFatal)
 	}
 	s.changeState(Fatal, 0)
+	s.m.PlanFatalRetry(s.spec, s.now)
 	return nil
 }
 
@@ -349,14 +354,22 @@ func enterFatal(s *step, _ Event) error {
 func failImmediately(s *step, ev Event) error {
 	s.setSpawnErr(SpawnErrOther, ev.(DoFail).Reason)
 	s.m.RestartAt = time.Time{}
+	isRetried := s.m.State == Fatal && !s.m.RetryAt.IsZero()
 	s.m.State = Backoff
-	return enterFatal(s, ev)
+	_ = enterFatal(s, ev)
+	if s.spec.AppDefaults.RetriesFatal && !isRetried {
+		s.m.RetryAt = time.Time{} // A refused request must not start a stopped replica later.
+	}
+	return nil
 }
 
-// retryFatal starts a FATAL process again with all its retries.
+// retryFatal starts a FATAL process again. With retry_fatal, the process gets all its startretries.
 func retryFatal(s *step, ev Event) error {
 	_, hasLink := ev.(LinkReturned)
 	if s.isDue(s.m.RetryAt) || hasLink && s.AwaitsLink() {
+		if s.spec.AppDefaults.RetriesFatal && s.checkStartAllowed() == nil {
+			s.m.FatalRetries++
+		}
 		s.m.CountedRestarts = nil
 		s.m.Delay = 0
 		_ = startProcess(s, ev)

@@ -17,6 +17,7 @@ func (s *step) aliveUntil(ev Event) time.Time {
 // recordExit records that the child has exited. It returns the pid and a description of the exit.
 func recordExit(s *step, ev Event) (pid int, how string) {
 	pid = s.m.PID
+	s.m.AwaitsTree = false
 	s.m.PID, s.m.Stop, s.m.Phase = 0, s.aliveUntil(ev), NoPhase
 	s.m.ExitStatus, how = ExitText(ev.(ChildExited).Status)
 	s.m.Expected = s.spec.Expects(s.m.ExitStatus)

@@ -263,6 +263,8 @@ func applySetting(s *step, ev Event) error {
 		s.parallelSpawned(ev)
 	case ParallelExited:
 		s.parallelExited(ev)
+	case TreeStopping:
+		s.m.AwaitsTree = s.m.PID != 0
 	case EndedUnwatched:
 		s.catchUpPostStop()
 	case ClockSet:

@@ -202,6 +202,7 @@ func (s *Supervisor) restore(saved *Saved) error {
 			return fmt.Errorf("take up group %s: %d of %d processes were saved", one.Config.Name, len(one.Processes),
 				len(one.Config.Specs))
 		}
+		one.restoreAppDefaults()
 		g, err := s.buildGroup(one.Config, &one)
 		if err != nil {
 			return fmt.Errorf("take up group %s: %w", one.Config.Name, err)

@@ -68,7 +68,7 @@ func (p processState) isUp() bool { return p.info.State.IsRunning() || p.info.Ag
 
 // isWorking reports whether the process is up and shows no sign of failed starts.
 func (p processState) isWorking() bool {
-	return p.isUp() && p.info.Backoff == 0 && p.info.Culprit == ""
+	return p.isUp() && p.info.Backoff == 0 && p.info.FatalRetries == 0 && p.info.Culprit == ""
 }
 
 // isStandby reports whether the process waits for a lease or an IP address, which another node may hold

@@ -150,7 +150,7 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	info := now.info
 	spec := now.process.spec
 	same := before.process == now.process
-	changed := !same || before.info.State != info.State || isIdle(before.info) != isIdle(info)
+	changed := !same || before.info.State != info.State || isIdle(before.info) != isIdle(info) || info.IsExiting
 	if !changed && info.Unhealthy.Reason == "" {
 		w.last.info = info
 		return false
@@ -172,7 +172,7 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 		return w.fail(before.info, info.Cause.Why)
 	case leftRunning && now.memoryRestarts > before.memoryRestarts:
 		return w.fail(before.info, "it has exceeded memory_restart")
-	case info.State == process.Running:
+	case info.State == process.Running && !info.IsExiting:
 		w.enter(phaseChecking)
 		w.startCheck(ctx)
 	case info.State == process.Stopped && now.process.isLeaving.Load():

@@ -323,8 +323,10 @@ func (a *Actor) KillSoon() {
 		a.cfg.Logger.Warn(fmt.Sprintf("killing '%s' (%d) with SIGKILL", spec.Name, a.machine.PID()))
 		k := process.Kill{Signal: syscall.SIGKILL, Group: spec.KillAsGroup}
 		for _, run := range a.parallel.runs {
+			run.isTreeKilled = true
 			a.killParallel(run, k)
 		}
+		a.session.isTreeKilled = true
 		return a.kill(k)
 	})
 }

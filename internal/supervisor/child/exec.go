@@ -60,6 +60,8 @@ type shim struct {
 	Share  *resourceSettings   `json:"share,omitempty"`
 	Box    *sandbox.Box        `json:"box,omitempty"`
 	Guard  *fence.Guard        `json:"guard,omitempty"`
+	// Marker is the argument for leftover.Mark, or "".
+	Marker string `json:"marker,omitempty"`
 	// Listen holds the names of the listening sockets that the child inherits.
 	Listen []string `json:"listen,omitempty"`
 	// Await is set if the daemon waits on a setupPipe for the result of the setup.
@@ -80,6 +82,7 @@ func newShim(cmd Command) shim {
 		Box:        cmd.Box,
 		Await:      cmd.Await,
 		Attachment: cmd.attachment,
+		Marker:     cmd.marker,
 	}
 	if cmd.Guard != nil {
 		job.Guard = new(*cmd.Guard)
@@ -120,7 +123,7 @@ func withGroups(c *syscall.Credential, more []int) *syscall.Credential {
 func (j shim) execAttempts(cmd Command, files []uintptr) iter.Seq[*fork.Command] {
 	return func(yield func(*fork.Command) bool) {
 		needsShim := j.Refuse != "" || j.Umask >= 0 || j.Share != nil || j.Box != nil || j.Guard != nil ||
-			len(j.Listen) > 0 || j.Attachment != nil
+			len(j.Listen) > 0 || j.Attachment != nil || j.Marker != ""
 		if !needsShim {
 			program := &fork.Command{
 				Path:  cmd.Path,
@@ -230,6 +233,9 @@ func (job *shim) run(path string, argv []string) error {
 		}
 		// The error is ignored, because descendants can also be found without the marker.
 		_ = leftover.Mark(job.Guard.Folder.Marker())
+	}
+	if job.Marker != "" {
+		_ = leftover.Mark(job.Marker) // Most descendants can also be found without the marker.
 	}
 	if err := job.Attachment.setUp(); err != nil {
 		return err

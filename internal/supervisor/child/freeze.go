@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
 // Saved is the state of a frozen actor. During an in-place upgrade it is encoded as JSON and passed to New in
@@ -44,13 +45,16 @@ type SavedHook struct {
 	PartialLines *[3]SavedLine `json:"begun,omitempty"`
 }
 
-// SavedGroup describes the process group of a child that has exited, for a process with killasgroup.
+// SavedGroup describes a child that has exited, and the process group or tree that has outlived it.
 type SavedGroup struct {
 	Leader   int                `json:"leader"`
 	Status   syscall.WaitStatus `json:"status"`
 	Stopping bool               `json:"stopping"`
-	// Tree is set if kill_tree also covers descendants that have left the process group.
+	// Tree is set if the stop also covers descendants that have left the process group.
 	Tree bool `json:"tree,omitempty"`
+	// Descendants lists the known descendants of an app's replica. IsSignaled is set once they have the stop signal.
+	Descendants []leftover.Process `json:"descendants,omitempty"`
+	IsSignaled  bool               `json:"signaled,omitempty"`
 }
 
 // SavedCapture is the saved state of a stream's parser for PROCESS_COMMUNICATION tokens.
@@ -84,11 +88,11 @@ func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 		saved.Memory = a.machine.Save(time.Now())
 		saved.Autorestart = a.machine.Spec().Autorestart
 		saved.Counts = a.Counts()
-		if s := a.session; s != nil && !(s.hasExited && s.isDrained()) {
+		if s := a.session; s != nil && (!s.hasExited || !s.isDrained() || a.survivors != nil && a.survivors.stopping) {
 			s.save(&saved)
 		}
 		if r := a.survivors; r != nil {
-			saved.Rest = &SavedGroup{Leader: r.leader, Status: r.status, Stopping: r.stopping, Tree: r.tree}
+			saved.Rest = r.freeze()
 		}
 		for kind, h := range a.hooks {
 			if h != nil && h.session == nil {
@@ -249,7 +253,9 @@ func (a *Actor) restore(saved *Saved) error {
 			s.sockets = a.socketsFor(spec)
 		}
 	}
-	if r := saved.Rest; r != nil {
+	if r := saved.Rest; r != nil && r.Stopping && a.stopsTree(a.session) {
+		a.mailbox.post(func() error { a.stopTreeAndReportExit(*r); return nil })
+	} else if r != nil {
 		if !r.Tree {
 			a.watchSurvivors(r.Leader, r.Status, r.Stopping)
 		}

@@ -29,8 +29,19 @@ type survivors struct {
 	// exited, and only then is the process STOPPED. If the leader exited by itself, the other members keep
 	// running, as in Supervisor, until the process is started again, removed or shut down.
 	stopping bool
-	// tree is set while kill_tree is killing all descendants, not only the process group.
+	// tree is set if all descendants are being ended, not only the process group.
 	tree bool
+	// stop is the graceful stop of the descendants of an app's replica, or nil.
+	stop *treeStop
+}
+
+// freeze returns the state for an in-place upgrade.
+func (r *survivors) freeze() *SavedGroup {
+	saved := &SavedGroup{Leader: r.leader, Status: r.status, Stopping: r.stopping, Tree: r.tree}
+	if r.stop != nil {
+		r.stop.freeze(saved)
+	}
+	return saved
 }
 
 // groupTracker is implemented by a Spawner that can track process groups whose leader has exited.
@@ -139,6 +150,10 @@ func (a *Actor) handleSurvivorsGone(rest *survivors) {
 
 // killSurvivors sends a signal to the remaining members of the process group.
 func (a *Actor) killSurvivors(sig syscall.Signal) error {
+	if stop := a.survivors.stop; stop != nil && sig == syscall.SIGKILL {
+		stop.kill()
+		return nil
+	}
 	return a.cfg.Spawner.(groupTracker).KillSurvivors(a.survivors.leader, sig)
 }
 
@@ -165,6 +180,10 @@ func (a *Actor) killSurvivorsAndWait() bool {
 // handleChildExit handles the exit of the child. With killasgroup, a stop continues until the whole process
 // group has exited.
 func (a *Actor) handleChildExit(status syscall.WaitStatus) {
+	if a.stopsTree(a.session) {
+		a.stopTreeAndReportExit(SavedGroup{Leader: a.machine.PID(), Status: status})
+		return
+	}
 	spec := a.machine.Spec()
 	stopping := a.machine.IsStopping()
 	if spec.KillAsGroup && (stopping || !a.killsTree()) {

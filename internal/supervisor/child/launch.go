@@ -198,6 +198,7 @@ func (l *launch) run() {
 		l.cmd.Stdin = devNull()
 	}
 	l.cmd.KillTree = l.record.Stop.KillTree
+	l.cmd.tracksTree = l.record.Stop.StopsTree && !l.cmd.KillTree
 	// Without startsecs or a ready_check, the process is RUNNING at once, so Spawn must report setup errors.
 	l.cmd.Await = l.spec.StartSecs <= 0 && l.spec.Ready.Kind == process.NoCheck
 	s := newSession(a, l.spec, to, l.cmd.Discard)
@@ -313,16 +314,21 @@ func (l *launch) undo() {
 	l.logs.close()
 }
 
-// awaitDescendants waits up to killTimeout for the descendants of a killed child, if kill_tree or killasgroup
-// covers them. Their exit also removes the child's crash recovery record.
+// awaitDescendants waits up to killTimeout for the descendants of a killed child, if they must end with
+// it. Their exit also removes the child's crash recovery record.
 func (l *launch) awaitDescendants() {
 	gone := make(chan struct{})
 	onGone := func() { close(gone) }
 	tree, hasTree := l.session.child.(treeKiller)
+	c, isReal := l.session.child.(*osChild)
 	keeper, hasGroups := l.actor.cfg.Spawner.(groupTracker)
 	switch {
 	case hasTree && l.record.Stop.KillTree:
 		tree.killTree(l.spec.Group, l.spec.Name, onGone)
+	case isReal && l.record.Stop.StopsTree:
+		t := c.newAppTree(l.spec, l.session.pid, nil)
+		t.gone = onGone
+		t.startKilling()
 	case !hasGroups || !l.record.Stop.KillAsGroup || !keeper.Outlived(l.session.pid, false, onGone):
 		return
 	}

@@ -188,6 +188,10 @@ func (a *Actor) handleParallelIO(resumed uint32) {
 // handleParallelExit handles the exit of a run's child. With killasgroup, a stop also waits for the process
 // group.
 func (a *Actor) handleParallelExit(run *parallelRun) {
+	if a.stopsTree(run.session) {
+		run.survivors = a.stopDescendants(run.session, SavedGroup{Leader: run.pid, Status: run.status})
+		return
+	}
 	if a.machine.Spec().KillAsGroup {
 		isStopping := a.machine.IsStoppingParallel(run.pid)
 		if rest := a.findSurvivors(run.pid, run.status, isStopping); rest != nil && isStopping {
@@ -229,10 +233,15 @@ func (a *Actor) killParallel(run *parallelRun, k process.Kill) {
 	switch {
 	case run.hasExited:
 	case run.survivors == nil:
+		if a.stopsTree(run.session) {
+			run.child.(*osChild).descendants = leftover.DescendantsOf(run.pid)
+		}
 		err = run.child.Kill(k.Signal, k.Group)
 		if err == nil && k.Wake {
 			run.continueSuspended(k.Group)
 		}
+	case run.survivors.stop != nil && k.Signal == syscall.SIGKILL:
+		run.survivors.stop.kill()
 	case k.Group:
 		err = a.cfg.Spawner.(groupTracker).KillSurvivors(run.pid, k.Signal)
 	}
@@ -248,7 +257,7 @@ func (a *Actor) freezeParallel() (all []SavedParallel) {
 		saved := SavedParallel{Child: run.child.Save(), PartialLines: run.partialLines()}
 		if run.survivors != nil {
 			saved.Child.PID = 0
-			saved.Rest = &SavedGroup{Leader: run.pid, Status: run.survivors.status, Stopping: true}
+			saved.Rest = run.survivors.freeze()
 		}
 		all = append(all, saved)
 	}
@@ -269,8 +278,11 @@ func (a *Actor) restoreParallel(all []SavedParallel) (err error) {
 		}
 		run.closeUnread()
 		a.parallel.add(run)
-		// The stop was waiting for the process group, so the exit of the leader is handled again.
-		if rest := saved.Rest; rest != nil {
+		if rest := saved.Rest; rest != nil && a.stopsTree(run.session) {
+			run.pid = rest.Leader
+			a.mailbox.post(func() error { run.survivors = a.stopDescendants(run.session, *rest); return nil })
+		} else if rest != nil {
+			// The stop was waiting for the process group, so the exit of the leader is handled again.
 			run.pid = rest.Leader
 			run.Exited(rest.Status)
 		}

@@ -141,6 +141,8 @@ type osChild struct {
 	cgroup string
 	// marker identifies the child's descendants, or is "". See leftover.Mark.
 	marker string
+	// outputPipes is set by recordOutputPipes.
+	outputPipes [2]uint64
 	// descendants is the list that recordDescendants made before the stop.
 	descendants []leftover.Process
 	// usage is set when the child has exited.
@@ -187,7 +189,7 @@ func (c *osChild) resourceUsage() usage { return c.usage }
 func (c *osChild) execError() string { return c.system.execErrors.takeMessage(c.pid) }
 
 func (c *osChild) Save() SavedChild {
-	saved := SavedChild{PID: c.pid, FDs: c.fds, Cgroup: c.cgroup}
+	saved := SavedChild{PID: c.pid, FDs: c.fds, Cgroup: c.cgroup, Marker: c.marker, Descendants: c.descendants}
 	if c.foreign != nil {
 		saved.Started = c.foreign.started
 		c.foreign.close(c.system)

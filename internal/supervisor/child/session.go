@@ -25,6 +25,8 @@ type session struct {
 	pid   int
 	// hasExited is set when the actor has handled the exit of the child.
 	hasExited bool
+	// isTreeKilled is set by KillSoon, after which the descendants get no time to stop either.
+	isTreeKilled bool
 	// sockets are the listening sockets to release when the child exits.
 	sockets sockets
 

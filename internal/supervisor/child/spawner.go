@@ -53,6 +53,10 @@ type Command struct {
 	Owner string
 	// Await makes Spawn wait for the child's setup and fail if the resources, Box or Guard are refused.
 	Await bool
+	// tracksTree makes Spawn call trackTree.
+	tracksTree bool
+	// marker is the argument for leftover.Mark, or "".
+	marker string
 	// cgroup is the directory of the cgroup that Spawn created.
 	cgroup string
 	// attachment is nil except for an AttachedCommand, whose files replace the pipes.
@@ -134,4 +138,8 @@ type SavedChild struct {
 	Started uint64 `json:"started,omitempty"`
 	// Cgroup is the directory of the child's own cgroup, or "".
 	Cgroup string `json:"cgroup,omitempty"`
+	// Marker is the marker that the child's descendants have inherited, or "".
+	Marker string `json:"marker,omitempty"`
+	// Descendants lists the descendants that the child had when it was asked to stop.
+	Descendants []leftover.Process `json:"descendants,omitempty"`
 }

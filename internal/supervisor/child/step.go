@@ -268,7 +268,7 @@ func (a *Actor) sendSignal(sig syscall.Signal, group bool) error {
 	switch {
 	case a.survivors == nil:
 		return a.session.child.Kill(sig, group)
-	case group:
+	case group, a.survivors.stop != nil:
 		return a.killSurvivors(sig)
 	}
 	return ErrGone

@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -29,6 +30,7 @@ type System struct {
 	workers       workers
 	records       *leftover.File
 	cgroups       *cgroup.Groups
+	scanner       leftover.Scanner
 	// limitWarning ensures that the warning about unenforced cgroup limits is logged only once.
 	limitWarning sync.Once
 
@@ -125,12 +127,19 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	if err != nil {
 		return nil, err
 	}
+	if cmd.tracksTree {
+		s.trackTree(ctx, &cmd)
+	}
 	p, err := newPipes(cmd)
 	if err != nil {
 		return nil, err
 	}
 	defer p.closeChild()
 	c := &osChild{system: s, sink: sink, fds: p.parent, parent: os.Getpid(), cgroup: cmd.cgroup}
+	if cmd.tracksTree {
+		c.marker = cmd.marker
+		c.recordOutputPipes()
+	}
 	if cmd.Guard != nil {
 		c.marker = cmd.Guard.Folder.Marker()
 	}
@@ -250,7 +259,9 @@ func (s *System) Go(f func()) { s.workers.do(f) }
 // Adopt implements Spawner.
 func (s *System) Adopt(saved SavedChild, sink Sink) (Child, error) {
 	c := &osChild{system: s, sink: sink, pid: saved.PID, fds: saved.FDs, parent: os.Getpid(), cgroup: saved.Cgroup}
-	c.marker = leftover.Marker(saved.PID)
+	c.marker = cmp.Or(saved.Marker, leftover.Marker(saved.PID))
+	c.descendants = saved.Descendants
+	c.recordOutputPipes()
 	for stream, fd := range c.fds {
 		if fd < 0 {
 			continue

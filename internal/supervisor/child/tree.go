@@ -1,10 +1,12 @@
 package child
 
 import (
+	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -57,16 +59,17 @@ func (a *Actor) killTreeAndReportExit(status syscall.WaitStatus) {
 	})
 }
 
-// recordDescendants lists the descendants of a child with kill_tree just before the child is stopped.
+// recordDescendants lists the descendants of the child just before it is stopped, if they must end with it.
 func (a *Actor) recordDescendants() {
-	if c, ok := a.session.child.(treeKiller); ok && a.killsTree() {
+	if c, ok := a.session.child.(treeKiller); ok && (a.killsTree() || a.stopsTree(a.session)) {
 		c.recordDescendants()
 	}
 }
 
-// tree tracks the descendants of an exited child while they are being killed.
+// tree tracks the descendants of an exited child while they are being stopped or killed.
 type tree struct {
 	system     *System
+	name       string
 	kin        leftover.Lineage
 	cgroup     string
 	isFinished atomic.Bool
@@ -85,6 +88,7 @@ func (c *osChild) recordDescendants() {
 func (c *osChild) newTree(group, name string) *tree {
 	t := &tree{
 		system: c.system,
+		name:   name,
 		cgroup: c.cgroup,
 		kin:    leftover.Lineage{Group: group, Name: name, Leader: c.pid, Parent: c.parent, Seen: c.descendants},
 	}
@@ -95,16 +99,26 @@ func (c *osChild) newTree(group, name string) *tree {
 // killTree implements treeKiller.
 func (c *osChild) killTree(group, name string, gone func()) {
 	t := c.newTree(group, name)
-	t.gone = sync.OnceFunc(func() {
-		t.isFinished.Store(true)
-		c.system.records.Gone(c.pid)
-		gone()
-	})
+	t.gone = gone
+	t.startKilling()
+}
+
+// startKilling kills the descendants in the background, and gives up after treeTimeout.
+func (t *tree) startKilling() {
 	t.timer = time.AfterFunc(treeTimeout, func() {
-		c.system.reaper.logger.Warn(fmt.Sprintf("descendants of '%s' do not end by SIGKILL", name))
-		t.gone()
+		t.system.reaper.logger.Warn(fmt.Sprintf("descendants of '%s' do not end by SIGKILL", t.name))
+		t.finish()
 	})
-	c.system.Go(t.kill)
+	t.system.Go(t.kill)
+}
+
+// finish reports that the descendants are gone. Further calls do nothing.
+func (t *tree) finish() {
+	wasFinished := t.isFinished.Swap(true)
+	if !wasFinished {
+		t.system.records.Gone(t.kin.Leader)
+		t.gone()
+	}
 }
 
 // kill sends SIGKILL to all descendants. It repeats until none remain, because a process may fork before it
@@ -121,7 +135,7 @@ func (t *tree) kill() {
 	rest := t.findRemaining()
 	if len(rest) == 0 {
 		t.timer.Stop()
-		t.gone()
+		t.finish()
 		return
 	}
 	for _, p := range rest {
@@ -139,7 +153,7 @@ func (t *tree) findRemaining() []leftover.Process {
 	all := t.kin.Descendants(t.system.reaper.isTracked)
 	if t.cgroup != "" {
 		for _, pid := range cgroup.Processes(t.cgroup) {
-			if p, _, lives := leftover.Lookup(pid); lives {
+			if p, _, lives := leftover.Lookup(pid); lives && !slices.Contains(all, p) {
 				all = append(all, p)
 			}
 		}
@@ -189,4 +203,17 @@ func (s *System) makeCgroup(cmd *Command) (err error) {
 // program.
 func (s *System) warnOfLimits(text string) {
 	s.limitWarning.Do(func() { s.reaper.logger.Warn("programs run without " + text) })
+}
+
+// trackTree makes the descendants of a command recognizable, by a cgroup and by a marker. Each is omitted if the
+// system refuses it, because most descendants can be found without them.
+func (s *System) trackTree(ctx context.Context, cmd *Command) {
+	if cmd.cgroup == "" && cmd.Owner != "" {
+		if dir, err := s.cgroups.Make(cmd.Owner, process.Cgroup{}); err == nil {
+			cmd.cgroup = dir
+		}
+	}
+	if CheckFeature(ctx, s, Memfd) == nil {
+		cmd.marker = rand.Text()
+	}
 }

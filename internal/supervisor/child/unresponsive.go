@@ -37,12 +37,32 @@ func (s *session) stopDirectly(ctx context.Context, spec *process.Spec) error {
 	defer cancel()
 	select {
 	case <-s.exited:
-		return nil
+		return s.stopTreeDirectly(ctx, stopCtx, spec)
 	case <-stopCtx.Done():
 	}
 	signal(syscall.SIGKILL, spec.KillAsGroup)
 	select {
 	case <-s.exited:
+		return s.stopTreeDirectly(ctx, stopCtx, spec)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// stopTreeDirectly stops the descendants of an app's exited child, and kills them when grace ends.
+func (s *session) stopTreeDirectly(ctx, grace context.Context, spec *process.Spec) error {
+	c, isReal := s.child.(*osChild)
+	if !isReal || !spec.AppDefaults.StopsTree {
+		return nil
+	}
+	stop := &treeStop{
+		plan: process.TreeStop{Signal: spec.StopSignal, SkipsGroup: spec.StopAsGroup},
+		tree: c.newAppTree(spec, c.pid, nil),
+	}
+	stop.start(func() {})
+	context.AfterFunc(grace, stop.kill)
+	select {
+	case <-stop.done:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

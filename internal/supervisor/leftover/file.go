@@ -232,15 +232,15 @@ func parseFile(data []byte, scope string) (daemon record, alive []Child) {
 // Ended reports that a child has exited. Normally nothing is written, because readers check whether a child is
 // alive.
 //
-// If the child has killasgroup set and outlived reports surviving group members, the exit time is recorded, so
-// that a later daemon can recognize them. The caller must then call Gone when the group is empty.
+// If the child has killasgroup set or belongs to an app, and outlived reports surviving group members, the exit time is
+// recorded, so that a later daemon can recognize them. The caller must then call Gone when the group is empty.
 func (f *File) Ended(pid int, outlived func() bool) {
 	if f == nil {
 		return
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if c := f.running[pid]; c != nil && c.Stop.KillAsGroup && outlived() {
+	if c := f.running[pid]; c != nil && (c.Stop.KillAsGroup || c.Stop.StopsTree) && outlived() {
 		c.Ended = ticksSinceBoot()
 		f.append(record{PID: pid, Ended: c.Ended})
 		return

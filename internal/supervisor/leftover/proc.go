@@ -105,8 +105,8 @@ func forEachProcess(f func(pid int, s procstat.Stat)) {
 
 // A Process is identified by its pid and its start time: no other process has both.
 type Process struct {
-	PID     int
-	Started uint64
+	PID     int    `json:"pid"`
+	Started uint64 `json:"started"`
 }
 
 // Group returns the live members of a process group whose leader has exited. If the group has a live leader,

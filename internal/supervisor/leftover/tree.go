@@ -14,7 +14,7 @@ import (
 // are found among the children of the subreaper.
 type Lineage struct {
 	// Group and Name are the values of SUPERVISOR_GROUP_NAME and SUPERVISOR_PROCESS_NAME in the descendants'
-	// environment.
+	// environment. If Name is empty, the environment is ignored.
 	Group, Name string
 	// Leader is the pid of the exited child, and thus the ID of its process group.
 	Leader int
@@ -24,19 +24,27 @@ type Lineage struct {
 	Marker string
 	// Seen lists the child's descendants at the time when it was asked to stop.
 	Seen []Process
+	// Pipes holds the inodes of the child's stdout and stderr, which descendants inherit. Zeros are ignored.
+	Pipes [2]uint64
+	// Scanner may be nil.
+	Scanner *Scanner
 }
 
 // DescendantsOf returns the descendants of a process by following parent pids.
 func DescendantsOf(pid int) []Process {
+	// Most programs have no children, which most kernels can tell without a scan of all processes.
+	if _, err := os.Stat("/proc/thread-self/children"); err == nil && len(Children(pid)) == 0 {
+		return nil
+	}
 	known, children := scanProcesses()
 	return collectTrees(slices.Clone(children[pid]), known, children)
 }
 
 // Descendants returns the child's orphaned descendants and all their descendants, skipping orphans for which
 // unrelated returns true. A process that has left the process group and hides its environment is found only
-// through Seen or Marker.
+// through Seen, Marker or Pipes.
 func (k Lineage) Descendants(unrelated func(pid int) bool) (all []Process) {
-	known, children := scanProcesses()
+	known, children := k.Scanner.scan()
 	var open []int
 	for _, p := range k.Seen {
 		if known[p.PID].StartTicks == p.Started {
@@ -47,7 +55,8 @@ func (k Lineage) Descendants(unrelated func(pid int) bool) (all []Process) {
 		if pid == os.Getpid() || unrelated(pid) {
 			continue
 		}
-		if known[pid].Group == k.Leader || k.Marker != "" && Marker(pid) == k.Marker || k.matchesEnvironment(pid) {
+		if known[pid].Group == k.Leader || k.Marker != "" && Marker(pid) == k.Marker || k.hasPipe(pid) ||
+			k.Name != "" && k.matchesEnvironment(pid) {
 			open = append(open, pid)
 		}
 	}
@@ -85,6 +94,16 @@ func collectTrees(open []int, known map[int]procstat.Stat, children map[int][]in
 		}
 	}
 	return all
+}
+
+// hasPipe reports whether a process has the same pipe as the child for its stdout or its stderr.
+func (k Lineage) hasPipe(pid int) bool {
+	for i, inode := range k.Pipes {
+		if inode != 0 && inodeOf(pid, i+1) == inode {
+			return true
+		}
+	}
+	return false
 }
 
 // matchesEnvironment reports whether a process has the child's group and process name in its environment.

@@ -1,0 +1,49 @@
+package config
+
+import "github.com/supvisors/supvisors/internal/process"
+
+// These are the defaults of stopwaitsecs. Queue workers such as Sidekiq need 25 seconds to put their jobs back.
+const (
+	supervisorStopWaitSecs = 10
+	appStopWaitSecs        = 30
+)
+
+// applyAppDefaults gives the process of an app the defaults that differ from Supervisor's. isSet reports whether the
+// app's file sets an option for the program.
+func applyAppDefaults(spec *process.Spec, isSet func(option string) bool) {
+	mayGiveUp := spec.Schedule != "" || spec.RestartLimit.Count > 0 || spec.Autorestart == process.RestartNever
+	spec.AppDefaults = process.AppDefaults{
+		StopsTree:       !isSet("kill_tree"),
+		HasLongStopWait: !isSet("stopwaitsecs"),
+		RetriesFatal:    !isSet("retry_fatal") && !mayGiveUp,
+	}
+	if spec.AppDefaults.HasLongStopWait {
+		// An update that an upgrade has interrupted may leave a process of a version that asked for more time.
+		spec.StopWaitSecs = max(spec.StopWaitSecs, appStopWaitSecs)
+	}
+}
+
+// removeAppDefaults undoes applyAppDefaults. Hashes omit these defaults, because earlier releases lack them and must
+// compute the same hashes for the same file.
+func removeAppDefaults(spec *process.Spec) {
+	if spec.AppDefaults.HasLongStopWait {
+		spec.StopWaitSecs = supervisorStopWaitSecs
+	}
+	spec.AppDefaults = process.AppDefaults{}
+}
+
+// RestoreAppDefaults applies the defaults of an app to a spec of the group that was decoded from JSON, which omits
+// them. It does nothing if spec is nil or belongs to no app.
+func (g *Group) RestoreAppDefaults(spec *process.Spec) {
+	if spec == nil || !spec.IsInApp() {
+		return
+	}
+	for _, t := range g.Replicated {
+		if t.Program == spec.Program {
+			applyAppDefaults(spec, func(option string) bool {
+				_, isSet := t.Source.Options[option]
+				return isSet
+			})
+		}
+	}
+}
