@@ -38,6 +38,8 @@ type App struct {
 	Version int
 	// Folder holds the files of the version. It may not exist yet.
 	Folder string
+	// Shell makes /bin/sh run the commands of the app, and is the default for its programs.
+	Shell bool
 	// Environment and EnvFiles apply to all programs and commands of the app. The paths are absolute.
 	Environment []process.EnvVar
 	EnvFiles    []process.EnvFile
@@ -60,6 +62,8 @@ func (a *App) options(*section) []option {
 			&a.Environment).withoutDefault().open(),
 		newOption("env_files", "-.env", "files with more environment variables, as in [program:x]",
 			&a.EnvFiles, envFilesParser(false)).withoutDefault().open(),
+		newOption(shellKey, "false", "run all commands of the app through /bin/sh, unless a program sets shell=false",
+			&a.Shell, ini.Bool).open(),
 		newOption("soak", "10",
 			"seconds for which the new version must run without failure on each node; deploy --soak overrides this",
 			&a.Soak, process.ParseSeconds).open(),

@@ -127,6 +127,7 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 		EnvFiles:     app.EnvFiles,
 		Shared:       app.Shared,
 		SharedFolder: filepath.Join(app.Path, AppSharedFolder),
+		Shell:        app.Shell,
 		Programs:     programs,
 		Sum:          hashTexts(app.Path, app.UID, a.rawOption("environment"), a.rawOption("env_files")),
 	}
@@ -215,6 +216,7 @@ func (a *appLoader) readAppNotifications(app App) {
 		n.Name = a.source.Name + ":" + n.Name
 		n.Environment = app.Environment
 		n.EnvFiles = app.EnvFiles
+		n.Shell = app.Shell
 		n.Groups = groups
 		n.App = a.scope.App
 		a.result.Notify = append(a.result.Notify, n)

@@ -15,7 +15,10 @@ import (
 	"github.com/supvisors/supvisors/internal/secret"
 )
 
-const restartOnDeployKey = "restart_on_deploy"
+const (
+	restartOnDeployKey = "restart_on_deploy"
+	shellKey           = "shell"
+)
 
 // AppScope holds what the programs of an app take from the app.
 type AppScope struct {
@@ -30,6 +33,8 @@ type AppScope struct {
 	// Shared is the option shared, and SharedFolder is the folder to which its links lead.
 	Shared       []string `json:"shared,omitempty"`
 	SharedFolder string   `json:"shared_folder,omitempty"`
+	// Shell is the default of the programs' shell option.
+	Shell bool `json:"shell,omitempty"`
 	// Programs lists the app's programs, including those of other nodes.
 	Programs []string `json:"programs"`
 	// Sum is a hash of the options of [app:x] that affect programs. It does not depend on the version.
@@ -166,6 +171,9 @@ func (s *section) hashSection() string {
 	source := s.saveReplicaSource(nil)
 	for _, key := range []string{replicasKey, "max_per_node", ini.NodesKey} {
 		delete(source.Options, key)
+	}
+	if s.scope.Shell && source.Options[shellKey] == "" {
+		source.Options[shellKey] = "true"
 	}
 	return hashTexts(s.scope.Sum, source.Options, source.DefaultEnvironment)
 }

@@ -68,6 +68,9 @@ func (p *programSpec) extensionOptions(s *section) []option {
 			"when the program shuts the daemon down: never, "+
 				"fatal (when it becomes FATAL) or exited (also when it exits and is not restarted)",
 			&p.EndDaemon, process.ParseEndDaemon).openIf(removed()),
+		newOption(shellKey, "false",
+			"run the command, the hooks and the check commands through /bin/sh; in an app, [app:x] sets the default",
+			&p.Shell, ini.Bool).open(),
 		newOption("allow_extra_args", "false",
 			"let users with the role operate start the program with extra arguments; admins can always do so",
 			&p.AllowExtraArgs, ini.Bool).open(),
@@ -214,6 +217,7 @@ func (s section) readExtensions(p *programReader) *process.Spec {
 	s.appendsLocation = false
 	s.ignoresEmpty = true
 	p.section = s
+	p.Shell = s.scope != nil && s.scope.Shell
 	s.readGiven(p.extensions)
 	p.RestartDelayMax = max(p.RestartDelayMax, p.RestartDelay)
 	if p.Schedule == "" {
@@ -374,6 +378,9 @@ func (p *programSpec) watchedFilesParser(parse func(string) ([]string, error)) f
 // returns one path for each directory in PATH.
 func (s *section) executablePaths(spec *process.Spec) (files []string) {
 	words, err := process.SplitCommand(spec.Command)
+	for spec.Shell && len(words) > 0 && (words[0] == "exec" || strings.Contains(words[0], "=")) {
+		words = words[1:]
+	}
 	if err != nil || len(words) == 0 {
 		return nil
 	}

@@ -57,6 +57,8 @@ type Notify struct {
 	// Environment and EnvFiles hold the variables that the app gives to Command.
 	Environment []process.EnvVar
 	EnvFiles    []process.EnvFile
+	// Shell is the shell option of the app.
+	Shell bool
 	// When lists the events that trigger a notification, such as NotifyFatal.
 	When []string
 	// Names holds patterns that select processes. Nil selects all processes.

@@ -140,6 +140,10 @@ func compareSections(admin, proposed *section) (problems []Problem) {
 	if admin.app().text("env_files") != proposed.app().text("env_files") {
 		problems = append(problems, proposed.app().refuse("env_files", reason))
 	}
+	if admin.text(shellKey) == "" && admin.app().text(shellKey) != proposed.app().text(shellKey) {
+		problems = append(problems, proposed.app().refuse(shellKey,
+			"only an admin may change how the commands of ["+admin.name+"] are read, which runs as another user"))
+	}
 	return problems
 }
 

@@ -104,7 +104,7 @@ func (p *programSpec) perProcessOptions(s *section) []option {
 			defaultingTo("the daemon's directory, or in an app the folder of the version").openIf(unprotected()),
 	}, s.logOptions("stdout", &p.Stdout), s.logOptions("stderr", &p.Stderr), []option{
 		newOption("command", "/bin/cat",
-			`the command line, which runs without a shell; a name without "/" is looked up in PATH`,
+			`the command line, which needs shell=true for shell syntax; a name without "/" is looked up in PATH`,
 			&p.Command, parseString).required().open(),
 	})
 }

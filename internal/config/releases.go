@@ -67,7 +67,7 @@ func (r *Release) versionOptions() []option {
 				"a failure is reported but causes no rollback",
 			&r.After, process.ParseCommand).withoutDefault().open(),
 		newOption("prepare_timeout", "600",
-			"the timeout in seconds for each of pre_start, post_start, pre_stop, post_stop and stop_command",
+			"the timeout in seconds for each of prepare, prepare_once and after",
 			&r.PrepareTimeout, timespec.WithUnits(parseCount)).open(),
 		newOption("shared", "log/,.env",
 			"up to 100 files and folders that persist across versions; "+

@@ -1,6 +1,9 @@
 package process
 
-import "slices"
+import (
+	"path/filepath"
+	"slices"
+)
 
 // ReleaseVariable is the environment variable that holds the version of an app or a release.
 const ReleaseVariable = "SUPERVISOR_RELEASE"
@@ -18,6 +21,9 @@ type App struct {
 	// that does not depend on the version.
 	SectionSum string `json:"section_sum,omitempty"`
 }
+
+// Path returns the path of the app, which has Folder as releases/N.
+func (a App) Path() string { return filepath.Dir(filepath.Dir(a.Folder)) }
 
 // IsInApp reports whether the process belongs to an app.
 func (s *Spec) IsInApp() bool { return s.App.Name != "" }

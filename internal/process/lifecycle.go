@@ -65,6 +65,9 @@ type Lifecycle struct {
 	Services  []Service `json:"Services,omitempty"`
 	Addresses []Address `json:"Addresses,omitempty"`
 
+	// Shell makes /bin/sh run the command, the hooks and the check commands.
+	Shell bool `json:"Shell,omitempty"`
+
 	// AllowExtraArgs lets callers with the "operate" role add arguments to the command line.
 	AllowExtraArgs bool `json:"AllowExtraArgs,omitempty"`
 

@@ -3,6 +3,7 @@ package supervisor
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
@@ -10,4 +11,9 @@ import (
 // a process of the Supervisor, so the caller must end it before a shutdown or an upgrade.
 func (s *Supervisor) StartAttached(ctx context.Context, cmd child.AttachedCommand) (*child.Attached, error) {
 	return s.shared.StartAttached(ctx, cmd)
+}
+
+// LendRights gives a one-off command the rights of a program, until the caller calls release.
+func (s *Supervisor) LendRights(cmd child.Once, spec *process.Spec) (_ child.Once, release func()) {
+	return s.shared.LendRights(cmd, *spec)
 }

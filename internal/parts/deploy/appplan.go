@@ -109,6 +109,7 @@ func planAppSection(node string, old, app config.App) api.PlanStep {
 	compare(migrationOption, old.PrepareOnce, app.PrepareOnce)
 	compare("prepare_timeout", old.PrepareTimeout, app.PrepareTimeout)
 	compare("shared", strings.Join(old.Shared, ","), strings.Join(app.Shared, ","))
+	compare("shell", old.Shell, app.Shell)
 	compare("soak", old.Soak.Seconds(), app.Soak.Seconds())
 	compare("user", old.User, app.User)
 	return step

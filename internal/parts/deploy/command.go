@@ -50,6 +50,7 @@ func (r *versionStore) describeCommand(ctx context.Context, c versionCommand, nu
 		o.Grace = migrationGrace
 	}
 	if app := c.app; app != nil {
+		o.Shell = app.Shell
 		stored := r.awaitSettings(ctx)
 		o.Env = stored.SecretEnvironment(app.Name)
 		o.Secrets = stored.SecretValues(app.Name)

@@ -9,16 +9,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/state/disk"
-	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
-
-// checkTimeout is how long the check command of a template may run.
-const checkTimeout = 10 * time.Second
 
 // write renders a template and replaces its target file if the content has changed. If the check command fails,
 // the previous file is restored.
@@ -49,22 +44,7 @@ func (t *Templates) write(ctx context.Context, tmpl *render.Template) (err error
 	if tmpl.Check == "" {
 		return file.replace(text)
 	}
-	return file.replaceAndCheck(text, func() error {
-		app, _ := t.deps.Supervisor.Loaded().App(tmpl.App.Name)
-		command, err := child.Once{
-			Section: "template:" + tmpl.Name,
-			Option:  "check",
-			Line:    tmpl.Check,
-			Limit:   checkTimeout,
-		}.InApp(ctx, tmpl.App, app.Environment, app.EnvFiles)
-		if err == nil {
-			err = t.deps.Children.RunOnce(ctx, command)
-		}
-		if err != nil {
-			return fmt.Errorf("check: %w", err)
-		}
-		return nil
-	})
+	return file.replaceAndCheck(text, func() error { return t.runCheck(ctx, &tmpl.Template) })
 }
 
 // target is the state of a template's output file before the daemon writes it.

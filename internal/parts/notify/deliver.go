@@ -69,6 +69,7 @@ func runCommand(ctx context.Context, children *child.System, n config.Notify, m 
 		Section: "notify:" + n.Name,
 		Option:  "command",
 		Line:    n.Command,
+		Shell:   n.Shell,
 		Env:     []string{"SUPVISORS_NODE=" + m.Node},
 		Stdin:   stdin,
 		Limit:   deliveryTimeout,

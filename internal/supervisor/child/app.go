@@ -57,6 +57,7 @@ func (o Once) InApp(ctx context.Context, app process.App, env []process.EnvVar, 
 	}
 	variables = append(variables, process.ReleaseVariable+"="+strconv.Itoa(app.Version))
 	o.Env = append(variables, o.Env...)
+	o.app = app
 	o.Dir = app.Folder
 	if app.UID >= 0 {
 		o.User = strconv.Itoa(app.UID)

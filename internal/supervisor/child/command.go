@@ -19,19 +19,38 @@ import (
 	"github.com/supvisors/supvisors/internal/config/envfile"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/shell"
 	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// commandLine returns the configured command line of the process, followed by its extra arguments.
-func (a *Actor) commandLine() string { return a.commandLineOf(a.machine.Spec()) }
+// commandLine is a configured command with the extra arguments of one start.
+type commandLine struct{ text, extraArgs string }
 
-func (a *Actor) commandLineOf(spec *process.Spec) string {
-	line := spec.Command
-	if extra := a.machine.Info().ExtraArgs; extra != "" {
-		line += " " + extra
+func (l commandLine) String() string {
+	if l.extraArgs == "" {
+		return l.text
 	}
-	return line
+	return l.text + " " + l.extraArgs
+}
+
+// split returns the argument vector. A shell never interprets the extra arguments.
+func (l commandLine) split(usesShell bool) ([]string, error) {
+	if !usesShell || strings.TrimSpace(l.text) == "" {
+		return process.SplitCommand(l.String())
+	}
+	extra, err := process.SplitCommand(l.extraArgs)
+	if err != nil {
+		return nil, err
+	}
+	return shell.Args(l.text, extra)
+}
+
+// commandLine returns the command line for the next start of the process.
+func (a *Actor) commandLine() commandLine { return a.commandLineOf(a.machine.Spec()) }
+
+func (a *Actor) commandLineOf(spec *process.Spec) commandLine {
+	return commandLine{text: spec.Command, extraArgs: a.machine.Info().ExtraArgs}
 }
 
 // buildAuxiliaryCommand builds a hook or check command. The command gets the environment of the process plus
@@ -39,7 +58,7 @@ func (a *Actor) commandLineOf(spec *process.Spec) string {
 func (a *Actor) buildAuxiliaryCommand(
 	ctx context.Context, spec *process.Spec, run *sandbox.Run, line string, extraEnv ...string,
 ) (Command, error) {
-	cmd, err := a.buildCommand(spec, line)
+	cmd, err := a.buildCommand(spec, commandLine{text: line})
 	if err == nil {
 		ignore := func(string) {} // Only a start logs warnings, because checks would repeat them every few seconds.
 		err = a.cfg.completeCommand(ctx, &cmd, spec, run, ignore, ignore, extraEnv...)
@@ -49,12 +68,12 @@ func (a *Actor) buildAuxiliaryCommand(
 
 // buildCommand parses a command line and looks up its executable, but does not set the environment. The error
 // is a *CommandError. The method may be called from a background goroutine.
-func (a *Actor) buildCommand(spec *process.Spec, line string) (Command, error) {
-	args, err := process.SplitCommand(line)
+func (a *Actor) buildCommand(spec *process.Spec, line commandLine) (Command, error) {
+	args, err := line.split(spec.Shell)
 	if err != nil {
 		return Command{}, &CommandError{
 			Kind: ErrBadCommand,
-			Text: fmt.Sprintf("can't parse command %s: %v", ini.Repr(secret.RedactCommand(line)), err),
+			Text: fmt.Sprintf("can't parse command %s: %v", ini.Repr(secret.RedactCommand(line.String())), err),
 		}
 	}
 	if len(args) == 0 {
@@ -97,12 +116,14 @@ func searchPath(env []string, own []process.EnvVar) []string {
 // ones override earlier ones: the daemon, Supervisor's SUPERVISOR_* variables, env_files, the program's
 // environment option, secret_env, the secrets of its app, Config.Inject, and extraEnv. With Spec.EnvFilesOverride,
 // env_files override the environment option. waitFor is called with the name of each file before it is read. warn
-// receives the warnings about env_files.
+// receives the warnings about env_files and HOME.
 func (s *Shared) completeCommand(
 	ctx context.Context, cmd *Command, spec *process.Spec, run *sandbox.Run, waitFor, warn func(string),
 	extraEnv ...string,
 ) error {
-	files, secrets, err := readEnvFiles(ctx, spec, waitFor, warn)
+	files, secrets, err := readEnvFiles(ctx, spec, waitFor, func(message string) {
+		warn("env_files of '" + spec.Name + "': " + message)
+	})
 	if err != nil {
 		return err
 	}
@@ -131,6 +152,14 @@ func (s *Shared) completeCommand(
 	}
 	cmd.Box = box
 	cmd.Env = buildEnvironment(s.Env, spec, append(files, folders...), append(secrets, extraEnv...))
+	cmd.ownsPipes = spec.IsInApp()
+	_, isReal := s.Spawner.(*System)
+	if isReal && spec.IsInApp() && !slices.ContainsFunc(buildEnvironment(nil, spec, files, secrets), isHomeVariable) {
+		waitFor("HOME")
+		if err := cmd.provideHome(spec.App, spec.Protection.Protect); err != nil {
+			warn("'" + spec.Name + "' " + err.Error())
+		}
+	}
 	return nil
 }
 

@@ -62,7 +62,7 @@ type launch struct {
 	// cmd is nil until the executable has been looked up.
 	cmd     *Command
 	guard   *fence.Guard
-	line    string
+	line    commandLine
 	record  leftover.Child
 	folders *sandbox.Run
 	// extraEnv holds additional environment variables as "NAME=value".
@@ -175,7 +175,7 @@ func (l *launch) run() {
 		}
 		l.cmd = &cmd
 	}
-	warn := func(message string) { a.cfg.Logger.Warn("env_files of '" + l.spec.Name + "': " + message) }
+	warn := func(message string) { a.cfg.Logger.Warn(message) }
 	err := a.cfg.completeCommand(l.ctx, l.cmd, l.spec, l.folders, l.waitFor, warn, l.extraEnv...)
 	if err != nil {
 		l.failure = err.Error()

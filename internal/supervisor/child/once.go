@@ -17,13 +17,16 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
-// Once describes a one-off command that is configured outside any program section. It runs without a shell.
+// Once describes a one-off command that is configured outside any program section.
 type Once struct {
 	Section, Option string
 	// Line is the command line.
 	Line string
+	// Shell makes /bin/sh run Line.
+	Shell bool
 	// Env holds variables that are added to the daemon's environment.
 	Env []string
 	// Dir is the working directory and the base for a relative command path. "" means the daemon's directory.
@@ -40,6 +43,11 @@ type Once struct {
 	Output func(data []byte)
 	// Secrets lists values to mask in the output and in the error. If there are any, Output receives whole lines.
 	Secrets []secret.String
+
+	// InApp sets app, and LendRights sets sandbox and isProtected.
+	app         process.App
+	sandbox     *sandbox.Run
+	isProtected bool
 }
 
 // maxRetainedOutput is how many bytes at the end of the output RunOnce retains for its error message.
@@ -47,7 +55,7 @@ const maxRetainedOutput = 1024
 
 // RunOnce runs a command to its end. An error says how it failed, with the last line of its output.
 func (s *System) RunOnce(ctx context.Context, o Once) error {
-	words, err := process.SplitCommand(o.Line)
+	words, err := commandLine{text: o.Line}.split(o.Shell)
 	if err != nil || len(words) == 0 {
 		return errors.New("it is no command")
 	}
@@ -71,21 +79,8 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 		Stdin:  o.Stdin,
 		Record: CommandRecord(o.Section, o.Option),
 	}
-	if o.User != "" {
-		cmd.UID, err = ini.UID(o.User)
-		if err != nil {
-			return err
-		}
-		// HOME must match the user, because tools such as pip and npm write to the home directory.
-		if u, err := user.LookupId(strconv.Itoa(cmd.UID)); err == nil {
-			o.Env = append([]string{"HOME=" + u.HomeDir, "USER=" + u.Username, "LOGNAME=" + u.Username}, o.Env...)
-		}
-	}
-	for _, variable := range o.Env {
-		name, _, _ := strings.Cut(variable, "=")
-		cmd.Env = append(slices.DeleteFunc(cmd.Env, func(other string) bool {
-			return strings.HasPrefix(other, name+"=")
-		}), variable)
+	if err := o.completeCommand(&cmd); err != nil {
+		return err
 	}
 	output := newOutputMasker(o.Secrets, func(data []byte) {
 		if o.Output != nil {
@@ -104,4 +99,39 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 		return err
 	}
 	return fmt.Errorf("%w: %s", err, bytes.ToValidUTF8(end[bytes.LastIndexByte(end, '\n')+1:], []byte("?")))
+}
+
+// completeCommand sets the user, the sandbox and the variables of cmd.
+func (o Once) completeCommand(cmd *Command) error {
+	box, folders, err := o.sandbox.Prepare()
+	if err != nil {
+		return err
+	}
+	cmd.Box = box.WithReadable(o.app.Folder)
+	cmd.ownsPipes = o.app.Name != ""
+	needsHome := o.app.Name != "" && !slices.ContainsFunc(o.Env, isHomeVariable)
+	o.Env = slices.Concat(folders, o.Env)
+	if o.User != "" {
+		cmd.UID, err = ini.UID(o.User)
+		if err != nil {
+			return err
+		}
+		// HOME must match the user, because tools such as pip and npm write to the home directory.
+		if u, err := user.LookupId(strconv.Itoa(cmd.UID)); err == nil {
+			o.Env = append([]string{"HOME=" + u.HomeDir, "USER=" + u.Username, "LOGNAME=" + u.Username}, o.Env...)
+		}
+	}
+	for _, variable := range o.Env {
+		name, _, _ := strings.Cut(variable, "=")
+		cmd.Env = append(slices.DeleteFunc(cmd.Env, func(other string) bool {
+			return strings.HasPrefix(other, name+"=")
+		}), variable)
+	}
+	if needsHome {
+		// The command may not need a HOME, so it runs despite an error.
+		if err := cmd.provideHome(o.app, o.isProtected); err != nil && o.Output != nil {
+			o.Output([]byte("warning: " + err.Error() + "\n"))
+		}
+	}
+	return nil
 }

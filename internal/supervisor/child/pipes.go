@@ -34,6 +34,9 @@ func newPipes(cmd Command) (p pipes, err error) {
 		if err = unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {
 			break
 		}
+		if cmd.ownsPipes && cmd.UID >= 0 {
+			_ = unix.Fchown(ends[0], cmd.UID, -1) // After a failure, the child can still use its descriptors.
+		}
 		p.child[stream], p.parent[stream] = ends[1], ends[0]
 		if Stream(stream) == Stdin {
 			p.child[stream], p.parent[stream] = ends[0], ends[1]

@@ -66,6 +66,8 @@ type Command struct {
 	Stdin *os.File
 	// Sockets become the descriptors from 3 upwards. Spawn does not close them.
 	Sockets []Listen
+	// ownsPipes gives the pipes to UID, so that the child can open them by names such as /dev/stdout.
+	ownsPipes bool
 	// MergeStderr redirects stderr to stdout.
 	MergeStderr bool
 	// Discard, indexed by Stream, sends an output stream directly to /dev/null.

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"runtime"
 	"slices"
+	"strings"
 
 	ll "github.com/landlock-lsm/go-landlock/landlock/syscall"
 	"golang.org/x/sys/unix"
@@ -34,6 +35,25 @@ func (b *Box) WithReadable(folder string) *Box {
 	wider := *b
 	wider.Files = &Files{Writable: b.Files.Writable, Readable: append(slices.Clone(b.Files.Readable), "-"+folder)}
 	return &wider
+}
+
+// WithWritable returns a Box in which the child can also write a folder.
+func (b *Box) WithWritable(folder string) *Box {
+	if b == nil || b.Files == nil {
+		return b
+	}
+	wider := *b
+	wider.Files = &Files{Writable: append(slices.Clone(b.Files.Writable), "-"+folder), Readable: b.Files.Readable}
+	return &wider
+}
+
+// AllowsLastingWrites reports whether the Box lets the child write a folder that is not in a private /tmp.
+func (b *Box) AllowsLastingWrites(folder string) bool {
+	if b == nil {
+		return true
+	}
+	covers := func(path string) bool { return Contains(strings.TrimPrefix(path, "-"), folder) }
+	return (b.Mounts == nil || !IsInTmp(folder)) && (b.Files == nil || slices.ContainsFunc(b.Files.Writable, covers))
 }
 
 // Enter applies the restrictions permanently and locks the goroutine to its thread. It calls switchUser after
