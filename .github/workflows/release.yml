@@ -24,7 +24,7 @@ jobs:
       - run: make vulncheck
       - name: Check that the tag is the version of the programs
         run: test "$GITHUB_REF_NAME" = "v$(go run ./supvisors version | cut -d ' ' -f 2)"
-      - run: make test
+      - run: make test test-all
       - run: make packages
 
       - name: Publish the image
