@@ -55,32 +55,48 @@ func hasMagic(file *os.File, magics ...string) bool {
 
 // decompress returns a reader for the decompressed content of a file, from its beginning.
 func decompress(ctx context.Context, file *os.File) (io.ReadCloser, error) {
-	var plain io.Reader
-	var err error
 	switch compressionOf(file) {
 	case withGzip:
-		plain, err = gzip.NewReader(newFileReader(ctx, file))
+		padded := newPaddedReader(newFileReader(ctx, file), gzipHeader)
+		decoder, err := gzip.NewReader(padded.input)
+		if err != nil {
+			return nil, damagedError(err)
+		}
+		padded.ReadCloser = decoder
+		return padded, nil
 	case withZstd:
-		decoder, err := zstd.NewReader(newFileReader(ctx, file),
-			zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
+		padded := newPaddedReader(newFileReader(ctx, file), zstdHeader)
+		decoder, err := zstd.NewReader(padded.input, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 		if err != nil {
 			return nil, err
 		}
-		return decoder.IOReadCloser(), nil
-	case withXZ:
-		if err := checkXZ(newFileReader(ctx, file)); err != nil {
-			return nil, err
-		}
-		plain, err = xz.NewReader(newFileReader(ctx, file))
+		padded.ReadCloser = decoder.IOReadCloser()
+		return padded, nil
 	case withBzip2:
-		plain = bzip2.NewReader(newFileReader(ctx, file))
-	default:
-		plain = newFileReader(ctx, file)
+		padded := newPaddedReader(newFileReader(ctx, file), bzip2Header)
+		padded.ReadCloser = io.NopCloser(bzip2.NewReader(padded.input))
+		return padded, nil
+	case withXZ:
+		return decompressXZ(ctx, file)
 	}
+	return io.NopCloser(newFileReader(ctx, file)), nil
+}
+
+func decompressXZ(ctx context.Context, file *os.File) (io.ReadCloser, error) {
+	if err := checkXZ(newFileReader(ctx, file)); err != nil {
+		return nil, err
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return nil, err
+	}
+	// The format allows padding, but only in multiples of xzAlignment.
+	missing := (xzAlignment - info.Size()%xzAlignment) % xzAlignment
+	decoder, err := xz.NewReader(bufio.NewReader(appendZeros(newFileReader(ctx, file), int(missing))))
 	if err != nil {
 		return nil, damagedError(err)
 	}
-	return io.NopCloser(plain), nil
+	return io.NopCloser(decoder), nil
 }
 
 // newFileReader reads a file from its beginning until ctx ends. It does not move the offset of the file.

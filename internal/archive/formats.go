@@ -20,7 +20,7 @@ import (
 )
 
 // maxPadding is how many bytes are read after the end of a tar archive, to reach and verify the checksum of the
-// compression format.
+// compression format. It also limits the zeros after the compressed data.
 const maxPadding = 16 << 20
 
 // blockSize is the size of a tar header, and of each of the two blocks of zeros that end a tar archive.
