@@ -45,6 +45,7 @@ type App struct {
 	EnvFiles    []process.EnvFile
 	Soak        time.Duration
 	Exclude     []string
+	Gitignore   GitignoreMode
 }
 
 func (a *App) options(*section) []option {
@@ -70,6 +71,9 @@ func (a *App) options(*section) []option {
 		newOption("exclude", "*.pyc,tmp/",
 			"up to 1000 patterns, in .gitignore syntax, of files that deploy does not upload",
 			&a.Exclude, parseExclude).withoutDefault().open(),
+		newOption("gitignore", "true",
+			"whether deploy leaves out the files that Git ignores; if not set, deploy uploads and names them",
+			&a.Gitignore, parseGitignoreMode).withoutDefault().open(),
 	}, a.versionOptions())
 }
 

@@ -30,12 +30,15 @@ var appKinds = []string{"program", ProgramDefault, "eventlistener", "template", 
 
 // AppHeader holds the facts of an app file that are the same on every host.
 type AppHeader struct {
-	Name     string
-	Exclude  []string
-	Soak     time.Duration
-	MaxBytes int64
+	Name      string
+	Exclude   []string
+	Gitignore GitignoreMode
+	Soak      time.Duration
+	MaxBytes  int64
 	// TemplateSources lists the templates among the app's files, as sorted, clean, relative paths with slashes.
 	TemplateSources []string
+	// ExcludeWarnings describes the doubtful patterns in Exclude.
+	ExcludeWarnings []Problem
 }
 
 // ReadAppHeader checks the structure of an app file and returns its header. path is used only in errors, which are
@@ -47,6 +50,7 @@ func ReadAppHeader(path string, text []byte) (AppHeader, error) {
 	if l.problems != nil {
 		return AppHeader{}, &Error{Problems: l.problems, Document: l.doc}
 	}
+	header.ExcludeWarnings = FindDoubtfulExcludes(l.doc, header.Name)
 	return header, nil
 }
 
@@ -82,11 +86,12 @@ func (l *loader) parseAppFile(text []byte) AppHeader {
 	var app App
 	s.vars = nil
 	s.read(slices.DeleteFunc(app.options(s), func(o option) bool {
-		return !slices.Contains([]string{"exclude", "soak", "maxbytes"}, o.name)
+		return !slices.Contains([]string{"exclude", "gitignore", "soak", "maxbytes"}, o.name)
 	}))
 	return AppHeader{
 		Name:            sectionName(s.name),
 		Exclude:         app.Exclude,
+		Gitignore:       app.Gitignore,
 		Soak:            app.Soak,
 		MaxBytes:        app.MaxBytes,
 		TemplateSources: l.listTemplateSources(),

@@ -137,6 +137,9 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	wait, _ := in.waitTime() // validateDeploy has checked the value.
 	if isApp {
 		size, err := u.prepareApp(ctx, in.text("file"))
+		for _, warning := range u.warnings {
+			c.notef("warning: %s", warning)
+		}
 		if err != nil {
 			return c.failDeploy(exitGeneric, err)
 		}

@@ -55,6 +55,9 @@ func (u *upload) prepareApp(ctx context.Context, appFile string) (archive.Size, 
 	if err != nil {
 		return size, err
 	}
+	if u.folder == "" {
+		u.warnOfFolderOptions(header)
+	}
 	if size.Bytes > header.MaxBytes {
 		return size, fmt.Errorf("the files of %s have %s, but maxbytes allows %s: leave some out (in a folder, with "+
 			"exclude), or raise maxbytes in [app:%s]",
@@ -74,11 +77,9 @@ func (u *upload) readAppFolder(ctx context.Context, appFile string) (config.AppH
 	if err != nil {
 		return header, archive.Size{}, fmt.Errorf("%s: exclude: %w", appFile, err)
 	}
-	folder, err := archive.ScanFolder(ctx, u.folder, func(name string, isDir bool) bool {
-		return name == file.Name || excluded.Match(name, isDir)
-	})
+	folder, err := u.selectAppFiles(ctx, file, header, excluded)
 	if err != nil {
-		return header, archive.Size{}, fmt.Errorf("%w\nexclude in [app:%s] leaves files out", err, header.Name)
+		return header, archive.Size{}, err
 	}
 	u.setPacker(func(to io.Writer) error { return folder.Pack(to, file) })
 	return header, archive.Size{Files: folder.Files + 1, Bytes: folder.Bytes + int64(len(file.Content))}, nil

@@ -36,6 +36,9 @@ type upload struct {
 	// pack writes the archive. It is nil if file or stream is sent as it is.
 	pack func(io.Writer) error
 
+	// warnings concern the choice of files, which only the client knows.
+	warnings []string
+
 	cleanups []func() error
 }
 

@@ -51,6 +51,7 @@ func (p *checker) checkFolder(dir string, variants []config.Variant) {
 			report(f.Level, f.Problem)
 		}
 		if v.App != nil {
+			report(slog.LevelWarn, config.FindDoubtfulExcludes(v.Document, v.App.Name)...)
 			report(slog.LevelInfo, noteShared(v)...)
 		}
 	}

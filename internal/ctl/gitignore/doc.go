@@ -1,4 +1,5 @@
-// Package gitignore matches paths against patterns with the syntax of .gitignore. The option exclude of an app uses it.
+// Package gitignore selects the files that deploy uploads from the folder of an app. It matches paths against the
+// app's option exclude and against Git's ignore files, without running Git.
 //
-// Start reading at Parse.
+// Start reading at Filter.
 package gitignore

@@ -103,6 +103,7 @@ func planAppSection(node string, old, app config.App) api.PlanStep {
 	}
 	compare(afterOption, old.After, app.After)
 	compare("exclude", strings.Join(old.Exclude, ","), strings.Join(app.Exclude, ","))
+	compare("gitignore", old.Gitignore, app.Gitignore)
 	compare("keep", old.Keep, app.Keep)
 	compare("maxbytes", old.MaxBytes, app.MaxBytes)
 	compare("prepare", old.Prepare, app.Prepare)

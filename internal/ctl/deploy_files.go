@@ -1,0 +1,114 @@
+package ctl
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ctl/gitignore"
+)
+
+func (u *upload) warnf(format string, args ...any) {
+	u.warnings = append(u.warnings, fmt.Sprintf(format, args...))
+}
+
+// selectAppFiles lists the files of the folder that the options exclude and gitignore keep, except the app file. It
+// records warnings even if it fails, because they often explain the failure.
+func (u *upload) selectAppFiles(
+	ctx context.Context, appFile archive.File, header config.AppHeader, exclude gitignore.Patterns,
+) (*archive.Folder, error) {
+	for _, problem := range header.ExcludeWarnings {
+		u.warnf("%s", problem.String())
+	}
+	tree := gitignore.NewTree(u.folder)
+	skipsIgnored := header.Gitignore == config.SkipIgnored
+	filter := gitignore.NewFilter(u.folder, exclude, nil)
+	if skipsIgnored {
+		filter = gitignore.NewFilter(u.folder, exclude, tree)
+	}
+	var files []string
+	folder, err := archive.ScanFolder(ctx, u.folder, func(name string, isDir bool) bool {
+		isExcluded := filter.IsExcluded(name, isDir) || name == appFile.Name
+		if !isExcluded && !isDir {
+			files = append(files, name)
+		}
+		return isExcluded
+	})
+	switch header.Gitignore {
+	case config.WarnOfIgnored:
+		u.warnOfLocalFiles(files, tree, appFile, header.Name)
+	case config.SkipIgnored:
+		u.warnings = append(u.warnings, tree.Warnings...)
+		if tree.Err != nil {
+			return nil, fmt.Errorf("gitignore: %w: correct that file, or use exclude instead", tree.Err)
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w\nexclude in [app:%s] leaves files out", err, header.Name)
+	}
+	for _, negation := range filter.UnusedNegations() {
+		if _, err := os.Lstat(filepath.Join(u.folder, negation[1:])); err == nil {
+			u.warnf("exclude: %s has no effect, because another pattern excludes that path or its folder: "+
+				"put it last, and exclude FOLDER/* instead of FOLDER/", negation)
+		} else if skipsIgnored {
+			u.warnf("exclude: %s brings back no file: build the files first, or write their whole path", negation)
+		}
+	}
+	return folder, nil
+}
+
+// warnOfLocalFiles names the uploaded files that probably belong only on the user's machine.
+func (u *upload) warnOfLocalFiles(files []string, tree *gitignore.Tree, appFile archive.File, app string) {
+	const envFile = ".env"
+	var ignored []string
+	for _, name := range files {
+		if ignoredAs := tree.FindIgnored(name, false); ignoredAs != "" {
+			ignored = append(ignored, ignoredAs)
+		} else if name == envFile && !bytes.Contains(appFile.Content, []byte(envFile)) {
+			u.warnf("%s is uploaded, and may hold passwords: name it in exclude or env_files of [app:%s]", name, app)
+		}
+	}
+	if len(ignored) > 0 {
+		u.warnf("Git ignores these files, but they are uploaded: %s; in [app:%s], gitignore=true leaves them out, "+
+			"and gitignore=false turns this warning off", listIgnoredPaths(slices.Compact(ignored)), app)
+	}
+	if tree.Err != nil {
+		u.warnf("files that Git ignores may be uploaded: %v", tree.Err)
+	}
+}
+
+// listIgnoredPaths sorts and joins paths, up to a limit. Rare kinds of files come first, so that hundreds of compiled
+// files do not hide one key.
+func listIgnoredPaths(paths []string) string {
+	const limit = 30
+	kindOf := func(name string) string { return cmp.Or(path.Ext(name), path.Base(name)) }
+	counts := map[string]int{}
+	for _, name := range paths {
+		counts[kindOf(name)]++
+	}
+	slices.SortStableFunc(paths, func(a, b string) int { return counts[kindOf(a)] - counts[kindOf(b)] })
+	if len(paths) <= limit {
+		return strings.Join(paths, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(paths[:limit], ", "), len(paths)-limit)
+}
+
+// warnOfFolderOptions names the options that an archive makes ineffective.
+func (u *upload) warnOfFolderOptions(header config.AppHeader) {
+	const format = "%s has no effect on an archive, which is uploaded whole: " +
+		"leave the files out when you pack it, or deploy the folder"
+	if len(header.Exclude) > 0 {
+		u.warnf(format, "exclude")
+	}
+	if header.Gitignore == config.SkipIgnored {
+		u.warnf(format, "gitignore=true")
+	}
+}
