@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -122,6 +123,7 @@ func RolloutOf(r rollout.Rollout) Rollout {
 	if result.Text == "" {
 		result.Text = result.Lines[len(result.Lines)-1]
 	}
+	result.Text = crash.RemoveQuotes(result.Text)
 	return result
 }
 

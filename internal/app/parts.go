@@ -232,6 +232,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Hooks:      w.hooks,
 		State:      store.folder,
 		History:    store.history.Log(),
+		Crashes:    store.history.Crashes(),
 		Actions:    store.history.Actions(),
 		Gate:       store.access.Gate(),
 		Cluster:    node.cluster,

@@ -105,6 +105,15 @@ func (s *Supervisor) NameOf(pid int) string {
 	return ""
 }
 
+// FailedCommand returns the latest check or pre_start command of a process if it has failed, or else nil.
+func (s *Supervisor) FailedCommand(ns process.Namespec) *child.FailedCommand {
+	m, err := s.current.Load().find(ns)
+	if err != nil {
+		return nil
+	}
+	return m.FailedCommand()
+}
+
 // LastLines returns the last output lines of a process's latest run, even if the process has no log file.
 func (s *Supervisor) LastLines(ctx context.Context, ns process.Namespec) ([]string, error) {
 	m, err := s.current.Load().find(ns)

@@ -114,6 +114,11 @@ func NewReport(c child.Crash) Report {
 	return r
 }
 
+// NewRolloutReport returns the report for a process that has failed a roll-out without a crash.
+func NewRolloutReport(i *process.Info, reason string, output []string) Report {
+	return Report{Name: i.Namespec().String(), PID: i.PID, Output: output, Text: "a roll-out has failed: " + reason}
+}
+
 // formatUptime formats a duration, rounded more coarsely the longer it is.
 func formatUptime(d time.Duration) string {
 	switch {

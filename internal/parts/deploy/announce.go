@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/crash"
 )
 
 // announceResults starts a goroutine that records the end of each roll-out in the history, which triggers
@@ -48,9 +49,9 @@ func hasJustEnded(before, now rollout.Rollout, self string) bool {
 func resultRecord(r rollout.Rollout) history.Record {
 	lines := r.ProgressLines()
 	record := history.Record{Kind: history.Config, Event: history.EventRolloutEnded, Alarm: config.NotifyRolloutFailed}
-	text := lines[len(lines)-1]
+	text := crash.RemoveQuotes(lines[len(lines)-1])
 	if r.Reason != "" {
-		text += "; " + r.Cause()
+		text += "; " + crash.RemoveQuotes(r.Cause())
 	}
 	if r.State() == rollout.Done.State() {
 		record.Alarm = config.NotifyRolloutDone

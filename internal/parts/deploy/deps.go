@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -22,6 +23,7 @@ type Deps struct {
 	*base.Hooks
 	State      *state.Folder
 	History    *history.Log
+	Crashes    *crash.Store
 	Actions    *actionlog.Recorder
 	Gate       *auth.Gate
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.

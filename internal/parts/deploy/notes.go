@@ -70,6 +70,9 @@ func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result 
 			if exit := doctor.DescribeExit(&failure.Info); failure.Reason == "" && exit != "" {
 				reason += ": " + exit
 			}
+			if len(lines) == 0 { // One quotation for each node keeps the report small.
+				reason += d.quoteFailure(failure)
+			}
 			lines = append(lines, d.deps.NodeName+": "+reason)
 		}
 	}

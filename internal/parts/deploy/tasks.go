@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/crash"
 )
 
 // runTask carries out a task of the roll-out core on behalf of the user who requested the roll-out.
@@ -96,7 +97,7 @@ func (d *driver) recordResult(ctx context.Context, text, failure string, err err
 		return
 	}
 	if err != nil {
-		text = base.OneLine(failure + ": " + err.Error())
+		text = base.OneLine(failure + ": " + crash.RemoveQuotes(err.Error()))
 		d.deps.Log.Error(text)
 	} else {
 		d.deps.Log.Info(text)

@@ -304,12 +304,16 @@ func (d *driver) awaitUnlocked(ctx context.Context, group string) {
 	d.waitWhile(ctx, func(*cluster.View) bool { return d.holdsUpdateLock(group) })
 }
 
-// explainFailure replaces the error for a process that failed a trial with the diagnosis of the ops.why method.
-// It returns other errors unchanged.
+// explainFailure replaces the error for a process that failed a trial with the diagnosis of the ops.why method
+// and the last lines of output. It returns other errors unchanged.
 func (d *driver) explainFailure(err error) error {
 	bad, ok := errors.AsType[*supervisor.UnhealthyError](err)
-	if !ok || bad.Reason != "" {
+	if !ok {
 		return err
+	}
+	quoted := d.quoteFailure(bad)
+	if bad.Reason != "" {
+		return errors.New(err.Error() + quoted)
 	}
 	value, err := d.deps.table.Call(d.ctx, "ops.why", []any{bad.Info.Namespec().String(), true})
 	reason, _ := value.(api.Why)
@@ -319,5 +323,5 @@ func (d *driver) explainFailure(err error) error {
 	if err != nil || reason.State != bad.Info.State.String() && !strings.Contains(text, exit) {
 		text = strings.TrimSuffix(bad.Error()+": "+exit, ": ") + "\n" + text
 	}
-	return errors.New(strings.TrimSpace(text))
+	return errors.New(strings.TrimSpace(text) + quoted)
 }

@@ -85,6 +85,8 @@ type Actor struct {
 	lastKeepalive time.Time
 	// killErr is the error of the last signal, kept for the caller that requested the signal.
 	killErr error
+	// failedCommand is the result of FailedCommand. The goroutines of check commands write it too.
+	failedCommand atomic.Pointer[FailedCommand]
 	// tail holds the last output lines of the latest child, for crash reports.
 	tail tail
 	// spec and nextSpec are the results of Spec and NextSpec.

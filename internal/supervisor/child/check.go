@@ -111,7 +111,7 @@ func (a *Actor) reportAlive(sign process.Sign) {
 }
 
 // newCheckRunner returns a function that runs the command of a check. The command runs like the program, except
-// that its output is discarded. option names the command in the crash recovery record.
+// that its output is not logged. option names the command in the crash recovery record.
 func (a *Actor) newCheckRunner(line, option string) probe.Runner {
 	guard, extraEnv := a.leaseGuard()
 	c := &checkCommand{
@@ -119,6 +119,7 @@ func (a *Actor) newCheckRunner(line, option string) probe.Runner {
 		spec:     a.machine.Spec(),
 		folders:  a.run,
 		line:     line,
+		option:   option,
 		guard:    guard,
 		extraEnv: append(extraEnv, a.pidVariable()...),
 		record:   a.recoveryRecord(option),
@@ -132,6 +133,7 @@ type checkCommand struct {
 	spec    *process.Spec
 	folders *sandbox.Run
 	line    string
+	option  string
 	guard   *fence.Guard // guard is nil if the process holds no lease.
 	// extraEnv holds additional environment variables as "NAME=value".
 	extraEnv []string
@@ -171,6 +173,9 @@ func (c *checkCommand) run(ctx context.Context, ended func(syscall.WaitStatus)) 
 	cmd.Guard = c.guard
 	cmd.Record = &record
 	cmd.Stdin = devNull()
+	if c.spec.IsInApp() {
+		return c.spawnWithOutput(ctx, cmd, ended)
+	}
 	cmd.Discard = [3]bool{true, true, true}
 	cmd.MergeStderr = false
 	child, err := c.actor.cfg.Spawner.Spawn(ctx, cmd, exitSink(ended))

@@ -25,6 +25,8 @@ type hook struct {
 	start       *hookStart
 	// ownLogs are logs that were opened for this command alone and are closed with it.
 	ownLogs logs
+	// lastOutput holds the last lines of a pre_start command.
+	lastOutput tail
 }
 
 // hookStart is a hook command that is being started. The start runs in the background, because its files may be
@@ -102,6 +104,14 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 		cmd.Record = &record
 		cmd.Guard = guard
 		s := newHookSession(a, spec, to, cmd.Discard)
+		if run.Hook == process.PreStart {
+			h.lastOutput.Secrets = secretsIn(&cmd, spec)
+			for _, out := range s.outputs {
+				if out != nil {
+					out.hookTail = &h.lastOutput
+				}
+			}
+		}
 		s.child, start.err = a.cfg.Spawner.Spawn(ctx, cmd, s)
 		if start.err == nil {
 			s.pid = s.child.PID()
@@ -236,6 +246,9 @@ func (a *Actor) handleHookExit(h *hook) {
 		reason = fmt.Sprintf("no end within %v seconds", a.machine.Spec().HookTimeout.Seconds())
 	} else if reason == "" && h.status != 0 {
 		reason = how
+	}
+	if h.kind == process.PreStart {
+		a.recordCommandResult(h.kind.String(), h.status, &h.lastOutput)
 	}
 	_ = a.step(process.HookEnded{Hook: h.kind, Err: reason})
 	a.closeIdleLogs()

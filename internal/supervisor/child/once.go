@@ -69,6 +69,7 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	ctx, cancel := context.WithTimeout(ctx, o.Limit)
 	defer cancel()
 	var end []byte
+	var lastOutput tail
 	cmd := Command{
 		Path:   path,
 		Args:   words,
@@ -86,6 +87,7 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 		if o.Output != nil {
 			o.Output(data)
 		}
+		lastOutput.consume(Stdout, data)
 		end = append(end, data...)
 		end = slices.Delete(end, 0, max(0, len(end)-maxRetainedOutput))
 	})
@@ -98,7 +100,8 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	if err == nil || len(end) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w: %s", err, bytes.ToValidUTF8(end[bytes.LastIndexByte(end, '\n')+1:], []byte("?")))
+	err = fmt.Errorf("%w: %s", err, bytes.ToValidUTF8(end[bytes.LastIndexByte(end, '\n')+1:], []byte("?")))
+	return &OutputError{error: err, Output: lastOutput.lines()}
 }
 
 // completeCommand sets the user, the sandbox and the variables of cmd.

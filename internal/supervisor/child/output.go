@@ -28,6 +28,8 @@ type output struct {
 	text []byte
 	// isHook is true for the output of a hook command, which is only logged.
 	isHook bool
+	// hookTail receives the output of a pre_start command. It is nil for other output.
+	hookTail *tail
 
 	// readsUntilWiden counts down the large reads until the pipe is enlarged. If it is 0, the pipe keeps its
 	// size.
@@ -64,6 +66,8 @@ func (o *output) consume(data []byte) {
 	}
 	if !o.isHook {
 		o.actor.tail.consume(o.stream, data)
+	} else if o.hookTail != nil {
+		o.hookTail.consume(o.stream, data)
 	}
 	if o.capture != nil {
 		o.capture.consume(data)

@@ -25,10 +25,24 @@ func (e *StatusError) Error() string {
 	return text
 }
 
-// commandSink is the Sink of a command that runToEnd waits for.
+// commandSink is the Sink of a command whose output is read outside an actor.
 type commandSink struct {
 	ready  chan struct{} // ready receives a token when output can be read.
 	exited chan syscall.WaitStatus
+}
+
+func newCommandSink() *commandSink {
+	return &commandSink{ready: make(chan struct{}, 1), exited: make(chan syscall.WaitStatus, 1)}
+}
+
+// read hands the available output of a command to write.
+func (c *commandSink) read(p Child, write func([]byte)) {
+	more, err := p.Read(Stdout, 1<<20, write)
+	if err != nil {
+		p.Close(Stdout)
+	} else if more {
+		c.Ready(Stdout)
+	}
 }
 
 // Ready implements Sink.
@@ -55,7 +69,7 @@ func Output(ctx context.Context, spawner Spawner, cmd Command) ([]byte, error) {
 // runToEnd runs a command, and hands its output to write until it has ended. When ctx ends, the command is killed.
 // With a grace period, it first gets SIGTERM and that much time.
 func runToEnd(ctx context.Context, spawner Spawner, cmd Command, grace time.Duration, write func([]byte)) error {
-	c := &commandSink{ready: make(chan struct{}, 1), exited: make(chan syscall.WaitStatus, 1)}
+	c := newCommandSink()
 	cmd.MergeStderr = true
 	p, err := spawner.Spawn(ctx, cmd, c)
 	if err != nil {
@@ -63,21 +77,13 @@ func runToEnd(ctx context.Context, spawner Spawner, cmd Command, grace time.Dura
 	}
 	p.Close(Stdin)
 	defer p.Close(Stdout)
-	read := func() {
-		more, err := p.Read(Stdout, 1<<20, write)
-		if err != nil {
-			p.Close(Stdout)
-		} else if more {
-			c.Ready(Stdout)
-		}
-	}
 	var kill <-chan time.Time
 	for cancelled := ctx.Done(); ; {
 		select {
 		case <-c.ready:
-			read()
+			c.read(p, write)
 		case status := <-c.exited:
-			read()
+			c.read(p, write)
 			switch {
 			case kill != nil:
 				return ctx.Err()

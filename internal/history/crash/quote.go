@@ -1,0 +1,63 @@
+package crash
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// These constants limit a quotation, which all nodes store and send as a part of a roll-out.
+const (
+	maxQuotedLines = 30
+	maxQuotedBytes = 8 << 10
+)
+
+// quoteMargin begins each quoted line, so that output cannot pass for a message of the daemon.
+const quoteMargin = "| "
+
+// Quote returns a heading and the last lines of some output, to be appended to a message. It returns "" if the output
+// is blank. The caller must have masked the secrets.
+func Quote(source string, output []string) string {
+	if LastLine(output) == "" {
+		return ""
+	}
+	output = output[max(0, len(output)-maxQuotedLines):]
+	color := regexp.MustCompile("\x1b\\[[0-9;]*m")
+	// Long lines are shortened instead of dropping early lines, because the cause often comes first.
+	for width := maxQuotedBytes; ; width /= 2 {
+		var b strings.Builder
+		for _, line := range output {
+			line = strings.Map(replaceUnprintable, color.ReplaceAllString(line, ""))
+			if len(line) > width {
+				line = strings.ToValidUTF8(line[:width], "") + "…"
+			}
+			b.WriteString("\n" + quoteMargin + line)
+		}
+		if b.Len() <= maxQuotedBytes {
+			return fmt.Sprintf("\nthe last lines of %s:%s", source, b.String())
+		}
+	}
+}
+
+func replaceUnprintable(r rune) rune {
+	if r == '\t' || unicode.IsGraphic(r) {
+		return r
+	}
+	return ' '
+}
+
+// RemoveQuotes returns a message without the results of Quote, for tables, logs and notifications.
+func RemoveQuotes(message string) string {
+	var kept []string
+	lines := strings.Split(message, "\n")
+	isQuoted := func(line string) bool { return strings.HasPrefix(line, quoteMargin) }
+	for i, line := range lines {
+		// The line before a quoted line is the heading.
+		if !slices.ContainsFunc(lines[i:min(i+2, len(lines))], isQuoted) {
+			kept = append(kept, line)
+		}
+	}
+	return strings.Join(kept, "\n")
+}
