@@ -145,7 +145,9 @@ func newApp(name string, programs []*cluster.ProgramView, client caller.Caller) 
 			shouldRun = shouldRun || !r.IsStopped
 		}
 		app.Programs = append(app.Programs, program)
-		app.Version = max(app.Version, p.Definition.Version)
+		if !p.Definition.IsRetired {
+			app.Version = max(app.Version, p.Definition.Version)
+		}
 		isDeploying = isDeploying || p.IsRollingOut
 		isDegraded = isDegraded || p.IsDegraded()
 	}

@@ -89,7 +89,7 @@ func (o *operations) findReplicas(name process.Namespec) (*cluster.ProgramView, 
 func replicasNamed(view *cluster.View, name process.Namespec) iter.Seq2[*cluster.ProgramView, cluster.ReplicaView] {
 	return func(yield func(*cluster.ProgramView, cluster.ReplicaView) bool) {
 		for _, p := range view.ProgramsOf(name.Group) {
-			for _, r := range slices.Concat(p.Replicas, p.OnDrainedNodes) {
+			for _, r := range slices.Concat(p.Replicas, p.Lingering) {
 				if (name.WholeGroup() || name == p.Name || name == r.Name) && !yield(p, r) {
 					return
 				}
@@ -141,10 +141,11 @@ func isSingleJob(p *cluster.ProgramView) bool { return p.Options.IsJob && !p.Opt
 // listedReplicas returns the replicas of a program as users see them. A job with one replica has a process on each
 // eligible node. It is listed once, on the node of its current or last run.
 func listedReplicas(p *cluster.ProgramView) []cluster.ReplicaView {
-	if !isSingleJob(p) || len(p.Replicas) < 2 {
-		return append(slices.Clip(p.Replicas), p.OnDrainedNodes...)
+	all := append(slices.Clip(p.Replicas), p.Lingering...)
+	if !isSingleJob(p) || len(all) < 2 {
+		return all
 	}
-	return []cluster.ReplicaView{slices.MaxFunc(p.Replicas, compareRuns)}
+	return []cluster.ReplicaView{slices.MaxFunc(all, compareRuns)}
 }
 
 // compareRuns orders the processes of a job, so that the one with the current or latest run is the greatest.

@@ -18,8 +18,8 @@ func findReplicatedJob(view *cluster.View, name process.Namespec) *cluster.Progr
 	return nil
 }
 
-// runReplicatedJob resumes the schedule of a job in a cluster, and runs the job once: on this node if it has the job,
-// and otherwise on another node.
+// runReplicatedJob resumes the schedule of a job in a cluster, and runs the job once: on this node if it has the job's
+// current version, and otherwise on another node.
 func runReplicatedJob(ctx context.Context, deps *Deps, job *cluster.ProgramView, wait bool) error {
 	name := process.Namespec{Group: job.Name.Group, Process: job.Options.ReplicaName(job.Name.Process, 0)}
 	self := deps.Cluster.View().Self.Identifier
@@ -28,14 +28,16 @@ func runReplicatedJob(ctx context.Context, deps *Deps, job *cluster.ProgramView,
 	})
 	isRunning := func(r cluster.ReplicaView) bool { return r.Info.State.IsRunning() }
 	// A second run would wait for the lease, and begin when the first one has ended.
-	if isSingleJob(job) && slices.ContainsFunc(peers, isRunning) {
+	if isSingleJob(job) && (slices.ContainsFunc(peers, isRunning) || len(job.Lingering) > 0) {
 		return process.ErrAlreadyStarted
 	}
-	if _, err := deps.Supervisor.Process(name); err == nil || len(peers) == 0 {
+	isOutdated := func(o cluster.Offer) bool { return o.Identifier == self && o.IsOutdated }
+	_, err := deps.Supervisor.Process(name)
+	if err == nil && !slices.ContainsFunc(job.Offers, isOutdated) || len(peers) == 0 {
 		return deps.Supervisor.StartProcess(ctx, name, wait)
 	}
 	// Unlike startProcess, start_args never passes the request on, so two nodes cannot send it back and forth.
-	_, err := deps.Cluster.Call(ctx, peers[0].Identifier, "supvisors.start_args", name.String(), "", wait)
+	_, err = deps.Cluster.Call(ctx, peers[0].Identifier, "supvisors.start_args", name.String(), "", wait)
 	return err
 }
 

@@ -42,8 +42,8 @@ type selection struct {
 	names map[string]bool
 	// node is the identifier of the only selected node of a program with replicas=all, or "".
 	node string
-	// onDrainedNodes holds the selected copies of ProgramView.OnDrainedNodes when the request arrived.
-	onDrainedNodes []ReplicaView
+	// lingering holds the selected copies of ProgramView.Lingering when the request arrived.
+	lingering []ReplicaView
 }
 
 func (s selection) has(r ReplicaView) bool {
@@ -71,14 +71,14 @@ func (c *Core) selectReplicas(r ControlReplicas) ([]selection, error) {
 		switch {
 		case p.view.Options.IsOnAllNodes && r.IsLocal:
 			s.node = c.cfg.Self
-		case p.layout.isOnEachNode() || isWhole[p] && !r.IsLocal:
+		case p.layout.isOnEachNode() || p.view.Definition.IsRetired || isWhole[p] && !r.IsLocal:
 		default:
 			s.names = map[string]bool{}
 			for _, v := range p.view.Replicas {
 				s.names[v.Name.Process] = (isWhole[p] || isNamed[v.Name]) && (!r.IsLocal || v.Identifier == c.cfg.Self)
 			}
 		}
-		s.onDrainedNodes = matching(p.view.OnDrainedNodes, s.has)
+		s.lingering = matching(p.view.Lingering, s.has)
 		return s
 	}), nil
 }
@@ -87,7 +87,8 @@ func (c *Core) selectReplicas(r ControlReplicas) ([]selection, error) {
 func (c *Core) programsNamed(name process.Namespec) []*program {
 	isNamed := func(r ReplicaView) bool { return r.Name == name }
 	return matching(c.replicas.ofApplication(name.Group), func(p *program) bool {
-		return p.view != nil && (name.WholeGroup() || p.name == name || slices.ContainsFunc(p.view.Replicas, isNamed))
+		return p.view != nil && (name.WholeGroup() || p.name == name ||
+			slices.ContainsFunc(p.view.Replicas, isNamed) || slices.ContainsFunc(p.view.Lingering, isNamed))
 	})
 }
 
@@ -139,7 +140,7 @@ func (c *Core) requestControl(r ControlReplicas, by caller.Caller) (*replicaRequ
 				newStops[c.selectionKey(s, v.Index)] = l.program
 			}
 		}
-		for _, v := range s.onDrainedNodes { // Such a copy becomes a replica again if its node is undrained meanwhile.
+		for _, v := range s.lingering { // Such a copy becomes a replica again if its node is undrained meanwhile.
 			v.Progress = ReplicaReady
 			ctl.before[l.controlledID(v)] = v
 		}
@@ -186,9 +187,15 @@ func (c *Core) advanceControl(ctl *control) requestState {
 			if ctl.Verb != VerbStop {
 				state.err = fault(AbnormalTermination, "%s was removed", s.program)
 			}
+			for _, v := range s.lingering { // A retired job takes its program along when it stops.
+				outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: s.program})
+			}
 			continue
 		}
 		for _, v := range matching(l.view.Replicas, s.has) {
+			if !v.Info.IsRunOfApp() && l.isJobLeftToOthers(c.byID[v.Identifier]) {
+				continue
+			}
 			before, wasKnown := ctl.before[l.controlledID(v)]
 			if !wasKnown {
 				before.Progress = ReplicaChanging
@@ -206,9 +213,9 @@ func (c *Core) advanceControl(ctl *control) requestState {
 			}
 			outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: s.program, Err: ctl.judge(before, v)})
 		}
-		for _, v := range s.onDrainedNodes {
+		for _, v := range s.lingering {
 			if !slices.ContainsFunc(l.view.Replicas, func(r ReplicaView) bool { return r.Identifier == v.Identifier }) {
-				outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: s.program, Err: ctl.judgeDrained(v)})
+				outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: s.program, Err: ctl.judgeLingering(v)})
 			}
 		}
 		for _, v := range matching(l.view.Surplus, s.has) {
@@ -263,13 +270,16 @@ func (ctl *control) judge(before, now ReplicaView) error {
 	return nil
 }
 
-// judgeDrained is like judge for a copy on a drained node. Its stop is awaited like that of any surplus copy. A restart
+// judgeLingering is like judge for a lingering copy. Its stop is awaited like that of any surplus copy. A restart
 // leaves it running, because the Master would not start it again.
-func (ctl *control) judgeDrained(r ReplicaView) error {
+func (ctl *control) judgeLingering(r ReplicaView) error {
 	switch ctl.Verb {
 	case VerbStart:
 		return fault(AlreadyStarted, "%s", r.Name)
 	case VerbRestart:
+		if r.Info.Job {
+			return fault(StillRunning, "%s: it was not restarted, because %s", r.Name, r.Reason)
+		}
 		return fault(StillRunning, "%s: it was not restarted, because %s is drained; undrain it first", r.Name, r.Nick)
 	}
 	return nil

@@ -183,7 +183,8 @@ func (l *layout) isBehind(n *node) bool { return !l.behindSince[n].IsZero() }
 func (c *Core) chooseOptions(l *layout) {
 	l.source = slices.MinFunc(l.nodes, func(a, b *node) int {
 		x, y := l.offers[a], l.offers[b]
-		return cmp.Or(trueFirst(!x.IsOutdated, !y.IsOutdated), cmp.Compare(y.ReadAt, x.ReadAt), byIdentifier(a, b))
+		return cmp.Or(trueFirst(!x.IsRetired, !y.IsRetired), trueFirst(!x.IsOutdated, !y.IsOutdated),
+			cmp.Compare(y.ReadAt, x.ReadAt), byIdentifier(a, b))
 	})
 	l.definition = l.offers[l.source]
 	l.options = l.definition.ReplicaOptions

@@ -168,9 +168,9 @@ func (c *Core) stopLocalCopies(l *layout) {
 }
 
 // stopIfRequested passes a user's stop on to the process manager. That includes the stop of a replica that has
-// failed, because the next update or deploy would otherwise start it.
+// failed, because the next update or deploy would otherwise start it, and the stop of a paused job.
 func (c *Core) stopIfRequested(l *layout, h *replicaCopy) {
-	if h.node != c.self || h.isLeaving || h.info == nil {
+	if h.node != c.self || h.info == nil || h.isLeaving && !h.info.IsRunOfApp() {
 		return
 	}
 	request := c.lastLocalRequest(h.info)
@@ -180,7 +180,7 @@ func (c *Core) stopIfRequested(l *layout, h *replicaCopy) {
 	case request.Value != settings.Stopped:
 	case h.info.isActive():
 		c.orderReplica(l, h, order, 0)
-	case hasEnded && l.stopsOfEnded[h.name] != request.Clock:
+	case (hasEnded || l.isJobPaused(h.node)) && l.stopsOfEnded[h.name] != request.Clock:
 		isSent := c.orderReplica(l, h, order, 0)
 		if isSent {
 			l.stopsOfEnded[h.name] = request.Clock

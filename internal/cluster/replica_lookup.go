@@ -49,6 +49,9 @@ func (v *View) FindReplicas(name process.Namespec) (*ProgramView, []ReplicaView)
 		if found := matching(p.Replicas, func(r ReplicaView) bool { return r.Name == name }); found != nil {
 			return p, found
 		}
+		if found := matching(p.Lingering, func(r ReplicaView) bool { return r.Name == name }); found != nil {
+			return p, found
+		}
 	}
 	return nil, nil
 }

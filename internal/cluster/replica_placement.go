@@ -12,7 +12,7 @@ import (
 func (l *layout) rejectOffer(n *node) string {
 	offer := l.offers[n]
 	switch {
-	case offer == nil:
+	case offer == nil || offer.IsRetired:
 		return "it does not have the program"
 	case l.hasMissedVersion(n):
 		return "it has missed the new version"

@@ -154,7 +154,7 @@ func (p *changePlanner) collectNodes(d *changeDraft) (definition *process.Replic
 	}
 	for _, offer := range d.current.Offers {
 		i := p.view.Instance(offer.Identifier)
-		if i != nil && !offer.IsOutdated && !slices.Contains(d.Excluded, i.Nick) {
+		if i != nil && !offer.IsOutdated && !offer.IsRetired && !slices.Contains(d.Excluded, i.Nick) {
 			d.offered = appendNew(d.offered, offer.Identifier)
 		}
 	}

@@ -63,6 +63,7 @@ func (c *Core) removeSurplus(l *layout) {
 		case l.definition.IsOutdated && l.plan == nil || h.node.shutdown != nil:
 			// The real count is not known yet, or the node stops the copy by itself.
 		case l.plan != nil && l.plan.KeepsSurplus && !isDrained:
+		case h.info.IsRunOfApp(): // The node itself ends the run in an undeploy.
 		case isDrained && !h.isLeaving && c.mustOutlastDrain(l, h):
 			l.awaitsOtherPrograms = true
 		case isDrained:
@@ -106,6 +107,7 @@ func (c *Core) tendReplica(l *layout, r *replica) {
 		delete(l.moving, r.index)
 	}
 	switch {
+	case h.info.IsRunOfApp():
 	case h.isLeaving:
 		c.removeCopy(l, h, Cause{Kind: ByScale}) // The first order may have failed.
 	case h.info == nil || h.isReplacing || r.isStopped:
@@ -120,6 +122,7 @@ func (c *Core) tendReplica(l *layout, r *replica) {
 	case c.mustLeave(l, r):
 		c.removeCopy(l, h, Cause{Kind: ByScale})
 		l.leaving[h.node]++
+	case l.awaitsEarlierRun(r):
 	case !l.isBehind(h.node) && !c.hasUnknownNodes():
 		c.startCopy(l, r)
 	}

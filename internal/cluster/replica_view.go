@@ -29,9 +29,9 @@ type ProgramView struct {
 	Replicas []ReplicaView
 	// Surplus lists the copies that exist but should not, such as those that are stopping after a scale.
 	Surplus []ReplicaView
-	// OnDrainedNodes lists the copies in Surplus of a service with replicas=all that are still up on a drained node.
-	// They stay until the node's other programs have left, so users must be able to find them.
-	OnDrainedNodes []ReplicaView
+	// Lingering lists the copies in Surplus that stay for a while, so that users must be able to find them: the last
+	// run of an app's job, and a service with replicas=all that waits for the other programs to leave a drained node.
+	Lingering []ReplicaView
 	// Desired counts the replicas that should run, and Running counts those of them that are RUNNING. Both are 0
 	// for a job.
 	Desired, Running int
@@ -142,7 +142,11 @@ func (p *ProgramView) addSurplus(h *replicaCopy) {
 	}
 	if p.Options.IsOnAllNodes && !p.Options.IsJob && h.node.availability == Draining && !h.info.isDown() {
 		r.Reason = "it stops when the other programs have left the drained node " + r.Nick
-		p.OnDrainedNodes = append(p.OnDrainedNodes, r)
+		p.Lingering = append(p.Lingering, r)
+	}
+	if h.info.IsRunOfApp() {
+		r.Reason = "it is removed from " + r.Nick + " when its run has ended"
+		p.Lingering = append(p.Lingering, r)
 	}
 	p.Surplus = append(p.Surplus, r)
 }
@@ -165,7 +169,7 @@ func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 			ready++
 		}
 	}
-	isDegraded := desired > 0 && ready == 0
+	isDegraded := desired > 0 && ready == 0 && len(p.Lingering) == 0
 	if !p.Options.IsJob {
 		p.Desired = desired
 		p.Running = ready
@@ -227,6 +231,10 @@ func (c *Core) assessReplica(l *layout, r *replica) (ReplicaProgress, string) {
 		return ReplicaChanging, reason
 	case !h.awaitsStart():
 		return ReplicaChanging, "it is " + h.info.State.String() + " on " + nick
+	case l.awaitsEarlierRun(r):
+		return ReplicaChanging, "its schedule begins when the run of an earlier version has ended"
+	case l.isJobPaused(h.node) && c.isCatchUpOverdue(l, h.node):
+		return ReplicaStuck, "it does not run on " + nick + ", which has not caught up with the cluster"
 	case l.refusals[h.node].action == StartReplica:
 		return ReplicaChanging, nick + " has not started it: " + l.refusals[h.node].reason
 	}

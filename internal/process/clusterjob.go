@@ -52,7 +52,7 @@ func (s *step) runClusterJob(due time.Time) {
 		return
 	}
 	isChosen := s.ownership.RunsOn == "" && !s.ownership.Unplaced
-	if s.spec.CatchUp && (!isChosen || s.m.PID == 0) {
+	if s.NextRunSpec().CatchUp && (!isChosen || s.m.PID == 0) {
 		s.m.PendingRun = latest
 	}
 	switch {

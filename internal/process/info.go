@@ -12,6 +12,8 @@ type Info struct {
 	Group, Name string
 	Program     string
 	Index       int
+	// Version is the version of the app whose configuration is in force, or 0 outside an app.
+	Version int
 
 	State State
 	// PID is 0 if there is no child process.
@@ -60,6 +62,8 @@ type Info struct {
 
 	// NextRun is the time of the next scheduled run. It is zero if no schedule is active.
 	NextRun time.Time
+	// PausedRun replaces NextRun while Ownership.Paused is set, so that the cluster chooses another node.
+	PausedRun time.Time
 	// RunsOn names the node that executes the scheduled runs. It is empty for the local node.
 	RunsOn string
 	// LastRun is the result of the last run of a scheduled process.

@@ -16,6 +16,8 @@ type Ownership struct {
 	// Unplaced is true if no node may run the job at the moment. RunsOn is then empty.
 	Unplaced bool
 	Job      ClusterJob
+	// Paused is true if the job of an app must begin no run, because the node is outdated or is losing the job.
+	Paused bool
 }
 
 // SetOwnership stores the cluster's decisions about the process. A lease is required from the next start on.

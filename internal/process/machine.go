@@ -164,6 +164,11 @@ type Machine struct {
 	specAfterAdopted *Spec
 	// nextSpec replaces spec when a start begins. It may be nil.
 	nextSpec *Spec
+	// deployed is the version of an app's job that plan has followed since deployedAt. It is nil before any deploy.
+	deployed   *Spec
+	deployedAt time.Time
+	// inheritedRun is the next run of the job that Inherit was given, until the schedule begins.
+	inheritedRun time.Time
 	// plan is the parsed schedule, or nil if the process has none.
 	plan      *schedule.Schedule
 	m         Snapshot
@@ -203,7 +208,7 @@ func Restore(spec *Spec, saved Snapshot, now time.Time) *Machine {
 
 // setSpec sets the configuration. An adopted child keeps the stop options that it was started with.
 func (m *Machine) setSpec(spec *Spec) {
-	if m.spec == nil || m.spec.Schedule != spec.Schedule || m.spec.Timezone != spec.Timezone {
+	if m.spec == nil || m.deployed == nil && !m.spec.hasSameTimes(spec.Job) {
 		m.plan = spec.parseSchedule()
 	}
 	m.spec = spec
@@ -323,6 +328,11 @@ func (m *Machine) Info() Info {
 	info.IsExiting = m.isExiting()
 	info.FatalRetries = m.m.FatalRetries
 	info.PendingRun = m.m.PendingRun
+	info.Version = m.spec.App.Version
+	if m.ownership.Paused {
+		info.PausedRun = m.m.NextRun
+		info.NextRun = time.Time{}
+	}
 	info.PostStop = m.m.RunningHooks[PostStop]
 	info.Again = m.m.StartAgain || m.startExpected && (info.State == Stopping || info.State == Stopped)
 	info.Needy = m.m.Phase == AwaitDependencies || m.m.Phase == AwaitDependents ||
@@ -349,6 +359,7 @@ func (m *Machine) Step(now time.Time, ev Event) ([]Effect, error) {
 		// Forget the timer that has fired, so that it is set again if it fired too early.
 		m.timer = time.Time{}
 	}
+	s.followDeploy()
 	err := m.actionFor(ev.kind())(s, ev)
 	s.runDueSchedule()
 	s.superviseParallel()

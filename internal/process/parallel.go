@@ -163,6 +163,9 @@ func orPromote(last action) action {
 		}
 		s.emit(PromoteParallel{PID: next.PID})
 		s.reportRunEnd(ended, ev.(ChildExited).Status)
+		if s.deployed != nil && !next.Start.Before(s.deployedAt) {
+			s.setSpec(s.deployed)
+		}
 		return nil
 	}
 }

@@ -75,6 +75,8 @@ type ReplicatedProgram struct {
 	IsDisabled bool `json:"disabled,omitempty"`
 	// IsOutdated is true while the node may lack the cluster's version of the set or app that has the program.
 	IsOutdated bool `json:"outdated,omitempty"`
+	// IsRetired is true if the node has lost the program, a job, and only finishes a run. Count is then 0.
+	IsRetired bool `json:"retired,omitempty"`
 	// Replacing lists the process names of the replicas that the node is restarting or replacing in place. They
 	// stay assigned to the node, even while their processes are stopped or do not exist.
 	Replacing []string `json:"replacing,omitempty"`

@@ -15,6 +15,10 @@ func (s *step) startSchedule() {
 	s.m.Planned = false
 	if s.plan != nil && s.m.NextRun.IsZero() {
 		s.m.NextRun = s.plan.Next(s.now.Round(0))
+		if s.inheritedRun.After(s.now) {
+			s.m.NextRun = earlier(s.inheritedRun, s.m.NextRun)
+		}
+		s.inheritedRun = time.Time{}
 	}
 }
 
@@ -36,6 +40,10 @@ func (s *step) runDueSchedule() {
 		return
 	}
 	s.followClusterJob()
+	if s.ownership.Paused {
+		s.skipPausedRuns()
+		return
+	}
 	if s.isDue(s.m.NextRun) {
 		due := s.m.NextRun
 		s.m.NextRun = s.runAfter(due)
@@ -107,17 +115,17 @@ func handleOverlap(s *step, ev Event) error {
 	if due := ev.(DoRun).Due; s.ownership.Leased && due != 0 && due == s.m.Due {
 		return nil // The timer and the catch-up have asked for the same run.
 	}
-	if s.spec.Overlap == OverlapAllow {
+	if s.overlap() == OverlapAllow {
 		s.runInParallel()
 		return nil
 	}
 	// A run that has not spawned its child yet also serves as the new run.
-	if s.spec.Overlap == OverlapSkip || s.m.PID == 0 {
+	if s.overlap() == OverlapSkip || s.m.PID == 0 {
 		s.log(slog.LevelInfo, "a run of '%s' is skipped: the one before has not ended", s.spec.Name)
 		return nil
 	}
 	s.m.RunQueued = true
-	if s.spec.Overlap == OverlapReplace && s.m.State != Stopping {
+	if s.overlap() == OverlapReplace && s.m.State != Stopping {
 		s.log(slog.LevelInfo, "stopping %s for its next run", s.spec.Name)
 		s.cause = Cause{Why: "its next run is due", Kind: caller.ReasonOther}
 		return stop(s, DoStop{})

@@ -175,7 +175,7 @@ func (s *Supervisor) RemoveGroup(ctx context.Context, name string) error {
 	s.resumeRemovedJobs(g.procs)
 	s.forgetNumprocs(nil)
 	s.publish(event.GroupRemoved{Group: name, By: caller.From(ctx)})
-	s.offerPrograms(name, g.config.Replicated)
+	s.offerPrograms(name)
 	return nil
 }
 

@@ -219,8 +219,8 @@ func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
 	waitChanged := before.Waiting != now.Waiting || before.Needy != now.Needy || before.Culprit != now.Culprit
 	// An outdated state would overwrite the newer state that the cluster has already received, such as FATAL
 	// after BACKOFF.
-	if s.deps.WaitChanged != nil && (waitChanged || replanned) && !m.IsOutdated(now) {
-		s.deps.WaitChanged(now, m.spec)
+	if s.deps.WaitChanged != nil && (waitChanged || replanned || before.Version != now.Version) && !m.IsOutdated(now) {
+		s.deps.WaitChanged(now, m.startedSpec())
 	}
 	if m.spec.CatchUp && firstOpenRun(before) != firstOpenRun(now) {
 		s.jobs.recordNextRun(s.work, m.spec, firstOpenRun(now))

@@ -17,7 +17,7 @@ import (
 
 // proc is one configured process on this node: its actor plus the state that the Supervisor keeps about it. The
 // atomic fields may be used from any goroutine, and Supervisor.mu guards obsolete. The other fields are set
-// once, by newProc.
+// once, by newProc or passOnJob.
 type proc struct {
 	*child.Actor
 	// spec is the process as it is configured.
@@ -51,6 +51,10 @@ type proc struct {
 	stopRequested *atomic.Bool
 	// isLeaving is true for an obsolete replica. Unlike obsolete, it may be read without Supervisor.mu.
 	isLeaving atomic.Bool
+	// isRetired is true for an obsolete job that an update has removed, and that only finishes its run.
+	isRetired atomic.Bool
+	// owner points to the proc that has the actor now. That is another proc once a deploy has passed a job on.
+	owner *atomic.Pointer[proc]
 	// lastStop is the latest request to stop the process, or nil. It applies only while stopRequested is true.
 	lastStop atomic.Pointer[stopRequest]
 	// isService is true if a Trial expected the process to stay RUNNING, so that even an expected exit is a
@@ -79,6 +83,8 @@ type group struct {
 	pool       *pool        // pool is nil unless the group is an event listener pool.
 	socket     child.Socket // socket is nil unless the group is a FastCGI program.
 	sequence   int          // sequence orders the groups by their time of activation.
+	// formerJobs has the removed jobs of an app by name. All copies of the group share it, and Supervisor.mu guards it.
+	formerJobs map[string]*process.FormerJob
 }
 
 // withProcs returns a copy of the group that has the given processes, which must be in configuration order.

@@ -101,10 +101,10 @@ func (j *jobs) clearStops(list ...*proc) {
 // firstOpenRun returns the time of the earliest outstanding run of a job. With catch_up, a restarted daemon
 // makes up for that run.
 func firstOpenRun(info process.Info) time.Time {
-	if info.PendingRun != 0 && !info.NextRun.IsZero() {
+	if info.PendingRun != 0 && !info.PlannedRun().IsZero() {
 		return time.Unix(info.PendingRun, 0)
 	}
-	return info.NextRun
+	return info.PlannedRun()
 }
 
 // recordNextRun records the next run of a job that has catch_up. It saves in the background and never waits for
@@ -199,7 +199,7 @@ func (s *Supervisor) storedNextRun(m *proc) (due time.Time, holds bool) {
 func (s *Supervisor) handleClockChange() {
 	for _, m := range s.current.Load().lexical() {
 		if m.spec.Schedule != "" {
-			m.CheckClock()
+			m.CheckSchedule()
 		}
 	}
 }

@@ -17,7 +17,7 @@ const memoryPeriod = 5 * time.Second
 // watchMemory starts the periodic memory check if m has memory_restart. All processes share one timer. The
 // caller must hold mu.
 func (s *Supervisor) watchMemory(m *proc) {
-	if m.spec.MemoryRestart > 0 && s.memoryTimer == nil {
+	if max(m.spec.MemoryRestart, m.startedSpec().MemoryRestart) > 0 && s.memoryTimer == nil {
 		s.memoryTimer = time.AfterFunc(s.memoryInterval, s.checkMemory)
 	}
 }
@@ -44,10 +44,9 @@ func (s *Supervisor) checkMemory() {
 		info := m.Info()
 		has := resident[info.PID]
 		m.resident.Store(has)
-		if has > m.spec.MemoryRestart && info.State != process.Stopping {
+		if limit := m.startedSpec().MemoryRestart; limit > 0 && has > limit && info.State != process.Stopping {
 			m.memoryRestarts.Add(1)
-			reason := fmt.Sprintf("memory_restart: it has %s, and may have %s", megabytes(has),
-				megabytes(m.spec.MemoryRestart))
+			reason := fmt.Sprintf("memory_restart: it has %s, and may have %s", megabytes(has), megabytes(limit))
 			m.RestartSoon(caller.ReasonMemory, reason)
 		}
 	}
@@ -58,7 +57,9 @@ func (s *Supervisor) checkMemory() {
 func (s *Supervisor) procsWithMemoryLimit() []*proc {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	watched := slices.DeleteFunc(s.current.Load().all(), func(m *proc) bool { return m.spec.MemoryRestart == 0 })
+	watched := slices.DeleteFunc(s.current.Load().all(), func(m *proc) bool {
+		return m.spec.MemoryRestart == 0 && m.startedSpec().MemoryRestart == 0
+	})
 	if s.ended || len(watched) == 0 {
 		s.memoryTimer = nil
 		return nil

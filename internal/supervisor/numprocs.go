@@ -199,6 +199,9 @@ func cancelStartAttempts(ctx context.Context, m *proc) {
 // then.
 func (s *Supervisor) removeStopped(m *proc) {
 	defer logPanic(s.deps.Log.Logger, "remove obsolete process "+m.namespec().String())
+	if m.spec.IsAppJob() {
+		defer s.removeEmptyGroup(m.spec.Group)
+	}
 	for {
 		if _, err := m.Wait(s.work, func(i process.Info) bool {
 			return isFullyStopped(i) || isAwaitingStart(i)
@@ -228,10 +231,16 @@ func (s *Supervisor) removeObsolete(m *proc) (done bool) {
 
 // remove takes a stopped process out of its group. The caller must hold mu, and m must be active.
 func (s *Supervisor) remove(m *proc) {
+	if m.spec.IsAppJob() {
+		s.rememberJob(m)
+	}
 	g := s.current.Load().named(m.spec.Group)
 	s.replaceGroups(s.current.Load().replacing(g.without(m)))
 	s.markRemoved(m)
 	s.discard(g, m)
+	if m.isRetired.Load() {
+		s.offerPrograms(m.spec.Group)
+	}
 	s.syncSockets()
 }
 

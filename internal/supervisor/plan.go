@@ -65,7 +65,7 @@ func (u *update) planProcess(name string) Planned {
 	p := Planned{Namespec: process.Namespec{Group: u.name, Process: name}, Action: AddAction, Options: []string{}}
 	spec := u.spec(name)
 	m, err := u.current.Load().find(p.Namespec)
-	p.Running = err == nil && m.Info().State.IsRunning()
+	p.Running = err == nil && m.Info().State.IsRunning() && !u.sparesRun(m)
 	p.Starts = spec != nil && (spec.Autostart ||
 		p.Running && u.isManagedByMaster(u.name))
 	if err == nil && spec != nil && isReplica(spec) {

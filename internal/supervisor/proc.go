@@ -18,7 +18,7 @@ import (
 // buildGroup creates a group and the actors of its processes. If saved is not nil, they continue from the saved
 // state.
 func (s *Supervisor) buildGroup(cfg config.Group, saved *SavedGroup) (*group, error) {
-	g := &group{config: cfg}
+	g := &group{config: cfg, formerJobs: map[string]*process.FormerJob{}}
 	if cfg.Listener != nil {
 		var err error
 		g.pool, err = newPool(cfg, s.daemon.Identifier, s.deps.Bus, s.deps.Log.Logger, &s.stdout)
@@ -98,7 +98,9 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 		isRestored:         state != nil,
 		hasPlannedSchedule: state != nil && state.Memory.Planned,
 		stopRequested:      new(atomic.Bool),
+		owner:              new(atomic.Pointer[proc]),
 	}
+	m.owner.Store(m)
 	if m.isReplica() {
 		// A replica waits for StartReplica, unless it is a service that has survived a killed daemon.
 		m.stopRequested.Store(!left || isJob(spec))
@@ -108,7 +110,9 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 	}
 	if saved != nil {
 		m.obsolete = saved.Obsolete
-		m.isLeaving.Store(saved.Obsolete && m.isReplica())
+		template := findTemplate(g.config.Replicated, spec.Program)
+		m.isRetired.Store(saved.Obsolete && spec.IsAppJob() && !m.fitsTemplate(template))
+		m.isLeaving.Store(saved.Obsolete && m.isReplica() && !m.isRetired.Load())
 		m.stopRequested.Store(saved.StopRequested)
 		if saved.Due != nil {
 			m.pendingStart.Store(&pendingStart{cause: *saved.Due})
@@ -122,13 +126,21 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 	cfg := child.Config{
 		Shared: s.shared, Spec: activeSpec, Saved: state, Socket: g.socket,
 		Sockets:           s.sockets.hold(spec, left, s.deps.Sandbox, s.deps.Log.Logger),
-		Notify:            func(c process.Change) { s.handleStateChange(listeners, m, c) },
+		Notify:            func(c process.Change) { s.handleStateChange(listeners, m.owner.Load(), c) },
 		Health:            func(i process.Info) { s.notify(event.HealthChanged{Info: i, Spec: m.startedSpec()}) },
 		RunChanged:        func(c process.RunChanged) { s.notify(event.RunChanged{RunChanged: c, Spec: m.startedSpec()}) },
 		Hooks:             s.hooks(listeners, m),
-		CheckDependencies: func() process.NeedsChecked { return s.checkNeeds(m) },
-		Published:         func(before, now process.Info) { s.handleInfoChange(m, before, now) },
-		StartDependencies: func() { s.startDependencies(s.work, m) },
+		CheckDependencies: func() process.NeedsChecked { return s.checkNeeds(m.owner.Load()) },
+		Published:         func(before, now process.Info) { s.handleInfoChange(m.owner.Load(), before, now) },
+		StartDependencies: func() { s.startDependencies(s.work, m.owner.Load()) },
+	}
+	if spec.IsAppJob() {
+		cfg.IsPaused = func() bool { return s.isPaused(m.owner.Load()) }
+		cfg.FormerJob = g.formerJobs[spec.Name]
+		delete(g.formerJobs, spec.Name)
+	}
+	if started != spec {
+		cfg.NextSpec = spec
 	}
 	if old, replaces := s.predecessors.Load(spec.Namespec()); replaces {
 		cfg.StartExpected = old.(*proc).Info().Again
@@ -136,17 +148,17 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 	// Only the mode that keeps leftover children needs the fingerprint, which is slow to compute.
 	if s.daemon.Leftovers == config.KeepLeftovers {
 		cfg.Section = func() string { return config.Fingerprint(m.startedSpec()) }
-		if spec.App.SectionSum == "" { // Only a process with restart_on_deploy=false ever gets another spec.
+		if !spec.OutlastsDeploys() {
 			cfg.Section = sync.OnceValue(cfg.Section)
 		}
-		cfg.Watched = m.encodeWatchedFiles
+		cfg.Watched = func() []byte { return m.owner.Load().encodeWatchedFiles() }
 	}
 	m.Actor, err = child.New(cfg)
 	if err != nil {
 		return nil, err
 	}
-	if started != spec {
-		m.SetNextSpec(spec)
+	if m.isRetired.Load() {
+		m.CheckSchedule()
 	}
 	if spec.Addresses != nil {
 		m.SetHasMoved(func() bool { return s.hasMoved(spec.Namespec()) })

@@ -48,6 +48,9 @@ func (s *Supervisor) addReplica(ctx context.Context, program process.Namespec, i
 		if !m.isReplica() || m.spec.Program != spec.Program {
 			return fmt.Errorf("a process of the program %s already has the name %s", m.spec.Program, spec.Name)
 		}
+		if m.isRetired.Load() {
+			return errors.New("a run of an earlier version has not ended")
+		}
 		m.isLeaving.Store(false)
 		s.cancelRemoval(m)
 		return nil
@@ -137,11 +140,12 @@ func (s *Supervisor) StopReplica(ctx context.Context, name process.Namespec) err
 }
 
 // RemoveReplica stops a replica and removes it from this node once it has stopped. It does not wait for that. It is
-// no error if the node does not hold the replica.
+// no error if the node does not hold the replica. The job of an app is not stopped, but finishes its run.
 func (s *Supervisor) RemoveReplica(ctx context.Context, name process.Namespec) error {
-	err := s.StopReplica(ctx, name)
-	if err != nil && !errors.Is(err, ErrBadName) {
-		return err
+	if m, err := s.findReplica(name); err == nil && !m.spec.IsAppJob() {
+		if err := s.StopReplica(ctx, name); err != nil && !errors.Is(err, ErrBadName) {
+			return err
+		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -45,31 +45,52 @@ func (s *Supervisor) ReplicatedPrograms() []process.ReplicatedProgram {
 }
 
 // SetOutdatedPrograms replaces the list of the replicated programs whose current version this node lacks. The Master
-// starts no replicas of them here.
+// starts no replicas of them here, and the jobs of apps begin no runs.
 func (s *Supervisor) SetOutdatedPrograms(names []process.Namespec) {
-	o := s.offers
+	for _, name := range s.offers.setOutdated(names) {
+		g := s.current.Load().named(name.Group)
+		if g == nil {
+			continue
+		}
+		for _, m := range g.procs {
+			if m.spec.IsAppJob() && m.programName() == name {
+				m.CheckSchedule()
+			}
+		}
+	}
+}
+
+// setOutdated replaces the list of the outdated programs, and returns those of the old and the new list.
+func (o *offers) setOutdated(names []process.Namespec) (affected []process.Namespec) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	affected := slices.Concat(o.outdated, names)
+	affected = slices.Concat(o.outdated, names)
 	o.outdated = names
 	for _, name := range affected {
 		if p, isOffered := o.programs[name]; isOffered {
 			o.publish(p)
 		}
 	}
+	return affected
 }
 
-// offerPrograms publishes the active templates of a group, and withdraws the programs that only previous has. The
+// offerPrograms publishes the active templates and retired jobs of a group, and withdraws its other programs. The
 // caller must hold mu.
-func (s *Supervisor) offerPrograms(group string, previous []*config.ReplicaTemplate) {
+func (s *Supervisor) offerPrograms(group string) {
+	var retired []process.ReplicatedProgram
 	var templates []*config.ReplicaTemplate
 	if g := s.current.Load().named(group); g != nil {
 		templates = g.config.Replicated
+		retired = g.retiredOffers()
 	}
-	for _, t := range previous {
-		if findTemplate(templates, t.Program) == nil {
-			s.offers.withdraw(process.Namespec{Group: group, Process: t.Program})
+	for _, program := range s.offers.programsOf(group) {
+		isRetired := slices.ContainsFunc(retired, func(p process.ReplicatedProgram) bool { return p.Program == program })
+		if findTemplate(templates, program) == nil && !isRetired {
+			s.offers.withdraw(process.Namespec{Group: group, Process: program})
 		}
+	}
+	for _, p := range retired {
+		s.offers.set(p)
 	}
 	for _, t := range templates {
 		p := process.ReplicatedProgram{
@@ -95,7 +116,7 @@ func (s *Supervisor) offerPrograms(group string, previous []*config.ReplicaTempl
 // offerAllPrograms publishes the active templates of all groups. The caller must hold mu.
 func (s *Supervisor) offerAllPrograms() {
 	for _, g := range s.current.Load().added() {
-		s.offerPrograms(g.config.Name, nil)
+		s.offerPrograms(g.config.Name)
 	}
 }
 
@@ -115,8 +136,21 @@ func (s *Supervisor) followReadTimes() {
 			}
 		}
 		s.storeGroups(s.current.Load().replacing(&next))
-		s.offerPrograms(g.config.Name, nil)
+		s.offerPrograms(g.config.Name)
 	}
+}
+
+// programsOf returns the sorted names of the offered programs of a group.
+func (o *offers) programsOf(group string) (programs []string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for name := range o.programs {
+		if name.Group == group {
+			programs = append(programs, name.Process)
+		}
+	}
+	slices.Sort(programs)
+	return programs
 }
 
 func (o *offers) get(program process.Namespec) process.ReplicatedProgram {

@@ -46,7 +46,11 @@ func withHeldReplicas(cfg config.Group, g *group, successors map[*proc]*process.
 	}
 	for _, m := range g.procs {
 		next := findTemplate(cfg.Replicated, m.spec.Program)
-		if m.isLeaving.Load() || !keepsReplicas(findTemplate(g.config.Replicated, m.spec.Program), next) {
+		hasSuccessor := keepsReplicas(findTemplate(g.config.Replicated, m.spec.Program), next)
+		if m.spec.IsAppJob() { // A retired job has no active template.
+			hasSuccessor = m.fitsTemplate(next)
+		}
+		if m.isLeaving.Load() || !hasSuccessor {
 			continue
 		}
 		if successors[m] == nil {
@@ -82,6 +86,11 @@ func (u *update) followReplicas() error {
 		active.Kind = target.Kind
 		u.unchanged, u.recreate = config.Unchanged(active, target)
 		u.keepSurvivors(g)
+		for _, m := range g.procs {
+			if m.isRetired.Load() { // Even a return to the job's own version has to end the retirement.
+				delete(u.unchanged, m.spec.Name)
+			}
+		}
 	}
 	return nil
 }
@@ -147,12 +156,17 @@ func (u *update) convertedProgram(name string) string {
 // templatesAfter returns the templates that are active once the processes in old have left g. A converted program
 // keeps its previous form while it has processes of that form.
 func (u *update) templatesAfter(g *group, old []*proc) (templates []*config.ReplicaTemplate) {
+	isOld := map[*proc]bool{}
+	for _, m := range old {
+		isOld[m] = true
+	}
 	remaining := map[string]int{}
 	for _, m := range g.procs {
-		remaining[m.spec.Program]++
-	}
-	for _, m := range old {
-		remaining[m.spec.Program]--
+		// A job that has been passed on already has its new form.
+		isPassedOn := m.spec.IsAppJob() && u.unchanged[m.spec.Name]
+		if !isOld[m] && !m.isRetired.Load() && !isPassedOn {
+			remaining[m.spec.Program]++
+		}
 	}
 	for _, next := range u.target.Replicated {
 		if remaining[next.Program] == 0 || keepsReplicas(findTemplate(g.config.Replicated, next.Program), next) {

@@ -11,7 +11,7 @@ import (
 
 // startedSpec returns the spec of the latest start of the process.
 func (m *proc) startedSpec() *process.Spec {
-	if m.spec.App.SectionSum == "" || m.NextSpec() == nil {
+	if !m.spec.OutlastsDeploys() || m.NextSpec() == nil {
 		return m.spec
 	}
 	return m.Spec()
@@ -40,7 +40,7 @@ func (u *update) keepSurvivors(g *group) {
 		return
 	}
 	for _, m := range g.procs {
-		if m.spec.App.SectionSum == "" || !m.Info().State.IsRunning() {
+		if m.spec.App.SectionSum == "" || m.spec.IsAppJob() || !m.Info().State.IsRunning() {
 			continue
 		}
 		if next := u.spec(m.spec.Name); next != nil && m.configuredSpec().SurvivesDeploy(next) {

@@ -19,6 +19,8 @@ func (s *Supervisor) RollGroup(ctx, daemonCtx context.Context, name string) ([]R
 	if err != nil {
 		return results, err
 	}
+	u.keepGroupForRuns()
+	defer s.removeEmptyGroup(name)
 	err = u.roll(ctx, daemonCtx, func(m *proc, before *process.Info) bool {
 		finish := s.firstStartWaiter(m)
 		s.startMatching([]*proc{m}, u.shouldStart)

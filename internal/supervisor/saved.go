@@ -214,7 +214,7 @@ func (s *Supervisor) restore(saved *Saved) error {
 	}
 	s.replaceGroups(s.current.Load().with(fresh...))
 	for _, g := range fresh {
-		s.offerPrograms(g.config.Name, nil)
+		s.offerPrograms(g.config.Name)
 	}
 	s.sockets.openAll(s.deps.Log.Logger)
 	for _, one := range saved.Strays {

@@ -334,7 +334,7 @@ func (s *Supervisor) add(ctx context.Context, configs ...config.Group) error {
 	s.replaceGroups(s.current.Load().with(fresh...))
 	for _, g := range fresh {
 		s.publish(event.GroupAdded{Group: g.config.Name, By: caller.From(ctx)})
-		s.offerPrograms(g.config.Name, nil)
+		s.offerPrograms(g.config.Name)
 	}
 	return nil
 }
@@ -349,13 +349,14 @@ func (s *Supervisor) hooks(p *pool, m *proc) child.Hooks {
 	h := child.Hooks{Capture: func(stream child.Stream, pid int, data []byte) {
 		s.publish(event.ProcessCommunication{Source: source(pid), Channel: channel(stream), Data: slices.Clone(data)})
 	}}
-	// An event listener's stdout carries the listener protocol, so it produces no log events.
-	enabled := [...]bool{
-		child.Stdout: m.spec.Stdout.EventsEnabled && !m.spec.Listener,
-		child.Stderr: m.spec.Stderr.EventsEnabled,
-	}
 	protocol := m.spec.Listener
 	h.Log = func(stream child.Stream, pid int, data []byte) {
+		spec := m.owner.Load().spec
+		// An event listener's stdout carries the listener protocol, so it produces no log events.
+		enabled := [...]bool{
+			child.Stdout: spec.Stdout.EventsEnabled && !protocol,
+			child.Stderr: spec.Stderr.EventsEnabled,
+		}
 		if enabled[stream] {
 			s.publish(event.ProcessLog{Source: source(pid), Channel: channel(stream), Data: slices.Clone(data)})
 		}

@@ -49,6 +49,8 @@ type Trial struct {
 	failed     chan struct{}
 	goroutines sync.WaitGroup
 	needsSoak  bool // needsSoak is true if a process was added after the last complete Soak.
+	// endsRuns is true if EndRuns was called.
+	endsRuns bool
 	// isSurplus is nil unless SkipSurplus was called.
 	isSurplus func(*process.Spec) bool
 	// replicaRestarts has the replicas that the node held when the trial began, with their numbers of restarts.

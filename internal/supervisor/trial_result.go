@@ -55,6 +55,8 @@ type LeftReason string
 // These are the reasons for which a Trial skips a process.
 const (
 	LeftRunningJob   LeftReason = "running_job"
+	LeftRetiredJob   LeftReason = "retired_job"
+	LeftEndedRun     LeftReason = "ended_run"
 	LeftRunningTask  LeftReason = "running_task"
 	LeftEndedTask    LeftReason = "ended_task"
 	LeftStopped      LeftReason = "stopped"
@@ -65,6 +67,8 @@ const (
 
 var leftReasonTexts = map[LeftReason]string{
 	LeftRunningJob:   "is a running job, and gets the new version at its next run",
+	LeftRetiredJob:   "is a running job, and is removed from this node when its run has ended",
+	LeftEndedRun:     "was a running job, and was stopped because the new version needs its name or its sockets",
 	LeftRunningTask:  "is a running manual task, and gets the new version at its next start",
 	LeftEndedTask:    "is a manual task, and is not run again",
 	LeftStopped:      "was stopped on request, and stays stopped",

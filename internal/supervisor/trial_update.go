@@ -51,6 +51,11 @@ type replacement struct {
 }
 
 func (r *replacement) updateGroup(u *update, isNew bool) error {
+	if !r.endsRuns {
+		u.keepGroupForRuns()
+		defer r.s.removeEmptyGroup(u.name)
+		defer r.recordRuns(u)
+	}
 	return u.forEachBatch(r.cfg.DaemonCtx, func(names []string) (bool, error) {
 		names, isDue := r.withoutSurplus(u, names)
 		if !isDue {
@@ -66,7 +71,7 @@ func (r *replacement) updateGroup(u *update, isNew bool) error {
 
 // replaceBatch stops some processes of a group, replaces them, and starts the successors that should run.
 func (r *replacement) replaceBatch(u *update, names []string, together bool) error {
-	old := u.active(names)
+	old := slices.DeleteFunc(u.active(names), u.sparesRun)
 	for _, m := range old {
 		if r.cfg.Lenient || m.PID() == 0 || !u.keepsDependencies(m) {
 			continue
@@ -78,6 +83,9 @@ func (r *replacement) replaceBatch(u *update, names []string, together bool) err
 	states := map[string]processState{}
 	stops := map[string]inheritedStop{}
 	for _, m := range old {
+		if m.hasRun() && !r.endsRuns {
+			r.recordSkipped(m.namespec(), LeftEndedRun)
+		}
 		states[m.spec.Name] = r.suspend(m, u.spec(m.spec.Name) != nil)
 		stops[m.spec.Name] = r.s.readInheritedStop(m)
 		r.s.predecessors.Store(m.namespec(), m)

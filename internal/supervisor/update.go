@@ -28,6 +28,8 @@ func (s *Supervisor) UpdateGroup(ctx context.Context, name string, stopped func(
 	if err != nil {
 		return err
 	}
+	u.keepGroupForRuns()
+	defer s.removeEmptyGroup(name)
 	end, err := u.begin(ctx)
 	defer end()
 	if err != nil {
@@ -53,7 +55,8 @@ func (s *Supervisor) UpdateGroup(ctx context.Context, name string, stopped func(
 type update struct {
 	*Supervisor
 	name string
-	// configured is the new configuration of the group, or nil if the group is to be removed. It never changes.
+	// configured is the new configuration of the group, or nil if the group is to be removed. It does not change
+	// after begin.
 	configured *config.Group
 	// target is configured with the replicas that this node holds.
 	target *config.Group
@@ -116,7 +119,8 @@ func (u *update) compare() error {
 	} else {
 		u.unchanged, u.recreate = nil, true
 	}
-	u.hasReplicas = u.configured != nil && len(u.configured.Replicated) > 0 || g != nil && len(g.config.Replicated) > 0
+	u.hasReplicas = u.configured != nil && len(u.configured.Replicated) > 0 ||
+		g != nil && (len(g.config.Replicated) > 0 || slices.ContainsFunc(g.procs, (*proc).isReplica))
 	return u.followReplicas()
 }
 
@@ -166,6 +170,10 @@ func (u *update) replace(ctx context.Context, names []string) (fresh []*proc, er
 		return nil, err
 	}
 	defer end()
+	names, err = u.updateJobs(ctx, names)
+	if err != nil {
+		return nil, err
+	}
 	clustered := u.isManagedByMaster(u.name)
 	for _, m := range u.active(names) {
 		if info := m.Info(); clustered && info.State.IsRunning() {
@@ -326,7 +334,9 @@ func (u *update) exchange(ctx context.Context, old []*proc, names []string) (fre
 		switch {
 		case m != nil:
 			delete(known, spec.Name)
-			u.cancelRemoval(m)
+			if !m.isRetired.Load() { // Only passOnJob ends a retirement.
+				u.cancelRemoval(m)
+			}
 		case !slices.Contains(names, spec.Name) && !u.unchanged[spec.Name]: // A later batch adds this process.
 			continue
 		default:
@@ -362,7 +372,7 @@ func (u *update) exchange(ctx context.Context, old []*proc, names []string) (fre
 		u.discard(g, m)
 	}
 	u.replaceGroups(u.current.Load().replacing(next.withProcs(procs)))
-	u.offerPrograms(u.name, g.config.Replicated)
+	u.offerPrograms(u.name)
 	for _, m := range fresh {
 		u.publish(event.ProcessAdded{Info: m.Info(), Spec: m.spec, By: caller.From(ctx)})
 	}

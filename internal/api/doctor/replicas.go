@@ -68,7 +68,7 @@ func differingDefinitions(v *cluster.View) (found []Problem) {
 		}
 		var others []string
 		for _, offer := range p.Offers {
-			if offer.ReplicaOptions != p.Definition.ReplicaOptions && !offer.IsOutdated {
+			if offer.ReplicaOptions != p.Definition.ReplicaOptions && !offer.IsOutdated && !offer.IsRetired {
 				others = append(others, nick(v, offer.Identifier)+" has "+formatReplicaOptions(offer.ReplicaOptions))
 			}
 		}

@@ -123,6 +123,7 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 	}
 	if t.Version.Number == 0 {
 		a.deps.StopCommands(name)
+		trial.EndRuns()
 	}
 	if err := a.transferPath(name, before); err != nil {
 		if t.Action == rollout.Try && !t.Rollout.IsFinal {

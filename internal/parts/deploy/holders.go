@@ -147,3 +147,22 @@ func (r *versionStore) pruneReleasedFolders() {
 		}
 	}
 }
+
+// addRuns adds the running jobs of an app to the holders of their folders, whatever their working directories are. The
+// oldest of several parallel runs also holds the later versions, on which the others may have begun.
+func (r *versionStore) addRuns(holders map[string][]holder, app string, folders []string) {
+	for _, p := range r.deps.Supervisor.Processes() {
+		if !p.Spec.IsAppJob() || p.Spec.App.Name != app || p.Info.PID == 0 {
+			continue
+		}
+		run, _, isAlive := leftover.Lookup(p.Info.PID)
+		for _, folder := range folders {
+			number := numberOfFolder(folder)
+			isUsed := number == p.Info.Version || number > p.Info.Version && p.Info.Runs > 1
+			h := holder{Folder: folder, PID: run.PID, Started: run.Started}
+			if isAlive && isUsed && !slices.ContainsFunc(holders[folder], h.isSameProcess) {
+				holders[folder] = append(holders[folder], h)
+			}
+		}
+	}
+}

@@ -47,6 +47,19 @@ func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result su
 	return append(notes, limitLines(skipped)...)
 }
 
+// describeRuns returns the notes about the running jobs that a trial has met.
+func describeRuns(result supervisor.TrialResult) (notes []string) {
+	for _, l := range result.Left {
+		switch l.Reason {
+		case supervisor.LeftRunningJob:
+			notes = append(notes, l.Namespec.String()+" is a running job, and gets the restored version at its next run")
+		case supervisor.LeftRetiredJob, supervisor.LeftEndedRun:
+			notes = append(notes, l.String())
+		}
+	}
+	return limitLines(notes)
+}
+
 // describeSkipped explains why a roll-out did not restart a process. The supervisor cannot distinguish a user's
 // stop from a stop by the cluster, such as a drain, so this function consults the cluster's desired state.
 func describeSkipped(l supervisor.LeftAlone, v *cluster.View) string {

@@ -85,7 +85,9 @@ func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 			b.stuck = append(b.stuck, "no node has restored the replicas option of "+p.Name.String())
 		}
 		for _, surplus := range p.Surplus {
-			b.changing = append(b.changing, surplus.Name.String()+" has not stopped on "+surplus.Nick)
+			if !surplus.Info.IsRunOfApp() {
+				b.changing = append(b.changing, surplus.Name.String()+" has not stopped on "+surplus.Nick)
+			}
 		}
 		if !p.Options.IsJob {
 			for _, replica := range p.Replicas {
@@ -213,7 +215,8 @@ func (d *driver) storeCounts(ctx context.Context, r *rollout.Rollout) error {
 
 // removeRetiredPrograms removes the replicated programs that a committed version lacks. The node's trial has kept
 // them, so that they could stop last.
-func (d *driver) removeRetiredPrograms(ctx context.Context, k subjectKind, subject rollout.Subject) error {
+func (d *driver) removeRetiredPrograms(ctx context.Context, k subjectKind, t rollout.Task) error {
+	subject := t.Rollout.Subject
 	if !subject.HasConfiguration() {
 		return nil
 	}
@@ -223,6 +226,9 @@ func (d *driver) removeRetiredPrograms(ctx context.Context, k subjectKind, subje
 	}
 	trial := d.newTrial(ctx, true, nil)
 	defer trial.close()
+	if t.Version.Number == 0 {
+		trial.EndRuns()
+	}
 	trial.Update(func(group string) bool {
 		return slices.ContainsFunc(retired, func(name process.Namespec) bool { return name.Group == group })
 	})

@@ -17,7 +17,7 @@ import (
 
 // rollback carries out the Rollback task on this node: it activates the previous version, and restarts the
 // processes that ran before the trial.
-func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) error {
+func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) rollout.Outcome {
 	subject := t.Rollout.Subject
 	d.mu.Lock()
 	ran := d.runningBefore[subject]
@@ -48,7 +48,8 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) er
 			err = d.awaitReplicas(ctx, &t.Rollout, assignTimeout, findUnstarted).err()
 		}
 	}
-	return errors.Join(err, d.explainFailure(trial.Soak(ctx, 0)))
+	err = errors.Join(err, d.explainFailure(trial.Soak(ctx, 0)))
+	return rollout.Outcome{Err: err, Notes: describeRuns(trial.Result())}
 }
 
 // unchangedError marks an error as rollout.ErrUnchanged, and keeps its text.

@@ -61,10 +61,10 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 		o = d.runTrial(ctx, k, t)
 		d.recordResult(ctx, title+" is good", title+" is not good", o.Err)
 	case rollout.Rollback:
-		o.Err = d.rollback(ctx, k, t)
+		o = d.rollback(ctx, k, t)
 		d.recordResult(ctx, "the node went back to "+title, "the node could not go back to "+title, o.Err)
 	case rollout.Commit:
-		d.recordFailure(ctx, "programs that "+title+" lacks cannot be removed", d.removeRetiredPrograms(ctx, k, r.Subject))
+		d.recordFailure(ctx, "programs that "+title+" lacks cannot be removed", d.removeRetiredPrograms(ctx, k, t))
 		d.recordResult(ctx, title+" is in use", "the rules of "+title+" are not in force", k.commit(t))
 	case rollout.Adopt:
 		o.Err = d.adopt(ctx, k, t)

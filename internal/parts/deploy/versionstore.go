@@ -188,6 +188,7 @@ func (r *versionStore) pruneFolders(dir releaseDir, t rollout.Task, retained []r
 			return !slices.ContainsFunc(recorded, h.isSameProcess)
 		})
 	}
+	r.addRuns(found, name, unwanted)
 	return r.removeUnused(dir, unwanted, found)
 }
 

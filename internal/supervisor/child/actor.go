@@ -136,6 +136,13 @@ func New(cfg Config) (*Actor, error) {
 		}
 		a.watchAddresses()
 	}
+	if cfg.NextSpec != nil {
+		a.SetNextSpec(cfg.NextSpec)
+		a.machine.RestoreNextSpec(cfg.NextSpec, time.Now())
+	}
+	if cfg.FormerJob != nil && cfg.Saved == nil {
+		a.machine.Inherit(cfg.FormerJob)
+	}
 	a.resumePostStop()
 	if cfg.StartExpected {
 		// ExpectStart has no effects and never fails.
@@ -211,7 +218,7 @@ func (a *Actor) StartWatched(ctx context.Context) (*Watch, error) {
 			if err != nil {
 				return err
 			}
-			if spec.App.SectionSum == "" { // Otherwise SetNextSpec may change the version before the start.
+			if !spec.OutlastsDeploys() { // Otherwise SetNextSpec may change the version before the start.
 				a.resolvedCommand = &cmd
 			}
 		}
@@ -254,8 +261,9 @@ func (a *Actor) PlanSchedule(ctx context.Context, due time.Time) error {
 	return a.sendEvent(ctx, process.PlanSchedule{Due: due})
 }
 
-// CheckClock makes a scheduled process check whether the wall clock was changed. It does not block.
-func (a *Actor) CheckClock() { a.postEvent(process.TimerFired{}) }
+// CheckSchedule makes a job notice a change of the wall clock, of its next spec or of Config.IsPaused.
+// It does not block.
+func (a *Actor) CheckSchedule() { a.postEvent(process.TimerFired{}) }
 
 // Stop sends the stop signal and returns. SIGKILL follows after stopwaitsecs. In BACKOFF, Stop cancels the
 // retries, and between two scheduled runs it only ends the schedule. If hold is true, no signal is sent until

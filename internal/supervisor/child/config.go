@@ -109,6 +109,12 @@ type Config struct {
 	Saved *Saved
 	// StartExpected makes the process show as restarting from the beginning; see Actor.ExpectStart.
 	StartExpected bool
+	// NextSpec is the result of Actor.NextSpec of the frozen actor, or nil.
+	NextSpec *process.Spec
+	// FormerJob is the job whose interval and last result the process inherits, or nil.
+	FormerJob *process.FormerJob
+	// IsPaused returns process.Ownership.Paused. It may be nil, and must not block.
+	IsPaused func() bool
 }
 
 // Hooks are callbacks that receive the output of a child. They run inside the actor, so they must not block.

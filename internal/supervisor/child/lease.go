@@ -96,15 +96,20 @@ func (a *Actor) CheckLease() {
 func (a *Actor) RunMissed(due int64) { a.postEvent(process.DoRun{Due: due}) }
 
 func (a *Actor) ownership() process.Ownership {
-	if a.cfg.Leases == nil {
-		return process.Ownership{}
+	var o process.Ownership
+	if a.cfg.Leases != nil {
+		o = a.cfg.Leases.LocalOwnership(a.machine.Spec())
 	}
-	return a.cfg.Leases.LocalOwnership(a.machine.Spec())
+	o.Paused = a.cfg.IsPaused != nil && a.cfg.IsPaused()
+	return o
 }
 
 // checkStartAllowed returns a *RefusedError if a user's start must fail at once instead of waiting for the
 // lease.
 func (a *Actor) checkStartAllowed() error {
+	if a.machine.PID() == 0 && a.ownership().Paused {
+		return &RefusedError{Reason: process.PausedReason + ": start it on another node"}
+	}
 	if a.machine.PID() == 0 && a.ownership().Leased {
 		if reason := a.cfg.Leases.Refusal(a.machine.Spec().Namespec()); reason != "" {
 			return &RefusedError{reason}

@@ -95,8 +95,8 @@ func (a *Actor) launchParallel() {
 	a.counters.starts.Add(1)
 	l := &launch{
 		actor:      a,
-		spec:       a.machine.Spec(),
-		line:       a.commandLine(),
+		spec:       a.machine.NextRunSpec(),
+		line:       a.commandLineOf(a.machine.NextRunSpec()),
 		record:     a.recoveryRecord(""),
 		folders:    a.run,
 		sharedLogs: a.logs,

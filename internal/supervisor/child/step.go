@@ -42,6 +42,8 @@ func (a *Actor) step(ev process.Event) error {
 	a.renewClaim()
 	a.recordPostStop()
 	a.publishChanges()
+	a.machine.AdvanceIdleJob()
+	a.spec.Store(a.machine.Spec())
 	a.updateChecks()
 	a.publish(a.info())
 	return err

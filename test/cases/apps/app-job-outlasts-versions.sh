@@ -1,0 +1,34 @@
+#!/bin/bash
+# In a cluster, a run outlasts a failed deploy, the pruning of folders and the removal of its job. stop and undeploy end it.
+. "$(dirname "$0")/../lib.bash"
+. "$(dirname "$0")/../apps.bash"
+nodes=3
+web=$'[app:shop]\nkeep=1\n[program:web]\ncommand=./bin/web'
+job=$'command=./bin/web job=600\nschedule=0 3 1 1 *'
+jobs=$'\n[program:billing]\n'$job$'\n[program:report]\n'$job
+app v1 <<<"$web$jobs"
+app bad <<<"$web fail_on=all$jobs"
+app bare <<<"$web"
+run_of() { events job "$1" | tail -n 1 | cut -d' ' -f6; }
+bare
+must 0 ship 1 v1
+must 0 sv 1 start shop:billing shop:report
+await "the jobs do not begin" seen job '' 2
+billing=$(run_of billing) report=$(run_of report)
+must 1 ship 1 bad
+for _ in 1 2 3; do
+	must 0 ship 2 bare --soak 0
+	grep -q 'billing_0 is a running job' <<<"$said" || wrong "deploy does not name the run: $said"
+done
+now "a deploy has ended the run" alive "$billing"
+now "the folder of the run is gone" test -e "$(fact "$billing" cwd)/bin/web"
+await "apps does not show the run" told 3 "shop['state'] == 'ok' and billing['replicas'][0]['pid'] == $billing"
+must 0 sv 3 stop shop:billing_0
+now "stop has not ended the run" dead "$billing"
+await "the removed job stays" told 3 "len(shop['programs']) == 2"
+must 0 ship 1 v1
+now "the return of the job has ended its run" alive "$report"
+must 0 sv 2 undeploy shop --yes
+now "undeploy has not ended the run" dead "$report"
+once
+right "the runs ended only on request"
