@@ -29,6 +29,8 @@ type AppProgram struct {
 	Desired  int          `xmlrpc:"desired"`
 	Running  int          `xmlrpc:"running"`
 	Replicas []AppReplica `xmlrpc:"replicas"`
+	// Unhealthy counts the running replicas that fail a health check.
+	Unhealthy int `xmlrpc:"unhealthy"`
 }
 
 // AppReplica is a replica of an AppProgram.
@@ -40,7 +42,7 @@ type AppReplica struct {
 	PID     int    `xmlrpc:"pid"`
 	Port    int    `xmlrpc:"port"`
 	Version int    `xmlrpc:"version"`
-	// Reason says why the replica does not run, or how the last run of a job has failed.
+	// Reason says why the replica does not run or is unhealthy, or how the last run of a job has failed.
 	Reason string `xmlrpc:"reason"`
 }
 
@@ -140,6 +142,7 @@ func newApp(name string, programs []*cluster.ProgramView, client caller.Caller) 
 			continue
 		}
 		program := AppProgram{Name: p.Name.Process, Desired: p.Desired, Running: p.Running, Replicas: []AppReplica{}}
+		program.Unhealthy = p.Unhealthy
 		for _, r := range replicas {
 			program.Replicas = append(program.Replicas, newAppReplica(p, r))
 			shouldRun = shouldRun || !r.IsStopped
@@ -149,7 +152,7 @@ func newApp(name string, programs []*cluster.ProgramView, client caller.Caller) 
 			app.Version = max(app.Version, p.Definition.Version)
 		}
 		isDeploying = isDeploying || p.IsRollingOut
-		isDegraded = isDegraded || p.IsDegraded()
+		isDegraded = isDegraded || p.IsDegraded() || p.Unhealthy > 0 && p.Definition.Version != 0
 	}
 	switch {
 	case isDeploying:
@@ -179,6 +182,9 @@ func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) AppReplica {
 		replica.Version = r.Info.Replica.Version
 	case p.Options.Port != 0:
 		replica.Port = p.Options.Port + r.Index
+	}
+	if r.IsUnhealthy() {
+		replica.Reason = "it is unhealthy: " + r.Info.Unhealthy
 	}
 	if p.Options.IsJob && r.Reason == "" && r.Info != nil && doctor.Failed(r.Info.State, r.Info.Expected) {
 		replica.Reason = "its last run has failed: " + doctor.DescribeExitAt(&cluster.ProcessAt{Info: r.Info})

@@ -35,6 +35,8 @@ type ProgramView struct {
 	// Desired counts the replicas that should run, and Running counts those of them that are RUNNING. Both are 0
 	// for a job.
 	Desired, Running int
+	// Unhealthy counts the replicas in Running that fail a health check.
+	Unhealthy int
 	// DegradedSince is when the local node first saw fewer RUNNING replicas than desired, or a job that no node can
 	// run. It is zero if the program is not degraded. The end of a roll-out restarts it.
 	DegradedSince time.Time
@@ -65,6 +67,11 @@ type ReplicaView struct {
 	IsStopped bool
 	// WillMove is true if the replica is leaving its node, or will leave when its turn comes.
 	WillMove bool
+}
+
+// IsUnhealthy reports whether the replica runs as it should, but fails a health check. Info.Unhealthy has the reason.
+func (r ReplicaView) IsUnhealthy() bool {
+	return r.Progress == ReplicaReady && r.Info != nil && !r.Info.Job && r.Info.Unhealthy != ""
 }
 
 // ReplicaProgress says how far a replica is from its desired state.
@@ -167,6 +174,9 @@ func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 		}
 		if r.Progress == ReplicaReady {
 			ready++
+		}
+		if r.IsUnhealthy() {
+			p.Unhealthy++
 		}
 	}
 	isDegraded := desired > 0 && ready == 0 && len(p.Lingering) == 0

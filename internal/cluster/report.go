@@ -171,6 +171,8 @@ type ProcessInfo struct {
 	// AddressLost is true if the process is unhealthy because it has lost an IP address, and not because a
 	// health check failed.
 	AddressLost bool `json:"address_lost,omitempty"`
+	// IsUnready is true if the process is unhealthy only because it fails its ready_check.
+	IsUnready bool `json:"is_unready,omitempty"`
 
 	// Waiting describes what a STARTING process is waiting for.
 	Waiting string `json:"waiting,omitempty"`

@@ -40,6 +40,9 @@ func (p *programSpec) extensionOptions(s *section) []option {
 			&p.AliveAction, process.ParseAliveAction).requiring("alive_check watchdog_secs").open(),
 		newOption("liveness_check_failure_action", "", "",
 			&p.AliveAction, process.ParseAliveAction).aliasOf("alive_action"),
+		newOption(checkHeadersKey, "Host: shop.example.com",
+			"the headers of HTTP checks, as NAME: VALUE, separated by commas or line breaks",
+			&p.CheckHeaders, process.ParseHeaders).withoutDefault().open(),
 		newOption("watchdog_secs", "0",
 			"the maximum seconds between two WATCHDOG=1 messages from the program to NOTIFY_SOCKET; "+
 				"0 turns the watchdog off",
@@ -234,6 +237,7 @@ func (s section) readExtensions(p *programReader) *process.Spec {
 	if spec.Protection.Protect {
 		s.warnAboutProtect(spec.Protection)
 	}
+	s.warnAboutUnusedHeaders(&spec)
 	s.checkParallelRuns(&spec)
 	s.readSockets(&spec)
 	s.readServices(&spec)

@@ -7,7 +7,7 @@ import (
 
 // secretOptions are the options that hold secrets. The loader cannot consult the option tables, which refer to it, so
 // TestSecretOptions checks that the list has every option whose field has a type of package secret.
-var secretOptions = []string{"cluster_secret", "environment", "password", "read_only_password", "url"}
+var secretOptions = []string{checkHeadersKey, "cluster_secret", "environment", "password", "read_only_password", "url"}
 
 // IsSecretOption reports whether the value of an option is a secret, regardless of its section.
 func IsSecretOption(key string) bool { return slices.Contains(secretOptions, key) }

@@ -53,6 +53,9 @@ func (c *control) printApp(app record, details map[string]replicatedProgram) {
 	c.printf("%s", console.Sanitize(title))
 	for _, program := range app.structs("programs") {
 		summary := fmt.Sprintf("%d of %d running", program.number("running"), program.number("desired"))
+		if unhealthy := program.number("unhealthy"); unhealthy > 0 {
+			summary += fmt.Sprintf(", %d unhealthy", unhealthy)
+		}
 		switch p := details[shortName(name, program.text("name"))]; {
 		case p.IsJob:
 			summary = "job"

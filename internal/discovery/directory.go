@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
-// Endpoint is a healthy RUNNING process that offers a service. Users' templates refer to its exported fields by
+// Endpoint is a RUNNING process that clients of a service may use. Users' templates refer to its exported fields by
 // name, so they must not be renamed.
 type Endpoint struct {
 	Service string `xmlrpc:"service"`
@@ -62,7 +62,7 @@ type Directory struct {
 	// schedulerView returns the view with the replicated programs, which a standalone daemon has too.
 	schedulerView func() *cluster.View
 
-	// running is the set of local processes that are currently service endpoints. The keys are their Namespecs.
+	// running maps the Namespecs of the local processes that can be endpoints to their fitness.
 	running sync.Map
 	// changes counts the changes of local processes. An increment invalidates the cached snapshot.
 	changes atomic.Uint64
@@ -110,8 +110,8 @@ func (d *Directory) updateProcess(info *process.Info, spec *process.Spec) {
 	if spec.Services == nil {
 		return
 	}
-	if info.State == process.Running && info.Unhealthy.Reason == "" {
-		d.running.Store(info.Namespec(), true)
+	if f := fitnessOf(info.State, info.Unhealthy.Reason == "", info.IsUnready); f != unfit {
+		d.running.Store(info.Namespec(), f)
 	} else {
 		d.running.Delete(info.Namespec())
 	}
@@ -157,22 +157,24 @@ func (d *Directory) cached() (a cachedSnapshot, current bool) {
 const loopback = "127.0.0.1"
 
 func (d *Directory) buildSnapshot(v *cluster.View) *Snapshot {
-	all := Services{}
-	s := &Snapshot{Services: all, Address: loopback, Doubtful: map[string]bool{}}
+	all := candidates{}
+	s := &Snapshot{Address: loopback, Doubtful: map[string]bool{}}
 	if v != nil {
 		addresses := d.addresses(v)
 		s.Address = cmp.Or(addresses[v.Self.Identifier], loopback)
 		s.findUnresponsive(v)
-		s.addPeers(v, addresses)
+		s.addPeers(all, v, addresses)
 	}
 	for _, p := range d.localProcesses() {
 		if p.Spec.Services != nil {
-			_, up := d.running.Load(p.Info.Namespec())
+			stored, _ := d.running.Load(p.Info.Namespec())
+			f, _ := stored.(fitness) // A missing process is unfit.
 			e := Endpoint{Address: s.Address, Name: p.Info.Namespec().String(), Node: d.node}
-			all.add(p.Spec.Services, e.withIPs(process.IPs(p.Spec.Addresses)), up)
+			all.add(p.Spec.Services, e.withIPs(process.IPs(p.Spec.Addresses)), f)
 		}
 	}
-	for _, list := range all {
+	s.Services = all.services()
+	for _, list := range s.Services {
 		slices.SortFunc(list, func(a, b Endpoint) int {
 			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Port, b.Port))
 		})
@@ -194,7 +196,7 @@ func (d *Directory) addresses(v *cluster.View) map[string]string {
 	return all
 }
 
-func (s *Snapshot) addPeers(v *cluster.View, addresses map[string]string) {
+func (s *Snapshot) addPeers(all candidates, v *cluster.View, addresses map[string]string) {
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
 			for _, at := range p.Infos {
@@ -206,11 +208,15 @@ func (s *Snapshot) addPeers(v *cluster.View, addresses map[string]string) {
 				n := v.Instance(at.Identifier)
 				e := Endpoint{Address: addresses[at.Identifier], Name: p.Namespec.String(), Node: n.Nick}
 				e = e.withIPs(at.Info.ServiceIPs.Names())
-				serves := isConnected(n) && at.Info.State == process.Running && at.Info.Unhealthy == ""
-				s.Services.add(offered, e, serves && e.Address != "")
-				if serves && e.Address == "" { // Gossip has lost the peer, but the view does not show that yet.
-					s.markUnresponsive(n.Nick)
+				f := unfit
+				if isConnected(n) {
+					f = fitnessOf(at.Info.State, at.Info.Unhealthy == "", at.Info.IsUnready)
 				}
+				if f != unfit && e.Address == "" { // Gossip has lost the peer, but the view does not show that yet.
+					s.markUnresponsive(n.Nick)
+					f = unfit
+				}
+				all.add(offered, e, f)
 				if slices.Contains(s.Unheard, n.Nick) {
 					for _, service := range offered {
 						s.Doubtful[service.Name] = true
@@ -234,18 +240,5 @@ func (s *Snapshot) addReplicatedServices(programs []*cluster.ProgramView) {
 				s.Doubtful[name] = true
 			}
 		}
-	}
-}
-
-// add registers the offered services, and adds an endpoint to each of them if the process is up.
-func (s Services) add(offered []process.Service, e Endpoint, up bool) {
-	for _, service := range offered {
-		list := s[service.Name]
-		e.Service = service.Name
-		e.Port = service.Port
-		if up {
-			list = append(list, e)
-		}
-		s[service.Name] = list
 	}
 }

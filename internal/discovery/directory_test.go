@@ -32,6 +32,9 @@ func TestSnapshot(t *testing.T) {
 			db.ServiceIPs = "10.0.0.50 fd00::50"
 		}},
 		{name: "unhealthy", want: "none", change: func(_, _ node, db info) { db.Unhealthy = "no answer" }},
+		{name: "all are unready", want: "10.0.0.2", change: func(_, _ node, db info) {
+			db.Unhealthy, db.IsUnready = "no answer", true
+		}},
 		{name: "cut off", want: "unknown", change: func(n2, n3 node, _ info) { n2.State, n3.State = stopped, stopped }},
 		{name: "n3 still hears it", want: "unknown", change: func(n2, _ node, _ info) { n2.State = stopped }},
 		{name: "n3 has lost it too", want: "none", change: func(n2, n3 node, _ info) {

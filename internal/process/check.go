@@ -49,6 +49,11 @@ func (c Check) String() string {
 	return secret.RedactURLs(secret.RedactIndented(c.Target))
 }
 
+// IsNetwork reports whether the check connects to an address.
+func (c Check) IsNetwork() bool {
+	return c.Kind == CheckTCP || c.Kind == CheckUnix || c.Kind == CheckHTTP
+}
+
 // ParseCheck parses the ready_check option. An empty value means no check.
 func ParseCheck(s string) (Check, error) {
 	scheme, rest, isURL := strings.Cut(s, "://")

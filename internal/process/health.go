@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Unhealthy describes a RUNNING process that fails a health check but is left running (alive_action=none). The
+// Unhealthy describes a RUNNING process that fails a health check but is left running (see Spec.ActionFor). The
 // zero value means healthy.
 type Unhealthy struct {
 	Reason string    `json:"reason,omitempty"` // Reason describes the latest failure.
@@ -19,7 +19,7 @@ type Sign int
 
 // The values of Sign.
 const (
-	AliveCheck Sign = iota // The process passes its alive_check.
+	AliveCheck Sign = iota // The process passes its HealthCheck.
 	Watchdog               // The process sends WATCHDOG=1 in time.
 	Addressed              // The virtual IP addresses of the process work.
 	signCount              // signCount is the number of health checks.
@@ -38,18 +38,27 @@ func (m *Machine) unhealthy() (first Unhealthy) {
 	return first
 }
 
+// isUnready reports whether a failing ready_check is the only health problem of the process.
+func (m *Machine) isUnready() bool {
+	return m.Lacks(AliveCheck) && m.spec.keepsReadyCheck() && !m.Lacks(Watchdog) && !m.Lacks(Addressed)
+}
+
 func handleNotAlive(s *step, ev Event) error {
 	if s.m.Overtime {
 		return nil
 	}
-	action := s.spec.AliveAction
 	failed := ev.(NotAlive)
+	action := s.spec.ActionFor(failed.Sign)
 	// The failure has already been logged, so only the reason is updated.
 	if action == AliveNone && s.Lacks(failed.Sign) {
 		s.m.Unhealthy[failed.Sign].Reason = failed.Why
 		return nil
 	}
-	s.log(slog.LevelWarn, "%s is not alive: %s (alive_action=%s)", s.spec.Name, failed.Why, action)
+	if failed.Sign == AliveCheck && s.spec.keepsReadyCheck() {
+		s.log(slog.LevelWarn, "%s is unhealthy: %s (ready_check)", s.spec.Name, failed.Why)
+	} else {
+		s.log(slog.LevelWarn, "%s is not alive: %s (alive_action=%s)", s.spec.Name, failed.Why, action)
+	}
 	switch action {
 	case AliveRestart:
 		s.stopChild(false, true)

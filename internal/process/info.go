@@ -37,6 +37,9 @@ type Info struct {
 	// Rollout is the deployment that started the process. It is cleared after a long run.
 	Rollout   Rollout
 	Unhealthy Unhealthy // Unhealthy is set if a RUNNING process fails a health check.
+	// IsUnready is true if the process is unhealthy only because it fails its ready_check. It then stays in a service
+	// that has no healthy endpoint.
+	IsUnready bool
 	// Leased is true if the process has a child and needs a cluster lease to run (partition policy QUORUM).
 	Leased bool
 	// IsExiting is true if the child has exited by itself, and the state will change when its descendants have too.

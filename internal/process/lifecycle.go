@@ -31,6 +31,8 @@ type Lifecycle struct {
 	// AliveFailures is the number of consecutive failed checks that triggers AliveAction.
 	AliveFailures int         `json:"AliveFailures"`
 	AliveAction   AliveAction `json:"AliveAction"`
+	// CheckHeaders are sent with each HTTP check.
+	CheckHeaders []Header `json:"CheckHeaders,omitempty"`
 	// Watchdog (watchdog_secs) is the longest time allowed between two WATCHDOG=1 messages. Zero disables it.
 	Watchdog time.Duration `json:"Watchdog"`
 

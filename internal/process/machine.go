@@ -315,6 +315,7 @@ func (m *Machine) Info() Info {
 		RunsOn:       m.ownership.RunsOn,
 		LastRun:      m.m.LastRun,
 		Unhealthy:    m.unhealthy(),
+		IsUnready:    m.isUnready(),
 		Rollout:      m.m.Rollout,
 	}
 	isRestarting := m.m.StartAgain && m.m.PendingStart == nil
@@ -455,12 +456,12 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// CurrentCheck returns the check to run in the current state: the alive check in RUNNING, or the ready check in
-// STARTING. The result alive is true for the alive check.
+// CurrentCheck returns the check to run in the current state: the HealthCheck in RUNNING, or the ready check in
+// STARTING. The result alive is true in RUNNING.
 func (m *Machine) CurrentCheck() (c Check, alive bool) {
 	switch {
 	case m.m.State == Running && !m.m.Overtime:
-		return m.spec.Alive, true
+		return m.spec.HealthCheck().Check, true
 	case m.m.State == Starting && m.m.PID != 0 && !m.m.Overtime:
 		return m.spec.Ready, false
 	}

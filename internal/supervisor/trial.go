@@ -37,7 +37,7 @@ type TrialConfig struct {
 }
 
 // A Trial applies a change to one process at a time, and then monitors the changed processes until Close. A
-// process is healthy if it is RUNNING, has passed its alive_check, and does not exit. Jobs and one-shot
+// process is healthy if it is RUNNING, has passed its health check, and does not exit. Jobs and one-shot
 // programs may exit with an expected status.
 //
 // Failed, Err and Result may be called from any goroutine. The other methods must not be called concurrently.
@@ -53,6 +53,8 @@ type Trial struct {
 	endsRuns bool
 	// isSurplus is nil unless SkipSurplus was called.
 	isSurplus func(*process.Spec) bool
+	// onSoak is nil unless OnSoak was called.
+	onSoak func()
 	// replicaRestarts has the replicas that the node held when the trial began, with their numbers of restarts.
 	replicaRestarts map[*proc]uint64
 
@@ -113,6 +115,9 @@ func (t *Trial) Include(wanted func(*process.Spec) bool, tolerated func(process.
 func (t *Trial) Soak(ctx context.Context, d time.Duration) error {
 	t.awaitAll(ctx)
 	if t.needsSoak && d > 0 {
+		if t.onSoak != nil && t.ctx.Err() == nil {
+			t.onSoak()
+		}
 		t.sleep(ctx, d)
 		// A process that restarted in the meantime must also stay up for d. Further restarts do not extend the
 		// wait.
@@ -128,6 +133,9 @@ func (t *Trial) Soak(ctx context.Context, d time.Duration) error {
 	ended := t.ctx.Err()
 	return cmp.Or(t.Err(), ended, ctx.Err())
 }
+
+// OnSoak makes Soak call f when the processes have passed their first checks, and the soak time begins.
+func (t *Trial) OnSoak(f func()) { t.onSoak = f }
 
 // Failed returns a channel that is closed at the first failure of the trial.
 func (t *Trial) Failed() <-chan struct{} { return t.failed }
@@ -203,7 +211,7 @@ func (t *Trial) latestStart() (latest time.Time) {
 	return latest
 }
 
-// repeatChecks makes each healthy process pass its alive_check again. The regular checks may be too infrequent
+// repeatChecks makes each healthy process pass its health check again. The regular checks may be too infrequent
 // to detect a failure within the soak time.
 func (t *Trial) repeatChecks() {
 	t.mu.Lock()

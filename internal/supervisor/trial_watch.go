@@ -13,7 +13,7 @@ import (
 
 const (
 	// startLimit is how long a Trial waits for a process beyond its own time limits. It matters for a process that
-	// waits for others. It also bounds the wait for an alive_check.
+	// waits for others. It also bounds the wait for a health check.
 	startLimit = 10 * time.Minute
 	// restartGrace is how long a process or its dependency may be STOPPED before a Trial concludes that no start
 	// follows. Clients restart a process with two requests.
@@ -31,8 +31,8 @@ type phase int
 
 const (
 	phaseStarting phase = iota // The process is not RUNNING yet, or is being restarted.
-	phaseChecking              // The process is RUNNING, but has not passed its alive_check yet.
-	phaseHealthy               // The process is RUNNING and has passed its alive_check.
+	phaseChecking              // The process is RUNNING, but has not passed its health check yet.
+	phaseHealthy               // The process is RUNNING and has passed its health check.
 	phaseStopped               // The process was stopped on request. Monitoring resumes if it starts.
 	phaseRemoved               // The Master has removed the replica. Monitoring resumes if it returns.
 	phaseFinal                 // The process has failed or exited as expected. Monitoring has ended.
@@ -43,7 +43,7 @@ type watcher struct {
 	criteria
 	trial   *Trial
 	name    process.Namespec
-	recheck chan struct{} // A send on recheck requests another alive_check.
+	recheck chan struct{} // A send on recheck requests another health check.
 
 	// Trial.mu guards these fields.
 	phase        phase
@@ -53,7 +53,7 @@ type watcher struct {
 	// Only the goroutine that executes run uses these fields.
 	last        observation
 	timeout     <-chan time.Time // timeout limits the time in phaseStarting.
-	checked     <-chan error     // checked receives the result of the alive_check.
+	checked     <-chan error     // checked receives the result of the health check.
 	cancelCheck context.CancelFunc
 }
 
@@ -151,7 +151,10 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	spec := now.process.spec
 	same := before.process == now.process
 	changed := !same || before.info.State != info.State || isIdle(before.info) != isIdle(info) || info.IsExiting
-	if !changed && info.Unhealthy.Reason == "" {
+	// A process that failed its ready_check before the watch began gets the time to pass it: the change may be the cure.
+	wasUnready := info.IsUnready && (!same || before.info.IsUnready)
+	isUnhealthy := info.Unhealthy.Reason != "" && !wasUnready
+	if !changed && !isUnhealthy {
 		w.last.info = info
 		return false
 	}
@@ -165,7 +168,7 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	case info.State == process.Exited && info.Expected && w.mayExit:
 		w.enter(phaseFinal)
 		return true
-	case info.State == process.Exited, info.State == process.Unknown, hasFailed(&info), info.Unhealthy.Reason != "",
+	case info.State == process.Exited, info.State == process.Unknown, hasFailed(&info), isUnhealthy,
 		info.Cause.Kind == caller.ReasonDaemonEnds:
 		return w.fail(info, "")
 	case leftRunning && info.Cause.Kind == caller.ReasonNotAlive:
@@ -213,17 +216,18 @@ func (w *watcher) hasRun() bool {
 	return !w.runningSince.IsZero()
 }
 
-// checkLimit returns how long a process has to pass its alive_check. It is the time after which the regular checks
+// checkLimit returns how long a process has to pass its health check. It is the time after which the regular checks
 // would find the process dead.
 func checkLimit(spec *process.Spec) time.Duration {
-	tries := time.Duration(max(spec.AliveFailures, 1))
-	return min(spec.AlivePeriod, startLimit/tries)*tries + spec.AliveTimeout
+	health := spec.HealthCheck()
+	tries := time.Duration(max(health.Failures, 1))
+	return min(health.Period, startLimit/tries)*tries + spec.AliveTimeout
 }
 
 func (w *watcher) startCheck(ctx context.Context) {
 	w.cancelCheck()
 	m := w.last.process
-	if m.spec.Alive.Kind == process.NoCheck {
+	if m.spec.HealthCheck().Kind == process.NoCheck {
 		w.enter(phaseHealthy)
 		return
 	}
@@ -240,8 +244,9 @@ func (w *watcher) handleCheck(err error) (over bool) {
 	// The process has gone down. The next observation carries the reason.
 	case errors.Is(err, process.ErrNotRunning), errors.Is(err, child.ErrClosed):
 	default:
-		limit := checkLimit(w.last.process.spec)
-		return w.fail(w.last.info, fmt.Sprintf("its alive_check has not passed within %v: %v", limit, err))
+		spec := w.last.process.spec
+		reason := fmt.Sprintf("its %s has not passed within %v: %v", spec.HealthCheck().Option, checkLimit(spec), err)
+		return w.fail(w.last.info, reason)
 	}
 	return false
 }

@@ -58,6 +58,9 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 	if i.Unhealthy.IsAddress {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"repair the network of its host, or move %s to another node", name)
+	} else if i.IsUnready {
+		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
+			"supervisorctl logs %s may tell why; if it hangs, restart it, or add an alive_check, which does that", name)
 	} else if i.Unhealthy.Reason != "" {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"supervisorctl restart %s; with alive_action=restart the daemon does that", name)
@@ -212,6 +215,7 @@ func toProcessInfo(c *cluster.ProcessInfo) *process.Info {
 	}
 	i.Unhealthy.IsAddress = c.AddressLost
 	i.Unhealthy.Reason = c.Unhealthy
+	i.IsUnready = c.IsUnready
 	i.Rollout = c.Rollout
 	return i
 }

@@ -55,6 +55,8 @@ type Update struct {
 	KnowsRounds bool `json:"knows_rounds,omitempty"`
 	// Behind holds, for each subject, the reason why the sender lacks the latest complete version.
 	Behind map[Subject]string `json:"behind,omitempty"`
+	// Waits holds what the sender has waited for in the running roll-outs.
+	Waits map[Subject]Waits `json:"waits,omitempty"`
 }
 
 // Effects lists the actions that the driver must perform, in the order of the fields.
@@ -76,6 +78,8 @@ type Core struct {
 	inventories map[Subject]Inventory
 	// tasks holds the running task of each subject.
 	tasks map[Subject]Task
+	// waits holds what the tasks of the running roll-outs have waited for.
+	waits map[Subject]Waits
 	// resumed marks the subjects whose Prepare or Try task was interrupted by an in-place upgrade.
 	resumed  map[Subject]bool
 	identity Identity
@@ -111,6 +115,7 @@ func New(cfg Config, saved Saved) *Core {
 		rollouts:    map[Subject]*Rollout{},
 		inventories: map[Subject]Inventory{},
 		tasks:       map[Subject]Task{},
+		waits:       map[Subject]Waits{},
 		received:    map[string]bool{},
 		unsupported: map[string]bool{},
 		reports:     map[string]map[Subject]Report{},
@@ -213,6 +218,7 @@ func (c *Core) UpdateFor(node string) Update {
 		KnowsStages: true,
 		KnowsRounds: true,
 		Behind:      map[Subject]string{},
+		Waits:       maps.Clone(c.waits),
 	}
 	for _, r := range c.Saved().Rollouts {
 		if IsOfApp(r) {
@@ -292,6 +298,7 @@ func (c *Core) Effects() Effects {
 		c.scheduleTasks()
 		moved = c.advanceRollouts()
 	}
+	c.forgetEndedWaits()
 	out := c.out
 	c.out = Effects{}
 	return out

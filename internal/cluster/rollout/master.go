@@ -135,6 +135,7 @@ func (c *Core) advanceRollouts() (moved bool) {
 	}
 	for _, subject := range c.subjects() {
 		r := *c.rollouts[subject]
+		c.collectWaits(&r)
 		c.advance(&r)
 		if r.compare(c.rollouts[subject]) > 0 {
 			c.merge(r)

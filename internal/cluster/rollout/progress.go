@@ -36,7 +36,7 @@ func (r *Rollout) ProgressLines() []string {
 		}
 	}
 	for _, note := range r.Notes {
-		if line := note.Node + ": " + note.Text; note.Stage != InTurn && !slices.Contains(lines, line) {
+		if line := note.Node + ": " + note.Text; !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
 	}

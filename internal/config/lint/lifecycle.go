@@ -34,11 +34,22 @@ func checkHooks(p *program) {
 // from [program-default], which may be meant for other programs.
 func checkCompanions(p *program) {
 	for _, key := range p.doc.Keys(p.name) {
+		if (key == "alive_period" || key == "alive_failures") && p.keepsReadyCheck() {
+			continue
+		}
 		needs := config.Prerequisites(p.name, key)
 		if len(needs) > 0 && !slices.ContainsFunc(needs, func(key string) bool { _, ok := p.option(key); return ok }) {
 			p.warn(key, "it has no effect without %s: add that, or leave it out", needs[0])
 		}
 	}
+}
+
+// keepsReadyCheck reports whether the program belongs to an app, and has a ready_check that can keep running.
+func (p *program) keepsReadyCheck() bool {
+	isApp := func(section string) bool { return strings.HasPrefix(section, "app:") }
+	v, _ := p.option("ready_check")
+	check, _ := process.ParseCheck(v.Text) // The loader reports an invalid check.
+	return check.IsNetwork() && slices.ContainsFunc(p.doc.Sections(), isApp)
 }
 
 // checkFiles reports missing files in env_files and secret_env, which the daemon reads at each start.

@@ -99,8 +99,9 @@ func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result 
 		if p.Info.State == process.Fatal && shouldRun && affects(p.Spec) && !d.isManaged(p.Info.Namespec()) {
 			add(&supervisor.UnhealthyError{Info: p.Info})
 		}
-		// The trial does not monitor processes that a set leaves unchanged, so check their health here.
-		if reason := p.Info.Unhealthy.Reason; reason != "" && affects(p.Spec) {
+		// The trial does not monitor processes that a set leaves unchanged, so check their health here. The
+		// ready_check of a process that an app leaves running says nothing about the new version.
+		if reason := p.Info.Unhealthy.Reason; reason != "" && !p.Info.IsUnready && affects(p.Spec) {
 			add(&supervisor.UnhealthyError{Info: p.Info, Reason: "it is unhealthy: " + reason})
 		}
 	}

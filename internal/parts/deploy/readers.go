@@ -16,6 +16,7 @@ func (d *driver) soak(ctx context.Context, k subjectKind, r *rollout.Rollout, tr
 	d.mu.Lock()
 	ran := d.runningBefore[r.Subject]
 	d.mu.Unlock()
+	trial.OnSoak(func() { d.reportSoak(r) })
 	for range 2 {
 		if trial.Err() == nil {
 			if err := refreshTemplates(ctx, k, r.Subject.Name(), trial, ran); err != nil {

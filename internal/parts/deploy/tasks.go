@@ -38,6 +38,8 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 		d.recordResult(ctx, "", "the node refuses "+title, err)
 		return rollout.Outcome{Err: err, Retained: t.Inventory.Retained}
 	}
+	stopReporting := d.reportWaits(ctx, t)
+	defer stopReporting()
 	// A rollback to an earlier release has no Prepare phase, but a node that joined later must still fetch that
 	// release.
 	if t.Action == rollout.Try && r.ReusesVersion && t.Version.Number > 0 {

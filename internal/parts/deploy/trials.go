@@ -144,10 +144,11 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 		return rollout.Outcome{Err: err}
 	}
 	result := trial.Result()
+	warnings := d.warnAboutChecks(ctx, result.Checked)
 	d.keepWatching(r, trial)
 	templates := k.writtenTargets(r.Subject.Name())
 	return rollout.Outcome{
-		Notes:   d.describeTrial(k, r.Subject, result, templates),
+		Notes:   append(d.describeTrial(k, r.Subject, result, templates), warnings...),
 		Checked: len(result.Checked) + len(templates),
 	}
 }
@@ -219,6 +220,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	})
 	if len(checked) > 0 {
 		outcome.Notes = []string{"judged " + listProcesses(checked)}
+		outcome.Notes = append(outcome.Notes, d.warnAboutChecks(ctx, checked)...)
 		outcome.Checked = len(checked)
 	}
 	return outcome

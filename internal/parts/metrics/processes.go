@@ -99,7 +99,7 @@ func (s sink) checks(p *supervisor.Counted) {
 	if p.Spec.Ready.Kind != process.NoCheck {
 		s.flag(processReady, running, info.Group, info.Name)
 	}
-	checked := p.Spec.Alive.Kind != process.NoCheck
+	checked := p.Spec.HealthCheck().Kind != process.NoCheck
 	if checked && running {
 		s.flag(processAlive, !p.Counts.Silent, info.Group, info.Name)
 	}

@@ -21,7 +21,7 @@ type activeCheck struct {
 	pid   int
 	// token is the fencing token of the lease under which a check command runs.
 	token int64
-	// isAliveCheck is true for an alive_check and false for a ready_check.
+	// isAliveCheck is true for the health check of a RUNNING process, and false during the start.
 	isAliveCheck bool
 	task         *probe.Task
 	failures     int // failures counts consecutive failures.
@@ -38,27 +38,17 @@ func (a *Actor) updateChecks() {
 		}
 		now.task.Stop()
 		a.activeCheck = nil
+		a.counters.awaitedFailure.Store(nil)
 	}
 	switch check.Kind {
 	case process.NoCheck, process.CheckNotify, process.CheckLog:
 		return
 	}
-	spec := a.machine.Spec()
 	asked := &activeCheck{check: check, pid: a.machine.PID(), token: a.leaseToken(), isAliveCheck: alive}
 	a.counters.silent.Store(alive && a.machine.Lacks(process.AliveCheck))
-	q := probe.Request{Check: check, Timeout: spec.AliveTimeout}
+	q := a.newProbeRequest(check, alive)
 	if alive {
-		q.Period = spec.AlivePeriod
-	}
-	if check.Kind == process.CheckCommand {
-		hook := "ready_check"
-		if alive {
-			hook = "alive_check"
-		}
-		q.Run = a.newCheckRunner(check.Target, hook)
-	}
-	if check.Kind == process.CheckUnix && a.run != nil && !isDaemonSocket(spec, check.Target) {
-		q.HostPath = a.run.HostPath
+		q.Period = a.machine.Spec().HealthCheck().Period
 	}
 	a.activeCheck = asked
 	asked.task = a.cfg.Prober.Start(q, func(err error) {
@@ -71,6 +61,23 @@ func (a *Actor) updateChecks() {
 	})
 }
 
+// newProbeRequest returns a request that repeats a check until it passes.
+func (a *Actor) newProbeRequest(check process.Check, alive bool) probe.Request {
+	spec := a.machine.Spec()
+	q := probe.Request{Check: check, Headers: spec.CheckHeaders, Timeout: spec.AliveTimeout}
+	if check.Kind == process.CheckCommand {
+		hook := "ready_check"
+		if alive {
+			hook = "alive_check"
+		}
+		q.Run = a.newCheckRunner(check.Target, hook)
+	}
+	if check.Kind == process.CheckUnix && a.run != nil && !isDaemonSocket(spec, check.Target) {
+		q.HostPath = a.run.HostPath
+	}
+	return q
+}
+
 func (a *Actor) handleCheckResult(q *activeCheck, err error) {
 	if q.isAliveCheck && !errors.Is(err, probe.ErrNotPerformed) {
 		a.recordCheck(err)
@@ -79,17 +86,19 @@ func (a *Actor) handleCheckResult(q *activeCheck, err error) {
 	case !q.isAliveCheck && err == nil:
 		_ = a.step(process.ReadyChecked{})
 	case !q.isAliveCheck:
+		a.counters.awaitedFailure.Store(new(err))
 		_ = a.step(process.ReadyChecked{Err: err.Error()})
 	case err == nil:
 		q.failures = 0
 		a.counters.silent.Store(false)
 		a.reportAlive(process.AliveCheck)
 	case errors.Is(err, probe.ErrNotPerformed):
-		a.cfg.Logger.Warn("alive_check of '"+a.machine.Spec().Name+"' was left out", "error", err)
+		spec := a.machine.Spec()
+		a.cfg.Logger.Warn(spec.HealthCheck().Option+" of '"+spec.Name+"' was left out", "error", err)
 	default:
 		a.counters.silent.Store(true)
 		q.failures++
-		if q.failures >= a.machine.Spec().AliveFailures {
+		if q.failures >= a.machine.Spec().HealthCheck().Failures {
 			q.failures = 0
 			_ = a.reportNotAlive(process.AliveCheck, q.check.String()+": "+err.Error())
 		}
@@ -97,7 +106,7 @@ func (a *Actor) handleCheckResult(q *activeCheck, err error) {
 }
 
 func (a *Actor) reportNotAlive(sign process.Sign, reason string) error {
-	if a.machine.Spec().AliveAction == process.AliveRestart {
+	if a.machine.Spec().ActionFor(sign) == process.AliveRestart {
 		a.counters.hung.Add(1)
 	}
 	return a.step(process.NotAlive{Sign: sign, Why: reason})

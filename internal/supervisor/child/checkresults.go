@@ -1,6 +1,9 @@
 package child
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // maxResults is how many alive_check results are retained for each process.
 const maxResults = 30
@@ -29,4 +32,23 @@ func (a *Actor) recordCheck(err error) {
 	// append writes only past the end of the slices that readers hold, so it does not race with them.
 	list := append(old[max(0, len(old)+1-maxResults):], result)
 	a.counters.checks.Store(&list)
+}
+
+// AwaitedCheckFailure returns the last failure of the check that a start or AwaitAlive is waiting for, or nil. It does
+// not block.
+func (a *Actor) AwaitedCheckFailure() error {
+	if err := a.counters.awaitedFailure.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// postAwaitedFailure sets the result of AwaitedCheckFailure. It drops a failure that arrives after the end of its wait.
+func (a *Actor) postAwaitedFailure(wait context.Context, err error) {
+	a.mailbox.post(func() error {
+		if err == nil || wait.Err() == nil {
+			a.counters.awaitedFailure.Store(&err)
+		}
+		return nil
+	})
 }

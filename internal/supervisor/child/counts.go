@@ -43,6 +43,8 @@ type counters struct {
 	removedLog                  atomic.Pointer[RemovedLog]
 	// checks holds the latest alive_check results, or nil. A published slice is never modified.
 	checks atomic.Pointer[[]CheckResult]
+	// awaitedFailure holds the result of AwaitedCheckFailure.
+	awaitedFailure atomic.Pointer[error]
 }
 
 type traffic struct {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor/probe"
 )
 
 // StartAnew starts the process, and first stops its child if it has one. Both requests are made in one job, so
@@ -83,7 +82,7 @@ func (a *Actor) sendEventIf(ctx context.Context, ev process.Event, wanted func(p
 // setting. ExpectStart never waits.
 func (a *Actor) ExpectStart(on bool) { a.postEvent(process.ExpectStart{On: on}) }
 
-// AwaitAlive runs the alive_check of a RUNNING process at once, and repeats it until it passes. These tries do not
+// AwaitAlive runs the health check of a RUNNING process at once, and repeats it until it passes. These tries do not
 // count towards alive_failures. If ctx ends first, the error describes the last try.
 func (a *Actor) AwaitAlive(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
@@ -99,18 +98,18 @@ func (a *Actor) AwaitAlive(ctx context.Context) error {
 			close(passed)
 			return nil
 		}
-		question := probe.Request{Check: check, Timeout: a.machine.Spec().AliveTimeout}
-		if check.Kind == process.CheckCommand {
-			question.Run = a.newCheckRunner(check.Target, "alive_check")
-		}
-		task := a.cfg.Prober.Start(question, func(err error) {
+		task := a.cfg.Prober.Start(a.newProbeRequest(check, true), func(err error) {
 			if err == nil {
 				close(passed) // A probe without a period stops after its first success.
 				return
 			}
 			failure.Store(new(fmt.Errorf("%s: %w", check, err)))
+			a.postAwaitedFailure(ctx, err)
 		})
-		context.AfterFunc(ctx, task.Stop)
+		context.AfterFunc(ctx, func() {
+			task.Stop()
+			a.postAwaitedFailure(ctx, nil)
+		})
 		return nil
 	})
 	if err != nil {

@@ -21,7 +21,7 @@ func newCheckFuncs(q Request) (tryCheck func() error, blockingCheck func(context
 		}
 		return newUnixCheck(address), nil
 	case process.CheckHTTP:
-		return alwaysWouldBlock, newHTTPCheckFunc(q.Check.Target)
+		return alwaysWouldBlock, newHTTPCheckFunc(q.Check.Target, q.Headers)
 	case process.CheckCommand:
 		return alwaysWouldBlock, (&command{run: q.Run}).wait
 	}

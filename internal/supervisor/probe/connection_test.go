@@ -218,7 +218,7 @@ func TestUnixInPrivateTmp(t *testing.T) {
 func TestUnasked(t *testing.T) {
 	l := listen(t, "tcp", "127.0.0.1:0")
 	look, _ := newTCPCheck(l.Addr().String())
-	page := func() error { return newHTTPCheckFunc("http://" + l.Addr().String())(t.Context()) }
+	page := func() error { return newHTTPCheckFunc("http://"+l.Addr().String(), nil)(t.Context()) }
 
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

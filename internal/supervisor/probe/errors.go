@@ -17,6 +17,8 @@ var ErrNotPerformed = errors.New("could not be asked")
 // errWouldBlock is returned by a non-blocking check that cannot get a result without waiting.
 var errWouldBlock = errors.New("no answer yet")
 
+var errRefused = errors.New("refused")
+
 func alwaysWouldBlock() error { return errWouldBlock }
 
 // maxErrorLength limits the length of a check's error text, which can contain data from the server.
@@ -31,7 +33,7 @@ func simplifyError(err error) error {
 	case nil:
 		return nil
 	case unix.ECONNREFUSED:
-		return errors.New("refused")
+		return errRefused
 	case unix.EMFILE:
 		return fmt.Errorf("%w: %w, raise minfds", ErrNotPerformed, err)
 	case unix.ENFILE, unix.ENOMEM, unix.ENOBUFS, unix.EAGAIN:

@@ -10,7 +10,10 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // maxHeader is the maximum number of bytes that a check reads from an HTTP response.
@@ -19,14 +22,14 @@ const maxHeader = 64 << 10
 // httpCheck sends the same pre-encoded request repeatedly. It avoids http.Transport, which costs more and
 // cannot report the response of a server that does not speak HTTP.
 type httpCheck struct {
-	// host is the bare host name, and address includes the port.
+	// host is the server name for TLS, and address is the HOST:PORT to connect to.
 	host, address string
 	secure        bool
 	request       []byte
 }
 
-func newHTTPCheck(url string) (*httpCheck, error) {
-	req, err := http.NewRequest(http.MethodGet, url, nil)
+func newHTTPCheck(target string, headers []process.Header) (*httpCheck, error) {
+	req, err := http.NewRequest(http.MethodGet, target, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -37,12 +40,16 @@ func newHTTPCheck(url string) (*httpCheck, error) {
 		password, _ := user.Password()
 		req.SetBasicAuth(user.Username(), password)
 	}
-	p := &httpCheck{host: req.URL.Hostname(), secure: req.URL.Scheme == "https"}
+	for _, h := range headers {
+		req.Header.Set(h.Name, h.Value.Reveal())
+	}
+	req.Host = cmp.Or(req.Header.Get("Host"), req.Host)
+	p := &httpCheck{host: (&url.URL{Host: req.Host}).Hostname(), secure: req.URL.Scheme == "https"}
 	port := "80"
 	if p.secure {
 		port = "443"
 	}
-	p.address = net.JoinHostPort(p.host, cmp.Or(req.URL.Port(), port))
+	p.address = net.JoinHostPort(req.URL.Hostname(), cmp.Or(req.URL.Port(), port))
 	var text bytes.Buffer
 	err = req.Write(&text)
 	p.request = text.Bytes()
@@ -50,19 +57,28 @@ func newHTTPCheck(url string) (*httpCheck, error) {
 }
 
 // newHTTPCheckFunc returns the blocking check for an HTTP or HTTPS URL.
-func newHTTPCheckFunc(url string) func(context.Context) error {
-	p, err := newHTTPCheck(url)
+func newHTTPCheckFunc(target string, headers []process.Header) func(context.Context) error {
+	p, err := newHTTPCheck(target, headers)
 	if err != nil {
 		return func(context.Context) error { return simplifyError(err) }
 	}
 	return p.get
 }
 
-// get sends the request and reads only the header of the response.
+// get runs the check once.
 func (p *httpCheck) get(ctx context.Context) error {
+	resp, err := p.fetchHeader(ctx)
+	if err == nil && resp.StatusCode >= 400 {
+		return fmt.Errorf("HTTP status %d", resp.StatusCode)
+	}
+	return err
+}
+
+// fetchHeader sends the request and reads only the header of the response.
+func (p *httpCheck) fetchHeader(ctx context.Context) (*http.Response, error) {
 	conn, err := (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", p.address)
 	if err != nil {
-		return simplifyError(err)
+		return nil, simplifyError(err)
 	}
 	if p.secure {
 		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, ServerName: p.host})
@@ -71,7 +87,7 @@ func (p *httpCheck) get(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
 
 	if _, err := conn.Write(p.request); err != nil {
-		return simplifyError(err)
+		return nil, simplifyError(err)
 	}
 	limited := &io.LimitedReader{R: conn, N: maxHeader}
 	reader := bufio.NewReaderSize(limited, 512)
@@ -79,14 +95,12 @@ func (p *httpCheck) get(ctx context.Context) error {
 		resp, err := http.ReadResponse(reader, nil)
 		switch {
 		case err != nil && limited.N == 0:
-			return fmt.Errorf("more than %d bytes of HTTP header", maxHeader)
+			return nil, fmt.Errorf("more than %d bytes of HTTP header", maxHeader)
 		case err != nil:
-			return simplifyError(err)
-		case resp.StatusCode >= 400:
-			return fmt.Errorf("HTTP status %d", resp.StatusCode)
+			return nil, simplifyError(err)
 		// A 1xx status is informational, so the loop reads on to the final response.
 		case resp.StatusCode >= 200:
-			return nil
+			return resp, nil
 		}
 	}
 }

@@ -34,6 +34,8 @@ type Prober struct {
 type Request struct {
 	// Check must not be of the kind CheckNotify or CheckLog.
 	Check process.Check
+	// Headers are sent with a check of the kind CheckHTTP.
+	Headers []process.Header
 	// Run starts the command of a check of the kind CheckCommand.
 	Run Runner
 	// Period is the interval of an alive check. A Period of 0 makes the check a ready check.

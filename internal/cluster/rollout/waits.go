@@ -1,0 +1,60 @@
+package rollout
+
+import "slices"
+
+// maxWaits is how many notes about waits one node may add to a roll-out. All nodes store and send them.
+const maxWaits = 30
+
+// Waits holds the notes in which a node says what its tasks of one roll-out wait for. Unlike the notes of a Report,
+// they reach the Master while the task runs. They decide nothing, so the node does not save them.
+type Waits struct {
+	Rollout ID       `json:"rollout"`
+	Notes   []string `json:"notes"`
+}
+
+// NoteWait tells the users who follow a roll-out what the running task of its subject waits for. It ignores a text
+// that the node has noted before.
+func (c *Core) NoteWait(subject Subject, text string) {
+	task, runs := c.tasks[subject]
+	waits := c.waits[subject]
+	if waits.Rollout != task.Rollout.ID {
+		waits = Waits{Rollout: task.Rollout.ID}
+	}
+	if !runs || len(waits.Notes) >= maxWaits || slices.Contains(waits.Notes, text) {
+		return
+	}
+	waits.Notes = append(slices.Clip(waits.Notes), text)
+	c.waits[subject] = waits
+	c.notify(c.master)
+}
+
+// forgetEndedWaits drops the waits of the roll-outs that have ended, so that updates stay small.
+func (c *Core) forgetEndedWaits() {
+	for subject := range c.waits {
+		if r := c.rollouts[subject]; r == nil || r.Phase.Ended() {
+			delete(c.waits, subject)
+		}
+	}
+}
+
+// collectWaits adds the new waits of all nodes to the notes of a running roll-out. Only the Master calls it.
+func (c *Core) collectWaits(r *Rollout) {
+	if r.Phase.Ended() {
+		return
+	}
+	r.addWaits(c.cfg.Self, c.waits[r.Subject])
+	for _, node := range r.Nodes {
+		r.addWaits(node, c.updates[node].Waits[r.Subject])
+	}
+}
+
+func (r *Rollout) addWaits(node string, waits Waits) {
+	if waits.Rollout != r.ID {
+		return
+	}
+	for _, text := range waits.Notes[:min(len(waits.Notes), maxWaits)] {
+		if !slices.ContainsFunc(r.Notes, func(n Note) bool { return n.Node == node && n.Text == text }) {
+			r.Notes = append(slices.Clip(r.Notes), Note{Node: node, Stage: r.Stage, Text: text})
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package deploy
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+const (
+	// waitInterval is the time between two looks at what a task waits for. It limits the rate of notes.
+	waitInterval = time.Second
+	// noticeableWait is how long a wait must last before users are told about it.
+	noticeableWait = 2 * time.Second
+	// maxNotesPerWait keeps a process whose answers keep changing from crowding out the others.
+	maxNotesPerWait = 5
+)
+
+// reportWaits adds the noticeable waits of an app's task to the notes of its roll-out, until stop is called.
+func (d *driver) reportWaits(ctx context.Context, t rollout.Task) (stop func()) {
+	if t.Rollout.Subject.Kind() != rollout.App {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var reporter sync.WaitGroup
+	reporter.Go(func() {
+		filter := waitFilter{}
+		for ticks := time.Tick(waitInterval); ctx.Err() == nil; {
+			for _, text := range filter.selectNews(time.Now(), d.describeWaits(t)) {
+				d.noteWait(t.Rollout.Subject, text)
+			}
+			select {
+			case <-ticks:
+			case <-ctx.Done():
+			}
+		}
+	})
+	return func() {
+		cancel()
+		reporter.Wait()
+	}
+}
+
+// reportSoak tells users that a node begins the soak of an app.
+func (d *driver) reportSoak(r *rollout.Rollout) {
+	if r.Subject.Kind() == rollout.App && r.Soak > noticeableWait {
+		d.noteWait(r.Subject, "the soak of "+r.Soak.String()+" to end")
+	}
+}
+
+func (d *driver) noteWait(subject rollout.Subject, text string) {
+	text = "waiting for " + escapeControls(text) // The text can contain the answer of a program.
+	d.dispatch(func(c *rollout.Core) { c.NoteWait(subject, text) })
+}
+
+// describeWaits returns phrases that complete "waiting for". Each has a key that stays the same while its wait lasts.
+func (d *driver) describeWaits(t rollout.Task) map[string]string {
+	waits := map[string]string{}
+	switch t.Action {
+	case rollout.Prepare:
+		waits["task"] = "the version to be unpacked and prepared"
+	case rollout.Migrate:
+		waits["task"] = "the prepare_once command"
+	case rollout.RunAfter:
+		waits["task"] = "the after command"
+	case rollout.Launch:
+		for _, text := range findUnsettled(d.deps.Scheduler.View(), &t.Rollout).changing {
+			waits[text] = "a replica: " + text
+		}
+	case rollout.Try, rollout.Confirm, rollout.Rollback, rollout.Commit:
+		isInApp := func(spec *process.Spec) bool { return spec.App.Name == t.Rollout.Subject.Name() }
+		for name, text := range d.deps.Supervisor.DescribeWaits(isInApp) {
+			waits[name.String()] = name.String() + " " + text
+		}
+	}
+	return waits
+}
+
+// waitFilter remembers the current waits of a task by their keys, and selects those that users should see.
+type waitFilter map[string]*observedWait
+
+type observedWait struct {
+	since time.Time
+	noted []string
+}
+
+// selectNews returns the texts of the noticeable waits, except those that it has returned before.
+func (f waitFilter) selectNews(now time.Time, current map[string]string) (news []string) {
+	maps.DeleteFunc(f, func(key string, _ *observedWait) bool { return current[key] == "" })
+	for key, text := range current {
+		if f[key] == nil {
+			f[key] = &observedWait{since: now}
+		}
+		w := f[key]
+		isNoticeable := now.Sub(w.since).Round(waitInterval) >= noticeableWait
+		if isNoticeable && len(w.noted) < maxNotesPerWait && !slices.Contains(w.noted, text) {
+			w.noted = append(w.noted, text)
+			news = append(news, text)
+		}
+	}
+	slices.Sort(news)
+	return news
+}
