@@ -38,6 +38,8 @@ type App struct {
 	Version int
 	// Folder holds the files of the version. It may not exist yet.
 	Folder string
+	// OtherSections lists the sections of the app whose nodes option excludes this node.
+	OtherSections []string
 	// Shell makes /bin/sh run the commands of the app, and is the default for its programs.
 	Shell bool
 	// Environment and EnvFiles apply to all programs and commands of the app. The paths are absolute.

@@ -105,19 +105,21 @@ func (a *appLoader) appSection() string { return appKind + ":" + a.source.Name }
 
 // read fills a.result with the sections that admits accepts. node is the configuration of the daemon.
 func (a *appLoader) read(node *Config, admits ini.Filter) {
-	var programs []string
+	var programs, otherSections []string
 	for _, section := range a.doc.Sections() {
 		if SectionKind(section) == Programs.String() {
 			programs = append(programs, sectionName(section))
 		}
 		if nodes, isLimited := a.doc.Lookup(section, ini.NodesKey); isLimited && !admits(section, nodes) {
 			a.doc.Remove(section)
+			otherSections = append(otherSections, section)
 		}
 	}
 	if !a.doc.Has(a.appSection()) {
 		return
 	}
 	app := a.readAppSection(node)
+	app.OtherSections = otherSections
 	if a.problems == nil {
 		a.result.Apps = []App{app}
 	}

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"os"
@@ -47,7 +48,7 @@ func (p *checker) checkFolder(dir string, variants []config.Variant) {
 		report(slog.LevelWarn, warnings...)
 		report(slog.LevelError, found...)
 		report(slog.LevelError, checkOwnTemplates(dir, v.Templates)...)
-		for _, f := range lint.CheckText(v.Document, dir, machine) {
+		for _, f := range lintVariant(dir, v, machine) {
 			report(f.Level, f.Problem)
 		}
 		if v.App != nil {
@@ -58,6 +59,15 @@ func (p *checker) checkFolder(dir string, variants []config.Variant) {
 	if _, err := os.Stat(filepath.Join(dir, config.AppFile)); err != nil {
 		p.checkSetRules(config.Set{Dir: dir})
 	}
+}
+
+// lintVariant returns the findings that hold on any node.
+func lintVariant(dir string, v config.Variant, machine lint.Machine) []lint.Finding {
+	if v.App == nil {
+		return lint.CheckText(v.Document, dir, machine)
+	}
+	app := lint.App{Name: v.App.Name, Document: v.Document, Folder: v.App.Folder, Code: machine.CodeIn(dir)}
+	return lint.CheckApp(context.Background(), app, machine)
 }
 
 // checkOwnTemplates parses the templates whose sources are in the folder. Other sources are files of the nodes.

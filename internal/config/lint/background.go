@@ -8,6 +8,9 @@ import (
 	"sync"
 )
 
+const backgroundMessage = "the shell leaves its last command in the background and ends, " +
+	"so the daemon does not supervise it: leave out the & at the end"
+
 // warnIfDaemonizes warns about a program that forks into the background. The daemon would see such a program as
 // exited, restart it repeatedly, and be unable to stop it.
 func (p *program) warnIfDaemonizes() bool {
@@ -18,9 +21,7 @@ func (p *program) warnIfDaemonizes() bool {
 	if i := scriptOf(words); i >= 0 {
 		words = lastCommand(words[i].text)
 		if n := len(words); n > 0 && strings.HasSuffix(words[n-1].bare, "&") {
-			return p.warn(p.key,
-				"the shell leaves its last command in the background and ends, "+
-					"so the daemon does not supervise it: leave out the & at the end")
+			return p.warn(p.key, backgroundMessage)
 		}
 	}
 	words = unwrap(words)
@@ -83,7 +84,8 @@ func (m Machine) findDaemonizeCause(program string, args []string) (cause, hint 
 	if d.line == "" {
 		return name + " without an option", d.hint
 	}
-	if m.hasOverride(d, args) {
+	mayOverride := func(arg string) bool { return strings.ContainsAny(arg, "./$") && m.isUnknown(arg) }
+	if m.hasOverride(d, args) || slices.ContainsFunc(args, mayOverride) {
 		return "", ""
 	}
 	return name + ", unless its own configuration says otherwise,", d.hint

@@ -17,6 +17,10 @@ func checkCommand(p *program) {
 	if strings.Contains(text, "{{") || strings.Contains(text, "{%") {
 		return
 	}
+	if p.usesShell() && text != "" {
+		p.checkShellCommand()
+		return
+	}
 	if _, err := split(text); err != nil {
 		p.warnUnsplittable(err)
 		return
@@ -34,8 +38,12 @@ func checkCommand(p *program) {
 			return // After one syntax problem, further checks would be unreliable.
 		}
 	}
-	p.checkExecutable()
-	if p.key == "command" {
+	if p.app != nil {
+		p.checkAppExecutable()
+	} else {
+		p.checkExecutable()
+	}
+	if p.isMainCommand() {
 		p.warnIfDaemonizes()
 	}
 }
@@ -70,7 +78,7 @@ func (p *program) checkTypography() bool {
 			return p.warn(p.key, "the command has a no-break space, which separates nothing: write a plain blank")
 		case first == '–' || first == '—':
 			return p.warn(p.key, "%s begins with a long dash, which is no option: write - or --", w.text)
-		case strings.HasPrefix(w.text, "\n") && !w.quoted():
+		case strings.HasPrefix(w.text, "\n") && !w.quoted() && !p.usesShell():
 			return p.warn(p.key,
 				"a backslash at the end of a line gives the program a line end as part of the next argument: "+
 					"leave it out, "+
@@ -102,12 +110,14 @@ var shellBuiltins = map[string]string{
 	"case":   "",
 }
 
-const inShell = `write /bin/sh -c "..." around the whole`
-
 // checkShellBuiltin warns about a command that starts with a shell builtin, a keyword or a variable assignment.
 func (p *program) checkShellBuiltin() bool {
 	first := p.words[0]
 	if name, _, ok := strings.Cut(first.bare, "="); ok && isName(name) {
+		if p.app != nil { // The value may be a secret, and all users who follow a deploy see the warning.
+			return p.warn(p.key, "%s=... is taken for the program, as no shell reads the command: %s", name,
+				p.orShell("set environment instead"))
+		}
 		_, value, _ := strings.Cut(first.text, "=")
 		return p.warn(p.key,
 			`%s is taken for the program, as no shell reads the command: set environment=%s="%s" instead, or write env before it`,
@@ -118,7 +128,9 @@ func (p *program) checkShellBuiltin() bool {
 		return false
 	}
 	if hint == "" || slices.ContainsFunc(p.words, func(w word) bool { return operator(w) != "" }) {
-		hint = inShell
+		hint = p.shellAdvice()
+	} else {
+		hint = p.orShell(hint)
 	}
 	return p.warn(p.key, "%s is a command of shells, and no shell reads this one: %s", first.text, hint)
 }
@@ -144,6 +156,9 @@ func (p *program) checkShellSyntax() bool {
 		if i == len(p.words)-1 && op == "" && strings.HasSuffix(w.bare, "&") && !strings.Contains(w.bare, "?") {
 			op = "&"
 		}
+		if p.app != nil && op == "" && strings.Contains(w.bare, "&&") {
+			op = "&&"
+		}
 		switch {
 		case i == script:
 		case op != "" && script >= 0 && i > script:
@@ -151,17 +166,17 @@ func (p *program) checkShellSyntax() bool {
 				`the shell reads only the first word after -c, and %s is not in it: write quotes around all that follows -c`, op)
 		case op == ";" && path.Base(p.words[0].text) == "nginx":
 			return p.warn(p.key, `nginx takes only the first word after -g for its directive: write -g "daemon off;"`)
-		case op == "&":
+		case op == "&" && (p.app == nil || i == len(p.words)-1):
 			return p.warn(p.key,
 				"& is given to the program as an argument, as no shell reads the command: leave it out, "+
 					"the program has to stay in the foreground")
 		case op == ">" || op == "<":
 			return p.warn(p.key,
 				"%s redirects nothing, as no shell reads the command: "+
-					"set stdout_logfile or redirect_stderr instead, or %s", w.text, inShell)
+					"set stdout_logfile or redirect_stderr instead, or %s", w.text, p.shellAdvice())
 		case op != "":
 			return p.warn(p.key, "%s is given to the program as an argument, as no shell reads the command: %s", op,
-				inShell)
+				p.shellAdvice())
 		}
 		if p.checkExpansion(i, script) {
 			return true
@@ -177,27 +192,29 @@ func (p *program) checkExpansion(i, script int) bool {
 	switch name := findVariable(w.expands); {
 	case code:
 	case name == "(":
-		return p.warn(p.key, "%s is not replaced by its output, as no shell reads the command: %s", w.text, inShell)
+		return p.warn(p.key, "%s is not replaced by its output, as no shell reads the command: %s", w.text, p.shellAdvice())
 	// SUPERVISOR_* variables only exist in the environment of the program and its hooks, so %(ENV_x)s cannot
 	// expand them.
 	case strings.HasPrefix(name, "SUPERVISOR_"):
-		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: %s", name, inShell)
+		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: %s", name, p.shellAdvice())
 	case name == "PORT" && p.localVars["port"] != nil:
-		return p.warn(p.key, "$PORT is not expanded, as no shell reads the command: write %%(port)d, or %s", inShell)
+		return p.warn(p.key, "$PORT is not expanded, as no shell reads the command: write %%(port)d, or %s", p.shellAdvice())
 	case name == "PORT" && p.localVars["ENV_PORT"] == nil && p.vars["ENV_PORT"] == nil:
-		return p.warn(p.key, "$PORT is not expanded, as no shell reads the command, and PORT is not set here: "+
-			"write the port number, or set PORT in the environment option and write %%(ENV_PORT)s")
+		return p.warn(p.key, "$PORT is not expanded, as no shell reads the command, and PORT is not set here: %s",
+			p.orShell("write the port number, or set PORT in the environment option and write %(ENV_PORT)s"))
+	case name != "" && p.app != nil: // Secrets and env_files have no placeholders.
+		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: %s", name, p.shellAdvice())
 	case name != "":
 		return p.warn(p.key, "$%s is not expanded, as no shell reads the command: write %%(ENV_%s)s, or %s", name, name,
-			inShell)
+			p.shellAdvice())
 	}
 	if strings.HasPrefix(w.bare, "~") && (w.bare == "~" || strings.Contains(w.bare, "/")) {
-		return p.warn(p.key, "~ is not expanded, as no shell reads the command: write the path in full")
+		return p.warn(p.key, "~ is not expanded, as no shell reads the command: %s", p.orShell("write the path in full"))
 	}
 	globs := slices.Contains(nonGlobbingPrograms, path.Base(p.words[0].text)) || i > 0 && p.words[i-1].text == "-jar"
 	if i > 0 && globs && !strings.HasPrefix(w.bare, "-") && strings.ContainsAny(w.bare, "*?") {
 		return p.warn(p.key, "%s is not expanded, as no shell reads the command: write the names in full, or %s",
-			w.text, inShell)
+			w.text, p.shellAdvice())
 	}
 	return false
 }

@@ -83,7 +83,11 @@ func crlfMessage(file string) string {
 
 // diagnoseExec explains why the kernel cannot execute an existing file. It returns "" if it finds no problem.
 func (p *program) diagnoseExec(file string) string {
-	head := p.read(file, maxHead)
+	return p.diagnoseHead(file, p.read(file, maxHead))
+}
+
+// diagnoseHead is like diagnoseExec, for a file that begins with head.
+func (p *program) diagnoseHead(file string, head []byte) string {
 	line, _, _ := bytes.Cut(head, []byte("\n"))
 	first, isScript := bytes.CutPrefix(line, []byte("#!"))
 	switch {
@@ -93,7 +97,7 @@ func (p *program) diagnoseExec(file string) string {
 		return crlfMessage(file)
 	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")):
 		return file + " begins with a byte-order mark, so the system does not know its interpreter: save it without one"
-	case !isScript && isText(head):
+	case !isScript && isText(head) && !p.usesShell():
 		return file +
 			" is a script without a first line like #!/bin/sh, which the system needs: add it, " +
 			"or write the interpreter before the command"
@@ -112,7 +116,7 @@ func (p *program) diagnoseExec(file string) string {
 		return file + " needs the interpreter " + words[0] +
 			", which is not on this machine: install it, or correct the first line of the script"
 	case path.Base(words[0]) == "env" && len(words) == 2 && !strings.ContainsAny(words[1], "-="):
-		if found, _ := p.lookPath(words[1]); found == "" {
+		if found, _ := p.lookPath(words[1]); found == "" && p.canSearchPath(words[1]) {
 			return file + " needs the interpreter " + words[1] +
 				", which is not in the PATH of the program: install it, or set PATH in environment"
 		}
@@ -128,6 +132,9 @@ func isText(data []byte) bool {
 
 // loader returns the path of the dynamic loader that an ELF file requires.
 func (p *program) loader(file string) string {
+	if p.isUnknown(file) {
+		return ""
+	}
 	opened, err := p.Files.Open(fsPath(file))
 	if err != nil {
 		return ""

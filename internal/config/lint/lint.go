@@ -18,6 +18,9 @@ type Machine struct {
 	Environ []string // Environ is the daemon's environment, as NAME=value entries.
 	Files   fs.FS    // Files is the root file system.
 	Lookup  func(ctx context.Context, host string) ([]net.IP, error)
+
+	// isForApp means that relative paths lie in the folder of a version that is not installed yet.
+	isForApp bool
 }
 
 // ThisMachine returns the Machine for the local host.

@@ -18,7 +18,18 @@ func fsPath(path string) string {
 	return strings.TrimPrefix(abs, "/")
 }
 
-func (m Machine) stat(path string) (fs.FileInfo, error) { return fs.Stat(m.Files, fsPath(path)) }
+func (m Machine) stat(path string) (fs.FileInfo, error) {
+	if m.isForApp && !filepath.IsAbs(path) {
+		return nil, errUnknownFile
+	}
+	return fs.Stat(m.Files, fsPath(path))
+}
+
+// isUnknown reports whether a file of an app's host cannot be judged before the deploy.
+func (m Machine) isUnknown(path string) bool {
+	_, err := m.stat(path)
+	return errors.Is(err, errUnknownFile)
+}
 
 // isMissing reports whether a file certainly does not exist. It returns false for other errors, such as a
 // permission error.

@@ -17,20 +17,28 @@ func Passwords(doc *ini.Document, set config.Set) (all []config.Problem) {
 		if filepath.Dir(v.Pos.File) != set.Dir {
 			continue
 		}
-		pairs, _ := ini.Pairs(v.Text) // The loader has already reported any error.
-		for _, p := range pairs {
-			if p.Value != "" && !strings.Contains(p.Value, "%(ENV_") &&
-				(secret.IsPasswordName(p.Key) || secret.HasURLPassword(p.Value)) {
-				all = append(all, config.Problem{
-					Pos:     v.Pos,
-					Section: section,
-					Key:     "environment",
-					Text: p.Key +
-						" looks like a password, and every node keeps the whole set: " +
-						"put it into a file on the node, and name the file in secret_env",
-				})
-			}
+		for _, name := range findPasswords(doc, section) {
+			all = append(all, config.Problem{
+				Pos:     v.Pos,
+				Section: section,
+				Key:     "environment",
+				Text: name + " looks like a password, and every node keeps the whole set: " +
+					"put it into a file on the node, and name the file in secret_env",
+			})
 		}
 	}
 	return all
+}
+
+// findPasswords returns the names of a section's environment variables that look like passwords.
+func findPasswords(doc *ini.Document, section string) (names []string) {
+	v, _ := doc.Lookup(section, "environment")
+	pairs, _ := ini.Pairs(v.Text) // The loader has already reported any error.
+	for _, p := range pairs {
+		if p.Value != "" && !strings.Contains(p.Value, "%(ENV_") &&
+			(secret.IsPasswordName(p.Key) || secret.HasURLPassword(p.Value)) {
+			names = append(names, p.Key)
+		}
+	}
+	return names
 }

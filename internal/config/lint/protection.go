@@ -13,6 +13,9 @@ import (
 
 // checkProtection warns about sandboxing options that keep the program from starting on this machine.
 func checkProtection(p *program) {
+	if p.app != nil && p.app.Local == nil {
+		return
+	}
 	for _, option := range []string{"protect", "capabilities", "groups", "writable", "readable", "private_tmp"} {
 		v, _ := p.option(option)
 		if on, err := ini.Bool(v.Text); v.Text == "" ||
@@ -38,7 +41,8 @@ func checkGrants(p *program) {
 				continue
 			}
 			_, err := p.stat(path)
-			if err != nil && !p.makesFolder(path) || p.hasPrivateTmp() && sandbox.IsInTmp(path) {
+			isAbsent := err != nil && (p.app == nil || p.isMissing(path))
+			if isAbsent && !p.makesFolder(path) || p.hasPrivateTmp() && sandbox.IsInTmp(path) {
 				p.warn(option, "the program will not find %s, so it cannot start: "+
 					"make it outside a private /tmp, or write -%[1]s", path)
 			}
@@ -62,7 +66,7 @@ func checkPrivateTmp(p *program) {
 	// If the file exists on the host, the option probably refers to that file. A missing file is probably
 	// written by the program or its pre_start hook.
 	warnIfMissing := func(option, pattern string) {
-		if sandbox.IsInTmp(pattern) && len(p.glob(pattern)) == 0 {
+		if sandbox.IsInTmp(pattern) && !p.isUnknown(pattern) && len(p.glob(pattern)) == 0 {
 			p.warn(option, "the daemon looks for %s on the host, and not in the private /tmp of the program: "+
 				"move it elsewhere, such as to a runtime_directory", pattern)
 		}

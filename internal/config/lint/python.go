@@ -89,7 +89,8 @@ func checkPython(p *program) {
 		return
 	}
 	text := string(p.read(run.script, maxFile))
-	if module := importsSupervisor().FindStringSubmatch(text); module != nil {
+	// The prepare command of an app may install the module.
+	if module := importsSupervisor().FindStringSubmatch(text); module != nil && (p.app == nil || !p.hasSetupCommand()) {
 		p.checkModule(run, module[1])
 	}
 	log, _ := p.option("stdout_logfile")
@@ -154,7 +155,7 @@ func (p *program) moduleFolder(run python, name string) string {
 func checkHome(p *program) {
 	user, _, given := config.Lookup(p.doc, p.name, "user")
 	home, set := p.getenv("HOME")
-	if given && !set && p.user != nil && home != "" && p.user.home != "" && p.user.home != home {
+	if p.app == nil && given && !set && p.user != nil && home != "" && p.user.home != "" && p.user.home != home {
 		p.note("user",
 			`the program keeps HOME=%s of the daemon: set environment=HOME="%s",USER="%s" if it needs the home directory of its user`, home, p.user.home, user.Text)
 	}

@@ -24,6 +24,10 @@ type source struct {
 	programs []*program
 	files    map[string][]string // files caches the lines of the files that were read.
 	found    []Finding
+
+	// app is nil unless the configuration is the file of an app.
+	app      *App
+	codeUses []codeUse
 }
 
 func newSource(doc *ini.Document, here string, m Machine) *source {
@@ -50,7 +54,9 @@ func (s *source) addPrograms() {
 	for _, name := range s.doc.Sections() {
 		if kind, short, _ := strings.Cut(name, ":"); isProgram(kind) {
 			group := groups[short]
-			if group == "" {
+			if s.app != nil {
+				group = s.app.Name
+			} else if group == "" {
 				group = short
 			}
 			s.addProcesses(name, ini.Vars{"program_name": short, "group_name": group}, daemon)
@@ -179,7 +185,7 @@ func (s *source) addProcesses(name string, own ini.Vars, daemon []ini.Pair) {
 	first := sec.number("numprocs_start", 0)
 	count := sec.number("numprocs", 1)
 	port := 0
-	if config.HasReplicas(s.doc, name) {
+	if config.HasReplicas(s.doc, name) || s.app != nil && config.SectionKind(name) == "program" {
 		first = 0
 		count = max(sec.number("replicas", 1), 1)
 		if v, _ := sec.option("port"); v.Text != "" {
@@ -187,6 +193,9 @@ func (s *source) addProcesses(name string, own ini.Vars, daemon []ini.Pair) {
 		}
 	} else {
 		own["numprocs"] = count
+	}
+	if s.app != nil {
+		count = 1 // Each deploy runs the checks, and the replicas of an app differ only in their numbers.
 	}
 	for i := range min(count, maxProcesses) {
 		p := &program{

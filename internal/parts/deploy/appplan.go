@@ -47,6 +47,7 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 	}
 	// With the number in use, the plan does not show the new folder and SUPERVISOR_RELEASE as changes.
 	return a.withDraft(name, max(1, a.readPointer(name)), manifest, func(cfg *config.Config) error {
+		found.Warnings = append(found.Warnings, lintOnNode(ctx, name, manifest, cfg)...)
 		err := errors.Join(a.planPath(q, used, cfg, found), a.planGroups(ctx, name, cfg, found))
 		former, _ := a.readManifest(name, used.App.ManifestSum) // Without it, all limits count as new.
 		found.Replicas.Limits = newLimits(found.Limits, former, manifest)
@@ -119,11 +120,6 @@ func planAppSection(node string, old, app config.App) api.PlanStep {
 // planGroups plans the programs, templates and notifications that an app has in cfg.
 func (a *apps) planGroups(ctx context.Context, name string, cfg *config.Config, found *preflightResult) error {
 	file := name + "/" + config.AppFile
-	for _, p := range cfg.Warnings {
-		if p.Pos.File == file {
-			found.Warnings = append(found.Warnings, p.String())
-		}
-	}
 	for _, limit := range cfg.Limits {
 		if limit.Pos.File == file {
 			found.Limits = append(found.Limits, limit)

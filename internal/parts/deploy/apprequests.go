@@ -188,7 +188,7 @@ func (p *Part) checkAppUpload(ctx context.Context, name string, q uploadQuery, u
 	version := rollout.Version{File: q.file, App: rollout.AppVersion{ManifestSum: sum, AdminSum: sum, CodeSum: app.codeSum}}
 	request := preflightRequest{Subject: p.apps.subject(name), Version: version, Source: p.deps.NodeName}
 	endOffer := p.apps.offerManifest(app.manifest)
-	t, err := p.draftApp(ctx, c, request, q.RolloutOptions)
+	t, err := p.draftApp(ctx, c, request, q.RolloutOptions, lintUpload(ctx, app)...)
 	if err != nil {
 		endOffer()
 		return nil, err
@@ -201,6 +201,7 @@ type appArchive struct {
 	config.AppHeader
 	manifest files
 	codeSum  string
+	contents *archive.Contents
 }
 
 func readAppArchive(ctx context.Context, u *upload, limit int64) (app appArchive, err error) {
@@ -211,6 +212,7 @@ func readAppArchive(ctx context.Context, u *upload, limit int64) (app appArchive
 	if err != nil {
 		return app, err
 	}
+	app.contents = contents
 	app.manifest, err = contents.ReadFiles(ctx, []string{config.AppFile}, config.MaxAppFileBytes)
 	if err != nil {
 		return app, err
@@ -233,7 +235,7 @@ func readAppArchive(ctx context.Context, u *upload, limit int64) (app appArchive
 
 // draftApp runs the preflight check of a deploy, a rollback or an undeploy on all nodes.
 func (p *Part) draftApp(
-	ctx context.Context, c clusterStatus, q preflightRequest, o api.RolloutOptions,
+	ctx context.Context, c clusterStatus, q preflightRequest, o api.RolloutOptions, uploadWarnings ...string,
 ) (*draftOrder, error) {
 	last := rolloutFor(c.rollouts, q.Subject)
 	if !isAdmin(caller.From(ctx)) {
@@ -243,6 +245,7 @@ func (p *Part) draftApp(
 	if err != nil {
 		return nil, err
 	}
+	t.warnings.add(q.Source, uploadWarnings...)
 	t.requireArchive()
 	if lines := t.errors.lines(); len(lines) > 0 {
 		return nil, failedFault("%s", strings.Join(lines, "\n"))
@@ -307,6 +310,6 @@ func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
 	for _, problem := range config.UnmatchedSelectors(t.preflights[t.Nodes[0]].Limits, c.names) {
 		warnings = append(warnings, problem.String())
 	}
-	t.Warnings = limitLines(warnings)
+	t.Warnings = limitLinesTo(maxAppWarnings, warnings)
 	return nil
 }

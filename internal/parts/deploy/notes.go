@@ -125,9 +125,11 @@ func listNames(names []string) string {
 }
 
 // limitLines keeps the first maxListed lines, and counts the others in a last line.
-func limitLines(lines []string) []string {
-	if len(lines) <= maxListed {
+func limitLines(lines []string) []string { return limitLinesTo(maxListed, lines) }
+
+func limitLinesTo(limit int, lines []string) []string {
+	if len(lines) <= limit {
 		return lines
 	}
-	return append(slices.Clip(lines[:maxListed]), fmt.Sprintf("and %d more", len(lines)-maxListed))
+	return append(slices.Clip(lines[:limit]), fmt.Sprintf("and %d more", len(lines)-limit))
 }

@@ -2,7 +2,7 @@
 # nginx and php-fpm open /dev/stdout and /proc/self/fd/2 by name to write their logs. The daemon is root, and the app is not.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
-[ "$(id -u)" = 0 ] || untried "it needs root"
+[ "$(id -u)" = 0 ] || skip "needs root"
 nodes=1 drop='' user=nobody
 app v1 <<X
 [app:shop]

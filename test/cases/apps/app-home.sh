@@ -2,7 +2,7 @@
 # npm, Bundler and Caddy write below HOME. Like www-data, the app's user cannot write the home folder of its account.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
-[ "$(id -u)" = 0 ] || untried "it needs root"
+[ "$(id -u)" = 0 ] || skip "needs root"
 nodes=1 drop=''
 unset HOME # as under systemd
 app v1 <<X

@@ -2,7 +2,7 @@
 # The proxy of examples/app moves to port 443. Like nginx -t, the template's check binds that port.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
-[ "$(id -u)" = 0 ] || untried "it needs root"
+[ "$(id -u)" = 0 ] || skip "needs root"
 nodes=1 drop='' listen=443
 app v1 <<X
 [app:shop]

@@ -1,0 +1,80 @@
+package deploy
+
+import (
+	"context"
+	"io/fs"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/config/lint"
+)
+
+// This file runs the checks of "supvisors check" before the deploy of an app. The node that receives the upload is the
+// only one that has the code at that time, so it checks the code, and each node checks its own host.
+
+// maxAppWarnings limits the warnings of an app's roll-out, which all nodes store and send.
+const maxAppWarnings = 100
+
+// maxWarningBytes limits one warning, which may quote an option.
+const maxWarningBytes = 1000
+
+func parseForLint(name string, manifest files) (lint.App, error) {
+	text := manifest[config.AppFile]
+	doc, err := ini.Parse(name+"/"+config.AppFile, string(text))
+	return lint.App{Name: name, Document: doc, Text: text}, err
+}
+
+// lintUpload returns the warnings about all sections of an uploaded version, and about its code.
+func lintUpload(ctx context.Context, upload appArchive) []string {
+	app, err := parseForLint(upload.Name, upload.manifest)
+	if err != nil {
+		return nil // The preflight check reports the error.
+	}
+	app.Folder = filepath.Join("/", upload.Name, config.AppVersionsFolder, "N")
+	app.IsPacked = true
+	app.Code = func(names []string, maxBytes int64, found func(string, fs.FileMode, []byte)) error {
+		return upload.contents.ReadHeads(ctx, names, maxBytes, found)
+	}
+	return warningsOf(lint.CheckApp(ctx, app, lint.ThisMachine()))
+}
+
+// lintOnNode returns the warnings about the sections of an app that this node has in cfg.
+func lintOnNode(ctx context.Context, name string, manifest files, cfg *config.Config) (warnings []string) {
+	app, err := parseForLint(name, manifest)
+	local, isHere := cfg.App(name)
+	if err != nil || !isHere {
+		return nil
+	}
+	machine := lint.ThisMachine()
+	for _, v := range cfg.Supervisord.Environment {
+		machine.Environ = append(machine.Environ, v.Name+"="+v.Value.Reveal())
+	}
+	own := slices.DeleteFunc(slices.Clone(cfg.Warnings), func(p config.Problem) bool {
+		return p.Pos.File != name+"/"+config.AppFile
+	})
+	_, own = lint.Explain(app.Document, local.Folder, machine, nil, own)
+	for _, p := range own {
+		warnings = append(warnings, p.String())
+	}
+	for _, section := range app.Document.Sections() {
+		if slices.Contains(local.OtherSections, section) {
+			app.Document.Remove(section)
+		}
+	}
+	app.Folder, app.Local = local.Folder, &local
+	return append(warnings, warningsOf(lint.CheckApp(ctx, app, machine))...)
+}
+
+func warningsOf(findings []lint.Finding) (warnings []string) {
+	for _, f := range findings {
+		if f.Level >= slog.LevelWarn {
+			text := f.String()
+			warnings = append(warnings, strings.ToValidUTF8(text[:min(len(text), maxWarningBytes)], ""))
+		}
+	}
+	return limitLinesTo(maxAppWarnings, warnings)
+}
