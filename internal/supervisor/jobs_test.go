@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -16,13 +17,20 @@ import (
 
 // jobKeeper is an in-memory JobStore that counts its saves.
 type jobKeeper struct {
+	mu sync.Mutex // mu guards the fields while a Supervisor runs.
 	Jobs
 	saved int
 }
 
-func (k *jobKeeper) LoadJobs() Jobs { return k.Jobs }
+func (k *jobKeeper) LoadJobs() Jobs {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.Jobs
+}
 
 func (k *jobKeeper) SaveJobs(j Jobs) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	k.Jobs = j
 	k.saved++
 }
@@ -274,8 +282,8 @@ func TestNextRunOfNewProcesses(t *testing.T) {
 				time.Sleep(30 * time.Minute)
 				for _, p := range w.Processes() {
 					if p.Spec.Schedule != "" &&
-						!memory.Jobs.Jobs[p.Info.Namespec().String()].Due.Equal(p.Info.NextRun) {
-						t.Errorf("%s is kept as %+v, and runs next at %v", p.Info.Namespec(), memory.Jobs,
+						!memory.LoadJobs().Jobs[p.Info.Namespec().String()].Due.Equal(p.Info.NextRun) {
+						t.Errorf("%s is kept as %+v, and runs next at %v", p.Info.Namespec(), memory.LoadJobs(),
 							p.Info.NextRun)
 					}
 				}
