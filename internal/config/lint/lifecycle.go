@@ -46,10 +46,9 @@ func checkCompanions(p *program) {
 
 // keepsReadyCheck reports whether the program belongs to an app, and has a ready_check that can keep running.
 func (p *program) keepsReadyCheck() bool {
-	isApp := func(section string) bool { return strings.HasPrefix(section, "app:") }
 	v, _ := p.option("ready_check")
 	check, _ := process.ParseCheck(v.Text) // The loader reports an invalid check.
-	return check.IsNetwork() && slices.ContainsFunc(p.doc.Sections(), isApp)
+	return p.app != nil && check.IsNetwork()
 }
 
 // checkFiles reports missing files in env_files and secret_env, which the daemon reads at each start.
