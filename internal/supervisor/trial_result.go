@@ -12,6 +12,8 @@ type TrialResult struct {
 	Restarted []process.Namespec
 	// Started lists the processes that were down or new, including those that Include has found.
 	Started []process.Namespec
+	// Notes holds the lines of AddNote.
+	Notes []string
 	// Checked lists the monitored processes, whether or not their failure is tolerated.
 	Checked []process.Namespec
 	// Added lists the cluster-managed processes that are new on this node.
@@ -87,6 +89,7 @@ func (t *Trial) Result() TrialResult {
 	result := TrialResult{
 		Restarted: slices.Clone(t.result.Restarted),
 		Started:   slices.Clone(t.result.Started),
+		Notes:     slices.Clone(t.result.Notes),
 		Added:     slices.Clone(t.result.Added),
 		Removed:   slices.Clone(t.result.Removed),
 		Left:      slices.Clone(t.result.Left),

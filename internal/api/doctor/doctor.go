@@ -75,13 +75,14 @@ const (
 	Kernel      Check = "kernel"
 	Degraded    Check = "degraded"
 	Replicas    Check = "replicas"
+	Clash       Check = "clash"
 )
 
 // IsClusterWide reports whether a check concerns the whole cluster, so that several nodes may report the same
 // problem.
 func IsClusterWide(c Check) bool {
 	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Lost, Ports, Secret,
-		Versions, Options, Rules, Clock, Names, Drained, Degraded, Replicas}, c)
+		Versions, Options, Rules, Clock, Names, Drained, Degraded, Replicas, Clash}, c)
 }
 
 // urgent lists the checks whose errors are sorted first, in order: failed programs, conflicts, unreachable

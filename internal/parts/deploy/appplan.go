@@ -19,7 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// preflight checks a version and plans the update. It runs no command, and does not touch the app's path.
+// preflight checks a version and plans the update. It runs no command, and does not change the app's path.
 func (a *apps) preflight(ctx context.Context, q preflightRequest) (found preflightResult) {
 	if err := a.plan(ctx, q, &found); err != nil {
 		found.Errors = append(found.Errors, strings.Split(err.Error(), "\n")...)
@@ -63,6 +63,8 @@ func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Co
 	if !isHere {
 		return nil
 	}
+	found.Warnings = append(found.Warnings, a.warnAboutClashes(cfg, name)...)
+	found.LocalData = findLocalData(cfg, name)
 	found.Keep = &app.Keep
 	found.Migrates = new(app.PrepareOnce != "")
 	found.HasAfter = app.After != ""
@@ -89,7 +91,7 @@ func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Co
 		found.MinNumber = dir.highestNumber() + 1
 	}
 	_, err = dir.current()
-	return err
+	return errors.Join(err, a.planShared(dir, q.Version.Number, found))
 }
 
 // planAppSection compares the options of [app:x] that do not show in the steps of the programs.

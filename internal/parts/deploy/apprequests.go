@@ -291,12 +291,10 @@ func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
 			hasNode = true
 			t.To.App.Keep = *s.Keep
 		}
-		// The roll-out fails if the node that runs prepare_once is lost. The node that received the upload is
-		// preferred, because the roll-out already depends on that node.
-		isPreferred := t.Migrator == "" || node == t.Source && o.First == ""
-		if s.Migrates != nil && *s.Migrates && isPreferred {
-			t.Migrator = node
-		}
+	}
+	t.Migrator = t.chooseAppMigrator(o.First)
+	if o.First == "" {
+		t.preferReplicaNodes(t.AfterNodes)
 	}
 	if !hasNode {
 		return failedFault("[app:%s] nodes: no node can take the app: name one of %s", t.Subject.Name(), listNames(t.Nodes))
@@ -306,7 +304,7 @@ func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
 			t.warnings.add(node, "it is left out: its release of supvisors knows no apps")
 		}
 	}
-	warnings := t.warnings.lines()
+	warnings := append(t.warnAboutLocalData(c), t.warnings.lines()...)
 	for _, problem := range config.UnmatchedSelectors(t.preflights[t.Nodes[0]].Limits, c.names) {
 		warnings = append(warnings, problem.String())
 	}

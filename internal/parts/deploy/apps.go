@@ -22,6 +22,10 @@ type apps struct {
 	templateWriter
 	// offeredManifests holds the manifests of uploads, as *files keys with their checksums.
 	offeredManifests sync.Map
+	// seeds maps the name of an app to the shared paths that its latest activation has seeded, as a []string.
+	seeds sync.Map
+	// resources caches a manifestResources for the name of each app.
+	resources sync.Map
 }
 
 func isTemplateOfApp(name string, t config.Template) bool { return t.App.Name == name }
@@ -117,7 +121,16 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
 	readers := trial.PauseReaders()
 	defer readers.Resume()
-	if err := a.switchTo(t, before); err != nil {
+	resume, err := a.switchShared(t, trial)
+	defer resume()
+	if err != nil && t.Action == rollout.Rollback { // The failed version must not stay in use.
+		a.deps.Log.Warn("cannot link the shared files of an app's previous version", "app", name, "error", err)
+		err = nil
+	}
+	if err == nil {
+		err = a.switchTo(t, before)
+	}
+	if err != nil {
 		a.outcomes.Delete(name)
 		return err
 	}
@@ -132,7 +145,7 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 		// No rollback follows this task, so the node starts the programs despite the error.
 		a.deps.Log.Warn("cannot change the owner of an app's files", "app", name, "error", err)
 	}
-	err := a.applyLoaded(t, readers, before, a.groupsOf(name, a.deps.Supervisor.Loaded()))
+	err = a.applyLoaded(t, readers, before, a.groupsOf(name, a.deps.Supervisor.Loaded()))
 	// After a repair or a partition, a folder may have new files under its old number, which no spec shows.
 	if err == nil && t.Action == rollout.Adopt && t.Version.Number == t.Inventory.Committed.Number {
 		trial.Restart(a.affects(name), false)
@@ -191,6 +204,8 @@ func (a *apps) prune(t rollout.Task) ([]rollout.Version, error) {
 	isHeld := slices.ContainsFunc(a.recordedHolders(name), func(h holder) bool { return h.DelaysRemoval })
 	if t.Rollout.IsRemoval() && used.Number == 0 && !isHeld {
 		a.holders.Delete(name)
+		a.seeds.Delete(name)
+		a.resources.Delete(name)
 		a.outcomes.Delete(name)
 		return nil, os.RemoveAll(a.path(name, ""))
 	}

@@ -62,7 +62,7 @@ func (r *versionStore) buildFolder(ctx context.Context, dir releaseDir, t rollou
 		err = r.unpack(ctx, dir, t)
 	}
 	if err == nil {
-		err = dir.linkShared(v.Number)
+		err = r.prepareShared(dir, folderOf(v.Number))
 	}
 	if err == nil {
 		err = r.runCommand(ctx, versionCommand{section: dir.Release, app: dir.app, option: "prepare", line: dir.Prepare}, v)

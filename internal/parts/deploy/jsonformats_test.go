@@ -9,6 +9,7 @@ import (
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[[]holder](t, "holders")
 	formattest.Check[handover](t, "handover")
+	formattest.Check[dataMove](t, "move")
 	formattest.Check[files](t, "set")
 	formattest.Check[nodeStatus](t, "status")
 	formattest.Check[preflightRequest](t, "question")

@@ -40,6 +40,7 @@ func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result su
 	default:
 		notes[0] = "no process was restarted or judged"
 	}
+	notes = append(notes, limitLines(result.Notes)...)
 	var skipped []string
 	for _, l := range result.Left {
 		skipped = append(skipped, describeSkipped(l, d.view()))

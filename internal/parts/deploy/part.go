@@ -57,6 +57,7 @@ func (p *Part) Open() error {
 	deps.Handle(appUploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))
 	deps.AddProblems(p.problems)
 	deps.AddProblems(p.apps.unprotectedHost)
+	deps.AddProblems(p.apps.clashProblems)
 	deps.AddProblems(p.unusedVersions)
 	deps.AddProblems(p.identityProblems)
 	deps.AddEnvironment(p.releases.environment)
@@ -122,6 +123,9 @@ func (p *Part) openDisk(saved rollout.Saved) {
 		return
 	}
 	for subject := range saved.Inventories {
+		if subject.Kind() == rollout.App {
+			p.recordFailure(p.ctx, "the data of "+subject.Name()+" is half moved", p.apps.finishInterruptedMove(subject.Name()))
+		}
 		for _, store := range []*versionStore{&p.releases.versionStore, &p.apps.versionStore} {
 			if subject.Kind() == store.kind {
 				store.removePartialArchives(subject.Name())

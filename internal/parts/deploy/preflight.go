@@ -71,6 +71,8 @@ type preflightResult struct {
 	HasAfter bool `json:"has_after,omitempty"`
 	// Keep is the keep option of an app. It is nil if the app's nodes option excludes the node.
 	Keep *int `json:"keep,omitempty"`
+	// LocalData describes the lasting files that the programs of an app have on the node.
+	LocalData []string `json:"local_data,omitempty"`
 }
 
 func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflightResult {

@@ -142,6 +142,9 @@ func (r *versionStore) ownedNumbers(name string, h rollout.Inventory) (numbers [
 }
 
 func (r *versionStore) remove(dir releaseDir, number int) error {
+	if err := r.rescueLateWrites(dir, number); err != nil {
+		return err
+	}
 	if err := dir.remove(number); err != nil {
 		return err
 	}

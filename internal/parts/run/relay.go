@@ -35,8 +35,8 @@ func (p *Part) runOrRelay(ctx context.Context, s *stream) runstream.Result {
 }
 
 // chooseNode returns the node that the request names. Otherwise it returns a node that has the program. It prefers
-// nodes with the cluster's version, and among those the local one. If there is none, it returns the local node, which
-// then explains what it lacks.
+// nodes with the cluster's version, then those with a replica, which have the app's local data, and then the local one.
+// If there is none, it returns the local node, which then explains what it lacks.
 func chooseNode(view *cluster.View, client caller.Caller, s *stream) (*cluster.InstanceView, error) {
 	if name := s.request.Node; name != "" {
 		switch nodes := view.Resolve(name); {
@@ -53,20 +53,37 @@ func chooseNode(view *cluster.View, client caller.Caller, s *stream) (*cluster.I
 		return s.request.Program != "" && s.request.Program != p.Name.Process
 	})
 	hasCurrent := slices.ContainsFunc(programs, func(p *cluster.ProgramView) bool { return hasCurrentOffer(view, p) })
-	chosen := view.Self
+	chosen, best := view.Self, -1
 	for _, program := range programs {
 		for _, offer := range program.Offers {
 			switch node := view.Instance(offer.Identifier); {
 			case node == nil || !client.MayUseNode(node.Nick):
 			case offer.IsOutdated && hasCurrent:
-			case node == view.Self:
-				return node, nil
-			case node.State == cluster.InstanceRunning && (chosen == view.Self || chosen.KeepUnmovable):
-				chosen = node
+			case node == view.Self || node.State == cluster.InstanceRunning:
+				rank := rankByReplicas(view.ProgramsOf(s.app), s.request.Program, node)
+				if rank > best || rank == best && chosen != view.Self && (node == view.Self || chosen.KeepUnmovable) {
+					chosen, best = node, rank
+				}
 			}
 		}
 	}
 	return chosen, nil
+}
+
+// rankByReplicas returns 2 if a node has a replica of the named program, 1 if it has one of another program, and
+// otherwise 0. Jobs do not count, because every eligible node has them.
+func rankByReplicas(programs []*cluster.ProgramView, name string, node *cluster.InstanceView) (rank int) {
+	isHere := func(r cluster.ReplicaView) bool { return r.Identifier == node.Identifier }
+	for _, p := range programs {
+		switch {
+		case p.Options.IsJob || !slices.ContainsFunc(p.Replicas, isHere):
+		case p.Name.Process == name:
+			return 2
+		default:
+			rank = 1
+		}
+	}
+	return rank
 }
 
 // hasCurrentOffer reports whether a running node has the cluster's version of a program.

@@ -1,0 +1,109 @@
+package deploy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+// This file keeps the commands of an app near its local data, and warns if that data is on several nodes.
+
+// preferReplicaNodes sorts the nodes that have a replica after the roll-out before the others.
+func (t *draftOrder) preferReplicaNodes(nodes []string) {
+	const hasProgram, getsReplica, keepsReplica = 1, 2, 3
+	ranks := map[string]int{}
+	for node, s := range t.preflights {
+		if len(s.Replicas.Programs) > 0 {
+			ranks[node] = hasProgram
+		}
+	}
+	for _, change := range t.Replicas {
+		if change.After == nil || change.After.IsJob {
+			continue
+		}
+		for _, node := range change.Added {
+			ranks[node] = max(ranks[node], getsReplica)
+		}
+		for index, node := range change.Holders {
+			if !change.StopsLast(node, index) {
+				ranks[node] = keepsReplica
+			}
+		}
+	}
+	for node, s := range t.preflights {
+		for _, p := range s.Replicas.Programs {
+			if p.IsOnAllNodes && !p.IsJob {
+				ranks[node] = max(ranks[node], getsReplica)
+			}
+		}
+	}
+	slices.SortStableFunc(nodes, func(a, b string) int { return cmp.Compare(ranks[b], ranks[a]) })
+}
+
+// chooseAppMigrator returns the node that runs prepare_once, or "" if the app has no such command. first is the node
+// that the user has named, if any.
+func (t *draftOrder) chooseAppMigrator(first string) string {
+	// The roll-out fails if this node is lost. Among equals, the node that received the upload is preferred, because
+	// the roll-out already depends on that node.
+	nodes := append([]string{t.Source}, t.Nodes...)
+	t.preferReplicaNodes(nodes)
+	for _, node := range append([]string{first}, nodes...) {
+		if migrates := t.preflights[node].Migrates; migrates != nil && *migrates {
+			return node
+		}
+	}
+	return ""
+}
+
+// findLocalData describes the lasting files that the programs of an app have on this node.
+func findLocalData(cfg *config.Config, name string) (places []string) {
+	app, _ := cfg.App(name)
+	group, hasPrograms := cfg.Group(name)
+	if hasPrograms && len(app.Shared) > 0 {
+		places = append(places, "shared ("+listNames(app.Shared)+")")
+	}
+	for _, t := range group.Replicated {
+		if folders := t.First.Protection.State; len(folders) > 0 {
+			places = append(places, "state_directory ("+listNames(folders)+")")
+		}
+	}
+	return places
+}
+
+// warnAboutLocalData returns a warning for local data that several nodes can have, or that replicas leave behind.
+func (t *draftOrder) warnAboutLocalData(c clusterStatus) (warnings []string) {
+	var places nodeMessages
+	for _, node := range t.Nodes {
+		places.add(node, t.preflights[node].LocalData...)
+	}
+	for _, place := range places.texts {
+		nodes := places.nodes[place]
+		t.preferReplicaNodes(nodes)
+		limits := t.preflights[nodes[0]].Limits
+		isPinned := len(limits) > 0 &&
+			!slices.ContainsFunc(limits, func(s config.NodeSelector) bool { return s.Value != nodes[0] })
+		if left := t.findAbandoned(); len(left) > 0 {
+			warnings = append(warnings, fmt.Sprintf("the app leaves %s, and the data in %s stays behind: "+
+				"copy it to %s, or keep the app there with nodes=%s", listNames(left), place, listNames(nodes), left[0]))
+		} else if len(nodes) > 1 || len(c.unreachable) > 0 && !isPinned {
+			warnings = append(warnings, fmt.Sprintf("each node has its own data in %s, and a replica that moves leaves "+
+				"it behind: if the app needs one copy, set nodes=%s in [app:%s]", place, nodes[0], t.Subject.Name()))
+		}
+	}
+	return warnings
+}
+
+// findAbandoned returns the nodes that have replicas of the app, but none of its programs after the roll-out.
+func (t *draftOrder) findAbandoned() (nodes []string) {
+	for _, change := range t.Replicas {
+		for _, node := range change.Holders {
+			if s, takesPart := t.preflights[node]; takesPart && len(s.Replicas.Programs) == 0 {
+				nodes = append(nodes, node)
+			}
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}

@@ -1,0 +1,147 @@
+package deploy
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/archive"
+)
+
+// unsharedFolder is the folder in an app's path for live data whose shared place already had other content. The daemon
+// never removes anything from it.
+const unsharedFolder = "unshared"
+
+// liveData finds and moves live data: the files in the folder of a version that differ from that version's archive.
+// In its methods, an item is an element of the shared option, and a name is an item without the final slash.
+type liveData struct {
+	dir releaseDir
+	// sources lists the folders from which the app runs, beginning with that of the version in use.
+	sources []string
+	// shipped describes the archive from which a folder was unpacked.
+	shipped func(folder string) archive.Index
+	// journal is the path of moveFile.
+	journal string
+	// report receives a line for users about each move.
+	report func(text string)
+}
+
+// isLive reports whether a name in the folder of a version was created or changed after the unpacking.
+func (l *liveData) isLive(folder, name string) bool { return l.differs(folder, name, folder) }
+
+// differs reports whether folder/name has content other than that in the archive of versionFolder.
+func (l *liveData) differs(folder, name, versionFolder string) bool {
+	own := path.Join(folder, name)
+	if !l.dir.hasOwn(own) || !l.dir.hasContent(own) {
+		return false
+	}
+	return slices.ContainsFunc(append(l.dir.companionsOf(own), ""), func(suffix string) bool {
+		return !l.shipped(versionFolder).Matches(l.dir.Root, folder, name+suffix)
+	})
+}
+
+// findLive returns name if it is live. For a folder whose parts are shared already, it returns the other live parts.
+func (l *liveData) findLive(folder, name string) (names []string) {
+	if !l.isLive(folder, name) {
+		return nil
+	}
+	if len(l.dir.findSharedLinks(folder, name)) == 0 {
+		return []string{name}
+	}
+	for _, e := range l.dir.entriesOf(path.Join(folder, name)) {
+		names = append(names, l.findLive(folder, path.Join(name, e.Name()))...)
+	}
+	slices.Sort(names) // A database must precede its companions, which move with it.
+	return names
+}
+
+// plan returns the moves that would bring the live data of the items to their shared places, even to occupied ones.
+func (l *liveData) plan(items ...string) (moves []dataMove) {
+	for _, item := range items {
+		for _, folder := range l.sources {
+			for _, name := range l.findLive(folder, path.Clean(item)) {
+				moves = append(moves, dataMove{From: path.Join(folder, name), To: path.Join(sharedFolder, name)})
+			}
+		}
+	}
+	return moves
+}
+
+// stage readies an added item in the folder of a new version for prepare and prepare_once. If live data is going to
+// move, these commands reach it through a link. Otherwise they work on the version's own copy. That copy does not seed
+// the shared place yet, because the running app may still write, and the deploy may fail.
+func (l *liveData) stage(folder, item string) error {
+	own, shared := path.Join(folder, item), path.Join(sharedFolder, item)
+	for _, source := range l.sources {
+		for _, name := range l.findLive(source, path.Clean(item)) {
+			if !l.dir.hasContent(path.Join(sharedFolder, name)) {
+				return l.dir.replaceByLink(own, path.Join(l.dir.Path, source, item))
+			}
+		}
+	}
+	isLinked := func(folder string) bool { return l.dir.crossesLink(path.Join(folder, item)) }
+	switch {
+	case l.dir.hasContent(shared), l.dir.mountOf(own) != l.dir.mountOf(shared), isLinked(folder), isLinked(l.sources[0]):
+		return l.dir.linkShared(folder, item)
+	case strings.HasSuffix(item, "/"):
+		return errors.Join(l.dir.makeFolder(own), l.dir.makeFolder(shared))
+	}
+	return errors.Join(l.dir.makeFolder(path.Dir(own)), l.dir.makeFolder(path.Dir(shared)))
+}
+
+// moveToShared moves the live data of an item. The app must be stopped.
+func (l *liveData) moveToShared(item string) error {
+	for _, m := range l.plan(item) {
+		switch {
+		case !l.dir.hasOwn(m.From): // The file has moved with its database.
+		case l.dir.hasContent(m.To):
+			if err := l.setAside(m.From); err != nil {
+				return err
+			}
+		default:
+			if err := m.run(l.dir, l.journal); err != nil {
+				return err
+			}
+			l.report(fmt.Sprintf("moved %s to %s", m.From, m.To))
+		}
+	}
+	return nil
+}
+
+// link replaces an item in the folder of a version by a link to its shared place. It reports whether the version's
+// own copy has seeded that place.
+func (l *liveData) link(folder, item string) (hasSeeded bool, err error) {
+	own, shared := path.Join(folder, item), path.Join(sharedFolder, item)
+	switch target, _ := l.dir.Readlink(own); {
+	case target == path.Join(l.dir.Path, shared):
+		return false, nil
+	case l.dir.hasOwn(own) && l.dir.hasContent(own) && !l.dir.hasContent(shared):
+		return true, dataMove{From: own, To: shared}.run(l.dir, l.journal)
+	case l.isLive(folder, path.Clean(item)):
+		if err := l.setAside(own); err != nil {
+			return false, err
+		}
+	}
+	return false, l.dir.linkShared(folder, item)
+}
+
+// setAside moves a path of a version to unsharedFolder, where it outlives that version.
+func (l *liveData) setAside(own string) error {
+	place := path.Join(unsharedFolder, strings.TrimPrefix(own, releasesFolder+"/"))
+	m := dataMove{From: own, To: place}
+	for n := 2; l.dir.hasOwn(m.To); n++ {
+		m.To = place + "." + strconv.Itoa(n)
+	}
+	if l.dir.hasContent(m.To) {
+		return m.explain(l.dir, errors.New("a link or a file is in the way"))
+	}
+	if err := m.run(l.dir, l.journal); err != nil {
+		return err
+	}
+	l.report(fmt.Sprintf("warning: %s is not the copy in %s/, which the app uses; it is kept as %s/%s", own,
+		sharedFolder, l.dir.Path, m.To))
+	return nil
+}
