@@ -233,7 +233,7 @@ func (c *Core) advanceControl(ctl *control) requestState {
 // it although that dependency has just been started, because its node has not checked again yet.
 func (c *Core) mayStillChange(r ReplicaView) bool {
 	if r.Progress != ReplicaStuck || r.Info == nil || r.Info.BlockedBy == "" {
-		return r.Progress == ReplicaChanging
+		return r.Progress == ReplicaChanging || r.Info.isRetrying()
 	}
 	blocker := process.ParseNamespec(r.Info.BlockedBy)
 	return slices.ContainsFunc(c.programsNamed(blocker), func(p *program) bool {

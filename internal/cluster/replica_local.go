@@ -143,7 +143,7 @@ func (c *Core) completeReplicaStatus(info *ProcessInfo) {
 		status.IsDisplaced = false
 		status.WasLost = false
 	}
-	if old.State == process.Running && info.NowMono-old.StartMono >= seconds(stableUptime) {
+	if old.State == process.Running && info.NowMono-old.StartMono >= seconds(stableUptime) || info.isDueForNewRound() {
 		status.FailedOn = ""
 	}
 }

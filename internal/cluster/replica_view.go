@@ -239,6 +239,8 @@ func (c *Core) assessReplica(l *layout, r *replica) (ReplicaProgress, string) {
 			return ReplicaStuck, reason
 		}
 		return ReplicaChanging, reason
+	case h.info.isRetrying() && r.request.Clock <= h.info.Replica.Request:
+		return ReplicaStuck, "it has failed, and " + nick + " is trying it again"
 	case !h.awaitsStart():
 		return ReplicaChanging, "it is " + h.info.State.String() + " on " + nick
 	case l.awaitsEarlierRun(r):

@@ -86,7 +86,7 @@ func TestAppPrograms(t *testing.T) {
 		{got: web.Stdout.File, want: "/srv/shop/logs/web_0-stdout.log"},
 		{got: web.EnvFiles, want: "[{/srv/shop/releases/7/.env false} {/srv/shop/releases/7/web.env true}]"},
 		{got: web.Dependencies, want: "[shop:db]"},
-		{got: []int{web.StartSecs, web.StopWaitSecs, web.Replica.Version}, want: "[4 10 7]"},
+		{got: []int{web.StartSecs, web.StopWaitSecs, web.Replica.Version}, want: "[4 30 7]"},
 		{got: environmentByName(web)[process.ReleaseVariable].Reveal(), want: 7},
 		{got: c.Templates[1].Source, want: c.Here + "/apps/shop/conf/up.tmpl"},
 		{got: c.Templates[1].Target, want: "/srv/shop/releases/7/up.conf"},

@@ -16,6 +16,7 @@ func ChangedOptions(old, new Group, name string) []string {
 	if before != nil && after != nil {
 		before.ignoreSideEffects(after)
 		names = differingOptions(before.options(blankSection()), after.options(blankSection()))
+		names = append(names, changedAppDefaults(&before.Spec, &after.Spec)...)
 	}
 	if old.Listener != nil && new.Listener != nil {
 		names = append(names, differingOptions(old.Listener.options(blankSection()),

@@ -80,6 +80,7 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		EndsWithNode:   p.Info.Cause.Kind == caller.ReasonDaemonEnds && !p.Info.State.IsRunning(),
 	}
 	info.RunPolicy = cluster.RunPolicyOf(p.Spec)
+	info.FatalRetries = p.Info.FatalRetries
 	info.Leased = p.Info.Leased
 	info.IsUnready = p.Info.IsUnready
 	info.AddressLost = p.Info.Unhealthy.IsAddress

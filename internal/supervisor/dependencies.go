@@ -213,6 +213,7 @@ func (s *Supervisor) findFlappingDependency(m *proc, pids map[*proc]int) string 
 // handleInfoChange is called after an actor has published a new Info. It makes dependents check their
 // dependencies again, applies restart_with, and continues stops that were waiting for this process.
 func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
+	s.recordForcedStop(m, before, now)
 	// If the state has changed too, the state change event already carries the new values.
 	replanned := (before.NextRun != now.NextRun || before.Again != now.Again || before.Leased != now.Leased) &&
 		before.State == now.State

@@ -153,6 +153,9 @@ func (s *Supervisor) adoptFastCGISocket(socket *sharedSocket, specs []*process.S
 // adoptOrphans creates an orphan for each leftover child that no configured process has adopted.
 func (s *Supervisor) adoptOrphans() error {
 	for _, c := range s.leftovers {
+		if _, err := s.findReplica(process.Namespec{Group: c.Group, Process: c.Name}); err == nil && c.Stop.StopsTree {
+			c.Cgroup = "" // The cgroup also has the runs of the job that are kept.
+		}
 		spec := &process.Spec{Group: c.Group, Name: c.Name, Program: c.Program, Directory: c.Dir, UID: c.UID, Umask: -1}
 		if err := s.addOrphan(SavedOrphan{Spec: spec, Actor: *child.AdoptLeftover(c, spec, false, false)}); err != nil {
 			return err

@@ -141,6 +141,8 @@ type Supervisor struct {
 
 	// predecessors maps a namespec to the *proc that a Trial is currently replacing.
 	predecessors sync.Map
+	// forcedStops maps a namespec to the *process.Spec that TakeForcedStops will return.
+	forcedStops sync.Map
 	// removedStops maps a namespec to the inheritedStop of a process that a Trial has removed. A rollback uses
 	// it to keep the restored process stopped.
 	removedStops sync.Map

@@ -156,6 +156,7 @@ func (s *appStory) spawn(n *Node, ch *child) {
 	v := s.model.byNumber[ch.info.Replica.Version]
 	ch.launched = s.now
 	ch.prog = new(appBehavior)
+	ch.prog.RetriesFatal = !ch.info.Job
 	if v.flawed == ch.info.Program {
 		ch.prog.FailStart = v.crashesAfter == 0
 		ch.prog.ExitsAfter = v.crashesAfter

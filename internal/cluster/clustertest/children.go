@@ -248,11 +248,13 @@ func (n *Node) setState(ch *child, s process.State) {
 		}
 	case process.Running:
 		ch.isStartOver = true
+		ch.info.FatalRetries = 0
 	case process.Stopped, process.Exited:
 		ch.info.Stop = now
 		ch.info.StopMono = mono
 		ch.info.PID = 0
 	case process.Fatal:
+		n.planFatalRetry(ch)
 		ch.info.Expected = false
 		ch.info.PID = 0
 	}

@@ -153,9 +153,26 @@ func (n *Node) startReplica(ch *child) error {
 		ch.info.NextRun = n.wall() + time.Hour.Seconds()
 		n.reportChild(ch)
 	case ch.info.State.IsStopped() && !ch.isReplacing:
+		ch.info.FatalRetries = 0
 		n.launch(ch)
 	}
 	return nil
+}
+
+// planFatalRetry starts a replica that has just become FATAL again, after the delay that the process core chooses.
+func (n *Node) planFatalRetry(ch *child) {
+	if !ch.prog.RetriesFatal {
+		return
+	}
+	var now time.Time
+	state := process.Snapshot{State: process.Fatal, FatalRetries: ch.info.FatalRetries}
+	state.PlanFatalRetry(&process.Spec{AppDefaults: process.AppDefaults{RetriesFatal: true}}, now)
+	n.afterForChild(ch, state.RetryAt.Sub(now), func() {
+		if ch.shouldRun && !ch.isReplacing {
+			ch.info.FatalRetries++
+			n.launch(ch)
+		}
+	})
 }
 
 func (n *Node) stopReplica(ch *child) {

@@ -28,6 +28,8 @@ type Program struct {
 	ExitCode   int           `json:"exit_code,omitzero"`
 	// FailStart makes every start of the process fail before startsecs have passed.
 	FailStart bool `json:"fail_start,omitzero"`
+	// RetriesFatal makes the node start a FATAL replica again, as in an app.
+	RetriesFatal bool `json:"retries_fatal,omitzero"`
 	// StopDuration is how long the process takes to exit after the stop signal.
 	StopDuration time.Duration `json:"stop_duration,omitzero"`
 

@@ -57,6 +57,9 @@ func (c *Core) advanceRollback(r *Rollout) {
 		return
 	}
 	r.RolledBackNodes++
+	if report.isCurrent(r) {
+		r.addReport(node, Report{Notes: report.Notes})
+	}
 	switch {
 	case !report.isCurrent(r):
 		warning := "warning: the node is lost, and rolls back when it returns; if only its daemon ended, its programs " +

@@ -60,6 +60,7 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 		d.recordFailure(ctx, "the after command of "+title+" has failed", o.Err)
 	case rollout.Try:
 		d.recordResult(ctx, "the trial of "+title+" begins", "", nil)
+		d.takeForcedStops(r.Subject) // Earlier stops do not belong to this roll-out.
 		o = d.runTrial(ctx, k, t)
 		d.recordResult(ctx, title+" is good", title+" is not good", o.Err)
 	case rollout.Rollback:
@@ -81,6 +82,10 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 		d.recordFailure(ctx, "processes of "+causeOf(t)+" do not start", o.Err)
 	case rollout.Confirm:
 		o = d.confirm(ctx, k, t)
+	}
+	// The Master ignores the notes of a failed task, so the rollback reports its forced stops.
+	if t.Action == rollout.Rollback || (t.Action == rollout.Try || t.Action == rollout.Confirm) && o.Err == nil {
+		o.Notes = append(o.Notes, d.takeForcedStops(r.Subject)...)
 	}
 	return o
 }

@@ -39,6 +39,7 @@ type Part struct {
 	actions *actionlog.Recorder
 	marks   *logfile.TimeIndex
 	crashes *crash.Store
+	outages outages
 	// supervisor is nil until the process manager has opened.
 	supervisor *supervisor.Supervisor
 }
@@ -123,7 +124,7 @@ func (h *Part) recordEvent(ev event.Event) {
 			Name:    i.Namespec().String(),
 			State:   i.State.String(),
 			Text:    changeText(i),
-			Alarm:   alarm(i),
+			Alarm:   h.outages.alarmFor(i, ev.Spec, time.Now()),
 			Event:   changeEvent(i),
 			Outcome: outcome(i),
 			PID:     ev.Change.PID,

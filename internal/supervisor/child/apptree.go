@@ -36,7 +36,7 @@ func (a *Actor) stopDescendants(s *session, exit SavedGroup) *survivors {
 	if s.isTreeKilled {
 		stop.plan.Signal = syscall.SIGKILL
 	}
-	if exit.Status == process.Unwatched || c.system.subreaperErr != nil {
+	if exit.Descendants == nil && (exit.Status == process.Unwatched || c.system.subreaperErr != nil) {
 		// The orphans have not become children of this daemon.
 		stop.tree.kin.Seen = append(stop.tree.kin.Seen, leftover.Group(exit.Leader)...)
 	}

@@ -136,8 +136,12 @@ func (a *Actor) findSurvivors(leader int, status syscall.WaitStatus, stopping bo
 	return nil
 }
 
-// handleSurvivorsGone completes a stop that was waiting for the process group to exit.
+// handleSurvivorsGone completes a stop that was waiting for the process group or tree to exit.
 func (a *Actor) handleSurvivorsGone(rest *survivors) {
+	if a.parallel.launch != nil { // See pumpRun.
+		a.parallel.deferred = append(a.parallel.deferred, rest)
+		return
+	}
 	if a.survivors != rest {
 		a.endParallelGroup(rest)
 		return

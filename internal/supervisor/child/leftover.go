@@ -63,7 +63,7 @@ func AdoptLeftover(c leftover.Child, spec *process.Spec, keep, restart bool) *Sa
 			Memory:      memory,
 			Autorestart: spec.Autorestart,
 			Child:       &SavedChild{FDs: [3]int{-1, -1, -1}, Cgroup: c.Cgroup},
-			Rest:        &SavedGroup{Leader: c.PID, Status: process.Unwatched, Stopping: true},
+			Rest:        &SavedGroup{Leader: c.PID, Status: process.Unwatched, Stopping: true, Descendants: c.Descendants},
 		}
 	}
 	return &Saved{Memory: memory, Autorestart: spec.Autorestart, Child: new(openLeftoverPipes(c))}

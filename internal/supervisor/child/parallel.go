@@ -22,6 +22,8 @@ type parallelRuns struct {
 	runs []*parallelRun
 	// launch is the start in progress, and abandoned is the last cancelled start. Both may be nil.
 	launch, abandoned *launch
+	// deferred lists the process groups and trees that have ended during the start in progress.
+	deferred []*survivors
 	// snapshot is a copy of runs for StopDirectly, which bypasses the mailbox.
 	snapshot atomic.Pointer[[]*parallelRun]
 }
@@ -172,6 +174,11 @@ func (a *Actor) pumpRun(s *session) (ended bool) {
 // handleParallelIO reads the output of the parallel runs and reports their exits. resumed has a bit for each
 // stream whose log accepts output again.
 func (a *Actor) handleParallelIO(resumed uint32) {
+	deferred := a.parallel.deferred
+	a.parallel.deferred = nil
+	for _, rest := range deferred {
+		a.handleSurvivorsGone(rest)
+	}
 	for _, run := range a.parallel.runs {
 		run.pendingIO.Or(resumed)
 		if a.pumpRun(run.session) {

@@ -168,6 +168,7 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	if cmd.Record != nil {
 		cmd.Record.Files = p.inodes(cmd)
 		cmd.Record.Held = cmd.socketInodes()
+		cmd.Record.Marker = cmd.marker
 		cmd.Record.Cgroup = cmd.cgroup
 	}
 	for image := range newShim(cmd).execAttempts(cmd, files) {

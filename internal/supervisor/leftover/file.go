@@ -61,9 +61,13 @@ type Child struct {
 	PID  int               `json:"pid,omitempty"`
 	// Started is the start time in clock ticks since boot.
 	Started uint64 `json:"started,omitempty"`
-	// Ended is the exit time in clock ticks since boot. It is set only if members of the child's process group
-	// outlive the child.
+	// Ended is the exit time in clock ticks since boot. It is set only if members of the child's process group,
+	// or Descendants, outlive the child.
 	Ended uint64 `json:"ended,omitempty"`
+	// Marker is the marker that the descendants of an app's replica inherit, or "". See Mark.
+	Marker string `json:"marker,omitempty"`
+	// Descendants lists the processes that Open has found of an app's replica whose main process has exited.
+	Descendants []Process `json:"-"`
 
 	// Addresses lists the IP addresses that the host has for this child.
 	Addresses []process.Address `json:"addresses,omitempty"`
@@ -213,11 +217,18 @@ func parseFile(data []byte, scope string) (daemon record, alive []Child) {
 	}
 	known := map[int]bool{}
 	rest := sync.OnceValue(leaderlessGroups)
+	inherited := sync.OnceValue(newInheritanceIndex)
 	var lost []Child
 	for _, c := range all {
+		if c.PID != 0 && running[c.PID] == c && c.Stop.StopsTree && !c.Stop.KillTree && !Alive(c.PID, c.Started) {
+			c.Descendants = inherited().descendantsOf(c, rest()[c.PID])
+		}
+		if len(c.Descendants) > 0 {
+			c.Ended = max(c.Ended, c.Started) // The real time may be unknown.
+		}
 		if c.PID == 0 {
 			lost = append(lost, *c)
-		} else if !known[c.PID] && c.hasSurvivors(rest) {
+		} else if !known[c.PID] && (len(c.Descendants) > 0 || c.hasSurvivors(rest)) {
 			known[c.PID] = true
 			alive = append(alive, *c)
 		}

@@ -1,0 +1,21 @@
+package cluster
+
+import "github.com/supvisors/supvisors/internal/process"
+
+// The Master tries a FATAL replica once on each other node. The last of them keeps the replica and, in an app, retries
+// it with a growing delay. That node may have a fault of its own, so the others get another turn after some retries.
+
+// retriesPerRound is the number of failed retries after which the other nodes are tried again. The delay has then
+// reached its maximum.
+const retriesPerRound = 5
+
+// isRetrying reports whether a node is starting a replica again that was FATAL. The replica counts as stuck until it
+// is RUNNING, so that neither a drain nor a roll-out waits for attempts that never end. The receiver may be nil.
+func (p *ProcessInfo) isRetrying() bool {
+	return p != nil && p.FatalRetries > 0 && (p.State == process.Starting || p.State == process.Backoff)
+}
+
+// isDueForNewRound reports whether a FATAL replica should be tried again on the nodes on which it has failed before.
+func (p *ProcessInfo) isDueForNewRound() bool {
+	return p.State == process.Fatal && p.FatalRetries >= retriesPerRound
+}

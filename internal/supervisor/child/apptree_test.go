@@ -1,0 +1,74 @@
+package child
+
+import (
+	"syscall"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func asAppReplica(spec *process.Spec) {
+	spec.KillTree = false
+	spec.AppDefaults.StopsTree = true
+	spec.StopWaitSecs = 3600
+}
+
+func TestStopSignalReachesDescendants(t *testing.T) {
+	for name, how := range map[string]string{
+		"own session":              "setsid",
+		"known only by its marker": "(setsid env -i %s >/dev/null 2>&1 &)",
+		"known only by its pipes":  `setsid env -i bash -c 'exec "$@" 213<&-' -`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, other := flight(t, apart{realSystem()}, how, func(spec *process.Spec) { spec.Name = "other" })
+			b, pid := flight(t, apart{realSystem()}, how, asAppReplica)
+			if err := b.Stop(t.Context(), false); err != nil {
+				t.Fatal(err)
+			}
+			b.await(process.Stopped)
+			if runs(pid) || !runs(other) {
+				t.Errorf("the descendant runs: %v; that of another program runs: %v", runs(pid), runs(other))
+			}
+		})
+	}
+}
+
+const ignoresSIGTERM = "trap '' TERM; setsid"
+
+func TestCrashKillsStubbornDescendants(t *testing.T) {
+	b, pid := flight(t, apart{realSystem()}, ignoresSIGTERM, asAppReplica)
+	if err := b.Signal(t.Context(), syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	b.await(process.Exited)
+	if runs(pid) {
+		t.Errorf("%d outlives the crash", pid)
+	}
+}
+
+func TestUpgradeAmidTreeStop(t *testing.T) {
+	b, pid := flight(t, apart{realSystem()}, "("+ignoresSIGTERM+" env -i %s >/dev/null 2>&1 &)", asAppReplica)
+	if err := b.Stop(t.Context(), false); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		b.until("the actor waits for the descendants", func() (isWaiting bool) {
+			_ = b.call(t.Context(), func() error { isWaiting = b.survivors != nil; return nil })
+			return isWaiting
+		})
+		saved, err := b.Freeze(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		shared := &Shared{Spawner: realSystem(), Logger: b.cfg.Logger}
+		b.run(Config{Spec: b.spec, Shared: shared, Notify: b.notify, Saved: &saved})
+	}
+	if !runs(pid) {
+		t.Fatal("the descendant was killed before the deadline")
+	}
+	b.KillSoon()
+	b.await(process.Stopped)
+	if runs(pid) {
+		t.Errorf("%d outlives the stop", pid)
+	}
+}
