@@ -57,6 +57,13 @@ func TestPlantedInApps(t *testing.T) {
 			Test:    "TestSimulationApps", Violation: "down at a time",
 		},
 		{
+			Fault:   "a FATAL replica is retried for ever on the one node that cannot start it",
+			File:    "internal/cluster/replica_retry.go",
+			Fix:     "p.FatalRetries >= retriesPerRound",
+			Without: "false",
+			Test:    "TestRetriedReplicaLeavesBrokenNode", Violation: "runs on -, want n2",
+		},
+		{
 			Fault:   "a deploy starts a replica that a user has stopped while it was FATAL",
 			File:    "internal/cluster/replica_local.go",
 			Fix:     "case hasEnded &&",
