@@ -14,7 +14,7 @@ export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath
 export CGO_ENABLED := 0
 
 .PHONY: go build demo test test-all test-skipped race race-short conformance sim sim-new planted fuzz e2e nemesis
-.PHONY: upgrade-test systemd platforms webui bench nightly
+.PHONY: upgrade-test systemd platforms webui bench apps nightly
 .PHONY: lint lint-go lint-scripts lint-workflows format vulncheck cross-client dist packages packages-test
 
 # The messages of an older Go do not help: before 1.21 it cannot read go.mod, and some distributions have it fetch no other version
@@ -100,6 +100,14 @@ e2e: build
 nemesis: build
 	test/nemesis/run
 
+APPS ?= django node ruby php go
+
+# takes each app of examples/apps from deploy to undeploy. It fails without root or the servers of .ci/install --all-apps
+apps: build
+	@failed=; for app in $(APPS); do \
+		GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/app_lifecycle.py $$app || failed="$$failed $$app"; \
+	done; [ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
+
 # upgrades three nodes in place from the released binary, which it builds from the git history and keeps in bin/cache
 upgrade-test: build
 	UPGRADE=1 PROGRAMS=$(CURDIR)/bin $(GO) test -count=1 -v ./test/upgrade
@@ -129,7 +137,7 @@ bench:
 
 # what takes too long for each change. It goes on after a failure, and takes hours
 nightly:
-	$(MAKE) --keep-going test test-all race e2e nemesis systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
+	$(MAKE) --keep-going test test-all race e2e nemesis apps systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
 		status=$$?; $(MAKE) sim-new && exit $$status
 
 # builds and vets the client for macOS and Windows. Its tests need Linux, so go vet gets the other files by name
@@ -150,7 +158,7 @@ lint-go:
 	$(GO) tool -modfile=tools/go.mod staticcheck ./...
 
 LINTER = $(GO) tool -modfile=tools/lint/go.mod
-TYPED_HARNESS = $(patsubst %,test/conformance/%.py,hosts network probes waiting) test/nemesis/run test/nemesis/play.py
+TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_lifecycle example_apps hosts network probes waiting) test/nemesis/run test/nemesis/play.py
 SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/* test/platforms/run test/platforms/*.sh)
 
 lint-scripts:

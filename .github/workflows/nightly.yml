@@ -22,6 +22,7 @@ jobs:
           - race
           - e2e
           - nemesis
+          - apps
           - sim SEEDS=1700
           - sim-new SEEDS=5000
           - planted
@@ -32,6 +33,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
+      - if: matrix.target == 'apps'
+        run: sudo .ci/install --all-apps
       - run: sudo env "PATH=$PATH" make ${{ matrix.target }}
       - name: Save the inputs that made a fuzz target fail
         if: failure() && matrix.target == 'fuzz'

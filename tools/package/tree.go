@@ -28,7 +28,8 @@ func writeCommonFiles(root, tree string) error {
 		return err
 	}
 	for _, name := range strings.Split(strings.TrimRight(string(list), "\x00"), "\x00") {
-		if strings.HasSuffix(name, ".go") {
+		// Go files need the repository's module, except those of the example app, which has its own.
+		if strings.HasSuffix(name, ".go") && !strings.HasPrefix(name, "examples/apps/go/") {
 			continue
 		}
 		if err := copyFile(filepath.Join(root, name), filepath.Join(tree, name)); err != nil {

@@ -1,0 +1,13 @@
+#!/usr/bin/env python3
+# A user takes examples/apps/django through two deploys, a bad deploy, a rollback, power cuts and undeploy. The app
+# should serve the right version after each step, and leave no process.
+# needs: root ip unshare setpriv
+# weight: 9
+import os
+import sys
+
+sys.path.insert(0, os.environ["CONFORMANCE"])
+
+from app_lifecycle import Lifecycle
+
+Lifecycle("django").play()
