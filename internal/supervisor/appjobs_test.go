@@ -96,6 +96,9 @@ func TestAppJobIsRemoved(t *testing.T) {
 		expectText(t, "notes", fmt.Sprint(w.deploy(2, "")), "[g:web_0 "+LeftRetiredJob.String()+"]")
 		w.upgradeInPlace()
 		w.expectAt(120, "RUNNING v1")
+		if offer := w.offers.get(ns("g:web")); !offer.IsRetired || !offer.IsOutdated {
+			t.Errorf("the node still offers the job: %+v", offer)
+		}
 		w.deploy(1, slowJob)
 		w.expectAt(130, "RUNNING v1 next 200")
 		w.expectAt(210, "RUNNING v1 next 300")

@@ -168,7 +168,7 @@ func (o *offers) set(p process.ReplicatedProgram) {
 // publish stores p with its reserved replicas, and reports it if it has changed. The caller must hold mu.
 func (o *offers) publish(p process.ReplicatedProgram) {
 	p.Replacing = slices.Sorted(maps.Keys(o.reserved[p.Name()]))
-	p.IsOutdated = slices.Contains(o.outdated, p.Name())
+	p.IsOutdated = p.IsRetired || slices.Contains(o.outdated, p.Name())
 	before := o.programs[p.Name()]
 	o.programs[p.Name()] = p
 	if o.scheduler != nil && !p.Equal(&before) {
