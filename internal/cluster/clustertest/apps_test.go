@@ -66,8 +66,8 @@ func TestPlantedInApps(t *testing.T) {
 		{
 			Fault:   "a deploy starts a replica that a user has stopped while it was FATAL",
 			File:    "internal/cluster/replica_local.go",
-			Fix:     "case hasEnded &&",
-			Without: "case false && hasEnded &&",
+			Fix:     "case (hasEnded ||",
+			Without: "case (false && hasEnded ||",
 			Test:    "TestSimulationApps", Violation: "starts the stopped",
 		},
 	})
