@@ -99,10 +99,6 @@ func (c *Core) countsAsMissing(n *node) bool {
 	return !c.hasLeft(n) && (n.hasJoined || !n.isDiscovered) && n.nickOwner == nil
 }
 
-// hasLeft reports whether a node has left the cluster on purpose. Such a node is not treated as lost, and
-// auto_fence does not isolate it.
-func (c *Core) hasLeft(n *node) bool { return slices.Contains(c.self.modes.Left, n.id.Identifier) }
-
 func (c *Core) setLeft(n *node, left bool) {
 	if c.hasLeft(n) == left {
 		return

@@ -88,7 +88,7 @@ func (c *Core) reconcile() {
 	c.staleApps = nil
 	c.runStateMachine()
 	c.planMissingRequests()
-	c.reconcileReplicas()
+	c.replicas.reconcile()
 	c.storeFrozen()
 	c.shareModes()
 	c.shareRecords()

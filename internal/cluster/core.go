@@ -89,13 +89,7 @@ type Core struct {
 	// lastTickAt is when the last local tick arrived. It is zero before the first tick.
 	lastTickAt time.Time
 
-	// distrustsPeers holds the value of the last LocalDistrust event.
-	distrustsPeers bool
-
-	// nodes lists the nodes of supvisors_list in order, followed by the discovered nodes.
-	nodes []*node
-	byID  map[string]*node
-	self  *node
+	nodeTable
 	// running caches the result of runningNodes. It is nil if it must be recomputed.
 	running []*node
 	// voters lists the nodes that elect the Master while the nodes disagree about which of them are running. It
@@ -180,15 +174,16 @@ type Core struct {
 	rollingOut      scope
 	missingRequests []*missingRequest
 
-	replicas replicaState
-	settings settingsState
+	replicas replicaScheduler
+	settings settingsStore
 
 	effects []Effect
 }
 
 // New returns the Core of a node that knows no peers yet. The first event must be a LocalTick.
 func New(now time.Time, cfg Config) *Core {
-	c := &Core{cfg: cfg, now: now, start: now, byID: map[string]*node{}, byApp: map[string]*application{}}
+	c := &Core{cfg: cfg, now: now, start: now, byApp: map[string]*application{}}
+	c.initComponents()
 	for _, id := range cfg.Instances {
 		c.addNode(id)
 	}
@@ -208,11 +203,9 @@ func New(now time.Time, cfg Config) *Core {
 	for _, n := range c.nodes {
 		m.Instances[n.id.Identifier] = InstanceStopped
 	}
-	c.replicas.unstarted = map[*node]int{}
-	c.replicas.arriving = map[process.Namespec]ReplicaHistory{}
-	c.loadSettings(cfg.Settings)
+	c.settings.load(cfg.Settings)
 	for _, offer := range cfg.Programs {
-		c.storeOffer(c.self, offer)
+		c.replicas.storeOffer(c.self, offer)
 	}
 	for i := range cfg.Processes {
 		c.storeProcess(c.self, &cfg.Processes[i])
@@ -230,7 +223,7 @@ func (c *Core) Step(now time.Time, ev Event) []Effect {
 	c.isBatching = now.Before(c.reconciledAt.Add(batchInterval)) && c.isBatchable(ev)
 	version := c.topologyVersion
 	c.apply(ev)
-	if !c.isBatching && (!isTick(ev) || c.topologyVersion != version || !c.isIdle() || c.hasReplicaWork()) {
+	if !c.isBatching && (!isTick(ev) || c.topologyVersion != version || !c.isIdle() || c.replicas.hasWork()) {
 		c.reconcile()
 	}
 	// End comes last, so that the updates for peers and the replies to clients are sent before the node exits.
@@ -318,17 +311,17 @@ func (c *Core) apply(ev Event) {
 	case LocalRefused:
 		c.setDownReason(c.self, DownReason{Kind: WasRefused, Reason: ev.Reason})
 	case LocalDistrust:
-		c.setDistrust(ev.On)
+		c.settings.setDistrust(ev.On)
 	case LocalProgram:
-		c.handleLocalProgram(ev.Program)
+		c.replicas.handleLocalProgram(ev.Program)
 	case LocalProgramRemoved:
-		c.handleLocalProgramRemoved(ev.Name)
+		c.replicas.handleLocalProgramRemoved(ev.Name)
 	case LocalReplicaPlans:
-		c.setReplicaPlans(ev.Plans)
+		c.replicas.setPlans(ev.Plans)
 	case LocalSecrecy:
 		c.cfg.WithholdsSecrets = ev.WithholdsSecrets
 	case SettingsSaved:
-		c.handleSettingsSaved(ev)
+		c.settings.handleSaved(ev)
 	case LocalRollouts:
 		c.rollingOut = parseScope(ev.Scope)
 	case LocalAvailability:
@@ -392,7 +385,7 @@ func (c *Core) Deadline() (time.Time, bool) {
 	c.starter.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
 	c.stopper.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
 	earlier(c.nextFailover())
-	c.replicaDeadlines(earlier)
+	c.replicas.visitDeadlines(earlier)
 	return at, !at.IsZero()
 }
 
@@ -421,7 +414,7 @@ func (c *Core) Report() Report {
 	r.KeepUnmovable = c.self.keepsUnmovable
 	r.Drain = c.self.drain
 	r.Records = c.records.sorted()
-	r.Replicas = c.replicaReport(c.self)
+	r.Replicas = c.replicas.replicaReport(c.self)
 	r.Replicas.Settings = c.settings.current.All()
 	return r
 }
@@ -477,7 +470,7 @@ func (c *Core) handleLocalTick(t Tick) {
 	c.expireRestartingNodes()
 	c.dropFacts()
 	c.reviewRecords()
-	c.retrySave()
+	c.settings.retrySave()
 	if t.Counter%ComparePeriod == 0 {
 		t.Sum = c.self.tickChecksum()
 	}
@@ -496,7 +489,7 @@ func (c *Core) wallNow() float64 {
 
 func (c *Core) handleLocalProcess(info ProcessInfo) {
 	if info.IsReplica {
-		c.completeReplicaStatus(&info)
+		c.replicas.completeReplicaStatus(&info)
 	}
 	c.observeChange(c.self, &info)
 	if !info.State.IsRunning() {

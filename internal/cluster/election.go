@@ -25,8 +25,7 @@ func (c *Core) isMasterAgreed() bool {
 		!slices.ContainsFunc(c.electors(), func(n *node) bool { return n.modes.Master != m.id.Identifier })
 }
 
-func (c *Core) masterNode() *node { return c.byID[c.self.modes.Master] }
-func (c *Core) isMaster() bool    { return c.masterNode() == c.self }
+func (c *Core) isMaster() bool { return c.masterNode() == c.self }
 
 // masterState returns the cluster state that the Master has published, or OFF if there is no Master.
 func (c *Core) masterState() State {

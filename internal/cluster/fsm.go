@@ -14,8 +14,6 @@ const maxTransitions = 32
 // conciliationPause is the minimum time between two automatic attempts to resolve the same conflicts.
 const conciliationPause = 5 * time.Second
 
-func (c *Core) state() State { return c.self.modes.State }
-
 // runStateMachine runs jobs and performs state transitions until the cluster state stops changing.
 func (c *Core) runStateMachine() {
 	for range maxTransitions {
@@ -55,7 +53,7 @@ func (c *Core) enterState(to State) {
 	case Distribution:
 		if c.isMaster() {
 			c.startNewTerm()
-			c.reviewLineage()
+			c.settings.reviewLineage()
 			c.takeOverLost()
 			c.mergeDone()
 			c.startApplications()

@@ -10,7 +10,7 @@ import (
 func (c *Core) handleOrderFailed(ev OrderFailed) {
 	o := ev.Order
 	if o.Action.ConcernsReplica() {
-		c.handleReplicaOrderFailed(ev)
+		c.replicas.handleOrderFailed(ev)
 		return
 	}
 	c.log(Warn, "order %s %s to %s: %s", o.Action, o.Namespec, o.To, ev.Reason)
@@ -61,13 +61,13 @@ func (c *Core) handleOrderReceived(ev OrderReceived) {
 		c.emit(Refuse{ID: ev.ID, Reason: "this instance has left the cluster"})
 		return
 	}
-	if reason := c.checkReplicaOrder(o); reason != "" {
+	if reason := c.replicas.checkReplicaOrder(o); reason != "" {
 		c.emit(Refuse{ID: ev.ID, Reason: reason})
 		return
 	}
 	switch o.Action {
 	case AddReplica, RemoveReplica:
-		c.acceptReplicaOrder(o)
+		c.replicas.acceptReplicaOrder(o)
 	case StopProcess:
 		if o.Again && o.From != c.cfg.Self {
 			c.expectRestart(o)

@@ -83,7 +83,7 @@ func (c *Core) handlePeerReport(r *Report) {
 	}
 	c.mergeDone()
 	c.mergeRecords(r.Records)
-	c.replaceReplicaReport(n, r.Replicas)
+	c.replicas.replaceReplicaReport(n, r.Replicas)
 	c.deriveRecords(n)
 	c.touchNode(n)
 }
@@ -167,7 +167,7 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 	case d.Records != nil:
 		c.mergeRecords(d.Records)
 	case d.Replicas != nil:
-		c.applyReplicaReport(n, d.Replicas)
+		c.replicas.applyReplicaReport(n, d.Replicas)
 	case d.Shutdown != nil:
 		c.setShutdown(n, d.Shutdown)
 	case d.Removed != nil:

@@ -218,9 +218,9 @@ func (c *Core) clone() *Core {
 		lastTickAt:  c.lastTickAt,
 		seq:         c.seq,
 		sharedModes: c.sharedModes,
-		byID:        map[string]*node{},
 		byApp:       map[string]*application{},
 	}
+	t.initComponents()
 	t.starter.lowFirst = true
 	t.records.byName = maps.Clone(c.records.byName)
 	nodes := map[*node]*node{}

@@ -26,7 +26,7 @@ func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 	}
 	t.self = master
 	if !r.On {
-		return append(t.simulateUndrain(n), c.predictUndrainedReplicas(c.byID[r.Node])...), nil
+		return append(t.simulateUndrain(n), c.replicas.predictUndrainedReplicas(c.byID[r.Node])...), nil
 	}
 	n.availability = Draining
 	n.keepsUnmovable = true

@@ -10,11 +10,11 @@ import (
 
 // predictReplicaMoves returns where the numbered replicas would go if they had to leave a node, and where the pending
 // ones would go. A replica that no other node can take has a Reason and no To.
-func (c *Core) predictReplicaMoves(from *node) (moves []Move) {
-	// Placement only reads the Core, so it is enough to copy the counts that each move changes.
-	t := *c
-	t.replicas.unstarted = maps.Clone(c.replicas.unstarted)
-	for _, p := range c.replicas.programs {
+func (s *replicaScheduler) predictReplicaMoves(from *node) (moves []Move) {
+	// Placement only reads the scheduler, so it is enough to copy the counts that each move changes.
+	t := *s
+	t.unstarted = maps.Clone(s.unstarted)
+	for _, p := range s.programs {
 		if p.layout == nil || p.layout.isOnEachNode() {
 			continue
 		}
@@ -30,8 +30,8 @@ func (c *Core) predictReplicaMoves(from *node) (moves []Move) {
 	return moves
 }
 
-// predictReplicaMove places one replica in the counts of l and c. It returns false if the replica is not affected.
-func (c *Core) predictReplicaMove(l *layout, r *replica, from *node) (Move, bool) {
+// predictReplicaMove places one replica in the counts of l and s. It returns false if the replica is not affected.
+func (s *replicaScheduler) predictReplicaMove(l *layout, r *replica, from *node) (Move, bool) {
 	move := Move{Namespec: process.Namespec{Group: l.name.Group, Process: r.name}}
 	switch h := r.holder(); {
 	case r.isStopped || r.hasEnded():
@@ -43,15 +43,15 @@ func (c *Core) predictReplicaMove(l *layout, r *replica, from *node) (Move, bool
 		move.To = h.node.id.Identifier
 		return move, h.info == nil && !h.isReplacing // The Master has just assigned it.
 	}
-	switch to := c.chooseReplicaNode(l, r, []string{from.id.Identifier}); {
+	switch to := s.chooseReplicaNode(l, r, []string{from.id.Identifier}); {
 	case to != nil:
 		move.To = to.id.Identifier
 		l.active[to]++
-		c.replicas.unstarted[to]++
+		s.unstarted[to]++
 	case len(l.nodes) == 0:
 		move.Reason = "no other node has the program"
 	default:
-		move.Reason = c.explainNoNode(l, r)
+		move.Reason = s.explainNoNode(l, r)
 	}
 	return move, move.From != "" || move.To != ""
 }
@@ -60,7 +60,7 @@ func (c *Core) predictReplicaMove(l *layout, r *replica, from *node) (Move, bool
 func (c *Core) addDrainedReplicas(moves []Move, r WhatIfDrained) []Move {
 	n := c.byID[r.Node]
 	var staying []Move
-	for _, m := range c.predictReplicaMoves(n) {
+	for _, m := range c.replicas.predictReplicaMoves(n) {
 		if m.From != "" && slices.Contains(n.locks, m.Namespec.Group) {
 			m.Reason = "its application holds an update lock"
 		}
@@ -93,14 +93,14 @@ func (c *Core) addDrainedReplicas(moves []Move, r WhatIfDrained) []Move {
 }
 
 // predictUndrainedReplicas returns the replicas that would start on a drained node if it served again.
-func (c *Core) predictUndrainedReplicas(n *node) (moves []Move) {
-	for _, p := range c.replicas.programs {
+func (s *replicaScheduler) predictUndrainedReplicas(n *node) (moves []Move) {
+	for _, p := range s.programs {
 		l := p.layout
 		if l == nil || l.options.IsJob || l.rejectOffer(n) != "" {
 			continue
 		}
 		if l.options.IsOnAllNodes {
-			if c.shouldRunOn(l, n) && !c.reportedInfo(n, p.name).isActive() {
+			if s.shouldRunOn(l, n) && !s.core.reportedInfo(n, p.name).isActive() {
 				moves = append(moves, Move{Namespec: p.name, To: n.id.Identifier})
 			}
 			continue
@@ -117,8 +117,8 @@ func (c *Core) predictUndrainedReplicas(n *node) (moves []Move) {
 }
 
 // shouldRunOn reports whether the Master would start a new process of a program with replicas=all on a node.
-func (c *Core) shouldRunOn(l *layout, n *node) bool {
-	request := c.lastRequest(l.name, 0, n).Value
+func (s *replicaScheduler) shouldRunOn(l *layout, n *node) bool {
+	request := s.lastRequest(l.name, 0, n).Value
 	return request == settings.Started || request == "" && !l.options.BeginsStopped
 }
 
@@ -126,7 +126,7 @@ func (c *Core) shouldRunOn(l *layout, n *node) bool {
 func (c *Core) placeEndedReplicas(moves []Move, r WhatIfEnds) {
 	n := c.byID[r.Node]
 	predicted := map[process.Namespec]Move{}
-	for _, m := range c.predictReplicaMoves(n) {
+	for _, m := range c.replicas.predictReplicaMoves(n) {
 		predicted[m.Namespec] = m
 	}
 	for i, m := range moves {

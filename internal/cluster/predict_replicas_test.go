@@ -30,7 +30,7 @@ func TestPredictReplicas(t *testing.T) {
 			runOnSecond := func(program, nodes string, options process.ReplicaOptions) {
 				for _, id := range strings.Fields(nodes) {
 					offer := process.ReplicatedProgram{Group: "shop", Program: program, ReplicaOptions: options}
-					l.c.storeOffer(l.c.byID[id], offer)
+					l.c.replicas.storeOffer(l.c.byID[id], offer)
 				}
 				for i := range max(options.Count, 1) {
 					l.c.handleProcessChange(l.c.byID["n2"], &ProcessInfo{Group: "shop", Program: program, Index: i,

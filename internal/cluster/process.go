@@ -195,7 +195,7 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 	old := p.infos[n]
 	c.recordProcess(p, n, old, info)
 	c.trackFailover(p, n, old, info)
-	c.trackReplica(p, n, old, info)
+	c.replicas.trackReplica(p, n, old, info)
 	if old != nil {
 		n.checksum -= old.checksum()
 		if old.crashed() {

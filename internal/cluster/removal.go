@@ -68,7 +68,7 @@ func (c *Core) forgetNode(n *node) {
 			m.nickOwner = nil
 		}
 	}
-	c.forgetReplicaNode(n)
+	c.replicas.forgetNode(n)
 	c.nodes = without(c.nodes, n)
 	c.voters = without(c.voters, n)
 	delete(c.byID, n.id.Identifier)

@@ -46,17 +46,17 @@ type selection struct {
 	lingering []ReplicaView
 }
 
-func (s selection) has(r ReplicaView) bool {
-	return (s.names == nil || s.names[r.Name.Process]) && (s.node == "" || s.node == r.Identifier)
+func (sel selection) has(r ReplicaView) bool {
+	return (sel.names == nil || sel.names[r.Name.Process]) && (sel.node == "" || sel.node == r.Identifier)
 }
 
 // selectReplicas resolves the names of a request. The result has at most one selection for each program.
-func (c *Core) selectReplicas(r ControlReplicas) ([]selection, error) {
+func (s *replicaScheduler) selectReplicas(r ControlReplicas) ([]selection, error) {
 	var programs []*program
 	isWhole := map[*program]bool{}
 	isNamed := map[process.Namespec]bool{}
 	for _, name := range r.Names {
-		found := c.programsNamed(name)
+		found := s.programsNamed(name)
 		if len(found) == 0 {
 			return nil, fault(BadName, "%s is neither a replica nor a program with replicas", name)
 		}
@@ -67,26 +67,26 @@ func (c *Core) selectReplicas(r ControlReplicas) ([]selection, error) {
 		}
 	}
 	return mapSlice(distinct(programs), func(p *program) selection {
-		s := selection{program: p.name}
+		sel := selection{program: p.name}
 		switch {
 		case p.view.Options.IsOnAllNodes && r.IsLocal:
-			s.node = c.cfg.Self
+			sel.node = s.cfg.Self
 		case p.layout.isOnEachNode() || p.view.Definition.IsRetired || isWhole[p] && !r.IsLocal:
 		default:
-			s.names = map[string]bool{}
+			sel.names = map[string]bool{}
 			for _, v := range p.view.Replicas {
-				s.names[v.Name.Process] = (isWhole[p] || isNamed[v.Name]) && (!r.IsLocal || v.Identifier == c.cfg.Self)
+				sel.names[v.Name.Process] = (isWhole[p] || isNamed[v.Name]) && (!r.IsLocal || v.Identifier == s.cfg.Self)
 			}
 		}
-		s.lingering = matching(p.view.Lingering, s.has)
-		return s
+		sel.lingering = matching(p.view.Lingering, sel.has)
+		return sel
 	}), nil
 }
 
 // programsNamed returns the programs of an application, the program of that name, or the program of a replica.
-func (c *Core) programsNamed(name process.Namespec) []*program {
+func (s *replicaScheduler) programsNamed(name process.Namespec) []*program {
 	isNamed := func(r ReplicaView) bool { return r.Name == name }
-	return matching(c.replicas.ofApplication(name.Group), func(p *program) bool {
+	return matching(s.ofApplication(name.Group), func(p *program) bool {
 		return p.view != nil && (name.WholeGroup() || p.name == name ||
 			slices.ContainsFunc(p.view.Replicas, isNamed) || slices.ContainsFunc(p.view.Lingering, isNamed))
 	})
@@ -114,8 +114,8 @@ func (l *layout) controlledID(r ReplicaView) controlledID {
 	return controlledID{name: r.Name}
 }
 
-func (c *Core) requestControl(r ControlReplicas, by caller.Caller) (*replicaRequest, error) {
-	selections, err := c.selectReplicas(r)
+func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (*replicaRequest, error) {
+	selections, err := s.selectReplicas(r)
 	if err != nil {
 		return nil, err
 	}
@@ -126,21 +126,21 @@ func (c *Core) requestControl(r ControlReplicas, by caller.Caller) (*replicaRequ
 	}
 	request := &replicaRequest{}
 	newStops := map[settings.Key]*program{}
-	for _, s := range selections {
-		l := c.layoutOf(s.program)
+	for _, sel := range selections {
+		l := s.layoutOf(sel.program)
 		l.lastStop = localStop{}
 		var keys []settings.Key
-		if s.names == nil {
-			keys = append(keys, c.selectionKey(s, 0))
+		if sel.names == nil {
+			keys = append(keys, s.selectionKey(sel, 0))
 		}
-		for _, v := range matching(l.view.Replicas, s.has) {
+		for _, v := range matching(l.view.Replicas, sel.has) {
 			ctl.before[l.controlledID(v)] = v
-			keys = append(keys, c.selectionKey(s, v.Index))
+			keys = append(keys, s.selectionKey(sel, v.Index))
 			if r.IsLocal && r.Verb == VerbStop && !v.IsStopped {
-				newStops[c.selectionKey(s, v.Index)] = l.program
+				newStops[s.selectionKey(sel, v.Index)] = l.program
 			}
 		}
-		for _, v := range s.lingering { // Such a copy becomes a replica again if its node is undrained meanwhile.
+		for _, v := range sel.lingering { // Such a copy becomes a replica again if its node is undrained meanwhile.
 			v.Progress = ReplicaReady
 			ctl.before[l.controlledID(v)] = v
 		}
@@ -149,27 +149,27 @@ func (c *Core) requestControl(r ControlReplicas, by caller.Caller) (*replicaRequ
 		}
 	}
 	request.advance = func() requestState {
-		c.rememberLocalStops(request.records, newStops)
-		return c.advanceControl(ctl)
+		s.rememberLocalStops(request.records, newStops)
+		return s.advanceControl(ctl)
 	}
 	return request, nil
 }
 
 // selectionKey returns the key under which a request for a selected replica is stored.
-func (c *Core) selectionKey(s selection, index int) settings.Key {
+func (s *replicaScheduler) selectionKey(sel selection, index int) settings.Key {
 	switch {
-	case s.names != nil:
-		return runKey(s.program, indexSuffix(index))
-	case s.node != "":
-		return runKey(s.program, nodeSuffix(c.self))
+	case sel.names != nil:
+		return runKey(sel.program, indexSuffix(index))
+	case sel.node != "":
+		return runKey(sel.program, nodeSuffix(s.self))
 	}
-	return runKey(s.program, "")
+	return runKey(sel.program, "")
 }
 
 // rememberLocalStops keeps the records of a local stop for undoStopBeforeRemoval, until shortly after its request.
-func (c *Core) rememberLocalStops(records []settings.Record, programs map[settings.Key]*program) {
+func (s *replicaScheduler) rememberLocalStops(records []settings.Record, programs map[settings.Key]*program) {
 	for _, p := range programs {
-		p.lastStop = localStop{until: c.now.Add(requestTimeout)}
+		p.lastStop = localStop{until: s.core.currentTime().Add(requestTimeout)}
 	}
 	for _, r := range records {
 		if p := programs[r.Key]; p != nil {
@@ -178,22 +178,22 @@ func (c *Core) rememberLocalStops(records []settings.Record, programs map[settin
 	}
 }
 
-func (c *Core) advanceControl(ctl *control) requestState {
+func (s *replicaScheduler) advanceControl(ctl *control) requestState {
 	var state requestState
 	outcomes := []ReplicaOutcome{}
-	for _, s := range ctl.selections {
-		l := c.layoutOf(s.program)
+	for _, sel := range ctl.selections {
+		l := s.layoutOf(sel.program)
 		if l == nil {
 			if ctl.Verb != VerbStop {
-				state.err = fault(AbnormalTermination, "%s was removed", s.program)
+				state.err = fault(AbnormalTermination, "%s was removed", sel.program)
 			}
-			for _, v := range s.lingering { // A retired job takes its program along when it stops.
-				outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: s.program})
+			for _, v := range sel.lingering { // A retired job takes its program along when it stops.
+				outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: sel.program})
 			}
 			continue
 		}
-		for _, v := range matching(l.view.Replicas, s.has) {
-			if !v.Info.IsRunOfApp() && l.isJobLeftToOthers(c.byID[v.Identifier]) {
+		for _, v := range matching(l.view.Replicas, sel.has) {
+			if !v.Info.IsRunOfApp() && l.isJobLeftToOthers(s.byID[v.Identifier]) {
 				continue
 			}
 			before, wasKnown := ctl.before[l.controlledID(v)]
@@ -201,24 +201,25 @@ func (c *Core) advanceControl(ctl *control) requestState {
 				before.Progress = ReplicaChanging
 			}
 			if ctl.Verb == VerbRestart && isSameRun(before, v) {
-				h := &replicaCopy{copyID: copyID{node: c.byID[v.Identifier], name: v.Name.Process}}
-				c.orderReplica(l, h, Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: ctl.by}}, 0)
+				h := &replicaCopy{copyID: copyID{node: s.byID[v.Identifier], name: v.Name.Process}}
+				s.orderReplica(l, h, Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: ctl.by}}, 0)
 				v.Progress = ReplicaChanging
 				v.Reason = "it has not stopped on " + v.Nick
 			}
-			if ctl.Wait && c.mayStillChange(v) {
+			if ctl.Wait && s.mayStillChange(v) {
 				state.await(v)
 			} else {
-				state.steps += len(c.nodes)
+				state.steps += len(s.nodes)
 			}
-			outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: s.program, Err: ctl.judge(before, v)})
+			outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: sel.program, Err: ctl.judge(before, v)})
 		}
-		for _, v := range s.lingering {
+		for _, v := range sel.lingering {
 			if !slices.ContainsFunc(l.view.Replicas, func(r ReplicaView) bool { return r.Identifier == v.Identifier }) {
-				outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: s.program, Err: ctl.judgeLingering(v)})
+				outcomes = append(outcomes,
+					ReplicaOutcome{ReplicaView: v, Program: sel.program, Err: ctl.judgeLingering(v)})
 			}
 		}
-		for _, v := range matching(l.view.Surplus, s.has) {
+		for _, v := range matching(l.view.Surplus, sel.has) {
 			if ctl.Verb == VerbStop && ctl.Wait && !v.Info.isDown() {
 				state.await(v)
 				state.err = fault(StillRunning, "%s: %s", v.Name, v.Reason)
@@ -231,12 +232,12 @@ func (c *Core) advanceControl(ctl *control) requestState {
 
 // mayStillChange reports whether a request should wait for a replica. A replica may report that a dependency blocks
 // it although that dependency has just been started, because its node has not checked again yet.
-func (c *Core) mayStillChange(r ReplicaView) bool {
+func (s *replicaScheduler) mayStillChange(r ReplicaView) bool {
 	if r.Progress != ReplicaStuck || r.Info == nil || r.Info.BlockedBy == "" {
 		return r.Progress == ReplicaChanging || r.Info.isRetrying()
 	}
 	blocker := process.ParseNamespec(r.Info.BlockedBy)
-	return slices.ContainsFunc(c.programsNamed(blocker), func(p *program) bool {
+	return slices.ContainsFunc(s.programsNamed(blocker), func(p *program) bool {
 		return slices.ContainsFunc(p.view.Replicas, func(v ReplicaView) bool {
 			return (blocker == p.name || blocker == v.Name) && !v.IsStopped && v.Progress != ReplicaStuck
 		})

@@ -112,28 +112,28 @@ func (r *replica) hasEnded() bool {
 func (l *layout) isOnEachNode() bool { return !isNumbered(l.options) }
 
 // buildLayout returns the current layout of a program, or nil if no node offers it.
-func (c *Core) buildLayout(p *program) *layout {
+func (s *replicaScheduler) buildLayout(p *program) *layout {
 	l := &layout{
 		program:  p,
 		byIndex:  map[int]*replica{},
 		active:   map[*node]int{},
 		stopped:  map[*node]int{},
 		leaving:  map[*node]int{},
-		inFlight: c.countOrdersInFlight(p),
+		inFlight: s.countOrdersInFlight(p),
 	}
-	l.nodes = matching(c.nodes, func(n *node) bool { return p.offers[n] != nil })
+	l.nodes = matching(s.nodes, func(n *node) bool { return p.offers[n] != nil })
 	if len(l.nodes) == 0 {
 		return nil
 	}
-	if plan, ok := c.replicas.plans[p.name]; ok {
+	if plan, ok := s.plans[p.name]; ok {
 		l.plan = &plan
 	}
-	c.trackCatchUp(l)
-	c.chooseOptions(l)
-	c.listReplicas(l)
+	s.trackCatchUp(l)
+	s.chooseOptions(l)
+	s.listReplicas(l)
 	for _, r := range l.replicas {
-		slices.SortFunc(r.copies, func(a, b *replicaCopy) int { return c.compareCopies(l, a, b) })
-		r.request = c.lastRequest(p.name, r.index, r.only)
+		slices.SortFunc(r.copies, func(a, b *replicaCopy) int { return s.compareCopies(l, a, b) })
+		r.request = s.lastRequest(p.name, r.index, r.only)
 		h := r.holder()
 		awaitsFirstStart := l.options.BeginsStopped && r.request.Value == "" && (h == nil || !h.info.isActive())
 		r.isStopped = r.request.Value == settings.Stopped || awaitsFirstStart
@@ -156,23 +156,23 @@ func (l *layout) countCopy(r *replica, n *node) {
 }
 
 // trackCatchUp notes which nodes lack the program's current version or settings.
-func (c *Core) trackCatchUp(l *layout) {
+func (s *replicaScheduler) trackCatchUp(l *layout) {
 	for _, n := range l.nodes {
-		if l.plan != nil && !c.mayHoldReplicas(n) && !l.offers[n].IsOutdated {
+		if l.plan != nil && !s.mayHoldReplicas(n) && !l.offers[n].IsOutdated {
 			outdated := *l.offers[n] // The lost node misses the roll-out.
 			outdated.IsOutdated = true
 			l.offers[n] = &outdated
 		}
-		isBehind := l.offers[n].IsOutdated || !c.hasSettingsOf(n, l.name.Group)
-		if !isBehind || !c.isConnected(n) || c.replicas.scheduler == nil {
+		isBehind := l.offers[n].IsOutdated || !s.settings.hasSettingsOf(n, l.name.Group)
+		if !isBehind || !s.isConnected(n) || s.master == nil {
 			delete(l.behindSince, n)
 			continue
 		}
 		if !l.isBehind(n) {
-			l.behindSince[n] = c.now
+			l.behindSince[n] = s.core.currentTime()
 		}
-		if end := l.behindSince[n].Add(catchUpGrace); end.After(c.now) {
-			c.replicas.wake(l.program, end)
+		if end := l.behindSince[n].Add(catchUpGrace); end.After(s.core.currentTime()) {
+			s.wake(l.program, end)
 		}
 	}
 }
@@ -180,7 +180,7 @@ func (c *Core) trackCatchUp(l *layout) {
 func (l *layout) isBehind(n *node) bool { return !l.behindSince[n].IsZero() }
 
 // chooseOptions takes the options from the node that has read its files last, and applies the settings and the plan.
-func (c *Core) chooseOptions(l *layout) {
+func (s *replicaScheduler) chooseOptions(l *layout) {
 	l.source = slices.MinFunc(l.nodes, func(a, b *node) int {
 		x, y := l.offers[a], l.offers[b]
 		return cmp.Or(trueFirst(!x.IsRetired, !y.IsRetired), trueFirst(!x.IsOutdated, !y.IsOutdated),
@@ -188,21 +188,21 @@ func (c *Core) chooseOptions(l *layout) {
 	})
 	l.definition = l.offers[l.source]
 	l.options = l.definition.ReplicaOptions
-	if scale, ok := c.settings.current.Get(l.key(settings.Count)); ok && !c.isScaleObsolete(l, scale) {
+	if scale, ok := s.settings.current.Get(l.key(settings.Count)); ok && !s.isScaleObsolete(l, scale) {
 		l.options.Count = min(numberOf(scale), process.MaxReplicas)
 		l.isScaled = true
 	}
 	if l.plan != nil {
 		l.options = l.plan.Options
 	}
-	if port, ok := c.settings.current.Get(l.key(settings.Port)); ok && l.options.HasAutoPort {
+	if port, ok := s.settings.current.Get(l.key(settings.Port)); ok && l.options.HasAutoPort {
 		l.options.Port = numberOf(port)
 	}
 }
 
 // isScaleObsolete reports whether the replicas option has changed on all nodes since a user set the count.
-func (c *Core) isScaleObsolete(l *layout, scale settings.Record) bool {
-	if l.plan != nil || l.definition.IsOutdated || !c.isConnected(l.source) {
+func (s *replicaScheduler) isScaleObsolete(l *layout, scale settings.Record) bool {
+	if l.plan != nil || l.definition.IsOutdated || !s.isConnected(l.source) {
 		return false
 	}
 	// Only a successful roll-out changes the option of an app, and it adapts the count itself; see ScaleUpdate. The
@@ -211,9 +211,9 @@ func (c *Core) isScaleObsolete(l *layout, scale settings.Record) bool {
 		return false
 	}
 	// If the files differ, the unchanged option may be on a node that has not returned after a power cut.
-	isUnheard := func(n *node) bool { return n != c.self && n.tickAt.IsZero() && !c.hasLeft(n) }
+	isUnheard := func(n *node) bool { return n != s.self && n.tickAt.IsZero() && !s.hasLeft(n) }
 	hasSeenChange := l.replacedCount != nil && *l.replacedCount == scale.Configured
-	if !hasSeenChange && slices.ContainsFunc(c.nodes, isUnheard) {
+	if !hasSeenChange && slices.ContainsFunc(s.nodes, isUnheard) {
 		return false
 	}
 	return !slices.ContainsFunc(l.nodes, func(n *node) bool {
@@ -246,12 +246,12 @@ func nodeSuffix(n *node) string    { return "/@" + n.id.Nick }
 
 // lastRequest returns the latest start or stop that concerns a replica. The node is nil unless the program has a
 // process on each node.
-func (c *Core) lastRequest(program process.Namespec, index int, only *node) settings.Record {
+func (s *replicaScheduler) lastRequest(program process.Namespec, index int, only *node) settings.Record {
 	suffix := indexSuffix(index)
 	if only != nil {
 		suffix = nodeSuffix(only)
 	}
-	return lastRequestIn(c.settings.current, program, suffix)
+	return lastRequestIn(s.settings.current, program, suffix)
 }
 
 // lastRequestIn returns the later of the requests for a whole program and for its replica with a runKey suffix.
@@ -264,7 +264,7 @@ func lastRequestIn(set settings.Set, program process.Namespec, suffix string) se
 }
 
 // listReplicas creates the replicas of a layout and distributes the existing copies over them.
-func (c *Core) listReplicas(l *layout) {
+func (s *replicaScheduler) listReplicas(l *layout) {
 	byID := map[copyID]*replica{}
 	add := func(index int, only *node) {
 		r := &replica{name: l.options.ReplicaName(l.name.Process, index), index: index, only: only}
@@ -276,7 +276,7 @@ func (c *Core) listReplicas(l *layout) {
 	}
 	if l.isOnEachNode() {
 		for _, n := range l.nodes {
-			if c.mayHoldReplicas(n) && n.availability == Serving && l.rejectOffer(n) == "" {
+			if s.mayHoldReplicas(n) && n.availability == Serving && l.rejectOffer(n) == "" {
 				add(0, n)
 			}
 		}
@@ -285,7 +285,7 @@ func (c *Core) listReplicas(l *layout) {
 			add(index, nil)
 		}
 	}
-	for _, h := range c.listCopies(l) {
+	for _, h := range s.listCopies(l) {
 		// A roll-out may turn a job into a service of the same name, or the reverse.
 		isOtherKind := l.plan != nil && h.info != nil && h.info.Job != l.options.IsJob
 		if r := cmp.Or(byID[h.copyID], byID[copyID{name: h.name}]); r != nil && !isOtherKind {
@@ -314,7 +314,7 @@ func (l *layout) indexes() []int {
 }
 
 // listCopies returns the copies that exist, that a node is replacing, or that the local node has just ordered.
-func (c *Core) listCopies(l *layout) []*replicaCopy {
+func (s *replicaScheduler) listCopies(l *layout) []*replicaCopy {
 	copies := map[copyID]*replicaCopy{}
 	copyOf := func(id copyID) *replicaCopy {
 		if copies[id] == nil {
@@ -326,14 +326,14 @@ func (c *Core) listCopies(l *layout) []*replicaCopy {
 		for n, info := range q.infos {
 			// A node that is shutting down starts nothing, so its replicas are free as soon as they have stopped.
 			isGone := info.SpawnErrKind == process.SpawnErrNodeLost || n.shutdown != nil && info.State.IsStopped()
-			if l.owns(info) && c.mayHoldReplicas(n) && !isGone {
+			if l.owns(info) && s.mayHoldReplicas(n) && !isGone {
 				h := copyOf(copyID{node: n, name: info.Name})
 				h.info = info
 				h.isLeaving = h.isLeaving || info.Replica.IsLeaving
 			}
 		}
 	}
-	for _, n := range matching(l.nodes, c.mayHoldReplicas) {
+	for _, n := range matching(l.nodes, s.mayHoldReplicas) {
 		for _, name := range l.offers[n].Replacing {
 			copyOf(copyID{node: n, name: name}).isReplacing = true
 		}
@@ -350,14 +350,14 @@ func (c *Core) listCopies(l *layout) []*replicaCopy {
 
 // compareCopies orders the copies of one replica so that the copy to keep comes first: one that has a child, then one
 // of the version in use, then the oldest.
-func (c *Core) compareCopies(l *layout, a, b *replicaCopy) int {
+func (s *replicaScheduler) compareCopies(l *layout, a, b *replicaCopy) int {
 	hasChild := func(h *replicaCopy) bool { return h.info != nil && h.info.PID != 0 && h.info.State.IsRunning() }
 	isCurrent := func(h *replicaCopy) bool { return h.info != nil && h.info.Replica.Version == l.definition.Version }
 	age := func(h *replicaCopy) float64 {
 		if !hasChild(h) {
 			return 0
 		}
-		return h.node.monotonicAt(c.now) - h.info.StartMono
+		return h.node.monotonicAt(s.core.currentTime()) - h.info.StartMono
 	}
 	return cmp.Or(
 		trueFirst(!a.isLeaving, !b.isLeaving),

@@ -10,22 +10,22 @@ import (
 
 // This file has the duties of every node for the replicas that it holds.
 
-func (c *Core) handleLocalProgram(offer process.ReplicatedProgram) {
-	if p := c.replicas.find(offer.Name()); p != nil && offer.Equal(p.offers[c.self]) {
+func (s *replicaScheduler) handleLocalProgram(offer process.ReplicatedProgram) {
+	if p := s.find(offer.Name()); p != nil && offer.Equal(p.offers[s.self]) {
 		return
 	}
-	c.storeOffer(c.self, offer)
-	c.share(Delta{Replicas: &ReplicaReport{Programs: []process.ReplicatedProgram{offer}}})
+	s.storeOffer(s.self, offer)
+	s.core.share(Delta{Replicas: &ReplicaReport{Programs: []process.ReplicatedProgram{offer}}})
 }
 
-func (c *Core) handleLocalProgramRemoved(name process.Namespec) {
-	p := c.replicas.find(name)
-	if p == nil || p.offers[c.self] == nil {
+func (s *replicaScheduler) handleLocalProgramRemoved(name process.Namespec) {
+	p := s.find(name)
+	if p == nil || p.offers[s.self] == nil {
 		return
 	}
-	c.withdrawOffer(c.self, name)
-	c.share(Delta{Replicas: &ReplicaReport{Withdrawn: []process.Namespec{name}}})
-	c.undoStopBeforeRemoval(p)
+	s.withdrawOffer(s.self, name)
+	s.core.share(Delta{Replicas: &ReplicaReport{Withdrawn: []process.Namespec{name}}})
+	s.undoStopBeforeRemoval(p)
 }
 
 // localStop remembers the last stop of a program's replicas on the local node only.
@@ -38,70 +38,70 @@ type localStop struct {
 
 // undoStopBeforeRemoval starts the replicas again that were stopped just before their group was removed from the
 // local node. Supervisor's own client updates a group by stopping, removing and adding it, which is no user's stop.
-func (c *Core) undoStopBeforeRemoval(p *program) {
+func (s *replicaScheduler) undoStopBeforeRemoval(p *program) {
 	stop := p.lastStop
 	p.lastStop = localStop{}
-	if _, isRollingOut := c.replicas.plans[p.name]; isRollingOut || c.now.After(stop.until) {
+	if _, isRollingOut := s.plans[p.name]; isRollingOut || s.core.currentTime().After(stop.until) {
 		return
 	}
 	for _, r := range stop.records {
 		r.Value = settings.Started
-		c.amendSetting(r)
+		s.settings.amend(r)
 	}
 }
 
 // checkReplicaOrder returns why the local node refuses an order, or "".
-func (c *Core) checkReplicaOrder(o Order) string {
-	info := c.reportedInfo(c.self, o.Namespec)
+func (s *replicaScheduler) checkReplicaOrder(o Order) string {
+	info := s.core.reportedInfo(s.self, o.Namespec)
 	isReplica := info != nil && info.IsReplica
 	switch {
 	case o.Action == StartProcess && isReplica:
 		return "only the Master starts a replica"
 	case o.Action == AddReplica:
-		return c.checkAssignment(o)
+		return s.checkAssignment(o)
 	case o.Action != StartReplica:
 		return ""
 	case !isReplica || info.Replica.IsLeaving:
 		return "the replica is not on this node any more"
-	case c.lastLocalRequest(info).Value == settings.Stopped:
+	case s.lastLocalRequest(info).Value == settings.Stopped:
 		return "a user has stopped the replica"
 	}
 	return ""
 }
 
-func (c *Core) checkAssignment(o Order) string {
+func (s *replicaScheduler) checkAssignment(o Order) string {
 	a := o.Assignment
 	if a == nil || a.Index < 0 || a.Index >= process.MaxReplicas {
 		return "the order names no replica"
 	}
-	p := c.replicas.find(process.Namespec{Group: o.Namespec.Group, Process: a.Program})
-	if p == nil || p.offers[c.self] == nil || p.offers[c.self].ReplicaName(a.Program, a.Index) != o.Namespec.Process {
+	p := s.find(process.Namespec{Group: o.Namespec.Group, Process: a.Program})
+	if p == nil || p.offers[s.self] == nil || p.offers[s.self].ReplicaName(a.Program, a.Index) != o.Namespec.Process {
 		return "it does not have the program"
 	}
 	return ""
 }
 
 // acceptReplicaOrder records what the local node has to publish about an order that it executes.
-func (c *Core) acceptReplicaOrder(o Order) {
-	info := c.reportedInfo(c.self, o.Namespec)
+func (s *replicaScheduler) acceptReplicaOrder(o Order) {
+	info := s.core.reportedInfo(s.self, o.Namespec)
 	switch {
 	case o.Action == AddReplica && info == nil:
-		c.replicas.arriving[o.Namespec] = o.Assignment.ReplicaHistory
+		s.arriving[o.Namespec] = o.Assignment.ReplicaHistory
 	case o.Action == RemoveReplica && info != nil && info.IsReplica && !info.Replica.IsLeaving:
 		leaving := *info
 		leaving.Replica.IsLeaving = true
-		c.handleLocalProcess(leaving)
+		s.core.handleLocalProcess(leaving)
 	}
 }
 
-func (c *Core) lastLocalRequest(info *ProcessInfo) settings.Record {
-	return lastRequestIn(c.settings.current, info.programName(), c.localSuffix(info))
+func (s *replicaScheduler) lastLocalRequest(info *ProcessInfo) settings.Record {
+	return lastRequestIn(s.settings.current, info.programName(), s.localSuffix(info))
 }
 
 // localSuffix returns the runKey suffix of a replica on the local node.
-func (c *Core) localSuffix(info *ProcessInfo) string {
+func (s *replicaScheduler) localSuffix(info *ProcessInfo) string {
 	if info.Job || info.isOnAllNodes() {
-		return nodeSuffix(c.self)
+		return nodeSuffix(s.self)
 	}
 	return indexSuffix(info.Index)
 }
@@ -109,27 +109,27 @@ func (c *Core) localSuffix(info *ProcessInfo) string {
 // lastRequestClock returns the clock of the request that a start of a local replica fulfills. A node that distrusts
 // its peers ignores their records, but counts their clocks. Otherwise the Master would never see that its start has
 // been tried, and would start a FATAL replica again and again.
-func (c *Core) lastRequestClock(info *ProcessInfo) int64 {
-	clock := c.lastLocalRequest(info).Clock
-	if !c.distrustsPeers {
+func (s *replicaScheduler) lastRequestClock(info *ProcessInfo) int64 {
+	clock := s.lastLocalRequest(info).Clock
+	if !s.distrustsPeers {
 		return clock
 	}
-	suffix := c.localSuffix(info)
-	for _, n := range matching(c.nodes, c.sharesLineage) {
+	suffix := s.localSuffix(info)
+	for _, n := range matching(s.nodes, s.settings.sharesLineage) {
 		clock = max(clock, lastRequestIn(n.settings.stored, info.programName(), suffix).Clock)
 	}
 	return clock
 }
 
 // completeReplicaStatus adds the values that the process manager does not know to the new status of a local replica.
-func (c *Core) completeReplicaStatus(info *ProcessInfo) {
+func (s *replicaScheduler) completeReplicaStatus(info *ProcessInfo) {
 	status := &info.Replica
-	request := c.lastRequestClock(info)
-	old := c.reportedInfo(c.self, info.Namespec())
+	request := s.lastRequestClock(info)
+	old := s.core.reportedInfo(s.self, info.Namespec())
 	if old == nil {
-		status.ReplicaHistory = c.replicas.arriving[info.Namespec()]
+		status.ReplicaHistory = s.arriving[info.Namespec()]
 		status.Request = request
-		delete(c.replicas.arriving, info.Namespec())
+		delete(s.arriving, info.Namespec())
 		return
 	}
 	status.ReplicaHistory = old.Replica.ReplicaHistory
@@ -150,38 +150,38 @@ func (c *Core) completeReplicaStatus(info *ProcessInfo) {
 
 // stopLocalCopies carries out the stops that need no Master: those that a user has asked for, and the removal of a
 // duplicate that the Master cannot see.
-func (c *Core) stopLocalCopies(l *layout) {
-	master := c.masterNode()
-	isUnseen := c.self.problem != "" && master != nil && !master.seesRunning(c.self)
-	runsElsewhere := func(h *replicaCopy) bool { return h.node != c.self && h.isReady() && master.seesRunning(h.node) }
+func (s *replicaScheduler) stopLocalCopies(l *layout) {
+	master := s.masterNode()
+	isUnseen := s.self.problem != "" && master != nil && !master.seesRunning(s.self)
+	runsElsewhere := func(h *replicaCopy) bool { return h.node != s.self && h.isReady() && master.seesRunning(h.node) }
 	for _, r := range l.replicas {
 		for _, h := range r.copies {
-			if h.node == c.self && isUnseen && slices.ContainsFunc(r.copies, runsElsewhere) {
-				c.removeCopy(l, h, Cause{Kind: ByConflict})
+			if h.node == s.self && isUnseen && slices.ContainsFunc(r.copies, runsElsewhere) {
+				s.removeCopy(l, h, Cause{Kind: ByConflict})
 			}
-			c.stopIfRequested(l, h)
+			s.stopIfRequested(l, h)
 		}
 	}
 	for _, h := range l.surplus {
-		c.stopIfRequested(l, h)
+		s.stopIfRequested(l, h)
 	}
 }
 
 // stopIfRequested passes a user's stop on to the process manager. That includes the stop of a replica that has
 // failed, because the next update or deploy would otherwise start it, and the stop of a paused job.
-func (c *Core) stopIfRequested(l *layout, h *replicaCopy) {
-	if h.node != c.self || h.info == nil || h.isLeaving && !h.info.IsRunOfApp() {
+func (s *replicaScheduler) stopIfRequested(l *layout, h *replicaCopy) {
+	if h.node != s.self || h.info == nil || h.isLeaving && !h.info.IsRunOfApp() {
 		return
 	}
-	request := c.lastLocalRequest(h.info)
+	request := s.lastLocalRequest(h.info)
 	order := Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: request.By}}
 	hasEnded := !h.info.Job && (h.info.State == process.Fatal || h.info.State == process.Exited)
 	switch {
 	case request.Value != settings.Stopped:
 	case h.info.isActive():
-		c.orderReplica(l, h, order, 0)
+		s.orderReplica(l, h, order, 0)
 	case (hasEnded || l.isJobPaused(h.node)) && l.stopsOfEnded[h.name] != request.Clock:
-		isSent := c.orderReplica(l, h, order, 0)
+		isSent := s.orderReplica(l, h, order, 0)
 		if isSent {
 			l.stopsOfEnded[h.name] = request.Clock
 			// The state of the process does not change, so no event would confirm the order.

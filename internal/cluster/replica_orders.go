@@ -36,7 +36,7 @@ type refusal struct {
 	until  time.Time
 }
 
-func (c *Core) addCopy(l *layout, r *replica, n *node, history ReplicaHistory) {
+func (s *replicaScheduler) addCopy(l *layout, r *replica, n *node, history ReplicaHistory) {
 	assignment := &Assignment{Program: l.name.Process, Index: r.index, ReplicaHistory: history}
 	// During a roll-out, only some nodes may have port=auto.
 	if l.options.HasAutoPort && (l.plan == nil || l.offers[n].HasAutoPort) {
@@ -44,17 +44,17 @@ func (c *Core) addCopy(l *layout, r *replica, n *node, history ReplicaHistory) {
 	}
 	h := &replicaCopy{copyID: copyID{node: n, name: r.name}}
 	order := Order{Action: AddReplica, Assignment: assignment, Cause: Cause{Kind: ByScale}}
-	if c.orderReplica(l, h, order, 0) {
+	if s.orderReplica(l, h, order, 0) {
 		r.copies = []*replicaCopy{h}
 		l.countCopy(r, n)
 		if l.isAboutToStart(r) {
 			l.unstarted[n]++
-			c.replicas.unstarted[n]++
+			s.unstarted[n]++
 		}
 	}
 }
 
-func (c *Core) startCopy(l *layout, r *replica) {
+func (s *replicaScheduler) startCopy(l *layout, r *replica) {
 	h := r.holder()
 	status := h.info.Replica
 	order := Order{Action: StartReplica, Cause: Cause{Kind: ByScale}}
@@ -67,50 +67,51 @@ func (c *Core) startCopy(l *layout, r *replica) {
 		order.Cause.Kind = ByFailure
 		order.Moved = status.WasLost
 	}
-	c.orderReplica(l, h, order, r.request.Clock)
+	s.orderReplica(l, h, order, r.request.Clock)
 }
 
-func (c *Core) removeCopy(l *layout, h *replicaCopy, cause Cause) {
+func (s *replicaScheduler) removeCopy(l *layout, h *replicaCopy, cause Cause) {
 	// A copy without a process is removed once it has one. A copy that is stopping to leave needs no further order.
 	if h.info == nil || h.info.Replica.IsLeaving && h.info.State == process.Stopping {
 		return
 	}
-	if c.orderReplica(l, h, Order{Action: RemoveReplica, Cause: cause}, 0) {
+	if s.orderReplica(l, h, Order{Action: RemoveReplica, Cause: cause}, 0) {
 		h.isLeaving = true
 	}
 }
 
 // orderReplica sends an order about a copy, unless the same order is in flight or has just failed, or the node has
 // too many orders of the program to work on (see throttle.go). It reports whether it has sent the order.
-func (c *Core) orderReplica(l *layout, h *replicaCopy, o Order, request int64) bool {
+func (s *replicaScheduler) orderReplica(l *layout, h *replicaCopy, o Order, request int64) bool {
 	if last := l.orders[h.copyID]; last.action == o.Action && (!last.isConfirmed || last.request == request) {
-		c.replicas.wake(l.program, last.expiry())
+		s.wake(l.program, last.expiry())
 		return false
 	}
-	if refused := l.refusals[h.node]; !c.isConnected(h.node) || refused.action == o.Action && refused.until.After(c.now) {
+	now := s.core.currentTime()
+	if refused := l.refusals[h.node]; !s.isConnected(h.node) || refused.action == o.Action && refused.until.After(now) {
 		return false
 	}
 	if l.inFlight[h.node] >= maxOrdersInFlight {
 		return false
 	}
 	o.Namespec = process.Namespec{Group: l.name.Group, Process: h.name}
-	sent := sentOrder{action: o.Action, sentAt: c.now, timeout: c.replicaOrderTimeout(h.node), request: request}
-	o.Until = c.self.monotonicAt(sent.expiry())
+	sent := sentOrder{action: o.Action, sentAt: now, timeout: s.replicaOrderTimeout(h.node), request: request}
+	o.Until = s.self.monotonicAt(sent.expiry())
 	l.inFlight[h.node]++
 	l.orders[h.copyID] = sent
-	c.replicas.wake(l.program, sent.expiry())
-	c.sendOrder(h.node, o)
-	if h.node == c.self {
-		c.acceptReplicaOrder(o) // The driver executes an order to the local node without asking the Core.
+	s.wake(l.program, sent.expiry())
+	s.core.sendOrder(h.node, o)
+	if h.node == s.self {
+		s.acceptReplicaOrder(o) // The driver executes an order to the local node without asking the Core.
 	}
 	return true
 }
 
 // countOrdersInFlight counts, per node, the orders of a program that the node has not begun to execute.
-func (c *Core) countOrdersInFlight(p *program) map[*node]int {
+func (s *replicaScheduler) countOrdersInFlight(p *program) map[*node]int {
 	counts := map[*node]int{}
 	for id, o := range p.orders {
-		info := c.reportedInfo(id.node, process.Namespec{Group: p.name.Group, Process: id.name})
+		info := s.core.reportedInfo(id.node, process.Namespec{Group: p.name.Group, Process: id.name})
 		if !o.isConfirmed && (info == nil || info.State != process.Stopping) {
 			counts[id.node]++
 		}
@@ -119,9 +120,9 @@ func (c *Core) countOrdersInFlight(p *program) map[*node]int {
 }
 
 // replicaOrderTimeout returns the time that a node gets for its next order, which waits behind those of all programs.
-func (c *Core) replicaOrderTimeout(n *node) time.Duration {
+func (s *replicaScheduler) replicaOrderTimeout(n *node) time.Duration {
 	timeout := orderMargin
-	for _, p := range c.replicas.programs {
+	for _, p := range s.programs {
 		if p.layout != nil {
 			timeout += time.Duration(p.layout.inFlight[n]) * timePerOrder
 		}
@@ -130,7 +131,7 @@ func (c *Core) replicaOrderTimeout(n *node) time.Duration {
 }
 
 // confirmOrder notes that the order about a copy has had its effect. The info is nil if the copy was removed.
-func (c *Core) confirmOrder(p *program, id copyID, info *ProcessInfo) {
+func (s *replicaScheduler) confirmOrder(p *program, id copyID, info *ProcessInfo) {
 	o, ok := p.orders[id]
 	switch {
 	case !ok:
@@ -143,47 +144,48 @@ func (c *Core) confirmOrder(p *program, id copyID, info *ProcessInfo) {
 	default:
 		return
 	}
-	if refused := p.refusals[id.node]; refused.action == o.action && !refused.until.After(c.now) {
+	if refused := p.refusals[id.node]; refused.action == o.action && !refused.until.After(s.core.currentTime()) {
 		delete(p.refusals, id.node)
 	}
 }
 
 // expireOrders forgets the orders that have timed out or whose node is gone, and sets the timer for the others.
-func (c *Core) expireOrders(p *program) {
+func (s *replicaScheduler) expireOrders(p *program) {
 	for id, o := range p.orders {
 		switch {
-		case !c.isConnected(id.node) || id.node.shutdown != nil && o.action == AddReplica:
+		case !s.isConnected(id.node) || id.node.shutdown != nil && o.action == AddReplica:
 			delete(p.orders, id)
-		case !o.expiry().After(c.now):
+		case !o.expiry().After(s.core.currentTime()):
 			delete(p.orders, id)
 			if o.action == AddReplica {
-				p.refusals[id.node] = refusal{action: o.action, reason: "it does not respond", until: c.now.Add(orderMargin)}
+				until := s.core.currentTime().Add(orderMargin)
+				p.refusals[id.node] = refusal{action: o.action, reason: "it does not respond", until: until}
 			}
 		case !o.isConfirmed:
-			c.replicas.wake(p, o.expiry())
+			s.wake(p, o.expiry())
 		}
 	}
 	for _, refused := range p.refusals {
-		if refused.until.After(c.now) {
-			c.replicas.wake(p, refused.until)
+		if refused.until.After(s.core.currentTime()) {
+			s.wake(p, refused.until)
 		}
 	}
 }
 
-// handleReplicaOrderFailed lets the order be repeated after a pause. A replica that could not be added goes to
+// handleOrderFailed lets the order be repeated after a pause. A replica that could not be added goes to
 // another node at once. That is safe even if the order did arrive, because adding a replica does not start it.
-func (c *Core) handleReplicaOrderFailed(ev OrderFailed) {
+func (s *replicaScheduler) handleOrderFailed(ev OrderFailed) {
 	o := ev.Order
-	id := copyID{node: c.byID[o.To], name: o.Namespec.Process}
-	for _, p := range c.replicas.ofApplication(o.Namespec.Group) {
+	id := copyID{node: s.byID[o.To], name: o.Namespec.Process}
+	for _, p := range s.ofApplication(o.Namespec.Group) {
 		if p.orders[id].action != o.Action {
 			continue
 		}
 		if p.refusals[id.node].reason != ev.Reason {
-			c.log(Warn, "order %s %s to %s: %s", o.Action, o.Namespec, o.To, ev.Reason)
+			s.core.log(Warn, "order %s %s to %s: %s", o.Action, o.Namespec, o.To, ev.Reason)
 		}
 		delete(p.orders, id)
-		p.refusals[id.node] = refusal{action: o.Action, reason: ev.Reason, until: c.now.Add(orderPause)}
-		c.replicas.touch(p)
+		p.refusals[id.node] = refusal{action: o.Action, reason: ev.Reason, until: s.core.currentTime().Add(orderPause)}
+		s.touch(p)
 	}
 }

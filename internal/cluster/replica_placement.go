@@ -27,7 +27,7 @@ func (l *layout) rejectOffer(n *node) string {
 }
 
 // rejectNode returns why a node cannot start any replica of the program, or "".
-func (c *Core) rejectNode(l *layout, n *node) string {
+func (s *replicaScheduler) rejectNode(l *layout, n *node) string {
 	switch {
 	case n.state != InstanceRunning && n.state != InstanceChecked:
 		return "it is " + n.state.String()
@@ -35,18 +35,18 @@ func (c *Core) rejectNode(l *layout, n *node) string {
 		return n.shutdown.String()
 	case n.availability != Serving:
 		return "it is " + n.availability.String()
-	case c.isCatchUpOverdue(l, n):
+	case s.isCatchUpOverdue(l, n):
 		return "it has not caught up with the cluster"
 	}
 	return l.rejectOffer(n)
 }
 
 // rejectTarget returns why a node cannot get one more replica, or "".
-func (c *Core) rejectTarget(l *layout, r *replica, n *node) string {
-	if reason := c.rejectNode(l, n); reason != "" {
+func (s *replicaScheduler) rejectTarget(l *layout, r *replica, n *node) string {
+	if reason := s.rejectNode(l, n); reason != "" {
 		return reason
 	}
-	if refused := l.refusals[n]; refused.action == AddReplica && refused.until.After(c.now) {
+	if refused := l.refusals[n]; refused.action == AddReplica && refused.until.After(s.core.currentTime()) {
 		return refused.reason
 	}
 	isPlanned := l.plannedNode(r) == n.id.Nick
@@ -81,26 +81,27 @@ func (l *layout) hasMissedVersion(n *node) bool {
 }
 
 // destination returns the only node that a replica may go to, or nil. A planned node counts only while it is usable.
-func (c *Core) destination(l *layout, r *replica) *node {
+func (s *replicaScheduler) destination(l *layout, r *replica) *node {
 	nick := l.plannedNode(r)
 	if nick == "" {
 		return r.only
 	}
-	n := c.nodeByNick(nick)
-	if n == nil || c.runningFilter(n) != "" || l.offers[n] != nil && (l.offers[n].IsDisabled || c.isCatchUpOverdue(l, n)) {
+	n := s.nodeByNick(nick)
+	if n == nil || s.core.runningFilter(n) != "" ||
+		l.offers[n] != nil && (l.offers[n].IsDisabled || s.isCatchUpOverdue(l, n)) {
 		return nil
 	}
 	return n
 }
 
 // isCatchUpOverdue reports whether a node has lacked the program's version or settings for catchUpGrace.
-func (c *Core) isCatchUpOverdue(l *layout, n *node) bool {
-	return l.isBehind(n) && c.now.Sub(l.behindSince[n]) >= catchUpGrace
+func (s *replicaScheduler) isCatchUpOverdue(l *layout, n *node) bool {
+	return l.isBehind(n) && s.core.currentTime().Sub(l.behindSince[n]) >= catchUpGrace
 }
 
 // candidateNodes returns the nodes among which a replica is placed.
-func (c *Core) candidateNodes(l *layout, r *replica) []*node {
-	if n := c.destination(l, r); n != nil {
+func (s *replicaScheduler) candidateNodes(l *layout, r *replica) []*node {
+	if n := s.destination(l, r); n != nil {
 		return []*node{n}
 	}
 	return l.nodes
@@ -108,9 +109,9 @@ func (c *Core) candidateNodes(l *layout, r *replica) []*node {
 
 // chooseReplicaNode returns the node with the fewest replicas of the program, then with the fewest processes, then
 // with the smallest nick. It skips the nodes whose identifiers are excluded, and returns nil if no node is left.
-func (c *Core) chooseReplicaNode(l *layout, r *replica, excluded []string) *node {
-	nodes := matching(c.candidateNodes(l, r), func(n *node) bool {
-		return !slices.Contains(excluded, n.id.Identifier) && c.rejectTarget(l, r, n) == ""
+func (s *replicaScheduler) chooseReplicaNode(l *layout, r *replica, excluded []string) *node {
+	nodes := matching(s.candidateNodes(l, r), func(n *node) bool {
+		return !slices.Contains(excluded, n.id.Identifier) && s.rejectTarget(l, r, n) == ""
 	})
 	if len(nodes) == 0 {
 		return nil
@@ -122,7 +123,7 @@ func (c *Core) chooseReplicaNode(l *layout, r *replica, excluded []string) *node
 		}
 		return l.active[n]
 	}
-	processes := func(n *node) int { return n.processes + c.replicas.unstarted[n] }
+	processes := func(n *node) int { return n.processes + s.unstarted[n] }
 	return slices.MinFunc(nodes, func(a, b *node) int {
 		return cmp.Or(replicas(a)-replicas(b), l.stopped[a]-l.stopped[b], processes(a)-processes(b),
 			cmp.Compare(a.id.Nick, b.id.Nick))
@@ -130,8 +131,8 @@ func (c *Core) chooseReplicaNode(l *layout, r *replica, excluded []string) *node
 }
 
 // hasOtherNode reports whether a replica that has a holder could move to another node.
-func (c *Core) hasOtherNode(l *layout, r *replica) bool {
-	return c.chooseReplicaNode(l, r, []string{r.holder().node.id.Identifier}) != nil
+func (s *replicaScheduler) hasOtherNode(l *layout, r *replica) bool {
+	return s.chooseReplicaNode(l, r, []string{r.holder().node.id.Identifier}) != nil
 }
 
 // failedNodes returns the identifiers of the nodes on which a FATAL replica has been tried, including its holder.
@@ -140,20 +141,20 @@ func (h *replicaCopy) failedNodes() []string {
 }
 
 // mayRetryElsewhere reports whether a replica that has ended is tried on another node.
-func (c *Core) mayRetryElsewhere(l *layout, r *replica) bool {
+func (s *replicaScheduler) mayRetryElsewhere(l *layout, r *replica) bool {
 	h := r.holder()
-	return h.info.State == process.Fatal && l.plan == nil && c.chooseReplicaNode(l, r, h.failedNodes()) != nil
+	return h.info.State == process.Fatal && l.plan == nil && s.chooseReplicaNode(l, r, h.failedNodes()) != nil
 }
 
 // maxListedNodes limits the nodes that the reason of a pending replica names.
 const maxListedNodes = 5
 
 // explainNoNode returns why none of the nodes can take a replica.
-func (c *Core) explainNoNode(l *layout, r *replica) string {
-	nodes := c.candidateNodes(l, r)
+func (s *replicaScheduler) explainNoNode(l *layout, r *replica) string {
+	nodes := s.candidateNodes(l, r)
 	var rejected rejections
 	for _, n := range nodes[:min(len(nodes), maxListedNodes)] {
-		rejected.add(n, c.rejectTarget(l, r, n))
+		rejected.add(n, s.rejectTarget(l, r, n))
 	}
 	text := rejected.String()
 	if len(nodes) > maxListedNodes {
@@ -164,7 +165,7 @@ func (c *Core) explainNoNode(l *layout, r *replica) string {
 
 // findUnbalanced returns the replica that rebalance would move next: the RUNNING one with the highest number on the
 // fullest node. It returns nil if the nodes' counts differ by at most one, or if the replicas must not move.
-func (c *Core) findUnbalanced(l *layout) *replica {
+func (s *replicaScheduler) findUnbalanced(l *layout) *replica {
 	if l.isOnEachNode() || l.options.IsExclusive {
 		return nil
 	}
@@ -178,7 +179,7 @@ func (c *Core) findUnbalanced(l *layout) *replica {
 	if found == nil {
 		return nil
 	}
-	target := c.chooseReplicaNode(l, found, nil)
+	target := s.chooseReplicaNode(l, found, nil)
 	if target == nil || l.active[found.holder().node]-l.active[target] < 2 {
 		return nil
 	}

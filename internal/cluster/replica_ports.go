@@ -47,13 +47,13 @@ func (l *layout) hasWrongPort(r *replica) bool {
 
 // mustYieldPorts reports whether the automatic range of a program overlaps an older automatic range on one of its
 // nodes. That happens when each side of a partition has chosen a range for another program.
-func (c *Core) mustYieldPorts(l *layout) bool {
-	own, ok := c.settings.current.Get(l.key(settings.Port))
+func (s *replicaScheduler) mustYieldPorts(l *layout) bool {
+	own, ok := s.settings.current.Get(l.key(settings.Port))
 	if !ok || !l.options.HasAutoPort {
 		return false
 	}
-	for _, p := range c.replicas.programs {
-		other, ok := c.settings.current.Get(p.key(settings.Port))
+	for _, p := range s.programs {
+		other, ok := s.settings.current.Get(p.key(settings.Port))
 		if !ok || !own.IsLaterThan(other) {
 			continue
 		}
@@ -62,7 +62,7 @@ func (c *Core) mustYieldPorts(l *layout) bool {
 			if offer == nil || !offer.HasAutoPort {
 				continue
 			}
-			ports := portsOf(process.ReplicaOptions{Port: numberOf(other), Count: c.highestCount(p, offer)})
+			ports := portsOf(process.ReplicaOptions{Port: numberOf(other), Count: s.highestCount(p, offer)})
 			if ports.overlaps(portsOf(l.options)) {
 				return true
 			}
@@ -72,32 +72,32 @@ func (c *Core) mustYieldPorts(l *layout) bool {
 }
 
 // highestCount returns the larger of the count in an offer and the count that a user has set.
-func (c *Core) highestCount(p *program, offer *process.ReplicatedProgram) int {
-	scale, _ := c.settings.current.Get(p.key(settings.Count))
+func (s *replicaScheduler) highestCount(p *program, offer *process.ReplicatedProgram) int {
+	scale, _ := s.settings.current.Get(p.key(settings.Count))
 	return max(offer.Count, numberOf(scale))
 }
 
 // allocatePorts stores a range of ports for a program with port=auto, and reports whether it has found one.
-func (c *Core) allocatePorts(l *layout) bool {
-	first := c.findFreePorts(l)
+func (s *replicaScheduler) allocatePorts(l *layout) bool {
+	first := s.findFreePorts(l)
 	if first == 0 {
 		return false
 	}
-	c.log(Info, "program %s gets the ports from %d", l.name, first)
-	c.writeSettings(caller.Caller{}, []settings.Record{{Key: l.key(settings.Port), Value: strconv.Itoa(first)}})
+	s.core.log(Info, "program %s gets the ports from %d", l.name, first)
+	s.settings.write(caller.Caller{}, []settings.Record{{Key: l.key(settings.Port), Value: strconv.Itoa(first)}})
 	return true
 }
 
 // findFreePorts returns the first port of a free range for a program, or 0. A program that gets its first range keeps
 // the ports of its replicas. A new range lies in the middle of the largest gap, which leaves the most room for scaling
 // both programs beside it.
-func (c *Core) findFreePorts(l *layout) int {
+func (s *replicaScheduler) findFreePorts(l *layout) int {
 	for _, r := range l.replicas {
 		if h := r.holder(); l.needsPort() && h != nil && h.info != nil && h.info.Replica.Port > r.index {
 			return h.info.Replica.Port - r.index
 		}
 	}
-	taken := c.takenPorts(l)
+	taken := s.takenPorts(l)
 	taken = append(taken, portRange{first: process.LastAutoPort + 1, end: maxPort + 1})
 	slices.SortFunc(taken, func(a, b portRange) int { return cmp.Compare(a.first, b.first) })
 	var largest portRange
@@ -116,7 +116,7 @@ func (c *Core) findFreePorts(l *layout) int {
 }
 
 // takenPorts returns the ports of all other programs, and those that are in use on the hosts of a program.
-func (c *Core) takenPorts(l *layout) []portRange {
+func (s *replicaScheduler) takenPorts(l *layout) []portRange {
 	var taken []portRange
 	for _, n := range l.nodes {
 		for _, port := range l.offers[n].BusyPorts {
@@ -125,14 +125,14 @@ func (c *Core) takenPorts(l *layout) []portRange {
 	}
 	// The layouts of other programs may be missing or outdated, so the ranges come from the offers and settings.
 	counts := map[settings.Key]int{}
-	for _, p := range c.replicas.programs {
+	for _, p := range s.programs {
 		for _, offer := range p.offers {
-			count := c.highestCount(p, offer)
+			count := s.highestCount(p, offer)
 			counts[p.key(settings.Port)] = max(counts[p.key(settings.Port)], count)
 			taken = append(taken, portsOf(process.ReplicaOptions{Port: offer.Port, Count: count}))
 		}
 	}
-	for _, r := range c.settings.current.All() {
+	for _, r := range s.settings.current.All() {
 		if r.Kind == settings.Port && !r.IsRemoved {
 			taken = append(taken, portsOf(process.ReplicaOptions{Port: numberOf(r), Count: counts[r.Key]}))
 		}
@@ -142,7 +142,7 @@ func (c *Core) takenPorts(l *layout) []portRange {
 
 // checkPorts returns an error if a program would run out of ports, or take ports of another program on one of its
 // nodes, when the programs in counts get those counts.
-func (c *Core) checkPorts(l *layout, counts map[*program]int) error {
+func (s *replicaScheduler) checkPorts(l *layout, counts map[*program]int) error {
 	portsAfter := func(l *layout) portRange {
 		options := l.options
 		if count, ok := counts[l.program]; ok {
@@ -154,7 +154,7 @@ func (c *Core) checkPorts(l *layout, counts map[*program]int) error {
 	if own.end > maxPort+1 {
 		return fault(BadParameters, "%s would need the %s: lower its port or the count", l.name, own)
 	}
-	for _, p := range c.replicas.programs {
+	for _, p := range s.programs {
 		if p == l.program || p.layout == nil || !own.overlaps(portsAfter(p.layout)) {
 			continue
 		}

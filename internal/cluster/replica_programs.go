@@ -17,18 +17,25 @@ import (
 // layout again, and the Master sends the orders that are missing. Programs are independent of each other and of the
 // start sequences of Supvisors' rules.
 
-// replicaState holds the replicated programs of the cluster.
-type replicaState struct {
+// replicaScheduler compares the replicas that the cluster should have with those that it has. Every node does that,
+// and the scheduler of the Master also sends the orders that remove the differences.
+type replicaScheduler struct {
+	*nodeTable
+	cfg      *Config
+	core     schedulerCore
+	settings *settingsStore
+
 	programs []*program // programs is sorted by group and name.
 	// changed lists the programs that the next reconciliation must review.
 	changed []*program
 	// haveNodesChanged is true if a change concerns all programs.
 	haveNodesChanged bool
-	// conditions, drains and scheduler are the state of the nodes at the last reconciliation.
+	// conditions, drains and master are the state of the nodes at the last reconciliation. master is nil while no
+	// node may schedule replicas.
 	conditions []nodeCondition
 	drains     []drainProgress
-	scheduler  *node
-	// hasHadMaster is true once the node has had a scheduler since the daemon started.
+	master     *node
+	// hasHadMaster is true once the node has had such a Master since the daemon started.
 	hasHadMaster bool
 	// wakeAt is no later than the earliest program.wakeAt, or zero.
 	wakeAt time.Time
@@ -91,14 +98,14 @@ func compareNames(a, b process.Namespec) int {
 	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Process, b.Process))
 }
 
-func (s *replicaState) search(name process.Namespec) (int, bool) {
+func (s *replicaScheduler) search(name process.Namespec) (int, bool) {
 	return slices.BinarySearchFunc(s.programs, name, func(p *program, name process.Namespec) int {
 		return compareNames(p.name, name)
 	})
 }
 
 // find returns the program of that name, or nil.
-func (s *replicaState) find(name process.Namespec) *program {
+func (s *replicaScheduler) find(name process.Namespec) *program {
 	if i, ok := s.search(name); ok {
 		return s.programs[i]
 	}
@@ -106,7 +113,7 @@ func (s *replicaState) find(name process.Namespec) *program {
 }
 
 // ofApplication returns the programs of an application. The caller must not modify the slice.
-func (s *replicaState) ofApplication(name string) []*program {
+func (s *replicaScheduler) ofApplication(name string) []*program {
 	first, _ := s.search(process.Namespec{Group: name})
 	end := first
 	for end < len(s.programs) && s.programs[end].name.Group == name {
@@ -115,7 +122,7 @@ func (s *replicaState) ofApplication(name string) []*program {
 	return s.programs[first:end]
 }
 
-func (s *replicaState) findOrAdd(name process.Namespec) *program {
+func (s *replicaScheduler) findOrAdd(name process.Namespec) *program {
 	i, ok := s.search(name)
 	if !ok {
 		s.programs = slices.Insert(s.programs, i, &program{
@@ -132,14 +139,14 @@ func (s *replicaState) findOrAdd(name process.Namespec) *program {
 }
 
 // touch makes the next reconciliation review a program.
-func (s *replicaState) touch(p *program) {
+func (s *replicaScheduler) touch(p *program) {
 	if !p.isChanged {
 		p.isChanged = true
 		s.changed = append(s.changed, p)
 	}
 }
 
-func (s *replicaState) touchApplications(names []string) {
+func (s *replicaScheduler) touchApplications(names []string) {
 	for _, name := range names {
 		for _, p := range s.ofApplication(name) {
 			s.touch(p)
@@ -147,10 +154,14 @@ func (s *replicaState) touchApplications(names []string) {
 	}
 }
 
-func (s *replicaState) touchAll() { s.haveNodesChanged = true }
+func (s *replicaScheduler) touchAll() { s.haveNodesChanged = true }
+
+func (s *replicaScheduler) hasPrograms() bool { return len(s.programs) > 0 }
+
+func (s *replicaScheduler) hasSeenMaster() bool { return s.hasHadMaster }
 
 // wake makes sure that a program is reviewed again at the given time or earlier.
-func (s *replicaState) wake(p *program, at time.Time) {
+func (s *replicaScheduler) wake(p *program, at time.Time) {
 	p.wakeAt = earliest(p.wakeAt, at)
 	s.wakeAt = earliest(s.wakeAt, at)
 }
@@ -164,46 +175,47 @@ func earliest(a, b time.Time) time.Time {
 }
 
 // mayHoldReplicas reports whether the replicas that a node has reported are assumed to exist.
-func (c *Core) mayHoldReplicas(n *node) bool { return c.isConnected(n) || n.silentEpoch != "" }
-
-func (c *Core) offersPrograms() bool {
-	return slices.ContainsFunc(c.replicas.programs, func(p *program) bool { return p.offers[c.self] != nil })
+func (s *replicaScheduler) mayHoldReplicas(n *node) bool {
+	return s.isConnected(n) || n.silentEpoch != ""
 }
 
-func (c *Core) storeOffer(n *node, offer process.ReplicatedProgram) {
+func (s *replicaScheduler) offersPrograms() bool {
+	return slices.ContainsFunc(s.programs, func(p *program) bool { return p.offers[s.self] != nil })
+}
+
+func (s *replicaScheduler) storeOffer(n *node, offer process.ReplicatedProgram) {
 	offer.Count = min(max(offer.Count, 0), process.MaxReplicas)
-	p := c.replicas.findOrAdd(offer.Name())
+	p := s.findOrAdd(offer.Name())
 	if old := p.offers[n]; old != nil && old.Count != offer.Count {
 		p.replacedCount = &old.Count
 	}
 	p.offers[n] = &offer
-	c.replicas.touch(p)
+	s.touch(p)
 }
 
 // withdrawOffer removes the offer of a node. If only lost nodes still offer the program, it counts as removed.
-func (c *Core) withdrawOffer(n *node, name process.Namespec) {
-	p := c.replicas.find(name)
+func (s *replicaScheduler) withdrawOffer(n *node, name process.Namespec) {
+	p := s.find(name)
 	if p == nil || p.offers[n] == nil {
 		return
 	}
 	delete(p.offers, n)
-	if !slices.ContainsFunc(c.nodes, func(m *node) bool { return p.offers[m] != nil && c.mayHoldReplicas(m) }) {
+	if !slices.ContainsFunc(s.nodes, func(m *node) bool { return p.offers[m] != nil && s.mayHoldReplicas(m) }) {
 		clear(p.offers)
 	}
-	c.replicas.touch(p)
+	s.touch(p)
 }
 
-// forgetReplicaNode removes all references to a node that is permanently gone.
-func (c *Core) forgetReplicaNode(n *node) {
-	for _, p := range c.replicas.programs {
+// forgetNode removes all references to a node that is permanently gone.
+func (s *replicaScheduler) forgetNode(n *node) {
+	for _, p := range s.programs {
 		delete(p.offers, n)
 		delete(p.refusals, n)
 		delete(p.behindSince, n)
 	}
 }
 
-func (c *Core) setReplicaPlans(plans []ReplicaPlan) {
-	s := &c.replicas
+func (s *replicaScheduler) setPlans(plans []ReplicaPlan) {
 	before := s.plans
 	s.plans = make(map[process.Namespec]ReplicaPlan, len(plans))
 	for _, plan := range plans {
@@ -217,8 +229,7 @@ func (c *Core) setReplicaPlans(plans []ReplicaPlan) {
 }
 
 // trackReplica updates the program of a replica after its status on a node has changed. Either info may be nil.
-func (c *Core) trackReplica(p *proc, n *node, old, info *ProcessInfo) {
-	s := &c.replicas
+func (s *replicaScheduler) trackReplica(p *proc, n *node, old, info *ProcessInfo) {
 	if old != nil && old.IsReplica {
 		s.copies--
 		s.touch(s.findOrAdd(old.programName()))
@@ -232,7 +243,7 @@ func (c *Core) trackReplica(p *proc, n *node, old, info *ProcessInfo) {
 		s.touch(owner)
 	}
 	if latest := cmp.Or(info, old); latest != nil && latest.IsReplica {
-		c.confirmOrder(s.findOrAdd(latest.programName()), copyID{node: n, name: p.ns.Process}, info)
+		s.confirmOrder(s.findOrAdd(latest.programName()), copyID{node: n, name: p.ns.Process}, info)
 	}
 }
 
@@ -240,28 +251,27 @@ func (p *ProcessInfo) programName() process.Namespec {
 	return process.Namespec{Group: p.Group, Process: p.Program}
 }
 
-// reconcileReplicas reviews the programs that have changed, advances the requests, and saves the settings.
-func (c *Core) reconcileReplicas() {
-	c.reviewLineage()
-	c.fetchSettings()
-	c.reviewPrograms()
-	c.advanceReplicaRequests()
-	c.reviewPrograms() // A request may have ordered the removal of a local replica.
-	c.saveSettings()
+// reconcile reviews the programs that have changed, advances the requests, and saves the settings.
+func (s *replicaScheduler) reconcile() {
+	s.settings.reviewLineage()
+	s.settings.fetch()
+	s.reviewPrograms()
+	s.advanceRequests()
+	s.reviewPrograms() // A request may have ordered the removal of a local replica.
+	s.settings.save()
 }
 
 // reviewPrograms brings the layouts and views of all programs up to date, and sends the orders that are missing.
-func (c *Core) reviewPrograms() {
-	s := &c.replicas
-	if len(s.programs) == 0 && c.self.settings.lineage.ID == "" {
+func (s *replicaScheduler) reviewPrograms() {
+	if len(s.programs) == 0 && s.self.settings.lineage.ID == "" {
 		return
 	}
-	c.noticeNodeChanges()
-	c.noticeDrainProgress()
-	if !s.wakeAt.IsZero() && !s.wakeAt.After(c.now) {
+	s.noticeNodeChanges()
+	s.noticeDrainProgress()
+	if !s.wakeAt.IsZero() && !s.wakeAt.After(s.core.currentTime()) {
 		s.wakeAt = noDeadline
 		for _, p := range s.programs {
-			if p.wakeAt.After(c.now) {
+			if p.wakeAt.After(s.core.currentTime()) {
 				s.wakeAt = earliest(s.wakeAt, p.wakeAt)
 			} else if !p.wakeAt.IsZero() {
 				s.touch(p)
@@ -274,15 +284,14 @@ func (c *Core) reviewPrograms() {
 		s.changed = nil
 		s.views = nil
 		for _, p := range changed {
-			c.reviewProgram(p)
+			s.reviewProgram(p)
 		}
 	}
 }
 
 // noticeNodeChanges touches all programs if a node has changed in a way that matters for placement.
-func (c *Core) noticeNodeChanges() {
-	s := &c.replicas
-	conditions := mapSlice(c.nodes, func(n *node) nodeCondition {
+func (s *replicaScheduler) noticeNodeChanges() {
+	conditions := mapSlice(s.nodes, func(n *node) nodeCondition {
 		return nodeCondition{
 			node:           n,
 			state:          n.state,
@@ -293,17 +302,17 @@ func (c *Core) noticeNodeChanges() {
 			problem:        n.problem,
 		}
 	})
-	scheduler := c.findScheduler()
-	if s.haveNodesChanged || scheduler != s.scheduler || !slices.Equal(conditions, s.conditions) {
-		c.recordLineageMembers()
+	master := s.findScheduler()
+	if s.haveNodesChanged || master != s.master || !slices.Equal(conditions, s.conditions) {
+		s.settings.recordLineageMembers()
 		for _, p := range s.programs {
 			s.touch(p)
 		}
 	}
 	s.haveNodesChanged = false
 	s.conditions = conditions
-	s.scheduler = scheduler
-	s.hasHadMaster = s.hasHadMaster || scheduler != nil
+	s.master = master
+	s.hasHadMaster = s.hasHadMaster || master != nil
 }
 
 // drainProgress changes whenever a process or an update lock changes on a draining node.
@@ -313,10 +322,9 @@ type drainProgress struct {
 }
 
 // noticeDrainProgress touches the programs whose drain waits for other programs, if a draining node has changed.
-func (c *Core) noticeDrainProgress() {
-	s := &c.replicas
+func (s *replicaScheduler) noticeDrainProgress() {
 	var drains []drainProgress
-	for _, n := range c.nodes {
+	for _, n := range s.nodes {
 		if n.availability == Draining {
 			drains = append(drains, drainProgress{checksum: n.checksum, locks: process.NewNameList(n.locks...)})
 		}
@@ -334,12 +342,12 @@ func (c *Core) noticeDrainProgress() {
 
 // findScheduler returns the Master that places the replicas, or nil. Two Masters that meet after a partition may
 // stay in office until their start sequences have ended. The one with the later term then places all replicas.
-func (c *Core) findScheduler() *node {
-	best := c.masterNode()
-	if best == nil || !c.state().hasActiveMaster() {
+func (s *replicaScheduler) findScheduler() *node {
+	best := s.masterNode()
+	if best == nil || !s.state().hasActiveMaster() {
 		return nil
 	}
-	for _, n := range c.nodes {
+	for _, n := range s.nodes {
 		isRival := n.state == InstanceChecked && n.modes.Master == n.id.Identifier && n.modes.State.hasActiveMaster()
 		if isRival && cmp.Or(cmp.Compare(n.modes.Term, best.modes.Term), byIdentifier(best, n)) > 0 {
 			best = n
@@ -348,14 +356,13 @@ func (c *Core) findScheduler() *node {
 	return best
 }
 
-func (c *Core) reviewProgram(p *program) {
-	s := &c.replicas
+func (s *replicaScheduler) reviewProgram(p *program) {
 	p.isChanged = false
 	p.wakeAt = noDeadline
-	c.expireOrders(p)
-	c.countUnstarted(p, nil)
-	p.layout = c.buildLayout(p)
-	c.dropLostCopies(p)
+	s.expireOrders(p)
+	s.countUnstarted(p, nil)
+	p.layout = s.buildLayout(p)
+	s.dropLostCopies(p)
 	if p.layout == nil {
 		p.view = nil
 		if len(p.procs) == 0 && !p.isChanged {
@@ -363,17 +370,17 @@ func (c *Core) reviewProgram(p *program) {
 		}
 		return
 	}
-	c.countUnstarted(p, p.layout.unstartedPerNode())
-	c.stopLocalCopies(p.layout)
-	if s.scheduler == c.self && !c.lacksSettingsOf(p.name.Group) {
-		c.scheduleProgram(p.layout)
+	s.countUnstarted(p, p.layout.unstartedPerNode())
+	s.stopLocalCopies(p.layout)
+	if s.master == s.self && !s.settings.lacksSettingsOf(p.name.Group) {
+		s.scheduleProgram(p.layout)
 	}
-	p.view = c.buildProgramView(p.layout)
+	p.view = s.buildProgramView(p.layout)
 }
 
-// countUnstarted replaces the share of a program in replicaState.unstarted.
-func (c *Core) countUnstarted(p *program, counts map[*node]int) {
-	total := c.replicas.unstarted
+// countUnstarted replaces the share of a program in replicaScheduler.unstarted.
+func (s *replicaScheduler) countUnstarted(p *program, counts map[*node]int) {
+	total := s.unstarted
 	for n, count := range p.unstarted {
 		total[n] -= count
 		if total[n] == 0 {
@@ -388,12 +395,12 @@ func (c *Core) countUnstarted(p *program, counts map[*node]int) {
 
 // dropLostCopies forgets the replicas that lost nodes had. A replica without a new node stays, so that Supvisors'
 // methods show it as FATAL.
-func (c *Core) dropLostCopies(p *program) {
-	lost := matching(c.nodes, func(n *node) bool { return !c.mayHoldReplicas(n) })
+func (s *replicaScheduler) dropLostCopies(p *program) {
+	lost := matching(s.nodes, func(n *node) bool { return !s.mayHoldReplicas(n) })
 	for _, q := range p.procs {
 		for _, n := range lost {
 			if info := q.infos[n]; p.owns(info) && (p.layout == nil || !p.layout.lacksProcess(info.Index)) {
-				c.removeProcess(n, q.ns)
+				s.core.removeProcess(n, q.ns)
 			}
 		}
 	}

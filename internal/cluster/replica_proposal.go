@@ -258,7 +258,7 @@ func (d *changeDraft) rejectNode(n *InstanceView) string {
 	return ""
 }
 
-// chooseNode returns the node for one more replica in the order of Core.chooseReplicaNode, or nil. The first replica
+// chooseNode returns the node for one more replica in the order of chooseReplicaNode, or nil. The first replica
 // of a dependency goes to the node that changes first, because that node could not finish its turn without it.
 func (p *changePlanner) chooseNode(d *changeDraft) *InstanceView {
 	nodes := matching(d.targets, func(n *InstanceView) bool { return d.rejectNode(n) == "" })

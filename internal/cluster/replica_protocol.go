@@ -108,44 +108,44 @@ type Assignment struct {
 func (a Action) ConcernsReplica() bool { return AddReplica <= a && a <= RemoveReplica }
 
 // replicaReport returns the programs and the settings state of a node, without the settings themselves.
-func (c *Core) replicaReport(n *node) *ReplicaReport {
+func (s *replicaScheduler) replicaReport(n *node) *ReplicaReport {
 	r := &ReplicaReport{}
-	for _, p := range c.replicas.programs {
+	for _, p := range s.programs {
 		if offer := p.offers[n]; offer != nil {
 			r.Programs = append(r.Programs, *offer)
 		}
 	}
-	if s := n.settings; s.lineage.ID != "" {
-		r.Lineage = &s.lineage
-		r.Stored = &StoredSettings{Stamps: s.stored.All(), Error: s.storeError}
+	if published := n.settings; published.lineage.ID != "" {
+		r.Lineage = &published.lineage
+		r.Stored = &StoredSettings{Stamps: published.stored.All(), Error: published.storeError}
 	}
 	return r
 }
 
 // replaceReplicaReport applies the complete ReplicaReport of a node. It is nil if the node runs an earlier release.
-func (c *Core) replaceReplicaReport(n *node, r *ReplicaReport) {
+func (s *replicaScheduler) replaceReplicaReport(n *node, r *ReplicaReport) {
 	n.settings = nodeSettings{}
 	isListed := map[process.Namespec]bool{}
 	if r != nil {
-		c.applyReplicaReport(n, r)
+		s.applyReplicaReport(n, r)
 		for i := range r.Programs {
 			isListed[r.Programs[i].Name()] = true
 		}
 	}
-	for _, p := range c.replicas.programs {
+	for _, p := range s.programs {
 		if !isListed[p.name] {
-			c.withdrawOffer(n, p.name)
+			s.withdrawOffer(n, p.name)
 		}
 	}
 }
 
 // applyReplicaReport applies the changes that a node has published.
-func (c *Core) applyReplicaReport(n *node, r *ReplicaReport) {
+func (s *replicaScheduler) applyReplicaReport(n *node, r *ReplicaReport) {
 	for _, program := range r.Programs {
-		c.storeOffer(n, program)
+		s.storeOffer(n, program)
 	}
 	for _, name := range r.Withdrawn {
-		c.withdrawOffer(n, name)
+		s.withdrawOffer(n, name)
 	}
-	c.applyPeerSettings(n, r)
+	s.settings.applyPeerSettings(n, r)
 }

@@ -34,26 +34,26 @@ type rebalance struct {
 	moves  []ReplicaMove
 }
 
-func (c *Core) requestRebalance(r Rebalance, by caller.Caller) (*replicaRequest, error) {
+func (s *replicaScheduler) requestRebalance(r Rebalance, by caller.Caller) (*replicaRequest, error) {
 	for _, name := range r.Applications {
-		if len(c.replicas.ofApplication(name)) == 0 {
+		if len(s.ofApplication(name)) == 0 {
 			return nil, fault(BadName, "%s is no application with replicas", name)
 		}
 	}
 	b := &rebalance{by: by, moves: []ReplicaMove{}}
-	for _, p := range c.replicas.programs {
+	for _, p := range s.programs {
 		if len(r.Applications) == 0 || slices.Contains(r.Applications, p.name.Group) {
 			b.programs = append(b.programs, p.name)
 		}
 	}
-	return &replicaRequest{advance: func() requestState { return c.advanceRebalance(b) }}, nil
+	return &replicaRequest{advance: func() requestState { return s.advanceRebalance(b) }}, nil
 }
 
-func (c *Core) advanceRebalance(b *rebalance) requestState {
+func (s *replicaScheduler) advanceRebalance(b *rebalance) requestState {
 	var state requestState
 	for len(b.programs) > 0 {
-		if l := c.layoutOf(b.programs[0]); l != nil {
-			state = c.rebalanceProgram(b, l)
+		if l := s.layoutOf(b.programs[0]); l != nil {
+			state = s.rebalanceProgram(b, l)
 		}
 		if state.err != nil {
 			break
@@ -61,25 +61,25 @@ func (c *Core) advanceRebalance(b *rebalance) requestState {
 		b.programs = b.programs[1:]
 		b.moving = nil
 	}
-	state.steps += len(b.moves) * len(c.nodes)
+	state.steps += len(b.moves) * len(s.nodes)
 	state.result = slices.Clip(b.moves)
 	return state
 }
 
 // rebalanceProgram does the next step for one program. The state has no error once the program is balanced.
-func (c *Core) rebalanceProgram(b *rebalance, l *layout) requestState {
+func (s *replicaScheduler) rebalanceProgram(b *rebalance, l *layout) requestState {
 	if b.moving != nil {
-		if state := c.followMove(b, l); state.err != nil {
+		if state := s.followMove(b, l); state.err != nil {
 			return state
 		}
 	}
-	next := c.findUnbalanced(l)
+	next := s.findUnbalanced(l)
 	switch {
 	case next == nil:
 		return requestState{}
 	case l.plan != nil:
 		return requestState{err: fault(NotApplicable, "a roll-out is changing %s: rebalance it afterwards", l.name)}
-	case c.replicas.scheduler == nil:
+	case s.master == nil:
 		return requestState{isWaiting: true, err: fault(BadState, "the cluster has no Master")}
 	}
 	for _, r := range l.view.Replicas {
@@ -87,25 +87,25 @@ func (c *Core) rebalanceProgram(b *rebalance, l *layout) requestState {
 			return waitForReplica(r)
 		}
 	}
-	b.moving = new(c.buildReplicaView(l, next))
-	return c.followMove(b, l)
+	b.moving = new(s.buildReplicaView(l, next))
+	return s.followMove(b, l)
 }
 
 // followMove advances the move of one replica. The state has no error once the replica is RUNNING on its new node.
-func (c *Core) followMove(b *rebalance, l *layout) requestState {
+func (s *replicaScheduler) followMove(b *rebalance, l *layout) requestState {
 	before := *b.moving
 	r := l.byIndex[before.Index]
 	if r == nil || r.isStopped {
 		b.moving = nil
 		return requestState{}
 	}
-	now := c.buildReplicaView(l, r)
+	now := s.buildReplicaView(l, r)
 	switch {
 	case isSameRun(before, now):
-		c.removeCopy(l, r.holder(), Cause{Kind: ByRequest, By: b.by})
+		s.removeCopy(l, r.holder(), Cause{Kind: ByRequest, By: b.by})
 		now.Reason = cmp.Or(l.refusals[r.holder().node].reason, "it has not left "+now.Nick)
 		return waitForReplica(now)
-	case c.mayStillChange(now):
+	case s.mayStillChange(now):
 		return waitForReplica(now)
 	case now.Progress != ReplicaReady:
 		return requestState{err: fault(AbnormalTermination, "%s does not run after its move: %s", now.Name, now.Reason)}

@@ -67,61 +67,61 @@ func (s *requestState) await(r ReplicaView) {
 	}
 }
 
-// handleReplicaRequest handles a request if it concerns replicas or settings, and reports whether it did.
-func (c *Core) handleReplicaRequest(ev ClientRequest) bool {
+// handleRequest handles a request if it concerns replicas or settings, and reports whether it did.
+func (s *replicaScheduler) handleRequest(ev ClientRequest) bool {
 	var request *replicaRequest
 	var err error
 	switch r := ev.Request.(type) {
 	case ChangeSettings:
-		err = c.checkNewSecrets(r.Records)
+		err = s.settings.checkNewSecrets(r.Records)
 		request = &replicaRequest{
 			records: slices.Clone(r.Records),
 			advance: func() requestState { return requestState{result: true} },
 		}
 	case ControlReplicas:
-		request, err = c.requestControl(r, ev.By)
+		request, err = s.requestControl(r, ev.By)
 	case Scale:
-		request, err = c.requestScale(r)
+		request, err = s.requestScale(r)
 	case Rebalance:
-		request, err = c.requestRebalance(r, ev.By)
+		request, err = s.requestRebalance(r, ev.By)
 	default:
-		control, ok := c.replicaPartOf(r)
+		control, ok := s.core.replicaPartOf(r)
 		if !ok {
 			return false
 		}
-		request, err = c.requestWithReplicas(r, control, ev.By)
+		request, err = s.core.requestWithReplicas(r, control, ev.By)
 	}
 	if err == nil {
-		err = c.checkSettingsWritable()
+		err = s.settings.checkWritable()
 	}
 	if err != nil {
-		c.emit(Reply{ID: ev.ID, Err: err})
+		s.core.emit(Reply{ID: ev.ID, Err: err})
 		return true
 	}
-	c.writeSettings(ev.By, request.records)
+	s.settings.write(ev.By, request.records)
 	request.id = ev.ID
-	request.progressAt = c.now
-	c.replicas.requests = append(c.replicas.requests, request)
+	request.progressAt = s.core.currentTime()
+	s.requests = append(s.requests, request)
 	return true
 }
 
-// advanceReplicaRequests replies to the requests that have finished or timed out.
-func (c *Core) advanceReplicaRequests() {
-	c.replicas.requests = slices.DeleteFunc(c.replicas.requests, func(r *replicaRequest) bool {
+// advanceRequests replies to the requests that have finished or timed out.
+func (s *replicaScheduler) advanceRequests() {
+	s.requests = slices.DeleteFunc(s.requests, func(r *replicaRequest) bool {
 		state := r.advance()
 		if state.steps > r.steps {
 			r.steps = state.steps
-			r.progressAt = c.now
+			r.progressAt = s.core.currentTime()
 		}
 		if deadline := r.progressAt.Add(requestTimeout + state.needs); deadline.After(r.deadline) {
 			r.deadline = deadline
 		}
-		unsaved := c.nodesWithout(r.records)
+		unsaved := s.settings.nodesWithout(r.records)
 		isSaving := slices.ContainsFunc(unsaved, func(n *node) bool { return n.settings.storeError == "" })
-		if (state.isWaiting || isSaving) && r.deadline.After(c.now) && c.state() != Final {
+		if (state.isWaiting || isSaving) && r.deadline.After(s.core.currentTime()) && s.state() != Final {
 			return false
 		}
-		c.emit(Reply{ID: r.id, Result: state.result, Err: cmp.Or(unsavedError(unsaved), state.err)})
+		s.core.emit(Reply{ID: r.id, Result: state.result, Err: cmp.Or(unsavedError(unsaved), state.err)})
 		return true
 	})
 }
@@ -139,26 +139,30 @@ func unsavedError(nodes []*node) error {
 		reasons)
 }
 
-// replicaDeadlines calls earlier with each time at which the replicas or the settings need a Timer event.
-func (c *Core) replicaDeadlines(earlier func(time.Time)) {
-	earlier(c.replicas.wakeAt)
-	earlier(c.settings.fetchAt)
-	for _, r := range c.replicas.requests {
+// visitDeadlines calls earlier with each time at which the replicas or the settings need a Timer event.
+func (s *replicaScheduler) visitDeadlines(earlier func(time.Time)) {
+	earlier(s.wakeAt)
+	earlier(s.settings.fetchAt)
+	for _, r := range s.requests {
 		earlier(r.deadline)
 	}
 }
 
-// hasReplicaWork reports whether one of the replicaDeadlines has passed.
-func (c *Core) hasReplicaWork() bool {
+// hasWork reports whether one of the visitDeadlines has passed.
+func (s *replicaScheduler) hasWork() bool {
 	isDue := false
-	c.replicaDeadlines(func(at time.Time) { isDue = isDue || !at.IsZero() && !at.After(c.now) })
+	s.visitDeadlines(func(at time.Time) { isDue = isDue || !at.IsZero() && !at.After(s.core.currentTime()) })
 	return isDue
 }
 
 // layoutOf returns the current layout of a program, or nil if no node offers the program.
-func (c *Core) layoutOf(name process.Namespec) *layout {
-	if p := c.replicas.find(name); p != nil {
+func (s *replicaScheduler) layoutOf(name process.Namespec) *layout {
+	if p := s.find(name); p != nil {
 		return p.layout
 	}
 	return nil
+}
+
+func (s *replicaScheduler) cancelRequest(id uint64) {
+	s.requests = slices.DeleteFunc(s.requests, func(r *replicaRequest) bool { return r.id == id })
 }

@@ -16,7 +16,7 @@ type savedReplicas struct {
 	Settings []settings.Record         `json:"settings,omitempty"`
 	Plans    []ReplicaPlan             `json:"plans,omitempty"`
 	Programs []savedProgram            `json:"programs,omitempty"`
-	// Arriving is replicaState.arriving, by the namespec of the replica.
+	// Arriving is replicaScheduler.arriving, by the namespec of the replica.
 	Arriving map[string]ReplicaHistory `json:"arriving,omitempty"`
 }
 
@@ -28,21 +28,21 @@ type savedProgram struct {
 	StopsOfEnded  map[string]int64       `json:"stops_of_ended,omitempty"`
 }
 
-func (c *Core) saveReplicas() *savedReplicas {
+func (s *replicaScheduler) save() *savedReplicas {
 	saved := &savedReplicas{
 		Nodes:    map[string]*ReplicaReport{},
-		Settings: settings.EncodeSecrets(c.settings.current.All(), settings.Plaintext{}),
+		Settings: settings.EncodeSecrets(s.settings.current.All(), settings.Plaintext{}),
 		Arriving: map[string]ReplicaHistory{},
 	}
-	for _, n := range c.nodes {
+	for _, n := range s.nodes {
 		if n.settings.isSupported {
-			saved.Nodes[n.id.Identifier] = c.replicaReport(n)
+			saved.Nodes[n.id.Identifier] = s.replicaReport(n)
 		}
 	}
-	saved.Plans = slices.SortedFunc(maps.Values(c.replicas.plans), func(a, b ReplicaPlan) int {
+	saved.Plans = slices.SortedFunc(maps.Values(s.plans), func(a, b ReplicaPlan) int {
 		return compareNames(a.Program, b.Program)
 	})
-	for _, p := range c.replicas.programs {
+	for _, p := range s.programs {
 		saved.Programs = append(saved.Programs, savedProgram{
 			Name:          p.name,
 			Moving:        maps.Clone(p.moving),
@@ -50,44 +50,40 @@ func (c *Core) saveReplicas() *savedReplicas {
 			StopsOfEnded:  maps.Clone(p.stopsOfEnded),
 		})
 	}
-	for name, history := range c.replicas.arriving {
+	for name, history := range s.arriving {
 		saved.Arriving[name.String()] = history
 	}
 	return saved
 }
 
-// restoreReplicas continues from a saved state, which is nil if a release without replicas has saved the Core.
-func (c *Core) restoreReplicas(saved *savedReplicas) {
+// restore continues from a saved state, which is nil if a release without replicas has saved the Core.
+func (s *replicaScheduler) restore(saved *savedReplicas) {
 	if saved == nil {
 		// The earlier release ignored what its peers published, and the peers take this node for such a release.
-		c.loadSettings(c.cfg.Settings)
-		c.share(Delta{Replicas: c.replicaReport(c.self)})
+		s.settings.load(s.cfg.Settings)
+		s.core.share(Delta{Replicas: s.replicaReport(s.self)})
 		return
 	}
 	records, err := settings.DecodeSecrets(saved.Settings, settings.Plaintext{})
 	if err != nil {
-		c.log(Error, "a secret was lost in the upgrade: %s", err)
+		s.core.log(Error, "a secret was lost in the upgrade: %s", err)
 	}
-	c.settings.current = settings.NewSet(records)
-	for _, n := range c.nodes {
-		c.replaceReplicaReport(n, saved.Nodes[n.id.Identifier])
+	s.settings.current = settings.NewSet(records)
+	for _, n := range s.nodes {
+		s.replaceReplicaReport(n, saved.Nodes[n.id.Identifier])
 	}
-	for _, s := range saved.Programs {
-		if p := c.replicas.find(s.Name); p != nil {
-			maps.Copy(p.moving, s.Moving)
-			maps.Copy(p.stopsOfEnded, s.StopsOfEnded)
-			p.replacedCount = s.ReplacedCount
+	for _, state := range saved.Programs {
+		if p := s.find(state.Name); p != nil {
+			maps.Copy(p.moving, state.Moving)
+			maps.Copy(p.stopsOfEnded, state.StopsOfEnded)
+			p.replacedCount = state.ReplacedCount
 		}
 	}
 	for name, history := range saved.Arriving {
-		c.replicas.arriving[process.ParseNamespec(name)] = history
+		s.arriving[process.ParseNamespec(name)] = history
 	}
-	c.setReplicaPlans(saved.Plans)
-	if c.self.settings.lineage.ID != "" {
-		// The upgrade may have interrupted a write, or the wait for a peer's records.
-		c.settings.needsSave = true
-		c.settings.fetchAt = c.now
-	}
-	c.reviewPrograms()
-	c.saveSettings()
+	s.setPlans(saved.Plans)
+	s.settings.resume()
+	s.reviewPrograms()
+	s.settings.save()
 }

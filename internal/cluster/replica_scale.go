@@ -32,12 +32,12 @@ type ScaleOutcome struct {
 	Failures []ReplicaView
 }
 
-func (c *Core) requestScale(r Scale) (*replicaRequest, error) {
+func (s *replicaScheduler) requestScale(r Scale) (*replicaRequest, error) {
 	request := &replicaRequest{}
 	counts := map[*program]int{}
 	var outcomes []ScaleOutcome
 	for _, wanted := range r.Counts {
-		l := c.layoutOf(wanted.Program)
+		l := s.layoutOf(wanted.Program)
 		if err := checkScale(l, wanted); err != nil {
 			return nil, err
 		}
@@ -49,14 +49,14 @@ func (c *Core) requestScale(r Scale) (*replicaRequest, error) {
 		}
 		counts[l.program] = wanted.Count
 		outcomes = append(outcomes, ScaleOutcome{Program: l.name, Before: l.options.Count, Count: wanted.Count})
-		request.records = append(request.records, c.scaleRecords(l, wanted)...)
+		request.records = append(request.records, s.scaleRecords(l, wanted)...)
 	}
 	for _, o := range outcomes {
-		if err := c.checkPorts(c.layoutOf(o.Program), counts); err != nil && o.Count > o.Before {
+		if err := s.checkPorts(s.layoutOf(o.Program), counts); err != nil && o.Count > o.Before {
 			return nil, err
 		}
 	}
-	request.advance = func() requestState { return c.advanceScale(slices.Clone(outcomes)) }
+	request.advance = func() requestState { return s.advanceScale(slices.Clone(outcomes)) }
 	return request, nil
 }
 
@@ -78,7 +78,7 @@ func checkScale(l *layout, wanted ReplicaCount) error {
 }
 
 // scaleRecords returns the settings for a new count. A replica that is removed or added loses an earlier stop.
-func (c *Core) scaleRecords(l *layout, wanted ReplicaCount) []settings.Record {
+func (s *replicaScheduler) scaleRecords(l *layout, wanted ReplicaCount) []settings.Record {
 	records := []settings.Record{{
 		Key:        l.key(settings.Count),
 		Value:      strconv.Itoa(wanted.Count),
@@ -86,7 +86,7 @@ func (c *Core) scaleRecords(l *layout, wanted ReplicaCount) []settings.Record {
 		Configured: l.definition.Count,
 	}}
 	for index := min(wanted.Count, l.options.Count); index < max(wanted.Count, l.options.Count); index++ {
-		if old, ok := c.settings.current.Get(runKey(l.name, indexSuffix(index))); ok {
+		if old, ok := s.settings.current.Get(runKey(l.name, indexSuffix(index))); ok {
 			records = append(records, settings.Record{Key: old.Key, IsRemoved: true})
 		}
 	}
@@ -94,11 +94,11 @@ func (c *Core) scaleRecords(l *layout, wanted ReplicaCount) []settings.Record {
 }
 
 // advanceScale completes the outcomes with the current state of their programs.
-func (c *Core) advanceScale(outcomes []ScaleOutcome) requestState {
+func (s *replicaScheduler) advanceScale(outcomes []ScaleOutcome) requestState {
 	state := requestState{result: outcomes}
 	for i := range outcomes {
 		o := &outcomes[i]
-		l := c.layoutOf(o.Program)
+		l := s.layoutOf(o.Program)
 		if l != nil && l.plan != nil && l.plan.IsCommitted {
 			state.isWaiting = true
 			state.err = fault(Failed, "the count of %s is stored, and applies when its roll-out has ended", o.Program)
@@ -109,12 +109,12 @@ func (c *Core) advanceScale(outcomes []ScaleOutcome) requestState {
 			continue
 		}
 		o.Running = l.view.Running
-		state.steps += o.Running*len(c.nodes) + max(0, o.Before-len(l.view.Surplus))
+		state.steps += o.Running*len(s.nodes) + max(0, o.Before-len(l.view.Surplus))
 		for _, r := range slices.Concat(l.view.Replicas, l.view.Surplus) {
 			if r.Progress != ReplicaReady {
 				o.Failures = append(o.Failures, r)
 			}
-			if c.mayStillChange(r) {
+			if s.mayStillChange(r) {
 				state.await(r)
 			}
 		}

@@ -9,45 +9,45 @@ import (
 )
 
 // scheduleProgram sends the orders that bring a program closer to its desired state. Only the Master calls it.
-func (c *Core) scheduleProgram(l *layout) {
-	if c.maintainSettings(l) {
+func (s *replicaScheduler) scheduleProgram(l *layout) {
+	if s.maintainSettings(l) {
 		return // The program is reviewed again with the new settings.
 	}
 	maps.DeleteFunc(l.moving, func(index int, _ ReplicaHistory) bool { return l.byIndex[index] == nil })
-	c.removeSurplus(l)
+	s.removeSurplus(l)
 	for _, r := range l.replicas {
 		switch {
 		case len(r.copies) > 1:
 			for _, h := range r.copies[1:] {
-				c.removeCopy(l, h, Cause{Kind: ByConflict})
+				s.removeCopy(l, h, Cause{Kind: ByConflict})
 			}
 		case len(r.copies) == 1:
-			c.tendReplica(l, r)
+			s.tendReplica(l, r)
 		}
 	}
-	c.placePending(l)
-	c.displaceOne(l)
+	s.placePending(l)
+	s.displaceOne(l)
 }
 
 // maintainSettings writes the settings that follow from a program's state, and reports whether any has changed.
-func (c *Core) maintainSettings(l *layout) bool {
-	if scale, ok := c.settings.current.Get(l.key(settings.Count)); ok && !l.isScaled {
-		c.log(Info, "the replicas option of %s has changed, and replaces the count that scale has set", l.name)
+func (s *replicaScheduler) maintainSettings(l *layout) bool {
+	if scale, ok := s.settings.current.Get(l.key(settings.Count)); ok && !l.isScaled {
+		s.core.log(Info, "the replicas option of %s has changed, and replaces the count that scale has set", l.name)
 		scale.IsRemoved = true
-		c.amendSetting(scale)
+		s.settings.amend(scale)
 		return true
 	}
-	if l.needsPort() || c.mustYieldPorts(l) {
-		return c.allocatePorts(l)
+	if l.needsPort() || s.mustYieldPorts(l) {
+		return s.allocatePorts(l)
 	}
 	// Replicas that were up before their program got autostart=false keep their failover. A replica that a user
 	// has started, and whose record a scale has removed, says nothing about the others.
 	for _, r := range l.replicas {
 		if l.options.BeginsStopped && !r.isStopped && r.request.Value == "" && r.holder().info.Replica.Request == 0 {
-			reset, _ := c.settings.current.Get(settings.Key{Application: l.name.Group, Kind: settings.Reset})
+			reset, _ := s.settings.current.Get(settings.Key{Application: l.name.Group, Kind: settings.Reset})
 			started := settings.Record{Key: runKey(l.name, ""), Value: settings.Started, Clock: reset.Clock + 1}
-			if !c.settings.current.Covers(started) {
-				c.amendSetting(started)
+			if !s.settings.current.Covers(started) {
+				s.settings.amend(started)
 				return true
 			}
 		}
@@ -56,7 +56,7 @@ func (c *Core) maintainSettings(l *layout) bool {
 }
 
 // removeSurplus removes the copies that belong to no replica.
-func (c *Core) removeSurplus(l *layout) {
+func (s *replicaScheduler) removeSurplus(l *layout) {
 	for _, h := range l.surplus {
 		isDrained := l.isOnEachNode() && h.node.availability == Draining
 		switch {
@@ -64,26 +64,26 @@ func (c *Core) removeSurplus(l *layout) {
 			// The real count is not known yet, or the node stops the copy by itself.
 		case l.plan != nil && l.plan.KeepsSurplus && !isDrained:
 		case h.info.IsRunOfApp(): // The node itself ends the run in an undeploy.
-		case isDrained && !h.isLeaving && c.mustOutlastDrain(l, h):
+		case isDrained && !h.isLeaving && s.mustOutlastDrain(l, h):
 			l.awaitsOtherPrograms = true
 		case isDrained:
-			c.removeCopy(l, h, Cause{Kind: ByDrain})
+			s.removeCopy(l, h, Cause{Kind: ByDrain})
 		default:
-			c.removeCopy(l, h, Cause{Kind: ByScale})
+			s.removeCopy(l, h, Cause{Kind: ByScale})
 		}
 	}
 }
 
 // mustOutlastDrain reports whether a copy of a program that is on each node has to stay on a draining node for now. A
 // job finishes its run. Any other such program, like a log shipper, stays until the other processes have left.
-func (c *Core) mustOutlastDrain(l *layout, h *replicaCopy) bool {
+func (s *replicaScheduler) mustOutlastDrain(l *layout, h *replicaCopy) bool {
 	if l.options.IsJob {
 		return h.info != nil && h.info.PID != 0
 	}
 	if slices.Contains(h.node.locks, l.name.Group) {
 		return true
 	}
-	for _, app := range c.apps {
+	for _, app := range s.core.applications() {
 		for _, p := range app.procs {
 			info := p.infos[h.node]
 			if info.isDown() || info.Job {
@@ -101,7 +101,7 @@ func (c *Core) mustOutlastDrain(l *layout, h *replicaCopy) bool {
 func (p *ProcessInfo) isOnAllNodes() bool { return p.Name == p.Program }
 
 // tendReplica starts a replica that has exactly one copy, or takes it from a node on which it cannot run.
-func (c *Core) tendReplica(l *layout, r *replica) {
+func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 	h := r.holder()
 	if h.info != nil && !h.isLeaving {
 		delete(l.moving, r.index)
@@ -109,22 +109,22 @@ func (c *Core) tendReplica(l *layout, r *replica) {
 	switch {
 	case h.info.IsRunOfApp():
 	case h.isLeaving:
-		c.removeCopy(l, h, Cause{Kind: ByScale}) // The first order may have failed.
+		s.removeCopy(l, h, Cause{Kind: ByScale}) // The first order may have failed.
 	case h.info == nil || h.isReplacing || r.isStopped:
 	case r.hasEnded():
-		if c.mayRetryElsewhere(l, r) {
+		if s.mayRetryElsewhere(l, r) {
 			history := h.info.Replica.ReplicaHistory
 			history.FailedOn = process.NewNameList(h.failedNodes()...)
 			l.moving[r.index] = history
-			c.removeCopy(l, h, Cause{Kind: ByFailure})
+			s.removeCopy(l, h, Cause{Kind: ByFailure})
 		}
 	case !h.awaitsStart():
-	case c.mustLeave(l, r):
-		c.removeCopy(l, h, Cause{Kind: ByScale})
+	case s.mustLeave(l, r):
+		s.removeCopy(l, h, Cause{Kind: ByScale})
 		l.leaving[h.node]++
 	case l.awaitsEarlierRun(r):
-	case !l.isBehind(h.node) && !c.hasUnknownNodes():
-		c.startCopy(l, r)
+	case !l.isBehind(h.node) && !s.hasUnknownNodes():
+		s.startCopy(l, r)
 	}
 }
 
@@ -137,17 +137,17 @@ func (h *replicaCopy) awaitsStart() bool {
 }
 
 // mustLeave reports whether a replica has to be taken from its node.
-func (c *Core) mustLeave(l *layout, r *replica) bool {
+func (s *replicaScheduler) mustLeave(l *layout, r *replica) bool {
 	h := r.holder()
 	switch {
 	case l.isOverLimit(h.node) || l.hasWrongPort(r) || l.isExcluded(h.node) || l.hasMissedVersion(h.node):
 		return true
 	case h.node.availability == Draining:
-		return !h.node.keepsUnmovable || c.hasOtherNode(l, r)
+		return !h.node.keepsUnmovable || s.hasOtherNode(l, r)
 	case h.info.isActive() || r.only != nil:
 		return false
 	}
-	return c.rejectNode(l, h.node) != ""
+	return s.rejectNode(l, h.node) != ""
 }
 
 func (l *layout) isOverLimit(n *node) bool {
@@ -156,12 +156,12 @@ func (l *layout) isOverLimit(n *node) bool {
 }
 
 // hasUnknownNodes reports whether a node has appeared that has not reported its replicas yet.
-func (c *Core) hasUnknownNodes() bool {
-	return slices.ContainsFunc(c.nodes, func(n *node) bool { return n.state == InstanceChecking })
+func (s *replicaScheduler) hasUnknownNodes() bool {
+	return slices.ContainsFunc(s.nodes, func(n *node) bool { return n.state == InstanceChecking })
 }
 
 // placePending assigns the pending replicas to nodes, those that should run first.
-func (c *Core) placePending(l *layout) {
+func (s *replicaScheduler) placePending(l *layout) {
 	if l.needsPort() {
 		return
 	}
@@ -170,15 +170,15 @@ func (c *Core) placePending(l *layout) {
 	for _, r := range pending {
 		history := l.moving[r.index]
 		history.WasLost = history.WasLost || r.wasLost
-		n := c.chooseReplicaNode(l, r, history.FailedOn.Names())
+		n := s.chooseReplicaNode(l, r, history.FailedOn.Names())
 		if n == nil && history.FailedOn != "" {
-			n = c.chooseReplicaNode(l, r, nil) // The untried node has become unavailable since the move began.
+			n = s.chooseReplicaNode(l, r, nil) // The untried node has become unavailable since the move began.
 		}
 		if n == nil {
 			continue
 		}
 		if !l.isBehind(n) {
-			c.addCopy(l, r, n, history)
+			s.addCopy(l, r, n, history)
 		} else if r.only == nil {
 			return // The node catches up within catchUpGrace, or is skipped after that.
 		}
@@ -187,14 +187,14 @@ func (c *Core) placePending(l *layout) {
 
 // displaceOne takes one replica from a node on which it runs but must not stay, such as a draining node. It waits
 // while another replica of the program is on its way. After a move has failed, it only enforces max_per_node.
-func (c *Core) displaceOne(l *layout) {
+func (s *replicaScheduler) displaceOne(l *layout) {
 	var next *replica
-	hasMoveFailed := c.hasMoveFailed(l)
+	hasMoveFailed := s.hasMoveFailed(l)
 	for _, r := range l.replicas {
 		h := r.holder()
 		switch {
 		case r.isStopped:
-		case h != nil && h.info.isActive() && !h.isLeaving && !h.isReplacing && c.mustLeave(l, r):
+		case h != nil && h.info.isActive() && !h.isLeaving && !h.isReplacing && s.mustLeave(l, r):
 			if hasMoveFailed && !l.isOverLimit(h.node) {
 				continue
 			}
@@ -202,7 +202,7 @@ func (c *Core) displaceOne(l *layout) {
 			if next == nil || next.holder().isReady() {
 				next = r
 			}
-		case c.progressOf(l, r) == ReplicaChanging:
+		case s.progressOf(l, r) == ReplicaChanging:
 			return
 		}
 	}
@@ -219,18 +219,18 @@ func (c *Core) displaceOne(l *layout) {
 		}
 	}
 	l.moving[next.index] = ReplicaHistory{IsDisplaced: true}
-	c.removeCopy(l, h, cause)
+	s.removeCopy(l, h, cause)
 }
 
 // hasMoveFailed reports whether a replica was taken from a node on which it ran, and cannot start on its new node.
-func (c *Core) hasMoveFailed(l *layout) bool {
+func (s *replicaScheduler) hasMoveFailed(l *layout) bool {
 	return slices.ContainsFunc(l.replicas, func(r *replica) bool {
 		h := r.holder()
-		return h != nil && h.info != nil && h.info.Replica.IsDisplaced && c.progressOf(l, r) == ReplicaStuck
+		return h != nil && h.info != nil && h.info.Replica.IsDisplaced && s.progressOf(l, r) == ReplicaStuck
 	})
 }
 
-func (c *Core) progressOf(l *layout, r *replica) ReplicaProgress {
-	progress, _ := c.assessReplica(l, r)
+func (s *replicaScheduler) progressOf(l *layout, r *replica) ReplicaProgress {
+	progress, _ := s.assessReplica(l, r)
 	return progress
 }

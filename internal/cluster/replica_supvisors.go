@@ -16,7 +16,8 @@ import (
 func (c *Core) replicaPartOf(request Request) (ControlReplicas, bool) {
 	part := func(verb ReplicaVerb, namespec string, wait bool) (ControlReplicas, bool) {
 		name := process.ParseNamespec(namespec)
-		return ControlReplicas{Verb: verb, Names: []process.Namespec{name}, Wait: wait}, len(c.programsNamed(name)) > 0
+		hasReplicas := len(c.replicas.programsNamed(name)) > 0
+		return ControlReplicas{Verb: verb, Names: []process.Namespec{name}, Wait: wait}, hasReplicas
 	}
 	switch r := request.(type) {
 	case StartApplication:
@@ -56,7 +57,7 @@ func (c *Core) requestWithReplicas(r Request, part ControlReplicas, by caller.Ca
 	if hasExtraArgs(r) {
 		return nil, fault(BadParameters, "replicas take no extra arguments: change the command of their program")
 	}
-	if err := c.checkSettingsWritable(); err != nil {
+	if err := c.settings.checkWritable(); err != nil {
 		return nil, err
 	}
 	var others *pendingRequest
@@ -70,7 +71,7 @@ func (c *Core) requestWithReplicas(r Request, part ControlReplicas, by caller.Ca
 		}
 		results = append(results, err)
 	}
-	request, err := c.requestControl(part, by)
+	request, err := c.replicas.requestControl(part, by)
 	if err != nil {
 		return nil, err
 	}

@@ -88,8 +88,7 @@ const (
 // IsDegraded reports whether the program has fewer RUNNING replicas than desired, or is a job that no node can run.
 func (p *ProgramView) IsDegraded() bool { return !p.DegradedSince.IsZero() }
 
-func (c *Core) programViews() []*ProgramView {
-	s := &c.replicas
+func (s *replicaScheduler) programViews() []*ProgramView {
 	if s.views == nil {
 		for _, p := range s.programs {
 			if p.view != nil {
@@ -100,21 +99,21 @@ func (c *Core) programViews() []*ProgramView {
 	return s.views
 }
 
-func (c *Core) buildProgramView(l *layout) *ProgramView {
+func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 	v := &ProgramView{
 		Name:         l.name,
 		Options:      l.options,
 		Definition:   Offer{Identifier: l.source.id.Identifier, ReplicatedProgram: l.definition},
 		IsScaled:     l.isScaled,
 		IsRollingOut: l.plan != nil,
-		IsUneven:     c.findUnbalanced(l) != nil,
+		IsUneven:     s.findUnbalanced(l) != nil,
 	}
-	for _, n := range matching(l.nodes, c.mayHoldReplicas) {
+	for _, n := range matching(l.nodes, s.mayHoldReplicas) {
 		v.Offers = append(v.Offers, Offer{Identifier: n.id.Identifier, ReplicatedProgram: l.offers[n]})
 	}
 	surplus := slices.Clip(l.surplus)
 	for _, r := range l.replicas {
-		v.Replicas = append(v.Replicas, c.buildReplicaView(l, r))
+		v.Replicas = append(v.Replicas, s.buildReplicaView(l, r))
 		if len(r.copies) > 1 {
 			surplus = append(surplus, r.copies[1:]...)
 		}
@@ -123,16 +122,16 @@ func (c *Core) buildProgramView(l *layout) *ProgramView {
 		slices.SortStableFunc(v.Replicas, func(a, b ReplicaView) int { return cmp.Compare(a.Nick, b.Nick) })
 	}
 	if l.isOnEachNode() && len(l.replicas) == 0 && !l.isDrainedEverywhere() {
-		r := &replica{name: l.options.ReplicaName(l.name.Process, 0), request: c.lastRequest(l.name, 0, nil)}
+		r := &replica{name: l.options.ReplicaName(l.name.Process, 0), request: s.lastRequest(l.name, 0, nil)}
 		r.isStopped = r.request.Value == settings.Stopped || r.request.Value == "" && l.options.BeginsStopped
-		v.Replicas = []ReplicaView{c.buildReplicaView(l, r)}
+		v.Replicas = []ReplicaView{s.buildReplicaView(l, r)}
 	}
 	for _, h := range surplus {
 		if h.info != nil {
 			v.addSurplus(h)
 		}
 	}
-	v.summarize(l.view, c.now)
+	v.summarize(l.view, s.core.currentTime())
 	return v
 }
 
@@ -194,32 +193,32 @@ func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 	}
 }
 
-func (c *Core) buildReplicaView(l *layout, r *replica) ReplicaView {
+func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 	v := ReplicaView{Name: process.Namespec{Group: l.name.Group, Process: r.name}, Index: r.index, IsStopped: r.isStopped}
-	v.Progress, v.Reason = c.assessReplica(l, r)
+	v.Progress, v.Reason = s.assessReplica(l, r)
 	if h := r.holder(); h != nil && (h.info != nil || h.isReplacing) {
 		v.Identifier = h.node.id.Identifier
 		v.Nick = h.node.id.Nick
 		v.Info = h.info
-		v.WillMove = h.isLeaving || !r.isStopped && h.info.isActive() && c.mustLeave(l, r)
-	} else if n := c.destination(l, r); n != nil {
+		v.WillMove = h.isLeaving || !r.isStopped && h.info.isActive() && s.mustLeave(l, r)
+	} else if n := s.destination(l, r); n != nil {
 		v.Destination = n.id.Nick
 	}
 	return v
 }
 
 // assessReplica returns how far a replica is from its desired state, and why it does not run.
-func (c *Core) assessReplica(l *layout, r *replica) (ReplicaProgress, string) {
+func (s *replicaScheduler) assessReplica(l *layout, r *replica) (ReplicaProgress, string) {
 	h := r.holder()
 	switch {
-	case h != nil && !c.isConnected(h.node):
+	case h != nil && !s.isConnected(h.node):
 		return ReplicaStuck, "its state is unknown, because " + h.node.id.Nick + " does not respond"
 	case r.isStopped:
 		return assessStopped(r)
 	case h.isReady():
 		return ReplicaReady, ""
 	case h == nil:
-		return c.assessPending(l, r)
+		return s.assessPending(l, r)
 	}
 	nick := h.node.id.Nick
 	switch {
@@ -229,10 +228,10 @@ func (c *Core) assessReplica(l *layout, r *replica) (ReplicaProgress, string) {
 		return ReplicaChanging, "it is being restarted on " + nick
 	case h.info == nil:
 		return ReplicaChanging, "it is being placed"
-	case r.hasEnded() && c.mayRetryElsewhere(l, r):
+	case r.hasEnded() && s.mayRetryElsewhere(l, r):
 		return ReplicaChanging, "it is FATAL on " + nick + ", and another node will try it"
 	case r.hasEnded():
-		return ReplicaStuck, c.explainEnd(h)
+		return ReplicaStuck, s.explainEnd(h)
 	case h.info.State == process.Starting && h.info.WaitsForOthers:
 		reason := "it waits on " + nick + " for " + h.info.Waiting
 		if h.info.BlockedBy != "" {
@@ -245,12 +244,12 @@ func (c *Core) assessReplica(l *layout, r *replica) (ReplicaProgress, string) {
 		return ReplicaChanging, "it is " + h.info.State.String() + " on " + nick
 	case l.awaitsEarlierRun(r):
 		return ReplicaChanging, "its schedule begins when the run of an earlier version has ended"
-	case l.isJobPaused(h.node) && c.isCatchUpOverdue(l, h.node):
+	case l.isJobPaused(h.node) && s.isCatchUpOverdue(l, h.node):
 		return ReplicaStuck, "it does not run on " + nick + ", which has not caught up with the cluster"
 	case l.refusals[h.node].action == StartReplica:
 		return ReplicaChanging, nick + " has not started it: " + l.refusals[h.node].reason
 	}
-	return c.assessScheduler("it is about to start on " + nick)
+	return s.assessScheduler("it is about to start on " + nick)
 }
 
 func assessStopped(r *replica) (ReplicaProgress, string) {
@@ -265,26 +264,26 @@ func assessStopped(r *replica) (ReplicaProgress, string) {
 	return ReplicaStopped, "it was stopped by " + cmp.Or(r.request.By.User, "a user")
 }
 
-func (c *Core) assessPending(l *layout, r *replica) (ReplicaProgress, string) {
+func (s *replicaScheduler) assessPending(l *layout, r *replica) (ReplicaProgress, string) {
 	switch {
-	case c.replicas.scheduler == nil:
-	case c.chooseReplicaNode(l, r, nil) == nil:
+	case s.master == nil:
+	case s.chooseReplicaNode(l, r, nil) == nil:
 		// A roll-out is about to bring the version, or a copy that is leaving is about to make room.
-		if r.only == nil && c.destination(l, r) != nil || len(l.leaving) > 0 {
-			return ReplicaChanging, c.explainNoNode(l, r)
+		if r.only == nil && s.destination(l, r) != nil || len(l.leaving) > 0 {
+			return ReplicaChanging, s.explainNoNode(l, r)
 		}
-		return ReplicaStuck, c.explainNoNode(l, r)
+		return ReplicaStuck, s.explainNoNode(l, r)
 	case l.needsPort():
 		return ReplicaChanging, "port=auto has not found a free range of ports"
 	}
-	return c.assessScheduler("it is being placed")
+	return s.assessScheduler("it is being placed")
 }
 
 // assessScheduler assesses a replica that waits for the Master. The reason applies if the Master is able to act.
-func (c *Core) assessScheduler(reason string) (ReplicaProgress, string) {
-	master := c.replicas.scheduler
+func (s *replicaScheduler) assessScheduler(reason string) (ReplicaProgress, string) {
+	master := s.master
 	switch {
-	case !c.self.availability.isMember():
+	case !s.self.availability.isMember():
 		return ReplicaStuck, "this node has left its cluster"
 	case master == nil:
 		return ReplicaChanging, "the cluster has no Master"
@@ -299,10 +298,10 @@ func oldMasterReason(master *node) string {
 }
 
 // explainEnd returns why a replica that is FATAL or has exited stays down.
-func (c *Core) explainEnd(h *replicaCopy) string {
+func (s *replicaScheduler) explainEnd(h *replicaCopy) string {
 	if h.info.State != process.Fatal {
 		return "it has exited on " + h.node.id.Nick + ": " + cmp.Or(h.info.How, h.info.failureReason())
 	}
-	nicks := mapSlice(c.resolve(h.failedNodes()), func(n *node) string { return n.id.Nick })
+	nicks := mapSlice(s.core.resolve(h.failedNodes()), func(n *node) string { return n.id.Nick })
 	return "it has failed on " + strings.Join(nicks, ", ") + ": " + h.info.failureReason()
 }

@@ -28,7 +28,7 @@ func fault(reason Reason, format string, args ...any) error {
 func (c *Core) handleRequest(ev ClientRequest) {
 	// Update hasJobFromBeforeLoss first, because the last Step may have finished the jobs that it refers to.
 	c.reviewFrozen()
-	if c.handleReplicaRequest(ev) {
+	if c.replicas.handleRequest(ev) {
 		return
 	}
 	if r, ok := ev.Request.(StartMissing); ok {
@@ -45,7 +45,7 @@ func (c *Core) handleRequest(ev ClientRequest) {
 }
 
 func (c *Core) cancelRequest(id uint64) {
-	c.replicas.requests = slices.DeleteFunc(c.replicas.requests, func(r *replicaRequest) bool { return r.id == id })
+	c.replicas.cancelRequest(id)
 	c.pending = slices.DeleteFunc(c.pending, func(p pendingRequest) bool { return p.id == id })
 	c.missingRequests = slices.DeleteFunc(c.missingRequests, func(r *missingRequest) bool { return r.id == id })
 }

@@ -192,7 +192,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.facts = nil
 	c.recordedMaster = c.self.modes.Master
 	c.recordedState = c.self.modes.State
-	c.restoreReplicas(s.Replicas)
+	c.replicas.restore(s.Replicas)
 	if s.Records == nil || s.Replicas == nil {
 		c.resyncPeers()
 	}

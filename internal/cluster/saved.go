@@ -331,7 +331,7 @@ func (c *Core) Save(now time.Time) Saved {
 			}
 		}),
 	}
-	s.Replicas = c.saveReplicas()
+	s.Replicas = c.replicas.save()
 	s.RestoredFrozen = slices.Clone(c.restoredFrozen)
 	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.records.clock, ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {

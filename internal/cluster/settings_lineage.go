@@ -11,44 +11,46 @@ import (
 // A node that changes its lineage drops its records, unless both lineages began in the same cluster.
 
 // isStandalone reports whether the local node runs outside any cluster.
-func (c *Core) isStandalone() bool { return c.cfg.IsStandalone || !c.self.availability.isMember() }
+func (s *settingsStore) isStandalone() bool {
+	return s.cfg.IsStandalone || !s.self.availability.isMember()
+}
 
 // ensureLineage creates a lineage if the node has none. A former member of a cluster that runs standalone gets a new
 // one, so that the cluster does not take over its changes when it returns.
-func (c *Core) ensureLineage() {
-	own := c.self.settings.lineage
-	id := fmt.Sprintf("%s/%s/%d", c.cfg.Self, c.cfg.Epoch, c.seq)
+func (s *settingsStore) ensureLineage() {
+	own := s.self.settings.lineage
+	id := fmt.Sprintf("%s/%s/%d", s.cfg.Self, s.cfg.Epoch, s.core.lastSequence())
 	switch {
-	case c.isStandalone() && !own.IsStandalone:
-		c.setLineage(settings.Lineage{ID: id, IsStandalone: true})
+	case s.isStandalone() && !own.IsStandalone:
+		s.setLineage(settings.Lineage{ID: id, IsStandalone: true})
 	case own.ID == "":
-		c.setLineage(settings.Lineage{ID: id, Members: mapSlice(c.nodes, identifierOf)})
+		s.setLineage(settings.Lineage{ID: id, Members: mapSlice(s.nodes, identifierOf)})
 	}
 }
 
 // setLineage publishes the current settings under another lineage.
-func (c *Core) setLineage(lineage settings.Lineage) {
-	c.self.settings = nodeSettings{isSupported: true, lineage: lineage}
-	c.settings.needsSave = true
-	c.settings.fetchAt = c.now
-	c.replicas.touchAll()
-	c.share(Delta{Replicas: &ReplicaReport{Lineage: &lineage, Settings: c.settings.current.All()}})
+func (s *settingsStore) setLineage(lineage settings.Lineage) {
+	s.self.settings = nodeSettings{isSupported: true, lineage: lineage}
+	s.needsSave = true
+	s.fetchAt = s.core.currentTime()
+	s.replicas.touchAll()
+	s.core.share(Delta{Replicas: &ReplicaReport{Lineage: &lineage, Settings: s.current.All()}})
 }
 
 // reviewLineage brings the lineage of the local node in line with the cluster. A new Master calls it before it
 // publishes the state DISTRIBUTION, so a follower never adopts a lineage that the Master is about to give up.
-func (c *Core) reviewLineage() {
-	master := c.masterNode()
+func (s *settingsStore) reviewLineage() {
+	master := s.masterNode()
 	switch {
-	case master == nil || !c.state().hasActiveMaster():
+	case master == nil || !s.state().hasActiveMaster():
 		return
-	case master == c.self:
-		c.adoptLineage(c.bestLineage())
-		if c.self.settings.lineage.ID == "" && len(c.replicas.programs) > 0 {
-			c.ensureLineage()
+	case master == s.self:
+		s.adoptLineage(s.bestLineage())
+		if s.self.settings.lineage.ID == "" && s.replicas.hasPrograms() {
+			s.ensureLineage()
 		}
-	case master.modes.State.hasActiveMaster() && master.seesRunning(c.self):
-		c.adoptLineage(master)
+	case master.modes.State.hasActiveMaster() && master.seesRunning(s.self):
+		s.adoptLineage(master)
 	}
 }
 
@@ -57,18 +59,18 @@ func (s State) hasActiveMaster() bool { return s == Distribution || s.isOperatin
 
 // bestLineage returns a running node with the lineage that most of the known nodes have belonged to. A tie goes to
 // the local node.
-func (c *Core) bestLineage() *node {
-	best := c.self
-	for _, n := range c.runningNodes() {
+func (s *settingsStore) bestLineage() *node {
+	best := s.self
+	for _, n := range s.core.runningNodes() {
 		lineage := n.settings.lineage
 		if lineage.ID == "" || lineage.ID == best.settings.lineage.ID {
 			continue
 		}
 		// The settings of a standalone daemon carry over only if it is the founder of an otherwise empty cluster.
-		if lineage.IsStandalone && c.offersPrograms() {
+		if lineage.IsStandalone && s.replicas.offersPrograms() {
 			continue
 		}
-		if c.weighLineage(lineage) > c.weighLineage(best.settings.lineage) {
+		if s.weighLineage(lineage) > s.weighLineage(best.settings.lineage) {
 			best = n
 		}
 	}
@@ -76,12 +78,12 @@ func (c *Core) bestLineage() *node {
 }
 
 // weighLineage ranks a lineage. No lineage is lowest, a standalone one is next, and the others count their nodes.
-func (c *Core) weighLineage(lineage settings.Lineage) int {
+func (s *settingsStore) weighLineage(lineage settings.Lineage) int {
 	if lineage.ID == "" {
 		return -1
 	}
-	members := matching(c.nodes, func(n *node) bool {
-		return lineage.Has(n.id.Identifier) || c.isConnected(n) && n.settings.lineage.ID == lineage.ID
+	members := matching(s.nodes, func(n *node) bool {
+		return lineage.Has(n.id.Identifier) || s.isConnected(n) && n.settings.lineage.ID == lineage.ID
 	})
 	if lineage.IsStandalone && len(members) < 2 {
 		return 0
@@ -90,34 +92,35 @@ func (c *Core) weighLineage(lineage settings.Lineage) int {
 }
 
 // adoptLineage gives the local node the lineage of another node, if that node has a different one.
-func (c *Core) adoptLineage(from *node) {
-	own, next := c.self.settings.lineage, from.settings.lineage
+func (s *settingsStore) adoptLineage(from *node) {
+	own, next := s.self.settings.lineage, from.settings.lineage
 	if next.ID == "" || next.ID == own.ID {
 		return
 	}
 	// Both sides of a network partition may create a lineage. Each of the two then lists the nodes of the other.
-	isSameCluster := next.Has(c.cfg.Self) && slices.ContainsFunc(c.nodes, func(n *node) bool {
+	isSameCluster := next.Has(s.cfg.Self) && slices.ContainsFunc(s.nodes, func(n *node) bool {
 		return n.settings.lineage.ID == next.ID && own.Has(n.id.Identifier)
 	})
-	if dropped := len(c.settings.current.All()); dropped > 0 && !isSameCluster {
-		c.log(Warn, "this node drops %d settings of replicas that were made outside the cluster of %s", dropped, from)
-		c.settings.current = settings.Set{}
+	if dropped := len(s.current.All()); dropped > 0 && !isSameCluster {
+		s.core.log(Warn, "this node drops %d settings of replicas that were made outside the cluster of %s",
+			dropped, from)
+		s.current = settings.Set{}
 	}
 	next.IsStandalone = false
-	c.setLineage(next)
+	s.setLineage(next)
 }
 
 // recordLineageMembers adds the running peers that share the local lineage to its members.
-func (c *Core) recordLineageMembers() {
-	own := &c.self.settings.lineage
+func (s *settingsStore) recordLineageMembers() {
+	own := &s.self.settings.lineage
 	if own.ID == "" {
 		return
 	}
-	for _, n := range c.runningNodes() {
-		if n != c.self && c.sharesLineage(n) && (!own.Has(n.id.Identifier) || !own.Has(c.cfg.Self)) {
-			*own = own.With(c.cfg.Self).With(n.id.Identifier)
+	for _, n := range s.core.runningNodes() {
+		if n != s.self && s.sharesLineage(n) && (!own.Has(n.id.Identifier) || !own.Has(s.cfg.Self)) {
+			*own = own.With(s.cfg.Self).With(n.id.Identifier)
 			own.IsStandalone = false
-			c.settings.needsSave = true
+			s.needsSave = true
 		}
 	}
 }

@@ -13,21 +13,21 @@ type LocalSecrecy struct{ WithholdsSecrets bool }
 func (LocalSecrecy) event() {}
 
 // unsharedKinds returns the kinds of settings on which the nodes need not agree.
-func (c *Core) unsharedKinds() []settings.Kind {
-	if c.cfg.WithholdsSecrets {
+func (s *settingsStore) unsharedKinds() []settings.Kind {
+	if s.cfg.WithholdsSecrets {
 		return []settings.Kind{settings.Secret}
 	}
 	return nil
 }
 
 // checkNewSecrets returns an error if the cluster cannot take one of the secrets among the records.
-func (c *Core) checkNewSecrets(records []settings.Record) error {
+func (s *settingsStore) checkNewSecrets(records []settings.Record) error {
 	for _, r := range matching(records, settings.Record.HasSecret) {
-		if c.cfg.WithholdsSecrets {
+		if s.cfg.WithholdsSecrets {
 			return fault(Failed, "the cluster takes no secrets, because any host could read them from its nodes: "+
 				"set the same cluster_secret on all nodes, or give them certificates for TLS")
 		}
-		if err := c.settings.current.CheckSecretFits(r); err != nil {
+		if err := s.current.CheckSecretFits(r); err != nil {
 			return fault(Failed, "%s", err)
 		}
 	}

@@ -57,13 +57,6 @@ func (c *Core) requestStartMissing(id uint64, r StartMissing, by caller.Caller) 
 	c.missingRequests = append(c.missingRequests, request)
 }
 
-func (c *Core) nodeByNick(nick string) *node {
-	if i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.id.Nick == nick }); i >= 0 {
-		return c.nodes[i]
-	}
-	return nil
-}
-
 // scope is a set of processes. A key without a process name stands for its whole group.
 type scope map[process.Namespec]bool
 

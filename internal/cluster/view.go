@@ -139,7 +139,7 @@ func (c *Core) View() *View {
 		Starts:       c.starter.size(),
 		Stops:        c.stopper.size(),
 		Facts:        c.facts,
-		Programs:     c.programViews(),
+		Programs:     c.replicas.programViews(),
 		Settings:     c.settings.current,
 		rollingOut:   c.rollingOut,
 	}
@@ -150,7 +150,7 @@ func (c *Core) View() *View {
 		v.Instances[i] = n.view
 	}
 	v.Self = c.self.view
-	v.RefusesSettings = c.refusesSettings()
+	v.RefusesSettings = c.settings.refusesSettings()
 	for i, app := range c.apps {
 		if app.view == nil {
 			app.view = c.buildApplicationView(app)

@@ -82,7 +82,7 @@ func TestPlantedInReplicas(t *testing.T) {
 		{
 			Fault:   "a drain moves all replicas at once",
 			File:    "internal/cluster/replica_schedule.go",
-			Fix:     "case c.progressOf(l, r) == ReplicaChanging:",
+			Fix:     "case s.progressOf(l, r) == ReplicaChanging:",
 			Without: "case false:",
 			Test:    "TestSimulationReplicas", Violation: "down at a time",
 		},
@@ -103,8 +103,8 @@ func TestPlantedInReplicas(t *testing.T) {
 		{
 			Fault:   "a change of replicas is acknowledged before it is stored",
 			File:    "internal/cluster/replica_requests.go",
-			Fix:     "c.nodesWithout(r.records)",
-			Without: "c.nodesWithout(nil)",
+			Fix:     "s.settings.nodesWithout(r.records)",
+			Without: "s.settings.nodesWithout(nil)",
 			Test:    "TestSimulationReplicas", Violation: "does not have on disk",
 		},
 		{
@@ -117,14 +117,14 @@ func TestPlantedInReplicas(t *testing.T) {
 		{
 			Fault:   "the settings of replicas are ordered by the wall clock alone",
 			File:    "internal/cluster/settings.go",
-			Fix:     "max(c.settings.current.Clock()+1, ",
+			Fix:     "max(s.current.Clock()+1, ",
 			Without: "max(0, ",
 			Test:    "TestSimulationReplicas", Violation: "is lost|starts the stopped",
 		},
 		{
 			Fault:   "a node brings foreign settings of replicas into the cluster",
 			File:    "internal/cluster/settings_lineage.go",
-			Fix:     "c.settings.current = settings.Set{}",
+			Fix:     "s.current = settings.Set{}",
 			Without: "",
 			Test:    "TestSimulationReplicas", Violation: "is lost|starts the stopped",
 		},

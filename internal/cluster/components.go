@@ -1,0 +1,73 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// The Core delegates replicas to a replicaScheduler, and their settings to a settingsStore. Apart from the
+// configuration and the nodeTable, these components see the Core only through the interfaces in this file.
+
+// currentStep provides the time of the running Step, and collects its effects.
+type currentStep interface {
+	currentTime() time.Time
+	emit(e Effect)
+	log(level Level, format string, args ...any)
+	share(d Delta)
+}
+
+// schedulerCore is the part of the Core that the replicaScheduler uses.
+type schedulerCore interface {
+	currentStep
+	applications() []*application
+	handleLocalProcess(info ProcessInfo)
+	removeProcess(n *node, ns process.Namespec)
+	replicaPartOf(request Request) (ControlReplicas, bool)
+	reportedInfo(n *node, ns process.Namespec) *ProcessInfo
+	requestWithReplicas(r Request, part ControlReplicas, by caller.Caller) (*replicaRequest, error)
+	resolve(names []string) []*node
+	runningFilter(n *node) string
+	sendOrder(to *node, o Order)
+}
+
+// settingsCore is the part of the Core that the settingsStore uses.
+type settingsCore interface {
+	currentStep
+	lastSequence() uint64
+	runningNodes() []*node
+	touchNode(n *node)
+	wallNow() float64
+}
+
+// settingsSubscriber is the part of the replicaScheduler that the settingsStore uses.
+type settingsSubscriber interface {
+	// touchAll and touchApplications mark programs for review, because their settings have changed.
+	touchAll()
+	touchApplications(names []string)
+	hasPrograms() bool
+	offersPrograms() bool
+	hasSeenMaster() bool
+}
+
+// initComponents creates the empty components of a new Core. They point to the Core, so it must not be copied.
+func (c *Core) initComponents() {
+	c.nodeTable = nodeTable{byID: map[string]*node{}}
+	c.settings = settingsStore{nodeTable: &c.nodeTable, cfg: &c.cfg, core: c, replicas: &c.replicas}
+	c.replicas = replicaScheduler{
+		nodeTable: &c.nodeTable,
+		cfg:       &c.cfg,
+		core:      c,
+		settings:  &c.settings,
+		unstarted: map[*node]int{},
+		arriving:  map[process.Namespec]ReplicaHistory{},
+	}
+}
+
+func (c *Core) currentTime() time.Time { return c.now }
+
+// lastSequence returns the sequence number of the last Share effect.
+func (c *Core) lastSequence() uint64 { return c.seq }
+
+func (c *Core) applications() []*application { return c.apps }
