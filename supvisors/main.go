@@ -1,5 +1,5 @@
 package main
 
-import "github.com/supvisors/supvisors/internal/app"
+import "github.com/supvisors/supvisors/internal/entrypoint"
 
-func main() { app.Main() }
+func main() { entrypoint.Main() }

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/app"
 	"github.com/supvisors/supvisors/internal/daemon"
+	"github.com/supvisors/supvisors/internal/entrypoint"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/fakeprog"
@@ -21,13 +21,13 @@ func TestMain(m *testing.M) {
 	fakeprog.Dispatch(map[string]fakeprog.Role{"refused": execOnOldKernel})
 	switch {
 	case len(os.Args) > 1 && os.Args[1] == fence.WatchdogCommand: // The watchdog gets none of the daemon's variables.
-		app.Main()
+		entrypoint.Main()
 	case daemontest.IsDaemon():
 		go dumpGoroutinesOnSignal()
 		if os.Getenv(withTrial) != "" && os.Args[1] != "check" {
 			os.Exit(daemon.Main(os.Args, os.Stdout, os.Stderr, openPartsWithTrial))
 		}
-		app.Main()
+		entrypoint.Main()
 	}
 	os.Exit(m.Run())
 }

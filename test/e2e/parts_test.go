@@ -16,9 +16,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/supvisors/supvisors/internal/app"
 	"github.com/supvisors/supvisors/internal/daemon"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/entrypoint"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state"
@@ -100,7 +100,7 @@ func (i *trialInserter) SetComponents(c daemon.Components) {
 
 // openPartsWithTrial is a daemon.Wiring that opens a trial part before the real parts.
 func openPartsWithTrial(env *base.Env, hooks *base.Hooks, opener daemon.Opener) error {
-	return app.OpenParts(env, hooks, &trialInserter{Opener: opener, trial: &trial{env: env, hooks: hooks}})
+	return entrypoint.OpenParts(env, hooks, &trialInserter{Opener: opener, trial: &trial{env: env, hooks: hooks}})
 }
 
 // TestPart: one line in the list of parts brings a route, a variable, a check of health, a metric, a file of the state, a goroutine, and what an upgrade
@@ -160,7 +160,7 @@ func TestPartsThatFail(t *testing.T) {
 	for at, isLast := 0, false; !isLast; at++ {
 		start := func(env *base.Env, hooks *base.Hooks, opener daemon.Opener) error {
 			inserter := &trialInserter{Opener: opener, trial: &trial{fail: true}, position: at}
-			if err := app.OpenParts(env, hooks, inserter); err != nil {
+			if err := entrypoint.OpenParts(env, hooks, inserter); err != nil {
 				return err
 			}
 			isLast = true

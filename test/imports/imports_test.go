@@ -60,8 +60,8 @@ var imports = []subsystem{
 	{"internal/cli", daemonLayers("internal/parts")},
 	{"internal/ctl", []string{"internal/archive", "internal/config", "internal/history/auditchain", "internal/process", "internal/runstream", "rpc"}},
 	{"supervisorctl", []string{"internal/ctl"}},
-	{"internal/app", daemonLayers("internal/app")},
-	{"supvisors", []string{"internal/app"}},
+	{"internal/entrypoint", daemonLayers("internal/entrypoint")},
+	{"supvisors", []string{"internal/entrypoint"}},
 	{"examples", []string{"rpc"}},
 }
 
@@ -80,7 +80,7 @@ func daemonLayers(above string) []string {
 		"rpc", "rules", "rest", "internal/legacy", "internal/heartbeat", "internal/process", "internal/listener",
 		"internal/config", "internal/cluster", "internal/auth", "internal/supervisor", "internal/node",
 		"internal/state", "internal/history", "internal/discovery", "internal/api", "internal/daemon",
-		"internal/runstream", "internal/archive", "internal/parts", "internal/cli", "internal/app",
+		"internal/runstream", "internal/archive", "internal/parts", "internal/cli", "internal/entrypoint",
 	}
 	return all[:slices.Index(all, above)]
 }

@@ -1,4 +1,4 @@
-package app
+package entrypoint
 
 import (
 	rpcapi "github.com/supvisors/supvisors/internal/api"
