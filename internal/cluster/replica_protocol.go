@@ -53,6 +53,11 @@ type ReplicaPlan struct {
 	EnforcesLimit bool `json:"enforces_limit,omitempty"`
 	// IsCommitted is true once no rollback can follow. A scale is then accepted, and applies when the plan ends.
 	IsCommitted bool `json:"committed,omitempty"`
+	// Parallel is the value of --parallel. The roll-out may make that many replicas unavailable at once, even if the
+	// program's budget is smaller.
+	Parallel int `json:"parallel,omitempty"`
+	// IsForced is true if the roll-out ignores the budget of unavailable replicas.
+	IsForced bool `json:"forced,omitempty"`
 }
 
 // ReplicaReport is what a node publishes about its replicated programs and its settings. In a Report it is complete,

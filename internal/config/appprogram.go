@@ -169,7 +169,7 @@ func (l *loader) resolveInApp(path string) string {
 // replicas, because those restart no process.
 func (s *section) hashSection() string {
 	source := s.saveReplicaSource(nil)
-	for _, key := range []string{replicasKey, "max_per_node", ini.NodesKey} {
+	for _, key := range []string{replicasKey, "max_per_node", "max_unavailable", ini.NodesKey} {
 		delete(source.Options, key)
 	}
 	if s.scope.Shell && source.Options[shellKey] == "" {

@@ -112,7 +112,7 @@ func compareSections(admin, proposed *section) (problems []Problem) {
 		c := optionChange{admin: admin, proposed: proposed, old: admin.text(key), new: proposed.text(key)}
 		o := optionsOf(proposed.name)[key]
 		switch {
-		case isOtherUser && key != replicasKey && key != "max_per_node":
+		case isOtherUser && key != replicasKey && key != "max_per_node" && key != "max_unavailable":
 			if c.old != c.new {
 				problems = append(problems, proposed.refuse(key, "only an admin may change a program of another user"))
 			}

@@ -34,6 +34,9 @@ func (p *programSpec) replicaOptions() []option {
 		newOption("max_per_node", "1", "the maximum number of replicas on one node",
 			&o.MaxPerNode,
 			parseMaxPerNode).defaultingTo("no limit").open(),
+		newOption("max_unavailable", "2",
+			"how many replicas deploys, restarts, drains and rebalances together may take out of service at once",
+			&o.MaxUnavailable, parseMaxUnavailable).defaultingTo("a tenth of the replicas, at least 1").open(),
 		newOption("exclusive", "false",
 			"let a replica run only while its node holds a lease from the majority, so that it never runs twice",
 			&o.IsExclusive, ini.Bool).open(),
@@ -100,6 +103,15 @@ func parseMaxPerNode(text string) (int, error) {
 	if err != nil || n < 1 {
 		return 0, fmt.Errorf("%s is not a limit: use a whole number of 1 or more, or remove the option for no limit",
 			ini.Repr(text))
+	}
+	return n, nil
+}
+
+func parseMaxUnavailable(text string) (int, error) {
+	n, err := ini.Int(text)
+	if err != nil || n < 1 {
+		return 0, fmt.Errorf("%s is not a number of replicas: use a whole number of 1 or more, "+
+			"or remove the option for a tenth of the replicas", ini.Repr(text))
 	}
 	return n, nil
 }
@@ -214,6 +226,9 @@ func (s section) readReplicaOptions(p *programSpec) {
 	if o.IsOnAllNodes || o.IsJob {
 		o.MaxPerNode = 0
 	}
+	if o.IsJob {
+		o.MaxUnavailable = 0
+	}
 }
 
 // checkReplicaOptions rejects the options that contradict the replicas option. Each error names both places.
@@ -252,6 +267,7 @@ func (s *section) warnAboutIgnoredByReplicas(p *programSpec) {
 	o := p.replicas
 	warn("numprocs_start", p.numprocsStart != 0, "replicas are numbered from 0")
 	warn("max_per_node", o.IsOnAllNodes || o.IsJob, "a node never has more than one replica of this program")
+	warn("max_unavailable", o.IsJob, "a job does not serve between its runs")
 	warn("autostart", o.IsJob && p.Autostart, "a job with replicas runs only at its scheduled times")
 	warn("exclusive", o.IsJob && o.Count == 1 && !o.IsExclusive, "a job with replicas=1 is always exclusive")
 }
@@ -264,7 +280,7 @@ func (s section) checkWithoutReplicas() {
 		s.failAt(pos, replicasKey, "only a [program:x] can have replicas, and this section already runs on each "+
 			"node that has it: remove replicas, and use nodes and numprocs to choose where and how often it runs")
 	}
-	for _, key := range []string{"max_per_node", "exclusive", "port"} {
+	for _, key := range []string{"max_per_node", "max_unavailable", "exclusive", "port"} {
 		v, given := s.lookup(key)
 		if !given || key == "exclusive" && isFalse(v.Text) {
 			continue

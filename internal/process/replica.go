@@ -28,6 +28,8 @@ type ReplicaOptions struct {
 	IsOnAllNodes bool `json:"all,omitempty"`
 	// MaxPerNode limits the replicas on one node. Zero means no limit.
 	MaxPerNode int `json:"max_per_node,omitempty"`
+	// MaxUnavailable is the value of the max_unavailable option, or 0 if it is not set. See Budget.
+	MaxUnavailable int `json:"max_unavailable,omitempty"`
 	// IsExclusive is true for exclusive=true, and for a job with replicas=1.
 	IsExclusive bool `json:"exclusive,omitempty"`
 	// IsJob is true if the program has a schedule.
@@ -38,6 +40,15 @@ type ReplicaOptions struct {
 	Port int `json:"port,omitempty"`
 	// HasAutoPort is true for port=auto.
 	HasAutoPort bool `json:"auto_port,omitempty"`
+}
+
+// Budget returns how many replicas may be unavailable at once because of deploys, restarts and moves: max_unavailable,
+// or else a tenth of Count, and at least one. For replicas=all, the caller first sets Count to the number of nodes.
+func (o ReplicaOptions) Budget() int {
+	if o.MaxUnavailable > 0 {
+		return o.MaxUnavailable
+	}
+	return max(o.Count/10, 1)
 }
 
 // ReplicaName returns the process name of one replica of a program.

@@ -99,6 +99,9 @@ func formatReplicaOptions(o process.ReplicaOptions) string {
 	if o.MaxPerNode > 0 {
 		text += " max_per_node=" + strconv.Itoa(o.MaxPerNode)
 	}
+	if o.MaxUnavailable > 0 {
+		text += " max_unavailable=" + strconv.Itoa(o.MaxUnavailable)
+	}
 	if o.HasAutoPort {
 		text += " port=auto"
 	} else if o.Port > 0 {
