@@ -79,10 +79,7 @@ func AuthorizeHandler(sup *supervisor.Supervisor) http.Handler {
 
 // withAuthorization wraps the handler of a method so that the method's authorization policy is checked first.
 func (o *operations) withAuthorization(m rpc.Method) handlerFunc {
-	p, hasPolicy := policies[m.Name]
-	if !hasPolicy {
-		return m.Fn
-	}
+	p := policyOf(m.Name)
 	return func(ctx context.Context, args rpc.Args) (any, error) {
 		if err := o.authorizeCall(ctx, &m, p, args); err != nil {
 			return nil, err

@@ -67,7 +67,6 @@ func configMethods(e *edit.Editor) []rpc.Method {
 			Name:   "ops.config_check",
 			Doc:    "Validate a change to a program and return its plan, without writing anything. It needs edit_programs.",
 			Access: rpc.Admin,
-			Looks:  true,
 			Params: []rpc.Param{programParam, action, version, text},
 			Result: rpc.Result{
 				Kind: rpc.Struct,

@@ -37,8 +37,6 @@ type Release struct {
 	Nodes []string `xmlrpc:"nodes"`
 }
 
-const releasesMethod = "ops.releases"
-
 func releaseMethods(r Rollouts) []rpc.Method {
 	back := rpc.Param{
 		Name:    "back",
@@ -48,7 +46,7 @@ func releaseMethods(r Rollouts) []rpc.Method {
 	}
 	return []rpc.Method{
 		{
-			Name:   releasesMethod,
+			Name:   "ops.releases",
 			Doc:    "List the releases that the nodes store and use, and the results of their last roll-outs.",
 			Access: rpc.Read,
 			Params: optionsParam(rpc.Param{

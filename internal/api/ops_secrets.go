@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -190,16 +191,18 @@ func authorizeSecretsOf(ctx context.Context, sup *supervisor.Supervisor, app str
 
 // checkForwardable refuses to pass a secret on to another daemon, because that connection may be unencrypted.
 func checkForwardable(method string, args rpc.Args) error {
-	hasSecret := method == secretSetMethod
+	methods := []string{method}
 	if method == "system.multicall" {
-		hasSecret = slices.ContainsFunc(args.Array(0), func(entry any) bool {
+		for _, entry := range args.Array(0) {
 			call, _ := entry.(rpc.Map)
 			name, _ := call.Get("methodName")
-			return name == secretSetMethod
-		})
+			methods = append(methods, asText(name))
+		}
 	}
-	if hasSecret {
-		return rpc.NewFault(rpc.IncorrectParameters, secretSetMethod+" cannot be forwarded: call it directly on any node")
+	for _, name := range methods {
+		if ops.TraitsOf(name).CarriesSecret {
+			return rpc.NewFault(rpc.IncorrectParameters, name+" cannot be forwarded: call it directly on any node")
+		}
 	}
 	return nil
 }

@@ -12,11 +12,9 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-const servicesMethod = "ops.services"
-
 func (o *operations) servicesMethod() rpc.Method {
 	return rpc.Method{
-		Name:   servicesMethod,
+		Name:   "ops.services",
 		Doc:    "List the endpoints of services in the whole cluster.",
 		Access: rpc.Read,
 		Params: optionsParam(rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of services; by default, all"},

@@ -91,7 +91,6 @@ func setMethods(r Rollouts) []rpc.Method {
 			Name:   "ops.plan_set",
 			Doc:    "Validate a configuration set on all nodes and return what it would change, without changing anything.",
 			Access: rpc.Admin,
-			Looks:  true,
 			Params: params,
 			Result: rpc.Result{
 				Kind: rpc.Struct,

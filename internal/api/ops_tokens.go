@@ -53,7 +53,6 @@ func (o *operations) tokenMethods() []rpc.Method {
 			Name:   "ops.token_list",
 			Doc:    "List the API tokens.",
 			Access: rpc.Admin,
-			Looks:  true,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "each token, by name", Type: []TokenInfo(nil)},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				all := []TokenInfo{}

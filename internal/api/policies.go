@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/rpc"
@@ -24,7 +25,7 @@ type policy struct {
 	coversGroup func(args rpc.Args, group string) bool
 }
 
-// policies maps method names to their additional authorization checks.
+// policies maps method names to the checks that depend on the arguments of a call.
 var policies = map[string]policy{
 	"supvisors.start_application":   {affects: nodesThatHaveProcesses},
 	"supvisors.restart_application": {affects: nodesThatHaveProcesses},
@@ -34,27 +35,12 @@ var policies = map[string]policy{
 	"supvisors.restart_process":     {affects: nodesThatHaveProcesses},
 	"supvisors.stop_process":        {affects: nodesThatRunProcesses},
 	"supvisors.start_args":          {affects: nodesThatShareArgs},
-	"supvisors.conciliate":          {affects: allNodes},
-	"supvisors.restart_sequence":    {affects: allNodes},
-	"supvisors.end_sync":            {affects: allNodes},
-	"supvisors.reread_rules":        {affects: allNodes},
-	"supvisors.forget_instance":     {affects: allNodes},
-	"supvisors.restart":             {affects: allNodes},
-	"supvisors.shutdown":            {affects: allNodes},
 	scaleMethod:                     {affects: nodesOfScale},
 	rebalanceMethod:                 {affects: nodesOfRebalance},
 	startReplicasMethod:             {affects: nodesOfReplicaControl},
 	stopReplicasMethod:              {affects: nodesOfReplicaControl},
 	restartReplicasMethod:           {affects: nodesOfReplicaControl},
 	"ops.resumeJob":                 {affects: nodesOfNamedProcess},
-	"ops.confirm_voters":            {affects: allNodes},
-	"ops.seize":                     {affects: allNodes},
-	"ops.remove_node":               {affects: allNodes},
-	"ops.revoke":                    {affects: allNodes},
-	"ops.rotate_secret":             {affects: allNodes},
-	"ops.join_token":                {affects: allNodes, needsVerifiedCaller: everyCall},
-	"ops.token_create":              {affects: allNodes, needsVerifiedCaller: everyCall},
-	"ops.login_create":              {affects: allNodes, needsVerifiedCaller: everyCall},
 	"ops.upgrade":                   {needsVerifiedCaller: func(a rpc.Args) bool { return a.String(0) != "" }},
 	"ops.plan": {needsVerifiedCaller: func(a rpc.Args) bool {
 		return optionValue[string](a, "file") != ""
@@ -66,6 +52,18 @@ var policies = map[string]policy{
 	"supervisor.stopProcessGroup":  {coversGroup: isNamedGroup},
 	"supervisor.startAllProcesses": {coversGroup: everyGroup},
 	"supervisor.stopAllProcesses":  {coversGroup: everyGroup},
+}
+
+// policyOf returns the checks of a method, including those that follow from its traits.
+func policyOf(method string) policy {
+	p, traits := policies[method], ops.TraitsOf(method)
+	if traits.AffectsAllNodes {
+		p.affects = allNodes
+	}
+	if traits.IssuesCredentials {
+		p.needsVerifiedCaller = everyCall
+	}
+	return p
 }
 
 func everyCall(rpc.Args) bool { return true }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node"
@@ -36,16 +37,10 @@ func (o *operations) replicaMethods() []rpc.Method {
 	}
 }
 
-// selfScopedMethods lists the methods for replicas. They apply the caller's limit to some programs themselves.
-var selfScopedMethods = []string{
-	appsMethod, scaleMethod, rebalanceMethod, replicasMethod, startReplicasMethod, stopReplicasMethod,
-	restartReplicasMethod,
-}
-
 // ReplicaTarget returns the name under which the history records a call about replicas: its only name, or "group:*"
 // for several names of one group. It returns "" for any other call. args may be invalid.
 func ReplicaTarget(m *rpc.Method, args rpc.Args) string {
-	if !slices.Contains(selfScopedMethods, m.Name) {
+	if ops.TraitsOf(m.Name).Scope != ops.ScopeHandler {
 		return ""
 	}
 	args, err := m.Bind(args...)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history"
@@ -17,18 +18,6 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-// unscopedMethods lists the methods that take no process name but that users restricted to some programs may
-// still call. These methods either reveal nothing about processes or filter their results themselves.
-var unscopedMethods = []string{
-	"supervisor.getAPIVersion", "supervisor.getVersion", "supervisor.getSupervisorVersion",
-	"supervisor.getIdentification", "supervisor.getState", "supervisor.getPID", "supervisor.startAllProcesses",
-	"supervisor.stopAllProcesses", "supervisor.signalAllProcesses", "supervisor.clearAllProcessLogs",
-	"supvisors.start_any_process", "supvisors.get_api_version", "supvisors.get_supvisors_state",
-	"supvisors.get_master_identifier", "supvisors.get_all_instances_info", "supvisors.get_instance_info",
-	"supvisors.get_strategies", "ops.info", "ops.on", "ops.services", "ops.releases", "ops.deploy", "ops.rollout",
-	"ops.rollout_output", "ops.rollback", "ops.voters", "ops.directory",
-}
 
 // processScoped is implemented by the result types that describe a single process or group.
 type processScoped interface{ namespec() process.Namespec }
@@ -81,10 +70,10 @@ func subjectName(item any) (name string, ok bool) {
 
 // withScope wraps the handler of a method for users who are restricted to some programs, so that they cannot
 // see or affect other processes. The wrapper denies by default: the call must name a process or group, the
-// method must return a list that can be filtered by process, or the method must be in unscopedMethods or
-// selfScopedMethods.
+// method must return a list that can be filtered by process, or its [ops.Scope] must allow the call.
 func (o *operations) withScope(m rpc.Method) handlerFunc {
-	if slices.Contains(selfScopedMethods, m.Name) {
+	scope := ops.TraitsOf(m.Name).Scope
+	if scope == ops.ScopeHandler {
 		return m.Fn
 	}
 	listed := false
@@ -97,7 +86,7 @@ func (o *operations) withScope(m rpc.Method) handlerFunc {
 		if err != nil {
 			return nil, err
 		}
-		if !named && !listed && !slices.Contains(unscopedMethods, m.Name) {
+		if !named && !listed && scope == ops.ScopeProcesses {
 			return nil, rpc.NewFault(rpc.Forbidden,
 				"this user has only some programs, and "+m.Name+" is about more than them")
 		}
@@ -112,12 +101,11 @@ func (o *operations) withScope(m rpc.Method) handlerFunc {
 // checkScope returns a FORBIDDEN fault if an argument names a process that the caller may not access. named
 // reports whether a parameter names a process, a program or an application.
 func (o *operations) checkScope(client caller.Caller, m *rpc.Method, a rpc.Args) (named bool, err error) {
+	if ops.TraitsOf(m.Name).Scope == ops.ScopeOtherNames {
+		return false, nil
+	}
 	for i := range m.Params {
 		p := &m.Params[i]
-		// The names that these two methods take are services and releases, not processes.
-		if m.Name == servicesMethod || m.Name == releasesMethod {
-			continue
-		}
 		if p.Members != nil {
 			names, _ := a.Struct(i).Get(namesMember.Name)
 			list, _ := names.([]any)

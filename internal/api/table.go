@@ -3,11 +3,11 @@ package api
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/edit"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -105,13 +105,45 @@ type Deps struct {
 	RulesProblems func() *[]rules.Problem
 }
 
+// methodSet is a list of methods that need the same dependencies.
+type methodSet struct {
+	isAvailable bool
+	methods     []rpc.Method
+}
+
+// methodSets returns all methods, and whether a daemon with these dependencies has them.
+func methodSets(deps Deps, p *programs, o *operations) []methodSet {
+	sets := []methodSet{
+		{isAvailable: true, methods: append(p.methods(), updateMethods(deps)...)},
+		{isAvailable: deps.Cluster != nil, methods: clusterMethods(deps)},
+		{isAvailable: deps.Upgrade != nil, methods: opsMethods(deps)},
+		{isAvailable: deps.History != nil, methods: append(o.methods(), ownerMethods(deps.Owners)...)},
+		{isAvailable: deps.Editor != nil, methods: configMethods(deps.Editor)},
+		{isAvailable: deps.Rollouts != nil, methods: rolloutMethods(deps.Rollouts)},
+		{isAvailable: deps.Receivers != nil, methods: notifyMethods(deps.Receivers)},
+		{isAvailable: deps.Membership != nil, methods: o.drainMethods()},
+		{isAvailable: deps.Scheduler != nil, methods: append(o.replicaMethods(), o.secretMethods()...)},
+	}
+	for _, set := range sets {
+		for i, m := range set.methods {
+			set.methods[i].Looks = m.Access != rpc.Read && ops.TraitsOf(m.Name).IsReadOnly
+		}
+	}
+	return sets
+}
+
+// allMethods returns the declarations of all methods. Their handlers must not be called.
+func allMethods() (methods []rpc.Method) {
+	for _, set := range methodSets(Deps{}, &programs{}, &operations{}) {
+		methods = append(methods, set.methods...)
+	}
+	return methods
+}
+
 // Remote returns a method table that acts as a proxy for another daemon. It forwards every call to the function
 // call.
 func Remote(call func(ctx context.Context, method string, args rpc.Args) (any, error)) (*rpc.Table, error) {
-	table, err := rpc.NewTable(slices.Concat((&programs{}).methods(), clusterMethods(Deps{}), opsMethods(Deps{}),
-		updateMethods(Deps{}), (&operations{}).methods(), (&operations{}).drainMethods(), configMethods(nil),
-		rolloutMethods(nil), ownerMethods(nil), notifyMethods(nil), (&operations{}).replicaMethods(),
-		(&operations{}).secretMethods())...)
+	table, err := rpc.NewTable(allMethods()...)
 	if err != nil {
 		return nil, err
 	}
@@ -130,44 +162,23 @@ func Table(deps Deps) (*rpc.Table, error) {
 	if deps.Level == nil {
 		deps.Level = &deps.Log.Level
 	}
-	p := newPrograms(deps)
-	methods := append(p.methods(), updateMethods(deps)...)
-	if deps.Cluster != nil {
-		methods = append(methods, clusterMethods(deps)...)
-	}
-	if deps.Upgrade != nil {
-		methods = append(methods, opsMethods(deps)...)
-	}
-	ops := newOperations(deps)
-	if deps.History != nil {
-		methods = slices.Concat(methods, ops.methods(), ownerMethods(deps.Owners))
-	}
-	if deps.Editor != nil {
-		methods = append(methods, configMethods(deps.Editor)...)
-	}
-	if deps.Rollouts != nil {
-		methods = append(methods, rolloutMethods(deps.Rollouts)...)
-	}
-	if deps.Receivers != nil {
-		methods = append(methods, notifyMethods(deps.Receivers)...)
-	}
-	if deps.Membership != nil {
-		methods = append(methods, ops.drainMethods()...)
-	}
-	if deps.Scheduler != nil {
-		methods = slices.Concat(methods, ops.replicaMethods(), ops.secretMethods())
+	o := newOperations(deps)
+	var methods []rpc.Method
+	for _, set := range methodSets(deps, newPrograms(deps), o) {
+		if set.isAvailable {
+			methods = append(methods, set.methods...)
+		}
 	}
 	for i := range methods {
-		methods[i].Fn = ops.wrapHandler(methods[i])
+		methods[i].Fn = o.wrapHandler(methods[i])
 	}
 	table, err := rpc.NewTable(methods...)
 	if err != nil {
 		return nil, err
 	}
-	ops.table, table.Log = table, deps.Log.Logger
+	o.table, table.Log = table, deps.Log.Logger
 	table.Guard = func(ctx context.Context, m *rpc.Method) error {
-		if (strings.HasPrefix(m.Name, "supervisor.") || m.Name == "ops.upgrade" || m.Name == "ops.updateGroup") &&
-			deps.Supervisor.State() < supervisor.Running {
+		if ops.TraitsOf(m.Name).NeedsRunningDaemon && deps.Supervisor.State() < supervisor.Running {
 			return asFault(supervisor.ErrShuttingDown)
 		}
 		return nil

@@ -7,10 +7,10 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
@@ -45,8 +45,7 @@ func (c *control) call(ctx context.Context, method string, out any, args ...any)
 		return c.callViaServer(ctx, method, out, args)
 	}
 	// An action on the server's own processes names that node, so that a failover cannot move it to another one.
-	isNodeAction := strings.HasPrefix(method, "supervisor.") && !client.IsReadMethod(method) || method == "ops.resumeJob"
-	if c.serverNode != "" && isNodeAction {
+	if c.serverNode != "" && ops.TraitsOf(method).ActsOnOwnNode {
 		return c.forNode(c.serverNode).callViaServer(ctx, method, out, args)
 	}
 	return c.callServer(ctx, method, out, args...)
@@ -55,7 +54,7 @@ func (c *control) call(ctx context.Context, method string, out any, args ...any)
 // callServer calls an RPC method on the server itself. It resumes a call that an upgrade of the daemon
 // interrupts.
 func (c *control) callServer(ctx context.Context, method string, out any, args ...any) error {
-	if !client.IsReadMethod(effectiveMethod(method, args)) {
+	if !ops.TraitsOf(effectiveMethod(method, args)).IsReadOnly {
 		c.announceTarget()
 	}
 	if c.client == nil && c.cluster() == nil {
@@ -81,17 +80,6 @@ func effectiveMethod(method string, args []any) string {
 	return method
 }
 
-// usesJSON reports whether a method is called with JSON instead of XML-RPC. This applies to most ops methods,
-// because their results may contain characters that XML cannot carry. All other calls use XML-RPC, even if they
-// are forwarded to another node, and the daemon's history records them as XML-RPC calls.
-func usesJSON(method string, args []any) bool {
-	method = effectiveMethod(method, args)
-	return strings.HasPrefix(method, "ops.") &&
-		!slices.Contains([]string{"ops.locate", "ops.getJobs", "ops.resumeJob", "ops.updateGroup", "ops.upgrade",
-			"ops.plan_set", "ops.apply", "ops.replicas", "ops.start_replicas", "ops.stop_replicas",
-			restartReplicasMethod, secretSetMethod}, method)
-}
-
 // isGarbled reports whether a text may have lost control characters, which XML cannot carry.
 func isGarbled(text string) bool { return strings.Contains(text, "\uFFFD") }
 
@@ -110,7 +98,7 @@ func (c *control) callOnce(ctx context.Context, method string, out any, args ...
 	if c.cluster() == nil {
 		callXML = c.client.Call
 	}
-	if !c.wantsJSON && !usesJSON(method, args) {
+	if !c.wantsJSON && ops.TraitsOf(effectiveMethod(method, args)).UsesXML {
 		return callXML(ctx, method, out, args...)
 	}
 	err := c.endpoint().CallJSON(ctx, method, out, args...)

@@ -12,8 +12,6 @@ import (
 )
 
 const (
-	// secretSetMethod is called with XML-RPC, whose base64 values can carry any bytes.
-	secretSetMethod = "ops.secret_set"
 	// maxSecretBytes is the daemon's limit for a value.
 	maxSecretBytes = 64 << 10
 	// maxTerminalLine is the length at which Linux silently cuts a line that is typed without a line editor.
@@ -90,7 +88,7 @@ func setSecret(ctx context.Context, c *control, in *invocation) error {
 	var change struct {
 		IsDeployed bool `xmlrpc:"deployed"`
 	}
-	if err := c.call(ctx, secretSetMethod, &change, app, name, value); err != nil {
+	if err := c.call(ctx, "ops.secret_set", &change, app, name, value); err != nil {
 		return c.reportPlainly(in, err)
 	}
 	outcome, effect := "set", "programs get it at their next start"

@@ -3,28 +3,9 @@ package client
 import (
 	"context"
 	"net/http"
-	"slices"
-	"strings"
-)
 
-// readPrefixes and readMethods name the RPC methods that change nothing. A method that is missing here is merely not
-// repeated after a failure.
-var (
-	readPrefixes = []string{
-		"supervisor.get", "supervisor.read", "supervisor.tail", "supvisors.get_", "supvisors.test_", "ops.get",
-	}
-	readMethods = []string{
-		"ops.apps", "ops.crash", "ops.crashes", "ops.doctor", "ops.fleet", "ops.history", "ops.info", "ops.locate",
-		"ops.logs", "ops.owners", "ops.plan", "ops.plan_set", "ops.releases", "ops.replicas", "ops.rollout",
-		"ops.rollout_output", "ops.secret_list", "ops.services", "ops.status", "ops.token_list", "ops.voters", "ops.why",
-	}
+	"github.com/supvisors/supvisors/internal/api/ops"
 )
-
-// IsReadMethod reports whether an RPC method changes nothing.
-func IsReadMethod(method string) bool {
-	return slices.Contains(readMethods, method) ||
-		slices.ContainsFunc(readPrefixes, func(prefix string) bool { return strings.HasPrefix(method, prefix) })
-}
 
 type methodKey struct{}
 
@@ -43,5 +24,5 @@ func isReadRequest(r *http.Request) bool {
 		// An upgrade starts a one-off command, and Supervisor's status page has links that act.
 		return r.Header.Get("Upgrade") == "" && !r.URL.Query().Has("action")
 	}
-	return IsReadMethod(calledMethod(r.Context()))
+	return ops.TraitsOf(calledMethod(r.Context())).IsReadOnly
 }

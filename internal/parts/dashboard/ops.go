@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -31,9 +31,6 @@ var opsQueries = map[string]func(url.Values) []any{
 func nameArgument(q url.Values) []any { return []any{q.Get("name")} }
 
 func noArguments(url.Values) []any { return nil }
-
-// opsCommands lists the modifying ops.* methods that pages may call. Their arguments arrive as a JSON list.
-var opsCommands = []string{"token_create", "token_revoke", "rollback", "scale", "restart_replicas"}
 
 // flags converts a URL query into the single options argument of an ops.* method.
 func flags(q url.Values) []any {
@@ -69,7 +66,7 @@ func (d *Dashboard) serveOpsQuery(w http.ResponseWriter, r *http.Request) {
 
 func (d *Dashboard) serveOpsCommand(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("deed")
-	if !slices.Contains(opsCommands, name) {
+	if !ops.TraitsOf(ops.Prefix + name).IsDashboardAction {
 		writeError(w, http.StatusNotFound, "there is no action "+name)
 		return
 	}
@@ -96,7 +93,7 @@ var statuses = map[int]int{
 // serveOpsMethod calls an ops.* method and responds with its result, as the REST API does. The method
 // authorizes the caller.
 func (d *Dashboard) serveOpsMethod(w http.ResponseWriter, r *http.Request, name string, arguments []any) {
-	value, err := d.cfg.Table.Call(r.Context(), "ops."+name, arguments)
+	value, err := d.cfg.Table.Call(r.Context(), ops.Prefix+name, arguments)
 	var data []byte
 	if err == nil {
 		data, err = rpc.AppendJSON(nil, value)

@@ -1,0 +1,137 @@
+package ops
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Prefix begins the name of every ops method.
+const Prefix = "ops."
+
+// Traits holds the facts about a method that code outside its handler needs.
+type Traits struct {
+	// IsReadOnly is true if the method changes nothing. The client may repeat such a call on another node, and the
+	// history does not record it.
+	IsReadOnly bool
+	// UsesXML makes the client call the method with XML-RPC, which the history records as the caller's API. Other
+	// methods are called with JSON, because their results may contain characters that XML cannot carry.
+	UsesXML bool
+	// ActsOnOwnNode is true if the method changes a process of the node that receives the call. The client then names
+	// that node, so that a failover cannot move the call to another one.
+	ActsOnOwnNode bool
+	// Scope says how the method treats users who are limited to some programs.
+	Scope Scope
+	// AffectsAllNodes is true if every node of the cluster must authorize the caller.
+	AffectsAllNodes bool
+	// IssuesCredentials is true if the result gives access, so that the caller's identity must be verified.
+	IssuesCredentials bool
+	// CarriesSecret is true if an argument is a secret. Such a call is never forwarded.
+	CarriesSecret bool
+	// NeedsRunningDaemon is true if a daemon that is shutting down refuses the call.
+	NeedsRunningDaemon bool
+	// IsDashboardAction is true if pages of the dashboard may call the method with arguments of their own.
+	IsDashboardAction bool
+}
+
+// Scope says how a method treats users who are limited to some programs.
+type Scope int
+
+const (
+	// ScopeProcesses admits such a user only if the call names a permitted process, or if the result is a list from
+	// which the other processes can be removed.
+	ScopeProcesses Scope = iota
+	// ScopeOpen also admits calls that name no process. The method reveals nothing about other processes.
+	ScopeOpen
+	// ScopeOtherNames is like ScopeOpen for a method whose arguments name something other than processes.
+	ScopeOtherNames
+	// ScopeHandler leaves all checks and filters to the handler of the method.
+	ScopeHandler
+)
+
+// traits has a row for each ops method.
+var traits = map[string]Traits{
+	// Processes.
+	"ops.status":    {IsReadOnly: true},
+	"ops.locate":    {IsReadOnly: true, UsesXML: true},
+	"ops.getJobs":   {IsReadOnly: true, UsesXML: true},
+	"ops.resumeJob": {UsesXML: true, ActsOnOwnNode: true},
+	"ops.services":  {IsReadOnly: true, Scope: ScopeOtherNames},
+
+	// Diagnosis.
+	"ops.crash":       {IsReadOnly: true},
+	"ops.crashes":     {IsReadOnly: true},
+	"ops.doctor":      {IsReadOnly: true},
+	"ops.history":     {IsReadOnly: true},
+	"ops.logs":        {IsReadOnly: true},
+	"ops.why":         {IsReadOnly: true},
+	"ops.notify_test": {},
+
+	// Replicas.
+	"ops.apps":             {IsReadOnly: true, Scope: ScopeHandler},
+	"ops.replicas":         {IsReadOnly: true, UsesXML: true, Scope: ScopeHandler},
+	"ops.start_replicas":   {UsesXML: true, Scope: ScopeHandler},
+	"ops.stop_replicas":    {UsesXML: true, Scope: ScopeHandler},
+	"ops.restart_replicas": {UsesXML: true, Scope: ScopeHandler, IsDashboardAction: true},
+	"ops.scale":            {Scope: ScopeHandler, IsDashboardAction: true},
+	"ops.rebalance":        {Scope: ScopeHandler},
+
+	// The configuration of one node.
+	"ops.plan":                  {IsReadOnly: true},
+	"ops.getBeginningProcesses": {IsReadOnly: true},
+	"ops.getStaleProcesses":     {IsReadOnly: true},
+	"ops.updateGroup":           {UsesXML: true, NeedsRunningDaemon: true},
+	"ops.config_files":          {IsReadOnly: true},
+	"ops.config_section":        {IsReadOnly: true},
+	"ops.config_check":          {IsReadOnly: true},
+	"ops.config_write":          {},
+	"ops.config_remove":         {},
+	"ops.config_undo":           {},
+
+	// Roll-outs and the secrets of apps.
+	"ops.fleet":          {IsReadOnly: true},
+	"ops.plan_set":       {IsReadOnly: true, UsesXML: true},
+	"ops.apply":          {UsesXML: true},
+	"ops.releases":       {IsReadOnly: true, Scope: ScopeOtherNames},
+	"ops.rollout":        {IsReadOnly: true, Scope: ScopeOpen},
+	"ops.rollout_output": {IsReadOnly: true, Scope: ScopeOpen},
+	"ops.deploy":         {Scope: ScopeOpen},
+	"ops.rollback":       {Scope: ScopeOpen, IsDashboardAction: true},
+	"ops.undeploy":       {},
+	"ops.secret_list":    {IsReadOnly: true},
+	"ops.secret_set":     {UsesXML: true, CarriesSecret: true}, // The base64 values of XML-RPC can carry any bytes.
+	"ops.secret_remove":  {},
+
+	// Nodes and leases.
+	"ops.on":             {Scope: ScopeOpen}, // The client applies the traits of the forwarded method.
+	"ops.info":           {IsReadOnly: true, Scope: ScopeOpen},
+	"ops.upgrade":        {UsesXML: true, NeedsRunningDaemon: true},
+	"ops.drain":          {},
+	"ops.undrain":        {},
+	"ops.remove_node":    {AffectsAllNodes: true},
+	"ops.owners":         {IsReadOnly: true},
+	"ops.voters":         {IsReadOnly: true, Scope: ScopeOpen},
+	"ops.confirm_voters": {AffectsAllNodes: true},
+	"ops.seize":          {AffectsAllNodes: true},
+
+	// Credentials.
+	"ops.directory":     {IsReadOnly: true, Scope: ScopeOpen},
+	"ops.join_token":    {AffectsAllNodes: true, IssuesCredentials: true},
+	"ops.login_create":  {AffectsAllNodes: true, IssuesCredentials: true},
+	"ops.token_create":  {AffectsAllNodes: true, IssuesCredentials: true, IsDashboardAction: true},
+	"ops.token_list":    {IsReadOnly: true},
+	"ops.token_revoke":  {IsDashboardAction: true},
+	"ops.revoke":        {AffectsAllNodes: true},
+	"ops.rotate_secret": {AffectsAllNodes: true},
+}
+
+// Methods returns the sorted names of the ops methods.
+func Methods() []string { return slices.Sorted(maps.Keys(traits)) }
+
+// TraitsOf returns the traits of a method, which may also be one of Supervisor or Supvisors.
+func TraitsOf(method string) Traits {
+	if strings.HasPrefix(method, Prefix) {
+		return traits[method]
+	}
+	return inheritedTraits(method)
+}

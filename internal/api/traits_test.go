@@ -1,0 +1,28 @@
+package api
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+func TestTraitsMatchTheTable(t *testing.T) {
+	var names []string
+	for _, m := range allMethods() {
+		if !strings.HasPrefix(m.Name, ops.Prefix) {
+			continue
+		}
+		names = append(names, m.Name)
+		// ops.on checks the role that the forwarded method needs.
+		if m.Access == rpc.Read && !ops.TraitsOf(m.Name).IsReadOnly && m.Name != "ops.on" {
+			t.Errorf("the role read may call %s, which is not declared as read-only", m.Name)
+		}
+	}
+	slices.Sort(names)
+	if declared := ops.Methods(); !slices.Equal(names, declared) {
+		t.Errorf("the table has the methods\n%v\nbut package ops declares\n%v", names, declared)
+	}
+}
