@@ -21,6 +21,8 @@ type ControlReplicas struct {
 	IsLocal bool
 	// Wait delays the reply until the replicas are RUNNING or have stopped.
 	Wait bool
+	// InTurn makes a restart go replica by replica, within the budget of each program.
+	InTurn bool
 }
 
 func (ControlReplicas) request() {}
