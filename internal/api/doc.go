@@ -13,6 +13,7 @@
 //   - ops*.go: the ops.* methods.
 //   - authorize.go and policies.go: authorization of calls that affect other nodes.
 //   - topology.go: the differences between a cluster and a standalone daemon.
+//   - names.go: the names of apps and replicated programs in place of process names.
 //   - scope.go: filtering for users who are restricted to some programs.
 //   - secrets.go: masking of secrets in responses to MCP clients.
 //   - faults.go and config_faults.go: conversion of errors to RPC faults.

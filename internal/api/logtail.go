@@ -43,6 +43,14 @@ func LogTail(deps Deps) http.Handler {
 			http.NotFound(w, r)
 			return
 		}
+		switch members := memberNames(replicaView(deps.Scheduler), caller.From(r.Context()), name); {
+		case len(members) > 1:
+			w.Header().Set(rpc.ReasonHeader, ambiguousNameFault(name, members).Text)
+			http.NotFound(w, r)
+			return
+		case len(members) == 1:
+			name = members[0]
+		}
 		ns := process.ParseNamespec(name)
 		if !caller.From(r.Context()).MayAccess(ns.String()) {
 			http.Error(w, rpc.AsFault(outOfScopeFault(name)).Text, http.StatusForbidden)

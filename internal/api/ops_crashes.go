@@ -10,6 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/pattern"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -72,12 +74,26 @@ func newestFirst(list []rpc.Map, _ rpc.Args) []rpc.Map {
 
 func isName(name string) func(string) bool { return func(other string) bool { return other == name } }
 
-func (o *operations) findCrashReport(ctx context.Context, name string, n int) (crash.Report, error) {
+// crashesOf returns this node's crash reports of a process, a replicated program or an app, newest first. For an
+// unknown name it returns an error, together with the reports of a former process of that name.
+func (o *operations) crashesOf(client caller.Caller, name string) ([]crash.Report, error) {
+	members := o.replicaPatterns(process.ParseNamespec(name))
+	if replicaView(o.scheduler).NamesApp(name) {
+		members = pattern.ExpandGroup(name + ":*")
+	}
+	if members != nil {
+		isWanted := func(name string) bool { return members.Has(name) && client.MayAccess(name) }
+		return o.crashes.SelectNewest(maxReports, isWanted), nil
+	}
 	p, err := o.findProcess(name)
 	if err == nil {
 		name = p.Info.Namespec().String()
 	}
-	found := o.crashes.Select(isName(name))
+	return o.crashes.Select(isName(name)), err
+}
+
+func (o *operations) findCrashReport(ctx context.Context, name string, n int) (crash.Report, error) {
+	found, err := o.crashesOf(caller.From(ctx), name)
 	switch {
 	case len(found) == 0 && err != nil:
 		return crash.Report{}, err

@@ -150,20 +150,21 @@ func (o *operations) inCluster(name string) bool {
 }
 
 // nameForPeers converts the name of a process that exists in the cluster to an equivalent pattern. A node that
-// lacks the process then returns no match instead of a BAD_NAME fault.
+// lacks the process then returns no match instead of a BAD_NAME fault. It also expands the name of an app, which
+// older nodes do not understand.
 func (o *operations) nameForPeers(name string) string {
 	if o.inCluster(name) {
 		return pattern.Exact(process.ParseNamespec(name).String())
 	}
-	return name
+	return expandAppName(o.view(), name)
 }
 
 // namesForPeers applies nameForPeers to a list of several names, because each node may have only some of the
-// processes. A single name is left unchanged.
+// processes. The name of a single process is left unchanged.
 func (o *operations) namesForPeers(names []any) []any {
 	names = slices.Clone(names)
 	for i, name := range names {
-		if text, ok := name.(string); ok && len(names) > 1 {
+		if text, ok := name.(string); ok && (len(names) > 1 || !o.inCluster(text)) {
 			names[i] = o.nameForPeers(text)
 		}
 	}

@@ -30,6 +30,8 @@ type ReplicatedProgram struct {
 	IsOnAllNodes bool   `xmlrpc:"all"`
 	// IsUneven is true if a rebalance would move a replica.
 	IsUneven bool `xmlrpc:"uneven"`
+	// HasBareName is true if the name of the group alone stands for all its processes, as that of an app does.
+	HasBareName bool `xmlrpc:"bare_name"`
 	// Server is the nick of the node that produced this result.
 	Server string `xmlrpc:"server"`
 	// Nodes lists the nicks of the nodes that have the program, and that the caller may use.
@@ -78,6 +80,7 @@ func listReplicatedPrograms(view *cluster.View, client caller.Caller, groups []s
 			IsJob:        p.Options.IsJob,
 			IsOnAllNodes: p.Options.IsOnAllNodes,
 			IsUneven:     p.IsUneven,
+			HasBareName:  view.NamesApp(p.Name.Group),
 			Server:       view.Self.Nick,
 		}
 		for _, offer := range p.Offers {

@@ -5,31 +5,11 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-// ProcessStatus describes one process in the result of ops.status. It extends ProcessInfo with resource usage
-// and health.
-type ProcessStatus struct {
-	ProcessInfo
-	Node string `xmlrpc:"node"`
-	// CPU is the usage in percent of one processor.
-	CPU float64 `xmlrpc:"cpu"`
-	// Memory is in bytes. It is a float because XML-RPC integers end at 2 GB.
-	Memory float64 `xmlrpc:"memory"`
-	// Restarts counts the automatic restarts since the last requested start.
-	Restarts int  `xmlrpc:"restarts"`
-	Flapping bool `xmlrpc:"flapping"`
-	// Problem describes the most serious problem of the process, or is "" if there is none.
-	Problem string `xmlrpc:"problem"`
-	// Protection lists the sandbox options that are in effect for the process.
-	Protection []string `xmlrpc:"protection"`
-	// Job is true if the process has a schedule.
-	Job bool `xmlrpc:"job"`
-}
 
 func (o *operations) statusMethod() rpc.Method {
 	return o.withNodesOption(rpc.Method{
@@ -37,24 +17,24 @@ func (o *operations) statusMethod() rpc.Method {
 		Doc:    "Return the state and resource usage of processes.",
 		Access: rpc.Read,
 		Params: optionsParam(namesMember),
-		Result: rpc.Result{Kind: rpc.Array, Doc: "each process, by group and name", Type: []ProcessStatus(nil)},
+		Result: rpc.Result{Kind: rpc.Array, Doc: "each process, by group and name", Type: []ops.ProcessStatus(nil)},
 		Fn:     func(_ context.Context, a rpc.Args) (any, error) { return o.status(a) },
 	},
 		func(list []rpc.Map, _ rpc.Args) []rpc.Map { return list })
 }
 
-func (o *operations) status(a rpc.Args) ([]ProcessStatus, error) {
+func (o *operations) status(a rpc.Args) ([]ops.ProcessStatus, error) {
 	names, err := o.selectNames(a, func(string) bool { return false })
 	if err != nil {
 		return nil, err
 	}
-	now, all := time.Now(), []ProcessStatus{}
+	now, all := time.Now(), []ops.ProcessStatus{}
 	var targets []stats.Target
 	for _, p := range o.sup.Processes() {
 		i := &p.Info
 		if name := i.Namespec().String(); names.Has(name) {
-			s := ProcessStatus{
-				ProcessInfo: newProcessInfo(i, now).withCatchUp(o.catchUp),
+			s := ops.ProcessStatus{
+				ProcessInfo: withCatchUp(newProcessInfo(i, now), o.catchUp),
 				Node:        o.history.Node(),
 				Restarts:    i.Restarts,
 				Flapping:    i.Flapping(now),
@@ -79,7 +59,7 @@ func (o *operations) status(a rpc.Args) ([]ProcessStatus, error) {
 		return all, nil
 	}
 	for i := range all {
-		use := uses[process.Namespec{Group: all[i].Group, Process: all[i].Name}.String()]
+		use := uses[all[i].Namespec().String()]
 		all[i].CPU = use.CPU
 		all[i].Memory = use.Memory
 	}

@@ -39,6 +39,9 @@ const (
 // not query other nodes.
 func (o *operations) explain(ctx context.Context, name string, localOnly bool) (Why, error) {
 	if !localOnly {
+		if view := replicaView(o.scheduler); view.NamesApp(name) {
+			return o.explainApp(ctx, name, view.ProgramsOf(name)), nil
+		}
 		ns := process.ParseNamespec(name)
 		if p, _ := o.findReplicas(ns); p != nil {
 			return o.explainReplicas(ctx, ns, p)

@@ -1,12 +1,15 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -35,6 +38,31 @@ func (o *operations) explainReplicas(ctx context.Context, name process.Namespec,
 	summary := cutSummary(w.Text)
 	w.Text = summary + "\n" + strings.Join(lines, "\n") + w.Text[len(summary):]
 	return w, err
+}
+
+// explainApp implements ops.why for the name of an app. Its state is that of the first replica that is not RUNNING, if
+// any. Jobs and programs without replicas do not count for the state.
+func (o *operations) explainApp(ctx context.Context, name string, programs []*cluster.ProgramView) Why {
+	client := caller.From(ctx)
+	w := Why{Name: name, Causes: []history.Record{}}
+	var lines []string
+	for _, p := range programs {
+		replicas, isVisible := visibleReplicas(client, p)
+		if !isVisible {
+			continue
+		}
+		state, summary := summarizeReplicas(p, replicas)
+		lines = append(lines, summary...)
+		if !p.Options.IsJob && len(replicas) > 0 && (w.State == "" || w.State == process.Running.String()) {
+			w.State = state
+		}
+	}
+	if client.MayAccessAll(name) {
+		w.Causes = o.findCauses(ctx, name)
+	}
+	w.State = cmp.Or(w.State, process.Stopped.String())
+	w.Text = strings.Join(append(lines, formatCauses(w.Causes, time.Now(), false)...), "\n")
+	return w
 }
 
 // summarizeReplicas returns a line for each replica, and the state of the first one that is not RUNNING, if any.

@@ -8,6 +8,7 @@ import (
 	"time"
 	"weak"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
@@ -15,24 +16,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// ProcessInfo is the result of supervisor.getProcessInfo. Times are in Unix seconds, and 0 means never.
-type ProcessInfo struct {
-	Name       string `xmlrpc:"name"`
-	Group      string `xmlrpc:"group"`
-	Start      int    `xmlrpc:"start"`
-	Stop       int    `xmlrpc:"stop"`
-	Now        int    `xmlrpc:"now"`
-	State      int    `xmlrpc:"state"`
-	StateName  string `xmlrpc:"statename"`
-	SpawnErr   string `xmlrpc:"spawnerr"`
-	ExitStatus int    `xmlrpc:"exitstatus"`
-	// LogFile repeats StdoutLogFile for old clients.
-	LogFile       string `xmlrpc:"logfile"`
-	StdoutLogFile string `xmlrpc:"stdout_logfile"`
-	StderrLogFile string `xmlrpc:"stderr_logfile"`
-	PID           int    `xmlrpc:"pid"`
-	Description   string `xmlrpc:"description"`
-}
+// ProcessInfo is the result of supervisor.getProcessInfo.
+type ProcessInfo = ops.ProcessInfo
 
 func newProcessInfo(i *process.Info, now time.Time) ProcessInfo {
 	stdout := secret.RedactIndented(i.StdoutLog)
@@ -47,7 +32,7 @@ func newProcessInfo(i *process.Info, now time.Time) ProcessInfo {
 
 // withCatchUp appends to the description of a never-started process that the node is still catching up with a
 // missed roll-out, if that is the case.
-func (i ProcessInfo) withCatchUp(catchUp func() string) ProcessInfo {
+func withCatchUp(i ProcessInfo, catchUp func() string) ProcessInfo {
 	if catchUp == nil || i.Start != 0 || i.State != int(process.Stopped) {
 		return i
 	}
@@ -205,7 +190,7 @@ func (p *programs) getProcessInfo(_ context.Context, a rpc.Args) (any, error) {
 	if err != nil {
 		return nil, withSubject(a.String(0), err)
 	}
-	return newProcessInfo(&proc.Info, time.Now()).withCatchUp(p.deps.CatchUp), nil
+	return withCatchUp(newProcessInfo(&proc.Info, time.Now()), p.deps.CatchUp), nil
 }
 
 // cachedInfos is a cached result of getAllProcessInfo. The result's times are whole seconds, so it stays valid
@@ -226,7 +211,7 @@ func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 		return last.list, nil
 	}
 	all.list = supervisor.Infos(p.sup, func(i *process.Info) ProcessInfo {
-		return newProcessInfo(i, now).withCatchUp(p.deps.CatchUp)
+		return withCatchUp(newProcessInfo(i, now), p.deps.CatchUp)
 	})
 	p.mu.Lock()
 	defer p.mu.Unlock()

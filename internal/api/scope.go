@@ -22,9 +22,6 @@ import (
 // processScoped is implemented by the result types that describe a single process or group.
 type processScoped interface{ namespec() process.Namespec }
 
-func (i ProcessInfo) namespec() process.Namespec {
-	return process.Namespec{Group: i.Group, Process: i.Name}
-}
 func (i ConfigInfo) namespec() process.Namespec {
 	return process.Namespec{Group: i.Group, Process: i.Name}
 }
@@ -54,6 +51,10 @@ func subjectName(item any) (name string, ok bool) {
 	switch item := item.(type) {
 	case processScoped:
 		return item.namespec().String(), true
+	case ops.ProcessInfo:
+		return item.Namespec().String(), true
+	case ops.ProcessStatus:
+		return item.Namespec().String(), true
 	case history.Record:
 		return item.Name, true
 	case output.Line:
@@ -144,7 +145,7 @@ func (o *operations) checkScope(client caller.Caller, m *rpc.Method, a rpc.Args)
 }
 
 // mayAccess reports whether the caller may access the named process, or at least one process of the named
-// group. A permitted name is accepted even if no such process exists. The name of a replicated program requires
+// group or app. A permitted name is accepted even if no such process exists. The name of a replicated program requires
 // access to all of its replicas.
 func (o *operations) mayAccess(client caller.Caller, name string) bool {
 	ns := process.ParseNamespec(name)
@@ -153,6 +154,9 @@ func (o *operations) mayAccess(client caller.Caller, name string) bool {
 	}
 	if client.MayAccess(ns.String()) {
 		return true
+	}
+	if view := replicaView(o.scheduler); view.NamesApp(name) {
+		return len(memberNames(view, client, name)) > 0
 	}
 	g, err := o.sup.Group(ns.Group)
 	if err != nil || !ns.WholeGroup() && ns.Group != ns.Process {

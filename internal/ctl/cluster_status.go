@@ -240,7 +240,12 @@ func localStatus(ctx context.Context, c *control, in *invocation) error {
 	if !wantsAll(in.names) {
 		all := infos
 		infos = nil
-		for _, name := range in.names {
+		names := in.names
+		if slices.ContainsFunc(names, func(name string) bool { return matchProcesses(all, name) == nil }) {
+			programs, _ := c.fetchReplicas(ctx, nil) // After an error, such a name selects nothing.
+			names = slices.Compact(programs.expand(programs.expandApps(names)))
+		}
+		for _, name := range names {
 			infos = append(infos, matchProcesses(all, name)...)
 		}
 	}

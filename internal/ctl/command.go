@@ -85,6 +85,8 @@ type command struct {
 	needsLocations bool
 	// findsReplicas is set if the names in the arguments also select replicas on other nodes.
 	findsReplicas bool
+	// expandsApps is set if the bare name of an app means the same as "name:*". It requires findsReplicas.
+	expandsApps bool
 	// readsNodes is set if the run function handles --nodes itself. Other commands of Supervisor and Supvisors
 	// are run once on each selected node.
 	readsNodes bool

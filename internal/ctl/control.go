@@ -232,10 +232,9 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 func (c *control) dispatchToNodes(ctx context.Context, in *invocation) error {
 	switch cmd := in.command; {
 	case cmd.name == "status" && in.text("output") != "":
-		// With -o, a single ops.status call covers all nodes, and showStatus matches the patterns itself.
+		// With -o, a single ops.status call covers all nodes, and status matches the patterns itself.
 		other := *cmd
 		other.firstPatternArg = 0
-		other.run = showStatus
 		in.command = &other
 		return c.execute(ctx, *in)
 	case in.text("nodes") == "", cmd.family == familyNative, cmd.readsNodes:

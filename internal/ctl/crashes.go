@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
@@ -42,6 +43,14 @@ func showCrash(ctx context.Context, c *control, in *invocation) error {
 			return nil
 		}
 	}
+	if name := in.names[0]; c.node == "" && !isSelection(name) {
+		found, _ := c.replicas.find(c.replicas.expandApps(in.names)[0])
+		isOwnProcess := func(r replica) bool { return r.isLocal() && selects(name, r.namespec()) }
+		if nodes := replicaLogNodes(found, true); len(nodes) > 0 && !slices.ContainsFunc(found, isOwnProcess) {
+			return c.showReplicaCrash(ctx, in, nodes, number)
+		}
+	}
+	c.replicas = nil // A pattern selects only processes of the addressed node, which has their reports.
 	names, err := c.expandPatterns(ctx, familyNative, in.names[:1])
 	for _, name := range names {
 		if err := c.fetchAndPrintCrash(ctx, name, number, in.isSet("utc")); err != nil {
@@ -49,6 +58,22 @@ func showCrash(ctx context.Context, c *control, in *invocation) error {
 		}
 	}
 	return err
+}
+
+// showReplicaCrash prints one crash of a replica, a program or an app. It counts the crashes on all the given nodes.
+func (c *control) showReplicaCrash(ctx context.Context, in *invocation, nodes []string, number int) error {
+	options := append(listOption("names", in.names[:1]), listOption("nodes", nodes)...)
+	switch reports, err := c.callRecords(ctx, "ops.crashes", options); {
+	case err != nil:
+		return c.reportBadArgument(err)
+	case number > len(reports):
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such crash report)", in.names[0])
+	case c.printsJSON:
+		return c.printJSON(reports[number-1])
+	default:
+		c.printCrash(reports[number-1], in.isSet("utc"))
+	}
+	return nil
 }
 
 func (c *control) fetchAndPrintCrash(ctx context.Context, name string, number int, utc bool) error {

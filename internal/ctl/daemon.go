@@ -3,8 +3,11 @@ package ctl
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"syscall"
 
+	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -46,4 +49,39 @@ func reload(ctx context.Context, c *control, _ *invocation) error {
 		c.printf("Restarted supervisord")
 	}
 	return nil
+}
+
+func version(ctx context.Context, c *control, in *invocation) error {
+	if in.isSet("client") { // --client works without a server.
+		return c.printText("supervisorctl " + build.String())
+	}
+	if ok, err := checkSupervisor(ctx, c); err != nil || !ok {
+		return err
+	}
+	var text string
+	if err := c.call(ctx, "supervisor.getSupervisorVersion", &text); err != nil {
+		return err
+	}
+	return c.printText(text)
+}
+
+// validateOpen checks the argument of open, with the same message as Supervisor.
+func validateOpen(in *invocation) *usageError {
+	scheme, _, _ := strings.Cut(strings.Join(in.names, " "), ":")
+	if !slices.Contains([]string{"unix", "http", "https"}, strings.ToLower(scheme)) {
+		return originalError(exitGeneric, "ERROR: url must be http:// or unix://")
+	}
+	return nil
+}
+
+// openServer implements the command open. It switches to another server and prints its status, without changing
+// the exit status.
+func openServer(ctx context.Context, c *control, in *invocation) error {
+	c.switchServer(in.names[0])
+	exit := c.exitStatus
+	err := c.runCommand(ctx, c.commands.find("status"), nil)
+	if !errors.Is(err, context.Canceled) {
+		c.exitStatus = exit
+	}
+	return err
 }

@@ -30,9 +30,9 @@ type toolSpec struct {
 func describeArgument(name string) string {
 	switch name {
 	case "name":
-		return "a process, as status shows it"
+		return "a process as status shows it, or an app"
 	case "names":
-		return "processes as status shows them, group:*, or patterns such as web*"
+		return "processes as status shows them, apps, group:*, or patterns such as web*"
 	case "applications":
 		return "names of applications; the default is all that have replicas"
 	case "signal":

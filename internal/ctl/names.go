@@ -100,3 +100,19 @@ func selectNames(names, words []string) []string {
 	}
 	return append(chosen, unknown...)
 }
+
+func (c *control) allProcesses(ctx context.Context) ([]record, error) {
+	return c.callRecords(ctx, "supervisor.getAllProcessInfo")
+}
+
+// matchProcesses returns the records from Supervisor's API that match a process name or "group:*".
+func matchProcesses(all []record, name string) []record {
+	spec := process.ParseNamespec(name)
+	var matching []record
+	for _, info := range all {
+		if info.text("group") == spec.Group && (spec.WholeGroup() || info.text("name") == spec.Process) {
+			matching = append(matching, info)
+		}
+	}
+	return matching
+}

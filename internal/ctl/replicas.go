@@ -15,6 +15,8 @@ type replicatedProgram struct {
 	IsJob        bool   `xmlrpc:"job"`
 	IsOnAllNodes bool   `xmlrpc:"all"`
 	IsUneven     bool   `xmlrpc:"uneven"`
+	// HasBareName is true if the name of the group alone stands for all its processes, as that of an app does.
+	HasBareName bool `xmlrpc:"bare_name"`
 	// Server is the nick of the node that responded, and Nodes has the nicks of the eligible nodes.
 	Server   string    `xmlrpc:"server"`
 	Nodes    []string  `xmlrpc:"nodes"`
@@ -107,6 +109,19 @@ func (all replicatedPrograms) expand(words []string) (expanded []string) {
 	return expanded
 }
 
+// expandApps replaces the bare name of each app with "name:*", also in an exclusion. The daemon decides which names
+// are those of apps.
+func (all replicatedPrograms) expandApps(words []string) []string {
+	expanded := slices.Clone(words)
+	for i, word := range words {
+		name := strings.TrimPrefix(word, "!")
+		if slices.ContainsFunc(all, func(p replicatedProgram) bool { return p.HasBareName && p.Group == name }) {
+			expanded[i] += ":*"
+		}
+	}
+	return expanded
+}
+
 // isSelection reports whether a word is "all" or "group:*".
 func isSelection(word string) bool { return word == "all" || process.ParseNamespec(word).WholeGroup() }
 
@@ -126,7 +141,8 @@ func (c *control) fetchReplicas(ctx context.Context, groups []string) (replicate
 	return all, err
 }
 
-// loadReplicas sets c.replicas to the programs that the arguments of a command may select.
+// loadReplicas sets c.replicas to the programs that the arguments of a command may select. If the command sets
+// expandsApps, it also replaces the names of apps in the arguments.
 func (c *control) loadReplicas(ctx context.Context, in *invocation) (err error) {
 	c.replicas = nil
 	words := in.names[min(max(in.firstPatternArg-1, 0), len(in.names)):]
@@ -142,6 +158,9 @@ func (c *control) loadReplicas(ctx context.Context, in *invocation) (err error) 
 		}
 	}
 	c.replicas, err = c.fetchReplicas(ctx, groups)
+	if in.expandsApps {
+		in.names = slices.Concat(in.names[:len(in.names)-len(words)], c.replicas.expandApps(words))
+	}
 	return err
 }
 

@@ -76,7 +76,11 @@ func (c *control) attachReplica(ctx context.Context, name string) error {
 	}
 	switch {
 	case len(found) > 1:
-		c.fail(exitGeneric, "%s: ERROR (more than one process, such as %s)", name, found[0].label())
+		labels := make([]string, len(found))
+		for i, r := range found {
+			labels[i] = r.label()
+		}
+		c.fail(exitGeneric, "%s: ERROR (more than one process: %s)", name, strings.Join(labels, ", "))
 	case len(found) == 0 || found[0].State != process.Running.String():
 		c.fail(exitGeneric, "ERROR: process not running")
 	default:

@@ -195,11 +195,14 @@ func (c *control) readFromAllNodes(ctx context.Context, in *invocation) error {
 	nodes := nodesOf(responses)
 	switch in.name {
 	case "status":
-		return c.showClusterStatus(ctx, in, nodes, isComplete)
+		return clusterStatus(ctx, c, in, nodes, isComplete)
 	case "crash": // A node without a report would print an error.
 		reports, err := c.callRecords(ctx, "ops.crashes", append(listOption("nodes", nodes),
 			rpc.Member{Name: "names", Value: toAnySlice(in.names[:1])}))
 		if err == nil && len(reports) > 0 {
+			if name := in.names[0]; !isPattern(name) && !selects(name, reports[0].text("name")) {
+				return c.dispatchToNodes(ctx, in) // For a program or an app, the command finds the node itself.
+			}
 			nodes = nodesOf(reports)
 		}
 	}

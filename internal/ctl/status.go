@@ -2,193 +2,163 @@ package ctl
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
-	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/rpc"
 )
 
+// statusReport is one run of the command status. It fetches rows from a source in status_sources.go, selects those
+// that the user has named, and prints them.
+type statusReport struct {
+	c *control
+	// names holds the arguments of the command.
+	names []string
+	// format is the value of -o, or "" for Supervisor's lines.
+	format string
+	// followsSupervisor is set for the form of the command that Supervisor's client has: one daemon, and no -o. The order
+	// of the rows, the errors and the exit status are then those of that client.
+	followsSupervisor bool
+}
+
+// status shows the processes of one daemon. With -o, it covers all nodes that --nodes selects.
 func status(ctx context.Context, c *control, in *invocation) error {
-	names := in.names
-	all, err := c.allProcesses(ctx)
+	format := in.text("output")
+	s := statusReport{c: c, names: in.names, format: format, followsSupervisor: format == ""}
+	if s.followsSupervisor {
+		return s.show(ctx, s.fetchProcessInfos)
+	}
+	options, ok, err := c.narrowToReachable(ctx, in.rpcOptions)
+	if in.text("nodes") != "" && c.exitStatus != exitSuccess {
+		c.exitStatus = exitStatusUnknown
+	}
+	if !ok {
+		return err
+	}
+	return c.reportBadArgument(s.show(ctx, func(ctx context.Context) ([]statusRow, error) {
+		return s.fetchMeasured(ctx, options)
+	}))
+}
+
+// clusterStatus shows the processes of all nodes of a context. isComplete is false if a node does not respond.
+func clusterStatus(ctx context.Context, c *control, in *invocation, nodes []string, isComplete bool) error {
+	s := statusReport{c: c, names: in.names, format: in.text("output")}
+	return s.show(ctx, func(ctx context.Context) ([]statusRow, error) { return s.fetchCluster(ctx, nodes, isComplete) })
+}
+
+func (s *statusReport) show(ctx context.Context, fetch func(context.Context) ([]statusRow, error)) error {
+	rows, err := fetch(ctx)
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(all, func(info record) bool { return isGarbled(info.namespec()) }) {
-		if exact, err := c.withJSON().allProcesses(ctx); err == nil {
-			all = exact
-		}
+	switch {
+	case wantsAll(s.names):
+	case s.followsSupervisor:
+		rows = s.selectInOrderOfNames(rows)
+	default:
+		rows = s.selectInOrderOfRows(rows)
 	}
-	infos := all
-	if len(names) > 0 && !slices.Contains(names, "all") {
-		infos = c.selectProcesses(all, names)
-	}
-	var reasons map[string]string
-	if slices.ContainsFunc(infos, func(info record) bool { return process.State(info.number("state")).IsStopped() }) {
-		reasons = c.fetchReasons(ctx)
-	}
-	c.showStatuses(infos, reasons)
-	if len(names) == 0 {
-		c.printDrainedNodes(ctx)
-	}
-	for _, info := range infos {
-		if process.State(info.number("state")).IsStopped() {
-			c.exitStatus = exitStatusNotRunning
-		}
+	s.c.exitStatus = s.exitStatus(rows)
+	switch s.format {
+	case "":
+		s.printLines(ctx, rows)
+	case "json":
+		return s.c.printJSON(recordsOf(rows))
+	default:
+		s.printTable(rows)
 	}
 	return nil
 }
 
-func (c *control) allProcesses(ctx context.Context) ([]record, error) {
-	return c.callRecords(ctx, "supervisor.getAllProcessInfo")
+// exitStatus returns the exit status for the selected rows. An error, such as an unknown name or a node that does not
+// respond, takes precedence over a stopped process. Supervisor's client has the opposite order.
+func (s *statusReport) exitStatus(rows []statusRow) int {
+	if slices.ContainsFunc(rows, statusRow.isStopped) && (s.c.exitStatus == exitSuccess || s.followsSupervisor) {
+		return exitStatusNotRunning
+	}
+	return s.c.exitStatus
 }
 
-// selectProcesses returns the processes that names selects, in the order of names. It prints an error for each
-// name that matches nothing.
-func (c *control) selectProcesses(all []record, names []string) []record {
-	var chosen []record
-	for _, name := range names {
-		matching := matchProcesses(all, name)
-		switch spec := process.ParseNamespec(name); {
-		case c.replicas.has(name):
-			chosen = append(chosen, c.matchWithReplicas(all, name)...)
-		case len(matching) > 0:
-			chosen = append(chosen, matching...)
+// selectInOrderOfNames returns the rows for each name in turn, including the replicas on other nodes. It prints an
+// error for each name that matches nothing.
+func (s *statusReport) selectInOrderOfNames(all []statusRow) (chosen []statusRow) {
+	c := s.c
+	for _, name := range s.names {
+		spec, before := process.ParseNamespec(name), len(chosen)
+		for _, r := range all {
+			if r.Group == spec.Group && (spec.WholeGroup() || r.Name == spec.Process) && !c.replicas.has(r.namespec()) {
+				chosen = append(chosen, r)
+			}
+		}
+		replicas, isKnown := c.requireReplicas(name)
+		for _, r := range replicas {
+			chosen = append(chosen, newReplicaRow(r))
+		}
+		switch {
+		case isKnown, len(chosen) > before:
 		case spec.WholeGroup():
 			c.failUnknownName(exitStatusUnknown, "%s: ERROR (no such group)", spec.Group)
 		default:
 			c.sawUnknownName = true
-			c.failWithHint(exitStatusUnknown, name+": ERROR (no such process)", name, groupHint(all, name))
+			c.failWithHint(exitStatusUnknown, name+": ERROR (no such process)", name, groupHint(recordsOf(all), name))
 		}
 	}
 	return chosen
 }
 
-// matchProcesses returns the records from Supervisor's API that match a process name or "group:*".
-func matchProcesses(all []record, name string) []record {
-	spec := process.ParseNamespec(name)
-	var matching []record
-	for _, info := range all {
-		if info.text("group") == spec.Group && (spec.WholeGroup() || info.text("name") == spec.Process) {
-			matching = append(matching, info)
+// selectInOrderOfRows returns the rows that the names and patterns select. It prints an error for each one that
+// matches nothing.
+func (s *statusReport) selectInOrderOfRows(all []statusRow) []statusRow {
+	known := make([]string, len(all))
+	for i, r := range all {
+		known[i] = r.namespec()
+	}
+	words := s.c.replicas.expand(s.names)
+	wanted := selectNames(known, words)
+	for _, word := range words {
+		if !slices.Contains(known, word) && slices.Contains(wanted, word) && !s.c.replicas.has(word) {
+			s.c.sawUnknownName = true
+			s.c.failOnStderr(exitStatusUnknown, "%s: ERROR (no such process)", word)
 		}
 	}
-	return matching
+	return slices.DeleteFunc(all, func(r statusRow) bool { return !slices.Contains(wanted, r.namespec()) })
 }
 
-// showStatuses prints a line for each process. The reasons that the cluster has for their states follow as hints.
-func (c *control) showStatuses(infos []record, reasons map[string]string) {
+// printLines prints Supervisor's line for each row. The reasons that the cluster has for the states follow as hints.
+func (s *statusReport) printLines(ctx context.Context, rows []statusRow) {
 	width := 30
-	for _, info := range infos {
-		width = max(width, utf8.RuneCountInString(console.Sanitize(info.namespec())))
+	for _, r := range rows {
+		width = max(width, utf8.RuneCountInString(console.Sanitize(r.namespec())))
 	}
-	lines := make([]string, len(infos))
-	for i, info := range infos {
-		lines[i] = pad(console.Sanitize(info.namespec()), width+3) + pad(info.text("statename"), 10) +
-			console.SanitizeLines(info.text("description"))
+	lines := make([]string, len(rows))
+	for i, r := range rows {
+		description := r.Description
+		if !s.followsSupervisor {
+			description = withNode(description, r.Node)
+		}
+		lines[i] = pad(console.Sanitize(r.namespec()), width+3) + pad(r.StateName, 10) + console.SanitizeLines(description)
 	}
 	// All lines are printed with one write, because there may be thousands.
 	if len(lines) > 0 {
-		c.printf("%s", strings.Join(lines, "\n"))
+		s.c.printf("%s", strings.Join(lines, "\n"))
 	}
-	for _, info := range infos {
-		c.printHint(info.namespec(), reasons[info.namespec()])
-	}
-}
-
-func pid(ctx context.Context, c *control, in *invocation) error {
-	names := in.names
-	switch {
-	case len(names) == 0:
-		var pid any
-		if err := c.call(ctx, "supervisor.getPID", &pid); err != nil {
-			return err
-		}
-		c.printf("%s", pyStr(pid))
-		return nil
-	case slices.Contains(names, "all"):
-		infos, err := c.allProcesses(ctx)
-		for _, info := range infos {
-			c.printf("%s", info.text("pid"))
-		}
-		return err
-	}
-	for _, name := range names {
-		if err := c.pidOf(ctx, name); err != nil {
-			return err
+	if slices.ContainsFunc(rows, statusRow.isStopped) {
+		reasons := s.c.fetchReasons(ctx)
+		for _, r := range rows {
+			s.c.printHint(r.namespec(), reasons[r.namespec()])
 		}
 	}
-	return nil
-}
-
-func (c *control) pidOf(ctx context.Context, name string) error {
-	if c.replicas.has(name) {
-		return c.printReplicaPIDs(ctx, name)
-	}
-	info, err := c.callRecord(ctx, "supervisor.getProcessInfo", name)
-	switch {
-	case isFault(err, rpc.BadName):
-		c.failWithHint(exitGeneric, "No such process "+name, name, nameHint(c.knownProcesses(ctx), name))
-		return nil
-	case err != nil:
-		return err
-	}
-	c.printf("%s", info.text("pid"))
-	if info.number("pid") == 0 {
-		c.exitStatus = exitNotRunning
-		c.noteRemote(ctx, name)
-	}
-	return nil
-}
-
-// noteRemote names the nodes of a managed process that runs elsewhere. pid does not follow the process there, because
-// a script would send its signal to an unrelated process of this host.
-func (c *control) noteRemote(ctx context.Context, name string) {
-	if c.node != "" {
-		return
-	}
-	all, _ := c.locate(ctx) // An error only means that there is no note.
-	if l, _ := all.find(name); l.isRemote() {
-		c.notef("%s runs on %s: add --nodes %s", name, strings.Join(l.Running, ", "), strings.Join(l.Running, ","))
+	if len(s.names) == 0 {
+		s.c.printDrainedNodes(ctx)
 	}
 }
 
-func version(ctx context.Context, c *control, in *invocation) error {
-	if in.isSet("client") { // --client works without a server.
-		return c.printText("supervisorctl " + build.String())
+func (s *statusReport) printTable(rows []statusRow) {
+	table := make([]row, len(rows))
+	for i, r := range rows {
+		table[i].cells = r.cells()
 	}
-	if ok, err := checkSupervisor(ctx, c); err != nil || !ok {
-		return err
-	}
-	var text string
-	if err := c.call(ctx, "supervisor.getSupervisorVersion", &text); err != nil {
-		return err
-	}
-	return c.printText(text)
-}
-
-// validateOpen checks the argument of open, with the same message as Supervisor.
-func validateOpen(in *invocation) *usageError {
-	scheme, _, _ := strings.Cut(strings.Join(in.names, " "), ":")
-	if !slices.Contains([]string{"unix", "http", "https"}, strings.ToLower(scheme)) {
-		return originalError(exitGeneric, "ERROR: url must be http:// or unix://")
-	}
-	return nil
-}
-
-// openServer implements the command open. It switches to another server and prints its status, without changing
-// the exit status.
-func openServer(ctx context.Context, c *control, in *invocation) error {
-	c.switchServer(in.names[0])
-	exit := c.exitStatus
-	err := c.runCommand(ctx, c.commands.find("status"), nil)
-	if !errors.Is(err, context.Canceled) {
-		c.exitStatus = exit
-	}
-	return err
+	s.c.printTable(processColumns(), table)
 }

@@ -43,7 +43,7 @@ type topBackend struct {
 // List implements top.Backend.
 func (b topBackend) List() ([]top.Process, error) {
 	c := *b.control
-	infos, err := c.callRecords(b.ctx, "ops.status", rpc.Map{{Name: "nodes", Value: b.nodes}})
+	infos, err := fetchStatusRows(b.ctx, &c, rpc.Map{{Name: "nodes", Value: b.nodes}})
 	if err != nil {
 		return nil, err
 	}
@@ -51,11 +51,11 @@ func (b topBackend) List() ([]top.Process, error) {
 	var list []top.Process
 	for _, info := range withoutIdleCopies(infos, managed) {
 		list = append(list, top.Process{
-			Node:   info.text("node"),
+			Node:   info.Node,
 			Name:   info.namespec(),
-			CPU:    info.float("cpu"),
-			Memory: info.float("memory"),
-			Cells:  processCells(info),
+			CPU:    info.CPU,
+			Memory: info.Memory,
+			Cells:  info.cells(),
 		})
 	}
 	return list, nil
@@ -63,17 +63,17 @@ func (b topBackend) List() ([]top.Process, error) {
 
 // withoutIdleCopies removes the STOPPED rows of processes that run on another node. The row of an unmanaged process
 // stays if its node has ever started it, because each node controls its own copy.
-func withoutIdleCopies(list []record, managed locations) []record {
+func withoutIdleCopies(list []statusRow, managed locations) []statusRow {
 	isUp := map[string]bool{}
 	for _, p := range list {
-		if !process.State(p.number("state")).IsStopped() {
+		if !p.isStopped() {
 			isUp[p.namespec()] = true
 		}
 	}
-	return slices.DeleteFunc(list, func(p record) bool {
+	return slices.DeleteFunc(list, func(p statusRow) bool {
 		name := p.namespec()
-		isElsewhere := len(managed[name].Running) > 0 || isUp[name] && p.float("start") == 0
-		return isElsewhere && process.State(p.number("state")) == process.Stopped
+		isElsewhere := len(managed[name].Running) > 0 || isUp[name] && p.Start == 0
+		return isElsewhere && process.State(p.State) == process.Stopped
 	})
 }
 

@@ -33,8 +33,9 @@ func TestTopOmitsIdleCopies(t *testing.T) {
 }
 
 func TestTopEscapesControlCharacters(t *testing.T) {
-	info := record{{Name: "node", Value: "n1"}, {Name: "group", Value: "db\x1b"}, {Name: "name", Value: "db\x1b"}}
-	lines := topBackend{}.FormatTable([]top.Process{{Cells: processCells(info)}})
+	var info statusRow
+	info.Node, info.Group, info.Name = "n1", "db\x1b", "db\x1b"
+	lines := topBackend{}.FormatTable([]top.Process{{Cells: info.cells()}})
 	if got := strings.Fields(lines[1])[1]; got != `db\x1b` {
 		t.Errorf("got the name %q, want it escaped", got)
 	}

@@ -1,6 +1,7 @@
 package repocheck
 
 import (
+	"errors"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -33,7 +34,7 @@ var allowedSearches = map[string][]string{
 	"internal/cli/importer/crontab/host.go":    {"export "},
 
 	// This only shortens a text for a narrow column.
-	"internal/ctl/status_wide.go": {"it is "},
+	"internal/ctl/status_row.go": {"it is "},
 }
 
 // phrase matches a word with a space beside it.

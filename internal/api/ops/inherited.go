@@ -26,6 +26,22 @@ var clusterWideMethods = []string{
 	"supvisors.forget_instance", "supvisors.restart", "supvisors.shutdown",
 }
 
+// expansions has the [Expansion] of the methods of Supervisor and Supvisors.
+var expansions = map[string]Expansion{
+	"supervisor.getProcessInfo":        ExpandToOne,
+	"supervisor.readProcessStdoutLog":  ExpandToOne,
+	"supervisor.readProcessStderrLog":  ExpandToOne,
+	"supervisor.tailProcessStdoutLog":  ExpandToOne,
+	"supervisor.tailProcessStderrLog":  ExpandToOne,
+	"supervisor.sendProcessStdin":      ExpandToOne,
+	"supvisors.get_local_process_info": ExpandToOne,
+	"supervisor.signalProcess":         ExpandToEach,
+	"supervisor.clearProcessLogs":      ExpandToEach,
+	"supvisors.get_process_info":       ExpandToEach,
+	"supvisors.get_process_rules":      ExpandToEach,
+	"supvisors.get_inner_process_info": ExpandToEach,
+}
+
 // inheritedTraits returns the traits of a method of Supervisor or Supvisors. Most of them follow from its name.
 func inheritedTraits(method string) Traits {
 	hasPrefix := func(prefix string) bool { return strings.HasPrefix(method, prefix) }
@@ -34,6 +50,7 @@ func inheritedTraits(method string) Traits {
 		IsReadOnly:         isReadOnly,
 		UsesXML:            true,
 		ActsOnOwnNode:      hasPrefix("supervisor.") && !isReadOnly,
+		Expansion:          expansions[method],
 		AffectsAllNodes:    slices.Contains(clusterWideMethods, method),
 		NeedsRunningDaemon: hasPrefix("supervisor."),
 	}

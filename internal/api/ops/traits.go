@@ -22,6 +22,8 @@ type Traits struct {
 	ActsOnOwnNode bool
 	// Scope says how the method treats users who are limited to some programs.
 	Scope Scope
+	// Expansion says what the name of an app or a replicated program means to a handler that knows only processes.
+	Expansion Expansion
 	// AffectsAllNodes is true if every node of the cluster must authorize the caller.
 	AffectsAllNodes bool
 	// IssuesCredentials is true if the result gives access, so that the caller's identity must be verified.
@@ -47,6 +49,18 @@ const (
 	ScopeOtherNames
 	// ScopeHandler leaves all checks and filters to the handler of the method.
 	ScopeHandler
+)
+
+// Expansion says how the daemon replaces the name of an app or a replicated program with the names of its processes.
+type Expansion int
+
+const (
+	// ExpandNone leaves the name to the handler.
+	ExpandNone Expansion = iota
+	// ExpandToOne passes on the name of the only process. If there are several, the call fails and lists them.
+	ExpandToOne
+	// ExpandToEach calls the handler for each process.
+	ExpandToEach
 )
 
 // traits has a row for each ops method.

@@ -42,10 +42,10 @@ interface NodeProgress { node: string; state: string; }
 interface Rollout { name: string; number: number; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; }
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; }
-interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; }
+interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; unhealthy: number; }
 interface App { name: string; version: number; state: string; programs: AppProgram[]; }
 interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; description: string; }
-interface ReplicatedProgram { group: string; name: string; job: boolean; all: boolean; uneven: boolean; server: string; nodes: string[]; replicas: ReplicaInfo[]; }
+interface ReplicatedProgram { group: string; name: string; job: boolean; all: boolean; uneven: boolean; bare_name: boolean; server: string; nodes: string[]; replicas: ReplicaInfo[]; }
 interface Release { name: string; number: number; file: string; sum: string; since: number; user: string; nodes: string[]; }
 interface ReleaseDifference { name: string; node: string; text: string; }
 interface ReleaseStatus { releases: Release[]; rollouts: Rollout[]; differences: ReleaseDifference[]; }

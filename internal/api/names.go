@@ -1,0 +1,104 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// This file lets methods take the name of an app or of a replicated program in place of a process name.
+// [cluster.View.NamesApp] decides which names are those of apps.
+
+// replicaView returns the view that has the replicas, also on a standalone daemon. The scheduler may be nil.
+func replicaView(s Scheduler) *cluster.View {
+	if s == nil {
+		return &cluster.View{}
+	}
+	return s.View()
+}
+
+// expandAppName returns "name:*" for the name of an app, and any other name unchanged.
+func expandAppName(view *cluster.View, name string) string {
+	if view.NamesApp(name) {
+		return name + ":*"
+	}
+	return name
+}
+
+// memberNames returns the names of the replicas that the name of an app or a program stands for, as far as the caller
+// may access them. It returns nil for any other name.
+func memberNames(view *cluster.View, client caller.Caller, name string) (names []string) {
+	ns, isApp := process.ParseNamespec(name), view.NamesApp(name)
+	for _, p := range view.ProgramsOf(ns.Group) {
+		if !isApp && (p.Name != ns || view.Process(ns) != nil) {
+			continue
+		}
+		replicas, _ := visibleReplicas(client, p)
+		for _, r := range replicas {
+			names = append(names, r.Name.String())
+		}
+	}
+	return slices.Compact(names)
+}
+
+// ambiguousNameFault is the fault for a name that stands for several processes where only one is possible.
+func ambiguousNameFault(name string, members []string) *rpc.Fault {
+	return rpc.NewFault(rpc.BadName, name+"; it has more than one process: "+strings.Join(members, ", "))
+}
+
+// withMemberNames wraps the handler of a method that knows only the names of processes. The wrapper replaces the name
+// of an app or a program as the method's [ops.Expansion] says.
+func withMemberNames(s Scheduler, m *rpc.Method, serve handlerFunc) handlerFunc {
+	expansion := ops.TraitsOf(cmp.Or(m.AliasOf, m.Name)).Expansion
+	if expansion == ops.ExpandNone {
+		return serve
+	}
+	at := slices.IndexFunc(m.Params, func(p rpc.Param) bool {
+		return p.Name == nameParam.Name || p.Name == namespecParam.Name
+	})
+	return func(ctx context.Context, a rpc.Args) (any, error) {
+		members := memberNames(replicaView(s), caller.From(ctx), a.String(at))
+		switch {
+		case len(members) == 0:
+			return serve(ctx, a)
+		case len(members) > 1 && expansion == ops.ExpandToOne:
+			return nil, ambiguousNameFault(a.String(at), members)
+		}
+		return callForMembers(members, func(name string) (any, error) {
+			args := slices.Clone(a)
+			args[at] = name
+			return serve(ctx, args)
+		})
+	}
+}
+
+// callForMembers makes a call for each process, and joins the results if they are lists. It skips the processes that
+// are on other nodes or do not run, unless that is true of all.
+func callForMembers(names []string, call func(name string) (any, error)) (result any, err error) {
+	var skipped error
+	for _, name := range names {
+		switch value, err := call(name); {
+		case err != nil:
+			if code := rpc.AsFault(err).Code; code != rpc.BadName && code != rpc.NotRunning {
+				return nil, err
+			}
+			skipped = cmp.Or(skipped, err)
+		case reflect.ValueOf(result).Kind() == reflect.Slice:
+			result = reflect.AppendSlice(reflect.ValueOf(result), reflect.ValueOf(value)).Interface()
+		default:
+			result = value
+		}
+	}
+	if result == nil {
+		return nil, skipped
+	}
+	return result, nil
+}
