@@ -43,6 +43,9 @@ func (o *operations) locateReplicas(
 			case isHere && node.HasFailedMove(p):
 				change.Node = t.name
 				change.Reason = "another replica of its program has failed after its move"
+			case isHere && r.HeldBack != "":
+				change.Node = t.name
+				change.Reason = r.HeldBack
 			case !hasWaited && to != nil && move.Reason == "":
 				change.Node = to.Nick
 			case isHere:

@@ -60,6 +60,7 @@ func (c *Core) initComponents() {
 		cfg:       &c.cfg,
 		core:      c,
 		settings:  &c.settings,
+		claims:    claimTable{peers: map[*node]BudgetReport{}},
 		unstarted: map[*node]int{},
 		arriving:  map[process.Namespec]ReplicaHistory{},
 	}

@@ -316,6 +316,10 @@ func (c *Core) apply(ev Event) {
 		c.replicas.handleLocalProgram(ev.Program)
 	case LocalProgramRemoved:
 		c.replicas.handleLocalProgramRemoved(ev.Name)
+	case LocalBatchWanted:
+		c.replicas.beginBatch(ev)
+	case LocalBatchEnded:
+		c.replicas.endBatch(ev.ID)
 	case LocalReplicaPlans:
 		c.replicas.setPlans(ev.Plans)
 	case LocalSecrecy:

@@ -167,7 +167,7 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 	case d.Records != nil:
 		c.mergeRecords(d.Records)
 	case d.Replicas != nil:
-		c.replicas.applyReplicaReport(n, d.Replicas)
+		c.replicas.applyReplicaDelta(n, d.Replicas)
 	case d.Shutdown != nil:
 		c.setShutdown(n, d.Shutdown)
 	case d.Removed != nil:

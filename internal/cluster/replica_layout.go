@@ -33,6 +33,7 @@ type layout struct {
 	// replicas is sorted by number, or by node if the program has a process on each node.
 	replicas []*replica
 	byIndex  map[int]*replica
+	byID     map[copyID]*replica
 	// surplus lists the copies that belong to no replica.
 	surplus []*replicaCopy
 	// active and stopped count the copies on each node that should run and that a user has stopped.
@@ -58,7 +59,12 @@ type replica struct {
 	copies []*replicaCopy
 	// wasLost is true if the replica was up on a node that is lost.
 	wasLost bool
+	// isClaimed is true from the grant of a stop until its claim is withdrawn.
+	isClaimed bool
 }
+
+// id identifies a replica within its program. It has a node only if the program has a process on each node.
+func (r *replica) id() copyID { return copyID{node: r.only, name: r.name} }
 
 // copyID identifies the process of a replica on one node.
 type copyID struct {
@@ -116,6 +122,7 @@ func (s *replicaScheduler) buildLayout(p *program) *layout {
 	l := &layout{
 		program:  p,
 		byIndex:  map[int]*replica{},
+		byID:     map[copyID]*replica{},
 		active:   map[*node]int{},
 		stopped:  map[*node]int{},
 		leaving:  map[*node]int{},
@@ -265,11 +272,10 @@ func lastRequestIn(set settings.Set, program process.Namespec, suffix string) se
 
 // listReplicas creates the replicas of a layout and distributes the existing copies over them.
 func (s *replicaScheduler) listReplicas(l *layout) {
-	byID := map[copyID]*replica{}
 	add := func(index int, only *node) {
 		r := &replica{name: l.options.ReplicaName(l.name.Process, index), index: index, only: only}
 		l.replicas = append(l.replicas, r)
-		byID[copyID{node: only, name: r.name}] = r
+		l.byID[r.id()] = r
 		if only == nil {
 			l.byIndex[index] = r
 		}
@@ -288,14 +294,14 @@ func (s *replicaScheduler) listReplicas(l *layout) {
 	for _, h := range s.listCopies(l) {
 		// A roll-out may turn a job into a service of the same name, or the reverse.
 		isOtherKind := l.plan != nil && h.info != nil && h.info.Job != l.options.IsJob
-		if r := cmp.Or(byID[h.copyID], byID[copyID{name: h.name}]); r != nil && !isOtherKind {
+		if r := cmp.Or(l.byID[h.copyID], l.byID[copyID{name: h.name}]); r != nil && !isOtherKind {
 			r.copies = append(r.copies, h)
 		} else {
 			l.surplus = append(l.surplus, h)
 		}
 	}
 	for _, q := range l.procs {
-		if r := byID[copyID{name: q.ns.Process}]; r != nil {
+		if r := l.byID[copyID{name: q.ns.Process}]; r != nil {
 			r.wasLost = q.lostWithNode()
 		}
 	}

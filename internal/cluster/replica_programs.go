@@ -47,6 +47,8 @@ type replicaScheduler struct {
 	// arriving holds the history of the replicas that the local node has agreed to add.
 	arriving map[process.Namespec]ReplicaHistory
 	requests []*replicaRequest
+	batches  []*batch
+	claims   claimTable
 	// views caches View.Programs. It is nil if it must be rebuilt.
 	views []*ProgramView
 }
@@ -69,6 +71,8 @@ type program struct {
 	moving map[int]ReplicaHistory
 	// behindSince holds, for each node that has to catch up, when the local node noticed that.
 	behindSince map[*node]time.Time
+	// downSince holds, by replica.id, when the local node noticed that a replica is not RUNNING.
+	downSince map[copyID]time.Time
 	// unstarted counts, per node, the replicas that are assigned and about to start.
 	unstarted map[*node]int
 	lastStop  localStop
@@ -208,6 +212,7 @@ func (s *replicaScheduler) withdrawOffer(n *node, name process.Namespec) {
 
 // forgetNode removes all references to a node that is permanently gone.
 func (s *replicaScheduler) forgetNode(n *node) {
+	delete(s.claims.peers, n)
 	for _, p := range s.programs {
 		delete(p.offers, n)
 		delete(p.refusals, n)
@@ -256,8 +261,15 @@ func (s *replicaScheduler) reconcile() {
 	s.settings.reviewLineage()
 	s.settings.fetch()
 	s.reviewPrograms()
-	s.advanceRequests()
-	s.reviewPrograms() // A request may have ordered the removal of a local replica.
+	for hasNews := true; hasNews; hasNews = s.claims.hasNews {
+		s.claims.hasNews = false
+		s.advanceRequests()
+		for _, b := range s.batches {
+			s.advanceBatch(b)
+		}
+		s.reviewPrograms() // A request may have claimed a stop, or ordered the removal of a local replica.
+	}
+	s.publishClaims()
 	s.settings.save()
 }
 
@@ -365,6 +377,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	s.dropLostCopies(p)
 	if p.layout == nil {
 		p.view = nil
+		s.reviewClaims(&layout{program: p})
 		if len(p.procs) == 0 && !p.isChanged {
 			s.programs = without(s.programs, p)
 		}
@@ -372,6 +385,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	}
 	s.countUnstarted(p, p.layout.unstartedPerNode())
 	s.stopLocalCopies(p.layout)
+	s.reviewClaims(p.layout)
 	if s.master == s.self && !s.settings.lacksSettingsOf(p.name.Group) {
 		s.scheduleProgram(p.layout)
 	}

@@ -69,6 +69,8 @@ type ReplicaReport struct {
 	Lineage  *settings.Lineage `json:"lineage,omitempty"`
 	Settings []settings.Record `json:"settings,omitempty"`
 	Stored   *StoredSettings   `json:"stored,omitempty"`
+	// Budget is nil in a Report only if the node runs a release without budgets.
+	Budget *BudgetReport `json:"budget,omitempty"`
 }
 
 // StoredSettings acknowledges the settings that a node has on disk.
@@ -114,7 +116,7 @@ func (a Action) ConcernsReplica() bool { return AddReplica <= a && a <= RemoveRe
 
 // replicaReport returns the programs and the settings state of a node, without the settings themselves.
 func (s *replicaScheduler) replicaReport(n *node) *ReplicaReport {
-	r := &ReplicaReport{}
+	r := &ReplicaReport{Budget: s.budgetReport(n)}
 	for _, p := range s.programs {
 		if offer := p.offers[n]; offer != nil {
 			r.Programs = append(r.Programs, *offer)
@@ -131,6 +133,7 @@ func (s *replicaScheduler) replicaReport(n *node) *ReplicaReport {
 func (s *replicaScheduler) replaceReplicaReport(n *node, r *ReplicaReport) {
 	n.settings = nodeSettings{}
 	isListed := map[process.Namespec]bool{}
+	s.storeBudgetReport(n, nil)
 	if r != nil {
 		s.applyReplicaReport(n, r)
 		for i := range r.Programs {
@@ -152,5 +155,17 @@ func (s *replicaScheduler) applyReplicaReport(n *node, r *ReplicaReport) {
 	for _, name := range r.Withdrawn {
 		s.withdrawOffer(n, name)
 	}
+	if r.Budget != nil && n != s.self {
+		s.storeBudgetReport(n, r.Budget)
+	}
 	s.settings.applyPeerSettings(n, r)
+}
+
+// applyReplicaDelta is applyReplicaReport for a Delta. A peer that publishes its first BudgetReport this way was
+// upgraded in place. Its previous release has ignored the report of the local node, which therefore repeats it.
+func (s *replicaScheduler) applyReplicaDelta(n *node, r *ReplicaReport) {
+	if r.Budget != nil && s.budgetReport(n) == nil {
+		s.claims.isUnpublished = true
+	}
+	s.applyReplicaReport(n, r)
 }

@@ -26,7 +26,8 @@ type ReplicaMove struct {
 // rebalance is a Rebalance request in progress. It only removes a replica from the fullest node. The Master then
 // places that replica like any other, so the replica runs again even if the requesting node is lost.
 type rebalance struct {
-	by caller.Caller
+	by       caller.Caller
+	claimant *claimant
 	// programs lists the programs that are not finished, starting with the current one.
 	programs []process.Namespec
 	// moving is the replica that is on its way, as it was before the move. It is nil between two moves.
@@ -40,13 +41,15 @@ func (s *replicaScheduler) requestRebalance(r Rebalance, by caller.Caller) (*rep
 			return nil, fault(BadName, "%s is no application with replicas", name)
 		}
 	}
-	b := &rebalance{by: by, moves: []ReplicaMove{}}
+	request := &replicaRequest{}
+	b := &rebalance{by: by, claimant: &request.claimant, moves: []ReplicaMove{}}
 	for _, p := range s.programs {
 		if len(r.Applications) == 0 || slices.Contains(r.Applications, p.name.Group) {
 			b.programs = append(b.programs, p.name)
 		}
 	}
-	return &replicaRequest{advance: func() requestState { return s.advanceRebalance(b) }}, nil
+	request.advance = func() requestState { return s.advanceRebalance(b) }
+	return request, nil
 }
 
 func (s *replicaScheduler) advanceRebalance(b *rebalance) requestState {
@@ -58,6 +61,7 @@ func (s *replicaScheduler) advanceRebalance(b *rebalance) requestState {
 		if state.err != nil {
 			break
 		}
+		s.releaseAll(b.claimant)
 		b.programs = b.programs[1:]
 		b.moving = nil
 	}
@@ -72,6 +76,7 @@ func (s *replicaScheduler) rebalanceProgram(b *rebalance, l *layout) requestStat
 		if state := s.followMove(b, l); state.err != nil {
 			return state
 		}
+		s.releaseAll(b.claimant)
 	}
 	next := s.findUnbalanced(l)
 	switch {
@@ -84,10 +89,17 @@ func (s *replicaScheduler) rebalanceProgram(b *rebalance, l *layout) requestStat
 	}
 	for _, r := range l.view.Replicas {
 		if r.Progress == ReplicaChanging {
+			s.releaseAll(b.claimant)
 			return waitForReplica(r)
 		}
 	}
-	b.moving = new(s.buildReplicaView(l, next))
+	s.releaseMatching(b.claimant, func(claim *ownClaim) bool { return claim.Replica != next.name })
+	view := s.buildReplicaView(l, next)
+	view.Reason = s.claimStop(b.claimant, l, next)
+	if view.Reason != "" {
+		return waitForReplica(view)
+	}
+	b.moving = &view
 	return s.followMove(b, l)
 }
 

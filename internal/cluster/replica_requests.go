@@ -37,6 +37,8 @@ type replicaRequest struct {
 	// advance does the next step of the request and returns its state. The result in that state is also the reply if
 	// the request times out.
 	advance func() requestState
+	// claimant holds the stops that the request has claimed.
+	claimant claimant
 	// steps is the highest requestState.steps so far, and progressAt is when it was reached.
 	steps      int
 	progressAt time.Time
@@ -121,6 +123,7 @@ func (s *replicaScheduler) advanceRequests() {
 		if (state.isWaiting || isSaving) && r.deadline.After(s.core.currentTime()) && s.state() != Final {
 			return false
 		}
+		s.releaseAll(&r.claimant)
 		s.core.emit(Reply{ID: r.id, Result: state.result, Err: cmp.Or(unsavedError(unsaved), state.err)})
 		return true
 	})
@@ -146,6 +149,9 @@ func (s *replicaScheduler) visitDeadlines(earlier func(time.Time)) {
 	for _, r := range s.requests {
 		earlier(r.deadline)
 	}
+	for _, b := range s.batches {
+		earlier(b.deadline)
+	}
 }
 
 // hasWork reports whether one of the visitDeadlines has passed.
@@ -164,5 +170,8 @@ func (s *replicaScheduler) layoutOf(name process.Namespec) *layout {
 }
 
 func (s *replicaScheduler) cancelRequest(id uint64) {
-	s.requests = slices.DeleteFunc(s.requests, func(r *replicaRequest) bool { return r.id == id })
+	if i := slices.IndexFunc(s.requests, func(r *replicaRequest) bool { return r.id == id }); i >= 0 {
+		s.releaseAll(&s.requests[i].claimant)
+		s.requests = slices.Delete(s.requests, i, i+1)
+	}
 }

@@ -84,6 +84,10 @@ func (s *replicaScheduler) restore(saved *savedReplicas) {
 	}
 	s.setPlans(saved.Plans)
 	s.settings.resume()
+	if own := saved.Nodes[s.self.id.Identifier]; own != nil {
+		s.claims.resume(own.Budget)
+	}
 	s.reviewPrograms()
+	s.publishClaims()
 	s.settings.save()
 }

@@ -66,6 +66,8 @@ func (s *replicaScheduler) removeSurplus(l *layout) {
 		case h.info.IsRunOfApp(): // The node itself ends the run in an undeploy.
 		case isDrained && !h.isLeaving && s.mustOutlastDrain(l, h):
 			l.awaitsOtherPrograms = true
+		case isDrained && h.isReady() && !l.options.IsJob && s.budgetFor(l, forRollout).isSpent():
+			// Like a roll-out, the drain does not wait long for a process that cannot start on another node.
 		case isDrained:
 			s.removeCopy(l, h, Cause{Kind: ByDrain})
 		default:
@@ -185,8 +187,8 @@ func (s *replicaScheduler) placePending(l *layout) {
 	}
 }
 
-// displaceOne takes one replica from a node on which it runs but must not stay, such as a draining node. It waits
-// while another replica of the program is on its way. After a move has failed, it only enforces max_per_node.
+// displaceOne takes one replica from a node on which it runs but must not stay, such as a draining node, if the budget
+// allows that. The node's answer leads to the next call. After a move has failed, it only enforces max_per_node.
 func (s *replicaScheduler) displaceOne(l *layout) {
 	var next *replica
 	hasMoveFailed := s.hasMoveFailed(l)
@@ -194,19 +196,17 @@ func (s *replicaScheduler) displaceOne(l *layout) {
 		h := r.holder()
 		switch {
 		case r.isStopped:
-		case h != nil && h.info.isActive() && !h.isLeaving && !h.isReplacing && s.mustLeave(l, r):
-			if hasMoveFailed && !l.isOverLimit(h.node) {
-				continue
+		case h == nil || h.isLeaving:
+			if l.options.MaxPerNode > 0 && s.progressOf(l, r) == ReplicaChanging {
+				return // This replica may take the last room on the other nodes.
 			}
-			// Moving a replica that does not serve yet costs nothing, so such a replica goes first.
-			if next == nil || next.holder().isReady() {
-				next = r
-			}
-		case s.progressOf(l, r) == ReplicaChanging:
-			return
+		case !h.info.isActive() || h.isReplacing || r.isClaimed || !s.mustLeave(l, r):
+		case hasMoveFailed && !l.isOverLimit(h.node):
+		case next == nil || r.worth() <= next.worth():
+			next = r
 		}
 	}
-	if next == nil {
+	if next == nil || s.budgetFor(l, forMove).checkMove(next).reason != "" {
 		return
 	}
 	h := next.holder()

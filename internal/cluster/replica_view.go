@@ -67,6 +67,8 @@ type ReplicaView struct {
 	IsStopped bool
 	// WillMove is true if the replica is leaving its node, or will leave when its turn comes.
 	WillMove bool
+	// HeldBack is a clause that says why a replica with WillMove stays until another replica is repaired, or "".
+	HeldBack string
 }
 
 // IsUnhealthy reports whether the replica runs as it should, but fails a health check. Info.Unhealthy has the reason.
@@ -112,8 +114,15 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 		v.Offers = append(v.Offers, Offer{Identifier: n.id.Identifier, ReplicatedProgram: l.offers[n]})
 	}
 	surplus := slices.Clip(l.surplus)
+	current := s.budgetsOf(l)
 	for _, r := range l.replicas {
-		v.Replicas = append(v.Replicas, s.buildReplicaView(l, r))
+		view := s.buildReplicaView(l, r)
+		if view.WillMove {
+			if found := current.get(forMove).checkMove(r); found.isLasting {
+				view.HeldBack = found.reason
+			}
+		}
+		v.Replicas = append(v.Replicas, view)
 		if len(r.copies) > 1 {
 			surplus = append(surplus, r.copies[1:]...)
 		}

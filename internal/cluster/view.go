@@ -22,7 +22,9 @@ type View struct {
 	Stops        int                // Stops counts the local node's planned and running stop commands.
 	Facts        []Fact             // Facts is the recent history, oldest first. See UnreadFacts.
 	Programs     []*ProgramView     // Programs lists the replicated programs, sorted by group and name.
-	Settings     settings.Set       // Settings holds the durable part of the desired state.
+	// Batches holds the answers to the LocalBatchWanted events, by their IDs.
+	Batches  map[uint64]BatchView
+	Settings settings.Set // Settings holds the durable part of the desired state.
 
 	// RefusesSettings is true if users cannot change the settings on this node, because it has a login and cannot
 	// authenticate its peers.
@@ -140,6 +142,7 @@ func (c *Core) View() *View {
 		Stops:        c.stopper.size(),
 		Facts:        c.facts,
 		Programs:     c.replicas.programViews(),
+		Batches:      c.replicas.batchViews(),
 		Settings:     c.settings.current,
 		rollingOut:   c.rollingOut,
 	}

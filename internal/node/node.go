@@ -122,6 +122,8 @@ type Node struct {
 	membershipLock chan struct{}
 	// leaving counts the memberships that have ended but are not yet shut down. Only the driver waits for it.
 	leaving sync.WaitGroup
+	// lastBatch is the ID of the latest call of ClaimStops.
+	lastBatch atomic.Uint64
 	// pendingOrders counts the orders that are queued or being delivered.
 	pendingOrders atomic.Int64
 	// isHoldingOrders is true while queued orders are set aside for the new binary during an in-place upgrade.

@@ -60,7 +60,8 @@ func movingReplicas(
 		mayMove := !isLocked && !HasFailedMove(p)
 		for _, r := range p.Replicas {
 			wasHere := seen[r.Name] || n.Drain != nil && slices.Contains(n.Drain.Held, r.Name.String())
-			if wasHere && r.Progress == cluster.ReplicaChanging || r.Identifier == n.Identifier && r.WillMove && mayMove {
+			willLeave := r.Identifier == n.Identifier && r.WillMove && mayMove && r.HeldBack == ""
+			if wasHere && r.Progress == cluster.ReplicaChanging || willLeave {
 				moving = append(moving, r.Name)
 			}
 		}

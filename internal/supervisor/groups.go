@@ -60,6 +60,8 @@ type proc struct {
 	// isService is true if a Trial expected the process to stay RUNNING, so that even an expected exit is a
 	// failure.
 	isService atomic.Bool
+	// budgetWait says why a Trial may not stop the replica yet, or is nil.
+	budgetWait atomic.Pointer[string]
 	// retiring counts the updates that are stopping the process. While it is positive, the process is not
 	// started as a dependency.
 	retiring atomic.Int32

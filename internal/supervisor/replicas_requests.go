@@ -15,7 +15,7 @@ import (
 // ReplicaScheduler decides where replicas run. The Supervisor passes it the starts and stops that users request. The
 // scheduler stores them, and calls AddReplica, StartReplica, StopReplica and RemoveReplica on the right nodes.
 //
-// Only Start and Stop may block or call the Supervisor. The other methods may be called before New returns.
+// Only Start, Stop and ClaimStops may block or call the Supervisor. The others may be called before New returns.
 type ReplicaScheduler interface {
 	// ProgramChanged reports a new or changed program, in order with the process events of Deps.Notify.
 	ProgramChanged(process.ReplicatedProgram)
@@ -28,6 +28,12 @@ type ReplicaScheduler interface {
 	// Stop returns one error for each name: nil, process.ErrNotRunning, or why the stop has failed. It stores the stop
 	// of a replica that does not run, too.
 	Stop(ctx context.Context, names []process.Namespec, wait bool) []error
+	// ClaimStops waits until at least one of the named replicas of this node may be replaced, and returns those that
+	// may. They use their program's budget until release is called. isAfterFailure says that an earlier replacement has
+	// failed. onWait receives one of the names and the reason for its wait.
+	ClaimStops(
+		ctx context.Context, names []process.Namespec, isAfterFailure bool, onWait func(process.Namespec, string),
+	) (granted []process.Namespec, release func(), err error)
 	// AddMissing records the replicated programs that match a dependency and have no RUNNING replica. It returns false
 	// if no replicated program matches.
 	AddMissing(*dependency.Missing, process.Dependency) (known bool)

@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -22,6 +23,8 @@ import (
 type replicaWorld struct {
 	*world
 	path string
+	// budget is the number of replicas that a trial may stop at once. Zero means one.
+	budget int
 
 	seenMu     sync.Mutex
 	transcript []string      // transcript has the events, offers and requests that the scheduler has received.
@@ -137,6 +140,15 @@ func (w *replicaWorld) Start(ctx context.Context, names []process.Namespec, _ bo
 func (w *replicaWorld) Stop(ctx context.Context, names []process.Namespec, _ bool) []error {
 	w.note("request stop %v", names)
 	return w.order(ctx, names, w.StopReplica)
+}
+
+func (w *replicaWorld) ClaimStops(
+	_ context.Context, names []process.Namespec, isAfterFailure bool, _ func(process.Namespec, string),
+) ([]process.Namespec, func(), error) {
+	if isAfterFailure {
+		return nil, nil, errors.New("another replacement has failed")
+	}
+	return names[:min(len(names), max(w.budget, 1))], func() {}, nil
 }
 
 func (w *replicaWorld) order(

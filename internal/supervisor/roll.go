@@ -67,7 +67,7 @@ func hasFailed(i *process.Info) bool {
 // roll replaces the outdated processes one at a time, until start returns false. start receives each new
 // process and the last state of its predecessor, or nil if it has none.
 func (u *update) roll(ctx, daemonCtx context.Context, start func(m *proc, before *process.Info) bool) error {
-	return u.forEachBatch(daemonCtx, func(part []string) (bool, error) {
+	return u.forEachBatch(daemonCtx, u.batches, func(part []string) (bool, error) {
 		if err := ctx.Err(); err != nil {
 			return false, err
 		}
@@ -88,14 +88,17 @@ func (u *update) roll(ctx, daemonCtx context.Context, start func(m *proc, before
 	})
 }
 
-// forEachBatch calls replace with each batch and then with each late replica, until replace returns false or an error.
-func (u *update) forEachBatch(ctx context.Context, replace func(names []string) (goesOn bool, err error)) error {
+// forEachBatch calls replace with each batch that plan returns and then with each late replica, until replace returns
+// false or an error.
+func (u *update) forEachBatch(
+	ctx context.Context, plan func() [][]string, replace func(names []string) (goesOn bool, err error),
+) error {
 	end, err := u.begin(ctx)
 	defer end()
 	if err != nil {
 		return err
 	}
-	batches := u.batches()
+	batches := plan()
 	planned := len(batches)
 	for i := 0; i < len(batches); i++ {
 		goesOn, err := replace(batches[i])

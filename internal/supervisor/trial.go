@@ -13,7 +13,8 @@ import (
 // TrialConfig configures a Trial. A nil function is treated as a function that returns false or does nothing.
 type TrialConfig struct {
 	// Lenient makes the trial change all processes even after a failure, as a rollback requires. Only the
-	// processes in Ran are then checked for health.
+	// processes in Ran are then checked for health. The serving replicas of a program that has failed still stay,
+	// unless the roll-out is forced.
 	Lenient bool
 	// Ran lists the processes that were RUNNING before an earlier trial. That is either the trial being rolled
 	// back, or an attempt that an in-place upgrade interrupted. This trial treats them as previously RUNNING.
@@ -36,7 +37,7 @@ type TrialConfig struct {
 	DaemonCtx context.Context
 }
 
-// A Trial applies a change to one process at a time, and then monitors the changed processes until Close. A
+// A Trial applies a change to one process or batch of replicas at a time, and then monitors them until Close. A
 // process is healthy if it is RUNNING, has passed its health check, and does not exit. Jobs and one-shot
 // programs may exit with an expected status.
 //

@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -18,7 +19,9 @@ func (t *Trial) WhileStopped(wanted func(*process.Spec) bool, change func() erro
 			return func() {}, err
 		}
 	}
-	if err := t.ctx.Err(); err != nil {
+	release, err := t.claimPrograms(list)
+	defer release() // The reservation below keeps the budget in use.
+	if err := cmp.Or(err, t.ctx.Err()); err != nil {
 		return func() {}, err
 	}
 	ctx, done := forReplacement(t.cfg.DaemonCtx)

@@ -228,9 +228,10 @@ func (t *Trial) monitor(m *proc, watch *child.Watch, before processState, requir
 }
 
 // awaitTurn waits until the trial may proceed to the next process. A process that was working before must
-// become healthy first, so that a broken version takes down at most one process.
+// become healthy first, so that a broken version takes down at most one process. Replicas are awaited by
+// withinBudget instead.
 func (t *Trial) awaitTurn(w *watcher, before processState) {
-	if w == nil || w.tolerated {
+	if w == nil || w.tolerated || w.hasBudget {
 		return
 	}
 	t.await(t.ctx, func() bool {

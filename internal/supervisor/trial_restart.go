@@ -25,20 +25,34 @@ func (t *Trial) Retry(wanted func(*process.Spec) bool) {
 func (t *Trial) restartInOrder(wanted func(*process.Spec) bool, restart func(m *proc, before processState) bool) {
 	before := t.s.readStates()
 	list := slices.DeleteFunc(t.s.current.Load().all(), func(m *proc) bool { return !wanted(m.spec) })
-	for _, listed := range t.s.dependenciesFirst(list) {
-		if listed.PID() != 0 && !isJob(listed.spec) {
-			t.cfg.WaitUnlocked(t.ctx, listed.spec.Group)
+	restartBatch := func(batch []*proc) error {
+		for _, listed := range batch {
+			m, err := t.s.current.Load().find(listed.namespec()) // An update may have replaced or removed the process.
+			if err != nil || t.ctx.Err() != nil {
+				continue
+			}
+			others := slices.DeleteFunc(t.s.restartedWith(m), func(user *proc) bool { return wanted(user.spec) })
+			if restart(m, before[m.namespec()]) {
+				t.monitorDependents(others, before)
+			}
 		}
-		if t.ctx.Err() != nil {
+		return nil
+	}
+	replicaOf := func(step []*proc) (*proc, *process.Spec) {
+		if !step[0].hasBudget() {
+			return nil, nil
+		}
+		return step[0], step[0].spec
+	}
+	for _, step := range mergeReplicaSteps(slices.Collect(slices.Chunk(t.s.dependenciesFirst(list), 1)), replicaOf) {
+		switch {
+		case t.ctx.Err() != nil:
 			return
-		}
-		m, err := t.s.current.Load().find(listed.namespec()) // An update may have replaced or removed the process.
-		if err != nil {
-			continue
-		}
-		others := slices.DeleteFunc(t.s.restartedWith(m), func(user *proc) bool { return wanted(user.spec) })
-		if restart(m, before[m.namespec()]) {
-			t.monitorDependents(others, before)
+		case step[0].hasBudget():
+			t.fail(t.withinBudget(step, restartBatch))
+		default:
+			t.awaitLocks(step)
+			t.fail(restartBatch(step))
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // Update applies the most recently read configuration to the wanted groups. It replaces one process at a time,
-// dependencies first. The processes of a new group start together.
+// dependencies first, and replicas as their budget allows. The processes of a new group start together.
 func (t *Trial) Update(wanted func(group string) bool) {
 	cfg := t.s.loaded.Load()
 	changes := t.s.Changes(cfg.Config)
@@ -56,10 +56,14 @@ func (r *replacement) updateGroup(u *update, isNew bool) error {
 		defer r.s.removeEmptyGroup(u.name)
 		defer r.recordRuns(u)
 	}
-	return u.forEachBatch(r.cfg.DaemonCtx, func(names []string) (bool, error) {
+	return u.forEachBatch(r.cfg.DaemonCtx, u.trialBatches, func(names []string) (bool, error) {
 		names, isDue := r.withoutSurplus(u, names)
 		if !isDue {
 			return false, nil
+		}
+		if replicas := u.replacedInPlace(names); len(replicas) > 0 {
+			err := r.replaceReplicas(u, replicas)
+			return r.ctx.Err() == nil, err
 		}
 		r.cfg.WaitUnlocked(r.ctx, u.name)
 		if r.ctx.Err() != nil {
@@ -67,6 +71,41 @@ func (r *replacement) updateGroup(u *update, isNew bool) error {
 		}
 		return true, r.replaceBatch(u, names, isNew)
 	})
+}
+
+// trialBatches is like batches, but leaves it to the scheduler to divide the replicas of a program.
+func (u *update) trialBatches() [][]string {
+	return mergeReplicaSteps(u.batches(), func(names []string) (*proc, *process.Spec) {
+		if replicas := u.replacedInPlace(names); len(replicas) == 1 && u.spec(names[0]) != nil {
+			return replicas[0], u.spec(names[0])
+		}
+		return nil, nil
+	})
+}
+
+// replacedInPlace returns the named processes that have a budget, and whose program keeps its replicas.
+func (u *update) replacedInPlace(names []string) []*proc {
+	return slices.DeleteFunc(u.active(names), func(m *proc) bool {
+		return !m.hasBudget() || u.recreate || u.convertedProgram(m.spec.Name) != ""
+	})
+}
+
+// replaceReplicas replaces replicas within their budget.
+func (r *replacement) replaceReplicas(u *update, replicas []*proc) error {
+	hasReplaced := false
+	err := r.withinBudget(replicas, func(batch []*proc) error {
+		defer u.reserved.release(r.cfg.DaemonCtx)
+		hasReplaced = true
+		var names []string
+		for _, m := range batch {
+			names = append(names, m.spec.Name)
+		}
+		return r.replaceBatch(u, names, true)
+	})
+	if !hasReplaced && r.ctx.Err() == nil { // A lenient trial activates the version even if all replicas must stay.
+		return r.replaceBatch(u, nil, true)
+	}
+	return err
 }
 
 // replaceBatch stops some processes of a group, replaces them, and starts the successors that should run.
@@ -247,8 +286,8 @@ func (r *replacement) startSuccessors(u *update, fresh []*proc, states map[strin
 		if r.cfg.DaemonCtx.Err() == nil {
 			m.cancelStart()
 		}
-		u.reserved.release(r.cfg.DaemonCtx)
 		if !together {
+			u.reserved.release(r.cfg.DaemonCtx)
 			r.awaitTurn(w, r.before[m.namespec()])
 		}
 	}

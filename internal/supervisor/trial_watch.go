@@ -41,9 +41,10 @@ const (
 // watcher monitors the health of one process until the trial ends.
 type watcher struct {
 	criteria
-	trial   *Trial
-	name    process.Namespec
-	recheck chan struct{} // A send on recheck requests another health check.
+	trial     *Trial
+	name      process.Namespec
+	hasBudget bool
+	recheck   chan struct{} // A send on recheck requests another health check.
 
 	// Trial.mu guards these fields.
 	phase        phase
@@ -70,6 +71,7 @@ func (w *watcher) isPending() bool { return w.phase == phaseStarting || w.phase 
 // watch starts the goroutines that monitor m, beginning with the current state of the given child.Watch.
 func (t *Trial) watch(m *proc, watch *child.Watch, c criteria) *watcher {
 	w := &watcher{criteria: c, trial: t, name: m.namespec(), recheck: make(chan struct{}, 1), cancelCheck: func() {}}
+	w.hasBudget = m.hasBudget()
 	t.mu.Lock()
 	t.watchers = append(t.watchers, w)
 	t.mu.Unlock()

@@ -14,7 +14,9 @@ func (s *Supervisor) DescribeWaits(wanted func(*process.Spec) bool) map[process.
 		if !wanted(m.spec) || isJob(m.spec) {
 			continue
 		}
-		if text := describeWait(m.spec, m.Info(), m.AwaitedCheckFailure()); text != "" {
+		if reason := m.budgetWait.Load(); reason != nil {
+			waits[m.namespec()] = "to get its turn: " + *reason
+		} else if text := describeWait(m.spec, m.Info(), m.AwaitedCheckFailure()); text != "" {
 			waits[m.namespec()] = text
 		}
 	}

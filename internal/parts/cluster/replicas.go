@@ -56,6 +56,17 @@ func (s replicaScheduler) Stop(ctx context.Context, names []process.Namespec, wa
 	return s.control(ctx, cluster.VerbStop, names, wait)
 }
 
+// ClaimStops implements supervisor.ReplicaScheduler.
+func (s replicaScheduler) ClaimStops(
+	ctx context.Context, names []process.Namespec, isAfterFailure bool, onWait func(process.Namespec, string),
+) (granted []process.Namespec, release func(), err error) {
+	n := s.local.node.Load()
+	if n == nil {
+		return nil, nil, supervisor.ErrShuttingDown
+	}
+	return n.ClaimStops(ctx, names, isAfterFailure, onWait)
+}
+
 // control sends one request for all names, and returns one error for each.
 func (s replicaScheduler) control(
 	ctx context.Context, verb cluster.ReplicaVerb, names []process.Namespec, wait bool,

@@ -106,6 +106,8 @@ func (b *replicaBacklog) addReplica(v *cluster.View, change *cluster.ReplicaChan
 	switch {
 	case r.IsStopped, r.Progress == cluster.ReplicaReady && !r.WillMove:
 	case r.Nick == "" && slices.Contains(change.Pending, r.Index):
+	case r.HeldBack != "":
+		b.stuck = append(b.stuck, r.Name.String()+" cannot leave "+r.Nick+": "+r.HeldBack)
 	case r.Progress == cluster.ReplicaReady:
 		b.changing = append(b.changing, r.Name.String()+" has not left "+r.Nick)
 	case (isStuck || isCrashing) && slices.Contains(change.Down, r.Index):

@@ -1,0 +1,167 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// The process manager replaces the replicas of its node in batches. For each batch, it names the replicas that are
+// left, and the Core claims their stops and says which of them may go.
+
+const (
+	// lastingObstacleTimeout is how long a batch waits while nothing is under way that would let it begin.
+	lastingObstacleTimeout = 30 * time.Second
+	// passingObstacleTimeout is how long a batch waits for one other replica, beyond that replica's own time limits.
+	passingObstacleTimeout = time.Minute
+)
+
+// LocalBatchWanted reports that the local node wants to replace or restart replicas that it holds. The answer appears
+// in View.Batches under ID, which the caller chooses.
+type LocalBatchWanted struct {
+	ID       uint64
+	Replicas []process.Namespec
+	// IsAfterFailure is true if an earlier replacement has failed. Only a forced roll-out then stops serving replicas.
+	IsAfterFailure bool
+}
+
+// LocalBatchEnded reports that the replicas of a batch serve again, or that the node has given up.
+type LocalBatchEnded struct{ ID uint64 }
+
+func (LocalBatchWanted) event() {}
+func (LocalBatchEnded) event()  {}
+
+// BatchView is the answer to a LocalBatchWanted event. It is final once it has Granted or Refusal.
+type BatchView struct {
+	// Granted lists the replicas that may stop now.
+	Granted []process.Namespec
+	// Reason is a clause that says why the replica Next has to wait. It is empty until there is more to wait for than
+	// the Master's answer.
+	Next   process.Namespec
+	Reason string
+	// Refusal is a message that says why the wait has ended without a grant.
+	Refusal string
+}
+
+// batch is the state of a LocalBatchWanted event.
+type batch struct {
+	BatchView
+	claimant
+	id uint64
+	// needs is the time that a replica may take to stop and start.
+	needs time.Duration
+	// deadlines holds when the wait for each obstacle ends. An obstacle that comes back gets no new time, so that a
+	// replica that keeps crashing cannot extend the wait.
+	deadlines map[obstacle]time.Time
+	// deadline belongs to the current obstacle. It is zero once the answer is final.
+	deadline time.Time
+}
+
+// beginBatch claims the wanted replicas that are worth the least: those that are down, or else the unhealthy ones, or
+// else all. The others wait for a later batch, because the replacements may fail.
+func (s *replicaScheduler) beginBatch(ev LocalBatchWanted) {
+	s.reviewPrograms()
+	b := &batch{id: ev.ID, deadlines: map[obstacle]time.Time{}}
+	s.batches = append(s.batches, b)
+	least := worthMuch
+	for _, name := range ev.Replicas {
+		_, r := s.findHeld(name)
+		least = min(least, r.worth())
+	}
+	for _, name := range ev.Replicas {
+		switch l, r := s.findHeld(name); {
+		case r == nil:
+			b.Granted = append(b.Granted, name)
+		case least == worthMuch && ev.IsAfterFailure && !l.isForced():
+			b.Refusal = name.String() + " was not replaced, because another replacement has failed"
+			return
+		case r.worth() == least || l.isForced():
+			claim := s.addClaim(&b.claimant, l, r)
+			claim.IsForRollout = true
+			if l.plan != nil && !l.isBehind(s.self) {
+				claim.Version = l.plan.Version
+			}
+			info := r.holder().info
+			b.needs = max(b.needs, startAttempts*info.startTime()+info.stopTime())
+		}
+	}
+	b.deadline = s.core.currentTime().Add(lastingObstacleTimeout)
+}
+
+// findHeld returns the replica of a local process. It returns nil if the process is gone or is a surplus copy.
+func (s *replicaScheduler) findHeld(name process.Namespec) (*layout, *replica) {
+	info := s.core.reportedInfo(s.self, name)
+	if info == nil || s.layoutOf(info.programName()) == nil {
+		return nil, nil
+	}
+	l := s.layoutOf(info.programName())
+	r := cmp.Or(l.byID[copyID{node: s.self, name: name.Process}], l.byID[copyID{name: name.Process}])
+	if r == nil || r.holder() == nil || r.holder().node != s.self || r.holder().info == nil {
+		return nil, nil
+	}
+	return l, r
+}
+
+func (s *replicaScheduler) endBatch(id uint64) {
+	if i := slices.IndexFunc(s.batches, func(b *batch) bool { return b.id == id }); i >= 0 {
+		s.releaseAll(&s.batches[i].claimant)
+		s.batches = slices.Delete(s.batches, i, i+1)
+	}
+}
+
+// advanceBatch answers a batch as soon as one of its claims is granted, or its time is up.
+func (s *replicaScheduler) advanceBatch(b *batch) {
+	if b.deadline.IsZero() {
+		return
+	}
+	if len(b.Granted) > 0 || len(b.claims) == 0 || b.hasGrant() {
+		s.releaseMatching(&b.claimant, func(claim *ownClaim) bool { return !claim.IsGranted })
+		b.BatchView = BatchView{Granted: slices.Concat(b.Granted, mapSlice(b.claims, (*ownClaim).replicaName))}
+		b.deadline = noDeadline
+		return
+	}
+	now := s.core.currentTime()
+	name, found := b.claims[0].replicaName(), b.claims[0].obstacle
+	b.noteObstacle(found, now)
+	if found != awaitsMaster {
+		b.Next = name
+		b.Reason = found.reason
+	}
+	if !b.deadline.After(now) {
+		s.releaseAll(&b.claimant)
+		b.BatchView = BatchView{Refusal: fmt.Sprintf("%s was not replaced: %s. "+
+			"Repair or stop the replicas that supervisorctl apps reports, and try again", name, found.reason)}
+		b.deadline = noDeadline
+	}
+}
+
+// noteObstacle sets the deadline of a batch. A new obstacle means that the other replicas make progress.
+func (b *batch) noteObstacle(found obstacle, now time.Time) {
+	if found != awaitsMaster {
+		delete(b.deadlines, awaitsMaster) // It occurs briefly between any two other obstacles.
+	}
+	timeout := lastingObstacleTimeout
+	if !found.isLasting {
+		timeout = passingObstacleTimeout + b.needs
+	}
+	b.deadline = earliest(b.deadlines[found], now.Add(timeout))
+	b.deadlines[found] = b.deadline
+}
+
+func (c *ownClaim) replicaName() process.Namespec {
+	return process.Namespec{Group: c.Program.Group, Process: c.Replica}
+}
+
+func (s *replicaScheduler) batchViews() map[uint64]BatchView {
+	if len(s.batches) == 0 {
+		return nil
+	}
+	views := map[uint64]BatchView{}
+	for _, b := range s.batches {
+		views[b.id] = b.BatchView
+	}
+	return views
+}

@@ -1,0 +1,315 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// A node that wants to stop a RUNNING replica publishes a claim. The Master publishes a grant once the budget allows
+// the stop. The node then marks its claim as granted, so that a new Master honors it too, and withdraws it when the
+// replica serves again. The replica counts as unavailable from the grant to the withdrawal. The claims of a lost node
+// do not count.
+
+// BudgetReport is what a node publishes about the budgets of unavailable replicas. It is always complete.
+type BudgetReport struct {
+	Claims []StopClaim `json:"claims,omitempty"`
+	// Grants is empty unless the node is the Master.
+	Grants []StopGrant `json:"grants,omitempty"`
+}
+
+// StopClaim is the wish of a node to stop a replica, which may be on another node.
+type StopClaim struct {
+	// ID is unique among all claims that the node has ever made.
+	ID      int64            `json:"id"`
+	Program process.Namespec `json:"program"`
+	Replica string           `json:"replica"`
+	// Only is the identifier of the replica's node if the program has replicas=all, and "" otherwise.
+	Only string `json:"only,omitempty"`
+	// IsForRollout is true if the node replaces a replica of its own. Version is then the app version of the plan that
+	// it follows, if any.
+	IsForRollout bool `json:"for_rollout,omitempty"`
+	Version      int  `json:"version,omitempty"`
+	IsGranted    bool `json:"granted,omitempty"`
+}
+
+// StopGrant is the Master's answer to the StopClaim with this ID from the node with this identifier.
+type StopGrant struct {
+	Node    string           `json:"node"`
+	ID      int64            `json:"id"`
+	Program process.Namespec `json:"program"`
+}
+
+func (c StopClaim) purpose() stopPurpose {
+	if c.IsForRollout {
+		return forRollout
+	}
+	return forRequest
+}
+
+func (c StopClaim) grantTo(n *node) StopGrant {
+	return StopGrant{Node: n.id.Identifier, ID: c.ID, Program: c.Program}
+}
+
+// claimTable holds the claims and grants of all nodes.
+type claimTable struct {
+	// own and grants are those of the local node.
+	own    []*ownClaim
+	grants []StopGrant
+	lastID int64
+	// peers has no entry for a node whose release lacks budgets.
+	peers map[*node]BudgetReport
+	// isUnpublished is true if the peers lack the current report of the local node.
+	isUnpublished bool
+	// hasNews is true if a local claim was granted after the requests have last advanced.
+	hasNews bool
+}
+
+// ownClaim is a claim of the local node.
+type ownClaim struct {
+	StopClaim
+	owner *claimant
+	// obstacle says why the claim is not granted, as the local node sees it.
+	obstacle obstacle
+}
+
+// claimant holds the claims of one operation. The zero value has none.
+type claimant struct{ claims []*ownClaim }
+
+func (c *claimant) hasGrant() bool {
+	return slices.ContainsFunc(c.claims, func(claim *ownClaim) bool { return claim.IsGranted })
+}
+
+var awaitsMaster = obstacle{reason: "the Master has not allowed its stop yet", isLasting: true}
+
+// claimStop asks for the stop of a replica, unless c has done so before. It returns why the replica may not stop yet,
+// or "" once it may. The caller keeps the claim until the replica serves again or has failed, and then calls
+// releaseStop. The claims in replicaRequest.claimant also end with their request.
+func (s *replicaScheduler) claimStop(c *claimant, l *layout, r *replica) string {
+	for _, claim := range c.claims {
+		if s.claimedReplica(l, claim.StopClaim) == r {
+			return claim.obstacle.reason
+		}
+	}
+	return s.addClaim(c, l, r).obstacle.reason
+}
+
+func (s *replicaScheduler) addClaim(c *claimant, l *layout, r *replica) *ownClaim {
+	t := &s.claims
+	t.lastID = max(t.lastID+1, s.core.currentTime().UnixMicro())
+	claim := &ownClaim{
+		StopClaim: StopClaim{ID: t.lastID, Program: l.name, Replica: r.name},
+		owner:     c,
+		obstacle:  awaitsMaster,
+	}
+	if r.only != nil {
+		claim.Only = r.only.id.Identifier
+	}
+	c.claims = append(c.claims, claim)
+	t.own = append(t.own, claim)
+	t.isUnpublished = true
+	s.touch(l.program)
+	return claim
+}
+
+// releaseStop withdraws the claim of c for a replica, if it has one.
+func (s *replicaScheduler) releaseStop(c *claimant, l *layout, r *replica) {
+	s.releaseMatching(c, func(claim *ownClaim) bool { return s.claimedReplica(l, claim.StopClaim) == r })
+}
+
+func (s *replicaScheduler) releaseAll(c *claimant) {
+	s.releaseMatching(c, func(*ownClaim) bool { return true })
+}
+
+func (s *replicaScheduler) releaseMatching(c *claimant, matches func(*ownClaim) bool) {
+	for _, claim := range matching(c.claims, matches) {
+		s.claims.isUnpublished = true
+		s.touchProgram(claim.Program)
+	}
+	c.claims = slices.DeleteFunc(c.claims, matches)
+	s.claims.own = slices.DeleteFunc(s.claims.own, func(own *ownClaim) bool { return own.owner == c && matches(own) })
+}
+
+func (s *replicaScheduler) touchProgram(name process.Namespec) {
+	if p := s.find(name); p != nil {
+		s.touch(p)
+	}
+}
+
+// claimedReplica returns the replica of l that a claim names, or nil.
+func (s *replicaScheduler) claimedReplica(l *layout, c StopClaim) *replica {
+	if c.Program != l.name {
+		return nil
+	}
+	return l.byID[copyID{node: s.byID[c.Only], name: c.Replica}]
+}
+
+// budgetReport returns the claims and grants of a node, or nil if its release lacks budgets.
+func (s *replicaScheduler) budgetReport(n *node) *BudgetReport {
+	if n == s.self {
+		r := &BudgetReport{Grants: append([]StopGrant(nil), s.claims.grants...)}
+		for _, claim := range s.claims.own {
+			r.Claims = append(r.Claims, claim.StopClaim)
+		}
+		return r
+	}
+	if r, ok := s.claims.peers[n]; ok {
+		return &r
+	}
+	return nil
+}
+
+// storeBudgetReport replaces the claims and grants of a peer. r is nil if the peer's release lacks budgets.
+func (s *replicaScheduler) storeBudgetReport(n *node, r *BudgetReport) {
+	before := s.claims.peers[n]
+	delete(s.claims.peers, n)
+	if r != nil {
+		s.claims.peers[n] = *r
+	}
+	for _, claim := range slices.Concat(before.Claims, s.claims.peers[n].Claims) {
+		s.touchProgram(claim.Program)
+	}
+	for _, claim := range s.claims.own {
+		s.touchProgram(claim.Program)
+	}
+}
+
+// resume continues after an upgrade in place, which has ended the operations that made the local claims. saved is nil
+// if the previous release lacked budgets.
+func (t *claimTable) resume(saved *BudgetReport) {
+	t.isUnpublished = saved == nil || len(saved.Claims) > 0
+	if saved != nil {
+		t.grants = slices.Clone(saved.Grants)
+	}
+}
+
+func (s *replicaScheduler) publishClaims() {
+	if s.claims.isUnpublished {
+		s.claims.isUnpublished = false
+		s.core.share(Delta{Replicas: &ReplicaReport{Budget: s.budgetReport(s.self)}})
+	}
+}
+
+// waitingClaim is a claim for a RUNNING replica that has no grant.
+type waitingClaim struct {
+	StopClaim
+	node    *node
+	replica *replica
+}
+
+// reviewClaims marks the claimed replicas of a program, lets the Master grant further claims, and updates the local ones.
+func (s *replicaScheduler) reviewClaims(l *layout) {
+	s.trackDowntime(l)
+	isOfProgram := func(g StopGrant) bool { return g.Program == l.name }
+	before := matching(s.claims.grants, isOfProgram)
+	var grants []StopGrant
+	var waiting []waitingClaim
+	for _, n := range s.nodes {
+		report := s.budgetReport(n)
+		if report == nil || !s.mayHoldReplicas(n) {
+			continue
+		}
+		for _, c := range report.Claims {
+			switch r := s.claimedReplica(l, c); {
+			case r == nil:
+			case s.master == s.self && slices.Contains(before, c.grantTo(n)):
+				grants = append(grants, c.grantTo(n))
+				r.isClaimed = true
+			case c.IsGranted:
+				r.isClaimed = true
+			case r.usesBudget():
+				waiting = append(waiting, waitingClaim{StopClaim: c, node: n, replica: r})
+			}
+		}
+	}
+	if s.master == s.self && !s.hasUnknownNodes() {
+		grants = append(grants, s.grantClaims(l, waiting)...)
+	}
+	// The list has only lost entries or gained them at its end, so its order needs no comparison.
+	if len(grants) != len(before) || len(grants) > 0 && !slices.Contains(before, grants[len(grants)-1]) {
+		s.claims.grants = append(slices.DeleteFunc(s.claims.grants, isOfProgram), grants...)
+		s.claims.isUnpublished = true
+	}
+	s.updateOwnClaims(l)
+}
+
+// grantClaims grants the claims that the budget allows, those for unhealthy replicas first.
+func (s *replicaScheduler) grantClaims(l *layout, waiting []waitingClaim) (grants []StopGrant) {
+	slices.SortStableFunc(waiting, func(a, b waitingClaim) int { return int(a.replica.worth() - b.replica.worth()) })
+	current := s.budgetsOf(l)
+	for _, c := range waiting {
+		if current.checkClaim(c.StopClaim, c.replica).reason == "" {
+			grants = append(grants, c.grantTo(c.node))
+			c.replica.isClaimed = true
+			current = s.budgetsOf(l)
+		}
+	}
+	return grants
+}
+
+func (b *budgets) checkClaim(c StopClaim, r *replica) obstacle {
+	if plan := b.layout.plan; plan != nil && c.Version != 0 && c.Version != plan.Version {
+		return obstacle{reason: "its roll-out has been halted", isLasting: true}
+	}
+	return b.get(c.purpose()).check(r)
+}
+
+// updateOwnClaims notes which local claims of a program are granted, and what the others wait for.
+func (s *replicaScheduler) updateOwnClaims(l *layout) {
+	current := s.budgetsOf(l)
+	for _, claim := range s.claims.own {
+		if claim.Program != l.name || claim.IsGranted {
+			continue
+		}
+		r := s.claimedReplica(l, claim.StopClaim)
+		if !r.usesBudget() || claim.IsForRollout && l.isForced() || s.isGranted(claim) {
+			claim.IsGranted = true
+			claim.obstacle = obstacle{}
+			s.claims.isUnpublished = true
+			s.claims.hasNews = true
+			if r != nil {
+				r.isClaimed = true
+			}
+			continue
+		}
+		claim.obstacle = current.checkClaim(claim.StopClaim, r)
+		if claim.obstacle.reason == "" {
+			claim.obstacle = awaitsMaster
+		}
+	}
+}
+
+func (l *layout) isForced() bool { return l.plan != nil && l.plan.IsForced }
+
+// isGranted reports whether the Master allows a local claim. Under a Master whose release lacks budgets, each
+// operation stops one replica at a time.
+func (s *replicaScheduler) isGranted(claim *ownClaim) bool {
+	switch report, hasBudgets := s.claims.peers[s.master]; {
+	case s.master == nil:
+		return false
+	case s.master == s.self:
+		return slices.Contains(s.claims.grants, claim.grantTo(s.self))
+	case hasBudgets:
+		return slices.Contains(report.Grants, claim.grantTo(s.self))
+	}
+	return !claim.owner.hasGrant()
+}
+
+// worth orders replicas by what their stop costs the program's clients.
+type worth int
+
+const (
+	worthNothing worth = iota // The replica is not RUNNING.
+	worthLittle               // The replica is unhealthy.
+	worthMuch                 // The replica serves.
+)
+
+func (r *replica) worth() worth {
+	switch {
+	case !r.usesBudget():
+		return worthNothing
+	case r.holder().info.Unhealthy != "":
+		return worthLittle
+	}
+	return worthMuch
+}
