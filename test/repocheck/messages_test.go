@@ -1,7 +1,6 @@
 package repocheck
 
 import (
-	"errors"
 	"go/ast"
 	"go/parser"
 	"go/token"
