@@ -19,6 +19,8 @@ type appRound struct {
 	mayLackSettings bool
 	// noticedBy is the time by which the Master must have noticed the latest fault.
 	noticedBy time.Duration
+	// drained is the node that a user has drained during the roll-out, or nil.
+	drained *Node
 	// ran lists the replicas that were RUNNING before the roll-out.
 	ran []*child
 	// isDone is true once a Master has ended the roll-out with the new version.
@@ -53,7 +55,7 @@ func (s *appStory) checkSpawn(n *Node, ch *child) {
 }
 
 // checkAvailability checks that a roll-out without faults moves none of the replicas that both versions have, and
-// takes down only one of a program on each node whose turn it is. It exempts programs that fail by themselves.
+// that it stays within the budget, even together with a drain. It exempts programs that fail by themselves.
 func (s *appStory) checkAvailability() {
 	r := &s.round.rollout
 	if !s.round.isCalm || r.Phase == 0 {
@@ -61,29 +63,35 @@ func (s *appStory) checkAvailability() {
 	}
 	next := s.model.after(r)
 	v := next.content()
-	limit := r.Parallel
-	if v.flawed != "" && (v.crashesAfter > 0 || r.Parallel > 1) {
-		limit++ // A node begins its rollback without waiting for a replica that is still starting.
-	}
 	for _, p := range v.programs {
 		if p.Program == s.model.content().flawed || p.Program == v.flawed && (r.IsFinal || v.crashesAfter > 0) {
 			continue
 		}
 		names := next.desired(p)
-		down, moved := 0, 0
+		down := 0
 		for _, ch := range s.round.ran {
 			switch {
 			case !slices.Contains(names, ch.info.Name):
-			case ch.isLeaving:
-				moved++
+			case ch.isLeaving && s.round.drained == nil:
+				s.violate("%s should not have moved", ch.name())
+			case ch.isLeaving && (p.IsOnAllNodes || s.servesAnywhere(ch.info.Namespec())):
 			case !ch.isServing():
 				down++
 			}
 		}
-		if down > limit || moved > 0 {
-			s.violate("of %s, %d replicas are down at a time and %d have moved", p.Name(), down, moved)
+		serving := 0
+		for _, n := range s.liveNodes() {
+			serving += n.countServing(p.Name())
 		}
+		s.checkBudget(p.Name(), serving+down, down, max(r.Parallel, 1))
 	}
+}
+
+func (s *appStory) servesAnywhere(name process.Namespec) bool {
+	return slices.ContainsFunc(s.liveNodes(), func(n *Node) bool {
+		ch := n.findConfigured(name)
+		return ch != nil && ch.isServing()
+	})
 }
 
 // observeRollout checks a state of the roll-out that a node has saved.
@@ -157,14 +165,16 @@ func (s *appStory) checkResult(r *rollout.Rollout) {
 	}
 }
 
-// checkVersion checks that a node has the version in use, and nothing of another version.
+// checkVersion checks that a node has the version in use, and nothing of another version. Only the serving replicas
+// of a program that fails in that version stay as they are.
 func (s *appStory) checkVersion(d *appDriver) {
 	want := s.model.inUse
 	if !d.inUse.Is(want) || len(d.outdated) > 0 {
 		s.violate("%s uses version %d, want %d; outdated: %v", d.label, d.inUse.Number, want.Number, d.outdated)
 	}
 	for _, ch := range d.procs {
-		if ch.info.Replica.Version != want.Number {
+		isSpared := ch.isServing() && ch.info.Program == s.model.content().flawed
+		if ch.info.Replica.Version != want.Number && !isSpared {
 			s.violate("%s keeps %s of version %d, want %d", d.label, ch.name(), ch.info.Replica.Version, want.Number)
 		}
 	}

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -114,7 +115,7 @@ func (d *appDriver) ask(r *routine, request cluster.Request) error {
 	return reply.Err
 }
 
-// activate switches to the version of a task, and replaces the replicas one at a time under the open trial.
+// activate switches to the version of a task, and replaces the replicas in batches under the open trial.
 func (d *appDriver) activate(r *routine, task rollout.Task) {
 	d.inUse = task.Version
 	stopsLast := func(ch *child) bool {
@@ -125,11 +126,26 @@ func (d *appDriver) activate(r *routine, task rollout.Task) {
 		d.loadSection(p)
 	}
 	d.offerPrograms()
-	for _, ch := range slices.Clone(d.procs) {
-		if ch.info.Replica.Version != d.inUse.Number && !ch.isLeaving && !stopsLast(ch) && !d.isInterrupted() {
-			d.replaceReplica(r, ch)
-		}
+	stale, _ := divide(d.procs, func(ch *child) bool {
+		return ch.info.Replica.Version != d.inUse.Number && !ch.isLeaving && !stopsLast(ch)
+	})
+	serving, down := divide(stale, (*child).isServing)
+	d.replaceReplicas(r, down)
+	for _, p := range d.content().programs {
+		replicas, _ := divide(serving, func(ch *child) bool { return ch.info.Program == p.Program })
+		d.replaceReplicas(r, replicas)
 	}
+}
+
+func (d *appDriver) replaceReplicas(r *routine, replicas []*child) {
+	isFailure := func(ch *child) bool { return ch.hasFailed() && ch.info.Replica.Version == d.inUse.Number }
+	err := d.changeInBatches(r, batchChange{
+		replicas:      replicas,
+		replace:       func(batch []*child) { d.replaceBatch(r, batch) },
+		isInterrupted: d.isInterrupted,
+		hasFailed:     func() bool { return slices.ContainsFunc(d.copiesOf(replicas[0].programName()), isFailure) },
+	})
+	d.trial.err = cmp.Or(d.trial.err, err)
 }
 
 // dropPrograms removes the programs that the version in use lacks, unless their replicas stop last. It also removes
@@ -157,21 +173,26 @@ func (d *appDriver) dropReplicas(r *routine, s *section) {
 	r.await(func() bool { return len(d.copiesOf(s.Name())) == 0 })
 }
 
-// replaceReplica gives a replica the version in use, and waits for its start if it should run.
-func (d *appDriver) replaceReplica(r *routine, ch *child) {
-	d.setReplacing(ch, true)
-	_ = d.stop(ch, cluster.OriginRollout) // An error means that the replica is stopping or down.
-	r.await(func() bool { return ch.info.State.IsStopped() })
-	if !ch.isRemoved {
-		d.step(cluster.LocalRemoved{Namespec: ch.info.Namespec()})
-		ch.info.Replica.Version = d.inUse.Number
-		d.setState(ch, process.Stopped)
+// replaceBatch gives replicas the version in use, and waits for the start of those that should run.
+func (d *appDriver) replaceBatch(r *routine, batch []*child) {
+	_, batch = divide(batch, func(ch *child) bool { return ch.isRemoved })
+	for _, ch := range batch {
+		d.setReplacing(ch, true)
+		_ = d.stop(ch, cluster.OriginRollout) // An error means that the replica is stopping or down.
 	}
-	if ch.shouldRun {
-		d.launch(ch)
-		d.trial.watch(ch, false)
+	for _, ch := range batch {
+		r.await(func() bool { return ch.info.State.IsStopped() })
+		if !ch.isRemoved {
+			d.step(cluster.LocalRemoved{Namespec: ch.info.Namespec()})
+			ch.info.Replica.Version = d.inUse.Number
+			d.setState(ch, process.Stopped)
+		}
+		if ch.shouldRun {
+			d.launch(ch)
+			d.trial.watch(ch, false)
+		}
+		d.setReplacing(ch, false)
 	}
-	d.setReplacing(ch, false)
 	r.await(func() bool { return d.trial.allRunning() || d.isInterrupted() })
 }
 

@@ -105,6 +105,9 @@ func (s *appStory) playRound() {
 		actors = append(actors, s.returnAbsent)
 	}
 	s.round.isCalm = len(actors) == 1
+	if s.round.isCalm && len(s.liveDrivers()) > 1 && s.choices.OneIn("drain overlaps", 3) {
+		actors = append(actors, s.drainForAWhile)
+	}
 	s.play(actors...)
 }
 

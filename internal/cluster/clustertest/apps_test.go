@@ -50,11 +50,11 @@ func TestPlantedInApps(t *testing.T) {
 			Test:    "TestSimulationApps", Violation: "is undone",
 		},
 		{
-			Fault:   "all nodes restart the replicas of an app at once",
-			File:    "internal/cluster/rollout/master.go",
-			Fix:     "if r.IsAllAtOnce {",
-			Without: "if true {",
-			Test:    "TestSimulationApps", Violation: "down at a time",
+			Fault:   "the nodes replace the replicas of an app without the Master's grant",
+			File:    "internal/cluster/replica_claims.go",
+			Fix:     "claim.IsForRollout && l.isForced()",
+			Without: "claim.IsForRollout",
+			Test:    "TestSimulationApps", Violation: "down at a time|last serving",
 		},
 		{
 			Fault:   "a FATAL replica is retried for ever on the one node that cannot start it",

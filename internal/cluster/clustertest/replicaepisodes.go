@@ -28,6 +28,7 @@ var episodes = []episode{
 	{name: "split", minNodes: 2, play: (*replicaStory).playSplit},
 	{name: "old records", minNodes: 2, play: (*replicaStory).playOldRecords},
 	{name: "foreign records", minNodes: 2, play: (*replicaStory).playForeignRecords},
+	{name: "overlapping commands", play: (*replicaStory).playOverlap},
 }
 
 func (s *replicaStory) playEpisode() error {
@@ -105,17 +106,24 @@ func checkUnmoved(replicas []*child, occasion string) error {
 	return nil
 }
 
-// watchMoves calls begin, and checks that each program lacks at most one replica until the cluster is at rest.
+// watchMoves calls begin, and checks that each program stays within its budget until the cluster is at rest.
 func (s *replicaStory) watchMoves(begin func()) {
-	before := map[*programModel]int{}
+	before := map[*programModel][]int{}
 	for _, p := range s.programs {
-		before[p] = s.countServing(p)
+		for _, n := range s.w.nodes {
+			before[p] = append(before[p], n.countServing(p.name))
+		}
 	}
 	s.w.onStateChange = func() {
 		for _, p := range s.programs {
-			if down := before[p] - s.countServing(p); down > 1 {
-				s.w.violate("%d replicas of %s are down at a time", down, p.name)
+			served := 0
+			for i, n := range s.w.nodes {
+				// A drain removes the process of a program that is on each node for good.
+				if p.isCounted() || n.availability != cluster.Draining || n.countServing(p.name) > 0 {
+					served += before[p][i]
+				}
 			}
+			s.w.checkBudget(p.name, served, served-s.countServing(p), max(p.options.MaxUnavailable, 1))
 		}
 	}
 	begin()

@@ -110,6 +110,7 @@ func (s *replicaStory) drawProgram(name string) {
 	default:
 		o.Count = choices.IntN("count", maxCount+1)
 		o.MaxPerNode = storytest.Value(choices, "max_per_node", 0, 0, 0, 1, 2)
+		o.MaxUnavailable = storytest.Value(choices, "max_unavailable", 0, 0, 2, 3)
 	}
 	certain := s.pickNode()
 	on := slices.DeleteFunc(slices.Clone(s.w.nodes), func(n *Node) bool {

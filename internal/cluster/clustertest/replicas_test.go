@@ -80,11 +80,23 @@ func TestPlantedInReplicas(t *testing.T) {
 			Test:    "TestSimulationReplicas", Violation: "exceeds max_per_node",
 		},
 		{
-			Fault:   "a drain moves all replicas at once",
-			File:    "internal/cluster/replica_schedule.go",
-			Fix:     "case s.progressOf(l, r) == ReplicaChanging:",
-			Without: "case false:",
-			Test:    "TestSimulationReplicas", Violation: "down at a time",
+			Fault: "a drain moves all replicas at once",
+			File:  "internal/cluster/replica_schedule.go",
+			Fix:   ` || s.budgetFor(l, forMove).checkMove(next).reason != ""`,
+			Test:  "TestSimulationReplicas", Violation: "down at a time|last serving",
+		},
+		{
+			Fault: "the Master grants the same part of a budget twice",
+			File:  "internal/cluster/replica_claims.go",
+			Fix:   "c.replica.isClaimed = true",
+			Test:  "TestSimulationReplicas", Violation: "down at a time|last serving",
+		},
+		{
+			Fault:   "a large max_unavailable lets the last serving replica stop",
+			File:    "internal/cluster/replica_budget.go",
+			Fix:     "b.serving <= 1",
+			Without: "false",
+			Test:    "TestSimulationReplicas", Violation: "last serving",
 		},
 		{
 			Fault:   "surplus copies of replicas stay",
