@@ -57,6 +57,7 @@ func TestReplicaProblems(t *testing.T) {
 	for _, tc := range []struct{ text, wrong, warning string }{
 		{text: "replicas=1001", wrong: "4: [program:web] replicas: '1001' is not a number of replicas: use"},
 		{text: "replicas=-1", wrong: "from 0 to 1000, or all"},
+		{text: "replicas=2\nmax_unavailable=0", wrong: "5: [program:web] max_unavailable"},
 		{text: "replicas=2\nmax_per_node=0", wrong: "5: [program:web] max_per_node"},
 		{text: "replicas=2\nport=0", wrong: "from 1 to 65535, or auto"},
 		{text: "replicas=2\nport=65534"},
@@ -163,6 +164,7 @@ func TestReplicaChanges(t *testing.T) {
 	}{
 		{old: "replicas=2", new: "startsecs=1\nreplicas=2", isSame: true, unchanged: 2},
 		{old: "replicas=2", new: "replicas=3", values: "replicas: 2 -> 3", unchanged: 2},
+		{old: "replicas=2\nmax_unavailable=1", new: "replicas=2\nmax_unavailable=2", values: "max_unavailable: 1 -> 2", unchanged: 2},
 		{old: "replicas=2\nmax_per_node=1", new: "replicas=2\nmax_per_node=2", values: "max_per_node: 1 -> 2", unchanged: 2},
 		{old: "replicas=1", new: "replicas=1\nautostart=false", values: "autostart: true -> false", unchanged: 1},
 		{old: "replicas=1\nport=80", new: "replicas=1\nport=auto", values: "port: 80 -> auto"},

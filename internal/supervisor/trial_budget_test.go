@@ -1,0 +1,54 @@
+package supervisor
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func TestTrialChangesReplicasInBatches(t *testing.T) {
+	changes := map[string]func(*Trial){
+		"update":  func(trial *Trial) { trial.Update(allGroups) },
+		"restart": func(trial *Trial) { trial.Restart(isReplica, false) },
+	}
+	for name, change := range changes {
+		t.Run(name, func(t *testing.T) {
+			withReplicas(t, grouped("web run;replicas=4"), nil, func(t *testing.T, w *replicaWorld) {
+				w.budget = 2
+				w.run(0, 1, 2, 3)
+				w.must(w.StopReplica(t.Context(), ns("g:web_1")))
+				time.Sleep(time.Minute)
+				w.configure(grouped("web run 2;replicas=4"))
+				w.take()
+				trial := w.NewTrial(t.Context(), TrialConfig{})
+				defer trial.Close()
+				change(trial)
+				w.must(trial.Soak(t.Context(), soak))
+				seen := regexp.MustCompile("STOPPING|RUNNING").FindAllString(w.take(), -1)
+				expectText(t, "events", strings.Join(seen, " "), "STOPPING STOPPING RUNNING RUNNING STOPPING RUNNING")
+				expectText(t, "states", w.states(), "g:web_0 RUNNING, g:web_1 STOPPED, g:web_2 RUNNING, g:web_3 RUNNING")
+			})
+		})
+	}
+}
+
+func TestTrialKeepsServingReplicasAfterFailure(t *testing.T) {
+	for _, isLenient := range []bool{false, true} {
+		withReplicas(t, grouped("web run;replicas=2"), nil, func(t *testing.T, w *replicaWorld) {
+			w.run(0, 1)
+			w.configure(grouped("web missing;replicas=2;startretries=0"))
+			ran := map[process.Namespec]bool{ns("g:web_0"): true, ns("g:web_1"): true}
+			trial := w.NewTrial(t.Context(), TrialConfig{Lenient: isLenient, Ran: ran})
+			defer trial.Close()
+			trial.Update(allGroups)
+			if trial.Soak(t.Context(), soak) == nil {
+				t.Error("the trial succeeds")
+			}
+			time.Sleep(time.Minute)
+			expectText(t, "states", w.states(), "g:web_0 FATAL, g:web_1 RUNNING")
+		})
+	}
+}
