@@ -173,7 +173,7 @@ func (s *appStory) checkVersion(d *appDriver) {
 		s.violate("%s uses version %d, want %d; outdated: %v", d.label, d.inUse.Number, want.Number, d.outdated)
 	}
 	for _, ch := range d.procs {
-		isSpared := ch.isServing() && ch.info.Program == s.model.content().flawed
+		isSpared := slices.Contains(d.spared, ch) && ch.info.Program == s.model.content().flawed
 		if ch.info.Replica.Version != want.Number && !isSpared {
 			s.violate("%s keeps %s of version %d, want %d", d.label, ch.name(), ch.info.Replica.Version, want.Number)
 		}

@@ -24,6 +24,8 @@ type appDriver struct {
 	hasStarted bool
 	// outdated lists the programs whose current version the node lacks.
 	outdated []string
+	// spared lists the replicas that were serving when the budget refused their replacement.
+	spared []*child
 }
 
 func (d *appDriver) boot() {
@@ -145,7 +147,11 @@ func (d *appDriver) replaceReplicas(r *routine, replicas []*child) {
 		isInterrupted: d.isInterrupted,
 		hasFailed:     func() bool { return slices.ContainsFunc(d.copiesOf(replicas[0].programName()), isFailure) },
 	})
-	d.trial.err = cmp.Or(d.trial.err, err)
+	if err != nil {
+		serving, _ := divide(replicas, (*child).isServing)
+		d.spared = append(d.spared, serving...)
+		d.trial.err = cmp.Or(d.trial.err, err)
+	}
 }
 
 // dropPrograms removes the programs that the version in use lacks, unless their replicas stop last. It also removes
