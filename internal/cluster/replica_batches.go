@@ -16,7 +16,7 @@ const (
 	// lastingObstacleTimeout is how long a batch waits while nothing is under way that would let it begin.
 	lastingObstacleTimeout = 30 * time.Second
 	// passingObstacleTimeout is how long a batch waits for one other replica, beyond that replica's own time limits.
-	passingObstacleTimeout = time.Minute
+	passingObstacleTimeout = 60 * time.Second
 )
 
 // LocalBatchWanted reports that the local node wants to replace or restart replicas that it holds. The answer appears

@@ -138,7 +138,8 @@ func (l *layout) hasFailedInRollout(r *replica) bool {
 		return false
 	}
 	state := h.info.State
-	return state == process.Backoff || state == process.Exited || state == process.Fatal || h.info.Unhealthy != ""
+	return state == process.Backoff || state == process.Exited || state == process.Fatal || h.info.isRetrying() ||
+		h.info.Unhealthy != ""
 }
 
 // isDroppedByRollout reports whether the version that is being rolled out lacks a replica, and so cannot cure it.
