@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/auth/key"
+	"github.com/supvisors/supvisors/internal/parts/balena/lock"
 	"github.com/supvisors/supvisors/internal/parts/host"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
@@ -36,12 +37,22 @@ func deviceType() string { return "generic-" + architecture() }
 
 // Environment returns the variables that inject_env adds to a process, as "NAME=value", or nil if the group
 // gets none. They are the BALENA_ variables of a balena service and their older RESIN_ equivalents. Call it for
-// each start, because the API key may have changed.
+// each start, because the API key may have changed. It also creates the directory of the update lock.
 func (d *Device) Environment(ns process.Namespec) []string {
+	if d.options.Injects(ns.Group) {
+		if err := d.locks.Prepare(lock.App{Name: ns.Group}); err != nil {
+			d.log.Warn("device: the application cannot take its update lock", "application", ns.Group, "error", err)
+		}
+	}
+	return d.injectedVariables(ns)
+}
+
+// injectedVariables is like Environment, but creates nothing.
+func (d *Device) injectedVariables(ns process.Namespec) []string {
 	if !d.options.Injects(ns.Group) {
 		return nil
 	}
-	lock := d.locks.Path(ns.Group)
+	lockPath := d.locks.Path(ns.Group)
 	own := d.keys.Key(key.AppScope(ns.Group))
 	vars := [][2]string{
 		{"", "1"},
@@ -49,7 +60,7 @@ func (d *Device) Environment(ns process.Namespec) []string {
 		{"_APP_NAME", ns.Group},
 		{"_APP_UUID", appUUID(ns.Group)},
 		{"_SERVICE_NAME", ns.Process},
-		{"_APP_LOCK_PATH", lock},
+		{"_APP_LOCK_PATH", lockPath},
 		{"_SUPERVISOR_API_KEY", own},
 		{"_API_KEY", own},
 		{"_DEVICE_UUID", d.uuid},
@@ -71,16 +82,16 @@ func (d *Device) Environment(ns process.Namespec) []string {
 	}
 	// On balena, a program writes this file when it has taken over from its predecessor. This daemon does not
 	// wait for the file.
-	handover := filepath.Join(filepath.Dir(lock), "handover-complete")
+	handover := filepath.Join(filepath.Dir(lockPath), "handover-complete")
 	return append(env, "RESIN_SERVICE_KILL_ME_PATH="+handover, "BALENA_SERVICE_HANDOVER_COMPLETE_PATH="+handover,
-		"SUPVISORS_UPDATE_LOCK="+lock)
+		"SUPVISORS_UPDATE_LOCK="+lockPath)
 }
 
 // redactedEnvironment returns the configured and injected variables of a process, without API keys. Values that
 // look secret are masked unless secrets is true.
 func (d *Device) redactedEnvironment(s *process.Spec, secrets bool) map[string]string {
 	env := map[string]string{}
-	for _, v := range d.Environment(s.Namespec()) {
+	for _, v := range d.injectedVariables(s.Namespec()) {
 		name, value, _ := strings.Cut(v, "=")
 		env[name] = value
 	}

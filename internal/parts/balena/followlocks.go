@@ -12,7 +12,7 @@ import (
 // each change, until ctx ends. report must not block. Locks that the daemon holds are left out, because the
 // code that takes them knows what happens to the application.
 func (d *Device) FollowLocks(ctx context.Context, report func(applications []string)) {
-	groups := d.cfg.Bus.Subscribe(1, event.TypeProcessGroup)
+	groups := d.cfg.Bus.Subscribe(1, event.TypeProcessGroup, event.TypeProcessAdded, event.TypeProcessRemoved)
 	defer groups.Close()
 	for ctx.Err() == nil {
 		if !d.followLocks(ctx, groups.C, report) {
@@ -21,8 +21,8 @@ func (d *Device) FollowLocks(ctx context.Context, report func(applications []str
 	}
 }
 
-// followLocks watches the locks of the current groups until the set of groups changes. It returns false if the
-// locks cannot be watched or the subscription is closed.
+// followLocks watches the locks of the current groups until a group or a process is added or removed. It returns
+// false if the locks cannot be watched or the subscription is closed.
 func (d *Device) followLocks(ctx context.Context, others <-chan event.Notice, report func([]string)) bool {
 	var apps []lock.App
 	for _, g := range d.sup.Groups() {

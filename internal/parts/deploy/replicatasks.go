@@ -226,7 +226,7 @@ func (d *driver) removeRetiredPrograms(ctx context.Context, k subjectKind, t rol
 	if len(retired) == 0 {
 		return nil
 	}
-	trial := d.newTrial(ctx, true, nil)
+	trial := d.newTrial(ctx, t.Rollout.Subject, true, nil)
 	defer trial.close()
 	if t.Version.Number == 0 {
 		trial.EndRuns()

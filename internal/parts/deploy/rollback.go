@@ -28,7 +28,7 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	before := d.allProcesses()
 	ranInTrial := d.runningProcesses()
-	trial := d.newTrial(ctx, true, ran)
+	trial := d.newTrial(ctx, t.Rollout.Subject, true, ran)
 	defer trial.close()
 	trial.SkipSurplus(func(spec *process.Spec) bool { return t.Rollout.IsSurplus(d.deps.NodeName, spec) })
 	err := k.activate(t, trial.Trial)

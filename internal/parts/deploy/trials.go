@@ -26,12 +26,15 @@ type openTrial struct {
 
 // newTrial returns a trial that acts for the caller of ctx, but does not end with ctx. The processes in ran were
 // RUNNING before the roll-out.
-func (d *driver) newTrial(ctx context.Context, lenient bool, ran map[process.Namespec]bool) *openTrial {
+func (d *driver) newTrial(
+	ctx context.Context, subject rollout.Subject, lenient bool, ran map[process.Namespec]bool,
+) *openTrial {
 	detached := caller.With(d.ctx, caller.From(ctx))
 	v := d.view()
 	cfg := supervisor.TrialConfig{
-		Lenient: lenient, Ran: ran, DaemonCtx: detached, WaitUnlocked: d.awaitUnlocked, Managed: d.isManaged,
-		Drained: v != nil && v.Self.Availability == cluster.Draining,
+		Lenient: lenient, Ran: ran, DaemonCtx: detached, Managed: d.isManaged,
+		WaitUnlocked: func(ctx context.Context, group string) { d.awaitUnlocked(ctx, subject, group) },
+		Drained:      v != nil && v.Self.Availability == cluster.Draining,
 		Sequenced: func(ns process.Namespec) bool {
 			return d.isManaged(ns) && d.rulesInForce().Program(ns.Group, ns.Process).StartSequence > 0
 		},
@@ -116,7 +119,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	if r.IsFinal {
 		mustRun = d.processesThatShouldRun()
 	}
-	trial := d.newTrial(ctx, r.IsFinal, mustRun)
+	trial := d.newTrial(ctx, t.Rollout.Subject, r.IsFinal, mustRun)
 	trial.SkipSurplus(func(spec *process.Spec) bool { return r.IsSurplus(d.deps.NodeName, spec) })
 	stopCancelling := context.AfterFunc(ctx, trial.cancel)
 	err := d.beginTrial(ctx, k, t, trial)
@@ -198,7 +201,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	// A missing trial means that the daemon was restarted or upgraded after it activated the version.
 	wasRestarted := trial == nil
 	if wasRestarted {
-		trial = d.newTrial(ctx, false, nil)
+		trial = d.newTrial(ctx, t.Rollout.Subject, false, nil)
 		trial.began = time.UnixMilli(r.ID.StartedAt)
 		d.keepWatching(r, trial)
 	}
@@ -235,7 +238,7 @@ func (d *driver) adopt(ctx context.Context, k subjectKind, t rollout.Task) error
 		}
 	}
 	before, ran := d.allProcesses(), d.runningProcesses()
-	trial := d.newTrial(ctx, true, ran)
+	trial := d.newTrial(ctx, t.Rollout.Subject, true, ran)
 	defer trial.close()
 	if err := k.activate(t, trial.Trial); err != nil {
 		return err
@@ -296,12 +299,14 @@ func (d *driver) processesThatShouldRun() map[process.Namespec]bool {
 
 // awaitUnlocked waits until an application has released its update lock. It gives up after the LockLimit that
 // also applies to stops by the cluster.
-func (d *driver) awaitUnlocked(ctx context.Context, group string) {
+func (d *driver) awaitUnlocked(ctx context.Context, subject rollout.Subject, group string) {
 	if !d.holdsUpdateLock(group) {
 		return
 	}
 	d.deps.Log.Info("the roll-out waits for the update lock of " + group)
-	ctx, cancel := context.WithTimeout(ctx, d.deps.Cluster.Options.LockLimit)
+	limit := d.deps.Cluster.Options.LockLimit
+	d.noteWait(subject, group+" to release its update lock, for at most "+limit.String())
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	d.waitWhile(ctx, func(*cluster.View) bool { return d.holdsUpdateLock(group) })
 }
