@@ -61,7 +61,7 @@ func (c *Core) addDrainedReplicas(moves []Move, r WhatIfDrained) []Move {
 	n := c.byID[r.Node]
 	var staying []Move
 	for _, m := range c.replicas.predictReplicaMoves(n) {
-		if m.From != "" && slices.Contains(n.locks, m.Namespec.Group) {
+		if m.From != "" && n.holdsUpdateLock(m.Namespec.Group) {
 			m.Reason = "its application holds an update lock"
 		}
 		if m.Reason == "" {
@@ -77,7 +77,7 @@ func (c *Core) addDrainedReplicas(moves []Move, r WhatIfDrained) []Move {
 		p := c.find(ns)
 		switch info := p.infos[n]; {
 		case info.Job:
-		case info.IsReplica && info.isOnAllNodes() && !slices.Contains(n.locks, ns.Group):
+		case info.IsReplica && info.isOnAllNodes() && !n.holdsUpdateLock(ns.Group):
 			last = append(last, Move{Namespec: ns, From: r.Node})
 		case p.isManaged():
 			isEmptied = isEmptied && slices.ContainsFunc(moves, func(m Move) bool { return m.Namespec == ns })

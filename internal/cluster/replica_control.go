@@ -21,8 +21,11 @@ type ControlReplicas struct {
 	IsLocal bool
 	// Wait delays the reply until the replicas are RUNNING or have stopped.
 	Wait bool
-	// InTurn makes a restart go replica by replica, within the budget of each program.
+	// InTurn makes a restart go replica by replica, within the budget of each program. The name of a whole
+	// application then selects neither its jobs nor its stopped replicas.
 	InTurn bool
+	// respectsLocks makes a restart of all replicas at once wait for update locks.
+	respectsLocks bool
 }
 
 func (ControlReplicas) request() {}
@@ -46,9 +49,14 @@ type selection struct {
 	node string
 	// lingering holds the selected copies of ProgramView.Lingering when the request arrived.
 	lingering []ReplicaView
+	// skipsStopped excludes the replicas that wait for a user's start.
+	skipsStopped bool
 }
 
 func (sel selection) has(r ReplicaView) bool {
+	if sel.skipsStopped && r.IsStopped {
+		return false
+	}
 	return (sel.names == nil || sel.names[r.Name.Process]) && (sel.node == "" || sel.node == r.Identifier)
 }
 
@@ -101,6 +109,8 @@ type control struct {
 	selections []selection
 	// before holds the selected replicas as they were when the request arrived.
 	before map[controlledID]ReplicaView
+	// restart is nil for the other verbs.
+	restart *replicaRestart
 }
 
 // controlledID identifies a replica in a request. It includes the node if the program has a process on each node.
@@ -120,6 +130,9 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 	selections, err := s.selectReplicas(r)
 	if err != nil {
 		return nil, err
+	}
+	if r.Verb == VerbRestart && r.InTurn {
+		selections = s.selectServices(r.Names, selections)
 	}
 	ctl := &control{ControlReplicas: r, by: by, selections: selections, before: map[controlledID]ReplicaView{}}
 	value := settings.Started
@@ -146,9 +159,17 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 			v.Progress = ReplicaReady
 			ctl.before[l.controlledID(v)] = v
 		}
+		if sel.skipsStopped {
+			keys = s.replicaKeys(l, sel)
+		}
 		for _, key := range distinct(keys) {
 			request.records = append(request.records, settings.Record{Key: key, Value: value})
 		}
+	}
+	if r.Verb == VerbRestart {
+		ctl.restart = newReplicaRestart(s, ctl, &request.claimant)
+		request.outlivesClient = true
+		request.repliesEarly = !r.Wait
 	}
 	request.advance = func() requestState {
 		s.rememberLocalStops(request.records, newStops)
@@ -182,6 +203,9 @@ func (s *replicaScheduler) rememberLocalStops(records []settings.Record, program
 
 func (s *replicaScheduler) advanceControl(ctl *control) requestState {
 	var state requestState
+	if ctl.restart != nil {
+		ctl.restart.advance(&state)
+	}
 	outcomes := []ReplicaOutcome{}
 	for _, sel := range ctl.selections {
 		l := s.layoutOf(sel.program)
@@ -202,13 +226,10 @@ func (s *replicaScheduler) advanceControl(ctl *control) requestState {
 			if !wasKnown {
 				before.Progress = ReplicaChanging
 			}
-			if ctl.Verb == VerbRestart && isSameRun(before, v) {
-				h := &replicaCopy{copyID: copyID{node: s.byID[v.Identifier], name: v.Name.Process}}
-				s.orderReplica(l, h, Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: ctl.by}}, 0)
-				v.Progress = ReplicaChanging
-				v.Reason = "it has not stopped on " + v.Nick
+			if ctl.restart != nil {
+				v = ctl.restart.assess(l.controlledID(v), v)
 			}
-			if ctl.Wait && s.mayStillChange(v) {
+			if (ctl.Wait || ctl.restart != nil) && s.mayStillChange(v) {
 				state.await(v)
 			} else {
 				state.steps += len(s.nodes)
@@ -246,12 +267,6 @@ func (s *replicaScheduler) mayStillChange(r ReplicaView) bool {
 	})
 }
 
-// isSameRun reports whether a replica still runs the child that it had before.
-func isSameRun(before, now ReplicaView) bool {
-	return before.Info != nil && now.Info != nil && before.Identifier == now.Identifier && !now.Info.Replica.IsLeaving &&
-		now.Info.State.IsRunning() && now.Info.PID != 0 && now.Info.PID == before.Info.PID
-}
-
 // judge returns the error of the request for one replica, or nil.
 func (ctl *control) judge(before, now ReplicaView) error {
 	isAccepted := !ctl.Wait && now.Progress == ReplicaChanging
@@ -265,6 +280,8 @@ func (ctl *control) judge(before, now ReplicaView) error {
 		return nil
 	}
 	switch {
+	case ctl.Verb == VerbRestart && isSameRun(before, now) && !isAccepted && (ctl.InTurn || now.Progress == ReplicaStuck):
+		return fault(StillRunning, "%s: %s", now.Name, now.Reason)
 	case now.Progress != ReplicaReady && !isAccepted:
 		return fault(AbnormalTermination, "%s: %s", now.Name, now.Reason)
 	case ctl.Verb == VerbStart && before.Progress == ReplicaReady:

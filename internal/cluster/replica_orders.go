@@ -75,6 +75,9 @@ func (s *replicaScheduler) removeCopy(l *layout, h *replicaCopy, cause Cause) {
 	if h.info == nil || h.info.Replica.IsLeaving && h.info.State == process.Stopping {
 		return
 	}
+	if cause.Kind == ByConflict && s.isDuplicateLocked(l, h) {
+		return
+	}
 	if s.orderReplica(l, h, Order{Action: RemoveReplica, Cause: cause}, 0) {
 		h.isLeaving = true
 	}

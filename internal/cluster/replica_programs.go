@@ -78,6 +78,8 @@ type program struct {
 	lastStop  localStop
 	// stopsOfEnded holds, by process name, the clock of the last stop of a local replica that had already ended.
 	stopsOfEnded map[string]int64
+	// duplicateWaits holds the update locks that delay the removal of second copies.
+	duplicateWaits lockWaits
 
 	isChanged bool
 	// wakeAt is when the program must be reviewed even if nothing changes, or zero.
@@ -96,6 +98,7 @@ type nodeCondition struct {
 	isShuttingDown bool
 	keepsUnmovable bool
 	problem        string
+	locks          process.NameList
 }
 
 func compareNames(a, b process.Namespec) int {
@@ -130,13 +133,14 @@ func (s *replicaScheduler) findOrAdd(name process.Namespec) *program {
 	i, ok := s.search(name)
 	if !ok {
 		s.programs = slices.Insert(s.programs, i, &program{
-			name:         name,
-			offers:       map[*node]*process.ReplicatedProgram{},
-			orders:       map[copyID]sentOrder{},
-			refusals:     map[*node]refusal{},
-			moving:       map[int]ReplicaHistory{},
-			behindSince:  map[*node]time.Time{},
-			stopsOfEnded: map[string]int64{},
+			name:           name,
+			offers:         map[*node]*process.ReplicatedProgram{},
+			orders:         map[copyID]sentOrder{},
+			refusals:       map[*node]refusal{},
+			moving:         map[int]ReplicaHistory{},
+			behindSince:    map[*node]time.Time{},
+			stopsOfEnded:   map[string]int64{},
+			duplicateWaits: lockWaits{},
 		})
 	}
 	return s.programs[i]
@@ -312,6 +316,7 @@ func (s *replicaScheduler) noticeNodeChanges() {
 			isShuttingDown: n.shutdown != nil,
 			keepsUnmovable: n.keepsUnmovable,
 			problem:        n.problem,
+			locks:          process.NewNameList(n.locks...),
 		}
 	})
 	master := s.findScheduler()
@@ -327,18 +332,15 @@ func (s *replicaScheduler) noticeNodeChanges() {
 	s.hasHadMaster = s.hasHadMaster || master != nil
 }
 
-// drainProgress changes whenever a process or an update lock changes on a draining node.
-type drainProgress struct {
-	checksum uint64
-	locks    process.NameList
-}
+// drainProgress changes whenever a process changes on a draining node.
+type drainProgress struct{ checksum uint64 }
 
 // noticeDrainProgress touches the programs whose drain waits for other programs, if a draining node has changed.
 func (s *replicaScheduler) noticeDrainProgress() {
 	var drains []drainProgress
 	for _, n := range s.nodes {
 		if n.availability == Draining {
-			drains = append(drains, drainProgress{checksum: n.checksum, locks: process.NewNameList(n.locks...)})
+			drains = append(drains, drainProgress{checksum: n.checksum})
 		}
 	}
 	if slices.Equal(drains, s.drains) {
@@ -372,6 +374,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	p.isChanged = false
 	p.wakeAt = noDeadline
 	s.expireOrders(p)
+	p.duplicateWaits.forgetReleased(p.name.Group)
 	s.countUnstarted(p, nil)
 	p.layout = s.buildLayout(p)
 	s.dropLostCopies(p)

@@ -29,7 +29,7 @@ type ReplicaOutcome struct {
 	Err error
 }
 
-// replicaRequest is a request that has not been answered yet.
+// replicaRequest is a request that has not ended yet.
 type replicaRequest struct {
 	id uint64
 	// records holds the settings that the request has written.
@@ -39,6 +39,12 @@ type replicaRequest struct {
 	advance func() requestState
 	// claimant holds the stops that the request has claimed.
 	claimant claimant
+	// outlivesClient is true if the request continues after a Cancel event.
+	outlivesClient bool
+	// repliesEarly is true if the reply waits only for the records to be stored. The request continues afterwards.
+	repliesEarly bool
+	// isDetached is true once no client waits for a reply.
+	isDetached bool
 	// steps is the highest requestState.steps so far, and progressAt is when it was reached.
 	steps      int
 	progressAt time.Time
@@ -120,12 +126,15 @@ func (s *replicaScheduler) advanceRequests() {
 		}
 		unsaved := s.settings.nodesWithout(r.records)
 		isSaving := slices.ContainsFunc(unsaved, func(n *node) bool { return n.settings.storeError == "" })
-		if (state.isWaiting || isSaving) && r.deadline.After(s.core.currentTime()) && s.state() != Final {
-			return false
+		continues := (state.isWaiting || isSaving) && r.deadline.After(s.core.currentTime()) && s.state() != Final
+		if !r.isDetached && (!continues || r.repliesEarly && !isSaving) {
+			r.isDetached = true
+			s.core.emit(Reply{ID: r.id, Result: state.result, Err: cmp.Or(unsavedError(unsaved), state.err)})
 		}
-		s.releaseAll(&r.claimant)
-		s.core.emit(Reply{ID: r.id, Result: state.result, Err: cmp.Or(unsavedError(unsaved), state.err)})
-		return true
+		if !continues {
+			s.releaseAll(&r.claimant)
+		}
+		return !continues
 	})
 }
 
@@ -170,7 +179,11 @@ func (s *replicaScheduler) layoutOf(name process.Namespec) *layout {
 }
 
 func (s *replicaScheduler) cancelRequest(id uint64) {
-	if i := slices.IndexFunc(s.requests, func(r *replicaRequest) bool { return r.id == id }); i >= 0 {
+	switch i := slices.IndexFunc(s.requests, func(r *replicaRequest) bool { return r.id == id }); {
+	case i < 0:
+	case s.requests[i].outlivesClient:
+		s.requests[i].isDetached = true
+	default:
 		s.releaseAll(&s.requests[i].claimant)
 		s.requests = slices.Delete(s.requests, i, i+1)
 	}

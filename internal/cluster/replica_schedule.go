@@ -82,7 +82,7 @@ func (s *replicaScheduler) mustOutlastDrain(l *layout, h *replicaCopy) bool {
 	if l.options.IsJob {
 		return h.info != nil && h.info.PID != 0
 	}
-	if slices.Contains(h.node.locks, l.name.Group) {
+	if h.node.holdsUpdateLock(l.name.Group) {
 		return true
 	}
 	for _, app := range s.core.applications() {
@@ -213,7 +213,7 @@ func (s *replicaScheduler) displaceOne(l *layout) {
 	cause := Cause{Kind: ByScale}
 	if h.node.availability == Draining {
 		cause.Kind = ByDrain
-		if slices.Contains(h.node.locks, l.name.Group) {
+		if h.node.holdsUpdateLock(l.name.Group) {
 			l.awaitsOtherPrograms = true
 			return
 		}

@@ -27,7 +27,9 @@ func (c *Core) replicaPartOf(request Request) (ControlReplicas, bool) {
 	case StopApplication:
 		return part(VerbStop, r.Name+":*", r.Wait)
 	case RestartApplication:
-		return part(VerbRestart, r.Name+":*", r.Wait)
+		restart, hasReplicas := part(VerbRestart, r.Name+":*", r.Wait)
+		restart.respectsLocks = true
+		return restart, hasReplicas
 	case StartProcesses:
 		return part(VerbStart, r.Namespec, r.Wait)
 	case RestartProcesses:

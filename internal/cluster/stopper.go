@@ -124,15 +124,12 @@ func (c *Core) orderStop(cmd *command) {
 
 // isLocked reports whether a stop has to wait until the application releases its update lock on the node.
 func (c *Core) isLocked(cmd *command) bool {
-	return cmd.respectsLock && slices.Contains(cmd.node.locks, cmd.proc.app.name)
+	return cmd.respectsLock && cmd.node.holdsUpdateLock(cmd.proc.app.name)
 }
 
 func (c *Core) waitForLock(cmd *command) {
 	cmd.waitsForLock = true
-	cmd.deadline = noDeadline
-	if c.cfg.LockLimit > 0 {
-		cmd.deadline = c.now.Add(c.cfg.LockLimit)
-	}
+	cmd.deadline = c.cfg.lockDeadline(c.now)
 	c.log(Info, "stop of %s on %s waits: application %s holds an update lock", cmd.proc.ns, cmd.node, cmd.proc.app.name)
 }
 

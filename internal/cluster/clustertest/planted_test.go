@@ -125,8 +125,8 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "update locks are ignored",
 			File:      "internal/cluster/stopper.go",
-			Fix:       "return cmd.respectsLock && slices.Contains(",
-			Without:   "return false && slices.Contains(",
+			Fix:       "return cmd.respectsLock && cmd.node.",
+			Without:   "return false && cmd.node.",
 			Violation: "holds its update lock",
 		},
 		{

@@ -29,6 +29,8 @@ var episodes = []episode{
 	{name: "old records", minNodes: 2, play: (*replicaStory).playOldRecords},
 	{name: "foreign records", minNodes: 2, play: (*replicaStory).playForeignRecords},
 	{name: "overlapping commands", play: (*replicaStory).playOverlap},
+	{name: "restart in turn", play: (*replicaStory).playRestart},
+	{name: "interrupted restart", minNodes: 2, play: (*replicaStory).playInterruptedRestart},
 }
 
 func (s *replicaStory) playEpisode() error {

@@ -144,7 +144,9 @@ func (s *replicaStory) control(n *Node, p *programModel, verb cluster.ReplicaVer
 		}
 	}
 	sentAt := s.w.now
-	s.send(n, cluster.ControlReplicas{Verb: verb, Names: []process.Namespec{name}, Wait: true}, func(result any) {
+	request := cluster.ControlReplicas{Verb: verb, Names: []process.Namespec{name}, Wait: true}
+	request.InTurn = verb == cluster.VerbRestart && index == wholeProgram && s.choices.OneIn("restarts in turn", 2)
+	s.send(n, request, func(result any) {
 		for _, acknowledge := range acknowledgments {
 			acknowledge()
 		}

@@ -70,6 +70,7 @@ func replicaConfig(seed uint64, nodes int, set *rules.Set) Config {
 		OrderTime: time.Millisecond,
 		Core:      cluster.Config{Rules: set, SyncTimeout: 15 * time.Second, Conciliation: rules.ConciliationUser},
 	}
+	cfg.Core.LockLimit = 10 * time.Minute
 	cfg.Core.Sync[rules.SyncStrict] = true
 	cfg.Core.Sync[rules.SyncTimeout] = true
 	return cfg

@@ -99,6 +99,20 @@ func TestPlantedInReplicas(t *testing.T) {
 			Test:    "TestSimulationReplicas", Violation: "last serving",
 		},
 		{
+			Fault:   "a restart in turn stops replicas without the Master's grant",
+			File:    "internal/cluster/replica_restart.go",
+			Fix:     `if t.delay == "" {`,
+			Without: "if true {",
+			Test:    "TestSimulationReplicas", Violation: "down at a time|budget",
+		},
+		{
+			Fault:   "the restart of an app starts stopped replicas",
+			File:    "internal/cluster/replica_restart.go",
+			Fix:     "sel.skipsStopped = true",
+			Without: "",
+			Test:    "TestSimulationReplicas", Violation: "is lost|starts the stopped",
+		},
+		{
 			Fault:   "surplus copies of replicas stay",
 			File:    "internal/cluster/replica_schedule.go",
 			Fix:     "range r.copies[1:] {",

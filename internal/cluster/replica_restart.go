@@ -1,0 +1,310 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// A restart stores that its replicas should run, and then only stops their children. The Master starts them again like
+// any replica that is down, so no replica stays stopped if the client, the accepting node or the Master is lost.
+//
+// A restart in turn has stages, and each begins when the replicas of the previous one serve. The first stage has all
+// replicas that are not RUNNING. Then each program has a stage for its unhealthy replicas, and finally one for those
+// that serve. Within these stages, the program's budget sets the pace.
+
+// replicaRestart decides when a ControlReplicas request with VerbRestart stops each replica.
+type replicaRestart struct {
+	scheduler *replicaScheduler
+	control   *control
+	claimant  *claimant
+	targets   map[controlledID]*restartTarget
+	lockWaits lockWaits
+	// haltReason is a clause that says why the restart stops no further replica, or "".
+	haltReason string
+}
+
+// restartTarget is the state of one replica in a restart.
+type restartTarget struct {
+	// layout, replica and view describe the replica at the last call of advance.
+	layout  *layout
+	replica *replica
+	view    ReplicaView
+	// isOld is true while the replica has the child that it had when the request arrived.
+	isOld bool
+	// delay is a clause that says why that child still runs. isSpared is true if the restart leaves it running.
+	delay    string
+	isSpared bool
+	// isOrdered is true once the restart has ordered the stop. worth does not change after that.
+	isOrdered bool
+	worth     worth
+	// hasRun is true once a new child has been RUNNING. hasFailedStart and hasCrashed are true if a new child has
+	// failed before and after that.
+	hasRun, hasFailedStart, hasCrashed bool
+}
+
+// selectServices narrows the selections of a restart in turn. Where the request names only the application of a
+// program, the restart concerns neither jobs nor stopped replicas.
+func (s *replicaScheduler) selectServices(names []process.Namespec, selections []selection) []selection {
+	isNamed := map[process.Namespec]bool{}
+	for _, name := range names {
+		for _, p := range s.programsNamed(name) {
+			isNamed[p.name] = isNamed[p.name] || !name.WholeGroup()
+		}
+	}
+	var services []selection
+	for _, sel := range selections {
+		if !isNamed[sel.program] {
+			if s.layoutOf(sel.program).options.IsJob {
+				continue
+			}
+			sel.skipsStopped = true
+			sel.lingering = nil
+		}
+		services = append(services, sel)
+	}
+	return services
+}
+
+// replicaKeys returns the keys of the selected replicas. Unlike the key of their program, they affect no other replica.
+func (s *replicaScheduler) replicaKeys(l *layout, sel selection) (keys []settings.Key) {
+	for _, v := range matching(l.view.Replicas, sel.has) {
+		if !l.isOnEachNode() {
+			keys = append(keys, runKey(l.name, indexSuffix(v.Index)))
+		} else if n := s.byID[v.Identifier]; n != nil {
+			keys = append(keys, runKey(l.name, nodeSuffix(n)))
+		}
+	}
+	return keys
+}
+
+func newReplicaRestart(s *replicaScheduler, ctl *control, c *claimant) *replicaRestart {
+	r := &replicaRestart{
+		scheduler: s,
+		control:   ctl,
+		claimant:  c,
+		targets:   map[controlledID]*restartTarget{},
+		lockWaits: lockWaits{},
+	}
+	for id := range ctl.before {
+		r.targets[id] = &restartTarget{}
+	}
+	return r
+}
+
+// advance orders the stops that are due, and extends the timeout in state while the restart waits for an update lock.
+func (r *replicaRestart) advance(state *requestState) {
+	targets := r.observe()
+	if r.control.InTurn {
+		r.stopInTurn(targets)
+		return
+	}
+	s := r.scheduler
+	for _, t := range matching(targets, func(t *restartTarget) bool { return t.isOld }) {
+		n := t.replica.holder().node
+		lock := lockFree
+		if r.control.respectsLocks && !t.isOrdered {
+			lock = s.awaitLock(r.lockWaits, t.layout.program, n)
+		}
+		if lock == lockFree {
+			r.stop(t)
+			continue
+		}
+		t.delay = "its application holds an update lock on " + t.view.Nick
+		t.isSpared = lock == lockOverdue
+		state.needs = max(state.needs, s.core.currentTime().Sub(r.lockWaits[n]))
+	}
+}
+
+// observe updates the targets whose replicas still exist, and returns them in the order of the request.
+func (r *replicaRestart) observe() (targets []*restartTarget) {
+	s := r.scheduler
+	for _, sel := range r.control.selections {
+		l := s.layoutOf(sel.program)
+		if l == nil {
+			continue
+		}
+		for _, v := range matching(l.view.Replicas, sel.has) {
+			id := l.controlledID(v)
+			t := r.targets[id]
+			current := l.byID[copyID{node: s.byID[id.node], name: v.Name.Process}]
+			if t == nil || current == nil {
+				continue
+			}
+			t.layout = l
+			t.replica = current
+			t.update(r.control.before[id], v)
+			targets = append(targets, t)
+		}
+	}
+	return targets
+}
+
+func (t *restartTarget) update(before, now ReplicaView) {
+	t.view = now
+	t.isOld = isSameRun(before, now)
+	t.isSpared = false
+	if !t.isOrdered {
+		t.worth = t.replica.worth()
+	}
+	switch info := now.Info; {
+	case t.isOld || info == nil || info.Job:
+	case info.State == process.Running:
+		t.hasRun = true
+	case info.State == process.Backoff || info.crashed():
+		t.hasFailedStart = !t.hasRun
+		t.hasCrashed = t.hasRun
+	}
+}
+
+// isSameRun reports whether a replica still runs the child that it had before.
+func isSameRun(before, now ReplicaView) bool {
+	return before.Info != nil && now.Info != nil && before.Identifier == now.Identifier && !now.Info.Replica.IsLeaving &&
+		now.Info.State.IsRunning() && now.Info.PID != 0 && now.Info.PID == before.Info.PID
+}
+
+// stop orders the stop of the old child. It repeats an order that has failed or timed out.
+func (r *replicaRestart) stop(t *restartTarget) {
+	h := t.replica.holder()
+	order := Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: r.control.by}}
+	isSent := r.scheduler.orderReplica(t.layout, h, order, 0)
+	t.isOrdered = t.isOrdered || isSent
+	t.delay = "it has not stopped on " + t.view.Nick
+	if refused := t.layout.refusals[h.node]; refused.action == StopReplica {
+		t.delay += ": " + refused.reason
+	}
+}
+
+// stopInTurn stops the replicas whose turn has come. It holds claims only for them and for those that are not back.
+func (r *replicaRestart) stopInTurn(targets []*restartTarget) {
+	s := r.scheduler
+	var waiting, underWay []*restartTarget
+	for _, t := range targets {
+		switch {
+		case t.isOld && !t.isOrdered:
+			waiting = append(waiting, t)
+		case t.isOld:
+			r.stop(t)
+			underWay = append(underWay, t)
+		case t.view.IsStopped, !t.isOrdered && t.view.Info != nil && t.view.Info.WaitsForOthers:
+			// A replica that waits for a dependency may need a later stage of this restart.
+		case !t.hasCrashed && (s.mayStillChange(t.view) || t.view.IsUnhealthy()):
+			underWay = append(underWay, t)
+		case t.hasCrashed, t.view.Progress == ReplicaStuck && (t.isOrdered || t.view.Info != nil):
+			r.haltReason = cmp.Or(r.haltReason, "the restart of "+t.view.Name.String()+" has failed")
+		}
+	}
+	due := r.chooseDue(waiting, underWay)
+	active := map[process.Namespec][]*restartTarget{}
+	for _, t := range slices.Concat(due, underWay) {
+		active[t.view.Name] = append(active[t.view.Name], t)
+	}
+	s.releaseMatching(r.claimant, func(c *ownClaim) bool {
+		return !slices.ContainsFunc(active[c.replicaName()], func(t *restartTarget) bool {
+			return s.claimedReplica(t.layout, c.StopClaim) == t.replica
+		})
+	})
+	for _, t := range due {
+		t.delay = s.claimStop(r.claimant, t.layout, t.replica)
+		if t.delay == "" {
+			r.stop(t)
+		}
+	}
+	if r.haltReason != "" {
+		for _, t := range waiting {
+			t.delay = r.haltReason
+			t.isSpared = true
+		}
+	}
+}
+
+// chooseDue returns the waiting replicas whose stops may be claimed now, and notes the delay of the others. It halts
+// the restart if waiting would not help.
+func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restartTarget {
+	for _, t := range waiting {
+		t.delay = r.explainNoStart(t)
+	}
+	ready := matching(waiting, func(t *restartTarget) bool { return t.delay == "" })
+	if len(ready) == 0 || r.haltReason != "" {
+		return nil
+	}
+	next := slices.MinFunc(ready, func(a, b *restartTarget) int { return cmp.Compare(a.worth, b.worth) })
+	awaited := next
+	if len(underWay) > 0 {
+		awaited = underWay[0]
+	}
+	delay := "its turn comes when " + awaited.view.Name.String() + " serves again"
+	for _, t := range ready {
+		t.delay = delay
+	}
+	if slices.ContainsFunc(waiting, r.isCatchingUp) {
+		return nil // The order must not depend on which node is the first to store the records of the request.
+	}
+	stage := matching(ready, next.sharesStage)
+	if next.worth == worthNothing {
+		return stage
+	}
+	for _, t := range underWay {
+		if !t.isOrdered || t.hasFailedStart || t.hasRun || !next.sharesStage(t) {
+			return nil // The replica belongs to an earlier stage, or may be about to fail.
+		}
+	}
+	b := r.scheduler.budgetFor(next.layout, forRequest)
+	if found := b.check(next.replica); found.isLasting && len(underWay) == 0 {
+		r.haltReason = next.view.Name.String() + " must not stop: " + found.reason +
+			". To accept an outage, restart the replica by its own name, or " + next.view.Name.Group + ":*"
+		return nil
+	}
+	return stage[:min(len(stage), max(b.limit-len(underWay), 0))]
+}
+
+func (t *restartTarget) sharesStage(other *restartTarget) bool {
+	return t.worth == other.worth && (t.worth == worthNothing || t.layout == other.layout)
+}
+
+func (r *replicaRestart) isCatchingUp(t *restartTarget) bool {
+	n := t.replica.holder().node
+	return t.layout.isBehind(n) && !r.scheduler.isCatchUpOverdue(t.layout, n)
+}
+
+// explainNoStart returns why the Master would not start a replica again if it stopped now, or "".
+func (r *replicaRestart) explainNoStart(t *restartTarget) string {
+	n := t.replica.holder().node
+	switch offer := t.layout.offers[n]; {
+	case r.scheduler.master == nil:
+		return "the cluster has no Master"
+	case !r.scheduler.isConnected(n):
+		return t.view.Nick + " does not respond"
+	case t.layout.isBehind(n):
+		return t.view.Nick + " has not caught up with the cluster"
+	case offer != nil && offer.IsDisabled:
+		return "its program is disabled on " + t.view.Nick
+	}
+	return ""
+}
+
+// assess returns the view of a replica with the progress of its restart.
+func (r *replicaRestart) assess(id controlledID, v ReplicaView) ReplicaView {
+	switch t := r.targets[id]; {
+	case t == nil:
+	case t.isOld && t.isOrdered:
+		v.Progress = ReplicaChanging
+		v.Reason = t.delay
+	case t.isOld:
+		v.Progress = ReplicaChanging
+		if t.isSpared {
+			v.Progress = ReplicaStuck
+		}
+		v.Reason = "it was not restarted, because " + t.delay
+	case !r.control.InTurn:
+	case t.hasCrashed && v.Progress != ReplicaStuck:
+		v.Progress = ReplicaStuck
+		v.Reason = "it has crashed after its restart"
+	case v.IsUnhealthy():
+		v.Progress = ReplicaChanging
+		v.Reason = "it is unhealthy after its restart: " + v.Info.Unhealthy
+	}
+	return v
+}
