@@ -417,6 +417,7 @@ func (w wiring) openClientAPIs(store *storageParts, node *nodeParts, methods *ap
 		State:      store.folder,
 		Keys:       store.keys,
 		Cluster:    node.cluster,
+		Scheduler:  node.scheduler,
 		Loader:     node.loader,
 		Supervisor: node.manager.Supervisor(),
 		Children:   node.manager.Children(),

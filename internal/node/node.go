@@ -258,7 +258,12 @@ func (n *Node) AnnounceShutdown(restart bool, by caller.Caller) {
 
 // Locked notifies the cluster of the applications that hold an update lock on this node.
 func (n *Node) Locked(applications []string) {
-	n.inbox.put(cluster.LocalLocks{Applications: applications})
+	if len(applications) > 0 {
+		n.wake()
+	}
+	if !n.IsDormant() {
+		n.inbox.put(cluster.LocalLocks{Applications: applications})
+	}
 }
 
 // SetRules replaces the rules that the cluster core of this node uses. A nil set means that there are no rules

@@ -5,8 +5,8 @@ import "github.com/supvisors/supvisors/internal/cluster"
 // A daemon without a cluster schedules its replicas with a Node that has Config.Core.IsStandalone. Such a node is its
 // own Master, has no gossip, and knows no processes but replicas.
 
-// IsDormant reports whether the node is standalone and has had no replicated program, setting or request yet. The
-// driver of a dormant node does nothing, and the node must not be frozen.
+// IsDormant reports whether the node is standalone and has had no replicated program, setting, update lock or
+// request yet. The driver of a dormant node does nothing, and the node must not be frozen.
 func (n *Node) IsDormant() bool {
 	select {
 	case <-n.awake:

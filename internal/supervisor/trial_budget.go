@@ -60,6 +60,7 @@ func (t *Trial) withinBudget(replicas []*proc, change func(batch []*proc) error)
 			}
 		}
 		replicas = rest
+		t.awaitLocks(batch) // The application may have taken its lock during the wait for the budget.
 		if t.ctx.Err() == nil {
 			err = change(batch)
 		}

@@ -18,4 +18,6 @@ type Scheduler interface {
 	Ask(context.Context, cluster.Request) (any, error)
 	// SetReplicaPlans replaces the plans of the roll-outs that are under way. It never blocks.
 	SetReplicaPlans([]cluster.ReplicaPlan)
+	// Locked replaces the list of the applications that hold an update lock on this node. It never blocks.
+	Locked(applications []string)
 }

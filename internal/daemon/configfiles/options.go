@@ -15,8 +15,8 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// updateLockTimeout is how long the cluster's automatic jobs wait for an application to release its update lock.
-const updateLockTimeout = 10 * time.Minute
+// UpdateLockTimeout is how long roll-outs and automatic stops wait for an application to release its update lock.
+const UpdateLockTimeout = 10 * time.Minute
 
 // ClusterOptions converts the [rpcinterface:supvisors] section into the options of the cluster core. An error explains
 // why the node cannot join a cluster.
@@ -31,7 +31,7 @@ func ClusterOptions(
 		Failure:       s.FailureStrategy,
 		Starting:      s.Starting,
 		Conciliation:  s.Conciliation,
-		LockLimit:     updateLockTimeout,
+		LockLimit:     UpdateLockTimeout,
 		Discovery:     s.MulticastGroup != "" || len(s.Join) > 0 || s.Identity,
 		Strict:        s.StrictConsistency,
 		WaitExitLimit: s.WaitExitLimit,

@@ -1,8 +1,6 @@
 package balena
 
 import (
-	"context"
-
 	"github.com/supvisors/supvisors/internal/auth/key"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -20,13 +18,14 @@ type Deps struct {
 	State      *state.Folder
 	Keys       *key.Keys            // Keys is nil if the keys could not be loaded.
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler  clusternode.Scheduler
 	Loader     *configfiles.Loader
 	Supervisor *supervisor.Supervisor
 	Children   *child.System
 }
 
 // NewPart returns a part that is ready to be opened.
-func NewPart(deps Deps) *Part { return &Part{deps: &deps, followLocks: func(context.Context) {}} }
+func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
 
 // ContainerID returns the ID by which the device API presents a process as a container.
 func (p *Part) ContainerID(info process.Info) string { return p.containerID(info) }

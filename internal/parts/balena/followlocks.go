@@ -10,8 +10,12 @@ import (
 
 // FollowLocks calls report with the applications that hold their own update lock, once at first and again after
 // each change, until ctx ends. report must not block. Locks that the daemon holds are left out, because the
-// code that takes them knows what happens to the application.
+// code that takes them knows what happens to the application. With override_lock, no lock counts.
 func (d *Device) FollowLocks(ctx context.Context, report func(applications []string)) {
+	if d.options.OverrideLock {
+		report(nil)
+		return
+	}
 	groups := d.cfg.Bus.Subscribe(1, event.TypeProcessGroup, event.TypeProcessAdded, event.TypeProcessRemoved)
 	defer groups.Close()
 	for ctx.Err() == nil {

@@ -100,3 +100,16 @@ func TestRestartOfTheDaemon(t *testing.T) {
 		t.Error("web does not run")
 	}
 }
+
+func TestFollowLocksWithOverride(t *testing.T) {
+	w := newWorld(t, programs, func(c *Config) { c.Options.OverrideLock = true })
+	w.lock("web")
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	w.FollowLocks(ctx, func(held []string) {
+		if len(held) > 0 {
+			t.Errorf("the locks of %q count despite override_lock", held)
+		}
+		stop()
+	})
+}

@@ -33,8 +33,6 @@ type Part struct {
 	// device is nil if no listener serves the device API.
 	device  *Device
 	cluster *clusternode.Cluster
-	// followLocks passes the update locks to the cluster until ctx ends. It does nothing on a standalone daemon.
-	followLocks func(ctx context.Context)
 	// savedAvailability is the node's availability before leave drained it.
 	savedAvailability cluster.Availability
 
@@ -85,7 +83,6 @@ func (p *Part) Open() (err error) {
 		c.Leave = p.leave
 		c.Rejoin = p.rejoin
 		c.Call = p.call
-		p.followLocks = func(ctx context.Context) { p.device.FollowLocks(ctx, p.cluster.Locked) }
 	}
 	p.device, err = New(c)
 	if err != nil {
@@ -129,7 +126,7 @@ func (p *Part) Run(ctx context.Context) {
 	}
 	var work sync.WaitGroup
 	defer work.Wait()
-	work.Go(func() { p.followLocks(ctx) })
+	work.Go(func() { p.device.FollowLocks(ctx, p.deps.Scheduler.Locked) })
 	p.device.Run(ctx)
 }
 

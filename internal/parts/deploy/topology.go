@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"context"
-	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
@@ -39,8 +38,6 @@ type topology interface {
 	unloadProposedRules(isPointerRemoved bool)
 	// setAffected passes the managed processes that running roll-outs affect to the cluster core.
 	setAffected(scope []string)
-	// holdsUpdateLock reports whether the cluster knows of an update lock that an application holds on this node.
-	holdsUpdateLock(application string) bool
 }
 
 func newTopology(deps Deps) topology {
@@ -116,10 +113,6 @@ func (c clustered) unloadProposedRules(isPointerRemoved bool) {
 
 func (c clustered) setAffected(scope []string) { c.node.SetRollouts(scope) }
 
-func (c clustered) holdsUpdateLock(application string) bool {
-	return slices.Contains(c.view().Self.Locks, application)
-}
-
 // standalone is the topology of a daemon without a cluster. It has no peers, no rules and no managed applications.
 type standalone struct{}
 
@@ -135,4 +128,3 @@ func (standalone) isManagedBy(*rules.Set, string) bool                 { return 
 func (standalone) reloadRules(context.Context) error                   { return nil }
 func (standalone) unloadProposedRules(bool)                            {}
 func (standalone) setAffected([]string)                                {}
-func (standalone) holdsUpdateLock(string) bool                         { return false }

@@ -31,9 +31,10 @@ func (d *driver) newTrial(
 ) *openTrial {
 	detached := caller.With(d.ctx, caller.From(ctx))
 	v := d.view()
+	locks := &lockWaiter{driver: d, subject: subject}
 	cfg := supervisor.TrialConfig{
 		Lenient: lenient, Ran: ran, DaemonCtx: detached, Managed: d.isManaged,
-		WaitUnlocked: func(ctx context.Context, group string) { d.awaitUnlocked(ctx, subject, group) },
+		WaitUnlocked: locks.awaitUnlocked,
 		Drained:      v != nil && v.Self.Availability == cluster.Draining,
 		Sequenced: func(ns process.Namespec) bool {
 			return d.isManaged(ns) && d.rulesInForce().Program(ns.Group, ns.Process).StartSequence > 0
@@ -295,20 +296,6 @@ func (d *driver) processesThatShouldRun() map[process.Namespec]bool {
 		}
 	}
 	return set
-}
-
-// awaitUnlocked waits until an application has released its update lock. It gives up after the LockLimit that
-// also applies to stops by the cluster.
-func (d *driver) awaitUnlocked(ctx context.Context, subject rollout.Subject, group string) {
-	if !d.holdsUpdateLock(group) {
-		return
-	}
-	d.deps.Log.Info("the roll-out waits for the update lock of " + group)
-	limit := d.deps.Cluster.Options.LockLimit
-	d.noteWait(subject, group+" to release its update lock, for at most "+limit.String())
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	d.waitWhile(ctx, func(*cluster.View) bool { return d.holdsUpdateLock(group) })
 }
 
 // explainFailure replaces the error for a process that failed a trial with the diagnosis of the ops.why method
