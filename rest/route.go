@@ -56,6 +56,7 @@ type variant struct {
 	body   string // body names the parameter that receives the whole request body.
 	kind   bodyKind
 	hidden bool
+	acts   bool // acts selects POST for a method that leaves its authorization to the methods that it calls.
 }
 
 // variants lists, by RPC method name, the routes that cannot be derived from the method table. Most exist for
@@ -65,6 +66,9 @@ var variants = map[string][]variant{
 	"system.multicall": {{body: "calls", kind: jsonBody}},
 	// ops.on uses POST, because the method that it forwards may change state.
 	"ops.on":                         {{body: "params", kind: jsonBody, hidden: true}},
+	"ops.start":                      {{acts: true}},
+	"ops.stop":                       {{acts: true}},
+	"ops.restart":                    {{acts: true}},
 	"ops.secret_set":                 {{body: "value", kind: textBody}},
 	"supervisor.sendProcessStdin":    {{}, {body: "chars", kind: textBody, hidden: true}},
 	"supervisor.sendRemoteCommEvent": {{}, {body: "data", kind: textBody, hidden: true}},
@@ -110,7 +114,7 @@ func buildRoutes(table *rpc.Table) []*route {
 func newRoute(method *rpc.Method, v variant) *route {
 	namespace, name, _ := strings.Cut(method.Name, ".")
 	verb := http.MethodGet
-	if method.Access != rpc.Read || strings.HasPrefix(name, "test_") || v.kind != fieldsBody {
+	if method.Access != rpc.Read || strings.HasPrefix(name, "test_") || v.kind != fieldsBody || v.acts {
 		verb = http.MethodPost
 	}
 	if namespace == "supvisors" {

@@ -103,14 +103,19 @@ func listReplicatedPrograms(view *cluster.View, client caller.Caller, groups []s
 var (
 	replicaNamesMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "replicas, programs with replicas, or group:*"}
 	hereMember         = rpc.Param{Name: "here", Kind: rpc.Boolean, Doc: "only the replicas on this node"}
+	inTurnMember       = rpc.Param{Name: "in_turn", Kind: rpc.Boolean, Doc: "replica by replica, within max_unavailable"}
 )
 
 func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc string) rpc.Method {
+	members := []rpc.Param{replicaNamesMember, hereMember}
+	if verb == cluster.VerbRestart {
+		members = append(members, inTurnMember)
+	}
 	return rpc.Method{
 		Name:   name,
 		Doc:    doc,
 		Access: rpc.Act,
-		Params: optionsParam(replicaNamesMember, hereMember),
+		Params: optionsParam(members...),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the result for each replica", Type: []ReplicaResult(nil)},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			view := o.scheduler.View()
@@ -118,8 +123,13 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 			if err != nil {
 				return nil, err
 			}
-			isLocal := optionValue[bool](a, hereMember.Name)
-			result, err := o.scheduler.Ask(ctx, cluster.ControlReplicas{Verb: verb, Names: names, IsLocal: isLocal, Wait: true})
+			result, err := o.scheduler.Ask(ctx, cluster.ControlReplicas{
+				Verb:    verb,
+				Names:   names,
+				IsLocal: optionValue[bool](a, hereMember.Name),
+				InTurn:  verb == cluster.VerbRestart && optionValue[bool](a, inTurnMember.Name),
+				Wait:    true,
+			})
 			if err != nil {
 				return nil, err
 			}

@@ -118,6 +118,7 @@ func methodSets(deps Deps, p *programs, o *operations) []methodSet {
 		{isAvailable: deps.Cluster != nil, methods: clusterMethods(deps)},
 		{isAvailable: deps.Upgrade != nil, methods: opsMethods(deps)},
 		{isAvailable: deps.History != nil, methods: append(o.methods(), ownerMethods(deps.Owners)...)},
+		{isAvailable: deps.History != nil, methods: controlMethods(o)},
 		{isAvailable: deps.Editor != nil, methods: configMethods(deps.Editor)},
 		{isAvailable: deps.Rollouts != nil, methods: rolloutMethods(deps.Rollouts)},
 		{isAvailable: deps.Receivers != nil, methods: notifyMethods(deps.Receivers)},

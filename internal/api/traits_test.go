@@ -16,8 +16,7 @@ func TestTraitsMatchTheTable(t *testing.T) {
 			continue
 		}
 		names = append(names, m.Name)
-		// ops.on checks the role that the forwarded method needs.
-		if m.Access == rpc.Read && !ops.TraitsOf(m.Name).IsReadOnly && m.Name != "ops.on" {
+		if m.Access == rpc.Read && !ops.TraitsOf(m.Name).IsReadOnly && !ops.TraitsOf(m.Name).Delegates {
 			t.Errorf("the role read may call %s, which is not declared as read-only", m.Name)
 		}
 	}

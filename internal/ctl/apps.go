@@ -8,6 +8,7 @@ import (
 	"net"
 	"strings"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -33,9 +34,9 @@ func showApps(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return c.reportPlainly(in, err)
 	}
-	details := map[string]replicatedProgram{}
+	details := map[string]operation.Program{}
 	for _, p := range programs {
-		details[p.namespec()] = p
+		details[p.Namespec()] = p
 	}
 	for _, app := range apps {
 		c.printApp(app, details)
@@ -44,7 +45,7 @@ func showApps(ctx context.Context, c *control, in *invocation) error {
 }
 
 // printApp prints an element of the result of ops.apps. details has the programs by their names.
-func (c *control) printApp(app record, details map[string]replicatedProgram) {
+func (c *control) printApp(app record, details map[string]operation.Program) {
 	name := app.text("name")
 	title := name + ": " + app.text("state")
 	if version := app.number("version"); version != 0 {

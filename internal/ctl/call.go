@@ -54,7 +54,23 @@ func (c *control) call(ctx context.Context, method string, out any, args ...any)
 // callServer calls an RPC method on the server itself. It resumes a call that an upgrade of the daemon
 // interrupts.
 func (c *control) callServer(ctx context.Context, method string, out any, args ...any) error {
-	if !ops.TraitsOf(effectiveMethod(method, args)).IsReadOnly {
+	if err := c.prepareCall(effectiveMethod(method, args)); err != nil {
+		return err
+	}
+	if _, isTransition := transitions[method]; isTransition && !c.interruptedAt.IsZero() {
+		return c.resumeCall(ctx, c.interruptedAt, method, out, args...)
+	}
+	calledAt := time.Now()
+	err := c.callOnce(ctx, method, out, args...)
+	if isUpgrading(err) {
+		return c.resumeCall(ctx, calledAt, method, out, args...)
+	}
+	return err
+}
+
+// prepareCall creates c.client, and names the target before a method that changes something.
+func (c *control) prepareCall(method string) error {
+	if !ops.TraitsOf(method).IsReadOnly {
 		c.announceTarget()
 	}
 	if c.client == nil && c.cluster() == nil {
@@ -64,12 +80,12 @@ func (c *control) callServer(ctx context.Context, method string, out any, args .
 		}
 		c.client = rpcClient
 	}
-	calledAt := time.Now()
-	err := c.callOnce(ctx, method, out, args...)
-	if isUpgrading(err) {
-		return c.resumeCall(ctx, calledAt, method, out, args...)
-	}
-	return err
+	return nil
+}
+
+// callNode is like call for the given node.
+func (c *control) callNode(ctx context.Context, node, method string, out any, args ...any) error {
+	return c.forNode(node).call(ctx, method, out, args...)
 }
 
 // effectiveMethod returns the method that a call runs, which for ops.on is the forwarded one.

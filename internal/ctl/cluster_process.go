@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/ctl/fallback"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -64,9 +67,8 @@ func stopProcess(ctx context.Context, c *control, in *invocation) error {
 
 func startArgs(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
-	c.confirmLocations(ctx, in.names[:1])
-	if r := c.routeOf(startAction, name); r.rejection != "" {
-		c.reportRejectedRoute(startAction, r)
+	if reason := fallback.NewRunner(c.callNode).CheckStart(ctx, c.locations, name, c.node, c.isOneOfMany); reason != "" {
+		c.fail(exitGeneric, "%s: ERROR (%s)", process.ParseNamespec(name), console.Sanitize(reason))
 		return nil
 	}
 	return c.callAndPrint(ctx, name, name+" started: ", "supvisors.start_args", name, strings.Join(in.names[1:], " "))
@@ -112,7 +114,7 @@ const (
 // in turn, and does not wait until the process is running.
 func startOnAllNodes(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
-	if c.replicas.has(name) && !isSelection(name) {
+	if c.replicas.Has(name) && !operation.IsSelection(name) {
 		c.fail(exitGeneric, "%s: ERROR (the cluster chooses the nodes of replicas; use start %s)", name, name)
 		return nil
 	}

@@ -5,9 +5,9 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 	"unicode"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -35,13 +35,13 @@ type processStarter struct {
 	*control
 	in *invocation
 	// managed is nil if the server lacks ops.locate. The command then works exactly like that of Supvisors.
-	managed locations
+	managed operation.Locations
 }
 
 func (s *processStarter) readLocations(ctx context.Context) {
-	var list []location
+	var list []operation.Location
 	if err := s.call(ctx, "ops.locate", &list); err == nil {
-		s.managed = newLocations(list)
+		s.managed = operation.NewLocations(list)
 	}
 }
 
@@ -67,8 +67,8 @@ func (s *processStarter) mayStartTogether(a, b string) bool {
 	if s.managed == nil || a == b || isWholeGroup(a) || isWholeGroup(b) {
 		return false
 	}
-	x, isManaged := s.managed.find(a)
-	y, _ := s.managed.find(b)
+	x, isManaged := s.managed.Find(a)
+	y, _ := s.managed.Find(b)
 	return x.Group == y.Group && x.StartSequence == y.StartSequence &&
 		(isManaged || withoutDigits(a) == withoutDigits(b))
 }
@@ -81,7 +81,7 @@ func withoutDigits(name string) string {
 func (s *processStarter) startBatch(ctx context.Context, names []string) error {
 	results := make([]any, len(names))
 	errs := make([]error, len(names))
-	inParallel(len(names), func(i int) {
+	operation.InParallel(len(names), func(i int) {
 		if s.isUnnamedJob(names[i]) {
 			errs[i] = s.call(ctx, "ops.resumeJob", &results[i], names[i], true)
 		} else {
@@ -148,18 +148,4 @@ func (s *processStarter) findJobs(ctx context.Context, group string) (map[string
 		}
 	}
 	return jobs, err
-}
-
-// inParallel calls do with each index below n, with at most maxParallelCalls calls at a time, and waits for them.
-func inParallel(n int, do func(i int)) {
-	slots := make(chan struct{}, maxParallelCalls)
-	var calls sync.WaitGroup
-	for i := range n {
-		slots <- struct{}{}
-		calls.Go(func() {
-			do(i)
-			<-slots
-		})
-	}
-	calls.Wait()
 }

@@ -10,11 +10,12 @@ import (
 	"testing"
 	"time"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 func TestMayStartTogether(t *testing.T) {
-	s := processStarter{managed: newLocations([]location{
+	s := processStarter{managed: operation.NewLocations([]operation.Location{
 		{Group: "shop", Name: "db", StartSequence: 1}, {Group: "shop", Name: "cache", StartSequence: 1},
 		{Group: "shop", Name: "web", StartSequence: 2}, {Group: "blog", Name: "db", StartSequence: 1},
 	})}

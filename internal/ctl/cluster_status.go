@@ -243,7 +243,7 @@ func localStatus(ctx context.Context, c *control, in *invocation) error {
 		names := in.names
 		if slices.ContainsFunc(names, func(name string) bool { return matchProcesses(all, name) == nil }) {
 			programs, _ := c.fetchReplicas(ctx, nil) // After an error, such a name selects nothing.
-			names = slices.Compact(programs.expand(programs.expandApps(names)))
+			names = slices.Compact(programs.Expand(programs.ExpandApps(names)))
 		}
 		for _, name := range names {
 			infos = append(infos, matchProcesses(all, name)...)

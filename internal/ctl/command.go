@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
 )
 
 // family says from which client a command originates. The command help lists the commands of Supervisor and of
@@ -81,6 +83,8 @@ type command struct {
 	// usageStatus, unless it is 0, replaces exitInvalidArgs as the exit status for an invalid flag.
 	usageStatus int
 
+	// verb is set if the command is an operation of package control, which resolves the names.
+	verb ops.Verb
 	// needsLocations is set if the command must know on which nodes the cluster's managed processes run.
 	needsLocations bool
 	// findsReplicas is set if the names in the arguments also select replicas on other nodes.

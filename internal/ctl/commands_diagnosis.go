@@ -1,5 +1,9 @@
 package ctl
 
+import (
+	"github.com/supvisors/supvisors/internal/api/ops"
+)
+
 // diagnosisTopic has the commands that explain failures and show past events.
 var diagnosisTopic = topic{
 	title: "What happened",
@@ -146,10 +150,10 @@ var logsTopic = topic{
 			minArgs:         1,
 			argCountMessage: "requires a process name",
 			check:           checkSupervisor,
-			needsLocations:  true,
 			findsReplicas:   true,
 			expandsApps:     true,
-			run:             clearLogs,
+			verb:            ops.Clear,
+			run:             runVerb,
 			maxArgs:         unlimited,
 		},
 	},

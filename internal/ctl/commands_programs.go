@@ -1,5 +1,9 @@
 package ctl
 
+import (
+	"github.com/supvisors/supvisors/internal/api/ops"
+)
+
 // programsTopic has the commands that show, start, stop and signal programs.
 var programsTopic = topic{
 	title: "Programs",
@@ -31,9 +35,9 @@ var programsTopic = topic{
 			minArgs:         1,
 			argCountMessage: "requires a process name",
 			check:           checkSupervisor,
-			needsLocations:  true,
 			findsReplicas:   true,
-			run:             start,
+			verb:            ops.Start,
+			run:             runVerb,
 			maxArgs:         unlimited,
 		},
 		{
@@ -48,9 +52,9 @@ var programsTopic = topic{
 			minArgs:         1,
 			argCountMessage: "requires a process name",
 			check:           checkSupervisor,
-			needsLocations:  true,
 			findsReplicas:   true,
-			run:             stop,
+			verb:            ops.Stop,
+			run:             runVerb,
 			maxArgs:         unlimited,
 		},
 		{
@@ -65,9 +69,9 @@ var programsTopic = topic{
 			minArgs:         1,
 			argCountMessage: "requires a process name",
 			check:           checkSupervisor,
-			needsLocations:  true,
 			findsReplicas:   true,
-			run:             restart,
+			verb:            ops.Restart,
+			run:             runVerb,
 			maxArgs:         unlimited,
 		},
 		{
@@ -82,10 +86,10 @@ var programsTopic = topic{
 			minArgs:         2,
 			argCountMessage: "requires a signal name and a process name",
 			check:           checkSupervisor,
-			needsLocations:  true,
 			findsReplicas:   true,
 			expandsApps:     true,
-			run:             signalProcesses,
+			verb:            ops.Signal,
+			run:             runVerb,
 			maxArgs:         unlimited,
 		},
 		{

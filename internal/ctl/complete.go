@@ -91,16 +91,16 @@ func (cmd *command) fixedChoices(args []string) []string {
 func (c *control) completeReplicas(ctx context.Context, kind argumentKind, known []string) (words []string) {
 	programs, _ := c.fetchReplicas(ctx, nil) // If the server does not respond, completion offers nothing.
 	if kind == argProcess {
-		words = programs.names()
+		words = programs.Names()
 	}
 	for _, p := range programs {
 		switch {
 		case kind == argProcess:
-			words = append(words, p.namespec(), p.Group+":*")
+			words = append(words, p.Namespec(), p.Group+":*")
 		case kind == argApplication:
 			words = append(words, p.Group)
 		case !p.IsJob && !p.IsOnAllNodes:
-			words = append(words, p.namespec()+"=")
+			words = append(words, p.Namespec()+"=")
 		}
 	}
 	slices.Sort(words)

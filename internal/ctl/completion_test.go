@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/ptytest"
 )
 
 func TestSuggestions(t *testing.T) {
@@ -70,7 +72,7 @@ func TestCompletionInShells(t *testing.T) {
 			home := t.TempDir()
 			conf := filepath.Join(home, "ctl.conf")
 			write(t, conf, "[supervisorctl]\nserverurl="+server.url+"\n")
-			master, slave := openTerminal(t)
+			master, slave := ptytest.Open(t)
 			s := &session{
 				t:      t,
 				in:     master,

@@ -9,7 +9,9 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -66,14 +68,16 @@ type control struct {
 	isUnreachable bool
 	// isOneOfMany is set if the same command also runs on other nodes.
 	isOneOfMany bool
+	// interruptedAt is the start of the operation that the calls complete after an upgrade of the daemon, or zero.
+	interruptedAt time.Time
 	// wantsJSON makes every call use JSON instead of XML-RPC; see withJSON.
 	wantsJSON bool
 	// locations says where the managed processes ran when the command began. It is nil unless the command sets
 	// needsLocations.
-	locations locations
+	locations operation.Locations
 	// replicas has the replicated programs that the command may concern, as they were when it began. It is nil unless
 	// the command sets findsReplicas.
-	replicas replicatedPrograms
+	replicas operation.Programs
 
 	// unnamedJobs holds the scheduled jobs that the user did not name explicitly. A start only resumes the
 	// schedule of such a job, and does not run the job.
@@ -252,6 +256,9 @@ func (c *control) dispatchToNodes(ctx context.Context, in *invocation) error {
 func (c *control) execute(ctx context.Context, in invocation) error {
 	if ok, err := c.checkServerFor(ctx, in.command); err != nil || !ok {
 		return err
+	}
+	if in.verb != "" {
+		return in.run(ctx, c, &in)
 	}
 	if in.strategies != nil {
 		in.strategy = slices.Index(in.strategies, in.names[0])

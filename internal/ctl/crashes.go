@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -43,9 +44,9 @@ func showCrash(ctx context.Context, c *control, in *invocation) error {
 			return nil
 		}
 	}
-	if name := in.names[0]; c.node == "" && !isSelection(name) {
-		found, _ := c.replicas.find(c.replicas.expandApps(in.names)[0])
-		isOwnProcess := func(r replica) bool { return r.isLocal() && selects(name, r.namespec()) }
+	if name := in.names[0]; c.node == "" && !operation.IsSelection(name) {
+		found, _ := c.replicas.Find(c.replicas.ExpandApps(in.names)[0])
+		isOwnProcess := func(r operation.Replica) bool { return r.IsLocal() && operation.Selects(name, r.Namespec()) }
 		if nodes := replicaLogNodes(found, true); len(nodes) > 0 && !slices.ContainsFunc(found, isOwnProcess) {
 			return c.showReplicaCrash(ctx, in, nodes, number)
 		}

@@ -14,10 +14,10 @@
 //   - options.go and credentials.go read the global options. flags.go and usage.go parse and validate a command.
 //   - control.go runs a command line, and shell.go is the interactive loop.
 //   - call.go makes RPC calls, record.go reads their results, and nodes.go runs a command on several nodes.
-//   - location.go and route.go decide on which node an action on a managed process runs.
+//   - operation.go sends start, stop and restart to the daemon, and operation_output.go prints their events.
 //   - errors.go, pytext.go, hints.go and table.go format errors, values and tables.
 //   - The files cluster*.go have the commands of Supvisors. Most other files are named after their commands.
 //
-// The subpackages are client for the connection, console for the terminal, mcp for AI assistants, and top for the
-// interactive process table.
+// The subpackages are client for the connection, console for the terminal, mcp for AI assistants, top for the
+// interactive process table, and fallback for servers that cannot run an operation.
 package ctl

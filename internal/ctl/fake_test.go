@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -138,10 +139,10 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (f *fake) answer(w http.ResponseWriter, r *http.Request, method, args string) {
 	f.record(method + " " + args)
 	reply, ok := f.replies[method+" "+args]
-	if !ok {
+	if !ok && !strings.Contains(args, `"ops.replicas"`) { // The general reply to ops.on is no list of replicas.
 		reply, ok = f.replies[method]
 	}
-	if !ok {
+	if !ok && !slices.Contains([]string{"ops.start", "ops.stop", "ops.restart"}, method) { // The fake is an older server.
 		reply, ok = f.replies["*"]
 	}
 	if !ok {

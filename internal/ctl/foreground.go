@@ -31,10 +31,10 @@ func foreground(ctx context.Context, c *control, in *invocation) error {
 	if err != nil || name == "" {
 		return err
 	}
-	if c.replicas.has(name) {
+	if c.replicas.Has(name) {
 		return c.attachReplica(ctx, name)
 	}
-	if l, _ := c.locations.find(name); l.isRemote() && c.node == "" {
+	if l, _ := c.locations.Find(name); l.IsRemote() && c.node == "" {
 		c.fail(exitGeneric, "ERROR: process runs on %s; run fg there", strings.Join(l.Running, ", "))
 		return nil
 	}

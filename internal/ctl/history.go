@@ -107,11 +107,11 @@ func showWhy(ctx context.Context, c *control, in *invocation) error {
 		return c.runOnSelectedNodes(ctx, in)
 	}
 	names, err := c.expandPatterns(ctx, familyNative, in.names)
-	if c.node != "" && len(names) == 1 && c.replicas.has(names[0]) { // A single node explains only its own processes.
+	if c.node != "" && len(names) == 1 && c.replicas.Has(names[0]) { // A single node explains only its own processes.
 		found, _ := c.requireReplicas(names[0])
 		names = nil
 		for _, r := range found {
-			names = append(names, r.namespec())
+			names = append(names, r.Namespec())
 		}
 	}
 	for i, name := range names {

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
@@ -45,7 +46,7 @@ func (c *control) followOnNodes(ctx context.Context, nodes, name, channel, prefi
 // nodesWithLogs returns the nodes that have the current output of the processes that words select. It returns nil if
 // that is only the server.
 func (c *control) nodesWithLogs(ctx context.Context, words []string, follows bool) ([]string, error) {
-	elsewhere := c.locations.names(func(l location) bool { return len(l.logNodes()) > 0 })
+	elsewhere := c.locations.Names(func(l operation.Location) bool { return len(l.LogNodes()) > 0 })
 	if len(words) == 0 || len(elsewhere) == 0 && len(c.replicas) == 0 {
 		return nil, nil
 	}
@@ -53,7 +54,7 @@ func (c *control) nodesWithLogs(ctx context.Context, words []string, follows boo
 	if err != nil {
 		return nil, err
 	}
-	known := slices.Concat(elsewhere, c.replicas.names())
+	known := slices.Concat(elsewhere, c.replicas.Names())
 	for _, info := range infos {
 		known = append(known, info.namespec())
 	}
@@ -64,12 +65,12 @@ func (c *control) nodesWithLogs(ctx context.Context, words []string, follows boo
 		server = c.replicas[0].Server
 	}
 	var nodes []string
-	for _, name := range selectNames(known, c.replicas.expand(words)) {
-		replicas, _ := c.replicas.find(name)
+	for _, name := range operation.SelectNames(known, c.replicas.Expand(words)) {
+		replicas, _ := c.replicas.Find(name)
 		if len(replicas) == 1 && replicas[0].Node == "" {
 			c.printHint(name, replicas[0].Reason)
 		}
-		if there := slices.Concat(c.locations[name].logNodes(), replicaLogNodes(replicas, follows)); len(there) > 0 {
+		if there := slices.Concat(c.locations[name].LogNodes(), replicaLogNodes(replicas, follows)); len(there) > 0 {
 			nodes = append(nodes, there...)
 		} else {
 			nodes = append(nodes, server)

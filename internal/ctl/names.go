@@ -6,16 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/process/pattern"
 )
-
-// isPattern reports whether a word is a name pattern. Supervisor's own syntax "group:*" does not count as a
-// pattern.
-func isPattern(word string) bool {
-	group, _, whole := strings.Cut(word, ":*")
-	return pattern.Is(word) && !(whole && process.ParseNamespec(word).WholeGroup() && !pattern.Is(group))
-}
 
 // expandPatterns replaces patterns with the names of the matching processes, in the order of status and without
 // duplicates. A word that matches nothing is kept, so that the command reports it. If there is no pattern, the
@@ -27,7 +20,7 @@ func (c *control) expandPatterns(
 	ctx context.Context, commandFamily family, words []string,
 ) (names []string, err error) {
 	needsExpansion := func(word string) bool {
-		return isPattern(word) || commandFamily == familyNative && strings.HasSuffix(word, ":*")
+		return operation.IsPattern(word) || commandFamily == familyNative && strings.HasSuffix(word, ":*")
 	}
 	if !slices.ContainsFunc(words, needsExpansion) {
 		return words, nil
@@ -46,13 +39,13 @@ func (c *control) expandPatterns(
 			names = append(names, info.namespec())
 		}
 		// Managed processes and replicas on other nodes are added, because the server may lack them.
-		for _, name := range append(c.locations.names(location.isRemote), c.replicas.names()...) {
+		for _, name := range append(c.locations.Names(operation.Location.IsRemote), c.replicas.Names()...) {
 			if c.node == "" && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
 		}
 	}
-	return selectNames(names, c.replicas.expand(words)), err
+	return operation.SelectNames(names, c.replicas.Expand(words)), err
 }
 
 // resolveSingleName returns the process that a name or pattern selects. If the pattern matches several
@@ -64,41 +57,6 @@ func (c *control) resolveSingleName(ctx context.Context, word string) (string, e
 	}
 	c.fail(exitGeneric, "%s: ERROR (more than one process: %s)", word, strings.Join(names, ", "))
 	return "", nil
-}
-
-// selectNames returns the names that the words select, followed by the words that match nothing. If an
-// exclusion such as "!web" matches nothing, only the unmatched words are returned.
-func selectNames(names, words []string) []string {
-	var list pattern.List
-	var unknown []string
-	hasUnknownExclusion := false
-	for _, word := range words {
-		text, isExclusion := strings.CutPrefix(word, "!")
-		// A word that is exactly the name of a process is taken literally, even if it looks like a pattern.
-		if name := process.ParseNamespec(text).String(); slices.Contains(names, name) {
-			text = pattern.Quote(name)
-		}
-		forms := pattern.ExpandGroup(text)
-		switch {
-		case !slices.ContainsFunc(names, func(name string) bool { return forms.Has(name) }):
-			unknown = append(unknown, word)
-			hasUnknownExclusion = hasUnknownExclusion || isExclusion
-		case isExclusion:
-			for _, form := range forms {
-				list = append(list, "!"+form)
-			}
-		default:
-			list = append(list, forms...)
-		}
-	}
-	var chosen []string
-	if hasUnknownExclusion {
-		return unknown
-	}
-	if len(unknown) == 0 || slices.ContainsFunc(list, func(p string) bool { return !strings.HasPrefix(p, "!") }) {
-		chosen = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !list.Has(name) })
-	}
-	return append(chosen, unknown...)
 }
 
 func (c *control) allProcesses(ctx context.Context) ([]record, error) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api"
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -28,7 +29,7 @@ func TestChoose(t *testing.T) {
 		"!nope":           "!nope",
 		"web:* !web:nope": "!web:nope",
 	} {
-		if got := strings.Join(selectNames(names, strings.Fields(words)), " "); got != want {
+		if got := strings.Join(operation.SelectNames(names, strings.Fields(words)), " "); got != want {
 			t.Errorf("%s: %s, want %s", words, got, want)
 		}
 	}
@@ -41,7 +42,7 @@ func TestChoose(t *testing.T) {
 		"cat":   false,
 		"a[1]":  true,
 	} {
-		if isPattern(word) != want {
+		if operation.IsPattern(word) != want {
 			t.Errorf("%s: %v", word, !want)
 		}
 	}

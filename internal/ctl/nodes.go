@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -26,7 +27,10 @@ func (c *control) runOnSelectedNodes(ctx context.Context, in *invocation) error 
 	if c.exitStatus != exitSuccess && in.name == "status" {
 		c.exitStatus = exitStatusUnknown
 	}
-	// The locations are read once for all nodes, before any node stops a process.
+	if in.verb != "" && len(reachable) > 0 {
+		return runVerbOnNodes(ctx, c, in, reachable)
+	}
+	// The locations are read once for all nodes, before any node acts.
 	if in.needsLocations && len(reachable) > 0 {
 		c.locations, err = c.locate(ctx)
 		if err != nil {
@@ -127,30 +131,18 @@ func (c *control) reachableNodes(ctx context.Context, nodes string) (reachable [
 
 // callViaServer calls a method on c.node by asking the server to forward the call.
 func (c *control) callViaServer(ctx context.Context, method string, out any, args []any) error {
-	var responses []struct {
-		Value any    `xmlrpc:"value"`
-		Code  int    `xmlrpc:"code"`
-		Error string `xmlrpc:"error"`
-	}
 	if args == nil {
 		args = []any{}
 	}
-	if err := c.callServer(ctx, "ops.on", &responses, c.node, method, args); err != nil {
+	var result any
+	if err := c.callServer(ctx, "ops.on", &result, c.node, method, args); err != nil {
 		return err
 	}
-	if len(responses) != 1 {
-		return fmt.Errorf("%d answers from %s", len(responses), c.node)
+	value, err := ops.SoleAnswer(c.node, result)
+	if err != nil || out == nil {
+		return err
 	}
-	switch a := responses[0]; {
-	case a.Code != 0:
-		return &rpc.Fault{Code: a.Code, Text: a.Error}
-	case a.Error != "":
-		return fmt.Errorf("%s: %s", c.node, a.Error)
-	case out == nil:
-		return nil
-	default:
-		return rpc.Assign(out, a.Value)
-	}
+	return rpc.Assign(out, value)
 }
 
 // streamOnNodes runs an endless command, such as "history -f", on several nodes concurrently. Lines from

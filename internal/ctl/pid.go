@@ -35,7 +35,7 @@ func pid(ctx context.Context, c *control, in *invocation) error {
 }
 
 func (c *control) pidOf(ctx context.Context, name string) error {
-	if c.replicas.has(name) {
+	if c.replicas.Has(name) {
 		return c.printReplicaPIDs(ctx, name)
 	}
 	info, err := c.callRecord(ctx, "supervisor.getProcessInfo", name)
@@ -61,7 +61,7 @@ func (c *control) noteRemote(ctx context.Context, name string) {
 		return
 	}
 	all, _ := c.locate(ctx) // An error only means that there is no note.
-	if l, _ := all.find(name); l.isRemote() {
+	if l, _ := all.Find(name); l.IsRemote() {
 		c.notef("%s runs on %s: add --nodes %s", name, strings.Join(l.Running, ", "), strings.Join(l.Running, ","))
 	}
 }
@@ -78,9 +78,9 @@ func (c *control) printReplicaPIDs(ctx context.Context, name string) error {
 		c.printf("%d", r.PID)
 		if r.PID == 0 {
 			c.exitStatus = exitNotRunning
-			c.printHint(r.label(), r.Reason)
-		} else if !r.isLocal() {
-			c.notef("%s runs on %s", r.namespec(), r.Node)
+			c.printHint(r.Label(), r.Reason)
+		} else if !r.IsLocal() {
+			c.notef("%s runs on %s", r.Namespec(), r.Node)
 		}
 	}
 	return err

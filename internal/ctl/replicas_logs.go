@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -13,10 +14,10 @@ import (
 
 // replicaLogNodes returns the nodes that have the output of some replicas. A job may have run on any eligible node, and
 // a replica may move to any of them while a command follows its output.
-func replicaLogNodes(replicas []replica, follows bool) (nodes []string) {
+func replicaLogNodes(replicas []operation.Replica, follows bool) (nodes []string) {
 	for _, r := range replicas {
-		if follows || r.program.IsJob {
-			nodes = append(nodes, r.program.Nodes...)
+		if follows || r.Program.IsJob {
+			nodes = append(nodes, r.Program.Nodes...)
 		}
 		if r.Node != "" {
 			nodes = append(nodes, r.Node)
@@ -37,7 +38,7 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 		switch {
 		case isMany:
 			return c.followOnNodes(ctx, strings.Join(nodes, ","), name, channel, "")
-		case len(nodes) > 1 || !found[0].isLocal():
+		case len(nodes) > 1 || !found[0].IsLocal():
 			return c.followOnNodes(ctx, strings.Join(nodes, ","), name, channel, "no-prefix")
 		}
 	}
@@ -51,15 +52,15 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 	for _, r := range found {
 		switch {
 		case r.Node == "":
-			c.failWithHint(exitGeneric, r.label()+": ERROR (no log file)", r.label(), r.Reason)
+			c.failWithHint(exitGeneric, r.Label()+": ERROR (no log file)", r.Label(), r.Reason)
 			continue
 		case isMany:
-			c.printDiagnostic("==> %s <==", console.Sanitize(r.label()))
-		case !r.isLocal():
-			c.notef("the log of %s is on %s", r.namespec(), r.Node)
+			c.printDiagnostic("==> %s <==", console.Sanitize(r.Label()))
+		case !r.IsLocal():
+			c.notef("the log of %s is on %s", r.Namespec(), r.Node)
 		}
-		c.node = c.routeTo(r).node
-		err := c.tailProcess(ctx, modifier, r.namespec(), channel)
+		c.node = c.holderOf(r)
+		err := c.tailProcess(ctx, modifier, r.Namespec(), channel)
 		c.node = addressed
 		if err != nil {
 			return err
@@ -70,23 +71,23 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 
 // attachReplica implements fg for a name that concerns replicas. For replicas=all, it prefers the server's process.
 func (c *control) attachReplica(ctx context.Context, name string) error {
-	found, _ := c.replicas.find(name)
-	if i := slices.IndexFunc(found, replica.isLocal); i >= 0 && found[i].program.IsOnAllNodes && !isSelection(name) {
+	found, _ := c.replicas.Find(name)
+	if i := slices.IndexFunc(found, operation.Replica.IsLocal); i >= 0 && found[i].Program.IsOnAllNodes && !operation.IsSelection(name) {
 		found = found[i : i+1]
 	}
 	switch {
 	case len(found) > 1:
 		labels := make([]string, len(found))
 		for i, r := range found {
-			labels[i] = r.label()
+			labels[i] = r.Label()
 		}
 		c.fail(exitGeneric, "%s: ERROR (more than one process: %s)", name, strings.Join(labels, ", "))
 	case len(found) == 0 || found[0].State != process.Running.String():
 		c.fail(exitGeneric, "ERROR: process not running")
 	default:
-		c.node = c.routeTo(found[0]).node
+		c.node = c.holderOf(found[0])
 		defer func() { c.node = "" }()
-		return c.attach(ctx, found[0].namespec())
+		return c.attach(ctx, found[0].Namespec())
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -200,7 +201,7 @@ func (c *control) readFromAllNodes(ctx context.Context, in *invocation) error {
 		reports, err := c.callRecords(ctx, "ops.crashes", append(listOption("nodes", nodes),
 			rpc.Member{Name: "names", Value: toAnySlice(in.names[:1])}))
 		if err == nil && len(reports) > 0 {
-			if name := in.names[0]; !isPattern(name) && !selects(name, reports[0].text("name")) {
+			if name := in.names[0]; !operation.IsPattern(name) && !operation.Selects(name, reports[0].text("name")) {
 				return c.dispatchToNodes(ctx, in) // For a program or an app, the command finds the node itself.
 			}
 			nodes = nodesOf(reports)

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/process"
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -29,12 +29,12 @@ func (c *control) runWhereProcessesAre(ctx context.Context, in *invocation) erro
 	if takesOneName {
 		first, end = 0, 1
 	}
-	known := slices.AppendSeq(c.replicas.names(), maps.Keys(byName))
+	known := slices.AppendSeq(c.replicas.Names(), maps.Keys(byName))
 	slices.Sort(known)
 	known = slices.Compact(known)
 	words := in.names[first:end]
-	if slices.ContainsFunc(words, isPattern) {
-		words = selectNames(known, c.replicas.expand(words))
+	if slices.ContainsFunc(words, operation.IsPattern) {
+		words = operation.SelectNames(known, c.replicas.Expand(words))
 	}
 	if takesOneName && len(words) > 1 {
 		c.fail(exitGeneric, "%s: ERROR (more than one process: %s)", in.names[0], strings.Join(words, ", "))
@@ -70,7 +70,7 @@ func (c *control) runWhereProcessesAre(ctx context.Context, in *invocation) erro
 // that did not respond. byName holds the processes of the other nodes.
 func (c *control) failIfSelectionIsPartial(words []string, byName map[string][]record) {
 	for _, word := range words {
-		if isPattern(word) || isSelection(word) && !c.isGroupTracked(word, byName) {
+		if operation.IsPattern(word) || operation.IsSelection(word) && !c.isGroupTracked(word, byName) {
 			c.failOnStderr(exitStatusUnknown, "%s: ERROR (a node that did not respond may have matching processes; "+
 				"try again when it is back, or choose nodes with --nodes)", word)
 		}
@@ -81,12 +81,12 @@ func (c *control) failIfSelectionIsPartial(words []string, byName map[string][]r
 // cluster knows where these run, even while a node is down.
 func (c *control) isGroupTracked(word string, byName map[string][]record) bool {
 	for name := range c.locations {
-		if selects(word, name) && byName[name] == nil && !c.replicas.has(name) {
+		if operation.Selects(word, name) && byName[name] == nil && !c.replicas.Has(name) {
 			return false
 		}
 	}
 	for name := range byName {
-		if _, isManaged := c.locations[name]; selects(word, name) && !isManaged && !c.replicas.has(name) {
+		if _, isManaged := c.locations[name]; operation.Selects(word, name) && !isManaged && !c.replicas.Has(name) {
 			return false
 		}
 	}
@@ -132,7 +132,7 @@ func (c *control) planSteps(in *invocation, words, known []string, byName map[st
 		last.names = append(last.names, name)
 	}
 	for _, word := range words {
-		members := slices.DeleteFunc(slices.Clone(known), func(name string) bool { return !selects(word, name) })
+		members := slices.DeleteFunc(slices.Clone(known), func(name string) bool { return !operation.Selects(word, name) })
 		nodes := make([]string, len(members))
 		for i, name := range members {
 			candidates := c.candidateNodes(in, name, byName[name])
@@ -156,7 +156,7 @@ func (c *control) planSteps(in *invocation, words, known []string, byName map[st
 
 // candidateNodes returns the nodes that the name of a process can mean, or nil if the command finds the node itself.
 func (c *control) candidateNodes(in *invocation, name string, copies []record) []string {
-	if c.replicas.has(name) {
+	if c.replicas.Has(name) {
 		return nil
 	}
 	if _, isManaged := c.locations[name]; isManaged {
@@ -166,19 +166,4 @@ func (c *control) candidateNodes(in *invocation, name string, copies []record) [
 		}
 	}
 	return nodesOf(copies)
-}
-
-// startThroughMaster asks the Master to start a managed process, with the starting strategy of its application.
-func (c *control) startThroughMaster(ctx context.Context, name string) error {
-	rules, err := c.callRecord(ctx, "supvisors.get_application_rules", process.ParseNamespec(name).Group)
-	// The rules are hidden from a user who has only some programs of the application. The first strategy applies then.
-	if _, isFault := asFault(err); err != nil && !isFault {
-		return err
-	}
-	strategy := max(0, slices.Index(startingStrategies, rules.text("starting_strategy")))
-	err = c.call(ctx, "supvisors.start_process", nil, strategy, name)
-	if fault, ok := asFault(err); ok && startAction.faults[fault.Code] == "" {
-		return rpc.NewFault(rpc.Failed, errorReason(err))
-	}
-	return err
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -88,7 +89,7 @@ func (s *statusReport) selectInOrderOfNames(all []statusRow) (chosen []statusRow
 	for _, name := range s.names {
 		spec, before := process.ParseNamespec(name), len(chosen)
 		for _, r := range all {
-			if r.Group == spec.Group && (spec.WholeGroup() || r.Name == spec.Process) && !c.replicas.has(r.namespec()) {
+			if r.Group == spec.Group && (spec.WholeGroup() || r.Name == spec.Process) && !c.replicas.Has(r.namespec()) {
 				chosen = append(chosen, r)
 			}
 		}
@@ -115,10 +116,10 @@ func (s *statusReport) selectInOrderOfRows(all []statusRow) []statusRow {
 	for i, r := range all {
 		known[i] = r.namespec()
 	}
-	words := s.c.replicas.expand(s.names)
-	wanted := selectNames(known, words)
+	words := s.c.replicas.Expand(s.names)
+	wanted := operation.SelectNames(known, words)
 	for _, word := range words {
-		if !slices.Contains(known, word) && slices.Contains(wanted, word) && !s.c.replicas.has(word) {
+		if !slices.Contains(known, word) && slices.Contains(wanted, word) && !s.c.replicas.Has(word) {
 			s.c.sawUnknownName = true
 			s.c.failOnStderr(exitStatusUnknown, "%s: ERROR (no such process)", word)
 		}

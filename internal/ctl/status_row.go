@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
@@ -51,20 +52,20 @@ func recordsOf(rows []statusRow) []record {
 }
 
 // newReplicaRow returns the row of a replica as the server knows it. A pending replica has the state code of STOPPED.
-func newReplicaRow(r replica) statusRow {
+func newReplicaRow(r operation.Replica) statusRow {
 	state, err := process.ParseState(r.State)
 	if err != nil {
 		state = process.Stopped
 	}
 	info := ops.ProcessInfo{
 		Name:        r.Name,
-		Group:       r.program.Group,
+		Group:       r.Program.Group,
 		State:       int(state),
 		StateName:   r.State,
 		PID:         r.PID,
 		Description: r.Description,
 	}
-	if !r.isLocal() {
+	if !r.IsLocal() {
 		info.Description = withNode(r.Description, r.Node)
 	}
 	return statusRow{

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -34,13 +35,13 @@ func (s *statusReport) fetchMeasured(ctx context.Context, options rpc.Map) ([]st
 // withNamedReplicas replaces the replicas among the server's rows with those that the names select on any node.
 func (s *statusReport) withNamedReplicas(ctx context.Context, local []statusRow) ([]statusRow, error) {
 	programs := s.c.replicas
-	var selected []replica
+	var selected []operation.Replica
 	var nodes []string
-	for _, name := range selectNames(programs.names(), programs.expand(s.names)) {
-		found, _ := programs.find(name)
+	for _, name := range operation.SelectNames(programs.Names(), programs.Expand(s.names)) {
+		found, _ := programs.Find(name)
 		selected = append(selected, found...)
 		for _, r := range found {
-			if r.Node != "" && !r.isLocal() && !slices.Contains(nodes, r.Node) {
+			if r.Node != "" && !r.IsLocal() && !slices.Contains(nodes, r.Node) {
 				nodes = append(nodes, r.Node)
 			}
 		}
@@ -55,9 +56,9 @@ func (s *statusReport) withNamedReplicas(ctx context.Context, local []statusRow)
 		}
 	}
 	measured := groupByName(slices.Concat(local, remote))
-	rows := slices.DeleteFunc(local, func(r statusRow) bool { return programs.has(r.namespec()) })
+	rows := slices.DeleteFunc(local, func(r statusRow) bool { return programs.Has(r.namespec()) })
 	for _, r := range selected {
-		copies := measured[r.namespec()]
+		copies := measured[r.Namespec()]
 		if i := slices.IndexFunc(copies, func(p statusRow) bool { return p.Node == r.Node }); i >= 0 {
 			rows = append(rows, copies[i])
 		} else {
@@ -83,7 +84,7 @@ func (s *statusReport) fetchCluster(ctx context.Context, nodes []string, isCompl
 	if err != nil {
 		return nil, err
 	}
-	s.names = c.replicas.expandApps(s.names)
+	s.names = c.replicas.ExpandApps(s.names)
 	rows := mergeClusterRows(all, c.locations, c.replicas)
 	switch {
 	case isComplete:
@@ -96,7 +97,7 @@ func (s *statusReport) fetchCluster(ctx context.Context, nodes []string, isCompl
 }
 
 // mergeClusterRows drops the idle copies of managed processes, adds the replicas without a process, and sorts the rows.
-func mergeClusterRows(all []statusRow, managed locations, programs replicatedPrograms) (rows []statusRow) {
+func mergeClusterRows(all []statusRow, managed operation.Locations, programs operation.Programs) (rows []statusRow) {
 	byName := groupByName(all)
 	for name, copies := range byName {
 		if _, isManaged := managed[name]; isManaged {
@@ -106,7 +107,7 @@ func mergeClusterRows(all []statusRow, managed locations, programs replicatedPro
 	}
 	for _, program := range programs {
 		for _, r := range program.Replicas {
-			if byName[r.namespec()] == nil {
+			if byName[r.Namespec()] == nil {
 				rows = append(rows, newReplicaRow(r))
 			}
 		}

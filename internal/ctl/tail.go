@@ -76,11 +76,11 @@ func tail(ctx context.Context, c *control, in *invocation) error {
 	if err != nil || name == "" {
 		return err
 	}
-	if c.replicas.has(name) {
+	if c.replicas.Has(name) {
 		return c.tailReplicas(ctx, in.modifier, name, channel)
 	}
-	l, _ := c.locations.find(name)
-	if nodes := l.logNodes(); c.node == "" && len(nodes) > 0 && !slices.Contains(nodes, l.Server) {
+	l, _ := c.locations.Find(name)
+	if nodes := l.LogNodes(); c.node == "" && len(nodes) > 0 && !slices.Contains(nodes, l.Server) {
 		c.notef("the log of %s is on %s", name, nodes[0])
 		if in.modifier == "-f" {
 			return c.followOnNodes(ctx, nodes[0], name, channel, "no-prefix")

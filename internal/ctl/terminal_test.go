@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/testutil/ptytest"
 	"golang.org/x/sys/unix"
 )
 
@@ -40,7 +41,7 @@ func startSession(t *testing.T, args ...string) *session {
 
 // startTerminal starts supervisorctl on a pseudo terminal of the given type.
 func startTerminal(t *testing.T, kind string, args ...string) *session {
-	master, slave := openTerminal(t)
+	master, slave := ptytest.Open(t)
 	return startOn(t, master, slave, kind, args...)
 }
 
@@ -345,7 +346,7 @@ func TestDumbTerminalLogin(t *testing.T) {
 // which "docker exec -t" may provide.
 func TestTerminalWithoutSize(t *testing.T) {
 	server := newFake(t, liveReplies())
-	master, slave := openTerminal(t)
+	master, slave := ptytest.Open(t)
 	if err := unix.IoctlSetWinsize(int(master.Fd()), unix.TIOCSWINSZ, &unix.Winsize{}); err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/top"
 	"github.com/supvisors/supvisors/internal/process"
@@ -63,7 +65,7 @@ func (b topBackend) List() ([]top.Process, error) {
 
 // withoutIdleCopies removes the STOPPED rows of processes that run on another node. The row of an unmanaged process
 // stays if its node has ever started it, because each node controls its own copy.
-func withoutIdleCopies(list []statusRow, managed locations) []statusRow {
+func withoutIdleCopies(list []statusRow, managed operation.Locations) []statusRow {
 	isUp := map[string]bool{}
 	for _, p := range list {
 		if !p.isStopped() {
@@ -87,34 +89,10 @@ func (topBackend) FormatTable(list []top.Process) []string {
 }
 
 // Stop implements top.Backend.
-func (b topBackend) Stop(p top.Process) []string {
-	lines, isHandled := b.controlReplica(stopAction.replicasMethod, p)
-	if isHandled {
-		return lines
-	}
-	return errorLines(b.control.forNode(p.Node).call(b.ctx, "supervisor.stopProcess", nil, p.Name))
-}
+func (b topBackend) Stop(p top.Process) []string { return b.act(ops.Stop, p) }
 
-// Restart implements top.Backend. It refuses to start a second copy of a process that the cluster manages.
-func (b topBackend) Restart(p top.Process) []string {
-	lines, isHandled := b.controlReplica(restartReplicasMethod, p)
-	if isHandled {
-		return lines
-	}
-	c := b.control.forNode(p.Node)
-	var err error
-	c.locations, err = c.locate(b.ctx)
-	if err != nil {
-		return errorLines(err)
-	}
-	if r := c.routeOf(startAction, p.Name); r.rejection != "" {
-		return []string{p.Name + " was not restarted: " + r.rejection}
-	}
-	if err := c.call(b.ctx, "supervisor.stopProcess", nil, p.Name); err != nil && !isFault(err, rpc.NotRunning) {
-		return errorLines(err)
-	}
-	return errorLines(c.call(b.ctx, "supervisor.startProcess", nil, p.Name))
-}
+// Restart implements top.Backend.
+func (b topBackend) Restart(p top.Process) []string { return b.act(ops.Restart, p) }
 
 // Log implements top.Backend. It returns the last 64 KiB of the log.
 func (b topBackend) Log(p top.Process) []string {
@@ -127,20 +105,19 @@ func (b topBackend) Log(p top.Process) []string {
 	return strings.Split(strings.TrimRight(text, "\n"), "\n")
 }
 
-// controlReplica stops or restarts a process on its node only, if it is a replica. It returns the failures.
-// isHandled is false if the process is known to be no replica.
-func (b topBackend) controlReplica(method string, p top.Process) (lines []string, isHandled bool) {
-	programs, err := b.control.fetchReplicas(b.ctx, []string{process.ParseNamespec(p.Name).Group})
-	if err != nil || !programs.has(p.Name) {
-		return errorLines(err), err != nil
-	}
-	results, err := b.control.forNode(p.Node).callRecords(b.ctx, method, controlOptions([]string{p.Name}, true))
-	for _, r := range results {
-		if r.number("status") != rpc.Success {
-			lines = append(lines, r.text("description"))
+// act runs an operation on the process of one row, and returns the failures.
+func (b topBackend) act(verb ops.Verb, p top.Process) (lines []string) {
+	request := ops.Request{Names: []string{operation.Literal(p.Name)}, Nodes: []string{p.Node}, IsLocal: true}
+	err := operate(b.ctx, b.control.forNode(""), verb, request, func(e ops.Event) error {
+		switch {
+		case e.Kind == ops.EventRejected && verb == ops.Restart:
+			lines = append(lines, e.Name+" was not restarted: "+e.Text)
+		case e.IsFailure(), verb == ops.Stop && e.Status == rpc.NotRunning:
+			lines = append(lines, e.Text)
 		}
-	}
-	return append(lines, errorLines(err)...), true
+		return nil
+	})
+	return append(lines, errorLines(err)...)
 }
 
 // Explain implements top.Backend.

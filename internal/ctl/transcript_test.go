@@ -67,6 +67,9 @@ func splitRuns(text string) []string {
 	return runs
 }
 
+// probes lists the methods that the client tries with any arguments, and that Supervisor lacks.
+var probes = []string{"ops.replicas", "ops.start", "ops.stop", "ops.restart", "ops.progress"}
+
 // unrecorded lists the calls that transcripts omit: the version checks, and the methods that the original
 // servers lack.
 var unrecorded = []string{"supervisor.getVersion []", "supvisors.get_api_version []", "supvisors.get_rules_problems []",
@@ -91,7 +94,7 @@ func transcribe(t *testing.T, server *fake, line string) string {
 	}
 	fmt.Fprintf(&b, "(exit %d)\n", r.exit)
 	for _, call := range server.takeCalls() {
-		if !slices.Contains(unrecorded, call) && !strings.HasPrefix(call, "ops.replicas ") {
+		if !slices.Contains(unrecorded, call) && !slices.Contains(probes, strings.Fields(call)[0]) {
 			fmt.Fprintf(&b, "(%s)\n", call)
 		}
 	}

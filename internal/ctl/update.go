@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -51,7 +53,7 @@ func (c *control) checkGroups(ctx context.Context, names, added []string) error 
 		if err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(programs, func(p replicatedProgram) bool { return slices.Contains(p.Nodes, p.Server) }) {
+		if !slices.ContainsFunc(programs, func(p operation.Program) bool { return slices.Contains(p.Nodes, p.Server) }) {
 			c.fail(exitGeneric, "ERROR: no such group: %s", name)
 		}
 	}
@@ -177,4 +179,20 @@ func (c *control) recreateGroup(ctx context.Context, name string) error {
 		return err
 	}
 	return c.call(ctx, "supervisor.addProcessGroup", nil, name)
+}
+
+// updateRolling updates the processes of a group one at a time. If a process fails, it prints the failure and
+// returns false.
+func (c *control) updateRolling(ctx context.Context, group string) (done bool, err error) {
+	results, err := c.callRecords(ctx, "ops.updateGroup", group, true)
+	if isFault(err, rpc.UnknownMethod) {
+		c.fail(exitUnimplemented, "ERROR: this server updates whole groups only: leave out --rolling")
+		return false, nil
+	}
+	for _, r := range results {
+		if code := r.number("status"); code != rpc.Success {
+			return false, printResult(c, ops.Event{Verb: ops.Start, Name: r.namespec(), Status: code, Text: r.text("description")})
+		}
+	}
+	return err == nil, err
 }

@@ -180,6 +180,8 @@ func (c *control) findAffectedProcesses(
 	return slices.DeleteFunc(infos, func(info record) bool {
 		// One second is subtracted, because the daemon reports times in whole seconds.
 		recent := info.float(b.moment) >= info.float("now")-passed-1
+		// A recent start is void if the stop of a restart has followed it.
+		recent = recent && (b.done == "STOPPED" || info.text("statename") != "STOPPED")
 		return !isSelected(info) || !slices.Contains(b.during, info.text("statename")) && !recent
 	}), nil
 }
@@ -199,7 +201,7 @@ func (c *control) awaitTransition(ctx context.Context, method string, info recor
 	state := info.text("statename")
 	text := info.text("spawnerr")
 	switch {
-	case state == b.done, state == "EXITED", b.done == "STOPPED" && state == "FATAL":
+	case state == b.done, state == "EXITED", b.done == "STOPPED": // The new binary may have completed a restart.
 		return rpc.NewFault(rpc.Success), nil
 	case text != "":
 		return rpc.NewFault(rpc.SpawnError, info.namespec()), nil

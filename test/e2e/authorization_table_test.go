@@ -32,6 +32,7 @@ var methodRules = func() map[string]methodRule {
 		"supvisors.get_strategies", "supvisors.get_all_instances_info", "supvisors.get_instance_info",
 		"supvisors.get_all_applications_info", "supvisors.get_all_process_info", "supvisors.get_conflicts",
 		"supvisors.get_all_local_process_info", "supvisors.get_all_inner_process_info", "supvisors.get_process_reasons",
+		"ops.start", "ops.stop", "ops.restart", "ops.progress",
 		"ops.info", "ops.on", "ops.status", "ops.logs", "ops.history", "ops.crashes", "ops.doctor", "ops.services",
 		"ops.releases", "ops.owners", "ops.voters", "ops.locate", "ops.getJobs", "ops.apps", "ops.replicas")
 	add(methodRule{role: rpc.Read},

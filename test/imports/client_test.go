@@ -12,6 +12,7 @@ import (
 // An entry does not cover subpackages. Each package must compile for macOS and Windows, and must not run programs,
 // a cluster or any other part of the daemon.
 var clientDependencies = []string{
+	"internal/api/control",
 	"internal/api/ops",
 	"internal/archive",
 	"internal/build",

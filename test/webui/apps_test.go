@@ -137,6 +137,12 @@ func TestApps(t *testing.T) {
 		tb.agree()
 		tb.toast("done", "4 replicas restarted")
 	})
+	t.Run("rolling restart", func(t *testing.T) {
+		tb := open(t, "ada", "ui/apps/store")
+		tb.clickOn(`document.querySelector('[data-do=restart-in-turn]')`)
+		tb.agree()
+		tb.toast("done", "replicas restarted")
+	})
 	t.Run("details", func(t *testing.T) {
 		tb := open(t, "ada", "ui/apps/store")
 		deploy(t, "exec cat -")

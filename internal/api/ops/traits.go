@@ -14,6 +14,9 @@ type Traits struct {
 	// IsReadOnly is true if the method changes nothing. The client may repeat such a call on another node, and the
 	// history does not record it.
 	IsReadOnly bool
+	// Delegates is true if the method acts only by calling other methods for its caller. Those calls are authorized and
+	// recorded, so the method itself needs only the role read.
+	Delegates bool
 	// UsesXML makes the client call the method with XML-RPC, which the history records as the caller's API. Other
 	// methods are called with JSON, because their results may contain characters that XML cannot carry.
 	UsesXML bool
@@ -72,6 +75,12 @@ var traits = map[string]Traits{
 	"ops.resumeJob": {UsesXML: true, ActsOnOwnNode: true},
 	"ops.services":  {IsReadOnly: true, Scope: ScopeOtherNames},
 
+	// Operations of package control.
+	"ops.start":    {Delegates: true, UsesXML: true, Scope: ScopeHandler},
+	"ops.stop":     {Delegates: true, UsesXML: true, Scope: ScopeHandler},
+	"ops.restart":  {Delegates: true, UsesXML: true, Scope: ScopeHandler, IsDashboardAction: true},
+	"ops.progress": {IsReadOnly: true, UsesXML: true, Scope: ScopeOpen},
+
 	// Diagnosis.
 	"ops.crash":       {IsReadOnly: true},
 	"ops.crashes":     {IsReadOnly: true},
@@ -117,7 +126,7 @@ var traits = map[string]Traits{
 	"ops.secret_remove":  {},
 
 	// Nodes and leases.
-	"ops.on":             {Scope: ScopeOpen}, // The client applies the traits of the forwarded method.
+	"ops.on":             {Delegates: true, Scope: ScopeOpen}, // The client applies the traits of the forwarded method.
 	"ops.info":           {IsReadOnly: true, Scope: ScopeOpen},
 	"ops.upgrade":        {UsesXML: true, NeedsRunningDaemon: true},
 	"ops.drain":          {},

@@ -89,7 +89,7 @@ func (m *Part) Open() (err error) {
 	if err != nil {
 		return err
 	}
-	m.table.Done = m.recordCall
+	m.recordCalls()
 	callsAfterStart(m.table, deps.AwaitStart)
 	deps.Handle(rpc.Path+"*", base.XMLRPC|base.SelfAuthorizing,
 		&rpc.Handler{Table: m.table, Observe: deps.CallObserver("xmlrpc")})
@@ -112,6 +112,27 @@ func (d clusterLoop) LastBeat() time.Time { return d.LastTick() }
 
 // targetParams lists the RPC parameters that name the target of a call, in order of preference.
 var targetParams = []string{"name", "namespec", "application_name", "program_name", "identifier"}
+
+// recordCalls makes the history record the calls of the table. A method for many processes reports their failures in
+// its result, which Table.Done does not see, so a call that returns a result is recorded by its handler.
+func (m *Part) recordCalls() {
+	m.table.Done = func(ctx context.Context, method *rpc.Method, args rpc.Args, err error) {
+		if err != nil {
+			m.recordCall(ctx, method, args, err)
+		}
+	}
+	for _, name := range m.table.Names() {
+		method, _ := m.table.Lookup(name)
+		handle := method.Fn
+		method.Fn = func(ctx context.Context, args rpc.Args) (any, error) {
+			result, err := handle(ctx, args)
+			if err == nil {
+				m.recordCall(ctx, method, args, api.FirstFailure(result))
+			}
+			return result, err
+		}
+	}
+}
 
 // recordCall adds an RPC call to the history, unless it is a read-only call that was permitted.
 func (m *Part) recordCall(ctx context.Context, method *rpc.Method, args rpc.Args, err error) {

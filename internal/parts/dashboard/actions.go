@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -148,31 +150,52 @@ func (d *Dashboard) start(ctx context.Context, r task) error {
 		return d.callChecked(ctx, "", "supvisors.start_process", d.strategy(r.JobRequest), r.Target, r.Args, true)
 	case d.fixed.Clustered && r.Args != "":
 		return d.callChecked(ctx, r.Node, "supvisors.start_args", r.Target, r.Args, true)
+	case r.Starts[0].Why != "": // The user has confirmed a second copy, which package control would refuse.
+		return d.startOnNode(ctx, r.Node, r.Target)
 	}
-	return d.startOnNode(ctx, r.Node, r.Target)
+	return d.operate(ctx, ops.Start, control.Literal(r.Target), r.Node)
 }
 
 func (d *Dashboard) stop(ctx context.Context, r task) error {
 	if d.fixed.Clustered && r.Node == "" {
 		return d.callChecked(ctx, "", "supvisors.stop_process", r.Target, true)
 	}
-	return d.stopOnNode(ctx, r.Node, r.Target)
+	return d.operate(ctx, ops.Stop, control.Literal(r.Target), r.Node)
 }
 
-// restart restarts a process on its current node, unless the Forecast leaves the choice of node to the rules.
+// restart restarts a process on its current nodes, unless the Forecast leaves the choice of node to the rules.
 func (d *Dashboard) restart(ctx context.Context, r task) error {
-	if r.Starts[0].Node == "" {
+	name, first := control.Literal(r.Target), r.Starts[0]
+	program, _ := d.current().FindReplicas(process.ParseNamespec(r.Target))
+	switch {
+	case first.Node == "" && program != nil && r.Args == "":
+		return d.operate(ctx, ops.Restart, name)
+	case first.Node == "":
 		return d.callChecked(ctx, "", "supvisors.restart_process", d.strategy(r.JobRequest), r.Target, r.Args, true)
+	case len(r.Stops) == 0:
+		return d.start(ctx, r)
+	case r.Args != "":
+		return d.restartWithArgs(ctx, r)
 	}
+	// Of a process in conflict, the Forecast keeps only the first copy.
+	if err := d.stopPlaces(ctx, r.Stops[len(r.Starts):]); err != nil {
+		return err
+	}
+	var nodes []string
+	for _, p := range r.Starts {
+		nodes = append(nodes, p.Node)
+	}
+	return d.operate(ctx, ops.Restart, name, nodes...)
+}
+
+// restartWithArgs replaces a process on one node by one with extra arguments.
+func (d *Dashboard) restartWithArgs(ctx context.Context, r task) error {
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()
 	if err := d.stopPlaces(ctx, r.Stops); err != nil {
 		return err
 	}
-	if r.Node != "" {
-		return d.start(ctx, r)
-	}
-	return d.startPlaces(ctx, r, r.Starts)
+	return d.start(ctx, r)
 }
 
 // targetNodes returns the nodes that a request about a process applies to. If the request names no node, these

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
@@ -61,11 +62,11 @@ func (d *Dashboard) startGroup(ctx context.Context, r task) error {
 	if len(r.Leaves) > len(r.resumes) {
 		return d.startPlaces(ctx, r, r.Starts)
 	}
-	return d.callForMany(ctx, r.Node, "supervisor.startProcessGroup", r.Target, true)
+	return d.operate(ctx, ops.Start, r.Target+":*", r.Node)
 }
 
 func (d *Dashboard) stopGroup(ctx context.Context, r task) error {
-	return d.callForMany(ctx, r.Node, "supervisor.stopProcessGroup", r.Target, true)
+	return d.operate(ctx, ops.Stop, r.Target+":*", r.Node)
 }
 
 func (d *Dashboard) restartGroup(ctx context.Context, r task) error {
@@ -83,11 +84,11 @@ func (d *Dashboard) startNode(ctx context.Context, r task) error {
 	if len(r.Leaves) > len(r.resumes) {
 		return d.startPlaces(ctx, r, r.Starts)
 	}
-	return d.callForMany(ctx, r.Node, "supervisor.startAllProcesses", true)
+	return d.operate(ctx, ops.Start, "all", r.Node)
 }
 
 func (d *Dashboard) stopNode(ctx context.Context, r task) error {
-	return d.callForMany(ctx, r.Node, "supervisor.stopAllProcesses", true)
+	return d.operate(ctx, ops.Stop, "all", r.Node)
 }
 
 // callForMany calls an RPC method that returns one result per process, and combines the failures.

@@ -78,7 +78,7 @@ func (l *local) EnableAutorestart(process.Namespec) {}
 
 // Call implements Table.
 func (d *desk) Call(ctx context.Context, name string, params []any) (any, error) {
-	if !d.fake.Load() {
+	if !d.fake.Load() || name == "ops.locate" || name == "ops.replicas" {
 		return d.table.Call(ctx, name, params)
 	}
 	if err := d.notes.Record("%s %s %v", d.nick, name, params); err != nil {

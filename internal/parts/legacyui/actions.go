@@ -8,8 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
-	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -66,8 +68,7 @@ func (p *Pages) runAction(w http.ResponseWriter, r *http.Request, actionName str
 		message = p.checkProcessName(r.Context(), name)
 	}
 	if message == "" {
-		// The page lists only this node's processes, so it must leave those of replicas=all on other nodes alone.
-		message = a.run(supervisor.ForHeldReplicas(r.Context()), p.Table, name)
+		message = a.run(r.Context(), p.Table, name)
 	}
 	w.Header().Set("Location", "./?message="+quote(message))
 	p.fail(w, http.StatusMovedPermanently, http.StatusText(http.StatusMovedPermanently))
@@ -88,64 +89,68 @@ func (p *Pages) checkProcessName(ctx context.Context, name string) string {
 
 func refresh(context.Context, Table, string) string { return "Page refreshed at " + ctime() }
 
+// operate runs an operation on this node, whose processes the page lists.
+func operate(ctx context.Context, t Table, verb ops.Verb, name string) ops.Report {
+	runner := api.NewRunner(func(ctx context.Context, _, method string, args []any) (any, error) {
+		return t.Call(ctx, method, args)
+	})
+	report, err := runner.Complete(ctx, verb, ops.Request{Names: []string{name}, IsLocal: true})
+	if err != nil && verb == ops.Restart { // The daemon is being upgraded, and the new binary completes the starts.
+		return ops.Report{OK: true}
+	}
+	return report
+}
+
 func stopAll(ctx context.Context, t Table, _ string) string {
-	if _, err := t.Call(ctx, "supervisor.stopAllProcesses", nil); err != nil {
+	if err := operate(ctx, t, ops.Stop, "all").Err(); err != nil {
 		return faultMessage(err)
 	}
 	return "All stopped at " + ctime()
 }
 
-// restartAll restarts all processes, even if the client disconnects. If the daemon is upgraded meanwhile, the
-// new binary completes the starts.
+// restartAll leaves it to the table on the page to show which starts have failed, as Supervisor does.
 func restartAll(ctx context.Context, t Table, _ string) string {
-	ctx, done := supervisor.ForRestart(rpc.Whole(ctx))
-	defer done()
-	obstacles, err := findStartObstacles(ctx, t, true)
-	if err == nil {
-		_, err = t.Call(ctx, "supervisor.stopAllProcesses", nil)
-	}
-	if err == nil {
-		err = startAllExcept(ctx, t, obstacles)
-	}
-	if err != nil && err != rpc.ErrTryAgain {
+	if err := operate(ctx, t, ops.Restart, "all").Err(); err != nil {
 		return faultMessage(err)
 	}
 	return "All restarted at " + ctime()
 }
 
 func start(ctx context.Context, t Table, name string) string {
-	if rejection := refuseSecondCopy(ctx, t, name); rejection != "" {
-		return rejection
-	}
-	if _, err := t.Call(ctx, "supervisor.startProcess", []any{name}); err != nil {
-		return startErrorMessage(name, err)
-	}
-	return fmt.Sprintf("Process %s started", name)
+	return describeStart(operate(ctx, t, ops.Start, control.Literal(name)), name, "started")
+}
+
+func restart(ctx context.Context, t Table, name string) string {
+	return describeStart(operate(ctx, t, ops.Restart, control.Literal(name)), name, "restarted")
 }
 
 func stop(ctx context.Context, t Table, name string) string {
-	if _, err := t.Call(ctx, "supervisor.stopProcess", []any{name}); err != nil {
+	report := operate(ctx, t, ops.Stop, control.Literal(name))
+	for _, e := range report.Events {
+		if e.Status != rpc.Success {
+			return faultMessage(e.Fault())
+		}
+	}
+	if err := report.Err(); err != nil {
 		return faultMessage(err)
 	}
 	return fmt.Sprintf("Process %s stopped", name)
 }
 
-// restart restarts a process, or starts it if it is not running. Like restartAll, it continues if the client
-// disconnects.
-func restart(ctx context.Context, t Table, name string) string {
-	if rejection := refuseSecondCopy(ctx, t, name); rejection != "" {
-		return rejection
+// describeStart returns the message for the start or restart of one process.
+func describeStart(report ops.Report, name, success string) string {
+	for _, e := range report.Events {
+		switch {
+		case e.Kind == ops.EventRejected:
+			return fmt.Sprintf("ERROR: Process %s: %s", name, e.Text)
+		case e.IsFailure(), e.Status == rpc.AlreadyStarted:
+			return startErrorMessage(name, e.Fault())
+		}
 	}
-	ctx, done := supervisor.ForRestart(rpc.Whole(ctx))
-	defer done()
-	_, err := t.Call(ctx, "supervisor.stopProcess", []any{name})
-	if err == nil || rpc.AsFault(err).Code == rpc.NotRunning {
-		_, err = t.Call(ctx, "supervisor.startProcess", []any{name})
-	}
-	if err != nil && err != rpc.ErrTryAgain {
+	if err := report.Err(); err != nil {
 		return startErrorMessage(name, err)
 	}
-	return fmt.Sprintf("Process %s restarted", name)
+	return fmt.Sprintf("Process %s %s", name, success)
 }
 
 func clearLog(ctx context.Context, t Table, name string) string {

@@ -235,7 +235,7 @@ func TestSlowReader(t *testing.T) {
 	})
 }
 
-// A restart that has stopped something starts it again, whether or not its client is still there.
+// An operation is completed, whether or not its client is still there.
 func TestClientGoes(t *testing.T) {
 	s := newSite(t, process.Info{Group: "p", Name: "p"})
 	gone, leave := context.WithCancel(t.Context())
@@ -248,8 +248,7 @@ func TestClientGoes(t *testing.T) {
 		w := httptest.NewRecorder()
 		s.handler.ServeHTTP(w, httptest.NewRequestWithContext(gone, http.MethodGet, "/?"+query, nil))
 		message := answer{handlertest.Reply{Response: w.Result()}}.message(t)
-		if got := strings.Join(s.taken(), ","); got != want ||
-			strings.Contains(message, "fault") != (query == "action=stopall") {
+		if got := strings.Join(s.taken(), ","); got != want || strings.Contains(message, "fault") {
 			t.Errorf("%s: %s, %s", query, got, message)
 		}
 	}

@@ -136,27 +136,38 @@ async function scale(p) {
   });
 }
 
-/** @param {Program} p */
-async function restart(p) {
-  const name = namespec(p.group, p.name);
+/**
+ * restart restarts a program or an app, replica by replica.
+ * @param {string} name @param {Program[]} programs @param {string} remark
+ */
+async function restart(name, programs, remark) {
   const isConfirmed = await showDialog({
     title: `Restart ${name}?`,
-    say: ['All replicas stop and start again, so the program can be unavailable meanwhile. Stopped replicas start too.'],
-    list: p.replicas.map((r) => `${r.name} ${r.node ? `on ${r.node}` : 'has no node'}`),
+    say: [`The replicas restart in turn, and the first failure ends the restart. A program with one replica is
+      unavailable meanwhile. ${remark}`],
+    list: programs.flatMap((p) => p.replicas).map((r) => `${r.name} ${r.node ? `on ${r.node}` : 'has no node'}`),
     danger: true,
     verb: 'Restart',
   });
   if (!isConfirmed) return;
   withNotice(`Restart ${name}`, async () => {
-    const results = await post('ops/restart_replicas', [{ names: [name] }]);
-    const failed = results.filter((r) => r.status !== success);
-    if (failed.length) throw new Error(failed.map((r) => `${r.name}: ${r.description}`).join('\n'));
-    return `${plural(results.length, 'replica')} restarted.`;
+    const { ok, events, error } = await post('ops/restart', [{ names: [name] }]);
+    const failures = events.filter((e) => e.status !== success).map((e) => `${e.name}: ${e.text}`);
+    if (!ok) throw new Error([...failures, error].filter(Boolean).join('\n'));
+    return `${plural(events.filter((e) => e.verb === 'start').length, 'replica')} restarted.`;
   });
+}
+
+/** @param {{ name: string, programs: Program[] }} props */
+export function RollingRestartButton({ name, programs }) {
+  const services = programs.filter((p) => p.bare_name && !p.job);
+  return services.length > 0 && !findApp(name)?.partial && html`<${Button} mutates icon="redo" name="restart-in-turn"
+    label="Rolling restart" onClick=${() => restart(name, services, 'Jobs and stopped replicas are left alone.')} />`;
 }
 
 /** @param {{ p: Program }} props */
 export const ProgramButtons = ({ p }) => !p.job && !findApp(p.group)?.partial && html`
   ${!p.all && html`<${Button} mutates icon="scale" name="scale" label="Scale" onClick=${() => scale(p)} />`}
-  <${Button} mutates icon="redo" name="restart-replicas" label="Restart" onClick=${() => restart(p)}
+  <${Button} mutates icon="redo" name="restart-replicas" label="Restart"
+    onClick=${() => restart(namespec(p.group, p.name), [p], 'Stopped replicas start too.')}
     disabledBy=${p.replicas.length ? '' : 'It has no replicas'} />`;

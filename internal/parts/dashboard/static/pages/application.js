@@ -10,7 +10,7 @@ import { AppButtons, ActionButton } from '../jobs.js';
 import { AppWhyButton, HistoryEntry, WhyButton } from '../ops.js';
 import { useLive } from '../live.js';
 import { useDeployments, usePrograms } from '../apps.js';
-import { RollbackButton } from '../appactions.js';
+import { RollbackButton, RollingRestartButton } from '../appactions.js';
 import { LatestRollout, Replicas, Secrets, Versions } from './deployment.js';
 import { Endpoints } from './services.js';
 import { describeProcess } from './processes.js';
@@ -44,6 +44,7 @@ export function ApplicationPage({ args: [name], query }) {
   const sequences = [...(state.sequences.get(name) || [])].reverse();
   const lanes = (q) => html`<${Lanes} key=${q.began} q=${q} />`;
   return html`<${Head} kind=${clustered ? '' : 'beside'} title=${a.name} acts=${html`${rollback}
+    <${RollingRestartButton} name=${name} programs=${programs} />
     <${AppButtons} a=${a} strategy=${strategy} />
     <a class="b" href=${pagePath(['logs'], { app: name })}>Logs</a>
     <a class="b" href=${pagePath(['history'], { app: name })}>History</a>

@@ -1,4 +1,4 @@
-package ctl
+package ptytest
 
 import (
 	"fmt"
@@ -9,7 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func openTerminal(t *testing.T) (master, slave *os.File) {
+// Open returns both ends of a new terminal, or skips the test if the system has none. The caller closes slave.
+func Open(t *testing.T) (master, slave *os.File) {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {

@@ -1,0 +1,137 @@
+package control
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// Location says where a managed process runs, as ops.locate reports it.
+type Location struct {
+	Group string `xmlrpc:"group"`
+	Name  string `xmlrpc:"name"`
+	// Server is the nick of the node that responded.
+	Server string `xmlrpc:"node"`
+	// Running holds the nicks of the nodes on which the process is running.
+	Running []string `xmlrpc:"running"`
+	// Last is the node that started the process most recently, or empty if that is unknown.
+	Last          string `xmlrpc:"last"`
+	StartSequence int    `xmlrpc:"start_sequence"`
+	// Doubt explains why Running may be incomplete. It is empty if Running is complete.
+	Doubt string `xmlrpc:"doubt"`
+}
+
+// IsRemote reports whether the process runs, but not on the server.
+func (l Location) IsRemote() bool { return len(l.Running) > 0 && !slices.Contains(l.Running, l.Server) }
+
+// LogNodes returns the nodes that have the current output of the process: where it runs, or else where it ran last.
+// It returns nil if that is only the server.
+func (l Location) LogNodes() []string {
+	nodes := l.Running
+	if len(nodes) == 0 && l.Last != "" {
+		nodes = []string{l.Last}
+	}
+	if slices.Equal(nodes, []string{l.Server}) {
+		return nil
+	}
+	return nodes
+}
+
+// Locations maps the short names of managed processes to their locations. A map must not be modified after its
+// creation, because the operations for several nodes share it.
+type Locations map[string]Location
+
+// Find returns the location of the process that a user has named. The result is false unless the process is managed.
+func (all Locations) Find(name string) (Location, bool) {
+	l, isManaged := all[process.ParseNamespec(name).String()]
+	return l, isManaged
+}
+
+// Names returns the sorted names of the processes that pass a filter.
+func (all Locations) Names(keep func(Location) bool) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return !keep(all[name]) })
+}
+
+// NewLocations indexes the result of ops.locate.
+func NewLocations(list []Location) Locations {
+	all := make(Locations, len(list))
+	for _, l := range list {
+		all[shortName(l.Group, l.Name)] = l
+	}
+	return all
+}
+
+// Locate asks the server where the managed processes run. A server without a cluster has none.
+func Locate(ctx context.Context, call CallFunc) (Locations, error) {
+	var list []Location
+	err := call(ctx, "", "ops.locate", &list)
+	// During shutdown, the next call receives the same fault and reports it.
+	if code := faultCode(err); err != nil && code != rpc.ShutdownState && code != rpc.UnknownMethod {
+		return nil, fmt.Errorf("cannot find out where the processes run: %w", err)
+	}
+	return NewLocations(list), nil
+}
+
+// processInfo is the part of Supervisor's process info that an operation needs.
+type processInfo struct {
+	ProcessName
+	State int `xmlrpc:"state"`
+}
+
+// confirmLocations refreshes the locations of the selected processes by querying the nodes that run them, or
+// ran them last. The server learns of a change with a short delay, which would mislead a command that directly
+// follows another. The entries for a node that does not respond stay unchanged.
+func (o *operation) confirmLocations(ctx context.Context, words []string) {
+	var nodes []string
+	for name, l := range o.locations {
+		if slices.ContainsFunc(words, func(word string) bool { return Selects(word, name) }) {
+			nodes = append(nodes, l.LogNodes()...)
+		}
+	}
+	if len(nodes) == 0 {
+		return
+	}
+	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
+	var responses []struct {
+		Node  string        `xmlrpc:"node"`
+		Value []processInfo `xmlrpc:"value"`
+	}
+	_ = o.runner.Call(ctx, "", "ops.on", &responses, strings.Join(nodes, ","), "supervisor.getAllProcessInfo")
+	o.locations = maps.Clone(o.locations)
+	for _, response := range responses {
+		node := response.Node
+		for _, info := range response.Value {
+			l, isManaged := o.locations[info.Namespec()]
+			if !isManaged {
+				continue
+			}
+			l.Running = slices.DeleteFunc(slices.Clone(l.Running), func(other string) bool { return other == node })
+			if !process.State(info.State).IsStopped() {
+				l.Running = append(l.Running, node)
+			}
+			o.locations[info.Namespec()] = l
+		}
+	}
+}
+
+// recordMoves records which processes have started on additional nodes since the command began. It ignores
+// errors, because a restart must still start the processes that it has stopped.
+func (o *operation) recordMoves(ctx context.Context) {
+	if len(o.locations) == 0 {
+		return
+	}
+	now, _ := Locate(ctx, o.runner.Call)
+	o.movedTo = map[string][]string{}
+	for name, l := range o.locations {
+		for _, node := range now[name].Running {
+			if !slices.Contains(l.Running, node) {
+				o.movedTo[name] = append(o.movedTo[name], node)
+			}
+		}
+	}
+}

@@ -1,0 +1,192 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// operation is the part of a request that concerns one node.
+type operation struct {
+	runner  Runner
+	request ops.Request
+	// node is the node that the user has chosen. It is empty for the server.
+	node string
+	// isOneOfMany is set if the request also runs on other nodes.
+	isOneOfMany bool
+
+	selection
+	locations Locations
+	// movedTo has, by process, the nodes on which the process came up while a restart was stopping it.
+	movedTo map[string][]string
+
+	hasFailed bool
+	// observerErr is the first error of Runner.Observe.
+	observerErr error
+}
+
+func (o *operation) run(ctx context.Context, verb ops.Verb, args []any) error {
+	names, err := o.resolve(ctx, verb)
+	if err != nil {
+		return err
+	}
+	if slices.Contains(names, "all") && !o.request.IsRolling {
+		names = []string{"all"}
+	}
+	o.confirmLocations(ctx, names)
+	switch {
+	case verb != ops.Restart:
+		a := actions[verb]
+		a.args = args
+		err = o.perform(ctx, a, names)
+	case o.request.IsRolling:
+		err = o.restartRolling(ctx, names)
+	default:
+		err = o.restart(ctx, names)
+	}
+	return cmp.Or(err, o.observerErr)
+}
+
+// perform performs an action on each named process or group.
+func (o *operation) perform(ctx context.Context, a action, names []string) error {
+	for len(names) > 0 && o.observerErr == nil {
+		name, count := names[0], 1
+		var err error
+		switch {
+		case a.precedesStart && o.takesTurns(name):
+		case a.followsStop && o.takesTurns(name):
+			err = o.restartInTurn(ctx, name)
+		case o.replicas.Has(name):
+			// Adjacent names of replicas share one request, so that they start or stop in parallel.
+			for count < len(names) && o.replicas.Has(names[count]) && !(a.followsStop && o.takesTurns(names[count])) {
+				count++
+			}
+			err = o.actWithReplicas(ctx, a, names[:count])
+		case name == "all", IsSelection(name) && a.groupMethod != "":
+			err = o.actOnSelection(ctx, a, name)
+		default:
+			err = o.actOnOne(ctx, a, name)
+		}
+		if err != nil {
+			return err
+		}
+		names = names[count:]
+	}
+	return o.observerErr
+}
+
+// actOnSelection performs an action on the processes that "all" or "group:*" selects.
+func (o *operation) actOnSelection(ctx context.Context, a action, word string) error {
+	routes, err := o.planRoutes(ctx, a, word)
+	switch {
+	case err != nil:
+		return err
+	case routes != nil:
+		return o.actOnRoutes(ctx, a, routes)
+	case word == "all":
+		return o.actOnMany(ctx, a, a.allMethod, a.args...)
+	}
+	group := process.ParseNamespec(word).Group
+	err = o.actOnMany(ctx, a, a.groupMethod, append([]any{group}, a.args...)...)
+	if faultCode(err) == rpc.BadName {
+		o.reportNoGroup(a, group)
+		return nil
+	}
+	return err
+}
+
+// processResult is an element of the result of a method for many processes. Only a replica has a Node.
+type processResult struct {
+	ProcessName
+	Node        string `xmlrpc:"node"`
+	Status      int    `xmlrpc:"status"`
+	Description string `xmlrpc:"description"`
+}
+
+func (o *operation) actOnMany(ctx context.Context, a action, method string, args ...any) error {
+	var value any
+	if err := o.call(ctx, method, &value, args...); err != nil {
+		return err
+	}
+	var results []processResult
+	if err := rpc.Assign(&results, value); err != nil {
+		return fmt.Errorf("unexpected result of %s: %w", method, err)
+	}
+	for _, r := range results {
+		o.report(a, r.Namespec(), r.Status, r.Description)
+	}
+	return nil
+}
+
+func (o *operation) actOnOne(ctx context.Context, a action, name string) error {
+	r := o.routeOf(a, name)
+	if r.rejection != "" {
+		o.reject(a, r)
+		return nil
+	}
+	o.announceRoute(a, r)
+	result, err := o.callRoute(ctx, a, r)
+	if err != nil {
+		return err
+	}
+	kind := ops.EventResult
+	if result.Code == rpc.BadName {
+		kind = ops.EventNoProcess
+	}
+	name = process.ParseNamespec(name).String()
+	o.emit(ops.Event{Kind: kind, Verb: a.verb, Name: name, Status: result.Code, Text: result.Text})
+	return nil
+}
+
+// call calls a method on the node of the operation.
+func (o *operation) call(ctx context.Context, method string, out any, args ...any) error {
+	return o.runner.Call(ctx, o.node, method, out, args...)
+}
+
+func (o *operation) emit(e ops.Event) {
+	e.Node = o.node
+	o.hasFailed = o.hasFailed || e.IsFailure()
+	if o.observerErr == nil {
+		o.observerErr = o.runner.observe(e)
+	}
+}
+
+func (o *operation) report(a action, name string, status int, text string) {
+	o.emit(ops.Event{Kind: ops.EventResult, Verb: a.verb, Name: name, Status: status, Text: text})
+}
+
+func (o *operation) reportNoGroup(a action, group string) {
+	o.emit(ops.Event{Kind: ops.EventNoGroup, Verb: a.verb, Name: group, Status: rpc.BadName, Text: "no such group"})
+}
+
+func (o *operation) reject(a action, r route) {
+	if !a.precedesStart {
+		name := process.ParseNamespec(r.name).String()
+		o.emit(ops.Event{Kind: ops.EventRejected, Verb: a.verb, Name: name, Status: rpc.Failed, Text: r.rejection})
+	}
+}
+
+func (o *operation) notef(format string, args ...any) {
+	o.emit(ops.Event{Kind: ops.EventNote, Status: rpc.Success, Text: fmt.Sprintf(format, args...)})
+}
+
+// faultCode returns the code of the RPC fault in err, or 0 if there is none.
+func faultCode(err error) int {
+	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
+		return fault.Code
+	}
+	return 0
+}
+
+// faultReason returns the text of an RPC fault without the name of its code.
+func faultReason(err error) string {
+	fault := rpc.AsFault(err)
+	return strings.TrimPrefix(fault.Text, rpc.FaultName(fault.Code)+": ")
+}

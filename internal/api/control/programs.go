@@ -1,0 +1,162 @@
+package control
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// Program is a program with replicas, as ops.replicas reports it.
+type Program struct {
+	Group string `xmlrpc:"group"`
+	Name  string `xmlrpc:"name"`
+	IsJob bool   `xmlrpc:"job"`
+	// HasBareName is true if the name of the group alone stands for all its processes, as that of an app does.
+	HasBareName  bool `xmlrpc:"bare_name"`
+	IsOnAllNodes bool `xmlrpc:"all"`
+	IsUneven     bool `xmlrpc:"uneven"`
+	// Server is the nick of the node that responded, and Nodes has the nicks of the eligible nodes.
+	Server   string    `xmlrpc:"server"`
+	Nodes    []string  `xmlrpc:"nodes"`
+	Replicas []Replica `xmlrpc:"replicas"`
+}
+
+// Replica is one replica of a Program.
+type Replica struct {
+	Name string `xmlrpc:"name"`
+	// Node is empty while the replica is pending.
+	Node        string `xmlrpc:"node"`
+	State       string `xmlrpc:"state"`
+	PID         int    `xmlrpc:"pid"`
+	Reason      string `xmlrpc:"reason"`
+	Description string `xmlrpc:"description"`
+
+	Program *Program `xmlrpc:"-"`
+}
+
+// Namespec returns the short name of the program.
+func (p *Program) Namespec() string { return shortName(p.Group, p.Name) }
+
+// Namespec returns the short name of the replica.
+func (r Replica) Namespec() string { return shortName(r.Program.Group, r.Name) }
+
+// IsLocal reports whether the node that responded holds the replica.
+func (r Replica) IsLocal() bool { return r.Node == r.Program.Server }
+
+// Label returns the name of the replica in a line of output. The processes of replicas=all differ only by their node.
+func (r Replica) Label() string {
+	if r.Program.IsOnAllNodes && len(r.Program.Replicas) > 1 && r.Node != "" {
+		return r.Namespec() + " on " + r.Node
+	}
+	return r.Namespec()
+}
+
+// isNamedBy reports whether word is the name of the replica or of its program.
+func (r Replica) isNamedBy(word string) bool {
+	name := process.ParseNamespec(word)
+	return name.Group == r.Program.Group && (name.Process == r.Name || name.Process == r.Program.Name)
+}
+
+// Programs is the result of ops.replicas.
+type Programs []Program
+
+// Find returns the replicas that a word selects: the name of a replica or a program, "group:*", or "all" for the
+// replicas of the responding node. isKnown is also true for a program that has no replicas at present.
+func (all Programs) Find(word string) (found []Replica, isKnown bool) {
+	name := process.ParseNamespec(word)
+	for _, p := range all {
+		isWhole := name.Group == p.Group && (name.WholeGroup() || name.Process == p.Name)
+		isKnown = isKnown || isWhole
+		for _, r := range p.Replicas {
+			if isWhole || name.Group == p.Group && name.Process == r.Name || word == "all" && r.IsLocal() {
+				found = append(found, r)
+			}
+		}
+	}
+	return found, isKnown || found != nil
+}
+
+// Has reports whether a word concerns any replica or replicated program.
+func (all Programs) Has(word string) bool {
+	_, isKnown := all.Find(word)
+	return isKnown
+}
+
+// Names returns the names of all replicas, without duplicates.
+func (all Programs) Names() (names []string) {
+	for _, p := range all {
+		for _, r := range p.Replicas {
+			names = append(names, r.Namespec())
+		}
+	}
+	return slices.Compact(names)
+}
+
+// Expand replaces the name of each program with the names of its replicas, also in an exclusion such as "!shop:web".
+func (all Programs) Expand(words []string) (expanded []string) {
+	for _, word := range words {
+		name, isExclusion := strings.CutPrefix(word, "!")
+		found, _ := all.Find(name)
+		if len(found) == 0 || IsSelection(name) {
+			expanded = append(expanded, word)
+			continue
+		}
+		for _, r := range found {
+			if isExclusion {
+				expanded = append(expanded, "!"+r.Namespec())
+			} else {
+				expanded = append(expanded, r.Namespec())
+			}
+		}
+	}
+	return expanded
+}
+
+// FetchPrograms returns the replicated programs of some groups, or of all groups if there are no names. Supervisor and
+// earlier releases respond with a fault, and have no replicas.
+func FetchPrograms(ctx context.Context, call CallFunc, node string, groups []string) (Programs, error) {
+	var all Programs
+	err := call(ctx, node, "ops.replicas", &all, rpc.Map{{Name: "names", Value: groups}})
+	if faultCode(err) != 0 {
+		return nil, nil
+	}
+	for i := range all {
+		for j := range all[i].Replicas {
+			all[i].Replicas[j].Program = &all[i]
+		}
+	}
+	return all, err
+}
+
+// FindLocal is like Find, for the replicas of the responding node. isOneOfMany says that the user has chosen other
+// nodes too.
+func (all Programs) FindLocal(word string, isOneOfMany bool) (found []Replica, isKnown bool) {
+	found, isKnown = all.Find(word)
+	for i, r := range found {
+		// An idle job with one replica is listed on the node of its last run, but a user may choose any of its nodes.
+		p := r.Program
+		if p.IsJob && !p.IsOnAllNodes && r.PID == 0 && !isOneOfMany && slices.Contains(p.Nodes, p.Server) {
+			found[i].Node = p.Server
+		}
+	}
+	return slices.DeleteFunc(found, func(r Replica) bool { return !r.IsLocal() }), isKnown
+}
+
+// isApp reports whether a word is the bare name of an app, and not also the name of a process.
+func (all Programs) isApp(word string) bool {
+	return word != "all" && slices.ContainsFunc(all, func(p Program) bool { return p.HasBareName && p.Group == word })
+}
+
+// ExpandApps replaces the bare name of each app with "name:*", also in an exclusion.
+func (all Programs) ExpandApps(words []string) []string {
+	expanded := slices.Clone(words)
+	for i, word := range words {
+		if all.isApp(strings.TrimPrefix(word, "!")) {
+			expanded[i] += ":*"
+		}
+	}
+	return expanded
+}

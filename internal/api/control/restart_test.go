@@ -1,0 +1,23 @@
+package control
+
+import (
+	"testing"
+)
+
+func TestDescribeTurns(t *testing.T) {
+	web := &Program{Group: "shop", Name: "web"}
+	before := []Replica{{Name: "web_0", PID: 10, Program: web}, {Name: "web_1", PID: 11, Program: web}}
+	for state, want := range map[string]string{
+		"RUNNING":  "1 of 2 replicas have restarted; the others wait for max_unavailable or an update lock",
+		"STOPPING": "1 of 2 replicas have restarted; shop:web_1 is STOPPING",
+	} {
+		now := []Replica{
+			{Name: "web_0", PID: 20, State: "RUNNING", Program: web},
+			{Name: "web_1", PID: 11, State: state, Program: web},
+			{Name: "web_2", State: "STOPPED", Program: web},
+		}
+		if got := describeTurns(before, now); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -1,0 +1,240 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// route says on which node an action on one process runs, or why the action is rejected.
+type route struct {
+	name      string
+	node      string // An empty node means the server.
+	rejection string // rejection is empty if the action may run.
+	// isOptional marks a rejection that does not count as a failure if the user has selected a whole group or
+	// "all".
+	isOptional bool
+	// viaMaster is set if the Master chooses the node for a start.
+	viaMaster bool
+}
+
+// routeOf decides where an action on a process is carried out. An action on a managed process goes to the node that
+// runs it, unless the user has chosen nodes. No action starts a second copy.
+func (o *operation) routeOf(a action, name string) route {
+	r := route{name: name, node: o.node}
+	l, isManaged := o.locations.Find(name)
+	here := cmp.Or(o.node, l.Server)
+	nodes := strings.Join(l.Running, ", ")
+	movedTo := o.movedTo[process.ParseNamespec(name).String()]
+	isClusterWide := o.request.UsesMaster && !o.isOnOneNode()
+	// A local restart does not stop what it may not start.
+	isPlainStop := !a.startsProcess && !(a.precedesStart && o.request.IsLocal)
+	switch {
+	case !isManaged, o.isOnOneNode() && isPlainStop:
+	case a.startsProcess && len(movedTo) > 0:
+		r.rejection = "meanwhile started on " + strings.Join(movedTo, ", ")
+	case isClusterWide && len(l.Running) == 1 && o.request.IsServerArbitrary:
+		r.node = l.Running[0]
+	case isClusterWide && len(l.Running) == 0 && a.startsProcess && l.Doubt == "":
+		r.viaMaster = true
+	case slices.Contains(l.Running, here):
+	case len(l.Running) > 0 && (!a.followsProcess || a.isConfined || o.isOnOneNode()):
+		r.rejection = "already running on " + nodes
+		r.isOptional = true
+	case len(l.Running) == 1:
+		r.node = l.Running[0]
+	case len(l.Running) > 1:
+		r.rejection = "it runs on " + nodes + "; choose with --nodes"
+	case a.isConfined && a.followsLastNode && l.Last != here:
+		r.rejection = "managed, and not running on this node"
+		r.isOptional = true
+	case o.isOneOfMany && !(a.followsLastNode && l.Last == here):
+		r.rejection = "it must run only once; name one node with --nodes"
+		r.isOptional = a.followsProcess
+	case l.Doubt != "" && o.node == "":
+		r.rejection = "cannot tell where it runs: " + l.Doubt
+		if !o.request.IsLocal {
+			r.rejection += "; try again later, or choose a node with --nodes"
+		}
+	case a.followsLastNode && !o.isOnOneNode() && l.Last != here:
+		r.node = l.Last
+	}
+	if a.startsProcess && o.isUnnamedJob(name) { // The start only resumes a schedule, so it makes no second copy.
+		return route{name: name, node: r.node}
+	}
+	return r
+}
+
+// announceRoute adds a note if an action goes to another node, or if it skips further copies of the process.
+func (o *operation) announceRoute(a action, r route) {
+	l, _ := o.locations.Find(r.name)
+	switch {
+	case o.node != "":
+	case r.node != "" && len(l.Running) == 0:
+		o.notef("%s ran last on %s", r.name, r.node)
+	case a.followsStop: // The stop half of the restart has already named the node.
+	case r.node != "":
+		o.notef("%s runs on %s", r.name, r.node)
+	case len(l.Running) > 1:
+		o.notef("%s runs on %s; this command acts only on %s", r.name, strings.Join(l.Running, ", "), l.Server)
+	}
+}
+
+// callRoute performs an action on one process, and returns its result code as a fault. An unreachable node
+// counts as a failure of only this process, so that a restart still starts the other processes again.
+func (o *operation) callRoute(ctx context.Context, a action, r route) (rpc.Fault, error) {
+	var err error
+	success := rpc.Fault{Code: rpc.Success}
+	if a.startsProcess && o.isUnnamedJob(r.name) {
+		success.Text, err = o.resumeJob(ctx, r)
+		success.Text = "OK; " + success.Text // The results of startAllProcesses have the same format.
+	} else if r.viaMaster {
+		err = o.startThroughMaster(ctx, r.name)
+	} else {
+		err = o.runner.Call(ctx, r.node, a.processMethod, nil, append([]any{r.name}, a.args...)...)
+	}
+	fault, isFault := errors.AsType[*rpc.Fault](err)
+	_, isManaged := o.locations.Find(r.name)
+	switch {
+	case err == nil:
+		return success, nil
+	case isFault && fault.Code == rpc.BadName && isManaged && o.request.UsesMaster && r.node == "" && !a.startsProcess:
+		return rpc.Fault{Code: rpc.NotRunning}, nil // The process runs nowhere, and only other nodes have it.
+	case isFault && fault.Code != rpc.UnknownMethod, isFault && r.node == o.node:
+		return *fault, nil
+	case isFault: // The original Supvisors lacks ops.on, so it cannot forward the call.
+		return rpc.Fault{Code: ops.StatusIncomplete, Text: "it runs on " + r.node + "; run the command there"}, nil
+	case r.node != o.node && ctx.Err() == nil:
+		return rpc.Fault{Code: ops.StatusIncomplete, Text: err.Error()}, nil
+	}
+	return rpc.Fault{}, err
+}
+
+// resumeJob resumes the schedule of a job on the node of its route, and returns that node's description of the
+// result. It also resumes the schedule on the node of the operation, where the stop of a restart may have ended it.
+func (o *operation) resumeJob(ctx context.Context, r route) (description string, err error) {
+	if r.node != o.node {
+		err = o.call(ctx, "ops.resumeJob", nil, r.name)
+		if err != nil && faultCode(err) != rpc.BadName && faultCode(err) != rpc.Disabled {
+			return "", err
+		}
+	}
+	err = o.runner.Call(ctx, r.node, "ops.resumeJob", &description, r.name)
+	return description, err
+}
+
+// startThroughMaster asks the Master to start a managed process, with the starting strategy of its application.
+func (o *operation) startThroughMaster(ctx context.Context, name string) error {
+	var rules struct {
+		Strategy string `xmlrpc:"starting_strategy"`
+	}
+	err := o.call(ctx, "supvisors.get_application_rules", &rules, process.ParseNamespec(name).Group)
+	// The rules are hidden from a user who has only some programs of the application. The first strategy applies then.
+	if err != nil && faultCode(err) == 0 {
+		return err
+	}
+	err = o.call(ctx, "supvisors.start_process", nil, cmp.Or(rules.Strategy, "CONFIG"), name)
+	switch faultCode(err) {
+	case 0, rpc.BadName, rpc.NoFile, rpc.NotExecutable, rpc.AlreadyStarted, rpc.SpawnError, rpc.AbnormalTermination:
+		return err
+	}
+	return rpc.NewFault(rpc.Failed, faultReason(err)) // The result of a start has only Supervisor's codes.
+}
+
+// planRoutes returns a route for each process that "all" or "group:*" selects. It returns nil if a single call
+// of Supervisor's method for a group or for all processes suffices. "all" selects only the processes of one
+// node. The routes omit the replicas in o.replicas.
+func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]route, error) {
+	isAll := word == "all"
+	a.isConfined = isAll
+	var special []route
+	for _, name := range o.locations.Names(func(l Location) bool { return Selects(word, shortName(l.Group, l.Name)) }) {
+		if r := o.routeOf(a, name); r.node != o.node || r.rejection != "" || r.viaMaster {
+			special = append(special, r)
+		} else {
+			o.announceRoute(a, r)
+		}
+	}
+	hasReplicas := o.replicas.Has(word)
+	if len(special) == 0 && !hasReplicas {
+		return nil, nil
+	}
+	if isAll && !a.startsProcess && !hasReplicas {
+		if !a.precedesStart {
+			o.notef("all means the processes of this node; managed processes on other nodes are left alone")
+		}
+		return nil, nil
+	}
+	local, err := LocalMembers(ctx, o.runner.Call, o.node, word, o.replicas)
+	if err != nil {
+		return nil, err
+	}
+	// The replicas have stopped already, and the method for the group keeps the stop order of the other processes.
+	if len(special) == 0 && len(local) > 0 && a.groupMethod == stopAction.groupMethod && !a.precedesStart {
+		return nil, nil
+	}
+	routes := []route{}
+	for _, name := range local {
+		routes = append(routes, o.routeOf(a, name))
+	}
+	for _, r := range special {
+		if !isAll && !slices.Contains(local, r.name) {
+			routes = append(routes, r)
+		}
+	}
+	slices.SortStableFunc(routes, func(x, y route) int { return cmp.Compare(o.sequenceOf(x), o.sequenceOf(y)) })
+	return routes, nil
+}
+
+func (o *operation) sequenceOf(r route) int { return o.locations[r.name].StartSequence }
+
+// actOnRoutes performs an action on many processes in the order of their start sequence, or in reverse order
+// for a stop. Processes with the same sequence number are handled in parallel.
+func (o *operation) actOnRoutes(ctx context.Context, a action, routes []route) error {
+	if a.processMethod == stopAction.processMethod {
+		slices.Reverse(routes)
+	}
+	var batch []route
+	for i, r := range routes {
+		switch {
+		case r.rejection == "":
+			batch = append(batch, r)
+		case r.isOptional && !a.precedesStart:
+			o.notef("%s: skipped (%s)", r.name, r.rejection)
+		default:
+			o.reject(a, r)
+		}
+		if i+1 < len(routes) && o.sequenceOf(routes[i+1]) == o.sequenceOf(r) {
+			continue
+		}
+		if err := o.actInParallel(ctx, a, batch); err != nil {
+			return err
+		}
+		batch = nil
+	}
+	return nil
+}
+
+// actInParallel performs an action on all routes concurrently, and reports the results in order. Like
+// Supervisor's methods for many processes, it omits processes that were already started or stopped.
+func (o *operation) actInParallel(ctx context.Context, a action, routes []route) error {
+	results := make([]rpc.Fault, len(routes))
+	errs := make([]error, len(routes))
+	InParallel(len(routes), func(i int) { results[i], errs[i] = o.callRoute(ctx, a, routes[i]) })
+	for i, r := range routes {
+		if errs[i] != nil || results[i].Code == rpc.NotRunning || results[i].Code == rpc.AlreadyStarted {
+			continue
+		}
+		if r.node != o.node {
+			o.announceRoute(a, r)
+		}
+		o.report(a, r.name, results[i].Code, results[i].Text)
+	}
+	return cmp.Or(errs...)
+}

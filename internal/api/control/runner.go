@@ -1,0 +1,111 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// CallFunc calls an RPC method on a node, or on the server if node is empty. It stores the result in out, unless that
+// is nil. It must be safe for concurrent use.
+type CallFunc func(ctx context.Context, node, method string, out any, args ...any) error
+
+// Runner runs operations. Only Call is required.
+type Runner struct {
+	Call CallFunc
+	// BeginRestart returns the context for the stops and starts of one restart, and a function that ends the restart.
+	BeginRestart func(context.Context) (_ context.Context, done func())
+	// Observe receives the events, one at a time. If it returns an error, the operation skips the remaining names.
+	Observe func(ops.Event) error
+}
+
+// Complete is like Run, but continues if the client disconnects, and collects the events. It returns an error only if
+// an upgrade of the daemon interrupts the operation.
+func (r Runner) Complete(ctx context.Context, verb ops.Verb, request ops.Request) (ops.Report, error) {
+	var report ops.Report
+	collector := r
+	collector.Observe = func(e ops.Event) error {
+		report.Events = append(report.Events, e)
+		return r.observe(e)
+	}
+	if rpc.Permit(ctx, rpc.Act) == nil { // Otherwise all steps are refused, and nothing has to be completed.
+		ctx = rpc.Whole(ctx)
+	}
+	err := collector.Run(ctx, verb, request)
+	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
+		report.Code, report.Error = fault.Code, fault.Text
+	} else if err != nil {
+		report.Error = err.Error()
+	}
+	report.OK = err == nil && !slices.ContainsFunc(report.Events, ops.Event.IsFailure)
+	if report.OK {
+		return report, nil
+	}
+	return report, context.Cause(ctx)
+}
+
+// Run carries out a request. The failure of a process is an event, and not an error. args follow the name of the
+// process in each call, as the signal of [ops.Signal] does.
+func (r Runner) Run(ctx context.Context, verb ops.Verb, request ops.Request, args ...any) error {
+	// The locations are read once for all nodes, before any node stops a process.
+	locations, err := Locate(ctx, r.Call)
+	if err != nil {
+		return err
+	}
+	if len(request.Typed) == 0 {
+		request.Typed = request.Names
+	}
+	nodes := request.Nodes
+	if len(nodes) == 0 {
+		nodes = []string{""}
+	}
+	var operations []*operation
+	for _, node := range nodes {
+		o := &operation{runner: r, request: request, node: node, locations: locations, isOneOfMany: len(nodes) > 1}
+		operations = append(operations, o)
+	}
+	if len(nodes) > 1 && !request.IsRolling {
+		return r.runSideBySide(ctx, verb, operations, args)
+	}
+	for _, o := range operations {
+		if err := o.run(ctx, verb, args); err != nil || o.hasFailed {
+			return err
+		}
+	}
+	return nil
+}
+
+// runSideBySide runs the operations of several nodes concurrently, and then passes on their events node by node.
+func (r Runner) runSideBySide(ctx context.Context, verb ops.Verb, operations []*operation, args []any) error {
+	events := make([][]ops.Event, len(operations))
+	errs := make([]error, len(operations))
+	InParallel(len(operations), func(i int) {
+		operations[i].runner.Observe = func(e ops.Event) error {
+			events[i] = append(events[i], e)
+			return nil
+		}
+		errs[i] = operations[i].run(ctx, verb, args)
+	})
+	for _, e := range slices.Concat(events...) {
+		errs = append(errs, r.observe(e))
+	}
+	return errors.Join(errs...)
+}
+
+func (r Runner) observe(e ops.Event) error {
+	if r.Observe == nil {
+		return nil
+	}
+	return r.Observe(e)
+}
+
+// CheckStart returns the reason why a process must not start on a node, or "". It serves starts that a request cannot
+// express, such as one with extra arguments. isOneOfMany says that other nodes get the same start.
+func (r Runner) CheckStart(ctx context.Context, locations Locations, name, node string, isOneOfMany bool) string {
+	o := &operation{runner: r, node: node, locations: locations, isOneOfMany: isOneOfMany}
+	o.confirmLocations(ctx, []string{name})
+	return o.routeOf(startAction, name).rejection
+}
