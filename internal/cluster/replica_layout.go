@@ -102,6 +102,11 @@ func (h *replicaCopy) isReady() bool {
 	return h != nil && h.info != nil && !h.isLeaving && (h.info.State == process.Running || h.info.NextRun != 0)
 }
 
+// reportsLease reports whether the node of a copy last said that the copy runs under a lease.
+func (h *replicaCopy) reportsLease() bool {
+	return h.info != nil && h.info.Leased && h.info.State.IsRunning()
+}
+
 // hasEnded reports whether a replica is FATAL or has exited for good, and no user has started it since.
 func (r *replica) hasEnded() bool {
 	h := r.holder()
@@ -354,8 +359,8 @@ func (s *replicaScheduler) listCopies(l *layout) []*replicaCopy {
 	})
 }
 
-// compareCopies orders the copies of one replica so that the copy to keep comes first: one that has a child, then one
-// of the version in use, then the oldest.
+// compareCopies orders the copies of one replica so that the copy to keep comes first: the owner of the lease, then one
+// that has a child, then one of the version in use, then the oldest.
 func (s *replicaScheduler) compareCopies(l *layout, a, b *replicaCopy) int {
 	hasChild := func(h *replicaCopy) bool { return h.info != nil && h.info.PID != 0 && h.info.State.IsRunning() }
 	isCurrent := func(h *replicaCopy) bool { return h.info != nil && h.info.Replica.Version == l.definition.Version }
@@ -365,8 +370,14 @@ func (s *replicaScheduler) compareCopies(l *layout, a, b *replicaCopy) int {
 		}
 		return h.node.monotonicAt(s.core.currentTime()) - h.info.StartMono
 	}
+	byLease := trueFirst(a.reportsLease(), b.reportsLease())
+	if a.reportsLease() && b.reportsLease() {
+		// A child is spawned only after the previous lease has ended, so the report of the older child is stale.
+		byLease = cmp.Compare(age(a), age(b))
+	}
 	return cmp.Or(
 		trueFirst(!a.isLeaving, !b.isLeaving),
+		byLease,
 		trueFirst(hasChild(a), hasChild(b)),
 		trueFirst(a.isReplacing || a.info.isActive(), b.isReplacing || b.info.isActive()),
 		trueFirst(isCurrent(a), isCurrent(b)),

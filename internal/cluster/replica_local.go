@@ -156,7 +156,8 @@ func (s *replicaScheduler) stopLocalCopies(l *layout) {
 	runsElsewhere := func(h *replicaCopy) bool { return h.node != s.self && h.isReady() && master.seesRunning(h.node) }
 	for _, r := range l.replicas {
 		for _, h := range r.copies {
-			if h.node == s.self && isUnseen && slices.ContainsFunc(r.copies, runsElsewhere) {
+			ownsLease := h == r.holder() && h.reportsLease()
+			if h.node == s.self && isUnseen && !ownsLease && slices.ContainsFunc(r.copies, runsElsewhere) {
 				s.removeCopy(l, h, Cause{Kind: ByConflict})
 			}
 			s.stopIfRequested(l, h)

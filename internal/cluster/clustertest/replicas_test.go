@@ -113,6 +113,12 @@ func TestPlantedInReplicas(t *testing.T) {
 			Test:    "TestSimulationReplicas", Violation: "is lost|starts the stopped",
 		},
 		{
+			Fault: "the stale report of a woken node outranks the lease",
+			File:  "internal/cluster/replica_layout.go",
+			Fix:   "byLease = cmp.Compare(age(a), age(b))",
+			Test:  "TestSimulationExclusiveReplicas", Violation: "removed the lease's owner",
+		},
+		{
 			Fault:   "surplus copies of replicas stay",
 			File:    "internal/cluster/replica_schedule.go",
 			Fix:     "range r.copies[1:] {",
