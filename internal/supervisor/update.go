@@ -20,9 +20,9 @@ import (
 // stopped, and then starts the new processes that have autostart or that the cluster had started. A process that
 // another request stops during the update stays stopped.
 //
-// If ctx ends before the old processes have stopped, the group keeps its configuration. After that point, ctx
-// is ignored. UpdateGroup returns the errors of AddGroup and RemoveGroup, or the configuration errors of the
-// group.
+// If ctx ends before the old processes have stopped, the group keeps its configuration, and they start again. After
+// that point, ctx is ignored. UpdateGroup returns the errors of AddGroup and RemoveGroup, or the configuration errors
+// of the group.
 func (s *Supervisor) UpdateGroup(ctx context.Context, name string, stopped func()) error {
 	u, err := s.newUpdate(s.loaded.Load(), name)
 	if err != nil {
@@ -188,6 +188,9 @@ func (u *update) replace(ctx context.Context, names []string) (fresh []*proc, er
 		if !errors.Is(err, ErrStillRunning) {
 			break
 		}
+	}
+	if err != nil {
+		u.resumeStopped(ctx, names)
 	}
 	ctx = context.WithoutCancel(ctx)
 	for _, m := range fresh {

@@ -40,6 +40,8 @@ type users struct {
 	changes int
 	// updated is the value of changes that the last successful update covered.
 	updated int
+	// updating has one entry for each running update of a group.
+	updating []string
 }
 
 type expectation struct {
@@ -47,6 +49,9 @@ type expectation struct {
 	since      time.Time // since is the time of the request that set want.
 	inFlight   int       // inFlight counts the unfinished requests for the process.
 	overlapped bool      // overlapped is true if the unfinished requests ran concurrently.
+	operations int       // operations counts the starts, stops and restarts that the daemon is working on.
+	// lastingStop is a stop that arrived during an update and is still the latest request, or nil. It overrides want.
+	lastingStop *request
 }
 
 // expectationFor returns the expectation for a process, and creates it if needed. The caller must hold mu.
@@ -61,7 +66,11 @@ func (u *users) expectationFor(ns process.Namespec) *expectation {
 func (u *users) wanted(ns process.Namespec) (want, time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return u.expectationFor(ns).want, u.expectationFor(ns).since
+	w := u.expectationFor(ns)
+	if w.lastingStop != nil {
+		return down, w.lastingStop.sentAt
+	}
+	return w.want, w.since
 }
 
 // renumber records that a program's process count may differ from the configuration file.
@@ -120,25 +129,17 @@ func (u *users) renew(ns process.Namespec) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	w := u.expectationFor(ns)
+	isUpdating := slices.Contains(u.updating, ns.Group)
+	if !isUpdating {
+		w.lastingStop = nil
+	}
 	switch {
-	case w.inFlight > 0:
+	case w.inFlight > 0 && (w.overlapped || w.operations > 0 || !isUpdating):
 		w.want = either
 		w.overlapped = true
-	case (w.want == down || w.want == either) && u.isUpdatingSince(w.since):
-		w.want = either
-	default:
+	case w.lastingStop == nil:
 		w.want = configured
 	}
-}
-
-// isUpdatingSince reports whether an unfinished update was requested at or before t. The caller must hold mu.
-func (u *users) isUpdatingSince(t time.Time) bool {
-	for r := range u.waiting {
-		if strings.HasPrefix(r.verb, "update") && !r.sentAt.After(t) {
-			return true
-		}
-	}
-	return false
 }
 
 // begin records the start of a request for the given processes.
@@ -158,8 +159,12 @@ func (u *users) end(r *request, concerned []process.Namespec, now func(process.N
 	defer u.mu.Unlock()
 	for _, ns := range concerned {
 		w := u.expectationFor(ns)
-		if now := now(ns); now != before {
-			w.want = now
+		outcome := now(ns)
+		if w.lastingStop == r && outcome != down {
+			w.lastingStop = nil
+		}
+		if outcome != before {
+			w.want = outcome
 			w.since = r.sentAt
 		}
 		if w.want == configured {
@@ -176,13 +181,13 @@ func (u *users) end(r *request, concerned []process.Namespec, now func(process.N
 }
 
 // endForNewMembers records the end of an update for the processes of its groups that were not known when it began.
-// As for the known processes, their state is unpredictable if the update has failed or a request has overlapped it.
-func (u *users) endForNewMembers(groups []string, known []process.Namespec, hasFailed bool) {
+// As for the known processes, their state is unpredictable if a request has overlapped the update.
+func (u *users) endForNewMembers(groups []string, known []process.Namespec) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for ns, w := range u.expectations {
 		isRequested := w.inFlight > 0 || w.want != configured
-		if (isRequested || hasFailed) && slices.Contains(groups, ns.Group) && !slices.Contains(known, ns) {
+		if isRequested && slices.Contains(groups, ns.Group) && !slices.Contains(known, ns) {
 			w.want = either
 			w.overlapped = w.inFlight > 0
 		}
@@ -203,7 +208,9 @@ func (u *users) mayRun(s *supervisor.Supervisor, started []process.Namespec) {
 		for _, need := range all[i].Spec.Dependencies {
 			for _, p := range all {
 				if ns := p.Info.Namespec(); ns.Group == need.Name {
-					if w := u.expectationFor(ns); w.want != up {
+					w := u.expectationFor(ns)
+					w.lastingStop = nil
+					if w.want != up {
 						w.want = either
 					}
 					open = append(open, ns)
@@ -240,6 +247,7 @@ func (n *node) resetExpectations() {
 		}
 	}
 	for ns, w := range n.users.expectations {
+		w.lastingStop = nil
 		i := slices.IndexFunc(file, func(p program) bool { return p.Name == ns.Group })
 		scheduled := i >= 0 && slices.ContainsFunc(file[i].Options, func(o string) bool {
 			return strings.HasPrefix(o, "schedule=")

@@ -54,6 +54,9 @@ func (i *generation) observe(ev event.Event) {
 	case event.Tick:
 		go i.state.Retry()
 	case event.GroupRemoved:
+		for _, ns := range n.users.members(ev.Group, nil) {
+			n.users.renew(ns)
+		}
 		n.recordRemoval(func(ns process.Namespec) bool { return ns.Group == ev.Group })
 	case event.ProcessAdded:
 		n.users.renew(ev.Info.Namespec())

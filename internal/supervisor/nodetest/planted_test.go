@@ -140,6 +140,13 @@ func TestPlanted(t *testing.T) {
 			Violation: "has no answer after",
 		},
 		{
+			Fault:     "an update starts a process that was stopped meanwhile",
+			File:      "internal/supervisor/update.go",
+			Fix:       "u.inheritLaterStops(old, fresh)",
+			Story:     "stop-during-update",
+			Violation: "was to be down",
+		},
+		{
 			Fault:     "a program waits for the file of a command around it",
 			File:      "internal/supervisor/child/hook.go",
 			Fix:       "a.runThenApply(begin, func() process.Event { return a.installHook(h) })",

@@ -140,6 +140,7 @@ func (n *node) operate(r *request, verb string) error {
 			func(ns process.Namespec) bool { return slices.Contains(concerned, ns) })
 		n.users.begin(more)
 		concerned = append(concerned, more...)
+		defer n.users.beginOperation(r, concerned)()
 		if verb != "stop" {
 			n.users.mayRun(s, concerned)
 		}
@@ -242,6 +243,7 @@ func (n *node) update(r *request) error {
 	each := func(names []string, do func(context.Context, *supervisor.Supervisor, string) error) {
 		for _, name := range names {
 			_, bad := n.call(r, func(ctx context.Context, s *supervisor.Supervisor) ([]supervisor.Result, error) {
+				defer n.users.beginGroupUpdate(name)()
 				err := do(ctx, s, name)
 				n.users.members(name, s.Processes()) // The call creates expectations for the new processes.
 				return nil, err
@@ -265,15 +267,16 @@ func (n *node) update(r *request) error {
 	each(added, func(ctx context.Context, s *supervisor.Supervisor, name string) error { return s.AddGroup(ctx, name) })
 	n.users.end(r, all, func(ns process.Namespec) want {
 		// The existing processes may keep their previous state, so no state can be expected.
-		if err != nil || n.users.renumbered[ns.Group] > 0 {
+		if isCutOff(err) || n.users.renumbered[ns.Group] > 0 {
 			return either
 		}
-		if slices.Contains(unchanged, ns) {
+		// After a failure, renew has already recorded which processes were replaced.
+		if err != nil || slices.Contains(unchanged, ns) {
 			return before
 		}
 		return configured
 	})
-	n.users.endForNewMembers(slices.Concat(removed, changed), all, err != nil)
+	n.users.endForNewMembers(slices.Concat(removed, changed), all)
 	for _, name := range changed {
 		if err != nil {
 			n.users.renumber(name)
