@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
@@ -21,10 +22,11 @@ func isWildcardGroup(args rpc.Args, group string) bool {
 }
 
 // nodesOfNamedProcess serves the methods that normally act on this node only. They reach further if they name a
-// replica, a replicated program or a job under QUORUM.
+// numbered replica, its program, or a job under QUORUM.
 func nodesOfNamedProcess(c call) processesByNode {
 	name := process.ParseNamespec(c.args.String(0))
-	if name.WholeGroup() {
+	program := c.view.Program(name)
+	if name.WholeGroup() || program != nil && program.Options.IsOnAllNodes {
 		return nil
 	}
 	return c.nodesSharing(name)
@@ -61,7 +63,9 @@ func (c call) coveredClusterJobs(p policy) (jobs []process.Namespec) {
 func (o *operations) refuseClusterJobs(c call, p policy) context.Context {
 	refusals := map[process.Namespec]error{}
 	for _, name := range c.coveredClusterJobs(p) {
-		if _, err := o.sup.Process(name); err != nil || !caller.From(c.ctx).MayAccess(name.String()) {
+		_, err := o.sup.Process(name)
+		isHere := err == nil || slices.Contains(c.view.StoppedHere(), name)
+		if !isHere || !caller.From(c.ctx).MayAccess(name.String()) {
 			continue
 		}
 		if err := o.authorizeOnNodes(c.ctx, c.actionsOn(c.nodesSharing(name))); err != nil {

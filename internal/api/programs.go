@@ -347,7 +347,7 @@ func (p *programs) startProcess(ctx context.Context, a rpc.Args) (any, error) {
 	if ns.WholeGroup() {
 		return p.startGroup(ctx, name, ns.Group, a.Bool(1))
 	}
-	if job := findReplicatedJob(p.topology.view(), ns); job != nil {
+	if job := findReplicatedJob(p.topology.view(), ns); job != nil && isSingleJob(job) {
 		return true, withSubject(name, runReplicatedJob(ctx, &p.deps, job, a.Bool(1)))
 	}
 	return true, withSubject(name, p.sup.StartProcess(ctx, ns, a.Bool(1)))

@@ -16,8 +16,8 @@ type ControlReplicas struct {
 	Verb ReplicaVerb
 	// Names lists replicas, replicated programs, and whole applications.
 	Names []process.Namespec
-	// IsLocal limits the request to the replicas that the local node holds. A job with one replica is still stopped
-	// or resumed in the whole cluster.
+	// IsLocal limits the request to the replicas that the local node holds, or has stopped with such a request. A job
+	// with one replica is still stopped or resumed in the whole cluster.
 	IsLocal bool
 	// Wait delays the reply until the replicas are RUNNING or have stopped.
 	Wait bool
@@ -45,7 +45,7 @@ type selection struct {
 	program process.Namespec
 	// names holds the process names of the selected replicas. It is nil if the whole program is selected.
 	names map[string]bool
-	// node is the identifier of the only selected node of a program with replicas=all, or "".
+	// node is the nick of the only selected node of a program with replicas=all, or "".
 	node string
 	// lingering holds the selected copies of ProgramView.Lingering when the request arrived.
 	lingering []ReplicaView
@@ -57,7 +57,7 @@ func (sel selection) has(r ReplicaView) bool {
 	if sel.skipsStopped && r.IsStopped {
 		return false
 	}
-	return (sel.names == nil || sel.names[r.Name.Process]) && (sel.node == "" || sel.node == r.Identifier)
+	return (sel.names == nil || sel.names[r.Name.Process]) && (sel.node == "" || r.IsMeantFor(sel.node))
 }
 
 // selectReplicas resolves the names of a request. The result has at most one selection for each program.
@@ -80,12 +80,13 @@ func (s *replicaScheduler) selectReplicas(r ControlReplicas) ([]selection, error
 		sel := selection{program: p.name}
 		switch {
 		case p.view.Options.IsOnAllNodes && r.IsLocal:
-			sel.node = s.cfg.Self
+			sel.node = s.self.id.Nick
 		case p.layout.isOnEachNode() || p.view.Definition.IsRetired || isWhole[p] && !r.IsLocal:
 		default:
 			sel.names = map[string]bool{}
 			for _, v := range p.view.Replicas {
-				sel.names[v.Name.Process] = (isWhole[p] || isNamed[v.Name]) && (!r.IsLocal || v.Identifier == s.cfg.Self)
+				isHere := v.Identifier == s.cfg.Self || v.IsStoppedHere
+				sel.names[v.Name.Process] = (isWhole[p] || isNamed[v.Name]) && (!r.IsLocal || isHere)
 			}
 		}
 		sel.lingering = matching(p.view.Lingering, sel.has)
@@ -165,6 +166,9 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 		for _, key := range distinct(keys) {
 			request.records = append(request.records, settings.Record{Key: key, Value: value})
 		}
+	}
+	if r.IsLocal && r.Verb == VerbStop {
+		request.records = append(request.records, s.hostStopRecords(request.records)...)
 	}
 	if r.Verb == VerbRestart {
 		ctl.restart = newReplicaRestart(s, ctl, &request.claimant)

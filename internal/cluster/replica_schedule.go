@@ -170,6 +170,10 @@ func (s *replicaScheduler) placePending(l *layout) {
 	pending := matching(l.replicas, func(r *replica) bool { return r.holder() == nil })
 	slices.SortStableFunc(pending, func(a, b *replica) int { return trueFirst(!a.isStopped, !b.isStopped) })
 	for _, r := range pending {
+		if nick := s.stoppedOn(r); nick != "" && r.only == nil {
+			s.returnToHost(l, r, nick)
+			continue
+		}
 		history := l.moving[r.index]
 		history.WasLost = history.WasLost || r.wasLost
 		n := s.chooseReplicaNode(l, r, history.FailedOn.Names())

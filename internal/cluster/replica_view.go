@@ -65,6 +65,8 @@ type ReplicaView struct {
 	Reason string
 	// IsStopped is true if the replica should not run until a user starts it.
 	IsStopped bool
+	// IsStoppedHere is true if the replica's last request is a stop of the local node's processes.
+	IsStoppedHere bool
 	// WillMove is true if the replica is leaving its node, or will leave when its turn comes.
 	WillMove bool
 	// HeldBack is a clause that says why a replica with WillMove stays until another replica is repaired, or "".
@@ -205,6 +207,7 @@ func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 	v := ReplicaView{Name: process.Namespec{Group: l.name.Group, Process: r.name}, Index: r.index, IsStopped: r.isStopped}
 	v.Progress, v.Reason = s.assessReplica(l, r)
+	v.IsStoppedHere = s.stoppedOn(r) == s.self.id.Nick
 	if h := r.holder(); h != nil && (h.info != nil || h.isReplacing) {
 		v.Identifier = h.node.id.Identifier
 		v.Nick = h.node.id.Nick

@@ -87,7 +87,7 @@ func (s *Supervisor) StartGroup(ctx context.Context, name string, wait bool) ([]
 	if err != nil {
 		return nil, err
 	}
-	return applyUnlessRefused(ctx, s.startMany, g.byPriority, wait)
+	return s.startWithAbsentReplicas(ctx, name, g.byPriority, wait)
 }
 
 // StopGroup stops the running processes of a group and, if wait is true, waits until they have exited.
@@ -110,7 +110,7 @@ func (s *Supervisor) SignalGroup(ctx context.Context, name string, sig syscall.S
 
 // StartAll starts all processes that are not running, ordered by group priority and then by process priority.
 func (s *Supervisor) StartAll(ctx context.Context, wait bool) ([]Result, error) {
-	return applyUnlessRefused(ctx, s.startMany, s.current.Load().all(), wait)
+	return s.startWithAbsentReplicas(ctx, "", s.current.Load().all(), wait)
 }
 
 // StopAll stops all running processes.

@@ -21,8 +21,11 @@ type ReplicaScheduler interface {
 	ProgramChanged(process.ReplicatedProgram)
 	// ProgramRemoved reports that this node does not offer a program any more.
 	ProgramRemoved(process.Namespec)
-	// Knows reports whether name is a replica or a replicated program anywhere in the cluster.
+	// Knows reports whether name is a replica or a replicated program anywhere in the cluster. In Knows, Start and Stop,
+	// the name of a program with replicas=all stands only for the process of this node.
 	Knows(name process.Namespec) bool
+	// StoppedHere returns the replicas that a stop of this node's processes has stopped, even before a reboot.
+	StoppedHere() []process.Namespec
 	// Start returns one error for each name: nil, process.ErrAlreadyStarted, or why the replica does not run.
 	Start(ctx context.Context, names []process.Namespec, wait bool) []error
 	// Stop returns one error for each name: nil, process.ErrNotRunning, or why the stop has failed. It stores the stop

@@ -36,8 +36,22 @@ func (s replicaScheduler) Knows(name process.Namespec) bool {
 	if n == nil {
 		return false
 	}
-	program, _ := n.View().FindReplicas(name)
-	return program != nil
+	view := n.View()
+	program, _ := view.FindReplicas(name)
+	if program == nil || !program.Options.IsOnAllNodes {
+		return program != nil
+	}
+	isHere := func(r cluster.ReplicaView) bool { return r.IsMeantFor(view.Self.Nick) }
+	return slices.ContainsFunc(program.Replicas, isHere) || slices.ContainsFunc(program.Lingering, isHere)
+}
+
+// StoppedHere implements supervisor.ReplicaScheduler.
+func (s replicaScheduler) StoppedHere() []process.Namespec {
+	n := s.local.node.Load()
+	if n == nil {
+		return nil
+	}
+	return n.View().StoppedHere()
 }
 
 // AddMissing implements supervisor.ReplicaScheduler.
@@ -77,10 +91,14 @@ func (s replicaScheduler) control(
 	}
 	// The node may still hold a replica that a scale has dropped. Its name must not fail the whole request.
 	known := slices.DeleteFunc(slices.Clone(names), func(name process.Namespec) bool { return !s.Knows(name) })
+	isOnAllNodes := func(name process.Namespec) bool {
+		program := n.View().Program(name)
+		return program != nil && program.Options.IsOnAllNodes
+	}
 	result, err := n.Ask(ctx, cluster.ControlReplicas{
 		Verb:    verb,
 		Names:   known,
-		IsLocal: supervisor.IsForHeldReplicas(ctx),
+		IsLocal: supervisor.IsForHeldReplicas(ctx) || slices.ContainsFunc(known, isOnAllNodes),
 		Wait:    wait,
 	})
 	outcomes, _ := result.([]cluster.ReplicaOutcome) // A rejected request has no result.

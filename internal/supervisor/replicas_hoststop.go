@@ -1,0 +1,42 @@
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+)
+
+// startWithAbsentReplicas starts the processes in list, which are those of a group, or of all groups if group is "".
+// It also starts the replicas that were stopped on this node, and that the node has not got back since its reboot.
+func (s *Supervisor) startWithAbsentReplicas(
+	ctx context.Context, group string, list []*proc, wait bool,
+) ([]Result, error) {
+	var absent []process.Namespec
+	if s.deps.Replicas != nil && !child.IsForCluster(ctx) && ctx.Err() == nil {
+		held := namespecsOf(list)
+		refusals, _ := ctx.Value(refusalsKey{}).(map[process.Namespec]error)
+		absent = slices.DeleteFunc(s.deps.Replicas.StoppedHere(), func(name process.Namespec) bool {
+			isSelected := (group == "" || name.Group == group) && caller.From(ctx).MayAccess(name.String())
+			return !isSelected || slices.Contains(held, name) || refusals[name] != nil
+		})
+	}
+	// Both kinds start side by side, because either may depend on the other.
+	var request sync.WaitGroup
+	var failures []error
+	if len(absent) > 0 {
+		request.Go(func() { failures = s.deps.Replicas.Start(ForHeldReplicas(ctx), absent, wait) })
+	}
+	results, err := applyUnlessRefused(ctx, s.startMany, list, wait)
+	request.Wait()
+	for i, failure := range failures {
+		if !errors.Is(failure, process.ErrAlreadyStarted) {
+			results = append(results, Result{Group: absent[i].Group, Name: absent[i].Process, Err: failure})
+		}
+	}
+	return results, err
+}
