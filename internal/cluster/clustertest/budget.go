@@ -92,7 +92,7 @@ func (w *World) runActors(actors ...func(*routine)) {
 	}
 }
 
-// playOverlap lets all nodes replace their replicas at once, during a drain or a rebalance.
+// playOverlap lets all nodes replace their replicas at once, during restarts and a drain or a rebalance.
 func (s *replicaStory) playOverlap(n *Node) error {
 	// An upgrade in place ends a batch, and the actors do not model that.
 	defer func(upgrades int) { s.w.upgrades = upgrades }(s.w.upgrades)
@@ -117,6 +117,12 @@ func (s *replicaStory) playOverlap(n *Node) error {
 	for _, p := range s.programs {
 		if p.mayFail || p.options.IsJob {
 			continue
+		}
+		// A restart would also start the stopped replicas, which the model does not expect here.
+		serving := s.countServing(p)
+		if serving > 0 && serving == len(n.core.View().Program(p.name).Replicas) && s.choices.OneIn("restart overlaps", 2) {
+			restart := restartInTurn(p.name.String())
+			add(func(*routine) { s.pickNode().requestWithCallback(restart, func(cluster.Reply) {}) })
 		}
 		for _, m := range s.w.nodes {
 			add(func(r *routine) {
