@@ -29,15 +29,20 @@ func deployMethods(r Rollouts) []rpc.Method {
 		Kind: rpc.Int,
 		Doc:  "the number of a stored version; by default, the previous good version",
 	}
+	force := rpc.Param{
+		Name: "force",
+		Kind: rpc.Boolean,
+		Doc:  "put the version in use even if it fails, and ignore max_unavailable; this can stop all replicas",
+	}
 	result := rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout", Type: Rollout{}}
 	return []rpc.Method{
 		{
 			Name: "ops.rollback",
 			Doc: "Start a rollback to an earlier version, or cancel a running deploy. " +
-				"A rollback stays in place even if it fails.",
+				"If the earlier version fails, the nodes return to the version in use.",
 			Access: rpc.Act,
 			Params: append([]rpc.Param{{Name: "app", Kind: rpc.String, Doc: "the name of an app or a release"}},
-				optionsParam(append(rolloutMembers(0), number)...)...),
+				optionsParam(append(rolloutMembers(0), number, force)...)...),
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				o, err := parseRolloutOptions(a[1:])
@@ -48,6 +53,7 @@ func deployMethods(r Rollouts) []rpc.Method {
 				if version < 0 {
 					return nil, rpc.NewFault(rpc.IncorrectParameters, "number cannot be negative")
 				}
+				o.IsForced = optionValue[bool](a[1:], force.Name)
 				return r.RollBack(ctx, a.String(0), version, o)
 			},
 		},

@@ -22,7 +22,7 @@ type Rollouts interface {
 	// RollBackRelease starts the roll-out of a retained version of a release, or aborts the roll-out in
 	// progress. The number 0 selects the previous version.
 	RollBackRelease(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
-	// RollBack is like RollBackRelease for an app or a release, but its roll-out is never undone.
+	// RollBack is like RollBackRelease for an app or a release, but it continues without lost nodes.
 	RollBack(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
 	// Undeploy starts the roll-out that removes an app from all nodes.
 	Undeploy(ctx context.Context, name string) (Rollout, error)
@@ -133,6 +133,10 @@ type RolloutOptions struct {
 	Parallel       int
 	Soak           time.Duration
 	WithoutMissing bool
+	// HasParallel and HasSoak are true if the user has chosen the values, which then limit the pace.
+	HasParallel, HasSoak bool
+	// IsForced makes a rollback continue after failures, and ignore the budgets of unavailable replicas.
+	IsForced bool
 }
 
 const (
@@ -167,9 +171,13 @@ func rolloutMembers(soak int) []rpc.Param {
 
 // parseRolloutOptions reads the options that rolloutMembers declares from the first argument of a call.
 func parseRolloutOptions(a rpc.Args) (RolloutOptions, error) {
-	return NewRolloutOptions(optionValue[string](a, "first"), optionValue[int](a, "parallel"),
+	o, err := NewRolloutOptions(optionValue[string](a, "first"), optionValue[int](a, "parallel"),
 		optionValue[int](a, "soak"),
 		optionValue[bool](a, "without_missing"))
+	// A method cannot tell a default from the same value that the caller has sent.
+	o.HasParallel = o.Parallel > 1
+	o.HasSoak = o.Soak > 0
+	return o, err
 }
 
 func rolloutMethods(r Rollouts) []rpc.Method {

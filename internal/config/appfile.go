@@ -34,6 +34,7 @@ type AppHeader struct {
 	Exclude   []string
 	Gitignore GitignoreMode
 	Soak      time.Duration
+	HasSoak   bool // HasSoak is false if Soak is the default.
 	MaxBytes  int64
 	// TemplateSources lists the templates among the app's files, as sorted, clean, relative paths with slashes.
 	TemplateSources []string
@@ -88,11 +89,13 @@ func (l *loader) parseAppFile(text []byte) AppHeader {
 	s.read(slices.DeleteFunc(app.options(s), func(o option) bool {
 		return !slices.Contains([]string{"exclude", "gitignore", "soak", "maxbytes"}, o.name)
 	}))
+	_, hasSoak := s.lookup("soak")
 	return AppHeader{
 		Name:            sectionName(s.name),
 		Exclude:         app.Exclude,
 		Gitignore:       app.Gitignore,
 		Soak:            app.Soak,
+		HasSoak:         hasSoak,
 		MaxBytes:        app.MaxBytes,
 		TemplateSources: l.listTemplateSources(),
 	}

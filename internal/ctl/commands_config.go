@@ -53,7 +53,7 @@ var configurationTopic = topic{
 			completes:       argRelease,
 			summary:         "return an app or a release to an earlier version",
 			example:         "shop",
-			flags:           rolloutOptionFlags,
+			flags:           rollbackFlags,
 			minArgs:         1,
 			maxArgs:         2,
 			argCountMessage: "takes the name of an app or a release, and optionally the number of a version",

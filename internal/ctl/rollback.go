@@ -2,10 +2,15 @@ package ctl
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/supvisors/supvisors/rpc"
 )
+
+var rollbackFlags = slices.Concat(rolloutOptionFlags, []flag{
+	{long: "force", kind: rpc.Boolean, description: "continue even if the version fails and no replica serves"},
+})
 
 func rollback(ctx context.Context, c *control, in *invocation) error {
 	name, number := in.names[0], 0

@@ -56,6 +56,8 @@ type Trial struct {
 	isSurplus func(*process.Spec) bool
 	// onSoak is nil unless OnSoak was called.
 	onSoak func()
+	// beforeBatch is nil unless BeforeBatch was called.
+	beforeBatch func(context.Context, []process.Namespec)
 	// replicaRestarts has the replicas that the node held when the trial began, with their numbers of restarts.
 	replicaRestarts map[*proc]uint64
 

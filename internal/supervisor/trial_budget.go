@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"context"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -40,11 +41,19 @@ func mergeReplicaSteps[T any](steps [][]T, replicaOf func(step []T) (*proc, *pro
 	return merged
 }
 
+// BeforeBatch makes the trial call wait before it asks for each batch, with the replicas that the batch may have.
+func (t *Trial) BeforeBatch(wait func(ctx context.Context, replicas []process.Namespec)) {
+	t.beforeBatch = wait
+}
+
 // withinBudget calls change for one batch of the replicas after another, and waits for each batch to become healthy.
 // If the scheduler refuses a batch, the trial fails, and the remaining replicas stay as they are. withinBudget returns
 // only the error of change.
 func (t *Trial) withinBudget(replicas []*proc, change func(batch []*proc) error) error {
 	for len(replicas) > 0 && t.ctx.Err() == nil {
+		if t.beforeBatch != nil && t.s.started.Load() {
+			t.beforeBatch(t.ctx, namespecsOf(replicas))
+		}
 		t.awaitLocks(replicas)
 		granted, release, err := t.claimStops(replicas)
 		if err != nil {

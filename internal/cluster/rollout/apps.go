@@ -64,10 +64,10 @@ func (c *Core) isPresent(r *Rollout, node string) bool {
 	return c.isUp(node) && !slices.Contains(r.LeftOut, node)
 }
 
-// leaveOutLost lets the roll-out of an app, or a final one, continue without those of the nodes that were lost
+// leaveOutLost lets the roll-out of an app, or a rollback, continue without those of the nodes that were lost
 // before they had finished their task.
 func (c *Core) leaveOutLost(r *Rollout, nodes []string) {
-	if r.Subject.Kind() != App && !r.IsFinal {
+	if r.Subject.Kind() != App && !r.IsFinal && !r.IsRollback {
 		return
 	}
 	for _, node := range nodes {

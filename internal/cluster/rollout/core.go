@@ -57,6 +57,8 @@ type Update struct {
 	Behind map[Subject]string `json:"behind,omitempty"`
 	// Waits holds what the sender has waited for in the running roll-outs.
 	Waits map[Subject]Waits `json:"waits,omitempty"`
+	// Soaks names the running roll-outs in which the sender has begun its soak.
+	Soaks map[Subject]ID `json:"soaks,omitempty"`
 }
 
 // Effects lists the actions that the driver must perform, in the order of the fields.
@@ -80,6 +82,8 @@ type Core struct {
 	tasks map[Subject]Task
 	// waits holds what the tasks of the running roll-outs have waited for.
 	waits map[Subject]Waits
+	// soaks is this node's value for Update.Soaks. It is not saved, because its loss only slows a roll-out down.
+	soaks map[Subject]ID
 	// resumed marks the subjects whose Prepare or Try task was interrupted by an in-place upgrade.
 	resumed  map[Subject]bool
 	identity Identity
@@ -116,6 +120,7 @@ func New(cfg Config, saved Saved) *Core {
 		inventories: map[Subject]Inventory{},
 		tasks:       map[Subject]Task{},
 		waits:       map[Subject]Waits{},
+		soaks:       map[Subject]ID{},
 		received:    map[string]bool{},
 		unsupported: map[string]bool{},
 		reports:     map[string]map[Subject]Report{},
@@ -219,6 +224,7 @@ func (c *Core) UpdateFor(node string) Update {
 		KnowsRounds: true,
 		Behind:      map[Subject]string{},
 		Waits:       maps.Clone(c.waits),
+		Soaks:       maps.Clone(c.soaks),
 	}
 	for _, r := range c.Saved().Rollouts {
 		if IsOfApp(r) {

@@ -249,14 +249,12 @@ func (c *Core) advanceOrRollBack(r *Rollout) {
 	}
 }
 
-// startNextNodes lets further nodes change to the new version. The first node changes on its own; after it, up
-// to r.Parallel nodes change at a time.
+// startNextNodes counts the nodes that have become healthy, and lets further nodes change to the new version.
 func (c *Core) startNextNodes(r *Rollout) {
 	done := c.countDoneOrRollBack(r, r.Nodes[r.HealthyNodes:r.StartedNodes])
 	if done < 0 {
 		return
 	}
-	busy := r.StartedNodes - r.HealthyNodes - done
 	for _, node := range r.Nodes[r.HealthyNodes:r.StartedNodes] {
 		if r.takesPart(node) {
 			report := c.reportOf(node, r.Subject)
@@ -267,13 +265,7 @@ func (c *Core) startNextNodes(r *Rollout) {
 		}
 		r.HealthyNodes++
 	}
-	limit := 1
-	if r.IsAllAtOnce {
-		limit = len(r.Nodes)
-	} else if slices.ContainsFunc(r.Nodes[:r.HealthyNodes], r.takesPart) {
-		limit = max(1, r.Parallel)
-	}
-	r.StartedNodes += max(0, min(limit-busy, len(r.Nodes)-r.StartedNodes))
+	c.giveTurns(r)
 	if r.HealthyNodes == len(r.Nodes) {
 		r.Stage = Starting
 	}

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -69,7 +70,19 @@ func (r *Rollout) ProgressLines() []string {
 	case RollbackFailed:
 		lines = append(lines, title+" is withdrawn, but not all nodes could roll back:\n"+r.RollbackErrors)
 	}
+	if r.IsRollback && r.IsWithdrawn() && r.Phase.Ended() {
+		lines[len(lines)-1] += fmt.Sprintf("\nthe rollback has failed; rollback %s --force puts %s in use even if that "+
+			"stops all processes that serve", r.rollbackArguments(), title)
+	}
 	return lines
+}
+
+// rollbackArguments returns the arguments of the rollback command that asks for the version To.
+func (r *Rollout) rollbackArguments() string {
+	if r.To.Number == 0 {
+		return r.Subject.Name()
+	}
+	return fmt.Sprintf("%s %d", r.Subject.Name(), r.To.Number)
 }
 
 // warningLines returns the warnings of the preflight check, and one for each node that was left out later.

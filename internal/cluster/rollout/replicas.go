@@ -32,6 +32,12 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 			plans = append(plans, change.PlanBefore())
 		}
 	}
+	for i := range plans {
+		plans[i].IsForced = r.IsForced || r.IsRemoval()
+		if r.Parallel > 1 {
+			plans[i].Parallel = r.Parallel
+		}
+	}
 	return plans
 }
 

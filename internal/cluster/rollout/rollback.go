@@ -26,7 +26,7 @@ func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
 	if known == nil || known.Phase > RollingBack {
 		return r, errors.New("the roll-out is ending or has ended; try again")
 	}
-	if known.IsFinal {
+	if known.IsFinal || known.IsRollback {
 		return r, &BusyError{Rollout: *known}
 	}
 	r = *known
@@ -44,7 +44,7 @@ func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
 	return r, nil
 }
 
-// advanceRollback waits for the changed nodes to roll back one at a time, starting with the node that changed
+// advanceRollback waits for the changed nodes to roll back, starting with the node that changed
 // last. A node that is down is skipped, and performs its rollback when it returns.
 func (c *Core) advanceRollback(r *Rollout) {
 	if r.RolledBackNodes == r.StartedNodes {
@@ -108,5 +108,5 @@ func (r *Rollout) addRollbackError(node, reason string) {
 // version.
 func (r *Rollout) isRollbackDue(node string) bool {
 	return r.Phase == RolledBack || r.Phase == RollbackFailed ||
-		r.Phase == RollingBack && slices.Index(r.Nodes, node) >= r.StartedNodes-r.RolledBackNodes-1
+		r.Phase == RollingBack && (r.hasTurnToReturn(node) || slices.Contains(r.EarlyReturns, node))
 }

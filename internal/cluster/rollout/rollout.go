@@ -222,9 +222,14 @@ type Request struct {
 	Replicas []cluster.ReplicaChange `json:"replicas,omitempty"`
 	// IsAllAtOnce is true if all nodes switch at the same time, because nothing runs yet that could go down.
 	IsAllAtOnce bool `json:"all_at_once,omitempty"`
+	Pace        Pace `json:"pace,omitzero"`
 
 	// IsFinal is true if the roll-out is never undone. Its failures are only reported.
 	IsFinal bool `json:"final,omitempty"`
+	// IsRollback is true for the rollback command, which neither a lost node nor a second rollback cancels.
+	IsRollback bool `json:"is_rollback,omitempty"`
+	// IsForced is true if the roll-out ignores the budgets of unavailable replicas.
+	IsForced bool `json:"forced,omitempty"`
 	// AfterNodes lists the nodes that can run the after command.
 	AfterNodes []string `json:"after_nodes,omitempty"`
 	// Warnings holds the findings of the preflight check that users see with the progress.
@@ -277,6 +282,11 @@ type Rollout struct {
 	LeftOut []string `json:"left_out,omitempty"`
 	// AfterNode is the node that the Master has chosen for the after command.
 	AfterNode string `json:"after_node,omitempty"`
+
+	// NodesAhead is the number of started nodes, counted from the end, whose turn has not come; see Pace.EarlyNodes.
+	NodesAhead int `json:"nodes_ahead,omitempty"`
+	// EarlyReturns lists the nodes that roll back ahead of their turn; see Pace.ReturnsEarly.
+	EarlyReturns []string `json:"early_returns,omitempty"`
 }
 
 // State returns the state of the roll-out as users see it: the result of Phase.State, or Degraded.
@@ -325,6 +335,7 @@ func (r *Rollout) compare(o *Rollout) int {
 		cmp.Compare(r.Round, o.Round), cmp.Compare(r.Stage, o.Stage),
 		slices.Compare(r.Failing, o.Failing), cmp.Compare(len(r.Notes), len(o.Notes)),
 		slices.Compare(r.LeftOut, o.LeftOut), cmp.Compare(r.AfterNode, o.AfterNode),
+		cmp.Compare(o.NodesAhead, r.NodesAhead), slices.Compare(r.EarlyReturns, o.EarlyReturns),
 	)
 }
 
@@ -333,5 +344,5 @@ func (r *Rollout) compare(o *Rollout) int {
 func (r *Rollout) isValid() bool {
 	return len(r.Nodes) > 0 && Preparing <= r.Phase && r.Phase <= Done &&
 		0 <= r.HealthyNodes && r.HealthyNodes <= r.StartedNodes && 0 <= r.RolledBackNodes &&
-		r.RolledBackNodes <= r.StartedNodes && r.StartedNodes <= len(r.Nodes)
+		r.RolledBackNodes <= r.StartedNodes && r.StartedNodes <= len(r.Nodes) && 0 <= r.NodesAhead
 }

@@ -38,6 +38,7 @@ func play(seed uint64) *world {
 func playSubjects(seed uint64, subjects ...Subject) *world {
 	w := newWorld(seed, 1+int(seed%5))
 	w.nodes[0].takes = seed%7 != 0
+	w.nodes[0].isEmpty = seed%3 == 0
 	w.run() // the nodes meet, and get one identity
 	for range 40 {
 		w.after(w.upTo(90*time.Second), func() {
@@ -59,6 +60,11 @@ func playSubjects(seed uint64, subjects ...Subject) *world {
 				h.core.Abort(subject, caller.Caller{})
 				w.applyEffects(h)
 			default:
+				if subject.Kind() == App {
+					w.drawPace()
+					h.core.ReturnEarly(subject, []string{w.nodes[w.rand.IntN(len(w.nodes))].name})
+					w.applyEffects(h)
+				}
 				bad := ""
 				if event < 10 {
 					bad = w.nodes[w.rand.IntN(len(w.nodes))].name
@@ -86,6 +92,22 @@ func playSubjects(seed uint64, subjects ...Subject) *world {
 func TestPlanted(t *testing.T) {
 	const master, node = "internal/cluster/rollout/master.go", "internal/cluster/rollout/node.go"
 	planttest.Find(t, []planttest.Bug{
+		{
+			Fault:     "the canary's soak overlaps",
+			File:      "internal/cluster/rollout/pace.go",
+			Fix:       "mayOverlap := isProved && ",
+			Without:   "mayOverlap := ",
+			Test:      "TestSimulationOfApps",
+			Violation: "before a canary has soaked",
+		},
+		{
+			Fault:     "the roll-out moves on before a node is ready",
+			File:      "internal/cluster/rollout/pace.go",
+			Fix:       "isProved && c.hasBegunSoak(r, node)",
+			Without:   "isProved",
+			Test:      "TestSimulationOfApps",
+			Violation: "are not ready",
+		},
 		{
 			Fault:     "a lost node is waited for",
 			File:      master,

@@ -1,6 +1,9 @@
 package rollout
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // maxWaits is how many notes about waits one node may add to a roll-out. All nodes store and send them.
 const maxWaits = 30
@@ -28,13 +31,11 @@ func (c *Core) NoteWait(subject Subject, text string) {
 	c.notify(c.master)
 }
 
-// forgetEndedWaits drops the waits of the roll-outs that have ended, so that updates stay small.
+// forgetEndedWaits drops the waits and soaks of the roll-outs that have ended, so that updates stay small.
 func (c *Core) forgetEndedWaits() {
-	for subject := range c.waits {
-		if r := c.rollouts[subject]; r == nil || r.Phase.Ended() {
-			delete(c.waits, subject)
-		}
-	}
+	hasEnded := func(subject Subject) bool { return c.rollouts[subject] == nil || c.rollouts[subject].Phase.Ended() }
+	maps.DeleteFunc(c.waits, func(subject Subject, _ Waits) bool { return hasEnded(subject) })
+	maps.DeleteFunc(c.soaks, func(subject Subject, _ ID) bool { return hasEnded(subject) })
 }
 
 // collectWaits adds the new waits of all nodes to the notes of a running roll-out. Only the Master calls it.

@@ -18,6 +18,9 @@ import (
 type world struct {
 	// replicas is copied into each request.
 	replicas []cluster.ReplicaChange
+	// soak is copied into each request, and pace into those of apps.
+	soak time.Duration
+	pace Pace
 
 	rand  *rand.Rand
 	now   time.Duration
@@ -34,6 +37,8 @@ type world struct {
 	// tried maps the hash of a version to the nodes on which its trial succeeded.
 	tried    map[string][]string
 	migrated map[string]bool
+	// ready maps the hash of a version to the nodes on which its soak began.
+	ready map[string][]string
 	// check is called for each task that starts.
 	check func(h *host, t Task)
 	// decide, if not nil, may change the outcome of a task.
@@ -64,6 +69,8 @@ type host struct {
 	isStandalone bool
 	// isUpgraded makes the next start of the node an in-place upgrade.
 	isUpgraded bool
+	// isEmpty is true if the node has no process to soak.
+	isEmpty bool
 }
 
 type running struct {
@@ -78,6 +85,8 @@ func newWorld(seed uint64, size int) *world {
 		bad:      map[string]string{},
 		tried:    map[string][]string{},
 		migrated: map[string]bool{},
+		ready:    map[string][]string{},
+		soak:     2 * time.Second,
 		check:    func(*host, Task) {},
 	}
 	for i := range size {
@@ -207,6 +216,7 @@ func (w *world) applyEffects(h *host) {
 		h.tasks[subject].cancel()
 	}
 	for _, r := range h.core.Saved().Rollouts {
+		w.checkPace(&r)
 		if r.Phase >= Committing && slices.ContainsFunc(r.Nodes, func(node string) bool {
 			return !slices.Contains(w.tried[r.To.Sum], node) && r.takesPart(node) && !r.IsFinal
 		}) {
@@ -278,6 +288,9 @@ func (w *world) start(h *host, t Task) {
 		w.later(h, w.upTo(time.Second), end)
 	}
 	h.tasks[subject] = task
+	if t.Action == Try {
+		w.later(h, takes-t.Rollout.Soak, func() { w.beginSoak(h, task) })
+	}
 	w.later(h, takes, end)
 }
 
@@ -287,7 +300,7 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 		Subject:  subject,
 		To:       Version{Sum: fmt.Sprint("sum", len(w.bad))},
 		Parallel: parallel,
-		Soak:     2 * time.Second,
+		Soak:     w.soak,
 	}
 	o.HasScope = true
 	o.Replicas = w.replicas
@@ -300,6 +313,7 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 	if subject.Kind() == App && len(o.Nodes) > 0 {
 		o.Migrator = o.Nodes[0]
 		o.AfterNodes = o.Nodes
+		o.Pace = w.pace
 	}
 	r, err := h.core.Start(o, Epoch(h.core.Saved().Rollouts, subject), time.Unix(0, 0).Add(w.now))
 	w.note("%s is asked for %s, bad on %q: %v, %v", h.name, subject, bad, r.ID, err)

@@ -177,8 +177,9 @@ func (p *Part) checkAppUpload(ctx context.Context, name string, q uploadQuery, u
 		return nil, failedFault("%s: %v", q.file, err)
 	case app.Name != name:
 		return nil, failedFault("%s has [app:%s], and cannot be deployed as %s: use the same name", q.file, app.Name, name)
-	case !q.hasSoak:
+	case !q.HasSoak:
 		q.Soak = app.Soak
+		q.HasSoak = app.HasSoak
 	}
 	c, err := p.admitAppRequest(ctx, name) // The cluster may have changed during the upload.
 	if err != nil {

@@ -45,6 +45,7 @@ func (a *apps) groupsOf(name string, cfg *config.Config) func(group string) bool
 
 func (a *apps) addStatus(_ caller.Caller, s *nodeStatus) {
 	s.KnowsApps = true
+	s.KnowsPace = true
 	for subject := range s.Inventories {
 		if _, isHere := a.deps.Supervisor.Loaded().App(subject.Name()); subject.Kind() == rollout.App && !isHere {
 			s.Links[subject] = "" // The node uses no version.

@@ -183,6 +183,7 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	}
 	before := d.latest.Swap(now)
 	close(before.stale)
+	d.watchRollbacks(before, now)
 	if now.isReady && !before.isReady {
 		close(d.caughtUp)
 	}

@@ -168,6 +168,7 @@ func (d *driver) preflightCluster(
 	}
 	setScope(&t.Request, preflights, d.view())
 	d.draftReplicas(t, c.master, hasMaster && !master.KnowsReplicas)
+	t.planPace(d.deps.Scheduler.View(), c, o)
 	last := rolloutFor(c.rollouts, q.Subject)
 	t.IsAllAtOnce = last.Complete().Number == 0 && o.First == "" && d.startsOnlyReplicas(t)
 	return t, nil

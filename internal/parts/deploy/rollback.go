@@ -31,6 +31,7 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) ro
 	trial := d.newTrial(ctx, t.Rollout.Subject, true, ran)
 	defer trial.close()
 	trial.SkipSurplus(func(spec *process.Spec) bool { return t.Rollout.IsSurplus(d.deps.NodeName, spec) })
+	d.keepServingUntilTurn(t, trial)
 	err := k.activate(t, trial.Trial)
 	if err != nil {
 		err = unchangedError{err}
@@ -71,20 +72,20 @@ func (p *Part) RollBack(ctx context.Context, name string, number int, o api.Roll
 		return api.Rollout{}, err
 	}
 	o.WithoutMissing = true
-	return p.startRollback(ctx, name, rollbackOrder{RolloutOptions: o, number: number, isFinal: true})
+	return p.startRollback(ctx, name, rollbackOrder{RolloutOptions: o, number: number, isCommand: true})
 }
 
 // rollbackOrder is a user's request for an earlier version.
 type rollbackOrder struct {
 	api.RolloutOptions
 	number int // number is 0 for the previous version.
-	// isFinal is true for the rollback command, and false for deploy --back.
-	isFinal bool
+	// isCommand is true for the rollback command, and false for deploy --back.
+	isCommand bool
 }
 
 func (p *Part) startRollback(ctx context.Context, name string, o rollbackOrder) (api.Rollout, error) {
 	c := p.collectStatus(ctx)
-	if o.isFinal && c.hasOldMaster() {
+	if o.isCommand && c.hasOldMaster() {
 		return api.Rollout{}, failedFault("the Master %s is too old for rollback: upgrade it, or use deploy --back", c.master)
 	}
 	subject, err := c.authorizeRollback(ctx, name)
@@ -95,7 +96,9 @@ func (p *Part) startRollback(ctx context.Context, name string, o rollbackOrder) 
 	if err != nil {
 		return api.Rollout{}, err
 	}
-	q.Order.IsFinal = o.isFinal || subject.Kind() == rollout.App
+	q.Order.IsRollback = o.isCommand || subject.Kind() == rollout.App
+	q.Order.IsForced = o.IsForced
+	q.Order.IsFinal = o.IsForced
 	r, err := p.submitToMaster(ctx, q)
 	display := api.RolloutOf(r)
 	if last := rolloutFor(c.rollouts, subject); err == nil && o.number == 0 && wasRolledBack(last) {
@@ -136,7 +139,7 @@ func (p *Part) draftRollback(
 	if last.Phase != 0 && !last.Phase.Ended() {
 		return beginRequest{Order: rollout.Request{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
 	}
-	if o.number == 0 && !o.isFinal && wasRolledBack(last) && last.StartedNodes > 0 {
+	if o.number == 0 && !o.isCommand && wasRolledBack(last) && last.StartedNodes > 0 {
 		return beginRequest{}, refuseSecondRollback(last)
 	}
 	v, err := c.earlierVersion(subject, o.number)

@@ -24,6 +24,8 @@ type nodeStatus struct {
 	Links map[rollout.Subject]string `json:"links,omitempty"`
 	// KnowsApps is false in responses from older daemons.
 	KnowsApps bool `json:"knows_apps,omitempty"`
+	// KnowsPace is false for older daemons, which know neither rollout.Pace nor budgets of unavailable replicas.
+	KnowsPace bool `json:"knows_pace,omitempty"`
 }
 
 func (d *driver) localStatus(ctx context.Context, _ struct{}) nodeStatus {

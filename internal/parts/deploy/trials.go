@@ -122,6 +122,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	trial := d.newTrial(ctx, t.Rollout.Subject, r.IsFinal, mustRun)
 	trial.SkipSurplus(func(spec *process.Spec) bool { return r.IsSurplus(d.deps.NodeName, spec) })
+	d.keepServingUntilTurn(t, trial)
 	stopCancelling := context.AfterFunc(ctx, trial.cancel)
 	err := d.beginTrial(ctx, k, t, trial)
 	if err == nil || r.IsFinal {

@@ -171,8 +171,6 @@ type uploadQuery struct {
 	file   string
 	follow bool
 	isPlan bool
-	// hasSoak is false if the client has left the soak time to the default, or to the option of an app.
-	hasSoak bool
 }
 
 func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
@@ -193,7 +191,6 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 		case "parallel":
 			parallel, err = strconv.Atoi(text)
 		case "soak":
-			q.hasSoak = true
 			soak, err = strconv.Atoi(text)
 		case "without_missing":
 			withoutMissing, err = strconv.ParseBool(cmp.Or(text, "true"))
@@ -209,6 +206,8 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 		}
 	}
 	q.RolloutOptions, err = api.NewRolloutOptions(first, parallel, soak, withoutMissing)
+	q.HasSoak = values.Has("soak")
+	q.HasParallel = values.Has("parallel")
 	return q, err
 }
 

@@ -11,6 +11,12 @@ import { namespec } from './apps.js';
 
 const success = 80; // This is Supervisor's status SUCCESS.
 
+const forceField = {
+  name: 'force',
+  label: 'If this version fails again',
+  options: [['no', 'Return to the version in use'], ['yes', 'Force it, even if all replicas stop']],
+};
+
 const previousVersion = (/** @type {Deployment} */ d) => d.versions.find((v) => v.number === d.rollout.rollback_to);
 
 /** awaitRollout returns the last line of a rollback, or throws if it has failed. @param {Doc.Rollout} begun */
@@ -69,7 +75,7 @@ function describeRollback(d, to) {
     rollout.state === 'back' && `Version ${rollout.number} is already withdrawn.`,
     rollout.state === 'done' && `The roll-out of version ${rollout.number} has ended.`,
     current ? `Version ${current.number} is replaced by ${target} on all its nodes.` : `The nodes change to ${target}.`,
-    'The programs restart. Migrations are not undone, and the rollback stays even if programs fail.',
+    'The programs restart. If they fail, the nodes return to the version in use. Migrations are not undone.',
     warning,
   ];
 }
@@ -93,14 +99,17 @@ async function rollBack(shown, to) {
     return;
   }
   const say = describeRollback(d, to || previousVersion(d)).filter(Boolean);
-  if (!await showDialog({ title: `${title}?`, say, danger: true, verb: 'Roll back' })) return;
+  const hasFailedBefore = d.rollout.withdrawn && d.rollout.number === (to || previousVersion(d))?.number;
+  const fields = hasFailedBefore ? [forceField] : undefined;
+  const answer = await showDialog({ title: `${title}?`, say, fields, danger: true, verb: 'Roll back' });
+  if (!answer) return;
   withNotice(title, async () => {
     // If the deploy has been withdrawn meanwhile, the same call would replace the good version.
     const { rollout: latest } = await reload(d);
     if (latest.serial !== d.rollout.serial || latest.state !== d.rollout.state) {
       throw new Error('Nothing was done, because a roll-out has begun or ended meanwhile. Check the version in use.');
     }
-    return awaitRollout(await post('ops/rollback', [d.name, { number: to?.number || 0 }]));
+    return awaitRollout(await post('ops/rollback', [d.name, { number: to?.number || 0, force: answer.force === 'yes' }]));
   });
 }
 
