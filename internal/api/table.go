@@ -171,7 +171,7 @@ func Table(deps Deps) (*rpc.Table, error) {
 		}
 	}
 	for i := range methods {
-		methods[i].Fn = o.wrapHandler(methods[i])
+		methods[i].Fn = withAppOperation(o, methods[i], o.wrapHandler(methods[i]))
 	}
 	table, err := rpc.NewTable(methods...)
 	if err != nil {

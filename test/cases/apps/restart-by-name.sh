@@ -3,7 +3,7 @@
 # The history records a failed restart as failed.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
-nodes=1
+nodes=2
 printf '%s\n' '[app:shop]' '[program:web]' command=./bin/start replicas=3 'ready_check=log:^ready' startretries=0 retry_fatal=0 \
 	'[program:report]' 'command=./bin/web job' 'schedule=0 3 29 2 *' | app v1
 script v1/bin/start "[ ! -e $d/flags/wrong ] || exit 3; exec ./bin/web"
@@ -13,6 +13,11 @@ must 0 sv 1 stop shop
 now "stop has left replicas" named web ""
 must 0 sv 1 start shop
 now "start has missed replicas" runs web 3
+post() { curl -sSf --noproxy '*' -m 60 -u ops:case-password -X POST "http://127.0.0.1:$((port + 1))/$1"; }
+must 0 post supervisor/stopProcess/shop
+now "stopProcess has left replicas" named web ""
+must 0 post supvisors/start_process/CONFIG/shop
+now "start_process has missed replicas" runs web 3
 must 0 sv 1 stop shop:web_2
 ! seen job || wrong "start has run the job"
 mark
