@@ -150,6 +150,15 @@ func (g *group) retiredOffers() (offers []process.ReplicatedProgram) {
 	return offers
 }
 
+// resumeJob makes a job notice that its retired offer, which has paused its schedule, is gone.
+func (g *group) resumeJob(program string) {
+	for _, m := range g.procs {
+		if m.spec.Program == program && m.spec.IsAppJob() {
+			m.CheckSchedule()
+		}
+	}
+}
+
 // keepGroupForRuns turns the removal of a group in which a job runs into the removal of its processes.
 // removeEmptyGroup later completes it.
 func (u *update) keepGroupForRuns() {

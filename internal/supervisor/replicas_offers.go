@@ -79,7 +79,8 @@ func (o *offers) setOutdated(names []process.Namespec) (affected []process.Names
 func (s *Supervisor) offerPrograms(group string) {
 	var retired []process.ReplicatedProgram
 	var templates []*config.ReplicaTemplate
-	if g := s.current.Load().named(group); g != nil {
+	g := s.current.Load().named(group)
+	if g != nil {
 		templates = g.config.Replicated
 		retired = g.retiredOffers()
 	}
@@ -104,12 +105,16 @@ func (s *Supervisor) offerPrograms(group string) {
 		for _, service := range t.First.Services {
 			p.Services = append(p.Services, service.Name)
 		}
-		if before := s.offers.get(p.Name()); p.HasAutoPort && before.HasAutoPort {
+		before := s.offers.get(p.Name())
+		if p.HasAutoPort && before.HasAutoPort {
 			p.BusyPorts = before.BusyPorts
 		} else if p.HasAutoPort {
 			p.BusyPorts = readBusyPorts()
 		}
 		s.offers.set(p)
+		if before.IsRetired {
+			g.resumeJob(t.Program)
+		}
 	}
 }
 
