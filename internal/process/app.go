@@ -58,9 +58,9 @@ func QualifyProgram(program Namespec, version int) string {
 // AppDefaults says which defaults of an app apply to a process, because its file does not set the respective option.
 type AppDefaults struct {
 	// StopsTree stops the descendants of the child when it exits. See [Machine.PlanTreeStop].
-	StopsTree bool
+	StopsTree bool `json:"stops_tree,omitempty"`
 	// HasLongStopWait is true if StopWaitSecs holds the default of an app.
-	HasLongStopWait bool
+	HasLongStopWait bool `json:"long_stop_wait,omitempty"`
 	// RetriesFatal starts a FATAL process again after a growing delay.
-	RetriesFatal bool
+	RetriesFatal bool `json:"retries_fatal,omitempty"`
 }

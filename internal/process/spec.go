@@ -117,7 +117,7 @@ type Spec struct {
 	// Replica is nil unless the process is a replica.
 	Replica *Replica `json:"Replica,omitempty"`
 	App     App      `json:"App,omitzero"`
-	// AppDefaults is derived from the options of the program, and is neither stored nor hashed.
+	// AppDefaults is derived from the options of the program, and is neither encoded nor hashed with the spec.
 	AppDefaults AppDefaults `json:"-"`
 
 	RedirectStderr bool    `json:"RedirectStderr"`

@@ -1,6 +1,9 @@
 package supervisor
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // restoreAppDefaults applies the defaults of an app to a group after an in-place upgrade. Replicas that an earlier
 // release has started thereby get the defaults without a restart, and still equal their configuration.
@@ -10,8 +13,15 @@ func (g *SavedGroup) restoreAppDefaults() {
 	}
 	for i, spec := range g.Config.Specs {
 		saved := &g.Processes[i]
-		g.Config.RestoreAppDefaults(spec)
-		g.Config.RestoreAppDefaults(saved.StartedSpec)
+		started := cmp.Or(saved.StartedSpec, spec)
+		if saved.AppDefaults != nil {
+			started.AppDefaults = *saved.AppDefaults
+		} else {
+			g.Config.RestoreAppDefaults(started)
+		}
+		if spec != started {
+			g.Config.RestoreAppDefaults(spec)
+		}
 		if !saved.StopRequested {
 			saved.Actor.Memory.PlanFatalRetry(spec, time.Now())
 		}

@@ -180,3 +180,27 @@ func TestAppJobUnderRandomDeploys(t *testing.T) {
 		})
 	}
 }
+
+func TestRunKeepsAppDefaultsInUpgrade(t *testing.T) {
+	const sparingJob = slowJob + ";kill_tree=false"
+	for _, tt := range []struct {
+		first, second string
+		stopsTree     bool
+	}{
+		{first: slowJob, stopsTree: true},
+		{first: slowJob, second: sparingJob, stopsTree: true},
+		{first: sparingJob},
+		{first: sparingJob, second: slowJob},
+	} {
+		withAppJob(t, tt.first, func(t *testing.T, w *jobWorld) {
+			w.expectAt(110, "RUNNING v1 next 200")
+			w.deploy(2, tt.second)
+			w.upgradeInPlace()
+			p, err := w.Process(ns("g:web_0"))
+			w.must(err)
+			if got := p.Spec.AppDefaults.StopsTree; got != tt.stopsTree {
+				t.Errorf("%q, then %q: StopsTree is %v, want %v", tt.first, tt.second, got, tt.stopsTree)
+			}
+		})
+	}
+}

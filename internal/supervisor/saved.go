@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,6 +54,9 @@ type SavedGroup struct {
 type SavedProcess struct {
 	// StartedSpec is the spec of the latest start, if restart_on_deploy=false has kept the process through a deploy.
 	StartedSpec *process.Spec `json:"started_spec,omitempty"`
+	// AppDefaults belongs to the spec of the latest start, whose program may have been changed or removed since. It is
+	// nil outside an app, and in the state of an earlier release.
+	AppDefaults *process.AppDefaults `json:"app_defaults,omitempty"`
 	// Logs holds the effective stdout and stderr settings if the configuration says AUTO. Otherwise it is nil.
 	Logs *[2]process.LogSpec `json:"logs,omitempty"`
 	// NoAutorestart is true if autorestart is turned off because the cluster restarts the process.
@@ -151,6 +155,9 @@ func (m *proc) freeze(ctx context.Context) (SavedProcess, error) {
 	saved.Actor, err = m.Freeze(ctx)
 	if m.NextSpec() != nil {
 		saved.StartedSpec = m.startedSpec()
+	}
+	if started := cmp.Or(saved.StartedSpec, m.spec); started.IsInApp() {
+		saved.AppDefaults = &started.AppDefaults
 	}
 	if err != nil {
 		return saved, fmt.Errorf("freeze %s: %w", m.namespec(), err)
