@@ -304,5 +304,9 @@ func (c *Core) explainEnd(h *replicaCopy) string {
 		return "it has exited on " + h.node.id.Nick + ": " + cmp.Or(h.info.How, h.info.failureReason())
 	}
 	nicks := mapSlice(c.resolve(h.failedNodes()), func(n *node) string { return n.id.Nick })
-	return "it has failed on " + strings.Join(nicks, ", ") + ": " + h.info.failureReason()
+	text := "it has failed on " + strings.Join(nicks, ", ")
+	if h.info.WillRetry {
+		text += ", and is retried automatically"
+	}
+	return text + ": " + h.info.failureReason()
 }

@@ -203,6 +203,8 @@ type ProcessInfo struct {
 
 	// WillRestart is true if the process is STOPPING, STOPPED or EXITED and its node will start it again.
 	WillRestart bool `json:"returns,omitempty"`
+	// WillRetry is true if the process is a FATAL replica that its node will start again after a delay.
+	WillRetry bool `json:"will_retry,omitempty"`
 	// FatalRetries is as in process.Info.
 	FatalRetries int `json:"fatal_retries,omitempty"`
 	// EndsWithNode is true if the process is STOPPING or STOPPED because its node is shutting down.

@@ -86,6 +86,7 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 	info.AddressLost = p.Info.Unhealthy.IsAddress
 	if p.Spec.Replica != nil {
 		info.IsReplica = true
+		info.WillRetry = p.Info.WillRetry(p.Spec)
 		info.Replica.Replica = *p.Spec.Replica
 	}
 	if p.Spec.Services != nil {

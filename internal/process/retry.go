@@ -23,3 +23,8 @@ func fatalDelay(retries int) time.Duration {
 	}
 	return min(delay, maxFatalDelay)
 }
+
+// WillRetry reports whether a process is FATAL and will be started again automatically, unless a user stops it.
+func (i *Info) WillRetry(s *Spec) bool {
+	return i.State == Fatal && !i.Disabled && (s.AppDefaults.RetriesFatal || s.RetryFatal > 0)
+}

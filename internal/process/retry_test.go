@@ -13,6 +13,9 @@ func TestFatalReplicaIsRetried(t *testing.T) {
 		if got := s.m.timer.Sub(s.now); s.m.State() != Fatal || got != want {
 			t.Fatalf("the process is %s with a delay of %v, want FATAL and %v", s.m.State(), got, want)
 		}
+		if info := s.m.Info(); !info.WillRetry(s.m.Spec()) || info.WillRetry(&Spec{}) {
+			t.Fatal("WillRetry does not follow the options of the process")
+		}
 	}
 	s.play(DoStart{}, failure, DoGiveUp{})
 	for _, seconds := range []int{5, 10, 20, 40, 60, 60} {

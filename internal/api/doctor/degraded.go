@@ -101,6 +101,8 @@ func replicaRemedy(p *cluster.ProgramView, r cluster.ReplicaView) string {
 		return "make another node available, raise max_per_node, or lower the count with supervisorctl scale"
 	case hasNoNode:
 		return "make a node available that has the program, or lower the count with supervisorctl scale"
+	case isStuck(r) && r.Info != nil && r.Info.WillRetry:
+		return "remove the cause, then wait for the next retry, or run supervisorctl start " + r.Name.String()
 	case isStuck(r) && r.Info != nil && r.Info.State.IsStopped():
 		return "remove the cause, then run supervisorctl start " + r.Name.String()
 	}

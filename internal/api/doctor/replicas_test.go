@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -129,4 +130,14 @@ func TestFailedCopyOfReplica(t *testing.T) {
 	failed.Job = true
 	failed.Replica.IsExclusive = true
 	want(t, Programs(v, time.Now()))
+}
+
+func TestRemedyOfFatalReplica(t *testing.T) {
+	for _, willRetry := range []bool{false, true} {
+		info := &cluster.ProcessInfo{State: process.Fatal, WillRetry: willRetry}
+		r := cluster.ReplicaView{Identifier: "n1", Progress: cluster.ReplicaStuck, Info: info}
+		if got := replicaRemedy(&cluster.ProgramView{}, r); strings.Contains(got, "next retry") != willRetry {
+			t.Errorf("with WillRetry=%v, the remedy is %q", willRetry, got)
+		}
+	}
 }

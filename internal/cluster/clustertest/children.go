@@ -258,6 +258,7 @@ func (n *Node) setState(ch *child, s process.State) {
 		ch.info.Expected = false
 		ch.info.PID = 0
 	}
+	ch.info.WillRetry = s == process.Fatal && ch.prog.RetriesFatal
 	n.w.logf(n, "%s is %s", ch.info.Namespec(), s)
 	if n.w.unreported != ch {
 		n.step(cluster.LocalProcess{Info: ch.info})

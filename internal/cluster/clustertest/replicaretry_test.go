@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,4 +49,12 @@ func TestStopEndsRetries(t *testing.T) {
 	_ = l.ask(cluster.StopProcesses{Namespec: "mail:send", Wait: true}) // A FATAL replica may count as not running.
 	l.w.onSpawn = func(n *Node, _ *child) { t.Errorf("%s starts the stopped replica", n.label) }
 	l.w.Run(3 * time.Minute)
+}
+
+func TestReasonNamesRetries(t *testing.T) {
+	l, p := newOutageLab(t)
+	l.w.Run(7 * time.Second)
+	if r := l.view(p).Replicas[0]; !strings.Contains(r.Reason, "is retried automatically") {
+		t.Errorf("the reason of the %s replica does not name the retries: %s", r.Info.State, r.Reason)
+	}
 }
