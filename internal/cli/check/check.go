@@ -67,7 +67,9 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	} else {
 		p.reportWarnings(config.UnmatchedSelectors(cfg.Limits, []string{cfg.Supervisord.Identifier}))
 	}
-	p.checkQuorumOptions(cfg, options.Rules)
+	for _, f := range lint.CheckLeases(cfg, options.Rules) {
+		p.report(f.Level, f.String())
+	}
 	p.checkExposures(cfg, options)
 	if rule != "" && p.status < 2 {
 		explain(stdout, cfg, options.Rules, process.ParseNamespec(rule))
@@ -208,7 +210,6 @@ func (p *checker) checkCluster(cfg *config.Config) cluster.Config {
 	}
 	if set.HasQuorum() || hasExclusiveReplicas(cfg) {
 		p.checkVoters(cfg, options)
-		p.checkStopTimes(cfg, set)
 		p.checkLeaseCoverage(cfg, set)
 	}
 	if len(options.Instances) > 1 || options.Discovery {

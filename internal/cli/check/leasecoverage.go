@@ -1,66 +1,30 @@
 package check
 
 import (
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/lint"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/cgroup"
 	"github.com/supvisors/supvisors/rules"
 )
 
-// delegatingCommand matches a command line that asks another daemon to run the real program.
-var delegatingCommand = regexp.MustCompile(
-	`(?:^|[\s/"';])((?:docker|podman|nerdctl)(?:[ -]compose| container)? (?:run|start|up|exec)|systemd-run)\s`)
-
-// checkLeaseCoverage warns about QUORUM programs whose descendants could outlive the lease, or whose pre_stop
-// hook could be killed before it finishes.
+// checkLeaseCoverage warns if this host has no cgroups for the programs that run under a lease.
 func (p *checker) checkLeaseCoverage(cfg *config.Config, set *rules.Set) {
-	limit := cfg.Supvisors.LeaseStopTime()
-	seen := map[string]bool{}
-	for _, group := range cfg.Groups {
-		for _, spec := range group.SpecsToCheck() {
-			if seen[spec.QualifiedProgram()] || !needsLease(cfg, set, spec) {
-				continue
-			}
-			seen[spec.QualifiedProgram()] = true
-			share := spec.PreStopTimeWithin(limit)
-			if spec.Hooks[process.PreStop] != "" && spec.HookTimeout > share {
-				p.warnOfOption(cfg, spec, "pre_stop", fmt.Sprintf("its hook_timeout of %g s does not fit into the "+
-					"lease. If the node cannot renew it, the command is killed after %g s. Lower hook_timeout, or "+
-					"raise ownership_lease.", spec.HookTimeout.Seconds(), share.Seconds()))
-			}
-			if match := delegatingCommand.FindStringSubmatch(spec.Command); match != nil {
-				p.warnOfOption(cfg, spec, "command", "what "+match[1]+" starts is no descendant of the program, so "+
-					"it can outlive the lease and run twice. Run the program directly, or have it check its lease.")
-			}
-		}
-	}
-	if err := cgroup.Check(daemonOrSelf(cfg)); err != nil && len(seen) > 0 {
+	needsLease := func(spec *process.Spec) bool { return lint.NeedsLease(cfg, set, spec) }
+	hasLeases := slices.ContainsFunc(cfg.Groups, func(g config.Group) bool {
+		return slices.ContainsFunc(g.SpecsToCheck(), needsLease)
+	})
+	if err := cgroup.Check(daemonOrSelf(cfg)); err != nil && hasLeases {
 		p.report(slog.LevelWarn, "programs under QUORUM get no cgroup here, so a descendant that hides from the "+
 			"daemon can outlive the lease: "+err.Error())
 	}
-}
-
-// warnOfOption prints a warning about a program's option, with its file position if the program's section sets
-// it.
-func (p *checker) warnOfOption(cfg *config.Config, spec *process.Spec, key, text string) {
-	doc := cfg.Document()
-	problem := config.Problem{Section: "program:" + spec.Program, Key: key, Text: text}
-	for _, section := range doc.Sections() {
-		value, given := doc.Lookup(section, key)
-		if given && doc.Header(section) == cfg.ProgramSection(spec.QualifiedProgram()) {
-			problem.Pos = value.Pos
-			problem.Section = section
-		}
-	}
-	p.report(slog.LevelWarn, problem.String())
 }
 
 // daemonOrSelf returns the pid of the running daemon. If none runs, it returns the pid of this process, as a

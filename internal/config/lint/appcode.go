@@ -117,7 +117,7 @@ func (s *source) checkCode() {
 		isAsShipped := p.key == "prepare" || !s.hasSetupCommand()
 		switch {
 		case !exists && isAsShipped && s.app.IsPacked:
-			p.warn(p.key, "the app has no file %s: add it and do not exclude it, or correct the path", name)
+			p.warn(p.key, "the app has no file %s: %s, or correct the path", name, s.missingFileAdvice(name))
 		case !exists || !mode.IsRegular():
 		case !use.isExecuted:
 			if slices.Contains(shells, filepath.Base(p.words[0].text)) && hasCRLF(heads[name]) {
@@ -131,4 +131,16 @@ func (s *source) checkCode() {
 			}
 		}
 	}
+}
+
+// missingFileAdvice says how to get a file into the upload.
+func (s *source) missingFileAdvice(name string) string {
+	if !s.section(s.app.section()).is("gitignore", true) {
+		return "add it and do not exclude it"
+	}
+	pattern := name
+	if dir := filepath.Dir(name); dir != "." {
+		pattern = dir + "/"
+	}
+	return "if gitignore=true has left it out, bring it back with exclude=!" + pattern + "; otherwise add it"
 }

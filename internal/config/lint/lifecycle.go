@@ -24,7 +24,7 @@ func checkHooks(p *program) {
 				continue // The check is not a command, or the loader reports it as invalid.
 			}
 		}
-		if hook.words != nil {
+		if hook.words != nil || hook.command.Text != "" && p.usesShell() {
 			checkCommand(&hook)
 		}
 	}

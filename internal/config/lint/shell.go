@@ -41,9 +41,38 @@ func (p *program) isMainCommand() bool {
 	return p.key == "command" && isProgram(config.SectionKind(p.name))
 }
 
+// bashWords maps the commands that bash has, and a POSIX shell lacks, to a hint for the fix.
+var bashWords = map[string]string{
+	"source":    `write ". ./FILE"`,
+	"[[":        `write "[ ... ]"`,
+	"declare":   "write NAME=value",
+	"typeset":   "write NAME=value",
+	"let":       "write NAME=$((...))",
+	"pushd":     "use cd",
+	"popd":      "use cd",
+	"mapfile":   "use read",
+	"readarray": "use read",
+	"shopt":     "leave it out",
+	"disown":    "leave it out",
+}
+
+const bashMessage = "%s needs bash, but shell=true runs " + shell.Path + ": %s, or put the line into a bash script"
+
+// checkSemicolonComment warns about any comment that begins with ";" after a shell command. Any word can name a
+// program, so such a comment cannot be distinguished from a command that was cut off.
+func (p *program) checkSemicolonComment() bool {
+	for _, c := range p.inlineComments(p.key) {
+		if c.sign == ";" && c.kept != "" && strings.TrimSpace(c.text) != "" {
+			return p.warn(p.key, "a ; after a space begins a comment, so the shell does not get the rest of the line: "+
+				"join commands with &&, remove the space, or begin a real comment with #")
+		}
+	}
+	return false
+}
+
 // checkShellCommand is checkCommand for a command that the shell reads.
 func (p *program) checkShellCommand() {
-	if p.checkTruncatedByComment() || p.checkTypography() {
+	if p.checkTruncatedByComment() || p.checkSemicolonComment() || p.checkTypography() {
 		return
 	}
 	script, err := shell.Parse(p.command.Text)
@@ -67,6 +96,10 @@ func (p *program) checkShellCommand() {
 		case strings.HasPrefix(name, "-"):
 			p.warn(p.key, "the shell takes a line that begins with an option for a new command: "+
 				"end the line before it with a backslash")
+		case bashWords[name] != "":
+			p.warn(p.key, bashMessage, name, bashWords[name])
+		case name == "set" && slices.ContainsFunc(command.words, func(w word) bool { return w.text == "pipefail" }):
+			p.warn(p.key, bashMessage, "pipefail", "leave it out")
 		// Anything before a command may change the directory, PATH or the files.
 		case p.app != nil && i == 0 && strings.HasPrefix(p.command.Text, text) && !isExpanded && !shell.IsBuiltin(name):
 			command.checkAppExecutable()
@@ -74,6 +107,10 @@ func (p *program) checkShellCommand() {
 		if i == len(script.Commands)-1 && p.isMainCommand() {
 			command.warnIfDaemonizes()
 		}
+	}
+	if schedule, _ := p.option("schedule"); script.EndsInPipeline && p.isMainCommand() && schedule.Text == "" {
+		p.warn(p.key, "a pipeline cannot stop gracefully, because a signal that reaches the program also ends the "+
+			"other commands and breaks the pipe: run the program alone, and let the daemon log its output")
 	}
 	switch {
 	case !p.isMainCommand():

@@ -66,7 +66,8 @@ func lintOnNode(ctx context.Context, name string, manifest files, cfg *config.Co
 		}
 	}
 	app.Folder, app.Local = local.Folder, &local
-	return append(warnings, warningsOf(lint.CheckApp(ctx, app, machine))...)
+	findings := slices.Concat(lint.CheckApp(ctx, app, machine), lint.CheckAppLeases(cfg, app))
+	return append(warnings, warningsOf(findings)...)
 }
 
 func warningsOf(findings []lint.Finding) (warnings []string) {

@@ -60,6 +60,8 @@ type Script struct {
 	Commands []string
 	// EndsInBackground is true if the line ends with "&".
 	EndsInBackground bool
+	// EndsInPipeline is true if the last command is part of a pipeline.
+	EndsInPipeline bool
 
 	// last is the simple command that ends the line, or nil.
 	last *syntax.CallExpr
@@ -105,7 +107,8 @@ func Parse(line string) (*Script, error) {
 func (s *Script) findLast(statement *syntax.Stmt) {
 	switch command := statement.Cmd.(type) {
 	case *syntax.BinaryCmd:
-		s.needsShell = s.needsShell || command.Op == syntax.Pipe
+		s.EndsInPipeline = s.EndsInPipeline || command.Op == syntax.Pipe
+		s.needsShell = s.needsShell || s.EndsInPipeline
 		s.findLast(command.Y)
 	case *syntax.CallExpr:
 		if len(command.Args) > 0 {

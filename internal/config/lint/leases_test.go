@@ -1,4 +1,4 @@
-package check
+package lint
 
 import "testing"
 
@@ -11,7 +11,7 @@ func TestDelegatingCommand(t *testing.T) {
 		"/opt/mydocker run db":           false,
 	} {
 		t.Run(command, func(t *testing.T) {
-			if got := delegatingCommand.MatchString(command); got != want {
+			if got := delegatingCommand().MatchString(command); got != want {
 				t.Errorf("got %v, want %v", got, want)
 			}
 		})
