@@ -219,16 +219,21 @@ func formatCauses(causes []history.Record, now time.Time, nodes bool) (lines []s
 	return lines
 }
 
+// stateSince returns when a process that is down has ended, and otherwise when it was started. A start that could not
+// spawn a child leaves the stop time of the previous run.
+func stateSince(i *process.Info) time.Time {
+	if (i.State.IsStopped() || i.State == process.Backoff) && i.Stop.After(i.Start) {
+		return i.Stop
+	}
+	return i.Start
+}
+
 // summarize returns the first lines of the ops.why text for a local process: its state, the reasons and its
 // last output.
 func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now time.Time) []string {
 	i := &p.Info
 	text := i.Namespec().String() + " is " + i.State.String()
-	since := i.Start
-	if i.State.IsStopped() && !i.Stop.IsZero() {
-		since = i.Stop
-	}
-	if !since.IsZero() {
+	if since := stateSince(i); !since.IsZero() {
 		text += " since " + formatTime(since, now)
 	}
 	var reasons []string

@@ -154,7 +154,7 @@ func describeLimit(o *option) string {
 	if o == nil || o.operator.allows == nil {
 		return "only an admin may add, change or remove this option"
 	}
-	return "only an admin may make this change (operators: " + o.operator.text + ")"
+	return "only an admin may make this change, because an operator may " + o.operator.permission
 }
 
 // placeholderInputs holds the settings from which a program's placeholders get their values, as far as an operator

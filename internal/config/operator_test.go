@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"errors"
+	"strings"
 	"testing"
 )
 
@@ -63,6 +64,19 @@ func TestCheckOperatorChange(t *testing.T) {
 		}
 		if refused != tc.refused || refused == "" && err != nil {
 			t.Errorf("%q to %q: got %v, want a refusal of %q", tc.admin, tc.proposed, err, tc.refused)
+		}
+	}
+}
+
+func TestRefusalSaysWhatOperatorMayDo(t *testing.T) {
+	const admin = "[app:shop]\n[program:web]\ncommand=web\n"
+	for option, want := range map[string]string{
+		"sockets=tcp://127.0.0.1:80": "an operator may only remove this option: undo",
+		"stdout_logfile=/a":          "an operator may only choose AUTO or NONE: undo",
+	} {
+		err := CheckOperatorChange(AppManifest{AppFile: []byte(admin)}, AppManifest{AppFile: []byte(admin + option)})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", option, err, want)
 		}
 	}
 }

@@ -38,3 +38,11 @@ func TestEventAndOutcomeOfChange(t *testing.T) {
 		})
 	}
 }
+
+func TestDescribeAddedGroup(t *testing.T) {
+	for processes, want := range map[string]string{"": "group shop was added", "a, b": "group shop was added: a, b"} {
+		if got := describeAddedGroup("shop", processes); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

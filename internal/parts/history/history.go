@@ -153,7 +153,7 @@ func (h *Part) recordEvent(ev event.Event) {
 	case event.GroupAdded:
 		// The groups that are added while the daemon starts are not recorded. Supervisor is still nil then.
 		if h.supervisor != nil {
-			h.recordConfigChange(ev.Group+":*", "group "+ev.Group+" was added: "+h.programsOf(ev.Group), ev.By)
+			h.recordConfigChange(ev.Group+":*", describeAddedGroup(ev.Group, h.programsOf(ev.Group)), ev.By)
 		}
 	case event.GroupRemoved:
 		h.recordConfigChange(ev.Group+":*", "group "+ev.Group+" was removed", ev.By)
@@ -183,6 +183,16 @@ func (h *Part) recordConfigChange(name, text string, by caller.Caller) {
 		text += ", by " + callerName
 	}
 	h.log.Add(actionlog.CausedBy(by, history.Record{Kind: history.Config, Name: name, Text: text}))
+}
+
+// describeAddedGroup returns the text for a new group. A group of replicas has no processes until the Master has placed
+// them.
+func describeAddedGroup(group, processes string) string {
+	text := "group " + group + " was added"
+	if processes != "" {
+		text += ": " + processes
+	}
+	return text
 }
 
 func (h *Part) programsOf(group string) string {
