@@ -129,7 +129,7 @@ func (p *Part) collectOutput(
 	requests.Wait()
 
 	var output []api.OutputLine
-	hasEnded := r.Phase.Ended() || r.Phase > rollout.Migrating && len(r.AfterNodes) == 0
+	hasEnded := r.Phase.Ended() || !r.ReusesVersion && r.Phase > rollout.Migrating && len(r.AfterNodes) == 0
 	next := outputCursor{Nodes: map[string]outputPosition{}, Ended: cursor.Ended || hasEnded}
 	for _, node := range r.Nodes {
 		next.Nodes[node] = cursor.Nodes[node]
@@ -153,11 +153,23 @@ func (p *Part) collectOutput(
 
 // outputNodes returns the nodes of a roll-out that may have output beyond a cursor, and can be asked for it.
 func (p *Part) outputNodes(r rollout.Rollout, cursor outputCursor) []string {
-	if cursor.Ended || r.ReusesVersion {
+	if cursor.Ended {
 		return nil
 	}
 	up := append(p.members(p.view()).up, p.deps.NodeName)
-	return slices.DeleteFunc(slices.Clone(r.Nodes), func(node string) bool { return !slices.Contains(up, node) })
+	return slices.DeleteFunc(slices.Clone(nodesWithOutput(r)), func(node string) bool { return !slices.Contains(up, node) })
+}
+
+// nodesWithOutput returns the nodes whose output belongs to a roll-out. In a rollback, a node that lacks the version
+// prepares it at its turn. Before that, a node may still have the output of the version's deploy.
+func nodesWithOutput(r rollout.Rollout) []string {
+	switch {
+	case !r.ReusesVersion:
+		return r.Nodes
+	case r.Phase.Ended() && r.To.Number > 0:
+		return r.Nodes[:r.StartedNodes]
+	}
+	return nil
 }
 
 func (c outputCursor) request(r rollout.Rollout, node string) outputRequest {

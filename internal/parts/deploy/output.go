@@ -76,6 +76,13 @@ func (o *liveOutput) add(subject rollout.Subject, v rollout.Version, lines []str
 	}
 }
 
+// discard drops the output of a subject's earlier commands.
+func (o *liveOutput) discard(subject rollout.Subject) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.streams, subject)
+}
+
 // read returns the response to a request as of now, and a channel that is closed when it may have changed.
 func (o *liveOutput) read(q outputRequest) (outputResponse, <-chan struct{}) {
 	o.mu.Lock()

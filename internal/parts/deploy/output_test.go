@@ -93,3 +93,17 @@ func TestLiveOutput(t *testing.T) {
 	o.add(q.Subject, rollout.Version{Number: 2}, []string{"again"})
 	expect("again")
 }
+
+func TestRollbackHasOutputAtItsEnd(t *testing.T) {
+	r := rollout.Rollout{Phase: rollout.RollingBack, StartedNodes: 1}
+	r.Nodes = []string{"n1", "n2"}
+	r.To.Number = 1
+	r.ReusesVersion = true
+	if got := nodesWithOutput(r); got != nil {
+		t.Errorf("before the end: got %q, want no nodes", got)
+	}
+	r.Phase = rollout.RolledBack
+	if got := nodesWithOutput(r); !slices.Equal(got, []string{"n1"}) {
+		t.Errorf("at the end: got %q, want the node that has had its turn", got)
+	}
+}

@@ -43,6 +43,7 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	// A rollback to an earlier release has no Prepare phase, but a node that joined later must still fetch that
 	// release.
 	if t.Action == rollout.Try && r.ReusesVersion && t.Version.Number > 0 {
+		d.output.discard(r.Subject)
 		if err := k.prepare(ctx, t); err != nil {
 			d.recordResult(ctx, "", "the node cannot take "+title, err)
 			return rollout.Outcome{Err: err}
