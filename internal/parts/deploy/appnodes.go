@@ -3,9 +3,12 @@ package deploy
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // This file keeps the commands of an app near its local data, and warns if that data is on several nodes.
@@ -72,11 +75,52 @@ func findLocalData(cfg *config.Config, name string) (places []string) {
 	return places
 }
 
+// hasWrittenData reports whether the programs of an app have lasting files on this node that were not uploaded.
+// nextShared is the shared option of the coming version.
+func (a *apps) hasWrittenData(name string, nextShared []string) bool {
+	cfg := a.deps.Supervisor.Loaded()
+	used, isHere := cfg.App(name)
+	group, hasPrograms := cfg.Group(name)
+	if !isHere || !hasPrograms {
+		return false
+	}
+	for _, t := range group.Replicated {
+		if slices.ContainsFunc(t.First.Protection.State, a.hasStateIn) {
+			return true
+		}
+	}
+	dir, err := openAppDir(used.Release)
+	if err != nil {
+		return false
+	}
+	defer dir.Close()
+	items := slices.Concat(used.Shared, nextShared)
+	data, current := a.newLiveData(dir, items), a.folderInUse(dir)
+	return current != "" && slices.ContainsFunc(items, func(item string) bool {
+		return data.isLive(current, path.Clean(item)) || data.differs(sharedFolder, path.Clean(item), current)
+	})
+}
+
+// hasStateIn reports whether a state_directory exists and is not empty.
+func (a *apps) hasStateIn(folder string) bool {
+	parent, err := openAppDir(config.Release{Path: sandbox.StateParent(a.deps.State.Path(""))})
+	if err != nil {
+		return false
+	}
+	defer parent.Close()
+	return parent.hasContent(folder)
+}
+
 // warnAboutLocalData returns a warning for local data that several nodes can have, or that replicas leave behind.
 func (t *draftOrder) warnAboutLocalData(c clusterStatus) (warnings []string) {
 	var places nodeMessages
 	for _, node := range t.Nodes {
 		places.add(node, t.preflights[node].LocalData...)
+	}
+	writers, left := t.findWriters(), t.findAbandoned()
+	if len(writers) > 0 {
+		keepsApp := func(node string) bool { return len(t.preflights[node].Replicas.Programs) > 0 }
+		left = slices.DeleteFunc(slices.Clone(writers), keepsApp)
 	}
 	for _, place := range places.texts {
 		nodes := places.nodes[place]
@@ -84,15 +128,43 @@ func (t *draftOrder) warnAboutLocalData(c clusterStatus) (warnings []string) {
 		limits := t.preflights[nodes[0]].Limits
 		isPinned := len(limits) > 0 &&
 			!slices.ContainsFunc(limits, func(s config.NodeSelector) bool { return s.Value != nodes[0] })
-		if left := t.findAbandoned(); len(left) > 0 {
+		if len(left) > 0 {
 			warnings = append(warnings, fmt.Sprintf("the app leaves %s, and the data in %s stays behind: "+
-				"copy it to %s, or keep the app there with nodes=%s", listNames(left), place, listNames(nodes), left[0]))
+				"copy it to %s, or keep the app there with nodes=%s", listNames(left), place, listNames(nodes),
+				strings.Join(left, ",")))
 		} else if len(nodes) > 1 || len(c.unreachable) > 0 && !isPinned {
 			warnings = append(warnings, fmt.Sprintf("each node has its own data in %s, and a replica that moves leaves "+
-				"it behind: if the app needs one copy, set nodes=%s in [app:%s]", place, nodes[0], t.Subject.Name()))
+				"it behind: if the app needs one copy, %s", place, adviseNode(t.Subject.Name(), writers, nodes[0])))
 		}
 	}
 	return warnings
+}
+
+// adviseNode tells the user how to keep an app on one node. It names fallback if no node has written data.
+func adviseNode(app string, writers []string, fallback string) string {
+	switch len(writers) {
+	case 0:
+		return fmt.Sprintf("set nodes=%s in [app:%s]", fallback, app)
+	case 1:
+		return fmt.Sprintf("set nodes=%s in [app:%s]", writers[0], app)
+	}
+	return fmt.Sprintf("compare the data on %s, and name one of them with nodes= in [app:%s]", listNames(writers), app)
+}
+
+// findWriters returns the nodes on which the app has written data. An older daemon counts if it has a replica.
+func (t *draftOrder) findWriters() []string {
+	isHolder := map[string]bool{}
+	for _, change := range t.Replicas {
+		for _, node := range change.Holders {
+			isHolder[node] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Sorted(slices.Values(t.Nodes)), func(node string) bool {
+		if hasWritten := t.preflights[node].HasWrittenData; hasWritten != nil {
+			return !*hasWritten
+		}
+		return !isHolder[node]
+	})
 }
 
 // findAbandoned returns the nodes that have replicas of the app, but none of its programs after the roll-out.

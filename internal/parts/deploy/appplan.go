@@ -60,6 +60,7 @@ func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Co
 	name, h := q.Subject.Name(), a.snapshot().Inventories[q.Subject]
 	found.LacksArchive = q.ReusesVersion && !a.hasArchive(name, q.Version)
 	app, isHere := cfg.App(name)
+	found.HasWrittenData = new(a.hasWrittenData(name, app.Shared))
 	if !isHere {
 		return nil
 	}

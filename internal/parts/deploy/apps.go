@@ -121,8 +121,10 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
 	readers := trial.PauseReaders()
 	defer readers.Resume()
+	collectSharedFiles, watchErr := a.watchSharedFiles(t, trial)
 	resume, err := a.switchShared(t, trial)
 	defer resume()
+	err = errors.Join(err, watchErr)
 	if err != nil && t.Action == rollout.Rollback { // The failed version must not stay in use.
 		a.deps.Log.Warn("cannot link the shared files of an app's previous version", "app", name, "error", err)
 		err = nil
@@ -146,6 +148,9 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 		a.deps.Log.Warn("cannot change the owner of an app's files", "app", name, "error", err)
 	}
 	err = a.applyLoaded(t, readers, before, a.groupsOf(name, a.deps.Supervisor.Loaded()))
+	if err == nil {
+		collectSharedFiles()
+	}
 	// After a repair or a partition, a folder may have new files under its old number, which no spec shows.
 	if err == nil && t.Action == rollout.Adopt && t.Version.Number == t.Inventory.Committed.Number {
 		trial.Restart(a.affects(name), false)

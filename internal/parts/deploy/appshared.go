@@ -21,10 +21,11 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-// This file has the steps of a roll-out for the paths that a version of an app adds to the shared option.
+// This file has the steps of a roll-out for the shared paths of an app.
 
 // sharedLaterSuffix follows a version's number in the name of a state file. The file lists the paths that became
-// shared while the version ran. Its last processes may still write there, so its removal checks these paths again.
+// shared while the version ran, and the shared files, whose links a program can replace. The version's last processes
+// may still write there, so its removal checks these paths again.
 const sharedLaterSuffix = ".shared-later"
 
 func (r *versionStore) sharedLaterPath(name string, number int) string {
@@ -87,19 +88,42 @@ func (r *versionStore) findAddedShared(dir releaseDir, next string) (added []str
 		return nil, nil
 	}
 	data = r.newLiveData(dir, added)
-	data.sources = []string{current}
+	data.sources = r.findRunningFolders(dir, current, next)
+	return added, data
+}
+
+// findRunningFolders returns current, followed by the other folders except next from which the app runs.
+func (r *versionStore) findRunningFolders(dir releaseDir, current, next string) []string {
+	folders := []string{current}
 	// A program with restart_on_deploy=false may still run from an older folder.
 	for _, p := range r.deps.Supervisor.Processes() {
 		folder := folderOf(p.Spec.App.Version)
-		if p.Spec.App.Name == dir.Release.Name && p.Info.PID != 0 && folder != next && !slices.Contains(data.sources, folder) {
-			data.sources = append(data.sources, folder)
+		if p.Spec.App.Name == dir.Release.Name && p.Info.PID != 0 && folder != next && !slices.Contains(folders, folder) {
+			folders = append(folders, folder)
 		}
 	}
-	return added, data
+	return folders
+}
+
+// findReplacedLinks examines the shared files of the version in use, which the version in the folder next follows.
+// The result has no names for a release and for a first version.
+func (r *versionStore) findReplacedLinks(dir releaseDir, next string) replacedLinks {
+	used, _ := r.deps.Supervisor.Loaded().App(dir.Release.Name)
+	links := replacedLinks{liveData: r.newLiveData(dir, used.Shared)}
+	if current := r.folderInUse(dir); r.kind == rollout.App && current != "" && current != next {
+		links.names = dir.sharedFiles(used.Shared)
+		links.sources = r.findRunningFolders(dir, current, next)
+	}
+	return links
 }
 
 // planShared warns about the live data that a version would move, and fails if that data cannot move.
 func (a *apps) planShared(dir releaseDir, number int, found *preflightResult) error {
+	warnings, err := a.findReplacedLinks(dir, folderOf(number)).warn()
+	if err != nil {
+		return err
+	}
+	found.Warnings = append(found.Warnings, warnings...)
 	added, data := a.findAddedShared(dir, folderOf(number))
 	if len(added) == 0 {
 		return nil
@@ -120,10 +144,13 @@ func (a *apps) planShared(dir releaseDir, number int, found *preflightResult) er
 // prepareShared readies the shared paths in the folder of a new version.
 func (r *versionStore) prepareShared(dir releaseDir, folder string) error {
 	added, data := r.findAddedShared(dir, folder)
+	links := r.findReplacedLinks(dir, folder)
 	for _, item := range dir.Shared {
 		prepare := dir.linkShared
 		if slices.Contains(added, item) {
 			prepare = data.stage
+		} else if slices.Contains(links.names, item) {
+			prepare = links.linkNewest
 		}
 		if err := prepare(folder, item); err != nil {
 			return fmt.Errorf("shared: %s: %w", item, err)
@@ -152,26 +179,98 @@ func (a *apps) switchShared(t rollout.Task, trial *supervisor.Trial) (resume fun
 	if !a.hasFolder(dir, t.Version.Number) {
 		return resume, nil // The switch reports that.
 	}
-	report := func(text string) {
+	isStopped := false
+	whileStopped := func(change func() error) (err error) {
+		if isStopped {
+			return change()
+		}
+		isStopped = true
+		resume, err = trial.WhileStopped(a.affects(name), change)
+		return err
+	}
+	links := a.findReplacedLinks(dir, next)
+	links.report = a.reportTo(trial, name)
+	change := func() error {
+		if err := links.restore(next, dir.Shared); err != nil {
+			return err
+		}
+		return a.switchAdded(dir, t, links.report, whileStopped)
+	}
+	// An app whose data had to be set aside before may be one that saves only when it stops.
+	maySaveAtStop := len(links.names) > 0 && dir.hasOwn(unsharedFolder) && a.restartsSingleProcess(name)
+	if links.hasCopies() || maySaveAtStop {
+		err = whileStopped(change)
+	} else {
+		err = change()
+	}
+	return resume, err
+}
+
+// reportTo returns a function that adds a line about an app to the history and to the notes of a trial.
+func (a *apps) reportTo(trial *supervisor.Trial, name string) func(text string) {
+	return func(text string) {
 		a.recordResult(a.ctx, name+": "+text, "", nil)
 		trial.AddNote(text)
 	}
+}
+
+// watchSharedFiles protects the shared files that the version in use saves while a task replaces it, or later. The
+// caller must call collect after it has updated the programs.
+func (a *apps) watchSharedFiles(t rollout.Task, trial *supervisor.Trial) (collect func(), err error) {
+	name := t.Rollout.Subject.Name()
+	used, _ := a.deps.Supervisor.Loaded().App(name)
+	if len(used.Shared) == 0 {
+		return func() {}, nil
+	}
+	var links replacedLinks
+	err = a.inRecordedPath(name, func(dir releaseDir) error {
+		links = a.findReplacedLinks(dir, folderOf(t.Version.Number))
+		folders := slices.Clone(links.sources)
+		for _, v := range t.Inventory.Retained { // An older daemon may have left copies in these.
+			folders = append(folders, folderOf(v.Number))
+		}
+		return a.recordSharedLater(name, folders, links.names)
+	})
+	return func() {
+		if len(links.names) == 0 {
+			return
+		}
+		links.report = a.reportTo(trial, name)
+		err := a.inRecordedPath(name, func(dir releaseDir) error {
+			dir.Release = used.Release
+			links.dir = dir
+			if _, isHere := a.deps.Supervisor.Loaded().App(name); isHere {
+				return links.setCopiesAside()
+			}
+			return links.restore("", nil)
+		})
+		if err != nil { // The removal of the version sets the copies aside.
+			links.report("warning: " + err.Error())
+		}
+	}, err
+}
+
+// switchAdded handles the paths that only one of the version in use and the version of a task shares.
+func (a *apps) switchAdded(
+	dir releaseDir, t rollout.Task, report func(string), whileStopped func(change func() error) error,
+) error {
+	name, next := dir.Release.Name, folderOf(t.Version.Number)
 	if err := a.shareWithEarlier(dir, t, report); err != nil {
-		return resume, err
+		return err
 	}
 	added, data := a.findAddedShared(dir, next)
 	if len(added) == 0 || t.Action == rollout.Rollback {
-		return resume, nil
+		return nil
 	}
 	data.report = report
 	if err := a.recordSharedLater(name, data.sources, added); err != nil {
-		return resume, err
+		return err
 	}
 	// A single process stops in any case, and may write its data only then.
 	if !a.restartsSingleProcess(name) && len(data.plan(added...)) == 0 {
-		return resume, a.linkAdded(data, next, added)
+		return a.linkAdded(data, next, added)
 	}
-	return trial.WhileStopped(a.affects(name), func() error {
+	return whileStopped(func() error {
 		for _, item := range added {
 			if err := data.moveToShared(item); err != nil {
 				return err
@@ -265,6 +364,9 @@ func (r *versionStore) recordSharedLater(name string, folders, added []string) e
 	for _, folder := range folders {
 		number := numberOfFolder(folder)
 		items, _ := r.readSharedLater(name, number) // A damaged list is replaced.
+		if !slices.ContainsFunc(added, func(item string) bool { return !slices.Contains(items, item) }) {
+			continue
+		}
 		items = append(items, added...)
 		slices.Sort(items)
 		data, err := json.Marshal(slices.Compact(items))
@@ -281,6 +383,7 @@ func (r *versionStore) recordSharedLater(name string, folders, added []string) e
 // rescueLateWrites sets aside what a version has written into its own folder after those paths became shared.
 func (r *versionStore) rescueLateWrites(dir releaseDir, number int) error {
 	items, err := r.readSharedLater(dir.Release.Name, number)
+	items = append(items, dir.sharedFiles(dir.Shared)...) // A release has no such state file.
 	if err != nil || len(items) == 0 {
 		return err
 	}

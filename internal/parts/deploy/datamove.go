@@ -47,11 +47,18 @@ func (m dataMove) run(dir releaseDir, journal string) error {
 
 // check returns an error if the move is bound to fail, or would join the files of two databases.
 func (m dataMove) check(dir releaseDir) error {
-	if dir.mountOf(m.From) != dir.mountOf(m.To) {
-		return m.explain(dir, errors.New("they are on different file systems"))
+	if err := m.checkMounts(dir); err != nil {
+		return err
 	}
 	if found := dir.companionsOf(m.To); len(found) > 0 {
 		return m.explain(dir, fmt.Errorf("%s%s belongs to another database", m.To, found[0]))
+	}
+	return nil
+}
+
+func (m dataMove) checkMounts(dir releaseDir) error {
+	if dir.mountOf(m.From) != dir.mountOf(m.To) {
+		return m.explain(dir, errors.New("they are on different file systems"))
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[[]holder](t, "holders")
 	formattest.Check[handover](t, "handover")
 	formattest.Check[dataMove](t, "move")
+	formattest.Check[[]string](t, "shared-later")
 	formattest.Check[files](t, "set")
 	formattest.Check[nodeStatus](t, "status")
 	formattest.Check[preflightRequest](t, "question")

@@ -128,15 +128,24 @@ func (l *liveData) link(folder, item string) (hasSeeded bool, err error) {
 	return false, l.dir.linkShared(folder, item)
 }
 
-// setAside moves a path of a version to unsharedFolder, where it outlives that version.
-func (l *liveData) setAside(own string) error {
+// planSetAside returns the move of a path to a free place in unsharedFolder.
+func (l *liveData) planSetAside(own string) (dataMove, error) {
 	place := path.Join(unsharedFolder, strings.TrimPrefix(own, releasesFolder+"/"))
 	m := dataMove{From: own, To: place}
 	for n := 2; l.dir.hasOwn(m.To); n++ {
 		m.To = place + "." + strconv.Itoa(n)
 	}
 	if l.dir.hasContent(m.To) {
-		return m.explain(l.dir, errors.New("a link or a file is in the way"))
+		return m, m.explain(l.dir, errors.New("a link or a file is in the way"))
+	}
+	return m, nil
+}
+
+// setAside moves a path of a version to unsharedFolder, where it outlives that version.
+func (l *liveData) setAside(own string) error {
+	m, err := l.planSetAside(own)
+	if err != nil {
+		return err
 	}
 	if err := m.run(l.dir, l.journal); err != nil {
 		return err

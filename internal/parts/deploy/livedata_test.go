@@ -152,3 +152,16 @@ func TestMoveRefusesJournalOfAnotherDatabase(t *testing.T) {
 	}
 	checkTree(t, data.dir, tree)
 }
+
+func TestMoveRefusesAnotherFileSystem(t *testing.T) {
+	// The check only reads, and /proc is a separate mount that needs no privileges.
+	dir, err := openAppDir(config.Release{Path: "/"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dir.Close()
+	err = dataMove{From: "releases/1/db", To: "proc/db"}.check(dir)
+	if err == nil || !strings.Contains(err.Error(), "different file systems") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}

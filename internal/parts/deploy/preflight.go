@@ -38,6 +38,8 @@ type preflightRequest struct {
 	Source  string          `json:"source"`
 	// ReusesVersion is true for a rollback to a release that was deployed before.
 	ReusesVersion bool `json:"again,omitempty"`
+	// ChecksFeatures is true if the sender compares the version with the features of all nodes. Older daemons do not.
+	ChecksFeatures bool `json:"checks_features,omitempty"`
 }
 
 // preflightResult describes what a new version would change on one node.
@@ -73,6 +75,8 @@ type preflightResult struct {
 	Keep *int `json:"keep,omitempty"`
 	// LocalData describes the lasting files that the programs of an app have on the node.
 	LocalData []string `json:"local_data,omitempty"`
+	// HasWrittenData reports whether the app has written such files on the node. It is nil from older daemons.
+	HasWrittenData *bool `json:"has_written_data,omitempty"`
 }
 
 func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflightResult {
@@ -85,6 +89,12 @@ func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflig
 	k := d.kinds[q.Subject.Kind()]
 	found := k.preflight(ctx, q)
 	found.KnowsReplicas = true
+	if !q.ChecksFeatures && q.Subject.HasConfiguration() {
+		lacking := d.findMissingFeatures(ctx, d.collectStatus(ctx), q)
+		for _, node := range slices.Sorted(maps.Keys(lacking)) {
+			found.Errors = append(found.Errors, lacking[node]...)
+		}
+	}
 	// For a set, preflight has already filled in the scope, because the set's processes are known only during
 	// planning.
 	if !q.Subject.HasConfiguration() {
@@ -110,6 +120,8 @@ func (d *driver) preflightCluster(
 ) (*draftOrder, error) {
 	ctx, cancel := context.WithTimeout(ctx, preflightTimeout)
 	defer cancel()
+	q.ChecksFeatures = true
+	lacking := d.findMissingFeatures(ctx, c, q)
 	preflights, missing := callNodes(ctx, d, slices.Collect(maps.Keys(c.nodes)), preflightPath, d.localPreflight, q)
 	maps.Copy(missing, c.unreachable)
 	t := &draftOrder{
@@ -154,6 +166,7 @@ func (d *driver) preflightCluster(
 		}
 		t.To.Number = max(t.To.Number, s.MinNumber)
 		t.errors.add(node, s.Errors...)
+		t.errors.add(node, lacking[node]...)
 		t.warnings.add(node, s.Warnings...)
 	}
 	first := slices.Index(t.Nodes, o.First)

@@ -24,14 +24,17 @@ type nodeStatus struct {
 	Links map[rollout.Subject]string `json:"links,omitempty"`
 	// KnowsApps is false in responses from older daemons.
 	KnowsApps bool `json:"knows_apps,omitempty"`
+	// Features is the node's ownFeatures. It is empty in responses from older daemons.
+	Features []string `json:"features,omitempty"`
 }
 
 func (d *driver) localStatus(ctx context.Context, _ struct{}) nodeStatus {
 	findings := d.verifyDisk()
 	s := nodeStatus{
-		Saved:   d.snapshot().Saved,
-		Differs: map[rollout.Subject]string{},
-		Links:   map[rollout.Subject]string{},
+		Saved:    d.snapshot().Saved,
+		Features: ownFeatures,
+		Differs:  map[rollout.Subject]string{},
+		Links:    map[rollout.Subject]string{},
 	}
 	for subject, h := range s.Inventories {
 		f := findings[subject]

@@ -48,6 +48,14 @@ func (k *Manager) parent(kind folderKind) (string, error) {
 	return filepath.Join(state, kind.name), err
 }
 
+// StateParent returns the folder that holds each state_directory, for a daemon with the given state folder.
+func StateParent(state string) string {
+	if ThisSystem().Root {
+		return stateFolders.rootParent
+	}
+	return filepath.Join(state, stateFolders.name)
+}
+
 // makeFolders makes folders for the user of a process, and returns their paths.
 func (k *Manager) makeFolders(spec *process.Spec, kind folderKind, names []string) (paths []string, err error) {
 	if names == nil {

@@ -1,0 +1,172 @@
+package deploy
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process/pattern"
+)
+
+// This file refuses a version that an older daemon would accept, and then run wrongly.
+
+// These are the features that older daemons lack. Nodes exchange the names, each of which is the option concerned.
+const (
+	shellFeature        = "shell"
+	checkHeadersFeature = "check_headers"
+	// addedSharedFeature is the move of an app's data when its path becomes shared.
+	addedSharedFeature = "shared"
+)
+
+// ownFeatures lists the features of this daemon.
+var ownFeatures = []string{shellFeature, checkHeadersFeature, addedSharedFeature}
+
+// A featureUse is a line of a configuration that needs a feature.
+type featureUse struct {
+	feature string
+	pos     ini.Position
+}
+
+// A configReader is a subjectKind whose versions have configuration files.
+type configReader interface {
+	fetchConfig(ctx context.Context, subject rollout.Subject, v rollout.Version, source string) (files, error)
+}
+
+func (a *apps) fetchConfig(ctx context.Context, s rollout.Subject, v rollout.Version, source string) (files, error) {
+	if v.App.ManifestSum == "" { // The zero version removes the app.
+		return nil, nil
+	}
+	manifest, err := a.fetchManifest(ctx, s.Name(), v.App.ManifestSum, source)
+	return files{config.AppFile: manifest[config.AppFile]}, err
+}
+
+func (s *sets) fetchConfig(ctx context.Context, set rollout.Subject, v rollout.Version, source string) (files, error) {
+	all, err := s.fetchFiles(ctx, set, v.Sum, source)
+	maps.DeleteFunc(all, func(name string, _ []byte) bool {
+		return path.Ext(name) != config.ConfEnding && path.Ext(name) != config.IniEnding
+	})
+	return all, err
+}
+
+// findMissingFeatures returns, by node, an error for each use of a feature that the node lacks.
+func (d *driver) findMissingFeatures(ctx context.Context, c clusterStatus, q preflightRequest) map[string][]string {
+	reader, hasConfig := d.kinds[q.Subject.Kind()].(configReader)
+	isApp := q.Subject.Kind() == rollout.App
+	missing := map[string][]string{}
+	for node, s := range c.nodes {
+		lacks := func(feature string) bool { return !slices.Contains(s.Features, feature) }
+		if !hasConfig || s.NoSets != "" || isApp && !s.KnowsApps || !slices.ContainsFunc(ownFeatures, lacks) {
+			continue
+		}
+		next, err := reader.fetchConfig(ctx, q.Subject, q.Version, q.Source)
+		if err != nil {
+			missing[node] = []string{err.Error()}
+			continue
+		}
+		doc := parseForNode(next, d.namesOf(node))
+		uses := findFeatureUses(doc)
+		if isApp && d.holdsReplica(node, q.Subject.Name()) {
+			// Without the files in use, all paths count as added.
+			used, _ := reader.fetchConfig(ctx, q.Subject, s.Inventories[q.Subject].InUse(), node)
+			uses = append(uses, findAddedSharedUse(parseForNode(used, d.namesOf(node)), doc, q.Subject.Name())...)
+		}
+		for _, use := range uses {
+			if lacks(use.feature) {
+				missing[node] = append(missing[node], use.describeLack(node))
+			}
+		}
+	}
+	return missing
+}
+
+func (u featureUse) describeLack(node string) string {
+	consequence := "would ignore this option"
+	if u.feature == addedSharedFeature {
+		consequence = "would lose what the app has written to an added path"
+	}
+	return fmt.Sprintf("%s:%d: %s: the release of supvisors on %s %s: upgrade %[4]s",
+		path.Base(u.pos.File), u.pos.Line, u.feature, node, consequence)
+}
+
+// namesOf returns the names of a node that a nodes option can match.
+func (d *driver) namesOf(node string) []string {
+	for _, i := range d.deps.Scheduler.View().Instances {
+		if i.Nick == node {
+			return append([]string{node}, i.Stereotypes...)
+		}
+	}
+	return []string{node}
+}
+
+// holdsReplica reports whether a node has a replica of an app, whether or not it runs.
+func (d *driver) holdsReplica(node, app string) bool {
+	for _, p := range d.deps.Scheduler.View().ProgramsOf(app) {
+		for _, replica := range p.Replicas {
+			if replica.Nick == node {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// parseForNode returns the sections that a node with the given names would read. A nodes option with a placeholder
+// admits every node, because only the node itself can expand it.
+func parseForNode(f files, names []string) *ini.Document {
+	draft := ini.Draft{}
+	for name, text := range f {
+		draft["/"+name] = text
+	}
+	isAppElsewhere := false
+	admits := func(section string, nodes ini.Value) bool {
+		selectors := pattern.List(strings.Fields(strings.ReplaceAll(nodes.Text, ",", " ")))
+		isHere := strings.Contains(nodes.Text, "%") || selectors.Has(names...)
+		isAppElsewhere = isAppElsewhere || !isHere && config.SectionKind(section) == "app"
+		return isHere
+	}
+	// The node's own preflight check reports syntax errors.
+	doc, _ := ini.Loader{Draft: draft, Admits: admits}.LoadFiles(slices.Sorted(maps.Keys(draft)))
+	if isAppElsewhere {
+		return ini.FromMap(nil, ini.Position{})
+	}
+	return doc
+}
+
+// findFeatureUses returns the options in force that older daemons do not know.
+func findFeatureUses(doc *ini.Document) (uses []featureUse) {
+	for _, section := range doc.Sections() {
+		for _, option := range []string{shellFeature, checkHeadersFeature} {
+			value, isSet := doc.Lookup(section, option)
+			if !isSet && config.SectionKind(section) == "program" {
+				value, _ = doc.Lookup(config.ProgramDefault, option)
+			}
+			isOn, err := ini.Bool(value.Text)
+			isOff := value.Text == "" || err == nil && !isOn
+			use := featureUse{feature: option, pos: value.Pos}
+			if !isOff && section != config.ProgramDefault && !slices.Contains(uses, use) {
+				uses = append(uses, use)
+			}
+		}
+	}
+	return uses
+}
+
+// findAddedSharedUse returns the shared option of an app in next if it has a path that used does not share.
+func findAddedSharedUse(used, next *ini.Document, app string) []featureUse {
+	before, _ := used.Lookup("app:"+app, "shared")
+	after, _ := next.Lookup("app:"+app, "shared")
+	split := func(v ini.Value) []string { return ini.List(strings.ReplaceAll(v.Text, "\n", ",")) }
+	for _, item := range split(after) {
+		covers := func(old string) bool { return strings.HasPrefix(path.Clean(item)+"/", path.Clean(old)+"/") }
+		if item != "" && !slices.ContainsFunc(split(before), covers) {
+			return []featureUse{{feature: addedSharedFeature, pos: after.Pos}}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,43 @@
+package deploy
+
+import (
+	"testing"
+	"time"
+)
+
+func TestNewestCopyOfSharedFileWins(t *testing.T) {
+	for _, tt := range []struct {
+		name, newest string
+		before, want fileTree
+	}{{
+		name: "first save", newest: "releases/1/db",
+		before: fileTree{"releases/1/db": "new", "releases/2/db": "->releases/1/db"},
+		want:   fileTree{},
+	}, {
+		name: "stale shared file", newest: "releases/1/db",
+		before: fileTree{"releases/1/db": "new", "releases/2/db": "->shared/db", "shared/db": "B", "unshared/shared/db": "A"},
+		want:   fileTree{"unshared/shared/db": "A", "unshared/shared/db.2": "B"},
+	}, {
+		name: "shared file edited later", newest: "shared/db",
+		before: fileTree{"releases/1/db": "A", "releases/2/db": "B", "shared/db": "new"},
+		want:   fileTree{"unshared/1/db": "A", "unshared/2/db": "B"},
+	}, {
+		name: "saved by a migration", newest: "releases/2/db",
+		before: fileTree{"releases/1/db": "B", "releases/2/db": "new", "shared/db": "A"},
+		want:   fileTree{"unshared/1/db": "B", "unshared/shared/db": "A"},
+	}} {
+		t.Run(tt.name, func(t *testing.T) {
+			links := replacedLinks{liveData: newTestData(t, tt.before), names: []string{"db"}}
+			if err := links.dir.Chtimes(tt.newest, time.Time{}, time.Now().Add(time.Hour)); err != nil {
+				t.Fatal(err)
+			}
+			if err := links.restore("releases/2", links.names); err != nil {
+				t.Fatal(err)
+			}
+			tt.want["shared/db"] = "new"
+			tt.want["releases/1/db"] = "->shared/db"
+			tt.want["releases/2/db"] = "->shared/db"
+			checkTree(t, links.dir, tt.want)
+		})
+	}
+}
