@@ -87,6 +87,30 @@ func (o *operation) actOnReplicas(
 	return append(results, runs...), err
 }
 
+// actOnListed performs an action on some replicas of one program, and on no others.
+func (o *operation) actOnListed(ctx context.Context, a action, replicas []Replica) ([]replicaResult, error) {
+	if !replicas[0].Program.IsOnAllNodes {
+		var names []string
+		for _, r := range replicas {
+			names = append(names, r.Namespec())
+		}
+		return o.actOnReplicas(ctx, a, o.node, names, replicas)
+	}
+	// The processes of replicas=all share one name, so each node gets its own request, until one has failed.
+	var all []replicaResult
+	for _, r := range replicas {
+		if r.Node == "" {
+			continue
+		}
+		results, err := o.actOnReplicas(ctx, a, r.Node, []string{r.Namespec()}, []Replica{r})
+		all = append(all, results...)
+		if err != nil || slices.ContainsFunc(results, func(r replicaResult) bool { return r.code != rpc.Success }) {
+			return all, err
+		}
+	}
+	return all, nil
+}
+
 // newReplicaResult converts an element of the result of an action's replicasMethod.
 func newReplicaResult(outcome processResult, selected []Replica) replicaResult {
 	group, name, node := outcome.Group, outcome.Name, outcome.Node

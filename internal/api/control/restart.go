@@ -144,23 +144,32 @@ func (o *operation) takesTurns(word string) bool {
 func (o *operation) restartInTurn(ctx context.Context, word string) error {
 	_, restarting := restartActions()
 	isApp := o.isInNamedApp(word)
-	isProgramNamed := !isApp && o.takesTurns(word)
+	startsStopped := !isApp && !o.request.IsRolling && o.takesTurns(word)
+	hasSkipped := false
 	var services, jobs []Replica
 	for _, r := range o.requireReplicas(restarting, word) {
 		switch {
 		case r.Program.IsJob && isApp:
 		case r.Program.IsJob:
 			jobs = append(jobs, r)
-		case r.State != process.Stopped.String(), isProgramNamed:
+		case r.State != process.Stopped.String(), startsStopped:
 			services = append(services, r)
 		case !IsSelection(word):
+			hasSkipped = true
 			o.report(stopAction, r.Label(), rpc.NotRunning, "; "+r.Reason)
 		}
 	}
 	if err := o.restartEach(ctx, word, jobs); err != nil || len(services) == 0 || o.request.IsRolling && o.hasFailed {
 		return err
 	}
-	results, err := o.awaitTurns(ctx, restarting, word, services)
+	results, err := o.awaitTurns(ctx, word, services, func() ([]replicaResult, error) {
+		inTurn := restarting
+		inTurn.isInTurn = true
+		if hasSkipped {
+			return o.actOnListed(ctx, inTurn, services) // The program's name would select the stopped replicas too.
+		}
+		return o.actOnReplicas(ctx, inTurn, o.node, []string{word}, services)
+	})
 	if faultCode(err) == rpc.IncorrectParameters { // An older daemon has no budget.
 		if o.request.IsRolling {
 			return o.restartEach(ctx, word, services)
@@ -173,14 +182,15 @@ func (o *operation) restartInTurn(ctx context.Context, word string) error {
 // turnNoteInterval is the time between two notes about a long restart in turn.
 const turnNoteInterval = 15 * time.Second
 
-// awaitTurns asks the scheduler for a restart in turn, and tells the user from time to time how far it has come.
-func (o *operation) awaitTurns(ctx context.Context, a action, word string, before []Replica) ([]replicaResult, error) {
-	a.isInTurn = true
+// awaitTurns calls restart, and reports the progress of the replicas behind word until that call returns.
+func (o *operation) awaitTurns(
+	ctx context.Context, word string, before []Replica, restart func() ([]replicaResult, error),
+) ([]replicaResult, error) {
 	var results []replicaResult
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		results, err = o.actOnReplicas(ctx, a, o.node, []string{word}, before)
+		results, err = restart()
 		done <- err
 	}()
 	for {

@@ -26,6 +26,10 @@ now "restart has started a stopped replica" runs web 2
 seen up web 2 || wrong "restart has missed replicas: $said"
 [ "$(most_down web)" = 1 ] || wrong "$(most_down web) replicas were down at once"
 ! seen job || wrong "restart has run the job"
+mark
+must 0 sv 1 restart --rolling shop:web
+now "the rolling restart has started a stopped replica" runs web 2
+seen up web 2 || wrong "the rolling restart has missed replicas: $said"
 touch flags/wrong
 must '1|7' sv 1 restart shop
 recorded() { sv 1 history -o json | grep restart_replicas | tail -n 1 | grep -qE 'ABNORMAL_TERMINATION|STILL_RUNNING'; }
