@@ -169,7 +169,7 @@ async function restart(name, programs, remark) {
 
 /** @param {{ name: string, programs: Program[] }} props */
 export function RollingRestartButton({ name, programs }) {
-  const services = programs.filter((p) => p.bare_name && !p.job);
+  const services = programs.filter((p) => p.isInApp && !p.job);
   return services.length > 0 && !findApp(name)?.partial && html`<${Button} mutates icon="redo" name="restart-in-turn"
     label="Rolling restart" onClick=${() => restart(name, services, 'Jobs and stopped replicas are left alone.')} />`;
 }
