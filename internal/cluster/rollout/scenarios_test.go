@@ -200,3 +200,57 @@ func TestPartition(t *testing.T) {
 		s.checkIdle()
 	})
 }
+
+// TestLateUpdateOfEarlierRun delivers an update that a node sent before its restart. Update.Seq orders only the
+// updates of one run, so the Master must notice that the report in it is outdated.
+func TestLateUpdateOfEarlierRun(t *testing.T) {
+	runScenarios(t, 3, func(s *scenario) {
+		n1, n2, n3 := s.host("n1"), s.host("n2"), s.host("n3")
+		s.begin("n1", 1, "")
+		s.until("n1:2")
+		late := n2.core.UpdateFor("n1")
+		s.kill(n2)
+		s.boot(n2)
+
+		// The update arrives when n2 has sent its confirmation, and the Master waits for that of n3.
+		s.until("n3:2")
+		n3.core.Pause(true)
+		s.run()
+		n1.core.Receive(late)
+		s.applyEffects(n1)
+		n3.core.Pause(false)
+		s.applyEffects(n3)
+
+		s.want("n1", "done", "n1:2 n2:2 n3:2")
+		s.checkIdle()
+	})
+}
+
+// TestInterruptedCatchUp kills a node that has switched to set 2, but has not recorded that yet. The cluster then
+// returns to set 1, so the node's record names the right version although the node uses the wrong one.
+func TestInterruptedCatchUp(t *testing.T) {
+	runScenarios(t, 2, func(s *scenario) {
+		n1, n2 := s.host("n1"), s.host("n2")
+		back := Request{Subject: mainSet, To: n1.uses[mainSet], ReusesVersion: true, Nodes: []string{"n1"}, Parallel: 1}
+		s.kill(n2)
+		s.run()
+		s.begin("n1", 1, "")
+		s.run()
+		s.boot(n2)
+		s.until("n2:2")
+		s.kill(n2)
+		s.run()
+
+		epoch := Epoch(n1.core.Saved().Rollouts, mainSet)
+		if _, err := n1.core.Start(back, epoch, time.Unix(0, 0).Add(s.now)); err != nil {
+			t.Fatal(err)
+		}
+		s.applyEffects(n1)
+		s.run()
+
+		n2.onReady = func() { s.changes = append(s.changes, "programs") }
+		s.boot(n2)
+		s.want("n2", "done", "n1:2 n2:2 n1:1 n2:1 programs")
+		s.checkIdle()
+	})
+}

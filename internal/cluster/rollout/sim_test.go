@@ -130,6 +130,7 @@ func TestPlanted(t *testing.T) {
 			File:      "internal/cluster/rollout/core.go",
 			Fix:       " && report.supersedes(c.reports[n.From][subject])",
 			Without:   "",
+			Test:      "TestLateUpdateOfEarlierRun",
 			Violation: "does not end",
 		},
 		{
@@ -137,7 +138,7 @@ func TestPlanted(t *testing.T) {
 			File:      node,
 			Fix:       "case h.Unsure:",
 			Without:   "case false:",
-			Seeds:     "5000",
+			Test:      "TestInterruptedCatchUp",
 			Violation: "stays at",
 		},
 	})

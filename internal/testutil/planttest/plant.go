@@ -18,7 +18,7 @@ type Bug struct {
 	Fix       string // Fix is the source text of the fix. It must occur exactly once in File.
 	Without   string // Without is the source text that replaces the fix.
 	Story     string // Story names the subtest of TestRegressions that finds the bug. It replaces Test, First and Seeds.
-	Test      string // Test names the simulation test. The default is TestSimulation.
+	Test      string // Test names the simulation or a scripted test. The default is TestSimulation.
 	First     string // First is the first random seed to try. The default is 1.
 	Seeds     string // Seeds is the maximum number of seeds to try. The default is 1000.
 	Violation string // Violation is a regular expression that the simulation's report must match.
@@ -63,7 +63,7 @@ func (b Bug) runSimulation(t *testing.T, root string) {
 			"-first", orDefault(b.First, "1"), "-seeds", orDefault(b.Seeds, "1000"))
 	}
 	out, err := exec.Command("go", args...).CombinedOutput()
-	switch found := violationPattern.FindSubmatch(out); {
+	switch found := findViolation(out); {
 	case err == nil:
 		t.Errorf("not found by: go %s", strings.Join(args[1:], " "))
 	case found == nil:
@@ -75,8 +75,22 @@ func (b Bug) runSimulation(t *testing.T, root string) {
 	}
 }
 
-// violationPattern extracts the origin of the story and the violation from the output of a failed simulation.
-var violationPattern = regexp.MustCompile(`(?m)(-(?:seed|first) \d+|stored story)[^:]*: (.*)$`)
+// reportPatterns match the origin of the story and the violation in the output of a failed test. A simulation names
+// its seed or a stored story. The violation of a scripted test is its first message.
+var reportPatterns = []*regexp.Regexp{
+	regexp.MustCompile(`(?m)(-(?:seed|first) \d+|stored story)[^:]*: (.*)$`),
+	regexp.MustCompile(`(?m)--- FAIL: (\S+) .*\n +\w+\.go:\d+: (.*)$`),
+}
+
+// findViolation returns the submatches of the first of reportPatterns that matches out, or nil.
+func findViolation(out []byte) [][]byte {
+	for _, pattern := range reportPatterns {
+		if found := pattern.FindSubmatch(out); found != nil {
+			return found
+		}
+	}
+	return nil
+}
 
 // sourceWithoutFix returns the contents of b.File with the fix removed.
 func (b Bug) sourceWithoutFix(root string) ([]byte, error) {
