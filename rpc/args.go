@@ -53,19 +53,21 @@ func (p *Param) typeFault() error {
 }
 
 // bindMembers validates the members of a struct argument. It returns every declared member in the order of
-// p.Members, with defaults for the omitted ones.
+// p.Members, with defaults for the omitted ones, except those with StaysOmitted.
 func (p *Param) bindMembers(given Map) (Map, error) {
 	for _, m := range given {
 		if !slices.ContainsFunc(p.Members, func(known Param) bool { return known.Name == m.Name }) {
 			return nil, NewFault(IncorrectParameters, "there is no "+m.Name)
 		}
 	}
-	all := make(Map, len(p.Members))
+	all := make(Map, 0, len(p.Members))
 	for i := range p.Members {
 		known := &p.Members[i]
 		value, ok := given.Get(known.Name)
 		if !ok {
-			all[i] = Member{Name: known.Name, Value: known.Default}
+			if !known.StaysOmitted {
+				all = append(all, Member{Name: known.Name, Value: known.Default})
+			}
 			continue
 		}
 		if text, isText := value.(string); isText && known.Kind == Array {
@@ -77,7 +79,7 @@ func (p *Param) bindMembers(given Map) (Map, error) {
 		if !ok || isInt64 && known.Kind == Int {
 			return nil, known.typeFault()
 		}
-		all[i] = Member{Name: known.Name, Value: value}
+		all = append(all, Member{Name: known.Name, Value: value})
 	}
 	return all, nil
 }

@@ -127,6 +127,9 @@ type Param struct {
 	// accepts a comma-separated string. The REST API takes the members as query parameters.
 	Members []Param
 	Doc     string
+	// StaysOmitted marks a member that the method receives only if the caller has sent it. The method must then
+	// apply Default itself.
+	StaysOmitted bool
 }
 
 // TypeWord returns the name of the parameter's type as system.methodSignature shows it.

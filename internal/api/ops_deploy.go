@@ -45,7 +45,7 @@ func deployMethods(r Rollouts) []rpc.Method {
 				optionsParam(append(rolloutMembers(0), number, force)...)...),
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				o, err := parseRolloutOptions(a[1:])
+				o, err := parseRolloutOptions(a[1:], 0)
 				if err != nil {
 					return nil, err
 				}

@@ -79,7 +79,7 @@ func releaseMethods(r Rollouts) []rpc.Method {
 			}}, optionsParam(append(rolloutMembers(0), back)...)...),
 			Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout", Type: Rollout{}},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				o, err := parseRolloutOptions(a[1:])
+				o, err := parseRolloutOptions(a[1:], 0)
 				if err != nil {
 					return nil, err
 				}

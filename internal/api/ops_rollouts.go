@@ -163,20 +163,32 @@ func NewRolloutOptions(first string, parallel, soak int, withoutMissing bool) (R
 func rolloutMembers(soak int) []rpc.Param {
 	return []rpc.Param{
 		{Name: "first", Kind: rpc.String, Doc: "the nick of the node that changes first"},
-		{Name: "parallel", Kind: rpc.Int, Default: 1, Doc: "how many nodes change at once after the first"},
-		{Name: "soak", Kind: rpc.Int, Default: soak, Doc: "seconds for which changed processes have to stay RUNNING"},
+		{
+			Name: "parallel", Kind: rpc.Int, Default: 1, StaysOmitted: true,
+			Doc: "how many nodes change at once after the first",
+		},
+		{
+			Name: "soak", Kind: rpc.Int, Default: soak, StaysOmitted: true,
+			Doc: "seconds for which changed processes have to stay RUNNING",
+		},
 		{Name: "without_missing", Kind: rpc.Boolean, Doc: "skip unreachable nodes"},
 	}
 }
 
 // parseRolloutOptions reads the options that rolloutMembers declares from the first argument of a call.
-func parseRolloutOptions(a rpc.Args) (RolloutOptions, error) {
-	o, err := NewRolloutOptions(optionValue[string](a, "first"), optionValue[int](a, "parallel"),
-		optionValue[int](a, "soak"),
+func parseRolloutOptions(a rpc.Args, defaultSoak int) (RolloutOptions, error) {
+	parallel, hasParallel := a.Struct(0).Get("parallel")
+	if !hasParallel {
+		parallel = 1
+	}
+	soak, hasSoak := a.Struct(0).Get("soak")
+	if !hasSoak {
+		soak = defaultSoak
+	}
+	o, err := NewRolloutOptions(optionValue[string](a, "first"), parallel.(int), soak.(int),
 		optionValue[bool](a, "without_missing"))
-	// A method cannot tell a default from the same value that the caller has sent.
-	o.HasParallel = o.Parallel > 1
-	o.HasSoak = o.Soak > 0
+	o.HasParallel = hasParallel
+	o.HasSoak = hasSoak
 	return o, err
 }
 

@@ -146,7 +146,7 @@ func parseSetRequest(a rpc.Args) (q SetRequest, err error) {
 		RollbackTo: optionValue[int](a, "back"),
 		Plan:       optionValue[string](a, "plan"),
 	}
-	q.RolloutOptions, err = parseRolloutOptions(a)
+	q.RolloutOptions, err = parseRolloutOptions(a, DefaultSoak)
 	if err != nil {
 		return q, err
 	}
