@@ -42,7 +42,7 @@ type AppReplica struct {
 	PID     int    `xmlrpc:"pid"`
 	Port    int    `xmlrpc:"port"`
 	Version int    `xmlrpc:"version"`
-	// Reason says why the replica does not run or is unhealthy, or how the last run of a job has failed.
+	// Reason says why the replica does not run, is unhealthy or is outdated, or how the last run of a job has failed.
 	Reason string `xmlrpc:"reason"`
 }
 
@@ -146,6 +146,7 @@ func newApp(name string, programs []*cluster.ProgramView, client caller.Caller) 
 		for _, r := range replicas {
 			program.Replicas = append(program.Replicas, newAppReplica(p, r))
 			shouldRun = shouldRun || !r.IsStopped
+			isDegraded = isDegraded || r.IsSpared
 		}
 		app.Programs = append(app.Programs, program)
 		if !p.Definition.IsRetired {
@@ -182,6 +183,9 @@ func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) AppReplica {
 		replica.Version = r.Info.Replica.Version
 	case p.Options.Port != 0:
 		replica.Port = p.Options.Port + r.Index
+	}
+	if r.IsSpared && r.Reason == "" {
+		replica.Reason = cluster.SparedReason
 	}
 	if r.IsUnhealthy() {
 		replica.Reason = "it is unhealthy: " + r.Info.Unhealthy

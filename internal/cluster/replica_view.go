@@ -71,6 +71,8 @@ type ReplicaView struct {
 	WillMove bool
 	// HeldBack is a clause that says why a replica with WillMove stays until another replica is repaired, or "".
 	HeldBack string
+	// IsSpared is true if the budget has kept the replica out of a rollback or a catch-up of its node.
+	IsSpared bool
 }
 
 // IsUnhealthy reports whether the replica runs as it should, but fails a health check. Info.Unhealthy has the reason.
@@ -212,6 +214,7 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 		v.Identifier = h.node.id.Identifier
 		v.Nick = h.node.id.Nick
 		v.Info = h.info
+		v.IsSpared = l.offers[h.node] != nil && slices.Contains(l.offers[h.node].Spared, r.name)
 		v.WillMove = h.isLeaving || !r.isStopped && h.info.isActive() && s.mustLeave(l, r)
 	} else if n := s.destination(l, r); n != nil {
 		v.Destination = n.id.Nick

@@ -91,6 +91,8 @@ type ReplicatedProgram struct {
 	// Replacing lists the process names of the replicas that the node is restarting or replacing in place. They
 	// stay assigned to the node, even while their processes are stopped or do not exist.
 	Replacing []string `json:"replacing,omitempty"`
+	// Spared lists the process names of the replicas that the budget has kept out of a rollback or a catch-up.
+	Spared []string `json:"spared,omitempty"`
 	// Services lists the names of the program's services, which exist even while it has no replica.
 	Services []string `json:"services,omitempty"`
 	// BusyPorts lists the TCP ports from FirstAutoPort to LastAutoPort that were in use on the host when the

@@ -62,6 +62,8 @@ type proc struct {
 	isService atomic.Bool
 	// budgetWait says why a Trial may not stop the replica yet, or is nil.
 	budgetWait atomic.Pointer[string]
+	// sparing is nil unless the process is a spared replica.
+	sparing atomic.Pointer[Sparing]
 	// retiring counts the updates that are stopping the process. While it is positive, the process is not
 	// started as a dependency.
 	retiring atomic.Int32

@@ -100,6 +100,7 @@ func (s *Supervisor) offerPrograms(group string) {
 			ReplicaOptions: t.ReplicaOptions,
 			Version:        t.Version,
 			ReadAt:         t.ReadAt,
+			Spared:         g.sparedNames(t.Program),
 			IsDisabled:     s.disabled[t.First.QualifiedProgram()],
 		}
 		for _, service := range t.First.Services {

@@ -87,7 +87,8 @@ func (u *update) followReplicas() error {
 		u.unchanged, u.recreate = config.Unchanged(active, target)
 		u.keepSurvivors(g)
 		for _, m := range g.procs {
-			if m.isRetired.Load() { // Even a return to the job's own version has to end the retirement.
+			// Even a return to the process's own version has to end a retirement or a sparing.
+			if m.isRetired.Load() || m.needsReplacement() {
 				delete(u.unchanged, m.spec.Name)
 			}
 		}

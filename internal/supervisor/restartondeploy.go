@@ -11,7 +11,7 @@ import (
 
 // startedSpec returns the spec of the latest start of the process.
 func (m *proc) startedSpec() *process.Spec {
-	if !m.spec.OutlastsDeploys() || m.NextSpec() == nil {
+	if !m.spec.OutlastsDeploys() && !m.needsReplacement() || m.NextSpec() == nil {
 		return m.spec
 	}
 	return m.Spec()

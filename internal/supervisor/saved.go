@@ -64,6 +64,8 @@ type SavedProcess struct {
 	Obsolete      bool `json:"obsolete,omitempty"`
 	// StopRequested is true if a user or the cluster has stopped the process and it has not started since.
 	StopRequested bool `json:"stop_requested,omitempty"`
+	// Sparing is nil unless the process is a spared replica.
+	Sparing *Sparing `json:"sparing,omitempty"`
 	// Due is the cause of a pending start that the new binary must carry out, or nil.
 	Due *process.Cause `json:"due,omitempty"`
 	// Files is the state of the restart_on_change files when a change was last handled.
@@ -144,7 +146,7 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 }
 
 func (m *proc) freeze(ctx context.Context) (SavedProcess, error) {
-	saved := SavedProcess{Obsolete: m.obsolete}
+	saved := SavedProcess{Obsolete: m.obsolete, Sparing: m.sparing.Load()}
 	if m.effectiveSpec != m.spec {
 		saved.Logs = &[2]process.LogSpec{m.effectiveSpec.Stdout, m.effectiveSpec.Stderr}
 	}
@@ -214,6 +216,7 @@ func (s *Supervisor) restore(saved *Saved) error {
 		if err != nil {
 			return fmt.Errorf("take up group %s: %w", one.Config.Name, err)
 		}
+		s.restoreSparing(g, one.Processes)
 		if g.pool != nil && one.Pool != nil {
 			g.pool.resume(*one.Pool)
 		}

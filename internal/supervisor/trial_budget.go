@@ -47,9 +47,9 @@ func (t *Trial) BeforeBatch(wait func(ctx context.Context, replicas []process.Na
 }
 
 // withinBudget calls change for one batch of the replicas after another, and waits for each batch to become healthy.
-// If the scheduler refuses a batch, the trial fails, and the remaining replicas stay as they are. withinBudget returns
-// only the error of change.
-func (t *Trial) withinBudget(replicas []*proc, change func(batch []*proc) error) error {
+// If the scheduler refuses a batch, the trial fails, and the remaining replicas stay as they are. A lenient trial
+// passes each of them to spare. withinBudget returns only the error of change.
+func (t *Trial) withinBudget(replicas []*proc, spare func(*proc), change func(batch []*proc) error) error {
 	for len(replicas) > 0 && t.ctx.Err() == nil {
 		if t.beforeBatch != nil && t.s.started.Load() {
 			t.beforeBatch(t.ctx, namespecsOf(replicas))
@@ -58,6 +58,11 @@ func (t *Trial) withinBudget(replicas []*proc, change func(batch []*proc) error)
 		granted, release, err := t.claimStops(replicas)
 		if err != nil {
 			t.fail(err)
+			if t.cfg.Lenient && t.ctx.Err() == nil {
+				for _, m := range replicas {
+					spare(m)
+				}
+			}
 			return nil
 		}
 		var batch, rest []*proc

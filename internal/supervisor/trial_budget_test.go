@@ -52,3 +52,28 @@ func TestTrialKeepsServingReplicasAfterFailure(t *testing.T) {
 		})
 	}
 }
+
+func TestSparedReplicaIsPublishedUntilReplaced(t *testing.T) {
+	withReplicas(t, grouped("web run;replicas=2"), nil, func(t *testing.T, w *replicaWorld) {
+		spared := func() string { return strings.Join(w.ReplicatedPrograms()[0].Spared, " ") }
+		w.run(0, 1)
+		w.configure(grouped("web missing;replicas=2;startretries=0"))
+		cfg := TrialConfig{Lenient: true, Ran: map[process.Namespec]bool{ns("g:web_0"): true, ns("g:web_1"): true}}
+		failed := w.NewTrial(t.Context(), cfg)
+		failed.Update(allGroups)
+		failed.Close()
+		expectText(t, "spared", spared(), "web_1")
+
+		w.configure(grouped("web run 2;replicas=2"))
+		pid := w.current.Load().all()[1].PID()
+		retry := w.NewTrial(t.Context(), cfg)
+		defer retry.Close()
+		retry.ReplaceSpared(ns("g:web_1"))
+		w.must(retry.Soak(t.Context(), 0))
+		expectText(t, "spared", spared(), "")
+		expectText(t, "states", w.states(), "g:web_0 FATAL, g:web_1 RUNNING")
+		if w.current.Load().all()[1].PID() == pid {
+			t.Error("web_1 has kept its child")
+		}
+	})
+}

@@ -35,6 +35,7 @@ func (t *Trial) restartInOrder(wanted func(*process.Spec) bool, restart func(m *
 			if restart(m, before[m.namespec()]) {
 				t.monitorDependents(others, before)
 			}
+			t.endSparedRestart(m)
 		}
 		return nil
 	}
@@ -49,7 +50,7 @@ func (t *Trial) restartInOrder(wanted func(*process.Spec) bool, restart func(m *
 		case t.ctx.Err() != nil:
 			return
 		case step[0].hasBudget():
-			t.fail(t.withinBudget(step, restartBatch))
+			t.fail(t.withinBudget(step, t.spareRestart, restartBatch))
 		default:
 			t.awaitLocks(step)
 			t.fail(restartBatch(step))

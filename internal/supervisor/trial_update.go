@@ -93,7 +93,7 @@ func (u *update) replacedInPlace(names []string) []*proc {
 // replaceReplicas replaces replicas within their budget.
 func (r *replacement) replaceReplicas(u *update, replicas []*proc) error {
 	hasReplaced := false
-	err := r.withinBudget(replicas, func(batch []*proc) error {
+	err := r.withinBudget(replicas, u.spareReplacement, func(batch []*proc) error {
 		defer u.reserved.release(r.cfg.DaemonCtx)
 		hasReplaced = true
 		var names []string

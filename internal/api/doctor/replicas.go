@@ -18,7 +18,26 @@ func ReplicatedPrograms(v *cluster.View, now time.Time) []Problem {
 		return nil
 	}
 	return slices.Concat(DegradedPrograms(v, now), degradedWarnings(v, now), overlappingPorts(v), unstoredSettings(v),
-		differingDefinitions(v))
+		differingDefinitions(v), sparedReplicas(v))
+}
+
+// sparedReplicas reports the replicas that a rollback or a catch-up has left on another version.
+func sparedReplicas(v *cluster.View) (found []Problem) {
+	for _, p := range v.Programs {
+		for _, r := range p.Replicas {
+			if r.IsSpared && !p.IsRollingOut {
+				found = append(found, Problem{
+					Severity: Warning,
+					Name:     r.Name.String(),
+					At:       r.Identifier,
+					Check:    Replicas,
+					Problem:  cluster.SparedReason,
+					Hint:     "repair or stop the replicas that supervisorctl apps " + p.Name.Group + " shows as down",
+				})
+			}
+		}
+	}
+	return found
 }
 
 func overlappingPorts(v *cluster.View) (found []Problem) {

@@ -106,6 +106,8 @@ const (
 	Confirm
 	// RunAfter runs the after command, which a single node runs for the whole cluster.
 	RunAfter
+	// ReplaceSpared gives the committed version to a replica that a Rollback or Adopt task had to leave serving.
+	ReplaceSpared
 )
 
 // runsOnce reports whether a task counts as failed if the daemon exits during it.
@@ -113,7 +115,9 @@ func (a Action) runsOnce() bool { return a <= Try || a == RunAfter }
 
 // isCancellable reports whether a task is cancelled when its phase ends. A migration is never cancelled,
 // because that could leave a database half migrated.
-func (a Action) isCancellable() bool { return a == Prepare || a == Try || a == Launch || a == Confirm }
+func (a Action) isCancellable() bool {
+	return a == Prepare || a == Try || a == Launch || a == Confirm || a == ReplaceSpared
+}
 
 // Task is a unit of work for the driver, which calls Core.Finished when the work is done. At most one task runs
 // for each subject.
@@ -391,4 +395,15 @@ func (c *Core) retry(wanted func(Inventory) bool) {
 			c.inventories[subject] = h
 		}
 	}
+}
+
+// RetrySpared starts a ReplaceSpared task. It has no effect unless the node has the complete version of the subject,
+// and neither a task nor a roll-out of it is running.
+func (c *Core) RetrySpared(subject Subject) {
+	r, h := c.rollouts[subject], c.inventories[subject]
+	_, isBusy := c.tasks[subject]
+	if r == nil || isBusy || !c.ready || c.paused || !r.Phase.Ended() || h.Trial != nil || r.IsOutdated(c.cfg.Self, h) {
+		return
+	}
+	c.startTask(Task{Action: ReplaceSpared, Version: h.Committed, Rollout: *r, Inventory: h})
 }

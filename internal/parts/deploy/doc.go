@@ -13,7 +13,7 @@
 //
 //   - Requests: apply.go, deploy.go, upload.go, receive.go, preflight.go, authorize.go and status.go.
 //   - Tasks: trials.go, rollback.go, migration.go, starts.go and catchup.go.
-//   - Replicas: replicaplan.go and replicatasks.go.
+//   - Replicas: replicaplan.go, replicatasks.go and spared.go.
 //   - Sets: sets.go, setfiles.go, proposedrules.go and plan*.go.
 //   - Releases: releases.go.
 //   - Apps: apps.go, apprequests.go, appplan.go, appmanifest.go, apppath.go and appaccess.go.

@@ -148,11 +148,11 @@ func (r *versionStore) pruneReleasedFolders() {
 	}
 }
 
-// addRuns adds the running jobs of an app to the holders of their folders, whatever their working directories are. The
+// addRuns adds the processes of an app to the holders of their folders, whatever their working directories are. The
 // oldest of several parallel runs also holds the later versions, on which the others may have begun.
 func (r *versionStore) addRuns(holders map[string][]holder, app string, folders []string) {
 	for _, p := range r.deps.Supervisor.Processes() {
-		if !p.Spec.IsAppJob() || p.Spec.App.Name != app || p.Info.PID == 0 {
+		if !p.Spec.IsInApp() || p.Spec.App.Name != app || p.Info.PID == 0 {
 			continue
 		}
 		run, _, isAlive := leftover.Lookup(p.Info.PID)

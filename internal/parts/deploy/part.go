@@ -51,6 +51,7 @@ func (p *Part) Open() error {
 	deps.OnTick(func(bool) {
 		p.releases.pruneReleasedFolders()
 		p.apps.pruneReleasedFolders()
+		p.retrySpared()
 	})
 	deps.OnRestart(p.releases.checkReload)
 	deps.Handle(uploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))

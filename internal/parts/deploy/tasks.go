@@ -73,6 +73,8 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	case rollout.Adopt:
 		o.Err = d.adopt(ctx, k, t)
 		d.recordResult(ctx, "the node has caught up with "+title, "the node cannot take "+title, o.Err)
+	case rollout.ReplaceSpared:
+		d.recordFailure(ctx, "a replica cannot catch up with "+title, d.replaceSpared(ctx, r.Subject))
 	case rollout.Prune:
 		o.Retained, o.Err = k.prune(t)
 		if o.Err != nil {

@@ -22,7 +22,7 @@ const (
 
 // reportWaits adds the noticeable waits of an app's task to the notes of its roll-out, until stop is called.
 func (d *driver) reportWaits(ctx context.Context, t rollout.Task) (stop func()) {
-	if t.Rollout.Subject.Kind() != rollout.App {
+	if t.Rollout.Subject.Kind() != rollout.App || t.Action == rollout.ReplaceSpared {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
