@@ -16,6 +16,7 @@ type Planned struct {
 	Starts   bool     // Starts is true if the update would start the process.
 	Options  []string // Options names the changed options, for ChangeAction and RestartAction.
 	Values   []string // Values holds their old and new values; see config.ChangedValues.
+	IsSpared bool     // IsSpared is true for a replica that the node will replace by itself, within its budget.
 }
 
 // Action is what an update does to a process.
@@ -70,6 +71,7 @@ func (u *update) planProcess(name string) Planned {
 		p.Running && u.isManagedByMaster(u.name))
 	if err == nil && spec != nil && isReplica(spec) {
 		p.Starts = !m.stopRequested.Load() && !isJob(spec)
+		p.IsSpared = m.needsReplacement()
 	}
 	switch {
 	case err != nil:

@@ -126,7 +126,7 @@ func (u *update) lateReplicas() ([]string, error) {
 	}
 	var names []string
 	for _, spec := range u.target.Specs {
-		if isReplica(spec) && !u.unchanged[spec.Name] {
+		if isReplica(spec) && !u.unchanged[spec.Name] && !slices.Contains(u.spared, spec.Name) {
 			names = append(names, spec.Name)
 		}
 	}

@@ -35,6 +35,7 @@ func (g *group) sparedNames(program string) (names []string) {
 func (u *update) spareReplacement(m *proc) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	u.spared = append(u.spared, m.spec.Name)
 	u.deferReplacement(m, u.spec(m.spec.Name))
 	u.offerPrograms(u.name)
 }

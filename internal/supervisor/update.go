@@ -62,6 +62,8 @@ type update struct {
 	target *config.Group
 	// unchanged holds the names of the processes that the update leaves alone.
 	unchanged map[string]bool
+	// spared lists the replicas that the budget has not let this update stop.
+	spared []string
 	// recreate is true if the whole group is added, removed or replaced.
 	recreate bool
 	// ran maps the names of the cluster-managed processes that were running to their extra arguments.

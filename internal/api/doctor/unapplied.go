@@ -13,6 +13,8 @@ import (
 // UnappliedGroups returns a warning for each group that an update would change. The steps of a group must be adjacent
 // in the plan.
 func UnappliedGroups(plan []supervisor.Planned) (found []Problem) {
+	// An update would stop the spared replicas, which may be the last that serve. sparedReplicas reports them.
+	plan = slices.DeleteFunc(slices.Clone(plan), func(step supervisor.Planned) bool { return step.IsSpared })
 	for len(plan) > 0 {
 		group := plan[0].Namespec.Group
 		end := slices.IndexFunc(plan, func(step supervisor.Planned) bool { return step.Namespec.Group != group })

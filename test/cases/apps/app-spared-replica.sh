@@ -24,7 +24,9 @@ wait $deploy
 read -r crashing spared <<<"$(field 1 web)"
 now "the return has not left two replicas serving" test -n "$spared"
 now "apps does not explain $spared" told 1 "any(r['name'] == '$spared' and 'missed' in r['reason'] for r in web['replicas'])"
-now "doctor does not name $spared" grep -q "$spared.*missed" <<<"$(sv 1 doctor)"
+must '1|2' sv 1 doctor
+now "doctor does not name $spared" grep -q "$spared.*missed" <<<"$said"
+! grep -q "supervisorctl update" <<<"$said" || wrong "doctor advises an update, which would stop all replicas"
 
 mark
 kill -9 "$(pid_of "$crashing")"
