@@ -80,8 +80,8 @@ func withMemberNames(s Scheduler, m *rpc.Method, serve handlerFunc) handlerFunc 
 	}
 }
 
-// callForMembers makes a call for each process, and joins the results if they are lists. It skips the processes that
-// are on other nodes or do not run, unless that is true of all.
+// callForMembers makes a call for each process, and joins the results if they are lists. It skips processes that are on
+// other nodes or are not running, unless it would then skip every process.
 func callForMembers(names []string, call func(name string) (any, error)) (result any, err error) {
 	var skipped error
 	for _, name := range names {

@@ -89,7 +89,7 @@ func (s *controlService) method(verb ops.Verb, doc string, more ...rpc.Param) rp
 			{Name: "names", Kind: rpc.Array, Doc: "processes, programs, apps, patterns, group:* or all"},
 			{Name: "typed", Kind: rpc.Array, Doc: "the user's own words, if names was derived from them"},
 			nodesMember,
-			{Name: "here", Kind: rpc.Boolean, Doc: "follow no process to another node, and expand no pattern"},
+			{Name: "here", Kind: rpc.Boolean, Doc: "act only on this node, and do not expand patterns"},
 			{Name: "place", Kind: rpc.Boolean, Doc: "let the Master place a managed process that runs nowhere"},
 			{Name: "any_server", Kind: rpc.Boolean, Doc: "with place, always name the node of a managed process"},
 			operationIDMember,

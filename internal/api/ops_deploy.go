@@ -32,7 +32,7 @@ func deployMethods(r Rollouts) []rpc.Method {
 	force := rpc.Param{
 		Name: "force",
 		Kind: rpc.Boolean,
-		Doc:  "put the version in use even if it fails, and ignore max_unavailable; this can stop all replicas",
+		Doc:  "activate the version even if it fails, and ignore max_unavailable; this can stop all replicas",
 	}
 	result := rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout", Type: Rollout{}}
 	return []rpc.Method{

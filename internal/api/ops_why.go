@@ -222,8 +222,8 @@ func formatCauses(causes []history.Record, now time.Time, nodes bool) (lines []s
 	return lines
 }
 
-// stateSince returns when a process that is down has ended, and otherwise when it was started. A start that could not
-// spawn a child leaves the stop time of the previous run.
+// stateSince returns the stop time of a process that is down, and the start time of any other process. A start that
+// could not spawn a child does not change the stop time of the previous run.
 func stateSince(i *process.Info) time.Time {
 	if (i.State.IsStopped() || i.State == process.Backoff) && i.Stop.After(i.Start) {
 		return i.Stop

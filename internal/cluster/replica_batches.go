@@ -13,7 +13,7 @@ import (
 // left, and the Core claims their stops and says which of them may go.
 
 const (
-	// lastingObstacleTimeout is how long a batch waits while nothing is under way that would let it begin.
+	// lastingObstacleTimeout is how long a blocked batch waits if no work in progress would unblock the batch.
 	lastingObstacleTimeout = 30 * time.Second
 	// passingObstacleTimeout is how long a batch waits for one other replica, beyond that replica's own time limits.
 	passingObstacleTimeout = 60 * time.Second
@@ -60,8 +60,9 @@ type batch struct {
 	deadline time.Time
 }
 
-// beginBatch claims the wanted replicas that are worth the least: those that are down, or else the unhealthy ones, or
-// else all. The others wait for a later batch, because the replacements may fail.
+// beginBatch claims the requested replicas whose stop affects clients least. It prefers replicas that are down, then
+// unhealthy replicas. If there are neither, it claims all requested replicas. Unclaimed replicas wait for a later
+// batch, because the replacements may fail.
 func (s *replicaScheduler) beginBatch(ev LocalBatchWanted) {
 	s.reviewPrograms()
 	b := &batch{id: ev.ID, deadlines: map[obstacle]time.Time{}}

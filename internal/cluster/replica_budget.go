@@ -80,7 +80,7 @@ func (s *replicaScheduler) budgetFor(l *layout, purpose stopPurpose) *budget {
 
 // check returns what keeps a RUNNING replica from stopping now.
 //
-// Broken replicas shrink the budget, but never below one, because the command may be their cure.
+// Broken replicas shrink the budget, but never below one, because the command may repair them.
 func (b *budget) check(r *replica) obstacle {
 	h := r.holder()
 	isHealthy := h.info.Unhealthy == ""

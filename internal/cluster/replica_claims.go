@@ -18,7 +18,7 @@ type BudgetReport struct {
 	Grants []StopGrant `json:"grants,omitempty"`
 }
 
-// StopClaim is the wish of a node to stop a replica, which may be on another node.
+// StopClaim is a node's request for permission to stop a replica. The replica may be on another node.
 type StopClaim struct {
 	// ID is unique among all claims that the node has ever made.
 	ID      int64            `json:"id"`
@@ -33,7 +33,7 @@ type StopClaim struct {
 	IsGranted    bool `json:"granted,omitempty"`
 }
 
-// StopGrant is the Master's answer to the StopClaim with this ID from the node with this identifier.
+// StopGrant is the Master's response to a StopClaim. It names the claim's ID and the identifier of the claiming node.
 type StopGrant struct {
 	Node    string           `json:"node"`
 	ID      int64            `json:"id"`

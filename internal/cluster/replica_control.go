@@ -217,7 +217,7 @@ func (s *replicaScheduler) advanceControl(ctl *control) requestState {
 			if ctl.Verb != VerbStop {
 				state.err = fault(AbnormalTermination, "%s was removed", sel.program)
 			}
-			for _, v := range sel.lingering { // A retired job takes its program along when it stops.
+			for _, v := range sel.lingering { // The program of a removed job disappears when its last run stops.
 				outcomes = append(outcomes, ReplicaOutcome{ReplicaView: v, Program: sel.program})
 			}
 			continue

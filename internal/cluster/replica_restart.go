@@ -40,8 +40,8 @@ type restartTarget struct {
 	// isOrdered is true once the restart has ordered the stop. worth does not change after that.
 	isOrdered bool
 	worth     worth
-	// hasRun is true once a new child has been RUNNING. hasFailedStart and hasCrashed are true if a new child has
-	// failed before and after that.
+	// hasRun is true once a new child has been RUNNING. hasFailedStart is true if a new child failed before that point,
+	// and hasCrashed is true if a new child failed afterwards.
 	hasRun, hasFailedStart, hasCrashed bool
 }
 

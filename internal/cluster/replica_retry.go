@@ -9,8 +9,8 @@ import "github.com/supvisors/supvisors/internal/process"
 // reached its maximum.
 const retriesPerRound = 5
 
-// isRetrying reports whether a node is starting a replica again that was FATAL. The replica counts as stuck until it
-// is RUNNING, so that neither a drain nor a roll-out waits for attempts that never end. The receiver may be nil.
+// isRetrying reports whether a node is restarting a replica that was FATAL. The replica counts as stuck until it is
+// RUNNING, so that neither a drain nor a roll-out waits for endless retries. The receiver may be nil.
 func (p *ProcessInfo) isRetrying() bool {
 	return p != nil && p.FatalRetries > 0 && (p.State == process.Starting || p.State == process.Backoff)
 }

@@ -142,7 +142,7 @@ func compareSections(admin, proposed *section) (problems []Problem) {
 	}
 	if admin.text(shellKey) == "" && admin.app().text(shellKey) != proposed.app().text(shellKey) {
 		problems = append(problems, proposed.app().refuse(shellKey,
-			"only an admin may change how the commands of ["+admin.name+"] are read, which runs as another user"))
+			"only an admin may change this option, because ["+admin.name+"] runs as another user"))
 	}
 	return problems
 }

@@ -111,7 +111,7 @@ func parseMaxUnavailable(text string) (int, error) {
 	n, err := ini.Int(text)
 	if err != nil || n < 1 {
 		return 0, fmt.Errorf("%s is not a number of replicas: use a whole number of 1 or more, "+
-			"or remove the option for a tenth of the replicas", ini.Repr(text))
+			"or remove the option to use the default, a tenth of the replicas", ini.Repr(text))
 	}
 	return n, nil
 }

@@ -68,7 +68,8 @@ type control struct {
 	isUnreachable bool
 	// isOneOfMany is set if the same command also runs on other nodes.
 	isOneOfMany bool
-	// interruptedAt is the start of the operation that the calls complete after an upgrade of the daemon, or zero.
+	// interruptedAt is zero unless the client is completing an operation that an upgrade of the daemon interrupted.
+	// It is then the time at which that operation began.
 	interruptedAt time.Time
 	// wantsJSON makes every call use JSON instead of XML-RPC; see withJSON.
 	wantsJSON bool

@@ -52,7 +52,7 @@ func (u *upload) selectAppFiles(
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w\nexclude in [app:%s] leaves files out", err, header.Name)
+		return nil, fmt.Errorf("%w\nto leave files out, set exclude in [app:%s]", err, header.Name)
 	}
 	for _, negation := range filter.UnusedNegations() {
 		if _, err := os.Lstat(filepath.Join(u.folder, negation[1:])); err == nil {

@@ -15,7 +15,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// progressPause is the time before each request for the progress of an operation. A quick operation needs none.
+// progressPause is the delay before each request for the progress of an operation. A quick operation ends before the
+// first request.
 const progressPause = 100 * time.Millisecond
 
 // runVerb implements the commands start, stop, restart, signal and clear.

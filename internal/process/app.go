@@ -22,7 +22,7 @@ type App struct {
 	SectionSum string `json:"section_sum,omitempty"`
 }
 
-// Path returns the path of the app, which has Folder as releases/N.
+// Path returns the path of the app. Folder is the subfolder releases/N of this path.
 func (a App) Path() string { return filepath.Dir(filepath.Dir(a.Folder)) }
 
 // IsInApp reports whether the process belongs to an app.

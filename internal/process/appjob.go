@@ -84,7 +84,7 @@ func (m *Machine) overlap() Overlap {
 	return m.spec.Overlap
 }
 
-// skipPausedRuns replaces runDueSchedule while Ownership.Paused is set. With catch_up, the last run stays open.
+// skipPausedRuns replaces runDueSchedule while Ownership.Paused is set. With catch_up, the last skipped run stays due.
 func (s *step) skipPausedRuns() {
 	if s.isAwaitingTurn() {
 		s.setMissing("", "", "")

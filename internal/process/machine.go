@@ -164,10 +164,11 @@ type Machine struct {
 	specAfterAdopted *Spec
 	// nextSpec replaces spec when a start begins. It may be nil.
 	nextSpec *Spec
-	// deployed is the version of an app's job that plan has followed since deployedAt. It is nil before any deploy.
+	// deployed is the version of an app's job whose schedule applies since deployedAt. It is nil before any deploy.
 	deployed   *Spec
 	deployedAt time.Time
-	// inheritedRun is the next run of the job that Inherit was given, until the schedule begins.
+	// inheritedRun is the next run time of the former job that was passed to Inherit. It applies until the schedule
+	// begins.
 	inheritedRun time.Time
 	// plan is the parsed schedule, or nil if the process has none.
 	plan      *schedule.Schedule

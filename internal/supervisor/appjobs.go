@@ -30,8 +30,8 @@ func (s *Supervisor) isPaused(m *proc) bool {
 	return m.spec.IsAppJob() && (m.isRetired.Load() || m.isLeaving.Load() || s.offers.get(m.programName()).IsOutdated)
 }
 
-// sparesRun reports whether the update lets a run of m finish. It cannot if another kind of process needs the name, or
-// if the sockets change, which belong to the actor.
+// sparesRun reports whether the update lets a run of m finish. The run cannot finish if another kind of process needs
+// the job's name. Nor can it finish if the sockets change, because the actor owns the sockets.
 func (u *update) sparesRun(m *proc) bool {
 	if !m.spec.IsAppJob() || u.recreate || !u.started.Load() {
 		return false
@@ -150,7 +150,7 @@ func (g *group) retiredOffers() (offers []process.ReplicatedProgram) {
 	return offers
 }
 
-// resumeJob makes a job notice that its retired offer, which has paused its schedule, is gone.
+// resumeJob resumes the schedule of a job that one version has removed, and another has brought back.
 func (g *group) resumeJob(program string) {
 	for _, m := range g.procs {
 		if m.spec.Program == program && m.spec.IsAppJob() {

@@ -153,7 +153,8 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	spec := now.process.spec
 	same := before.process == now.process
 	changed := !same || before.info.State != info.State || isIdle(before.info) != isIdle(info) || info.IsExiting
-	// A process that failed its ready_check before the watch began gets the time to pass it: the change may be the cure.
+	// A process that failed its ready_check before the watch began still gets time to pass the check, because the
+	// change may fix the failure.
 	wasUnready := info.IsUnready && (!same || before.info.IsUnready)
 	isUnhealthy := info.Unhealthy.Reason != "" && !wasUnready
 	if !changed && !isUnhealthy {

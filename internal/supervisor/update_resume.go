@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// resumeStopped starts the named processes again that a failed replacement has stopped. ctx is the context of that
+// resumeStopped restarts the named processes after a failed replacement has stopped them. ctx is the context of that
 // replacement. A later stop or update cancels these starts. Replicas are left to their scheduler.
 func (u *update) resumeStopped(ctx context.Context, names []string) {
 	replacement := pendingRestart(ctx)

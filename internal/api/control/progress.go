@@ -39,8 +39,8 @@ func (p *Progress) Track(id string) (observe func(ops.Event) error, end func()) 
 	}
 }
 
-// Await returns the events of an operation after the first seen ones. If there are none, it waits for the next event,
-// the end of the operation or the end of ctx. It returns nil if no such operation is running.
+// Await returns the events of an operation. seen is the number of events to skip. If there are no further events, Await
+// blocks until an event arrives, the operation ends or ctx ends. It returns nil if no such operation is running.
 func (p *Progress) Await(ctx context.Context, id string, seen int) []ops.Event {
 	value, ok := p.feeds.Load(id)
 	if !ok {

@@ -33,7 +33,7 @@ func (o *operation) routeOf(a action, name string) route {
 	nodes := strings.Join(l.Running, ", ")
 	movedTo := o.movedTo[process.ParseNamespec(name).String()]
 	isClusterWide := o.request.UsesMaster && !o.isOnOneNode()
-	// A local restart does not stop what it may not start.
+	// A local restart does not stop a process that it is not allowed to start again.
 	isPlainStop := !a.startsProcess && !(a.precedesStart && o.request.IsLocal)
 	switch {
 	case !isManaged, o.isOnOneNode() && isPlainStop:

@@ -29,13 +29,14 @@ const ProgressMethod = "ops.progress"
 type Request struct {
 	// Names lists processes, programs with replicas, apps, patterns, "group:*" or "all".
 	Names []string `xmlrpc:"names"`
-	// Typed has the user's own words if the client has derived Names from them. Only a job that the user has named runs.
+	// Typed holds the names that the user typed, if the client has derived Names from them. A job runs only if the user
+	// has named it.
 	Typed []string `xmlrpc:"typed,omitempty"`
 	// Nodes has the nicks of the nodes on each of which the operation runs. If it is empty, the operation runs on the
 	// server, and follows managed processes and replicas to their nodes.
 	Nodes []string `xmlrpc:"nodes,omitempty"`
-	// IsLocal is for a front end that lists the processes of a node. The operation follows no process to another node,
-	// and takes no name for a pattern.
+	// IsLocal is for a front end that lists the processes of one node. The operation is not forwarded to other nodes,
+	// and names are not expanded as patterns.
 	IsLocal bool `xmlrpc:"here,omitempty"`
 	// IsRolling restarts one process at a time, and ends at the first failure.
 	IsRolling bool `xmlrpc:"rolling,omitempty"`
@@ -76,7 +77,8 @@ type Event struct {
 	Text   string `xmlrpc:"text"`
 }
 
-// IsFailure reports whether the event makes the operation fail. A process that was in the wanted state already does not.
+// IsFailure reports whether the event makes the operation fail. A process that was already in the desired state does
+// not count as a failure.
 func (e Event) IsFailure() bool {
 	isIdle := e.Verb == Start && e.Status == rpc.AlreadyStarted || e.Verb == Stop && e.Status == rpc.NotRunning
 	return e.Kind != EventNote && e.Status != rpc.Success && !isIdle

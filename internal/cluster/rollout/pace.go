@@ -66,8 +66,8 @@ func (c *Core) giveTurns(r *Rollout) {
 // countTurns returns the number of leading entries of Nodes whose turn has come.
 func (r *Rollout) countTurns() int { return max(r.StartedNodes-r.NodesAhead, r.HealthyNodes) }
 
-// hasTurnToReturn reports whether the turn of a node has come in the phase RollingBack. One node goes first, because
-// the previous version may no longer start.
+// hasTurnToReturn reports whether it is a node's turn to roll back in the phase RollingBack. A single node rolls back
+// first, because the previous version might fail to start.
 func (r *Rollout) hasTurnToReturn(node string) bool {
 	width := 1
 	if r.RolledBackNodes > 0 && r.RollbackErrors == "" {

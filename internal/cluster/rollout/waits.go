@@ -15,8 +15,8 @@ type Waits struct {
 	Notes   []string `json:"notes"`
 }
 
-// NoteWait tells the users who follow a roll-out what the running task of its subject waits for. It ignores a text
-// that the node has noted before.
+// NoteWait reports what the subject's running task is waiting for. Users who follow the roll-out see the text. NoteWait
+// ignores a text that this node has already reported.
 func (c *Core) NoteWait(subject Subject, text string) {
 	task, runs := c.tasks[subject]
 	waits := c.waits[subject]

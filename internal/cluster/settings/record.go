@@ -17,8 +17,8 @@ const (
 	// Run says whether a user has last started or stopped a program or one of its replicas. The value is Started or
 	// Stopped.
 	Run Kind = "run"
-	// HostStop marks the Run record of the same name as part of a stop of one node's processes, unless that record is
-	// later. The value is the nick of the node.
+	// HostStop marks the Run record with the same name as part of a host stop, which stops one node's processes. The
+	// mark does not apply if the Run record is newer. The value is the nick of the node.
 	HostStop Kind = "host_stop"
 	// Port is the first port that the Master has chosen for the program Key.Name, which has port=auto.
 	Port Kind = "port"

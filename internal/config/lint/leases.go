@@ -102,8 +102,8 @@ func (c *leaseChecker) checkOverlap(spec *process.Spec) {
 	}
 }
 
-// locate returns a problem without a text at an option of a program, or at its section if doc does not set the option
-// there.
+// locate returns a Problem that has a position but no text. The position is that of the program's option, or that of
+// the program's section if doc does not set the option there.
 func (c *leaseChecker) locate(spec *process.Spec, key string) (at config.Problem, isSet bool) {
 	at = config.Problem{Pos: c.cfg.ProgramSection(spec.QualifiedProgram()), Section: "program:" + spec.Program, Key: key}
 	if spec.App.Name != c.app {

@@ -94,7 +94,7 @@ func (p *program) checkShellCommand() {
 		})
 		switch {
 		case strings.HasPrefix(name, "-"):
-			p.warn(p.key, "the shell takes a line that begins with an option for a new command: "+
+			p.warn(p.key, "a line begins with an option, but the shell runs that line as a new command: "+
 				"end the line before it with a backslash")
 		case bashWords[name] != "":
 			p.warn(p.key, bashMessage, name, bashWords[name])

@@ -60,7 +60,8 @@ func parseFile(path, text string) (patterns Patterns, warnings []string) {
 // endsWithEscape reports whether text ends with a backslash that is not itself escaped.
 func endsWithEscape(text string) bool { return (len(text)-len(strings.TrimRight(text, `\`)))%2 == 1 }
 
-// bytesToRunes makes each byte of text a character of its own. Git compares bytes, and package regexp characters.
+// bytesToRunes converts each byte of text to a separate rune, because Git compares bytes, whereas package regexp
+// compares runes.
 func bytesToRunes(text string) string {
 	var b strings.Builder
 	b.Grow(len(text))

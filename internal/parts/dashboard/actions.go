@@ -177,7 +177,7 @@ func (d *Dashboard) restart(ctx context.Context, r task) error {
 	case r.Args != "":
 		return d.restartWithArgs(ctx, r)
 	}
-	// Of a process in conflict, the Forecast keeps only the first copy.
+	// If a process has conflicting copies, the Forecast keeps only the first copy.
 	if err := d.stopPlaces(ctx, r.Stops[len(r.Starts):]); err != nil {
 		return err
 	}

@@ -49,7 +49,8 @@ func (a *apps) readClusterResources(name, sum string) ([]resource, error) {
 	return found, nil
 }
 
-// findClashes compares the apps of cfg and of the other nodes. It ignores the deployed versions of the app replaced.
+// findClashes compares the apps in cfg and the apps of the other nodes. The parameter replaced names an app whose
+// deployed versions are ignored.
 func (a *apps) findClashes(cfg *config.Config, replaced string) []clash {
 	c := findClaims(cfg)
 	for _, r := range a.snapshot().Rollouts {

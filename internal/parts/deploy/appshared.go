@@ -105,7 +105,7 @@ func (r *versionStore) findRunningFolders(dir releaseDir, current, next string) 
 	return folders
 }
 
-// findReplacedLinks examines the shared files of the version in use, which the version in the folder next follows.
+// findReplacedLinks examines the shared files of the version in use. next is the folder of the new version.
 // The result has no names for a release and for a first version.
 func (r *versionStore) findReplacedLinks(dir releaseDir, next string) replacedLinks {
 	used, _ := r.deps.Supervisor.Loaded().App(dir.Release.Name)
@@ -129,7 +129,8 @@ func (a *apps) planShared(dir releaseDir, number int, found *preflightResult) er
 		return nil
 	}
 	for _, m := range data.plan(added...) {
-		text := fmt.Sprintf("shared: the app has written %s, so it stops on this node while that moves to %s", m.From, m.To)
+		text := fmt.Sprintf("shared: the app has written %s, so it stops on this node while the data moves to %s",
+			m.From, m.To)
 		if dir.hasContent(m.To) {
 			text = fmt.Sprintf("shared: the app has written %s, but will use %s, which exists already; "+
 				"it stops on this node while its own copy moves to %s/%s", m.From, m.To, dir.Path, unsharedFolder)
@@ -250,7 +251,7 @@ func (a *apps) watchSharedFiles(t rollout.Task, trial *supervisor.Trial) (collec
 	}, err
 }
 
-// switchAdded handles the paths that only one of the version in use and the version of a task shares.
+// switchAdded handles the paths that are shared either in the version in use or in the task's version, but not in both.
 func (a *apps) switchAdded(
 	dir releaseDir, t rollout.Task, report func(string), whileStopped func(change func() error) error,
 ) error {
@@ -313,8 +314,8 @@ func (a *apps) linkAdded(data *liveData, next string, added []string) error {
 	return data.dir.sync(unix.Syncfs)
 }
 
-// shareWithEarlier lets the data follow a rollback to a version from before it became shared. That version keeps its
-// own copy of a path whose shared content is still what the version in use has shipped.
+// shareWithEarlier keeps shared data available after a rollback to a version that did not share the data yet. If a
+// shared path still has the content that the version in use shipped, the earlier version keeps its own copy.
 func (a *apps) shareWithEarlier(dir releaseDir, t rollout.Task, report func(string)) error {
 	value, _ := a.seeds.LoadAndDelete(dir.Release.Name)
 	seeds, _ := value.([]string)

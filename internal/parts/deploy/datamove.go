@@ -123,7 +123,7 @@ func (a *apps) finishInterruptedMove(name string) error {
 	})
 }
 
-// companionsOf returns the companionSuffixes with which a file exists beside name.
+// companionsOf returns each suffix in companionSuffixes for which the file name+suffix exists.
 func (d releaseDir) companionsOf(name string) []string {
 	return slices.DeleteFunc(slices.Clone(companionSuffixes), func(suffix string) bool {
 		info, err := d.Lstat(name + suffix)

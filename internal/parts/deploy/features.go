@@ -157,7 +157,8 @@ func findFeatureUses(doc *ini.Document) (uses []featureUse) {
 	return uses
 }
 
-// findAddedSharedUse returns the shared option of an app in next if it has a path that used does not share.
+// findAddedSharedUse returns the app's shared option from the document next, if the option lists a path that is not
+// shared in the document used.
 func findAddedSharedUse(used, next *ini.Document, app string) []featureUse {
 	before, _ := used.Lookup("app:"+app, "shared")
 	after, _ := next.Lookup("app:"+app, "shared")

@@ -11,8 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/archive"
 )
 
-// unsharedFolder is the folder in an app's path for live data whose shared place already had other content. The daemon
-// never removes anything from it.
+// unsharedFolder is a folder in an app's path. Live data moves there if its shared destination already has different
+// content. The daemon never removes anything from this folder.
 const unsharedFolder = "unshared"
 
 // liveData finds and moves live data: the files in the folder of a version that differ from that version's archive.

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// waitInterval is the time between two looks at what a task waits for. It limits the rate of notes.
+	// waitInterval is the interval for polling what a task is waiting for. It limits the rate of notes.
 	waitInterval = time.Second
 	// noticeableWait is how long a wait must last before users are told about it.
 	noticeableWait = 2 * time.Second

@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// outageMemory is how long after a replica's last failure on this node another failure belongs to the same outage. It
-// covers the time during which other nodes try the replica.
+// outageMemory is the longest gap between two failures of a replica on this node that count as the same outage. It
+// covers the time during which other nodes try to start the replica.
 const outageMemory = 30 * time.Minute
 
 // outages tracks the FATAL replicas of apps. They are retried for ever, but only their first failure raises an alarm.

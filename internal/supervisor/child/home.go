@@ -75,8 +75,8 @@ func homeInApp(app process.App, uid int) string {
 	return filepath.Join(app.Path(), name)
 }
 
-// makeHome creates a private folder for a user, unless it exists. The user may put another file in its place at any
-// time, so makeHome follows no link, and gives away only an empty folder.
+// makeHome creates a private folder for a user, unless the folder exists. The user may replace the folder with another
+// file at any time, so makeHome does not follow links, and changes the owner only if the folder is empty.
 func makeHome(path string, uid int) error {
 	return safepath.At(path, func(parent int, name string) error {
 		if err := unix.Mkdirat(parent, name, 0o700); err != nil && !errors.Is(err, unix.EEXIST) {
@@ -88,7 +88,7 @@ func makeHome(path string, uid int) error {
 		}
 		folder := os.NewFile(uintptr(fd), path)
 		defer folder.Close()
-		// The owner is read second, because a concurrent start may give the folder away and fill it.
+		// The owner is read second, because a concurrent start may change the folder's owner and add files.
 		_, err = folder.Readdirnames(1)
 		isEmpty := err == io.EOF
 		var info unix.Stat_t

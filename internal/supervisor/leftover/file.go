@@ -66,7 +66,8 @@ type Child struct {
 	Ended uint64 `json:"ended,omitempty"`
 	// Marker is the marker that the descendants of an app's replica inherit, or "". See Mark.
 	Marker string `json:"marker,omitempty"`
-	// Descendants lists the processes that Open has found of an app's replica whose main process has exited.
+	// Descendants lists the remaining processes of an app's replica whose main process has exited. Open finds these
+	// processes.
 	Descendants []Process `json:"-"`
 
 	// Addresses lists the IP addresses that the host has for this child.

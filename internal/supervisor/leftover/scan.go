@@ -17,7 +17,8 @@ type Scanner struct {
 	next func() (map[int]procstat.Stat, map[int][]int)
 }
 
-// scan returns the read-only result of a call of scanProcesses that began after scan was called.
+// scan returns the result of scanProcesses, which the caller must not modify. The result always comes from a read that
+// began after scan was called.
 func (s *Scanner) scan() (known map[int]procstat.Stat, children map[int][]int) {
 	if s == nil {
 		return scanProcesses()
