@@ -24,6 +24,10 @@ func TestLintOnNodeChecksLeases(t *testing.T) {
 	const node = "[supervisord]\nfleet=true\n[inet_http_server]\nport=127.0.0.1:9001\n" +
 		"[rpcinterface:supvisors]\nsupvisors_list=n1,n2,n3\n" +
 		"[program:own]\ncommand=docker run db\nreplicas=1\nexclusive=true\n"
+	user := "" // Only a daemon that is root needs the option, and any other warns of it.
+	if os.Geteuid() == 0 {
+		user = "user=0"
+	}
 	for options, want := range map[string]string{
 		"command=./docker run db\nexclusive=true\nreplicas=2": ":4: [program:db] command: what docker run starts",
 		"command=./docker run db":                             "",
@@ -33,7 +37,7 @@ func TestLintOnNodeChecksLeases(t *testing.T) {
 		"command=./db\ntakeover_check=./db":                   "it is ignored",
 	} {
 		dir := t.TempDir()
-		app := "[app:shop]\nuser=0\n[program:db]\n" + options + "\n"
+		app := "[app:shop]\n" + user + "\n[program:db]\n" + options + "\n"
 		for name, text := range map[string]string{"node.conf": node, config.AppFile: app} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
