@@ -76,7 +76,7 @@ func (s *replicaScheduler) beginBatch(ev LocalBatchWanted) {
 		switch l, r := s.findHeld(name); {
 		case r == nil:
 			b.Granted = append(b.Granted, name)
-		case least == worthMuch && ev.IsAfterFailure && !l.isForced():
+		case least == worthMuch && (ev.IsAfterFailure || l.hasFailedReturn()) && !l.isForced():
 			b.Refusal = name.String() + " was not replaced, because another replacement has failed"
 			return
 		case r.worth() == least || l.isForced():

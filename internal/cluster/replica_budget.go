@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -131,15 +133,28 @@ func (r *replica) usesBudget() bool {
 	return r != nil && !r.isStopped && r.holder().isReady() && !r.holder().info.Job
 }
 
-// hasFailedInRollout reports whether a replica has the version that is being rolled out, and does not work with it.
+// hasFailedInRollout reports whether a replica fails with the version that is being rolled out or restored.
 func (l *layout) hasFailedInRollout(r *replica) bool {
 	h := r.holder()
-	if l.plan == nil || l.plan.Version == 0 || h == nil || h.info == nil || h.info.Replica.Version != l.plan.Version {
+	if l.plan == nil || h == nil || h.info == nil {
+		return false
+	}
+	if target := cmp.Or(l.plan.Version, l.plan.DoubtfulVersion); target == 0 || h.info.Replica.Version != target {
 		return false
 	}
 	state := h.info.State
 	return state == process.Backoff || state == process.Exited || state == process.Fatal || h.info.isRetrying() ||
 		h.info.Unhealthy != ""
+}
+
+// hasFailedReturn reports whether a rollback has failed on some node, and a replica of the restored version is down.
+// The remaining nodes then do not wait for that replica, because the rollback blocks the deploy of a fix.
+func (l *layout) hasFailedReturn() bool {
+	return l.plan != nil && l.plan.DoubtfulVersion != 0 && slices.ContainsFunc(l.replicas, func(r *replica) bool {
+		h := r.holder()
+		return !r.isStopped && h != nil && h.info != nil && h.info.Replica.Version == l.plan.DoubtfulVersion &&
+			!h.isReady()
+	})
 }
 
 // isDroppedByRollout reports whether the version that is being rolled out lacks a replica, and so cannot cure it.

@@ -43,6 +43,8 @@ type ReplicaPlan struct {
 	// the added replicas.
 	Version    int `json:"version,omitempty"`
 	Configured int `json:"configured,omitempty"`
+	// DoubtfulVersion is the app version that a rollback restores, once a node has failed to return to it, or else 0.
+	DoubtfulVersion int `json:"doubtful_version,omitempty"`
 	// Pinned maps numbers below Options.Count to the nicks of the nodes that those replicas wait for when pending.
 	Pinned map[int]string `json:"pinned,omitempty"`
 	// Excluded lists the nicks of the nodes that the replicas must leave.

@@ -19,7 +19,11 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 		case r.Phase == Changing && r.Stage == InTurn:
 			plans = append(plans, change.PlanTurns(r.Nodes[:r.StartedNodes]))
 		case r.Phase == RollingBack && r.Stage == InTurn:
-			plans = append(plans, change.PlanRollback())
+			plan := change.PlanRollback()
+			if r.RollbackErrors != "" && IsOfApp(*r) {
+				plan.DoubtfulVersion = r.From.Number
+			}
+			plans = append(plans, plan)
 		case r.Phase == Changing || r.Phase >= Committing:
 			plan := change.PlanAfter()
 			plan.IsCommitted = r.Phase >= Committing

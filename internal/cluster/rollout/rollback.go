@@ -67,8 +67,6 @@ func (c *Core) advanceRollback(r *Rollout) {
 		r.addReport(node, Report{Notes: []string{warning}})
 	case report.Error != "":
 		r.addRollbackError(node, report.Error)
-	default:
-		r.addReport(node, Report{Notes: report.Notes})
 	}
 }
 
