@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -56,6 +57,9 @@ func (d *appDriver) try(r *routine, task rollout.Task) rollout.Outcome {
 	}
 	if ro.IsFinal {
 		outcome.Err = nil
+	}
+	if d.isCancelled && outcome.Err == nil {
+		outcome.Err = context.Canceled // The node may not have replaced all its replicas.
 	}
 	d.trial.isOpen = outcome.Err == nil
 	return outcome
