@@ -121,6 +121,9 @@ func (s *replicaScheduler) followMove(b *rebalance, l *layout) requestState {
 		return waitForReplica(now)
 	case now.Progress != ReplicaReady:
 		return requestState{err: fault(AbnormalTermination, "%s does not run after its move: %s", now.Name, now.Reason)}
+	case now.Identifier == before.Identifier && l.plan != nil:
+		return requestState{err: fault(AbnormalTermination,
+			"a roll-out has begun, and keeps %s on %s: rebalance again when it has ended", now.Name, now.Nick)}
 	case now.Identifier == before.Identifier || now.Info.Replica.FailedOn != "":
 		return requestState{err: fault(AbnormalTermination,
 			"%s did not start on the node with the fewest replicas, and now runs on %s", now.Name, now.Nick)}
