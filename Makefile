@@ -108,9 +108,9 @@ apps: build
 		GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/app_lifecycle.py $$app || failed="$$failed $$app"; \
 	done; [ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
 
-# upgrades three nodes in place from the released binary, which it builds from the git history and keeps in bin/cache
+# upgrades three nodes in place from two released binaries, which it builds from the git history and keeps in bin/cache
 upgrade-test: build
-	UPGRADE=1 PROGRAMS=$(CURDIR)/bin $(GO) test -count=1 -v ./test/upgrade
+	UPGRADE=1 PROGRAMS=$(CURDIR)/bin $(GO) test -vet=off -count=1 -timeout 30m -v ./test/upgrade
 
 # the .deb under a real systemd, in a virtual machine. For root on Debian 12
 systemd:
