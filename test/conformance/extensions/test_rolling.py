@@ -82,12 +82,12 @@ class Update(Case):
 
 
 class Rolling(Case):
-    """Three tracers a, b, c that need a second to be RUNNING; FILE @DIR@/bad stops b."""
+    """Three tracers a, b, c that need two seconds to be RUNNING; FILE @DIR@/bad stops b."""
 
     SCRIPT = "test $1 = b -a -e @DIR@/bad && exit 1\nexec @PY@ @HELPERS@/tracer.py @DIR@/trace $1 $2\n"
 
     def config(self, **options):
-        return group(*(prog(n, "@DIR@/run %s 0" % n, startsecs=1, startretries=0, **options) for n in "abc"))
+        return group(*(prog(n, "@DIR@/run %s 0" % n, startsecs=2, startretries=0, **options) for n in "abc"))
 
     def three(self):
         d = self.daemon(self.config(), scripts={"run": self.SCRIPT})
@@ -104,7 +104,7 @@ class Rolling(Case):
         rows = [r for r in self.trace(d, 12) if r[1] != "end"][3:]
         self.assertEqual([r[:2] for r in rows], [(n, what) for n in "abc" for what in ("stop", "start")])
         for started, stopped in ((1, 2), (3, 4)):  # only when it is RUNNING again
-            self.assertGreater(rows[stopped][2] - rows[started][2], 0.7, rows)
+            self.assertGreater(rows[stopped][2] - rows[started][2], 1, rows)
 
     def test_restart(self):
         d = self.three()
