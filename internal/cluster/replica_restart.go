@@ -254,7 +254,7 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 	b := r.scheduler.budgetFor(next.layout, forRequest)
 	if found := b.check(next.replica); found.isLasting && len(underWay) == 0 {
 		r.haltReason = next.view.Name.String() + " must not stop: " + found.reason +
-			". To accept an outage, restart the replica by its own name, or " + next.view.Name.Group + ":*"
+			". To accept an outage, use stop and then start, or restart " + next.view.Name.Group + ":*"
 		return nil
 	}
 	return stage[:min(len(stage), max(b.limit-len(underWay), 0))]

@@ -33,7 +33,11 @@ func (c *Core) replicaPartOf(request Request) (ControlReplicas, bool) {
 	case StartProcesses:
 		return part(VerbStart, r.Namespec, r.Wait)
 	case RestartProcesses:
-		return part(VerbRestart, r.Namespec, r.Wait)
+		restart, hasReplicas := part(VerbRestart, r.Namespec, r.Wait)
+		name := restart.Names[0]
+		isJob := func(p *program) bool { return p.view.Options.IsJob }
+		restart.InTurn = !name.WholeGroup() && !slices.ContainsFunc(c.replicas.programsNamed(name), isJob)
+		return restart, hasReplicas
 	case StopProcesses:
 		// A stop on certain nodes clears those nodes, and does not mean that the replica should stay down.
 		if r.On == nil {

@@ -62,7 +62,10 @@ func (o *operation) perform(ctx context.Context, a action, names []string) error
 		switch {
 		case a.precedesStart && o.takesTurns(name):
 		case a.followsStop && o.takesTurns(name):
-			err = o.restartInTurn(ctx, name)
+			for count < len(names) && o.sharesTurns(name, names[count]) {
+				count++
+			}
+			err = o.restartInTurn(ctx, names[:count]...)
 		case o.replicas.Has(name):
 			// Adjacent names of replicas share one request, so that they start or stop in parallel.
 			for count < len(names) && o.replicas.Has(names[count]) && !(a.followsStop && o.takesTurns(names[count])) {

@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -124,67 +126,124 @@ func (o *operation) resumeIfJob(ctx context.Context, name string) error {
 	return err
 }
 
-// takesTurns reports whether a plain restart handles the replicas behind a word one by one. It does so if the user has
-// named their program or their app.
+// takesTurns reports whether a plain restart handles the replicas behind a word one by one. It does so unless they are
+// jobs, or the user has selected them only with "all" or "group:*".
 func (o *operation) takesTurns(word string) bool {
 	if o.isInNamedApp(word) {
 		return true
 	}
 	found, _ := o.replicas.Find(word)
-	if len(found) == 0 || IsSelection(word) || o.request.IsLocal {
+	if len(found) == 0 || IsSelection(word) || found[0].Program.IsJob {
 		return false
 	}
-	p := found[0].Program
-	return !p.IsJob && slices.ContainsFunc(o.request.Typed, func(typed string) bool {
-		return process.ParseNamespec(typed).String() == p.Namespec()
+	isInSelection := slices.ContainsFunc(o.request.Typed, func(typed string) bool {
+		return IsSelection(typed) && Selects(typed, word)
 	})
+	return !isInSelection || slices.ContainsFunc(o.request.Typed, found[0].isNamedBy)
 }
 
-// restartInTurn restarts the replicas that a word selects, within the budget of unavailable replicas.
-func (o *operation) restartInTurn(ctx context.Context, word string) error {
+// sharesTurns reports whether next joins the restart in turn of first. Names of one group share a request, so that the
+// scheduler begins with the broken replicas, and halts at a failure.
+func (o *operation) sharesTurns(first, next string) bool {
+	isSameGroup := process.ParseNamespec(first).Group == process.ParseNamespec(next).Group
+	return isSameGroup && !o.isInNamedApp(first) && o.takesTurns(next)
+}
+
+// restartInTurn restarts the replicas that words select, within the budget of unavailable replicas. Several words must
+// satisfy sharesTurns.
+func (o *operation) restartInTurn(ctx context.Context, words ...string) error {
 	_, restarting := restartActions()
-	isApp := o.isInNamedApp(word)
-	startsStopped := !isApp && !o.request.IsRolling && o.takesTurns(word)
+	var selected []Replica
+	for _, word := range words {
+		selected = append(selected, o.requireReplicas(restarting, word)...)
+	}
+	first := words[0]
+	isApp := o.isInNamedApp(first)
+	startsStopped := !isApp && !o.request.IsRolling
 	hasSkipped := false
 	var services, jobs []Replica
-	for _, r := range o.requireReplicas(restarting, word) {
+	for _, r := range selected {
 		switch {
-		case r.Program.IsJob && isApp:
+		case r.Program.IsJob && isApp, slices.Contains(services, r):
 		case r.Program.IsJob:
 			jobs = append(jobs, r)
 		case r.State != process.Stopped.String(), startsStopped:
 			services = append(services, r)
-		case !IsSelection(word):
+		case !IsSelection(first):
 			hasSkipped = true
 			o.report(stopAction, r.Label(), rpc.NotRunning, "; "+r.Reason)
 		}
 	}
-	if err := o.restartEach(ctx, word, jobs); err != nil || len(services) == 0 || o.request.IsRolling && o.hasFailed {
+	if err := o.restartEach(ctx, first, jobs); err != nil || len(services) == 0 || o.request.IsRolling && o.hasFailed {
 		return err
 	}
-	results, err := o.awaitTurns(ctx, word, services, func() ([]replicaResult, error) {
+	results, err := o.awaitTurns(ctx, words, services, func() ([]replicaResult, error) {
 		inTurn := restarting
 		inTurn.isInTurn = true
 		if hasSkipped {
 			return o.actOnListed(ctx, inTurn, services) // The program's name would select the stopped replicas too.
 		}
-		return o.actOnReplicas(ctx, inTurn, o.node, []string{word}, services)
+		return o.actOnReplicas(ctx, inTurn, o.node, words, services)
 	})
 	if faultCode(err) == rpc.IncorrectParameters { // An older daemon has no budget.
 		if o.request.IsRolling {
-			return o.restartEach(ctx, word, services)
+			return o.restartEach(ctx, first, services)
 		}
-		results, err = o.actOnReplicas(ctx, restarting, o.node, []string{word}, services)
+		results, err = o.restartWithoutBudget(ctx, services)
 	}
-	return o.reportReplicas(restarting, []string{word}, results, err)
+	return o.reportReplicas(restarting, words, results, err)
+}
+
+// restartWithoutBudget restarts replicas one by one on an older daemon. It begins with those that are down, and stops no
+// RUNNING replica after a failure. A replica without a node does not hold up the others.
+func (o *operation) restartWithoutBudget(ctx context.Context, replicas []Replica) ([]replicaResult, error) {
+	var down, running []Replica
+	for _, r := range replicas {
+		if r.State == process.Running.String() {
+			running = append(running, r)
+		} else {
+			down = append(down, r)
+		}
+	}
+	var all []replicaResult
+	failed := ""
+	for i, r := range slices.Concat(down, running) {
+		if failed != "" && i >= len(down) {
+			text := "it was not restarted, because the restart of " + failed + " has failed"
+			all = append(all, replicaResult{Replica: r, code: ops.StatusIncomplete, text: text})
+			continue
+		}
+		results, err := o.restartReplica(ctx, r)
+		all = append(all, results...)
+		if err != nil {
+			return all, err
+		}
+		if slices.ContainsFunc(results, func(r replicaResult) bool { return r.code != rpc.Success && r.Node != "" }) {
+			failed = r.Label()
+		}
+	}
+	return all, nil
+}
+
+// restartReplica restarts one replica regardless of the budget. It reports nothing.
+func (o *operation) restartReplica(ctx context.Context, r Replica) ([]replicaResult, error) {
+	_, restarting := restartActions()
+	node := o.node
+	if r.Program.IsOnAllNodes && len(r.Program.Replicas) > 1 {
+		if r.Node == "" { // Its name alone would select the processes of all nodes.
+			return o.callHolders(ctx, restarting, []Replica{r})
+		}
+		node = r.Node
+	}
+	return o.actOnReplicas(ctx, restarting, node, []string{r.Namespec()}, []Replica{r})
 }
 
 // turnNoteInterval is the time between two notes about a long restart in turn.
 const turnNoteInterval = 15 * time.Second
 
-// awaitTurns calls restart, and reports the progress of the replicas behind word until that call returns.
+// awaitTurns calls restart, and reports the progress of the replicas behind words until that call returns.
 func (o *operation) awaitTurns(
-	ctx context.Context, word string, before []Replica, restart func() ([]replicaResult, error),
+	ctx context.Context, words []string, before []Replica, restart func() ([]replicaResult, error),
 ) ([]replicaResult, error) {
 	var results []replicaResult
 	done := make(chan error, 1)
@@ -199,14 +258,17 @@ func (o *operation) awaitTurns(
 			return results, err
 		case <-time.After(turnNoteInterval):
 			if programs, err := FetchPrograms(ctx, o.runner.Call, o.node, nil); err == nil {
-				now, _ := programs.Find(word)
-				o.notef("%s: %s", word, describeTurns(before, now))
+				var now []Replica
+				for _, p := range programs {
+					now = append(now, p.Replicas...)
+				}
+				o.notef("%s: %s", strings.Join(words, " "), describeTurns(before, now))
 			}
 		}
 	}
 }
 
-// describeTurns says how many replicas have restarted, and names one that is down.
+// describeTurns says how many replicas have restarted, and why one is down.
 func describeTurns(before, now []Replica) string {
 	oldPIDs := map[string]int{}
 	for _, r := range before {
@@ -218,6 +280,9 @@ func describeTurns(before, now []Replica) string {
 		case !isSelected:
 		case r.State != process.Running.String():
 			obstacle = r.Label() + " is " + r.State
+			if reason := cmp.Or(r.Description, r.Reason); reason != "" {
+				obstacle += " (" + reason + ")"
+			}
 		case r.PID != pid:
 			count++
 		}
@@ -241,13 +306,8 @@ func (o *operation) restartEach(ctx context.Context, word string, replicas []Rep
 			}
 			continue
 		}
-		node := o.node
-		if r.Program.IsOnAllNodes && len(r.Program.Replicas) > 1 {
-			node = r.Node
-		}
-		name := []string{r.Namespec()}
-		results, err := o.actOnReplicas(ctx, restarting, node, name, []Replica{r})
-		if err := o.reportReplicas(restarting, name, results, err); err != nil {
+		results, err := o.restartReplica(ctx, r)
+		if err := o.reportReplicas(restarting, []string{r.Namespec()}, results, err); err != nil {
 			return err
 		}
 	}

@@ -9,11 +9,11 @@ func TestDescribeTurns(t *testing.T) {
 	before := []Replica{{Name: "web_0", PID: 10, Program: web}, {Name: "web_1", PID: 11, Program: web}}
 	for state, want := range map[string]string{
 		"RUNNING":  "1 of 2 replicas have restarted; the others wait for max_unavailable or an update lock",
-		"STOPPING": "1 of 2 replicas have restarted; shop:web_1 is STOPPING",
+		"STOPPING": "1 of 2 replicas have restarted; shop:web_1 is STOPPING (it is stopping on n1)",
 	} {
 		now := []Replica{
 			{Name: "web_0", PID: 20, State: "RUNNING", Program: web},
-			{Name: "web_1", PID: 11, State: state, Program: web},
+			{Name: "web_1", PID: 11, State: state, Reason: "it is stopping on n1", Program: web},
 			{Name: "web_2", State: "STOPPED", Program: web},
 		}
 		if got := describeTurns(before, now); got != want {
