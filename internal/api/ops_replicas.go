@@ -133,6 +133,10 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 			if err != nil {
 				return nil, err
 			}
+			// The scheduler learns of a change a moment before the supervisor shows it to the client's next query.
+			ctx, cancel := context.WithTimeout(ctx, time.Second)
+			defer cancel()
+			o.sup.AwaitAnnouncedChanges(ctx)
 			return newReplicaResults(view, result.([]cluster.ReplicaOutcome)), nil
 		},
 	}
