@@ -84,7 +84,7 @@ var awaitsMaster = obstacle{reason: "the Master has not allowed its stop yet", i
 
 // claimStop asks for the stop of a replica, unless c has done so before. It returns why the replica may not stop yet,
 // or "" once it may. The caller keeps the claim until the replica serves again or has failed, and then calls
-// releaseStop. The claims in replicaRequest.claimant also end with their request.
+// releaseAll or releaseMatching. The claims in replicaRequest.claimant also end with their request.
 func (s *replicaScheduler) claimStop(c *claimant, l *layout, r *replica) string {
 	for _, claim := range c.claims {
 		if s.claimedReplica(l, claim.StopClaim) == r {
@@ -110,11 +110,6 @@ func (s *replicaScheduler) addClaim(c *claimant, l *layout, r *replica) *ownClai
 	t.isUnpublished = true
 	s.touch(l.program)
 	return claim
-}
-
-// releaseStop withdraws the claim of c for a replica, if it has one.
-func (s *replicaScheduler) releaseStop(c *claimant, l *layout, r *replica) {
-	s.releaseMatching(c, func(claim *ownClaim) bool { return s.claimedReplica(l, claim.StopClaim) == r })
 }
 
 func (s *replicaScheduler) releaseAll(c *claimant) {
