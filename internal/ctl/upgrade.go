@@ -121,40 +121,47 @@ var startingStates, stoppingStates = []string{"STARTING"}, []string{"STOPPING"}
 // resumeCall completes a call that an upgrade of the daemon has interrupted. If the call had already begun to
 // start or stop processes, resumeCall waits for those processes. Otherwise it repeats the call.
 func (c *control) resumeCall(ctx context.Context, calledAt time.Time, method string, out any, args ...any) error {
-	if _, known := transitions[method]; known {
-		affected, err := c.findAffectedProcesses(ctx, calledAt, method, args)
-		if err != nil {
-			return err
-		}
-		var results []any
-		for _, info := range affected {
-			fault, err := c.awaitTransition(ctx, method, info)
+	_, isTransition := transitions[method]
+	for end := time.Now().Add(upgradeTimeout); ; {
+		pause(ctx)
+		// Another upgrade may interrupt the repeated call, so each attempt looks at the processes again.
+		if isTransition {
+			affected, err := c.findAffectedProcesses(ctx, calledAt, method, args)
 			if err != nil {
 				return err
 			}
-			if strings.HasSuffix(method, "Process") {
-				if fault.Code != rpc.Success {
-					return fault
-				}
-				return nil
+			if len(affected) > 0 {
+				return c.awaitAffected(ctx, method, affected, out)
 			}
-			results = append(results, rpc.Map{
-				{Name: "name", Value: info.text("name")},
-				{Name: "group", Value: info.text("group")},
-				{Name: "status", Value: fault.Code},
-				{Name: "description", Value: fault.Text},
-			})
 		}
-		if results != nil {
-			return rpc.Assign(out, results)
-		}
-	}
-	for end := time.Now().Add(upgradeTimeout); ; {
-		pause(ctx)
 		if err := c.callOnce(ctx, method, out, args...); !isUpgrading(err) || time.Now().After(end) {
 			return err
 		}
 	}
+}
+
+// awaitAffected waits for the processes of an interrupted call, and stores the result of that call in out.
+func (c *control) awaitAffected(ctx context.Context, method string, affected []record, out any) error {
+	var results []any
+	for _, info := range affected {
+		fault, err := c.awaitTransition(ctx, method, info)
+		if err != nil {
+			return err
+		}
+		if strings.HasSuffix(method, "Process") {
+			if fault.Code != rpc.Success {
+				return fault
+			}
+			return nil
+		}
+		results = append(results, rpc.Map{
+			{Name: "name", Value: info.text("name")},
+			{Name: "group", Value: info.text("group")},
+			{Name: "status", Value: fault.Code},
+			{Name: "description", Value: fault.Text},
+		})
+	}
+	return rpc.Assign(out, results)
 }
 
 // findAffectedProcesses returns the processes that an interrupted call, made at calledAt, had begun to start or

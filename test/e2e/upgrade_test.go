@@ -51,7 +51,11 @@ func TestCommandsGoOn(t *testing.T) {
 				if i == 1 && !strings.Contains(args, "restart") {
 					break
 				}
-				h.Until("it is "+state, func() bool { return pidInState(h, "a", state) != 0 })
+				name := "a"
+				if i == 1 && args == "restart a b idle" {
+					name, state = "b", "STOPPING" // This upgrade interrupts a call that the client has resumed.
+				}
+				h.Until(name+" is "+state, func() bool { return pidInState(h, name, state) != 0 })
 				if err := h.Call(nil, "ops.upgrade"); err != nil {
 					t.Fatal(err)
 				}
