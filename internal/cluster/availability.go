@@ -95,8 +95,12 @@ func (c *Core) setAvailability(n *node, s Availability) {
 // countsAsMissing reports whether the absence of a node matters to synchro_options and
 // supvisors_failure_strategy. It does not matter if the node left on purpose, was discovered but never
 // admitted, or has lost a nick conflict.
+//
+// A stored member that was never admitted counts only with the option TIMEOUT. Without it, a host that has enrolled
+// and not started would block the startup forever, or trigger supvisors_failure_strategy.
 func (c *Core) countsAsMissing(n *node) bool {
-	return !c.hasLeft(n) && (n.hasJoined || !n.isDiscovered) && n.nickOwner == nil
+	isExpected := !n.isDiscovered || n.isStoredMember && c.cfg.Sync[rules.SyncTimeout]
+	return !c.hasLeft(n) && (n.hasJoined || isExpected) && n.nickOwner == nil
 }
 
 func (c *Core) setLeft(n *node, left bool) {

@@ -27,6 +27,9 @@ type Config struct {
 	Term uint64
 	// Instances lists the nodes of supvisors_list in their configured order, including the local node.
 	Instances []Identity
+	// Members is the stored list of members of a cluster formed by "cluster init", including the local node and without
+	// removed or revoked nodes. It is nil in other clusters.
+	Members []Identity
 	// Core is the core_identifiers option as written. Its entries are identifiers, nicks or stereotypes.
 	Core []string
 
@@ -203,6 +206,7 @@ func New(now time.Time, cfg Config) *Core {
 	for _, n := range c.nodes {
 		m.Instances[n.id.Identifier] = InstanceStopped
 	}
+	c.setMembers(cfg.Members)
 	c.settings.load(cfg.Settings)
 	for _, offer := range cfg.Programs {
 		c.replicas.storeOffer(c.self, offer)
@@ -306,6 +310,8 @@ func (c *Core) apply(ev Event) {
 		c.handleLocalLocks(ev.Applications)
 	case LocalRules:
 		c.reloadRules(ev.Rules)
+	case LocalMembers:
+		c.setMembers(ev.Nodes)
 	case LocalRevoked:
 		c.handleRevoked(ev.Nodes)
 	case LocalRefused:

@@ -10,7 +10,8 @@ import (
 type ForgetInstance struct{ Identifier string }
 
 // ForgetOld removes the discovered nodes that are lost, and whose last tick is older than Since, from the local
-// node list. Otherwise single-use names, such as those of containers, would accumulate forever.
+// node list. Otherwise single-use names, such as those of containers, would accumulate forever. The nodes of
+// Config.Members are kept.
 type ForgetOld struct{ Since time.Time }
 
 func (ForgetInstance) request() {}
@@ -50,7 +51,7 @@ func (c *Core) forgetLost(identifier string) {
 func (c *Core) forgetOld(since time.Time) {
 	for _, n := range slices.Clone(c.nodes) {
 		// Isolated nodes are kept, because a forgotten node would be discovered and admitted again.
-		if n.canBeForgotten() && n.state != InstanceIsolated && n.tickAt.Before(since) {
+		if n.canBeForgotten() && !n.isStoredMember && n.state != InstanceIsolated && n.tickAt.Before(since) {
 			c.forgetNode(n)
 		}
 	}

@@ -90,8 +90,10 @@ type node struct {
 	drain          *Drain
 	settings       nodeSettings
 
-	// isDiscovered is true if the node is not in supvisors_list. Its nick is then known only from its Report.
+	// isDiscovered is true if the node is not in supvisors_list. Its Report then decides on its nick.
 	isDiscovered bool
+	// isStoredMember is true if the node is in Config.Members.
+	isStoredMember bool
 	// hasJoined is true if the node has been RUNNING since the local node joined the cluster.
 	hasJoined bool
 	// isInGossip is true while the gossip protocol sees the node as alive.
@@ -218,6 +220,15 @@ func (c *Core) addNode(id Identity) *node {
 	return n
 }
 
+// addDiscoveredNode adds a node that is not in supvisors_list, as STOPPED.
+func (c *Core) addDiscoveredNode(id Identity) *node {
+	n := c.addNode(id)
+	n.isDiscovered = true
+	n.isStoredMember = c.cfg.isStoredMember(id.Identifier)
+	c.self.setModes(c.self.modes.with(id.Identifier, InstanceStopped))
+	return n
+}
+
 // nextRank returns a rank above that of every current node. The node count would not do, because forgotten
 // nodes leave gaps.
 func (c *Core) nextRank() int {
@@ -283,9 +294,7 @@ func (c *Core) handlePeerJoined(ev PeerJoined) {
 			return
 		}
 		ev.Identity.Nick = ev.Identity.Identifier
-		n = c.addNode(ev.Identity)
-		n.isDiscovered = true
-		c.self.setModes(c.self.modes.with(n.id.Identifier, InstanceStopped))
+		n = c.addDiscoveredNode(ev.Identity)
 		c.log(Info, "instance %s was discovered", n)
 	}
 	if n == c.self {
@@ -395,6 +404,7 @@ func (c *Core) retireFailedNodes() []*node {
 			c.startHandshake(n)
 		}
 	}
+	c.forgetFormerMembers()
 	return gone
 }
 

@@ -4,7 +4,7 @@ import "slices"
 
 // nodeTable holds the nodes that the local node knows. Only the Core adds and removes nodes.
 type nodeTable struct {
-	// nodes lists the nodes of supvisors_list in order, followed by the discovered nodes.
+	// nodes lists the nodes of supvisors_list in order, followed by the stored members and the discovered nodes.
 	nodes []*node
 	byID  map[string]*node
 	self  *node

@@ -193,6 +193,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.recordedMaster = c.self.modes.Master
 	c.recordedState = c.self.modes.State
 	c.replicas.restore(s.Replicas)
+	c.setMembers(cfg.Members)
 	if s.Records == nil || s.Replicas == nil {
 		c.resyncPeers()
 	}

@@ -10,9 +10,7 @@ func (c *Core) handleRevoked(list []Identity) {
 	for _, id := range list {
 		n := c.byID[id.Identifier]
 		if n == nil {
-			n = c.addNode(id)
-			n.isDiscovered = true
-			c.self.setModes(c.self.modes.with(n.id.Identifier, InstanceStopped))
+			n = c.addDiscoveredNode(id)
 		}
 		if n == c.self || n.isRevoked {
 			continue

@@ -16,7 +16,7 @@ import (
 // previous View.
 type View struct {
 	Self         *InstanceView
-	Instances    []*InstanceView    // Instances lists the nodes of supvisors_list, then the discovered nodes.
+	Instances    []*InstanceView    // Instances lists the nodes of supvisors_list, then the other nodes.
 	Applications []*ApplicationView // Applications is sorted by name.
 	Starts       int                // Starts counts the local node's planned and running start commands.
 	Stops        int                // Stops counts the local node's planned and running stop commands.
@@ -29,6 +29,9 @@ type View struct {
 	// RefusesSettings is true if users cannot change the settings on this node, because it has a login and cannot
 	// authenticate its peers.
 	RefusesSettings bool
+	// MembersKnown is true if Instances has all nodes of the cluster, even those that the local node has never heard
+	// from. That is the case with a stored list of members, and with supvisors_list without discovery.
+	MembersKnown bool
 
 	rollingOut scope
 }
@@ -144,6 +147,7 @@ func (c *Core) View() *View {
 		Programs:     c.replicas.programViews(),
 		Batches:      c.replicas.batchViews(),
 		Settings:     c.settings.current,
+		MembersKnown: c.cfg.knowsMembers(),
 		rollingOut:   c.rollingOut,
 	}
 	for i, n := range c.nodes {

@@ -97,6 +97,11 @@ func (n *Node) SetRevoked(revoked []cluster.Identity) {
 	n.inbox.put(cluster.LocalRevoked{Nodes: revoked})
 }
 
+// SetMembers replaces the stored list of members; see [cluster.Config.Members].
+func (n *Node) SetMembers(members []cluster.Identity) {
+	n.inbox.put(cluster.LocalMembers{Nodes: members})
+}
+
 // Refuse records the reason why the cluster rejects this node, so that the node can report it. The caller
 // withdraws the node first.
 func (n *Node) Refuse(reason string) { n.inbox.put(cluster.LocalRefused{Reason: reason}) }

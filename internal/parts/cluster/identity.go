@@ -1,16 +1,14 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
+	"maps"
 	"net/http"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -123,7 +121,7 @@ func useCertificates(g *gossip.Config, k *enroll.Manager) {
 }
 
 // startIdentity announces this node in the shared member list, and applies changes of that list: new cluster
-// secrets and revoked nodes. If this node is revoked, it withdraws from the cluster.
+// secrets, members and revoked nodes. If this node is revoked, it withdraws from the cluster.
 func (c *NodePart) startIdentity(trust *gossip.Keyring, address string) {
 	n, k := c.deps.Cluster, c.deps.Identity
 	isExcluded := k.ExclusionReason() != nil
@@ -136,7 +134,8 @@ func (c *NodePart) startIdentity(trust *gossip.Keyring, address string) {
 		if err := trust.SetSecrets(known.Secrets.List); err != nil {
 			n.Log.Error("the secret of the cluster is not changed: " + err.Error())
 		}
-		n.SetRevoked(revokedNodes(known))
+		n.SetRevoked(identitiesOf(slices.Collect(maps.Values(known.RevokedByIdentifier()))))
+		n.SetMembers(c.deps.expectedNodes())
 		if !isExcluded && k.ExclusionReason() != nil {
 			isExcluded = true
 			c.deps.Gate.Detach(time.Now())
@@ -154,20 +153,6 @@ func (c *NodePart) announceAddress(address string) {
 	if k := c.deps.Identity; k != nil {
 		k.SetAddress(address)
 	}
-}
-
-func revokedNodes(known certs.Shared) []cluster.Identity {
-	var list []cluster.Identity
-	for _, m := range known.RevokedByIdentifier() {
-		id := cluster.Identity{Identifier: m.Identifier, Nick: m.Nick}
-		if host, port, err := net.SplitHostPort(m.Identifier); err == nil {
-			id.Host = host
-			id.Port, _ = strconv.Atoi(port)
-		}
-		list = append(list, id)
-	}
-	slices.SortFunc(list, func(a, b cluster.Identity) int { return cmp.Compare(a.Identifier, b.Identifier) })
-	return list
 }
 
 // members implements api.Members.

@@ -87,6 +87,7 @@ func (c *NodePart) newNode() error {
 	}
 	options.Term, options.Frozen = c.loadTerm(), c.loadFrozen()
 	options.Settings = deps.loadSettings()
+	options.Members = deps.expectedNodes()
 	multicast, err := multicastOf(cfg.Supvisors)
 	if err != nil {
 		return err
