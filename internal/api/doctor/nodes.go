@@ -54,6 +54,9 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 		add(Error, Names, self.Nick, ownName, "%s takes no part in its cluster: %s", self.Nick, self.Problem)
 		return found
 	}
+	if self.Availability >= cluster.Withdrawn {
+		return nil // A node outside its cluster does not miss the other nodes.
+	}
 	for _, i := range v.Instances {
 		if i.KeepUnmovable && i.State == cluster.InstanceRunning {
 			add(Warning, Drained, i.Nick, "when it is to take programs again: supervisorctl undrain "+i.Nick,
@@ -119,6 +122,9 @@ func diagnoseAbsentNode(self, i *cluster.InstanceView, err error) Problem {
 		Check:    Ports,
 		Hint: fmt.Sprintf("start supervisord there, and let %s connect to port %d of %s", self.Nick, i.Port,
 			i.Host),
+	}
+	if self.Modes.Discovery {
+		p.Hint += "; if it is gone for good, run supervisorctl remove-node " + i.Nick
 	}
 	if err != nil && i.DownReason.Kind == cluster.WasLost {
 		p.Check = Lost

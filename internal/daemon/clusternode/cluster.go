@@ -3,6 +3,7 @@ package clusternode
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"net"
 	"net/http"
 	"strconv"
@@ -141,6 +142,9 @@ func (c *Cluster) WatchPeers(ctx context.Context, onPeer func(i *cluster.Instanc
 					onPeer(i, !known[i.Identifier])
 				}
 				known[i.Identifier] = isRunningPeer
+			}
+			if len(known) > len(v.Instances) { // A forgotten node is new again when it returns.
+				maps.DeleteFunc(known, func(identifier string, _ bool) bool { return v.Instance(identifier) == nil })
 			}
 			before = v.Instances
 		}

@@ -44,8 +44,19 @@ type Member struct {
 	// Joined is when the node joined, in Unix milliseconds. It is 0 for the first node and for nodes that
 	// joined under an earlier release.
 	Joined int64 `json:"joined,omitempty"`
-	// Removed is true if a user has removed the node from the cluster. Such a node does not vote on leases.
+	// Removed is true if a user has removed the node from the cluster. No other node expects it, and it stays out.
 	Removed bool `json:"removed,omitempty"`
+}
+
+// removalStep is the amount by which a removal or readmission raises Member.Change. A node raises it by one for each
+// new name or address, which must not undo a removal that the node has not heard of.
+const removalStep = 10_000
+
+// WithRemoved returns the next version of m, after a user has removed or readmitted the node.
+func (m Member) WithRemoved(isRemoved bool) Member {
+	m.Removed = isRemoved
+	m.Change += removalStep
+	return m
 }
 
 // HasSameEndpoint reports whether two entries have the same identifier and the same address.

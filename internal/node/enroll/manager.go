@@ -64,6 +64,10 @@ type Manager struct {
 	// copyOf is the node that this host was cloned from, or nil if this host is not a copy.
 	copyOf atomic.Pointer[certs.Member]
 
+	// mustLeave and leaveWanted are the results of MustLeave and LeaveWanted.
+	mustLeave   atomic.Bool
+	leaveWanted chan struct{}
+
 	// mu serializes changes of the shared state and of the files, and guards copies.
 	mu sync.Mutex
 	// copies holds the cloned hosts that have reported to this node, keyed by identifier.
@@ -98,6 +102,7 @@ func Open(folder Folder, logger *slog.Logger) (*Manager, error) {
 		rotationLock:   make(chan struct{}, 1),
 		clockChanged:   make(chan struct{}, 1),
 		claimWanted:    make(chan struct{}, 1),
+		leaveWanted:    make(chan struct{}, 1),
 		runID:          rand.Text(),
 		isRunning:      func(string) bool { return false },
 		copies:         map[string]knownCopy{},
@@ -183,9 +188,11 @@ func (k *Manager) store(s certs.Shared) {
 func (k *Manager) mergeShared(other certs.Shared) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	merged, changed := k.Shared().Merge(k.withoutCopies(other))
+	before := k.Shared()
+	merged, changed := before.Merge(k.withoutCopies(other))
 	if changed {
 		k.store(merged)
+		k.noticeRemoval(before)
 	}
 	if known, exists := merged.Nodes[k.Node.Key()]; exists && !known.HasSameEndpoint(k.self()) {
 		k.requestClaim()

@@ -48,6 +48,8 @@ type resources struct {
 	Secure   *listener.TLSOptions
 	// CaughtUp is closed when the cluster may start processes on this node.
 	CaughtUp <-chan struct{}
+
+	removal removalState
 }
 
 // NewPlan returns the part that reads the cluster options and the rules files.

@@ -36,13 +36,10 @@ func (r availabilityRecord) drain() *cluster.Drain {
 	return &cluster.Drain{By: r.By, ByLogin: r.ByLogin, Held: r.Processes}
 }
 
-// load reads availabilityFile. It logs a warning if a user has removed the node from its cluster.
+// load reads availabilityFile.
 func (p drainer) load() (r availabilityRecord) {
 	if err := p.State.Load(availabilityFile, &r); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		p.Cluster.Log.Warn("it is not known whether this node is drained: " + base.OneLine(err.Error()))
-	}
-	if r.Removed {
-		p.Cluster.Log.Warn("this node was removed from its cluster and stays out of it; to take it back, call supervisorctl undrain here")
 	}
 	return r
 }
@@ -84,21 +81,8 @@ func (p drainer) Drain(ctx context.Context) ([]string, error) {
 // Undrain implements api.Membership.
 func (p drainer) Undrain(ctx context.Context) error {
 	r := p.load()
-	if r.Removed {
-		err := p.Cluster.Join(ctx, node.JoinOptions{
-			Secret:           p.Cluster.Secret,
-			Availability:     cluster.Serving,
-			IsSecretVerified: true,
-		})
-		if err != nil && !errors.Is(err, node.ErrMember) {
-			return err
-		}
-		p.Gate.Attach()
-	} else if p.Cluster.View().Self.Availability >= cluster.Withdrawn {
-		return node.ErrNoMember
-	}
-	if p.Identity != nil {
-		p.Identity.SetRemoved(p.Cluster.Nick(), false)
+	if err := p.rejoin(ctx); err != nil {
+		return err
 	}
 	p.State.Keep(availabilityFile, availabilityRecord{})
 	p.Cluster.SetDrained(nil)
@@ -156,7 +140,7 @@ func (p drainer) Leave(ctx context.Context) error {
 	}
 	p.State.Keep(availabilityFile, availabilityRecord{Removed: p.LeaveOverride() == nil, Since: time.Now()})
 	if p.LeaveOverride() == nil {
-		p.Gate.Detach(time.Now())
+		p.stayOut(time.Now())
 	}
 	p.Cluster.SetDrained(nil)
 	return nil

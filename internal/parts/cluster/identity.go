@@ -71,6 +71,7 @@ func (p *IdentityPart) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { k.Run(ctx) })
+	work.Go(func() { drainer{p.deps}.followRemovals(ctx) })
 	p.deps.Cluster.WatchPeers(ctx, func(i *cluster.InstanceView, fresh bool) {
 		if fresh {
 			work.Go(func() { k.SyncNode(ctx, i.Identifier) })
@@ -113,7 +114,7 @@ func useCertificates(g *gossip.Config, k *enroll.Manager) {
 		return
 	}
 	g.TLS = k.Node.Client()
-	g.Secure.BeforeJoin = k.Sync
+	g.Secure.BeforeJoin = k.BeforeGossip
 	g.Keyring.CheckCertificate = func(r *http.Request, from string) error { return k.CheckCertificate(r.TLS, from) }
 	for _, m := range k.Others() {
 		g.Peers = append(g.Peers, gossip.Peer{Name: m.Identifier, Addr: m.Address})

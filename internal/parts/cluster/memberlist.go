@@ -16,8 +16,8 @@ func (r *resources) expectedNodes() []cluster.Identity {
 	if r.Identity == nil {
 		return nil
 	}
-	others := slices.DeleteFunc(r.Identity.Others(), func(m certs.Member) bool { return m.Removed })
-	return identitiesOf(append(others, certs.Member{Nick: r.Cluster.Nick(), Identifier: r.Cluster.Options.Self}))
+	self := certs.Member{Nick: r.Cluster.Nick(), Identifier: r.Cluster.Options.Self}
+	return identitiesOf(append(r.Identity.Remaining(), self))
 }
 
 // identitiesOf converts members for the cluster core, in the order in which they joined.

@@ -50,6 +50,7 @@ func (c *NodePart) Open() error {
 	deps.Gate.HasSecret = deps.Cluster.HasSecret
 	deps.Cluster.SetDistrust(deps.Gate.DistrustsPeers())
 	deps.OnReread(func(*config.Config) { deps.Cluster.SetDistrust(deps.Gate.DistrustsPeers()) })
+	deps.AddProblems(drainer{deps}.removalProblems)
 	peers := deps.Cluster.Handler()
 	deps.Handle("/cluster/*", base.Peer|base.Essential, peers)
 	deps.Handle(node.SamplesPath, base.Peer, peers)
@@ -111,7 +112,7 @@ func (c *NodePart) newNode() error {
 	if cfg.Supvisors.Identity {
 		useCertificates(&g, deps.Identity)
 	}
-	availability := drainer{deps}.load()
+	availability := drainer{deps}.loadAtStartup(c.saved != nil)
 	n, err := node.New(node.Config{
 		Core:               options,
 		Withdrawn:          deps.Joining.Standing == cluster.Withdrawn || availability.Removed,
@@ -145,7 +146,7 @@ func (c *NodePart) newNode() error {
 		n.SetAvailability(cluster.Reserved)
 	}
 	if availability.Removed {
-		deps.Gate.Detach(availability.Since)
+		drainer{deps}.stayOut(availability.Since)
 	}
 	if availability.Drained {
 		n.SetDrained(availability.drain())

@@ -12,7 +12,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/lease"
-	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -142,7 +141,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 		configured, _ := p.configuredVoters()
 		found = voterWarnings(v.Voters, configured, p.absentVoters(v.Voters))
 	}
-	if reason := clusternode.VotersWarning(p.Voters()); reason != "" {
+	if reason := p.voterCountWarning(p.Voters()); reason != "" {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning,
 			Check:    doctor.Majority,

@@ -89,9 +89,22 @@ func (d *driver) followVoters() {
 	}
 	d.voters = voters
 	d.deps.Cluster.Log.Info("the voters are " + strings.Join(voters, ", "))
-	if warning := clusternode.VotersWarning(voters); warning != "" {
+	if warning := d.voterCountWarning(voters); warning != "" {
 		d.deps.Cluster.Log.Warn(warning)
 	}
+}
+
+// voterCountWarning returns advice on the number of voters, or "". A cluster of one server needs none, because no
+// other node could vote or take over.
+func (p *Part) voterCountWarning(voters []string) string {
+	view := p.deps.Cluster.View()
+	hasPeers := slices.ContainsFunc(view.Instances, func(i *cluster.InstanceView) bool {
+		return i != view.Self && i.DownReason.Kind != cluster.WasRevoked
+	})
+	if view.MembersKnown && !hasPeers && slices.Equal(voters, []string{view.Self.Nick}) {
+		return ""
+	}
+	return clusternode.VotersWarning(voters)
 }
 
 // describeObstacle explains why the node has no majority.
@@ -142,7 +155,7 @@ const retireTimeout = 5 * time.Second
 func (p *Part) RetireVoter(ctx context.Context, nick string) error {
 	isVoter := func() bool { return p.usesLeases() && slices.Contains(p.Voters(), nick) }
 	if identity := p.deps.Identity; identity != nil {
-		identity.SetRemoved(nick, true)
+		identity.SetRemoved(ctx, nick, true)
 	}
 	ctx, cancel := context.WithTimeout(ctx, p.lease+retireTimeout)
 	defer cancel()
@@ -159,7 +172,7 @@ func (p *Part) RetireVoter(ctx context.Context, nick string) error {
 		return nil
 	}
 	if identity := p.deps.Identity; identity != nil {
-		identity.SetRemoved(nick, false)
+		identity.SetRemoved(context.WithoutCancel(ctx), nick, false)
 	}
 	return errors.New("it is not removed, because the voters " + strings.Join(voters, ", ") +
 		" have no majority without it: bring the other voters back, or replace it in core_identifiers and run reread")
