@@ -34,6 +34,7 @@ import time
 import unittest
 import xmlrpc.client
 
+from children import PRINT_SPAWN_TICKS, children_of, spawn_time, wait_started
 from waiting import PATIENCE, SLOW, Timeout
 
 SUPERVISORD = os.environ.get("SUPERVISORD", "supvisors")
@@ -177,15 +178,15 @@ def wait_until(predicate, timeout=PATIENCE, what="condition", period=0.25):
 
 
 # ---------------------------------------------------------------- program files
-PROG_SH = r"""#!/bin/sh
+PROG_SH = rf"""#!/bin/sh
 # prog.sh NAME [extra...]: leaves a line at start and at stop in $CLUSTER_LOG, then waits for TERM
 trap 'echo "$(date +%s.%N) stop $1 $CONFORMANCE_NODE" >> "$CLUSTER_LOG"; exit 0' TERM INT
-echo "$(date +%s.%N) start $1 $CONFORMANCE_NODE $*" >> "$CLUSTER_LOG"
+echo "$(date +%s.%N)/$({PRINT_SPAWN_TICKS}) start $1 $CONFORMANCE_NODE $*" >> "$CLUSTER_LOG"
 while :; do sleep 3600 & wait $!; done
 """
-ONCE_SH = r"""#!/bin/sh
+ONCE_SH = rf"""#!/bin/sh
 # once.sh NAME SECONDS CODE: ends by itself
-echo "$(date +%s.%N) start $1 $CONFORMANCE_NODE $*" >> "$CLUSTER_LOG"
+echo "$(date +%s.%N)/$({PRINT_SPAWN_TICKS}) start $1 $CONFORMANCE_NODE $*" >> "$CLUSTER_LOG"
 sleep $2
 echo "$(date +%s.%N) end $1 $CONFORMANCE_NODE" >> "$CLUSTER_LOG"
 exit $3
@@ -590,18 +591,32 @@ class Cluster:
         return self[self.nick_of(names.pop())]
 
     # traces left by the programs
+    def _wait_start_lines(self):
+        """Waits until each program that is already spawned has logged its start."""
+        for node in self.up():
+            for pid in children_of(node.pid):
+                wait_started(pid)
+
+    @staticmethod
+    def _moment(stamp):
+        """Returns the time of a line. A start counts from the spawn, however late the program has logged it."""
+        logged, _, ticks = stamp.partition("/")
+        return min(float(logged), spawn_time(ticks)) if ticks else float(logged)
+
     def activity(self, *verbs):
         """[(time, verb, name, node, rest)] in order."""
+        self._wait_start_lines()
         out = []
         with open(self.log) as stream:
             for line in stream:
                 parts = line.split()
                 if len(parts) >= 4 and (not verbs or parts[1] in verbs):
-                    out.append((float(parts[0]), parts[1], parts[2], parts[3], parts[4:]))
+                    out.append((self._moment(parts[0]), parts[1], parts[2], parts[3], parts[4:]))
         return sorted(out, key=lambda x: x[0])
 
     def mark(self):
         """The activity so far is forgotten."""
+        self._wait_start_lines()
         open(self.log, "w").close()
 
     # end

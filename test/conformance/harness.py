@@ -25,6 +25,8 @@ import time
 import unittest
 import xmlrpc.client
 
+from children import wait_started
+
 PORT_FIRST, PORT_LAST = 20000, 20999
 # A factor for all deadlines (never for lower bounds); raise it on a slow machine.
 SLACK = float(os.environ.get("CONFORMANCE_SLACK", "1"))
@@ -321,13 +323,12 @@ FAMILY = r"""
 import os, signal, sys, time
 path = sys.argv[1]
 mode = sys.argv[2] if len(sys.argv) > 2 else ''
+if 'stubborn' in mode: signal.signal(signal.SIGTERM, signal.SIG_IGN)
 pid = os.fork()
 if pid == 0:
-    if 'stubborn' in mode: signal.signal(signal.SIGTERM, signal.SIG_IGN)
     while True: time.sleep(1000)
 with open(path + '.tmp', 'w') as f: f.write('%d %d' % (os.getpid(), pid))
 os.rename(path + '.tmp', path)
-if 'stubborn' in mode: signal.signal(signal.SIGTERM, signal.SIG_IGN)
 while True: time.sleep(1000)
 """
 
@@ -725,6 +726,8 @@ class Daemon:
         except Timeout as e:
             raise Timeout("%s; last seen: %r" % (e, last))
         self.settle(last["pid"])
+        if last["statename"] == "RUNNING":
+            wait_started(last["pid"])
         return dict(last)
 
     def wait_all(self, state="RUNNING", timeout=PATIENCE):
@@ -736,6 +739,8 @@ class Daemon:
         )
         for info in self.rpc.getAllProcessInfo():
             self.settle(info["pid"])
+            if state == "RUNNING":
+                wait_started(info["pid"])
 
     def wait_file(self, name, contains="", timeout=PATIENCE):
         path = self.path(name)

@@ -1,6 +1,8 @@
-"""Deadlines that the harnesses for clusters share."""
+"""Deadlines and waits that the harnesses share."""
 
 import os
+import time
+from collections.abc import Callable
 
 # A wait for success lasts this many seconds by default.
 PATIENCE = 60
@@ -11,3 +13,16 @@ SLOW = float(os.environ.get("CLUSTER_SLOW", "1"))
 
 class Timeout(AssertionError, TimeoutError):
     """A wait ran out. The runner may repeat such a test, unlike one with a wrong result."""
+
+
+def eventually(check: Callable[[], object]) -> None:
+    """Repeats check until its assertions hold. If they still fail after PATIENCE, that is a wrong result."""
+    deadline = time.monotonic() + PATIENCE * SLOW
+    while True:
+        try:
+            check()
+            return
+        except AssertionError:
+            if time.monotonic() > deadline:
+                raise
+        time.sleep(0.2)

@@ -12,6 +12,7 @@ import time
 import xmlrpc.client
 
 import cluster_harness
+from children import wait_started
 from cluster_harness import (
     HOST,
     SLOW,
@@ -27,6 +28,7 @@ from cluster_harness import (
     wait_until,
 )
 from harness import PATIENCE
+from waiting import eventually
 
 LOGIN = "ops:pw"
 CHANGES = 3  # status of `apply --plan` when something would change
@@ -168,6 +170,7 @@ class FleetCase(ClusterCase):
             found[node.nick] = {}
             for info in node.supervisor.getAllProcessInfo():
                 if info["pid"] and info["name"] != "lone":
+                    wait_started(info["pid"])
                     with open("/proc/%d/cmdline" % info["pid"]) as stream:
                         words = stream.read().split("\0")
                     found[node.nick][info["name"]] = (words[3] if len(words) > 3 else "", info["pid"])
@@ -295,7 +298,7 @@ class RollOut(FleetCase):
         (number,) = set(self.sets().values())
         self.assertGreater(number, old["n1"])
         for node in ("n2", "n3"):  # each tells the same of all
-            self.assertEqual(self.fleet()["nodes"], self.fleet(node)["nodes"])
+            eventually(lambda: self.assertEqual(self.fleet()["nodes"], self.fleet(node)["nodes"]))
         self.assertEqual({"ops"}, set(self.sets("user").values()))
         self.assertEqual(1, len(set(self.sets("sum").values())))
 
@@ -384,7 +387,7 @@ class Zaway(FleetCase):
         wait_until(lambda: self.versions() == TWO, PATIENCE, "the new set on n3")
         self.assertEqual([("web", "two")], [(a[2], a[4][1]) for a in C.activity("start") if a[3] == "n3"])
         wait_until(lambda: self.sets()["n3"] == self.sets()["n1"], PATIENCE, "n3 to be told of")
-        self.assertEqual("", self.sets("differs")["n3"])
+        eventually(lambda: self.assertEqual("", self.sets("differs")["n3"]))
 
     def test_2_who_takes_no_sets(self):
         global C

@@ -24,6 +24,7 @@ from cluster_harness import (
     wait_until,
 )
 from harness import PATIENCE
+from waiting import eventually
 
 LOGIN = "ops:pw"
 C = None
@@ -91,8 +92,11 @@ class Cause(Case):
     def test_who_stopped_it_on_another_node(self):
         C["n1"].supvisors.start_process("CONFIG", "shop:web")
         C["n1"].wait_where("shop:web", ["n2"])
+        for node in C:
+            node.wait_process("shop:web", "RUNNING")
         C["n3"].supvisors.stop_process("shop:web")
         for node in ("n1", "n2", "n3"):
+            C[node].wait_process("shop:web", "STOPPED")
             text = self.ok(node, "why", "shop:web")
             self.assertIn("STOPPED", text.splitlines()[0])
             self.assertIn("by ops from 127.0.0.1", text)
@@ -109,8 +113,10 @@ class Cause(Case):
         C["n1"].wait_where("big:heavy1", ["n3"])
         self.assertFault(ABNORMAL_TERMINATION, sup.start_process, "CONFIG", "big:heavy2")
         for node in ("n1", "n2", "n3"):
-            text = self.ok(node, "why", "big:heavy2")
-            self.assertRegex(text, r"(?is)n3.*(load|room|capacity|60|120)")  # which node, and what was too much
+            # It names the node, and what was too much.
+            eventually(
+                lambda: self.assertRegex(self.ok(node, "why", "big:heavy2"), r"(?is)n3.*(load|room|capacity|60|120)")
+            )
 
     def test_the_master_tells_what_it_decided(self):
         C["n3"].supvisors.start_process("CONFIG", "shop:web")

@@ -9,6 +9,7 @@ import xmlrpc.client
 
 from harness import PATIENCE
 from partition_harness import SLOW, NetCase, alone, app, prg, pulse, wait_until
+from waiting import eventually
 
 
 class Keep(NetCase):
@@ -20,7 +21,7 @@ class Keep(NetCase):
         since = net.cut(["n2"])
         new = net.wait_run("web", ["n1", "n3"])
         self.assertLess(new.first - since, 20 * SLOW)
-        time.sleep(1)
+        wait_until(lambda: net.twice("web"), what="a pulse of both copies")
         self.assertEqual([(old.pid, new.pid)], [(a.pid, b.pid) for a, b in net.twice("web")], "both parts have it")
         net.calm("web")
 
@@ -112,6 +113,8 @@ class Lease(NetCase):
     def test_what_users_see(self):
         net, run = self.radar()
         for node in net:
+            wait_until(lambda: node.ops("owners"), what="an owner on " + node.nick)
+            node.wait_process("radar", "RUNNING")
             (owner,) = node.ops("owners")
             self.assertEqual(
                 {"name": "radar", "node": "n2", "token": run.token},
@@ -126,6 +129,8 @@ class Lease(NetCase):
 
     def test_another_start_is_refused(self):
         net, run = self.radar()
+        for node in net:
+            node.wait_where("radar", ["n2"])
         with self.assertRaisesRegex(xmlrpc.client.Fault, "n2"):
             net["n3"].supervisor.startProcess("radar")
         code, text = net["n1"].ctl("start", "radar")
@@ -166,7 +171,7 @@ class Others(NetCase):
             lambda node: node.ctl("doctor")[1],
             lambda node: node.get("/"),
         ):
-            self.assertIn("no majority", told(here))
+            eventually(lambda: self.assertIn("no majority", told(here)))
             self.assertNotIn("no majority", told(there))
         code, text = here.ctl("start", "radar")
         self.assertNotEqual(0, code)
@@ -188,7 +193,7 @@ class Others(NetCase):
         code, text = node.ctl("seize", "radar", "--yes")
         self.assertEqual(0, code, text)
         net.wait_run("radar", ["n2"])
-        self.assertRegex(node.ctl("history", "radar")[1], "(?i)seize")
+        eventually(lambda: self.assertRegex(node.ctl("history", "radar")[1], "(?i)seize"))
 
     def test_two_voters(self):
         """Both are needed. That is of little use, as they say."""
@@ -225,4 +230,4 @@ class Others(NetCase):
         self.assertIn(len(runs), (4, 5, 6))  # the first and the last one may be cut
         for run in runs:
             self.assertLease(run)
-        self.assertIn("n2", net["n1"].ctl("status", "job")[1], "where it runs next")
+        eventually(lambda: self.assertIn("n2", net["n1"].ctl("status", "job")[1], "where it runs next"))

@@ -26,11 +26,11 @@ class Lost(NetCase):
         self.assertEqual([new.pid], [run.pid for run in net.running("radar")])
 
     def test_cut_off_it_has_its_time_to_stop(self):
-        net, old = self.radar(stop=1.5, stopwaitsecs=2)
+        net, old = self.radar(stop=4, stopwaitsecs=6, lease=15)
         self.assertTaken(net, old, net.cut(["n2"]))
         old = net.runs("radar")[0]
         self.assertIsNotNone(old.told, "SIGTERM came")
-        self.assertGreaterEqual(old.last - old.told, 1.5)
+        self.assertGreaterEqual(old.last - old.told, 4)
 
     def test_cut_off_it_does_not_listen(self):
         net, old = self.radar(stop=1000, stopwaitsecs=1)

@@ -15,6 +15,7 @@ import xmlrpc.client
 import cluster_harness
 from cluster_harness import HOST, SLOW, SUPERVISORCTL, Cluster, ClusterCase, group, node_env, program, wait_until
 from harness import PATIENCE
+from waiting import eventually
 
 LOGIN = "ops:pw"
 C = None
@@ -196,7 +197,7 @@ class RollOut(ReleaseCase):
         self.assertGreater(number, old["n1"])
         self.assertEqual({n: str(number) for n in TWO}, self.links())
         for node in ("n2", "n3"):  # each tells the same
-            self.assertEqual(self.releases()["releases"], self.releases(node)["releases"])
+            eventually(lambda: self.assertEqual(self.releases()["releases"], self.releases(node)["releases"]))
 
     def test_first_and_parallel(self):
         self.assertIn("n7", self.deploy("n1", "two", "--first", "n7", code=(1, 2)))

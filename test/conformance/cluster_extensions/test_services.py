@@ -9,6 +9,7 @@ import urllib.request
 from cluster_harness import HOST, Cluster, ClusterCase, app, group, prg, program, rules, table, wait_until
 from harness import PATIENCE
 from lookup import ask
+from waiting import eventually
 
 C = None
 # n1 has no service_address
@@ -23,7 +24,7 @@ def setUpModule():
         program("web", service="web:8000")
         + group("shop", "web")
         + program("each", service="each:9000", autostart="true")
-        + program("slow", service="slow:8100", pre_stop="/bin/sleep 3")
+        + program("slow", service="slow:8100", pre_stop="/bin/sh -c 'until test -e %(here)s/go; do sleep 0.1; done'")
         + "[template:web]\nsource=%(here)s/web.tmpl\ntarget=%(here)s/web.txt\n"
     )
     C = Cluster(
@@ -63,10 +64,12 @@ def lookup(node, name, kind="A"):
 
 
 class Case(ClusterCase):
-    def everywhere(self, name, want, timeout=5):
+    def everywhere(self, name, want):
         """All nodes that are up come to the same answer."""
         for node in C.up():
-            wait_until(lambda: endpoints(node, name) == want, timeout, "%s of %s on %s" % (want, name, node.nick), 0.05)
+            wait_until(
+                lambda: endpoints(node, name) == want, PATIENCE, "%s of %s on %s" % (want, name, node.nick), 0.05
+            )
 
 
 class Endpoints(Case):
@@ -82,8 +85,8 @@ class Endpoints(Case):
 
     def test_dns(self):
         for node in C:
-            wait_until(lambda: lookup(node, "web").values("A") == ["10.77.0.3"], 5, "the address")
-            self.assertEqual(sorted(ADDRESS.values()), lookup(node, "each").values("A"))
+            wait_until(lambda: lookup(node, "web").values("A") == ["10.77.0.3"], PATIENCE, "the address")
+            eventually(lambda: self.assertEqual(sorted(ADDRESS.values()), lookup(node, "each").values("A")))
             answer = lookup(node, "_each._tcp", "SRV")
             found = {
                 address
@@ -113,10 +116,11 @@ class Endpoints(Case):
         C["n2"].supervisor.startProcess("slow")
         self.everywhere("slow", [("n2", "10.77.0.2", 8100, "slow")])
         C["n2"].supervisor.stopProcess("slow", False)
-        self.everywhere("slow", [], 2)
+        self.everywhere("slow", [])
         self.assertEqual(
             [], [line for line in C.activity("stop") if line[2] == "slow"], "it was stopped before all nodes had heard"
         )
+        C["n2"].write("go", "")
         wait_until(lambda: [line for line in C.activity("stop") if line[2] == "slow"], PATIENCE, "its signal")
 
     def test_templates_of_other_nodes_follow(self):
@@ -149,6 +153,6 @@ class Zloss(Case):
         self.assertEqual(["10.77.0.2"], lookup(C["n1"], "web").values("A"))
 
     def test_what_the_lost_node_offered(self):
-        self.everywhere("each", [(n, ADDRESS[n], 9000, "each") for n in ("n1", "n2")], 60)
-        self.everywhere("solo", [], 60)
+        self.everywhere("each", [(n, ADDRESS[n], 9000, "each") for n in ("n1", "n2")])
+        self.everywhere("solo", [])
         self.assertEqual(("NOERROR", []), (lookup(C["n1"], "solo").code, lookup(C["n1"], "solo").answers))

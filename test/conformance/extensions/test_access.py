@@ -3,10 +3,11 @@
 import base64
 import http.client
 import json
-import time
 import xmlrpc.client
 
+from children import cpu_seconds
 from harness import Case, SharedCase, cases, run_daemon, wait_until
+from waiting import eventually
 
 PROGRAMS = """
 [program:cat]
@@ -128,7 +129,7 @@ class Roles(Access, SharedCase):
     def test_who_reads_may_look_at_everything(self, user):
         p = self.rpc_as(user)
         self.assertEqual(len(p.supervisor.getAllProcessInfo()), 4)
-        self.assertIn("in-the-vault", p.supervisor.readProcessStdoutLog("vault", 0, 0))
+        eventually(lambda: self.assertIn("in-the-vault", p.supervisor.readProcessStdoutLog("vault", 0, 0)))
         self.assertIn("supervisord started", p.supervisor.readLog(0, 0))
         self.assertIn("supervisor.getState", p.system.listMethods())
 
@@ -246,7 +247,7 @@ class Programs(Access, SharedCase):
 
     def test_logs(self):
         p = self.rpc_as("sam").supervisor
-        self.assertIn("in-the-web", p.readProcessStdoutLog("shop:web", 0, 0))
+        eventually(lambda: self.assertIn("in-the-web", p.readProcessStdoutLog("shop:web", 0, 0)))
         self.assertForbidden("", p.readProcessStdoutLog, "vault", 0, 0)
         self.assertForbidden("", p.tailProcessStdoutLog, "vault", 0, 100)
         self.assertForbidden("", p.readLog, 0, 0)
@@ -312,7 +313,7 @@ class Configuration(Access):
     )
     def test_error(self, section, word):
         d = self.daemon(section, inet=OLD, start=False)
-        r = run_daemon(d, timeout=4)
+        r = run_daemon(d)
         self.assertEqual(r.rc, 2, r)
         self.assertIn("[user:", r.err)
         self.assertIn(word, r.err)
@@ -363,12 +364,12 @@ class Passwd(Access):
 
         def took(user):
             self.rpc_as(user, d)
-            begin = time.monotonic()
+            begin = cpu_seconds(d.pid)
             for _ in range(60):
                 self.assertEqual(http_as(d, user, "/supervisor/getPID")[0], 200)
-            return time.monotonic() - begin
+            return cpu_seconds(d.pid) - begin
 
-        self.assertLess(took("bea"), 3 * took("rita") + 1)  # 60 hashes take more than 2 s
+        self.assertLess(took("bea"), 3 * took("rita") + 1)  # 60 hashes take more than 2 s of CPU time
 
 
 class AsBefore(Access):

@@ -129,6 +129,7 @@ class Life(Network):
         d = self.node(host, prog(address=address, pre_start='/bin/sh -c "ip -o addr > @DIR@/begin"'))
         self.assertNotIn(address, host.addresses())
         d.rpc.startProcess("web")
+        d.wait_state("web", "RUNNING")
         self.assertEqual(("one", "eth0"), (self.switch.ask(address), host.addresses()[address]))
         self.assertIn(address + "/", d.read("begin"))
         d.rpc.stopProcess("web")
@@ -205,9 +206,11 @@ class Neighbours(Network):
         first, second = self.host(), self.host()
         a, b = self.node(first, prog()), self.node(second, prog(answer="two"))
         a.rpc.startProcess("web")
+        a.wait_state("web", "RUNNING")
         self.assertEqual("one", self.switch.ask(V4))
         a.rpc.stopProcess("web")
         b.rpc.startProcess("web")
+        b.wait_state("web", "RUNNING")
         self.assertEqual("two", self.switch.ask(V4))
 
     def test_in_use_elsewhere(self):

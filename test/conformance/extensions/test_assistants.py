@@ -66,7 +66,8 @@ class Look(AssistantCase, SharedCase):
     def setUp(self):
         for name, state in dict(web="RUNNING", bad="FATAL", loud="RUNNING", odd="RUNNING", leak="FATAL").items():
             self.d.wait_state(name, state)
-        wait_until(lambda: "line 03000" in self.d.rpc.tailProcessStdoutLog("loud", 0, 100)[0], what="the long log")
+        for name, end in dict(web="hello", loud="line 03000", odd="over").items():
+            wait_until(lambda: end in self.d.rpc.tailProcessStdoutLog(name, 0, 100)[0], what="the log of " + name)
         self.a = self.assistant(self.d)
 
     def test_tools(self):

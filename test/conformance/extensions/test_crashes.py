@@ -28,6 +28,8 @@ import sys, time
 full = b'x' * (60 << 20)
 while time.process_time() < 0.3: pass
 for i in range(59): print('line', i, flush=True)
+# The two streams have no order between them until the daemon has read the first.
+while 'line 58' not in open('@DIR@/greedy.out').read(): time.sleep(0.05)
 sys.stderr.write('out of orders\\n')
 sys.exit(3)
 """
@@ -35,6 +37,7 @@ ONCE = "autostart=false\nautorestart=false\nstartsecs=0\n"
 CONFIG = """
 [program:greedy]
 command=@PY@ @DIR@/greedy.py
+stdout_logfile=@DIR@/greedy.out
 %(once)s
 [program:segv]
 command=@DIR@/segv
@@ -130,7 +133,7 @@ class Reports(SharedCase):
         self.assertEqual(names, {"greedy", "segv", "hasty"})
 
     def test_the_list_in_words(self):
-        crashes(self.d, "greedy")
+        crashes(self.d, "hasty")
         lines = ok(self.d.ctl("crashes")).splitlines()
         at = [i for name in ("hasty", "greedy", "segv") for i, line in enumerate(lines) if name in line]
         self.assertEqual(at, sorted(at))  # newest first
@@ -153,10 +156,11 @@ class Reports(SharedCase):
 
 class Numbers(Case):
     def test_newest_first_ten_at_most_and_kept(self):
-        d = self.daemon("[program:p]\ncommand=@DIR@/p\n" + ONCE, scripts={"p": "echo $$; exit 4\n"})
+        d = self.daemon("[program:p]\ncommand=@DIR@/p\n" + ONCE, scripts={"p": "echo $$ | tee @DIR@/last; exit 4\n"})
         for i in range(12):
             d.rpc.startProcess("p")
             d.wait_state("p", "EXITED")
+        wait_until(lambda: crashes(d, "p")[0]["pid"] == int(d.read("last")), what="the report of the last run")
         wait_until(lambda: len(d.proxy().ops.crashes()) == 10, what="ten reports")
         before = crashes(d, "p")
         self.assertEqual([r["number"] for r in before], list(range(1, 11)))
@@ -193,6 +197,7 @@ startsecs=0
         cls.d.wait_state("full", "RUNNING")
         cls.d.rpc.sendProcessStdin("full", "x\n")
         cls.d.write("supervisord.conf", cls.d.read("supervisord.conf") + "[program:later]\ncommand=/bin/cat\n")
+        wait_until(lambda: "log" in [p["check"] for p in cls.d.proxy().ops.doctor()], what="the failed write")
         wait_until(lambda: len(cls.d.read("runs")) >= 5, what="four restarts of the loop")
 
     def problems(self):

@@ -40,7 +40,7 @@ class Hooks(Case):
 
     def test_post_start_when_it_is_running(self):
         d = self.daemon(program(startsecs=3, post_start="@DIR@/note after"), scripts={"note": NOTE})
-        start = d.wait_state("p", "STARTING")["start"]
+        start = d.wait_state("p", ["STARTING", "RUNNING"])["start"]
         d.wait_file("notes")
         self.assertGreaterEqual(os.stat(d.path("notes")).st_mtime - start, 2.5)
         self.assertEqual(d.state("p"), "RUNNING")

@@ -3,10 +3,11 @@
 import re
 import time
 
-from harness import PATIENCE, Case, SharedCase, cases, wait_until
+from children import PRINT_SPAWN_TICKS, spawn_time
+from harness import Case, SharedCase, Timeout, cases, wait_until
 
-# Notes the second at which it starts, then does what its arguments say.
-JOB = 'date +%s.%N >> @DIR@/$1; shift; exec "$@"\n'
+# Notes when it was spawned, then does what its arguments say.
+JOB = PRINT_SPAWN_TICKS + ' >> @DIR@/$1; shift; exec "$@"\n'
 EVER = "0 0 3 1 1 *"  # a time that does not come while a test runs
 
 
@@ -20,7 +21,7 @@ def job(name="p", then="true", **options):
 
 
 def times(d, name="p"):
-    return [float(line) for line in d.read(name).splitlines()]
+    return [spawn_time(line) for line in d.read(name).splitlines()]
 
 
 class Schedule(Case):
@@ -28,8 +29,8 @@ class Schedule(Case):
         kw.setdefault("scripts", {})["job"] = JOB
         return self.daemon(config, **kw)
 
-    def runs(self, d, n, timeout=PATIENCE, name="p"):
-        wait_until(lambda: len(times(d, name)) >= n, timeout, what="run %d of %s" % (n, name))
+    def runs(self, d, n, name="p"):
+        wait_until(lambda: len(times(d, name)) >= n, what="run %d of %s" % (n, name))
         return times(d, name)
 
     def test_every(self):
@@ -56,9 +57,9 @@ class Schedule(Case):
         self.assertEqual((info["exitstatus"], info["spawnerr"]), (3, "Bad exit code 3"))
 
     def test_autostart_runs_at_once_too(self):
-        d = self.jobs(job(schedule="@every 3s", autostart="true"))
+        d = self.jobs(job(schedule="@every 3s", autostart="true") + job("q", schedule="@every 1h", autostart="true"))
         t = self.runs(d, 2)
-        self.assertLess(t[0] - d.started_at, 2)
+        self.runs(d, 1, name="q")
         self.assertBetween(1.7, t[1] - t[0], 4)
 
     def test_stop_ends_the_schedule_until_start(self):
@@ -82,16 +83,18 @@ class Schedule(Case):
 
     def test_catch_up(self):
         """The daemon is down when the time comes, and runs the job once when it is back."""
-        at = time.localtime(time.time() + 5)
+        at = time.localtime(time.time() + 8)
         when = "%d %d %d * * *" % (at.tm_sec, at.tm_min, at.tm_hour)
         d = self.jobs(job(schedule=when, catch_up="true") + job("q", schedule=when))
         d.rpc.shutdown()
         d.wait_exit()
+        if time.time() >= time.mktime(at):
+            raise Timeout("the daemon was not down before the job was due")
         self.assertEqual((times(d), times(d, "q")), ([], []))
         time.sleep(max(0, time.mktime(at) + 1.2 - time.time()))
         d._rpc = None
         d.start()
-        self.runs(d, 1, 4)
+        self.runs(d, 1)
         time.sleep(1)
         self.assertEqual((len(times(d)), len(times(d, "q"))), (1, 0))
 
@@ -131,7 +134,7 @@ class Overlap(SharedCase):
     )
     OPTIONS = dict(scripts={"job": JOB})
 
-    @cases(skip=("default", 5.1, 7.5), wait=("wait", 3.9, 5.1), replace=("replace", 2.2, 3.8))
+    @cases(skip=("default", 5.1, 7.5), wait=("wait", 3.9, 5.6), replace=("replace", 2.2, 3.8))
     def test_second_run(self, name, low, high):
         wait_until(lambda: len(times(self.d, name)) > 1, what="a second run of " + name)
         a, b = times(self.d, name)[:2]

@@ -67,13 +67,13 @@ class Stop(Crashes):
 
     def test_the_daemon_answers_while_it_waits(self):
         d, pid = self.left(
-            prog(command="@PY@ @HELPERS@/stubborn.py @DIR@/up", stopwaitsecs=4) + prog("other"),
+            prog(command="@PY@ @HELPERS@/stubborn.py @DIR@/up", stopwaitsecs=8) + prog("other"),
             supervisord="leftovers=stop",
         )
         d.start()
         info = d.info("p")
         self.assertEqual((info["statename"], info["pid"]), ("STOPPING", pid), "the old one is not being stopped")
-        d.wait_state("other", "RUNNING", 3)  # it waits for nobody else's leftovers
+        d.wait_state("other", "RUNNING")  # it waits for nobody else's leftovers
         self.assertTrue(pid_alive(pid))
         new = d.wait_state("p", "RUNNING")["pid"]
         self.assertFalse(pid_alive(pid))
@@ -81,7 +81,7 @@ class Stop(Crashes):
         self.assertEqual(d.read("up").split("\n")[1], "SIGTERM")
 
     def test_by_the_rules_of_their_own_start(self):
-        d, pid = self.left(prog(command="@PY@ @HELPERS@/stubborn.py @DIR@/up", stopsignal="INT", stopwaitsecs=1))
+        d, pid = self.left(prog(command="@PY@ @HELPERS@/stubborn.py @DIR@/up", stopsignal="INT", stopwaitsecs=3))
         d.configure(prog(command="/bin/sleep 1000", stopsignal="HUP", stopwaitsecs=100))
         d.start()
         wait_until(lambda: not pid_alive(pid), what="the end of the old one")

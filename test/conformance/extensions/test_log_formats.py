@@ -6,7 +6,7 @@ import os
 import re
 import socket
 
-from harness import Case, cases, free_port, run_daemon, wait_until
+from harness import PATIENCE, Case, cases, free_port, run_daemon, wait_until
 
 TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z"
 COUNT = 'i=0; while [ $i -lt %d ]; do printf "%%099d\\n" $i; i=$((i+1)); sleep 0.01; done\n'
@@ -117,7 +117,7 @@ class Targets(Case):
     def test_a_syslog_server(self):
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server:
             server.bind(("127.0.0.1", free_port()))
-            server.settimeout(10)
+            server.settimeout(PATIENCE)
             target = "@DIR@/out,syslog@udp:127.0.0.1:%d" % server.getsockname()[1]
             d = self.daemon(prog(stdout_logfile=target, log_format="time"), scripts={"p": "echo to the server\n"})
             try:
@@ -143,7 +143,7 @@ class Wrong(Case):
     def test_value(self, option, value):
         d = self.daemon("", start=False)
         d.configure(prog(**{option: value, "command": "/bin/true"}))
-        r = run_daemon(d, timeout=5)
+        r = run_daemon(d)
         self.assertEqual(r.rc, 2, r)
         self.assertTrue(re.search(r"\b%s\b" % option, r.err) and value in r.err, r.err)
         self.assertIn("program:p", r.err)

@@ -5,6 +5,7 @@ import os
 import time
 
 from harness import Case, SharedCase, cases, read_line
+from waiting import eventually
 
 CONFIG = """
 [program:cat]
@@ -154,11 +155,10 @@ class Files(Case):
         d.rpc.sendProcessStdin("cat", "the needle\n")
         for i in range(40):
             d.rpc.sendProcessStdin("cat", ("%04d %s\n" % (i, "hay" * 30)) * 20)
-        d.wait_file("cat.out", "0039")
+        eventually(lambda: self.assertEqual(len(ok(d.ctl("logs", "cat", "--since", "1h")).splitlines()), 801))
         self.assertNotIn("needle", d.read("cat.out"))
         self.assertEqual(ok(d.ctl("logs", "--grep", "needle")), "box1 cat | the needle\n")
         self.assertEqual(len(ok(d.ctl("logs", "cat")).splitlines()), 100)
-        self.assertEqual(len(ok(d.ctl("logs", "cat", "--since", "1h")).splitlines()), 801)
 
     def test_lines_from_before(self):
         d = self.daemon(

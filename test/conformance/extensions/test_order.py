@@ -6,6 +6,7 @@ import signal
 import time
 
 from harness import Case, cases, pid_alive, run_daemon, wait_until
+from waiting import eventually
 
 
 def program(name, command="", **options):
@@ -38,7 +39,7 @@ class OrderCase(Case):
             self.assertEqual((info["statename"], info["pid"]), ("STARTING", 0), "must wait: %r" % info)
             time.sleep(0.1)
         for word in ("waiting for ",) + words:
-            self.assertIn(word, info["description"])
+            eventually(lambda: self.assertIn(word, d.info(name)["description"]))
 
     def before(self, trace, *steps):
         """The steps, 'name what', came in this order."""
@@ -49,10 +50,10 @@ class OrderCase(Case):
 
 class Start(OrderCase):
     def test_waits_until_it_is_running(self):
-        d = self.daemon(program("web", depends_on="db", priority=1) + program("db", startsecs=3, priority=900))
+        d = self.daemon(program("web", depends_on="db", priority=1) + program("db", startsecs=6, priority=900))
         self.holds(d, "web", "db (STARTING)")
         d.wait_all()
-        self.assertEqual(self.story(d), ["spawned db", "success db", "spawned web", "success web"])
+        eventually(lambda: self.assertEqual(self.story(d), ["spawned db", "success db", "spawned web", "success web"]))
 
     def test_layers_start_together(self):
         d = self.daemon(
@@ -63,6 +64,7 @@ class Start(OrderCase):
             + program("free")
         )
         d.wait_all()
+        d.wait_log("success: top")
         when = {step: i for i, step in enumerate(self.story(d))}
         for side in ("left", "right"):
             steps = ["success base", "spawned " + side, "success " + side, "spawned top"]
@@ -101,6 +103,7 @@ class Start(OrderCase):
         self.assertEqual(
             [d.state(n) for n in ("disk", "db", "web", "other")], ["RUNNING", "RUNNING", "RUNNING", "STOPPED"]
         )
+        d.wait_log("success: web")
         self.assertEqual([s for s in self.story(d) if "spawned" in s], ["spawned disk", "spawned db", "spawned web"])
 
 
@@ -123,7 +126,7 @@ class Exited(OrderCase):
 
 class Trouble(OrderCase):
     TWO = program("web", depends_on="db", **MANUAL) + program(
-        "db", command="@DIR@/shaky db", startsecs=1, startretries=0, **MANUAL
+        "db", command="@DIR@/shaky db", startsecs=3, startretries=0, **MANUAL
     )
 
     def daemon_(self, **kw):
@@ -187,8 +190,8 @@ class Stop(OrderCase):
     # by priority alone, base would be the first to be stopped
     TREE = (
         program("base", "@PY@ @HELPERS@/tracer.py @DIR@/tr base", priority=900)
-        + program("left", "@PY@ @HELPERS@/tracer.py @DIR@/tr left 1", priority=5, depends_on="base")
-        + program("right", "@PY@ @HELPERS@/tracer.py @DIR@/tr right 1", priority=1, depends_on="base")
+        + program("left", "@PY@ @HELPERS@/tracer.py @DIR@/tr left 3", priority=5, depends_on="base")
+        + program("right", "@PY@ @HELPERS@/tracer.py @DIR@/tr right 3", priority=1, depends_on="base")
     )
 
     @cases(all=("stop all",), shutdown=("shutdown",))

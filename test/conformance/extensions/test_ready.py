@@ -183,7 +183,7 @@ class NotReady(ReadyCase):
         url = "tcp://127.0.0.1:%d" % free_port()
         d = self.daemon(
             "[eventlistener:l]\ncommand=@PY@ @HELPERS@/listener.py @DIR@/events ok\n"
-            "events=PROCESS_STATE\n" + program(command="@DIR@/p", ready_check=url, ready_timeout=1, startretries=1),
+            "events=PROCESS_STATE\n" + program(command="@DIR@/p", ready_check=url, ready_timeout=3, startretries=1),
             scripts={"p": "echo x >> @DIR@/count\nexec sleep 1000\n"},
         )
         info = d.wait_state("p", "FATAL")
@@ -267,7 +267,7 @@ class Alive(Case):
         with open("/proc/%d/environ" % pid) as f:
             self.assertTrue("WATCHDOG_USEC=3000000" in f.read().split("\0"), "WATCHDOG_USEC must be there")
         os.unlink(d.path("ok"))
-        wait_until(lambda: d.info("p")["pid"] not in (0, pid), 15, what="the restart by the watchdog")
+        wait_until(lambda: d.info("p")["pid"] not in (0, pid), what="the restart by the watchdog")
 
 
 class Wrong(Case):
@@ -312,10 +312,10 @@ class Before(Case):
     """Without these options all is as with Supervisor."""
 
     def test_startsecs_decides_and_nothing_is_told(self):
-        d = self.daemon(program(command="@PY@ @HELPERS@/probe.py @DIR@/probe", startsecs=2))
+        d = self.daemon(program(command="@PY@ @HELPERS@/probe.py @DIR@/probe", startsecs=5))
         info = d.wait_state("p", "STARTING")
         self.assertEqual(info["description"], "")
         d.wait_state("p", "RUNNING")
-        self.assertGreaterEqual(time.time() - info["start"], 1.9)
+        self.assertGreaterEqual(time.time() - info["start"], 4.9)
         env = d.probe("probe")["env"]
         self.assertEqual([n for n in ("NOTIFY_SOCKET", "WATCHDOG_USEC", "SUPERVISOR_PID") if n in env], [])

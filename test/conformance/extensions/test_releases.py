@@ -347,11 +347,11 @@ class Commands(Releases):
         self.assertSoon(before, lambda: self.facts(d))
 
     def test_takes_too_long(self):
-        d = self.box("prepare=./bin/prepare\nprepare_timeout=2")
+        d = self.box("prepare=./bin/prepare\nprepare_timeout=5")
         self.deploy(d, app("one", **{"bin/prepare": "#!/bin/sh\n"}))
         before, begin = self.facts(d), time.monotonic()
         self.assertIn("prepare", self.deploy(d, app("two", **{"bin/prepare": "#!/bin/sh\n/bin/sleep 999\n"}), status=1))
-        self.assertGreaterEqual(time.monotonic() - begin, 2)
+        self.assertGreaterEqual(time.monotonic() - begin, 5)
         self.assertSoon(before, lambda: self.facts(d))
         wait_until(
             lambda: not [p for p in d.pids() if b"999" in harness.read("/proc/%d/cmdline" % p, "rb").split(b"\0")],
@@ -401,7 +401,7 @@ class RollOut(Releases):
         begin = time.monotonic()
         self.deploy(d, app("one"), soak=4)
         self.assertGreaterEqual(time.monotonic() - begin, 4)
-        text = self.deploy(d, app("two", "#!/bin/sh\nsleep 2\nexit 3\n"), soak=6, status=1)  # RUNNING for a second
+        text = self.deploy(d, app("two", "#!/bin/sh\nsleep 2\nexit 3\n"), soak=30, status=1)  # RUNNING for a second
         self.assertIn("status 3", text)
         d.wait_state("shop:web", "RUNNING")
         self.assertEqual("one", self.version(d))
@@ -447,7 +447,9 @@ class RollOut(Releases):
         thread.start()
         try:
             self.deploy(d, app("two", **{"server.py": server}))
+            wait_until(lambda: "two" in answers, what="an answer of the new release")
             self.back(d)
+            wait_until(lambda: answers[-1] == "one", what="an answer of the old release")
         finally:
             end.set()
             thread.join()

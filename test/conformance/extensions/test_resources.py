@@ -119,6 +119,7 @@ class Memory(Case):
         self.addCleanup(shut_down, d)
         for name, want in (("a", 64 << 20), ("b", 1 << 30)):
             own = group(d.wait_state(name, "RUNNING")["pid"])
+            d.wait_log("success: " + name)
             limit = folder(own or "/") + "/memory.max"
             warnings = [
                 row
@@ -138,6 +139,7 @@ class Memory(Case):
         )
         old = d.wait_state("p", "RUNNING")["pid"]
         wait_until(lambda: d.info("p")["pid"] not in (0, old), what="a restart for memory")
+        d.wait_log("memory_restart")
         d.wait_state("p", "RUNNING")
         lines = [
             line

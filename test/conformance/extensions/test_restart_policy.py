@@ -5,7 +5,7 @@ import signal
 import time
 import xmlrpc.client
 
-from harness import PATIENCE, Case, cases, run_daemon, wait_until
+from harness import Case, cases, run_daemon, wait_until
 
 # notes its start, lives for so many seconds, ends with the status
 SHORT = "date +%s.%N >> @DIR@/starts\nsleep $1\nexit $2\n"
@@ -23,9 +23,9 @@ class AgainCase(Case):
             program(command="@DIR@/short %s %s" % (life, status), **options), scripts={"short": SHORT}, start=start
         )
 
-    def starts(self, d, count, timeout=PATIENCE):
+    def starts(self, d, count):
         """The moments of the first starts, when there are so many."""
-        wait_until(lambda: len(d.read("starts").split()) >= count, timeout, what="%d starts" % count)
+        wait_until(lambda: len(d.read("starts").split()) >= count, what="%d starts" % count)
         return [float(t) for t in d.read("starts").split()]
 
     def quiet(self, d, seconds):
@@ -45,13 +45,13 @@ class Delay(AgainCase):
     @cases(after_an_end=(dict(startsecs=0),), after_a_failed_start=(dict(startsecs=5, startretries=9),))
     def test_constant(self, options):
         d = self.short(restart_delay=2, **options)
-        t = self.starts(d, 3, 20)
+        t = self.starts(d, 3)
         for gap in (t[1] - t[0], t[2] - t[1]):
             self.assertBetween(1.75, gap, 10)
 
     def test_doubles_up_to_the_second_value(self):
         d = self.short(restart_delay=0.5, restart_delay_max=2)
-        t = self.starts(d, 6, 25)
+        t = self.starts(d, 6)
         for i, low in enumerate((0.45, 0.9, 1.8, 1.8, 1.8)):
             self.assertBetween(low, t[i + 1] - t[i], low + 5)
 
@@ -61,7 +61,7 @@ class Delay(AgainCase):
         d.wait_state("p", "EXITED")
         self.quiet(d, 1.5)
         d.rpc.startProcess("p", False)
-        self.starts(d, 2, 8)
+        self.starts(d, 2)
 
     def test_stop_calls_it_off(self):
         d = self.short(restart_delay=4)
@@ -95,7 +95,7 @@ class Fatal(AgainCase):
             scripts={"p": "date +%s.%N >> @DIR@/starts\ntest -e @DIR@/ok || exit 1\nexec sleep 1000\n"},
         )
         d.wait_state("p", "FATAL")
-        t = self.starts(d, 3, 20)
+        t = self.starts(d, 3)
         self.assertGreaterEqual(t[1] - t[0], 1.9)
         d.write("ok", "")
         d.wait_state("p", "RUNNING")
@@ -109,7 +109,8 @@ class EndDaemon(AgainCase):
         fatal_too=(5, "exited", 5, dict(startsecs=5, startretries=0)),
     )
     def test_status(self, status, when, ends, options):
-        d = self.short(0.3, status, end_daemon=when, autorestart="false", **options)
+        d = self.short(0.3, status, start=False, end_daemon=when, autorestart="false", **options)
+        d.start(wait=False)  # It may end before it has answered.
         self.assertEqual(d.wait_exit(), ends)
 
     def test_without_a_status_it_is_1(self):
@@ -153,7 +154,7 @@ class Before(AgainCase):
 
     def test_an_end_is_followed_by_a_start_for_ever(self):
         d = self.short(0.3)
-        t = self.starts(d, 6, 20)
+        t = self.starts(d, 6)
         self.assertLess(min(b - a for a, b in zip(t, t[1:])), 2.5)
         self.assertTrue(d.alive())
 

@@ -103,8 +103,8 @@ class Rolling(Case):
     def one_by_one(self, d):
         rows = [r for r in self.trace(d, 12) if r[1] != "end"][3:]
         self.assertEqual([r[:2] for r in rows], [(n, what) for n in "abc" for what in ("stop", "start")])
-        for started, stopped in ((1, 2), (3, 4)):  # only when it is RUNNING again
-            self.assertGreater(rows[stopped][2] - rows[started][2], 1, rows)
+        for first, second in ((0, 2), (2, 4)):  # Two stops are startsecs apart, or more.
+            self.assertGreater(rows[second][2] - rows[first][2], 1.9, rows)
 
     def test_restart(self):
         d = self.three()

@@ -8,6 +8,7 @@ import time
 import lookup
 from harness import Case, SharedCase, cases, free_port, pid_alive, run_daemon, wait_until
 from lookup import ask
+from waiting import eventually
 
 DOMAIN = "service.supvisors"
 HTTP_SD = re.compile(r'(?i)^application/json(;\s*charset="?utf-8"?)?$')  # the types that Prometheus accepts
@@ -64,7 +65,7 @@ class Ask(SharedCase):
         wait_until(
             lambda: [i["statename"] for i in cls.d.rpc.getAllProcessInfo()].count("RUNNING") == 5, what="the programs"
         )
-        time.sleep(0.3)
+        wait_until(lambda: len(cls.d.proxy().ops.services({})) >= 8, what="their endpoints")
 
     def endpoints(self, *services):
         """What there is, sorted by service, node and process."""
@@ -192,10 +193,10 @@ class Life(Case):
         self.assertEqual([], self.ports())
         d.write("ok", "")
         pid = d.wait_state("web", "RUNNING")["pid"]
-        wait_until(lambda: self.ports() == [8000], 2, what="the endpoint")
+        wait_until(lambda: self.ports() == [8000], what="the endpoint")
         os.kill(pid, 9)
         d.wait_state("web", "EXITED")
-        wait_until(lambda: self.ports() == [], 2, what="the end of the endpoint")
+        wait_until(lambda: self.ports() == [], what="the end of the endpoint")
 
     @cases(signal=("at_signal", {}), pre_stop=("before", {"pre_stop": "@PY@ @DIR@/asks.py @DIR@/before @DNS@"}))
     def test_leaves_first(self, name, options):
@@ -293,7 +294,7 @@ class Template(Case):
         d.wait_log("I want no web")
         self.wait(d, EMPTY)
         for command in ("doctor", "history"):
-            self.assertRegex(d.ctl(command).out, r"(?s)peers.*I want no web")
+            eventually(lambda: self.assertRegex(d.ctl(command).out, r"(?s)peers.*I want no web"))
         self.assertRaises(AssertionError, wait_until, lambda: d.info("reader")["pid"] != reader, 2.5)
         d.script("check", "exit 0\n")
         d.rpc.stopProcess("web")

@@ -6,7 +6,7 @@ import re
 import socket
 import threading
 
-from harness import Case, SharedCase, cases, free_port, wait_until
+from harness import PATIENCE, Case, SharedCase, cases, free_port, wait_until
 
 # Answers each connection with "NAME PID", finishes the one at hand when it is stopped.
 # argv: NAME [seconds before it serves]
@@ -54,7 +54,7 @@ def prog(name="p", script="server.py", argument="", **options):
     )
 
 
-def ask(address, timeout=8):
+def ask(address, timeout=PATIENCE):
     """What the server at a port or path answers to a new connection."""
     kind = socket.AF_UNIX if isinstance(address, str) else socket.AF_INET
     with socket.socket(kind, socket.SOCK_STREAM) as s:
@@ -148,11 +148,12 @@ class Held(Case):
             self.assertRaises(socket.timeout, s.recv, 1)
             self.assertEqual(d.state("p"), "STOPPED")  # a connection starts nothing
             d.rpc.startProcess("p")
-            s.settimeout(8)
+            s.settimeout(PATIENCE)
             self.assertEqual(s.recv(100).decode(), "p %d" % d.info("p")["pid"])
 
     def test_all_numprocs_share_them(self):
         d = self.sockets(prog(sockets="tcp://127.0.0.1:@PORT@", numprocs=2, process_name="p%(process_num)d"))
+        d.wait_all()
         want = {"p %d" % i["pid"] for i in d.rpc.getAllProcessInfo()}
         self.assertEqual(len(want), 2)
         ask(d.port)
@@ -181,7 +182,7 @@ class Held(Case):
             other.listen()
             d = self.sockets(prog(sockets="tcp://127.0.0.1:%d" % port, startretries=0) + prog("q", script="given.py"))
             self.assertIn(str(port), d.wait_state("p", "FATAL")["spawnerr"])
-            self.assertEqual(d.state("q"), "RUNNING")
+            d.wait_state("q", "RUNNING")
         self.assertIs(d.rpc.startProcess("p"), True)
         self.assertRegex(ask(port), r"^p \d+$")
 

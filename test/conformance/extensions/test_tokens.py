@@ -180,10 +180,10 @@ class Life(Tokens):
 
     def test_over(self):
         d = self.daemon(CONFIG, inet=OLD)
-        token = self.create("brief", "--expires", "3s", d=d)
+        token = self.create("brief", "--expires", "6s", d=d)
         stream = self.stream(d, token)
         self.assertEqual(self.status(bearer(token), d=d), 200)
-        self.assertEnds(stream, 6)
+        self.assertEnds(stream, 9)
         self.assertEqual(self.status(bearer(token), d=d), 401)
 
     def test_kept_over_restarts_as_a_hash_only(self):

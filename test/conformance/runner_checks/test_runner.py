@@ -33,7 +33,10 @@ def run(files: dict[str, str]) -> subprocess.CompletedProcess[str]:
     with tempfile.TemporaryDirectory() as root:
         copy = Path(root, "test")
         shutil.copytree(TEST / "runner", copy / "runner", ignore=shutil.ignore_patterns("__pycache__"))
-        shared = {name: (TEST / name).read_text() for name in ("run", "cases/lib.bash", "conformance/harness.py")}
+        shared = {
+            name: (TEST / name).read_text()
+            for name in ("run", "cases/lib.bash", "conformance/harness.py", "conformance/children.py")
+        }
         for name, text in (shared | files).items():
             (copy / name).parent.mkdir(parents=True, exist_ok=True)
             (copy / name).write_text(text)
