@@ -171,6 +171,7 @@ must() {
 	local want=$1 status; shift
 	said=$("$@" 2>&1)
 	status=$?
+	soon 10 no_late_probe
 	[[ $status =~ ^($want)$ ]] || wrong "'$(echo "$*" | head -n 1 | sed -E "s|$d/||g; s/^by [^ ]+/with a token,/; s/\b(sv|sock) ([0-9])/n\2:/; s/ship ([0-9])/n\1: deploy/" | cut -c1-80)' ends with $status, not $want: $(grep . <<<"$said" | tail -n 2 | paste -sd' ')"
 }
 # await [SECONDS] PROBLEM COMMAND...: soon, or the case ends with the problem and with what runs. now PROBLEM COMMAND... does not wait.
@@ -215,6 +216,13 @@ dead() { ! alive "$1"; }
 live() {
 	local f
 	for f in "$d"/live/*; do alive "${f##*/}" && echo "$(<"$f")"; done | grep -E "^${1:-[^ ]+}(_[0-9]+)? " | sort -V
+}
+# no_late_probe fails while a probe is older than startsecs, so that it counts as RUNNING, and still waits for a processor to get ready.
+no_late_probe() {
+	local p
+	for p in $(ps -C python3 -o pid=,state=,etimes= | awk '$2 ~ /[RD]/ && $3 >= 1 {print $1}'); do
+		[ -e "$d/live/$p" ] || ! grep -qsazxF "CASE_FOLDER=$d" "/proc/$p/environ" || return 1
+	done
 }
 field() { live "$2" | cut -d' ' -f"$1" | xargs; }
 pid_of() { field 6 "$1"; }

@@ -65,6 +65,19 @@ soon() {
 	done
 }
 
+# follow FILE PATTERN COMMAND...: runs a command such as "tail -f" until it ends or its output in FILE matches the pattern.
+# It succeeds if the output matches.
+follow() {
+	local client
+	: >"$1"
+	"${@:3}" >>"$1" 2>&1 &
+	client=$!
+	soon printed_or_exited "$1" "$2" $client
+	kill $client 2>/dev/null
+	grep -qE "$2" "$1"
+}
+printed_or_exited() { grep -qE "$2" "$1" || ! kill -0 "$3"; }
+
 # conf [LINES]: writes the configuration file. LINES go to [supervisord], the standard input has the programs.
 conf() {
 	cat >"$d/s.conf" <<-X

@@ -15,7 +15,7 @@ cluster
 before=$(at 1 pid web && at 2 pid web)
 said=$("$SUPERVISORCTL" -s "unix://$d/1/s.sock" upgrade --nodes all 2>&1) || wrong "$said"
 for i in 1 2; do
-	grep -q upgraded "$d/$i/d.log" || wrong "n$i was not upgraded, but the command said: $said"
+	soon grep -q upgraded "$d/$i/d.log" || wrong "n$i was not upgraded, but the command said: $said"
 done
 [ "$(at 1 pid web && at 2 pid web)" = "$before" ] || wrong "the upgrade has restarted web"
 right "both nodes were upgraded"

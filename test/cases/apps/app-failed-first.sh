@@ -17,12 +17,12 @@ command=./bin/web listen=%(port)d $2
 replicas=2
 port=$((port + 10))
 ready_check=http://127.0.0.1:%(port)d/
-ready_timeout=4
+ready_timeout=$3
 startretries=0
 X
 }
-version v1 sick
-version v2
+version v1 sick 4
+version v2 '' 60
 bare
 must 1 ship 1 v1
 now "the version was not tried: $(tail -n 1 <<<"$said")" seen begin web

@@ -10,6 +10,7 @@ $2
 [program:web]
 command=./bin/web each $3
 replicas=all
+ready_check=log:ready
 [program:proxy]
 command=./bin/web
 nodes=n1

@@ -60,10 +60,13 @@ try:
     sub.setsockopt(zmq.LINGER, 0)
     for header in (b"event", b"process", b"application"):
         sub.setsockopt(zmq.SUBSCRIBE, header)
+    handshake = sub.get_monitor_socket(zmq.EVENT_HANDSHAKE_SUCCEEDED)
     sub.connect(f"tcp://127.0.0.1:{PORT + 1}")
+    if not handshake.poll(PATIENCE * 1000):
+        raise TimeoutError("the event port does not answer")
     time.sleep(0.5)
     s.supvisors.start_application(0, "app", True)
-    while sub.poll(1500):
+    while sub.poll(3000 if any(body.get("state") == 200 for _, body in seen) else PATIENCE * 1000):
         header, body = sub.recv_multipart()
         seen.append((header.decode(), json.loads(body)))
 finally:

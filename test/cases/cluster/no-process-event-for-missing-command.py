@@ -53,13 +53,16 @@ try:
     sub.setsockopt(zmq.LINGER, 0)
     for header in (b"event", b"process"):
         sub.setsockopt(zmq.SUBSCRIBE, header)
+    handshake = sub.get_monitor_socket(zmq.EVENT_HANDSHAKE_SUCCEEDED)
     sub.connect(f"tcp://127.0.0.1:{PORT + 1}")
+    if not handshake.poll(PATIENCE * 1000):
+        raise TimeoutError("the event port does not answer")
     time.sleep(1)
     try:
         s.supvisors.start_process("LOCAL", "ghost")
     except Fault:
         pass
-    while sub.poll(3000):
+    while ("process", "FATAL") not in seen and sub.poll(PATIENCE * 1000):
         header, body = sub.recv_multipart()
         body = json.loads(body)
         seen.append((header.decode(), body.get("statename") or body.get("state")))

@@ -7,10 +7,10 @@ for n in 1 2; do node $n </dev/null; done
 cluster
 at 2 shutdown >/dev/null
 soon eval 'at 1 why n2 | grep "n2 is STOPPED"'
-sleep 1
-seen=$(
+story() {
 	at 1 why n2
 	at 1 history
-)
-grep -qiE 'alice|shut(ting)? ?down' <<<"$seen" && right "$(grep -iE 'alice|shut' <<<"$seen" | head -n 1)"
+}
+names_shutdown() { story | grep -iE 'alice|shut(ting)? ?down'; }
+soon names_shutdown && right "$(names_shutdown | head -n 1)"
 wrong "the log has '$(grep -o 'is lost: .*' "$d/1/d.log" | head -n 1)', and why n2 says: $(at 1 why n2 | sed -n 2p)"

@@ -20,6 +20,9 @@ for i in 1 2 3; do
 done
 up
 sleep 3
-left=$(pgrep -fc "^sleep $mark")
-[ "$left" -le 1 ] && right "$left command runs"
+at_most_one() {
+	left=$(pgrep -fc "^sleep $mark")
+	[ "$left" -le 1 ]
+}
+soon 30 at_most_one && right "$left command runs"
 wrong "$left commands of one check run"

@@ -14,6 +14,6 @@ grep -q 'app\.env:1: earlier releases' "$d/check.out" || wrong "check does not s
 up
 soon test -s "$d/seen"
 [ "$(cat "$d/seen")" = '[abc] [BEGIN xyz== END]' ] || wrong "the program gets $(cat "$d/seen")"
-grep -q 'app\.env:5: the line is not' "$d/d.log" || wrong "the log does not name line 5"
+soon grep -q 'app\.env:5: the line is not' "$d/d.log" || wrong "the log does not name line 5"
 grep -q hunter2 "$d/check.out" "$d/d.log" && wrong "a message shows the line"
 right "the values are whole, and the bad line is named"

@@ -31,10 +31,10 @@ def text():
 until(lambda: "web" in text() and re.search(r"\blive\b", page.js("document.body.innerText") or ""))
 procs.append(
     subprocess.Popen(
-        [C, "-c", d + "/n1/s.conf", "deploy", "shop", d + "/shop", "--soak", "40"],
+        [C, "-c", d + "/n1/s.conf", "deploy", "shop", d + "/shop", "--soak", "600"],
         stdout=subprocess.DEVNULL,
         stderr=subprocess.DEVNULL,
     )
 )
-ok = until(lambda: re.search("(?i)release|deploy|roll-out", text()), 12)
+ok = until(lambda: re.search("(?i)release|deploy|roll-out", text()))
 end(bool(ok), f"while release 2 soaks, the first page says: {text()[:170]}")

@@ -13,13 +13,13 @@ alive_action=none
 X
 up
 soon grep -q 'not alive' "$d/d.log"
-sleep 0.5
-seen=$(
+reports() {
 	ctl status
 	ctl status -o wide
 	ctl why gateway
 	ctl doctor
 	ctl history
-) told='not alive|alive_check|unhealthy|not healthy|check fail|failing check'
-grep -qiE "$told" <<<"$seen" && right "$(grep -iE "$told" <<<"$seen" | head -n 1 | tr -s ' ')"
+}
+names_check() { reports | grep -iE 'not alive|alive_check|unhealthy|not healthy|check fail|failing check'; }
+soon names_check && right "$(names_check | head -n 1 | tr -s ' ')"
 wrong "only the log of the daemon says that gateway is not alive. why says: $(ctl why gateway | head -n 1)"

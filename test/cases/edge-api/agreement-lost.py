@@ -39,4 +39,7 @@ before = until(active) or end(False, "the Master places nothing")
 s, b = call(A + "v1/restart", "POST", {"appId": "app"})
 time.sleep(2)
 now = json.loads(call("http://127.0.0.1:41461/supervisor/getProcessInfo/app")[1])["statename"]
-end(bool(active()), f"agreements before /v1/restart: {before}, after: {active()}; restart {s}, the program is {now}")
+end(
+    bool(until(active)),
+    f"agreements before /v1/restart: {before}, after: {active()}; restart {s}, the program is {now}",
+)

@@ -7,8 +7,12 @@ import time
 
 from _helpers import DIR, call, end, node, until
 
+open(DIR + "/rules.xml", "w").write(
+    '<root><application name="web"><start_sequence>1</start_sequence><programs><program name="front">'
+    "<identifiers>*</identifiers><start_sequence>1</start_sequence></program></programs></application></root>"
+)
 for i in (1, 2, 3):
-    d = node(
+    node(
         f"n{i}",
         f"""[inet_http_server]
 port=127.0.0.1:4146{i}
@@ -31,11 +35,6 @@ autostart=false
 programs=front
 """,
     )
-    if i == 1:
-        open(DIR + "/rules.xml", "w").write(
-            '<root><application name="web"><start_sequence>1</start_sequence><programs><program name="front">'
-            "<identifiers>*</identifiers><start_sequence>1</start_sequence></program></programs></application></root>"
-        )
 S = "http://127.0.0.1:41461/supvisors/"
 
 
@@ -57,6 +56,7 @@ for n in range(1, 13):  # the nodes race: it takes a few rounds
     call(D + "stop", "POST", {"appId": 1002})
     until(lambda: not where())
     s, b = call(D + "start", "POST", {"appId": 1002})
+    until(where)
     time.sleep(1)
     w = where()
     if len(w) > 1:

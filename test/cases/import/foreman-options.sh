@@ -10,6 +10,7 @@ printf 'port: 3000\nformation: web=1,console=0\n' >"$d/shop/.foreman"
 conf <"$d/i.conf"
 up
 reach shop:web RUNNING
+soon test -s "$d/ran" || timed_out "web has written nothing"
 is shop:console STOPPED || wrong "the console is $(state shop:console)"
 [ "$(cat "$d/ran")" = 'web 3000' ] || wrong "the daemon runs $(paste -sd, "$d/ran")"
 right "it runs as under foreman"

@@ -11,6 +11,7 @@ echo "[$(entry shop), $(entry blog)]" >"$d/dump.pm2"
 up
 reach shop:index RUNNING
 reach blog:index RUNNING
+soon awk 'END { exit NR < 2 }' "$d/ran"
 ran=$(sort "$d/ran" | paste -sd,)
 [ "$ran" = blog,shop ] || wrong "the daemon runs $ran"
 right "both run, each once"

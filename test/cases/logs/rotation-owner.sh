@@ -16,7 +16,6 @@ stdout_logfile_backups=1
 X
 up
 soon test -s "$d/a.log.1"
-soon eval '[ "$(stat -c "%U %a" "$d/a.log")" = "$before" ]'
-after=$(stat -c '%U %a' "$d/a.log")
-[ "$before" = "$after" ] && right "the new log is '$after', as before"
+is_as_before() { after=$(stat -c '%U %a' "$d/a.log") && [ "$after" = "$before" ]; }
+soon is_as_before && right "the new log is '$after', as before"
 wrong "the log was '$before', and after its rotation it is '$after'"

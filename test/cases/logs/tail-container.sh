@@ -13,7 +13,8 @@ X
 daemons+=($!)
 soon grep -q hello "$d/out" || untried "no output"
 one=$(ctl tail web | grep . | tail -n 1)
-two=$(timeout 3 "$SUPERVISORCTL" -c "$d/s.conf" tail -f web 2>&1 | grep -v Ctrl-C | tail -n 1)
 told='stdout_logfile|/dev/stdout|standard output|terminal|hello'
+follow "$d/tail" "$told" "$SUPERVISORCTL" -c "$d/s.conf" tail -f web
+two=$(grep -v Ctrl-C "$d/tail" | tail -n 1)
 grep -qE "$told" <<<"$one" && grep -qE "$told" <<<"$two" && right "$one"
 wrong "tail says '$one', and tail -f says '${two##*/}'"

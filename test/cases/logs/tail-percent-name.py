@@ -7,7 +7,7 @@ import sys
 import tempfile
 import time
 
-from harness import PATIENCE
+from harness import PATIENCE, read
 
 D, C = os.environ["SUPERVISORD"], os.environ["SUPERVISORCTL"]
 d = tempfile.mkdtemp(prefix="case-")
@@ -54,9 +54,8 @@ P = 41870
 node("n1", P, '[program:disk%%]\ncommand=/bin/sh -c "while :; do echo hello; sleep 0.3; done"\n')
 until(lambda: "RUNNING" in ctl("n1", "status"))
 name = ctl("n1", "status").split()[0]
-try:
-    r = subprocess.run([C, "-c", d + "/n1/s.conf", "tail", "-f", name], capture_output=True, text=True, timeout=4)
-    text = r.stdout + r.stderr
-except subprocess.TimeoutExpired as e:
-    text = (e.stdout or b"").decode()
+with open(d + "/out", "w") as out:
+    procs.append(subprocess.Popen([C, "-c", d + "/n1/s.conf", "tail", "-f", name], stdout=out, stderr=out))
+until(lambda: "hello" in read(d + "/out") or procs[-1].poll() is not None)
+text = read(d + "/out")
 end("hello" in text, f"tail -f {name}: {text.strip().splitlines()[-1].replace(d, '')}")

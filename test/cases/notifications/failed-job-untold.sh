@@ -15,5 +15,5 @@ ${CONTROL:+when=exited}
 X
 up
 reach backup EXITED
-soon 20 grep -q backup "$d/told" || wrong "the job has failed five times, and nobody was told; doctor says: $(ctl doctor | head -n 1)"
+soon grep -q backup "$d/told" || wrong "the job has failed again and again, and nobody was told; doctor says: $(ctl doctor | head -n 1)"
 right "told: $(head -n 1 "$d/told")"

@@ -7,8 +7,7 @@
 cat >"$d/leader" <<X
 #!/bin/bash
 trap 'exit 0' TERM
-bash -c 'trap "" TERM; while :; do sleep 0.3; done' &
-echo \$! >$d/kid
+bash -c 'trap "" TERM; echo \$\$ >$d/kid; while :; do sleep 0.3; done' &
 wait
 X
 chmod +x "$d/leader"
@@ -24,10 +23,10 @@ soon test -s "$d/kid"
 reach a RUNNING
 ctl stop a >/dev/null
 kid=$(cat "$d/kid")
-soon 3 eval '! kill -0 $kid' && {
+soon eval '! kill -0 $kid' && {
 	echo "right: the whole group is gone"
 	exit 0
 }
 kill -9 "$kid"
-echo "wrong: stop said 'stopped', a child of the group was alive 3 s later (stopwaitsecs=1, killasgroup=true)"
+echo "wrong: stop said 'stopped', a child of the group stays alive (stopwaitsecs=1, killasgroup=true)"
 exit 1

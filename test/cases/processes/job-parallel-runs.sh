@@ -46,6 +46,7 @@ rm "$d"/runs/*
 ctl clear job >/dev/null
 ctl start job >/dev/null
 soon has_runs 3 || timed_out "the runs do not overlap after a start: $(ctl status job)"
+soon awk 'END { exit NR < 2 }' "$d/job.log"
 second=$(sed -n '2s/run //p' "$d/job.log")
 [ "$second" ] || wrong "the second run is not in the log"
 kill -USR1 "$second"

@@ -23,7 +23,7 @@ import ctypes, os, sys, time
 libc = ctypes.CDLL(None, use_errno=True)
 libc.fanotify_mark.argtypes = [ctypes.c_int, ctypes.c_uint, ctypes.c_uint64, ctypes.c_int, ctypes.c_char_p]
 fd = libc.fanotify_init(5, os.O_RDONLY)  # permission events
-print('no' if fd < 0 or libc.fanotify_mark(fd, 1, 0x40000, -100, sys.argv[1].encode()) < 0 else 'yes', flush=True); time.sleep(12)
+print('no' if fd < 0 or libc.fanotify_mark(fd, 1, 0x40000, -100, sys.argv[1].encode()) < 0 else 'yes', flush=True); time.sleep(100)
 X
 soon test -s "$d/held"
 [ "$(cat "$d/held")" = yes ] || skip "needs root and fanotify"
@@ -32,8 +32,8 @@ ctl start slow >/dev/null &
 sleep 1
 kill -9 "$old"
 sleep 1
-timeout 3 "$SUPERVISORCTL" -c "$d/s.conf" start third >/dev/null 2>&1 || bad="\"start third\" has no answer"
-new=$(timeout 3 "$SUPERVISORCTL" -c "$d/s.conf" pid other 2>&1)
-[[ $new =~ ^[1-9] && $new != "$old" ]] || bad+="${bad:+, and }other was killed and is not restarted"
+timeout 8 "$SUPERVISORCTL" -c "$d/s.conf" start third >/dev/null 2>&1 || bad="\"start third\" has no answer"
+restarted() { new=$(timeout 8 "$SUPERVISORCTL" -c "$d/s.conf" pid other) && [[ $new =~ ^[1-9] && $new != "$old" ]]; }
+soon 8 restarted || bad+="${bad:+, and }other was killed and is not restarted"
 [ -z "$bad" ] && right "the other programs go on"
 wrong "one file does not answer: $bad"

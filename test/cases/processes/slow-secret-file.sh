@@ -5,7 +5,7 @@
 mkfifo "$d/token"
 conf <<X
 [program:first]
-command=/bin/sh -c 'trap "echo >$d/stopped; exit" TERM; while :; do sleep 0.1; done'
+command=/bin/sh -c 'trap "echo >$d/stopped; exit" TERM; echo >$d/first; while :; do sleep 0.1; done'
 priority=1
 [program:waits]
 command=sleep 1000
@@ -18,6 +18,7 @@ X
 "$SUPERVISORD" -n -c "$d/s.conf" >"$d/out" 2>&1 &
 pid=$!
 daemons+=("$pid")
+soon test -e "$d/first" || timed_out "the program before it does not start"
 soon 6 test -e "$d/third" || bad="the program after it does not start"
 kill -TERM "$pid"
 soon 8 test -e "$d/stopped" || bad+="${bad:+, and }8 s after SIGTERM no program has got its stop signal"

@@ -10,6 +10,6 @@ stopwaitsecs=9999999999
 X
 up
 reach web RUNNING
-timeout 8 "$SUPERVISORCTL" -c "$d/s.conf" stop web >/dev/null 2>&1
+timeout "$PATIENCE" "$SUPERVISORCTL" -c "$d/s.conf" stop web >/dev/null 2>&1
 [ -e "$d/done" ] && right "stop_command ran to its end"
 wrong "the daemon killed stop_command at once: $(grep -a stop_command "$d/d.log" | tail -n 1 | cut -d' ' -f3-)"

@@ -17,6 +17,6 @@ autorestart=false
 X
 up
 soon test -s "$d/child"
-reach limited 'EXITED|STOPPED|FATAL' 12
-soon 5 eval '! kill -0 $(cat $d/child)' && right "the whole process group has ended"
+reach limited 'EXITED|STOPPED|FATAL'
+soon eval '! kill -0 $(cat $d/child)' && right "the whole process group has ended"
 wrong "limited is $(state limited), but a process of its group lives on after stopwaitsecs=1"

@@ -12,8 +12,9 @@ autorestart=false
 stopwaitsecs=2
 X
 up
-reach job RUNNING
+was_spawned() { [ "$(grep -c "spawned: 'job'" "$d/d.log")" = "$1" ]; }
+soon was_spawned 1 || untried "the job does not start"
 soon is job 'EXITED|STOPPED|FATAL' || timed_out "after its time limit the job is $(ctl status job | tr -s ' '), and its process has ended"
-said=$(timeout "$PATIENCE" "$SUPERVISORCTL" -c "$d/s.conf" start job 2>&1)
-is job RUNNING && right "the job is over, and starts again: $said"
+said=$(timeout "$PATIENCE" "$SUPERVISORCTL" -c "$d/s.conf" start job 2>&1) || wrong "start fails: $said"
+soon was_spawned 2 && right "the job is over, and starts again: $said"
 wrong "the job does not start again: $said"

@@ -28,8 +28,11 @@ for line in status sstatus avail instance_status history 'logs p1' doctor plan f
 	[ $? = $status ] && [ -s "$d/stdout" ] && [ "$(shape)" = "$long" ] || wrong "$line --json is not -o json: $(cat "$d/stdout" "$d/stderr" | tail -n 1)"
 done
 [ $status = 3 ] && grep -q fresh "$d/stdout" || wrong "apply --plan -o json ends with $status, or does not name the new program"
-timeout 3 "$SUPERVISORCTL" -c "$d/1/s.conf" logs -ft p1 >"$d/stdout" 2>&1
-[ $? = 124 ] && grep -qE '[0-9]{2}:[0-9]{2}:[0-9]{2}.*hello' "$d/stdout" || wrong "logs -ft does not follow with times: $(tail -n 1 "$d/stdout")"
+"$SUPERVISORCTL" -c "$d/1/s.conf" logs -ft p1 >"$d/follow" 2>&1 &
+client=$!
+soon grep -qE '[0-9]{2}:[0-9]{2}:[0-9]{2}.*hello' "$d/follow" || wrong "logs -ft shows no times: $(tail -n 1 "$d/follow")"
+soon 2 not lives $client && wrong "logs -ft does not follow"
+kill $client
 call -c "$d/1/s.conf" apply --yes --soak 1s set || wrong "apply --soak 1s fails: $(cat "$d/stdout" "$d/stderr" | tail -n 1)"
 grep -qP '[\r\x1b]' "$d/stdout" "$d/stderr" && wrong "apply writes control characters to a file"
 complains() {

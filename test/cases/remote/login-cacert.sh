@@ -7,13 +7,13 @@ port=34950
 first
 running 1
 cp "$d/1/d.state/ca.crt" ca.crt
+soon eval 'on 1 tail p1 | grep -q hello' || untried "p1 has written nothing"
 as=(-s "https://127.0.0.1:$((port + 1))" -u ops -p secret)
 said=$(me --cacert ca.crt "${as[@]}" status)
 shows "$said" 1 || wrong "status with --cacert says: $(last "$said" 2)"
 said=$(me --cacert ca.crt "${as[@]}" logs p1)
 grep -q hello <<<"$said" || wrong "logs with --cacert says: $(last "$said")"
-timeout 4 "$SUPERVISORCTL" --cacert ca.crt "${as[@]}" tail -f p1 >"$d/tail" 2>&1
-grep -q hello "$d/tail" || wrong "tail -f with --cacert says: $(tail -n 1 "$d/tail")"
+follow "$d/tail" hello "$SUPERVISORCTL" --cacert ca.crt "${as[@]}" tail -f p1 || wrong "tail -f with --cacert says: $(tail -n 1 "$d/tail")"
 said=$(me --cacert ca.crt "${as[@]}" backup b.tgz) && tar tzf b.tgz >/dev/null || wrong "backup with --cacert says: $(last "$said")"
 printf '%s\n' "[supervisorctl]" "serverurl=https://127.0.0.1:$((port + 1))" "username=ops" "password=secret" "ca_certs=$PWD/ca.crt" >ctl.conf
 said=$(me -c ctl.conf status)

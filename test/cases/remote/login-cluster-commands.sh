@@ -30,6 +30,7 @@ says 0 'already started' start shop:web
 says 0 'shop:web: started' restart shop:web
 says 0 "^$(on 3 pid shop:web)$" pid shop:web
 says 0 'Exiting foreground' fg shop:web <<<typed
+soon eval 'on 3 tail shop:web | grep -q typed' || wrong "fg has not passed its input on"
 says 0 typed tail shop:web
 says 0 'shop:web: stopped' stop shop:web
 says 2 --nodes stop p2 twin

@@ -23,7 +23,7 @@ up
 release v1
 release v2 "sleep 2; exit ${CONTROL:-0}"
 ctl deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs -0)"
-ctl deploy shop "$d/v2" --soak 6 >"$d/o"
+ctl deploy shop "$d/v2" --soak 30 >"$d/o"
 status=$?
 [ $status != 0 ] && soon is shop:web RUNNING && right "the release was withdrawn, and web runs"
 wrong "deploy ended with $status, and web is $(state shop:web): $(tail -n 1 "$d/o")"

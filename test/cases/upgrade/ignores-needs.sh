@@ -29,6 +29,7 @@ up
 for try in 1 2 3 4; do
 	ctl start db >/dev/null
 	soon eval '[ $(ctl status "web:*" | grep -c RUNNING) = 60 ]' || untried "web does not start"
+	soon awk "END { exit NR < 60 * $try }" "$d/starts" || untried "not all programs have noted their start"
 	processes=$(ctl status 'web:*' | grep -o 'pid [0-9]*' | cut -c5-)
 	ctl stop db >/dev/null
 	before=$(wc -l <"$d/starts")
