@@ -35,6 +35,8 @@ type Release struct {
 	User  string  `xmlrpc:"user"`
 	// Nodes lists the nodes that use this version.
 	Nodes []string `xmlrpc:"nodes"`
+	// FormerNumber is the number that the version had before it lost at the end of a network partition, or else 0.
+	FormerNumber int `xmlrpc:"former_number"`
 }
 
 func releaseMethods(r Rollouts) []rpc.Method {

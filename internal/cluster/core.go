@@ -1,10 +1,12 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/hlc"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
@@ -25,6 +27,8 @@ type Config struct {
 	Epoch string
 	// Term is the election term that the previous run saved on disk.
 	Term uint64
+	// Clock is the node's clock for commands, which the core of roll-outs shares. If it is nil, the Core creates one.
+	Clock *hlc.Clock
 	// Instances lists the nodes of supvisors_list in their configured order, including the local node.
 	Instances []Identity
 	// Members is the stored list of members of a cluster formed by "cluster init", including the local node and without
@@ -185,6 +189,7 @@ type Core struct {
 
 // New returns the Core of a node that knows no peers yet. The first event must be a LocalTick.
 func New(now time.Time, cfg Config) *Core {
+	cfg.Clock = cmp.Or(cfg.Clock, new(hlc.Clock))
 	c := &Core{cfg: cfg, now: now, start: now, byApp: map[string]*application{}}
 	c.initComponents()
 	for _, id := range cfg.Instances {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/cluster/hlc"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -220,6 +221,8 @@ func (c *Core) clone() *Core {
 		sharedModes: c.sharedModes,
 		byApp:       map[string]*application{},
 	}
+	t.cfg.Clock = new(hlc.Clock) // A prediction must not advance the real clock.
+	t.cfg.Clock.Observe(c.cfg.Clock.Latest())
 	t.initComponents()
 	t.starter.lowFirst = true
 	t.records.byName = maps.Clone(c.records.byName)

@@ -15,7 +15,7 @@ type Record struct {
 	// Name is a process, or an application if Name.Process is empty.
 	Name   process.Namespec `json:"name"`
 	Intent Intent           `json:"intent"`
-	// Clock is a hybrid logical clock: microseconds since the Epoch, but more than any value that the writer has seen.
+	// Clock is the timestamp of the change; see package hlc.
 	Clock int64 `json:"clock"`
 	// Node is the identifier of the writer.
 	Node string `json:"node"`
@@ -44,7 +44,6 @@ const maxOrphanRecords = 10_000
 // recordSet holds the records of a node. Its zero value is empty.
 type recordSet struct {
 	byName   map[process.Namespec]Record
-	clock    int64     // clock is the highest Record.Clock seen so far.
 	unshared []Record  // unshared lists the records that have not been sent to the peers yet.
 	changed  []string  // changed names the applications with new records since shareRecords.
 	deferred []string  // deferred names the applications that may have IntentDeferred records.
@@ -61,7 +60,7 @@ func (s *recordSet) sorted() []Record {
 // writeRecord publishes a record with the current time, which supersedes all records that the local node has
 // seen.
 func (c *Core) writeRecord(name process.Namespec, intent Intent) {
-	c.publishRecord(Record{Name: name, Intent: intent, Clock: max(c.records.clock+1, int64(c.wallNow()*1e6))})
+	c.publishRecord(Record{Name: name, Intent: intent, Clock: c.cfg.Clock.Next(int64(c.wallNow() * 1e6))})
 }
 
 // amendRecord publishes a record that is derived from the current records of a process. When records conflict,
@@ -95,7 +94,7 @@ func (c *Core) storeRecord(r Record) bool {
 		s.byName = map[process.Namespec]Record{}
 	}
 	s.byName[r.Name] = r
-	s.clock = max(s.clock, r.Clock)
+	c.cfg.Clock.Observe(r.Clock)
 	s.changed = appendNew(s.changed, r.Name.Group)
 	s.reviewAt = c.now.Add(tickPeriod)
 	if r.Intent == IntentDeferred {
@@ -158,7 +157,7 @@ func (c *Core) pruneRecords() {
 // dropRecords forgets all records. The rules alone decide after a restart of the whole cluster, and a node that leaves
 // must not carry its records into another cluster.
 func (c *Core) dropRecords() {
-	c.records = recordSet{clock: c.records.clock}
+	c.records = recordSet{}
 	for _, app := range c.apps {
 		c.touchProcesses(app)
 	}

@@ -17,7 +17,11 @@ import (
 const requestTimeout = 30 * time.Second
 
 // ChangeSettings stores records as they are, apart from their clock, node and user. The result is true.
-type ChangeSettings struct{ Records []settings.Record }
+type ChangeSettings struct {
+	Records []settings.Record
+	// Clock, unless it is 0, is the timestamp of the earlier command that the change completes.
+	Clock int64
+}
 
 func (ChangeSettings) request() {}
 
@@ -106,7 +110,11 @@ func (s *replicaScheduler) handleRequest(ev ClientRequest) bool {
 		s.core.emit(Reply{ID: ev.ID, Err: err})
 		return true
 	}
-	s.settings.write(ev.By, request.records)
+	if change, _ := ev.Request.(ChangeSettings); change.Clock != 0 {
+		s.settings.writeAt(change.Clock, ev.By, request.records)
+	} else {
+		s.settings.write(ev.By, request.records)
+	}
 	request.id = ev.ID
 	request.progressAt = s.core.currentTime()
 	s.requests = append(s.requests, request)

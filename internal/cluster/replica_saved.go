@@ -69,6 +69,7 @@ func (s *replicaScheduler) restore(saved *savedReplicas) {
 		s.core.log(Error, "a secret was lost in the upgrade: %s", err)
 	}
 	s.settings.current = settings.NewSet(records)
+	s.settings.cfg.Clock.Observe(s.settings.current.Clock())
 	for _, n := range s.nodes {
 		s.replaceReplicaReport(n, saved.Nodes[n.id.Identifier])
 	}

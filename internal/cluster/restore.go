@@ -202,7 +202,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		return c, nil
 	}
 	c.mergeRecords(s.Records.List)
-	c.records.clock = s.Records.Clock
+	c.cfg.Clock.Observe(s.Records.Clock)
 	c.records.reviewAt = at(s.Records.ReviewAt)
 	c.records.changed = nil
 	return c, nil

@@ -333,7 +333,7 @@ func (c *Core) Save(now time.Time) Saved {
 	}
 	s.Replicas = c.replicas.save()
 	s.RestoredFrozen = slices.Clone(c.restoredFrozen)
-	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.records.clock, ReviewAt: since(c.records.reviewAt)}
+	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.cfg.Clock.Latest(), ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {
 		s.Nodes = append(s.Nodes, savedNode{
 			Identity:  n.id,

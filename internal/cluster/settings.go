@@ -54,6 +54,7 @@ type nodeSettings struct {
 // load initializes the settings from the file of the previous run.
 func (s *settingsStore) load(file settings.File) {
 	s.current = settings.NewSet(file.Records)
+	s.cfg.Clock.Observe(s.current.Clock())
 	s.self.settings = nodeSettings{
 		isSupported: true,
 		lineage:     file.Lineage,
@@ -85,7 +86,11 @@ func (s *settingsStore) applyPeerSettings(n *node, r *ReplicaReport) {
 		if slices.ContainsFunc(r.Settings, isNewPort) {
 			s.replicas.touchAll() // The range may overlap that of another application.
 		}
-		s.merge(matching(r.Settings, s.acceptsFromPeer))
+		received := matching(r.Settings, s.acceptsFromPeer)
+		if rescued := s.current.Rescue(received); len(rescued) > 0 {
+			s.publish(rescued)
+		}
+		s.merge(received)
 	}
 	if r.Stored == nil {
 		return
@@ -123,6 +128,7 @@ func (s *settingsStore) applyAcknowledgment(n *node, ack *StoredSettings) {
 func (s *settingsStore) merge(records []settings.Record) {
 	merged, changed := s.current.Merge(records)
 	s.current = merged
+	s.cfg.Clock.Observe(merged.Clock())
 	s.needsSave = s.needsSave || len(changed) > 0
 	s.replicas.touchApplications(changed)
 }
@@ -153,10 +159,21 @@ func (s *settingsStore) write(by caller.Caller, records []settings.Record) {
 		return
 	}
 	s.ensureLineage()
-	clock := max(s.current.Clock()+1, int64(s.core.wallNow()*1e6))
 	for i := range records {
 		records[i].By = by
-		records[i].Clock = clock + int64(i)
+		records[i].Clock = s.cfg.Clock.Next(int64(s.core.wallNow() * 1e6))
+		records[i].Node = s.cfg.Self
+	}
+	s.publish(slices.Clone(records))
+}
+
+// writeAt is like write for records that complete an earlier command, such as a roll-out. They get the timestamp of that
+// command, so that they undo no later one. A changed copy of a record still wins over its original.
+func (s *settingsStore) writeAt(clock int64, by caller.Caller, records []settings.Record) {
+	s.ensureLineage()
+	for i := range records {
+		records[i].By = by
+		records[i].Clock = max(clock, records[i].Clock+1)
 		records[i].Node = s.cfg.Self
 	}
 	s.publish(slices.Clone(records))

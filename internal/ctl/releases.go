@@ -25,6 +25,8 @@ func showReleases(ctx context.Context, c *control, in *invocation) error {
 		row := append([]string{r.text("name"), r.text("number"), r.text("file")}, originCells(r)...)
 		if nodes := r.strings("nodes"); len(nodes) > 0 {
 			row = append(row, "in use on "+strings.Join(nodes, ", "))
+		} else if r.number("former_number") > 0 {
+			row = append(row, "displaced after a network split; it had the number "+r.text("former_number"))
 		}
 		rows = append(rows, row)
 	}

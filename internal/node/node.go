@@ -14,6 +14,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/hlc"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/process"
@@ -164,6 +165,7 @@ func New(cfg Config) (*Node, error) {
 	epoch := fmt.Sprintf("%x", now.UnixNano())
 	timeoutTicks := int((cfg.Gossip.NodeTimeout + tickPeriod - 1) / tickPeriod)
 	n.cfg.Core.Epoch = epoch
+	n.cfg.Core.Clock = new(hlc.Clock)
 	n.cfg.Core.InactivityTicks = max(cfg.Gossip.InactivityTicks, timeoutTicks)
 	n.cfg.Core.Processes = n.localProcesses(now)
 	n.cfg.Core.Programs = n.localPrograms()
@@ -205,6 +207,9 @@ func (n *Node) HasSecret() bool { return n.hasSecret.Load() }
 
 // SetDistrust sets whether the node distrusts its peers; see [cluster.LocalDistrust].
 func (n *Node) SetDistrust(on bool) { n.inbox.put(cluster.LocalDistrust{On: on}) }
+
+// CommandClock returns the hybrid clock that orders the commands of users.
+func (n *Node) CommandClock() *hlc.Clock { return n.cfg.Core.Clock }
 
 // Clock returns the clock that the node uses for its timestamps.
 func (n *Node) Clock() Clock { return n.clock }

@@ -117,7 +117,7 @@ func (d *appDriver) settleReplicas(r *routine, ro *rollout.Rollout) (o rollout.O
 }
 
 func (d *appDriver) storeCounts(r *routine, ro *rollout.Rollout) error {
-	var request cluster.ChangeSettings
+	request := cluster.ChangeSettings{Clock: ro.Clock}
 	for _, change := range ro.Replicas {
 		if record, ok := change.ScaleUpdate(d.core.View().Settings); ok {
 			request.Records = append(request.Records, record)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/hlc"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -163,6 +164,7 @@ func (n *Node) Start() {
 			cfg.Processes = append(cfg.Processes, ch.info)
 		}
 	}
+	cfg.Clock = new(hlc.Clock)
 	n.core = cluster.New(n.clock(), cfg)
 	n.cfg = cfg
 	n.modes = cluster.Modes{Term: n.term}

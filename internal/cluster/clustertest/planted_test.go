@@ -101,7 +101,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "records are ordered by the wall clock alone",
-			File:  "internal/cluster/records.go", Fix: "max(c.records.clock+1, ", Without: "max(0, ",
+			File:  "internal/cluster/records.go", Fix: "c.cfg.Clock.Next(", Without: "(",
 			Test:      "TestSimulationDesired",
 			Violation: "no user wants it to run|as missing|does not run after StartMissing",
 		},

@@ -149,8 +149,8 @@ func TestPlantedInReplicas(t *testing.T) {
 		{
 			Fault:   "the settings of replicas are ordered by the wall clock alone",
 			File:    "internal/cluster/settings.go",
-			Fix:     "max(s.current.Clock()+1, ",
-			Without: "max(0, ",
+			Fix:     "s.cfg.Clock.Next(",
+			Without: "(",
 			Test:    "TestSimulationReplicas", Violation: "is lost|starts the stopped",
 		},
 		{

@@ -48,6 +48,7 @@ func (d *rolloutNode) startCores() {
 	d.Start()
 	cfg := rollout.Config{
 		Self:    d.label,
+		Clock:   d.cfg.Clock,
 		Peers:   slices.DeleteFunc(slices.Clone(w.cfg.Nodes), func(nick string) bool { return nick == d.label }),
 		Accepts: func(rollout.Subject) bool { return true },
 		NewID:   func() string { return fmt.Sprint(w.rnd.Uint64()) },

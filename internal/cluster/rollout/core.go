@@ -1,8 +1,11 @@
 package rollout
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/hlc"
 )
 
 // Config describes the node that a Core runs on. Nodes are named by their nicknames.
@@ -15,6 +18,8 @@ type Config struct {
 	Accepts func(Subject) bool
 	// IsStandalone reports whether the node runs without a cluster. A nil function means that it never does.
 	IsStandalone func() bool
+	// Clock is the node's clock for commands, which the cluster core shares. If it is nil, the Core creates one.
+	Clock *hlc.Clock
 	// NewID returns a new random string.
 	NewID func() string
 	// Upgraded is true after an in-place upgrade of the daemon. The node then repeats a Prepare or Try task
@@ -53,6 +58,8 @@ type Update struct {
 	KnowsStages bool `json:"knows_stages,omitempty"`
 	// KnowsRounds is false if the sender is an older daemon, which has no replicas and confirms only once.
 	KnowsRounds bool `json:"knows_rounds,omitempty"`
+	// KnowsClock is false if the sender is an older daemon, which orders roll-outs by their IDs alone.
+	KnowsClock bool `json:"knows_clock,omitempty"`
 	// Behind holds, for each subject, the reason why the sender lacks the latest complete version.
 	Behind map[Subject]string `json:"behind,omitempty"`
 	// Waits holds what the sender has waited for in the running roll-outs.
@@ -114,6 +121,7 @@ type Core struct {
 
 // New returns the Core for a starting node, initialized from the state that the node saved on disk.
 func New(cfg Config, saved Saved) *Core {
+	cfg.Clock = cmp.Or(cfg.Clock, new(hlc.Clock))
 	c := &Core{
 		cfg:         cfg,
 		rollouts:    map[Subject]*Rollout{},
@@ -222,6 +230,7 @@ func (c *Core) UpdateFor(node string) Update {
 		Identity:    c.identity,
 		KnowsStages: true,
 		KnowsRounds: true,
+		KnowsClock:  true,
 		Behind:      map[Subject]string{},
 		Waits:       maps.Clone(c.waits),
 		Soaks:       maps.Clone(c.soaks),
@@ -300,6 +309,8 @@ func (c *Core) Effects() Effects {
 	c.reconcileIdentity()
 	c.isSynced = c.isSynced || !c.cfg.Discovery &&
 		!slices.ContainsFunc(c.cfg.Peers, func(node string) bool { return !c.received[node] })
+	c.endOvertakenRollbacks()
+	c.reissueForOlderPeers()
 	for moved := true; moved; {
 		c.scheduleTasks()
 		moved = c.advanceRollouts()
@@ -312,11 +323,19 @@ func (c *Core) Effects() Effects {
 
 func (c *Core) subjects() []Subject { return slices.Sorted(maps.Keys(c.rollouts)) }
 
-// merge stores r if it is valid and newer than the known roll-out state of its subject, and then propagates the
+// merge combines r, if it is valid, with the known roll-out state of its subject, and then propagates any
 // change to other nodes.
 func (c *Core) merge(r Rollout) {
-	if known := c.rollouts[r.Subject]; !r.isValid() || known != nil && r.compare(known) <= 0 {
+	if !r.isValid() {
 		return
+	}
+	c.cfg.Clock.Observe(max(r.Clock, r.FromClock))
+	if known := c.rollouts[r.Subject]; known != nil {
+		merged, hasChanged := mergeStates(*known, r, c.inventories[r.Subject].Retained)
+		if !hasChanged {
+			return
+		}
+		r = merged
 	}
 	c.rollouts[r.Subject] = &r
 	c.out.Save = true

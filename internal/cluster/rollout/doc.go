@@ -10,6 +10,7 @@
 //
 //   - rollout.go defines the replicated state and its phases.
 //   - core.go defines Core and the exchange of updates between nodes.
+//   - order.go decides which of two states wins, and displaced.go keeps track of the versions that have lost.
 //   - master.go advances a roll-out on the Master, and decides which failures cause a rollback.
 //   - rollback.go starts, advances and ends a rollback on the Master.
 //   - node.go selects the tasks of each node, including its local rollback. prune.go requests disk cleanup.

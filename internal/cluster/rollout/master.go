@@ -53,7 +53,7 @@ func checkPortsBusy(all []Rollout, request Request) error {
 	return nil
 }
 
-// Epoch returns a number that increases with every roll-out that could invalidate a plan for the subject.
+// Epoch returns a number that changes with every roll-out that could invalidate a plan for the subject.
 func Epoch(all []Rollout, subject Subject) (epoch int) {
 	for _, r := range all {
 		if r.Subject.conflictsWith(subject) {
@@ -88,10 +88,9 @@ func (c *Core) Start(request Request, epoch int, now time.Time) (Rollout, error)
 	c.ensureIdentity()
 	r := Rollout{ID: ID{Serial: 1, StartedAt: now.UnixMilli(), Master: c.cfg.Self}, Request: request, Phase: Preparing}
 	if last := c.rollouts[request.Subject]; last != nil {
-		r.ID.Serial, r.From, r.FromID, r.MaxNumber = last.ID.Serial+
-			1, last.Complete(), last.completeID(), last.MaxNumber
-		r.From.Author = last.AuthorOf(r.From)
+		r.follow(last)
 	}
+	r.Clock = c.cfg.Clock.Next(now.UnixMicro())
 	r.To.Author = request.By
 	if request.ReusesVersion {
 		r.Phase = Changing

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
 )
@@ -21,7 +22,8 @@ func (r *Rollout) startRollback(failedNode, reason string) {
 }
 
 // Abort starts the rollback of the subject's current roll-out at a user's request, and returns the roll-out.
-func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
+// The request outranks the roll-out, even if the other side of a partition completes that later.
+func (c *Core) Abort(subject Subject, by caller.Caller, now time.Time) (r Rollout, err error) {
 	known := c.rollouts[subject]
 	if known == nil || known.Phase > RollingBack {
 		return r, errors.New("the roll-out is ending or has ended; try again")
@@ -39,8 +41,9 @@ func (c *Core) Abort(subject Subject, by caller.Caller) (r Rollout, err error) {
 		if name := by.String(); name != "" {
 			r.Reason += " by " + name
 		}
-		c.merge(r)
 	}
+	r.FromClock = c.cfg.Clock.Next(now.UnixMicro())
+	c.merge(r)
 	return r, nil
 }
 
@@ -91,6 +94,11 @@ func (c *Core) endRollback(r *Rollout) {
 			r.addRollbackError(c.cfg.Self, report.Error)
 		}
 	}
+	r.markRolledBack()
+}
+
+// markRolledBack sets the phase in which a rollback ends.
+func (r *Rollout) markRolledBack() {
 	r.Phase = RolledBack
 	r.Stage = InTurn
 	if r.RollbackErrors != "" {

@@ -107,7 +107,7 @@ func (v Version) UserSum() string { return cmp.Or(v.FileSum, v.Sum) }
 // partition may assign the same number to different contents.
 func (v Version) Is(other Version) bool { return v.Number == other.Number && v.Sum == other.Sum }
 
-// ID identifies a roll-out. IDs also define the order of the roll-outs of one subject.
+// ID identifies a roll-out. IDs order the roll-outs of one subject where their timestamps do not; see order.go.
 type ID struct {
 	Serial int `json:"serial"`
 	// StartedAt is the Unix time in milliseconds at which the roll-out started.
@@ -122,7 +122,8 @@ func (id ID) compare(other ID) int {
 }
 
 // Phase is the progress of a roll-out. The numeric values are persisted. If two Masters disagree, the greater
-// phase wins: a rollback overrides an unfinished roll-out, but not a roll-out that was healthy on all nodes.
+// phase wins: a rollback overrides an unfinished roll-out, but only a user's cancellation overrides a roll-out that
+// was healthy on all nodes.
 type Phase int
 
 // These are the phases of a roll-out.
@@ -247,6 +248,17 @@ type Rollout struct {
 	From Version `json:"from"`
 	// FromID identifies the roll-out that installed the version From.
 	FromID ID `json:"from_id"`
+	// Clock is the timestamp of the command that started the roll-out; see package hlc. FromClock is that of the last
+	// command that asked for the version From, which may be the cancellation of this roll-out.
+	Clock     int64 `json:"clock,omitempty"`
+	FromClock int64 `json:"from_clock,omitempty"`
+	// MaxSerial is the greatest serial of the roll-outs that this one has won against, if that exceeds its own.
+	MaxSerial int `json:"max_serial,omitempty"`
+	// Outranked is the greatest ID of a complete roll-out that has lost against a later command with a smaller ID.
+	Outranked ID       `json:"outranked,omitzero"`
+	Ancestry  Ancestry `json:"ancestry,omitzero"`
+	// Displaced lists the versions that have lost at the end of a partition, sorted by their new numbers.
+	Displaced []Displaced `json:"displaced,omitempty"`
 	// MaxNumber is the greatest version number that has been assigned for this subject.
 	MaxNumber int   `json:"greatest"`
 	Phase     Phase `json:"phase"`
@@ -326,7 +338,7 @@ func (r *Rollout) completeID() ID {
 // so a failed roll-out on one side of a partition cannot undo a successful roll-out on the other side.
 func (r *Rollout) compare(o *Rollout) int {
 	return cmp.Or(
-		r.completeID().compare(o.completeID()), r.ID.compare(o.ID), cmp.Compare(r.Phase, o.Phase),
+		r.compareCommands(o), r.ID.compare(o.ID), cmp.Compare(r.Phase, o.Phase),
 		cmp.Compare(r.StartedNodes, o.StartedNodes), cmp.Compare(r.HealthyNodes, o.HealthyNodes),
 		cmp.Compare(r.RolledBackNodes, o.RolledBackNodes),
 		cmp.Compare(r.FailedNode, o.FailedNode), cmp.Compare(r.Reason, o.Reason),

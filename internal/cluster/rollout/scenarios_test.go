@@ -171,7 +171,7 @@ func TestTwoUsers(t *testing.T) {
 				t.Errorf("%s: %v", subject, err)
 			}
 		}
-		s.host("n2").core.Abort(mainSet, caller.Caller{User: "bob"})
+		s.host("n2").core.Abort(mainSet, caller.Caller{User: "bob"}, s.wallClock(s.host("n2")))
 		s.applyEffects(s.host("n2"))
 		if r := s.want("n3", "back", "n1:2 n2:2 n2:1 n1:1"); r.Reason != "--back was asked for by bob" {
 			t.Error(r.Reason)

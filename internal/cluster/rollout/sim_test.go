@@ -39,6 +39,7 @@ func playSubjects(seed uint64, subjects ...Subject) *world {
 	w := newWorld(seed, 1+int(seed%5))
 	w.nodes[0].takes = seed%7 != 0
 	w.nodes[0].isEmpty = seed%3 == 0
+	w.nodes[0].skew = time.Duration(int(seed%4)-1) * time.Hour
 	w.run() // the nodes meet, and get one identity
 	for range 40 {
 		w.after(w.upTo(90*time.Second), func() {
@@ -57,7 +58,7 @@ func playSubjects(seed uint64, subjects ...Subject) *world {
 				w.note("the network is %v", w.side)
 				w.regroup()
 			case event < 6:
-				h.core.Abort(subject, caller.Caller{})
+				h.core.Abort(subject, caller.Caller{}, w.wallClock(h))
 				w.applyEffects(h)
 			default:
 				if subject.Kind() == App {

@@ -87,7 +87,7 @@ func TestRollbackWaitsForMigration(t *testing.T) {
 			t.Fatal("n2 does not migrate")
 		}
 		n2.tasks[mainSet].cancel = func() { t.Error("the migration was cancelled") }
-		if _, err := n1.core.Abort(mainSet, order.By); err != nil {
+		if _, err := n1.core.Abort(mainSet, order.By, s.wallClock(n1)); err != nil {
 			t.Fatal(err)
 		}
 		s.applyEffects(n1)

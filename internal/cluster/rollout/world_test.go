@@ -71,6 +71,8 @@ type host struct {
 	isUpgraded bool
 	// isEmpty is true if the node has no process to soak.
 	isEmpty bool
+	// skew is how far the node's wall clock is ahead.
+	skew time.Duration
 }
 
 type running struct {
@@ -114,6 +116,8 @@ func (w *world) violate(format string, args ...any) {
 		w.fault = fmt.Sprintf(format, args...) + "\n" + strings.Join(w.log, "\n")
 	}
 }
+
+func (w *world) wallClock(h *host) time.Time { return time.Unix(1e6, 0).Add(w.now + h.skew) }
 
 func (w *world) upTo(d time.Duration) time.Duration { return time.Duration(w.rand.Int64N(int64(d))) }
 
@@ -315,7 +319,7 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 		o.AfterNodes = o.Nodes
 		o.Pace = w.pace
 	}
-	r, err := h.core.Start(o, Epoch(h.core.Saved().Rollouts, subject), time.Unix(0, 0).Add(w.now))
+	r, err := h.core.Start(o, Epoch(h.core.Saved().Rollouts, subject), w.wallClock(h))
 	w.note("%s is asked for %s, bad on %q: %v, %v", h.name, subject, bad, r.ID, err)
 	w.applyEffects(h)
 	return r, err
@@ -326,7 +330,9 @@ func (w *world) checkIdle() {
 	want := w.nodes[0].core.Saved().Rollouts
 	for _, h := range w.nodes {
 		saved := h.core.Saved()
-		if !slices.EqualFunc(saved.Rollouts, want, func(a, b Rollout) bool { return a.compare(&b) == 0 }) {
+		if !slices.EqualFunc(saved.Rollouts, want, func(a, b Rollout) bool {
+			return a.compare(&b) == 0 && slices.Equal(a.Displaced, b.Displaced)
+		}) {
 			w.violate("%s and n1 do not agree: %+v, %+v", h.name, saved.Rollouts, want)
 		}
 		for _, r := range saved.Rollouts {

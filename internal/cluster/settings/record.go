@@ -26,6 +26,9 @@ const (
 	Secret Kind = "secret"
 	// Reset deletes all earlier records of an application. It has no name and no value.
 	Reset Kind = "reset"
+	// Deployed has the clock of the last command that put a version of an app in use. It has no name. The value is the
+	// clock of the last Reset that was known then.
+	Deployed Kind = "deployed"
 )
 
 // The values of a record of the kind Run.
@@ -57,8 +60,7 @@ type Record struct {
 	Configured int `json:"configured,omitempty"`
 	// By is the user who changed the setting. It is zero if the cluster did.
 	By caller.Caller `json:"by,omitzero"`
-	// Clock is the time of the change in microseconds since the Unix epoch, raised above the clock of every record
-	// that the writer knew.
+	// Clock is the timestamp of the change; see package hlc.
 	Clock int64 `json:"clock"`
 	// Node is the identifier of the writer. It decides between records with the same clock.
 	Node string `json:"node"`

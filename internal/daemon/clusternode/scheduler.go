@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/hlc"
 	"github.com/supvisors/supvisors/internal/node"
 )
 
@@ -16,6 +17,8 @@ type Scheduler interface {
 	Watch(size int) *node.Watch
 	// Ask submits a request and waits for the reply; see [node.Node.Ask].
 	Ask(context.Context, cluster.Request) (any, error)
+	// CommandClock returns the hybrid clock that orders the commands of users.
+	CommandClock() *hlc.Clock
 	// SetReplicaPlans replaces the plans of the roll-outs that are under way. It never blocks.
 	SetReplicaPlans([]cluster.ReplicaPlan)
 	// Locked replaces the list of the applications that hold an update lock on this node. It never blocks.

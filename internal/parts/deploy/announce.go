@@ -12,17 +12,23 @@ import (
 
 // announceResults starts a goroutine that records the end of each roll-out in the history, which triggers
 // notifications. Only the Master records it, so a cluster sends one notification. If the Master lacks an app, one other
-// node records a copy for the app's own receivers. announceResults also starts shareAffectedProcesses.
+// node records a copy for the app's own receivers. Every node records the versions that are displaced.
+// announceResults also starts shareAffectedProcesses.
 func (d *driver) announceResults() {
 	d.spawn(d.shareAffectedProcesses)
 	known := d.snapshot().Rollouts
 	d.spawn(func() {
 		_, _ = d.await(d.ctx, func(now *snapshot) bool { // The wait ends only when the daemon stops.
 			for _, r := range now.Rollouts {
+				for _, record := range displacedRecords(rolloutFor(known, r.Subject), r) {
+					d.deps.Log.Warn(record.Text)
+					d.deps.History.Add(record)
+				}
 				switch {
 				case !hasJustEnded(rolloutFor(known, r.Subject), r, d.deps.NodeName):
 				case now.isActiveMaster:
 					d.deps.History.Add(resultRecord(r))
+					d.keepSettings(&r)
 				case rollout.IsOfApp(r) && d.deps.Scheduler.View().StandsInForMaster(r.Subject.Name()):
 					d.deps.History.Add(resultRecord(r).CopyForApp())
 				}

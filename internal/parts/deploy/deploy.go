@@ -133,12 +133,19 @@ func (p *Part) Releases(ctx context.Context, names []string) (list api.ReleaseSt
 
 // listReleases returns the releases that any node uses or retains, newest first.
 func (c clusterStatus) listReleases(subject rollout.Subject) (rows []api.Release) {
+	displaced := c.withDisplaced(subject).Displaced
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
 		h := c.nodes[node].Inventories[subject]
 		used := c.nodes[node].releaseInUse(subject)
-		for _, v := range append([]rollout.Version{h.InUse()}, h.Retained...) {
+		for _, v := range append([]rollout.Version{h.InUse()}, c.keptVersions(node, subject)...) {
 			if v.Number == 0 {
 				continue
+			}
+			isInUse, formerNumber := v.Is(used), 0
+			for _, d := range displaced {
+				if v.Is(d.Original) || v.Is(d.Version()) {
+					v, formerNumber = d.Version(), d.Original.Number
+				}
 			}
 			at := slices.IndexFunc(rows, func(row api.Release) bool {
 				return row.Number == v.Number && row.Sum == v.UserSum()
@@ -146,15 +153,16 @@ func (c clusterStatus) listReleases(subject rollout.Subject) (rows []api.Release
 			if at < 0 {
 				at = len(rows)
 				rows = append(rows, api.Release{
-					Name:   subject.Name(),
-					Number: v.Number,
-					File:   v.File,
-					Sum:    v.UserSum(),
-					Since:  float64(v.Since),
-					User:   v.User,
+					Name:         subject.Name(),
+					Number:       v.Number,
+					File:         v.File,
+					Sum:          v.UserSum(),
+					Since:        float64(v.Since),
+					User:         v.User,
+					FormerNumber: formerNumber,
 				})
 			}
-			if v.Is(used) && !slices.Contains(rows[at].Nodes, node) {
+			if isInUse && !slices.Contains(rows[at].Nodes, node) {
 				rows[at].Nodes = append(rows[at].Nodes, node)
 			}
 		}

@@ -129,6 +129,7 @@ func (d *driver) open(deps *Deps, saved rollout.Saved, kinds map[string]subjectK
 		Self:    deps.NodeName,
 		Accepts: func(s rollout.Subject) bool { return d.subjectSkipReason(s) == "" },
 	}
+	cfg.Clock = deps.Scheduler.CommandClock()
 	cfg.NewID = rand.Text
 	cfg.IsStandalone = d.isStandalone
 	cfg.Upgraded = d.handedOver != nil

@@ -20,7 +20,8 @@ func (d *driver) holdUntilPrepared(r rollout.Rollout, release func()) {
 		defer release()
 		_, _ = d.await(d.ctx, func(now *snapshot) bool { // An error means that the daemon is stopping.
 			known := rolloutFor(now.Rollouts, r.Subject)
-			return known.ID.Serial > r.ID.Serial || known.ID.Serial == r.ID.Serial && known.Phase != rollout.Preparing
+			return now.replaced[r.Subject].ID == r.ID ||
+				known.ID.Serial > r.ID.Serial || known.ID.Serial == r.ID.Serial && known.Phase != rollout.Preparing
 		})
 	})
 }
@@ -50,12 +51,15 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 	defer cancel()
 	now, err := d.await(timeout, func(now *snapshot) bool {
 		r := rolloutFor(now.Rollouts, subject)
-		return r.ID.Serial > serial || r.ID.Serial == serial &&
+		return now.wasOvertaken(subject, serial) || r.ID.Serial > serial || r.ID.Serial == serial &&
 			(serial == 0 || r.Phase.Ended() || len(r.ProgressLines()) > seen)
 	})
 	switch r := rolloutFor(now.Rollouts, subject); {
 	case err != nil && (ctx.Err() != nil || timeout.Err() == nil):
 		return api.Rollout{}, err
+	case now.wasOvertaken(subject, serial):
+		const text = "a roll-out from the other side of a network split has taken its place: try again"
+		return api.Rollout{Serial: serial, State: rollout.RolledBack.State(), Text: text, Lines: []string{text}}, nil
 	case r.ID.Serial == serial || serial == 0:
 		return api.RolloutOf(d.withMissingProcesses(ctx, r)), nil
 	case r.ID.Serial < serial: // This node has not learned of the roll-out yet.
@@ -72,6 +76,14 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 		const text = "a later roll-out has taken its place"
 		return api.Rollout{Serial: serial, State: rollout.RolledBack.State(), Text: text, Lines: []string{text}}, nil
 	}
+}
+
+// wasOvertaken reports whether the roll-out with a serial was running when one from the other side of a partition
+// replaced it. The serial of that one may be the same, or lower.
+func (s *snapshot) wasOvertaken(subject rollout.Subject, serial int) bool {
+	old := s.replaced[subject]
+	return serial > 0 && old.ID.Serial == serial && !old.Phase.Ended() &&
+		rolloutFor(s.Rollouts, subject).ID.Serial <= serial
 }
 
 // replacedBy computes the replaced field for the next snapshot, whose roll-outs are next.

@@ -55,13 +55,14 @@ func (p *Part) FollowOutput(
 	// The state is read before the output, so that the response includes all output that was written before
 	// that state.
 	var result api.RolloutOutput
-	r := rolloutFor(p.snapshot().Rollouts, subject)
+	now := p.snapshot()
+	r, wasOvertaken := rolloutFor(now.Rollouts, subject), now.wasOvertaken(subject, serial)
 	switch {
 	case p.ctx.Err() != nil && !r.Phase.Ended():
 		return result, supervisor.ErrShuttingDown
-	case r.ID.Serial < serial: // This node has not learned of the roll-out yet.
+	case r.ID.Serial < serial && !wasOvertaken: // This node has not learned of the roll-out yet.
 		result.Rollout = api.Rollout{Serial: serial, State: rollout.Preparing.State()}
-	case r.ID.Serial > serial:
+	case r.ID.Serial > serial, wasOvertaken:
 		var err error
 		result.Rollout, err = p.Follow(ctx, subject, serial, seen)
 		if err != nil {
@@ -83,7 +84,9 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 	defer watchers.Wait()
 	ctx, cancel := context.WithTimeout(ctx, outputWait)
 	defer cancel()
-	now, err := p.await(ctx, func(now *snapshot) bool { return rolloutFor(now.Rollouts, subject).ID.Serial >= serial })
+	now, err := p.await(ctx, func(now *snapshot) bool {
+		return rolloutFor(now.Rollouts, subject).ID.Serial >= serial || now.wasOvertaken(subject, serial)
+	})
 	hasProgressed := func(now *snapshot) bool {
 		r := rolloutFor(now.Rollouts, subject)
 		return serial == 0 || r.ID.Serial != serial || r.Phase.Ended() || len(r.ProgressLines()) > seen

@@ -59,6 +59,7 @@ func (p *Part) Open() error {
 	deps.AddProblems(p.problems)
 	deps.AddProblems(p.apps.unprotectedHost)
 	deps.AddProblems(p.apps.clashProblems)
+	deps.AddProblems(p.displacedProblems)
 	deps.AddProblems(p.unusedVersions)
 	deps.AddProblems(p.identityProblems)
 	deps.AddEnvironment(p.releases.environment)

@@ -89,6 +89,7 @@ func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflig
 	k := d.kinds[q.Subject.Kind()]
 	found := k.preflight(ctx, q)
 	found.KnowsReplicas = true
+	found.LacksArchive = found.LacksArchive && !d.displacedStore(q.Subject).has(q.Version.Sum)
 	if !q.ChecksFeatures && q.Subject.HasConfiguration() {
 		lacking := d.findMissingFeatures(ctx, d.collectStatus(ctx), q)
 		for _, node := range slices.Sorted(maps.Keys(lacking)) {
@@ -222,6 +223,8 @@ type beginRequest struct {
 	Abort bool            `json:"abort,omitempty"`
 	// Proposal is the input from which the Master computes Order.Replicas.
 	Proposal cluster.ReplicaProposal `json:"proposal,omitzero"`
+	// Clock is a timestamp of the node that received the command, which may have seen more than the Master.
+	Clock int64 `json:"clock,omitempty"`
 }
 
 type beginResponse struct {
@@ -237,6 +240,8 @@ func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Ro
 	}
 	response, cancel := context.WithTimeout(rpc.Whole(ctx), masterWait+peerTimeout)
 	defer cancel()
+	clock := d.deps.Scheduler.CommandClock()
+	q.Clock = clock.Next(time.Now().UnixMicro())
 	v, err := callNode(response, d, master, beginPath, d.handleBegin, q)
 	switch {
 	case err != nil:
@@ -245,6 +250,7 @@ func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Ro
 		return v.Rollout, v.Fault
 	}
 	r, verb := v.Rollout, "roll out"
+	clock.Observe(max(r.Clock, r.FromClock))
 	if q.Abort {
 		verb = "withdraw"
 	}
@@ -274,10 +280,11 @@ func (d *driver) handleBegin(ctx context.Context, q beginRequest) (v beginRespon
 	d.wake()
 	// After a timeout, the call to the core below returns the reason why the roll-out cannot start.
 	_, _ = d.await(ctx, func(now *snapshot) bool { return now.isActiveMaster || q.Abort })
+	d.deps.Scheduler.CommandClock().Observe(q.Clock)
 	err := supervisor.ErrShuttingDown
 	d.dispatch(func(c *rollout.Core) {
 		if q.Abort {
-			v.Rollout, err = c.Abort(q.Order.Subject, q.Order.By)
+			v.Rollout, err = c.Abort(q.Order.Subject, q.Order.By, time.Now())
 			return
 		}
 		// The view of a program that another roll-out is changing is no basis for a plan.

@@ -199,7 +199,7 @@ func (d *driver) settleReplicas(ctx context.Context, r *rollout.Rollout, o *roll
 // storeCounts adapts the counts that scale has set to a committed version. After an undeploy, it removes all
 // settings of the app.
 func (d *driver) storeCounts(ctx context.Context, r *rollout.Rollout) error {
-	var request cluster.ChangeSettings
+	request := cluster.ChangeSettings{Clock: r.Clock}
 	for _, change := range r.Replicas {
 		if record, ok := change.ScaleUpdate(d.deps.Scheduler.View().Settings); ok {
 			request.Records = append(request.Records, record)
@@ -213,6 +213,13 @@ func (d *driver) storeCounts(ctx context.Context, r *rollout.Rollout) error {
 	}
 	_, err := d.deps.Scheduler.Ask(ctx, request)
 	return err
+}
+
+// keepSettings stores the result of rollout.Rollout.KeepSettings in the background.
+func (d *driver) keepSettings(r *rollout.Rollout) {
+	if request, isNeeded := r.KeepSettings(d.deps.Scheduler.View().Settings); isNeeded {
+		d.spawn(func() { _, _ = d.deps.Scheduler.Ask(d.ctx, request) }) // A node that cannot store it retries by itself.
+	}
 }
 
 // removeRetiredPrograms removes the replicated programs that a committed version lacks. The node's trial has kept

@@ -131,9 +131,13 @@ func (c clusterStatus) earlierVersion(subject rollout.Subject, number int) (roll
 	if number == 0 {
 		return rollout.Version{}, failedFault("there is no %s before this one", subject.Noun())
 	}
+	firstNumber := r.Complete().App.FirstNumber
+	if firstNumber == 0 && rollout.IsOfApp(r) && len(r.Displaced) > 0 { // The app begins with the displaced version.
+		firstNumber = number
+	}
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
-		for _, v := range c.nodes[node].Inventories[subject].Retained {
-			if v.Number == number && v.App.FirstNumber == r.Complete().App.FirstNumber {
+		for _, v := range c.keptVersions(node, subject) {
+			if v.Number == number && v.App.FirstNumber == firstNumber {
 				return v, nil
 			}
 		}

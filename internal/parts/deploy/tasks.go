@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
@@ -37,6 +38,13 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	if err := d.authorizeTask(t); err != nil {
 		d.recordResult(ctx, "", "the node refuses "+title, err)
 		return rollout.Outcome{Err: err, Retained: t.Inventory.Retained}
+	}
+	displaced := d.displacedStore(r.Subject)
+	if slices.Contains([]rollout.Action{rollout.Prepare, rollout.Try, rollout.Adopt, rollout.Prune}, t.Action) {
+		if err := displaced.keep(k, r); err != nil {
+			d.recordFailure(ctx, "the node cannot replace a displaced version", err)
+			return rollout.Outcome{Err: err, Retained: t.Inventory.Retained}
+		}
 	}
 	stopReporting := d.reportWaits(ctx, t)
 	defer stopReporting()
@@ -76,7 +84,11 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	case rollout.ReplaceSpared:
 		d.recordFailure(ctx, "a replica cannot catch up with "+title, d.replaceSpared(ctx, r.Subject))
 	case rollout.Prune:
+		t.Inventory.Retained = slices.DeleteFunc(slices.Clone(t.Inventory.Retained), func(v rollout.Version) bool {
+			return r.HasDisplaced(v) && !v.Is(t.Inventory.Committed)
+		})
 		o.Retained, o.Err = k.prune(t)
+		o.Err = errors.Join(o.Err, displaced.prune(r.Displaced))
 		if o.Err != nil {
 			d.recordResult(ctx, "", "old versions of "+string(r.Subject)+" cannot be removed", o.Err)
 		}

@@ -92,8 +92,11 @@ func (d *driver) offerPath(sum string) string {
 }
 
 // openAnyContent opens the content of a version for transfer. It also finds content that was saved before an
-// in-place upgrade.
+// in-place upgrade, and that of displaced versions.
 func (d *driver) openAnyContent(subject rollout.Subject, sum string) (io.ReadCloser, error) {
+	if file, err := os.Open(d.displacedStore(subject).path(sum)); err == nil {
+		return file, nil
+	}
 	content, err := d.kinds[subject.Kind()].openContent(subject.Name(), sum)
 	if err == nil {
 		return content, nil

@@ -1,0 +1,49 @@
+package settings
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+)
+
+// An app may be undeployed on one side of a partition, and deployed later on the other. The deploy wins, so the app
+// keeps running, and the Reset of the undeploy must not take its secrets, counts and stops.
+
+// MarkDeployed returns the Deployed record for a command that has put a version of an app in use. It returns false if
+// the app has never had settings, or the command is recorded already.
+func (s Set) MarkDeployed(app string, clock int64) (Record, bool) {
+	records := s.byApplication[app]
+	key := Key{Application: app, Kind: Deployed}
+	reset := records[Key{Application: app, Kind: Reset}]
+	isNeeded := len(records) > 0 && clock > max(records[key].Clock, reset.Clock)
+	return Record{Key: key, Value: strconv.FormatInt(reset.Clock, 10)}, isNeeded
+}
+
+// overrules reports whether the app was deployed later than a Reset, and without knowledge of it.
+func (s Set) overrules(reset Record) bool {
+	deployed := s.byApplication[reset.Application][Key{Application: reset.Application, Kind: Deployed}]
+	knownReset, err := strconv.ParseInt(deployed.Value, 10, 64)
+	return err == nil && knownReset < reset.Clock && deployed.IsLaterThan(reset)
+}
+
+// Rescue returns copies of the records that an overruled Reset among the received records would delete. Their clocks
+// are just above that of the Reset, and keep their order.
+func (s Set) Rescue(received []Record) (rescued []Record) {
+	for _, reset := range received {
+		if reset.Kind != Reset || s.Covers(reset) || !s.overrules(reset) {
+			continue
+		}
+		if merged, _ := s.Merge(received); !merged.overrules(reset) {
+			continue // The other side has deployed the app anew, and even later.
+		}
+		deleted := slices.DeleteFunc(s.All(), func(r Record) bool {
+			return r.Application != reset.Application || r.Kind == Reset || !reset.IsLaterThan(r)
+		})
+		slices.SortStableFunc(deleted, func(a, b Record) int { return cmp.Compare(a.Clock, b.Clock) })
+		for i, r := range deleted {
+			r.Clock = reset.Clock + 1 + int64(i)
+			rescued = append(rescued, r)
+		}
+	}
+	return rescued
+}
