@@ -1,0 +1,37 @@
+package doctor
+
+import (
+	"fmt"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+// unspreadPrograms reports the programs whose replicas all run on one node, although another node could take one.
+func unspreadPrograms(v *cluster.View) (found []Problem) {
+	for _, p := range v.Programs {
+		if holder := soleHolder(p); holder != "" && p.IsUneven && !p.IsRollingOut {
+			found = append(found, Problem{
+				Severity: Warning,
+				Name:     p.Name.String(),
+				Check:    Replicas,
+				Problem:  fmt.Sprintf("all %d replicas run on one host, %s, although another is free", p.Running, holder),
+				Hint:     "spread them with supervisorctl rebalance " + p.Name.Group,
+			})
+		}
+	}
+	return found
+}
+
+// soleHolder returns the nick of the node on which all desired replicas of a program run and stay, or "".
+func soleHolder(p *cluster.ProgramView) (holder string) {
+	for _, r := range p.Replicas {
+		switch {
+		case r.IsStopped:
+		case r.Progress != cluster.ReplicaReady, r.WillMove, holder != "" && r.Nick != holder:
+			return ""
+		default:
+			holder = r.Nick
+		}
+	}
+	return holder
+}
