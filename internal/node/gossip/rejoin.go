@@ -26,9 +26,10 @@ const (
 )
 
 // quickAttempts lists the pauses before the first attempts to join. They let nodes that start together find
-// each other within a second.
+// each other within a second. They cover the ten seconds for which a starting node waits for its peers, because the
+// node that all others join may be the last to return from a power cut, and may know none of their addresses.
 var quickAttempts = [...]time.Duration{0, 100 * time.Millisecond, 250 * time.Millisecond, 500 * time.Millisecond,
-	time.Second, 2 * time.Second}
+	time.Second, time.Second, time.Second, time.Second, time.Second, time.Second, time.Second, time.Second, time.Second}
 
 // rejoiner keeps trying to join the peers that are missing from the cluster. Without it, the two halves of a
 // cluster would never reunite after a long partition, because memberlist stops contacting a dead node after 30
