@@ -96,11 +96,10 @@ func (c *Core) setAvailability(n *node, s Availability) {
 // supvisors_failure_strategy. It does not matter if the node left on purpose, was discovered but never
 // admitted, or has lost a nick conflict.
 //
-// A stored member that was never admitted counts only with the option TIMEOUT. Without it, a host that has enrolled
-// and not started would block the startup forever, or trigger supvisors_failure_strategy.
+// A stored member that was never admitted does not count either, because a host that has enrolled and not started
+// must not trigger supvisors_failure_strategy. At startup, awaitsDiscovery waits for it.
 func (c *Core) countsAsMissing(n *node) bool {
-	isExpected := !n.isDiscovered || n.isStoredMember && c.cfg.Sync[rules.SyncTimeout]
-	return !c.hasLeft(n) && (n.hasJoined || isExpected) && n.nickOwner == nil
+	return !c.hasLeft(n) && (n.hasJoined || !n.isDiscovered) && n.nickOwner == nil
 }
 
 func (c *Core) setLeft(n *node, left bool) {

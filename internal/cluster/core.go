@@ -385,9 +385,7 @@ func (c *Core) Deadline() (time.Time, bool) {
 		if c.cfg.Sync[rules.SyncTimeout] {
 			earlier(c.start.Add(c.cfg.SyncTimeout))
 		}
-		if c.cfg.Discovery {
-			earlier(c.start.Add(tickPeriod))
-		}
+		earlier(c.start.Add(c.cfg.discoveryWait()))
 		if c.cfg.Sync[rules.SyncCore] {
 			earlier(c.start.Add(minSynchro))
 		}

@@ -180,11 +180,7 @@ func (c *Core) nextSynchronization() State {
 		user = c.masterNode() != nil && c.masterNode().state == InstanceRunning
 	}
 	timeout := c.cfg.Sync[rules.SyncTimeout] && uptime >= c.cfg.SyncTimeout
-	known := strict.isMet || list.isMet || core.isMet
-	// With discovery, the node list may still be incomplete, so wait for at least one tick.
-	if c.cfg.Discovery {
-		known = known && uptime >= tickPeriod
-	}
+	known := (strict.isMet || list.isMet || core.isMet) && !c.awaitsDiscovery(stable)
 	met := known || timeout || user || c.hasEstablishedCluster()
 	fenced := slices.ContainsFunc(c.nodes, func(n *node) bool { return n.hasIsolatedUs && n.isInGossip })
 	if met && !failed && !fenced {

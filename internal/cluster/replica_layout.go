@@ -175,8 +175,15 @@ func (s *replicaScheduler) trackCatchUp(l *layout) {
 			outdated.IsOutdated = true
 			l.offers[n] = &outdated
 		}
-		isBehind := l.offers[n].IsOutdated || !s.settings.hasSettingsOf(n, l.name.Group)
-		if !isBehind || !s.isConnected(n) || s.master == nil {
+	}
+	isBehind := func(n *node) bool { return l.offers[n].IsOutdated || !s.settings.hasSettingsOf(n, l.name.Group) }
+	hasCurrentNode := slices.ContainsFunc(l.nodes, func(n *node) bool { return s.isConnected(n) && !isBehind(n) })
+	if hasCurrentNode && !l.hasCurrentNode {
+		clear(l.behindSince) // The time for which all nodes have waited, as at startup, counts against none of them.
+	}
+	l.hasCurrentNode = hasCurrentNode
+	for _, n := range l.nodes {
+		if !isBehind(n) || !s.isConnected(n) || s.master == nil {
 			delete(l.behindSince, n)
 			continue
 		}

@@ -71,6 +71,8 @@ type program struct {
 	moving map[int]ReplicaHistory
 	// behindSince holds, for each node that has to catch up, when the local node noticed that.
 	behindSince map[*node]time.Time
+	// hasCurrentNode is true if any connected node had nothing to catch up with at the last review.
+	hasCurrentNode bool
 	// downSince holds, by replica.id, when the local node noticed that a replica is not RUNNING.
 	downSince map[copyID]time.Time
 	// unstarted counts, per node, the replicas that are assigned and about to start.

@@ -11,7 +11,7 @@ import (
 // Config describes the node that a Core runs on. Nodes are named by their nicknames.
 type Config struct {
 	Self string
-	// Peers lists the other nodes in supvisors_list. If Discovery is set, further nodes may join.
+	// Peers lists the other nodes that the node knows when it starts. If Discovery is set, the cluster may have more.
 	Peers     []string
 	Discovery bool
 	// Accepts reports whether this node is configured to receive versions of the given subject.
@@ -109,6 +109,8 @@ type Core struct {
 	reports     map[string]map[Subject]Report
 	isSynced    bool
 	ready       bool
+	// lateApps marks the apps with which the node has been catching up since before it became ready.
+	lateApps map[Subject]bool
 
 	// updates holds the latest update from each node.
 	updates map[string]Update
@@ -161,10 +163,6 @@ func (c *Core) Saved() Saved {
 	}
 	return s
 }
-
-// Ready reports whether the node has caught up with the cluster's versions since it started. The node must not
-// start programs before that.
-func (c *Core) Ready() bool { return c.ready }
 
 // Pause suspends or resumes the start of new tasks. Running tasks are not affected.
 func (c *Core) Pause(paused bool) { c.paused = paused }
@@ -280,7 +278,9 @@ func (c *Core) mergeUpdate(n Update) {
 	}
 	delete(c.foreign, n.From)
 	c.mergeIdentity(n.Identity)
-	c.isSynced = c.isSynced || n.IsSynced
+	if n.IsSynced {
+		c.StopWaiting()
+	}
 	for _, r := range n.Rollouts {
 		c.merge(r)
 	}
@@ -301,14 +301,10 @@ func (c *Core) MarkUnsupported(node string) {
 	c.unsupported[node] = true
 }
 
-// StopWaiting makes a freshly started node proceed without waiting any longer for updates from its peers.
-func (c *Core) StopWaiting() { c.isSynced = true }
-
 // Effects advances all roll-outs as far as possible and returns the pending actions for the driver.
 func (c *Core) Effects() Effects {
 	c.reconcileIdentity()
-	c.isSynced = c.isSynced || !c.cfg.Discovery &&
-		!slices.ContainsFunc(c.cfg.Peers, func(node string) bool { return !c.received[node] })
+	c.isSynced = c.isSynced || c.haveAllPeersReported()
 	c.endOvertakenRollbacks()
 	c.reissueForOlderPeers()
 	for moved := true; moved; {

@@ -168,10 +168,7 @@ func (c *Core) scheduleTasks() {
 		return
 	}
 	all := c.localRollouts()
-	c.ready = c.ready || !slices.ContainsFunc(all, func(r *Rollout) bool {
-		action, _ := c.catchUpTask(r, c.inventories[r.Subject])
-		return action != 0
-	})
+	c.updateReadiness(all)
 	for _, r := range all {
 		subject, h := r.Subject, c.inventories[r.Subject]
 		if task, runs := c.tasks[subject]; runs {
@@ -196,8 +193,7 @@ func (c *Core) scheduleTasks() {
 }
 
 // catchUpTask returns the action and version that bring this node to the version it should run, or action 0 if
-// the node needs none. This is where a node decides on its own rollback. After a daemon start, programs do not
-// start until no such task remains.
+// the node needs none. This is where a node decides on its own rollback.
 func (c *Core) catchUpTask(r *Rollout, h Inventory) (Action, Version) {
 	complete := r.Complete()
 	switch t := h.Trial; {
@@ -214,7 +210,7 @@ func (c *Core) catchUpTask(r *Rollout, h Inventory) (Action, Version) {
 	default:
 		return 0, Version{}
 	}
-	takesPart := r.Phase <= RollingBack && r.takesPart(c.cfg.Self) && c.ready
+	takesPart := r.Phase <= RollingBack && r.takesPart(c.cfg.Self) && c.hasCaughtUp(r.Subject)
 	awaitsRetry := h.Behind != "" && h.BehindOf == r.ID && !h.MayRetry
 	if h.Committed.Is(complete) && !h.Repair || takesPart || awaitsRetry || !c.cfg.Accepts(r.Subject) {
 		return 0, Version{}
@@ -388,11 +384,18 @@ func (c *Core) Repair(subject Subject) {
 // Retry allows the node to try again to install the versions that it failed to catch up with.
 func (c *Core) Retry() { c.retry(func(Inventory) bool { return true }) }
 
+// RetrySubject is like Retry for a single subject.
+func (c *Core) RetrySubject(subject Subject) {
+	if h := c.inventories[subject]; h.Behind != "" {
+		h.MayRetry = true
+		c.inventories[subject] = h
+	}
+}
+
 func (c *Core) retry(wanted func(Inventory) bool) {
 	for subject, h := range c.inventories {
-		if h.Behind != "" && wanted(h) {
-			h.MayRetry = true
-			c.inventories[subject] = h
+		if wanted(h) {
+			c.RetrySubject(subject)
 		}
 	}
 }

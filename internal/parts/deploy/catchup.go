@@ -26,23 +26,47 @@ func (b *backoff) start() {
 	}
 }
 
-// retryCatchUps retries with backoff while this node has failed to install a version that the cluster uses. No
-// timer runs while the node is up to date. The backoff is reset once the programs have started, because the
-// prepare command may need one of them.
+// retryCatchUps runs retryCatchUp for each subject whose version this node has failed to install. Each subject has
+// its own backoff, so one that keeps failing does not delay the others.
 func (d *driver) retryCatchUps() {
+	isRetrying := map[rollout.Subject]bool{}
+	ended := make(chan rollout.Subject)
+	for {
+		now := d.snapshot()
+		for subject, h := range now.Inventories {
+			if h.Behind != "" && !isRetrying[subject] {
+				isRetrying[subject] = true
+				d.spawn(func() {
+					d.retryCatchUp(subject)
+					select {
+					case ended <- subject:
+					case <-d.ctx.Done():
+					}
+				})
+			}
+		}
+		select {
+		case <-now.stale:
+		case subject := <-ended:
+			delete(isRetrying, subject)
+		case <-d.ctx.Done():
+			return
+		}
+	}
+}
+
+// retryCatchUp retries with backoff until this node has installed the cluster's version of a subject. The backoff is
+// reset once the programs have started, because the prepare command may need one of them.
+func (d *driver) retryCatchUp(subject rollout.Subject) {
 	var timer backoff
 	for started := d.deps.Started; ; {
 		now := d.snapshot()
-		isBehind := false
-		isWaiting := false
-		for _, h := range now.Inventories {
-			isBehind = isBehind || h.Behind != ""
-			isWaiting = isWaiting || h.Behind != "" && !h.MayRetry
+		h := now.Inventories[subject]
+		if h.Behind == "" {
+			return
 		}
-		if isWaiting {
+		if !h.MayRetry {
 			timer.start()
-		} else if !isBehind {
-			timer = backoff{}
 		}
 		select {
 		case <-now.stale:
@@ -51,7 +75,7 @@ func (d *driver) retryCatchUps() {
 			timer = backoff{}
 		case <-timer.due:
 			timer.due = nil
-			d.dispatch((*rollout.Core).Retry)
+			d.dispatch(func(c *rollout.Core) { c.RetrySubject(subject) })
 		case <-d.ctx.Done():
 			return
 		}
@@ -90,7 +114,7 @@ func (d *driver) DescribeCatchUp() string {
 	}
 	now := d.snapshot()
 	for _, r := range now.Rollouts {
-		if now.Inventories[r.Subject].Unsure {
+		if now.Inventories[r.Subject].Unsure && !rollout.IsOfApp(r) {
 			return "the node first catches up with " + r.Subject.Title(r.Complete())
 		}
 	}
@@ -113,7 +137,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 	}
 	findings := p.verifyDisk()
 	p.mu.Lock()
-	now, others := p.snapshot(), p.core.NodesBehind()
+	now, others, late := p.snapshot(), p.core.NodesBehind(), p.core.LateApps()
 	p.mu.Unlock()
 	for _, r := range now.Rollouts {
 		hint := "remove the cause; the node tries again by itself, and at once after supervisorctl reread there"
@@ -126,6 +150,9 @@ func (p *Part) problems() (found []doctor.Problem) {
 		switch {
 		case h.Behind != "":
 			add(doctor.Error, "this node cannot take "+title+": "+h.Behind, hint)
+		case slices.Contains(late, r.Subject):
+			add(doctor.Warning, "this node starts no replica of "+r.Subject.Name()+", because it first catches up with "+title,
+				"wait for it; the version has to be fetched and prepared")
 		case f.missing != "":
 			add(doctor.Error, "this node lacks "+title+": "+f.missing, "wait until the node has repaired it")
 		case f.changed != "":

@@ -18,7 +18,7 @@ import (
 )
 
 // peerStartupWait is how long a starting node waits for the other nodes to report the roll-outs that it missed.
-const peerStartupWait = 10 * time.Second
+const peerStartupWait = cluster.StartupWait
 
 // subjectKind is the behavior that differs between the kinds of deployable things: configuration sets, releases
 // and apps.
@@ -134,8 +134,8 @@ func (d *driver) open(deps *Deps, saved rollout.Saved, kinds map[string]subjectK
 	cfg.IsStandalone = d.isStandalone
 	cfg.Upgraded = d.handedOver != nil
 	d.restoreTrials()
-	cfg.Discovery = d.discoversPeers()
-	cfg.Peers = d.configuredPeers()
+	cfg.Discovery = !d.knowsAllPeers()
+	cfg.Peers = d.expectedPeers()
 	d.core = rollout.New(cfg, saved)
 	d.publishReplicaState(d.core.Saved())
 	d.latest.Store(&snapshot{Saved: d.core.Saved(), stale: make(chan struct{})})

@@ -17,8 +17,10 @@ type topology interface {
 	watchViews() (views <-chan *cluster.View, stop func())
 	// waitWhile blocks as long as isPending is true for the current view of the cluster, or until ctx is done.
 	waitWhile(ctx context.Context, isPending func(*cluster.View) bool)
-	// configuredPeers returns the nicknames of the other nodes that the configuration names.
-	configuredPeers() []string
+	// expectedPeers returns the nicknames of the other members of the cluster, whether or not they are up.
+	expectedPeers() []string
+	// knowsAllPeers reports whether the result of expectedPeers is complete.
+	knowsAllPeers() bool
 	// discoversPeers reports whether nodes that the configuration does not name can join the cluster.
 	discoversPeers() bool
 	// canHavePeers reports whether other nodes can exist, whether or not any is known now.
@@ -72,15 +74,18 @@ func (c clustered) waitWhile(ctx context.Context, isPending func(*cluster.View) 
 	}
 }
 
-func (c clustered) configuredPeers() []string {
+func (c clustered) expectedPeers() []string {
 	var nicks []string
-	for _, i := range c.node.Options.Instances {
-		if i.Identifier != c.node.Options.Self {
+	v := c.view()
+	for _, i := range v.Instances {
+		if i != v.Self && i.Availability != cluster.Gone && i.DownReason.Kind != cluster.WasRevoked {
 			nicks = append(nicks, i.Nick)
 		}
 	}
 	return nicks
 }
+
+func (c clustered) knowsAllPeers() bool { return c.view().MembersKnown }
 
 func (c clustered) discoversPeers() bool { return c.node.Options.Discovery }
 
@@ -119,7 +124,8 @@ type standalone struct{}
 func (standalone) view() *cluster.View                                 { return nil }
 func (standalone) watchViews() (<-chan *cluster.View, func())          { return nil, func() {} }
 func (standalone) waitWhile(context.Context, func(*cluster.View) bool) {}
-func (standalone) configuredPeers() []string                           { return nil }
+func (standalone) knowsAllPeers() bool                                 { return true }
+func (standalone) expectedPeers() []string                             { return nil }
 func (standalone) discoversPeers() bool                                { return false }
 func (standalone) canHavePeers() bool                                  { return false }
 func (standalone) canBePeer(string) bool                               { return false }

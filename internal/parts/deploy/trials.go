@@ -239,6 +239,13 @@ func (d *driver) adopt(ctx context.Context, k subjectKind, t rollout.Task) error
 			return err
 		}
 	}
+	if t.InstallsApp() { // The daemon may be starting its other programs at this moment.
+		select {
+		case <-d.deps.Started:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 	before, ran := d.allProcesses(), d.runningProcesses()
 	trial := d.newTrial(ctx, t.Rollout.Subject, true, ran)
 	defer trial.close()
