@@ -136,6 +136,7 @@ type operations struct {
 	sup        *supervisor.Supervisor
 	cluster    Cluster // cluster is nil for a standalone daemon.
 	scheduler  Scheduler
+	rollouts   Rollouts // rollouts may be nil.
 	history    *history.Log
 	marks      *logfile.TimeIndex
 	crashes    *crash.Store
@@ -168,6 +169,7 @@ func newOperations(deps Deps) *operations {
 		sup:             deps.Supervisor,
 		cluster:         deps.Cluster,
 		scheduler:       deps.Scheduler,
+		rollouts:        deps.Rollouts,
 		history:         deps.History,
 		crashes:         deps.Crashes,
 		directory:       deps.Directory,

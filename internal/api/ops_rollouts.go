@@ -26,6 +26,8 @@ type Rollouts interface {
 	RollBack(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
 	// Undeploy starts the roll-out that removes an app from all nodes.
 	Undeploy(ctx context.Context, name string) (Rollout, error)
+	// HasDisplacedSecret reports whether a node that is up has set aside a secret when it joined the cluster.
+	HasDisplacedSecret(ctx context.Context, app, name string) bool
 	// Releases returns the status of the named releases. Without names, it returns all releases that the caller
 	// may access.
 	Releases(ctx context.Context, names []string) (ReleaseStatus, error)

@@ -112,7 +112,8 @@ func (o *operations) changeSecret(ctx context.Context, r settings.Record) (any, 
 	if err := settings.CheckSecret(r); err != nil {
 		return nil, rpc.NewFault(rpc.IncorrectParameters, err.Error())
 	}
-	if _, exists := view.Settings.Get(r.Key); r.IsRemoved && !exists {
+	_, exists := view.Settings.Get(r.Key)
+	if r.IsRemoved && !exists && (o.rollouts == nil || !o.rollouts.HasDisplacedSecret(ctx, app, r.Name)) {
 		return nil, rpc.NewFault(rpc.BadName, app+" has no secret "+r.Name)
 	}
 	if _, err := o.scheduler.Ask(ctx, cluster.ChangeSettings{Records: []settings.Record{r}}); err != nil {

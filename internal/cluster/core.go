@@ -335,6 +335,8 @@ func (c *Core) apply(ev Event) {
 		c.replicas.setPlans(ev.Plans)
 	case LocalSecrecy:
 		c.cfg.WithholdsSecrets = ev.WithholdsSecrets
+	case LocalStanding:
+		c.settings.setStanding(ev.Standing)
 	case SettingsSaved:
 		c.settings.handleSaved(ev)
 	case LocalRollouts:

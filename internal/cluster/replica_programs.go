@@ -265,6 +265,7 @@ func (p *ProcessInfo) programName() process.Namespec {
 // reconcile reviews the programs that have changed, advances the requests, and saves the settings.
 func (s *replicaScheduler) reconcile() {
 	s.settings.reviewLineage()
+	s.settings.publishStanding()
 	s.settings.fetch()
 	s.reviewPrograms()
 	for hasNews := true; hasNews; hasNews = s.claims.hasNews {

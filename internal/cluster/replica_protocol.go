@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"github.com/supvisors/supvisors/internal/cluster/identity"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -73,6 +74,8 @@ type ReplicaReport struct {
 	Stored   *StoredSettings   `json:"stored,omitempty"`
 	// Budget is nil in a Report only if the node runs a release without budgets.
 	Budget *BudgetReport `json:"budget,omitempty"`
+	// Standing describes the apps of the node. Earlier releases send none.
+	Standing *identity.Standing `json:"standing,omitempty"`
 }
 
 // StoredSettings acknowledges the settings that a node has on disk.
@@ -118,7 +121,7 @@ func (a Action) ConcernsReplica() bool { return AddReplica <= a && a <= RemoveRe
 
 // replicaReport returns the programs and the settings state of a node, without the settings themselves.
 func (s *replicaScheduler) replicaReport(n *node) *ReplicaReport {
-	r := &ReplicaReport{Budget: s.budgetReport(n)}
+	r := &ReplicaReport{Budget: s.budgetReport(n), Standing: n.settings.standing}
 	for _, p := range s.programs {
 		if offer := p.offers[n]; offer != nil {
 			r.Programs = append(r.Programs, *offer)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/identity"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 )
 
@@ -39,6 +40,8 @@ type settingsStore struct {
 	hasSaveFailed bool
 	// fetchAt is when to look for peers that have records which the local node lacks, or zero.
 	fetchAt time.Time
+
+	adoption adoption
 }
 
 // nodeSettings is what one node has published about its settings.
@@ -49,12 +52,17 @@ type nodeSettings struct {
 	// stored holds the stamps of the records that the node has on disk.
 	stored     settings.Set
 	storeError string
+	// standing is nil if the node runs a release that publishes none.
+	standing *identity.Standing
+	// foreign holds the records that the node has published while it had another lineage than the local node.
+	foreign settings.Set
 }
 
 // load initializes the settings from the file of the previous run.
 func (s *settingsStore) load(file settings.File) {
 	s.current = settings.NewSet(file.Records)
 	s.cfg.Clock.Observe(s.current.Clock())
+	s.adoption.followedMove = file.Move
 	s.self.settings = nodeSettings{
 		isSupported: true,
 		lineage:     file.Lineage,
@@ -77,8 +85,12 @@ func (s *settingsStore) sharesLineage(n *node) bool {
 
 func (s *settingsStore) applyPeerSettings(n *node, r *ReplicaReport) {
 	n.settings.isSupported = true
+	if r.Standing != nil {
+		n.settings.standing = r.Standing
+		s.replicas.touchAll()
+	}
 	if r.Lineage != nil {
-		n.settings = nodeSettings{isSupported: true, lineage: *r.Lineage}
+		n.settings = nodeSettings{isSupported: true, lineage: *r.Lineage, standing: n.settings.standing}
 		s.replicas.touchAll()
 	}
 	if s.sharesLineage(n) {
@@ -91,6 +103,8 @@ func (s *settingsStore) applyPeerSettings(n *node, r *ReplicaReport) {
 			s.publish(rescued)
 		}
 		s.merge(received)
+	} else {
+		n.settings.foreign, _ = n.settings.foreign.Merge(matching(r.Settings, s.acceptsFromPeer))
 	}
 	if r.Stored == nil {
 		return
@@ -201,7 +215,12 @@ func (s *settingsStore) save() {
 	}
 	s.needsSave = false
 	s.hasSaveFailed = false
-	s.saving = &settings.File{Lineage: s.self.settings.lineage, Records: s.current.All()}
+	s.saving = &settings.File{
+		Lineage:   s.self.settings.lineage,
+		Records:   s.current.All(),
+		Move:      s.adoption.followedMove,
+		Displaced: s.adoption.displaced,
+	}
 	s.core.emit(SaveSettings{File: *s.saving})
 }
 
@@ -209,6 +228,9 @@ func (s *settingsStore) save() {
 func (s *settingsStore) handleSaved(ev SettingsSaved) {
 	file := s.saving
 	s.saving = nil
+	if file != nil && ev.Error == "" {
+		s.adoption.displaced = slices.Clone(s.adoption.displaced[len(file.Displaced):])
+	}
 	own := &s.self.settings
 	if file == nil || file.Lineage.ID != own.lineage.ID {
 		return
@@ -267,6 +289,9 @@ func (s *settingsStore) fetch() {
 
 // lacksSettingsOf reports whether a connected peer has later settings of an application than the local node.
 func (s *settingsStore) lacksSettingsOf(application string) bool {
+	if s.awaitsAdoption(application) {
+		return true
+	}
 	return !s.distrustsPeers && slices.ContainsFunc(s.nodes, func(n *node) bool {
 		return s.isConnected(n) && s.sharesLineage(n) &&
 			!s.current.CoversApplication(n.settings.stored, application, s.unsharedKinds()...)
@@ -285,7 +310,7 @@ func (s *settingsStore) hasSettingsOf(n *node, application string) bool {
 func (s *settingsStore) nodesWithout(records []settings.Record) []*node {
 	return matching(s.nodes, func(n *node) bool {
 		// A node from elsewhere adopts the settings only when it is admitted.
-		isMember := n.state == InstanceRunning || s.isConnected(n) && s.sharesLineage(n)
+		isMember := n.state == InstanceRunning && !s.isContested(n) || s.isConnected(n) && s.sharesLineage(n)
 		isMissing := func(r settings.Record) bool { return !s.sharesLineage(n) || !n.settings.stored.Covers(r) }
 		return isMember && n.settings.isSupported && slices.ContainsFunc(records, isMissing)
 	})

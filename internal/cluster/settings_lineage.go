@@ -8,7 +8,8 @@ import (
 )
 
 // When nodes with the settings of different clusters meet, the Master chooses one lineage and the other nodes follow.
-// A node that changes its lineage drops its records, unless both lineages began in the same cluster.
+// A node that changes its lineage takes along the records of the apps that the cluster adopts, and sets the others aside;
+// see settings_adoption.go. So the choice of the lineage decides nothing about apps.
 
 // isStandalone reports whether the local node runs outside any cluster.
 func (s *settingsStore) isStandalone() bool {
@@ -22,7 +23,7 @@ func (s *settingsStore) ensureLineage() {
 	id := fmt.Sprintf("%s/%s/%d", s.cfg.Self, s.cfg.Epoch, s.core.lastSequence())
 	switch {
 	case s.isStandalone() && !own.IsStandalone:
-		s.setLineage(settings.Lineage{ID: id, IsStandalone: true})
+		s.setLineage(settings.Lineage{ID: id, IsStandalone: true, Parent: own.ID})
 	case own.ID == "":
 		s.setLineage(settings.Lineage{ID: id, Members: mapSlice(s.nodes, identifierOf)})
 	}
@@ -30,7 +31,7 @@ func (s *settingsStore) ensureLineage() {
 
 // setLineage publishes the current settings under another lineage.
 func (s *settingsStore) setLineage(lineage settings.Lineage) {
-	s.self.settings = nodeSettings{isSupported: true, lineage: lineage}
+	s.self.settings = nodeSettings{isSupported: true, lineage: lineage, standing: s.self.settings.standing}
 	s.needsSave = true
 	s.fetchAt = s.core.currentTime()
 	s.replicas.touchAll()
@@ -50,7 +51,11 @@ func (s *settingsStore) reviewLineage() {
 			s.ensureLineage()
 		}
 	case master.modes.State.hasActiveMaster() && master.seesRunning(s.self):
-		s.adoptLineage(master)
+		// A Master that knows of standings is about to leave a displaced lineage.
+		if !s.sharesLineage(master) && (master.settings.standing == nil || s.rankOf(master) != displacedRank ||
+			s.rankOf(s.self) <= displacedRank) {
+			s.adoptLineage(master)
+		}
 	}
 }
 
@@ -63,30 +68,47 @@ func (s *settingsStore) bestLineage() *node {
 	best := s.self
 	for _, n := range s.core.runningNodes() {
 		lineage := n.settings.lineage
-		if lineage.ID == "" || lineage.ID == best.settings.lineage.ID {
+		if lineage.ID == "" || lineage.ID == best.settings.lineage.ID || s.isContested(n) {
 			continue
 		}
-		// The settings of a standalone daemon carry over only if it is the founder of an otherwise empty cluster.
-		if lineage.IsStandalone && s.replicas.offersPrograms() {
+		// The settings of a standalone daemon must not apply to programs that the Master has of its own. But an earlier
+		// release would delete its secrets if it had to follow.
+		wouldLoseSecrets := n.settings.standing == nil && slices.ContainsFunc(n.settings.stored.All(), settings.Record.HasSecret)
+		if lineage.IsStandalone && s.replicas.offersPrograms() && !wouldLoseSecrets && s.rankOf(best) == noLineageRank {
 			continue
 		}
-		if s.weighLineage(lineage) > s.weighLineage(best.settings.lineage) {
+		if s.rankOf(n) > s.rankOf(best) {
 			best = n
 		}
 	}
 	return best
 }
 
-// weighLineage ranks a lineage. No lineage is lowest, a standalone one is next, and the others count their nodes.
-func (s *settingsStore) weighLineage(lineage settings.Lineage) int {
-	if lineage.ID == "" {
-		return -1
+// These are the lowest ranks of lineages. Any other lineage ranks by the number of its nodes.
+const (
+	noLineageRank          = -3
+	displacedRank          = -2
+	standaloneRank         = -1
+	standaloneWithAppsRank = 0
+)
+
+// rankOf returns the rank of a node's lineage.
+func (s *settingsStore) rankOf(holder *node) int {
+	lineage := holder.settings.lineage
+	switch {
+	case lineage.ID == "":
+		return noLineageRank
+	case s.sideOf(holder).isDisplaced():
+		return displacedRank
 	}
 	members := matching(s.nodes, func(n *node) bool {
 		return lineage.Has(n.id.Identifier) || s.isConnected(n) && n.settings.lineage.ID == lineage.ID
 	})
 	if lineage.IsStandalone && len(members) < 2 {
-		return 0
+		if slices.ContainsFunc(standingOf(holder).Apps, s.sideOf(holder).hasApp) {
+			return standaloneWithAppsRank
+		}
+		return standaloneRank
 	}
 	return len(members)
 }
@@ -94,18 +116,20 @@ func (s *settingsStore) weighLineage(lineage settings.Lineage) int {
 // adoptLineage gives the local node the lineage of another node, if that node has a different one.
 func (s *settingsStore) adoptLineage(from *node) {
 	own, next := s.self.settings.lineage, from.settings.lineage
-	if next.ID == "" || next.ID == own.ID {
+	if next.ID == "" || next.ID == own.ID || s.isContested(from) {
 		return
 	}
 	// Both sides of a network partition may create a lineage. Each of the two then lists the nodes of the other.
 	isSameCluster := next.Has(s.cfg.Self) && slices.ContainsFunc(s.nodes, func(n *node) bool {
 		return n.settings.lineage.ID == next.ID && own.Has(n.id.Identifier)
 	})
-	if dropped := len(s.current.All()); dropped > 0 && !isSameCluster {
-		s.core.log(Warn, "this node drops %d settings of replicas that were made outside the cluster of %s",
-			dropped, from)
-		s.current = settings.Set{}
+	if !isSameCluster || s.rankOf(s.self) == displacedRank {
+		s.moveRecords(from)
 	}
+	for _, n := range s.sideOf(from) {
+		n.settings.foreign = settings.Set{}
+	}
+	s.finishMove()
 	next.IsStandalone = false
 	s.setLineage(next)
 }

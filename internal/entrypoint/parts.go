@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/node/enroll"
 	"github.com/supvisors/supvisors/internal/parts/access"
 	"github.com/supvisors/supvisors/internal/parts/api"
 	"github.com/supvisors/supvisors/internal/parts/apikeys"
@@ -114,6 +115,8 @@ type nodeParts struct {
 	cluster     *clusternode.Cluster
 	clusterNode *cluster.NodePart
 	leases      child.Leases
+	// enrollment is nil if the node has no certificate.
+	enrollment *enroll.Manager
 }
 
 // openNode opens the ports, the process manager and the cluster node or the scheduler of a standalone daemon.
@@ -138,6 +141,7 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 		return nil, err
 	}
 	node.service.Members = identity.Members()
+	node.enrollment = identity.Certificates()
 
 	// The ports open before any part touches files that another daemon with the same configuration may be using.
 	node.ports = port.NewPart(port.Deps{
@@ -242,6 +246,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Supervisor: node.manager.Supervisor(),
 		Children:   node.manager.Children(),
 
+		Enrollment:   node.enrollment,
 		StopCommands: commands.StopCommands,
 	})
 	if err := w.opener.Open(rollouts); err != nil {

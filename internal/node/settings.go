@@ -4,11 +4,19 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/identity"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 )
 
 // lastWriteTimeout is how long a driver that ends waits for a write of the settings.
 const lastWriteTimeout = 5 * time.Second
+
+// SetStanding reports the apps of this node; see [cluster.LocalStanding]. A standalone daemon meets no other cluster.
+func (n *Node) SetStanding(standing identity.Standing) {
+	if !n.cfg.Core.IsStandalone {
+		n.inbox.put(cluster.LocalStanding{Standing: standing})
+	}
+}
 
 // saveSettings writes the settings on another goroutine, so that a slow disk does not delay the driver. The core asks
 // for one write at a time.

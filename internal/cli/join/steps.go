@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
@@ -100,6 +101,10 @@ func (c *command) join(text string) error {
 	if err := c.plan(h, false); err != nil {
 		return err
 	}
+	h.newcomer.Apps, err = readStoredApps(h.stateDir)
+	if err != nil {
+		return err
+	}
 	const nodes = 2 // This node must see another one.
 	if c.restart && isSameCluster && h.edit == nil && h.checkInCluster(context.Background(), nodes) == nil {
 		fmt.Fprintf(c.out, "%s is a node of the cluster already: nothing was changed.\n", h.newcomer.Nick)
@@ -159,6 +164,9 @@ func (c *command) checkAndConfirm(h *host) error {
 	if port := h.next.Inet[0]; port.Host == "localhost" || net.ParseIP(port.Host).IsLoopback() {
 		fmt.Fprintf(c.out, "Warning: other hosts cannot reach the port %s. They need one such as *:%d in [%s].\n",
 			localAddress(port), port.Port, port.Section)
+	}
+	if apps := h.newcomer.Apps.Names; len(apps) > 0 {
+		fmt.Fprintf(c.out, "Joining shares these apps and their secrets with the whole cluster: %s.\n", strings.Join(apps, ", "))
 	}
 	if c.restart {
 		fmt.Fprintln(c.out, "--restart reloads the daemon, which restarts all its programs.")

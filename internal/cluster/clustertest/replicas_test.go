@@ -156,7 +156,7 @@ func TestPlantedInReplicas(t *testing.T) {
 		{
 			Fault:   "a node brings foreign settings of replicas into the cluster",
 			File:    "internal/cluster/settings_lineage.go",
-			Fix:     "s.current = settings.Set{}",
+			Fix:     "s.moveRecords(from)",
 			Without: "",
 			Test:    "TestSimulationReplicas", Violation: "is lost|starts the stopped",
 		},

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/hlc"
+	"github.com/supvisors/supvisors/internal/cluster/identity"
 )
 
 // Config describes the node that a Core runs on. Nodes are named by their nicknames.
@@ -32,6 +33,7 @@ type Saved struct {
 	Rollouts    []Rollout             `json:"rollouts"`
 	Inventories map[Subject]Inventory `json:"holdings"`
 	Identity    Identity              `json:"identity,omitzero"`
+	Move        identity.Move         `json:"move,omitzero"`
 }
 
 // Update is the only message that nodes exchange about roll-outs. Each update carries the sender's full state
@@ -94,6 +96,7 @@ type Core struct {
 	// resumed marks the subjects whose Prepare or Try task was interrupted by an in-place upgrade.
 	resumed  map[Subject]bool
 	identity Identity
+	move     identity.Move
 	paused   bool
 	// run is this node's value for Update.Run, and sent counts the updates that it has sent.
 	run  string
@@ -136,6 +139,7 @@ func New(cfg Config, saved Saved) *Core {
 		reports:     map[string]map[Subject]Report{},
 		resumed:     map[Subject]bool{},
 		identity:    saved.Identity,
+		move:        saved.Move,
 		run:         cfg.NewID(),
 		updates:     map[string]Update{},
 		foreign:     map[string]bool{},
@@ -157,7 +161,7 @@ func New(cfg Config, saved Saved) *Core {
 
 // Saved returns a snapshot of the state to persist. Later calls on the Core do not modify the snapshot.
 func (c *Core) Saved() Saved {
-	s := Saved{Inventories: maps.Clone(c.inventories), Identity: c.identity}
+	s := Saved{Inventories: maps.Clone(c.inventories), Identity: c.identity, Move: c.move}
 	for _, subject := range c.subjects() {
 		s.Rollouts = append(s.Rollouts, *c.rollouts[subject])
 	}

@@ -143,6 +143,10 @@ func (c *Core) shouldJoin(n Update) bool {
 		}
 	}
 	switch {
+	case len(n.Rollouts) == 0 && slices.ContainsFunc(c.Saved().Rollouts, IsOfApp):
+		// A single stranger must not cost a cluster the history of its sets and releases.
+		mayGiveWay := c.identity.Standalone || holders > 1 || losesNothing(c.identity, c.Saved().Rollouts, nil)
+		return mayGiveWay && c.isEmptyCluster(n)
 	case len(n.Rollouts) == 0:
 		return len(c.rollouts) == 0 && (c.identity.ID == "" || n.Identity.ID < c.identity.ID)
 	case len(c.rollouts) == 0:
@@ -150,16 +154,20 @@ func (c *Core) shouldJoin(n Update) bool {
 	case c.identity.Standalone && !n.Identity.Standalone:
 		return true
 	}
-	return !hasAllies && 2*holders > 1+max(len(c.up), len(c.cfg.Peers))
+	return !hasAllies && (2*holders > 1+max(len(c.up), len(c.cfg.Peers)) || c.shouldBringApps(n, holders))
 }
 
-// joinCluster discards the local roll-outs and adopts the identity and roll-outs of the sender's cluster. The
-// versions in use keep running until the node has installed the cluster's versions. The node forgets its older
+// joinCluster adopts the identity and roll-outs of the sender's cluster. Each local app comes along or is set aside.
+// Local sets and releases keep running until the node has installed the cluster's. The node forgets their older
 // versions, so that no rollback can return to them.
 func (c *Core) joinCluster(n Update) {
-	clear(c.rollouts)
+	c.moveApps(n)
+	maps.DeleteFunc(c.rollouts, func(subject Subject, _ *Rollout) bool { return subject.Kind() != App })
 	clear(c.reports)
 	for subject, inventory := range c.inventories {
+		if subject.Kind() == App {
+			continue
+		}
 		inventory.Retained = nil
 		inventory.Report = Report{}
 		inventory.Behind = ""

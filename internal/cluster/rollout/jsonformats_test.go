@@ -7,6 +7,7 @@ import (
 )
 
 func TestJSONFormats(t *testing.T) {
+	formattest.Check[Displacement](t, "displacement")
 	formattest.Check[Saved](t, "rollouts")
 	formattest.Check[Update](t, "news")
 }

@@ -24,6 +24,8 @@ type Inventory struct {
 	Report     Report `json:"report"`
 	// Repair is true while the Committed version is missing from the disk.
 	Repair bool `json:"repair,omitempty"`
+	// Displacement is set until the node has set aside the versions that it brought from another cluster.
+	Displacement Displacement `json:"displacement,omitzero"`
 	// MayRetry is true if the node may try again to catch up, although Behind is set.
 	MayRetry bool `json:"-"`
 	// Behind is the reason why the node failed to install the complete version of the roll-out BehindOf.
@@ -196,7 +198,12 @@ func (c *Core) scheduleTasks() {
 // the node needs none. This is where a node decides on its own rollback.
 func (c *Core) catchUpTask(r *Rollout, h Inventory) (Action, Version) {
 	complete := r.Complete()
+	awaitsRetry := h.Behind != "" && h.BehindOf == r.ID && !h.MayRetry
 	switch t := h.Trial; {
+	case h.IsDisplaced() && awaitsRetry:
+		return 0, Version{}
+	case h.IsDisplaced():
+		return Adopt, Version{}
 	case h.Unsure:
 		return Rollback, h.Committed
 	case t == nil:
@@ -211,7 +218,6 @@ func (c *Core) catchUpTask(r *Rollout, h Inventory) (Action, Version) {
 		return 0, Version{}
 	}
 	takesPart := r.Phase <= RollingBack && r.takesPart(c.cfg.Self) && c.hasCaughtUp(r.Subject)
-	awaitsRetry := h.Behind != "" && h.BehindOf == r.ID && !h.MayRetry
 	if h.Committed.Is(complete) && !h.Repair || takesPart || awaitsRetry || !c.cfg.Accepts(r.Subject) {
 		return 0, Version{}
 	}
@@ -292,6 +298,9 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 		if o.Err != nil {
 			h.markBehind(r.ID, o.Err)
 			break
+		}
+		if h.IsDisplaced() {
+			h = Inventory{}
 		}
 		h.commit(t.Version)
 		h.Since = o.Time

@@ -11,6 +11,8 @@ type Lineage struct {
 	ID string `json:"id,omitempty"`
 	// IsStandalone is true if a daemon without a cluster created the ID, and no other node has adopted it since.
 	IsStandalone bool `json:"standalone,omitempty"`
+	// Parent is the ID that a former member of a cluster had before it ran standalone.
+	Parent string `json:"parent,omitempty"`
 	// Members lists the identifiers of the nodes that have belonged to the cluster, oldest first.
 	Members []string `json:"members,omitempty"`
 }

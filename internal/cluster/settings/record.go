@@ -78,4 +78,8 @@ func (r Record) Stamp() Record { return Record{Key: r.Key, Clock: r.Clock, Node:
 type File struct {
 	Lineage Lineage  `json:"lineage"`
 	Records []Record `json:"records"`
+	// Move is the ID of the last move of the node's roll-outs into another cluster that the records have followed.
+	Move string `json:"move,omitempty"`
+	// Displaced is not part of the file. The driver must store it elsewhere before it replaces the file.
+	Displaced []Displaced `json:"-"`
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/hlc"
+	"github.com/supvisors/supvisors/internal/cluster/identity"
 	"github.com/supvisors/supvisors/internal/node"
 )
 
@@ -21,6 +22,8 @@ type Scheduler interface {
 	CommandClock() *hlc.Clock
 	// SetReplicaPlans replaces the plans of the roll-outs that are under way. It never blocks.
 	SetReplicaPlans([]cluster.ReplicaPlan)
+	// SetStanding reports the apps that the roll-outs of this node have. It never blocks.
+	SetStanding(identity.Standing)
 	// Locked replaces the list of the applications that hold an update lock on this node. It never blocks.
 	Locked(applications []string)
 }

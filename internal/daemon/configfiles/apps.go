@@ -17,6 +17,9 @@ import (
 // the same pointer files as SetsFolder.
 const AppsFolder = "apps"
 
+// RolloutsFile is the file in the state folder that has the last roll-out of each set, release and app.
+const RolloutsFile = "rollouts.json"
+
 // InstalledApps returns, for each app, the version that the given pointer file selects. It returns nil if other users
 // could write to the state folder.
 func InstalledApps(cfg *config.Config, file string) (apps []config.AppSource) {

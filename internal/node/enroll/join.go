@@ -21,6 +21,8 @@ type Newcomer struct {
 	Identifier string   `json:"identifier"`
 	Port       int      `json:"port"`  // Port is the port of the host's daemon.
 	Hosts      []string `json:"hosts"` // Hosts lists the DNS names and IP addresses for its certificate.
+
+	Apps StoredApps `json:"apps,omitzero"`
 }
 
 type joinRequest struct {
@@ -176,6 +178,9 @@ func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a join
 	}
 	// Only a host with a valid token learns which names are taken.
 	if err := k.withTokens(func(t certs.Tokens) error { return t.Validate(j.Token, time.Now()) }); err != nil {
+		return a, err
+	}
+	if err := k.checkApps(j.Apps); err != nil {
 		return a, err
 	}
 	if err := k.checkNames(ctx, member); err != nil {

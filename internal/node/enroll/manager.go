@@ -55,6 +55,9 @@ type Manager struct {
 	me        atomic.Pointer[certs.Member]
 	isRunning func(identifier string) bool
 
+	// appCheck is set by SetAppCheck.
+	appCheck atomic.Pointer[func(StoredApps) error]
+
 	// claimMu serializes claims to this node's entry in the shared state; see claimIdentity.
 	claimMu sync.Mutex
 	// rejectedSince is when peers began to reject this node's claim to its key.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/daemon/setaside"
 )
 
 // settingsFile is the file in the state folder that stores a settings.File. Only the daemon's user may read it.
@@ -28,6 +29,15 @@ func (r *resources) loadSettings() settings.File {
 
 // saveSettings returns an error unless the file is on disk, and no earlier version with a removed secret is left.
 func (r *resources) saveSettings(file settings.File) error {
+	aside := setaside.Store{State: r.State}
+	for _, d := range file.Displaced {
+		if err := aside.AddSettings(d); err != nil {
+			return err
+		}
+	}
+	if err := aside.ApplyRemovals(file.Records); err != nil {
+		return err
+	}
 	var lastRemoval int64
 	for _, record := range file.Records {
 		if record.Kind == settings.Reset || record.Kind == settings.Secret && record.IsRemoved {

@@ -44,6 +44,7 @@ func (a *apps) groupsOf(name string, cfg *config.Config) func(group string) bool
 }
 
 func (a *apps) addStatus(_ caller.Caller, s *nodeStatus) {
+	s.SetAside = a.deps.asideApps().secretNames()
 	s.KnowsApps = true
 	s.KnowsPace = true
 	for subject := range s.Inventories {
@@ -152,6 +153,9 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 	if err == nil {
 		collectSharedFiles()
 	}
+	if err == nil && t.Inventory.IsDisplaced() {
+		return a.deps.asideApps().setAside(a, name, t.Inventory.Displacement)
+	}
 	// After a repair or a partition, a folder may have new files under its old number, which no spec shows.
 	if err == nil && t.Action == rollout.Adopt && t.Version.Number == t.Inventory.Committed.Number {
 		trial.Restart(a.affects(name), false)
@@ -213,7 +217,7 @@ func (a *apps) prune(t rollout.Task) ([]rollout.Version, error) {
 		a.seeds.Delete(name)
 		a.resources.Delete(name)
 		a.outcomes.Delete(name)
-		return nil, os.RemoveAll(a.path(name, ""))
+		return nil, errors.Join(os.RemoveAll(a.path(name, "")), a.deps.asideApps().removeVersions(&t.Rollout))
 	}
 	err := a.pruneManifests(name, append([]rollout.Version{used}, retained...))
 	return retained, errors.Join(err, os.RemoveAll(a.backupFolder(name)))

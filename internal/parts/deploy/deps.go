@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
+	"github.com/supvisors/supvisors/internal/node/enroll"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -32,6 +33,8 @@ type Deps struct {
 	Loader     *configfiles.Loader
 	Supervisor *supervisor.Supervisor
 	Children   *child.System
+	// Enrollment admits new hosts. It is nil if the node has no certificate.
+	Enrollment *enroll.Manager
 	// StopCommands ends the one-off commands of an app, and waits for their end.
 	StopCommands func(app string)
 

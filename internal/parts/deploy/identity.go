@@ -11,7 +11,8 @@ import (
 
 // foreignClusterHint explains to the operator how to make a node discard the roll-out state of another cluster.
 const foreignClusterHint = "stop the daemons of the side that should follow, remove " + stateFile +
-	" from their state folders, and start them again"
+	" from their state folders, and start them again; " +
+	"if both sides have an app of the same name, start one side standalone and undeploy the app there instead"
 
 // errForeignCluster is the reason why a node with another cluster's roll-out state is excluded from a roll-out.
 var errForeignCluster = errors.New("it has the sets or releases of another cluster: " + foreignClusterHint)

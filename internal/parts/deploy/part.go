@@ -14,7 +14,7 @@ import (
 )
 
 // stateFile stores the roll-outs that the node knows and the versions that it has installed.
-const stateFile = "rollouts.json"
+const stateFile = configfiles.RolloutsFile
 
 // Part implements the apply and deploy commands. Every node runs it, because any node may receive a request or
 // become the Master. It stays idle until the node is configured for roll-outs or learns of one.
@@ -62,6 +62,7 @@ func (p *Part) Open() error {
 	deps.AddProblems(p.displacedProblems)
 	deps.AddProblems(p.unusedVersions)
 	deps.AddProblems(p.identityProblems)
+	deps.AddProblems(deps.asideApps().problems)
 	deps.AddEnvironment(p.releases.environment)
 	deps.OnReread(func(*config.Config) {
 		if len(p.snapshot().Rollouts) > 0 {
@@ -71,6 +72,9 @@ func (p *Part) Open() error {
 			}()
 		}
 	})
+	if deps.Enrollment != nil {
+		deps.Enrollment.SetAppCheck(p.checkNewcomerApps)
+	}
 	if deps.Cluster != nil {
 		p.servePeers()
 		deps.Handle(outputPath, base.Peer, jsonHandler(p.releases.serveOutput))

@@ -35,6 +35,9 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	if reason := d.subjectSkipReason(r.Subject); reason != "" && t.Action != rollout.Launch {
 		return rollout.Outcome{Err: errors.New(reason), Retained: t.Inventory.Retained}
 	}
+	if t.Inventory.IsDisplaced() && t.Action != rollout.Adopt && t.Action != rollout.Launch {
+		return rollout.Outcome{Err: errNotSetAside, Retained: t.Inventory.Retained}
+	}
 	if err := d.authorizeTask(t); err != nil {
 		d.recordResult(ctx, "", "the node refuses "+title, err)
 		return rollout.Outcome{Err: err, Retained: t.Inventory.Retained}

@@ -1,0 +1,69 @@
+package identity
+
+import "slices"
+
+// Claim says how much one side has stored under the name of an application.
+type Claim int
+
+// These are the claims, from the weakest to the strongest.
+const (
+	// NoClaim also applies to the counts and stops of programs from a node's own configuration.
+	NoClaim Claim = iota
+	// HasSecrets means that secrets were set or removed before any deploy.
+	HasSecrets
+	// HasApp means that an app was deployed. The claim outlasts an undeploy, so that no newcomer revives the app.
+	HasApp
+)
+
+// Fate is what becomes of all that a newcomer has stored under one name.
+type Fate int
+
+const (
+	// SetAside means that the state goes out of use, and stays on the newcomer's disk.
+	SetAside Fate = iota
+	// Adopt means that the state becomes part of the cluster's.
+	Adopt
+)
+
+// Decide returns the fate of a newcomer's state. The cluster wins a tie.
+func Decide(newcomer, cluster Claim) Fate {
+	if newcomer > cluster {
+		return Adopt
+	}
+	return SetAside
+}
+
+// Standing describes the roll-outs of one node. Its slices are never modified in place.
+type Standing struct {
+	// Cluster is the ID of the cluster that the roll-outs belong to.
+	Cluster string `json:"cluster,omitempty"`
+	// Apps names the apps that have a roll-out, including the undeployed ones.
+	Apps []string `json:"apps,omitempty"`
+	Move Move     `json:"move,omitzero"`
+}
+
+// Move records what was decided when the roll-outs of a node last moved into another cluster.
+type Move struct {
+	// ID is a random string.
+	ID string `json:"id,omitempty"`
+	// Found names the apps that the cluster had before.
+	Found []string `json:"found,omitempty"`
+	// Adopted and Displaced name the apps that the node had before, by their fate.
+	Adopted   []string `json:"adopted,omitempty"`
+	Displaced []string `json:"displaced,omitempty"`
+}
+
+// ClaimTo returns the claim that the node's roll-outs give its settings. An app that it found at its move gives none.
+func (s Standing) ClaimTo(name string) Claim {
+	if slices.Contains(s.Apps, name) && !slices.Contains(s.Move.Found, name) {
+		return HasApp
+	}
+	return NoClaim
+}
+
+// Contests reports whether two nodes have apps of the same name from different clusters. That lasts until one moves.
+func (s Standing) Contests(other Standing) bool {
+	return s.Cluster != other.Cluster && slices.ContainsFunc(s.Apps, func(name string) bool {
+		return slices.Contains(other.Apps, name)
+	})
+}

@@ -1,0 +1,72 @@
+package rollout
+
+import (
+	"slices"
+	"testing"
+)
+
+var blogApp = NewSubject(App, "blog")
+
+func TestNewcomerBringsItsApps(t *testing.T) {
+	tests := []struct {
+		name string
+		// size includes the newcomer, which has deployed blog and shop.
+		size                       int
+		clusterHas                 Subject
+		isFounderAlone, wasCluster bool
+		wantDisplaced              []string
+	}{
+		{name: "empty cluster", size: 3},
+		{name: "single empty node", size: 2},
+		{name: "another app", size: 3, clusterHas: NewSubject(App, "wiki")},
+		{name: "a set", size: 2, clusterHas: mainSet},
+		{name: "both ran standalone", size: 2, clusterHas: NewSubject(App, "wiki"), isFounderAlone: true},
+		{name: "two clusters of one node", size: 2, clusterHas: NewSubject(App, "wiki"), wasCluster: true},
+		{name: "same name", size: 3, clusterHas: shopApp, wantDisplaced: []string{"shop"}},
+		{name: "same name in two clusters", size: 3, clusterHas: shopApp, wasCluster: true, wantDisplaced: []string{"shop"}},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			for seed := range uint64(50) {
+				s := &scenario{world: newWorld(seed, tt.size), t: t}
+				// n1 becomes the Master.
+				newcomer, founder := s.nodes[seed%2], s.nodes[1-seed%2]
+				newcomer.isStandalone = !tt.wasCluster
+				founder.isStandalone = tt.isFounderAlone
+				s.separate(newcomer.name)
+				want := map[Subject]string{}
+				deploy := func(h *host, subject Subject) {
+					r, err := s.order(h, subject, 1, "")
+					if err != nil {
+						t.Fatal(err)
+					}
+					s.run()
+					want[subject] = r.To.Sum
+				}
+				if tt.clusterHas != "" {
+					deploy(founder, tt.clusterHas)
+				}
+				clusterSum := want[tt.clusterHas]
+				deploy(newcomer, blogApp)
+				deploy(newcomer, shopApp)
+				want[tt.clusterHas] = clusterSum
+				var displaced []string
+				s.check = func(_ *host, task Task) {
+					if task.Inventory.IsDisplaced() && task.Action == Adopt && task.Version.Number == 0 {
+						displaced = append(displaced, task.Rollout.Subject.Name())
+					}
+				}
+				s.rejoin(newcomer.name)
+				s.checkIdle()
+				if s.fault != "" || !slices.Equal(displaced, tt.wantDisplaced) {
+					t.Fatalf("seed %d: %q is set aside, want %q; fault: %s", seed, displaced, tt.wantDisplaced, s.fault)
+				}
+				for subject, sum := range want {
+					if got := founder.uses[subject].Sum; got != sum {
+						t.Fatalf("seed %d: the cluster uses %q of %s, want %q", seed, got, subject, sum)
+					}
+				}
+			}
+		})
+	}
+}

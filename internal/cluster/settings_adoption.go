@@ -1,0 +1,172 @@
+package cluster
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/identity"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+)
+
+// LocalStanding tells the core which apps the node's roll-outs have, so that the settings of an app share its fate when
+// clusters meet. The driver sends it at the start, and after it has saved a change of the roll-outs.
+type LocalStanding struct{ Standing identity.Standing }
+
+func (LocalStanding) event() {}
+
+// adoption is the state with which the settingsStore follows the roll-outs into another cluster.
+type adoption struct {
+	// followedMove is the ID of the last identity.Move that the settings have followed.
+	followedMove string
+	// published is the standing that the peers know.
+	published *identity.Standing
+	// displaced holds the records that are out of use, until the driver has written them.
+	displaced []settings.Displaced
+}
+
+// setStanding stores the standing of the local node, without a move that the settings have followed already.
+func (s *settingsStore) setStanding(standing identity.Standing) {
+	if standing.Move.ID == s.adoption.followedMove {
+		standing.Move = identity.Move{}
+	}
+	if !reflect.DeepEqual(s.self.settings.standing, &standing) {
+		s.self.settings.standing = &standing
+		s.replicas.touchAll()
+	}
+}
+
+// finishMove records that the settings belong to the same cluster as the roll-outs.
+func (s *settingsStore) finishMove() {
+	if standing := standingOf(s.self); standing.Move.ID != "" {
+		s.adoption.followedMove = standing.Move.ID
+		s.needsSave = true
+		s.setStanding(standing)
+	}
+}
+
+// publishStanding sends a changed standing to the peers. It must run after reviewLineage, so that they see the end of a
+// contest only once a Master that has lost it has changed its lineage.
+func (s *settingsStore) publishStanding() {
+	if standingOf(s.self).Move.ID != "" {
+		own := s.sideOf(s.self)
+		isElsewhere := func(n *node) bool { return s.isConnected(n) && !slices.Contains(own, n) }
+		if len(own) > 1 && !slices.ContainsFunc(s.nodes, isElsewhere) {
+			s.finishMove()
+		}
+	}
+	if standing := s.self.settings.standing; standing != s.adoption.published {
+		s.adoption.published = standing
+		s.core.share(Delta{Replicas: &ReplicaReport{Standing: standing}})
+	}
+}
+
+func standingOf(n *node) identity.Standing {
+	if n.settings.standing == nil {
+		return identity.Standing{}
+	}
+	return *n.settings.standing
+}
+
+// A lineageSide lists the connected nodes that have one lineage.
+type lineageSide []*node
+
+func (s *settingsStore) sideOf(member *node) lineageSide {
+	id := member.settings.lineage.ID
+	return matching(s.nodes, func(n *node) bool {
+		return n == member || id != "" && n.settings.lineage.ID == id && s.isConnected(n)
+	})
+}
+
+func (side lineageSide) has(matches func(identity.Standing) bool) bool {
+	return slices.ContainsFunc(side, func(n *node) bool { return matches(standingOf(n)) })
+}
+
+func (side lineageSide) hasApp(name string) bool {
+	return side.has(func(s identity.Standing) bool { return s.ClaimTo(name) == identity.HasApp })
+}
+
+// hasBrought reports whether the roll-outs of the other side have an app only because they adopted it from this one.
+func (side lineageSide) hasBrought(name string) bool {
+	return side.has(func(s identity.Standing) bool { return slices.Contains(s.Move.Adopted, name) })
+}
+
+// isDisplaced reports whether the lineage has the settings of an app that the roll-outs have set aside.
+func (side lineageSide) isDisplaced() bool {
+	isLost := func(name string) bool { return !side.hasApp(name) }
+	return side.has(func(s identity.Standing) bool { return slices.ContainsFunc(s.Move.Displaced, isLost) })
+}
+
+// claimTo returns the claim of a side that has the given records.
+func (side lineageSide) claimTo(name string, records settings.Set) identity.Claim {
+	switch {
+	case side.hasApp(name):
+		return identity.HasApp
+	case records.Mentions(name, settings.Secret, settings.Reset):
+		return identity.HasSecrets
+	}
+	return identity.NoClaim
+}
+
+// isContested reports whether the lineages of a peer and of the local node must stay apart, because the roll-outs have
+// yet to decide which side keeps an app.
+func (s *settingsStore) isContested(peer *node) bool {
+	if s.sharesLineage(peer) {
+		return false
+	}
+	theirs := s.sideOf(peer)
+	return s.sideOf(s.self).has(func(own identity.Standing) bool { return theirs.has(own.Contests) })
+}
+
+// fateOf returns what becomes of the local settings of an application in the lineage of a peer, which has the records
+// known.
+func (s *settingsStore) fateOf(name string, peer *node, known settings.Set) identity.Fate {
+	own := s.sideOf(s.self)
+	claim := s.sideOf(peer).claimTo(name, known)
+	switch {
+	case own.hasBrought(name):
+		claim = identity.NoClaim
+	case slices.Contains(standingOf(s.self).Move.Found, name) && !own.hasApp(name):
+		claim = identity.HasApp
+	case peer.settings.standing == nil:
+		// An earlier release does not name its apps.
+		if known.HasCommands(name) {
+			claim = identity.HasApp
+		}
+	case own.hasApp(name) && s.self.settings.lineage.Parent != peer.settings.lineage.ID:
+		// Without a contest, an app that the peer has too is the same app. Only a member that returns from running
+		// standalone must not impose its changes on it.
+		claim = min(claim, identity.HasSecrets)
+	}
+	return identity.Decide(own.claimTo(name, s.current), claim)
+}
+
+// moveRecords keeps the records that the lineage of a peer adopts, and sets the others aside.
+func (s *settingsStore) moveRecords(peer *node) {
+	var offered, stamps []settings.Record
+	for _, n := range s.sideOf(peer) {
+		offered = append(offered, n.settings.foreign.All()...)
+		stamps = append(stamps, n.settings.stored.All()...)
+	}
+	theirs, known := settings.NewSet(offered), settings.NewSet(append(stamps, offered...))
+	adopted := settings.NewSet(matching(s.current.All(), func(r settings.Record) bool {
+		wouldErase := r.Kind == settings.Reset && known.HasCommands(r.Application)
+		return !wouldErase && !known.Overrides(r) && s.fateOf(r.Application, peer, known) == identity.Adopt
+	}))
+	result, _ := theirs.Merge(adopted.All())
+	if lost := matching(append(s.current.All(), theirs.All()...), result.Displaces); len(lost) > 0 {
+		s.core.log(Warn, "this node sets aside %d counts, stops and secrets as it joins the cluster of %s", len(lost), peer)
+		s.adoption.displaced = append(s.adoption.displaced, settings.Displaced{Clock: known.Clock(), Records: lost})
+	}
+	s.current = adopted
+}
+
+// awaitsAdoption reports whether a peer is about to bring the settings of an app, whose replicas must wait for them.
+func (s *settingsStore) awaitsAdoption(app string) bool {
+	return slices.ContainsFunc(s.nodes, func(n *node) bool {
+		if s.sharesLineage(n) || !s.isConnected(n) || !n.settings.stored.HasCommands(app) || s.isContested(n) {
+			return false
+		}
+		theirs := s.sideOf(n)
+		return theirs.hasApp(app) && (theirs.hasBrought(app) || !s.sideOf(s.self).hasApp(app) || !s.current.HasCommands(app))
+	})
+}
