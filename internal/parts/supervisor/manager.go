@@ -27,6 +27,8 @@ type Part struct {
 	startReaper func()
 	sandbox     *sandbox.Manager
 	stopReaper  func()
+	// suspendReaper is like stopReaper, but lets starts in progress succeed.
+	suspendReaper func()
 
 	supervisor *supervisor.Supervisor
 	children   *child.System
@@ -130,6 +132,11 @@ func (m *Part) openChildren() (err error) {
 			heartbeat.Run(ctx, reap, deps.ManagerWorker.Sub("Reaper"), deps.ManagerWorker.Sub("LogPump"))
 		})
 	}
+	m.suspendReaper = func() {
+		stop()
+		_ = m.children.Suspend() // An error only leaves a descriptor open.
+		watching.Wait()
+	}
 	m.stopReaper = sync.OnceFunc(func() {
 		stop()
 		// An error is ignored, because it only leaves a descriptor open.
@@ -175,7 +182,8 @@ func (m *Part) FrozenAs() string { return base.FrozenSupervisor }
 
 // Freeze implements base.Freezer. Children that exit after this call are reaped by the new binary.
 func (m *Part) Freeze(ctx context.Context) (json.RawMessage, error) {
-	m.stopReaper()
+	m.suspendReaper()
+	defer m.stopReaper()
 	saved, err := m.supervisor.Freeze(ctx)
 	if err != nil {
 		m.deps.Log.Error("upgrade: " + err.Error())

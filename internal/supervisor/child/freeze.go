@@ -66,7 +66,7 @@ type SavedCapture struct {
 
 // Freeze shuts the actor down like Close, but leaves the child and its pipes untouched and returns their state.
 // Later output and the exit of the child are handled by the actor that is restored from that state. The System
-// must be closed and its Run must have returned, or it would reap children whose exits no actor receives.
+// must be suspended and its Run must have returned, or it would reap children whose exits no actor receives.
 //
 // An in-place upgrade stops the System, freezes all actors, calls KeepOpen, and executes the new binary. The
 // new binary, or the old one if the exec fails, creates a System, restores the actors with New, and only then
@@ -77,11 +77,15 @@ func (a *Actor) Freeze(ctx context.Context) (Saved, error) {
 		// Exits and output that have already been signalled to this actor would otherwise be lost.
 		a.handleIO()
 		for a.parallel.launch != nil {
+			a.finishLaunch(a.parallel.launch, a.installParallel)
 			a.failParallelLaunch("an upgrade has cancelled its start")
 			a.handleIO() // Exits were deferred while the run was starting.
 		}
+		for a.finishLaunch(a.launching, a.installLaunch) {
+			a.handleIO() // The new child may have been reaped already, which can begin another start.
+		}
 		a.awaitHooks()
-		// The upgraded daemon repeats a start that was in progress.
+		// The upgraded daemon repeats a start that is still in progress.
 		a.cancelLaunch()
 		a.cancelAddressWork()
 		a.frozen = true

@@ -103,7 +103,7 @@ func (d *image) first(ctx context.Context) {
 		check(d.group.call(ctx, func() error { ended = d.group.survivors != nil; return nil }))
 		return ended
 	})
-	check(d.system.Close())
+	check(d.system.Suspend())
 	check(<-d.ended)
 	check(syscall.Kill(d.idle.Info().PID, syscall.SIGKILL))
 	for i, a := range []*Actor{d.cat, d.idle, d.group, d.late} {

@@ -18,6 +18,8 @@ const (
 	inlineWait = 100 * time.Millisecond
 	// launchTimeout is how long a start may be blocked on its files before it fails.
 	launchTimeout = time.Minute
+	// launchGrace is how long after its beginning a start may delay an in-place upgrade.
+	launchGrace = 2 * time.Second
 )
 
 // runInBackground runs f, which may block on a file, on another goroutine. It returns true if f finishes within
@@ -73,6 +75,7 @@ type launch struct {
 	// sharedLogs are the open logs of the process, for a parallel run. Other launches open their own logs.
 	sharedLogs logs
 
+	began  time.Time
 	ctx    context.Context
 	cancel context.CancelFunc
 	// timer enforces launchTimeout. It may be nil if the launch finished quickly.
@@ -127,6 +130,7 @@ func (a *Actor) startLaunch() {
 		folders:  a.runOfChild(),
 		extraEnv: extraEnv,
 		previous: a.abandoned,
+		began:    time.Now(),
 		done:     make(chan struct{}),
 		gone:     make(chan struct{}),
 	}
@@ -276,6 +280,25 @@ func (a *Actor) installLaunch(l *launch) process.Event {
 		return process.ChildSpawnedLate{PID: l.session.pid, At: l.execAt}
 	}
 	return process.ChildSpawned{PID: l.session.pid}
+}
+
+// finishLaunch waits for l, which may be nil, and applies its result with install. It gives up launchGrace after
+// the launch began, so the waits of several actors overlap. It reports whether it applied a result.
+func (a *Actor) finishLaunch(l *launch, install func(*launch) process.Event) bool {
+	if l == nil {
+		return false
+	}
+	select {
+	case <-l.done:
+	case <-time.After(time.Until(l.began.Add(launchGrace))):
+	}
+	select {
+	case <-l.done:
+		_ = a.step(install(l)) // The result of a launch is never refused.
+		return true
+	default:
+		return false
+	}
 }
 
 // cancelLaunch abandons the launch in progress, if there is one.

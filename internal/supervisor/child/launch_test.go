@@ -72,6 +72,23 @@ func TestStartOnABusyHost(t *testing.T) {
 	wait.Until(t, waitTimeout, "the child", func() bool { return b.Info().PID != 0 })
 }
 
+func TestFreezeKeepsStartInProgress(t *testing.T) {
+	host := busyHost{realSystem(), make(chan struct{})}
+	b := newBench(t, func(c *Config) { c.Spec.Command, c.Spawner = "/bin/sleep 1000", host })
+	if err := b.AutoStart(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	b.launching.began = time.Now().Add(waitTimeout) // The grace period must not expire on a busy machine.
+	close(host.free)
+	saved, err := b.Freeze(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if saved.Child == nil || !lives(saved.Child.PID) {
+		t.Errorf("Freeze saved the child %+v, want one that runs", saved.Child)
+	}
+}
+
 // slowFile returns a program whose file blocks all access until release is called, as on a hanging disk.
 func slowFile(t *testing.T) (slow string, release func()) {
 	slow = filepath.Join(t.TempDir(), "slow")

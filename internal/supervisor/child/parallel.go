@@ -103,6 +103,7 @@ func (a *Actor) launchParallel() {
 		folders:    a.run,
 		sharedLogs: a.logs,
 		previous:   a.parallel.abandoned,
+		began:      time.Now(),
 		done:       make(chan struct{}),
 		gone:       make(chan struct{}),
 	}

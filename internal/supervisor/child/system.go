@@ -96,7 +96,7 @@ func (s *System) SubreaperError() error { return s.subreaperErr }
 // first Spawn or Adopt.
 func (s *System) SetRecords(records *leftover.File) { s.records = records }
 
-// Run reaps children and polls their pipes until Close is called. Children inherited through an in-place
+// Run reaps children and polls their pipes until Suspend or Close. Children inherited through an in-place
 // upgrade must be adopted before Run.
 func (s *System) Run() error {
 	s.running.Go(func() { s.reaper.run(s.quit) })
@@ -110,12 +110,24 @@ func (s *System) Run() error {
 	return err
 }
 
-// Close makes Run return. The children keep running.
-func (s *System) Close() error {
+// Suspend makes Run return for an in-place upgrade. Spawn still works until Close, so that the upgrade does not
+// make a start fail.
+func (s *System) Suspend() error {
 	close(s.quit)
-	s.cgroups.Close()
-	s.execErrors.close()
 	return s.poller.close()
+}
+
+// Close makes Run return and releases the resources of the System. The children keep running. After Suspend it
+// keeps the empty cgroups, because a child that was just spawned may not have entered its cgroup yet.
+func (s *System) Close() error {
+	s.execErrors.close()
+	select {
+	case <-s.quit:
+		return nil
+	default:
+		s.cgroups.Close()
+		return s.Suspend()
+	}
 }
 
 // Lookup implements Spawner.

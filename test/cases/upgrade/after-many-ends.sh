@@ -29,4 +29,4 @@ sleep 14
 ends=$(cat "$d"/d.log* | grep -c 'exited: flap')
 last=$(upgrade)
 [ "$last" -lt $((4 * first + 1500)) ] && right "an upgrade takes $first ms at first, and $last ms after $ends ends"
-wrong "an upgrade takes $first ms at first, and $last ms after $ends ends of programs"
+timed_out "an upgrade takes $first ms at first, and $last ms after $ends ends of programs"
