@@ -112,6 +112,8 @@ func (s *session) open(saved *savedState) error {
 	s.DescribeBinary = s.describeBinary
 	s.Upgrade = s.requestUpgrade
 	s.clock = schedule.NewClock(time.Now())
+	opened := make(chan struct{})
+	s.Opened = opened
 	admitted := make(chan struct{})
 	s.ClientsAdmitted = admitted
 	s.admitClients = sync.OnceFunc(func() { close(admitted) })
@@ -126,6 +128,8 @@ func (s *session) open(saved *savedState) error {
 	}
 	s.Sockets.Release()
 	saved.commitUpgrade()
+	s.process.writePIDFile(s)
+	close(opened)
 	return nil
 }
 
@@ -133,7 +137,6 @@ func (s *session) open(saved *savedState) error {
 // whether the daemon should restart.
 func (s *session) run(ctx context.Context) (again bool) {
 	p := s.process
-	p.writePIDFile(s)
 	p.ready.reportStarted()
 	ended := make(chan struct{})
 	go func() {

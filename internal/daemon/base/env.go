@@ -42,6 +42,8 @@ type Env struct {
 	// ProgramSockets keeps the listening sockets of programs open across restarts of the daemon.
 	ProgramSockets *supervisor.Sockets
 
+	// Opened is closed when all parts are open and the pid file is written.
+	Opened <-chan struct{}
 	// ClientsAdmitted is closed when client requests stop waiting for the programs to start.
 	ClientsAdmitted <-chan struct{}
 	// Started is closed when the daemon has tried to start its programs.
@@ -52,6 +54,15 @@ type Env struct {
 	// Upgrade requests an in-place upgrade to the binary at path. An empty path means the path by which the daemon
 	// was started.
 	Upgrade func(ctx context.Context, path string) error
+}
+
+// AwaitOpen blocks a client request until the pid file is written, or until ctx is done. Scripts read that file as
+// soon as the daemon answers.
+func (e *Env) AwaitOpen(ctx context.Context) {
+	select {
+	case <-e.Opened:
+	case <-ctx.Done():
+	}
 }
 
 // AwaitStart blocks a client request while the daemon starts its programs, or until ctx is done. As with Supervisor,

@@ -13,8 +13,8 @@ import (
 // started.
 func TestCallsAfterStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		admitted := make(chan struct{})
-		env := &base.Env{ClientsAdmitted: admitted}
+		opened, admitted := make(chan struct{}), make(chan struct{})
+		env := &base.Env{Opened: opened, ClientsAdmitted: admitted}
 		yes := func(context.Context, rpc.Args) (any, error) { return true, nil }
 		table, err := rpc.NewTable(rpc.Method{Name: "supervisor.getState", Fn: yes},
 			rpc.Method{Name: "supervisor.getAllProcessInfo", Fn: yes})
@@ -22,7 +22,7 @@ func TestCallsAfterStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		table.Guard = func(context.Context, *rpc.Method) error { return nil }
-		callsAfterStart(table, env.AwaitStart)
+		callsAfterStart(table, env)
 		answered := map[string]bool{}
 		for _, name := range []string{"supervisor.getState", "supervisor.getAllProcessInfo"} {
 			go func() {
@@ -31,6 +31,11 @@ func TestCallsAfterStart(t *testing.T) {
 			}()
 			synctest.Wait()
 		}
+		if len(answered) > 0 {
+			t.Errorf("before the pid file was written: %v", answered)
+		}
+		close(opened)
+		synctest.Wait()
 		if !answered["supervisor.getState"] || answered["supervisor.getAllProcessInfo"] {
 			t.Errorf("before the programs were started: %v", answered)
 		}

@@ -90,7 +90,7 @@ func (m *Part) Open() (err error) {
 		return err
 	}
 	m.recordCalls()
-	callsAfterStart(m.table, deps.AwaitStart)
+	callsAfterStart(m.table, deps.Env)
 	deps.Handle(rpc.Path+"*", base.XMLRPC|base.SelfAuthorizing,
 		&rpc.Handler{Table: m.table, Observe: deps.CallObserver("xmlrpc")})
 	logs := api.Logs(m.table, *d)
@@ -174,11 +174,12 @@ var daemonInfoMethods = []string{"supervisor.getState", "supervisor.getPID", "su
 
 // callsAfterStart makes RPC calls wait until the programs have been started. The wait is per method and not per
 // HTTP request, because one XML-RPC request may contain several calls.
-func callsAfterStart(t *rpc.Table, await func(context.Context)) {
+func callsAfterStart(t *rpc.Table, env *base.Env) {
 	guard := t.Guard
 	t.Guard = func(ctx context.Context, m *rpc.Method) error {
+		env.AwaitOpen(ctx)
 		if !strings.HasPrefix(m.Name, "system.") && !slices.Contains(daemonInfoMethods, m.Name) {
-			await(ctx)
+			env.AwaitStart(ctx)
 		}
 		return guard(ctx, m)
 	}
