@@ -74,7 +74,7 @@ func TestViewShares(t *testing.T) {
 
 // deepCopy returns a copy of a View that shares no data with it.
 func deepCopy(v *View) *View {
-	w := &View{Facts: slices.Clone(v.Facts)}
+	w := &View{Facts: slices.Clone(v.Facts), MembersKnown: v.MembersKnown}
 	for _, n := range v.Instances {
 		m := *n
 		w.Instances = append(w.Instances, &m)
