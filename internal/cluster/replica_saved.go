@@ -18,6 +18,9 @@ type savedReplicas struct {
 	Programs []savedProgram            `json:"programs,omitempty"`
 	// Arriving is replicaScheduler.arriving, by the namespec of the replica.
 	Arriving map[string]ReplicaHistory `json:"arriving,omitempty"`
+	// FollowedMove and Displaced continue an adoption. The secrets in Displaced are encoded.
+	FollowedMove string               `json:"followed_move,omitempty"`
+	Displaced    []settings.Displaced `json:"displaced,omitempty"`
 }
 
 // savedProgram holds the fields of a program that cannot be derived from what the nodes publish.
@@ -53,6 +56,7 @@ func (s *replicaScheduler) save() *savedReplicas {
 	for name, history := range s.arriving {
 		saved.Arriving[name.String()] = history
 	}
+	s.settings.adoption.save(saved)
 	return saved
 }
 
@@ -84,6 +88,7 @@ func (s *replicaScheduler) restore(saved *savedReplicas) {
 		s.arriving[process.ParseNamespec(name)] = history
 	}
 	s.setPlans(saved.Plans)
+	s.settings.adoption.restore(saved)
 	s.settings.resume()
 	if own := saved.Nodes[s.self.id.Identifier]; own != nil {
 		s.claims.resume(own.Budget)

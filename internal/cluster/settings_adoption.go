@@ -24,6 +24,22 @@ type adoption struct {
 	displaced []settings.Displaced
 }
 
+func (a *adoption) save(saved *savedReplicas) {
+	saved.FollowedMove = a.followedMove
+	for _, d := range a.displaced {
+		d.Records = settings.EncodeSecrets(d.Records, settings.Plaintext{})
+		saved.Displaced = append(saved.Displaced, d)
+	}
+}
+
+func (a *adoption) restore(saved *savedReplicas) {
+	a.followedMove = saved.FollowedMove
+	for _, d := range saved.Displaced {
+		d.Records, _ = settings.DecodeSecrets(d.Records, settings.Plaintext{}) // The method save has encoded them.
+		a.displaced = append(a.displaced, d)
+	}
+}
+
 // setStanding stores the standing of the local node, without a move that the settings have followed already.
 func (s *settingsStore) setStanding(standing identity.Standing) {
 	if standing.Move.ID == s.adoption.followedMove {

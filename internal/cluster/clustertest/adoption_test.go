@@ -60,6 +60,11 @@ func TestSettingsShareTheFateOfTheirApp(t *testing.T) {
 					n.Start()
 					n.step(cluster.LocalStanding{Standing: standing})
 				}
+				// An upgrade in place must not lose the records that the node has been unable to set aside.
+				newcomer.disk.isFull = true
+				l.w.Run(time.Minute)
+				newcomer.upgrade()
+				newcomer.disk.isFull = false
 				isSetAside := false
 				for _, standing := range tt.newcomer {
 					newcomer.step(cluster.LocalStanding{Standing: standing})

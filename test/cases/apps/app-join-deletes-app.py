@@ -26,7 +26,7 @@ if refusal.status != 1 or "undeploy shop" not in refusal.text or "Nothing was ch
     wrong(f"join does not refuse a second app named shop: {refusal.text}")
 server.must("undeploy shop --yes")
 server.must(app("b1", BLOG + "port=8000\n", name="blog"))
-if "ports of blog:blog overlap" not in (refusal := server.join(token)).text:
+if "ports of blog overlap" not in (refusal := server.join(token)).text:
     wrong(f"join does not refuse a second program on port 8000: {refusal.text}")
 server.must(app("b2", BLOG, name="blog"))
 server.must("scale blog:blog=2")
