@@ -109,14 +109,6 @@ func (d *appDriver) preflight(v *appVersion) cluster.NodeProposal {
 	return proposal
 }
 
-// ask sends a request to the cluster core, and waits for the reply.
-func (d *appDriver) ask(r *routine, request cluster.Request) error {
-	var reply *cluster.Reply
-	d.requestWithCallback(request, func(got cluster.Reply) { reply = &got })
-	r.await(func() bool { return reply != nil })
-	return reply.Err
-}
-
 // activate switches to the version of a task, and replaces the replicas in batches under the open trial.
 func (d *appDriver) activate(r *routine, task rollout.Task) {
 	d.inUse = task.Version
@@ -167,16 +159,6 @@ func (d *appDriver) dropPrograms(r *routine, stopsLast func(*child) bool) {
 			d.dropReplicas(r, s)
 		}
 	}
-}
-
-func (d *appDriver) dropReplicas(r *routine, s *section) {
-	s.isDropping = true
-	for _, ch := range d.copiesOf(s.Name()) {
-		d.setReplacing(ch, true)
-		ch.isLeaving = true
-		d.stopReplica(ch)
-	}
-	r.await(func() bool { return len(d.copiesOf(s.Name())) == 0 })
 }
 
 // replaceBatch gives replicas the version in use, and waits for the start of those that should run.

@@ -139,7 +139,7 @@ func (s *appStory) isAtRest() bool {
 
 func (s *appStory) killRoutines() {
 	for _, d := range s.drivers {
-		d.task.kill()
+		d.tasks.kill()
 	}
 	for _, actor := range s.actors {
 		actor.kill()

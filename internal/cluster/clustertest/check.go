@@ -516,7 +516,9 @@ func (w *World) checkViewsMatchReality() error {
 // describeView formats the parts of a view on which all connected nodes must agree.
 func describeView(v *cluster.View) string {
 	var b strings.Builder
-	for _, n := range v.Instances {
+	// With discovery, each node lists itself first.
+	byNick := func(a, b *cluster.InstanceView) int { return strings.Compare(a.Nick, b.Nick) }
+	for _, n := range slices.SortedFunc(slices.Values(v.Instances), byNick) {
 		fmt.Fprintf(&b, "%s %s\n", n.Nick, n.State)
 	}
 	for _, app := range v.Applications {

@@ -20,5 +20,6 @@
 //   - rollouts.go and the other rollout*.go files test roll-outs together with the cluster core.
 //   - replicas.go and the other replica*.go files test replicas and their durable settings.
 //   - apps.go and the other app*.go files test the roll-outs of apps together with their replicas.
+//   - histories.go and the history*.go files test which commands and settings survive joins, power cuts and splits.
 //   - script.go, commands.go and show.go run the handwritten scripts in testdata.
 package clustertest

@@ -25,6 +25,8 @@ type section struct {
 // disk holds the settings of a node across its restarts.
 type disk struct {
 	file settings.File
+	// displaced holds the records that the node has set aside.
+	displaced []settings.Record
 	// delay is the extra time that each write takes.
 	delay  time.Duration
 	isFull bool
@@ -72,6 +74,9 @@ func (n *Node) saveSettings(file settings.File) {
 		if n.disk.isFull {
 			n.step(cluster.SettingsSaved{Error: "no space left on device"})
 			return
+		}
+		for _, displaced := range file.Displaced {
+			n.disk.displaced = append(n.disk.displaced, displaced.Records...)
 		}
 		n.disk.file = file
 		n.step(cluster.SettingsSaved{})

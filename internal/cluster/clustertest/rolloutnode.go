@@ -23,7 +23,8 @@ type rolloutNode struct {
 	master   string
 	// peers lists the other nodes that are up.
 	peers []string
-	task  *routine
+	// tasks holds at most one running task for each subject.
+	tasks routines
 	// isCancelled is true if the roll-out core has cancelled the running task.
 	isCancelled bool
 	// trial is nil unless the node is monitoring its processes after a version change.
@@ -49,10 +50,11 @@ func (d *rolloutNode) startCores() {
 	cfg := rollout.Config{
 		Self:    d.label,
 		Clock:   d.cfg.Clock,
-		Peers:   slices.DeleteFunc(slices.Clone(w.cfg.Nodes), func(nick string) bool { return nick == d.label }),
+		Peers:   d.expectedPeers(),
 		Accepts: func(rollout.Subject) bool { return true },
 		NewID:   func() string { return fmt.Sprint(w.rnd.Uint64()) },
 	}
+	cfg.IsStandalone = func() bool { return d.cfg.IsStandalone }
 	var saved rollout.Saved
 	if err := json.Unmarshal(d.saved, &saved); err != nil {
 		panic(err)
@@ -62,9 +64,19 @@ func (d *rolloutNode) startCores() {
 	d.afterInRun(10*time.Second, func() { d.dispatch((*rollout.Core).StopWaiting) })
 }
 
-// stopRollouts ends the running task, and discards all roll-out state that is not on disk.
+// expectedPeers returns the other nodes in supvisors_list or in the stored list of members.
+func (d *rolloutNode) expectedPeers() (nicks []string) {
+	for _, id := range slices.Concat(d.cfg.Instances, d.cfg.Members) {
+		if id.Nick != d.label {
+			nicks = append(nicks, id.Nick)
+		}
+	}
+	return nicks
+}
+
+// stopRollouts ends the running tasks, and discards all roll-out state that is not on disk.
 func (d *rolloutNode) stopRollouts() {
-	d.task.kill()
+	d.tasks.kill()
 	*d = rolloutNode{Node: d.Node, driver: d.driver, saved: d.saved}
 }
 
@@ -75,7 +87,7 @@ func (d *rolloutNode) poll() bool {
 	}
 	d.syncMembers()
 	d.watchTrial()
-	return d.task.poll()
+	return d.tasks.poll()
 }
 
 // syncMembers passes the Master and the live peers from the cluster core to the roll-out core.
@@ -126,6 +138,9 @@ func (d *rolloutNode) save() {
 		panic(err)
 	}
 	d.saved = data
+	if len(d.cfg.Members) > 0 { // In the other scenarios, no node meets another cluster.
+		d.step(cluster.LocalStanding{Standing: saved.Standing()})
+	}
 	if len(saved.Rollouts) == 0 {
 		return
 	}
@@ -156,10 +171,28 @@ func (d *rolloutNode) sendUpdate(to *rolloutNode) {
 func (d *rolloutNode) startTask(task rollout.Task) {
 	d.w.logf(d.Node, "begins action %d with %s", task.Action, task.Rollout.Subject.Title(task.Version))
 	d.isCancelled = false
-	d.task = newRoutine(d.w, func(r *routine) {
+	d.tasks.start(d.w, func(r *routine) {
 		r.sleep(d.w.delay())
 		outcome := d.driver.runTask(r, task)
 		d.w.logf(d.Node, "ends action %d: error %v, failing %q", task.Action, outcome.Err, outcome.Failing)
 		d.dispatch(func(c *rollout.Core) { c.Finished(task.Rollout.Subject, outcome) })
 	})
+}
+
+// ask sends a request to the cluster core, and waits for the reply.
+func (d *rolloutNode) ask(r *routine, request cluster.Request) error {
+	var reply *cluster.Reply
+	d.requestWithCallback(request, func(got cluster.Reply) { reply = &got })
+	r.await(func() bool { return reply != nil })
+	return reply.Err
+}
+
+func (d *rolloutNode) dropReplicas(r *routine, s *section) {
+	s.isDropping = true
+	for _, ch := range d.copiesOf(s.Name()) {
+		d.setReplacing(ch, true)
+		ch.isLeaving = true
+		d.stopReplica(ch)
+	}
+	r.await(func() bool { return len(d.copiesOf(s.Name())) == 0 })
 }

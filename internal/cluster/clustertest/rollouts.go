@@ -148,7 +148,7 @@ func (s *rolloutRun) play(d time.Duration) {
 
 func (s *rolloutRun) killRoutines() {
 	for _, d := range s.drivers {
-		d.task.kill()
+		d.tasks.kill()
 	}
 	for _, actor := range s.actors {
 		actor.kill()

@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"iter"
+	"slices"
 	"time"
 )
 
@@ -64,3 +65,21 @@ func (r *routine) awaitFor(timeout time.Duration, condition func() bool) {
 }
 
 func (r *routine) sleep(d time.Duration) { r.awaitFor(d, func() bool { return false }) }
+
+// routines is a group of routines that run side by side.
+type routines []*routine
+
+// start adds a routine, and forgets those that have ended. A routine of the group may call it.
+func (g *routines) start(w *World, body func(*routine)) {
+	running := slices.DeleteFunc(slices.Clone(*g), func(r *routine) bool { return r.isRunnable == nil })
+	*g = append(running, newRoutine(w, body))
+}
+
+// poll resumes the first routine whose wait is over, and reports whether there was one.
+func (g routines) poll() bool { return slices.ContainsFunc(g, (*routine).poll) }
+
+func (g routines) kill() {
+	for _, r := range g {
+		r.kill()
+	}
+}
