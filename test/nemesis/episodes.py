@@ -13,7 +13,7 @@ from collections.abc import Callable
 from concurrent import futures
 from pathlib import Path
 
-from game import PROGRAMS, Command, Game, Violation, is_left_out, kept_versions
+from game import HOTFIX_PROGRAMS, PROGRAMS, Command, Game, Violation, is_left_out, kept_versions
 
 from hosts import FOLDER, Host, cut, heal, need, say, soon, wait, whole
 from probes import app, flag, live, runs
@@ -52,12 +52,11 @@ def survivor(game: Game, tag: str) -> None:
     doctor = host.ctl("doctor")
     if doctor.status == 0 or not all(other.name in doctor.text for other in missing):
         raise Violation(f"members: doctor does not name {missing}: {doctor.text}")
-    result = game.change_code(Command("deploy", host, tag, 0), app(tag, PROGRAMS), tag)
-    # The status may be 1, because the exclusive programs cannot run without a majority.
-    expect(lambda: {probe.code for probe in live("web")} == {tag}, f"no veto: {host} cannot deploy: {result.text}")
+    result = game.deploy(Command("hotfix", host, tag, 0))
+    if result.status:
+        raise Violation(f"no veto: {host} cannot deploy alone: {result.text}")
     if not all(is_left_out(other.name, result) for other in missing):
         raise Violation(f"members: deploy does not name {missing}: {result.text}")
-    game.possible["code"] = {tag}
     for other in missing:
         other.boot()
 
@@ -67,8 +66,8 @@ def both_sides(game: Game, tag: str) -> None:
     lone = game.dice.choice(game.hosts)
     early, late = game.dice.sample([lone, game.dice.choice(game.without(lone))], 2)
     kinds = game.dice.choice([("scale", "scale"), ("secret", "secret"), ("stop", "start"), ("start", "stop")])
-    last = game.dice.choice(["deploy", "deploy", "bad deploy"])
-    steps = [(early, "deploy"), (early, "deploy"), (early, kinds[0]), (late, kinds[1]), (late, last)]
+    last = game.dice.choice(["hotfix", "hotfix", "bad deploy"])
+    steps = [(early, "hotfix"), (early, "hotfix"), (early, kinds[0]), (late, kinds[1]), (late, last)]
     with game.strike("cut", lone, []):
         need(whole(lone) and whole(*game.without(lone)), "the sides do not elect their Masters")
         for letter, (host, kind) in zip("abcde", steps):
@@ -82,10 +81,11 @@ def cancel(game: Game, tag: str) -> None:
     """A host is cut off during a deploy, which a rollback then cancels on the other side."""
     host, lone = game.dice.sample(game.hosts, 2)
     pause = game.dice.choice([0, 15, 15])
+    game.hotfixes.add(tag)
     flag(f"slow-{host}")
     flag(f"began-{lone}", False)
     with futures.ThreadPoolExecutor(1) as pool:
-        deploy = pool.submit(Command("deploy", host, tag, 0).run, app(tag, PROGRAMS, SLOW_PREPARE))
+        deploy = pool.submit(Command("hotfix", host, tag, 0).run, app(tag, HOTFIX_PROGRAMS, SLOW_PREPARE))
         wait(Path(FOLDER, "flags", f"began-{lone}").exists, f"prepare on {lone}")
         cut(lone)
         need(whole(*game.without(lone)), "the majority does not continue")

@@ -29,11 +29,9 @@ from probes import WEB, app, crash, events, flag, live, runs
 from waiting import PATIENCE, SLOW
 
 JOB_PERIOD = 4
-PROGRAMS = f"""{WEB}[program:worker]
+# A hotfix lacks the exclusive program, which cannot pass its trial on a host without a majority.
+HOTFIX_PROGRAMS = f"""{WEB}[program:worker]
 command=./probe
-[program:one]
-command=./probe lock
-exclusive=true
 [program:agent]
 command=./probe
 replicas=all
@@ -41,6 +39,7 @@ replicas=all
 command=./probe lock job 0
 schedule=*/{JOB_PERIOD} * * * * *
 """
+PROGRAMS = HOTFIX_PROGRAMS + "[program:one]\ncommand=./probe lock\nexclusive=true\n"
 
 # A repeated entry is drawn more often.
 COMMANDS = ["deploy"] * 3 + ["bad deploy", "rollback", "scale", "stop", "start", "secret", "rebalance"]
@@ -87,6 +86,7 @@ class Game:
         self.dice = random.Random(seed)
         self.possible: State = {"code": {"v0"}, "count": {3}, "worker": {1}, "secret": {"v0"}}
         self.codes = ["v0"]  # the code of each deployed version, oldest first
+        self.hotfixes: set[object] = set()  # the codes with HOTFIX_PROGRAMS
         self.touched: set[str] = set()  # the hosts that this round's fault has hit
         self.cut_off: Host | None = None  # the host that this round's fault has cut off
         self.hosts = cluster()
@@ -133,10 +133,8 @@ class Game:
 
     def execute(self, command: Command) -> None:
         match command.kind:
-            case "deploy":
-                result = self.change_code(command, app(command.tag, PROGRAMS), command.tag)
-                if result.status == 0 and "is withdrawn;" not in result.text:
-                    self.codes.append(command.tag)
+            case "deploy" | "hotfix":
+                self.deploy(command)
             case "bad deploy":
                 flag(f"down-{command.tag}")
                 if command.run(app(command.tag, PROGRAMS)).status == 0:
@@ -154,6 +152,16 @@ class Game:
                 self.record("worker", int(command.kind == "start"), command.run(f"{command.kind} shop:worker"))
             case _:
                 command.run(command.kind)
+
+    def deploy(self, command: Command) -> Result:
+        programs = PROGRAMS
+        if command.kind == "hotfix":
+            programs = HOTFIX_PROGRAMS
+            self.hotfixes.add(command.tag)
+        result = self.change_code(command, app(command.tag, programs), command.tag)
+        if result.status == 0 and "is withdrawn;" not in result.text:
+            self.codes.append(command.tag)
+        return result
 
     def record(self, key: str, value: object, result: Result) -> None:
         """Notes a command's effect. A failed command may still take effect, unless it says that it is withdrawn."""
@@ -259,7 +267,7 @@ class Game:
         alive, count = live(), len(live("web"))
         codes: set[object] = {probe.code for probe in alive}
         has_agents = [probe.host for probe in live("agent")] == [host.name for host in self.hosts]
-        if len(codes) != 1 or not runs("web", count) or not runs("one", 1) or not has_agents:
+        if len(codes) != 1 or not runs("web", count) or not runs("one", len(codes - self.hotfixes)) or not has_agents:
             raise Violation("recovered: replicas are missing, duplicated or of several versions")
         jobs = events("job")
         if not jobs or jobs[-1].time <= time.time() - 2 * JOB_PERIOD or jobs[-1].code not in codes:
