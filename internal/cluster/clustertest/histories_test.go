@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/testutil/planttest"
 	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
@@ -31,4 +32,24 @@ func TestHistoriesAreDeterministic(t *testing.T) {
 			t.Fatalf("seed %d: the transcripts differ", seed)
 		}
 	}
+}
+
+// TestPlantedInHistories is like TestPlanted, with one bug for each invariant of the Histories scenario.
+func TestPlantedInHistories(t *testing.T) {
+	planttest.Find(t, []planttest.Bug{
+		{
+			Fault:   "the side of a split with more deploys wins, and not the one with the later command",
+			File:    "internal/cluster/rollout/order.go",
+			Fix:     "cmp.Compare(r.commandClock(), o.commandClock())",
+			Without: "0",
+			Test:    "TestSimulationHistories", Violation: "undone without a later one",
+		},
+		{
+			Fault:   "a server brings its app into a cluster, but not the app's count and stops",
+			File:    "internal/cluster/settings_adoption.go",
+			Fix:     "return !wouldErase &&",
+			Without: "return r.Kind == settings.Secret && !wouldErase &&",
+			Test:    "TestSimulationHistories", Violation: "has not kept its settings",
+		},
+	})
 }

@@ -18,6 +18,9 @@ import (
 
 // This file gives the user's commands in a Histories scenario.
 
+// commandGap is the least time between two commands. Simultaneous ones would have no order.
+const commandGap = 100 * time.Millisecond
+
 // awaitedRollout is a command that counts as acknowledged once any node reports its success.
 type awaitedRollout struct {
 	app         string
@@ -66,7 +69,7 @@ func (s *historyStory) giveCommand(g side, app string) {
 		}
 		s.await("the end of a roll-out", g.isIdle)
 	}
-	s.user.sleep(100 * time.Millisecond)
+	s.user.sleep(commandGap)
 }
 
 // changeSetting scales, stops or starts the program of an app, or sets or removes its secret.
@@ -153,4 +156,5 @@ func (s *historyStory) cancelDeploy(g side, app string) {
 			acknowledge()
 		}
 	})
+	s.user.sleep(commandGap)
 }
