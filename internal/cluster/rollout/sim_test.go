@@ -94,6 +94,14 @@ func TestPlanted(t *testing.T) {
 	const master, node = "internal/cluster/rollout/master.go", "internal/cluster/rollout/node.go"
 	planttest.Find(t, []planttest.Bug{
 		{
+			Fault:     "the rollback waits for a node that has committed the cancelled version",
+			File:      "internal/cluster/rollout/core.go",
+			Fix:       "c.endOvertakenRollbacks()",
+			Without:   "",
+			Test:      "TestCancelledVersionStaysWithdrawn",
+			Violation: "does not end",
+		},
+		{
 			Fault:     "the canary's soak overlaps",
 			File:      "internal/cluster/rollout/pace.go",
 			Fix:       "mayOverlap := isProved && ",

@@ -79,11 +79,11 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 }
 
 // wasOvertaken reports whether the roll-out with a serial was running when one from the other side of a partition
-// replaced it. The serial of that one may be the same, or lower.
+// replaced it. That side has assigned the same serials to other roll-outs.
 func (s *snapshot) wasOvertaken(subject rollout.Subject, serial int) bool {
-	old := s.replaced[subject]
-	return serial > 0 && old.ID.Serial == serial && !old.Phase.Ended() &&
-		rolloutFor(s.Rollouts, subject).ID.Serial <= serial
+	old, r := s.replaced[subject], rolloutFor(s.Rollouts, subject)
+	isOfOtherSide := r.ID.Serial <= serial || r.FromID.Serial == serial && r.FromID != old.ID
+	return serial > 0 && old.ID.Serial == serial && !old.Phase.Ended() && isOfOtherSide
 }
 
 // replacedBy computes the replaced field for the next snapshot, whose roll-outs are next.

@@ -46,7 +46,7 @@ interface AppProgram { name: string; desired: number; running: number; replicas:
 interface App { name: string; version: number; state: string; programs: AppProgram[]; }
 interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; description: string; }
 interface ReplicatedProgram { group: string; name: string; job: boolean; all: boolean; uneven: boolean; bare_name: boolean; server: string; nodes: string[]; replicas: ReplicaInfo[]; }
-interface Release { name: string; number: number; file: string; sum: string; since: number; user: string; nodes: string[]; }
+interface Release { name: string; number: number; file: string; sum: string; since: number; user: string; nodes: string[]; former_number: number; }
 interface ReleaseDifference { name: string; node: string; text: string; }
 interface ReleaseStatus { releases: Release[]; rollouts: Rollout[]; differences: ReleaseDifference[]; }
 interface OutputLine { node: string; text: string; }
