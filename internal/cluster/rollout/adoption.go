@@ -67,10 +67,19 @@ func (c *Core) shouldBringApps(n Update, holders int) bool {
 		return false
 	case holders > 1 || !losesNothing(n.Identity, n.Rollouts, own):
 		// The sets and releases of a stranger must not reach a cluster this way.
-		return c.identity.Standalone || len(appNames(n.Rollouts)) == len(n.Rollouts)
+		return c.identity.Standalone || hasOnlyApps(n.Rollouts)
 	}
 	return n.Identity.ID < c.identity.ID
 }
+
+// yieldsToMaster decides between two standalone daemons of which each would lose an app to the other. The Master stays,
+// because the cluster runs the replicas with the Master's settings.
+func (c *Core) yieldsToMaster(n Update) bool {
+	own := c.Saved().Rollouts
+	return c.master == n.From && hasOnlyApps(own) && !losesNothing(n.Identity, n.Rollouts, own)
+}
+
+func hasOnlyApps(rollouts []Rollout) bool { return len(appNames(rollouts)) == len(rollouts) }
 
 // isEmptyCluster reports whether the sender of an update belongs to an established cluster that has no roll-outs. The
 // sender alone cannot tell, because it may have missed them.

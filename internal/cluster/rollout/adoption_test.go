@@ -70,3 +70,25 @@ func TestNewcomerBringsItsApps(t *testing.T) {
 		})
 	}
 }
+
+func TestMasterKeepsItsAppAmongStandaloneDaemons(t *testing.T) {
+	runScenarios(t, 2, func(s *scenario) {
+		for _, h := range s.nodes {
+			s.kill(h)
+			s.wipe(h.name)
+			h.isStandalone = true
+		}
+		s.separate("n2")
+		s.reboot("n1")
+		s.run()
+		for _, h := range s.nodes {
+			if _, err := s.order(h, shopApp, 1, ""); err != nil {
+				t.Fatal(err)
+			}
+			s.run()
+		}
+		s.rejoin("n1", "n2")
+		s.want("n2", "done", "n2:0 n2:1")
+		s.checkIdle()
+	})
+}

@@ -128,8 +128,8 @@ func (c *Core) reconcileIdentity() {
 }
 
 // shouldJoin reports whether this node should give up its cluster identity and adopt that of the update's
-// sender. It returns true only if the sender's side is clearly the real cluster. Otherwise both sides keep
-// their identities, and the user must resolve the conflict.
+// sender. It returns true only if the sender's side is clearly the real cluster, or if only apps are at stake.
+// Otherwise both sides keep their identities, and the user must resolve the conflict.
 func (c *Core) shouldJoin(n Update) bool {
 	holders, hasAllies := 0, false
 	for node := range c.up {
@@ -151,7 +151,7 @@ func (c *Core) shouldJoin(n Update) bool {
 		return len(c.rollouts) == 0 && (c.identity.ID == "" || n.Identity.ID < c.identity.ID)
 	case len(c.rollouts) == 0:
 		return !c.identity.Shared || holders > 1
-	case c.identity.Standalone && !n.Identity.Standalone:
+	case c.identity.Standalone && (!n.Identity.Standalone || c.yieldsToMaster(n)):
 		return true
 	}
 	return !hasAllies && (2*holders > 1+max(len(c.up), len(c.cfg.Peers)) || c.shouldBringApps(n, holders))
