@@ -138,16 +138,18 @@ func (c *command) enroll(h *host, token certs.Token) error {
 	if h.isPending(attempt) {
 		return h.write(nil)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
-	defer cancel()
-	files, err := enroll.Join(ctx, token, h.newcomer)
+	files, err := h.requestCertificate(token, attempt)
 	if err != nil {
 		return err
 	}
 	if c.restart {
 		files[pendingFile] = []byte(attempt)
 	}
-	return h.write(files)
+	if err := h.write(files); err != nil {
+		return err
+	}
+	_ = h.removeRequestKey() // A failure only leaves a second copy of the node's key behind.
+	return nil
 }
 
 // checkAndConfirm checks that --restart can work, shows the change, and returns an error unless the user agrees.

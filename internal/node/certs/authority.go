@@ -118,6 +118,21 @@ func NewRequest(nick string, hosts []string) (request, key []byte, err error) {
 	return request, key, err
 }
 
+// NewKey returns a new private key in PEM.
+func NewKey() ([]byte, error) {
+	_, key, err := newKey()
+	return key, err
+}
+
+// RequestFor is like [NewRequest] for an existing key.
+func RequestFor(key []byte, nick string, hosts []string) ([]byte, error) {
+	signer, err := parseKey(key)
+	if err != nil {
+		return nil, err
+	}
+	return requestWith(signer, nick, hosts)
+}
+
 func requestWith(signer crypto.Signer, nick string, hosts []string) ([]byte, error) {
 	template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: nick}}
 	for _, host := range hosts {

@@ -187,7 +187,7 @@ func TestTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, want := range []error{nil, nil, ErrToken} {
-		if err := tokens.Use(secret, now); !errors.Is(err, want) {
+		if err := tokens.Use(secret, []string{"a", "b", "c"}[i], now); !errors.Is(err, want) {
 			t.Errorf("use %d: %v", i+1, err)
 		}
 	}
@@ -195,7 +195,7 @@ func TestTokens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := tokens.Use(late, now.Add(2*time.Hour)); !errors.Is(err, ErrTokenExpired) {
+	if err := tokens.Use(late, "a", now.Add(2*time.Hour)); !errors.Is(err, ErrTokenExpired) {
 		t.Error(err)
 	}
 	if _, err := tokens.Add(Grant{Until: now.Add(4 * time.Hour), Uses: 1}, now.Add(3*time.Hour)); err != nil ||

@@ -49,7 +49,8 @@ var (
 	ErrTokenExpired = errors.New("the join token is over")
 )
 
-// Tokens holds the join tokens that a node has issued, keyed by the SHA-256 hash of their secrets.
+// Tokens holds the join tokens that a node has issued, keyed by the SHA-256 hash of their secrets. It also has an
+// entry without uses for each host that a token has admitted; see reservationID.
 type Tokens map[string]Grant
 
 // Grant holds the expiry time and the remaining number of uses of a join token.
@@ -63,12 +64,15 @@ const maxTokens = 1000
 
 // Add creates a token and returns its secret. It also deletes the expired tokens.
 func (t Tokens) Add(g Grant, now time.Time) (string, error) {
+	valid := 0
 	for id, known := range t {
 		if now.After(known.Until) {
 			delete(t, id)
+		} else if known.Uses > 0 {
+			valid++
 		}
 	}
-	if len(t) >= maxTokens {
+	if valid >= maxTokens {
 		return "", errors.New("there are already 1000 valid join tokens: wait until some expire")
 	}
 	secret := rand.Text()
@@ -76,9 +80,16 @@ func (t Tokens) Add(g Grant, now time.Time) (string, error) {
 	return secret, nil
 }
 
-// Validate returns an error unless the secret belongs to a valid token.
-func (t Tokens) Validate(secret string, now time.Time) error {
+// reservationID is the key in Tokens of the use that the host with the given key has made of a token. No secret has
+// such a hash.
+func reservationID(secret, key string) string { return fingerprint([]byte(secret)) + "/" + key }
+
+// Validate returns an error unless the secret belongs to a token that is valid for the host with the given key.
+func (t Tokens) Validate(secret, key string, now time.Time) error {
 	g, known := t[fingerprint([]byte(secret))]
+	if !known {
+		g, known = t[reservationID(secret, key)]
+	}
 	switch {
 	case !known:
 		return ErrToken
@@ -88,13 +99,18 @@ func (t Tokens) Validate(secret string, now time.Time) error {
 	return nil
 }
 
-// Use consumes one use of the token with the given secret.
-func (t Tokens) Use(secret string, now time.Time) error {
-	id := fingerprint([]byte(secret))
-	if err := t.Validate(secret, now); err != nil {
+// Use consumes one use of the token with the given secret. The host with the given key can repeat that use until the
+// token expires.
+func (t Tokens) Use(secret, key string, now time.Time) error {
+	if err := t.Validate(secret, key, now); err != nil {
 		return err
 	}
+	if _, isRepeated := t[reservationID(secret, key)]; isRepeated {
+		return nil
+	}
+	id := fingerprint([]byte(secret))
 	g := t[id]
+	t[reservationID(secret, key)] = Grant{Until: g.Until}
 	g.Uses--
 	if g.Uses > 0 {
 		t[id] = g

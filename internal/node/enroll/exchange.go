@@ -36,7 +36,14 @@ const (
 // post sends a JSON message to a node and returns the response body. It always opens a new connection, because
 // certificates may have changed.
 func post(ctx context.Context, settings *tls.Config, address, path string, m any) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	return postWithin(ctx, callTimeout, settings, address, path, m)
+}
+
+// postWithin is like post with another timeout.
+func postWithin(
+	ctx context.Context, timeout time.Duration, settings *tls.Config, address, path string, m any,
+) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	body, err := json.Marshal(m)
 	if err != nil {

@@ -23,6 +23,17 @@ type Newcomer struct {
 	Hosts      []string `json:"hosts"` // Hosts lists the DNS names and IP addresses for its certificate.
 
 	Apps StoredApps `json:"apps,omitzero"`
+	// Key is the host's private key in PEM, which is never sent. If it is nil, a new key is created.
+	Key []byte `json:"-"`
+}
+
+// certificateRequest returns a request for the host's certificate, and its private key.
+func (n Newcomer) certificateRequest() (request, key []byte, err error) {
+	if n.Key == nil {
+		return certs.NewRequest(n.Nick, n.Hosts)
+	}
+	request, err = certs.RequestFor(n.Key, n.Nick, n.Hosts)
+	return request, n.Key, err
 }
 
 type joinRequest struct {
@@ -44,13 +55,13 @@ const (
 )
 
 // Join enrolls this host in a cluster and returns the identity files to install, keyed by file name. It sends
-// no data to a server whose CA does not match the token.
+// no data to a server whose CA does not match the token. It repeats an unanswered request until ctx ends.
 func Join(ctx context.Context, t certs.Token, host Newcomer) (map[string][]byte, error) {
-	request, key, err := certs.NewRequest(host.Nick, host.Hosts)
+	request, key, err := host.certificateRequest()
 	if err != nil {
 		return nil, err
 	}
-	data, err := post(ctx, t.ClientTLS(), t.Address, JoinPath, joinRequest{
+	data, err := postJoin(ctx, t, joinRequest{
 		Newcomer: host,
 		Token:    t.Secret,
 		Request:  string(request),
@@ -86,7 +97,7 @@ func CreateCluster(host Newcomer, lifetime time.Duration) (map[string][]byte, er
 	if err != nil {
 		return nil, err
 	}
-	request, nodeKey, err := certs.NewRequest(host.Nick, host.Hosts)
+	request, nodeKey, err := host.certificateRequest()
 	if err != nil {
 		return nil, err
 	}
@@ -177,7 +188,7 @@ func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a join
 		return a, k.ExclusionReason()
 	}
 	// Only a host with a valid token learns which names are taken.
-	if err := k.withTokens(func(t certs.Tokens) error { return t.Validate(j.Token, time.Now()) }); err != nil {
+	if err := k.withTokens(func(t certs.Tokens) error { return t.Validate(j.Token, key, time.Now()) }); err != nil {
 		return a, err
 	}
 	if err := k.checkApps(j.Apps); err != nil {
@@ -186,17 +197,33 @@ func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a join
 	if err := k.checkNames(ctx, member); err != nil {
 		return a, err
 	}
-	if err := k.withTokens(func(t certs.Tokens) error { return t.Use(j.Token, time.Now()) }); err != nil {
+	if err := k.withTokens(func(t certs.Tokens) error { return t.Use(j.Token, key, time.Now()) }); err != nil {
 		return a, err
 	}
 	cert, err := authority.Sign([]byte(j.Request), k.Node.Lifetime())
 	if err == nil {
-		err = k.update(func(s certs.Shared) (certs.Shared, error) { return s.WithJoined(key, member), nil })
+		err = k.update(func(s certs.Shared) (certs.Shared, error) { return withAdmitted(s, key, member) })
 	}
 	if err != nil {
 		return a, err
 	}
 	return joinResponse{Authority: string(k.Node.Authority()), Certificate: string(cert), Shared: k.Shared()}, nil
+}
+
+// withAdmitted adds a newcomer to the shared state. A repeated request changes nothing, so a used token can neither
+// rename a node nor undo its removal.
+func withAdmitted(s certs.Shared, key string, newcomer certs.Member) (certs.Shared, error) {
+	known, isRepeated := s.Nodes[key]
+	_, isRevoked := s.Revoked[key]
+	switch {
+	case isRevoked, known.Removed:
+		return s, errors.New("this host was removed after its first attempt: join with a new token")
+	case !isRepeated:
+		return s.WithJoined(key, newcomer), nil
+	case known.Nick != newcomer.Nick || known.Identifier != newcomer.Identifier:
+		return s, certs.ErrToken
+	}
+	return s, nil
 }
 
 // addressOf combines the source IP address of a request with the port of the host's daemon. It returns "" if

@@ -1,0 +1,65 @@
+package join
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/node/enroll"
+)
+
+// requestKeyFile is in the state folder from before a join request until its certificate is installed. It has a line
+// that identifies the command, and the private key by which the cluster recognizes a repetition of that command.
+const requestKeyFile = "enrollment.key"
+
+// requestCertificate asks the cluster to admit this host, and returns the files to install.
+func (h *host) requestCertificate(token certs.Token, attempt string) (map[string][]byte, error) {
+	key, discard, err := h.reserveKey(attempt)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
+	defer cancel()
+	newcomer := h.newcomer
+	newcomer.Key = key
+	files, err := enroll.Join(ctx, token, newcomer)
+	switch {
+	case errors.Is(err, enroll.ErrUnanswered):
+		return nil, fmt.Errorf("%w; run the same command again, with the same token", err)
+	case err != nil:
+		return nil, errors.Join(err, discard())
+	}
+	return files, nil
+}
+
+// reserveKey returns the key that an earlier run of the same command has stored, or else stores a new one. discard
+// undoes what reserveKey has written.
+func (h *host) reserveKey(attempt string) (key []byte, discard func() error, err error) {
+	stored, _ := os.ReadFile(h.statePath(requestKeyFile)) // Without a readable file, the command counts as new.
+	if key, isRepeated := bytes.CutPrefix(stored, []byte(attempt)); isRepeated && certs.CheckPEM(key) == nil {
+		return key, func() error { return nil }, nil
+	}
+	if err := h.removeRequestKey(); err != nil {
+		return nil, nil, err
+	}
+	key, err = certs.NewKey()
+	if err != nil {
+		return nil, nil, err
+	}
+	files := map[string][]byte{requestKeyFile: append([]byte(attempt), key...)}
+	installed, err := certs.Install(h.stateDir, files, h.uid, h.gid)
+	if err != nil {
+		return nil, nil, err
+	}
+	return key, installed.Rollback, nil
+}
+
+func (h *host) removeRequestKey() error {
+	if !h.hasStateFile(requestKeyFile) {
+		return nil
+	}
+	return os.Remove(h.statePath(requestKeyFile))
+}
