@@ -340,6 +340,12 @@ func (o *operations) removeNode(ctx context.Context, t target) NodeChange {
 	if change.Error != "" {
 		return change
 	}
+	if n == view.Self && o.rollouts != nil {
+		if err := o.rollouts.HandOverVersions(ctx); err != nil {
+			change.Error = err.Error()
+			return change
+		}
+	}
 	if n == view.Self {
 		err = o.retireVoter(ctx, n.Nick)
 		if err == nil {

@@ -40,6 +40,9 @@ type Rollouts interface {
 	// FollowOutput is like Follow for a release, but it also returns when a command of the release has written
 	// output beyond the cursor.
 	FollowOutput(ctx context.Context, name string, serial, seen int, cursor string) (RolloutOutput, error)
+	// HandOverVersions waits until other nodes have copied the versions that only this node keeps. After an error, the
+	// node must not leave its cluster.
+	HandOverVersions(context.Context) error
 	// LocalVersions returns the state of each configuration set and release as this node knows it. It does not
 	// block.
 	LocalVersions() []LocalVersion
@@ -139,6 +142,8 @@ type RolloutOptions struct {
 	HasParallel, HasSoak bool
 	// IsForced makes a rollback continue after failures, and ignore the budgets of unavailable replicas.
 	IsForced bool
+	// ForcesMigration lets a deploy run prepare_once although an earlier one may still be running.
+	ForcesMigration bool
 }
 
 const (

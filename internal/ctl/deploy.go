@@ -26,6 +26,7 @@ var deployFlags = append([]flag{
 		placeholder: "FILE",
 		description: "use this app file instead of " + config.AppFile,
 	},
+	{long: "force", kind: rpc.Boolean, description: "run prepare_once even if an earlier one may still be running"},
 	planFlag,
 	outputFlag,
 	waitFlag,
@@ -47,11 +48,13 @@ func validateDeploy(in *invocation) *usageError {
 		return in.usageErrorf("-f cannot be combined with a name, because the app file has the name")
 	case in.isSet("back") && (in.isSet("plan") || in.text("wait") != ""):
 		return in.usageErrorf("--back cannot be combined with --plan or --wait")
+	case in.isSet("back") && in.isSet("force"):
+		return in.usageErrorf("--back cannot be combined with --force: use rollback --force")
 	case in.isSet("back"): // A rollback is always followed, so --follow is harmless.
 	case in.isSet("follow") && len(in.names) == 2:
 		return in.usageErrorf("takes an archive or a folder, or --back, or --follow")
 	case in.isSet("follow"):
-		return in.rejectWithFollow("plan", "wait")
+		return in.rejectWithFollow("plan", "wait", "force")
 	case hasName && in.isSet("plan"):
 		return in.usageErrorf("--plan is for apps: write deploy FOLDER --plan, without a name")
 	}

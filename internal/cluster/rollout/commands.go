@@ -19,11 +19,11 @@ func (c *Core) firstPresent(r *Rollout, nodes []string) string {
 
 // beginMigration ends the phase Preparing. No other node replaces a lost Migrator, because that may be running the
 // command on the other side of a partition.
-func (r *Rollout) beginMigration() {
+func (c *Core) beginMigration(r *Rollout) {
 	switch {
 	case r.Subject.Kind() == App && r.Migrator == "":
 		r.Phase = Changing
-	case slices.Contains(r.LeftOut, r.migrator()):
+	case slices.Contains(r.LeftOut, r.migrator()), r.MigrationTimeout > 0 && !c.isUp(r.migrator()):
 		r.startRollback(r.migrator(), "the node that should run prepare_once was lost: deploy again")
 	default:
 		r.Phase = Migrating

@@ -34,6 +34,8 @@ type Saved struct {
 	Inventories map[Subject]Inventory `json:"holdings"`
 	Identity    Identity              `json:"identity,omitzero"`
 	Move        identity.Move         `json:"move,omitzero"`
+	// Migrations lists the prepare_once commands that may be running.
+	Migrations []Migration `json:"migrations,omitempty"`
 }
 
 // Update is the only message that nodes exchange about roll-outs. Each update carries the sender's full state
@@ -121,6 +123,8 @@ type Core struct {
 	// identity.
 	foreign map[string]bool
 
+	migrations migrationLog
+
 	out Effects
 }
 
@@ -144,6 +148,7 @@ func New(cfg Config, saved Saved) *Core {
 		updates:     map[string]Update{},
 		foreign:     map[string]bool{},
 	}
+	c.migrations = migrationLog{open: slices.Clone(saved.Migrations), witnessed: map[witness]ID{}}
 	for _, r := range saved.Rollouts {
 		c.merge(r)
 	}
@@ -165,6 +170,7 @@ func (c *Core) Saved() Saved {
 	for _, subject := range c.subjects() {
 		s.Rollouts = append(s.Rollouts, *c.rollouts[subject])
 	}
+	s.Migrations = slices.Clone(c.migrations.open)
 	return s
 }
 
@@ -226,7 +232,7 @@ func (c *Core) UpdateFor(node string) Update {
 		From:        c.cfg.Self,
 		Run:         c.run,
 		Seq:         c.sent,
-		WantsReply:  !c.received[node],
+		WantsReply:  !c.received[node] || c.awaitsWitness(node),
 		IsSynced:    c.isSynced,
 		Reports:     map[Subject]Report{},
 		Identity:    c.identity,
@@ -287,6 +293,7 @@ func (c *Core) mergeUpdate(n Update) {
 	}
 	for _, r := range n.Rollouts {
 		c.merge(r)
+		c.recordWitness(n.From, r)
 	}
 	if c.reports[n.From] == nil {
 		c.reports[n.From] = map[Subject]Report{}
@@ -316,6 +323,7 @@ func (c *Core) Effects() Effects {
 		moved = c.advanceRollouts()
 	}
 	c.forgetEndedWaits()
+	c.forgetEndedMigrations()
 	out := c.out
 	c.out = Effects{}
 	return out
@@ -338,6 +346,7 @@ func (c *Core) merge(r Rollout) {
 		r = merged
 	}
 	c.rollouts[r.Subject] = &r
+	c.recordMigration(&r)
 	c.out.Save = true
 	c.propagate()
 }

@@ -135,6 +135,8 @@ func (c *Core) advanceRollouts() (moved bool) {
 	for _, subject := range c.subjects() {
 		r := *c.rollouts[subject]
 		c.collectWaits(&r)
+		c.suspectMigration(&r)
+		c.withdrawInMinority(&r)
 		c.advance(&r)
 		if r.compare(c.rollouts[subject]) > 0 {
 			c.merge(r)
@@ -151,7 +153,7 @@ func (c *Core) advance(r *Rollout) {
 	case Preparing:
 		c.leaveOutLost(r, r.Nodes)
 		if c.countDoneOrRollBack(r, r.Nodes) == len(r.Nodes) {
-			r.beginMigration()
+			c.beginMigration(r)
 		}
 	case Migrating:
 		if c.countDoneOrRollBack(r, []string{r.migrator()}) == 1 {

@@ -244,7 +244,7 @@ func (c *Core) phaseTask(r *Rollout, h Inventory) Action {
 		return Confirm
 	case r.Phase == Preparing:
 		return Prepare
-	case r.Phase == Migrating && r.migrator() == c.cfg.Self:
+	case r.Phase == Migrating && r.migrator() == c.cfg.Self && !c.lacksWitnesses(r):
 		return Migrate
 	case r.Phase == Changing && turn < r.StartedNodes:
 		return Try
@@ -313,7 +313,7 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 	}
 	c.inventories[subject] = h
 	c.out.Save = true
-	if h.Behind != wasBehind {
+	if h.Behind != wasBehind || t.Action == Migrate && subject.Kind() != Set {
 		c.notifyAll()
 	}
 	switch {

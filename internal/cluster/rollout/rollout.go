@@ -208,6 +208,8 @@ type Request struct {
 	// Migrator is the node that runs prepare_once. If it is empty, a release uses the first entry of Nodes, and an
 	// app has no such command.
 	Migrator string `json:"migrator,omitempty"`
+	// MigrationTimeout is that node's prepare_timeout. It is 0 without prepare_once, and older daemons drop it.
+	MigrationTimeout time.Duration `json:"migration_timeout,omitempty"`
 	// Scope names the managed processes that the version affects, as "group:process" or "group:*".
 	Scope []string `json:"scope,omitempty"`
 	// Tolerated names the managed processes whose failure causes no rollback, because they or their whole

@@ -40,6 +40,9 @@ func playSubjects(seed uint64, subjects ...Subject) *world {
 	w.nodes[0].takes = seed%7 != 0
 	w.nodes[0].isEmpty = seed%3 == 0
 	w.nodes[0].skew = time.Duration(int(seed%4)-1) * time.Hour
+	if seed%4 == 0 {
+		w.migrationTime = 8 * time.Second
+	}
 	w.run() // the nodes meet, and get one identity
 	for range 40 {
 		w.after(w.upTo(90*time.Second), func() {
@@ -100,6 +103,30 @@ func TestPlanted(t *testing.T) {
 			Without:   "",
 			Test:      "TestCancelledVersionStaysWithdrawn",
 			Violation: "does not end",
+		},
+		{
+			Fault:     "a minority completes a roll-out",
+			File:      master,
+			Fix:       "c.withdrawInMinority(&r)",
+			Without:   "",
+			Test:      "TestSimulationOfApps",
+			Violation: "in a minority",
+		},
+		{
+			Fault:     "a migration begins without witnesses",
+			File:      node,
+			Fix:       " && !c.lacksWitnesses(r)",
+			Without:   "",
+			Test:      "TestSimulationOfApps",
+			Violation: "know of the migration",
+		},
+		{
+			Fault:     "a migration is forgotten with its roll-out",
+			File:      "internal/cluster/rollout/migrations.go",
+			Fix:       "return isIdle && isObsolete && isInformed",
+			Without:   "return isObsolete || isIdle && isObsolete && isInformed",
+			Test:      "TestSimulationOfApps",
+			Violation: "know of the migration",
 		},
 		{
 			Fault:     "the canary's soak overlaps",

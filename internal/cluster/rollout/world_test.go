@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -21,6 +22,8 @@ type world struct {
 	// soak is copied into each request, and pace into those of apps.
 	soak time.Duration
 	pace Pace
+	// migrationTime prolongs each Migrate task.
+	migrationTime time.Duration
 
 	rand  *rand.Rand
 	now   time.Duration
@@ -198,6 +201,7 @@ func (w *world) later(h *host, d time.Duration, event func()) {
 	core := h.core
 	w.after(d, func() {
 		if core != nil && h.core == core {
+			core.SetTime(w.time())
 			event()
 			w.applyEffects(h)
 		}
@@ -206,7 +210,10 @@ func (w *world) later(h *host, d time.Duration, event func()) {
 
 func (w *world) applyEffects(h *host) {
 	ready := h.core.Ready()
+	before := maps.Clone(h.core.rollouts)
 	e := h.core.Effects()
+	w.checkMajority(h, before)
+	w.checkMigrationsAreKnown()
 	if e.Save {
 		h.disk, _ = json.Marshal(h.core.Saved())
 	}
@@ -262,6 +269,7 @@ func (w *world) start(h *host, t Task) {
 			w.violate("prepare_once runs twice")
 		}
 		w.migrated[t.Version.Sum] = true
+		takes += w.migrationTime
 	case Try:
 		if !h.prepared[t.Version.Sum] {
 			w.violate("%s tries a version that it has not prepared", h.name)
@@ -318,6 +326,9 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 		o.Migrator = o.Nodes[0]
 		o.AfterNodes = o.Nodes
 		o.Pace = w.pace
+	}
+	if subject.Kind() != Set {
+		o.MigrationTimeout = migrationTimeout
 	}
 	r, err := h.core.Start(o, Epoch(h.core.Saved().Rollouts, subject), w.wallClock(h))
 	w.note("%s is asked for %s, bad on %q: %v, %v", h.name, subject, bad, r.ID, err)

@@ -67,6 +67,7 @@ func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Co
 	found.Warnings = append(found.Warnings, a.warnAboutClashes(cfg, name)...)
 	found.LocalData = findLocalData(cfg, name)
 	found.Keep = &app.Keep
+	found.PrepareTimeout = app.PrepareTimeout
 	found.Migrates = new(app.PrepareOnce != "")
 	found.HasAfter = app.After != ""
 	found.LacksFolder = q.ReusesVersion

@@ -310,5 +310,5 @@ func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
 		warnings = append(warnings, problem.String())
 	}
 	t.Warnings = limitLinesTo(maxAppWarnings, warnings)
-	return nil
+	return t.admitMigration(c, o.ForcesMigration)
 }

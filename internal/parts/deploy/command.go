@@ -47,7 +47,7 @@ func (r *versionStore) describeCommand(ctx context.Context, c versionCommand, nu
 		Limit:   time.Duration(c.section.PrepareTimeout) * time.Second,
 	}
 	if c.option == migrationOption {
-		o.Grace = migrationGrace
+		o.Grace = rollout.MigrationGrace
 	}
 	if app := c.app; app != nil {
 		o.Shell = app.Shell

@@ -73,6 +73,9 @@ func (p *Part) draftRelease(
 	t.Warnings = limitLines(t.warnings.lines())
 	if !q.ReusesVersion {
 		t.Migrator, err = t.chooseMigrator(c.master)
+		if err == nil {
+			err = t.admitMigration(c, o.ForcesMigration)
+		}
 		if err != nil {
 			return beginRequest{}, err
 		}

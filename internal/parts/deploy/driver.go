@@ -23,6 +23,7 @@ const peerStartupWait = cluster.StartupWait
 // subjectKind is the behavior that differs between the kinds of deployable things: configuration sets, releases
 // and apps.
 type subjectKind interface {
+	keptContent
 	// skipReason returns why this node accepts no versions of the named set or release, or "" if it accepts
 	// them.
 	skipReason(name string) string
@@ -167,6 +168,7 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	if d.ctx.Err() != nil || d.deps.Supervisor.State() != supervisor.Running {
 		return false
 	}
+	d.core.SetTime(time.Now())
 	event(d.core)
 	e := d.core.Effects()
 	now := &snapshot{

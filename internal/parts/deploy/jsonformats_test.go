@@ -11,6 +11,8 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[handover](t, "handover")
 	formattest.Check[dataMove](t, "move")
 	formattest.Check[[]string](t, "shared-later")
+	formattest.Check[keptOffer](t, "kept-offer")
+	formattest.Check[keptReceipt](t, "kept-receipt")
 	formattest.Check[files](t, "set")
 	formattest.Check[nodeStatus](t, "status")
 	formattest.Check[preflightRequest](t, "question")

@@ -15,12 +15,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
-const (
-	// migrationOption names the option whose command a single node runs for the whole cluster.
-	migrationOption = "prepare_once"
-	// migrationGrace is the time between SIGTERM and SIGKILL for a migration that is cut short.
-	migrationGrace = 30 * time.Second
-)
+// migrationOption names the option whose command a single node runs for the whole cluster.
+const migrationOption = "prepare_once"
 
 // chooseMigrator returns the first node that has a prepare_once command, or "" to leave the command to the
 // first node of the roll-out. Nodes with an older daemon do not report whether they have the command, and run
@@ -76,7 +72,7 @@ func (r *versionStore) awaitShutdown(ctx context.Context) {
 	}
 }
 
-// awaitMigrations returns when no migration runs. prepare_timeout and migrationGrace bound the wait.
+// awaitMigrations returns when no migration runs. prepare_timeout and rollout.MigrationGrace bound the wait.
 func (d *driver) awaitMigrations() {
 	d.migrations.Lock()
 	defer d.migrations.Unlock()

@@ -25,6 +25,7 @@ type Part struct {
 	releases releases
 	apps     apps
 	uploads  uploadSlots
+	copier   *keptCopier
 	// pauses counts the in-place upgrades that currently hold back new tasks. It is guarded by driver.mu.
 	pauses int
 }
@@ -40,6 +41,7 @@ func (p *Part) Open() error {
 		deps.Log.Warn("cannot read the saved state of earlier roll-outs", "error", err)
 	}
 	p.open(deps, saved, p.connectKinds())
+	p.copier = newKeptCopier(&p.driver)
 	p.sets.withdrawLeftoverRules(saved)
 	if deps.Config.Supervisord.Fleet || len(deps.Config.Releases) > 0 || len(saved.Rollouts) > 0 {
 		p.wake()
@@ -77,6 +79,7 @@ func (p *Part) Open() error {
 	}
 	if deps.Cluster != nil {
 		p.servePeers()
+		deps.Handle(keptPath, base.Peer, jsonHandler(p.copier.receiveOffer))
 		deps.Handle(outputPath, base.Peer, jsonHandler(p.releases.serveOutput))
 	}
 	return nil
@@ -148,6 +151,7 @@ func (p *Part) runRetries() {
 	select {
 	case <-p.awake:
 		p.spawn(p.maintainArchives)
+		p.spawn(p.copier.run)
 		p.retryCatchUps()
 	case <-p.ctx.Done():
 	}

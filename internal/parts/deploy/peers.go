@@ -26,6 +26,7 @@ const (
 	preflightPath = "/cluster/rollout/survey"
 	beginPath     = "/cluster/rollout/begin"
 	contentPath   = "/cluster/rollout/content"
+	keptPath      = "/cluster/rollout/kept"
 	startPath     = "/cluster/rollout/start"
 	processesPath = "/cluster/rollout/processes"
 )

@@ -61,6 +61,8 @@ type preflightResult struct {
 	// Migrates reports whether the node has a prepare_once command. It is nil for a set, and in responses from
 	// older daemons.
 	Migrates *bool `json:"migrates,omitempty"`
+	// PrepareTimeout is the option prepare_timeout, in seconds. It is 0 in responses from older daemons.
+	PrepareTimeout int `json:"prepare_timeout,omitempty"`
 	// LacksFolder and LacksArchive report which files of a rollback's target release are missing on the node.
 	LacksFolder  bool `json:"lacks_folder,omitempty"`
 	LacksArchive bool `json:"lacks_archive,omitempty"`

@@ -41,6 +41,7 @@ func (r *releases) preflight(_ context.Context, q preflightRequest) (found prefl
 		_, err = dir.current()
 	}
 	found.HasAfter = dir.After != ""
+	found.PrepareTimeout = dir.PrepareTimeout
 	found.Migrates = new(dir.PrepareOnce != "")
 	switch {
 	case err != nil:

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -40,6 +41,7 @@ func (d *driver) localStatus(ctx context.Context, _ struct{}) nodeStatus {
 		Differs:  map[rollout.Subject]string{},
 		Links:    map[rollout.Subject]string{},
 	}
+	s.Migrations = s.OpenMigrations(time.Now())
 	for subject, h := range s.Inventories {
 		f := findings[subject]
 		s.Differs[subject] = cmp.Or(h.Behind, f.missing, f.changed)

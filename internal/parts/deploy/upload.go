@@ -179,6 +179,7 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 	parallel := 1
 	soak := api.DefaultSoak
 	withoutMissing := false
+	force := false
 	for key := range values {
 		switch text := values.Get(key); strings.ReplaceAll(key, "-", "_") {
 		case "file":
@@ -194,18 +195,21 @@ func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
 			soak, err = strconv.Atoi(text)
 		case "without_missing":
 			withoutMissing, err = strconv.ParseBool(cmp.Or(text, "true"))
+		case "force":
+			force, err = strconv.ParseBool(cmp.Or(text, "true"))
 		case "plan":
 			q.isPlan, err = strconv.ParseBool(cmp.Or(text, "true"))
 		case "follow":
 			q.follow, err = strconv.ParseBool(text)
 		default:
-			err = errors.New("the parameters are file, first, parallel, soak, without_missing, follow and plan")
+			err = errors.New("the parameters are file, first, parallel, soak, without_missing, force, follow and plan")
 		}
 		if err != nil {
 			return q, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("%.40q: %v", key, err))
 		}
 	}
 	q.RolloutOptions, err = api.NewRolloutOptions(first, parallel, soak, withoutMissing)
+	q.ForcesMigration = force
 	q.HasSoak = values.Has("soak")
 	q.HasParallel = values.Has("parallel")
 	return q, err
