@@ -246,6 +246,9 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 		} else if i.Waiting != "" {
 			reasons = append(reasons, "waits for "+i.Waiting)
 		}
+		if failure := o.sup.AwaitedCheckFailure(i.Namespec()); failure != nil {
+			reasons = append(reasons, "last answer: "+failure.Error())
+		}
 		if how := doctor.DescribeExit(i); how != "" {
 			reasons = append(reasons, how)
 		}

@@ -60,7 +60,7 @@ func (s *replicaScheduler) startCopy(l *layout, r *replica) {
 	order := Order{Action: StartReplica, Cause: Cause{Kind: ByScale}}
 	_, wasRefused := l.refusals[h.node]
 	switch {
-	case r.request.Clock > status.Request && !wasRefused:
+	case (r.request.Clock > status.Request || r.isStoppedForRestart()) && !wasRefused:
 		// A second attempt names no user. The request is stored, and holds even if its user has been removed.
 		order.Cause = Cause{Kind: ByRequest, By: r.request.By}
 	case status.WasLost || status.FailedOn != "":
@@ -68,6 +68,12 @@ func (s *replicaScheduler) startCopy(l *layout, r *replica) {
 		order.Moved = status.WasLost
 	}
 	s.orderReplica(l, h, order, r.request.Clock)
+}
+
+// isStoppedForRestart reports whether a replica was stopped by the same caller who last asked for it to run.
+func (r *replica) isStoppedForRestart() bool {
+	info := r.holder().info
+	return info.State == process.Stopped && info.By != "" && info.By == r.request.By.String()
 }
 
 func (s *replicaScheduler) removeCopy(l *layout, h *replicaCopy, cause Cause) {

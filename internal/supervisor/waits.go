@@ -23,6 +23,14 @@ func (s *Supervisor) DescribeWaits(wanted func(*process.Spec) bool) map[process.
 	return waits
 }
 
+// AwaitedCheckFailure returns the last failure of the check that a process has yet to pass, or nil. It never blocks.
+func (s *Supervisor) AwaitedCheckFailure(name process.Namespec) error {
+	if m, err := s.current.Load().find(name); err == nil {
+		return m.AwaitedCheckFailure()
+	}
+	return nil
+}
+
 // describeWait returns "" for a process at rest. failure is the last answer of the awaited check, or nil.
 func describeWait(spec *process.Spec, info process.Info, failure error) string {
 	answer := ""

@@ -262,14 +262,38 @@ func (o *operation) awaitTurns(
 				for _, p := range programs {
 					now = append(now, p.Replicas...)
 				}
-				o.notef("%s: %s", strings.Join(words, " "), describeTurns(before, now))
+				explain := func(r Replica) string { return o.explainStart(ctx, r) }
+				o.notef("%s: %s", strings.Join(words, " "), describeTurns(before, now, explain))
 			}
 		}
 	}
 }
 
-// describeTurns says how many replicas have restarted, and why one is down.
-func describeTurns(before, now []Replica) string {
+// explainTimeout limits the wait for a node's part of a note.
+const explainTimeout = 2 * time.Second
+
+// explainStart asks the holder of a STARTING replica what it waits for, because no other node knows the last answer of
+// its check. It returns "" if the holder does not tell.
+func (o *operation) explainStart(ctx context.Context, r Replica) string {
+	ctx, cancel := context.WithTimeout(ctx, explainTimeout)
+	defer cancel()
+	node := r.Node
+	if r.IsLocal() {
+		node = o.node
+	}
+	var why struct {
+		Text string `xmlrpc:"text"`
+	}
+	if err := o.runner.Call(ctx, node, "ops.why", &why, r.Namespec(), true); err != nil || why.Text == "" {
+		return ""
+	}
+	headline, _, _ := strings.Cut(why.Text, "\n")
+	return "on " + r.Node + ", " + headline
+}
+
+// describeTurns says how many replicas have restarted, and why one does not serve.
+func describeTurns(before, now []Replica, explainStart func(Replica) string) string {
+	var awaited Replica
 	oldPIDs := map[string]int{}
 	for _, r := range before {
 		oldPIDs[r.Label()] = r.PID
@@ -279,13 +303,20 @@ func describeTurns(before, now []Replica) string {
 		switch pid, isSelected := oldPIDs[r.Label()]; {
 		case !isSelected:
 		case r.State != process.Running.String():
+			awaited = r
 			obstacle = r.Label() + " is " + r.State
 			if reason := cmp.Or(r.Description, r.Reason); reason != "" {
 				obstacle += " (" + reason + ")"
 			}
 		case r.PID != pid:
 			count++
+			if r.Reason != "" {
+				obstacle = r.Label() + " is RUNNING, but " + r.Reason
+			}
 		}
+	}
+	if awaited.State == process.Starting.String() {
+		obstacle = cmp.Or(explainStart(awaited), obstacle)
 	}
 	return fmt.Sprintf("%d of %d replicas have restarted; %s", count, len(before), obstacle)
 }

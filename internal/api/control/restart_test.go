@@ -9,6 +9,7 @@ func TestDescribeTurns(t *testing.T) {
 	before := []Replica{{Name: "web_0", PID: 10, Program: web}, {Name: "web_1", PID: 11, Program: web}}
 	for state, want := range map[string]string{
 		"RUNNING":  "1 of 2 replicas have restarted; the others wait for max_unavailable or an update lock",
+		"STARTING": "1 of 2 replicas have restarted; web_1 gets no answer",
 		"STOPPING": "1 of 2 replicas have restarted; shop:web_1 is STOPPING (it is stopping on n1)",
 	} {
 		now := []Replica{
@@ -16,7 +17,7 @@ func TestDescribeTurns(t *testing.T) {
 			{Name: "web_1", PID: 11, State: state, Reason: "it is stopping on n1", Program: web},
 			{Name: "web_2", State: "STOPPED", Program: web},
 		}
-		if got := describeTurns(before, now); got != want {
+		if got := describeTurns(before, now, func(r Replica) string { return r.Name + " gets no answer" }); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

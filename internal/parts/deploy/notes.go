@@ -65,6 +65,12 @@ func describeRuns(result supervisor.TrialResult) (notes []string) {
 // stop from a stop by the cluster, such as a drain, so this function consults the cluster's desired state.
 func describeSkipped(l supervisor.LeftAlone, v *cluster.View) string {
 	if l.Reason == supervisor.LeftStopped && v != nil {
+		_, replicas := v.FindReplicas(l.Namespec)
+		for _, r := range replicas {
+			if r.IsMeantFor(v.Self.Nick) && !r.IsStopped {
+				return l.Namespec.String() + " was being restarted by another command"
+			}
+		}
 		if p := v.Process(l.Namespec); p != nil && p.Desired {
 			return l.Namespec.String() + " was stopped on this node by the cluster"
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -12,7 +13,15 @@ import (
 func TestStopByTheClusterIsNotCalledLasting(t *testing.T) {
 	view := shopView(process.Running, process.Stopped)
 	view.Application("shop").Process("web").Desired = true
+	view.Self = &cluster.InstanceView{}
+	view.Self.Nick = "n1"
+	view.Programs = []*cluster.ProgramView{{Name: process.ParseNamespec("shop:api"), Replicas: []cluster.ReplicaView{
+		{Name: process.ParseNamespec("shop:api_0"), Nick: "n1"},
+		{Name: process.ParseNamespec("shop:api_1"), Nick: "n1", IsStopped: true},
+	}}}
 	for name, want := range map[string]string{
+		"shop:api_0":  "shop:api_0 was being restarted by another command",
+		"shop:api_1":  "shop:api_1 was stopped on request, and stays stopped",
 		"shop:web":    "shop:web was stopped on this node by the cluster",
 		"shop:worker": "shop:worker was stopped on request, and stays stopped",
 	} {
