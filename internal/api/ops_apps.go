@@ -187,6 +187,9 @@ func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) AppReplica {
 	if r.IsSpared && r.Reason == "" {
 		replica.Reason = cluster.SparedReason
 	}
+	if r.CheckFailure != "" {
+		replica.Reason = "it has failed its last check: " + r.CheckFailure
+	}
 	if r.IsUnhealthy() {
 		replica.Reason = "it is unhealthy: " + r.Info.Unhealthy
 	}

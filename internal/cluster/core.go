@@ -329,6 +329,8 @@ func (c *Core) apply(ev Event) {
 		c.replicas.handleLocalProgramRemoved(ev.Name)
 	case LocalBatchWanted:
 		c.replicas.beginBatch(ev)
+	case ReplicaChecked:
+		c.replicas.handleReplicaChecked(ev)
 	case LocalBatchEnded:
 		c.replicas.endBatch(ev.ID)
 	case LocalReplicaPlans:

@@ -53,6 +53,8 @@ type batch struct {
 	id uint64
 	// needs is the time that a replica may take to stop and start.
 	needs time.Duration
+	// checkTimeout is the time that the checks before the Master's answer may take.
+	checkTimeout time.Duration
 	// deadlines holds when the wait for each obstacle ends. An obstacle that comes back gets no new time, so that a
 	// replica that keeps crashing cannot extend the wait.
 	deadlines map[obstacle]time.Time
@@ -87,6 +89,7 @@ func (s *replicaScheduler) beginBatch(ev LocalBatchWanted) {
 			}
 			info := r.holder().info
 			b.needs = max(b.needs, startAttempts*info.startTime()+info.stopTime())
+			b.checkTimeout = max(b.checkTimeout, info.Replica.CheckTimeout)
 		}
 	}
 	b.deadline = s.core.currentTime().Add(lastingObstacleTimeout)
@@ -145,7 +148,9 @@ func (b *batch) noteObstacle(found obstacle, now time.Time) {
 		delete(b.deadlines, awaitsMaster) // It occurs briefly between any two other obstacles.
 	}
 	timeout := lastingObstacleTimeout
-	if !found.isLasting {
+	if found == awaitsMaster {
+		timeout += b.checkTimeout
+	} else if !found.isLasting {
 		timeout = passingObstacleTimeout + b.needs
 	}
 	b.deadline = earliest(b.deadlines[found], now.Add(timeout))

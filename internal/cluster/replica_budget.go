@@ -41,7 +41,7 @@ type budget struct {
 	serving int
 	// returning lists the unavailable replicas that are expected to serve soon.
 	returning []*replica
-	// broken lists the replicas that are unhealthy, or that will not run without help.
+	// broken lists the replicas that have not passed their checks, or that will not run without help.
 	broken []*replica
 	// failed is a replica that has failed with the version of the current roll-out, or nil.
 	failed *replica
@@ -64,7 +64,7 @@ func (s *replicaScheduler) budgetFor(l *layout, purpose stopPurpose) *budget {
 		h := r.holder()
 		progress := s.progressOf(l, r)
 		switch {
-		case progress == ReplicaReady && !r.isClaimed && !h.isReplacing && h.info.Unhealthy == "":
+		case progress == ReplicaReady && !r.isClaimed && !h.isReplacing && r.isHealthy() && !r.isUnconfirmed:
 			b.serving++
 		case r.only == nil && r.index >= l.options.Count: // A roll-out is adding the replica, which has never served.
 		case h == nil && purpose == forRollout && s.chooseReplicaNode(l, r, nil) == nil:
@@ -85,7 +85,7 @@ func (s *replicaScheduler) budgetFor(l *layout, purpose stopPurpose) *budget {
 // Broken replicas shrink the budget, but never below one, because the command may repair them.
 func (b *budget) check(r *replica) obstacle {
 	h := r.holder()
-	isHealthy := h.info.Unhealthy == ""
+	isHealthy := r.isHealthy()
 	limit := b.limit
 	if isHealthy {
 		limit = max(limit-len(b.broken), 1)
@@ -105,10 +105,20 @@ func (b *budget) check(r *replica) obstacle {
 		return obstacle{reason: fmt.Sprintf("max_unavailable=%d is used up, until %s is back",
 			b.limit, b.returning[0].describe())}
 	case isLast && len(b.broken) > 0:
-		reason := "it is the last replica that serves, and " + b.broken[0].describe() + " is down or unhealthy"
-		return obstacle{reason: reason, isLasting: true}
+		return b.explainLast()
 	}
 	return obstacle{}
+}
+
+// explainLast returns the obstacle for the last replica that serves, if all others are broken.
+func (b *budget) explainLast() obstacle {
+	const prefix = "it is the last replica that serves, and "
+	for _, r := range b.broken {
+		if r.isUnconfirmed || r.failedCheck != nil && !r.failedCheck.IsLasting {
+			return obstacle{reason: prefix + r.describe() + " has not passed its check"}
+		}
+	}
+	return obstacle{reason: prefix + b.broken[0].describe() + " is down or unhealthy", isLasting: true}
 }
 
 // isSpent reports whether the program cannot spare a further process until a returning replica is back.

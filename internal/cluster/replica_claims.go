@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -15,7 +16,8 @@ import (
 type BudgetReport struct {
 	Claims []StopClaim `json:"claims,omitempty"`
 	// Grants is empty unless the node is the Master.
-	Grants []StopGrant `json:"grants,omitempty"`
+	Grants []StopGrant   `json:"grants,omitempty"`
+	Checks []CheckReport `json:"checks,omitempty"`
 }
 
 // StopClaim is a node's request for permission to stop a replica. The replica may be on another node.
@@ -53,9 +55,10 @@ func (c StopClaim) grantTo(n *node) StopGrant {
 
 // claimTable holds the claims and grants of all nodes.
 type claimTable struct {
-	// own and grants are those of the local node.
+	// own, grants and checks are those of the local node.
 	own    []*ownClaim
 	grants []StopGrant
+	checks []CheckReport
 	lastID int64
 	// peers has no entry for a node whose release lacks budgets.
 	peers map[*node]BudgetReport
@@ -63,6 +66,12 @@ type claimTable struct {
 	isUnpublished bool
 	// hasNews is true if a local claim was granted after the requests have last advanced.
 	hasNews bool
+}
+
+// nextID returns an ID that the local node has never used, not even in an earlier run.
+func (t *claimTable) nextID(now time.Time) int64 {
+	t.lastID = max(t.lastID+1, now.UnixMicro())
+	return t.lastID
 }
 
 // ownClaim is a claim of the local node.
@@ -96,9 +105,8 @@ func (s *replicaScheduler) claimStop(c *claimant, l *layout, r *replica) string 
 
 func (s *replicaScheduler) addClaim(c *claimant, l *layout, r *replica) *ownClaim {
 	t := &s.claims
-	t.lastID = max(t.lastID+1, s.core.currentTime().UnixMicro())
 	claim := &ownClaim{
-		StopClaim: StopClaim{ID: t.lastID, Program: l.name, Replica: r.name},
+		StopClaim: StopClaim{ID: t.nextID(s.core.currentTime()), Program: l.name, Replica: r.name},
 		owner:     c,
 		obstacle:  awaitsMaster,
 	}
@@ -143,6 +151,7 @@ func (s *replicaScheduler) claimedReplica(l *layout, c StopClaim) *replica {
 func (s *replicaScheduler) budgetReport(n *node) *BudgetReport {
 	if n == s.self {
 		r := &BudgetReport{Grants: append([]StopGrant(nil), s.claims.grants...)}
+		r.Checks = append(r.Checks, s.claims.checks...)
 		for _, claim := range s.claims.own {
 			r.Claims = append(r.Claims, claim.StopClaim)
 		}
@@ -164,6 +173,9 @@ func (s *replicaScheduler) storeBudgetReport(n *node, r *BudgetReport) {
 	for _, claim := range slices.Concat(before.Claims, s.claims.peers[n].Claims) {
 		s.touchProgram(claim.Program)
 	}
+	for _, report := range slices.Concat(before.Checks, s.claims.peers[n].Checks) {
+		s.touchProgram(report.Program)
+	}
 	for _, claim := range s.claims.own {
 		s.touchProgram(claim.Program)
 	}
@@ -172,7 +184,7 @@ func (s *replicaScheduler) storeBudgetReport(n *node, r *BudgetReport) {
 // resume continues after an upgrade in place, which has ended the operations that made the local claims. saved is nil
 // if the previous release lacked budgets.
 func (t *claimTable) resume(saved *BudgetReport) {
-	t.isUnpublished = saved == nil || len(saved.Claims) > 0
+	t.isUnpublished = saved == nil || len(saved.Claims) > 0 || len(saved.Checks) > 0
 	if saved != nil {
 		t.grants = slices.Clone(saved.Grants)
 	}
@@ -195,6 +207,7 @@ type waitingClaim struct {
 // reviewClaims marks the claimed replicas of a program, lets the Master grant further claims, and updates the local ones.
 func (s *replicaScheduler) reviewClaims(l *layout) {
 	s.trackDowntime(l)
+	s.reviewChecks(l)
 	isOfProgram := func(g StopGrant) bool { return g.Program == l.name }
 	before := matching(s.claims.grants, isOfProgram)
 	var grants []StopGrant
@@ -233,7 +246,7 @@ func (s *replicaScheduler) grantClaims(l *layout, waiting []waitingClaim) (grant
 	slices.SortStableFunc(waiting, func(a, b waitingClaim) int { return int(a.replica.worth() - b.replica.worth()) })
 	current := s.budgetsOf(l)
 	for _, c := range waiting {
-		if current.checkClaim(c.StopClaim, c.replica).reason == "" {
+		if current.checkClaim(c.StopClaim, c.replica).reason == "" && s.requireFreshChecks(l) {
 			grants = append(grants, c.grantTo(c.node))
 			c.replica.isClaimed = true
 			current = s.budgetsOf(l)
@@ -295,7 +308,7 @@ type worth int
 
 const (
 	worthNothing worth = iota // The replica is not RUNNING.
-	worthLittle               // The replica is unhealthy.
+	worthLittle               // The replica is unhealthy, or has failed its last check.
 	worthMuch                 // The replica serves.
 )
 
@@ -303,7 +316,7 @@ func (r *replica) worth() worth {
 	switch {
 	case !r.usesBudget():
 		return worthNothing
-	case r.holder().info.Unhealthy != "":
+	case !r.isHealthy():
 		return worthLittle
 	}
 	return worthMuch

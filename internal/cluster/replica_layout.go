@@ -61,6 +61,10 @@ type replica struct {
 	wasLost bool
 	// isClaimed is true from the grant of a stop until its claim is withdrawn.
 	isClaimed bool
+	// failedCheck is nil unless the replica has failed its last check and is not unhealthy yet.
+	failedCheck *FailedCheck
+	// isUnconfirmed is true if the holder has not answered the last round of checks. Only the Master knows that.
+	isUnconfirmed bool
 }
 
 // id identifies a replica within its program. It has a node only if the program has a process on each node.

@@ -82,6 +82,9 @@ type program struct {
 	stopsOfEnded map[string]int64
 	// duplicateWaits holds the update locks that delay the removal of second copies.
 	duplicateWaits lockWaits
+	// round and local are the parts of the Master and of a holder in the checks that precede a stop.
+	round checkRound
+	local localChecks
 
 	isChanged bool
 	// wakeAt is when the program must be reviewed even if nothing changes, or zero.

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"time"
+
 	"github.com/supvisors/supvisors/internal/cluster/identity"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
@@ -85,8 +87,8 @@ type StoredSettings struct {
 	Error string `json:"error,omitempty"`
 }
 
-// ReplicaStatus is the part of a ProcessInfo that only replicas have. The driver fills in the embedded Replica, and
-// the Core of the replica's node adds the rest. A new Master continues from these values.
+// ReplicaStatus is the part of a ProcessInfo that only replicas have. The driver fills in the embedded Replica and
+// CheckTimeout, and the Core of the replica's node adds the rest. A new Master continues from these values.
 type ReplicaStatus struct {
 	process.Replica
 	ReplicaHistory
@@ -95,6 +97,8 @@ type ReplicaStatus struct {
 	Request int64 `json:"request,omitempty"`
 	// IsLeaving is true once the node has accepted the order to remove the replica.
 	IsLeaving bool `json:"leaving,omitempty"`
+	// CheckTimeout limits one health check. It is 0 if the replica has none, or its node's release lacks CheckReplica.
+	CheckTimeout time.Duration `json:"check_timeout,omitempty"`
 }
 
 // ReplicaHistory is what a replica takes along when it moves to another node.

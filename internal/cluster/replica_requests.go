@@ -75,7 +75,7 @@ func (s *requestState) await(r ReplicaView) {
 	s.isWaiting = true
 	if r.Info != nil {
 		s.steps += len(r.Info.Replica.FailedOn.Names())
-		s.needs = max(s.needs, startAttempts*r.Info.startTime()+r.Info.stopTime())
+		s.needs = max(s.needs, startAttempts*r.Info.startTime()+r.Info.stopTime()+r.Info.Replica.CheckTimeout)
 	}
 }
 

@@ -190,7 +190,7 @@ func (r *replicaRestart) stopInTurn(targets []*restartTarget) {
 			underWay = append(underWay, t)
 		case t.view.IsStopped, !t.isOrdered && t.view.Info != nil && t.view.Info.WaitsForOthers:
 			// A replica that waits for a dependency may need a later stage of this restart.
-		case !t.hasCrashed && (s.mayStillChange(t.view) || t.view.IsUnhealthy()):
+		case !t.hasCrashed && (s.mayStillChange(t.view) || t.view.IsUnhealthy() || t.view.CheckFailure != ""):
 			underWay = append(underWay, t)
 		case t.hasCrashed, t.view.Progress == ReplicaStuck && (t.isOrdered || t.view.Info != nil):
 			r.haltReason = cmp.Or(r.haltReason, "the restart of "+t.view.Name.String()+" has failed")
@@ -305,6 +305,9 @@ func (r *replicaRestart) assess(id controlledID, v ReplicaView) ReplicaView {
 	case v.IsUnhealthy():
 		v.Progress = ReplicaChanging
 		v.Reason = "it is unhealthy after its restart: " + v.Info.Unhealthy
+	case v.CheckFailure != "":
+		v.Progress = ReplicaChanging
+		v.Reason = "it fails its check after its restart: " + v.CheckFailure
 	}
 	return v
 }

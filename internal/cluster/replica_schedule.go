@@ -222,6 +222,9 @@ func (s *replicaScheduler) displaceOne(l *layout) {
 			return
 		}
 	}
+	if next.usesBudget() && !s.requireFreshChecks(l) {
+		return
+	}
 	l.moving[next.index] = ReplicaHistory{IsDisplaced: true}
 	s.removeCopy(l, h, cause)
 }

@@ -73,6 +73,8 @@ type ReplicaView struct {
 	HeldBack string
 	// IsSpared is true if the budget has kept the replica out of a rollback or a catch-up of its node.
 	IsSpared bool
+	// CheckFailure is the answer of the last check before a stop, while the replica fails but is not unhealthy yet.
+	CheckFailure string
 }
 
 // IsUnhealthy reports whether the replica runs as it should, but fails a health check. Info.Unhealthy has the reason.
@@ -209,6 +211,9 @@ func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 	v := ReplicaView{Name: process.Namespec{Group: l.name.Group, Process: r.name}, Index: r.index, IsStopped: r.isStopped}
 	v.Progress, v.Reason = s.assessReplica(l, r)
+	if r.failedCheck != nil {
+		v.CheckFailure = r.failedCheck.Reason
+	}
 	v.IsStoppedHere = s.stoppedOn(r) == s.self.id.Nick
 	if h := r.holder(); h != nil && (h.info != nil || h.isReplacing) {
 		v.Identifier = h.node.id.Identifier

@@ -185,6 +185,8 @@ func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 		if n.cfg.SaveFrozen != nil {
 			n.cfg.SaveFrozen(e.Frozen)
 		}
+	case cluster.CheckReplica:
+		go n.checkReplica(ctx, e)
 	case cluster.SaveSettings:
 		n.saveSettings(e.File)
 	case cluster.DisableAutorestart:

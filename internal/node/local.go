@@ -88,6 +88,9 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 		info.IsReplica = true
 		info.WillRetry = p.Info.WillRetry(p.Spec)
 		info.Replica.Replica = *p.Spec.Replica
+		if p.Spec.HealthCheck().Kind != process.NoCheck {
+			info.Replica.CheckTimeout = p.Spec.AliveTimeout
+		}
 	}
 	if p.Spec.Services != nil {
 		info.ServiceIPs = process.NewNameList(process.IPs(p.Spec.Addresses)...)

@@ -19,6 +19,8 @@ type Replicas interface {
 	StartReplica(ctx context.Context, name process.Namespec) error
 	// StopReplica stops a replica and its schedule.
 	StopReplica(ctx context.Context, name process.Namespec) error
+	// CheckReplica runs the health check of a replica once, and returns its failure.
+	CheckReplica(ctx context.Context, name process.Namespec) error
 	// RemoveReplica stops a replica and then deletes it.
 	RemoveReplica(ctx context.Context, name process.Namespec) error
 }
@@ -73,6 +75,15 @@ func (n *Node) syncLocalPrograms(driverCtx context.Context) {
 			n.step(driverCtx, cluster.LocalProgramRemoved{Name: p.Name})
 		}
 	}
+}
+
+// checkReplica runs the health check of a local replica, and passes the result to the core.
+func (n *Node) checkReplica(driverCtx context.Context, check cluster.CheckReplica) {
+	result := cluster.ReplicaChecked{Check: check}
+	if err := n.cfg.Replicas.CheckReplica(driverCtx, check.Name); err != nil {
+		result.Failure = err.Error()
+	}
+	n.inbox.put(result)
 }
 
 // executeReplicaOrder executes an order that adds, starts, stops or removes a replica.

@@ -162,6 +162,15 @@ func (s *Supervisor) RemoveReplica(ctx context.Context, name process.Namespec) e
 	return nil
 }
 
+// CheckReplica runs the health check of a held replica once, and returns its failure.
+func (s *Supervisor) CheckReplica(ctx context.Context, name process.Namespec) error {
+	m, err := s.findReplica(name)
+	if err != nil {
+		return err
+	}
+	return m.CheckOnce(ctx)
+}
+
 // findReplica returns the held replica of that name, or ErrBadName.
 func (s *Supervisor) findReplica(name process.Namespec) (*proc, error) {
 	m, err := s.current.Load().find(name)

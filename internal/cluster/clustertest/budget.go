@@ -158,3 +158,13 @@ func (s *appStory) drainForAWhile(r *routine) {
 	r.sleep(s.chooseTime("drained time", time.Second, 15*time.Second))
 	d.SetAvailability(cluster.Serving)
 }
+
+// checkReplica performs a CheckReplica effect.
+func (n *Node) checkReplica(check cluster.CheckReplica) {
+	core, ch := n.core, n.findConfigured(check.Name)
+	n.w.after(ch.checkTime, func() {
+		if n.core == core {
+			n.step(cluster.ReplicaChecked{Check: check, Failure: ch.checkFailure})
+		}
+	})
+}

@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -108,6 +109,67 @@ func TestBudgetChoosesBatches(t *testing.T) {
 			}
 		})
 	}
+}
+
+// hang gives all replicas a health check, which times out for those with the given numbers.
+func (l *budgetLab) hang(indexes ...int) {
+	const timeout = 3 * time.Second
+	for i, r := range l.view(l.web).Replicas {
+		l.edit(i, func(info *cluster.ProcessInfo) { info.Replica.CheckTimeout = timeout })
+		ch := l.w.Node(r.Nick).findConfigured(r.Name)
+		ch.checkFailure, ch.checkTime = "", 0
+		if slices.Contains(indexes, i) {
+			ch.checkFailure, ch.checkTime = "no answer", timeout
+		}
+	}
+}
+
+func TestBudgetChecksBeforeGrant(t *testing.T) {
+	tests := map[string]struct {
+		count int
+		hung  []int
+		want  string
+	}{
+		"all serve":       {count: 2, want: "[web_1]"},
+		"another serves":  {count: 3, hung: []int{0}, want: "[web_1]"},
+		"the others hang": {count: 3, hung: []int{0, 2}, want: "web_0 on n1 has not passed its check"},
+		"all hang":        {count: 3, hung: []int{0, 1, 2}, want: "[web_1]"},
+		"hung first":      {count: 6, hung: []int{4}, want: "[web_4]"},
+	}
+	for name, tt := range tests {
+		t.Run(name, func(t *testing.T) {
+			l := newBudgetLab(t, process.ReplicaOptions{Count: tt.count})
+			l.hang(tt.hung...)
+			l.claim("n2", false)
+			l.w.Run(3 * time.Second)
+			l.wantAnswer("n2", tt.want)
+		})
+	}
+}
+
+func TestBudgetDoesNotCountUnansweredCheck(t *testing.T) {
+	for count, want := range map[int]string{2: "[]", 3: "[web_0]"} {
+		l := newBudgetLab(t, process.ReplicaOptions{Count: count})
+		l.hang()
+		l.w.Node("n2").copiesOf(l.web.name)[0].checkTime = time.Minute
+		l.claim("n1", false)
+		l.w.Run(10 * time.Second)
+		l.wantAnswer("n1", want)
+	}
+}
+
+func TestBudgetChecksBeforeMove(t *testing.T) {
+	l := newBudgetLab(t, process.ReplicaOptions{Count: 2})
+	l.hang(0)
+	l.w.Node("n2").drain()
+	l.w.Run(30 * time.Second)
+	l.wantNodes(l.web, "n1 n2")
+	if got := l.view(l.web).Replicas[1].HeldBack; !strings.Contains(got, "web_0") {
+		t.Errorf("HeldBack = %q, want a reason that names web_0", got)
+	}
+	l.hang()
+	l.w.Run(30 * time.Second)
+	l.wantNodes(l.web, "n1 n3")
 }
 
 func TestBudgetWaitEnds(t *testing.T) {

@@ -211,6 +211,8 @@ func (n *Node) applyEffect(e cluster.Effect) {
 	case cluster.SaveFrozen:
 		n.cfg.Frozen = e.Frozen
 		n.savedFrozen = e.Frozen
+	case cluster.CheckReplica:
+		n.checkReplica(e)
 	case cluster.SaveSettings:
 		n.saveSettings(e.File)
 	case cluster.SaveTerm:

@@ -164,6 +164,9 @@ type child struct {
 	// isStartOver is true if no start sequence waits for the last start any more, because the process has
 	// reached RUNNING or depends on a process that will not start by itself.
 	isStartOver bool
+	// checkFailure is the result of a CheckReplica effect, and checkTime is how long the check takes.
+	checkFailure string
+	checkTime    time.Duration
 
 	// tries counts the consecutive starts that did not become ready in time.
 	tries int

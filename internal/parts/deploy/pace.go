@@ -36,7 +36,7 @@ func rankNodes(v *cluster.View, changes []cluster.ReplicaChange) map[string]urge
 			case r.IsStopped, r.WillMove:
 			case r.Progress != cluster.ReplicaReady:
 				ranks[cmp.Or(r.Nick, r.Destination, change.Added[r.Index])] = hasDownReplica
-			case r.IsUnhealthy():
+			case r.IsUnhealthy(), r.CheckFailure != "":
 				ranks[r.Nick] = max(ranks[r.Nick], hasUnhealthyReplica)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"syscall"
 	"time"
@@ -59,6 +60,46 @@ func (a *Actor) updateChecks() {
 			return nil
 		})
 	})
+}
+
+// CheckOnce runs the health check of a RUNNING process at once, and returns its failure. The try does not count towards
+// alive_failures. A check that the daemon cannot perform is no failure of the process.
+func (a *Actor) CheckOnce(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	results := make(chan error, 1)
+	var check process.Check
+	err := a.call(ctx, func() error {
+		var isRunning bool
+		check, isRunning = a.machine.CurrentCheck()
+		if !isRunning {
+			return process.ErrNotRunning
+		}
+		if check.Kind == process.NoCheck {
+			results <- nil
+			return nil
+		}
+		task := a.cfg.Prober.Start(a.newProbeRequest(check, true), func(err error) {
+			select {
+			case results <- err:
+			default: // Only the first result counts.
+			}
+		})
+		context.AfterFunc(ctx, task.Stop)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	select {
+	case err := <-results:
+		if err == nil || errors.Is(err, probe.ErrNotPerformed) {
+			return nil
+		}
+		return fmt.Errorf("%s: %w", check, err)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // newProbeRequest returns a request that repeats a check until it passes.
