@@ -298,7 +298,7 @@ func (s *replicaScheduler) listReplicas(l *layout) {
 	}
 	if l.isOnEachNode() {
 		for _, n := range l.nodes {
-			if s.mayHoldReplicas(n) && n.availability == Serving && l.rejectOffer(n) == "" {
+			if s.mayHoldReplicas(n) && n.availability == Serving && (l.rejectOffer(n) == "" || l.staysOnSickNode(n)) {
 				add(0, n)
 			}
 		}

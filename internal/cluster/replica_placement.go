@@ -14,7 +14,7 @@ func (l *layout) rejectOffer(n *node) string {
 	switch {
 	case offer == nil || offer.IsRetired:
 		return "it does not have the program"
-	case l.hasMissedVersion(n):
+	case l.hasMissedVersion(n) || l.isSick(n):
 		return "it has missed the new version"
 	case l.isExcluded(n):
 		return "a roll-out removes the program from it"
@@ -87,7 +87,7 @@ func (s *replicaScheduler) destination(l *layout, r *replica) *node {
 		return r.only
 	}
 	n := s.nodeByNick(nick)
-	if n == nil || s.core.runningFilter(n) != "" ||
+	if n == nil || s.core.runningFilter(n) != "" || l.isSick(n) ||
 		l.offers[n] != nil && (l.offers[n].IsDisabled || s.isCatchUpOverdue(l, n)) {
 		return nil
 	}

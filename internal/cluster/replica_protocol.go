@@ -52,6 +52,8 @@ type ReplicaPlan struct {
 	Pinned map[int]string `json:"pinned,omitempty"`
 	// Excluded lists the nicks of the nodes that the replicas must leave.
 	Excluded []string `json:"excluded,omitempty"`
+	// Sick lists the nicks of the nodes that the replicas leave only if another node can take them.
+	Sick []string `json:"sick,omitempty"`
 	// KeepsSurplus is true while the nodes themselves remove the copies of the program's other form.
 	KeepsSurplus bool `json:"keeps_surplus,omitempty"`
 	// EnforcesLimit is true if replicas leave a node that has more than max_per_node, or has missed Version.

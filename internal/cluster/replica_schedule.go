@@ -113,7 +113,7 @@ func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 	case h.isLeaving:
 		s.removeCopy(l, h, Cause{Kind: ByScale}) // The first order may have failed.
 	case h.info == nil || h.isReplacing || r.isStopped:
-	case r.hasEnded():
+	case r.hasEnded() && !s.canLeaveSickNode(l, r):
 		if s.mayRetryElsewhere(l, r) {
 			history := h.info.Replica.ReplicaHistory
 			history.FailedOn = process.NewNameList(h.failedNodes()...)
@@ -142,6 +142,8 @@ func (h *replicaCopy) awaitsStart() bool {
 func (s *replicaScheduler) mustLeave(l *layout, r *replica) bool {
 	h := r.holder()
 	switch {
+	case l.isDueToLeaveSickNode(h):
+		return s.hasOtherNode(l, r) || h.node.availability == Draining && !h.node.keepsUnmovable
 	case l.isOverLimit(h.node) || l.hasWrongPort(r) || l.isExcluded(h.node) || l.hasMissedVersion(h.node):
 		return true
 	case h.node.availability == Draining:

@@ -152,6 +152,7 @@ func (c *Core) advance(r *Rollout) {
 	switch r.Phase {
 	case Preparing:
 		c.leaveOutLost(r, r.Nodes)
+		c.leaveOutSick(r, r.Nodes)
 		if c.countDoneOrRollBack(r, r.Nodes) == len(r.Nodes) {
 			c.beginMigration(r)
 		}
@@ -227,6 +228,7 @@ func (c *Core) countDoneOrRollBack(r *Rollout, nodes []string) (done int) {
 // check can still cause a rollback.
 func (c *Core) advanceOrRollBack(r *Rollout) {
 	c.leaveOutLost(r, r.Nodes[r.HealthyNodes:r.StartedNodes])
+	c.leaveOutSick(r, r.Nodes[r.HealthyNodes:r.StartedNodes])
 	for _, node := range r.Nodes[:r.StartedNodes] {
 		if r.IsFinal || !r.takesPart(node) {
 			continue

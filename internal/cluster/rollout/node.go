@@ -61,6 +61,8 @@ type Report struct {
 	Checked int      `json:"judged,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
 	Failing []string `json:"failing,omitempty"`
+	// IsSick is true if Error is the fault of the node, and not of the version.
+	IsSick bool `json:"sick,omitempty"`
 }
 
 // isCurrent reports whether the report belongs to the current phase and stage of the roll-out.
@@ -134,6 +136,8 @@ type Task struct {
 // Outcome is the result of a task.
 type Outcome struct {
 	Err error
+	// IsSick is true if Err is the fault of the node, and not of the version.
+	IsSick bool
 	// Retained lists the versions that a Prune task has left on disk.
 	Retained []Version
 	// Time is the Unix time at which the task ended.
@@ -172,6 +176,7 @@ func (c *Core) scheduleTasks() {
 	all := c.localRollouts()
 	c.updateReadiness(all)
 	for _, r := range all {
+		c.forgetObsoleteCatchUp(r)
 		subject, h := r.Subject, c.inventories[r.Subject]
 		if task, runs := c.tasks[subject]; runs {
 			if task.Action.isCancellable() && (task.Rollout.ID != r.ID || task.Rollout.Phase != r.Phase) &&
@@ -371,6 +376,7 @@ func (c *Core) report(r *Rollout, h Inventory, o Outcome) {
 	}
 	if o.Err != nil {
 		h.Report.Error = o.Err.Error()
+		h.Report.IsSick = o.IsSick
 	}
 	c.inventories[r.Subject] = h
 	c.out.Save = true

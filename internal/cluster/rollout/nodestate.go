@@ -11,7 +11,7 @@ const (
 	NodeChanging    NodeState = "changing"
 	NodeHealthy     NodeState = "healthy"   // The node has changed, and has passed its health check.
 	NodeChanged     NodeState = "changed"   // The node has changed in a final roll-out, which continues after failures.
-	NodeLeftOut     NodeState = "left_out"  // The node was lost, and the roll-out continued without it.
+	NodeLeftOut     NodeState = "left_out"  // The node was lost or sick, and the roll-out continued without it.
 	NodeFailed      NodeState = "failed"    // The node caused the rollback.
 	NodeUnchanged   NodeState = "unchanged" // The rollback started before the node's turn.
 	NodeRollingBack NodeState = "rolling_back"

@@ -90,7 +90,7 @@ func (r *Rollout) warningLines() (lines []string) {
 	for _, text := range r.Warnings {
 		lines = append(lines, "warning: "+text)
 	}
-	for _, node := range r.LeftOut {
+	for _, node := range r.leftOutAsLost() {
 		lines = append(lines, "warning: "+node+" was lost and is left out; it catches up when it returns")
 	}
 	return lines

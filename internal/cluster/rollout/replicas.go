@@ -17,7 +17,9 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 	for _, change := range r.Replicas {
 		switch {
 		case r.Phase == Changing && r.Stage == InTurn:
-			plans = append(plans, change.PlanTurns(r.Nodes[:r.StartedNodes]))
+			plan := change.PlanTurns(r.Nodes[:r.StartedNodes])
+			plan.Sick = r.Sick
+			plans = append(plans, plan)
 		case r.Phase == RollingBack && r.Stage == InTurn:
 			plan := change.PlanRollback()
 			if r.RollbackErrors != "" && IsOfApp(*r) {
@@ -27,9 +29,10 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 		case r.Phase == Changing || r.Phase >= Committing:
 			plan := change.PlanAfter()
 			plan.IsCommitted = r.Phase >= Committing
+			plan.Sick = r.Sick
 			// A node that was left out may be up again, but nothing judges its replicas.
 			if r.hasParticipants() {
-				plan.Excluded = slices.Concat(plan.Excluded, r.LeftOut)
+				plan.Excluded = slices.Concat(plan.Excluded, r.leftOutAsLost())
 			}
 			plans = append(plans, plan)
 		default:
@@ -95,7 +98,9 @@ func (o *Request) DescribeReplicas() (counts, warnings []string) {
 }
 
 // needsLaunch reports whether the Master has work to do in the phase Launching.
-func (r *Rollout) needsLaunch() bool { return !r.Confirmed || len(r.Replicas) > 0 || r.IsRemoval() }
+func (r *Rollout) needsLaunch() bool {
+	return !r.Confirmed || len(r.Replicas) > 0 || len(r.Sick) > 0 || r.IsRemoval()
+}
 
 // needsAnotherRound reports whether a replica may have moved to a node that had already confirmed. That is possible
 // if a node was lost during this round, or if the round took time because a node had to soak.

@@ -233,6 +233,10 @@ type Request struct {
 	IsRollback bool `json:"is_rollback,omitempty"`
 	// IsForced is true if the roll-out ignores the budgets of unavailable replicas.
 	IsForced bool `json:"forced,omitempty"`
+	// CodeNodes lists the entries of Nodes that get the code of an app, in the order of preference for prepare_once.
+	CodeNodes []string `json:"code_nodes,omitempty"`
+	// Sick lists the nodes that are up, but left out. Each is missing from Nodes, or is in Rollout.LeftOut.
+	Sick []string `json:"sick,omitempty"`
 	// AfterNodes lists the nodes that can run the after command.
 	AfterNodes []string `json:"after_nodes,omitempty"`
 	// Warnings holds the findings of the preflight check that users see with the progress.
@@ -292,7 +296,7 @@ type Rollout struct {
 	// Failing describes the processes that should run and do not, but caused no rollback.
 	Failing []string `json:"failing,omitempty"`
 
-	// LeftOut lists the entries of Nodes that were lost, and without which the roll-out has continued.
+	// LeftOut lists the entries of Nodes that were lost or sick, and without which the roll-out has continued.
 	LeftOut []string `json:"left_out,omitempty"`
 	// AfterNode is the node that the Master has chosen for the after command.
 	AfterNode string `json:"after_node,omitempty"`
@@ -350,6 +354,7 @@ func (r *Rollout) compare(o *Rollout) int {
 		slices.Compare(r.Failing, o.Failing), cmp.Compare(len(r.Notes), len(o.Notes)),
 		slices.Compare(r.LeftOut, o.LeftOut), cmp.Compare(r.AfterNode, o.AfterNode),
 		cmp.Compare(o.NodesAhead, r.NodesAhead), slices.Compare(r.EarlyReturns, o.EarlyReturns),
+		slices.Compare(r.Sick, o.Sick),
 	)
 }
 

@@ -325,6 +325,7 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 	if subject.Kind() == App && len(o.Nodes) > 0 {
 		o.Migrator = o.Nodes[0]
 		o.AfterNodes = o.Nodes
+		o.CodeNodes = o.Nodes
 		o.Pace = w.pace
 	}
 	if subject.Kind() != Set {

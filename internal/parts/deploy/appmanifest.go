@@ -24,6 +24,10 @@ import (
 // archive, and store it as apps/NAME/SUM.manifest. The daemon reads the one in use from the folder apps/NAME/NUMBER.
 const manifestSuffix = ".manifest"
 
+// A kept version keeps its numbered folder, and the pointer file that selected it as apps/NAME/NUMBER.pointer. A
+// rollback therefore needs no free space.
+const pointerSuffix = ".pointer"
+
 const (
 	// maxTemplateBytes limits the total size of the template sources of an app.
 	maxTemplateBytes = 4 << 20
@@ -133,11 +137,34 @@ func (a *apps) install(name string, v rollout.Version) error {
 			return err
 		}
 	}
-	err := disk.Replace(a.path(name, configfiles.InUseFile), fmt.Appendln(nil, v.Number), 0o600)
-	if v.Number == 0 && errors.Is(err, fs.ErrNotExist) {
+	err := a.writePointer(name, v.Number)
+	switch {
+	case v.Number == 0 && errors.Is(err, fs.ErrNotExist):
 		return nil // The node has never had the app.
+	case v.Number == 0 && isDiskError(err):
+		return disk.Remove(a.path(name, configfiles.InUseFile))
 	}
 	return err
+}
+
+// writePointer sets the number of the version that the daemon reads. It keeps the old pointer file for a rollback.
+func (a *apps) writePointer(name string, number int) error {
+	path, text := a.path(name, configfiles.InUseFile), fmt.Appendln(nil, number)
+	keptPath := func(number int) string { return a.path(name, strconv.Itoa(number)+pointerSuffix) }
+	switch before := a.readPointer(name); before {
+	case 0:
+	case number:
+		return nil
+	default:
+		_ = os.Link(path, keptPath(before)) // Without the link, a rollback writes a new file.
+	}
+	if kept, _ := os.ReadFile(keptPath(number)); !bytes.Equal(kept, text) {
+		return disk.Replace(path, text, 0o600)
+	}
+	if err := os.Rename(keptPath(number), path); err != nil {
+		return err
+	}
+	return disk.SyncDir(filepath.Dir(path))
 }
 
 // readPointer returns the number of the version that the daemon reads, or 0.
@@ -147,17 +174,19 @@ func (a *apps) readPointer(name string) int {
 	return number
 }
 
-// pruneManifests removes the manifests that none of the versions needs, and the unpacked ones that are not in use.
+// pruneManifests removes the manifests, numbered folders and pointer files that none of the versions needs.
 func (a *apps) pruneManifests(name string, versions []rollout.Version) (err error) {
 	isNeeded := map[string]bool{strconv.Itoa(a.readPointer(name)): true}
 	for _, v := range versions {
+		isNeeded[strconv.Itoa(v.Number)] = true
 		isNeeded[v.App.ManifestSum+manifestSuffix] = true
 		isNeeded[v.App.AdminSum+manifestSuffix] = true
 	}
 	entries, _ := os.ReadDir(a.path(name, "")) // Without the folder there is nothing to remove.
 	for _, e := range entries {
-		number, _ := strconv.Atoi(e.Name())
-		if (number > 0 || strings.HasSuffix(e.Name(), manifestSuffix)) && !isNeeded[e.Name()] {
+		stem := strings.TrimSuffix(e.Name(), pointerSuffix)
+		number, _ := strconv.Atoi(stem)
+		if (number > 0 || strings.HasSuffix(e.Name(), manifestSuffix)) && !isNeeded[stem] {
 			err = errors.Join(err, os.RemoveAll(a.path(name, e.Name())))
 		}
 	}
@@ -183,11 +212,14 @@ func (a *apps) withDraft(name string, number int, manifest files, f func(*config
 		return err
 	}
 	dir, err := os.MkdirTemp(deps.State.Path(""), "plan-*.tmp")
-	if err != nil {
-		return err
+	if err == nil {
+		defer os.RemoveAll(dir)
+		err = manifest.write(dir)
 	}
-	defer os.RemoveAll(dir)
-	if err := manifest.write(dir); err != nil {
+	if err != nil {
+		dir = a.findUnpacked(name, manifest)
+	}
+	if dir == "" {
 		return err
 	}
 	site := appDraftSite{Site: deps.Loader.Flags().Site, app: config.AppSource{
@@ -206,6 +238,17 @@ func (a *apps) withDraft(name string, number int, manifest files, f func(*config
 		return errors.New(strings.ReplaceAll(cfg.AppError(name).Error(), dir, name))
 	}
 	return f(cfg)
+}
+
+// findUnpacked returns the numbered folder of a kept version that has the manifest, or "".
+func (a *apps) findUnpacked(name string, manifest files) string {
+	sum := manifest.sum()
+	for _, v := range a.snapshot().Inventories[a.subject(name)].Retained {
+		if v.App.ManifestSum == sum && a.isInstalled(name, v) {
+			return a.path(name, strconv.Itoa(v.Number))
+		}
+	}
+	return ""
 }
 
 // readSection returns the [app:x] section of a stored version, and whether its nodes option admits this node.

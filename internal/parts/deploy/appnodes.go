@@ -132,7 +132,7 @@ func (t *draftOrder) warnAboutLocalData(c clusterStatus) (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("the app leaves %s, and the data in %s stays behind: "+
 				"copy it to %s, or keep the app there with nodes=%s", listNames(left), place, listNames(nodes),
 				strings.Join(left, ",")))
-		} else if len(nodes) > 1 || len(c.unreachable) > 0 && !isPinned {
+		} else if len(nodes) > 1 || len(c.unreachable)+len(t.Sick) > 0 && !isPinned {
 			warnings = append(warnings, fmt.Sprintf("each node has its own data in %s, and a replica that moves leaves "+
 				"it behind: if the app needs one copy, %s", place, adviseNode(t.Subject.Name(), writers, nodes[0])))
 		}

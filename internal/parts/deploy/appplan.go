@@ -23,13 +23,16 @@ import (
 func (a *apps) preflight(ctx context.Context, q preflightRequest) (found preflightResult) {
 	if err := a.plan(ctx, q, &found); err != nil {
 		found.Errors = append(found.Errors, strings.Split(err.Error(), "\n")...)
+		if isDiskError(err) {
+			found.DiskError = found.Errors[len(found.Errors)-1]
+		}
 	}
 	return found
 }
 
 func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightResult) error {
 	name := q.Subject.Name()
-	if q.ReusesVersion && q.Version.Number == 0 {
+	if q.isRemoval() {
 		if !a.isAdminHere(caller.From(ctx)) {
 			return errors.New(errUndeployNeedsAdmin.Text)
 		}

@@ -249,6 +249,9 @@ func (p *Part) draftApp(
 	t.warnings.add(q.Source, uploadWarnings...)
 	t.requireArchive()
 	if lines := t.errors.lines(); len(lines) > 0 {
+		if len(t.Sick) > 0 { // The errors may be about replicas that need these nodes.
+			lines = append(lines, t.skipReasons.lines()...)
+		}
 		return nil, failedFault("%s", strings.Join(lines, "\n"))
 	}
 	if t.IsRemoval() {
@@ -285,19 +288,22 @@ func checkNameIsFree(v *cluster.View, name string) error {
 
 // addAppNodes completes the request with the results of the nodes that get the code of an app.
 func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
-	hasNode := false
 	for _, node := range t.Nodes {
 		s := t.preflights[node]
 		if s.Keep != nil {
-			hasNode = true
+			t.CodeNodes = append(t.CodeNodes, node)
 			t.To.App.Keep = *s.Keep
 		}
 	}
+	t.preferReplicaNodes(t.CodeNodes)
 	t.Migrator = t.chooseAppMigrator(o.First)
 	if o.First == "" {
 		t.preferReplicaNodes(t.AfterNodes)
 	}
-	if !hasNode {
+	if len(t.CodeNodes) == 0 && len(t.Sick) > 0 {
+		return failedFault("no node can take the app; %s", strings.Join(t.skipReasons.lines(), "; "))
+	}
+	if len(t.CodeNodes) == 0 {
 		return failedFault("[app:%s] nodes: no node can take the app: name one of %s", t.Subject.Name(), listNames(t.Nodes))
 	}
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {

@@ -94,7 +94,8 @@ func (t *draftOrder) beginRequest(c clusterStatus) beginRequest {
 // requireArchive adds an error for each node that lacks the folder of a rollback target, if no node has the
 // archive to send.
 func (t *draftOrder) requireArchive() {
-	if slices.ContainsFunc(t.Nodes, func(node string) bool { return !t.preflights[node].LacksArchive }) {
+	hasArchive := func(node string) bool { return !t.preflights[node].LacksArchive }
+	if t.hasSickSource || slices.ContainsFunc(t.Nodes, hasArchive) {
 		return
 	}
 	for _, node := range t.Nodes {

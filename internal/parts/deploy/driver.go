@@ -180,7 +180,7 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	}
 	now.replaced = d.snapshot().replacedBy(now.Rollouts)
 	if e.Save {
-		d.deps.State.Keep(stateFile, now.Saved)
+		saveState(d.deps.State, now.Saved)
 		d.publishReplicaState(now.Saved)
 		d.wake()
 	}

@@ -71,6 +71,9 @@ func (r *versionStore) buildFolder(ctx context.Context, dir releaseDir, t rollou
 		err = dir.sync(unix.Syncfs)
 	}
 	if err != nil {
+		if !isDiskError(err) { // The status of a command does not say that the disk is full, and the cleanup makes room.
+			err = errors.Join(err, probeDisks(probeBytes, filepath.Join(dir.Path, releasesFolder)))
+		}
 		return errors.Join(err, r.discardFolder(dir, t, movedTo))
 	}
 	if strings.Contains(movedTo, foundInfix) {

@@ -152,6 +152,7 @@ func (p *Part) runRetries() {
 	case <-p.awake:
 		p.spawn(p.maintainArchives)
 		p.spawn(p.copier.run)
+		p.spawn(p.watchRecovery)
 		p.retryCatchUps()
 	case <-p.ctx.Done():
 	}

@@ -79,11 +79,16 @@ type preflightResult struct {
 	LocalData []string `json:"local_data,omitempty"`
 	// HasWrittenData reports whether the app has written such files on the node. It is nil from older daemons.
 	HasWrittenData *bool `json:"has_written_data,omitempty"`
+
+	// DiskError says why a disk of the node cannot take the version, or is "".
+	DiskError string `json:"disk_error,omitempty"`
+	// KnowsSick is false in responses from older daemons, which ignore rollout.Request.Sick.
+	KnowsSick bool `json:"knows_sick,omitempty"`
 }
 
 func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflightResult {
 	if reason := d.subjectSkipReason(q.Subject); reason != "" {
-		return preflightResult{SkipReason: reason, KnowsReplicas: true}
+		return preflightResult{SkipReason: reason, KnowsReplicas: true, KnowsSick: true}
 	}
 	if err := d.authorize(caller.From(ctx), q.Subject); err != nil {
 		return preflightResult{Errors: []string{rpc.AsFault(err).Text}}
@@ -92,6 +97,8 @@ func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflig
 	found := k.preflight(ctx, q)
 	found.KnowsReplicas = true
 	found.LacksArchive = found.LacksArchive && !d.displacedStore(q.Subject).has(q.Version.Sum)
+	found.KnowsSick = true
+	found.checkDisks(q, d.foldersOf(q.Subject))
 	if !q.ChecksFeatures && q.Subject.HasConfiguration() {
 		lacking := d.findMissingFeatures(ctx, d.collectStatus(ctx), q)
 		for _, node := range slices.Sorted(maps.Keys(lacking)) {
@@ -115,6 +122,10 @@ type draftOrder struct {
 	errors, warnings nodeMessages
 	// proposal is empty if the version affects no replicas.
 	proposal cluster.ReplicaProposal
+	// skipReasons says why nodes that have responded take no part.
+	skipReasons nodeMessages
+	// hasSickSource is true if a sick node may be able to send the archive for a rollback.
+	hasSickSource bool
 }
 
 // preflightCluster checks a version on all nodes, and chooses the nodes that take part in its roll-out.
@@ -155,11 +166,11 @@ func (d *driver) preflightCluster(
 		}
 	}
 	master, hasMaster := preflights[c.master]
-	var skipReasons nodeMessages
+	t.leaveOutSick(d.deps.Scheduler.View(), c.master, o)
 	for _, node := range slices.Sorted(maps.Keys(preflights)) {
 		s := preflights[node]
 		if s.SkipReason != "" {
-			skipReasons.add(node, s.SkipReason)
+			t.skipReasons.add(node, s.SkipReason)
 			delete(preflights, node)
 			continue
 		}
@@ -175,7 +186,7 @@ func (d *driver) preflightCluster(
 	first := slices.Index(t.Nodes, o.First)
 	switch {
 	case len(t.Nodes) == 0:
-		return nil, failedFault("no node takes part; %s", strings.Join(skipReasons.lines(), "; "))
+		return nil, failedFault("no node takes part; %s", strings.Join(t.skipReasons.lines(), "; "))
 	case o.First != "" && first < 0:
 		return nil, failedFault("%s cannot be the first: the nodes that take part are %s", o.First,
 			strings.Join(t.Nodes, ", "))

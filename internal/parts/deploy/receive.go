@@ -96,24 +96,16 @@ func (r *versionStore) writeUpload(write func(io.Writer) error) (*upload, error)
 	if err := r.deps.State.Claim(); err != nil {
 		return nil, err
 	}
-	file, err := os.CreateTemp(r.deps.State.Path(""), "upload-*.tmp")
+	to, err := newSpool(r.deps.State.Path(""))
 	if err != nil {
 		return nil, err
 	}
 	sum := sha256.New()
-	var size int64
-	err = os.Remove(file.Name())
-	if err == nil {
-		err = write(io.MultiWriter(file, sum))
-	}
-	if err == nil {
-		size, err = file.Seek(0, io.SeekCurrent)
-	}
-	if err != nil {
-		file.Close()
+	if err := write(io.MultiWriter(to, sum)); err != nil {
+		to.file.Close()
 		return nil, err
 	}
-	return &upload{file: file, size: size, sum: hex.EncodeToString(sum.Sum(nil))}, nil
+	return &upload{file: to.file, size: to.size, sum: hex.EncodeToString(sum.Sum(nil))}, nil
 }
 
 // submitUpload starts the roll-out of an upload, and offers it until all nodes have fetched it. It takes over the file.

@@ -91,7 +91,9 @@ func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 		}
 		if !p.Options.IsJob {
 			for _, replica := range p.Replicas {
-				b.addReplica(v, &change, replica)
+				if !staysOnSickNode(r, replica) {
+					b.addReplica(v, &change, replica)
+				}
 			}
 		}
 	}
@@ -191,7 +193,8 @@ func (d *driver) settleReplicas(ctx context.Context, r *rollout.Rollout, o *roll
 	}
 	// It is too late for a rollback, so the failures are only reported.
 	o.Failing = append(o.Failing, limitLines(slices.Concat(b.stuck, b.changing, b.tolerated))...)
-	if err := d.storeCounts(ctx, r); err != nil {
+	o.Failing = append(o.Failing, limitLines(findStranded(d.deps.Scheduler.View(), r))...)
+	if err := d.storeCounts(ctx, r); err != nil && !onlySickNodesLackCounts(d.deps.Scheduler.View(), r) {
 		o.Failing = append(o.Failing, "the counts of the replicas are not stored: "+err.Error())
 	}
 }

@@ -28,7 +28,10 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 		Rollout: causeOf(t),
 	}
 	ctx, title := caller.With(ctx, by), r.Subject.Title(t.Version)
-	defer func() { o.Time = time.Now().Unix() }()
+	defer func() {
+		o.Time = time.Now().Unix()
+		o.IsSick = d.isSickAfter(t, o.Err)
+	}()
 	if t.Action != rollout.Launch && t.Action != rollout.Confirm {
 		d.closeTrial(r.Subject)
 	}

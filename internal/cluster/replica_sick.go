@@ -1,0 +1,33 @@
+package cluster
+
+import "slices"
+
+// The replicas of a node that a roll-out has left out as sick move to nodes with the new version. Those that have no
+// other node keep running the old version.
+
+// isSick reports whether a roll-out has left out a node as sick, and the node has not caught up since. It is false if
+// the version removes the program from that node.
+func (l *layout) isSick(n *node) bool {
+	offer := l.offers[n]
+	if l.plan == nil || offer == nil || !slices.Contains(l.plan.Sick, n.id.Nick) || l.isExcluded(n) {
+		return false
+	}
+	return !l.plan.IsCommitted || offer.IsOutdated || offer.Version != l.plan.Version
+}
+
+// staysOnSickNode reports whether a node is sick, and keeps its process of a service with replicas=all.
+func (l *layout) staysOnSickNode(n *node) bool {
+	offer := l.offers[n]
+	return l.isSick(n) && !l.options.IsJob && offer.IsOnAllNodes && !offer.IsJob && !offer.IsDisabled
+}
+
+// isDueToLeaveSickNode reports whether a copy is on a sick node, and should move now if it can. An unhealthy one does
+// not wait for the turns of the other nodes, because the budget might not let their replicas stop.
+func (l *layout) isDueToLeaveSickNode(h *replicaCopy) bool {
+	return l.isSick(h.node) && (l.plan.EnforcesLimit || h.isReady() && h.info.Unhealthy != "")
+}
+
+// canLeaveSickNode reports whether a replica is due to leave a sick node, and another node can take it.
+func (s *replicaScheduler) canLeaveSickNode(l *layout, r *replica) bool {
+	return l.isDueToLeaveSickNode(r.holder()) && s.hasOtherNode(l, r)
+}
