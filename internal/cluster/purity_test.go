@@ -19,6 +19,9 @@ var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps"
 	"github.com/supvisors/supvisors/internal/caller", "github.com/supvisors/supvisors/internal/process/dependency",
 	"github.com/supvisors/supvisors/internal/legacy",
 	"github.com/supvisors/supvisors/internal/cluster/settings",
+	"github.com/supvisors/supvisors/internal/cluster/identity",
+	// A hybrid clock is a counter that the cores of one node share. It gets the time from its caller.
+	"github.com/supvisors/supvisors/internal/cluster/hlc",
 	"github.com/supvisors/supvisors/internal/process", "github.com/supvisors/supvisors/rules"}
 
 // allowedOfTime lists the permitted identifiers of package time. None of them reads the clock.
@@ -31,7 +34,7 @@ var allowedOfFmt = []string{"Sprintf", "Sprint", "Appendf", "Errorf", "Stringer"
 // prove that.
 func TestPurity(t *testing.T) {
 	var names []string
-	for _, pattern := range []string{"*.go", "settings/*.go"} {
+	for _, pattern := range []string{"*.go", "identity/*.go", "settings/*.go"} {
 		found, err := filepath.Glob(pattern)
 		if len(found) == 0 {
 			t.Fatalf("no file matches %s: %v", pattern, err)
