@@ -26,7 +26,12 @@ var deployFlags = append([]flag{
 		placeholder: "FILE",
 		description: "use this app file instead of " + config.AppFile,
 	},
-	{long: "force", kind: rpc.Boolean, description: "run prepare_once even if an earlier one may still be running"},
+	{
+		long:        "force",
+		kind:        rpc.Boolean,
+		isLocal:     true,
+		description: "run prepare_once even if an earlier one may still be running",
+	},
 	planFlag,
 	outputFlag,
 	waitFlag,
@@ -152,8 +157,10 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	} else if err := u.prepareRelease(ctx, in.names[0], wait > 0); err != nil {
 		return c.failDeploy(exitGeneric, err)
 	}
-	if in.isSet("plan") {
-		options = append(options, rpc.Member{Name: "plan", Value: true})
+	for _, name := range []string{"plan", "force"} { // Only an upload has these options.
+		if in.isSet(name) {
+			options = append(options, rpc.Member{Name: name, Value: true})
+		}
 	}
 
 	r, err := c.sendWhenFree(ctx, u, options, wait)
