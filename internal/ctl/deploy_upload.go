@@ -157,10 +157,12 @@ func (c *control) sendUploadOnce(ctx context.Context, u *upload, options rpc.Map
 		}()
 		content = from
 	case u.file != nil:
-		if _, err := u.file.Seek(0, io.SeekStart); err != nil {
+		size, err := u.file.Seek(0, io.SeekEnd)
+		if err != nil {
 			return nil, &packError{err}
 		}
-		content = u.file
+		// A refused request may still be reading the file, so each attempt needs an offset of its own.
+		content = io.NewSectionReader(u.file, 0, size)
 	}
 	query := url.Values{"file": {u.name}, "follow": {"false"}}
 	for _, o := range options {

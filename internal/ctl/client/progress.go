@@ -53,8 +53,12 @@ func NewProgressReader(from io.Reader, name string, to io.Writer) *ProgressReade
 	return p
 }
 
-// remainingSize returns how much is left to read of a regular file, and 0 for any other reader.
+// remainingSize returns how much is left to read of a regular file or a section of one, and 0 for any other reader.
 func remainingSize(r io.Reader) int64 {
+	if section, ok := r.(*io.SectionReader); ok {
+		offset, _ := section.Seek(0, io.SeekCurrent) // This call cannot fail.
+		return section.Size() - offset
+	}
 	file, ok := r.(*os.File)
 	if !ok {
 		return 0
