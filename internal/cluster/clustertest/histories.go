@@ -109,17 +109,23 @@ func (s *historyStory) playJoin() {
 		host.powerOff()
 		s.Heal()
 	}
+	if len(s.members.hosts) > 1 && s.choices.OneIn("join interrupts deploy", 4) {
+		s.beginRollout(s.members, s.pickApp(s.members), false)
+	}
+	if len(s.members.hosts) > 1 && s.choices.OneIn("member misses join", 3) {
+		s.shuffleMembers()[0].powerOff()
+	}
 	s.expectJoin(host, own.apps[name])
 	s.members.hosts = append(s.members.hosts, host)
 	for _, member := range s.members.hosts {
 		member.step(cluster.LocalMembers{Nodes: s.members.identities()})
 	}
 	host.boot()
-	if s.choices.OneIn("power fails during join", 4) {
-		s.pause("time until power fails", 3*time.Second)
+	s.pause("time after join", storytest.Value(s.choices, "longest time after join", 1500*time.Millisecond, 20*time.Second))
+	if s.choices.OneIn("power fails during join", 3) {
 		s.cutPower()
-		s.restorePower()
 	}
+	s.restorePower()
 }
 
 // playPowerCut cuts the power of all members. Some may return early, and get commands that the others miss.
@@ -177,8 +183,21 @@ func (s *historyStory) playSplit() {
 	for range s.choices.IntN("commands in split", 7) {
 		s.giveCommand(storytest.Element(s.choices, "side", one, other), app)
 	}
-	s.pause("time until healing", 8*time.Second)
+	if s.choices.OneIn("healing interrupts roll-out", 2) {
+		for _, g := range []side{other, one} {
+			s.await("a side that takes commands", g.isIdle)
+			if g.master().installed[app] != "" {
+				s.beginRollout(g, app, s.choices.OneIn("last roll-out is undeploy", 3))
+				s.user.sleep(commandGap)
+			}
+		}
+	}
+	s.pause("time until healing", 4*time.Second)
+	if s.choices.OneIn("power fails before healing", 4) {
+		s.cutPower()
+	}
 	s.Heal()
+	s.restorePower()
 }
 
 // divideMembers returns two random sides, neither of which is empty.

@@ -132,7 +132,7 @@ func (h *historyHost) runTask(r *routine, task rollout.Task) rollout.Outcome {
 	app := ro.Subject.Name()
 	outcome := rollout.Outcome{Retained: task.Inventory.Retained}
 	switch task.Action {
-	case rollout.Prepare:
+	case rollout.Prepare, rollout.Commit:
 		r.sleep(h.w.between(0, time.Second))
 	case rollout.Try, rollout.Rollback, rollout.Adopt:
 		h.install(r, app, task.Version)
