@@ -99,10 +99,7 @@ func (s *settingsStore) applyPeerSettings(n *node, r *ReplicaReport) {
 			s.replicas.touchAll() // The range may overlap that of another application.
 		}
 		received := matching(r.Settings, s.acceptsFromPeer)
-		if rescued := s.current.Rescue(received); len(rescued) > 0 {
-			s.publish(rescued)
-		}
-		s.merge(received)
+		s.mergeFromPeer(received)
 	} else {
 		n.settings.foreign, _ = n.settings.foreign.Merge(matching(r.Settings, s.acceptsFromPeer))
 	}
@@ -113,6 +110,20 @@ func (s *settingsStore) applyPeerSettings(n *node, r *ReplicaReport) {
 	if s.fetchAt.IsZero() && s.sharesLineage(n) && slices.ContainsFunc(r.Stored.Stamps, s.lacksSetting) {
 		s.fetchAt = s.core.currentTime().Add(fetchDelay)
 	}
+}
+
+// mergeFromPeer merges the records of a peer, but lets no undeploy delete the settings of an app that a later deploy
+// keeps. While such a deploy is undecided, the node leaves out the Reset, and fetch asks for it again.
+func (s *settingsStore) mergeFromPeer(received []settings.Record) {
+	standing := standingOf(s.self)
+	received = matching(received, func(r settings.Record) bool {
+		isOverruled := standing.Completed[r.Application] > r.Clock
+		return isOverruled || !s.current.MustPostpone(r, standing.Pending[r.Application])
+	})
+	if rescued := s.current.Rescue(received, standing.Completed); len(rescued) > 0 {
+		s.publish(rescued)
+	}
+	s.merge(received)
 }
 
 // acceptsFromPeer reports whether the local node takes a record from a peer. If any host can pose as a peer, the

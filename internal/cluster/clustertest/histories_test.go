@@ -24,6 +24,14 @@ func TestSimulationHistories(t *testing.T) {
 	}
 }
 
+// TestRegressionsHistories plays the stored stories, which once revealed bugs.
+func TestRegressionsHistories(t *testing.T) {
+	storytest.Replay(t, "testdata/stories/histories", func(t *testing.T, story *storytest.Choices) error {
+		_, err := Histories{Story: story, Quiet: true}.Run()
+		return err
+	})
+}
+
 func TestHistoriesAreDeterministic(t *testing.T) {
 	for seed := range uint64(storytest.Count(10)) {
 		one, _ := Histories{Story: &storytest.Choices{Seed: seed}}.Run()

@@ -26,10 +26,13 @@ type expectedApp struct {
 	hasRollout bool
 	// wasUndeployed is true if an undeploy has begun since the cluster was last at rest.
 	wasUndeployed bool
+	// undeployed holds the settings that the side of that undeploy had before it.
+	undeployed map[settings.Kind]string
 }
 
 func newExpectedApp(name string) *expectedApp {
 	app := &expectedApp{name: name, settings: map[settings.Kind]*register[string]{}}
+	app.undeployed = map[settings.Kind]string{}
 	for _, kind := range historyKinds {
 		app.settings[kind] = &register[string]{}
 	}
@@ -55,10 +58,13 @@ func (a *expectedApp) expectVersion(host *historyHost, sum string, isUndeploy bo
 	for _, kind := range historyKinds {
 		switch {
 		case isUndeploy:
+			a.undeployed[kind] = a.storedOn(host, kind)
 			writes = append(writes, a.settings[kind].write(""))
 		case a.wasUndeployed && host.rolloutOf(a.name).Complete().Number > 0:
 			// The command overrules an undeploy that the host has missed, so the app stays as the host knows it.
 			writes = append(writes, a.settings[kind].write(a.storedOn(host, kind)))
+			// If the undeploy is interrupted, the commands before it still count.
+			a.settings[kind].write(a.undeployed[kind])
 		}
 	}
 	a.wasUndeployed = a.wasUndeployed || isUndeploy

@@ -40,6 +40,10 @@ type Standing struct {
 	// Apps names the apps that have a roll-out, including the undeployed ones.
 	Apps []string `json:"apps,omitempty"`
 	Move Move     `json:"move,omitzero"`
+	// Completed and Pending describe, by app, the latest roll-out if the node has taken part in it. They hold the
+	// timestamps of the commands for the version in use and for the version on trial. The peers do not need them.
+	Completed map[string]int64 `json:"-"`
+	Pending   map[string]int64 `json:"-"`
 }
 
 // Move records what was decided when the roll-outs of a node last moved into another cluster.

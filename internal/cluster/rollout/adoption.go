@@ -22,7 +22,9 @@ func (h Inventory) IsDisplaced() bool { return h.Displacement.Move != "" }
 
 // Standing returns what the cluster core must know to keep the settings with their apps; see cluster.LocalStanding.
 func (s Saved) Standing() identity.Standing {
-	return identity.Standing{Cluster: s.Identity.ID, Apps: appNames(s.Rollouts), Move: s.Move}
+	standing := identity.Standing{Cluster: s.Identity.ID, Apps: appNames(s.Rollouts), Move: s.Move}
+	standing.Completed, standing.Pending = s.witnessedCommands()
+	return standing
 }
 
 // DeployedApps returns the names of the apps that have a complete version.

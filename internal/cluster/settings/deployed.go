@@ -19,21 +19,25 @@ func (s Set) MarkDeployed(app string, clock int64) (Record, bool) {
 	return Record{Key: key, Value: strconv.FormatInt(reset.Clock, 10)}, isNeeded
 }
 
-// overrules reports whether the app was deployed later than a Reset, and without knowledge of it.
-func (s Set) overrules(reset Record) bool {
+// overrules reports whether the app was deployed later than a Reset, and without knowledge of it. completed is the
+// timestamp of a deploy that the local node has taken part in, whose record may still be missing.
+func (s Set) overrules(reset Record, completed int64) bool {
 	deployed := s.byApplication[reset.Application][Key{Application: reset.Application, Kind: Deployed}]
+	if completed > reset.Clock && completed >= deployed.Clock {
+		return true
+	}
 	knownReset, err := strconv.ParseInt(deployed.Value, 10, 64)
 	return err == nil && knownReset < reset.Clock && deployed.IsLaterThan(reset)
 }
 
 // Rescue returns copies of the records that an overruled Reset among the received records would delete. Their clocks
-// are just above that of the Reset, and keep their order.
-func (s Set) Rescue(received []Record) (rescued []Record) {
+// are just above that of the Reset, and keep their order. completed is the field of the node's identity.Standing.
+func (s Set) Rescue(received []Record, completed map[string]int64) (rescued []Record) {
 	for _, reset := range received {
-		if reset.Kind != Reset || s.Covers(reset) || !s.overrules(reset) {
+		if reset.Kind != Reset || s.Covers(reset) || !s.overrules(reset, completed[reset.Application]) {
 			continue
 		}
-		if merged, _ := s.Merge(received); !merged.overrules(reset) {
+		if merged, _ := s.Merge(received); !merged.overrules(reset, completed[reset.Application]) {
 			continue // The other side has deployed the app anew, and even later.
 		}
 		deleted := slices.DeleteFunc(s.All(), func(r Record) bool {
@@ -46,4 +50,17 @@ func (s Set) Rescue(received []Record) (rescued []Record) {
 		}
 	}
 	return rescued
+}
+
+// MustPostpone reports whether r is a Reset that a running deploy with the timestamp pending may still overrule.
+func (s Set) MustPostpone(r Record, pending int64) bool {
+	if r.Kind != Reset || r.Clock >= pending {
+		return false
+	}
+	for _, old := range s.byApplication[r.Application] {
+		if old.Kind != Reset && r.IsLaterThan(old) {
+			return true
+		}
+	}
+	return false
 }

@@ -21,7 +21,7 @@ func TestLaterDeployKeepsSettings(t *testing.T) {
 		"the other side has begun anew":   {own: deploy(30, password), received: []Record{reset, deploy(40, reset)}},
 	} {
 		s := NewSet([]Record{password, test.own})
-		s, _ = s.Merge(append(test.received, s.Rescue(test.received)...))
+		s, _ = s.Merge(append(test.received, s.Rescue(test.received, nil)...))
 		if got, _ := s.Get(password.Key); (got.Secret == password.Secret) != test.isKept {
 			t.Errorf("%s: the settings are %v", name, s.All())
 		}
