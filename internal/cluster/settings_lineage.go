@@ -46,7 +46,13 @@ func (s *settingsStore) reviewLineage() {
 	case master == nil || !s.state().hasActiveMaster():
 		return
 	case master == s.self:
-		s.adoptLineage(s.bestLineage())
+		best := s.bestLineage()
+		if s.self.settings.lineage.ID == "" && s.rankOf(best) == displacedRank {
+			// The settings of an app that was set aside must not apply to the cluster's app of that name.
+			s.ensureLineage()
+			return
+		}
+		s.adoptLineage(best)
 		if s.self.settings.lineage.ID == "" && s.replicas.hasPrograms() {
 			s.ensureLineage()
 		}
