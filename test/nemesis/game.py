@@ -29,6 +29,7 @@ from probes import WEB, app, crash, events, flag, live, runs
 from waiting import PATIENCE, SLOW
 
 JOB_PERIOD = 4
+FLAPPING_PERIOD = 600  # docs/diagnostics.md promises that doctor reports repeated restarts for so long.
 # A hotfix lacks the exclusive program, which cannot pass its trial on a host without a majority.
 HOTFIX_PROGRAMS = f"""{WEB}[program:worker]
 command=./probe
@@ -89,6 +90,7 @@ class Game:
         self.hotfixes: set[object] = set()  # the codes with HOTFIX_PROGRAMS
         self.touched: set[str] = set()  # the hosts that this round's fault has hit
         self.cut_off: Host | None = None  # the host that this round's fault has cut off
+        self.flaps_until = 0.0  # Until then, doctor rightly reports the restarts of a database outage.
         self.hosts = cluster()
         self.founder = self.hosts[0]
         self.founder.must("secret set shop K", "v0")
@@ -249,6 +251,7 @@ class Game:
                 time.sleep(30)
                 yield
                 flag("down", False)
+                self.flaps_until = time.monotonic() + FLAPPING_PERIOD
 
     def settle(self) -> None:
         """Waits until the invariants hold. The state then seen is the only possible one."""
@@ -298,7 +301,9 @@ class Game:
         if len(set(versions.values())) < len(versions):
             raise Violation(f"honest: two versions have the same number: {versions}")
         doctor = self.founder.ctl("doctor --nodes all", quiet=True)
-        if doctor.status > 1:
+        errors = set(re.findall(r"^error \((\w+)\)", doctor.text, re.MULTILINE))
+        is_true = errors == {"flapping"} and time.monotonic() < self.flaps_until
+        if doctor.status > 1 and not is_true:
             raise Violation(f"honest: doctor says {doctor.text[:300]}")
         return state
 
