@@ -152,9 +152,20 @@ func replicaProblems(v *cluster.View, p *cluster.ProcessView, now time.Time) (fo
 			continue
 		}
 		for _, problem := range Process(toProcessInfo(at.Info), now) {
+			if problem.Check == Fatal && isStoppedReplica(v, at.Info) {
+				continue // A stop ends the retries, but leaves the state FATAL.
+			}
 			problem.At = at.Identifier
 			found = append(found, problem)
 		}
 	}
 	return found
+}
+
+// isStoppedReplica reports whether a process belongs to a replica that should not run.
+func isStoppedReplica(v *cluster.View, info *cluster.ProcessInfo) bool {
+	p := v.Program(process.Namespec{Group: info.Group, Process: info.Program})
+	return p != nil && slices.ContainsFunc(p.Replicas, func(r cluster.ReplicaView) bool {
+		return r.IsStopped && r.Name == info.Namespec()
+	})
 }

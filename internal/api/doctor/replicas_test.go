@@ -141,3 +141,12 @@ func TestRemedyOfFatalReplica(t *testing.T) {
 		}
 	}
 }
+
+func TestStoppedFatalReplicaIsNoProblem(t *testing.T) {
+	v := replicaView()
+	info := &cluster.ProcessInfo{Group: "shop", Program: "api", Name: "api_1", State: process.Fatal}
+	p := &cluster.ProcessView{Infos: []cluster.ProcessAt{{Identifier: v.Instances[0].Identifier, Info: info}}}
+	want(t, replicaProblems(v, p, time.Now()), "error fatal shop:api_1: it is FATAL")
+	v.Programs[0].Replicas[1].IsStopped = true
+	want(t, replicaProblems(v, p, time.Now()))
+}
