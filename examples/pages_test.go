@@ -140,6 +140,7 @@ func write(t *testing.T, path, text string) {
 
 // TestLinks follows every link of the documentation to its page and heading.
 func TestLinks(t *testing.T) {
+	anchorsOf := map[string][]string{} // The API reference has hundreds of links to its own headings.
 	for page, text := range manual(t) {
 		for _, m := range regexp.MustCompile(`(?:\]\(|src=")([^)\s"]+)[)"]`).FindAllStringSubmatch(text, -1) {
 			if strings.Contains(m[1], "://") {
@@ -154,7 +155,10 @@ func TestLinks(t *testing.T) {
 			if info, statErr := os.Stat(target); statErr == nil && info.IsDir() {
 				continue
 			}
-			if err != nil || heading != "" && !slices.Contains(anchors(string(text)), heading) {
+			if heading != "" && anchorsOf[target] == nil {
+				anchorsOf[target] = anchors(string(text))
+			}
+			if err != nil || heading != "" && !slices.Contains(anchorsOf[target], heading) {
 				t.Errorf("%s: %s leads nowhere", page, m[1])
 			}
 		}

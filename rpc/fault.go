@@ -3,6 +3,8 @@ package rpc
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 )
 
@@ -68,6 +70,9 @@ var faultNames = map[int]string{
 	Forbidden:            "FORBIDDEN",
 	Busy:                 "BUSY",
 }
+
+// FaultCodes returns the codes that have a name, in ascending order.
+func FaultCodes() []int { return slices.Sorted(maps.Keys(faultNames)) }
 
 // FaultName returns the name of a fault code, such as "BAD_NAME". It returns "UNKNOWN" for an unknown code.
 func FaultName(code int) string {

@@ -35,6 +35,9 @@ func systemMethods(t *Table) []Method {
 				if !ok {
 					return nil, NewFault(SignatureUnsupported)
 				}
+				if t.Help != nil {
+					return t.Help(m), nil
+				}
 				return m.Help(), nil
 			},
 		},
@@ -67,7 +70,7 @@ func systemMethods(t *Table) []Method {
 	}
 }
 
-// Help returns the text that system.methodHelp shows for the method. The description is followed by lines of
+// Help returns the default text of system.methodHelp for the method. The description is followed by lines of
 // the form "@param type name text" and "@return type result text", which tools parse.
 func (m *Method) Help() string {
 	var b strings.Builder

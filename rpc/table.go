@@ -23,6 +23,8 @@ type Table struct {
 	// Log receives invalid requests, encoding errors and the stack of a method that panics. Nil means
 	// [slog.Default].
 	Log *slog.Logger
+	// Help returns the text of system.methodHelp for a method. Nil means [Method.Help].
+	Help func(m *Method) string
 
 	methods map[string]*Method
 	names   []string // names is sorted.

@@ -76,7 +76,7 @@ func (s *supvisors) optionMethods() []rpc.Method {
 		},
 		{
 			Name:   "supvisors.enable_host_statistics",
-			Doc:    "Begin or end to collect the statistics of the host.",
+			Doc:    "Start or stop collecting the statistics of the host.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{enabled("enable_host", "whether to collect them")},
 			Result: alwaysTrue,
@@ -87,7 +87,7 @@ func (s *supvisors) optionMethods() []rpc.Method {
 		},
 		{
 			Name:   "supvisors.enable_process_statistics",
-			Doc:    "Begin or end to collect the statistics of the processes.",
+			Doc:    "Start or stop collecting the statistics of the processes.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{enabled("enable_process", "whether to collect them")},
 			Result: alwaysTrue,

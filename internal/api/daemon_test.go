@@ -92,6 +92,9 @@ func (d *daemon) call(method string, args ...any) (any, error) {
 	if err != nil && !errors.As(err, &fault) {
 		d.t.Fatalf("%s%v: %v", method, args, err)
 	}
+	if fault != nil {
+		d.checkFaultIsDocumented(method, fault)
+	}
 	return value, err
 }
 

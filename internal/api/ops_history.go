@@ -46,7 +46,7 @@ func optionsParam(members ...rpc.Param) []rpc.Param {
 		Kind:     rpc.Struct,
 		Optional: true,
 		Members:  members,
-		Doc:      "the flags of the command",
+		Doc:      "the options, by name",
 	}}
 }
 

@@ -37,7 +37,7 @@ func newPrograms(deps Deps) *programs {
 // These results and parameters are shared by several RPC methods.
 var (
 	alwaysTrue  = rpc.Result{Kind: rpc.Boolean, Doc: "always true unless error", Type: false}
-	results     = rpc.Result{Kind: rpc.Array, Doc: "what became of each process", Type: []ProcessResult(nil)}
+	results     = rpc.Result{Kind: rpc.Array, Doc: "the outcome for each process", Type: []ProcessResult(nil)}
 	differences = rpc.Result{
 		Kind: rpc.Array,
 		Doc:  "one array of the names of added, changed and removed groups",
@@ -109,7 +109,7 @@ func (p *programs) daemonMethods() []rpc.Method {
 		},
 		{
 			Name:   "supervisor.shutdown",
-			Doc:    "Stop all processes and end the daemon.",
+			Doc:    "Stop all processes and shut down the daemon.",
 			Access: rpc.Admin,
 			Result: alwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
@@ -118,7 +118,7 @@ func (p *programs) daemonMethods() []rpc.Method {
 		},
 		{
 			Name:   "supervisor.restart",
-			Doc:    "Stop all processes and start the daemon anew.",
+			Doc:    "Stop all processes and restart the daemon.",
 			Access: rpc.Admin,
 			Result: alwaysTrue,
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
@@ -165,7 +165,7 @@ func (p *programs) groupMethods() []rpc.Method {
 		},
 		{
 			Name:   "supervisor.reloadGroup",
-			Doc:    "Read the configuration again and tell whether a group differs, whatever mistakes others have.",
+			Doc:    "Read the configuration again and tell whether a group differs, ignoring errors in other groups.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{groupName},
 			Result: differences,
@@ -272,7 +272,7 @@ func (p *programs) withLocation(name string, err error) error {
 // group:*.
 var oneOrMany = rpc.Result{
 	Kind: rpc.Boolean,
-	Doc:  "always true unless error; what became of each process for a group",
+	Doc:  "always true unless error; for a group, the outcome for each process",
 	Type: false,
 	Or:   []ProcessResult(nil),
 }

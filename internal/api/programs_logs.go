@@ -25,6 +25,11 @@ var (
 		Doc:  "the text, the next offset, and whether there was more than length bytes",
 		Type: []any(nil),
 	}
+	tailWindow = []rpc.Param{
+		nameParam,
+		{Name: "offset", Kind: rpc.Int, Doc: "the next offset from the previous result, or 0"},
+		{Name: "length", Kind: rpc.Int, Doc: "how many bytes to return from the end, if the log has grown past offset"},
+	}
 )
 
 // logMethods returns the RPC methods that read and clear logs.
@@ -49,7 +54,7 @@ func (p *programs) logMethods() []rpc.Method {
 		Name:   "supervisor.tailProcessStdoutLog",
 		Doc:    "Read what is new at the end of the stdout log of a process.",
 		Access: rpc.Read,
-		Params: logWindow,
+		Params: tailWindow,
 		Result: logEnd,
 		Fn:     p.tailLog(event.Stdout),
 	}
@@ -78,13 +83,13 @@ func (p *programs) logMethods() []rpc.Method {
 			Name:   "supervisor.tailProcessStderrLog",
 			Doc:    "Read what is new at the end of the stderr log of a process.",
 			Access: rpc.Read,
-			Params: logWindow,
+			Params: tailWindow,
 			Result: logEnd,
 			Fn:     p.tailLog(event.Stderr),
 		},
 		{
 			Name:   "supervisor.clearLog",
-			Doc:    "Start the activity log anew.",
+			Doc:    "Empty the daemon's activity log.",
 			Access: rpc.Admin,
 			Result: alwaysTrue,
 			Fn:     p.clearMainLog,

@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/edit"
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/api/reference"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -178,6 +179,7 @@ func Table(deps Deps) (*rpc.Table, error) {
 		return nil, err
 	}
 	o.table, table.Log = table, deps.Log.Logger
+	table.Help = reference.Help
 	table.Guard = func(ctx context.Context, m *rpc.Method) error {
 		if ops.TraitsOf(m.Name).NeedsRunningDaemon && deps.Supervisor.State() < supervisor.Running {
 			return asFault(supervisor.ErrShuttingDown)
