@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/access"
 	"github.com/supvisors/supvisors/internal/parts/api"
 	"github.com/supvisors/supvisors/internal/parts/apikeys"
+	"github.com/supvisors/supvisors/internal/parts/appsocket"
 	"github.com/supvisors/supvisors/internal/parts/audit"
 	"github.com/supvisors/supvisors/internal/parts/balena"
 	"github.com/supvisors/supvisors/internal/parts/cluster"
@@ -345,6 +346,17 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Rollouts:   rollouts,
 	})
 	if err := w.opener.Open(metricsPart); err != nil {
+		return err
+	}
+
+	appSockets := appsocket.NewPart(appsocket.Deps{
+		Env:        w.env,
+		Hooks:      w.hooks,
+		Gate:       store.access.Gate(),
+		Supervisor: node.manager.Supervisor(),
+		Table:      methods.Table(),
+	})
+	if err := w.opener.Open(appSockets); err != nil {
 		return err
 	}
 

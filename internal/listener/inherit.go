@@ -141,7 +141,7 @@ func (s *Sockets) MaintainFiles() {
 	open := slices.Collect(maps.Values(s.open))
 	s.mu.Unlock()
 	for _, socket := range open {
-		if l, ok := socket.(*unixListener); ok {
+		if l, ok := socket.(*unixListener); ok && !l.SkipsMaintenance {
 			l.maintainFile()
 		}
 	}

@@ -31,6 +31,8 @@ type Unix struct {
 	Path     string
 	Mode     fs.FileMode // Mode holds the permission bits from the option chmod.
 	UID, GID int         // UID and GID come from the option chown. A value of -1 leaves the ID unchanged.
+	// SkipsMaintenance keeps [Sockets.MaintainFiles] away from the file, for a socket on a disk that may hang.
+	SkipsMaintenance bool
 }
 
 // Listen opens the socket, or reuses an inherited one; see [Sockets]. It creates the socket under a temporary

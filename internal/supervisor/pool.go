@@ -32,8 +32,10 @@ type pool struct {
 }
 
 // newPool creates the pool of an [eventlistener:x] section and subscribes to its events. If the pool has a
-// result handler that prints, the output goes to stdout.
-func newPool(g config.Group, server string, bus *event.Bus, log *slog.Logger, stdout io.Writer) (*pool, error) {
+// result handler that prints, the output goes to stdout. accepts filters the events, unless it is nil.
+func newPool(
+	g config.Group, server string, bus *event.Bus, accepts func(event.Event) bool, log *slog.Logger, stdout io.Writer,
+) (*pool, error) {
 	var types []event.Type
 	for _, name := range g.Listener.Events {
 		t, err := event.ParseType(name)
@@ -44,7 +46,7 @@ func newPool(g config.Group, server string, bus *event.Bus, log *slog.Logger, st
 	}
 	size := g.Listener.BufferSize
 	p := &pool{
-		sub:      bus.Subscribe(min(max(size, minQueue), maxQueue), types...),
+		sub:      bus.SubscribeFunc(min(max(size, minQueue), maxQueue), accepts, types...),
 		log:      log,
 		activity: make(chan struct{}, 1),
 	}

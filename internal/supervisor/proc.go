@@ -21,7 +21,7 @@ func (s *Supervisor) buildGroup(cfg config.Group, saved *SavedGroup) (*group, er
 	g := &group{config: cfg, formerJobs: map[string]*process.FormerJob{}}
 	if cfg.Listener != nil {
 		var err error
-		g.pool, err = newPool(cfg, s.daemon.Identifier, s.deps.Bus, s.deps.Log.Logger, &s.stdout)
+		g.pool, err = newPool(cfg, s.daemon.Identifier, s.deps.Bus, s.eventFilter(cfg.App), s.deps.Log.Logger, &s.stdout)
 		if err != nil {
 			return nil, err
 		}

@@ -34,7 +34,7 @@ func (b *Bus) Publish(ev Event) {
 	n := Notice{Serial: b.next, Event: ev}
 	t := ev.Type()
 	for s := range b.subs {
-		if s.types.has(t) {
+		if s.types.has(t) && (s.accepts == nil || s.accepts(ev)) {
 			s.enqueue(n)
 			b.next = n.Serial + 1
 		}
@@ -44,8 +44,14 @@ func (b *Bus) Publish(ev Event) {
 // Subscribe subscribes to the given types and their subtypes. queue is the capacity of the queue, at least 1.
 // The caller must read C until it is closed, or call Close.
 func (b *Bus) Subscribe(queue int, wanted ...Type) *Subscription {
+	return b.SubscribeFunc(queue, nil, wanted...)
+}
+
+// SubscribeFunc is like Subscribe, but queues only the events for which accepts returns true. accepts may be nil. It
+// must neither block nor use the bus.
+func (b *Bus) SubscribeFunc(queue int, accepts func(Event) bool, wanted ...Type) *Subscription {
 	c := make(chan Notice, max(queue, 1))
-	s := &Subscription{C: c, c: c, bus: b, types: setOf(wanted)}
+	s := &Subscription{C: c, c: c, bus: b, types: setOf(wanted), accepts: accepts}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
@@ -72,10 +78,11 @@ type Subscription struct {
 	// C delivers the notices in order of their serials. It is closed when the subscription or the bus is.
 	C <-chan Notice
 
-	c     chan Notice // the writing end of C; guarded by bus.mu
-	bus   *Bus
-	types typeSet
-	lost  uint64 // guarded by bus.mu
+	c       chan Notice // the writing end of C; guarded by bus.mu
+	bus     *Bus
+	types   typeSet
+	accepts func(Event) bool // nil accepts all events
+	lost    uint64           // guarded by bus.mu
 }
 
 // Close ends the subscription. Queued notices can still be read. Close may be called more than once.
