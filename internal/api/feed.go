@@ -259,6 +259,9 @@ func (f *Feed) publishEvents(facts []cluster.Fact, is *cluster.ProcessView) (hap
 		case fact.Kind == cluster.ProcessChanged && fact.Was != nil && fact.State == cluster.InstanceRunning:
 			info, state := fact.Was, deletedProcess
 			if fact.Is != nil {
+				if !isEvent(fact.Was, fact.Is) {
+					continue
+				}
 				info = fact.Is
 				state = int(fact.Is.State)
 				// A start that fails at once leads from FATAL to FATAL, so an equal state does not rule out a change.
@@ -291,6 +294,18 @@ func (f *Feed) publishEvents(facts []cluster.Fact, is *cluster.ProcessView) (hap
 		}
 	}
 	return happened
+}
+
+// isEvent reports whether a new status of a process is an event for subscribers. A node also sends a status when only
+// a detail changes that no event shows, such as a lease, the result of a check or a job's next run.
+func isEvent(was, is *cluster.ProcessInfo) bool {
+	switch {
+	case was.State != is.State, was.Disabled != is.Disabled, was.ExtraArgs != is.ExtraArgs:
+		return true
+	case is.State == process.Starting: // This event has no PID, so the spawn after a wait adds nothing.
+		return false
+	}
+	return was.PID != is.PID || was.Start != is.Start || was.SpawnErr != is.SpawnErr
 }
 
 // publish encodes value as JSON and publishes it, unless no subscriber wants messages with this header.

@@ -117,6 +117,28 @@ func TestFeedOfEnds(t *testing.T) {
 	same(t, "events", c.take("event", "state", "pid", "disabled"), "100 0 true")
 }
 
+// A detail that no event shows does not repeat the last event, but another failed start does.
+func TestFeedOfDetails(t *testing.T) {
+	f, c := newFedCluster(t)
+	f.set("n3", "plain", process.Starting, process.Backoff, process.Fatal)
+	n3 := f.nodes[2]
+	info := n3.procs[process.ParseNamespec("plain")]
+	report := func() {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		c.told = nil
+		f.step(n3, cluster.LocalProcess{Info: *info})
+		f.drain()
+	}
+	info.NextRun++
+	report()
+	same(t, "events", c.take("event", "state"))
+	same(t, "process", c.take("process", "statename"))
+	info.Start++
+	report()
+	same(t, "events", c.take("event", "state"), "200")
+}
+
 // Each state change on a node publishes the process and its application, even if the process stays RUNNING on
 // another node.
 func TestFeedOfSecondInstance(t *testing.T) {
