@@ -33,8 +33,9 @@ func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 	for _, p := range list {
 		longest = max(longest, p.Spec.StartTimeout())
 	}
-	ctx, cancel := context.WithTimeout(ForHeldReplicas(ctx), longest+listTimeout)
+	ctx, cancel := context.WithTimeout(ctx, longest+listTimeout)
 	defer cancel()
+	onAnyNode, ctx := ctx, ForHeldReplicas(ctx)
 	var failed []error
 	var begun []*proc
 	var watches []*child.Watch
@@ -47,6 +48,12 @@ func (s *Supervisor) StartList(ctx context.Context, list []Process) error {
 		if m.spec.RunsOnSchedule() && !namesJobs(ctx) {
 			_, err := s.ResumeJob(ctx, m.namespec())
 			failed = append(failed, err)
+			continue
+		}
+		if m.spec.RunsOnSchedule() && m.isReplica() { // The run may begin on another node, where no watch sees it.
+			if err := s.StartProcess(onAnyNode, m.namespec(), true); !errors.Is(err, process.ErrAlreadyStarted) {
+				failed = append(failed, err)
+			}
 			continue
 		}
 		watch := m.Watch()

@@ -74,7 +74,7 @@ func (u *updater) restartStaleGroups(ctx context.Context, force bool) error {
 	for _, name := range names {
 		err := u.updateGroup(ctx, name, force, func(ctx context.Context, op *operation, g supervisor.Group) error {
 			if before := filterProcesses(g.Processes, isRunning); len(before) > 0 {
-				return u.d.restart(ctx, op, name, anyProcess)
+				return u.d.restart(ctx, op, name, wholeApp)
 			}
 			return nil
 		})

@@ -11,30 +11,35 @@ import (
 	"github.com/supvisors/supvisors/rest/device"
 )
 
-// processFilter selects the processes of an application that an operation affects.
-type processFilter func(supervisor.Process) bool
+// selection is the name of the service that an operation affects, or wholeApp.
+type selection string
 
-// anyProcess is the filter that selects every process.
-func anyProcess(supervisor.Process) bool { return true }
+const wholeApp selection = ""
 
-// hasName returns a filter that selects the process with the given name.
-func hasName(service string) processFilter {
-	return func(p supervisor.Process) bool { return p.Spec.Name == service }
+func (s selection) has(p supervisor.Process) bool { return s == wholeApp || p.Spec.Name == string(s) }
+
+// forStart returns the context for a start or restart, which runs a job only if the client has named it. ctx must be
+// that of the operation, which does not inherit the values of the request.
+func (s selection) forStart(ctx context.Context) context.Context {
+	if s == wholeApp {
+		return ctx
+	}
+	return supervisor.NamingJobs(ctx)
 }
 
 // StartApp implements device.Device. It takes no update lock, because it stops nothing.
 func (d *Device) StartApp(ctx context.Context, app string) (device.Containers, error) {
-	return d.startSome(ctx, app, anyProcess)
+	return d.startSome(ctx, app, wholeApp)
 }
 
 // StartService implements device.Services.
 func (d *Device) StartService(ctx context.Context, app, service string) error {
-	_, err := d.startSome(supervisor.NamingJobs(ctx), app, hasName(service))
+	_, err := d.startSome(ctx, app, selection(service))
 	return err
 }
 
 func (d *Device) startSome(
-	ctx context.Context, app string, wanted processFilter,
+	ctx context.Context, app string, wanted selection,
 ) (started device.Containers, err error) {
 	g, err := d.group(app)
 	if err != nil {
@@ -50,12 +55,12 @@ func (d *Device) startSome(
 		if err != nil {
 			return &device.UnknownApp{App: app}
 		}
-		list := filterProcesses(now.Processes, wanted)
+		list := filterProcesses(now.Processes, wanted.has)
 		here, elsewhere := d.splitByLocation(filterProcesses(list, func(p supervisor.Process) bool { return !isUp(p) }))
 		if len(elsewhere) == len(list) && len(elsewhere) > 0 {
 			return &device.BadRequest{Text: g.Name + " runs on " + joinNodeNames(elsewhere)}
 		}
-		err = d.sup.StartList(ctx, here)
+		err = d.sup.StartList(wanted.forStart(ctx), here)
 		started = d.containers(g.Name, elsewhere)
 		return err
 	}); err != nil {
@@ -71,20 +76,20 @@ func joinNodeNames(elsewhere map[string]string) string {
 
 // StopApp implements device.Device.
 func (d *Device) StopApp(ctx context.Context, app string, force bool) (device.Containers, error) {
-	return d.stopSome(ctx, app, force, anyProcess)
+	return d.stopSome(ctx, app, force, wholeApp)
 }
 
 // StopService implements device.Services.
 func (d *Device) StopService(ctx context.Context, app, service string, force bool) error {
-	_, err := d.stopSome(ctx, app, force, hasName(service))
+	_, err := d.stopSome(ctx, app, force, selection(service))
 	return err
 }
 
 func (d *Device) stopSome(
-	ctx context.Context, app string, force bool, wanted processFilter,
+	ctx context.Context, app string, force bool, wanted selection,
 ) (stopped device.Containers, err error) {
 	if err := d.withLock(ctx, app, force, func(ctx context.Context, _ *operation, g supervisor.Group) error {
-		err := d.sup.StopList(ctx, filterProcesses(g.Processes, wanted))
+		err := d.sup.StopList(ctx, filterProcesses(g.Processes, wanted.has))
 		stopped = d.containers(g.Name, nil)
 		return err
 	}); err != nil {
@@ -95,29 +100,29 @@ func (d *Device) stopSome(
 
 // RestartApp implements device.Device.
 func (d *Device) RestartApp(ctx context.Context, app string, force bool) error {
-	return d.restartSome(ctx, app, force, anyProcess)
+	return d.restartSome(ctx, app, force, wholeApp)
 }
 
 // RestartService implements device.Services.
 func (d *Device) RestartService(ctx context.Context, app, service string, force bool) error {
-	return d.restartSome(supervisor.NamingJobs(ctx), app, force, hasName(service))
+	return d.restartSome(ctx, app, force, selection(service))
 }
 
-func (d *Device) restartSome(ctx context.Context, app string, force bool, wanted processFilter) error {
+func (d *Device) restartSome(ctx context.Context, app string, force bool, wanted selection) error {
 	return d.withLock(ctx, app, force, func(ctx context.Context, op *operation, g supervisor.Group) error {
-		return d.restart(ctx, op, g.Name, wanted)
+		return d.restart(wanted.forStart(ctx), op, g.Name, wanted)
 	})
 }
 
 // restart restarts the selected processes that are running. If none is running, it starts those with autostart,
 // or all selected processes if none has autostart.
-func (d *Device) restart(ctx context.Context, op *operation, name string, wanted processFilter) error {
+func (d *Device) restart(ctx context.Context, op *operation, name string, wanted selection) error {
 	g, err := d.sup.Group(name)
 	if err != nil {
 		return &device.UnknownApp{App: name}
 	}
 	d.report(Note{Code: Restarting, App: name, Text: "application " + name + " is restarted"})
-	list := filterProcesses(g.Processes, wanted)
+	list := filterProcesses(g.Processes, wanted.has)
 	before := filterProcesses(list, isRunning)
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()

@@ -13,13 +13,23 @@ import (
 // Placed implements device.Placer.
 func (d *Device) Placed(app, service string) (on []string, managed bool) {
 	_, view, err := d.application(app)
+	managed = view.Rules.Managed
 	for _, p := range view.Processes {
+		if p.Namespec.Process == service && d.isSingleJob(p) {
+			managed = true
+		}
 		if service == "" || p.Namespec.Process == service {
 			on = append(on, p.Running...)
 		}
 	}
 	slices.Sort(on)
-	return slices.Compact(on), err == nil && view.Rules.Managed
+	return slices.Compact(on), err == nil && managed
+}
+
+// isSingleJob reports whether a process is a job that exists on several nodes, but must run on only one of them.
+func (d *Device) isSingleJob(p *cluster.ProcessView) bool {
+	program, _ := d.cluster.View().FindReplicas(p.Namespec)
+	return program != nil && program.Options.IsJob && !program.Options.IsOnAllNodes
 }
 
 // Place implements device.Placer. If the whole application is stopped, its processes start in the order of its
@@ -35,7 +45,7 @@ func (d *Device) Place(ctx context.Context, app, service string) error {
 			stopped = append(stopped, p.Namespec.String())
 		}
 	}
-	if len(stopped) == len(view.Processes) {
+	if service == "" && len(stopped) == len(view.Processes) {
 		stopped = []string{process.Namespec{Group: name}.String()}
 	}
 	failed := make([]error, len(stopped))
