@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 	"sort"
+	"strconv"
 
 	"golang.org/x/sys/unix"
 
@@ -21,8 +22,17 @@ func (a *Agent) application(group string) agent.Application {
 		Name:         group,
 		URL:          a.options.ServiceURLs[group],
 		Organization: a.options.Organization,
-		Version:      cmp.Or(a.options.ServiceVersions[group], defaultVersion),
+		Version:      a.serviceVersion(group, a.sup.AppVersion(group)),
 	}
+}
+
+// serviceVersion returns the version that the API shows for a group. appVersion is 0 outside an app.
+func (a *Agent) serviceVersion(group string, appVersion int) string {
+	version := defaultVersion
+	if appVersion > 0 {
+		version = strconv.Itoa(appVersion) + ".0.0"
+	}
+	return cmp.Or(a.options.ServiceVersions[group], version)
 }
 
 // Application returns the API's description of a group, including whether it is suspended.

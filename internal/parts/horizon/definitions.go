@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"reflect"
 	"slices"
 	"sort"
 	"strconv"
@@ -41,6 +42,8 @@ type definition struct {
 	Archived  bool            `json:"archived"`
 	Hash      []byte          `json:"hash"`
 	Processes []agent.Process `json:"processes"`
+	// AppVersion is 0 outside an app.
+	AppVersion int `json:"app_version,omitempty"`
 }
 
 // definitions holds the service definitions of this node. Archived definitions are in the order of their
@@ -126,7 +129,12 @@ func reconcile(list, now []definition) (next []definition, changed bool) {
 	next = append(next, ended...)
 	changed = len(ended) > 0
 	for _, d := range now {
-		if slices.ContainsFunc(next, func(old definition) bool { return !old.Archived && same(d, old) }) {
+		if i := slices.IndexFunc(next, func(old definition) bool { return !old.Archived && same(d, old) }); i >= 0 {
+			// The replicas of an app come and go within one version.
+			if d.AppVersion > 0 && !reflect.DeepEqual(next[i].Processes, d.Processes) {
+				next[i].Processes = d.Processes
+				changed = true
+			}
 			continue
 		}
 		changed = true
@@ -170,7 +178,12 @@ func trimArchived(list []definition) []definition {
 // activeDefinitions returns the definitions of the active groups, sorted by name.
 func (a *Agent) activeDefinitions() (now []definition) {
 	for _, g := range a.sup.Active() {
-		d := definition{Group: g.Name, Updated: modTimeOrNow(g.Pos.File), Hash: config.HashGroup(g)}
+		d := definition{
+			Group:      g.Name,
+			Updated:    modTimeOrNow(g.Pos.File),
+			Hash:       config.HashGroup(config.ReduceToVersion(g)),
+			AppVersion: g.AppVersion(),
+		}
 		for _, spec := range g.Specs {
 			d.Processes = append(d.Processes, describeProcess(spec))
 		}
@@ -235,6 +248,7 @@ func (a *Agent) Services(context.Context) (agent.Services, error) {
 			Archived:    d.Archived,
 			Hash:        d.Hash,
 		}
+		shown.Application.Version = a.serviceVersion(d.Group, d.AppVersion)
 		for i := range shown.Processes {
 			p := &shown.Processes[i]
 			// Ignore the error: a command that cannot be split cannot be started either.

@@ -162,6 +162,9 @@ func (h *History) attach(app *application, m *member, at time.Time) {
 }
 
 func (h *History) handleRunning(app *application, m *member) {
+	if m.spec != nil && m.spec.IsInApp() {
+		h.followVersion(app)
+	}
 	if a := m.agreement; a != nil && a.DataReceived == 0 {
 		a.edit().DataReceived = seconds(time.Now())
 		h.markDirty(app)

@@ -38,7 +38,7 @@ func (h *History) beginRun(app *application, at time.Time) {
 			Application: h.cfg.Application(app.name),
 			Created:     seconds(at),
 			Started:     seconds(at),
-			Managed:     view != nil && view.Rules.Managed,
+			Managed:     isPlacedByMaster(view),
 		},
 	}
 	if a := app.agreement; a != nil {
@@ -52,6 +52,21 @@ func (h *History) beginRun(app *application, at time.Time) {
 		for _, p := range g.Processes {
 			app.member(p.Spec.Name).spec = p.Spec
 		}
+	}
+	h.markDirty(app)
+}
+
+// followVersion gives the current version of an app to its run and its agreement, which outlast a rolling deploy.
+func (h *History) followVersion(app *application) {
+	version := h.cfg.Application(app.name).Version
+	if app.run != nil {
+		app.run.Application.Version = version
+		if h.cfg.Definition != nil {
+			app.run.Definition = h.cfg.Definition(app.name)
+		}
+	}
+	if a := app.agreement; a != nil && a.Workload.Version != version {
+		a.edit().Workload.Version = version
 	}
 	h.markDirty(app)
 }
