@@ -40,8 +40,75 @@ groups:
           summary: '{{ $labels.application }}:{{ $labels.program }} lacks {{ $value }} of its replicas'
           description: supervisorctl apps says why they do not run.
 
+      - alert: SupvisorsReplicasUnhealthy
+        expr: max by (job, application, program) (supvisors_replicas_unhealthy) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} replicas of {{ $labels.application }}:{{ $labels.program }} fail their health check'
+          description: supervisorctl apps shows the result of the check.
+
+      - alert: SupvisorsJobFailed
+        expr: max by (job, application, program) (supvisors_job_failed) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: 'The last run of {{ $labels.application }}:{{ $labels.program }} has failed'
+          description: supervisorctl apps says how it ended. The next run ends this alert.
+
+      # The previous alert covers jobs with replicas, whose next run may succeed on another node.
+      - alert: SupvisorsScheduledRunFailed
+        expr: >
+          supvisors_process_last_run_failed == 1 and supvisors_process_next_run_time_seconds
+          unless on (job, group) label_replace(supvisors_job_failed, "group", "$1", "application", "(.*)")
+        labels: {severity: warning}
+        annotations:
+          summary: 'The last run of {{ $labels.group }}:{{ $labels.name }} on {{ $labels.instance }} has failed or was stopped'
+
+  - name: deploys
+    rules:
+      # The state lasts until the next roll-out, so the alert ends by itself after an hour.
+      - alert: SupvisorsDeployFailed
+        expr: >
+          max by (job, kind, name, state) (supvisors_rollout_state{state=~"back|degraded"}) == 1
+          unless on (job, kind, name, state)
+          (min_over_time(supvisors_rollout_state[1h]) == 1 and supvisors_rollout_state offset 1h)
+        labels: {severity: warning}
+        annotations:
+          summary: 'The roll-out of the {{ $labels.kind }} {{ $labels.name }} has failed'
+          description: '{{ if eq $labels.state "back" }}It was rolled back.{{ else }}Some of its processes are down.{{ end }}'
+
+      - alert: SupvisorsRollbackFailed
+        expr: max by (job, kind, name) (supvisors_rollout_state{state="failed"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: 'A node could not roll back the {{ $labels.kind }} {{ $labels.name }}'
+          description: supervisorctl doctor says what to do.
+
+      - alert: SupvisorsDeployStuck
+        expr: max by (job, kind, name) (supvisors_rollout_state{state="running"}) == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: 'The roll-out of the {{ $labels.kind }} {{ $labels.name }} has been running for an hour'
+
+      - alert: SupvisorsNodeBehind
+        expr: supvisors_rollout_behind == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} lacks the current version of the {{ $labels.kind }} {{ $labels.name }}'
+          description: supervisorctl doctor says why the node does not catch up.
+
   - name: cluster
     rules:
+      - alert: SupvisorsNoMajority
+        expr: supvisors_spare_voters < 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} does not reach a majority of the voters'
+          description: It runs no job, exclusive replica or other process that needs a lease.
+
       - alert: SupvisorsNodeDown
         expr: up{job="supvisors"} == 0
         for: 1m

@@ -153,3 +153,69 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 10m, exp_samples: []}
       - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="SupvisorsDiskFull"}', value: 1}]}
+  - name: a replica that runs but fails its check
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_replicas_unhealthy{job="supvisors", instance="a", application="shop", program="p"}', values: '0 1x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m, exp_samples: []}
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="SupvisorsReplicasUnhealthy"}', value: 1}]}
+  - name: a job that fails, and then succeeds on another node
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_job_failed{job="supvisors", instance="a", application="shop", program="p"}', values: '0 1 0'}
+      - {series: 'supvisors_process_last_run_failed{job="supvisors", instance="a", group="shop", name="p_0"}', values: '0 1 1'}
+      - {series: 'supvisors_process_next_run_time_seconds{job="supvisors", instance="a", group="shop", name="p_0"}', values: '9 9 9'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 0m, exp_samples: []}
+      - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="SupvisorsJobFailed"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a job without replicas that fails, and is then stopped
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_process_last_run_failed{job="supvisors", instance="a", group="shop", name="p_0"}', values: '0 1 1'}
+      - {series: 'supvisors_process_next_run_time_seconds{job="supvisors", instance="a", group="shop", name="p_0"}', values: '9 9 stale'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 0m, exp_samples: []}
+      - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="SupvisorsScheduledRunFailed"}', value: 1}]}
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+  - name: a first deploy that is rolled back, and a second one later
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_rollout_state{job="supvisors", instance="a", kind="app", name="shop", state="back"}', values: '_ 1x70 0 1x5'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 0m, exp_samples: []}
+      - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="SupvisorsDeployFailed"}', value: 1}]}
+      - {expr: *firing, eval_time: 59m, exp_samples: [{labels: '{alertname="SupvisorsDeployFailed"}', value: 1}]}
+      - {expr: *firing, eval_time: 65m, exp_samples: []}
+      - {expr: *firing, eval_time: 74m, exp_samples: [{labels: '{alertname="SupvisorsDeployFailed"}', value: 1}]}
+  - name: a rollback that fails
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_rollout_state{job="supvisors", instance="a", kind="app", name="shop", state="failed"}', values: '0 1x90'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 0m, exp_samples: []}
+      - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="SupvisorsRollbackFailed"}', value: 1}]}
+      - {expr: *firing, eval_time: 90m, exp_samples: [{labels: '{alertname="SupvisorsRollbackFailed"}', value: 1}]}
+  - name: a deploy that does not end
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_rollout_state{job="supvisors", instance="a", kind="app", name="shop", state="running"}', values: '0 1x70'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 60m, exp_samples: []}
+      - {expr: *firing, eval_time: 61m, exp_samples: [{labels: '{alertname="SupvisorsDeployStuck"}', value: 1}]}
+  - name: a node that does not catch up
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_rollout_behind{job="supvisors", instance="a", kind="app", name="shop"}', values: '0 1x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 15m, exp_samples: []}
+      - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="SupvisorsNodeBehind"}', value: 1}]}
+  - name: the loss of one voter of three, and then of another
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_spare_voters{job="supvisors", instance="a"}', values: '1 0 0 -1 -1 1'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 3m, exp_samples: []}
+      - {expr: *firing, eval_time: 4m, exp_samples: [{labels: '{alertname="SupvisorsNoMajority"}', value: 1}]}
+      - {expr: *firing, eval_time: 5m, exp_samples: []}

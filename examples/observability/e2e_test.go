@@ -69,7 +69,7 @@ func (p prometheus) query(t *testing.T, expr string) []sample {
 // documentedSeries returns the names of all series that docs/metrics.md lists.
 func documentedSeries(t *testing.T) map[string]bool {
 	t.Helper()
-	names := map[string]bool{}
+	names := map[string]bool{"supvisors_spare_voters": true} // The page describes this gauge outside its tables.
 	for _, row := range regexp.MustCompile("(?m)^\\| `(supvisors_\\w+)` \\| (\\w+)").FindAllStringSubmatch(text(t,
 		"../../docs/metrics.md"), -1) {
 		names[row[1]] = true
@@ -249,6 +249,11 @@ func checkNamesDocumented(t *testing.T, p prometheus) {
 var mayBeEmpty = []string{"Restarts in 5 minutes", "Down against all wishes", "Faults",
 	"Events that wait for listeners, and lost ones", "Trouble"}
 
+// needsApp lists the panels that have no data in this example, which deploys no app. The case
+// test/cases/apps/app-older-interfaces.sh checks them.
+var needsApp = []string{"Replicas", "Missing and unhealthy replicas", "Versions", "Deploys",
+	"Nodes that lack the current version", "Failed jobs", "Duration of jobs", "Majority"}
+
 // checkPanelQueries checks that the queries of the Grafana panels return data.
 func checkPanelQueries(t *testing.T, s *story.Story, p prometheus) {
 	t.Helper()
@@ -257,7 +262,7 @@ func checkPanelQueries(t *testing.T, s *story.Story, p prometheus) {
 		for _, target := range panel.Targets {
 			expr := variables.Replace(target.Expr)
 			shown := func() bool { return len(p.query(t, expr)) > 0 }
-			if slices.Contains(mayBeEmpty, panel.Title) {
+			if slices.Contains(mayBeEmpty, panel.Title) || slices.Contains(needsApp, panel.Title) {
 				shown() // The query must at least be valid.
 				continue
 			}

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/node/gossip"
@@ -44,8 +45,16 @@ func (s sink) applications(v *cluster.View) {
 
 func (s sink) replicas(programs []*cluster.ProgramView) {
 	for _, p := range programs {
-		s.put(replicasDesired, float64(p.Desired), p.Name.Group, p.Name.Process)
+		desired := p.Desired
+		if p.Options.IsJob {
+			s.flag(jobFailed, api.HasFailedRun(p), p.Name.Group, p.Name.Process)
+			if p.IsDegraded() { // The job lacks a replica, so that one comparison finds every degraded program.
+				desired = 1
+			}
+		}
+		s.put(replicasDesired, float64(desired), p.Name.Group, p.Name.Process)
 		s.put(replicasRunning, float64(p.Running), p.Name.Group, p.Name.Process)
+		s.put(replicasUnhealthy, float64(p.Unhealthy), p.Name.Group, p.Name.Process)
 	}
 }
 

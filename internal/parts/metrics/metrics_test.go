@@ -81,8 +81,15 @@ func everything() snapshot {
 				c.Info.ExitStatus, c.Info.Start, c.Info.NextRun, c.Info.LastRun = -1, epoch, epoch, process.Run{End: epoch, Took: time.Second, Failed: true}
 			}),
 		},
-		programs: []*cluster.ProgramView{{Name: process.Namespec{Group: "shop", Process: "web"}, Desired: 3, Running: 2}},
-		pools:    []supervisor.Pool{{Name: "ears", Queued: 3, Size: 10, Dropped: 4}},
+		programs: []*cluster.ProgramView{
+			{Name: process.Namespec{Group: "shop", Process: "web"}, Desired: 3, Running: 2, Unhealthy: 1},
+			{
+				Name:          process.Namespec{Group: "shop", Process: "job"},
+				Options:       process.ReplicaOptions{IsJob: true},
+				DegradedSince: epoch,
+			},
+		},
+		pools: []supervisor.Pool{{Name: "ears", Queued: 3, Size: 10, Dropped: 4}},
 		view: &cluster.View{Self: self, Instances: []*cluster.InstanceView{self, master, absent}, Starts: 2, Stops: 1,
 			Applications: []*cluster.ApplicationView{{
 				Name:      "app",

@@ -66,6 +66,8 @@ const (
 
 	replicasDesired
 	replicasRunning
+	replicasUnhealthy
+	jobFailed
 
 	rolloutVersion
 	rolloutState
@@ -436,7 +438,8 @@ var table = [families]definition{
 		name:   "supvisors_replicas_desired",
 		kind:   gauge,
 		labels: ofProgram,
-		help:   "Replicas of the program that should run in the cluster, excluding stopped replicas and jobs.",
+		help: "Replicas of the program that should run in the cluster, excluding stopped replicas; " +
+			"for a job, 1 while no node can run it, and otherwise 0.",
 	},
 	replicasRunning: {
 		name:   "supvisors_replicas_running",
@@ -444,12 +447,24 @@ var table = [families]definition{
 		labels: ofProgram,
 		help:   "Desired replicas of the program that are RUNNING.",
 	},
+	replicasUnhealthy: {
+		name:   "supvisors_replicas_unhealthy",
+		kind:   gauge,
+		labels: ofProgram,
+		help:   "RUNNING replicas of the program that fail a health check.",
+	},
+	jobFailed: {
+		name:   "supvisors_job_failed",
+		kind:   gauge,
+		labels: ofProgram,
+		help:   "Whether the last run of the job in the cluster failed; 0 while the job runs or is stopped.",
+	},
 
 	rolloutVersion: {
 		name:   "supvisors_rollout_version",
 		kind:   gauge,
 		labels: ofRollout,
-		help:   "Number of the set or release that this node uses, 0 for none.",
+		help:   "Number of the app, set or release that this node uses, 0 for none.",
 	},
 	rolloutState: {
 		name:   "supvisors_rollout_state",
@@ -462,7 +477,7 @@ var table = [families]definition{
 		name:   "supvisors_rollout_behind",
 		kind:   gauge,
 		labels: ofRollout,
-		help:   "Whether this node lacks the version of the set or release that the cluster uses.",
+		help:   "Whether this node lacks the version of the app, set or release that the cluster uses.",
 	},
 
 	rpcDuration: {

@@ -1,0 +1,16 @@
+package api
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+// HasFailedRun reports whether the last run of a replicated job has failed, and no user has stopped the job since.
+// Unless the job runs on all nodes, a later run on another node supersedes a failure.
+func HasFailedRun(job *cluster.ProgramView) bool {
+	return slices.ContainsFunc(listedReplicas(job), func(r cluster.ReplicaView) bool {
+		return !r.IsStopped && r.Info != nil && doctor.Failed(r.Info.State, r.Info.Expected)
+	})
+}
