@@ -39,13 +39,16 @@ func (d *Device) Place(ctx context.Context, app, service string) error {
 	if err != nil {
 		return err
 	}
+	if p := view.Process(service); p != nil && d.isSingleJob(p) {
+		return d.StartService(ctx, app, service) // A request to the cluster would only resume the schedule.
+	}
 	var stopped []string
 	for _, p := range view.Processes {
 		if len(p.Running) == 0 && (service == "" || p.Namespec.Process == service) {
 			stopped = append(stopped, p.Namespec.String())
 		}
 	}
-	if service == "" && len(stopped) == len(view.Processes) {
+	if len(stopped) == len(view.Processes) {
 		stopped = []string{process.Namespec{Group: name}.String()}
 	}
 	failed := make([]error, len(stopped))
