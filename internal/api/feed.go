@@ -302,6 +302,8 @@ func isEvent(was, is *cluster.ProcessInfo) bool {
 	switch {
 	case was.State != is.State, was.Disabled != is.Disabled, was.ExtraArgs != is.ExtraArgs:
 		return true
+	case is.State == process.Fatal && !is.IsReplica && !is.Job:
+		return true // A start that cannot even be attempted may change nothing but the time of the status.
 	case is.State == process.Starting: // This event has no PID, so the spawn after a wait adds nothing.
 		return false
 	}

@@ -130,6 +130,7 @@ func TestFeedOfDetails(t *testing.T) {
 		f.step(n3, cluster.LocalProcess{Info: *info})
 		f.drain()
 	}
+	info.Job = true
 	info.NextRun++
 	report()
 	same(t, "events", c.take("event", "state"))
