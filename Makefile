@@ -14,7 +14,7 @@ export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath
 export CGO_ENABLED := 0
 
 .PHONY: go build demo test test-all test-skipped race race-short conformance sim sim-new planted fuzz e2e nemesis
-.PHONY: upgrade-test systemd platforms webui bench apps nightly
+.PHONY: upgrade-test systemd platforms webui bench apps ansible nightly
 .PHONY: lint lint-go lint-scripts lint-workflows format vulncheck cross-client dist packages packages-test
 
 # The messages of an older Go do not help: before 1.21 it cannot read go.mod, and some distributions have it fetch no other version
@@ -108,6 +108,10 @@ apps: build
 		GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/app_lifecycle.py $$app || failed="$$failed $$app"; \
 	done; [ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
 
+# drives an app with Ansible's module and Python's supervisorctl. It fails without root or .ci/install --ansible
+ansible: build
+	SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/app_ansible.py
+
 # upgrades three nodes in place from two released binaries, which it builds from the git history and keeps in bin/cache
 upgrade-test: build
 	UPGRADE=1 PROGRAMS=$(CURDIR)/bin $(GO) test -vet=off -count=1 -timeout 30m -v ./test/upgrade
@@ -137,7 +141,7 @@ bench:
 
 # what takes too long for each change. It goes on after a failure, and takes hours
 nightly:
-	$(MAKE) --keep-going test test-all race e2e nemesis apps systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
+	$(MAKE) --keep-going test test-all race e2e nemesis apps ansible systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
 		status=$$?; $(MAKE) sim-new && exit $$status
 
 # builds and vets the client for macOS and Windows. Its tests need Linux, so go vet gets the other files by name
@@ -158,7 +162,7 @@ lint-go:
 	$(GO) tool -modfile=tools/go.mod staticcheck ./...
 
 LINTER = $(GO) tool -modfile=tools/lint/go.mod
-TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_lifecycle children example_apps hosts network probes waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
+TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_ansible app_lifecycle children example_apps hosts network probes waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
 SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/* test/platforms/run test/platforms/*.sh)
 
 lint-scripts:

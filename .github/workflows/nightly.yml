@@ -23,6 +23,7 @@ jobs:
           - e2e
           - nemesis
           - apps
+          - ansible
           - sim SEEDS=1700
           - sim-new SEEDS=5000
           - planted
@@ -35,6 +36,8 @@ jobs:
       - uses: ./.github/actions/setup
       - if: matrix.target == 'apps'
         run: sudo .ci/install --all-apps
+      - if: matrix.target == 'ansible'
+        run: sudo .ci/install --ansible
       - run: sudo env "PATH=$PATH" make ${{ matrix.target }}
       - name: Save the inputs that made a fuzz target fail
         if: failure() && matrix.target == 'fuzz'
