@@ -2,6 +2,7 @@ package examples
 
 import (
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -59,19 +60,19 @@ func TestAgentAPI(t *testing.T) {
 }
 
 func TestMetrics(t *testing.T) {
-	s := story.OpenPage(t, "../docs/metrics.md")
-	s.Play(t, "Try it")
-	s.End(t)
 	if _, err := exec.LookPath("promtool"); err != nil {
 		t.Skip("needs Prometheus: sudo apt-get install prometheus")
 	}
-	page := s.Read("metrics.md")
-	write(t, s.Path("rules.yml"), "groups:\n- name: page\n  rules:\n  - record: page\n    expr: "+
-		blocks(page, "promql")[0])
-	relabel := strings.ReplaceAll("\n"+blocks(page, "yaml")[0], "\n", "\n  ")
-	write(t, s.Path("prometheus.yml"), "scrape_configs:\n- job_name: page"+relabel)
-	if out, err := s.Run("promtool check rules rules.yml && promtool check config prometheus.yml"); err != nil {
-		t.Error(out)
+	page := manual(t)["../docs/metrics.md"]
+	for kind, text := range map[string]string{
+		"rules":  "groups:\n- name: page\n  rules:\n  - record: page\n    expr: " + blocks(page, "promql")[0],
+		"config": "scrape_configs:\n- job_name: page" + strings.ReplaceAll("\n"+blocks(page, "yaml")[0], "\n", "\n  "),
+	} {
+		file := filepath.Join(t.TempDir(), kind+".yml")
+		write(t, file, text)
+		if out, err := exec.Command("promtool", "check", kind, file).CombinedOutput(); err != nil {
+			t.Errorf("promtool check %s: %v\n%s", kind, err, out)
+		}
 	}
 }
 

@@ -7,14 +7,7 @@ rule_files:
   - alerts.yml
 
 scrape_configs:
-  # Each node serves metrics at /metrics on its [inet_http_server] port, and needs its login there:
-  #   basic_auth:
-  #     username: user
-  #     password: thepassword
-  # With TLS on that port:
-  #   scheme: https
-  #   tls_config:
-  #     ca_file: ca.pem
+  # Each node serves metrics at /metrics on its [inet_http_server] port. For a login or TLS, see docs/prometheus.md.
   - job_name: supvisors
     static_configs:
       - targets: [127.0.0.1:61401, 127.0.0.1:61402, 127.0.0.1:61403]

@@ -51,6 +51,23 @@ func checkClients(t *testing.T, d *demo, url string) {
 	})
 }
 
+// checkPrintedClients runs the command that the demo prints for each kind of client.
+func checkPrintedClients(t *testing.T, d *demo) {
+	for _, client := range []struct{ name, needs, want string }{
+		{name: "supervisorctl", needs: "sh", want: `(?s)(.*RUNNING){6}`},
+		{name: "XML-RPC", needs: "python3", want: `'statename': 'RUNNING'`},
+		{name: "REST", needs: "curl", want: `"statename": "RUNNING"`},
+		{name: "Prometheus", needs: "curl", want: `program="web"} 3\n`},
+	} {
+		d.readUntil(t, client.name+`.*:$`)
+		command := d.readUntil(t, `^  (.+)`)[1]
+		t.Run("the printed command for "+client.name, func(t *testing.T) {
+			findOrSkip(t, client.needs)
+			awaitOutput(t, client.want, "env", "no_proxy=*", "sh", "-c", command)
+		})
+	}
+}
+
 // findOrSkip returns the path of a program whose Debian package has the same name.
 func findOrSkip(t *testing.T, program string) string {
 	t.Helper()

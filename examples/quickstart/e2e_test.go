@@ -177,6 +177,7 @@ func TestDemo(t *testing.T) {
 	d := startDemo(t)
 	d.readUntil(t, `three nodes are in OPERATION after`)
 	m := d.readUntil(t, `Master: (node\d) \(pid (\d+)\)`)
+	checkPrintedClients(t, d)
 	checkReadme(t, d)
 	pid, err := strconv.Atoi(m[2])
 	if err != nil {

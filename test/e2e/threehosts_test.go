@@ -66,6 +66,15 @@ func (m machine) await(script string) {
 	})
 }
 
+// background runs a command until the test ends.
+func (m machine) background(command string) {
+	process := m.Launch(m.Command(context.Background(), "-c", "exec "+command))
+	m.T.Cleanup(func() {
+		process.Signal(syscall.SIGTERM)
+		process.Wait()
+	})
+}
+
 // installPackage stands in for apt: it installs the package's configuration and starts the daemon. The tests of
 // tools/package install the real package.
 func (m machine) installPackage() {
@@ -76,11 +85,7 @@ func (m machine) installPackage() {
 	}
 	m.Write("packaged", string(packaged))
 	m.sh("mkdir /etc/supervisor/conf.d /var/log/supervisor; cp packaged /etc/supervisor/supervisord.conf")
-	d := m.Launch(m.Command(context.Background(), "-c", "exec supvisors -n -c /etc/supervisor/supervisord.conf"))
-	m.T.Cleanup(func() {
-		d.Signal(syscall.SIGTERM)
-		d.Wait()
-	})
+	m.background("supvisors -n -c /etc/supervisor/supervisord.conf")
 	m.await("supervisorctl pid")
 }
 
@@ -121,32 +126,34 @@ func playTutorial(t *testing.T, text string, machines map[string]machine) (comma
 	return commands
 }
 
-// TestThreeHosts plays docs/three-hosts.md on three empty hosts and a laptop. It also deploys examples/app there,
-// without an edit.
-func TestThreeHosts(t *testing.T) {
-	t.Parallel()
-	needRoot(t, "unshare", "nsenter", "ip", "curl", "/usr/bin/gunicorn", nginx)
-	page, err := os.ReadFile("../../docs/three-hosts.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+var tutorialHosts = []string{"host1", "host2", "host3"}
+
+// newTutorialMachines returns the laptop and the empty hosts of docs/three-hosts.md, which share a network.
+func newTutorialMachines(t *testing.T) map[string]machine {
+	t.Helper()
 	binaries := daemontest.NewHost(t).Dir
 	buildtest.Programs(t, binaries, "supvisors", "supervisorctl")
 	laptop := newMachine(t, "laptop", binaries)
 	laptop.sh("ip link add lan up type bridge; ip address add 192.0.2.100/24 dev lan")
 	machines := map[string]machine{"laptop": laptop}
-	hosts := []string{"host1", "host2", "host3"}
-	for i, name := range hosts {
+	for i, name := range tutorialHosts {
 		h := newMachine(t, name, binaries)
 		laptop.sh("ip link add %s up master lan type veth peer name eth0 netns %d", name, h.pid)
 		h.sh("ip address add 192.0.2.%d/24 dev eth0; ip link set eth0 up", i+1)
 		machines[name] = h
 	}
+	return machines
+}
 
-	setup, trial, found := strings.Cut(string(page), "\n## Try it\n")
-	if !found {
-		t.Fatal(`the page has no section "Try it"`)
-	}
+// TestThreeHosts plays docs/three-hosts.md on three empty hosts and a laptop. It also deploys examples/app there,
+// without an edit.
+func TestThreeHosts(t *testing.T) {
+	t.Parallel()
+	needRoot(t, "unshare", "nsenter", "ip", "curl", "/usr/bin/gunicorn", nginx)
+	machines := newTutorialMachines(t)
+	laptop := machines["laptop"]
+
+	setup, trial := splitPage(t, "three-hosts.md", "\n## Try it\n")
 	if commands := playTutorial(t, setup, machines); commands != 8 {
 		t.Errorf("the first deploy takes %d commands, and the page promises eight", commands)
 	}
@@ -160,7 +167,7 @@ func TestThreeHosts(t *testing.T) {
 	}
 	laptop.sh("cd shop; supervisorctl deploy")
 	laptop.await(`curl -sS "$(supervisorctl services shop | grep -o '[^ ]*:61810')" | grep 'Hello from version 1'`)
-	for _, name := range hosts {
+	for _, name := range tutorialHosts {
 		h := machines[name]
 		h.await("supervisorctl status | grep 'shop:web.* RUNNING'")
 		h.await("curl -sS --unix-socket /run/supervisor.sock http://localhost/ops/voters | grep 'host1.*host2.*host3'")

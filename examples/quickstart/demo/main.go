@@ -182,6 +182,7 @@ func printInstructions(ctx context.Context, bin, app string, nodes []*demoNode) 
 	}
 	// The README names the same two nodes. The dashboard must be on a node that survives.
 	victim, survivor := nodes[0], nodes[1]
+	printClients(bin, survivor)
 	fmt.Printf(`
 The dashboard of %[4]s is at %[2]s/ui/ (user demo, password demo).
 
@@ -196,6 +197,20 @@ Try in another terminal:
 Ctrl-C ends the demo.
 `, bin, survivor.url, victim.cmd.Process.Pid, survivor.name, victim.name, survivor.configFile, app)
 	return nil
+}
+
+// printClients prints a command that queries the node for each kind of client.
+func printClients(bin string, n *demoNode) {
+	fmt.Printf(`
+With supervisorctl:
+  %[1]s/supervisorctl -c %[2]s sstatus
+With XML-RPC (docs/python.md):
+  python3 -c 'import xmlrpc.client as x; print(x.ServerProxy("%[3]s").supvisors.get_application_info("shop"))'
+With REST (docs/curl.md):
+  curl -sS %[3]s/supvisors/application_info/shop
+As Prometheus sees it (docs/prometheus.md):
+  curl -sS %[3]s/metrics | grep ^supvisors_replicas_running
+`, bin, n.configFile, strings.Replace(n.url, "//", "//demo:demo@", 1))
 }
 
 // watchNodes waits for Ctrl-C or for all nodes to exit. When a node exits, it kills that node's orphaned
