@@ -389,6 +389,7 @@ func (w wiring) openClientAPIs(store *storageParts, node *nodeParts, methods *ap
 			Hooks:   w.hooks,
 			Gate:    store.access.Gate(),
 			Cluster: node.cluster,
+			TLS:     node.ports.ClientTLS(),
 		})
 		if err := w.opener.Open(eventLink); err != nil {
 			return err

@@ -77,6 +77,8 @@ func (s *Split) Drain(timeout time.Duration) {
 	s.draining.Store(true)
 	if port, ok := s.ln.(interface{ SetDeadline(time.Time) error }); ok {
 		_ = port.SetDeadline(time.Now()) // An error means that the listener is already closed.
+	} else {
+		s.ln.Close() // Nothing else interrupts the Accept of a wrapped listener.
 	}
 	delivered := make(chan struct{})
 	go func() {

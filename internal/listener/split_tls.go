@@ -13,7 +13,7 @@ const tlsHandshakeByte = 0x16
 type TLSOptions struct {
 	TLS *tls.Config
 	// Streams and Packets are the ALPN protocol names for gossip. Only connections that pass VerifyPeer may use
-	// them.
+	// them. All three are unset for a port without gossip.
 	Streams, Packets string
 	VerifyPeer       func(tls.ConnectionState) error
 }
@@ -32,6 +32,7 @@ func (s *Split) handshake(c net.Conn) {
 	state := conn.ConnectionState()
 	outlet := s.HTTP
 	switch state.NegotiatedProtocol {
+	case "": // The client has named no protocol.
 	case s.secure.Streams:
 		outlet = s.Streams
 	case s.secure.Packets:

@@ -4,6 +4,7 @@ import (
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/listener"
 )
 
 // Deps holds the dependencies of the part.
@@ -12,6 +13,8 @@ type Deps struct {
 	*base.Hooks
 	Gate    *auth.Gate
 	Cluster *clusternode.Cluster
+	// TLS is offered to WebSocket clients. It is nil if the node has no certificate.
+	TLS *listener.TLSOptions
 }
 
 // NewPart returns a part that is ready to be opened.

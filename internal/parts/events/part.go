@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"time"
 
+	"golang.org/x/net/netutil"
+
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
@@ -122,18 +124,38 @@ func (p *Part) open(ctx context.Context) error {
 	callers := auth.Authenticator{Gate: p.gate, Login: p.login, IsLoginOptional: true}
 	callers.AlwaysRequiresLogin = p.deps.Config.Inet[0].TokensOnly
 	ws.Require = func(h http.Handler) http.Handler {
-		return callers.Protect(h, auth.Route{API: caller.REST, AuthorizesItself: true})
+		return p.requireTLSForLogins(callers.Protect(h, auth.Route{API: caller.REST, AuthorizesItself: true}))
 	}
 	ws.Visible = func(r *http.Request) func([]byte) bool { return api.MessageFilter(caller.From(r.Context())) }
 	serve := ws.Serve
 	if p.link == config.ZMQ {
 		serve = NewZMQ(p.hub, p.log).Serve
+	} else if p.deps.TLS != nil {
+		// The server counts a connection only after its first byte or its TLS handshake.
+		limited := netutil.LimitListener(ln, maxClients+2*maxRefused)
+		ln = listener.NewSecureSplit(limited, p.deps.TLS, handshakeTimeout, p.log).HTTPListener()
 	}
 	err = serve(ctx, ln)
 	if ctx.Err() == nil { // serve will retry
 		p.worker.Set(heartbeat.Terminated)
 	}
 	return err
+}
+
+// requireTLSForLogins applies the rule of the node's HTTP port to clients that log in: with the cluster's
+// certificates, other hosts must use TLS. Supvisors' own client has neither a login nor TLS.
+func (p *Part) requireTLSForLogins(h http.Handler) http.Handler {
+	if !p.deps.Config.Supvisors.Identity || p.deps.Config.Inet[0].PlainHTTP {
+		return h
+	}
+	secured := listener.RequireTLSForRemote(h)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") == "" {
+			h.ServeHTTP(w, r)
+			return
+		}
+		secured.ServeHTTP(w, r)
+	})
 }
 
 // Close implements base.Part.

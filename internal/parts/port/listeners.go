@@ -75,6 +75,9 @@ func (p *Part) Close() error {
 	return nil
 }
 
+// ClientTLS returns the TLS that other ports of the node offer to clients, or nil if the node has no certificate.
+func (p *Part) ClientTLS() *listener.TLSOptions { return p.listeners.clientTLS }
+
 // otherDaemon returns the pid of a running daemon with the same pid file, or 0. A port or socket in use
 // normally stops a second daemon, but a /tmp cleaner may have removed the socket.
 func otherDaemon(deps *Deps) int {
@@ -134,6 +137,8 @@ type listeners struct {
 	list  []*openListener
 	split *listener.Split // the first TCP port, or nil
 	ports []*listener.Split
+	// clientTLS is the result of loadClientTLS.
+	clientTLS *listener.TLSOptions
 	// verifyPeer is the middleware that admits only requests from cluster peers.
 	verifyPeer func(http.Handler) http.Handler
 	// close calls shutDown, at most once.
@@ -176,7 +181,11 @@ func rejectAll(http.Handler) http.Handler {
 	})
 }
 
-func (l *listeners) open(cfg *config.Config) error {
+func (l *listeners) open(cfg *config.Config) (err error) {
+	l.clientTLS, err = l.loadClientTLS(cfg)
+	if err != nil {
+		return err
+	}
 	names, own := auth.HostsOf(cfg), mainPortRest(cfg)
 	for _, u := range cfg.Unix {
 		ln, err := socketOf(u).Listen(l.ctx, l.Log.Logger)
@@ -270,9 +279,14 @@ func (l *listeners) openRest(r *config.Rest) (net.Listener, error) {
 	}
 	ln = netutil.LimitListener(peercred.Listener(ln), listener.MaxRESTClients)
 	if secure != nil {
-		ln = tls.NewListener(ln, secure)
+		return tls.NewListener(ln, secure), nil
 	}
-	return ln, nil
+	if l.clientTLS == nil {
+		return ln, nil
+	}
+	split := listener.NewSecureSplit(ln, l.clientTLS, listener.FirstByteTimeout, l.Log.Logger)
+	l.ports = append(l.ports, split)
+	return split.HTTPListener(), nil
 }
 
 // openPort opens a TCP port. The first port is shared between HTTP and the gossip protocol.
@@ -285,7 +299,13 @@ func (l *listeners) openPort(i config.InetServer) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	split := listener.NewSecureSplit(ln, l.Secure, listener.FirstByteTimeout, l.Log.Logger)
+	offered := l.Secure
+	// On the port of the gossip, TLS options would shut out the peers of a cluster without certificates.
+	hasGossip := l.split == nil && l.Config.Supvisors != nil
+	if offered == nil && secure == nil && !hasGossip {
+		offered = l.clientTLS
+	}
+	split := listener.NewSecureSplit(ln, offered, listener.FirstByteTimeout, l.Log.Logger)
 	l.ports = append(l.ports, split)
 	if l.split == nil {
 		l.split = split
@@ -294,20 +314,27 @@ func (l *listeners) openPort(i config.InetServer) (net.Listener, error) {
 		split.Streams.Close()
 		split.Packets.Close()
 	}
-	web := &portListener{Listener: split.HTTP, split: split}
+	web := split.HTTPListener()
 	if secure != nil {
 		return tls.NewListener(web, secure), nil
 	}
 	return listener.WithHost(web), nil
 }
 
-// portListener is the HTTP side of a shared port. Closing it closes the whole port.
-type portListener struct {
-	net.Listener
-	split *listener.Split
+// loadClientTLS returns the node's TLS for the ports that have no certificate of their own. It has the cluster's
+// certificate, or else that of the first port with certfile, and is nil if there is neither.
+func (l *listeners) loadClientTLS(cfg *config.Config) (*listener.TLSOptions, error) {
+	if l.Secure != nil {
+		return listener.ClientTLSOptions(l.Secure.TLS), nil
+	}
+	for _, i := range cfg.Inet {
+		if i.CertFile != "" {
+			server, err := configfiles.ServerTLS(i)
+			return listener.ClientTLSOptions(server), err
+		}
+	}
+	return nil, nil
 }
-
-func (p *portListener) Close() error { return p.split.Close() }
 
 // addFull adds a listener that serves all interfaces, including XML-RPC.
 func (l *listeners) addFull(at base.Listener, ln net.Listener) {
@@ -358,7 +385,7 @@ func (l *listeners) serve(routes []base.Route) error {
 			return err
 		}
 		if tlsOnly && open.Port > 0 && !open.IsRESTOnly && !open.PlainHTTP {
-			h = requireTLSForRemote(h)
+			h = listener.RequireTLSForRemote(h)
 		}
 		open.server = listener.NewServer(open.withConnectionClose(h), l.Log.Logger)
 		open.arrivals = listener.TrackPendingConns(open.server)

@@ -3,7 +3,6 @@ package port
 import (
 	"cmp"
 	"maps"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -97,40 +96,4 @@ func (o *openListener) protect(h http.Handler, a base.Access) http.Handler {
 		h = rest.CORS(o.Rest.Origins, h)
 	}
 	return h
-}
-
-// requireTLSForRemote rejects requests from other hosts that do not use TLS.
-func requireTLSForRemote(h http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.TLS == nil && !isLocalRequest(r) {
-			http.Error(w,
-				"this port speaks TLS: call it by https://, or set plain_http=true in its [inet_http_server] section",
-				http.StatusForbidden)
-			return
-		}
-		h.ServeHTTP(w, r)
-	})
-}
-
-// isLocalRequest reports whether a request comes from this host.
-func isLocalRequest(r *http.Request) bool {
-	host, _, err := net.SplitHostPort(r.RemoteAddr)
-	ip := net.ParseIP(host)
-	if err != nil || ip == nil {
-		return false
-	}
-	if local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ip.IsLoopback() ||
-		ok && local.IP.Equal(ip) {
-		return true
-	}
-	own, err := net.InterfaceAddrs()
-	if err != nil {
-		return false
-	}
-	for _, a := range own {
-		if network, ok := a.(*net.IPNet); ok && network.IP.Equal(ip) {
-			return true
-		}
-	}
-	return false
 }

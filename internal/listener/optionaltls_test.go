@@ -1,4 +1,4 @@
-package port
+package listener
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 
 // TestPlainFromHere checks that only clients on the same host may use HTTP without TLS.
 func TestPlainFromHere(t *testing.T) {
-	h := requireTLSForRemote(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	h := RequireTLSForRemote(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	for _, c := range []struct {
 		from, at string
 		tls      bool
