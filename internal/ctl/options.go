@@ -19,6 +19,8 @@ type options struct {
 	serverURL          string
 	username, password string
 	prompt             string
+	// configPath is the configuration file, or empty.
+	configPath string
 	// historyFile stores the command history of the shell. If it is empty, no history is saved.
 	historyFile string
 	// caCerts is the file with the certificate authorities for https. If it is empty, the system's authorities
@@ -114,6 +116,7 @@ func readOptions(args []string) (options, error) {
 	if err := o.loadToken(given); err != nil {
 		return options{}, err
 	}
+	o.avoidLockedPort(given)
 	return o, nil
 }
 
@@ -128,6 +131,7 @@ func loadOptions(path string) (options, error) {
 		return options{}, err
 	}
 	return options{
+		configPath:      path,
 		serverURL:       ctl.ServerURL,
 		username:        ctl.Username,
 		password:        ctl.Password.Reveal(),
