@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/pidproxy"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/daemon"
+	"github.com/supvisors/supvisors/internal/parts/restapi"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
@@ -26,12 +27,14 @@ func Main() {
 	os.Exit(runCommand(os.Args, os.Stdout, os.Stderr))
 }
 
-// runCommand runs a subcommand, or the daemon if args name none, and returns the exit status. Supervisor's
-// pidproxy and echo_supervisord_conf can also be invoked through a symbolic link with that name.
+// runCommand runs a subcommand, or the daemon if args name none, and returns the exit status. Through a symbolic
+// link, the binary also acts as pidproxy, echo_supervisord_conf or supvisorsflask.
 func runCommand(args []string, stdout, stderr io.Writer) int {
 	switch filepath.Base(args[0]) {
 	case "pidproxy":
 		return pidproxy.Main(args[0], args[1:], stdout, stderr)
+	case "supvisorsflask":
+		return restapi.Main(args[1:], stdout, stderr)
 	case "echo_supervisord_conf":
 		return echoSampleConf(args[1:], stdout, stderr)
 	}

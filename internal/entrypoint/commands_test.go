@@ -80,3 +80,11 @@ func TestHelpAndCompletionFollowTheTable(t *testing.T) {
 		}
 	}
 }
+
+func TestSupvisorsflaskLink(t *testing.T) {
+	var out bytes.Buffer
+	code := runCommand([]string{"/usr/bin/supvisorsflask", "--help"}, &out, &out)
+	if code != 0 || out.String() != subcommand.REST.Help() {
+		t.Errorf("got status %d and %q, want the help of supvisors rest", code, &out)
+	}
+}

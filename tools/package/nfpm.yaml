@@ -24,6 +24,7 @@ contents:
   - {src: "${TREE}/bin/supervisorctl", dst: /usr/bin/supervisorctl}
   - {src: supvisors, dst: /usr/bin/supervisord, type: symlink}
   - {src: supvisors, dst: /usr/bin/pidproxy, type: symlink}
+  - {src: supvisors, dst: /usr/bin/supvisorsflask, type: symlink}
   - {src: supvisors, dst: /usr/bin/echo_supervisord_conf, type: symlink}
 
   - {src: "${STAGE}/package/supervisord.conf", dst: /etc/supervisor/supervisord.conf, type: config|noreplace, packager: rpm}
@@ -39,6 +40,7 @@ contents:
 
   - {src: "${STAGE}/man/*.gz", dst: /usr/share/man/man1}
   - {src: supvisors.1.gz, dst: /usr/share/man/man1/pidproxy.1.gz, type: symlink}
+  - {src: supvisors.1.gz, dst: /usr/share/man/man1/supvisorsflask.1.gz, type: symlink}
   - {src: supvisors.1.gz, dst: /usr/share/man/man1/echo_supervisord_conf.1.gz, type: symlink}
   - {src: "${TREE}/completion/supervisorctl.bash", dst: /usr/share/bash-completion/completions/supervisorctl}
   - {src: "${TREE}/completion/_supervisorctl", dst: /usr/share/zsh/vendor-completions/_supervisorctl, packager: deb}
