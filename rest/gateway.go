@@ -3,6 +3,7 @@ package rest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/url"
@@ -36,6 +37,8 @@ type Config struct {
 	Prefix string
 	// Events is served at /events. If it is nil, that path does not exist.
 	Events *Stream
+	// RawRoutes are added to the OpenAPI document, where each replaces the gateway's route with the same path.
+	RawRoutes []RawRoute
 	// Observe, if not nil, is called after each RPC call with the method name, the duration and the fault code.
 	// The name is empty for an unknown method, and the code is 0 on success.
 	Observe func(method string, d time.Duration, fault int)
@@ -153,6 +156,9 @@ func (g *Gateway) requireVerb(verb string, h http.HandlerFunc) http.Handler {
 // serveRoute handles a request by calling the RPC method of route r.
 func (g *Gateway) serveRoute(w http.ResponseWriter, req *http.Request, r *route) {
 	g.parseAndInvoke(w, req, r.method.Name, func(w http.ResponseWriter) ([]any, bool) {
+		if isStrict(r.method.Name) {
+			return g.readStrictParams(w, req, r)
+		}
 		return g.readParams(w, req, r)
 	})
 }
@@ -190,7 +196,6 @@ func (g *Gateway) readParams(w http.ResponseWriter, req *http.Request, r *route)
 	if !ok {
 		return nil, false
 	}
-	segments := mux.Vars(req)
 	params = make([]any, 0, len(r.sources))
 	for i, s := range r.sources {
 		p := &r.method.Params[i]
@@ -201,22 +206,15 @@ func (g *Gateway) readParams(w http.ResponseWriter, req *http.Request, r *route)
 			value = s.value
 		case inBody:
 			value = in.body
-		case inQuery:
+		case inMembers:
 			members := rpc.Map{}
 			for name, given := range in.query {
 				members = append(members, rpc.Member{Name: name, Value: given[0]})
 			}
 			value = members
 		case inPath:
-			text, err := url.PathUnescape(segments[s.name])
-			if err == nil {
-				value, err = parseSegment(p, text)
-			}
-			if err != nil {
-				g.writeJSON(w, http.StatusNotFound, failure{
-					Message: s.name + ": " + err.Error(),
-					Code:    rpc.IncorrectParameters,
-				})
+			value, ok = g.readSegment(w, req, p, s.name)
+			if !ok {
 				return nil, false
 			}
 		case inField:
@@ -233,6 +231,21 @@ func (g *Gateway) readParams(w http.ResponseWriter, req *http.Request, r *route)
 	return params, true
 }
 
+// readSegment returns the value of parameter p from the named path segment. If it is invalid, readSegment writes the
+// error response and returns false.
+func (g *Gateway) readSegment(w http.ResponseWriter, req *http.Request, p *rpc.Param, name string) (any, bool) {
+	var value any
+	text, err := url.PathUnescape(mux.Vars(req)[name])
+	if err == nil {
+		value, err = parseSegment(p, text)
+	}
+	if err != nil {
+		g.writeJSON(w, http.StatusNotFound, failure{Message: name + ": " + err.Error(), Code: rpc.IncorrectParameters})
+		return nil, false
+	}
+	return value, true
+}
+
 // serveRPC handles POST /rpc/{method}, which calls any method by name with a JSON array of parameters.
 func (g *Gateway) serveRPC(w http.ResponseWriter, req *http.Request) {
 	name, err := url.PathUnescape(mux.Vars(req)["method"])
@@ -243,6 +256,11 @@ func (g *Gateway) serveRPC(w http.ResponseWriter, req *http.Request) {
 	g.parseAndInvoke(w, req, name, func(w http.ResponseWriter) ([]any, bool) {
 		in, ok := g.readInput(w, req, jsonBody)
 		if !ok {
+			return nil, false
+		}
+		if isStrict(name) && len(in.query) > 0 {
+			text := fmt.Sprintf("unexpected query %.60q; put all parameters in the body", req.URL.RawQuery)
+			g.writeFault(w, rpc.NewFault(rpc.IncorrectParameters, text))
 			return nil, false
 		}
 		params, isList := in.body.([]any)

@@ -3,6 +3,7 @@ package rest
 import (
 	"cmp"
 	"net/http"
+	"slices"
 
 	"github.com/gorilla/mux"
 
@@ -52,7 +53,7 @@ func (g *Gateway) openAPI() rpc.Map {
 	json := func(schema any) rpc.Map { return object("application/json", object("schema", schema)) }
 	paths := rpc.Map{}
 	for _, r := range g.routes {
-		if r.hidden {
+		if r.hidden || slices.ContainsFunc(g.cfg.RawRoutes, func(raw RawRoute) bool { return raw.Path == r.path }) {
 			continue
 		}
 		var parameters []any
@@ -76,6 +77,9 @@ func (g *Gateway) openAPI() rpc.Map {
 		if r.body == textBody {
 			content := object("text/plain", object("schema", object("type", "string")))
 			operation = append(operation, rpc.Member{Name: "requestBody", Value: object("content", content)})
+		}
+		if schema := r.bodySchema(); schema != nil {
+			operation = append(operation, rpc.Member{Name: "requestBody", Value: object("content", json(schema))})
 		}
 		failed := func(text string) rpc.Map {
 			return object("description", text, "content", json(s.typeSchema(failureType)))
@@ -103,6 +107,9 @@ func (g *Gateway) openAPI() rpc.Map {
 			"responses", object("200", object("description", "what the method returns", "content", json(rpc.Map{})),
 				"400", object("description", "the fault of the call", "content", json(s.typeSchema(failureType)))))),
 	})
+	for _, r := range g.cfg.RawRoutes {
+		paths = append(paths, rpc.Member{Name: r.Path, Value: object(lowerVerb(r.Verb), r.openAPIOperation(s))})
+	}
 	if g.cfg.Events != nil {
 		paths = append(paths, rpc.Member{Name: "/events", Value: object("get", g.cfg.Events.openAPIOperation())})
 	}
@@ -137,6 +144,9 @@ func (g *Gateway) swagger() rpc.Map {
 		}
 		if r.body == textBody {
 			parameters = append(parameters, object("name", "text", "in", "body", "schema", object("type", "string")))
+		}
+		if schema := r.bodySchema(); schema != nil {
+			parameters = append(parameters, object("name", "body", "in", "body", "schema", schema))
 		}
 		result := s.resultSchema(r.method.Result)
 		if r.method.Result.Or != nil {

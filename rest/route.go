@@ -34,7 +34,7 @@ const (
 	inPath                         // The parameter is a path segment.
 	inField                        // The parameter is a field of the query or the body.
 	inBody                         // The parameter is the whole request body.
-	inQuery                        // The parameter is a struct built from all query fields.
+	inMembers                      // The parameter is a struct whose members are fields.
 	fixedValue                     // The route supplies a constant value.
 )
 
@@ -144,7 +144,7 @@ func newRoute(method *rpc.Method, v variant) *route {
 		case p.Name == v.body:
 			s.from = inBody
 		case p.Members != nil:
-			s.from = inQuery
+			s.from = inMembers
 		case slices.Contains(queryFields, p.Name):
 			s.from = inField
 		case !p.Optional || slices.Contains(v.path, p.Name):
@@ -153,6 +153,8 @@ func newRoute(method *rpc.Method, v variant) *route {
 			if p.Optional {
 				r.id += "_" + s.name
 			}
+		case isStrict(method.Name):
+			s.from = inField
 		}
 		r.sources = append(r.sources, s)
 	}
@@ -165,22 +167,46 @@ func (r *route) operationHeader() rpc.Map {
 	return object("tags", []any{namespace}, "operationId", r.id, "summary", r.method.Doc)
 }
 
-// documentedParam is a parameter with its name and location ("path" or "query") in the API documents.
+// documentedParam is a parameter with its name and location ("path", "query" or "body") in the API documents.
 type documentedParam struct {
 	*rpc.Param
 	name, where string
 }
 
 // documentedParams returns the route's path and query parameters.
-func (r *route) documentedParams() (all []documentedParam) {
+func (r *route) documentedParams() []documentedParam {
+	return slices.DeleteFunc(r.namedParams(), func(p documentedParam) bool { return p.where == "body" })
+}
+
+// bodySchema returns the schema of the fields that only a JSON body can hold, or nil if the route has none.
+func (r *route) bodySchema() rpc.Map {
+	var properties rpc.Map
+	for _, p := range r.namedParams() {
+		if p.where == "body" {
+			schema := object("type", "object", "additionalProperties", true, "description", p.Doc)
+			properties = append(properties, rpc.Member{Name: p.name, Value: schema})
+		}
+	}
+	if properties == nil {
+		return nil
+	}
+	return object("type", "object", "properties", properties)
+}
+
+// namedParams returns all parameters that have a name in a request.
+func (r *route) namedParams() (all []documentedParam) {
 	for i, src := range r.sources {
 		p := &r.method.Params[i]
 		switch src.from {
 		case inPath:
 			all = append(all, documentedParam{Param: p, name: src.name, where: "path"})
 		case inField:
-			all = append(all, documentedParam{Param: p, name: src.name, where: "query"})
-		case inQuery:
+			where := "query"
+			if p.Kind == rpc.Struct {
+				where = "body"
+			}
+			all = append(all, documentedParam{Param: p, name: src.name, where: where})
+		case inMembers:
 			for i := range p.Members {
 				all = append(all, documentedParam{Param: &p.Members[i], name: p.Members[i].Name, where: "query"})
 			}

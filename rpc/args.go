@@ -52,12 +52,21 @@ func (p *Param) typeFault() error {
 	return NewFault(IncorrectParameters, fmt.Sprintf("%s is not of type %s", p.Name, p.TypeWord()))
 }
 
+func (p *Param) unknownMemberFault(name string) error {
+	known := make([]string, len(p.Members))
+	for i, m := range p.Members {
+		known[i] = m.Name
+	}
+	text := fmt.Sprintf("unknown option %.60q; the options are %s", name, strings.Join(known, ", "))
+	return NewFault(IncorrectParameters, text)
+}
+
 // bindMembers validates the members of a struct argument. It returns every declared member in the order of
 // p.Members, with defaults for the omitted ones, except those with StaysOmitted.
 func (p *Param) bindMembers(given Map) (Map, error) {
 	for _, m := range given {
 		if !slices.ContainsFunc(p.Members, func(known Param) bool { return known.Name == m.Name }) {
-			return nil, NewFault(IncorrectParameters, "there is no "+m.Name)
+			return nil, p.unknownMemberFault(m.Name)
 		}
 	}
 	all := make(Map, 0, len(p.Members))

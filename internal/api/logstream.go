@@ -32,19 +32,22 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 	o := newOperations(deps)
 	o.table = table
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		query := r.URL.Query()
 		s := &logStream{
 			operations: o,
 			out:        bufio.NewWriterSize(flushingWriter{w}, 64<<10),
 			peer:       r.URL.Path == PeerLogsPath,
 		}
-		if err := s.parseStreamOptions(query); err != nil {
-			writeLogsError(w, asFault(err))
+		query, err := s.readQuery(w, r)
+		if err == nil {
+			err = s.parseStreamOptions(query)
+		}
+		if err != nil {
+			writeHTTPFault(w, asFault(err))
 			return
 		}
 		targets, q, err := s.parseQuery(r.Context(), query)
 		if err != nil {
-			writeLogsError(w, o.addGroupHint(r.Context(), asFault(err)))
+			writeHTTPFault(w, o.addGroupHint(r.Context(), asFault(err)))
 			return
 		}
 		kind := "text/plain; charset=utf-8"
@@ -65,7 +68,7 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 			err = s.writeMerged(r.Context(), targets, query, q)
 		}
 		if rejection := s.rejection.Load(); rejection != nil && errors.Is(err, rejection) {
-			writeLogsError(w, rejection)
+			writeHTTPFault(w, rejection)
 			return
 		}
 		if context.Cause(r.Context()) == rpc.ErrTryAgain {
@@ -79,21 +82,6 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 			panic(http.ErrAbortHandler)
 		}
 	})
-}
-
-// writeLogsError rejects a log request with a JSON error, in the same format as the REST routes.
-func writeLogsError(w http.ResponseWriter, err error) {
-	fault := rpc.AsFault(err)
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("X-Supvisors-Fault", rpc.FaultName(fault.Code))
-	status := http.StatusBadRequest
-	if fault.Code == rpc.Forbidden {
-		status = http.StatusForbidden
-	}
-	w.WriteHeader(status)
-	// Encoding a string and a number cannot fail, and a write error only means that the client has disconnected.
-	data, _ := rpc.AppendJSON(nil, rpc.Map{{Name: "message", Value: fault.Text}, {Name: "code", Value: fault.Code}})
-	w.Write(append(data, '\n'))
 }
 
 // flushingWriter flushes the HTTP response after every write.
@@ -138,6 +126,22 @@ func (s *logStream) resumeTime(node string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.resume.Get(node)
+}
+
+// readQuery returns the query of the request, with one value for each name.
+func (s *logStream) readQuery(w http.ResponseWriter, r *http.Request) (url.Values, error) {
+	if s.peer {
+		return r.URL.Query(), nil // The node that the client has called has checked the request.
+	}
+	var names, lists []string
+	m, _ := s.table.Lookup("ops.logs") // The method is always registered together with this handler.
+	for _, member := range m.Params[0].Members {
+		names = append(names, member.Name)
+		if member.Kind == rpc.Array {
+			lists = append(lists, member.Name)
+		}
+	}
+	return readQueryOptions(w, r, append(names, "format", "follow", "resume"), lists)
 }
 
 // parseStreamOptions parses the query parameters that control how lines are sent, and removes them from query.

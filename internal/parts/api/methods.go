@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -98,7 +97,7 @@ func (m *Part) Open() (err error) {
 	if deps.Cluster != nil {
 		deps.Handle(api.PeerLogsPath, base.Peer, logs)
 	}
-	deps.Handle(backupPath, base.REST|base.Verified, http.HandlerFunc(m.serveBackup))
+	deps.Handle(backupPath, base.REST|base.Verified, api.AcceptOnly(m.serveBackup))
 	deps.Handle("/logtail*", base.Login|base.SelfAuthorizing, api.LogTail(*d))
 	deps.Handle("/mainlogtail*", base.Login|base.SelfAuthorizing, api.MainLogTail(*d))
 	return nil

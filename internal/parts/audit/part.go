@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -60,8 +61,8 @@ func (p *Part) Open() error {
 		needsState = true // The node stores the seals of its peers even if it has no audit log.
 		deps.Handle(sealsPath, base.Peer, http.HandlerFunc(p.serveSeals))
 	}
-	deps.Handle(trailPath, base.REST, http.HandlerFunc(p.serveTrail))
-	deps.Handle(knownPath, base.REST, http.HandlerFunc(p.serveKnown))
+	deps.Handle(trailPath, base.REST, api.AcceptOnly(p.serveTrail, "since", "until"))
+	deps.Handle(knownPath, base.REST, api.AcceptOnly(p.serveKnown, "node"))
 	if !needsState {
 		return nil
 	}

@@ -34,7 +34,7 @@ func TestTokens(t *testing.T) {
 		{"admin", create, `["x",{"role":"king"}]`, 400, "king"},
 		{"admin", create, `["x",{"role":"admin","programs":"web"}]`, 400, "an admin has all of them"},
 		{"admin", create, `["x",{"expires":"soon"}]`, 400, "soon is no time"},
-		{"admin", create, `["x",{"colour":"red"}]`, 400, "there is no colour"},
+		{"admin", create, `["x",{"colour":"red"}]`, 400, `unknown option \"colour\"`},
 		{"admin", create, `{"name":"x"}`, 400, "no list"},
 		{"admin", create, `["x"`, 400, "cannot be read"},
 		{"admin", "POST upgrade", `[]`, 404, "there is no action upgrade"},

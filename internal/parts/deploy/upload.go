@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -46,7 +46,7 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "PUT an archive here to deploy it; ops.releases lists the releases", http.StatusMethodNotAllowed)
 		return
 	}
-	q, err := parseUploadQuery(r.URL.Query())
+	q, err := parseUploadQuery(r.URL.RawQuery)
 	// For a read-only user, the permission error takes precedence over errors in the query.
 	if fault := rpc.Permit(r.Context(), rpc.Act); fault != nil {
 		err = fault
@@ -80,6 +80,10 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 			{Name: "message", Value: fault.Text},
 			{Name: "code", Value: fault.Code},
 		})
+		// HTTP libraries discard an incomplete body, and with it the name of the wrong parameter.
+		if fault.Code == rpc.IncorrectParameters && !strings.HasPrefix(r.UserAgent(), "curl/") {
+			return
+		}
 		panic(http.ErrAbortHandler)
 	}
 	if q.isPlan {
@@ -173,8 +177,15 @@ type uploadQuery struct {
 	isPlan bool
 }
 
-func parseUploadQuery(values url.Values) (q uploadQuery, err error) {
+func parseUploadQuery(rawQuery string) (q uploadQuery, err error) {
 	q = uploadQuery{file: unnamedFile, follow: true}
+	values, err := api.ParseQuery(rawQuery)
+	if err != nil {
+		return q, err
+	}
+	if len(slices.Compact(slices.Concat(values["without_missing"], values["without-missing"]))) > 1 {
+		return q, rpc.NewFault(rpc.IncorrectParameters, "without_missing is given twice with different values")
+	}
 	first := ""
 	parallel := 1
 	soak := api.DefaultSoak

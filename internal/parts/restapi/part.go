@@ -39,6 +39,8 @@ func (p *Part) Open() error {
 		}
 		if l.IsRESTOnly {
 			cfg.Prefix = l.Rest.Prefix
+		} else {
+			cfg.RawRoutes = rawRoutes(deps.Table)
 		}
 		return rest.New(cfg)
 	}

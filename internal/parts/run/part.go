@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -55,7 +56,7 @@ func NewPart(deps Deps) *Part { return &Part{deps: deps, streams: map[*stream]st
 
 // Open implements base.Part.
 func (p *Part) Open() error {
-	p.deps.Hooks.Handle(runstream.Path+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveClient))
+	p.deps.Hooks.Handle(runstream.Path+"*", base.REST|base.SelfAuthorizing, api.AcceptOnly(p.serveClient))
 	if p.deps.Cluster != nil {
 		p.deps.Hooks.Handle(peerPath+"*", base.Peer, http.HandlerFunc(p.servePeer))
 	}

@@ -1,0 +1,75 @@
+package restapi
+
+import (
+	"net/http"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/supervisor/output"
+	"github.com/supvisors/supvisors/rest"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// rawRoutes describes the uploads and streams that other parts serve on the node's main listeners. OpenAPI cannot
+// describe the WebSocket of /ops/run.
+func rawRoutes(table *rpc.Table) []rest.RawRoute {
+	logs, _ := table.Lookup("ops.logs") // Every daemon has this method.
+	upload := []rpc.Param{
+		{Name: "name", Kind: rpc.String, Doc: "the name of the app or release"},
+		{Name: "file", Kind: rpc.String, Doc: "the file name of the archive"},
+		{Name: "first", Kind: rpc.String, Doc: "the node that changes first"},
+		{Name: "parallel", Kind: rpc.Int, Doc: "how many nodes change at a time"},
+		{Name: "soak", Kind: rpc.Int, Doc: "the seconds for which changed programs must keep running"},
+		{Name: "without_missing", Kind: rpc.Boolean, Doc: "leave out the nodes that are down"},
+		{Name: "force", Kind: rpc.Boolean, Doc: "run prepare_once even if an earlier one may still be running"},
+		{Name: "follow", Kind: rpc.Boolean, Optional: true, Default: true, Doc: "stream the progress as text"},
+	}
+	return []rest.RawRoute{
+		{
+			Verb: http.MethodGet, Path: api.LogsPath, ID: "get_ops_logs",
+			Doc: "Stream the merged logs of many processes.",
+			Params: slices.Concat(logs.Params[0].Members, []rpc.Param{
+				{Name: "format", Kind: rpc.String, Values: []string{"text", "json"}, Doc: "text, or JSON Lines"},
+				{Name: "follow", Kind: rpc.Boolean, Doc: "continue with new lines"},
+				{Name: "resume", Kind: rpc.String, Doc: "the trailer " + rpc.ResumeTrailer + " of an earlier response"},
+			}),
+			Produces: []string{"text/plain", "application/x-ndjson"},
+			Line:     output.Line{},
+		},
+		{
+			Verb: http.MethodGet, Path: "/ops/audit", ID: "get_ops_audit",
+			Doc: "Export the audit log.",
+			Params: []rpc.Param{
+				{Name: "since", Kind: rpc.String, Doc: "the start of the time range, as an age or a time"},
+				{Name: "until", Kind: rpc.String, Doc: "the end of the time range"},
+			},
+			Produces: []string{"application/x-ndjson"},
+		},
+		{
+			Verb: http.MethodGet, Path: "/ops/audit/known", ID: "get_ops_audit_known",
+			Doc:      "Return the keys and seals that verify an audit log.",
+			Params:   []rpc.Param{{Name: "node", Kind: rpc.String, Doc: "the node that has written the log"}},
+			Produces: []string{"application/json"},
+		},
+		{
+			Verb: http.MethodPost, Path: "/ops/backup", ID: "post_ops_backup",
+			Doc:      "Download a backup of this node.",
+			Produces: []string{"application/gzip"},
+		},
+		{
+			Verb: http.MethodPut, Path: "/ops/releases/{name}", ID: "put_ops_releases",
+			Doc:    "Deploy an archive as a release.",
+			Params: upload, HasUpload: true,
+			Produces: []string{"text/plain", "application/json"},
+		},
+		{
+			Verb: http.MethodPut, Path: "/ops/apps/{name}", ID: "put_ops_apps",
+			Doc: "Deploy an archive as an app.",
+			Params: slices.Concat(upload, []rpc.Param{
+				{Name: "plan", Kind: rpc.Boolean, Doc: "only return what would change"},
+			}),
+			HasUpload: true,
+			Produces:  []string{"text/plain", "application/json"},
+		},
+	}
+}
