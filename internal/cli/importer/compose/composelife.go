@@ -145,15 +145,34 @@ func (c *composeProcess) setShutdown() {
 	if timeout.Number(0) > 0 {
 		c.p.Copy("stopwaitsecs", timeout)
 	} else {
-		c.p.Set("stopwaitsecs", draft.Unlimited) // Without a timeout, process-compose never sends SIGKILL.
+		c.p.Set("stopwaitsecs", draft.Unlimited) // Without a timeout or a command, process-compose never sends SIGKILL.
 	}
 	if s := c.Last("shutdown.command"); s.Or("") != "" {
-		c.p.Set("stop_command", draft.ShellCommand(c.shell(), c.setup, c.script(s)), s)
-		c.p.Set("hook_timeout", timeout.Or("10"), timeout)
+		c.setShutdownCommand(s, timeout)
 	}
 	alone := c.Last("shutdown.parent_only")
 	alone.Keep("stopasgroup")
 	if !alone.IsTrue() {
 		c.p.StopTree()
 	}
+}
+
+// defaultShutdownTimeout is the number of seconds that process-compose gives a shutdown command.
+const defaultShutdownTimeout = "10"
+
+// setShutdownCommand translates a shutdown command, which changes the defaults of a stop. If the command fails or
+// times out, process-compose kills the process group, even without timeout_seconds and with parent_only.
+func (c *composeProcess) setShutdownCommand(command, timeout *draft.Setting) {
+	c.p.Set("stop_command", draft.ShellCommand(c.shell(), c.setup, c.script(command)), command)
+	if c.Last("shutdown.parent_only").IsTrue() {
+		c.p.Set("killasgroup", "true")
+	}
+	if timeout.Number(0) > 0 {
+		c.p.Copy("hook_timeout", timeout)
+		return
+	}
+	c.p.Set("hook_timeout", defaultShutdownTimeout)
+	c.p.Set("stopwaitsecs", defaultShutdownTimeout)
+	command.Differ("the daemon kills the program after %s seconds even if the command has succeeded. If the program "+
+		"needs longer, raise stopwaitsecs", defaultShutdownTimeout)
 }

@@ -67,9 +67,10 @@ func translate(t *draft.Translation, f draft.Source, h host) error {
 	if len(jobs) == 0 {
 		t.NoteEmptyFile(f, "job")
 	}
-	tab := &table{t: t, file: f, host: h, owner: f.Owner(), ignored: h.ignoreReason(f.Path)}
+	tab := &table{t: t, file: f, host: h, owner: f.Owner()}
 	tab.spoolUser = h.findSpoolUser(f)
 	tab.hasUserField = tab.spoolUser == "" && hasUserField(f, all)
+	tab.ignored = tab.ignoreReason()
 	tab.group = tab.groupName()
 	for _, s := range all {
 		if s.Name != cronJob {

@@ -1,14 +1,12 @@
 package crontab
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/supvisors/supvisors/internal/cli/importer/draft"
 	"github.com/supvisors/supvisors/internal/config/envfile"
@@ -146,28 +144,6 @@ func (h host) findSpoolUser(f draft.Source) string {
 	}
 	if len(users) == 1 {
 		return users[0]
-	}
-	return ""
-}
-
-// ignoreReason returns the reason why cron does not run an installed system crontab, or "" if it does.
-func (h host) ignoreReason(path string) string {
-	path = draft.Absolute(path)
-	isInFolder := filepath.Dir(path) == h.path("/etc/cron.d")
-	info, err := os.Stat(path)
-	if err != nil || !isInFolder && path != h.path("/etc/crontab") {
-		return ""
-	}
-	data, _ := os.ReadFile(path)
-	switch {
-	case !h.isCronie && !draft.ConsistsOf(filepath.Base(path), draft.Letters+draft.Digits+"_-"):
-		return "cron ignores a file whose name has other characters than letters, digits, _ and -"
-	case !h.isCronie && !bytes.HasSuffix(data, []byte("\n")):
-		return "cron ignores a file that does not end with a newline"
-	case info.Mode()&0o022 != 0:
-		return "cron ignores a file that its group or others can write"
-	case info.Sys().(*syscall.Stat_t).Uid != 0:
-		return "cron ignores a file that does not belong to root"
 	}
 	return ""
 }

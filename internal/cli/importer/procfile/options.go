@@ -1,7 +1,9 @@
 package procfile
 
 import (
+	"maps"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,7 +19,7 @@ const (
 
 // options holds the file .foreman, which has defaults for the flags of foreman. A setting is nil if it is absent.
 type options struct {
-	port, env, timeout, user *draft.Setting
+	port, env, timeout, user, formation *draft.Setting
 
 	root   string         // root is the absolute path of the folder in which the processes run.
 	counts map[string]int // counts has the number of processes by name. The key "all" is for all other names.
@@ -53,6 +55,7 @@ func readOptions(t *draft.Translation, procfile draft.Source) (options, error) {
 	}
 	o.port, o.env, o.timeout, o.user = all.Last("port"), all.Last("env"), all.Last("timeout"), all.Last("user")
 	if formation := all.Last("formation"); formation.Or("") != "" {
+		o.formation = formation
 		o.counts = parseFormation(formation)
 	}
 	o.setRoot(procfile, all.Last("root"), all.Last("procfile"))
@@ -90,6 +93,16 @@ func parseFormation(s *draft.Setting) map[string]int {
 	}
 	s.Keep("a program for each process")
 	return counts
+}
+
+// noteUnknownNames reports the names in the formation that no line of the Procfile has.
+func (o options) noteUnknownNames(lines draft.Settings) {
+	unknown := slices.DeleteFunc(slices.Sorted(maps.Keys(o.counts)), func(name string) bool {
+		return name == "" || name == "all" || lines.Last(name) != nil
+	})
+	if len(unknown) > 0 {
+		o.formation.LeaveOut("the Procfile has no line for %s. Correct the formation", strings.Join(unknown, ", "))
+	}
 }
 
 // count returns the number of processes that foreman starts for a line.

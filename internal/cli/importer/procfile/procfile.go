@@ -56,6 +56,7 @@ func Translate(t *draft.Translation, f draft.Source) error {
 	if err != nil {
 		return err
 	}
+	app.options.noteUnknownNames(lines)
 	app.env = readEnvironment(t, f, app.options)
 
 	var programs []*draft.Program

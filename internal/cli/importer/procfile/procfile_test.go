@@ -143,3 +143,11 @@ func TestOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestMisspeltFormation(t *testing.T) {
+	importertest.Check(t, []importertest.Case{{
+		Files: importertest.Files{"Procfile": "web: a\nworker: b\n", ".foreman": "formation: web=1,wroker=1\n"},
+		Args:  "Procfile",
+		Want:  "; left out: formation=web=1,wroker=1: the Procfile has no line for wroker.",
+	}})
+}

@@ -79,3 +79,11 @@ func TestUser(t *testing.T) {
 		})
 	}
 }
+
+func TestHiddenServiceDoesNotStart(t *testing.T) {
+	importertest.Check(t, []importertest.Case{{
+		Files: importertest.Files{"service/.a/run": "#!/bin/sh\n"},
+		Args:  "service/.a",
+		Want:  "autostart=false\n; differs: autostart=false: the name of the service begins with a dot",
+	}})
+}

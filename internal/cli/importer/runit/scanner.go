@@ -16,10 +16,14 @@ import (
 const scanFolders = `../service ../runit/runsvdir/current ../runit/runsvdir/default ../runsvdir/current
 	../runsvdir/default ../../var/service ../../service`
 
-// setAutostart disables autostart if the service has a "down" file, or if no scan folder links to it.
+// setAutostart disables autostart if the service has a "down" file or a hidden name, or if no scan folder links to it.
 func setAutostart(t *draft.Translation, p *draft.Program, folder string) {
 	if down := p.Settings.Last("down"); down != nil {
 		p.Set("autostart", "false", down)
+		return
+	}
+	if strings.HasPrefix(filepath.Base(draft.Absolute(folder)), ".") {
+		disableAutostart(t, p, "the name of the service begins with a dot")
 		return
 	}
 	definitions := filepath.Dir(draft.Absolute(folder))
@@ -43,11 +47,14 @@ func setAutostart(t *draft.Translation, p *draft.Program, folder string) {
 		searched = append(searched, scanned)
 	}
 	if searched != nil {
-		note := t.NoteDefault(p, "autostart", "false")
-		p.Set("autostart", "false", note)
-		note.Differ("%s has no link to the service, so it counts as disabled. If it must start, remove autostart=false",
-			searched[0])
+		disableAutostart(t, p, searched[0]+" has no link to the service")
 	}
+}
+
+func disableAutostart(t *draft.Translation, p *draft.Program, reason string) {
+	note := t.NoteDefault(p, "autostart", "false")
+	p.Set("autostart", "false", note)
+	note.Differ("%s, so it counts as disabled. If it must start, remove autostart=false", reason)
 }
 
 // resolveLinks returns the absolute path without links, or with them if they cannot be resolved.
