@@ -42,11 +42,26 @@ func (l *loadedConfig) Group(name string) (config.Group, bool) {
 // Reread reads the configuration again and returns how its groups differ from the active groups. It does not
 // change the active groups, but later calls of AddGroup and Configured use the new configuration. If the
 // configuration cannot be read or a group is invalid, Reread returns a *config.Error and keeps the old
-// configuration.
-func (s *Supervisor) Reread() (config.Changes, error) { return s.reread((*config.Config).BrokenError) }
+// configuration. Otherwise it waits for Deps.AwaitReloaded, so that the caller can start programs at once.
+func (s *Supervisor) Reread() (config.Changes, error) { return s.awaitReloaded(s.Stage()) }
 
 // RereadGroup is like Reread for a single group. It ignores errors and changes in other groups.
 func (s *Supervisor) RereadGroup(name string) (config.Changes, error) {
+	return s.awaitReloaded(s.StageGroup(name))
+}
+
+func (s *Supervisor) awaitReloaded(c config.Changes, err error) (config.Changes, error) {
+	if err == nil && s.deps.AwaitReloaded != nil {
+		s.deps.AwaitReloaded()
+	}
+	return c, err
+}
+
+// Stage is like Reread, but does not wait. It is for a roll-out, which writes the templates in a step of its own.
+func (s *Supervisor) Stage() (config.Changes, error) { return s.reread((*config.Config).BrokenError) }
+
+// StageGroup is like Stage for a single group. It ignores errors and changes in other groups.
+func (s *Supervisor) StageGroup(name string) (config.Changes, error) {
 	c, err := s.reread(func(cfg *config.Config) error { return cfg.GroupError(name) })
 	for _, names := range []*[]string{&c.Added, &c.Changed, &c.Removed} {
 		*names = slices.DeleteFunc(*names, func(other string) bool { return other != name })

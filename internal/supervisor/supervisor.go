@@ -56,6 +56,9 @@ type Deps struct {
 	// Reloaded, if not nil, is called with each configuration that Reread accepts. It must not block or call
 	// the Supervisor.
 	Reloaded func(*config.Config)
+	// AwaitReloaded, if not nil, waits for a limited time until the files that the daemon generates from that
+	// configuration are written. It may call the Supervisor.
+	AwaitReloaded func()
 
 	// Node is the name of this node in the logs of programs.
 	Node string

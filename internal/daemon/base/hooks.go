@@ -25,6 +25,7 @@ type Hooks struct {
 	problems    []func() []doctor.Problem
 	metrics     []prometheus.Collector
 	subscribers []Subscriber
+	rereadWaits []func()
 
 	onReread   []func(*config.Config)
 	onChange   []func(event.Event)
@@ -110,6 +111,17 @@ func (h *Hooks) OnReread(f func(*config.Config)) { h.onReread = append(h.onRerea
 func (h *Hooks) EmitReread(cfg *config.Config) {
 	for _, f := range h.onReread {
 		f(cfg)
+	}
+}
+
+// AddRereadWait registers a function that waits for work which an OnReread callback has begun, and which must end
+// before programs start. The wait must have a deadline.
+func (h *Hooks) AddRereadWait(wait func()) { h.rereadWaits = append(h.rereadWaits, wait) }
+
+// AwaitReread calls the functions that were registered with AddRereadWait.
+func (h *Hooks) AwaitReread() {
+	for _, wait := range h.rereadWaits {
+		wait()
 	}
 }
 

@@ -187,7 +187,7 @@ func (a *apps) switchTo(t rollout.Task, before *config.Config) error {
 
 // reread reads the configuration again. Errors in other apps and groups do not count.
 func (a *apps) reread(name string) error {
-	if _, err := a.deps.Supervisor.RereadGroup(name); err != nil {
+	if _, err := a.deps.Supervisor.StageGroup(name); err != nil {
 		return err
 	}
 	return a.deps.Supervisor.Loaded().AppError(name)

@@ -245,7 +245,7 @@ func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
 			return err
 		}
 	}
-	_, err := s.deps.Supervisor.Reread()
+	_, err := s.deps.Supervisor.Stage()
 	return err
 }
 

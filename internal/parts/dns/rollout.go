@@ -8,9 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 
-	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
@@ -68,31 +66,22 @@ func restoreTarget(target, folder string) error {
 func (t *Templates) Write(ctx context.Context, restore []string, folder string) (map[string]error, error) {
 	// The timeout allows for two rounds of rendering, because the writer goroutine may first have to finish a
 	// round that is in progress.
-	round := time.Duration(len(t.deps.Supervisor.Loaded().Templates)+len(restore)) * (render.Timeout + checkTimeout)
-	ctx, cancel := context.WithTimeoutCause(ctx, 2*(round+diskTimeout)+checkTimeout, errDiskHangs)
+	round := updateTimeout(len(t.deps.Supervisor.Loaded().Templates) + len(restore))
+	ctx, cancel := context.WithTimeoutCause(ctx, 2*round+checkTimeout, errDiskHangs)
 	defer cancel()
 	var failed map[string]error
 	var restoreErr error
-	done := make(chan struct{})
 	write := func(work context.Context) {
-		defer close(done)
 		for _, target := range restore {
 			restoreErr = errors.Join(restoreErr, restoreTarget(target, folder))
 		}
 		failed = t.update(work)
 		restoreErr = errors.Join(restoreErr, work.Err())
 	}
-	select {
-	case t.calls <- write:
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
+	if err := t.runOnWriter(ctx, write); err != nil {
+		return nil, err
 	}
-	select {
-	case <-done:
-		return failed, restoreErr
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	}
+	return failed, restoreErr
 }
 
 var errDiskHangs = errors.New("the templates were not written in time: a disk does not answer")

@@ -66,6 +66,7 @@ func (t *Templates) open(deps *Deps) (err error) {
 	t.topology = clusternode.NewTopology(deps.Cluster)
 	t.changed = make(chan struct{}, 1)
 	t.calls = make(chan func(context.Context))
+	t.done = make(chan struct{})
 	t.owned = map[string]bool{}
 	if deps.Cluster != nil {
 		t.peerTimer = time.After(peerTimeout)
@@ -87,6 +88,7 @@ func (t *Templates) open(deps *Deps) (err error) {
 		t.pendingConfig.Store(cfg)
 		t.wake()
 	})
+	deps.AddRereadWait(t.awaitPendingConfig)
 	deps.OnChange(func(ev event.Event) {
 		switch ev.(type) {
 		case event.StateChanged, event.HealthChanged:
@@ -99,11 +101,58 @@ func (t *Templates) open(deps *Deps) (err error) {
 		firstUpdateDone := t.start()
 		select {
 		case <-firstUpdateDone:
-		case <-time.After(time.Duration(len(t.list))*(render.Timeout+checkTimeout) + diskTimeout):
+		case <-time.After(updateTimeout(len(t.list))):
 			deps.Log.Warn("the programs start before all templates are written: a disk does not answer")
 		}
 	}
 	return nil
+}
+
+// updateTimeout returns how long an update of count templates can take while the disks respond.
+func updateTimeout(count int) time.Duration {
+	return time.Duration(count)*(render.Timeout+checkTimeout) + diskTimeout
+}
+
+// awaitPendingConfig writes the templates of a configuration that was just reread, without debounceDelay. As at
+// startup, a template that fails is reported and holds no program back.
+func (t *Templates) awaitPendingConfig() {
+	count := len(t.deps.Supervisor.Loaded().Templates)
+	if count == 0 {
+		return
+	}
+	// The writer goroutine may first have to finish an update that is in progress.
+	ctx, cancel := context.WithTimeoutCause(context.Background(), 2*updateTimeout(count), errDiskHangs)
+	defer cancel()
+	err := t.runOnWriter(ctx, func(work context.Context) {
+		if t.pendingConfig.Load() != nil {
+			t.updateAndSignal(work)
+		}
+	})
+	if err != nil {
+		t.deps.Log.Warn("programs may start before all templates are written", "error", err)
+	}
+}
+
+// runOnWriter runs f on the writer goroutine, and waits for its end. After an error, f may still be running.
+func (t *Templates) runOnWriter(ctx context.Context, f func(context.Context)) error {
+	finished := make(chan struct{})
+	call := func(work context.Context) {
+		defer close(finished)
+		f(work)
+	}
+	select {
+	case t.calls <- call:
+	case <-t.done:
+		return context.Canceled
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	select {
+	case <-finished:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 }
 
 func (t *Templates) wake() {
@@ -122,7 +171,6 @@ func (t *Templates) start() <-chan struct{} {
 	ctx, stop := context.WithCancel(context.Background())
 	firstUpdateDone := make(chan struct{})
 	t.stop = stop
-	t.done = make(chan struct{})
 	go func() {
 		defer close(t.done)
 		t.update(ctx)

@@ -82,6 +82,8 @@ func (m *Part) Open() (err error) {
 		Node:        deps.NodeName,
 		Remote:      deps.RemoteStates,
 		Replicas:    deps.Replicas,
+
+		AwaitReloaded: deps.AwaitReread,
 	}
 	if o.RestoreState {
 		managerDeps.Desired = stateStore{deps.State}
