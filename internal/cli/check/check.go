@@ -70,6 +70,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	for _, f := range lint.CheckLeases(cfg, options.Rules) {
 		p.report(f.Level, f.String())
 	}
+	p.checkNames(cfg, options)
 	p.checkExposures(cfg, options)
 	if rule != "" && p.status < 2 {
 		explain(stdout, cfg, options.Rules, process.ParseNamespec(rule))
@@ -157,6 +158,28 @@ func (p *checker) load(path string, flags config.Flags) *config.Config {
 		}
 	}
 	return cfg
+}
+
+// checkNames reports the entries in lists of names that match nothing. They are only notes if another node, a set or
+// an app can supply the name.
+func (p *checker) checkNames(cfg *config.Config, options cluster.Config) {
+	level := slog.LevelWarn
+	if len(options.Instances) > 1 || options.Discovery || cfg.Supervisord.Fleet {
+		level = slog.LevelInfo
+	}
+	var nicks []string
+	for _, id := range options.Instances {
+		nicks = append(nicks, id.Nick)
+	}
+	if cfg.Supvisors == nil {
+		nicks = []string{cfg.Supervisord.Identifier}
+	}
+	for _, problem := range slices.Concat(cfg.UnmatchedNames(cfg.KnownNames()), cfg.UnknownUserNodes(nicks)) {
+		// The loader has already warned of a release that restarts nothing at all.
+		if !slices.ContainsFunc(cfg.Warnings, func(w config.Problem) bool { return w.Pos == problem.Pos }) {
+			p.report(level, problem.String())
+		}
+	}
 }
 
 // checkExposures reports insecure settings, such as a port without authentication.

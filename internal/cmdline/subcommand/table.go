@@ -42,7 +42,7 @@ same host and in the same way as the daemon.
 
 On a single node, the check warns about rules that apply to no group or process of this configuration, and about
 names that are neither a node of supvisors_list, an alias, nor a stereotype of this node. In a cluster these are
-only notes, because other nodes may have them. A pattern that matches nothing is always a note.
+only notes, because other nodes may have them. A rule's pattern that matches nothing is always a note.
 
 Exit status:
 0 -- nothing is wrong; there may be notes

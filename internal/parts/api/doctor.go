@@ -30,6 +30,7 @@ func (m *Part) examine(ctx context.Context) []doctor.Problem {
 	found := m.findProblems(ctx, true)
 	found = append(found, doctor.ReplacedFiles(m.deps.Supervisor.Counted(), m.deps.Config.StateDir())...)
 	found = append(found, m.topology.kernelProblems(ctx, m.deps.Children)...)
+	found = append(found, doctor.UnmatchedNames(m.deps.Supervisor.Loaded(), m.deps.Scheduler.View())...)
 	probing.Wait()
 	return append(found, unreachable...)
 }

@@ -57,6 +57,9 @@ func lintOnNode(ctx context.Context, name string, manifest files, cfg *config.Co
 		return p.Pos.File != name+"/"+config.AppFile
 	})
 	_, own = lint.Explain(app.Document, local.Folder, machine, nil, own)
+	if len(local.OtherSections) == 0 { // Otherwise a name may be that of a program on other nodes.
+		own = append(own, cfg.UnmatchedInNotify(app.Document, name, cfg.KnownNames())...)
+	}
 	for _, p := range own {
 		warnings = append(warnings, p.String())
 	}

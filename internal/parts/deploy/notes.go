@@ -48,6 +48,16 @@ func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result su
 	return append(notes, limitLines(skipped)...)
 }
 
+// describeUnmatched returns a warning for each entry in the programs of a release that matches no process of any node.
+func (r *releases) describeUnmatched(name string) (warnings []string) {
+	cfg := r.deps.Supervisor.Loaded()
+	section, _ := r.section(name)
+	for _, p := range cfg.UnmatchedInRelease(section, doctor.KnownNames(cfg, r.deps.Scheduler.View())) {
+		warnings = append(warnings, p.String())
+	}
+	return warnings
+}
+
 // describeRuns returns the notes about the running jobs that a trial has met.
 func describeRuns(result supervisor.TrialResult) (notes []string) {
 	for _, l := range result.Left {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/config/lint"
@@ -105,6 +106,9 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 	}
 	doc := cfg.Document()
 	_, warnings := lint.Explain(doc, cfg.Here, machine, nil, cfg.Warnings)
+	if len(cfg.Limits) == 0 { // Otherwise a name may be that of a new program on other nodes.
+		warnings = slices.Concat(warnings, cfg.UnmatchedInNotify(doc, "", doctor.KnownNames(cfg, deps.Scheduler.View())))
+	}
 	for _, p := range slices.Concat(warnings, lint.Passwords(doc, set)) {
 		if seesSecrets {
 			p = p.Reveal()

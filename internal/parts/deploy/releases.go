@@ -40,6 +40,7 @@ func (r *releases) preflight(_ context.Context, q preflightRequest) (found prefl
 		defer dir.Close()
 		_, err = dir.current()
 	}
+	found.Warnings = r.describeUnmatched(name)
 	found.HasAfter = dir.After != ""
 	found.PrepareTimeout = dir.PrepareTimeout
 	found.Migrates = new(dir.PrepareOnce != "")
