@@ -122,7 +122,7 @@ func (s *processStarter) startMissing(ctx context.Context, group string, rejecti
 		}
 		name := info.clusterName()
 		if jobs[name] { // A scheduled job runs immediately only if the user names it explicitly.
-			s.printHint(name, "skipped (it is a job)")
+			s.notef("%s: skipped (it is a job)", name)
 			continue
 		}
 		missing = append(missing, name)

@@ -59,6 +59,8 @@ type control struct {
 	printsJSON bool
 	// isMCPCall is set if an AI assistant runs the command through the MCP server.
 	isMCPCall bool
+	// hidesAdvice is set if standard error is redirected; see advise.
+	hidesAdvice bool
 	// failed is set once an error was printed. A non-zero exitStatus alone may just report a finding, such as a
 	// stopped process.
 	failed bool
@@ -95,7 +97,7 @@ func newControl(o options, in *console.Console, out, errOut io.Writer) *control 
 	if errOut == nil {
 		errOut = io.Discard
 	}
-	return &control{options: o, console: in, out: out, errOut: errOut, commands: commands}
+	return &control{options: o, console: in, out: out, errOut: errOut, commands: commands, hidesAdvice: isRedirected(errOut)}
 }
 
 // printf prints one line on standard output. It appends the newline.

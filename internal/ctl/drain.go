@@ -100,14 +100,13 @@ func (c *control) reportNodeRejection(name string, err error) error {
 	return c.reportRejection(name, err)
 }
 
-// printDrainedNodes lists the drained nodes on standard error, because scripts parse the standard output of
-// status. It prints nothing for a server that runs the original Supervisor or Supvisors.
+// printDrainedNodes lists the drained nodes as advice beside the output of status. It prints nothing for a server
+// that runs the original Supervisor or Supvisors.
 func (c *control) printDrainedNodes(ctx context.Context) {
 	reasons, _ := c.callRecords(ctx, "supvisors.get_instance_reasons")
 	for _, r := range reasons {
 		if r.boolean("drained") {
-			fmt.Fprintf(c.errOut, "%s: %s\n", console.Sanitize(r.text("nick_identifier")),
-				console.Sanitize(r.text("reason")))
+			c.advisef("%s: %s", r.text("nick_identifier"), r.text("reason"))
 		}
 	}
 }

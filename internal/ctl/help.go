@@ -77,9 +77,8 @@ func help(ctx context.Context, c *control, in *invocation) error {
 		return nil
 	}
 	cluster := c.hasSupvisors(ctx)
-	// Scripts parse the two lists below in the format of Supervisor and Supvisors, so the overview goes to
-	// standard error.
-	fmt.Fprint(c.errOut, c.commands.dailyOverview(), c.commands.overview(func(cmd *command) bool {
+	// Scripts parse the two lists below in the format of Supervisor and Supvisors, so the overview is advice.
+	c.advise(c.commands.dailyOverview() + c.commands.overview(func(cmd *command) bool {
 		return !slices.Contains(dailyCommands, cmd.name) && (cluster || cmd.family != familySupvisors)
 	}))
 	c.printCommandList("default", c.commands.namesOfFamily(familySupervisor))
@@ -90,7 +89,7 @@ func help(ctx context.Context, c *control, in *invocation) error {
 }
 
 // explainCommand implements "help COMMAND". For a command of Supervisor or Supvisors, the standard output must match
-// the original, so all additions go to standard error.
+// the original, so all additions are advice.
 func (c *control) explainCommand(words []string) {
 	cmd, surplus := c.commands.resolve(words)
 	switch {
@@ -104,11 +103,11 @@ func (c *control) explainCommand(words []string) {
 	default:
 		c.printf("%s", helpOf(cmd.name))
 		if cmd.name == "conciliate" {
-			fmt.Fprintln(c.errOut, helpOf("conciliate strategies"))
+			c.advise(helpOf("conciliate strategies") + "\n")
 		}
-		// The help of start and stop keeps its exact text even if a script merges the two streams.
+		// The help of start and stop keeps its exact text even on a terminal.
 		if len(cmd.documentedFlags()) > 1 && cmd.name != "start" && cmd.name != "stop" {
-			fmt.Fprint(c.errOut, "\n", cmd.flagsAndExample())
+			c.advise("\n" + cmd.flagsAndExample())
 		}
 	}
 }
@@ -116,19 +115,18 @@ func (c *control) explainCommand(words []string) {
 // maxSuggested is the maximum number of commands that are suggested for an unknown command.
 const maxSuggested = 12
 
-// suggestCommands prints alternatives for an unknown command, unless the commands come from a file or pipe. It
-// writes to standard error, because the standard output must match that of Supervisor.
+// suggestCommands prints alternatives for an unknown command, unless the commands come from a file or pipe.
 func (c *control) suggestCommands(word string) {
 	if len(c.args) == 0 && (c.console == nil || !c.console.InputIsTerminal()) {
 		return
 	}
 	if word == "nodes" || word == "node" {
-		fmt.Fprintln(c.errOut, "Write instance_status for a list of the cluster's nodes.")
+		c.advisef("Write instance_status for a list of the cluster's nodes.")
 		return
 	}
 	for _, plugin := range config.Plugins {
 		if instead := plugin.Commands[word]; instead != "" {
-			fmt.Fprintf(c.errOut, "%s is a command of a plugin, which is not needed here. Write: %s\n", word, instead)
+			c.advisef("%s is a command of a plugin, which is not needed here. Write: %s", word, instead)
 			return
 		}
 	}
@@ -148,9 +146,9 @@ func (c *control) suggestCommands(word string) {
 	}
 	switch {
 	case len(similar) > maxSuggested:
-		fmt.Fprintln(c.errOut, "Write help for a list of all commands.")
+		c.advisef("Write help for a list of all commands.")
 	case similar[0] != "":
-		fmt.Fprintf(c.errOut, "Did you mean %s?\n", strings.Join(similar, ", "))
+		c.advisef("Did you mean %s?", strings.Join(similar, ", "))
 	}
 }
 

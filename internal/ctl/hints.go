@@ -1,12 +1,33 @@
 package ctl
 
 import (
+	"fmt"
+	"io"
+	"os"
 	"slices"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
-// Scripts compare the lines that Supervisor and Supvisors print. Therefore, everything that this client adds to such a
-// line goes to standard error, on a line of its own.
+// advise prints lines that this client adds to the output of a command of Supervisor or Supvisors. Scripts compare
+// that output, often with 2>&1, so the lines go to standard error, and only if that is not redirected.
+func (c *control) advise(text string) {
+	if !c.hidesAdvice {
+		fmt.Fprint(c.errOut, text)
+	}
+}
+
+// advisef is like advise for one line, which may quote the server.
+func (c *control) advisef(format string, args ...any) {
+	c.advise(console.Sanitize(fmt.Sprintf(format, args...)) + "\n")
+}
+
+// isRedirected reports whether a stream is a file, a pipe or a socket instead of a terminal.
+func isRedirected(stream io.Writer) bool {
+	file, ok := stream.(*os.File)
+	return ok && !console.IsTerminal(file)
+}
 
 // printWithHint prints a line of Supervisor or Supvisors, and a hint about the named process. The hint may be empty.
 func (c *control) printWithHint(line, name, hint string) {
@@ -26,10 +47,10 @@ func (c *control) failWithHint(status int, line, name, hint string) {
 	c.printWithHint(line, name, hint)
 }
 
-// printHint writes a hint about the named process to standard error, unless the hint is empty.
+// printHint gives advice about the named process, unless the hint is empty.
 func (c *control) printHint(name, hint string) {
 	if hint != "" {
-		c.notef("%s: %s", name, hint)
+		c.advisef("%s: %s", name, hint)
 	}
 }
 

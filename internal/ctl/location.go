@@ -21,7 +21,8 @@ func (c *control) forNode(node string) *control {
 	return &other
 }
 
-// notef prints an informational line on standard error, without changing the exit status.
+// notef prints an informational line on standard error, without changing the exit status. Scripts get it
+// too, so use advisef for a line beside the output of Supervisor or Supvisors.
 func (c *control) notef(format string, args ...any) {
 	fmt.Fprintln(c.errOut, console.Sanitize(fmt.Sprintf(format, args...)))
 }

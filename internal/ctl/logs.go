@@ -67,8 +67,8 @@ func (c *control) nodesWithLogs(ctx context.Context, words []string, follows boo
 	var nodes []string
 	for _, name := range operation.SelectNames(known, c.replicas.Expand(words)) {
 		replicas, _ := c.replicas.Find(name)
-		if len(replicas) == 1 && replicas[0].Node == "" {
-			c.printHint(name, replicas[0].Reason)
+		if len(replicas) == 1 && replicas[0].Node == "" && replicas[0].Reason != "" {
+			c.notef("%s: %s", name, replicas[0].Reason)
 		}
 		if there := slices.Concat(c.locations[name].LogNodes(), replicaLogNodes(replicas, follows)); len(there) > 0 {
 			nodes = append(nodes, there...)

@@ -74,6 +74,8 @@ func printEvent(ctx context.Context, c *control, e ops.Event) error {
 			e.Text += "; " + nameHint(c.knownProcesses(ctx), e.Name)
 		}
 		return printResult(c, e)
+	case ops.EventAdvice:
+		c.advisef("%s", e.Text)
 	default:
 		c.notef("%s", e.Text)
 	}

@@ -62,7 +62,7 @@ func (c *control) noteRemote(ctx context.Context, name string) {
 	}
 	all, _ := c.locate(ctx) // An error only means that there is no note.
 	if l, _ := all.Find(name); l.IsRemote() {
-		c.notef("%s runs on %s: add --nodes %s", name, strings.Join(l.Running, ", "), strings.Join(l.Running, ","))
+		c.advisef("%s runs on %s: add --nodes %s", name, strings.Join(l.Running, ", "), strings.Join(l.Running, ","))
 	}
 }
 

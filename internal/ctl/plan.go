@@ -24,10 +24,9 @@ func (c *control) printPendingReloads(ctx context.Context) {
 	}
 	for _, s := range steps {
 		if s.text("action") == reloadAction {
-			fmt.Fprintf(c.errOut, "%s is not applied yet: it holds after supervisorctl reload\n",
-				console.Sanitize(s.text("name")+" "+s.joined("options")))
+			c.advisef("%s %s is not applied yet: it holds after supervisorctl reload", s.text("name"), s.joined("options"))
 			if slices.Contains(s.strings("options"), "core_identifiers") {
-				fmt.Fprintln(c.errOut, "the voters of QUORUM need no reload: they follow core_identifiers "+
+				c.advisef("the voters of QUORUM need no reload: they follow core_identifiers " +
 					"once every node has run reread")
 			}
 		}

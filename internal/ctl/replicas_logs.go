@@ -57,7 +57,7 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 		case isMany:
 			c.printDiagnostic("==> %s <==", console.Sanitize(r.Label()))
 		case !r.IsLocal():
-			c.notef("the log of %s is on %s", r.Namespec(), r.Node)
+			c.advisef("the log of %s is on %s", r.Namespec(), r.Node)
 		}
 		c.node = c.holderOf(r)
 		err := c.tailProcess(ctx, modifier, r.Namespec(), channel)

@@ -76,7 +76,7 @@ func (c *control) reloadGroups(
 		all.removed = append(all.removed, found.removed...)
 	}
 	if len(valid) == len(names) {
-		fmt.Fprintf(c.errOut, "warning: another group has a mistake: %s\n", configErr.Text)
+		c.advise("warning: another group has a mistake: " + configErr.Text + "\n")
 	}
 	return valid, all, nil
 }

@@ -81,7 +81,7 @@ func tail(ctx context.Context, c *control, in *invocation) error {
 	}
 	l, _ := c.locations.Find(name)
 	if nodes := l.LogNodes(); c.node == "" && len(nodes) > 0 && !slices.Contains(nodes, l.Server) {
-		c.notef("the log of %s is on %s", name, nodes[0])
+		c.advisef("the log of %s is on %s", name, nodes[0])
 		if in.modifier == "-f" {
 			return c.followOnNodes(ctx, nodes[0], name, channel, "no-prefix")
 		}

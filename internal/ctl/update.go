@@ -96,7 +96,7 @@ func (c *control) removeGroup(ctx context.Context, name string) error {
 		return c.stopAndRemove(ctx, name)
 	case isFault(err, rpc.Failed):
 		c.fail(exitGeneric, "%s: has problems; not removing", name)
-		c.notef("%s", fault.Text)
+		c.advisef("%s", fault.Text)
 		return nil
 	case err != nil:
 		return err

@@ -96,6 +96,9 @@ conf() {
 	cat >>"$d/s.conf"
 }
 ctl() { "$SUPERVISORCTL" -c "$d/s.conf" "$@" 2>&1; }
+# ctl_on_terminal ARGS...: like ctl, but on a terminal, where the client adds advice.
+ctl_on_terminal() { on_terminal "$SUPERVISORCTL" -c "$d/s.conf" "$@"; }
+on_terminal() { python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' "$@" </dev/null | tr -d '\r'; }
 check() { "$SUPERVISORD" check -c "$d/s.conf" 2>&1; }
 # up: starts the daemon in the foreground and waits until it answers. $pid is its process.
 up() {

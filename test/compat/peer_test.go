@@ -49,8 +49,6 @@ var accepted = []difference{
 	{"spawn", regexp.MustCompile(`; couldn't exec [^"]*`), "", "likewise in answers"},
 	{"*", regexp.MustCompile(`(couldn't (exec|chdir to) [^;]*: E[A-Z0-9]+); .*`), "$1", "why, and what helps, follows Supervisor's words"},
 	{"*", regexp.MustCompile(`(CANT_REREAD: .*) \(({dir}/\S+:\d+|line \d+)(: [^()]*)?\)`), "$1", "line, key and cure, too"},
-	{"*", regexp.MustCompile(`^  .*: (it is a group:|did you mean) .*$`), "", "the name that is meant, on standard error"},
-	{"syslog", regexp.MustCompile(`^  stderr: \w+: its std\w+ goes to syslog; .*$`), "", "a hint where the log is"},
 	{"control_rpc", regexp.MustCompile(`^ *"supervisor.reloadGroup"$`), "", "the others are there"},
 	{"control_rpc", regexp.MustCompile(`^ *"ops\.\w+"$`), "", "methods that Supervisor does not have"},
 	{"options", regexp.MustCompile(`(Invalid user name \w+) \([^()]*\)`), "$1", "the cure, too"},

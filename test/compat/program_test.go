@@ -52,7 +52,7 @@ func (s *side) finish(stdin, path string, args ...string) (string, error) {
 	timer := time.AfterFunc(patience, func() { p.process.Kill() })
 	<-p.exited
 	text := p.stdout.String()
-	if errors := overview.ReplaceAllString(p.stderr.String(), ""); errors != "" {
+	if errors := p.stderr.String(); errors != "" {
 		text = closed(text) + "stderr: " + errors
 	}
 	if !timer.Stop() {

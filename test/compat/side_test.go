@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -133,9 +132,6 @@ func (s *side) end() {
 		<-s.daemon.exited
 	}
 }
-
-// overview matches what our help adds on standard error: the list of all commands, and the flags of one.
-var overview = regexp.MustCompile(`(?s)\nDaily use\n  status .*?\n  quit [^\n]*\n|\nFlags:\n.*?\nExample:\n[^\n]*\n`)
 
 // closed returns text with a newline at its end, if it has any.
 func closed(text string) string {

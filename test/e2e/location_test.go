@@ -83,7 +83,6 @@ func TestShellActsWhereProcessRuns(t *testing.T) {
 		{line: "tail shop:db", want: "db is up"},
 		{line: "logs shop:db", want: "node1 shop:db | db is up"},
 		{line: "logs shop:*", want: "node1 shop:cache | cache is up"},
-		{line: "pid shop:db", want: "runs on node1", status: 7},
 		{line: "fg shop:db", want: "runs on node1", status: 1},
 	} {
 		before := pidOf(there, "shop:db")
@@ -95,6 +94,8 @@ func TestShellActsWhereProcessRuns(t *testing.T) {
 			t.Fatalf("%s: a second copy runs with pid %d", tt.line, pid)
 		}
 	}
+
+	here.advises("pid shop:db", 7, "runs on node1")
 
 	for _, action := range []string{"start", "restart", "restartall"} {
 		url := "http://u:p@127.0.0.1:" + here.Port + "/index.html?processname=shop:db&action=" + action

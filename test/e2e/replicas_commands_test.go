@@ -188,7 +188,8 @@ func TestReplicaCommandsOnOtherNode(t *testing.T) {
 	c.want("apps", 1, `shop: degraded.*web_2 +- +PENDING .*max_per_node`)
 	c.want("status shop:web_2", 3, `^shop:web_2 +PENDING .*max_per_node`)
 	c.want("why shop:web_2", 0, `^shop:web_2 is PENDING: .*max_per_node`)
-	c.want("start shop:web_2", 7, `^shop:web_2: ERROR \(abnormal termination\)\nshop:web_2: .*max_per_node`)
+	c.want("start shop:web_2", 7, `^shop:web_2: ERROR \(abnormal termination\)\n$`)
+	shell{Host: c.Host, control: c.binary}.advises("start shop:web_2", 7, "shop:web_2: ", "max_per_node")
 	c.want("pid shop:web_2", 7, `^0\n`)
 	c.Until("both nodes list the same apps", func() bool {
 		var here, there []api.App

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
+	"github.com/supvisors/supvisors/internal/testutil/ptytest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -347,6 +349,23 @@ func (s shell) says(args string, code int, wanted ...string) {
 	has(s.T, args, s.Read("shell"), wanted...)
 }
 
+// advises runs supervisorctl with a terminal as its standard error. It checks the exit status, and checks and returns
+// the text on that terminal.
+func (s shell) advises(args string, code int, wanted ...string) string {
+	s.T.Helper()
+	master, slave := ptytest.Open(s.T)
+	cmd := s.command(strings.Fields(args)...)
+	cmd.Stderr = slave
+	err := cmd.Run()
+	slave.Close()
+	advice, _ := io.ReadAll(master) // A closed terminal ends with EIO.
+	if cmd.ProcessState.ExitCode() != code {
+		s.T.Fatalf("%s: %v, want status %d:\n%s%s", args, err, code, s.Read("shell"), advice)
+	}
+	has(s.T, args, string(advice), wanted...)
+	return string(advice)
+}
+
 func TestSetsInShell(t *testing.T) {
 	t.Parallel()
 	control := buildControl(t)
@@ -413,8 +432,9 @@ func TestSetsInShell(t *testing.T) {
 		s.Write("conf", strings.Replace(takesSets, "fleet=true", "fleet=false", 1)+"[notify:ops]\ncommand=/bin/true\n")
 		s.says("plan", 0, "after a reload [supervisord]: fleet")
 		plan := s.Read("shell")
-		if s.says("update", 0, "[supervisord] fleet is not applied yet"); strings.Contains(plan+s.Read("shell"), "notify") {
-			t.Errorf("a recipient needs no reload:\n%s%s", plan, s.Read("shell"))
+		advice := s.advises("update", 0, "[supervisord] fleet is not applied yet")
+		if strings.Contains(plan+advice+s.Read("shell"), "notify") {
+			t.Errorf("a recipient needs no reload:\n%s%s%s", plan, advice, s.Read("shell"))
 		}
 	})
 }

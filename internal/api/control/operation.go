@@ -180,6 +180,10 @@ func (o *operation) notef(format string, args ...any) {
 	o.emit(ops.Event{Kind: ops.EventNote, Status: rpc.Success, Text: fmt.Sprintf(format, args...)})
 }
 
+func (o *operation) advisef(format string, args ...any) {
+	o.emit(ops.Event{Kind: ops.EventAdvice, Status: rpc.Success, Text: fmt.Sprintf(format, args...)})
+}
+
 // faultCode returns the code of the RPC fault in err, or 0 if there is none.
 func faultCode(err error) int {
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok {

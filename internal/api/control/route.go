@@ -77,12 +77,12 @@ func (o *operation) announceRoute(a action, r route) {
 	switch {
 	case o.node != "":
 	case r.node != "" && len(l.Running) == 0:
-		o.notef("%s ran last on %s", r.name, r.node)
+		o.advisef("%s ran last on %s", r.name, r.node)
 	case a.followsStop: // The stop half of the restart has already named the node.
 	case r.node != "":
-		o.notef("%s runs on %s", r.name, r.node)
+		o.advisef("%s runs on %s", r.name, r.node)
 	case len(l.Running) > 1:
-		o.notef("%s runs on %s; this command acts only on %s", r.name, strings.Join(l.Running, ", "), l.Server)
+		o.advisef("%s runs on %s; this command acts only on %s", r.name, strings.Join(l.Running, ", "), l.Server)
 	}
 }
 
@@ -167,7 +167,7 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 	}
 	if isAll && !a.startsProcess && !hasReplicas {
 		if !a.precedesStart {
-			o.notef("all means the processes of this node; managed processes on other nodes are left alone")
+			o.advisef("all means the processes of this node; managed processes on other nodes are left alone")
 		}
 		return nil, nil
 	}

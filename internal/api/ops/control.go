@@ -57,7 +57,8 @@ const (
 	EventRejected  EventKind = "rejected"   // No step was tried, for the reason in Text.
 	EventNoProcess EventKind = "no_process" // The user has given the unknown name Name.
 	EventNoGroup   EventKind = "no_group"   // Name is an unknown group.
-	EventNote      EventKind = "note"       // Text informs the user.
+	EventNote      EventKind = "note"       // Text reports progress, or a step that was skipped.
+	EventAdvice    EventKind = "advice"     // Text is an explanation that scripts do not need.
 )
 
 // StatusIncomplete is the status of a step that could not be completed, as when a node is unreachable.

@@ -10,7 +10,7 @@ import (
 )
 
 // Open returns both ends of a new terminal, or skips the test if the system has none. The caller closes slave.
-func Open(t *testing.T) (master, slave *os.File) {
+func Open(t testing.TB) (master, slave *os.File) {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // Open returns both ends of a new terminal, or skips the test if the system has none. The caller closes slave.
-func Open(t *testing.T) (master, slave *os.File) {
+func Open(t testing.TB) (master, slave *os.File) {
 	t.Skip("the tests can open a pseudo terminal only on Linux")
 	return nil, nil
 }

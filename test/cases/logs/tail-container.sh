@@ -12,7 +12,7 @@ X
 "$SUPERVISORD" -n -c "$d/s.conf" > >(cat >"$d/out") 2>&1 &
 daemons+=($!)
 soon grep -q hello "$d/out" || untried "no output"
-one=$(ctl tail web | grep . | tail -n 1)
+one=$(ctl_on_terminal tail web | grep . | tail -n 1)
 told='stdout_logfile|/dev/stdout|standard output|terminal|hello'
 follow "$d/tail" "$told" "$SUPERVISORCTL" -c "$d/s.conf" tail -f web
 two=$(grep -v Ctrl-C "$d/tail" | tail -n 1)

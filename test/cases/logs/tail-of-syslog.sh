@@ -10,6 +10,6 @@ startsecs=0
 X
 up
 reach web RUNNING
-said=$(ctl tail web | tail -n 1)
+said=$(ctl_on_terminal tail web | tail -n 1)
 grep -qE 'stdout_logfile|syslog' <<<"$said" && right "$said"
 wrong "tail says: $said"

@@ -30,7 +30,7 @@ for line in 'stop p1 --bogus' 'restart --roling p1' 'signal TERM p1 -x' 'sshutdo
 done
 for line in 'restart --nodes --rolling' 'status --nodes' 'logs --nodes --grep --since --no-prefix' 'deploy --soak --first --parallel --back' 'token --role --programs --expires --login'; do
 	set -- $line
-	said=$(on 1 help "$1")
+	said=$(on_terminal "$SUPERVISORCTL" -c "$d/1/s.conf" help "$1")
 	for flag in "${@:2}"; do grep -qF -e "$flag" <<<"$said" || wrong "help $1 does not list $flag"; done
 done
 right "--help and -h only print, wrong words are refused first, and help lists the flags"

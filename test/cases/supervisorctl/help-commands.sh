@@ -3,7 +3,7 @@
 # doctor, plan, logs, top.
 . "$(dirname "$0")/../lib.bash"
 conf <<<$'[program:a]\ncommand=sleep 1000'
-said=$(ctl help)
+said=$(ctl_on_terminal help)
 for command in why history doctor plan logs top upgrade crashes; do grep -qw "$command" <<<"$said" || missing+=" $command"; done
 [ -z "$missing" ] && right "all commands are listed"
 wrong "help does not list:$missing"
