@@ -362,13 +362,7 @@ func (s *section) filesParser(key string) func(string) ([]string, error) {
 		}
 		var found []string
 		for _, pattern := range strings.Fields(patterns) {
-			files := ini.Glob(pattern)
-			if !filepath.IsAbs(pattern) {
-				if beside := ini.Glob(filepath.Join(s.here, pattern)); len(beside) > 0 {
-					files = beside
-				}
-			}
-			for _, file := range files {
+			for _, file := range globBeside(s.here, pattern) {
 				abs, err := filepath.Abs(file)
 				if err != nil {
 					return nil, fmt.Errorf("find %s: %w", file, err)
@@ -383,6 +377,16 @@ func (s *section) filesParser(key string) func(string) ([]string, error) {
 		slices.Sort(found)
 		return slices.Compact(found), nil
 	}
+}
+
+// globBeside returns the files that match a pattern. It tries a relative pattern in dir first.
+func globBeside(dir, pattern string) []string {
+	if !filepath.IsAbs(pattern) {
+		if files := ini.Glob(filepath.Join(dir, pattern)); len(files) > 0 {
+			return files
+		}
+	}
+	return ini.Glob(pattern)
 }
 
 // firstFileParser is like filesParser, but yields only the first regular file. It warns if several files match.

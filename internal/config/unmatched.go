@@ -94,7 +94,30 @@ func (c *Config) UnknownUserNodes(nicks []string) (all []Problem) {
 	return all
 }
 
-// A nameList is an option whose entries name processes, groups or nodes, as noun says.
+// UnmatchedFiles returns a warning for each pattern of rules_files and css_files that matches no file. Like
+// Supvisors, the loader warns only if no pattern of the option matches.
+func (c *Config) UnmatchedFiles() (all []Problem) {
+	if c.Supvisors == nil {
+		return nil
+	}
+	l := c.source.newLoader()
+	l.readSupervisord() // The patterns may use variables from [supervisord] environment.
+	s := l.section(supvisorsSection)
+	for _, key := range []string{"rules_files", "css_files"} {
+		var text string
+		s.read([]option{newOption(key, "", "", &text, parseString)})
+		patterns, _ := s.expand(text, "rpcinterface.supvisors") // The loader has reported an error.
+		list := nameList{section: supvisorsSection, key: key, noun: "file"}
+		for entry := range strings.FieldsSeq(patterns) {
+			if len(globBeside(s.here, entry)) == 0 {
+				all = append(all, list.describeUnmatched(l.doc, entry))
+			}
+		}
+	}
+	return all
+}
+
+// A nameList is an option whose entries name processes, groups, nodes or files, as noun says.
 type nameList struct {
 	section, key, noun string
 	entries            []string

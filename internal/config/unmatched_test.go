@@ -51,3 +51,10 @@ service_versions=web:1.0.0,wbe:1.0.0
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestUnmatchedRulesFile(t *testing.T) {
+	got := mustLoad(t, node+alone+"rules_files=%(here)s/*.conf none.xml\n").UnmatchedFiles()
+	if len(got) != 1 || got[0].Text != "'none.xml' matches no file: correct or remove it" {
+		t.Errorf("got %v, want a warning about none.xml", got)
+	}
+}

@@ -174,8 +174,13 @@ func (p *checker) checkNames(cfg *config.Config, options cluster.Config) {
 	if cfg.Supvisors == nil {
 		nicks = []string{cfg.Supervisord.Identifier}
 	}
-	for _, problem := range slices.Concat(cfg.UnmatchedNames(cfg.KnownNames()), cfg.UnknownUserNodes(nicks)) {
-		// The loader has already warned of a release that restarts nothing at all.
+	p.reportUnmatched(cfg, level, slices.Concat(cfg.UnmatchedNames(cfg.KnownNames()), cfg.UnknownUserNodes(nicks)))
+	p.reportUnmatched(cfg, slog.LevelInfo, cfg.UnmatchedFiles()) // A pattern may be meant for later files.
+}
+
+// reportUnmatched reports entries of lists, unless the loader has already warned of the whole list.
+func (p *checker) reportUnmatched(cfg *config.Config, level slog.Level, entries []config.Problem) {
+	for _, problem := range entries {
 		if !slices.ContainsFunc(cfg.Warnings, func(w config.Problem) bool { return w.Pos == problem.Pos }) {
 			p.report(level, problem.String())
 		}
