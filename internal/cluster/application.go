@@ -58,6 +58,9 @@ func (p *proc) hasFailed() bool {
 	return s == process.Fatal || s == process.Unknown || s == process.Exited && !p.expected
 }
 
+// isMinorFailure reports whether a managed process has failed. ApplicationView.addFailureOf covers the replicas.
+func (p *proc) isMinorFailure() bool { return p.isManaged() && p.hasFailed() }
+
 // evaluateRequired computes the status of an application without an operational_status formula. The failure of
 // a required process is major. Any other failure is minor if the application is managed. A completed wait_exit
 // program is not a failure, even if its node has restarted and reports it as STOPPED.
@@ -66,7 +69,7 @@ func (c *Core) evaluateRequired(a *application) {
 		switch {
 		case p.hasFailed() && p.rules.Required:
 			a.major = true
-		case p.hasFailed() && a.rules.Managed:
+		case p.isMinorFailure():
 			a.minor = true
 		case p.displayState() == process.Stopped && p.rules.Required && a.state != ApplicationStopped && !c.isDone(p):
 			a.major = true
@@ -98,7 +101,7 @@ func (c *Core) evaluateFormula(a *application) {
 	}
 	a.formulaError = text
 	a.major = err != nil || !ok
-	a.minor = !a.major && a.rules.Managed && slices.ContainsFunc(a.procs, (*proc).hasFailed)
+	a.minor = !a.major && slices.ContainsFunc(a.procs, (*proc).isMinorFailure)
 }
 
 // isUp reports whether any process of the application is running, including those outside its start sequence.

@@ -30,6 +30,7 @@ type schedulerCore interface {
 	resolve(names []string) []*node
 	runningFilter(n *node) string
 	sendOrder(to *node, o Order)
+	touchApplicationNamed(name string)
 }
 
 // settingsCore is the part of the Core that the settingsStore uses.

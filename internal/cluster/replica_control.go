@@ -26,6 +26,8 @@ type ControlReplicas struct {
 	InTurn bool
 	// respectsLocks makes a restart of all replicas at once wait for update locks.
 	respectsLocks bool
+	// skipsStopped leaves out the replicas that wait for a user's start.
+	skipsStopped bool
 }
 
 func (ControlReplicas) request() {}
@@ -77,7 +79,7 @@ func (s *replicaScheduler) selectReplicas(r ControlReplicas) ([]selection, error
 		}
 	}
 	return mapSlice(distinct(programs), func(p *program) selection {
-		sel := selection{program: p.name}
+		sel := selection{program: p.name, skipsStopped: r.skipsStopped}
 		switch {
 		case p.view.Options.IsOnAllNodes && r.IsLocal:
 			sel.node = s.self.id.Nick

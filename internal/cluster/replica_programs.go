@@ -385,7 +385,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	p.layout = s.buildLayout(p)
 	s.dropLostCopies(p)
 	if p.layout == nil {
-		p.view = nil
+		s.setView(p, nil)
 		s.reviewClaims(&layout{program: p})
 		if len(p.procs) == 0 && !p.isChanged {
 			s.programs = without(s.programs, p)
@@ -398,7 +398,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	if s.master == s.self && !s.settings.lacksSettingsOf(p.name.Group) {
 		s.scheduleProgram(p.layout)
 	}
-	p.view = s.buildProgramView(p.layout)
+	s.setView(p, s.buildProgramView(p.layout))
 }
 
 // countUnstarted replaces the share of a program in replicaScheduler.unstarted.

@@ -43,8 +43,27 @@ func (c *Core) replicaPartOf(request Request) (ControlReplicas, bool) {
 		if r.On == nil {
 			return part(VerbStop, r.Namespec, r.Wait)
 		}
+	case RestartSequence:
+		start := ControlReplicas{Verb: VerbStart, Names: c.replicas.degradedServices(), Wait: r.Wait, skipsStopped: true}
+		return start, len(start.Names) > 0 && c.settings.checkWritable() == nil
 	}
 	return ControlReplicas{}, false
+}
+
+// degradedServices returns the names of the degraded programs, except for jobs and those that a roll-out is changing.
+func (s *replicaScheduler) degradedServices() (names []process.Namespec) {
+	for _, p := range s.programViews() {
+		if p.IsDegraded() && !p.Options.IsJob && !p.IsRollingOut {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// selectsUnreplicated reports whether a name that selects replicas selects other processes too.
+func (c *Core) selectsUnreplicated(name process.Namespec) bool {
+	app := c.byApp[name.Group]
+	return name.WholeGroup() && app != nil && len(app.unreplicated()) > 0
 }
 
 func hasExtraArgs(request Request) bool {
@@ -68,10 +87,12 @@ func (c *Core) requestWithReplicas(r Request, part ControlReplicas, by caller.Ca
 	}
 	var others *pendingRequest
 	var results []error
-	name := part.Names[0]
-	if app := c.byApp[name.Group]; name.WholeGroup() && app != nil && len(app.unreplicated()) > 0 {
+	if _, isSequence := r.(RestartSequence); isSequence || c.selectsUnreplicated(part.Names[0]) {
 		var err error
 		others, _, err = c.dispatchRequest(r, by)
+		if isSequence && hasReason(err, AbnormalTermination) {
+			err = nil // Only the replicas need a start.
+		}
 		if err != nil && !hasReason(err, AlreadyStarted, NotRunning) {
 			return nil, err
 		}

@@ -100,10 +100,12 @@ func (c *Core) dispatchRequest(r Request, by caller.Caller) (*pendingRequest, an
 	case RestartProcesses:
 		return c.requestRestartProcesses(r, cause)
 	case TestStartApplication:
-		result, err := c.testStartApplication(r)
+		result, err := c.testStartWithReplicas(process.ParseNamespec(r.Name+":*"),
+			func() ([]Prediction, error) { return c.testStartApplication(r) })
 		return nil, result, err
 	case TestStartProcess:
-		result, err := c.testStartProcess(r)
+		result, err := c.testStartWithReplicas(process.ParseNamespec(r.Namespec),
+			func() ([]Prediction, error) { return c.testStartProcess(r) })
 		return nil, result, err
 	case WhatIf:
 		result, err := c.whatIf(r)

@@ -34,6 +34,9 @@ type View struct {
 	MembersKnown bool
 
 	rollingOut scope
+	// rules and starting determine the rules of an application that has no process.
+	rules    *rules.Set
+	starting rules.StartingStrategy
 }
 
 // InstanceView is the state of one node in a View.
@@ -149,6 +152,8 @@ func (c *Core) View() *View {
 		Settings:     c.settings.current,
 		MembersKnown: c.cfg.knowsMembers(),
 		rollingOut:   c.rollingOut,
+		rules:        c.cfg.Rules,
+		starting:     c.cfg.Starting,
 	}
 	for i, n := range c.nodes {
 		if n.view == nil {
@@ -204,6 +209,9 @@ func (c *Core) buildApplicationView(a *application) *ApplicationView {
 		Major:       a.major,
 		Minor:       a.minor,
 		Processes:   make([]*ProcessView, len(a.procs)),
+	}
+	for _, p := range c.replicas.ofApplication(a.name) {
+		v.addFailureOf(p.view)
 	}
 	switch ids := a.rules.Identifiers; {
 	case ids.Hash:

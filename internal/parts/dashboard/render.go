@@ -78,9 +78,6 @@ func (s renderer) application(a *cluster.ApplicationView) Application {
 		Managed:   a.Rules.Managed,
 		State:     withoutJobs(a).State.String(),
 		Since:     s.past.apps[a.Name].since,
-		Major:     a.Major,
-		Minor:     a.Minor,
-		Verdict:   verdict(a),
 		Strategy:  a.Rules.StartingStrategy.String(),
 		Spread:    a.Rules.Distribution.String(),
 		Start:     a.Rules.StartSequence,
@@ -88,6 +85,12 @@ func (s renderer) application(a *cluster.ApplicationView) Application {
 		OnFailure: a.Rules.StartingFailure.String(),
 		OnCrash:   a.Rules.RunningFailure.String(),
 		Processes: make([]Process, len(a.Processes)),
+	}
+	// The failures of an app come from replicaProblems, which can tell them from an ordinary start.
+	if a.Rules.Managed {
+		app.Major = a.Major
+		app.Minor = a.Minor
+		app.Verdict = verdict(a)
 	}
 	if a.Rules.Formula != nil {
 		app.Formula = a.Rules.Formula.String()

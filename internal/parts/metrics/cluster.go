@@ -36,7 +36,7 @@ func (s sink) cluster(v *cluster.View) {
 }
 
 func (s sink) applications(v *cluster.View) {
-	for _, a := range v.Applications {
+	for _, a := range v.ListedApplications() {
 		s.put(applicationState, float64(a.State), a.Name)
 		s.flag(applicationFailure, a.Major, a.Name, "major")
 		s.flag(applicationFailure, a.Minor, a.Name, "minor")
