@@ -124,7 +124,8 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Result: predicted,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				strategy, err := parseStartingStrategy(a.Value(0))
-				return s.predict(ctx, cluster.TestStartProcess{Strategy: strategy, Namespec: a.String(1)}, err)
+				name := expandAppName(s.node.View(), a.String(1))
+				return s.predict(ctx, cluster.TestStartProcess{Strategy: strategy, Namespec: name}, err)
 			},
 		},
 		{

@@ -332,14 +332,14 @@ func (s *supvisors) application(name string) (*cluster.ApplicationView, error) {
 }
 
 func findApplication(v *cluster.View, name string) (*cluster.ApplicationView, error) {
-	if app := v.Application(name); app != nil {
+	if app := v.ListedApplication(name); app != nil {
 		return app, nil
 	}
 	return nil, rpc.NewFault(rpc.BadName, "application="+name+" unknown to Supvisors")
 }
 
 // findProcesses returns the processes that a namespec (name, group:name or group:*) selects, or a BAD_NAME
-// fault.
+// fault. The name of a replicated program selects its replicas, of which there may be none.
 func findProcesses(v *cluster.View, namespec string) ([]*cluster.ProcessView, error) {
 	ns := process.ParseNamespec(namespec)
 	app, err := findApplication(v, ns.Group)
@@ -350,6 +350,11 @@ func findProcesses(v *cluster.View, namespec string) ([]*cluster.ProcessView, er
 		return app.Processes, nil
 	}
 	p := app.Process(ns.Process)
+	if program := v.Program(ns); p == nil && program != nil {
+		return slices.DeleteFunc(slices.Clone(app.Processes), func(p *cluster.ProcessView) bool {
+			return !slices.ContainsFunc(program.Replicas, func(r cluster.ReplicaView) bool { return r.Name == p.Namespec })
+		}), nil
+	}
 	if p == nil {
 		return nil, rpc.NewFault(rpc.BadName, "process="+ns.Process+" unknown in application="+ns.Group)
 	}
@@ -361,13 +366,13 @@ func (s *supvisors) processes(namespec string) ([]*cluster.ProcessView, error) {
 	if err != nil {
 		return nil, err
 	}
-	return findProcesses(v, namespec)
+	return findProcesses(v, expandAppName(v, namespec))
 }
 
 func (s *supvisors) getAllApplications(context.Context, rpc.Args) (any, error) {
 	v, err := s.readyView()
 	infos := []ApplicationInfo{}
-	for _, app := range v.Applications {
+	for _, app := range v.ListedApplications() {
 		infos = append(infos, s.applicationInfo(app))
 	}
 	return infos, err
@@ -386,7 +391,7 @@ func (s *supvisors) getApplicationRules(_ context.Context, args rpc.Args) (any, 
 	if err != nil {
 		return nil, err
 	}
-	return applicationRules(app), nil
+	return applicationRules(s.node.View(), app), nil
 }
 
 func (s *supvisors) processInfos(list []*cluster.ProcessView) []ClusterProcessInfo {
@@ -400,7 +405,7 @@ func (s *supvisors) processInfos(list []*cluster.ProcessView) []ClusterProcessIn
 func (s *supvisors) getAllProcesses(context.Context, rpc.Args) (any, error) {
 	v, err := s.readyView()
 	infos := []ClusterProcessInfo{}
-	for _, app := range v.Applications {
+	for _, app := range v.ListedApplications() {
 		infos = append(infos, s.processInfos(app.Processes)...)
 	}
 	return infos, err
@@ -415,14 +420,14 @@ func (s *supvisors) getProcessRules(_ context.Context, args rpc.Args) (any, erro
 	list, err := s.processes(args.String(0))
 	all := make([]ProcessRules, len(list))
 	for i, p := range list {
-		all[i] = processRules(p)
+		all[i] = processRules(s.node.View(), p)
 	}
 	return all, err
 }
 
 func (s *supvisors) getReasons(context.Context, rpc.Args) (any, error) {
 	list := []ProcessReason{}
-	for _, app := range s.node.View().Applications {
+	for _, app := range s.node.View().ListedApplications() {
 		for _, p := range app.Processes {
 			if p.Reason != "" {
 				list = append(list, ProcessReason{
@@ -466,9 +471,10 @@ func (s *supvisors) currentLocalInfo(p *cluster.ProcessView, info *cluster.Proce
 func (s *supvisors) getAllLocal(context.Context, rpc.Args) (any, error) {
 	v := s.node.View()
 	infos := []LocalProcessInfo{}
+	standby := localStandbyJobs(v)
 	for _, app := range v.Applications {
 		for _, p := range app.Processes {
-			if info := p.At(v.Self.Identifier); info != nil {
+			if info := p.At(v.Self.Identifier); info != nil && !standby.hides(p.Namespec, info.State) {
 				infos = append(infos, s.currentLocalInfo(p, info))
 			}
 		}
@@ -490,10 +496,12 @@ func (s *supvisors) getLocal(_ context.Context, args rpc.Args) (any, error) {
 func (s *supvisors) getAllInner(_ context.Context, args rpc.Args) (any, error) {
 	list, err := s.resolve(args.String(0))
 	infos := []InnerProcessInfo{}
+	view := s.node.View()
 	for _, n := range list {
-		for _, app := range s.node.View().Applications {
+		standby := findStandbyJobs(view, n)
+		for _, app := range view.Applications {
 			for _, p := range app.Processes {
-				if info := p.At(n.Identifier); info != nil {
+				if info := p.At(n.Identifier); info != nil && !standby.hides(p.Namespec, info.State) {
 					infos = append(infos, s.innerInfo(n, p, info))
 				}
 			}
@@ -507,16 +515,18 @@ func (s *supvisors) getInner(_ context.Context, args rpc.Args) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	procs, err := findProcesses(s.node.View(), args.String(1))
+	view := s.node.View()
+	name := expandAppName(view, args.String(1))
+	procs, err := findProcesses(view, name)
 	if err != nil {
 		return nil, err
 	}
-	wholeGroup := process.ParseNamespec(args.String(1)).WholeGroup()
+	ns := process.ParseNamespec(name)
 	infos := []InnerProcessInfo{}
 	for _, n := range list {
 		for _, p := range procs {
 			info := p.At(n.Identifier)
-			if info == nil && !wholeGroup {
+			if info == nil && p.Namespec == ns {
 				return nil, rpc.NewFault(rpc.Failed, args.String(1)+" unknown on "+args.String(0))
 			}
 			if info != nil {

@@ -136,7 +136,7 @@ type ApplicationInfo struct {
 func (s *supvisors) applicationInfo(a *cluster.ApplicationView) ApplicationInfo {
 	return ApplicationInfo{
 		Name:         a.Name,
-		Managed:      a.Rules.Managed || hasOnlyReplicas(a), // Clients start and stop only managed applications.
+		Managed:      a.IsManaged(),
 		NowMonotonic: s.monotonicNow(),
 		StateCode:    int(a.State),
 		StateName:    a.State.String(),
@@ -145,13 +145,13 @@ func (s *supvisors) applicationInfo(a *cluster.ApplicationView) ApplicationInfo 
 	}
 }
 
-// UnmanagedRules is the result of supvisors.get_application_rules for an application that is in no rules file.
+// UnmanagedRules is the result of supvisors.get_application_rules for an application that is not managed.
 type UnmanagedRules struct {
 	Name    string `xmlrpc:"application_name"`
 	Managed bool   `xmlrpc:"managed"`
 }
 
-// ApplicationRules is the result of supvisors.get_application_rules for an application that is in a rules file.
+// ApplicationRules is the result of supvisors.get_application_rules for a managed application.
 type ApplicationRules struct {
 	UnmanagedRules
 	Distribution     string   `xmlrpc:"distribution"`
@@ -167,20 +167,20 @@ type ApplicationRules struct {
 // RulesOf returns the rules of an application and of its processes, in the format of get_application_rules and
 // get_process_rules. It returns false if the application is unknown.
 func RulesOf(v *cluster.View, application string) (any, bool) {
-	app := v.Application(application)
+	app := v.ListedApplication(application)
 	if app == nil {
 		return nil, false
 	}
 	processes := make([]ProcessRules, len(app.Processes))
 	for i, p := range app.Processes {
-		processes[i] = processRules(p)
+		processes[i] = processRules(v, p)
 	}
-	return rpc.Map{{Name: "application", Value: applicationRules(app)}, {Name: "processes", Value: processes}}, true
+	return rpc.Map{{Name: "application", Value: applicationRules(v, app)}, {Name: "processes", Value: processes}}, true
 }
 
-func applicationRules(a *cluster.ApplicationView) any {
-	head := UnmanagedRules{Name: a.Name, Managed: a.Rules.Managed}
-	if !a.Rules.Managed {
+func applicationRules(v *cluster.View, a *cluster.ApplicationView) any {
+	head := UnmanagedRules{Name: a.Name, Managed: a.IsManaged()}
+	if !head.Managed {
 		return head
 	}
 	r := ApplicationRules{
@@ -192,6 +192,9 @@ func applicationRules(a *cluster.ApplicationView) any {
 		StartingStrategy: a.Rules.StartingStrategy.String(),
 		StartingFailure:  a.Rules.StartingFailure.String(),
 		RunningFailure:   a.Rules.RunningFailure.String(),
+	}
+	if !a.Rules.Managed {
+		r.describeReplicas(v.ProgramsOf(a.Name))
 	}
 	if a.Rules.Formula != nil {
 		r.Formula = a.Rules.Formula.String()
@@ -257,9 +260,9 @@ type ProcessRules struct {
 	RunningFailure  string   `xmlrpc:"running_failure_strategy"`
 }
 
-func processRules(p *cluster.ProcessView) ProcessRules {
+func processRules(v *cluster.View, p *cluster.ProcessView) ProcessRules {
 	r := p.Rules
-	return ProcessRules{
+	result := ProcessRules{
 		Application:     p.Namespec.Group,
 		Name:            p.Namespec.Process,
 		Identifiers:     p.Identifiers,
@@ -271,6 +274,10 @@ func processRules(p *cluster.ProcessView) ProcessRules {
 		StartingFailure: r.StartingFailure.String(),
 		RunningFailure:  r.RunningFailure.String(),
 	}
+	if program, _ := v.FindReplicas(p.Namespec); program != nil && p.IsReplica {
+		result.describeReplica(program)
+	}
+	return result
 }
 
 // LocalProcessInfo is the result of supvisors.get_local_process_info.

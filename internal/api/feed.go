@@ -122,7 +122,7 @@ func (f *Feed) publishProcesses(before, v *cluster.View, facts []cluster.Fact) {
 	for _, fact := range facts {
 		factsByProcess[fact.Process] = append(factsByProcess[fact.Process], fact)
 	}
-	for old, app := range cluster.DiffSorted(before.Applications, v.Applications,
+	for old, app := range cluster.DiffSorted(before.ListedApplications(), v.ListedApplications(),
 		func(a, b *cluster.ApplicationView) int {
 			return strings.Compare(a.Name, b.Name)
 		}) {

@@ -56,16 +56,19 @@ func ambiguousNameFault(name string, members []string) *rpc.Fault {
 
 // withMemberNames wraps the handler of a method that knows only the names of processes. The wrapper replaces the name
 // of an app or a program as the method's [ops.Expansion] says.
-func withMemberNames(s Scheduler, m *rpc.Method, serve handlerFunc) handlerFunc {
+func (o *operations) withMemberNames(m *rpc.Method, serve handlerFunc) handlerFunc {
 	expansion := ops.TraitsOf(cmp.Or(m.AliasOf, m.Name)).Expansion
-	if expansion == ops.ExpandNone {
+	switch expansion {
+	case ops.ExpandNone:
 		return serve
+	case ops.ExpandProgram:
+		return o.withProgramName(serve)
 	}
 	at := slices.IndexFunc(m.Params, func(p rpc.Param) bool {
 		return p.Name == nameParam.Name || p.Name == namespecParam.Name
 	})
 	return func(ctx context.Context, a rpc.Args) (any, error) {
-		members := memberNames(replicaView(s), caller.From(ctx), a.String(at))
+		members := memberNames(replicaView(o.scheduler), caller.From(ctx), a.String(at))
 		switch {
 		case len(members) == 0:
 			return serve(ctx, a)
@@ -101,4 +104,29 @@ func callForMembers(names []string, call func(name string) (any, error)) (result
 		return nil, skipped
 	}
 	return result, nil
+}
+
+// withProgramName wraps the handler of a method whose first argument names a program of this node. The wrapper replaces
+// "worker" with "shop:worker", unless a program outside the apps has that name. It considers only the apps' programs
+// that the caller may access.
+func (o *operations) withProgramName(serve handlerFunc) handlerFunc {
+	return func(ctx context.Context, a rpc.Args) (any, error) {
+		name := a.String(0)
+		var found []string
+		for _, p := range o.sup.ReplicatedPrograms() {
+			if p.Program == name && o.mayAccessProgram(caller.From(ctx), p.QualifiedProgram()) {
+				found = append(found, p.QualifiedProgram())
+			}
+		}
+		switch {
+		case len(found) == 0, slices.Contains(o.sup.Programs(), name):
+			return serve(ctx, a)
+		case len(found) > 1:
+			slices.Sort(found)
+			return nil, rpc.NewFault(rpc.BadName, "program="+name+" is in several apps; use "+strings.Join(found, " or "))
+		}
+		args := slices.Clone(a)
+		args[0] = found[0]
+		return serve(ctx, args)
+	}
 }

@@ -29,10 +29,14 @@ func (o *operations) status(a rpc.Args) ([]ops.ProcessStatus, error) {
 		return nil, err
 	}
 	now, all := time.Now(), []ops.ProcessStatus{}
+	var standby standbyJobs
+	if len(optionTexts(a, namesMember.Name)) == 0 {
+		standby = localStandbyJobs(o.view())
+	}
 	var targets []stats.Target
 	for _, p := range o.sup.Processes() {
 		i := &p.Info
-		if name := i.Namespec().String(); names.Has(name) {
+		if name := i.Namespec().String(); names.Has(name) && !standby.hides(i.Namespec(), i.State) {
 			s := ops.ProcessStatus{
 				ProcessInfo: withCatchUp(newProcessInfo(i, now), o.catchUp),
 				Node:        o.history.Node(),

@@ -194,24 +194,29 @@ func (p *programs) getProcessInfo(_ context.Context, a rpc.Args) (any, error) {
 }
 
 // cachedInfos is a cached result of getAllProcessInfo. The result's times are whole seconds, so it stays valid
-// until the second ends or a process changes.
+// until the second ends, a process changes, or a job is listed on another node.
 type cachedInfos struct {
 	second   int
 	revision supervisor.Revision
+	standby  standbyJobs
 	list     []ProcessInfo
 }
 
 func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 	now := time.Now()
-	all := &cachedInfos{second: epoch(now), revision: p.sup.Revision()}
+	all := &cachedInfos{second: epoch(now), revision: p.sup.Revision(), standby: localStandbyJobs(p.topology.view())}
 	p.mu.Lock()
 	last := p.lastInfos.Value()
 	p.mu.Unlock()
-	if last != nil && last.second == all.second && last.revision == all.revision {
+	if last != nil && last.second == all.second && last.revision == all.revision &&
+		slices.Equal(last.standby, all.standby) {
 		return last.list, nil
 	}
 	all.list = supervisor.Infos(p.sup, func(i *process.Info) ProcessInfo {
 		return withCatchUp(newProcessInfo(i, now), p.deps.CatchUp)
+	})
+	all.list = slices.DeleteFunc(all.list, func(i ProcessInfo) bool {
+		return all.standby.hides(i.Namespec(), process.State(i.State))
 	})
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -106,12 +106,6 @@ func (o *operations) replicaPatterns(name process.Namespec) pattern.List {
 	return list
 }
 
-// hasOnlyReplicas reports whether an application has processes, and all of them are replicas.
-func hasOnlyReplicas(app *cluster.ApplicationView) bool {
-	isOther := func(p *cluster.ProcessView) bool { return !p.IsReplica }
-	return len(app.Processes) > 0 && !slices.ContainsFunc(app.Processes, isOther)
-}
-
 // pendingState is the state of a replica that has no node.
 const pendingState = "PENDING"
 

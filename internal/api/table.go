@@ -207,7 +207,7 @@ func (o *operations) wrapHandler(m rpc.Method) handlerFunc {
 		}
 		return value, nil
 	}
-	serve = withMemberNames(o.scheduler, &m, serve)
+	serve = o.withMemberNames(&m, serve)
 	return func(ctx context.Context, a rpc.Args) (any, error) {
 		if caller.From(ctx).API == caller.MCP {
 			return o.withoutSecrets(ctx, func(ctx context.Context) (any, error) { return serve(ctx, a) })

@@ -61,7 +61,7 @@ func (s *statusReport) show(ctx context.Context, fetch func(context.Context) ([]
 	default:
 		rows = s.selectInOrderOfRows(rows)
 	}
-	s.c.exitStatus = s.exitStatus(rows)
+	s.c.exitStatus = s.exitStatus(ctx, rows)
 	switch s.format {
 	case "":
 		s.printLines(ctx, rows)
@@ -75,8 +75,8 @@ func (s *statusReport) show(ctx context.Context, fetch func(context.Context) ([]
 
 // exitStatus returns the exit status for the selected rows. An error, such as an unknown name or a node that does not
 // respond, takes precedence over a stopped process. Supervisor's client has the opposite order.
-func (s *statusReport) exitStatus(rows []statusRow) int {
-	if slices.ContainsFunc(rows, statusRow.isStopped) && (s.c.exitStatus == exitSuccess || s.followsSupervisor) {
+func (s *statusReport) exitStatus(ctx context.Context, rows []statusRow) int {
+	if (s.c.exitStatus == exitSuccess || s.followsSupervisor) && s.isAnyDown(ctx, rows) {
 		return exitStatusNotRunning
 	}
 	return s.c.exitStatus

@@ -39,7 +39,9 @@ var expansions = map[string]Expansion{
 	"supervisor.clearProcessLogs":      ExpandToEach,
 	"supvisors.get_process_info":       ExpandToEach,
 	"supvisors.get_process_rules":      ExpandToEach,
-	"supvisors.get_inner_process_info": ExpandToEach,
+	"supvisors.enable":                 ExpandProgram,
+	"supvisors.disable":                ExpandProgram,
+	"supvisors.update_numprocs":        ExpandProgram,
 }
 
 // inheritedTraits returns the traits of a method of Supervisor or Supvisors. Most of them follow from its name.

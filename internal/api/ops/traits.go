@@ -64,6 +64,8 @@ const (
 	ExpandToOne
 	// ExpandToEach calls the handler for each process.
 	ExpandToEach
+	// ExpandProgram adds the name of the app to the bare name of one of its programs.
+	ExpandProgram
 )
 
 // traits has a row for each ops method.

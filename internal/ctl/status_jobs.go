@@ -1,0 +1,31 @@
+package ctl
+
+import (
+	"context"
+	"slices"
+
+	operation "github.com/supvisors/supvisors/internal/api/control"
+)
+
+// isAnyDown reports whether a row shows a stopped process, other than a job with replicas that awaits its next run.
+func (s *statusReport) isAnyDown(ctx context.Context, rows []statusRow) bool {
+	first := slices.IndexFunc(rows, statusRow.isStopped)
+	if first < 0 {
+		return false
+	}
+	programs := s.c.replicas
+	if wantsAll(s.names) && programs == nil {
+		programs, _ = s.c.fetchReplicas(ctx, nil) // Without the programs, every stopped process counts.
+	}
+	return slices.ContainsFunc(rows[first:], func(r statusRow) bool { return r.isStopped() && !r.isIdleJob(programs) })
+}
+
+// isIdleJob reports whether a stopped row is that of a job whose schedule is active, and whose last run has not failed.
+// In any other case, the daemon gives a reason for the replica.
+func (r statusRow) isIdleJob(programs operation.Programs) bool {
+	replicas, _ := programs.Find(r.namespec())
+	return slices.ContainsFunc(replicas, func(job operation.Replica) bool {
+		isSameProcess := !job.Program.IsOnAllNodes || job.Node == r.Node || r.Node == "" && job.IsLocal()
+		return job.Program.IsJob && isSameProcess && job.Reason == ""
+	})
+}
