@@ -72,9 +72,9 @@ func TestViewShares(t *testing.T) {
 	}
 }
 
-// deepCopy returns a copy of a View that shares no data with it.
+// deepCopy returns a copy of a View that shares only the immutable rules with it.
 func deepCopy(v *View) *View {
-	w := &View{Facts: slices.Clone(v.Facts), MembersKnown: v.MembersKnown}
+	w := &View{Facts: slices.Clone(v.Facts), MembersKnown: v.MembersKnown, rules: v.rules, starting: v.starting}
 	for _, n := range v.Instances {
 		m := *n
 		w.Instances = append(w.Instances, &m)
