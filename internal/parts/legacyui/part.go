@@ -5,7 +5,9 @@ import (
 	"math"
 	"net/http"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
 // Part serves Supervisor's web pages. In a cluster, it redirects the start page and the URLs of Supvisors'
@@ -26,6 +28,9 @@ func (p *Part) Open() error {
 		Processes: deps.Supervisor.Processes,
 		Version:   base.SupervisorVersion,
 		Log:       deps.Log.Logger,
+	}
+	if deps.Cluster != nil {
+		cfg.Processes = func() []supervisor.Process { return api.ListedProcesses(deps.Supervisor, deps.Cluster.View()) }
 	}
 	if o := deps.Config.Supvisors; o != nil {
 		cfg.TailLimit = int(min(o.TailLimit, math.MaxInt))

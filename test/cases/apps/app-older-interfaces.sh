@@ -55,6 +55,7 @@ await "one version has two commits" commits_agree
 await "the agent API has wrong definitions" agent_shows /service '.definitions | .active[], .archived[] | .version' '2.0.0 1.0.0'
 await "the agent API has a wrong instance" agent_shows /service '.instances.active[].version' 2.0.0
 await "the agent API has a wrong agreement" agent_shows /agreement '.agreements.active[].workload_to_run.version' 2.0.0
+await "the classic pages do not list the idle job once" job_is_listed_once
 
 must 0 post 2 /v2/applications/shop/start-service '{"serviceName": "job_0"}'
 await "start-service does not run the job once" job_has_run 1
@@ -69,4 +70,7 @@ mapfile -t queries < <(jq -r '.panels[].targets[]?.expr | select(test("supvisors
 [ ${#queries[@]} -gt 0 ] || wrong "Grafana has no panel for apps"
 for query in "${queries[@]}"; do await "Grafana shows nothing for $query" has_data "$query"; done
 now "the job has run too often" job_has_run 3
+app idle <<<$'[app:idle]\n[program:spare]\ncommand=./bin/web\nreplicas=0'
+must 0 ship 1 idle
+await "the metrics lack an app without a process" has_data 'supvisors_application_state{application="idle"} == 0'
 right "all interfaces show the app, and ${#queries[@]} queries have data"

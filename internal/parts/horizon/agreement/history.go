@@ -243,16 +243,8 @@ func (h *History) idsOf(group string) ids {
 
 // needsAgreement reports whether agreements are recorded for an application.
 func (h *History) needsAgreement(group string) bool {
-	return h.cfg.All || isPlacedByMaster(h.view().Application(group))
-}
-
-// isPlacedByMaster reports whether an application has rules or consists of replicas. app may be nil.
-func isPlacedByMaster(app *cluster.ApplicationView) bool {
-	if app == nil {
-		return false
-	}
-	isOrdinary := func(p *cluster.ProcessView) bool { return !p.IsReplica }
-	return app.Rules.Managed || len(app.Processes) > 0 && !slices.ContainsFunc(app.Processes, isOrdinary)
+	app := h.view().Application(group)
+	return h.cfg.All || app != nil && app.IsManaged()
 }
 
 func (h *History) view() *cluster.View { return h.cfg.Cluster.View() }

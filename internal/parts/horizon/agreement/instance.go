@@ -38,7 +38,7 @@ func (h *History) beginRun(app *application, at time.Time) {
 			Application: h.cfg.Application(app.name),
 			Created:     seconds(at),
 			Started:     seconds(at),
-			Managed:     isPlacedByMaster(view),
+			Managed:     view != nil && view.IsManaged(),
 		},
 	}
 	if a := app.agreement; a != nil {

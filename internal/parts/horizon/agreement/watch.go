@@ -102,7 +102,7 @@ func (h *History) adoptManagedApps(before, v *cluster.View) {
 	for i, seen := range v.Applications {
 		app := h.apps[seen.Name]
 		if i < len(before.Applications) && before.Applications[i] == seen || app == nil || app.agreement != nil ||
-			!isPlacedByMaster(seen) {
+			!seen.IsManaged() {
 			continue
 		}
 		for _, name := range slices.Sorted(maps.Keys(app.processes)) {
