@@ -49,7 +49,7 @@ func (g *Gateway) registerDocuments(router *mux.Router) error {
 
 // openAPI returns the OpenAPI 3.1 document for the routes.
 func (g *Gateway) openAPI() rpc.Map {
-	s := &schemaBuilder{prefix: "#/components/schemas/", definitions: map[string]any{}}
+	s := newSchemaBuilder("#/components/schemas/")
 	json := func(schema any) rpc.Map { return object("application/json", object("schema", schema)) }
 	paths := rpc.Map{}
 	for _, r := range g.routes {
@@ -126,7 +126,7 @@ func (g *Gateway) openAPI() rpc.Map {
 
 // swagger returns the Swagger 2.0 document for the routes. Supvisors' gateway publishes the same format.
 func (g *Gateway) swagger() rpc.Map {
-	s := &schemaBuilder{prefix: "#/definitions/", definitions: map[string]any{}}
+	s := newSchemaBuilder("#/definitions/")
 	paths := rpc.Map{}
 	for _, r := range g.routes {
 		if r.hidden {

@@ -3,6 +3,7 @@ package rest
 import (
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -25,6 +26,21 @@ func object(pairs ...any) rpc.Map {
 type schemaBuilder struct {
 	prefix      string // prefix precedes the type name in a $ref value.
 	definitions map[string]any
+	types       map[string]reflect.Type // types has the Go type of each definition.
+}
+
+func newSchemaBuilder(prefix string) *schemaBuilder {
+	return &schemaBuilder{prefix: prefix, definitions: map[string]any{}, types: map[string]reflect.Type{}}
+}
+
+// definitionName returns the Go name of t, followed by a number if a type from another package has taken that name.
+func (s *schemaBuilder) definitionName(t reflect.Type) string {
+	name := t.Name()
+	for n := 2; s.types[name] != nil && s.types[name] != t; n++ {
+		name = t.Name() + strconv.Itoa(n)
+	}
+	s.types[name] = t
+	return name
 }
 
 // resultSchema returns the schema of an RPC method's result.
@@ -73,7 +89,7 @@ func (s *schemaBuilder) typeSchema(t reflect.Type) rpc.Map {
 
 // structRef returns a reference to the definition of struct type t, and adds the definition on first use.
 func (s *schemaBuilder) structRef(t reflect.Type) rpc.Map {
-	name := t.Name()
+	name := s.definitionName(t)
 	if _, known := s.definitions[name]; !known {
 		s.definitions[name] = nil // The placeholder stops the recursion if the type refers to itself.
 		properties, required := rpc.Map{}, []string{}
