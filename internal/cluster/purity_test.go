@@ -25,7 +25,7 @@ var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps"
 	"github.com/supvisors/supvisors/internal/process", "github.com/supvisors/supvisors/rules"}
 
 // allowedOfTime lists the permitted identifiers of package time. None of them reads the clock.
-var allowedOfTime = []string{"Time", "Duration", "Second"}
+var allowedOfTime = []string{"Time", "Duration", "Second", "Millisecond"}
 
 // allowedOfFmt lists the permitted identifiers of package fmt. None of them prints.
 var allowedOfFmt = []string{"Sprintf", "Sprint", "Appendf", "Errorf", "Stringer"}

@@ -21,7 +21,7 @@ const (
 func describeRole(m *rpc.Method) string {
 	switch traits := ops.TraitsOf(m.Name); {
 	case traits.Delegates, m.Name == "system.multicall":
-		return "that of each method that it calls"
+		return "the role that each called method needs"
 	case traits.AffectsAllNodes:
 		return m.Access.Role() + ", on every node"
 	}
