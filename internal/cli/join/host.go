@@ -59,7 +59,7 @@ func (c *command) examineHost() (*host, error) {
 }
 
 // plan works out the change of the configuration and the node's identity after it. It checks that the daemon could
-// load the changed configuration. If keepsFiles is true, the configuration stays as it is.
+// load the changed configuration, and would lose no section. If keepsFiles is true, the configuration stays as it is.
 func (c *command) plan(h *host, keepsFiles bool) error {
 	h.next = h.cfg
 	if !keepsFiles {
@@ -84,7 +84,7 @@ func (c *command) plan(h *host, keepsFiles bool) error {
 		Port:       self.Port,
 		Hosts:      hostsOf(h.next.Inet[0].Host, self.Host),
 	}
-	return nil
+	return h.checkRename()
 }
 
 // stateOwner returns the uid and gid that the daemon's files must have, or -1 to leave them to the current

@@ -170,6 +170,9 @@ func (c *command) checkAndConfirm(h *host) error {
 	if apps := h.newcomer.Apps.Names; len(apps) > 0 {
 		fmt.Fprintf(c.out, "Joining shares these apps and their secrets with the whole cluster: %s.\n", strings.Join(apps, ", "))
 	}
+	for _, warning := range h.localDataWarnings() {
+		fmt.Fprintf(c.out, "Warning: %s.\n", warning)
+	}
 	if c.restart {
 		fmt.Fprintln(c.out, "--restart reloads the daemon, which restarts all its programs.")
 		question = "Continue, and restart all programs"

@@ -30,7 +30,8 @@ func (m *Part) examine(ctx context.Context) []doctor.Problem {
 	found := m.findProblems(ctx, true)
 	found = append(found, doctor.ReplacedFiles(m.deps.Supervisor.Counted(), m.deps.Config.StateDir())...)
 	found = append(found, m.topology.kernelProblems(ctx, m.deps.Children)...)
-	found = append(found, doctor.UnmatchedNames(m.deps.Supervisor.Loaded(), m.deps.Scheduler.View())...)
+	cfg, v := m.deps.Supervisor.Loaded(), m.deps.Scheduler.View()
+	found = slices.Concat(found, doctor.UnmatchedNames(cfg, v), doctor.AppsWithoutNode(cfg, v), doctor.MovableData(cfg, v))
 	probing.Wait()
 	return append(found, unreachable...)
 }

@@ -1,0 +1,70 @@
+package join
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+)
+
+// nodeNames returns the names that a "nodes" option can match on this host: first its nick, then its stereotypes.
+func nodeNames(cfg *config.Config) []string {
+	if cfg.Supvisors == nil || len(cfg.Inet) == 0 {
+		return []string{cfg.Supervisord.Identifier}
+	}
+	return append([]string{configfiles.LocalSite{}.Nick(cfg)}, cfg.Supvisors.Stereotypes...)
+}
+
+// checkRename returns an error if the host would lose a section, because "nodes" does not match its new name.
+func (h *host) checkRename() error {
+	options := doctor.NodesOptions(h.cfg)
+	if len(options) == 0 {
+		return nil
+	}
+	before, after := nodeNames(h.cfg), nodeNames(h.next)
+	var lost []string
+	for _, o := range options {
+		// A section can be repeated with another "nodes" option.
+		stays := slices.ContainsFunc(options, func(other doctor.NodesOption) bool {
+			return other.Section == o.Section && other.App() == o.App() && other.Nodes.Has(after...)
+		})
+		if o.Nodes.Has(before...) && !stays {
+			lost = append(lost, "    "+o.String())
+		}
+	}
+	if len(lost) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the name of this node would change from %[1]s to %[2]s, so it would stop using these sections:\n"+
+		"%[3]s\nFirst make each match both names, as in nodes=%[1]s,%[2]s, and deploy or apply it if it is in an app or a set",
+		before[0], after[0], strings.Join(lost, "\n"))
+}
+
+// localDataWarnings returns a warning for each app with local data that other nodes could run.
+func (h *host) localDataWarnings() (warnings []string) {
+	if len(h.next.Apps) == 0 {
+		return nil
+	}
+	// With both names, the advice works before and after the restart.
+	own := slices.Compact([]string{nodeNames(h.cfg)[0], h.newcomer.Nick})
+	isOther := func(node string) bool { return !slices.Contains(own, node) }
+	options := doctor.NodesOptions(h.next)
+	for _, app := range h.next.Apps {
+		group, _ := h.next.Group(app.Name)
+		for _, t := range group.Replicated {
+			isPinned := slices.ContainsFunc(options, func(o doctor.NodesOption) bool {
+				applies := o.Section == "app:"+app.Name || config.ProgramOf(o.Section) == t.Program
+				return o.App() == app.Name && applies && !slices.ContainsFunc(o.Nodes, isOther)
+			})
+			if risk := doctor.LocalDataRisk(app, t); risk != "" && !isPinned {
+				warnings = append(warnings, fmt.Sprintf("%s: if the app needs one copy, set nodes=%s in [app:%s] and deploy it",
+					risk, strings.Join(own, ","), app.Name))
+				break
+			}
+		}
+	}
+	return warnings
+}
