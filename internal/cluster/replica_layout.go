@@ -392,9 +392,25 @@ func (s *replicaScheduler) compareCopies(l *layout, a, b *replicaCopy) int {
 		trueFirst(hasChild(a), hasChild(b)),
 		trueFirst(a.isReplacing || a.info.isActive(), b.isReplacing || b.info.isActive()),
 		trueFirst(isCurrent(a), isCurrent(b)),
+		trueFirst(!s.hasLosingVersion(l, a.node), !s.hasLosingVersion(l, b.node)),
 		cmp.Compare(age(b), age(a)),
 		byIdentifier(a.node, b.node),
 	)
+}
+
+// hasLosingVersion reports whether a user has asked later for another version of the program's app than the one that
+// n has installed. The offers cannot tell when a partition heals: both versions may have the same number, and n may
+// not know yet that it is outdated.
+func (s *replicaScheduler) hasLosingVersion(l *layout, n *node) bool {
+	own, isKnown := standingOf(n).Installed[l.name.Group]
+	latest := own
+	for _, peer := range l.nodes {
+		isComparable := s.isConnected(peer) && standingOf(peer).Cluster == standingOf(n).Cluster
+		if installed := standingOf(peer).Installed[l.name.Group]; isComparable && installed.Clock > latest.Clock {
+			latest = installed
+		}
+	}
+	return isKnown && latest.Sum != own.Sum
 }
 
 // trueFirst compares two booleans so that true sorts before false.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
@@ -152,6 +153,47 @@ func TestOlderReplicaSurvivesSplit(t *testing.T) {
 	l.w.Heal()
 	l.wait()
 	l.wantNodes(p, "n1 n2 n3")
+}
+
+func TestReplicaOfWinningVersionSurvivesSplit(t *testing.T) {
+	subject := rollout.NewSubject(rollout.App, "mail")
+	// state describes a node that has one version 2, and knows that a user has asked for the same or another one.
+	state := func(installed, wanted string, clock int64) rollout.Saved {
+		to := rollout.Version{Number: 2, Sum: wanted}
+		r := rollout.Rollout{Phase: rollout.Done}
+		r.Subject, r.To, r.Clock = subject, to, clock
+		inventory := rollout.Inventory{Committed: rollout.Version{Number: 2, Sum: installed}}
+		return rollout.Saved{
+			Rollouts:    []rollout.Rollout{r},
+			Inventories: map[rollout.Subject]rollout.Inventory{subject: inventory},
+		}
+	}
+	for _, tt := range []struct {
+		name     string
+		majority rollout.Saved
+		want     string
+	}{
+		{name: "majority wins", majority: state("b", "b", 3), want: "n1 n2 n1"},
+		{name: "majority loses", majority: state("b", "b", 1), want: "n3 n3 n3"},
+		{name: "majority knows that it has lost", majority: state("b", "c", 2), want: "n3 n3 n3"},
+		{name: "same content", majority: state("c", "c", 1), want: "n1 n2 n3"},
+		{name: "majority reports no version", want: "n1 n2 n3"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			l := newReplicaLab(t)
+			p := l.add("mail:send", process.ReplicaOptions{Count: 3})
+			l.boot()
+			l.maySplit = true
+			l.w.Partition(nil, []string{"n3"})
+			l.wait()
+			for i, saved := range []rollout.Saved{tt.majority, tt.majority, state("c", "c", 2)} {
+				l.w.nodes[i].step(cluster.LocalStanding{Standing: saved.Standing()})
+			}
+			l.w.Heal()
+			l.wait()
+			l.wantNodes(p, tt.want)
+		})
+	}
 }
 
 func TestDrainStopsReplicasOnAllNodesLast(t *testing.T) {

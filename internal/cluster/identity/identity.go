@@ -40,10 +40,21 @@ type Standing struct {
 	// Apps names the apps that have a roll-out, including the undeployed ones.
 	Apps []string `json:"apps,omitempty"`
 	Move Move     `json:"move,omitzero"`
+	// Installed holds, by app, the last complete version that the node has installed.
+	Installed map[string]Installed `json:"installed,omitempty"`
 	// Completed and Pending describe, by app, the latest roll-out if the node has taken part in it. They hold the
 	// timestamps of the commands for the version in use and for the version on trial. The peers do not need them.
 	Completed map[string]int64 `json:"-"`
 	Pending   map[string]int64 `json:"-"`
+}
+
+// Installed identifies a version of an app. Its number does not, because both sides of a partition may assign it.
+type Installed struct {
+	// Sum is the hash of the version's content.
+	Sum string `json:"sum"`
+	// Clock is the timestamp of the last command that asked for the version. It is 0 if the node knows of a later
+	// version, or if an older daemon has led the command.
+	Clock int64 `json:"clock,omitempty"`
 }
 
 // Move records what was decided when the roll-outs of a node last moved into another cluster.

@@ -20,11 +20,29 @@ type Displacement struct {
 // IsDisplaced reports whether the node still has to set the files of the app aside.
 func (h Inventory) IsDisplaced() bool { return h.Displacement.Move != "" }
 
-// Standing returns what the cluster core must know to keep the settings with their apps; see cluster.LocalStanding.
+// Standing returns what the cluster core must know about the apps of the node; see cluster.LocalStanding.
 func (s Saved) Standing() identity.Standing {
 	standing := identity.Standing{Cluster: s.Identity.ID, Apps: appNames(s.Rollouts), Move: s.Move}
 	standing.Completed, standing.Pending = s.witnessedCommands()
+	standing.Installed = s.installedVersions()
 	return standing
+}
+
+// installedVersions returns the field Installed of an identity.Standing.
+func (s Saved) installedVersions() map[string]identity.Installed {
+	versions := map[string]identity.Installed{}
+	for _, r := range s.Rollouts {
+		committed := s.Inventories[r.Subject].Committed
+		if !IsOfApp(r) || committed.Number == 0 {
+			continue
+		}
+		installed := identity.Installed{Sum: committed.Sum}
+		if committed.Is(r.Complete()) {
+			installed.Clock = r.commandClock()
+		}
+		versions[r.Subject.Name()] = installed
+	}
+	return versions
 }
 
 // DeployedApps returns the names of the apps that have a complete version.
