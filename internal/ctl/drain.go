@@ -95,6 +95,9 @@ func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) 
 func (c *control) reportNodeRejection(name string, err error) error {
 	if isFault(err, rpc.BadName) {
 		c.fail(exitGeneric, "%s: ERROR (%s)", name, console.Sanitize(errorReason(err)))
+		if name == "undrain" {
+			c.advisef("to take back a node that was removed, run this command on that node")
+		}
 		return nil
 	}
 	return c.reportRejection(name, err)

@@ -29,6 +29,7 @@ func TestDrainCommands(t *testing.T) {
 		}),
 		`ops.drain ["n9", false]`: map[string]any{"fault": []any{10,
 			"BAD_NAME: no node has the name n9; did you mean n1?"}},
+		`ops.undrain ["n9"]`:     map[string]any{"fault": []any{10, "BAD_NAME: no node has the name n9"}},
 		`ops.undrain ["n1,n2"]`:  change("n1", "SERVING", "", ""),
 		`ops.remove_node ["n2"]`: change("n2", "REMOVED", "", "it is in supvisors_list"),
 		`ops.remove_node ["n4"]`: change("n4", "", "it is in supvisors_list", ""),
@@ -46,6 +47,8 @@ func TestDrainCommands(t *testing.T) {
 		{[]string{"drain", "n9"}, result{"drain: ERROR (no node has the name n9; did you mean n1?)\n", "", 1}},
 		{[]string{"drain"}, result{"", "drain: takes the nicks of nodes\n", 2}},
 		{[]string{"undrain", "n1", "n2"}, result{"n1: serving\n", "", 0}},
+		{[]string{"undrain", "n9"}, result{"undrain: ERROR (no node has the name n9)\n",
+			"to take back a node that was removed, run this command on that node\n", 1}},
 		{[]string{"remove-node", "n2"}, result{"n2: removed; it is in supvisors_list\n", "", 0}},
 		{[]string{"remove-node", "n4"}, result{"n4: ERROR (it is in supvisors_list)\n", "", 1}},
 	} {
