@@ -295,6 +295,9 @@ func (g *Gateway) invoke(w http.ResponseWriter, req *http.Request, name string, 
 		g.writeCallError(w, name, err)
 		return
 	}
+	if status == http.StatusOK && isOperation(req.URL.Path) {
+		status = reportStatus(data)
+	}
 	sendJSON(w, status, data)
 }
 
