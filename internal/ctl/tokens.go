@@ -72,7 +72,7 @@ func tokenVerbs() commandTable {
 						long:        "programs",
 						kind:        rpc.String,
 						placeholder: "PATTERNS",
-						description: "limit the token to these programs",
+						description: "limit the token to these processes; for replicas, shop:web_*",
 					},
 					expiresFlag,
 					{long: "login", kind: rpc.Boolean, isLocal: true, description: "print a string for supervisorctl login"},
