@@ -134,7 +134,7 @@ func convertOption(p *rpc.Param, value any) (any, error) {
 		return parseBool(fmt.Sprint(value)) // wait has the same spellings on all routes.
 	}
 	wrongType := fmt.Errorf("the value is not of type %s", p.TypeWord())
-	// XML-RPC takes true for 1, which would turn {"back": true} into a rollback to version 1.
+	// XML-RPC converts true to 1, which would turn {"back": true} into a rollback to version 1.
 	if _, isBool := value.(bool); isBool && p.TypeWord() == "int" {
 		return nil, wrongType
 	}

@@ -165,7 +165,7 @@ func (p *programs) groupMethods() []rpc.Method {
 		},
 		{
 			Name:   "supervisor.reloadGroup",
-			Doc:    "Read the configuration again and tell whether a group differs, ignoring errors in other groups.",
+			Doc:    "Read the configuration again and report whether a group differs, ignoring errors in other groups.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{groupName},
 			Result: differences,

@@ -90,7 +90,7 @@ type node struct {
 	drain          *Drain
 	settings       nodeSettings
 
-	// isDiscovered is true if the node is not in supvisors_list. Its Report then decides on its nick.
+	// isDiscovered is true if the node is not in supvisors_list. The nick then comes from the node's Report.
 	isDiscovered bool
 	// isStoredMember is true if the node is in Config.Members.
 	isStoredMember bool

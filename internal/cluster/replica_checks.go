@@ -61,7 +61,7 @@ type FailedCheck struct {
 type checkRound struct {
 	id     int64
 	isOver bool
-	// until is the end of the wait for the holders. Once the round is over, it is when the result expires.
+	// until is the deadline for the holders' responses. After the round, it is the expiry time of the result.
 	until time.Time
 	// unanswered holds the nodes whose answers are missing.
 	unanswered []*node
@@ -76,7 +76,7 @@ type localChecks struct {
 
 type localCheck struct {
 	begunAt time.Time
-	// dueAt is the time of the next try. It is zero during a try.
+	// dueAt is the time of the next attempt. It is zero while an attempt is running.
 	dueAt   time.Time
 	failure string
 }

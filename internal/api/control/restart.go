@@ -273,7 +273,7 @@ func (o *operation) awaitTurns(
 const explainTimeout = 2 * time.Second
 
 // explainStart asks the holder of a STARTING replica what it waits for, because no other node knows the last answer of
-// its check. It returns "" if the holder does not tell.
+// its check. It returns "" if the holder gives no explanation.
 func (o *operation) explainStart(ctx context.Context, r Replica) string {
 	ctx, cancel := context.WithTimeout(ctx, explainTimeout)
 	defer cancel()

@@ -7,7 +7,7 @@ func RemovedNode(nick string) Problem {
 		Name:     nick,
 		Check:    Identity,
 		Problem:  nick + " was removed from its cluster, so it runs none of the cluster's replicas and jobs",
-		Hint:     "to take it back, run supervisorctl undrain " + nick + " on this host",
+		Hint:     "to add the node to the cluster again, run supervisorctl undrain " + nick + " on this host",
 	}
 }
 

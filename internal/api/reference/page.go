@@ -31,7 +31,7 @@ func Page(table *rpc.Table) string {
 	return b.String()
 }
 
-// namespaces is in the order of the page.
+// namespaces lists the RPC namespaces in the order in which the page shows them.
 var namespaces = []string{"supervisor", "supvisors", "ops", "system"}
 
 func listMethods(table *rpc.Table) (methods []*rpc.Method) {

@@ -15,7 +15,7 @@ const (
 	HasApp
 )
 
-// Fate is what becomes of all that a newcomer has stored under one name.
+// Fate says what happens to the state that a joining node has stored under one application name.
 type Fate int
 
 const (

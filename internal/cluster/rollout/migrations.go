@@ -23,7 +23,7 @@ type Migration struct {
 	// Number is the number of the version, and Node is the node that runs the command.
 	Number int    `json:"number"`
 	Node   string `json:"node"`
-	// Limit is how long after Since the command is dead at the latest. Since is a time of the recording node.
+	// Limit is the longest time that the command can run after Since. Since uses the recording node's clock.
 	Since time.Time     `json:"since"`
 	Limit time.Duration `json:"limit"`
 }

@@ -17,7 +17,7 @@ import (
 var ErrUnanswered = errors.New("the cluster has not answered")
 
 const (
-	// joinAttemptTimeout limits one join request, and joinRetryPause is the time between two.
+	// joinAttemptTimeout limits one join request, and joinRetryPause is the time between two attempts.
 	joinAttemptTimeout = 10 * time.Second
 	joinRetryPause     = 500 * time.Millisecond
 )

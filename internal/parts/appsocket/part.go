@@ -108,7 +108,7 @@ func (p *Part) environment(ns process.Namespec) []string {
 	return []string{serverURLVariable + "=unix://" + addressOf(proc.Spec).Path}
 }
 
-// openSocket only logs a failure, because many listeners never call the daemon.
+// openSocket logs a failure instead of returning it, because many listeners never call the daemon.
 func (p *Part) openSocket(spec *process.Spec) {
 	address := addressOf(spec)
 	p.mu.Lock()

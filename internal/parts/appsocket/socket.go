@@ -55,7 +55,7 @@ func (s *socket) open(ctx context.Context) error {
 	return nil
 }
 
-// closeUnless closes the socket unless it is needed. It asks under the lock, so that it cannot undo a concurrent open.
+// closeUnless closes the socket unless it is needed. The check holds the lock, so a concurrent open is never undone.
 func (s *socket) closeUnless(isNeeded func(listener.Unix) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

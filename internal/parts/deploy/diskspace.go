@@ -15,15 +15,15 @@ import (
 	"github.com/supvisors/supvisors/internal/state"
 )
 
-// This file detects a disk that takes no data, and has the means with which a node works on such a disk.
+// This file detects disks that cannot be written, and lets a node keep working with such a disk.
 
 const (
-	// probeBytes is the size of the file that a disk must take to count as writable.
+	// probeBytes is the size of the test file that must fit on a disk for the disk to count as writable.
 	probeBytes = 16 << 10
 	// reserveFile occupies reserveBytes of the state folder, which stateFile can use when the disk is full.
 	reserveFile  = "reserve.tmp"
 	reserveBytes = 256 << 10
-	// maxUploadInMemory limits an upload to a node whose disk cannot take it.
+	// maxUploadInMemory limits the size of an upload that is kept in memory because the disk cannot store it.
 	maxUploadInMemory = 128 << 20
 )
 

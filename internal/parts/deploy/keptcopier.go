@@ -112,7 +112,7 @@ func (k *keptCopier) copyVersions(r rollout.Rollout, h rollout.Inventory, peers 
 		d.deps.Log.Info("the node has copied earlier versions", "subject", r.Subject, "count", len(copied))
 	}
 	if err == nil && len(selected) > 0 && len(peers.unreachable) > 0 {
-		return errors.New("nodes that do not answer may keep further versions")
+		return errors.New("some nodes did not respond, and they may have more versions")
 	}
 	return err
 }

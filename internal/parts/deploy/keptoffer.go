@@ -12,7 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// This file keeps a node that leaves the cluster from taking the only copy of a version with it.
+// This file prevents the loss of a version when the node that has its only copy leaves the cluster.
 
 // handOverTimeout is how long a leaving node waits for its peers' copies. The copying continues afterwards.
 const handOverTimeout = 30 * time.Second

@@ -91,7 +91,7 @@ func readDisplacement(folder string) (d rollout.Displacement, appPath string, er
 	return d, string(path), err
 }
 
-// removeVersions deletes the versions that were set aside before an undeploy. Their shared data stays, as any app's.
+// removeVersions deletes the versions that were set aside before an undeploy. Shared data stays, as for any app.
 func (s asideApps) removeVersions(undeploy *rollout.Rollout) error {
 	name := undeploy.Subject.Name()
 	for _, folder := range s.Paths(name, displacedVersionsPrefix) {

@@ -17,7 +17,7 @@ import (
 // This file decides whether a node is sick, which means that its disk cannot take a version, or that it is drained and
 // has no replicas. A roll-out leaves such a node out, and the node catches up when it has recovered.
 
-// recoveryInterval is how often a node that is behind looks at its disks. No event announces free space.
+// recoveryInterval is how often an outdated node checks its disks. No event announces free space.
 const recoveryInterval = 2 * time.Second
 
 // foldersOf returns the folders in which this node stores the versions of a subject.
@@ -198,7 +198,7 @@ func onlySickNodesLackCounts(v *cluster.View, r *rollout.Rollout) bool {
 	return len(failed) > 0 && !slices.ContainsFunc(failed, func(i *cluster.InstanceView) bool { return !r.IsSick(i.Nick) })
 }
 
-// nodeHealth holds the facts about this node whose improvement is a reason to repeat a failed catch-up.
+// nodeHealth describes the condition of this node. When the condition improves, the node retries a failed catch-up.
 type nodeHealth struct {
 	freeBytes uint64
 	isDrained bool

@@ -23,7 +23,7 @@ type nodeStatus struct {
 	// Links holds the target of each "current" symlink that does not point to the release recorded in the
 	// node's state.
 	Links map[rollout.Subject]string `json:"links,omitempty"`
-	// SetAside has an entry for each application of which the node has set state aside, with the names of the secrets.
+	// SetAside maps each application whose state the node has set aside to the names of the secrets in that state.
 	SetAside map[string][]string `json:"set_aside,omitempty"`
 	// KnowsApps is false in responses from older daemons.
 	KnowsApps bool `json:"knows_apps,omitempty"`

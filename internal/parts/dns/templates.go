@@ -114,7 +114,7 @@ func updateTimeout(count int) time.Duration {
 }
 
 // awaitPendingConfig writes the templates of a configuration that was just reread, without debounceDelay. As at
-// startup, a template that fails is reported and holds no program back.
+// startup, a template that fails is reported and does not prevent programs from starting.
 func (t *Templates) awaitPendingConfig() {
 	count := len(t.deps.Supervisor.Loaded().Templates)
 	if count == 0 {

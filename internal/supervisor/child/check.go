@@ -63,7 +63,7 @@ func (a *Actor) updateChecks() {
 }
 
 // CheckOnce runs the health check of a RUNNING process at once, and returns its failure. The try does not count towards
-// alive_failures. A check that the daemon cannot perform is no failure of the process.
+// alive_failures. A check that the daemon cannot perform does not count as a failure of the process.
 func (a *Actor) CheckOnce(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

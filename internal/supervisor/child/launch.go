@@ -18,7 +18,7 @@ const (
 	inlineWait = 100 * time.Millisecond
 	// launchTimeout is how long a start may be blocked on its files before it fails.
 	launchTimeout = time.Minute
-	// launchGrace is how long after its beginning a start may delay an in-place upgrade.
+	// launchGrace limits how long a process start may delay an in-place upgrade, measured from when the start began.
 	launchGrace = 2 * time.Second
 )
 

@@ -1,6 +1,6 @@
 package event
 
-// GroupOf returns the name of the group that an event on a Bus is about, or "" if it is about none.
+// GroupOf returns the name of the group that an event on a Bus refers to, or "" if the event has no group.
 func GroupOf(ev Event) string {
 	switch ev := ev.(type) {
 	case StateChanged:

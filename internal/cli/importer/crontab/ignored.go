@@ -23,7 +23,7 @@ func (tab *table) ignoreReason() string {
 	data, _ := os.ReadFile(path) // The caller has read the file already.
 	switch {
 	case isDropIn && !h.isCronie && !draft.ConsistsOf(name, draft.Letters+draft.Digits+"_-"):
-		return "cron ignores a file whose name has other characters than letters, digits, _ and -"
+		return "cron ignores a file whose name has characters other than letters, digits, _ and -"
 	case isDropIn && isIgnoredByCronie(name):
 		return "cron ignores a hidden file, and the backup of an editor or of rpm"
 	case strings.Contains(tab.spoolUser, ".") && draft.LookupUser(tab.spoolUser) == nil:
