@@ -19,7 +19,7 @@ const (
 	// launchTimeout is how long a start may be blocked on its files before it fails.
 	launchTimeout = time.Minute
 	// launchGrace limits how long a process start may delay an in-place upgrade, measured from when the start began.
-	launchGrace = 2 * time.Second
+	launchGrace = time.Second
 )
 
 // runInBackground runs f, which may block on a file, on another goroutine. It returns true if f finishes within
