@@ -77,6 +77,9 @@ func TestReadOptions(t *testing.T) {
 		if len(got.args) == 0 {
 			got.args = nil
 		}
+		if _, rest, hasFile := strings.Cut(c.args, "-c "); hasFile {
+			c.want.configPath = strings.Fields(rest)[0]
+		}
 		if !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: got %+v, want %+v", c.args, got, c.want)
 		}
