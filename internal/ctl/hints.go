@@ -47,9 +47,16 @@ func (c *control) failWithHint(status int, line, name, hint string) {
 	c.printWithHint(line, name, hint)
 }
 
-// printHint gives advice about the named process, unless the hint is empty.
+// noMajority is the phrase by which, as the manual promises, a script recognizes a node without a majority.
+const noMajority = "no majority"
+
+// printHint gives advice about the named process, unless the hint is empty. A refusal for lack of a majority is not
+// advice, and Supervisor never gives it, so scripts receive it too.
 func (c *control) printHint(name, hint string) {
-	if hint != "" {
+	switch {
+	case strings.Contains(hint, noMajority):
+		c.notef("%s: %s", name, hint)
+	case hint != "":
 		c.advisef("%s: %s", name, hint)
 	}
 }
