@@ -7,7 +7,7 @@ for n in 1 2; do node $n <<<$'[group:shop]\nprograms=web\n[program:web]\ncommand
 cluster
 at 2 start shop:web >/dev/null
 soon eval 'at 1 sstatus | grep "web .*RUNNING"' || untried "web does not run"
-said=$(at 1 stop shop:web)
+said=$(on_terminal "$SUPERVISORCTL" -s "http://127.0.0.1:$((port + 1))" stop shop:web)
 grep -qE 'n2|41564|start_process|stop_process' <<<"$said" && right "$said"
 soon eval 'at 2 status shop:web | grep -q STOPPED' && right "web is stopped: $said"
 wrong "n1 says: $said"
