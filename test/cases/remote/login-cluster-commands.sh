@@ -59,7 +59,9 @@ says 0 'p3: started' start 'p*' --nodes n2,n3
 says 0 'p3 is RUNNING' why 'p*'
 grep -q 'p2 is RUNNING' <<<"$said" || wrong "why matches a pattern on one node only: $said"
 says 0 'p3: stopped' stop p3
-me revoke n1 >/dev/null
+revoked=$(me revoke n1)
 says 0 RUNNING status p2
-[ "$(me context -o json | jq -c '.[0].nodes')" = '["n2","n3"]' ] || wrong "the context keeps a revoked node: $(me context)"
+# The client that follows the logs saves the context too, and may do so before it has the new list of nodes.
+has_forgotten_n1() { me status p2 && [ "$(me context -o json | jq -c '.[0].nodes')" = '["n2","n3"]' ]; }
+soon has_forgotten_n1 || wrong "the context keeps a revoked node: $(me context), after: $revoked"
 right "commands reach their processes on any node, also after the first node is lost"

@@ -11,6 +11,6 @@ numprocs=2
 startsecs=0
 X
 up
-said=$(ctl restart laravel-worker | tail -n 1)
+said=$(ctl_on_terminal restart laravel-worker | tail -n 1)
 grep -qF 'laravel-worker:' <<<"${said#laravel-worker: }" || grep -q started <<<"$said" && right "$said"
 wrong "$said"
