@@ -10,7 +10,7 @@ func (LocalMembers) event() {}
 // hasStoredMembers reports whether the cluster has a stored list of members.
 func (cfg *Config) hasStoredMembers() bool { return len(cfg.Members) > 0 }
 
-// knowsMembers reports whether the local node knows all nodes of its cluster before it has heard from them.
+// knowsMembers reports whether the complete list of nodes is stored or configured, and not only discovered.
 func (cfg *Config) knowsMembers() bool { return cfg.hasStoredMembers() || !cfg.Discovery }
 
 func (cfg *Config) isStoredMember(identifier string) bool {

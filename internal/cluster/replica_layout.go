@@ -399,7 +399,7 @@ func (s *replicaScheduler) compareCopies(l *layout, a, b *replicaCopy) int {
 }
 
 // hasLosingVersion reports whether a user has asked later for another version of the program's app than the one that
-// n has installed. The offers cannot tell when a partition heals: both versions may have the same number, and n may
+// n has installed. Version numbers cannot decide this after a partition: both versions may have the same one, and n may
 // not know yet that it is outdated.
 func (s *replicaScheduler) hasLosingVersion(l *layout, n *node) bool {
 	own, isKnown := standingOf(n).Installed[l.name.Group]

@@ -24,7 +24,7 @@ func (v VersionRef) compare(o VersionRef) int {
 	return cmp.Or(cmp.Compare(v.Number, o.Number), cmp.Compare(v.Sum, o.Sum))
 }
 
-// Ancestry lists the versions that were complete before a roll-out. It tells a version that is merely old from one
+// Ancestry lists the versions that were complete before a roll-out. It distinguishes an old version from one
 // that was deployed on the other side of a partition.
 type Ancestry struct {
 	// Versions has all such versions whose number is greater than Floor, sorted by number.

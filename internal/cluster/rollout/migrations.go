@@ -74,7 +74,7 @@ func (l *migrationLog) isWitness(node string, r *Rollout) bool {
 	return l.witnessed[witness{node: node, subject: r.Subject}] == r.ID
 }
 
-// SetTime tells the core the time of the next event.
+// SetTime sets the current time. Call it before each event, because the core reads no clock.
 func (c *Core) SetTime(now time.Time) {
 	c.migrations.now = now
 	for i, m := range c.migrations.open {

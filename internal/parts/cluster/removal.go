@@ -115,7 +115,7 @@ func (p drainer) rejoin(ctx context.Context) error {
 	return nil
 }
 
-// removalProblems tells doctor that this node was removed, or which removed nodes still take part in the cluster.
+// removalProblems reports that this node was removed, or which removed nodes still take part in the cluster.
 func (p drainer) removalProblems() (found []doctor.Problem) {
 	if p.removal.isOut.Load() {
 		return []doctor.Problem{doctor.RemovedNode(p.Cluster.Nick())}

@@ -86,7 +86,7 @@ func (s renderer) application(a *cluster.ApplicationView) Application {
 		OnCrash:   a.Rules.RunningFailure.String(),
 		Processes: make([]Process, len(a.Processes)),
 	}
-	// The failures of an app come from replicaProblems, which can tell them from an ordinary start.
+	// The failures of an app come from replicaProblems, which does not count an ordinary start as a failure.
 	if a.Rules.Managed {
 		app.Major = a.Major
 		app.Minor = a.Minor
