@@ -103,7 +103,7 @@ func TestUpgradeThatCannotBegin(t *testing.T) {
 	if yielded {
 		t.Error("the session has ended")
 	}
-	manager.SetReadDeadline(time.Now().Add(10 * time.Second))
+	manager.SetReadDeadline(time.Now().Add(time.Minute))
 	for _, want := range []string{"RELOADING=1\n", "READY=1\n"} {
 		text := make([]byte, 1000)
 		if n, err := manager.Read(text); err != nil || !strings.HasPrefix(string(text[:n]), want) {

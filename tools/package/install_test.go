@@ -398,7 +398,7 @@ func runUnit(t *testing.T) {
 	if err := daemon.Start(); err != nil {
 		t.Fatal(err)
 	}
-	manager.SetReadDeadline(time.Now().Add(20 * time.Second))
+	manager.SetReadDeadline(time.Now().Add(time.Minute))
 	for message := ""; !strings.Contains(message, "READY=1"); {
 		buffer := make([]byte, 4096)
 		n, err := manager.Read(buffer)

@@ -61,8 +61,8 @@ func TestFormattedLog(t *testing.T) {
 	})
 	pid := b.start().PID
 	b.await(process.Exited)
-	wait.Until(t, waitTimeout, "the command after the end", func() bool {
-		return strings.Count(b.read("out"), "\n") == 3
+	wait.Until(t, waitTimeout, "the output of the program and its hook in all three files", func() bool {
+		return strings.Count(b.read("out"), "\n") == 3 && strings.Count(b.read("copy"), "\n") == 3 && b.read("err") != ""
 	})
 	var texts []string
 	for line := range strings.Lines(b.read("out")) {

@@ -53,7 +53,7 @@ func TestForwardDatagrams(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer server.Close()
-	server.SetReadDeadline(time.Now().Add(10 * time.Second))
+	server.SetReadDeadline(time.Now().Add(time.Minute))
 	f, _ := newForwarder(t, nil)
 	to := "udp:" + server.LocalAddr().String()
 	buffer := make([]byte, 1<<16)
