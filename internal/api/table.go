@@ -41,6 +41,8 @@ type Deps struct {
 	Directory *discovery.Directory
 	// Crashes stores the crash reports. It is required if History is set.
 	Crashes *crash.Store
+	// Problems lists the problems of the whole cluster. It may be nil.
+	Problems doctor.Lister
 	// Examine runs the checks of ops.doctor on this node and its cluster. If it is nil, no problems are
 	// reported.
 	Examine func(context.Context) []doctor.Problem

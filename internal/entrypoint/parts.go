@@ -26,6 +26,7 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/metrics"
 	"github.com/supvisors/supvisors/internal/parts/notify"
 	"github.com/supvisors/supvisors/internal/parts/port"
+	"github.com/supvisors/supvisors/internal/parts/problems"
 	"github.com/supvisors/supvisors/internal/parts/restapi"
 	"github.com/supvisors/supvisors/internal/parts/run"
 	"github.com/supvisors/supvisors/internal/parts/state"
@@ -257,21 +258,43 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		node.clusterNode.DelayStarts(rollouts.CaughtUp())
 	}
 
-	notifier := notify.NewPart(notify.Deps{
+	problemList := problems.NewPart(problems.Deps{
 		Env:        w.env,
 		Hooks:      w.hooks,
 		State:      store.folder,
 		History:    store.history.Log(),
+		Crashes:    store.history.Crashes(),
 		Cluster:    node.cluster,
 		Scheduler:  node.scheduler,
+		Loader:     node.loader,
+		Leases:     node.leases,
 		Supervisor: node.manager.Supervisor(),
 		Children:   node.manager.Children(),
+		Rollouts:   rollouts,
+	})
+	if err := w.opener.Open(problemList); err != nil {
+		return err
+	}
+
+	notifier := notify.NewPart(notify.Deps{
+		Env:         w.env,
+		Hooks:       w.hooks,
+		State:       store.folder,
+		History:     store.history.Log(),
+		Cluster:     node.cluster,
+		Scheduler:   node.scheduler,
+		Supervisor:  node.manager.Supervisor(),
+		ProblemList: problemList,
+		Children:    node.manager.Children(),
 	})
 	if err := w.opener.Open(notifier); err != nil {
 		return err
 	}
+	problemList.Connect(notifier.Probe)
 
 	service := node.service
+	service.Problems = problemList
+	service.Examine = problemList.Examine
 	service.Binary = w.env.DescribeBinary
 	service.Upgrade = w.env.Upgrade
 	service.Rollouts = rollouts
@@ -290,16 +313,14 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Scheduler:  node.scheduler,
 		NodeName:   node.name,
 		Loader:     node.loader,
-		Leases:     node.leases,
 		Supervisor: node.manager.Supervisor(),
-		Children:   node.manager.Children(),
 		Disabled:   node.manager.Disabled(),
 		Service:    service,
 	})
 	if err := w.opener.Open(methods); err != nil {
 		return err
 	}
-	notifier.Connect(methods.FindErrors)
+	notifier.Connect(problemList.FindErrors)
 
 	// The audit trail opens before the APIs, so that it is closed after them.
 	auditTrail := audit.NewPart(audit.Deps{
@@ -338,12 +359,13 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 
 	// The metrics part includes only the collectors of the parts that opened before it.
 	metricsPart := metrics.NewPart(metrics.Deps{
-		Env:        w.env,
-		Hooks:      w.hooks,
-		Cluster:    node.cluster,
-		Scheduler:  node.scheduler,
-		Supervisor: node.manager.Supervisor(),
-		Rollouts:   rollouts,
+		Env:         w.env,
+		Hooks:       w.hooks,
+		Cluster:     node.cluster,
+		Scheduler:   node.scheduler,
+		Supervisor:  node.manager.Supervisor(),
+		ProblemList: problemList,
+		Rollouts:    rollouts,
 	})
 	if err := w.opener.Open(metricsPart); err != nil {
 		return err
@@ -416,15 +438,16 @@ func (w wiring) openClientAPIs(store *storageParts, node *nodeParts, methods *ap
 	}
 	name, icon, styles := legacyPages.Branding()
 	dashboardPart := dashboard.NewPart(dashboard.Deps{
-		Env:        w.env,
-		Hooks:      w.hooks,
-		State:      store.folder,
-		Table:      methods.Table(),
-		Cluster:    node.cluster,
-		Supervisor: node.manager.Supervisor(),
-		Rollouts:   rollouts,
-		Scheduler:  node.scheduler,
-		Theme:      dashboard.Theme{Name: name, Icon: icon, Styles: styles},
+		Env:         w.env,
+		Hooks:       w.hooks,
+		State:       store.folder,
+		Table:       methods.Table(),
+		Cluster:     node.cluster,
+		Supervisor:  node.manager.Supervisor(),
+		ProblemList: methods.Service().Problems,
+		Rollouts:    rollouts,
+		Scheduler:   node.scheduler,
+		Theme:       dashboard.Theme{Name: name, Icon: icon, Styles: styles},
 	})
 	if err := w.opener.Open(dashboardPart); err != nil {
 		return err

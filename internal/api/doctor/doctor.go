@@ -2,7 +2,9 @@ package doctor
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -17,6 +19,23 @@ type Problem struct {
 	Problem string `xmlrpc:"problem"`
 	Hint    string `xmlrpc:"cure"`
 
+	// App is the app or group that the problem concerns, or "".
+	App string `xmlrpc:"app,omitempty"`
+	// Processes has the names of the replicas that a problem of a program covers.
+	Processes []string `xmlrpc:"processes,omitempty"`
+	// Impact says what the problem means for users, such as "2 of 3 replicas serve".
+	Impact string `xmlrpc:"impact,omitempty"`
+	// Evidence has a few short lines, such as the exit status and the last output. Secrets are masked.
+	Evidence []string `xmlrpc:"evidence,omitempty"`
+	// Command is the next command to run, ready to paste.
+	Command string `xmlrpc:"command,omitempty"`
+	// Since is the time at which the problem began. If a check leaves it zero, the list sets the first sighting.
+	Since time.Time `xmlrpc:"-"`
+	// Change is the last change that may have caused the problem, or nil.
+	Change *Change `xmlrpc:"-"`
+	// Instance distinguishes problems with the same check and name, for example by a path. It is not shown.
+	Instance string `xmlrpc:"-"`
+
 	// At is the identifier of the node on which a process has the problem. It is "" if the problem is not
 	// specific to a node.
 	At string `xmlrpc:"-"`
@@ -27,6 +46,36 @@ type Problem struct {
 	// recovery.
 	Urgent bool `xmlrpc:"-"`
 }
+
+// Key returns the identity of the problem, which stays the same while its text changes. The key of a cluster-wide
+// problem does not depend on the node that found it.
+func (p Problem) Key() string {
+	node := p.Node
+	if IsClusterWide(p.Check) && p.Name != "" {
+		node = ""
+	}
+	return strings.Join([]string{string(p.Check), p.Name, node, p.Instance}, "/")
+}
+
+// Equal reports whether all fields of the two problems are equal.
+func (p Problem) Equal(other Problem) bool { return reflect.DeepEqual(p, other) }
+
+// A Change is an action of a user that may have caused a Problem.
+type Change struct {
+	Kind    ChangeKind
+	Time    time.Time
+	Summary string
+}
+
+// ChangeKind identifies the action of a Change.
+type ChangeKind string
+
+// These are the kinds of a Change.
+const (
+	ChangeDeploy ChangeKind = "deploy"
+	ChangeSecret ChangeKind = "secret"
+	ChangeScale  ChangeKind = "scale"
+)
 
 // Severity says whether something has already failed (Error) or may fail soon (Warning).
 type Severity string

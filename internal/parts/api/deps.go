@@ -13,7 +13,6 @@ import (
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -32,9 +31,7 @@ type Deps struct {
 	Scheduler  clusternode.Scheduler
 	NodeName   string
 	Loader     *configfiles.Loader
-	Leases     child.Leases // Leases is nil for a standalone daemon.
 	Supervisor *supervisor.Supervisor
-	Children   *child.System
 	Disabled   *api.Disabilities
 	// Service holds the implementations that other parts contribute to the RPC methods. Open fills in the remaining
 	// fields.
@@ -42,7 +39,7 @@ type Deps struct {
 }
 
 // NewPart returns a part that is ready to be opened.
-func NewPart(deps Deps) *Part { return &Part{deps: &deps, topology: newTopology(deps)} }
+func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
 
 // Table returns the table of all RPC methods.
 func (p *Part) Table() *rpc.Table { return p.table }

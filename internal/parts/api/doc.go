@@ -1,3 +1,3 @@
 // Package api is the part of the daemon that connects the RPC methods of internal/api to the other parts. It also
-// serves backups and collects the problems that the doctor command reports. Start reading at [Part.Open].
+// serves backups. Start reading at [Part.Open].
 package api

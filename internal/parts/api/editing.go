@@ -23,7 +23,7 @@ func (m *Part) editingLocked() string {
 		return edit.Signed
 	case !cfg.Supervisord.EditPrograms:
 		return "Editing is off. To turn it on, set edit_programs=true in [supervisord] and restart the daemon."
-	case m.topology.lacksSecret():
+	case m.deps.Cluster != nil && !m.deps.Cluster.HasSecret():
 		return "Editing is off, because the cluster has no secret. Set cluster_secret on all nodes."
 	}
 	for _, s := range servers {

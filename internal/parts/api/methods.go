@@ -23,8 +23,7 @@ import (
 // Part builds the table of RPC methods, and registers the XML-RPC, log and backup endpoints.
 type Part struct {
 	base.Idle
-	deps     *Deps
-	topology topology
+	deps *Deps
 
 	table      *rpc.Table
 	checkLoops func() health.Check
@@ -50,7 +49,6 @@ func (m *Part) Open() (err error) {
 	d.Log = deps.Log
 	d.SupervisorVersion = base.SupervisorVersion
 	d.PID = os.Getpid()
-	d.Examine = m.examine
 	d.CheckRestart = deps.Loader.CheckRestart
 	d.ReadConfig = func(file string) (*config.Config, error) {
 		if file == "" {

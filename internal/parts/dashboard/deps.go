@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/state"
@@ -13,13 +14,14 @@ import (
 type Deps struct {
 	*base.Env
 	*base.Hooks
-	State      *state.Folder
-	Table      *rpc.Table
-	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
-	Scheduler  clusternode.Scheduler
-	Supervisor *supervisor.Supervisor
-	Rollouts   api.Rollouts
-	Theme      Theme
+	State       *state.Folder
+	Table       *rpc.Table
+	Cluster     *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler   clusternode.Scheduler
+	Supervisor  *supervisor.Supervisor
+	ProblemList doctor.Lister
+	Rollouts    api.Rollouts
+	Theme       Theme
 }
 
 // NewPart returns a part that is ready to be opened.

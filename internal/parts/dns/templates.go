@@ -291,7 +291,7 @@ func (t *Templates) report(text string) doctor.Problem {
 		Problem:  text,
 		Hint:     "correct the template or its target, then run supervisorctl reread",
 	}
-	if !slices.Contains(*t.problems.Load(), p) {
+	if !slices.ContainsFunc(*t.problems.Load(), p.Equal) {
 		t.deps.Log.Error(text)
 		t.deps.History.Add(history.Record{Kind: history.Config, Text: text})
 	}

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -11,10 +12,11 @@ import (
 type Deps struct {
 	*base.Env
 	*base.Hooks
-	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
-	Scheduler  clusternode.Scheduler
-	Supervisor *supervisor.Supervisor
-	Rollouts   api.Rollouts
+	Cluster     *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler   clusternode.Scheduler
+	Supervisor  *supervisor.Supervisor
+	ProblemList doctor.Lister
+	Rollouts    api.Rollouts
 }
 
 // NewPart returns a part that is ready to be opened.

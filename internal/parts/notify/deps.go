@@ -16,12 +16,13 @@ import (
 type Deps struct {
 	*base.Env
 	*base.Hooks
-	State      *statefolder.Folder
-	History    *history.Log
-	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
-	Scheduler  clusternode.Scheduler
-	Supervisor *supervisor.Supervisor
-	Children   *child.System
+	State       *statefolder.Folder
+	History     *history.Log
+	Cluster     *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler   clusternode.Scheduler
+	Supervisor  *supervisor.Supervisor
+	ProblemList doctor.Lister
+	Children    *child.System
 
 	// findErrors is set by Connect.
 	findErrors func(context.Context) []doctor.Problem

@@ -1,4 +1,4 @@
-package api
+package problems
 
 import (
 	"context"
@@ -20,12 +20,12 @@ import (
 // peerTimeout is how long the doctor command waits for responses from other nodes.
 const peerTimeout = 3 * time.Second
 
-// examine returns all problems for a user who runs doctor.
-func (m *Part) examine(ctx context.Context) []doctor.Problem {
+// Examine returns all problems for a user who runs doctor.
+func (m *Part) Examine(ctx context.Context) []doctor.Problem {
 	var unreachable []doctor.Problem
 	var probing sync.WaitGroup
-	if receivers := m.deps.Service.Receivers; receivers != nil {
-		probing.Go(func() { unreachable = receivers.Probe(ctx) })
+	if probe := m.probeReceivers; probe != nil {
+		probing.Go(func() { unreachable = probe(ctx) })
 	}
 	found := m.findProblems(ctx, true)
 	found = append(found, doctor.ReplacedFiles(m.deps.Supervisor.Counted(), m.deps.Config.StateDir())...)

@@ -1,4 +1,4 @@
-package api
+package problems
 
 import (
 	"context"
@@ -13,8 +13,6 @@ import (
 // topology has the checks that differ between a cluster and a standalone daemon. Its implementations are clustered
 // and standalone.
 type topology interface {
-	// lacksSecret reports whether the node is in a cluster that has no secret.
-	lacksSecret() bool
 	// kernelProblems reports the features that the daemon needs and the kernel lacks.
 	kernelProblems(ctx context.Context, children *child.System) []doctor.Problem
 	// processProblems checks the processes of the whole cluster, or the local ones on a standalone daemon.
@@ -36,8 +34,6 @@ func newTopology(deps Deps) topology {
 type clustered struct {
 	node *clusternode.Cluster
 }
-
-func (c clustered) lacksSecret() bool { return !c.node.HasSecret() }
 
 func (clustered) kernelProblems(ctx context.Context, children *child.System) []doctor.Problem {
 	return doctor.KernelFeatures(ctx, children, true)
@@ -89,6 +85,5 @@ func (standalone) processProblems(local []supervisor.Counted, now time.Time) (fo
 	return found
 }
 
-func (standalone) lacksSecret() bool                                   { return false }
 func (standalone) nodeProblems(context.Context, bool) []doctor.Problem { return nil }
 func (standalone) rulesProblems() []doctor.Problem                     { return nil }

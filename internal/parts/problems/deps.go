@@ -1,0 +1,29 @@
+package problems
+
+import (
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/crash"
+	"github.com/supvisors/supvisors/internal/state"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+)
+
+// Deps holds the dependencies of the part.
+type Deps struct {
+	*base.Env
+	*base.Hooks
+	State      *state.Folder
+	History    *history.Log
+	Crashes    *crash.Store
+	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler  clusternode.Scheduler
+	Loader     *configfiles.Loader
+	Leases     child.Leases // Leases is nil for a standalone daemon.
+	Supervisor *supervisor.Supervisor
+	Children   *child.System
+	Rollouts   api.Rollouts
+}
