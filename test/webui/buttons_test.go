@@ -68,13 +68,11 @@ func TestButtons(t *testing.T) {
 			name, node, _ := strings.Cut(p, " ")
 			tb.until("the question tells where it will be", fmt.Sprintf(`T.find('dialog[open] li', 'plain:%s restarts on %s')`, name, node))
 		}
-		before := get[string](tb, `T.text('main table')`)
+		tb.until("the page shows that they run", `T.text('main table').includes('RUNNING')`)
 		tb.agree()
 		contains(t, "the notice", tb.toast("done", "Restart application plain"), "plain:job_0, plain:job_2 on node_a", "plain:job_1, plain:job_3 on node_b")
 		w.until("all are up where they were", func() string { return differ(w.nodes[0].places("plain"), places) })
-		if after := get[string](tb, `T.text('main table')`); !strings.Contains(before, "RUNNING") || !strings.Contains(after, "RUNNING") {
-			t.Errorf("the page shows %s", after)
-		}
+		tb.until("the page shows that they run again", `T.text('main table').includes('RUNNING')`)
 		tb.click("main .head [data-do=stop]", "")
 		tb.agree()
 		tb.toast("done", "Stop application plain")
@@ -163,6 +161,7 @@ func TestButtons(t *testing.T) {
 	})
 	t.Run("place of a start", func(t *testing.T) {
 		w.nodes[0].must("supervisor.stopProcess", loose, true)
+		w.nodes[0].comes(loose, "STOPPED")
 		tb := b.open(t, w.nodes[0].site+"ui/processes/loose/loose")
 		node := awaitValue[string](tb, "the page tells where it would start", `T.find('main .facts', 'would start on node_')?.innerText.match(/would start on (node_.)/)[1]`)
 		tb.click("main .head [data-do=start]", "")
@@ -189,6 +188,7 @@ func TestButtonsAlone(t *testing.T) {
 
 	// An update ends what is configured otherwise: that is told before.
 	w.nodes[0].must("supervisor.startProcess", "plain:job_4", true)
+	w.nodes[0].comes("plain:job_4", "RUNNING")
 	file := w.nodes[0].Path("conf")
 	conf, err := os.ReadFile(file)
 	w.must(err)

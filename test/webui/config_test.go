@@ -105,6 +105,7 @@ func TestEditing(t *testing.T) {
 		}
 		tb := open(t, "ada", "processes/loose/loose?tab=config")
 		tb.click(button, "Edit")
+		tb.until("the editor is open", `T.find('main textarea')`)
 		get[bool](tb, `(window.stayed = T.when(() => !T.find('nav a', 'loose') && [!!T.find('main textarea')], 100000), true)`)
 		everywhere("supervisor.removeProcessGroup")
 		if !get[bool](tb, `window.stayed.then((v) => v[0])`) {

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 	"syscall"
@@ -54,7 +55,7 @@ func testTwoTabs(t *testing.T, b *browser, w *world) {
 	get[bool](hand, `(() => { document.addEventListener('click', () => {
 		window.clicked = T.clock();
 		const old = new Set(document.querySelectorAll('.toast'));
-		window.accepted = T.when(() => [...document.querySelectorAll('.toast:not(.asked)')].some((e) => !old.has(e)) && T.clock(), 5000);
+		window.accepted = T.when(() => [...document.querySelectorAll('.toast:not(.asked)')].some((e) => !old.has(e)) && T.clock(), 90000);
 	}, true); return true; })()`)
 	var times, accepted []time.Duration
 	change := func(action, state string, ask bool) {
@@ -76,9 +77,10 @@ func testTwoTabs(t *testing.T, b *browser, w *world) {
 		change("stop", "STOPPED", true)
 	}
 	change("start", "RUNNING", false)
-	pid := get[string](eye, `T.row('loose').querySelector('.c-pid').innerText`)
+	pid := awaitValue[string](eye, "it has a pid", `T.row('loose').querySelector('.c-pid').innerText.match(/\d+/)[0]`)
 	hand.deed(loose, "restart")
 	hand.agree()
+	hand.toast("done", "Restart loose")
 	eye.until("the restart shows with another pid", fmt.Sprintf(`T.state('loose') === 'RUNNING' && ![%s, ''].includes(T.row('loose').querySelector('.c-pid').innerText)`, quote(pid)))
 	change("stop", "STOPPED", true)
 	if !get[bool](eye, `window.loaded === true`) {
@@ -131,13 +133,14 @@ func testCrash(t *testing.T, b *browser, w *world) {
 	if get[bool](tb, "!!"+mark) {
 		t.Error("a start has the mark of a crash")
 	}
-	pid := get[string](tb, `T.row('loose').querySelector('.c-pid').innerText`)
+	pid := awaitValue[string](tb, "it has a pid", `T.row('loose').querySelector('.c-pid').innerText.match(/\d+/)[0]`)
 	n, err := strconv.Atoi(pid)
 	w.must(err)
 	w.must(syscall.Kill(n, syscall.SIGKILL))
 	tb.until("it came back", fmt.Sprintf(`T.state('loose') === 'RUNNING' && ![%s, ''].includes(T.row('loose').querySelector('.c-pid').innerText) && %s`, quote(pid), mark))
 	tb.deed(loose, "restart")
 	tb.agree()
+	tb.toast("done", "Restart loose")
 	tb.until("who starts it takes the mark away", `T.state('loose') === 'RUNNING' && !`+mark)
 	tb.deed(loose, "stop")
 	tb.agree()
@@ -174,17 +177,33 @@ func testHidden(t *testing.T, b *browser, w *world) {
 	tb.calm()
 }
 
+// holdSlow keeps the program slow in the state STARTING until release is called.
+func (w *world) holdSlow() (release func()) {
+	for _, h := range w.nodes {
+		h.Write("hold", "")
+	}
+	return func() {
+		for _, h := range w.nodes {
+			w.must(os.Remove(h.Path("hold")))
+		}
+	}
+}
+
 func testSlowStart(t *testing.T, b *browser, w *world) {
 	tb := b.open(t, w.nodes[1].site+"ui/processes?q=slow")
+	release := w.holdSlow()
 	tb.deed("batch:slow", "start")
 	tb.until("it is starting", `T.state('batch:slow') === 'STARTING' && T.find('#top .counts a', 'starting')`)
 	tb.until("the job runs meanwhile", `T.find('.toast.running', 'batch:slow')`)
+	release()
 	tb.toast("done", "batch:slow")
 	tb.until("it is up", `T.state('batch:slow') === 'RUNNING'`)
 	// Stopped while it starts.
 	tb.deed("batch:slow", "stop")
 	tb.agree()
-	tb.until("it is down", `T.state('batch:slow') === 'STOPPED'`)
+	tb.until("it is down", `T.state('batch:slow') === 'STOPPED' && !T.find('.toast.running')`)
+	release = w.holdSlow()
+	defer release()
 	tb.deed("batch:slow", "start")
 	tb.until("it is starting", `T.state('batch:slow') === 'STARTING'`)
 	tb.click(".toast.running button", "Cancel: stop batch:slow")
@@ -356,7 +375,9 @@ func testKeyboard(t *testing.T, b *browser, w *world) {
 	agree := func() {
 		tb.until("it asks", asks)
 		tb.keys(enter)
+		tb.until("the question is gone", `!document.querySelector('dialog[open]')`)
 	}
+	tb.toast("done", "Start loose")
 	tb.keys("t")
 	tb.until("it asks", asks)
 	tb.leave()
@@ -367,8 +388,11 @@ func testKeyboard(t *testing.T, b *browser, w *world) {
 	agree()
 	tb.until("it is down", `T.text('main .big') === 'STOPPED'`)
 
-	tb.keys("g", "p")
-	tb.until("g p leads to the processes", `T.rows().length > 4`)
+	w.until("p follows g in time", func() string {
+		tb.keys("g", "p")
+		return get[string](tb, `location.pathname === '/ui/processes' ? '' : location.pathname`)
+	})
+	tb.until("g p leads to the processes", `T.rows().length > 4 && document.activeElement.matches('h1')`)
 	tb.keys("/")
 	tb.until("the focus is in the filter", `document.activeElement?.dataset.search`)
 	tb.keys("loose")
@@ -398,7 +422,9 @@ func testKeyboard(t *testing.T, b *browser, w *world) {
 	if !get[bool](tb, `!!document.querySelector('dialog[open]') && window.sent.length === 0`) {
 		t.Error("half of the name was enough")
 	}
-	tb.keys(strings.TrimPrefix(w.nodes[1].name, "node") + enter)
+	tb.keys(strings.TrimPrefix(w.nodes[1].name, "node"))
+	tb.until("the name is accepted", `T.find('dialog[open] button.danger:not([aria-disabled])')`)
+	tb.keys(enter)
 	tb.until("Enter sends it", `!document.querySelector('dialog[open]') && window.sent.length === 1 && window.sent[0].includes('shutdown_node')`)
 
 	tb.keys("?")

@@ -78,6 +78,7 @@ command=/bin/sh -c "seq -f 'GET / 200 %%g' 6000; i=6000; while :; do i=$((i+1));
 func TestBusyLog(t *testing.T) {
 	b := newBrowser(t)
 	w := newWorld(t, 0, busy)
+	w.nodes[0].answers()
 	for _, page := range []string{"ui/processes/busy/busy", "ui/logs"} {
 		tb := b.open(t, w.nodes[0].site+page)
 		tb.until("there are lines", `document.querySelectorAll('.l').length > 400`)

@@ -48,6 +48,7 @@ func testLog(t *testing.T, b *browser, w *world) {
 	// A hand pauses it; the lines that come are counted and nothing moves.
 	tb.wheel(".pane", -3000)
 	tb.until("it is paused", `T.find('[data-do=follow]').getAttribute('aria-pressed') === 'false'`)
+	tb.rests(`document.querySelector('.l')`) // The wheel scrolls smoothly.
 	top := get[float64](tb, `T.when(() => /^[1-9]\d* new lines$/.test(T.text('.fresh')), 60000).then(() => document.querySelector('.pane').scrollTop)`)
 	count := get[int](tb, `parseInt(T.text('.fresh'))`)
 	tb.until("the count grows", fmt.Sprintf(`parseInt(T.text('.fresh')) > %d`, count+1))

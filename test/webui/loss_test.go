@@ -3,7 +3,6 @@ package webui
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"testing"
 )
 
@@ -39,10 +38,7 @@ func TestLoss(t *testing.T) {
 	tb.visit(serving.site + "ui/processes?q=shop")
 	serving.Kill()
 	tb.until("the page tells that its node is gone", `T.find('[role=alert]', 'does not answer') && T.text('.lamp').startsWith('stale')`)
-	links := get[[]string](tb, `[...document.querySelectorAll('[role=alert] a')].map((a) => a.href)`)
-	if !slices.Equal(links, []string{other.site + "ui/processes?q=shop"}) {
-		t.Errorf("links to other nodes: %q", links)
-	}
+	tb.untilEqual("it links to the remaining node", `[...document.querySelectorAll('[role=alert] a')].map((a) => a.href).join()`, other.site+"ui/processes?q=shop")
 	tb.click("[role=alert] a", other.name)
 	tb.until("the other node goes on with the same page", fmt.Sprintf(`location.href === '%sui/processes?q=shop' && T.live() && T.rows().length === 2`, other.site))
 	tb.until("the other node knows of both losses", `T.find('#top .counts a', '2 nodes lost')`)

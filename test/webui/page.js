@@ -9,22 +9,22 @@ window.T = {
   live: () => T.text('.lamp') === 'live',
   // point is where a click hits an element, null while none would.
   point: (e) => {
-    if (!T.seen(e) || e.getAttribute('aria-disabled') === 'true') return null;
+    if (!T.seen(e) || e.disabled || e.getAttribute('aria-disabled') === 'true') return null;
     e.scrollIntoView({ block: 'center', behavior: 'instant' });
-    const r = e.getBoundingClientRect();
-    const x = r.left + r.width / 2, y = r.top + r.height / 2;
-    const hit = document.elementFromPoint(x, y);
-    return hit && (e.contains(hit) || hit.contains(e)) ? { x, y } : null;
+    return [...e.getClientRects()].map((r) => ({ x: r.left + r.width / 2, y: r.top + r.height / 2 }))
+      .find(({ x, y }) => e.contains(document.elementFromPoint(x, y))) || null;
   },
-  // aim is point, and stops the next click if the page moves and it hits another element. T.missed tells whether it did.
-  aim: (e) => {
-    const at = T.point(e);
-    if (!at) return null;
-    const hit = document.elementFromPoint(at.x, at.y);
-    T.hits = (target) => target === hit || e.contains(target);
-    T.missed = false;
+  // aim returns the point of the element that find returns. Until a click has reached that element, T.pendingClick is
+  // set and no other element gets mouse events.
+  aim: (find) => {
+    const at = T.point(find());
+    if (at) T.pendingClick = { find, hasMissed: false };
     return at;
   },
+  // successes has the texts of the notices of success that have gone since the last click.
+  successes: [],
+  notice: (kind, text) => T.find(`.toast.${kind}`, text)?.innerText
+    || (kind === 'done' && T.successes.find((s) => s.includes(text))),
   // when resolves to what f returns as soon as it is true; to null when it takes too long.
   when: (f, ms) => new Promise((resolve) => {
     const end = (v) => { observer.disconnect(); clearInterval(timer); clearTimeout(limit); resolve(v); };
@@ -39,9 +39,22 @@ window.T = {
 };
 for (const type of ['pointerdown', 'mousedown', 'pointerup', 'mouseup', 'click']) {
   addEventListener(type, (event) => {
-    if (!T.hits) return;
-    T.missed ||= !T.hits(event.target);
-    if (T.missed) { event.preventDefault(); event.stopImmediatePropagation(); }
-    if (type === 'click') T.hits = null;
+    const click = T.pendingClick;
+    if (!click) return;
+    // The element is looked up again, because the page may have reused it for something else.
+    try { click.hasMissed ||= !click.find().contains(event.target); } catch { click.hasMissed = true; }
+    if (click.hasMissed) {
+      event.preventDefault();
+      event.stopImmediatePropagation();
+    } else if (type === 'click') {
+      T.pendingClick = null;
+      T.successes = [];
+    }
   }, true);
 }
+// A notice of success disappears after a few seconds, possibly before a slow test looks for it.
+new MutationObserver((changes) => {
+  for (const e of changes.flatMap((c) => [...c.removedNodes])) {
+    if (e.matches?.('.toast.done')) T.successes.push(e.textContent);
+  }
+}).observe(document, { subtree: true, childList: true });

@@ -34,8 +34,9 @@ func newBrowser(t *testing.T) *browser {
 	if _, err := os.Stat(chromium); err != nil {
 		t.Skipf("there is no browser: %v; apt-get install chromium", err)
 	}
+	profile := t.TempDir()
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium), chromedp.Headless, chromedp.NoSandbox, chromedp.DisableGPU,
-		chromedp.NoFirstRun, chromedp.UserDataDir(t.TempDir()), chromedp.WindowSize(1440, 900))
+		chromedp.NoFirstRun, chromedp.UserDataDir(profile), chromedp.WSURLReadTimeout(patience), chromedp.WindowSize(1440, 900))
 	for _, name := range []string{"disable-quic", "disable-background-networking", "disable-component-update", "disable-sync", "disable-dev-shm-usage",
 		"disable-background-timer-throttling", "disable-backgrounding-occluded-windows", "disable-renderer-backgrounding", "ignore-certificate-errors"} {
 		options = append(options, chromedp.Flag(name, true))
@@ -52,6 +53,13 @@ func newBrowser(t *testing.T) *browser {
 		}
 		stop()
 		cancel()
+		// The children of Chromium may still be writing to the profile.
+		wait.UntilNoProblem(t, patience, "the profile is removed", func() string {
+			if err := os.RemoveAll(profile); err != nil {
+				return err.Error()
+			}
+			return ""
+		})
 	})
 	if err := chromedp.Do(ctx); err != nil {
 		t.Fatalf("start %s: %v", chromium, err)
@@ -139,6 +147,21 @@ func (tb *tab) until(what, expression string) {
 	awaitValue[json.RawMessage](tb, what, "!!("+expression+")")
 }
 
+// untilEqual waits for an expression to have a value.
+func (tb *tab) untilEqual(what, expression, want string) {
+	tb.t.Helper()
+	wait.UntilNoProblem(tb.t, patience, what, func() string {
+		got, err := evaluate[string](tb, expression)
+		if err != nil {
+			return err.Error()
+		}
+		if got != want {
+			return fmt.Sprintf("got %q, want %q", got, want)
+		}
+		return ""
+	})
+}
+
 // awaitValue returns the value of an expression as soon as it is true. Pages may go away meanwhile.
 func awaitValue[T any](tb *tab, what, expression string) (value T) {
 	tb.t.Helper()
@@ -183,14 +206,14 @@ func (tb *tab) click(css, text string) {
 	tb.clickOn(fmt.Sprintf("T.find(%s, %s)", quote(css), quote(text)))
 }
 
-// clickOn clicks on an element, and again if the page has moved between the aim and the click.
+// clickOn clicks on an element, and repeats the click until that element has received it.
 func (tb *tab) clickOn(expression string) {
 	tb.t.Helper()
 	tb.clicks++
 	wait.UntilNoProblem(tb.t, patience, "a click hits", func() string {
-		at := awaitValue[struct{ X, Y float64 }](tb, "there is something to click on", "T.aim("+expression+")")
+		at := awaitValue[struct{ X, Y float64 }](tb, "there is something to click on", "T.aim(() => "+expression+")")
 		tb.do(chromedp.MouseClickXY(at.X, at.Y))
-		if missed, _ := evaluate[bool](tb, "(T.hits = null, !!T.missed)"); missed { // an error means that the click has led to another page
+		if missed, _ := evaluate[bool](tb, "!!T.pendingClick"); missed { // an error means that the click has led to another page
 			return expression
 		}
 		return ""
@@ -213,6 +236,7 @@ func (tb *tab) agree() {
 // leave answers a question with Escape, so that nothing is done.
 func (tb *tab) leave() {
 	tb.t.Helper()
+	tb.until("there is a question", `document.querySelector('dialog[open]')`)
 	tb.keys("\x1b")
 	tb.until("the question is gone", `!document.querySelector('dialog[open]')`)
 }
@@ -232,21 +256,24 @@ func (tb *tab) keys(keys ...string) {
 // fill replaces what is in a field as a hand does.
 func (tb *tab) fill(css, text string) {
 	tb.t.Helper()
-	tb.until(css+" is there", "T.find("+quote(css)+")")
-	get[bool](tb, fmt.Sprintf("(() => { const e = T.find(%s); e.focus(); e.select(); return true; })()", quote(css)))
+	tb.until(css+" has the focus", fmt.Sprintf("(() => { const e = T.find(%s); e.focus(); e.select(); return e === document.activeElement; })()", quote(css)))
 	tb.keys(text)
 }
 
 // choose takes an option of the last select of a selector.
 func (tb *tab) choose(css, value string) {
 	tb.t.Helper()
-	get[bool](tb, fmt.Sprintf("(() => { const e = [...document.querySelectorAll(%s)].at(-1); e.value = %s; return e.dispatchEvent(new Event('change', { bubbles: true })); })()", quote(css), quote(value)))
+	tb.until(css+" offers "+value, fmt.Sprintf(`(() => {
+		const e = [...document.querySelectorAll(%s)].at(-1);
+		[...e.options].find((o) => o.value === %s).selected = true;
+		return e.dispatchEvent(new Event('change', { bubbles: true }));
+	})()`, quote(css), quote(value)))
 }
 
 // toast waits for what came of an action, in a notice of a kind (done, failed), and returns it.
 func (tb *tab) toast(kind, text string) string {
 	tb.t.Helper()
-	return awaitValue[string](tb, kind+" "+text, fmt.Sprintf("T.find('.toast.%s', %s)?.innerText", kind, quote(text)))
+	return awaitValue[string](tb, kind+" "+text, fmt.Sprintf("T.notice('%s', %s)", kind, quote(text)))
 }
 
 // calm fails when the page has complained.

@@ -139,10 +139,8 @@ func TestTasks(t *testing.T) {
 	task("did the backup run", "carol", 3, func(tb *tab) {
 		tb.click("#nav a", "Processes")
 		tb.click("main th a", "backup")
-		got := awaitValue[string](tb, "there are runs", `[...document.querySelectorAll('.runs tbody tr')].map((r) => r.cells[1].innerText.trim() + ': ' + r.cells[5].innerText).join('; ')`)
-		if want := "succeeded: run 3 is over; failed exit status 1: run 2 is over; succeeded: run 1 is over"; got != want {
-			tb.t.Errorf("got %s, want %s", got, want)
-		}
+		tb.untilEqual("the runs are listed", `[...document.querySelectorAll('.runs tbody tr')].map((r) => r.cells[1].innerText.trim() + ': ' + r.cells[5].innerText).join('; ')`,
+			"succeeded: run 3 is over; failed exit status 1: run 2 is over; succeeded: run 1 is over")
 		tb.until("a job has no availability", `!document.querySelector('.uptime')`)
 		tb.look("runs")
 	})
@@ -161,15 +159,18 @@ func TestTasks(t *testing.T) {
 		tb.fill("dialog[open] input", "node_b")
 		tb.agree()
 		tb.toast("done", "node_b is drained")
-		s, err := h.snapshot()
-		w.must(err)
 		if len(moves) < 2 {
 			tb.t.Errorf("the forecast has %q", moves)
 		}
 		for _, m := range moves {
-			if p := s.process(m[0]); p.State != "RUNNING" || s.nick(p.Where) != m[1] {
-				tb.t.Errorf("%s is %s on %s, and the forecast said %s", m[0], p.State, s.nick(p.Where), m[1])
-			}
+			w.until(m[0]+" runs on "+m[1]+" as forecast", func() string {
+				s, err := h.snapshot()
+				w.must(err)
+				if p := s.process(m[0]); p.State != "RUNNING" || s.nick(p.Where) != m[1] {
+					return fmt.Sprintf("it is %s on %s", p.State, s.nick(p.Where))
+				}
+				return ""
+			})
 		}
 	})
 	named := func(tb *tab, text string) {
@@ -208,9 +209,7 @@ func testRoles(t *testing.T, b *browser, w *world) {
 	} {
 		tb.as(c.user)
 		tb.visit(w.nodes[0].site + "ui/" + c.address)
-		if got := get[string](tb, `[...document.querySelectorAll('main .acts button')].map((e) => e.innerText.trim()).join()`); got != c.want {
-			t.Errorf("%s has %q on %s", c.user, got, c.address)
-		}
+		tb.untilEqual(c.user+" has the right buttons on "+c.address, `[...document.querySelectorAll('main .acts button')].map((e) => e.innerText.trim()).join()`, c.want)
 	}
 }
 
@@ -265,9 +264,8 @@ func testMeasures(t *testing.T, b *browser, w *world) {
 	tb.look("process")
 	for _, size := range [][3]int64{{1280, 720, 720 / 3}, {390, 844, 844 * 2 / 5}} { // the rest is for the log
 		tb.do(chromedp.EmulateViewport(size[0], size[1]))
-		if end := get[float64](tb, `T.find('.tabs').getBoundingClientRect().bottom + scrollY`); end > float64(size[2]) {
-			t.Errorf("at a width of %d, the tabs end at %v", size[0], end)
-		}
+		tb.until(fmt.Sprint("the tabs leave room at a width of ", size[0]),
+			fmt.Sprintf(`innerWidth === %d && T.find('.tabs').getBoundingClientRect().bottom + scrollY <= %d`, size[0], size[2]))
 	}
 	tb.visit(site + "ui/processes")
 	if height := get[float64](tb, `T.row('shop:web').offsetHeight`); height > 65 {

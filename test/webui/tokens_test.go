@@ -2,6 +2,7 @@ package webui
 
 import (
 	"encoding/base64"
+	"errors"
 	"io/fs"
 	"net/http"
 	"os"
@@ -92,6 +93,9 @@ func TestTokens(t *testing.T) {
 					return err
 				}
 				data, err := os.ReadFile(path)
+				if errors.Is(err, fs.ErrNotExist) {
+					return nil // The daemon has renamed a temporary file.
+				}
 				if strings.Contains(string(data), secret) {
 					t.Errorf("%s has the token", path)
 				}

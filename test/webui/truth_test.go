@@ -122,10 +122,8 @@ func TestWaiting(t *testing.T) {
 	w.nodes[0].comes("batch:flaky", "FATAL")
 	w.nodes[0].must("supvisors.start_process", "CONFIG", "shop:web", "", true)
 	tb := b.open(t, w.nodes[0].site+"ui/apps/shop")
-	tb.until("the start is over", `T.find('main > details.lanes summary', 'took')`)
-	if text := tb.text("main > details.lanes"); strings.Contains(text, "waits") || strings.Contains(text, "db") {
-		t.Errorf("the start of web alone is shown as %s", text)
-	}
+	tb.until("the start of web alone is over, and nothing waits", `/Start at.*took/.test(T.text('main > details.lanes summary')) &&
+		!/waits|db/.test(T.text('main > details.lanes'))`)
 	tb.calm()
 }
 
@@ -151,6 +149,7 @@ func TestUnhealthy(t *testing.T) {
 	b := newBrowser(t)
 	w := newWorld(t, 0, "[program:hangs]\ncommand=sleep 1000\nstartsecs=0\nalive_check=unix:///nowhere\nalive_period=0.1\nalive_action=none\n"+
 		"[program:nightly]\ncommand=sh -c 'exit 3'\nstartsecs=0\nautostart=true\nautorestart=false\nschedule=@yearly\n")
+	w.nodes[0].answers()
 	tb := b.open(t, w.nodes[0].site+"ui/")
 	for what, expression := range map[string]string{
 		"the first page tells that it is unhealthy, and why": `(() => { const l = T.find('.wrong li', 'hangs'); return l && ['UNHEALTHY', '/nowhere'].every((s) => l.innerText.includes(s)) && l.querySelector('[data-do=restart]'); })()`,
@@ -169,6 +168,7 @@ func TestUnhealthy(t *testing.T) {
 func TestJob(t *testing.T) {
 	b := newBrowser(t)
 	w := newWorld(t, 0, "[program:nightly]\ncommand=sleep 1.2\nschedule=@every 4s\n")
+	w.nodes[0].answers()
 	tb := b.open(t, w.nodes[0].site+"ui/processes")
 	tb.until("the last run and the next one are told", `/took 1 s, next run [0-9:]{8}/.test(T.find('tr', 'nightly')?.innerText)`)
 }

@@ -79,6 +79,7 @@ startretries=1
 command=/bin/cat
 autostart=false
 startsecs=3
+ready_check=test ! -e @DIR@/hold
 [program:worker]
 command=/bin/sh -c "echo ready to work; exec cat"
 process_name=worker_%(process_num)d
