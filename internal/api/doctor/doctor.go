@@ -50,6 +50,9 @@ type Problem struct {
 // Key returns the identity of the problem, which stays the same while its text changes. The key of a cluster-wide
 // problem does not depend on the node that found it.
 func (p Problem) Key() string {
+	if strings.HasPrefix(p.Instance, incidentPrefix) {
+		return p.Instance + "/" + p.Name
+	}
 	node := p.Node
 	if IsClusterWide(p.Check) && p.Name != "" {
 		node = ""
@@ -95,6 +98,9 @@ const (
 	Exited      Check = "exited"
 	Flapping    Check = "flapping"
 	Unhealthy   Check = "unhealthy"
+	Unstable    Check = "unstable"
+	Leak        Check = "leak"
+	Deploy      Check = "deploy"
 	Needs       Check = "needs"
 	Missing     Check = "missing"
 	Conflict    Check = "conflict"
@@ -131,7 +137,7 @@ const (
 // problem.
 func IsClusterWide(c Check) bool {
 	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Lost, Ports, Secret,
-		Versions, Options, Rules, Clock, Names, Drained, Degraded, Replicas, Clash}, c)
+		Versions, Options, Rules, Clock, Names, Drained, Degraded, Replicas, Unstable, Leak, Deploy, Clash}, c)
 }
 
 // urgent lists the checks whose errors are sorted first, in order: failed programs, conflicts, unreachable

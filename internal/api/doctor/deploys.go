@@ -1,0 +1,65 @@
+package doctor
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+)
+
+// findRollout returns the last roll-out of an app, or nil.
+func (f *Facts) findRollout(app string) *rollout.Rollout {
+	for i, r := range f.Rollouts {
+		if r.Subject == rollout.NewSubject(rollout.App, app) {
+			return &f.Rollouts[i]
+		}
+	}
+	return nil
+}
+
+// failedDeploys warns about each app whose last roll-out has failed, and about each app or release whose rollback has
+// failed. The warning lasts through the next attempt.
+func failedDeploys(f Facts) (found []Problem) {
+	for _, r := range f.Rollouts {
+		name := r.Subject.Name()
+		p := Problem{Severity: Warning, Name: name, App: name, Check: Deploy, Instance: r.Subject.Kind()}
+		isCancelled := r.FromClock > r.Clock
+		switch {
+		case r.Subject.Kind() == rollout.Set:
+		case r.Phase == rollout.RollbackFailed, r.IsWithdrawn() && rollout.IsOfApp(r) && !isCancelled:
+			found = append(found, describeFailedDeploy(p, &r))
+		case r.Phase <= rollout.Changing:
+			if was, isKnown := f.findPrevious(p); isKnown {
+				found = append(found, was)
+			}
+		}
+	}
+	return found
+}
+
+func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
+	title := r.Subject.Title(r.To)
+	lines := strings.Split(r.Cause(), "\n")
+	p.Problem = fmt.Sprintf("the roll-out of %s has failed: %s", title, shorten(lines[0]))
+	p.Evidence = Excerpt(lines[1:])
+	p.Impact = r.Subject.Title(r.From) + " stays in use"
+	p.Hint = "remove the cause and deploy again; the next successful roll-out ends this warning"
+	p.Command = "supervisorctl releases " + p.Name
+	if r.From.Number > 0 && rollout.IsOfApp(*r) {
+		p.Command = "supervisorctl why " + p.Name
+	}
+	switch {
+	case r.Phase == rollout.RollbackFailed:
+		p.Impact = "not all nodes could roll back"
+		p.Evidence = append(p.Evidence, shorten(r.RollbackErrors))
+	case r.From.Number == 0:
+		p.Impact = "no version is in use"
+		p.Hint += ", and so does supervisorctl undeploy " + p.Name
+	}
+	if r.Clock != 0 { // Earlier releases store no time.
+		p.Since = time.UnixMicro(r.Clock)
+		p.Change = &Change{Kind: ChangeDeploy, Time: p.Since, Summary: title + " was tried" + byUser(r.By.User)}
+	}
+	return p
+}

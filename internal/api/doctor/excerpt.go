@@ -1,0 +1,57 @@
+package doctor
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"unicode"
+)
+
+// These constants limit the output that a problem quotes.
+const (
+	excerptLines = 5
+	excerptWidth = 300
+)
+
+var (
+	// exceptionLine matches the line in which common languages name the cause of a crash.
+	exceptionLine = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(Error|Exception)(:|\)$)|^(panic|fatal error):|panicked at`)
+	})
+	colorCode = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\x1b\\[[0-9;]*m") })
+)
+
+// Excerpt returns the last lines of some output. If an earlier line names an exception, the excerpt begins with that
+// line, because stack traces and the messages of a server's shutdown often follow the cause.
+func Excerpt(output []string) (lines []string) {
+	for _, line := range output {
+		if line = shorten(line); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	first := max(0, len(lines)-excerptLines)
+	for i, line := range slices.Backward(lines) {
+		if exceptionLine().MatchString(line) {
+			if i < first {
+				lines[first] = line
+			}
+			break
+		}
+	}
+	return slices.Clone(lines[first:])
+}
+
+// shorten returns a text as one printable line of limited length.
+func shorten(text string) string {
+	text = strings.TrimSpace(strings.Map(func(r rune) rune {
+		if unicode.IsGraphic(r) {
+			return r
+		}
+		return ' '
+	}, colorCode().ReplaceAllString(text, "")))
+	if len(text) > excerptWidth {
+		return strings.ToValidUTF8(text[:excerptWidth], "") + "…"
+	}
+	return text
+}

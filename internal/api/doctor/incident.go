@@ -1,0 +1,269 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// incidentPrefix begins the Instance of an incident. The check of such a problem follows the state of the processes, so
+// it is no part of the key.
+const incidentPrefix = "incident/"
+
+// probation is how long an incident stays open after the last failure, although the process runs again.
+const probation = 30 * time.Second
+
+// incidentChecks lists the checks that describe the stages of one incident, the most informative first.
+var incidentChecks = []Check{Fatal, Flapping, Exited, Unhealthy, Needs, Degraded, Unstable, Leak}
+
+// Facts holds what the merging node knows about the programs of its cluster.
+type Facts struct {
+	// View is the scheduler's view, which a standalone daemon has too.
+	View *cluster.View
+	// Symptoms holds the symptoms from all nodes that have responded.
+	Symptoms []Symptom
+	// Rollouts holds the last roll-out of each subject.
+	Rollouts []rollout.Rollout
+	// Previous holds the problems of the last list, if there is one.
+	Previous []Problem
+	Now      time.Time
+}
+
+// findPrevious returns the problem of the last list that has the same key as p.
+func (f *Facts) findPrevious(p Problem) (Problem, bool) {
+	for _, was := range f.Previous {
+		if was.Name == p.Name && was.Key() == p.Key() {
+			return was, true
+		}
+	}
+	return Problem{}, false
+}
+
+// Fold replaces the problems of processes with one problem for each incident, and adds its impact, evidence, suspect
+// and next command. An incident covers all replicas of a program, or else one process. Fold also adds the incidents
+// that only symptoms or roll-outs show. It returns all other problems unchanged.
+func Fold(problems []Problem, f Facts) (folded []Problem) {
+	all := newIncidents(f)
+	for _, p := range problems {
+		// A check that sets a command has described its problem completely.
+		if in := all.find(p.Name, p.At); in != nil && slices.Contains(incidentChecks, p.Check) && p.Command == "" {
+			in.findings = append(in.findings, p)
+		} else {
+			folded = append(folded, p)
+		}
+	}
+	for _, s := range f.Symptoms {
+		if in := all.find(s.Process, s.At); in != nil && (in.program != nil || !s.IsReplica) {
+			in.symptoms = append(in.symptoms, s)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(all.byKey)) {
+		folded = append(folded, all.byKey[key].problems()...)
+	}
+	return append(folded, failedDeploys(f)...)
+}
+
+// incidents assigns problems and symptoms to their incidents.
+type incidents struct {
+	facts *Facts
+	// programs has the replicated programs by their own names and by the names of their replicas.
+	programs map[string]*cluster.ProgramView
+	byKey    map[string]*incident
+}
+
+func newIncidents(f Facts) incidents {
+	all := incidents{facts: &f, programs: map[string]*cluster.ProgramView{}, byKey: map[string]*incident{}}
+	for _, p := range f.View.Programs {
+		all.programs[p.Name.String()] = p
+		for _, r := range slices.Concat(p.Replicas, p.Surplus) {
+			all.programs[r.Name.String()] = p
+		}
+	}
+	return all
+}
+
+// find returns the incident of a process on a node, or of a program. It returns nil for a job with replicas.
+func (all incidents) find(name, at string) *incident {
+	in := &incident{facts: all.facts, name: process.ParseNamespec(name), program: all.programs[name]}
+	switch {
+	case in.program == nil:
+		// Without rules, the processes of one name on several nodes are independent.
+		if app := all.facts.View.Application(in.name.Group); app == nil || !app.Rules.Managed {
+			in.node = at
+		}
+	case in.program.Options.IsJob:
+		return nil
+	default:
+		in.name = in.program.Name
+	}
+	key := in.name.String() + " " + in.node
+	if all.byKey[key] == nil {
+		all.byKey[key] = in
+	}
+	return all.byKey[key]
+}
+
+// An incident collects all signs that one program or process is in trouble.
+type incident struct {
+	facts *Facts
+	name  process.Namespec
+	// program is nil for a process that is no replica.
+	program *cluster.ProgramView
+	// node is the identifier of the node of an independent process, or "".
+	node     string
+	findings []Problem
+	symptoms []Symptom
+}
+
+// problems returns the problem of the incident, if it is open. A process that is no replica also keeps the other
+// problems that its state shows.
+func (in *incident) problems() []Problem {
+	if in.program != nil {
+		in.dropCured()
+	}
+	slices.SortStableFunc(in.symptoms, func(a, b Symptom) int { return a.First.Compare(b.First) })
+	var others []Problem
+	if in.program == nil && len(in.findings) > 0 {
+		others = in.findings[1:]
+	} else {
+		for _, s := range in.symptoms {
+			in.findings = append(in.findings, in.assess(s)...)
+		}
+		slices.SortStableFunc(in.findings, compareFindings)
+	}
+	if len(in.findings) == 0 {
+		return nil
+	}
+	return append([]Problem{in.describe()}, others...)
+}
+
+// compareFindings sorts errors before warnings, and then by incidentChecks.
+func compareFindings(a, b Problem) int {
+	return cmp.Or(cmp.Compare(a.Severity, b.Severity),
+		cmp.Compare(slices.Index(incidentChecks, a.Check), slices.Index(incidentChecks, b.Check)),
+		cmp.Compare(a.Name, b.Name))
+}
+
+// assess returns the finding for a symptom that is a problem even if the state of the process shows none.
+func (in *incident) assess(s Symptom) []Problem {
+	p := Problem{Severity: Warning, Name: s.Process, At: s.At, Until: s.Last.Add(probation)}
+	switch {
+	case s.isAboutMemory():
+		p.Check = Leak
+		p.Problem = "it may leak memory: " + s.Text
+		p.Hint = "fix the leak; until then, the option memory_restart restarts it at a limit"
+		p.Until = s.Last.Add(memoryLimitPeriod)
+		if s.Kind == SymptomMemoryLimit {
+			p.Hint = "fix the leak, or raise memory_restart"
+		}
+	case s.Kind == SymptomNotAlive:
+		p.Severity = Error
+		p.Urgent = true
+		p.Check = Unhealthy
+		p.Problem = "it was unhealthy and has been restarted: " + s.Text
+		p.Hint = "supervisorctl logs " + s.Process + " may show the cause"
+		if s.IsOngoing && !in.runsElsewhere(s) {
+			p.Problem = "it was unhealthy and has been stopped: " + s.Text
+			p.Until = time.Time{}
+		}
+	case s.Kind == SymptomCrash && s.WasDown && in.program != nil:
+		p.Check = Unstable
+		p.Problem = "it has just failed: " + s.Text
+		p.Hint = "supervisorctl why " + s.Process + " shows more"
+	default:
+		return nil
+	}
+	if !p.Until.IsZero() && !in.facts.Now.Before(p.Until) {
+		return nil
+	}
+	if len(in.facts.View.Instances) > 1 {
+		p.Problem = "on " + nick(in.facts.View, s.At) + " " + p.Problem
+	}
+	return []Problem{p}
+}
+
+// runsElsewhere reports whether the cluster has started a managed process on another node than the symptom's.
+func (in *incident) runsElsewhere(s Symptom) bool {
+	p := in.facts.View.Process(in.name)
+	return in.program == nil && in.node == "" && s.At != "" && p != nil && len(p.Running) > 0 &&
+		!slices.Contains(p.Running, s.At)
+}
+
+// describe returns the problem of an open incident. The first finding supplies the check and the text.
+func (in *incident) describe() Problem {
+	p := in.findings[0]
+	p.App = in.name.Group
+	p.Instance = incidentPrefix + in.node
+	p.Urgent = slices.ContainsFunc(in.findings, func(f Problem) bool { return f.Urgent })
+	p.Command = "supervisorctl why " + p.Name
+	if in.program != nil {
+		in.describeReplicas(&p)
+	}
+	in.symptoms = slices.DeleteFunc(in.symptoms, func(s Symptom) bool { return !in.explains(s, p) })
+	if len(in.symptoms) > 0 {
+		p.Since = earliest(p.Since, in.symptoms[0].First)
+		in.addEvidence(&p)
+	}
+	if in.program != nil {
+		in.addSuspect(&p)
+	}
+	if was, isKnown := in.facts.findPrevious(p); isKnown {
+		p.Since = earliest(p.Since, was.Since)
+	}
+	return p
+}
+
+// explains reports whether a symptom belongs to the problem, and is not a separate, earlier failure.
+func (in *incident) explains(s Symptom, p Problem) bool {
+	if in.program != nil && !slices.Contains(p.Processes, s.Process) {
+		return false
+	}
+	switch p.Check {
+	case Leak:
+		return s.isAboutMemory()
+	case Unhealthy:
+		return s.Kind == SymptomUnhealthy || s.Kind == SymptomNotAlive
+	case Needs:
+		return false
+	case Degraded:
+		return !s.isAboutMemory() && s.Last.Add(probation).After(p.Since)
+	}
+	return !s.isAboutMemory() || s.Kind == SymptomMemoryLimit && in.facts.Now.Sub(s.Last) < seriesGap
+}
+
+// addEvidence describes the last failure, and quotes its crash report.
+func (in *incident) addEvidence(p *Problem) {
+	last := slices.MaxFunc(in.symptoms, func(a, b Symptom) int { return a.Last.Compare(b.Last) })
+	count := 0
+	for _, s := range in.symptoms {
+		count += s.Count
+	}
+	heading, report := last.Process, "supervisorctl crash "+last.Process
+	if len(in.facts.View.Instances) > 1 {
+		heading += " on " + nick(in.facts.View, last.At)
+		report += " --nodes " + nick(in.facts.View, last.At)
+	}
+	heading += ": " + last.Text
+	if count > 1 && last.Kind != SymptomGrowth {
+		heading += fmt.Sprintf(" (the last of %d failures)", count)
+	}
+	p.Evidence = append([]string{heading}, last.Output...)
+	if last.HasReport {
+		p.Evidence = append(p.Evidence, "crash report: "+report)
+		p.Command = report
+	}
+}
+
+// earliest returns the earlier of two times, ignoring a zero time.
+func earliest(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,83 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// findReplica returns the replica with a name, unless it should not run. With replicas=all, the replicas share their
+// name, so the node counts too.
+func (in *incident) findReplica(name, at string) *cluster.ReplicaView {
+	for i, r := range in.program.Replicas {
+		isOnNode := !in.program.Options.IsOnAllNodes || at == "" || r.Identifier == at
+		if r.Name.String() == name && isOnNode && !r.IsStopped {
+			return &in.program.Replicas[i]
+		}
+	}
+	return nil
+}
+
+// dropCured removes the signs that a stop, a restart, a scale or another version has made obsolete. It also removes
+// the failures of a version on trial, which are reported as a failed deploy.
+func (in *incident) dropCured() {
+	in.symptoms = slices.DeleteFunc(in.symptoms, func(s Symptom) bool {
+		r := in.findReplica(s.Process, s.At)
+		switch {
+		case r == nil, in.isOnTrial(s.Version):
+			return true
+		case r.Info == nil:
+			return s.Version != in.program.Definition.Version
+		}
+		// The node of a replica sees a restart itself, but the nodes that it has left do not.
+		isRestarted := s.At != "" && s.At != r.Identifier && r.Info.Replica.Request > s.Last.UnixMicro()
+		return isRestarted || s.Version != r.Info.Replica.Version
+	})
+	in.findings = slices.DeleteFunc(in.findings, func(p Problem) bool {
+		if p.Check == Degraded {
+			return false
+		}
+		r := in.findReplica(p.Name, p.At)
+		if r == nil || r.Info == nil {
+			return r == nil
+		}
+		// A replica without a restart_delay is EXITED only for a moment.
+		isBrief := p.Check == Exited && (r.Info.WillRestart || r.Info.State != process.Exited) &&
+			!slices.ContainsFunc(in.symptoms, func(s Symptom) bool { return s.Process == p.Name && s.WasDown })
+		return isBrief || in.isOnTrial(r.Info.Replica.Version)
+	})
+}
+
+// isOnTrial reports whether a roll-out is trying a version of the app, or is rolling it back.
+func (in *incident) isOnTrial(version int) bool {
+	r := in.facts.findRollout(in.name.Group)
+	return r != nil && !r.Phase.Ended() && version == r.To.Number && version != r.Complete().Number
+}
+
+// describeReplicas turns the finding about one replica into the problem of its program.
+func (in *incident) describeReplicas(p *Problem) {
+	program := in.program
+	if r := in.findReplica(p.Name, p.At); r != nil && p.Name != in.name.String() {
+		p.Problem = r.Name.Process + ": " + p.Problem
+		if p.Check == Unhealthy && r.IsUnhealthy() && !r.Info.AddressLost {
+			p.Command = "supervisorctl restart " + p.Name
+		}
+	}
+	p.Name = in.name.String()
+	p.Impact = fmt.Sprintf("%d of %d replicas serve", in.servingCount(), program.Desired)
+	p.Since = program.DegradedSince
+	for _, r := range program.Replicas {
+		name := r.Name.String()
+		if IsMissing(r) || slices.ContainsFunc(in.findings, func(f Problem) bool { return f.Name == name }) {
+			p.Processes = append(p.Processes, name)
+		}
+		if IsMissing(r) && len(p.Evidence) < excerptLines {
+			p.Evidence = append(p.Evidence, shorten(name+": "+r.Reason))
+		}
+	}
+	p.Processes = slices.Compact(p.Processes)
+}
+
+func (in *incident) servingCount() int { return in.program.Running - in.program.Unhealthy }

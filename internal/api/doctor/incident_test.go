@@ -1,0 +1,269 @@
+package doctor
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/history/usage"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// A stage plays incidents of shop:api, whose version 2 was deployed a minute ago.
+type stage struct {
+	Facts
+	t       *testing.T
+	program *cluster.ProgramView
+	logs    map[string]SymptomLog
+}
+
+func newStage(t *testing.T) *stage {
+	s := &stage{t: t, logs: map[string]SymptomLog{"n1": {}, "n2": {}}}
+	s.View, s.Now = replicaView(), time.Unix(1e9, 0)
+	s.program = s.View.Programs[0]
+	s.program.Definition.Version = 2
+	s.Rollouts = []rollout.Rollout{{
+		Request: rollout.Request{Subject: rollout.NewSubject(rollout.App, "shop"), To: rollout.Version{Number: 2, Replaces: 1}},
+		From:    rollout.Version{Number: 1},
+		Phase:   rollout.Done,
+		Clock:   s.Now.UnixMicro(),
+	}}
+	s.enter(0, "n1", process.Running)
+	s.enter(1, "n2", process.Running)
+	s.pass(time.Minute)
+	return s
+}
+
+func (s *stage) pass(d time.Duration) { s.Now = s.Now.Add(d) }
+
+// enter puts a replica into a state on a node, as an automatic restart does.
+func (s *stage) enter(index int, node string, state process.State) {
+	s.pass(time.Second)
+	p, r := s.program, &s.program.Replicas[index]
+	r.Identifier, r.Progress = node, cluster.ReplicaChanging
+	r.Info = &cluster.ProcessInfo{Group: "shop", Name: r.Name.Process, State: state, How: "exit status 3", Restarts: 1}
+	r.Info.Replica.Version = p.Definition.Version
+	if state == process.Running {
+		r.Progress = cluster.ReplicaReady
+	}
+	p.Running = len(slices.DeleteFunc(slices.Clone(p.Replicas), IsMissing))
+	p.DegradedSince = earliest(p.DegradedSince, s.Now)
+	if p.Running == p.Desired {
+		p.DegradedSince = time.Time{}
+	}
+	info := toProcessInfo(r.Info)
+	info.Version, info.Start = p.Definition.Version, s.Now
+	s.logs[node].RecordState(info, &process.Spec{Replica: &process.Replica{}}, s.View.Settings, s.Now)
+}
+
+func (s *stage) set(app string, kind settings.Kind, name string) {
+	s.pass(time.Second)
+	key := settings.Key{Application: app, Kind: kind, Name: name}
+	s.View.Settings, _ = s.View.Settings.Merge([]settings.Record{{Key: key, Value: "2", Clock: s.Now.UnixMicro()}})
+}
+
+// list returns the folded problems, and fails unless there are as many as wanted.
+func (s *stage) list(count int) []Problem {
+	s.t.Helper()
+	found := ReplicatedPrograms(s.View, s.Now)
+	for _, r := range s.program.Replicas {
+		found = append(found, Process(toProcessInfo(r.Info), s.Now)...)
+	}
+	s.Symptoms = nil
+	for node, log := range s.logs {
+		for _, symptom := range log.List(s.Now) {
+			symptom.At = node
+			s.Symptoms = append(s.Symptoms, symptom)
+		}
+	}
+	s.Previous = Fold(found, s.Facts)
+	if len(s.Previous) != count {
+		s.t.Fatalf("got the problems %+v, want %d", s.Previous, count)
+	}
+	return s.Previous
+}
+
+func TestCrashLoopIsOneProblem(t *testing.T) {
+	s := newStage(t)
+	s.enter(0, "n1", process.Backoff)
+	first := s.list(1)[0]
+	if first.Name != "shop:api" || first.App != "shop" || first.Impact != "1 of 2 replicas serve" ||
+		first.Evidence[0] != "shop:api_0 on n1: exit status 3" {
+		t.Errorf("got %+v", first)
+	}
+	for _, node := range []string{"n1", "n2"} {
+		for _, state := range []process.State{process.Starting, process.Running, process.Exited, process.Backoff, process.Fatal} {
+			for index := range 2 {
+				s.enter(index, node, state)
+				if p := s.list(1)[0]; p.Key() != first.Key() || p.Since != first.Since || p.Command != first.Command {
+					t.Errorf("in %s on %s: got %+v, want the same incident as %+v", state, node, p, first)
+				}
+			}
+		}
+	}
+}
+
+func TestCures(t *testing.T) {
+	for name, cure := range map[string]func(*stage){
+		"time":              func(s *stage) { s.pass(probation) },
+		"another version":   func(s *stage) { s.program.Replicas[1].Info.Replica.Version = 1 },
+		"stop":              func(s *stage) { s.program.Replicas[1].IsStopped = true },
+		"restart elsewhere": func(s *stage) { s.program.Replicas[1].Info.Replica.Request = s.Now.UnixMicro() },
+		"scale":             func(s *stage) { s.program.Replicas = s.program.Replicas[:1] },
+		"undeploy":          func(s *stage) { s.View.Programs = nil },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStage(t)
+			s.enter(1, "n2", process.Backoff)
+			s.enter(1, "n1", process.Running)
+			s.list(1)
+			cure(s)
+			s.list(0)
+		})
+	}
+}
+
+func TestSuspects(t *testing.T) {
+	const why, rollback = "why shop:api_1", "rollback shop"
+	secret := func(s *stage) { s.set("shop", settings.Secret, "DB") }
+	for name, tt := range map[string]struct {
+		before, after func(*stage)
+		kind          ChangeKind
+		command       string
+	}{
+		"deploy":           {kind: ChangeDeploy, command: rollback},
+		"first deploy":     {before: func(s *stage) { s.Rollouts[0].To.Replaces = 0 }, kind: ChangeDeploy, command: why},
+		"rollback":         {before: func(s *stage) { s.Rollouts[0].IsRollback = true }, kind: ChangeDeploy, command: why},
+		"old changes":      {before: func(s *stage) { secret(s); s.pass(2 * time.Hour) }, command: why},
+		"secret":           {before: secret, kind: ChangeSecret, command: "secret set shop DB"},
+		"corrected secret": {before: secret, after: secret, kind: ChangeSecret, command: "restart --rolling shop:api"},
+		"later secret":     {after: secret, kind: ChangeDeploy, command: rollback},
+		"another app":      {before: func(s *stage) { s.set("blog", settings.Secret, "DB") }, kind: ChangeDeploy, command: rollback},
+		"scale": {
+			before: func(s *stage) { s.set("shop", settings.Count, "api"); s.program.IsScaled = true },
+			kind:   ChangeScale, command: "scale shop:api=1",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStage(t)
+			if tt.before != nil {
+				tt.before(s)
+			}
+			s.enter(1, "n2", process.Backoff)
+			s.enter(1, "n2", process.Fatal)
+			if tt.after != nil {
+				tt.after(s)
+			}
+			p := s.list(1)[0]
+			var kind ChangeKind
+			if p.Change != nil {
+				kind = p.Change.Kind
+			}
+			if kind != tt.kind || p.Command != "supervisorctl "+tt.command {
+				t.Errorf("got %q and %q, want %q and %q", kind, p.Command, tt.kind, tt.command)
+			}
+		})
+	}
+}
+
+func TestMissingAndHungReplicasBlameNoDeploy(t *testing.T) {
+	s := newStage(t)
+	s.enter(1, "n2", process.Starting)
+	s.list(0)
+	s.pass(DegradedDelay)
+	if p := s.list(1)[0]; p.Check != Degraded || p.Severity != Error || p.Change != nil {
+		t.Errorf("missing: got %+v", p)
+	}
+	s.enter(1, "n2", process.Running)
+	s.program.Replicas[1].Info.Unhealthy = "timeout"
+	info := toProcessInfo(s.program.Replicas[1].Info)
+	info.Version = 2
+	s.logs["n2"].RecordHealth(info, s.View.Settings, s.Now)
+	if p := s.list(1)[0]; p.Check != Unhealthy || p.Change != nil || p.Command != "supervisorctl restart shop:api_1" {
+		t.Errorf("hung: got %+v", p)
+	}
+}
+
+func TestFailedAliveCheck(t *testing.T) {
+	s := newStage(t)
+	enter := func(state process.State) {
+		info := &process.Info{Group: "db", Name: "db", State: state, Cause: process.Cause{Kind: caller.ReasonNotAlive}}
+		s.logs["n1"].RecordState(info, &process.Spec{}, s.View.Settings, s.Now)
+	}
+	enter(process.Stopping)
+	enter(process.Running)
+	if p := s.list(1)[0]; p.Name != "db" || p.Check != Unhealthy || !p.Urgent {
+		t.Errorf("got %+v", p)
+	}
+	s.pass(probation)
+	s.list(0)
+	enter(process.Stopping)
+	enter(process.Stopped)
+	s.pass(time.Hour)
+	s.list(1)
+	enter(process.Starting)
+	s.list(0)
+}
+
+func TestFailedDeploy(t *testing.T) {
+	s := newStage(t)
+	r := &s.Rollouts[0]
+	r.Phase, s.program.IsRollingOut = rollout.Changing, true
+	s.enter(0, "n1", process.Backoff)
+	s.enter(0, "n1", process.Fatal)
+	s.list(0)
+	r.Phase, r.Reason = rollout.RollingBack, "api_0 is FATAL"
+	if p := s.list(1)[0]; p.Check != Deploy || p.Severity != Warning || !strings.Contains(p.Problem, r.Reason) {
+		t.Errorf("got %+v", p)
+	}
+	s.program.Definition.Version = 1
+	s.enter(0, "n1", process.Running)
+	for _, r.Phase = range []rollout.Phase{rollout.RolledBack, rollout.Preparing} {
+		s.list(1)
+	}
+	r.Phase = rollout.Done
+	s.list(0)
+	r.Phase, r.FromClock = rollout.RolledBack, r.Clock+1 // A user has cancelled the roll-out.
+	s.list(0)
+}
+
+func TestMemoryGrowth(t *testing.T) {
+	for name, tt := range map[string]struct {
+		mb     func(minute float64) float64
+		isLeak bool
+	}{
+		"leak":               {mb: func(m float64) float64 { return 50 + 15*m }, isLeak: true},
+		"leak with peaks":    {mb: func(m float64) float64 { return 15*m + 400*math.Mod(m, 3) }, isLeak: true},
+		"garbage collection": {mb: func(m float64) float64 { return 100 + 400*math.Mod(m, 3) }},
+		"warm-up":            {mb: func(m float64) float64 { return 2000 * (1 - math.Exp(-m/5)) }},
+		"one step":           {mb: func(m float64) float64 { return 100 + 500*math.Floor(m/12) }},
+		"little":             {mb: func(m float64) float64 { return 10 + m }},
+		"small share":        {mb: func(m float64) float64 { return 8000 + 15*m }},
+	} {
+		var series usage.Series
+		for minute := range 21 {
+			series.Memory = append(series.Memory, tt.mb(float64(minute)))
+		}
+		h := usage.History{From: 1e9, Step: 60, Programs: map[string]usage.Series{"db": series}}
+		s, isLeak := MemoryGrowth(&process.Info{Group: "db", Name: "db", Start: time.Unix(1e9, 0)}, h)
+		if isLeak != tt.isLeak {
+			t.Errorf("%s: got %v, want %v", name, isLeak, tt.isLeak)
+		} else if isLeak {
+			want(t, Fold(nil, Facts{View: &cluster.View{}, Symptoms: []Symptom{s}, Now: s.Last}),
+				"warning leak db: it may leak memory: "+s.Text)
+		}
+	}
+}
+
+func TestExcerptKeepsTheException(t *testing.T) {
+	got := Excerpt([]string{"Traceback", "\x1b[31mKeyError: 'DB'", "1", "2", "3", "", "4", "5", "Worker failed to boot"})
+	if want := []string{"KeyError: 'DB'", "3", "4", "5", "Worker failed to boot"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

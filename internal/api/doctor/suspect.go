@@ -1,0 +1,168 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+)
+
+const (
+	// suspectPeriod is how long after a deploy or a change of a secret a new failure is attributed to it.
+	suspectPeriod = time.Hour
+	// scalePeriod is the same for a scale, which takes effect at once.
+	scalePeriod = 5 * time.Second
+	// maxSuspectSecrets limits the names in a Change.
+	maxSuspectSecrets = 5
+)
+
+// A SecretChange says when a secret was set or removed. It never has the value.
+type SecretChange struct {
+	Name string    `json:"name"`
+	Time time.Time `json:"time"`
+}
+
+// recentSecrets returns the secrets of an app that have changed in the suspectPeriod before a time, the latest first.
+func recentSecrets(current settings.Set, app string, before time.Time) (changes []SecretChange) {
+	for _, r := range current.All() { // Unlike List, All includes the removed secrets.
+		at := time.UnixMicro(r.Clock)
+		if r.Application == app && r.Kind == settings.Secret && precedes(at, before, suspectPeriod) {
+			changes = append(changes, SecretChange{Name: r.Name, Time: at})
+		}
+	}
+	slices.SortStableFunc(changes, func(a, b SecretChange) int { return b.Time.Compare(a.Time) })
+	return changes[:min(len(changes), maxSuspectSecrets)]
+}
+
+// precedes reports whether a change was made at most the given period before an event, possibly on another node.
+func precedes(change, event time.Time, period time.Duration) bool {
+	return -maxClockSkew <= event.Sub(change) && event.Sub(change) <= period
+}
+
+// A suspect is a change that may have caused an incident, with the way back. command is "" if there is no way back.
+type suspect struct {
+	Change
+	command, hint string
+}
+
+// addSuspect adds the latest change that can explain the problem of a replicated program, and the command that fits it.
+func (in *incident) addSuspect(p *Problem) {
+	deploy := in.suspectDeploy(p)
+	latest := cmp.Or(in.suspectSecret(p, deploy), deploy)
+	// New replicas are the first to get a changed secret, so a scale does not clear the secret of suspicion.
+	if scale := in.suspectScale(p); scale != nil && (latest == nil || latest == deploy && scale.Time.After(deploy.Time)) {
+		latest = scale
+	}
+	if latest == nil {
+		return
+	}
+	p.Change = &latest.Change
+	if latest.command != "" {
+		p.Command = latest.command
+		p.Hint = latest.hint
+	}
+}
+
+// mayBeCausedByCode reports whether the app's code or its secrets can explain a problem. They cannot explain a lost
+// node, and are unlikely if one replica hangs while the others serve.
+func (in *incident) mayBeCausedByCode(p *Problem) bool {
+	return len(in.symptoms) > 0 && (p.Check != Unhealthy || len(in.symptoms) >= min(2, in.program.Desired))
+}
+
+func (in *incident) suspectDeploy(p *Problem) *suspect {
+	r := in.facts.findRollout(in.name.Group)
+	if r == nil || !in.mayBeCausedByCode(p) {
+		return nil
+	}
+	first, version := in.symptoms[0], r.Complete()
+	s := &suspect{Change: Change{Kind: ChangeDeploy, Time: time.Unix(version.Since, 0)}}
+	s.Summary = r.Subject.Title(version) + " was deployed" + byUser(version.User)
+	isCurrent := r.Phase >= rollout.Committing
+	if isCurrent && r.Clock != 0 {
+		s.Time = time.UnixMicro(r.Clock)
+	}
+	onset := first.First
+	if first.Kind == SymptomGrowth && onset.Sub(first.Started) < memoryLimitPeriod {
+		onset = first.Started // A leak shows long after it has begun.
+	}
+	switch {
+	case first.Version != version.Number || !precedes(s.Time, onset, suspectPeriod):
+		return nil
+	case isCurrent && r.IsRollback:
+		s.Summary = fmt.Sprintf("%s was rolled back to version %d%s", in.name.Group, version.Number, byUser(r.By.User))
+	case version.Replaces != 0 && r.Phase.Ended(): // During a roll-out, the command would cancel it instead.
+		s.command = "supervisorctl rollback " + in.name.Group
+		s.hint = fmt.Sprintf("this began with %s: %s returns to version %d", r.Subject.Title(version), s.command,
+			version.Replaces)
+	}
+	return s
+}
+
+// suspectSecret returns the secrets that have changed after the deploy, which may be nil, and that a failed run has got.
+func (in *incident) suspectSecret(p *Problem, deploy *suspect) *suspect {
+	if len(in.symptoms) == 0 || p.Check == Leak {
+		return nil
+	}
+	started := slices.MaxFunc(in.symptoms, func(a, b Symptom) int { return a.Started.Compare(b.Started) }).Started
+	var names []string
+	s := &suspect{Change: Change{Kind: ChangeSecret}}
+	for _, c := range slices.Backward(in.symptoms[0].Secrets) {
+		if c.Time.Before(started) && (deploy == nil || c.Time.After(deploy.Time)) {
+			names = append(names, c.Name)
+			s.Time = c.Time
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	name := names[len(names)-1]
+	s.Summary = "the secret " + name + " was changed"
+	if len(names) > 1 {
+		s.Summary = "the secrets " + strings.Join(names, ", ") + " were changed"
+	}
+	output := strings.Join(p.Evidence, "\n")
+	if i := slices.IndexFunc(names, func(name string) bool { return strings.Contains(output, name) }); i >= 0 {
+		name = names[i]
+	}
+	restart := "supervisorctl restart --rolling " + p.Name
+	s.command = "supervisorctl secret set " + in.name.Group + " " + name
+	s.hint = "correct the secret with " + s.command + ", then run " + restart
+	current, _ := in.facts.View.Settings.Get(settings.Key{Application: in.name.Group, Kind: settings.Secret, Name: name})
+	if current.Clock > started.UnixMicro() {
+		s.command = restart
+		s.hint = "the secret " + name + " has a new value, which " + restart + " applies"
+	}
+	return s
+}
+
+// suspectScale returns a scale if the problem began with it, and affects only replicas that it may have added.
+func (in *incident) suspectScale(p *Problem) *suspect {
+	key := settings.Key{Application: in.name.Group, Kind: settings.Count, Name: in.name.Process}
+	scale, ok := in.facts.View.Settings.Get(key)
+	at := time.UnixMicro(scale.Clock)
+	isAffected := func(r cluster.ReplicaView) bool { return slices.Contains(p.Processes, r.Name.String()) }
+	count := slices.IndexFunc(in.program.Replicas, isAffected)
+	// A scale adds the replicas with the highest numbers.
+	areLastAffected := count > 0 && count+len(p.Processes) == len(in.program.Replicas)
+	if !ok || !in.program.IsScaled || !areLastAffected || !precedes(at, p.Since, scalePeriod) {
+		return nil
+	}
+	summary := p.Name + " was scaled to " + scale.Value + byUser(scale.By.User)
+	return &suspect{
+		Change:  Change{Kind: ChangeScale, Time: at, Summary: summary},
+		command: fmt.Sprintf("supervisorctl scale %s=%d", p.Name, count),
+		hint:    p.Hint,
+	}
+}
+
+func byUser(user string) string {
+	if user == "" {
+		return ""
+	}
+	return " by " + user
+}
