@@ -141,7 +141,7 @@ type operations struct {
 	marks      *logfile.TimeIndex
 	crashes    *crash.Store
 	directory  *discovery.Directory
-	examine    func(context.Context) []doctor.Problem
+	examine    func(context.Context) doctor.List
 	readConfig func(file string) (*config.Config, error)
 	running    *config.Config
 	tokens     *auth.Tokens
@@ -162,7 +162,7 @@ type operations struct {
 
 func newOperations(deps Deps) *operations {
 	if deps.Examine == nil {
-		deps.Examine = func(context.Context) []doctor.Problem { return nil }
+		deps.Examine = func(context.Context) doctor.List { return doctor.List{} }
 	}
 	return &operations{
 		topology:        newTopology(deps),

@@ -3,48 +3,101 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
+	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/rpc"
 )
 
+// Problem is an element of the result of ops.doctor. The OpenAPI document has a schema of this name.
+type Problem doctor.Entry
+
 func (o *operations) doctorMethod() rpc.Method {
-	return o.withNodesOption(rpc.Method{
+	return rpc.Method{
 		Name:   "ops.doctor",
 		Doc:    "List current and imminent problems, and how to fix them.",
 		Access: rpc.Read,
-		Params: optionsParam(),
-		Result: rpc.Result{Kind: rpc.Array, Doc: "the problems, errors first", Type: []doctor.Problem(nil)},
-		Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
-			found := append([]doctor.Problem{}, o.examine(ctx)...)
-			for i := range found {
-				found[i].Node = o.history.Node()
-			}
-			slices.SortStableFunc(found, doctor.Compare)
-			return found, nil
-		},
-	}, mergeProblems)
+		Params: optionsParam(nodesMember),
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the problems, errors first", Type: []Problem(nil)},
+		Fn:     o.listProblems,
+	}
 }
 
-// mergeProblems removes duplicates of cluster-wide problems that several nodes reported, and sorts errors
-// before warnings.
-func mergeProblems(list []rpc.Map, _ rpc.Args) []rpc.Map {
-	text := func(m rpc.Map, name string) string {
-		value, _ := m.Get(name)
-		return asText(value)
+// listProblems implements ops.doctor. It returns the problems of the cluster, and the selected nodes' own problems.
+// Nodes that fail are skipped, unless all of them fail.
+func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err error) {
+	self := o.history.Node()
+	targets := []target{{name: self}}
+	if names := optionValue[[]any](a, nodesMember.Name); len(names) > 0 {
+		targets, err = o.resolveTargets(names)
+		if err != nil {
+			return nil, err
+		}
 	}
-	type problem struct{ check, name, text string }
-	known := map[problem]bool{}
-	list = slices.DeleteFunc(list, func(m rpc.Map) bool {
-		p := problem{check: text(m, "check"), name: text(m, "name"), text: text(m, "problem")}
-		isDuplicate := known[p] && doctor.IsClusterWide(doctor.Check(p.check))
-		known[p] = true
-		return isDuplicate
+	list := o.examine(ctx)
+	unlisted := make([][]Problem, len(targets))
+	errs := make([]error, len(targets))
+	var all sync.WaitGroup
+	for i, t := range targets {
+		all.Go(func() { unlisted[i], errs[i] = o.unlistedProblems(ctx, t, list) })
+	}
+	all.Wait()
+	if len(errs) > 0 && !slices.Contains(errs, nil) {
+		if fault, ok := errors.AsType[*rpc.Fault](errs[0]); ok {
+			return nil, fault
+		}
+		return nil, &rpc.Fault{Code: rpc.Failed, Text: errs[0].Error()}
+	}
+	isSelected := map[string]bool{}
+	for i, t := range targets {
+		isSelected[t.name] = errs[i] == nil
+	}
+	found := []Problem{}
+	for _, entry := range doctor.Entries(list.Problems) {
+		if entry.ConcernsCluster() || isSelected[entry.Node] {
+			found = append(found, Problem(entry))
+		}
+	}
+	for _, problems := range unlisted {
+		found = append(found, slices.DeleteFunc(problems, func(p Problem) bool { return p.repeats(found) })...)
+	}
+	slices.SortStableFunc(found, func(a, b Problem) int {
+		return cmp.Compare(doctor.Rank(a.Severity, a.Check), doctor.Rank(b.Severity, b.Check))
 	})
-	rank := func(m rpc.Map) int {
-		return doctor.Rank(doctor.Severity(text(m, "severity")), doctor.Check(text(m, "check")))
+	return found, ctx.Err()
+}
+
+// unlistedProblems returns the problems of a node that the list may lack, for example because the node runs an older
+// release. It fails if the node does not admit the caller, on whose behalf the list was not collected.
+func (o *operations) unlistedProblems(ctx context.Context, t target, list doctor.List) (found []Problem, err error) {
+	isUnknown := slices.Contains(list.Unknown, t.name)
+	switch {
+	case t.name == o.history.Node():
+		if isUnknown {
+			found = append(found, Problem(doctor.Entries([]doctor.Problem{doctor.Unfinished(t.name)})[0]))
+		}
+		return found, nil
+	case !isUnknown:
+		_, err = o.callOn(ctx, t, "ops.info", nil)
+		return nil, err
 	}
-	slices.SortStableFunc(list, func(a, b rpc.Map) int { return cmp.Compare(rank(a), rank(b)) })
-	return list
+	value, err := o.callOn(ctx, t, "ops.doctor", []any{rpc.Map{}})
+	if err == nil {
+		err = rpc.Assign(&found, value)
+	}
+	return found, err
+}
+
+// repeats reports whether p, which another node has sent, is one of the known problems. Older releases send no key.
+func (p Problem) repeats(known []Problem) bool {
+	return slices.ContainsFunc(known, func(other Problem) bool {
+		if p.Key != "" {
+			return p.Key == other.Key
+		}
+		isSame := p.Check == other.Check && p.Name == other.Name && p.Severity == other.Severity
+		isCovered := other.ConcernsCluster() && slices.Contains(other.Processes, p.Name)
+		return p.ConcernsCluster() && (isSame || isCovered)
+	})
 }

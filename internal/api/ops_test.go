@@ -382,7 +382,9 @@ func TestDoctor(t *testing.T) {
 		return list, nil
 	}}
 	d := newDaemon(t, "[program:cat]\ncommand=cat\n", func(d *daemon) {
-		d.deps.History, d.deps.Cluster, d.deps.Examine = log, w, func(context.Context) []doctor.Problem { return slices.Clone(found) }
+		d.deps.History, d.deps.Cluster, d.deps.Examine = log, w, func(context.Context) doctor.List {
+			return doctor.List{Problems: doctor.Merge("n1", doctor.FoundBy("n1", found)), Unknown: []string{"n2"}}
+		}
 	})
 	for options, want := range map[string]string{"": "n1 b, n1 a", "all": "n2 c, n1 b, n1 a, n2 b"} {
 		value, err := d.call("ops.doctor", rpc.Map{{Name: "nodes", Value: options}})

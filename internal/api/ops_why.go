@@ -324,7 +324,7 @@ func (o *operations) explainNode(ctx context.Context, view *cluster.View, name s
 		}
 	}
 	lines := []string{line}
-	for _, p := range o.examine(ctx) {
+	for _, p := range o.examine(ctx).Problems {
 		if p.Name == i.Nick && doctor.IsClusterWide(p.Check) {
 			lines = append(lines, p.Problem+": "+p.Hint)
 		}

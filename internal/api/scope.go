@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -61,7 +60,7 @@ func subjectName(item any) (name string, ok bool) {
 		return item.Name, true
 	case crash.Report:
 		return item.Name, true
-	case doctor.Problem:
+	case Problem:
 		return item.Name, true
 	case PlanStep:
 		return item.Name, true

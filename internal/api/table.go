@@ -45,7 +45,7 @@ type Deps struct {
 	Problems doctor.Lister
 	// Examine runs the checks of ops.doctor on this node and its cluster. If it is nil, no problems are
 	// reported.
-	Examine func(context.Context) []doctor.Problem
+	Examine func(context.Context) doctor.List
 	// ReadConfig parses a configuration file as the daemon would. An empty name selects the daemon's own file.
 	ReadConfig func(file string) (*config.Config, error)
 	// Running is the configuration with which the daemon started, or nil if it is unknown.

@@ -71,7 +71,7 @@ func Exposures(running, loaded *config.Config, node string, lacksSecret bool) (f
 
 // AsProblem converts the exposure to a Problem of the Access check.
 func (e Exposure) AsProblem() Problem {
-	return Problem{Severity: e.Severity, Check: Access, Problem: e.Problem, Hint: e.Hint}
+	return Problem{Severity: e.Severity, Check: Access, Problem: e.Problem, Hint: e.Hint, Instance: e.Section}
 }
 
 // String returns the problem and the hint for fixing it in one line.

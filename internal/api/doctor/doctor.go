@@ -10,41 +10,48 @@ import (
 
 // Problem is a current or imminent failure that a check has found, together with a hint for fixing it.
 type Problem struct {
-	Severity Severity `xmlrpc:"severity"`
+	Severity Severity `json:"severity,omitempty" xmlrpc:"severity"`
 	// Node is the node that found the problem.
-	Node string `xmlrpc:"node"`
+	Node string `json:"node,omitempty" xmlrpc:"node"`
 	// Name is the affected process or node. It is "" if the problem concerns the reporting node itself.
-	Name    string `xmlrpc:"name"`
-	Check   Check  `xmlrpc:"check"`
-	Problem string `xmlrpc:"problem"`
-	Hint    string `xmlrpc:"cure"`
+	Name    string `json:"name,omitempty" xmlrpc:"name"`
+	Check   Check  `json:"check,omitempty" xmlrpc:"check"`
+	Problem string `json:"problem,omitempty" xmlrpc:"problem"`
+	Hint    string `json:"hint,omitempty" xmlrpc:"cure"`
 
 	// App is the app or group that the problem concerns, or "".
-	App string `xmlrpc:"app,omitempty"`
+	App string `json:"app,omitempty" xmlrpc:"app,omitempty"`
 	// Processes has the names of the replicas that a problem of a program covers.
-	Processes []string `xmlrpc:"processes,omitempty"`
+	Processes []string `json:"processes,omitempty" xmlrpc:"processes,omitempty"`
 	// Impact says what the problem means for users, such as "2 of 3 replicas serve".
-	Impact string `xmlrpc:"impact,omitempty"`
+	Impact string `json:"impact,omitempty" xmlrpc:"impact,omitempty"`
 	// Evidence has a few short lines, such as the exit status and the last output. Secrets are masked.
-	Evidence []string `xmlrpc:"evidence,omitempty"`
+	Evidence []string `json:"evidence,omitempty" xmlrpc:"evidence,omitempty"`
 	// Command is the next command to run, ready to paste.
-	Command string `xmlrpc:"command,omitempty"`
+	Command string `json:"command,omitempty" xmlrpc:"command,omitempty"`
 	// Since is the time at which the problem began. If a check leaves it zero, the list sets the first sighting.
-	Since time.Time `xmlrpc:"-"`
+	Since time.Time `json:"since,omitzero" xmlrpc:"-"`
 	// Change is the last change that may have caused the problem, or nil.
-	Change *Change `xmlrpc:"-"`
+	Change *Change `json:"change,omitempty" xmlrpc:"-"`
 	// Instance distinguishes problems with the same check and name, for example by a path. It is not shown.
-	Instance string `xmlrpc:"-"`
+	Instance string `json:"instance,omitempty" xmlrpc:"-"`
 
 	// At is the identifier of the node on which a process has the problem. It is "" if the problem is not
 	// specific to a node.
-	At string `xmlrpc:"-"`
+	At string `json:"at,omitempty" xmlrpc:"-"`
 	// Until is the time at which the problem expires by itself. It is zero if the problem does not expire.
-	Until time.Time `xmlrpc:"-"`
+	Until time.Time `json:"until,omitzero" xmlrpc:"-"`
 
 	// Urgent is true if the problem has already done harm. A notification is then sent without waiting for a
 	// recovery.
-	Urgent bool `xmlrpc:"-"`
+	Urgent bool `json:"urgent,omitempty" xmlrpc:"-"`
+
+	// Shared is true if several nodes may find this problem, although its check is not cluster-wide.
+	Shared bool `json:"shared,omitempty" xmlrpc:"-"`
+	// Breaks lists the resources that this problem makes unusable.
+	Breaks []Resource `json:"breaks,omitempty" xmlrpc:"-"`
+	// CausedBy lists the resources whose failure would explain this problem. See [Merge].
+	CausedBy []Resource `json:"caused_by,omitempty" xmlrpc:"-"`
 }
 
 // Key returns the identity of the problem, which stays the same while its text changes. The key of a cluster-wide
@@ -53,21 +60,27 @@ func (p Problem) Key() string {
 	if strings.HasPrefix(p.Instance, incidentPrefix) {
 		return p.Instance + "/" + p.Name
 	}
-	node := p.Node
-	if IsClusterWide(p.Check) && p.Name != "" {
+	check, node := p.Check, p.Node
+	if p.ConcernsCluster() {
 		node = ""
 	}
-	return strings.Join([]string{string(p.Check), p.Name, node, p.Instance}, "/")
+	if p.Instance == absentInstance { // The check is only the current diagnosis.
+		check = Lost
+	}
+	return strings.Join([]string{string(check), p.Name, node, p.Instance}, "/")
 }
+
+// ConcernsCluster reports whether the problem is the same whichever node has found it.
+func (p Problem) ConcernsCluster() bool { return p.Shared || IsClusterWide(p.Check) }
 
 // Equal reports whether all fields of the two problems are equal.
 func (p Problem) Equal(other Problem) bool { return reflect.DeepEqual(p, other) }
 
 // A Change is an action of a user that may have caused a Problem.
 type Change struct {
-	Kind    ChangeKind
-	Time    time.Time
-	Summary string
+	Kind    ChangeKind `json:"kind"`
+	Time    time.Time  `json:"time"`
+	Summary string     `json:"summary"`
 }
 
 // ChangeKind identifies the action of a Change.

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -73,7 +74,7 @@ func checkDisks(paths []string, spaceOf func(string) (space, error)) (found []Pr
 		queries[i] = querySpace(path, spaceOf)
 	}
 	timeout := time.After(diskTimeout)
-	seen := map[uint64]bool{}
+	problemOf := map[uint64]int{} // The values are indexes of found.
 	for i, path := range paths {
 		a := queries[i]
 		select {
@@ -84,49 +85,63 @@ func checkDisks(paths []string, spaceOf func(string) (space, error)) (found []Pr
 				Check:    Disk,
 				Problem:  fmt.Sprintf("the file system of %s does not answer", path),
 				Hint:     "look at its server, or mount it anew",
+				Impact:   "the programs that use this file system may hang",
+				Instance: "hanging",
 			}
 			return append(found, p), missing
 		}
 		if a.missing {
 			missing = append(missing, path)
 		}
-		if a.err == nil && !seen[a.device] {
-			seen[a.device] = true
-			found = append(found, a.problems(path)...)
+		severity, state := a.shortage()
+		if a.err != nil || severity == "" {
+			continue
+		}
+		if _, isKnown := problemOf[a.device]; !isKnown {
+			problemOf[a.device] = len(found)
+			found = append(found, Problem{
+				Severity: severity,
+				Check:    Disk,
+				Problem:  fmt.Sprintf("the file system of %s %s", path, state),
+				Hint:     "remove files, or keep less: stdout_logfile_maxbytes, stdout_logfile_backups, log_compress",
+				Command:  "df -h '" + strings.ReplaceAll(path, "'", `'\''`) + "'",
+				Instance: fmt.Sprint("device ", a.device),
+			})
+		}
+		if severity == Error {
+			p := &found[problemOf[a.device]]
+			p.Impact = "logs and state on this file system cannot be written"
+			p.Breaks = append(p.Breaks, Resource(path))
 		}
 	}
 	return found, missing
 }
 
-func (s *space) problems(path string) []Problem {
-	hint := "remove files, or keep less: stdout_logfile_maxbytes, stdout_logfile_backups, log_compress"
+// shortage describes what the file system lacks. The severity is "" if it has enough room.
+func (s *space) shortage() (severity Severity, state string) {
+	isLow := float64(s.free) < lowShare*float64(s.size)
 	switch {
-	// A size of 0 means that no disk backs the path.
-	case s.size == 0:
-		return nil
+	case s.size == 0: // No disk backs the path.
 	case s.inodes > 0 && s.freeInodes == 0:
-		return []Problem{{
-			Severity: Error,
-			Check:    Disk,
-			Problem:  fmt.Sprintf("the file system of %s can have no more files", path),
-			Hint:     hint,
-		}}
-	case s.free < fullBytes && float64(s.free) < lowShare*float64(s.size):
-		return []Problem{{
-			Severity: Error,
-			Check:    Disk,
-			Problem:  fmt.Sprintf("the file system of %s is full", path),
-			Hint:     hint,
-		}}
-	case s.free < lowBytes && float64(s.free) < lowShare*float64(s.size):
-		return []Problem{{
-			Severity: Warning,
-			Check:    Disk,
-			Problem:  fmt.Sprintf("the file system of %s has %d MB left", path, s.free>>20),
-			Hint:     hint,
-		}}
+		return Error, "can have no more files"
+	case isLow && s.free < fullBytes:
+		return Error, "is full"
+	case isLow && s.free < lowBytes:
+		return Warning, fmt.Sprintf("has %d MB left", s.free>>20)
 	}
-	return nil
+	return "", ""
+}
+
+// Unfinished reports that some checks of a node have not finished in time.
+func Unfinished(nick string) Problem {
+	return Problem{
+		Severity: Warning,
+		Node:     nick,
+		Check:    Disk,
+		Problem:  "some checks have not finished, so this node may have further problems",
+		Hint:     "look for a disk that hangs or a high load on the host, and run supervisorctl doctor again",
+		Instance: "unfinished",
+	}
 }
 
 // statSpace returns the space on the file system of path. If path does not exist, it uses the nearest existing
@@ -177,6 +192,7 @@ func checkOpenFiles(open, limit uint64) []Problem {
 		Check:    Descriptors,
 		Problem:  fmt.Sprintf("supervisord has %d of the %d files open that it may have", open, limit),
 		Hint:     "raise minfds of [supervisord], and LimitNOFILE where systemd starts it",
+		Impact:   "at the limit, the daemon can neither start programs nor accept connections",
 	}}
 }
 
@@ -191,6 +207,8 @@ func MemoryUsage(memory float64) []Problem {
 		Check:    Memory,
 		Problem:  fmt.Sprintf("%.0f %% of the memory is used", memory),
 		Hint:     "supervisorctl top shows which programs use it; memory_max and memory_restart bound a program",
+		Impact:   "the kernel may kill processes",
+		Command:  "supervisorctl top",
 	}}
 }
 

@@ -29,7 +29,7 @@ func KernelFeatures(ctx context.Context, system *child.System, inCluster bool) (
 		"container; or use a later kernel, sandbox or emulator"
 	warn := func(loss string, cause error, hint string) {
 		text := fmt.Sprintf("%s (%v)", loss, cause)
-		found = append(found, Problem{Severity: Warning, Check: Kernel, Problem: text, Hint: hint})
+		found = append(found, Problem{Severity: Warning, Check: Kernel, Problem: text, Hint: hint, Instance: loss})
 	}
 	if err := system.SubreaperError(); err != nil {
 		warn(child.NoSubreaper, err, allowCall)

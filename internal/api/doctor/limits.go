@@ -20,6 +20,8 @@ func UnenforcedLimits(p *supervisor.Process) (found []Problem) {
 			Name:     name,
 			Problem:  "it runs without " + strings.Join(u.Options, " and ") + ", because " + u.Reason.Reason,
 			Hint:     u.Reason.Hint,
+			App:      p.Info.Group,
+			Instance: strings.Join(u.Options, ","),
 		})
 	}
 	return found

@@ -25,7 +25,8 @@ type Lister interface {
 	// Refresh returns a list that was collected after the call began. It takes a few seconds at most, and concurrent
 	// calls share their work. If ctx ends first, Refresh returns the latest list.
 	Refresh(ctx context.Context) List
-	// Latest returns the list that was collected last. It never blocks.
+	// Latest returns the list that was collected last. It never blocks. A call keeps the list current for the
+	// next three minutes, so only the first of regular calls gets an old list, or none.
 	Latest() List
 	// Watch keeps the latest list current until stop is called. The channel receives a value when the first list is
 	// ready, and whenever the list has changed.

@@ -17,12 +17,16 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 		p := &all[i]
 		name := p.Info.Namespec().String()
 		if t := slices.IndexFunc(p.Counts.Logs[:], func(t child.Traffic) bool { return t.Lost != "" }); t >= 0 {
+			file := []string{p.Info.StdoutLog, p.Info.StderrLog}[t]
 			found = append(found, Problem{
 				Severity: Error,
 				Name:     name,
 				Check:    Log,
 				Problem:  "its output is lost: " + p.Counts.Logs[t].Lost,
 				Hint:     "make room, or let the user of supervisord write there; else give it another stdout_logfile or stderr_logfile",
+				App:      p.Info.Group,
+				Instance: "lost",
+				CausedBy: []Resource{Resource(secret.RedactIndented(file))},
 			})
 			continue
 		}
@@ -35,6 +39,8 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 					Check:    Log,
 					Problem:  "its log " + file + " was removed",
 					Hint:     "its next output begins a new one, as does supervisorctl clear " + name,
+					App:      p.Info.Group,
+					Instance: file,
 				})
 			}
 		}
@@ -61,7 +67,10 @@ func RecreatedLogs(all []supervisor.Counted, now time.Time) (found []Problem) {
 			Problem:  "its log " + secret.RedactIndented(removed.Path) + " was removed, so its earlier output is lost",
 			Hint: "new output goes to a new file. If a cleaner of /tmp removed the log, choose another " +
 				"stdout_logfile, stderr_logfile or childlogdir",
-			Until: removed.At.Add(removedLogNotice),
+			Until:    removed.At.Add(removedLogNotice),
+			App:      all[i].Info.Group,
+			Since:    removed.At,
+			Instance: "recreated",
 		})
 	}
 	return found
@@ -76,6 +85,8 @@ func Unresponsive(names []process.Namespec) (found []Problem) {
 			Check:    Log,
 			Problem:  "it waits for a disk that does not answer, as does its output",
 			Hint:     "look at the disk or the server of its logs, or give it another stdout_logfile or stderr_logfile",
+			App:      name.Group,
+			Instance: "hanging",
 		})
 	}
 	return found

@@ -18,6 +18,9 @@ import (
 // delay of a heartbeat.
 const maxClockSkew = 2 * time.Second
 
+// absentInstance is the Instance of the one problem of a node that does not participate in the cluster.
+const absentInstance = "absent"
+
 // Peers holds the information that was collected from the other nodes. The maps are keyed by node identifier,
 // and nodes that did not respond have no entry.
 type Peers struct {
@@ -36,10 +39,9 @@ type Peers struct {
 	UnknownCommit string
 }
 
-// Nodes reports problems with the nodes of the cluster, as seen from this node. A problem that concerns several
-// nodes has the same text on each of them, so that duplicates can be removed.
+// Nodes reports problems with the nodes of the cluster, as seen from this node.
 func Nodes(v *cluster.View, peers Peers) (found []Problem) {
-	add := func(severity Severity, check Check, name, hint, format string, args ...any) {
+	add := func(severity Severity, check Check, name, hint, format string, args ...any) *Problem {
 		found = append(found, Problem{
 			Severity: severity,
 			Name:     name,
@@ -47,6 +49,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 			Problem:  fmt.Sprintf(format, args...),
 			Hint:     hint,
 		})
+		return &found[len(found)-1]
 	}
 	const ownName = "give each node a nick and an identifier of its own, in supvisors_list or [supervisord]"
 	self := v.Self
@@ -59,20 +62,25 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 	}
 	for _, i := range v.Instances {
 		if i.KeepUnmovable && i.State == cluster.InstanceRunning {
-			add(Warning, Drained, i.Nick, "when it is to take programs again: supervisorctl undrain "+i.Nick,
+			p := add(Warning, Drained, i.Nick, "when it is to take programs again: supervisorctl undrain "+i.Nick,
 				"%s is drained: the cluster starts nothing there", i.Nick)
+			p.Command = "supervisorctl undrain " + i.Nick
 		}
 		switch {
 		case i == self || i.Availability >= cluster.Withdrawn || i.DownReason.IsPlanned():
 		case i.NickOwner != "":
-			add(Error, Names, i.Nick, ownName, "%s takes no part: %s", i.Nick, i.Problem)
+			p := add(Error, Names, i.Nick, ownName, "%s takes no part: %s", i.Nick, i.Problem)
+			p.Instance = i.Identifier
 		case i.State == cluster.InstanceIsolated:
-			add(Error, Options, i.Nick,
+			p := add(Error, Options, i.Nick,
 				"make the options of [rpcinterface:supvisors] alike, and restart supervisord there",
 				"%s is ISOLATED: %s", i.Nick, i.DownReason.Reason)
+			describeAbsence(p, v, i)
 		case i.State != cluster.InstanceRunning:
 			if err, asked := peers.Reached[i.Identifier]; asked {
-				found = append(found, diagnoseAbsentNode(self, i, err))
+				p := diagnoseAbsentNode(self, i, err)
+				describeAbsence(&p, v, i)
+				found = append(found, p)
 			}
 		default:
 			if i.ConfigMismatch != "" {
@@ -95,8 +103,10 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 		for _, other := range v.Instances {
 			if state, known := i.Modes.Instances[other.Identifier]; known && i != self &&
 				other.State == cluster.InstanceRunning && state != cluster.InstanceRunning {
-				add(Error, Ports, i.Nick, fmt.Sprintf("let %s connect to port %d of %s", i.Nick, other.Port,
+				p := add(Error, Ports, i.Nick, fmt.Sprintf("let %s connect to port %d of %s", i.Nick, other.Port,
 					other.Host), "%s does not hear %s", i.Nick, other.Nick)
+				p.Instance = "to " + other.Nick
+				p.Command = "supervisorctl why " + i.Nick
 			}
 		}
 	}
@@ -109,6 +119,27 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 			"the nodes have different rules: %s", text)
 	}
 	return found
+}
+
+// describeAbsence completes the problem of the absent node i with the facts that do not depend on the diagnosis.
+func describeAbsence(p *Problem, v *cluster.View, i *cluster.InstanceView) {
+	running, members := 0, 0
+	for _, other := range v.Instances {
+		if other.Availability >= cluster.Withdrawn {
+			continue
+		}
+		members++
+		if other.State == cluster.InstanceRunning {
+			running++
+		}
+	}
+	p.Instance = absentInstance
+	p.Impact = fmt.Sprintf("%d of %d nodes are running", running, members)
+	p.Command = "supervisorctl why " + i.Nick
+	p.Breaks = NodeResources(i.Nick)
+	if i.DownReason.Kind == cluster.WasLost {
+		p.Since = i.TickAt
+	}
 }
 
 func unixSeconds(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }

@@ -17,5 +17,8 @@ func FailedReceiver(name string, err error, isLost bool) Problem {
 		Check:    Notify,
 		Problem:  fmt.Sprintf("[notify:%s] %s: %v", name, what, err),
 		Hint:     "correct the section or repair the receiver, then run supervisorctl notify-test " + name,
+		Impact:   "notifications do not arrive",
+		Command:  "supervisorctl notify-test " + name,
+		Instance: name,
 	}
 }

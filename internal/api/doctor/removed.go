@@ -1,5 +1,16 @@
 package doctor
 
+import "slices"
+
+// removedInstance is the Instance of the problem RemovedNode.
+const removedInstance = "removed"
+
+// needsCluster reports whether only a member of a cluster can have the problem. On a removed host, it merely repeats
+// the removal, and its remedy could start a second copy of a process.
+func (p Problem) needsCluster() bool {
+	return slices.Contains([]Check{Degraded, Replicas, Missing, Majority, Behind, Clash}, p.Check) || p.Shared
+}
+
 // RemovedNode reports that the local node stays out of its cluster because a user has removed it.
 func RemovedNode(nick string) Problem {
 	return Problem{
@@ -8,6 +19,8 @@ func RemovedNode(nick string) Problem {
 		Check:    Identity,
 		Problem:  nick + " was removed from its cluster, so it runs none of the cluster's replicas and jobs",
 		Hint:     "to add the node to the cluster again, run supervisorctl undrain " + nick + " on this host",
+		Command:  "supervisorctl undrain " + nick,
+		Instance: removedInstance,
 	}
 }
 
@@ -19,5 +32,6 @@ func RemovedNodeRuns(nick string) Problem {
 		Check:    Identity,
 		Problem:  nick + " was removed from the cluster, but still takes part in it",
 		Hint:     "keep it with supervisorctl undrain " + nick + ", or repeat supervisorctl remove-node " + nick,
+		Shared:   true,
 	}
 }

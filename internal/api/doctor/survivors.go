@@ -19,6 +19,8 @@ func Survivors(all []leftover.Orphan) (found []Problem) {
 			Problem:  fmt.Sprintf("process %d (%s) has outlived its program", o.PID, secret.RedactCommand(o.Command)),
 			Hint: "end it; then let the command run in the foreground, begin the last line of a script with exec, " +
 				"or set stopasgroup=true or kill_tree=true",
+			App:      o.Group,
+			Instance: fmt.Sprint(o.PID),
 		})
 	}
 	return found

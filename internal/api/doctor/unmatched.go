@@ -38,6 +38,7 @@ func UnmatchedNames(cfg *config.Config, v *cluster.View) (found []Problem) {
 			Check:    Names,
 			Problem:  p.String(),
 			Hint:     "supervisorctl status shows the names of the processes",
+			Instance: p.String(),
 		})
 	}
 	return found

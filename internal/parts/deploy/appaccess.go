@@ -125,6 +125,7 @@ func (a *apps) unprotectedHost() []doctor.Problem {
 		Check:    doctor.Access,
 		Problem: "the limits for operators do not protect this host: whoever may deploy " + listNames(names) +
 			" runs code as the daemon's user",
-		Hint: "run the daemon as root, and name a user other than root in [app:NAME]",
+		Hint:     "run the daemon as root, and name a user other than root in [app:NAME]",
+		Instance: "operators",
 	}}
 }

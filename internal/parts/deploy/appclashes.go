@@ -86,6 +86,7 @@ func (a *apps) clashProblems() (found []doctor.Problem) {
 			Check:    doctor.Clash,
 			Problem:  fmt.Sprintf("several apps use %s: %s", c.resource, listNames(c.apps)),
 			Hint:     fmt.Sprintf("give each app its own %s, and deploy again", c.kind),
+			Instance: c.resource.String(),
 		})
 	}
 	return found

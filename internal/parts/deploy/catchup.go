@@ -147,9 +147,10 @@ func (p *Part) problems() (found []doctor.Problem) {
 		h := now.Inventories[r.Subject]
 		f := findings[r.Subject]
 		title := r.Subject.Title(r.Complete())
+		first := len(found)
 		switch {
 		case h.Behind != "":
-			add(doctor.Error, "this node cannot take "+title+": "+h.Behind, hint)
+			add(doctor.Error, p.deps.NodeName+" cannot take "+title+": "+h.Behind, hint)
 		case slices.Contains(late, r.Subject):
 			add(doctor.Warning, "this node starts no replica of "+r.Subject.Name()+", because it first catches up with "+title,
 				"wait for it; the version has to be fetched and prepared")
@@ -158,10 +159,24 @@ func (p *Part) problems() (found []doctor.Problem) {
 		case f.changed != "":
 			add(doctor.Error, "this node does not use "+title+": "+f.changed, f.hint)
 		}
+		if len(found) > first {
+			identifyBehind(&found[first], r.Subject, p.deps.NodeName)
+			found[first].At, found[first].Shared = p.identifier(p.deps.NodeName), h.Behind != ""
+		}
 		for _, node := range slices.Sorted(maps.Keys(others[r.Subject])) {
 			add(doctor.Error, node+" cannot take "+title+": "+others[r.Subject][node], hint)
-			found[len(found)-1].At = p.identifier(node)
+			last := &found[len(found)-1]
+			identifyBehind(last, r.Subject, node)
+			last.At, last.Shared = p.identifier(node), true
 		}
 	}
 	return found
+}
+
+// identifyBehind completes the problem of a node that lacks a version, so that all nodes give it the same key.
+func identifyBehind(p *doctor.Problem, subject rollout.Subject, node string) {
+	p.Instance = subject.Kind() + " " + subject.Name() + " on " + node
+	if subject.Kind() == rollout.App {
+		p.App = subject.Name()
+	}
 }

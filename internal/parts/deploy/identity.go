@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -43,6 +44,7 @@ func (d *driver) identityProblems() []doctor.Problem {
 			Severity: doctor.Warning, Check: doctor.Behind, Hint: hint,
 			Problem: "this node uses " + subject.Title(used) + " from before it joined; the cluster has no such " +
 				subject.Kind(),
+			Instance: fmt.Sprint("foreign ", subject),
 		})
 	}
 	return found

@@ -56,7 +56,8 @@ func (p *Part) unusedVersions() (found []doctor.Problem) {
 			Check:    doctor.Disk,
 			Problem: fmt.Sprintf("the %s %s %s, and this node still keeps its versions", r.Subject.Kind(), name,
 				state),
-			Hint: "if you need no rollback, remove " + strings.Join(paths, " "),
+			Hint:     "if you need no rollback, remove " + strings.Join(paths, " "),
+			Instance: fmt.Sprint("unused ", r.Subject),
 		})
 	}
 	return found

@@ -168,7 +168,9 @@ func (s asideApps) problems() (found []doctor.Problem) {
 			Name:     name,
 			Problem: fmt.Sprintf("state of %s (%s) was set aside in %s when this node joined the cluster",
 				name, listNames(contents), strings.Join(places, " and ")),
-			Hint: "to get it back, " + strings.Join(steps, ", and ") + ". Otherwise remove " + strings.Join(places, " "),
+			Hint:     "to get it back, " + strings.Join(steps, ", and ") + ". Otherwise remove " + strings.Join(places, " "),
+			App:      name,
+			Instance: "set aside",
 		})
 	}
 	return found

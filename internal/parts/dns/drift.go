@@ -126,6 +126,8 @@ func (t *Templates) driftProblems() (found []doctor.Problem) {
 			Check:    doctor.Services,
 			Problem:  fmt.Sprintf("template:%s is not applied: %v", name, drift[name]),
 			Hint:     "supervisorctl reread writes the target again; make lasting changes in the template's source",
+			Command:  "supervisorctl reread",
+			Instance: "drift " + name,
 		})
 	}
 	return found

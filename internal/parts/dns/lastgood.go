@@ -39,6 +39,8 @@ func unresponsivePeerProblems(s *discovery.Snapshot) []doctor.Problem {
 		Check:    doctor.Services,
 		Problem: "the endpoints on " + strings.Join(s.Unheard, ", ") + " are unknown: for a service without other " +
 			"endpoints, templates keep the last ones and DNS answers SERVFAIL",
-		Hint: "restore the connection, or run supervisorctl remove-node for a node that is gone for good",
+		Hint:     "restore the connection, or run supervisorctl remove-node for a node that is gone for good",
+		Instance: "endpoints",
+		Shared:   true,
 	}}
 }

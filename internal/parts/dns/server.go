@@ -48,6 +48,8 @@ func (s *nameServer) open(deps *Deps) {
 		Check:    doctor.Services,
 		Problem:  fmt.Sprintf("[dns_server] cannot use the port %s: %v", address, rootCause(err)),
 		Hint:     "free the port or choose another one, then restart the daemon",
+		Impact:   "this node answers no DNS queries",
+		Instance: "dns",
 	}
 	s.log.Error(problem.Problem)
 	deps.AddProblems(func() []doctor.Problem { return []doctor.Problem{problem} })

@@ -256,7 +256,7 @@ func (t *Templates) update(ctx context.Context) map[string]error {
 			t.list = list
 			t.applied.forget(func(string) bool { return true })
 		} else {
-			failed = append(failed, t.report(base.OneLine(err.Error())))
+			failed = append(failed, t.report("", base.OneLine(err.Error())))
 			for _, section := range cfg.Templates {
 				errs[section.Name] = err
 			}
@@ -274,7 +274,8 @@ func (t *Templates) update(ctx context.Context) map[string]error {
 			errs[t.list[i].Name] = err
 		} else if err != nil {
 			errs[t.list[i].Name] = err
-			failed = append(failed, t.report("template:"+t.list[i].Name+" is not applied: "+base.OneLine(err.Error())))
+			name := t.list[i].Name
+			failed = append(failed, t.report(name, "template:"+name+" is not applied: "+base.OneLine(err.Error())))
 		}
 	}
 	t.problems.Store(&failed)
@@ -284,12 +285,13 @@ func (t *Templates) update(ctx context.Context) map[string]error {
 
 // report returns the problem for a template failure. It also writes the failure to the log and the history,
 // unless the last update had the same failure.
-func (t *Templates) report(text string) doctor.Problem {
+func (t *Templates) report(name, text string) doctor.Problem {
 	p := doctor.Problem{
 		Severity: doctor.Error,
 		Check:    doctor.Services,
 		Problem:  text,
 		Hint:     "correct the template or its target, then run supervisorctl reread",
+		Instance: "template " + name,
 	}
 	if !slices.ContainsFunc(*t.problems.Load(), p.Equal) {
 		t.deps.Log.Error(text)

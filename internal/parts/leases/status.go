@@ -136,6 +136,8 @@ func (p *Part) problems() (found []doctor.Problem) {
 			Check:    doctor.Majority,
 			Problem:  reason + ", so no process under QUORUM runs here",
 			Hint:     "bring the voters back; supervisorctl seize starts a process all the same",
+			Instance: "none",
+			Shared:   true,
 		})
 	} else if v := p.view.Load(); v != nil && v.Majority {
 		configured, _ := p.configuredVoters()
@@ -147,6 +149,8 @@ func (p *Part) problems() (found []doctor.Problem) {
 			Check:    doctor.Majority,
 			Problem:  reason,
 			Hint:     "name three or five voters in core_identifiers",
+			Instance: "count",
+			Shared:   true,
 		})
 	}
 	return found

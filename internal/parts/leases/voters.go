@@ -200,6 +200,9 @@ func voterWarnings(voters, configured, absent []string) (found []doctor.Problem)
 			Problem:  "the loss of one more voter ends the majority; out of reach: " + strings.Join(absent, ", "),
 			Hint: "bring the voters back, or replace them: " +
 				"edit core_identifiers and run reread, or use remove-node",
+			Instance: "spare",
+			Shared:   true,
+			CausedBy: doctor.NodeResources(absent...),
 		})
 	}
 	if len(configured) > 0 && !slices.Equal(voters, configured) {
@@ -209,6 +212,8 @@ func voterWarnings(voters, configured, absent []string) (found []doctor.Problem)
 			Problem:  "the voters are still " + strings.Join(voters, ", ") + ", not " + strings.Join(configured, ", "),
 			Hint: "run supervisorctl reread on all nodes, with the same voters in each file; " +
 				"the new voters must be up, run this release and be able to write their state folders",
+			Instance: "change",
+			Shared:   true,
 		})
 	}
 	return found

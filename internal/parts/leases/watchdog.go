@@ -129,6 +129,7 @@ func (p *Part) folderProblems() []doctor.Problem {
 				Problem:  "the lease of " + name + " cannot be kept, so the process cannot run here: " + problem,
 				Hint: "remove that cause; the daemon keeps trying. If XDG_RUNTIME_DIR ends at logout, " +
 					"run loginctl enable-linger",
+				Instance: "lease " + name,
 			})
 		}
 	}

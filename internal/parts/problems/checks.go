@@ -5,49 +5,36 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/build"
-	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
-	"github.com/supvisors/supvisors/rpc"
 )
 
-// peerTimeout is how long the doctor command waits for responses from other nodes.
-const peerTimeout = 3 * time.Second
-
-// Examine returns all problems for a user who runs doctor.
-func (m *Part) Examine(ctx context.Context) []doctor.Problem {
-	var unreachable []doctor.Problem
-	var probing sync.WaitGroup
-	if probe := m.probeReceivers; probe != nil {
-		probing.Go(func() { unreachable = probe(ctx) })
+// ownChecks returns the checks for the problems that only this node can find.
+func (m *Part) ownChecks() []check {
+	return []check{
+		{cost: cheap, find: m.hostProblems},
+		{cost: cheap, find: func(context.Context) []doctor.Problem { return m.deps.Problems() }},
+		{cost: cheap, find: func(ctx context.Context) []doctor.Problem {
+			return doctor.Unresponsive(m.deps.Supervisor.UnresponsiveProcesses(ctx))
+		}},
+		{cost: costly, find: m.configurationProblems},
+		{cost: costly, find: m.runtimeProblems},
+		{cost: intrusive, find: func(ctx context.Context) []doctor.Problem { return m.probeReceivers(ctx) }},
 	}
-	found := m.findProblems(ctx, true)
-	found = append(found, doctor.ReplacedFiles(m.deps.Supervisor.Counted(), m.deps.Config.StateDir())...)
-	found = append(found, m.topology.kernelProblems(ctx, m.deps.Children)...)
-	cfg, v := m.deps.Supervisor.Loaded(), m.deps.Scheduler.View()
-	found = slices.Concat(found, doctor.UnmatchedNames(cfg, v), doctor.AppsWithoutNode(cfg, v), doctor.MovableData(cfg, v))
-	probing.Wait()
-	return append(found, unreachable...)
 }
 
-// FindErrors returns the errors for notifications. It is called periodically on every node, so it does not compare the
-// rules, which costs a request to each node and yields only a warning.
-func (m *Part) FindErrors(ctx context.Context) []doctor.Problem {
-	found := m.findProblems(ctx, false)
-	return slices.DeleteFunc(found, func(p doctor.Problem) bool { return p.Severity != doctor.Error })
+// viewProblems returns the problems of the programs of all nodes. It does no I/O.
+func (m *Part) viewProblems(now time.Time) []doctor.Problem {
+	found := m.topology.processProblems(m.deps.Supervisor.Counted(), now)
+	return append(found, doctor.ReplicatedPrograms(m.deps.Scheduler.View(), now)...)
 }
 
-// findProblems runs the doctor checks for this node and for its view of the cluster. Unless withWarnings is
-// set, it skips expensive checks that yield only warnings.
-func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Problem {
+// hostProblems checks the disks, the logs, the memory and the file descriptors.
+func (m *Part) hostProblems(context.Context) []doctor.Problem {
 	deps := m.deps
-	now := time.Now()
 	processes := deps.Supervisor.Counted()
 	o := deps.Config.Supervisord
 	paths := []string{deps.Config.StateDir(), o.Logfile, o.ChildLogDir}
@@ -57,28 +44,36 @@ func (m *Part) findProblems(ctx context.Context, withWarnings bool) []doctor.Pro
 	slices.Sort(paths)
 	paths = slices.DeleteFunc(slices.Compact(paths), func(path string) bool { return path == "" || path[0] != '/' })
 	disks, missing := doctor.Disks(paths)
+	found := slices.Concat(disks, doctor.Outputs(processes, missing), doctor.RecreatedLogs(processes, time.Now()),
+		doctor.OpenFiles(), m.writeFailures())
+	if used, err := stats.MemoryUsed(); err == nil {
+		found = append(found, doctor.MemoryUsage(used)...)
+	}
+	return found
+}
+
+// configurationProblems reads the configuration again, and compares it with the host and the cluster.
+func (m *Part) configurationProblems(context.Context) []doctor.Problem {
+	cfg, v := m.deps.Supervisor.Loaded(), m.deps.Scheduler.View()
+	return slices.Concat(m.changedFiles(), doctor.Links(cfg), doctor.UnmatchedNames(cfg, v),
+		doctor.AppsWithoutNode(cfg, v), doctor.MovableData(cfg, v))
+}
+
+// runtimeProblems reports orphans, and the options and kernel features that are not in effect for the local processes.
+func (m *Part) runtimeProblems(ctx context.Context) []doctor.Problem {
+	deps := m.deps
+	processes := deps.Supervisor.Counted()
 	found := slices.Concat(doctor.Survivors(deps.Supervisor.Survivors()),
-		doctor.Unresponsive(deps.Supervisor.UnresponsiveProcesses(ctx)),
-		doctor.Outputs(processes, missing), disks, doctor.OpenFiles(), m.writeFailures(), m.changedFiles(withWarnings),
-		deps.Problems())
+		doctor.ReplacedFiles(processes, deps.Config.StateDir()), m.topology.kernelProblems(ctx, deps.Children))
 	for i := range processes {
 		spec := processes[i].Spec
 		found = append(found, doctor.Protection(spec)...)
-		if withWarnings {
-			found = append(found, doctor.UnenforcedLimits(&processes[i].Process)...)
-		}
+		found = append(found, doctor.UnenforcedLimits(&processes[i].Process)...)
 		isUnderQuorum := deps.Leases != nil && deps.Leases.LocalOwnership(spec).Leased
 		found = append(found, doctor.TakeoverCheck(spec, isUnderQuorum)...)
 		found = append(found, doctor.ParallelRuns(spec, isUnderQuorum)...)
 	}
-	found = append(found, doctor.RecreatedLogs(processes, now)...)
-	found = append(found, doctor.Links(deps.Supervisor.Loaded())...)
-	if used, err := stats.MemoryUsed(); err == nil {
-		found = append(found, doctor.MemoryUsage(used)...)
-	}
-	found = append(found, m.topology.processProblems(processes, now)...)
-	found = append(found, doctor.ReplicatedPrograms(deps.Scheduler.View(), now)...)
-	return append(found, m.topology.nodeProblems(ctx, withWarnings)...)
+	return found
 }
 
 // writeFailures reports a problem if the daemon cannot write its activity log or its state folder.
@@ -90,6 +85,7 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 			Check:    doctor.Log,
 			Problem:  "the log of supervisord cannot be written: " + err.Error(),
 			Hint:     "make room, or give logfile= of [supervisord] another place",
+			CausedBy: []doctor.Resource{doctor.Resource(deps.Config.Supervisord.Logfile)},
 		})
 	}
 	if err := deps.State.Failed(); err != nil {
@@ -98,41 +94,44 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 			Check:    doctor.Disk,
 			Problem:  "state is not kept: " + err.Error(),
 			Hint:     "make room, or give state_dir= of [supervisord] another place",
+			Impact:   "changes may not survive a restart of the daemon",
+			Instance: "state",
+			CausedBy: []doctor.Resource{doctor.Resource(deps.Config.StateDir())},
 		})
 	}
 	return found
 }
 
-// changedFiles reports the configuration and rules files that have changed since they were read. With
-// withWarnings, it also reports configured options that are not applied yet.
-func (m *Part) changedFiles(withWarnings bool) (found []doctor.Problem) {
+// changedFiles reports the configuration and rules files that have changed since they were read. It
+// also reports configured options that are not applied yet.
+func (m *Part) changedFiles() (found []doctor.Problem) {
 	deps := m.deps
-	changed := func(severity doctor.Severity, hint, format string, args ...any) {
+	changed := func(severity doctor.Severity, file, hint, format string, args ...any) {
 		found = append(found, doctor.Problem{
 			Severity: severity,
 			Check:    doctor.Changed,
 			Problem:  fmt.Sprintf(format, args...),
 			Hint:     hint,
+			Command:  "supervisorctl plan",
+			Instance: "file " + file,
 		})
 	}
 	fresh, err := deps.Loader.RereadPartly()
 	var invalid *config.Error
 	switch {
 	case errors.As(err, &invalid):
-		changed(doctor.Error, "correct it: supervisord would not start again",
+		changed(doctor.Error, "", "correct it: supervisord would not start again",
 			"the configuration was changed, and cannot be read: %s", invalid.Problems[0])
 	case err != nil:
-		changed(doctor.Error, "correct it: supervisord would not start again", "the configuration cannot be read: %v",
+		changed(doctor.Error, "", "correct it: supervisord would not start again", "the configuration cannot be read: %v",
 			err)
 	default:
 		for _, file := range config.ChangedFiles(deps.Supervisor.Loaded(), fresh) {
-			changed(doctor.Warning, "supervisorctl plan shows what update would do; supervisorctl update applies it",
+			changed(doctor.Warning, file, "supervisorctl plan shows what update would do; supervisorctl update applies it",
 				"%s was changed since it was read", file)
 		}
-		if withWarnings {
-			found = append(found, m.unappliedGroups(fresh)...)
-			found = append(found, doctor.UnappliedDaemonOptions(deps.Launch, deps.Config, fresh)...)
-		}
+		found = append(found, m.unappliedGroups(fresh)...)
+		found = append(found, doctor.UnappliedDaemonOptions(deps.Launch, deps.Config, fresh)...)
 	}
 	return append(found, m.topology.rulesProblems()...)
 }
@@ -155,42 +154,4 @@ func (m *Part) unappliedGroups(fresh *config.Config) []doctor.Problem {
 		return isUnapplied[group] && fresh.GroupError(group) == nil
 	})
 	return doctor.UnappliedGroups(plan)
-}
-
-// examineCluster runs the doctor checks for the cluster. It probes the nodes that are not running, and if
-// compareRules is set, it fetches the rules checksum of the running nodes.
-func examineCluster(ctx context.Context, c *clusternode.Cluster, compareRules bool) []doctor.Problem {
-	ctx, end := context.WithTimeout(ctx, peerTimeout)
-	defer end()
-	v := c.View()
-	peers := doctor.Peers{Rules: map[string]string{v.Self.Identifier: c.Rules.Sum()}, Reached: map[string]error{}}
-	peers.Versions, peers.Commits = c.Builds()
-	peers.UnknownCommit = build.UnknownCommit
-	var all sync.WaitGroup
-	var mu sync.Mutex
-	for _, i := range v.Instances {
-		if i == v.Self || i.State == cluster.InstanceRunning && !compareRules {
-			continue
-		}
-		all.Go(func() {
-			if i.State != cluster.InstanceRunning {
-				err := c.CheckPeer(ctx, i.Identifier)
-				mu.Lock()
-				defer mu.Unlock()
-				peers.Reached[i.Identifier] = err
-				return
-			}
-			value, err := c.Call(ctx, i.Identifier, "ops.info")
-			if info, ok := value.(rpc.Map); ok && err == nil {
-				// Earlier releases do not report the checksum of their rules.
-				if sum, known := info.Get("rules"); known {
-					mu.Lock()
-					defer mu.Unlock()
-					peers.Rules[i.Identifier], _ = sum.(string)
-				}
-			}
-		})
-	}
-	all.Wait()
-	return doctor.Nodes(v, peers)
 }

@@ -2,21 +2,20 @@ package problems
 
 import (
 	"context"
-	"slices"
-	"sync/atomic"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
-// Part implements [doctor.Lister].
+// Part connects a lister to the checks and the peers of the daemon. It implements [doctor.Lister].
 type Part struct {
-	base.Idle
+	*lister
 	deps           *Deps
 	topology       topology
 	probeReceivers func(context.Context) []doctor.Problem
-	latest         atomic.Value
+	// cancel ends the checks and requests that are under way.
+	cancel context.CancelFunc
 }
 
 // NewPart returns a part that is ready to be opened.
@@ -26,37 +25,39 @@ func NewPart(deps Deps) *Part { return &Part{deps: &deps, topology: newTopology(
 func (m *Part) Connect(probe func(context.Context) []doctor.Problem) { m.probeReceivers = probe }
 
 // Open implements base.Part.
-func (m *Part) Open() error { return nil }
-
-// Refresh implements [doctor.Lister].
-func (m *Part) Refresh(ctx context.Context) doctor.List {
-	list := doctor.List{Merger: m.deps.History.Node(), Time: time.Now(), Problems: m.findProblems(ctx, true)}
-	for i := range list.Problems {
-		list.Problems[i].Node = list.Merger
+func (m *Part) Open() error {
+	deps := m.deps
+	ctx, cancel := context.WithCancel(context.Background())
+	m.cancel = cancel
+	m.lister = newLister(ctx, sources{
+		history: deps.History,
+		view:    deps.Scheduler.View,
+		watchViews: func() (<-chan *cluster.View, func()) {
+			w := deps.Scheduler.Watch(1)
+			return w.C, w.Close
+		},
+		checks:       m.ownChecks(),
+		viewProblems: m.viewProblems,
+	})
+	if deps.Cluster != nil {
+		e := newExchange(m.lister, clusterNetwork{deps.Cluster})
+		deps.Handle(peerPath, base.Peer, peerHandler(deps.Env, e))
 	}
-	slices.SortStableFunc(list.Problems, doctor.Compare)
-	m.latest.Store(list)
-	return list
+	return nil
 }
 
-// Latest implements [doctor.Lister].
-func (m *Part) Latest() doctor.List {
-	list, _ := m.latest.Load().(doctor.List)
-	return list
+// Close implements base.Part.
+func (m *Part) Close() error {
+	m.cancel()
+	return nil
 }
 
-// Watch implements [doctor.Lister].
-func (m *Part) Watch() (<-chan struct{}, func()) {
-	changed := make(chan struct{}, 1)
-	ctx, stop := context.WithCancel(context.Background())
-	go func() {
-		for ticks := time.Tick(time.Second); ctx.Err() == nil; <-ticks {
-			m.Refresh(ctx)
-			select {
-			case changed <- struct{}{}:
-			default:
-			}
+// FindErrors returns the errors of this node and of the cluster, for notifications.
+func (m *Part) FindErrors(ctx context.Context) (found []doctor.Problem) {
+	for _, p := range m.Refresh(ctx).Problems {
+		if p.Severity == doctor.Error && (doctor.IsClusterWide(p.Check) || p.Node == m.history.Node()) {
+			found = append(found, p)
 		}
-	}()
-	return changed, stop
+	}
+	return found
 }

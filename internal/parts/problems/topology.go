@@ -17,8 +17,6 @@ type topology interface {
 	kernelProblems(ctx context.Context, children *child.System) []doctor.Problem
 	// processProblems checks the processes of the whole cluster, or the local ones on a standalone daemon.
 	processProblems(local []supervisor.Counted, now time.Time) []doctor.Problem
-	// nodeProblems checks the nodes of the cluster. If compareRules is set, it also compares their rules.
-	nodeProblems(ctx context.Context, compareRules bool) []doctor.Problem
 	// rulesProblems reports the rules files that have changed since they were read, and the mistakes in the rules.
 	rulesProblems() []doctor.Problem
 }
@@ -43,10 +41,6 @@ func (c clustered) processProblems(_ []supervisor.Counted, now time.Time) []doct
 	return doctor.Programs(c.node.View(), now)
 }
 
-func (c clustered) nodeProblems(ctx context.Context, compareRules bool) []doctor.Problem {
-	return examineCluster(ctx, c.node, compareRules)
-}
-
 func (c clustered) rulesProblems() (found []doctor.Problem) {
 	for _, file := range c.node.Rules.Changed() {
 		found = append(found, doctor.Problem{
@@ -54,6 +48,8 @@ func (c clustered) rulesProblems() (found []doctor.Problem) {
 			Check:    doctor.Changed,
 			Problem:  file + " was changed since it was read",
 			Hint:     "supervisorctl reread_rules",
+			Command:  "supervisorctl reread_rules",
+			Instance: file,
 		})
 	}
 	for _, problem := range *c.node.Rules.Problems() {
@@ -66,6 +62,7 @@ func (c clustered) rulesProblems() (found []doctor.Problem) {
 			Check:    doctor.Rules,
 			Problem:  problem.String(),
 			Hint:     "correct it, then supervisorctl reread_rules",
+			Instance: problem.String(),
 		})
 	}
 	return found
@@ -85,5 +82,4 @@ func (standalone) processProblems(local []supervisor.Counted, now time.Time) (fo
 	return found
 }
 
-func (standalone) nodeProblems(context.Context, bool) []doctor.Problem { return nil }
-func (standalone) rulesProblems() []doctor.Problem                     { return nil }
+func (standalone) rulesProblems() []doctor.Problem { return nil }

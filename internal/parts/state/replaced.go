@@ -28,6 +28,7 @@ func replacedStates(dir string) func() []doctor.Problem {
 				Check:    doctor.Disk,
 				Problem:  folder.Path + " has the state and the keys from before a restore",
 				Hint:     "remove the folder if you no longer need it",
+				Instance: folder.Path,
 			})
 		}
 		return found

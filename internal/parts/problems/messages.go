@@ -1,0 +1,71 @@
+package problems
+
+import (
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+)
+
+// A topic says what a request is about.
+type topic string
+
+const (
+	// topicReport is the merger's request for the problems of one node.
+	topicReport topic = "report"
+	// topicSummary is a request to the merger for the problems of all nodes.
+	topicSummary topic = "summary"
+	// topicChanged says that the sender's last response is outdated.
+	topicChanged topic = "changed"
+)
+
+// A request is the body of a request to a peer.
+type request struct {
+	Topic topic `json:"topic"`
+	Depth depth `json:"depth,omitempty"`
+	// Watch asks for one request with topicChanged if the response changes within watchLifetime.
+	Watch bool `json:"watch,omitempty"`
+	// Since has the merger's first sightings, by the keys of the problems.
+	Since map[string]time.Time `json:"since,omitempty"`
+}
+
+// A response has the member that the topic of the request names.
+type response struct {
+	Report  report  `json:"report,omitzero"`
+	Summary summary `json:"summary,omitzero"`
+	// Rules accompanies a report. It is the checksum of the node's rules, or nil if that is unknown.
+	Rules *string `json:"rules,omitempty"`
+}
+
+// A report has the problems that one node has found by its own checks.
+type report struct {
+	Problems []doctor.Problem `json:"problems,omitempty"`
+	// IsComplete is false if a check has not finished in time.
+	IsComplete bool `json:"complete,omitempty"`
+}
+
+// A summary has everything that the merger knows beyond the view of the cluster.
+type summary struct {
+	// Merger is the nick of the merger.
+	Merger string `json:"merger"`
+	// Reported has the problems from the reports of all nodes.
+	Reported []doctor.Problem `json:"reported,omitempty"`
+	// Nodes has the problems that the merger has found by probing and comparing the nodes.
+	Nodes []doctor.Problem `json:"nodes,omitempty"`
+	// Unknown has the nicks of the nodes without a complete report.
+	Unknown []string `json:"unknown,omitempty"`
+	// Since has the merger's first sightings, by the keys of the problems.
+	Since map[string]time.Time `json:"since,omitempty"`
+}
+
+// withReport returns a copy of s in which r replaces the report of a node.
+func (s summary) withReport(nick string, r report) summary {
+	s.Reported = slices.DeleteFunc(slices.Clone(s.Reported), func(p doctor.Problem) bool { return p.Node == nick })
+	s.Reported = append(s.Reported, r.Problems...)
+	s.Unknown = slices.DeleteFunc(slices.Clone(s.Unknown), func(other string) bool { return other == nick })
+	if !r.IsComplete {
+		s.Unknown = append(s.Unknown, nick)
+	}
+	slices.Sort(s.Unknown)
+	return s
+}

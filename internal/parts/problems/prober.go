@@ -1,0 +1,80 @@
+package problems
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+const (
+	// probeTimeout limits a connection test.
+	probeTimeout = 3 * time.Second
+	// probeWait is how long a round waits for a connection test, unless it is thorough. A host that is switched off
+	// must not slow down every command.
+	probeWait = 250 * time.Millisecond
+)
+
+// A prober finds out why nodes are absent.
+type prober struct {
+	ctx   context.Context
+	check func(ctx context.Context, identifier string) error
+
+	mu sync.Mutex
+	// probes is keyed by identifier. Its values point to the result of check, and are nil before the first result.
+	probes map[string]*flight[*error]
+}
+
+// probeAbsent returns the result of a connection test for each node that is not running, by identifier.
+func (p *prober) probeAbsent(ctx context.Context, v *cluster.View, d depth) map[string]error {
+	age, wait := scanInterval, probeWait
+	switch d {
+	case current:
+		age = roundInterval
+	case thorough:
+		age, wait = 0, d.checkTimeout()
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	results := map[string]error{}
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	for identifier, probe := range p.update(v) {
+		all.Go(func() {
+			err := context.DeadlineExceeded
+			if result, _ := probe.get(ctx, age, wait); result != nil {
+				err = *result
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			results[identifier] = err
+		})
+	}
+	all.Wait()
+	return results
+}
+
+// update returns the probes of the absent nodes, and forgets all others.
+func (p *prober) update(v *cluster.View) map[string]*flight[*error] {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	probes := map[string]*flight[*error]{}
+	for _, i := range v.Instances {
+		isExcused := i.Availability >= cluster.Withdrawn || i.DownReason.IsPlanned()
+		if i == v.Self || i.State == cluster.InstanceRunning || isExcused {
+			continue
+		}
+		probe := p.probes[i.Identifier]
+		if probe == nil {
+			probe = &flight[*error]{run: func() *error {
+				ctx, cancel := context.WithTimeout(p.ctx, probeTimeout)
+				defer cancel()
+				return new(p.check(ctx, i.Identifier))
+			}}
+		}
+		probes[i.Identifier] = probe
+	}
+	p.probes = probes
+	return probes
+}

@@ -1,0 +1,123 @@
+package problems
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/history"
+)
+
+const (
+	// scanInterval is how often a watched node runs its cheap checks, because no event announces a full disk.
+	scanInterval = 15 * time.Second
+	// maxAge is how long the results of costly checks and the responses of peers are used if nothing has happened.
+	maxAge = time.Minute
+)
+
+// A depth says how current a list must be. Its values are sent to peers.
+type depth int
+
+const (
+	// background uses every result that is not known to be outdated.
+	background depth = 0
+	// current runs the cheap checks of all nodes. A node runs its costly checks too if it has recorded an event.
+	current depth = 1
+	// thorough runs all checks of all nodes.
+	thorough depth = 2
+)
+
+// checkTimeout returns how long a node waits for its own checks.
+func (d depth) checkTimeout() time.Duration {
+	if d == thorough {
+		return 5 * time.Second
+	}
+	return 2 * time.Second
+}
+
+// reportTimeout returns how long the merger waits for a report.
+func (d depth) reportTimeout() time.Duration { return d.checkTimeout() + time.Second }
+
+// summaryTimeout returns how long a node waits for the merger, which may have to finish an earlier round first.
+func (d depth) summaryTimeout() time.Duration { return 2*d.reportTimeout() + time.Second }
+
+// A cost decides how often a check runs.
+type cost int
+
+const (
+	cheap cost = iota
+	costly
+	// intrusive checks connect to other servers, so they run only for the doctor command.
+	intrusive
+)
+
+// A check finds some of the node's own problems. It may hang, which does not affect the other checks.
+type check struct {
+	cost cost
+	find func(context.Context) []doctor.Problem
+}
+
+// findings is the result of one run of a check.
+type findings struct {
+	problems []doctor.Problem
+	// lastRecord is the ID of the last record of the history before the run.
+	lastRecord int
+}
+
+// A scanner runs the node's own checks.
+type scanner struct {
+	history *history.Log
+	checks  []check
+	// flights has an element for each check.
+	flights []flight[findings]
+	seen    sightings
+}
+
+func newScanner(ctx context.Context, log *history.Log, checks []check) *scanner {
+	s := &scanner{history: log, checks: checks, flights: make([]flight[findings], len(checks))}
+	for i, c := range checks {
+		s.flights[i].run = func() findings {
+			lastRecord := log.Last()
+			return findings{problems: c.find(ctx), lastRecord: lastRecord}
+		}
+	}
+	return s
+}
+
+// scan returns the node's own problems. A check that does not finish in time contributes its previous result.
+func (s *scanner) scan(ctx context.Context, d depth) report {
+	ctx, cancel := context.WithTimeout(ctx, d.checkTimeout())
+	defer cancel()
+	found := make([][]doctor.Problem, len(s.checks))
+	isCurrent := make([]bool, len(s.checks))
+	var all sync.WaitGroup
+	for i := range s.checks {
+		all.Go(func() { found[i], isCurrent[i] = s.runCheck(ctx, i, d) })
+	}
+	all.Wait()
+	problems := doctor.FoundBy(s.history.Node(), slices.Concat(found...))
+	s.seen.stamp(problems)
+	return report{Problems: problems, IsComplete: !slices.Contains(isCurrent, false)}
+}
+
+// runCheck returns the problems of the check i, from its last run if the depth allows that.
+func (s *scanner) runCheck(ctx context.Context, i int, d depth) (found []doctor.Problem, isCurrent bool) {
+	var age, ageAfterEvent time.Duration
+	switch cost := s.checks[i].cost; {
+	case d == thorough:
+	case cost == intrusive:
+		return nil, true
+	case cost == costly && d == background:
+		age, ageAfterEvent = maxAge, scanInterval
+	case cost == costly, d == background:
+		age = scanInterval
+	}
+	lastRecord := s.history.Last()
+	result, isCurrent := s.flights[i].get(ctx, age, d.checkTimeout())
+	if isCurrent && result.lastRecord < lastRecord {
+		result, isCurrent = s.flights[i].get(ctx, ageAfterEvent, d.checkTimeout())
+	}
+	return result.problems, isCurrent
+}
