@@ -270,7 +270,8 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Leases:     node.leases,
 		Supervisor: node.manager.Supervisor(),
 		Children:   node.manager.Children(),
-		Rollouts:   rollouts,
+
+		LastRollouts: rollouts.LastRollouts,
 	})
 	if err := w.opener.Open(problemList); err != nil {
 		return err
@@ -337,7 +338,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	if err := w.opener.Open(commands); err != nil {
 		return err
 	}
-	if err := w.openClientAPIs(store, node, methods, rollouts); err != nil {
+	if err := w.openClientAPIs(store, node, methods, rollouts, problemList); err != nil {
 		return err
 	}
 
@@ -404,7 +405,9 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 }
 
 // openClientAPIs opens the event interface, the REST API, the web pages, the device API and the agent API.
-func (w wiring) openClientAPIs(store *storageParts, node *nodeParts, methods *api.Part, rollouts *deploy.Part) error {
+func (w wiring) openClientAPIs(
+	store *storageParts, node *nodeParts, methods *api.Part, rollouts *deploy.Part, problemList *problems.Part,
+) error {
 	if node.cluster != nil {
 		eventLink := events.NewPart(events.Deps{
 			Env:     w.env,
@@ -452,6 +455,7 @@ func (w wiring) openClientAPIs(store *storageParts, node *nodeParts, methods *ap
 	if err := w.opener.Open(dashboardPart); err != nil {
 		return err
 	}
+	problemList.ConnectUsage(dashboardPart.UsageRecorder())
 	device := balena.NewPart(balena.Deps{
 		Env:        w.env,
 		Hooks:      w.hooks,

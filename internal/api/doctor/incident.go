@@ -22,7 +22,7 @@ const probation = 30 * time.Second
 // incidentChecks lists the checks that describe the stages of one incident, the most informative first.
 var incidentChecks = []Check{Fatal, Flapping, Exited, Unhealthy, Needs, Degraded, Unstable, Leak}
 
-// Facts holds what the merging node knows about the programs of its cluster.
+// Facts holds what a node knows about the programs of its cluster.
 type Facts struct {
 	// View is the scheduler's view, which a standalone daemon has too.
 	View *cluster.View

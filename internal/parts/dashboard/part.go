@@ -88,6 +88,9 @@ func (p *Part) newUsageRecorder(deps *Deps) *usage.Recorder {
 	return p.recorder
 }
 
+// UsageRecorder returns the recorder of usage statistics, or nil if recording is off.
+func (p *Part) UsageRecorder() *usage.Recorder { return p.recorder }
+
 // Run implements base.Part.
 func (p *Part) Run(ctx context.Context) {
 	var work sync.WaitGroup

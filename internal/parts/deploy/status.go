@@ -119,6 +119,9 @@ func (c clusterStatus) findVersioned(ctx context.Context, name string) (rollout.
 	return rollout.NewSubject(rollout.Release, name), err
 }
 
+// LastRollouts returns the last roll-out of each subject that this node knows. The result must not be modified.
+func (d *driver) LastRollouts() []rollout.Rollout { return d.snapshot().Rollouts }
+
 // rolloutFor returns the roll-out of a subject, or the zero value if there is none.
 func rolloutFor(all []rollout.Rollout, subject rollout.Subject) rollout.Rollout {
 	if i := slices.IndexFunc(all, func(r rollout.Rollout) bool { return r.Subject == subject }); i >= 0 {

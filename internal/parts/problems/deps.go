@@ -1,7 +1,7 @@
 package problems
 
 import (
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
@@ -25,5 +25,6 @@ type Deps struct {
 	Leases     child.Leases // Leases is nil for a standalone daemon.
 	Supervisor *supervisor.Supervisor
 	Children   *child.System
-	Rollouts   api.Rollouts
+	// LastRollouts returns the last roll-out of each subject, without blocking.
+	LastRollouts func() []rollout.Rollout
 }

@@ -136,6 +136,7 @@ func (e *exchange) gather(ctx context.Context, d depth, withReports bool) summar
 	for n, i := range v.Instances {
 		r := responses[n]
 		s.Reported = append(s.Reported, r.Report.Problems...)
+		s.setSymptoms(i.Nick, r.Report.Symptoms)
 		if r.Rules != nil {
 			facts.Rules[i.Identifier] = *r.Rules
 		}

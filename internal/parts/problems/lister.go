@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/history"
 )
 
@@ -19,6 +20,9 @@ type sources struct {
 	checks     []check
 	// viewProblems returns the problems that every node can derive from its view of the cluster. It must not block.
 	viewProblems func(now time.Time) []doctor.Problem
+	// symptoms returns the symptoms of the local processes, and rollouts the last roll-outs. Either may be nil.
+	symptoms func() []doctor.Symptom
+	rollouts func() []rollout.Rollout
 }
 
 // peers is the rest of the cluster. Its implementations are exchange and noPeers.
@@ -61,6 +65,7 @@ type round struct {
 // their results serve all callers.
 func newLister(ctx context.Context, s sources) *lister {
 	l := &lister{sources: s, ctx: ctx, scanner: newScanner(ctx, s.history, s.checks), peers: noPeers{s.history}}
+	l.scanner.symptoms.run = s.symptoms
 	l.wakeUp = make(chan struct{}, 1)
 	for d := range l.rounds {
 		l.rounds[d].run = func() round { return l.collect(ctx, depth(d)) }
@@ -86,6 +91,18 @@ func (l *lister) awaitRound(ctx context.Context, d depth) (r round, isCurrent bo
 	return l.rounds[d].get(ctx, 0, maxAge) // collect has shorter deadlines of its own.
 }
 
+// programProblems returns the problems of the view, with one problem for each incident.
+func (l *lister) programProblems(s summary) []doctor.Problem {
+	facts := doctor.Facts{View: l.view(), Symptoms: s.allSymptoms(), Now: time.Now()}
+	if l.rollouts != nil {
+		facts.Rollouts = l.rollouts()
+	}
+	if last := l.lastList(); time.Since(last.Time) < maxAge { // An older list may be about an earlier incident.
+		facts.Previous = last.Problems
+	}
+	return doctor.Fold(l.viewProblems(facts.Now), facts)
+}
+
 // collect makes a list. The node's own problems and those of its view never come from the merger, whose knowledge may
 // lag behind a command that has just ended on this node.
 func (l *lister) collect(ctx context.Context, d depth) round {
@@ -97,7 +114,7 @@ func (l *lister) collect(ctx context.Context, d depth) round {
 	scanning.Wait()
 	s = s.withReport(self, own)
 
-	shared := doctor.FoundBy(s.Merger, slices.Concat(l.viewProblems(time.Now()), s.Nodes))
+	shared := doctor.FoundBy(s.Merger, slices.Concat(l.programProblems(s), s.Nodes))
 	l.seen.stamp(shared)
 	s.Since = l.seen.all()
 	list := doctor.List{

@@ -1,6 +1,7 @@
 package problems
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -40,6 +41,7 @@ type response struct {
 // A report has the problems that one node has found by its own checks.
 type report struct {
 	Problems []doctor.Problem `json:"problems,omitempty"`
+	Symptoms []doctor.Symptom `json:"symptoms,omitempty"`
 	// IsComplete is false if a check has not finished in time.
 	IsComplete bool `json:"complete,omitempty"`
 }
@@ -50,6 +52,8 @@ type summary struct {
 	Merger string `json:"merger"`
 	// Reported has the problems from the reports of all nodes.
 	Reported []doctor.Problem `json:"reported,omitempty"`
+	// Symptoms has the symptoms from those reports, by nick.
+	Symptoms map[string][]doctor.Symptom `json:"symptoms,omitempty"`
 	// Nodes has the problems that the merger has found by probing and comparing the nodes.
 	Nodes []doctor.Problem `json:"nodes,omitempty"`
 	// Unknown has the nicks of the nodes without a complete report.
@@ -58,10 +62,30 @@ type summary struct {
 	Since map[string]time.Time `json:"since,omitempty"`
 }
 
+func (s *summary) setSymptoms(nick string, symptoms []doctor.Symptom) {
+	switch {
+	case len(symptoms) == 0:
+		delete(s.Symptoms, nick)
+	case s.Symptoms == nil:
+		s.Symptoms = map[string][]doctor.Symptom{nick: symptoms}
+	default:
+		s.Symptoms[nick] = symptoms
+	}
+}
+
+func (s summary) allSymptoms() (all []doctor.Symptom) {
+	for _, nick := range slices.Sorted(maps.Keys(s.Symptoms)) {
+		all = append(all, s.Symptoms[nick]...)
+	}
+	return all
+}
+
 // withReport returns a copy of s in which r replaces the report of a node.
 func (s summary) withReport(nick string, r report) summary {
 	s.Reported = slices.DeleteFunc(slices.Clone(s.Reported), func(p doctor.Problem) bool { return p.Node == nick })
 	s.Reported = append(s.Reported, r.Problems...)
+	s.Symptoms = maps.Clone(s.Symptoms)
+	s.setSymptoms(nick, r.Symptoms)
 	s.Unknown = slices.DeleteFunc(slices.Clone(s.Unknown), func(other string) bool { return other == nick })
 	if !r.IsComplete {
 		s.Unknown = append(s.Unknown, nick)

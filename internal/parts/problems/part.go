@@ -13,6 +13,7 @@ type Part struct {
 	*lister
 	deps           *Deps
 	topology       topology
+	collector      *symptomCollector
 	probeReceivers func(context.Context) []doctor.Problem
 	// cancel ends the checks and requests that are under way.
 	cancel context.CancelFunc
@@ -29,6 +30,8 @@ func (m *Part) Open() error {
 	deps := m.deps
 	ctx, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel
+	m.collector = newSymptomCollector(deps)
+	deps.OnChange(m.collector.handleEvent)
 	m.lister = newLister(ctx, sources{
 		history: deps.History,
 		view:    deps.Scheduler.View,
@@ -38,6 +41,8 @@ func (m *Part) Open() error {
 		},
 		checks:       m.ownChecks(),
 		viewProblems: m.viewProblems,
+		symptoms:     func() []doctor.Symptom { return m.collector.collect(ctx) },
+		rollouts:     deps.LastRollouts,
 	})
 	if deps.Cluster != nil {
 		e := newExchange(m.lister, clusterNetwork{deps.Cluster})

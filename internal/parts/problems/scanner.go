@@ -71,8 +71,9 @@ type scanner struct {
 	history *history.Log
 	checks  []check
 	// flights has an element for each check.
-	flights []flight[findings]
-	seen    sightings
+	flights  []flight[findings]
+	symptoms flight[[]doctor.Symptom]
+	seen     sightings
 }
 
 func newScanner(ctx context.Context, log *history.Log, checks []check) *scanner {
@@ -96,10 +97,15 @@ func (s *scanner) scan(ctx context.Context, d depth) report {
 	for i := range s.checks {
 		all.Go(func() { found[i], isCurrent[i] = s.runCheck(ctx, i, d) })
 	}
+	var symptoms []doctor.Symptom
+	areSymptomsCurrent := true
+	if s.symptoms.run != nil {
+		symptoms, areSymptomsCurrent = s.symptoms.get(ctx, 0, d.checkTimeout())
+	}
 	all.Wait()
 	problems := doctor.FoundBy(s.history.Node(), slices.Concat(found...))
 	s.seen.stamp(problems)
-	return report{Problems: problems, IsComplete: !slices.Contains(isCurrent, false)}
+	return report{Problems: problems, Symptoms: symptoms, IsComplete: areSymptomsCurrent && !slices.Contains(isCurrent, false)}
 }
 
 // runCheck returns the problems of the check i, from its last run if the depth allows that.
