@@ -24,7 +24,7 @@ func (v VersionRef) compare(o VersionRef) int {
 	return cmp.Or(cmp.Compare(v.Number, o.Number), cmp.Compare(v.Sum, o.Sum))
 }
 
-// Ancestry lists the versions that were complete before a roll-out. It distinguishes an old version from one
+// Ancestry lists the versions that were complete or cancelled before a roll-out. It distinguishes them from a version
 // that was deployed on the other side of a partition.
 type Ancestry struct {
 	// Versions has all such versions whose number is greater than Floor, sorted by number.
@@ -57,12 +57,15 @@ func (r *Rollout) ancestry() Ancestry {
 	if r.hasRemovedApp() {
 		a.RemovedAt = r.Clock
 	}
+	if r.IsCancelled() && !r.ReusesVersion { // A user has rejected the version, even if another side has completed it.
+		a = a.with(r.To)
+	}
 	return a
 }
 
 func (r *Rollout) hasRemovedApp() bool { return r.IsRemoval() && r.Phase >= Committing }
 
-// descendsFrom reports whether v is the complete version or one of its known predecessors.
+// descendsFrom reports whether v is the complete version or is listed in its ancestry.
 func (r *Rollout) descendsFrom(v Version) bool {
 	return v.Is(r.Complete()) || slices.Contains(r.ancestry().Versions, v.ref())
 }

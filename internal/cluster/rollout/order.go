@@ -18,6 +18,9 @@ func (r *Rollout) commandClock() int64 {
 	return r.FromClock
 }
 
+// IsCancelled reports whether a user has asked for the previous version during the roll-out.
+func (r *Rollout) IsCancelled() bool { return r.IsWithdrawn() && r.Clock != 0 && r.FromClock > r.Clock }
+
 // compareCommands orders two states by the commands that asked for their complete versions.
 func (r *Rollout) compareCommands(o *Rollout) int {
 	if r.commandClock() == 0 || o.commandClock() == 0 {

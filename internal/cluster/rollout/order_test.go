@@ -92,7 +92,7 @@ func TestLaterCommandWins(t *testing.T) {
 }
 
 // TestCancelledVersionStaysWithdrawn lets n2 complete a roll-out that a user has cancelled on n1. The rollback on n1
-// has ended when the network heals, or is still running.
+// has ended when the network heals, or is still running. The version never counts as displaced.
 func TestCancelledVersionStaysWithdrawn(t *testing.T) {
 	for _, isRunning := range []bool{false, true} {
 		runScenarios(t, 2, func(s *scenario) {
@@ -108,7 +108,8 @@ func TestCancelledVersionStaysWithdrawn(t *testing.T) {
 				t.Fatalf("n2 uses %v, and the cancellation returns %v", n2.uses[mainSet], err)
 			}
 			s.later(n1, time.Minute, func() { n1.core.Pause(false) })
-			s.wantAfterHealing(r.From, r.To)
+			s.wantAfterHealing(r.From)
+			s.wantAfterHealing(s.rollOut("n1", ""))
 		})
 	}
 }
