@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/secret"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 // Files is the result of ops.config_files. It lists the configuration files and their programs.
@@ -85,6 +85,7 @@ func (e *Editor) Files(ctx context.Context) (*Files, error) {
 			}
 			all.Files = append(all.Files, entry)
 		}
+		all.Files = append(all.Files, e.appFiles()...)
 		if all.Locked == "" {
 			_, all.Locked = e.newFile("NAME")
 			all.Undo = e.undoable(func(string) bool { return true })
@@ -100,7 +101,7 @@ func (e *Editor) Section(ctx context.Context, program string) (*Section, error) 
 		s := &Section{Locked: e.lockReason(ctx), Undo: []Past{}}
 		sections := e.findSections(program)
 		if len(sections) == 0 {
-			return nil, rpc.NewFault(rpc.BadName, "no configuration file of up to 1 MB has the program "+program)
+			return e.appSection(ctx, program)
 		}
 		for _, p := range sections {
 			text := p.written.Text(p.span)
@@ -143,19 +144,22 @@ func (e *Editor) undoable(wanted func(program string) bool) []Past {
 	return all
 }
 
-// maskedText returns the text of the section with possible secrets masked: the environment, credentials in URLs
-// and commands, and options that are unknown or commented out.
 func (p occurrence) maskedText() string {
-	var b strings.Builder
+	return strings.Join(maskSection(p.span.Name, p.written.Lines[p.span.From:p.span.To]), "\n") + "\n"
+}
+
+// maskSection returns the lines of a section with possible secrets masked: the environment, credentials in URLs
+// and commands, and options that are unknown or commented out.
+func maskSection(section string, lines []ini.Line) (masked []string) {
 	// indented is true if the current value contains a line that looks like an option that was indented by
 	// mistake.
 	indented := false
-	for _, line := range p.written.Lines[p.span.From:p.span.To] {
+	for _, line := range lines {
 		code, comment := line.Code, line.Comment
 		if strings.TrimSpace(code) != "" {
 			indented = line.Continues && (indented || secret.RedactIndented("\n"+code) != "\n"+code)
 		}
-		isSecret := indented || config.IsSecretOption(line.Key) || !config.IsOption(p.span.Name, line.Key)
+		isSecret := indented || config.IsSecretOption(line.Key) || !config.IsOption(section, line.Key)
 		switch {
 		case line.Header || strings.TrimSpace(code) == "":
 		case isSecret && (line.Continues || line.Key == ""):
@@ -174,9 +178,9 @@ func (p occurrence) maskedText() string {
 		if at := strings.IndexByte(comment, '='); at >= 0 {
 			comment = comment[:at+1] + secret.Mask
 		}
-		b.WriteString(code + secret.RedactURLs(comment) + "\n")
+		masked = append(masked, code+secret.RedactURLs(comment))
 	}
-	return b.String()
+	return masked
 }
 
 // redactValue masks the credentials in the value of an option. A value of several words may be a command line.
