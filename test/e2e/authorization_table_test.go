@@ -144,6 +144,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/rollout/news":      {request: "POST /cluster/rollout/news", isForPeers: true},
 	"/cluster/rollout/output":    {request: "POST /cluster/rollout/output", isForPeers: true},
 	"/cluster/rollout/processes": {request: "POST /cluster/rollout/processes", isForPeers: true},
+	"/cluster/rollout/failed":    {request: "POST /cluster/rollout/failed", isForPeers: true},
 	"/cluster/rollout/kept":      {request: "POST /cluster/rollout/kept", isForPeers: true},
 	"/cluster/rollout/start":     {request: "POST /cluster/rollout/start", isForPeers: true},
 	"/cluster/rollout/status":    {request: "POST /cluster/rollout/status", isForPeers: true},

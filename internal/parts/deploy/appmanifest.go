@@ -174,13 +174,17 @@ func (a *apps) readPointer(name string) int {
 	return number
 }
 
-// pruneManifests removes the manifests, numbered folders and pointer files that none of the versions needs.
-func (a *apps) pruneManifests(name string, versions []rollout.Version) (err error) {
+// pruneManifests removes the manifests, numbered folders and pointer files that none of the versions needs. A failed
+// version needs only its manifest.
+func (a *apps) pruneManifests(name string, versions []rollout.Version, failed []failedVersion) (err error) {
 	isNeeded := map[string]bool{strconv.Itoa(a.readPointer(name)): true}
 	for _, v := range versions {
 		isNeeded[strconv.Itoa(v.Number)] = true
 		isNeeded[v.App.ManifestSum+manifestSuffix] = true
 		isNeeded[v.App.AdminSum+manifestSuffix] = true
+	}
+	for _, v := range failed {
+		isNeeded[v.ManifestSum+manifestSuffix] = true
 	}
 	entries, _ := os.ReadDir(a.path(name, "")) // Without the folder there is nothing to remove.
 	for _, e := range entries {

@@ -219,6 +219,6 @@ func (a *apps) prune(t rollout.Task) ([]rollout.Version, error) {
 		a.outcomes.Delete(name)
 		return nil, errors.Join(os.RemoveAll(a.path(name, "")), a.deps.asideApps().removeVersions(&t.Rollout))
 	}
-	err := a.pruneManifests(name, append([]rollout.Version{used}, retained...))
+	err := a.pruneManifests(name, append([]rollout.Version{used}, retained...), a.recordFailed(&t.Rollout))
 	return retained, errors.Join(err, os.RemoveAll(a.backupFolder(name)))
 }

@@ -8,6 +8,7 @@ import (
 
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[[]holder](t, "holders")
+	formattest.Check[[]failedVersion](t, "failed-versions")
 	formattest.Check[handover](t, "handover")
 	formattest.Check[dataMove](t, "move")
 	formattest.Check[[]string](t, "shared-later")

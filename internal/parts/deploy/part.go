@@ -80,6 +80,7 @@ func (p *Part) Open() error {
 	if deps.Cluster != nil {
 		p.servePeers()
 		deps.Handle(keptPath, base.Peer, jsonHandler(p.copier.receiveOffer))
+		deps.Handle(failedPath, base.Peer, jsonHandler(p.apps.serveFailed))
 		deps.Handle(outputPath, base.Peer, jsonHandler(p.releases.serveOutput))
 	}
 	return nil
