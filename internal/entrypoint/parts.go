@@ -450,6 +450,7 @@ func (w wiring) openClientAPIs(
 		ProblemList: methods.Service().Problems,
 		Rollouts:    rollouts,
 		Scheduler:   node.scheduler,
+		Versions:    rollouts,
 		Theme:       dashboard.Theme{Name: name, Icon: icon, Styles: styles},
 	})
 	if err := w.opener.Open(dashboardPart); err != nil {

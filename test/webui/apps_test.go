@@ -150,8 +150,6 @@ func TestApps(t *testing.T) {
 			document.querySelectorAll('.turns > .good').length === 3 && T.find('.tail', 'node_b | 42 packages')`)
 		tb.until("so is its version", `/by ada.*node_a, node_b, node_c/s.test(T.find('[aria-label=Versions] li', 'v3').innerText)`)
 		tb.until("and the name of the secret", `T.find('main', 'DB_PASSWORD') && !T.find('main', 's3cret')`)
-		tb.usable("app")
-		tb.pictures("app")
 		tb.click("#nav a", "Services")
 		tb.until("endpoints and owners are listed", `T.find('[aria-label=Endpoints]', 'store:web_2') &&
 			/owner node_., token \d+/.test(T.find('.rows li', 'store:mailer').innerText)`)
@@ -167,6 +165,7 @@ func TestApps(t *testing.T) {
 		tb.visit(h.site + "ui/nodes/node_a/host")
 		tb.until("charts mark deploys", `T.find('.chart .keys', 'deploy')`)
 	})
+	t.Run("versions", func(t *testing.T) { testAppVersions(t, w, dir, open) })
 	t.Run("permissions", func(t *testing.T) {
 		tb := open(t, "rita", "ui/apps/store")
 		tb.until("a reader sees the app", `T.find('[aria-label=Versions]', 'in use') && T.find('.chip', 'web_0')`)

@@ -41,6 +41,8 @@ func TestLocalDashboardServesOneBrowser(t *testing.T) {
 	page.visit(root + "ui/processes")
 	page.deed(loose, "start")
 	page.until("the owner has started a process", `T.state('loose') === 'RUNNING'`)
+	page.visit(root + "ui/services")
+	page.until("Prometheus gets no private address", `T.find('main', 'format=prometheus') && !T.find('main', location.host)`)
 
 	stranger := newBrowser(t).tab(t)
 	for _, address := range []string{entry, root + "ui/processes", root + "supervisor/getAllProcessInfo"} {

@@ -29,8 +29,6 @@ type ActivityEvent struct {
 // classify returns the ActivityEvent.Class of an entry, or "" if the entry is no part of an Activity.
 func classify(e *Entry) string {
 	switch {
-	case e.isCopy:
-		return ""
 	case e.event == records.EventRolloutEnded:
 		return "deploy"
 	case e.event == records.EventNodeLost, e.Kind == "node" && e.Level == "bad":

@@ -6,7 +6,28 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	records "github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/testutil/handlertest"
 )
+
+// Two rollbacks to one version count twice, although a second node has recorded a copy of each.
+func TestActivityCountsEachDeployOnce(t *testing.T) {
+	all := story("n1 in use", "n2 in use", "n2 in use", "n1 in use")
+	for i, r := range all {
+		r.Kind, r.Event, r.Alarm = records.Config, records.EventRolloutEnded, config.NotifyRolloutDone
+		if r.Node == "the-n2" {
+			r = r.CopyForApp()
+		}
+		all[i] = r
+	}
+	l := newLab(t, "", "job")
+	l.cfg.Table = rows(func(string, []any) (any, error) { return all, nil })
+	d := &desk{Dashboard: l.Dashboard, t: t, site: handlertest.Serve(t, l)}
+	var got Activity
+	d.get("/ui/api/activity", &got)
+	if len(got.Events) != 2 {
+		t.Errorf("got %+v, want two deploys", got.Events)
+	}
+}
 
 func TestClassify(t *testing.T) {
 	deploy := records.Record{Kind: records.Config, Event: records.EventRolloutEnded, Alarm: config.NotifyRolloutDone}
@@ -16,7 +37,6 @@ func TestClassify(t *testing.T) {
 		want   string
 	}{
 		{"deploy", deploy, "deploy"},
-		{"copy of a deploy", deploy.CopyForApp(), ""},
 		{"memory", records.Record{Kind: records.Process, State: "STOPPING", Event: records.EventMemoryRestart}, "memory"},
 		{"text alone", records.Record{Kind: records.Process, State: "STOPPING", Text: "by memory_restart: x"}, ""},
 	} {

@@ -1,7 +1,6 @@
 package dashboard
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -44,7 +43,7 @@ func (d *Dashboard) serveEditor(w http.ResponseWriter, r *http.Request) {
 		data, err = rpc.AppendJSON(nil, value)
 	}
 	if err != nil {
-		writeError(w, cmp.Or(statuses[rpc.AsFault(err).Code], http.StatusBadRequest), faultText(err))
+		writeFault(w, err)
 		return
 	}
 	writeJSON(w, http.StatusOK, json.RawMessage(data))

@@ -36,6 +36,8 @@ var restrictedRoutes = map[string]func(user caller.Caller, q url.Values) bool{
 	"POST /ui/api/jobs":            allowAlways,
 	"GET /ui/api/activity":         allowAlways,
 	"GET /ui/api/releases":         allowAlways,
+	"GET /ui/api/app/failed":       allowAlways,
+	"GET /ui/api/app/files":        allowAlways,
 	"GET /ui/api/moments":          allowAlways,
 	"GET /ui/api/sequences":        allowAlways,
 	"GET /ui/api/previews":         allowAlways,

@@ -50,6 +50,7 @@ type Config struct {
 	RulesRead func() (files []string, problems []rules.Problem)
 	MainLog   func() (path string, err error)
 	Version   string
+	Versions  api.AppVersions
 	Rollouts  api.Rollouts          // if nil, no roll-outs are shown
 	Scheduler clusternode.Scheduler // if nil, no problems of replicas are shown
 	Theme     Theme
@@ -243,6 +244,10 @@ func (d *Dashboard) cluster(v *cluster.View) *Cluster {
 	c := renderer{view: v, past: d.past}.cluster(d.fixed)
 	c.State = d.state(c.State)
 	c.NoMajority = d.noMajority
+	if d.cfg.RulesRead != nil {
+		files, problems := d.cfg.RulesRead()
+		c.HasRules = len(files) > 0 || len(problems) > 0
+	}
 	return c
 }
 

@@ -20,6 +20,7 @@ type Deps struct {
 	Scheduler   clusternode.Scheduler
 	Supervisor  *supervisor.Supervisor
 	ProblemList doctor.Lister
+	Versions    api.AppVersions
 	Rollouts    api.Rollouts
 	Theme       Theme
 }

@@ -89,6 +89,8 @@ func documents() string {
 		User{},
 		Limit{},
 		ReleaseSection{},
+		FileLine{},
+		api.FailedVersion{},
 		api.FleetStatus{},
 		api.App{},
 		api.ReplicatedProgram{},

@@ -51,6 +51,7 @@ type Cluster struct {
 	Starting     string `json:"starting_strategy"`
 	Conciliation string `json:"conciliation_strategy"`
 	Failure      string `json:"supvisors_failure_strategy"`
+	HasRules     bool   `json:"has_rules"` // set if the node has a rules file, even an invalid one
 }
 
 // Node is one instance of the cluster.

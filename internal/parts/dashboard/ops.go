@@ -1,7 +1,6 @@
 package dashboard
 
 import (
-	"cmp"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -99,7 +98,7 @@ func (d *Dashboard) serveOpsMethod(w http.ResponseWriter, r *http.Request, name 
 		data, err = rpc.AppendJSON(nil, value)
 	}
 	if err != nil {
-		writeError(w, cmp.Or(statuses[rpc.AsFault(err).Code], http.StatusBadRequest), faultText(err))
+		writeFault(w, err)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -148,6 +148,7 @@ type page struct {
 	User, May          string
 	Confined           bool // the user may see only some programs
 	Anonymous          bool // the request has no login
+	IsTLS              bool // the request has reached the node over TLS
 }
 
 // has reports whether the user can see the application and, if process is not empty, that process in it.
@@ -191,6 +192,7 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	p.User, p.May = describeUser(r)
 	p.Confined = p.User != "" && !scopeOf(r).isUnrestricted()
 	p.Anonymous = scopeOf(r).Anonymous
+	p.IsTLS = r.TLS != nil
 	status := http.StatusOK
 	switch {
 	case parts[0] == "" && len(parts) == 1:
@@ -259,6 +261,8 @@ func (d *Dashboard) newRoutes() *http.ServeMux {
 		"GET /ui/api/jobs":           d.serveJobs,
 		"GET /ui/api/activity":       d.serveActivity,
 		"GET /ui/api/releases":       d.serveReleases,
+		"GET /ui/api/app/failed":     d.serveFailedVersions,
+		"GET /ui/api/app/files":      d.serveAppFiles,
 		"GET /ui/api/users":          d.serveUsers,
 		"GET /ui/api/moments":        d.serveMoments,
 		"GET /ui/api/sequences":      d.serveSequences,

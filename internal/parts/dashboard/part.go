@@ -43,6 +43,7 @@ func (p *Part) Open() error {
 		cfg.Period = o.StatsPeriods[0]
 		cfg.Irix = o.IrixMode
 	}
+	cfg.Versions = deps.Versions
 	cfg.Usage = p.newUsageRecorder(deps)
 	cfg.Rollouts = deps.Rollouts
 	p.Dashboard = New(cfg)

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/parts/markup"
 )
@@ -20,7 +22,7 @@ func (p page) write(w *markup.Page) {
 		title = fmt.Sprintf("(%d!) %s", count, title)
 	}
 	w.Add("<!DOCTYPE html>\n<html lang=\"en\""+markup.If(p.ReadOnly, " data-read-only")+
-		markup.If(p.Confined, " data-confined")+markup.If(p.Anonymous, " data-anonymous")+
+		markup.If(p.Confined, " data-confined")+markup.If(p.Anonymous, " data-anonymous")+markup.If(p.IsTLS, " data-tls")+
 		" data-user=\"{}\" data-may=\"{}\">\n<head>\n<meta charset=\"utf-8\">\n", p.User, p.May)
 	w.Add(`<base href="{}">
 <title>{}</title>
@@ -72,15 +74,20 @@ func (p page) write(w *markup.Page) {
 func (p page) nodes(w *markup.Page) {
 	w.Add(`<table>
 <caption>Nodes</caption>
-<thead><tr><th scope="col">Node</th><th scope="col">State</th><th scope="col">Load</th><th scope="col">Remark</th></tr></thead>
-<tbody>
-`)
+<thead><tr><th scope="col">Node</th><th scope="col">State</th>`)
+	if p.All.Cluster.HasRules {
+		w.Add(`<th scope="col">Load</th>`)
+	}
+	w.Add("<th scope=\"col\">Remark</th></tr></thead>\n<tbody>\n")
 	for _, n := range p.All.Nodes {
 		if p.Node != "" && p.Node != n.ID {
 			continue
 		}
-		w.Add(`<tr><th scope="row"><a href="ui/nodes/{}">{}</a></th><td>{}</td><td>{} %</td><td>{}`,
-			url.PathEscape(n.Nick), n.Nick, n.State, strconv.Itoa(n.Load), cmp.Or(n.Planned, n.Missed))
+		w.Add(`<tr><th scope="row"><a href="ui/nodes/{}">{}</a></th><td>{}</td>`, url.PathEscape(n.Nick), n.Nick, n.State)
+		if p.All.Cluster.HasRules {
+			w.Add("<td>{} %</td>", strconv.Itoa(n.Load))
+		}
+		w.Add("<td>{}", cmp.Or(n.Planned, n.Missed))
 		for _, held := range n.Held {
 			w.Add(" {}", held)
 		}
@@ -100,12 +107,17 @@ func (p page) processes(w *markup.Page) {
 			continue
 		}
 		for _, one := range app.Processes {
-			if p.Process != "" && p.Process != one.Process || p.Node != "" && p.Node != one.Where {
+			isElsewhere := p.Node != "" && p.Node != one.Where && !slices.Contains(one.On, p.Node)
+			if p.Process != "" && p.Process != one.Process || isElsewhere {
 				continue
+			}
+			var nicks []string
+			for _, id := range one.On {
+				nicks = append(nicks, p.Nick(id))
 			}
 			w.Add("<tr><th scope=\"row\"><a href=\"ui/processes/{}/{}\">{}</a></th><td>{}</td><td>{}</td><td>{}</td></tr>\n",
 				url.PathEscape(app.Name), url.PathEscape(one.Process), one.Name, one.displayState(p.All.Now),
-				p.Nick(one.Where),
+				cmp.Or(strings.Join(nicks, ", "), p.Nick(one.Where)),
 				one.Why)
 		}
 	}

@@ -25,7 +25,6 @@ type Entry struct {
 
 	event   records.Event // the Event of the record
 	outcome string        // the Outcome of the record
-	isCopy  bool          // set if the record repeats one of the Master
 }
 
 // The first history query requests firstRecords records. While too few match the filter, each further query
@@ -96,6 +95,14 @@ func (e Entry) repeats(decision Entry) bool {
 	return e.transition != transition{} && e.transition == decision.transition && math.Abs(e.Time-decision.Time) < 10
 }
 
+// repeatsRollout reports whether e is the end of a roll-out that another node has recorded in one of the entries. If the
+// Master lacks an app, a second node records the result for the app's receivers, and ops.history returns both alike.
+func (e Entry) repeatsRollout(entries []Entry) bool {
+	return e.event == records.EventRolloutEnded && slices.ContainsFunc(entries, func(other Entry) bool {
+		return other.event == e.event && other.Node != e.Node && other.Text == e.Text && math.Abs(e.Time-other.Time) < 60
+	})
+}
+
 // recordedEntries pages backward through the records of all nodes until limit entries match the filter.
 func (d *Dashboard) recordedEntries(ctx context.Context, f *entryFilter, limit int) ([]Entry, error) {
 	found := []Entry{}
@@ -110,7 +117,7 @@ func (d *Dashboard) recordedEntries(ctx context.Context, f *entryFilter, limit i
 		for i := range list {
 			if e := recordEntry(v, &list[i]); !seen[e.Key] {
 				seen[e.Key] = true
-				if f.passes(&e) {
+				if f.passes(&e) && !e.repeatsRollout(found) {
 					found = append(found, e)
 				}
 			}
@@ -143,7 +150,6 @@ func recordEntry(v *cluster.View, r *records.Record) Entry {
 		Login:   r.User,
 		event:   r.Event,
 		outcome: r.Outcome,
-		isCopy:  r.IsCopyForApp(),
 		Moment: Moment{
 			ID:      uint64(r.ID),
 			Time:    node.Wall(r.When()),

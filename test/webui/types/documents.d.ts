@@ -1,6 +1,6 @@
 // Made by go test ./internal/parts/dashboard -run Documents -update.
 declare namespace Doc {
-interface Cluster { name: string; icon: string; version: string; clustered: boolean; self: string; state: string; master: string; term: number; no_majority: string; starting_strategy: string; conciliation_strategy: string; supvisors_failure_strategy: string; }
+interface Cluster { name: string; icon: string; version: string; clustered: boolean; self: string; state: string; master: string; term: number; no_majority: string; starting_strategy: string; conciliation_strategy: string; supvisors_failure_strategy: string; has_rules: boolean; }
 interface Node { id: string; nick: string; host: string; port: number; state: string; standing: string; since: number; tick: number; load: number; starting: boolean; stopping: boolean; failure: boolean; locks: string[]; core: boolean; stereotypes: string[]; held: string[]; lost: boolean; missed: string; drained: boolean; planned: string; machine: string; }
 interface Copy { node: string; state: string; pid: number; started: number; stopped: number; expected: boolean; error: string; how: string; disabled: boolean; unhealthy: string; restarts: number; flapping_until: number; next_run: number; job: boolean; stdout: boolean; stderr: boolean; }
 interface Trouble { check: string; node: string; text: string; until: number; }
@@ -37,6 +37,8 @@ interface Activity { events: ActivityEvent[]; truncated: boolean; utc_offset: nu
 interface User { name: string; role: string; programs: string[]; nodes: string[]; }
 interface Limit { option: string; value: number; }
 interface ReleaseSection { name: string; processes: string[]; needs_admin: boolean; }
+interface FileLine { text: string; id: number; }
+interface FailedVersion { number: number; file: string; sum: string; since: number; user: string; cause: string; cancelled: boolean; }
 interface NodeSet { node: string; name: string; set: number; sum: string; since: number; user: string; differs: string; }
 interface NodeProgress { node: string; state: string; }
 interface Rollout { name: string; number: number; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; }

@@ -44,6 +44,7 @@ export function ticks(max) {
 
 const markStyles = {
   deploy: { colour: 'busy', width: 2, dash: [] },
+  'withdrawn deploy': { colour: 'bad', width: 2, dash: [2, 3] },
   restart: { colour: 'warn', width: 1, dash: [3, 3] },
   limit: { colour: 'bad', width: 1.5, dash: [6, 4] },
 };
@@ -54,6 +55,21 @@ function paintMark(box, g, { colour, width, dash }, from, to) {
   g.lineWidth = width;
   g.setLineDash(dash);
   g.stroke(new Path2D(`M${from}L${to}`));
+}
+
+// paintLabels draws the labels of marks as flags on their lines. Where two would overlap, the later mark wins.
+function paintLabels(box, g, marks, columnOf) {
+  g.textAlign = 'right';
+  let free = Infinity;
+  for (const m of marks.filter(({ label }) => label).reverse()) {
+    const end = columnOf(m) - 4, begin = end - g.measureText(m.label).width;
+    if (end > free || begin < left) continue;
+    g.fillStyle = themeColour(box, markStyles[m.kind].colour);
+    g.fillRect(begin - 4, 0, end - begin + 9, 17);
+    g.fillStyle = themeColour(box, 'panel');
+    g.fillText(m.label, end, 9);
+    free = begin - 10;
+  }
 }
 
 function paint(box, [times, ...series], { max, equal, marks, limits }) {
@@ -89,8 +105,9 @@ function paint(box, [times, ...series], { max, equal, marks, limits }) {
         : new Date(t * 1000).toLocaleDateString([], { weekday: 'short', day: 'numeric' }), x(t), height - 9);
     }
   }
+  const columnOf = (m) => Math.round(Math.min(x(m.time), width - 2));
   for (const [kind, same] of Map.groupBy(marks, (m) => m.kind)) {
-    const columns = new Set(same.map((m) => Math.round(Math.min(x(m.time), width - 2))));
+    const columns = new Set(same.map(columnOf));
     for (const at of columns) paintMark(box, g, markStyles[kind], [at, top], [at, y(0)]);
   }
   for (const v of nearLimits) paintMark(box, g, markStyles.limit, [left, y(v)], [width, y(v)]);
@@ -109,6 +126,7 @@ function paint(box, [times, ...series], { max, equal, marks, limits }) {
     });
     g.stroke();
   });
+  paintLabels(box, g, marks, columnOf);
   g.setLineDash([]);
   if (cursor != null && cursor >= from && cursor <= to) {
     g.lineWidth = 1;
@@ -145,7 +163,10 @@ export function Chart({ title, names, data, unit, max, equal = false, marks: all
     cursor = from + ((e.clientX - l - left) / (width - left)) * (to - from);
     notify('cursor');
   };
-  const at = cursor == null ? times.length - 1 : nearestIndex(times, cursor);
+  // Recorded data ends with up to two steps that the daemon has not measured yet.
+  const measured = times.findLastIndex((_, i) => data.slice(1).some((values) => values[i] != null));
+  const latest = step > 0 ? Math.max(measured, times.length - 3, 0) : times.length - 1;
+  const at = cursor == null ? latest : nearestIndex(times, cursor);
   const facts = names.map((name, i) => {
     const v = data[i + 1].filter((x) => x != null);
     return [name, formatValue(data[i + 1][at]), ...(v.length ? [v.reduce((a, b) => a + b, 0) / v.length, Math.max(...v)]

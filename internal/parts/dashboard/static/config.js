@@ -3,7 +3,9 @@ import { useLayoutEffect, useRef, useState } from './vendor/standalone.module.js
 import { html, Button, Empty, Table, NodeChoice, formatTime, useFetch } from './ui.js';
 import { get, navigate, currentRoute, pagePath, post, updateQuery } from './router.js';
 import { nick } from './store.js';
-import { copyAt } from './facts.js';
+import { copyAt, hasRules } from './facts.js';
+import { usePrograms } from './apps.js';
+import { Source, diffRows } from './diff.js';
 import { runAction } from './jobs.js';
 
 export const Rules = ({ rules, of }) => html`<${Table} label=${`Rules of ${of}`} heads=${['Rule', 'Value', 'Source']}>
@@ -15,25 +17,8 @@ const errorSentence = (text) => (text === 'UNKNOWN_METHOD'
 const splitLines = (text) => (text ? text.replace(/\n$/, '').split('\n') : []);
 const nodePath = (id, program) => pagePath(['nodes', nick(id), 'config'], { program });
 
-// Source shows source lines. Each row is [gutter text, line text, CSS class].
-const Source = ({ rows }) =>
-  html`<pre class="source">${rows.map(([mark, text, kind]) => html`<span class=${kind}><i>${mark}</i>
-    <span>${text}</span></span>`)}</pre>`;
-
-// diffLines compares two texts and returns rows for Source, with added and removed lines marked.
-function diffLines({ before, after, line }) {
-  const a = splitLines(before), b = splitLines(after), rows = [];
-  while (a.length || b.length) {
-    if (a[0] === b[0]) {
-      rows.push([`${line++}  `, (b.shift(), a.shift())]);
-    } else if (a.length && (!b.includes(a[0]) || a.includes(b[0]) && b.indexOf(a[0]) > a.indexOf(b[0]))) {
-      rows.push(['−', a.shift(), 'minus']);
-    } else {
-      rows.push([`${line++} +`, b.shift(), 'plus']);
-    }
-  }
-  return rows;
-}
+const comparable = (text) => splitLines(text).map((line) => ({ id: line, text: line }));
+const diffLines = ({ before, after, line }) => diffRows(comparable(before), comparable(after), line);
 
 function describeStep({ action, running, starts, options }) {
   const what = action === 'add' ? `is added${starts ? ' and starts' : ''}`
@@ -129,6 +114,14 @@ function Section({ id, program, changed = () => {} }) {
     ${value.locked && html`<p class="note">${value.locked}</p>`}`;
 }
 
+// ReplicaSection is the Section of a replica. The program of an app is named APP:PROGRAM, since other apps may use its name.
+function ReplicaSection({ group, program, ...rest }) {
+  const { value, error } = usePrograms();
+  if (!value) return html`<${Empty}>${error || 'Loading…'}<//>`;
+  const isInApp = value.some((p) => p.group === group && p.isInApp);
+  return html`<${Section} program=${isInApp ? `${group}:${program}` : program} ...${rest} />`;
+}
+
 export function Config({ p, id }) {
   const [n, count] = useState(0);
   const { value, error } = useFetch(() => get('config', { node: id, process: p.name }), [id, p.name, n]);
@@ -136,12 +129,14 @@ export function Config({ p, id }) {
   return html`<div class="acts"><${NodeChoice} p=${p} id=${id} /><${Button} mutates label=${off ? 'Enable the program'
     : 'Disable the program'} danger=${!off} onClick=${() =>
       runAction({ action: off ? 'enable' : 'disable', target: p.program, node: id })} /></div>
-    ${value?.notes.map((note) => html`<p class="note">${note}</p>`)}<${Section} key=${`${id} ${p.program}`} id=${id}
+    ${value?.notes.map((note) => html`<p class="note">${note}</p>`)}
+    <${p.replica ? ReplicaSection : Section} key=${`${id} ${p.program}`} id=${id} group=${p.name.split(':')[0]}
       program=${p.program} changed=${() => count(n + 1)} />
     ${error && html`<${Empty}>${error}<//>`}${value && html`<details><summary>Effective values, with defaults</summary>
       <${Table} label="Program" heads=${['Option', 'Value']}>
       ${value.program.map(([k, v]) => html`<tr><th scope="row">${k}</th><td><code>${v}</code></td></tr>`)}<//></details>
-    ${value.rules.length > 0 && html`<h2>Rules</h2><${Rules} of=${p.name} rules=${value.rules} />`}`}`;
+    ${hasRules() && !p.replica && value.rules.length > 0
+      && html`<h2>Rules</h2><${Rules} of=${p.name} rules=${value.rules} />`}`}`;
 }
 
 function Files({ id }) {

@@ -162,6 +162,20 @@ export function nodeDisplayState(n) {
   return isLost(n) && n.state === 'STOPPED' ? 'LOST' : n.state;
 }
 
+// hasRules reports whether the cluster has rules. Without them, the pages and figures about rules are hidden.
+export const hasRules = () => state.cluster.clustered && (state.cluster.has_rules || state.apps.some((a) => a.managed));
+
+// countCopies returns how many processes p stands for, and how many of them are RUNNING. A program with replicas=all or
+// without rules runs on several nodes under one name.
+/** @param {Doc.Process} p */
+export function countCopies(p) {
+  const hasCrashed = (/** @type {Doc.Copy} */ c) => c.state === 'FATAL' || (c.state === 'EXITED' && !c.expected);
+  const copies = appOf(p)?.managed || isJob(p) ? []
+    : p.at.filter((c) => p.on.includes(c.node) || (isServing(findNode(c.node)) && (p.replica || hasCrashed(c))));
+  return copies.length > 1 ? { all: copies.length, up: copies.filter((c) => c.state === 'RUNNING').length }
+    : { all: 1, up: Number(p.state === 'RUNNING') };
+}
+
 // hostLoad returns the expected load of all nodes on the same host as n, or null if n is the only one. The
 // limit of 100 % applies to this sum.
 /** @param {Doc.Node} n */
@@ -203,8 +217,9 @@ export function countStates() {
     lost: state.nodes.filter(isLost).length,
   };
   for (const p of state.processes.values()) {
-    c.all++;
-    if (p.state === 'RUNNING') c.up++;
+    const copies = countCopies(p);
+    c.all += copies.all;
+    c.up += copies.up;
     if (isFailed(p)) c.failed++;
     if (isUnhealthy(p)) c.unhealthy++;
     if (isFlapping(p)) c.flapping++;

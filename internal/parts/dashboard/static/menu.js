@@ -2,7 +2,8 @@
 import { html, Icon, State } from './ui.js';
 import { findApp, state, useStore } from './store.js';
 import { pagePath, useRoute } from './router.js';
-import { appDisplayState, appProblem, countStates, currentUser, isAdmin, isLost, nodeDisplayState } from './facts.js';
+import { appDisplayState, appProblem, countStates, currentUser, hasRules, isAdmin, isLost,
+  nodeDisplayState } from './facts.js';
 import { deployedNames } from './apps.js';
 
 export const toggleMenu = (open) => document.documentElement.classList.toggle('menu', open);
@@ -38,7 +39,7 @@ export function Menu() {
     <ul class="many">${state.nodes.map(node)}</ul>
     <h2>Inspect</h2>
     <ul>${link('services', 'Services', 'globe')}${link('compare', 'Compare', 'chart')}
-      ${state.cluster.clustered && html`${link('conflicts', 'Conflicts', 'alert', counts.conflicts)}
+      ${hasRules() && html`${link('conflicts', 'Conflicts', 'alert', counts.conflicts)}
         ${link('rules', 'Rules', 'file')}${link('whatif', 'What if', 'fork')}`}</ul>
     <h2>Manage</h2>
     <ul>${state.sets.size > 0 && link('sets', 'Sets', 'layers')}${isAdmin && link('tokens', 'Tokens and users', 'key')}

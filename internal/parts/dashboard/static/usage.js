@@ -9,7 +9,7 @@ import { Chart, cpuUnit } from './chart.js';
 import { useLimits, useMarks } from './marks.js';
 import { RunStrip } from './runs.js';
 
-const periods = [['3600', '1 hour'], ['21600', '6 hours'], ['86400', '1 day'], ['604800', '7 days']];
+export const periods = [['3600', '1 hour'], ['21600', '6 hours'], ['86400', '1 day'], ['604800', '7 days']];
 
 /**
  * A Step describes a program during one interval. cpu and memory (in MB) are null if they were not measured.

@@ -5,15 +5,17 @@ import { html, Head, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink,
 import { useStore, findApp, nick, now, addSequence, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
 import { copyStyle, copyDisplayState, isFailed, appHealth, isUp, processStyle, stateStyle,
-  displayState, appDisplayState } from '../facts.js';
+  displayState, appDisplayState, hasRules } from '../facts.js';
 import { AppButtons, ActionButton } from '../jobs.js';
 import { AppWhyButton, HistoryEntry, WhyButton } from '../ops.js';
 import { useLive } from '../live.js';
 import { useDeployments, usePrograms } from '../apps.js';
 import { RollbackButton, RollingRestartButton } from '../appactions.js';
-import { LatestRollout, Replicas, Secrets, Versions } from './deployment.js';
-import { Endpoints } from './services.js';
-import { describeProcess } from './processes.js';
+import { AppCharts } from './appcharts.js';
+import { LatestRollout, Secrets } from './deployment.js';
+import { Replicas } from './replicas.js';
+import { AppFile, Versions, useVersions } from './versions.js';
+import { NodesOf, describeProcess } from './processes.js';
 
 export function ApplicationPage({ args: [name], query }) {
   useStore('cluster', 'sequences');
@@ -23,6 +25,7 @@ export function ApplicationPage({ args: [name], query }) {
   }, [name]);
   const { deployments, error } = useDeployments();
   const d = deployments.find((x) => x.name === name);
+  const { versions, isApp, error: versionsError } = useVersions(d);
   const loaded = usePrograms();
   const programs = (loaded.value || []).filter((p) => p.group === name);
   if (!a && !d && !programs.length) return html`<${Missing} name=${name} programs=${loaded} />`;
@@ -30,10 +33,11 @@ export function ApplicationPage({ args: [name], query }) {
   const version = d?.current && html`<b class="version">version ${d.current.number}</b>`;
   const panels = html`${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
     ${programs.length > 0 && html`<${Replicas} programs=${programs} />`}
-    ${d && html`<div class="panels"><${LatestRollout} d=${d} />
-      <div class="stack"><${Versions} d=${d} error=${error} />
-        ${programs.length > 0 && html`<${Secrets} name=${name} />`}</div></div>`}
-    ${programs.length > 0 && html`<${Endpoints} app=${name} />`}`;
+    ${(isApp || programs.length > 0) && html`<${AppCharts} name=${name} a=${a} versions=${versions} query=${query} />`}
+    ${d && html`<div class="panels">
+      <div class="stack"><${LatestRollout} d=${d} />${programs.length > 0 && html`<${Secrets} name=${name} />`}</div>
+      <${Versions} d=${d} versions=${versions} error=${error || versionsError} /></div>`}
+    ${isApp && versions.length > 0 && html`<${AppFile} d=${d} versions=${versions} query=${query} />`}`;
   // A release need not have a group of its name, and an app that is scaled to 0 has no processes.
   if (!a) {
     return html`<${Head} kind="beside" title=${name} acts=${rollback}>${version}<//>${panels}
@@ -41,7 +45,8 @@ export function ApplicationPage({ args: [name], query }) {
   }
   const strategy = query.strategy || a.strategy;
   const clustered = state.cluster.clustered && a.managed;
-  const sequences = [...(state.sequences.get(name) || [])].reverse();
+  const unlisted = a.processes.filter((p) => !p.replica || (loaded.error && !programs.length));
+  const sequences = unlisted.length ? [...(state.sequences.get(name) || [])].reverse() : [];
   const lanes = (q) => html`<${Lanes} key=${q.began} q=${q} />`;
   return html`<${Head} kind=${clustered ? '' : 'beside'} title=${a.name} acts=${html`${rollback}
     <${RollingRestartButton} name=${name} programs=${programs} />
@@ -54,7 +59,7 @@ export function ApplicationPage({ args: [name], query }) {
       ${version}<${State} word=${appDisplayState(a)} /><${AppWhyButton} a=${a} />
       ${a.since > 0 && html`<span>for <${Since} t=${a.since} /></span>`}
       ${appHealth(a)[2] && html`<${State} word="" kind=${appHealth(a)} as=${appHealth(a)[2]} />`}
-      ${!a.managed && state.cluster.clustered && !a.processes.some((p) => p.replica)
+      ${!a.managed && hasRules() && !a.processes.some((p) => p.replica)
         && html`<span class="badge">not managed by the rules</span>`}<//>
     ${a.verdict && (!d || a.major || a.minor)
       && html`<p class="note ${a.major ? 'bad' : a.minor ? 'warn' : ''}">${a.verdict}</p>`}
@@ -67,7 +72,7 @@ export function ApplicationPage({ args: [name], query }) {
     ${sequences.length > 0 && html`<h2>Starts and stops</h2>${sequences.slice(0, 1).map(lanes)}
       ${sequences.length > 1 && html`<details class="lanes"><summary>Earlier ones: ${sequences.length - 1}</summary>
         ${sequences.slice(1).map(lanes)}</details>`}`}
-    <${Processes} name=${name} processes=${a.processes} query=${query} />
+    ${unlisted.length > 0 && html`<${Processes} name=${name} processes=${unlisted} query=${query} />`}
     <${RecentEvents} app=${name} />`;
 }
 
@@ -93,24 +98,24 @@ function RecentEvents({ app }) {
 function Processes({ name, processes, query }) {
   return html`<div class="acts"><h2>Processes</h2><${Toggle} on=${query.copies} onClick=${() =>
       updateQuery({ copies: query.copies ? '' : '1' })}>On each node<//></div>
-    <${Table} label=${`Processes of ${name}`} heads=${['Process', 'State', 'Node', 'Details', 'Sequence', 'Load',
-      'Actions']}>${processes.flatMap((p) => [
+    <${Table} label=${`Processes of ${name}`} heads=${['Process', 'State', 'Node', 'Details',
+      ...(hasRules() ? ['Sequence', 'Load'] : []), 'Actions']}>${processes.flatMap((p) => [
       html`<tr key=${p.name} data-row class=${p.conflict ? 'iswarn' : ''}><th scope="row"><${ProcessLink} name=${p.name}
         as=${p.process} />${p.required && html` <span class="badge">required</span>`}</th>
         <td><${State} word=${displayState(p)} kind=${processStyle(p)} />
         <${WhyButton} name=${p.name} word=${displayState(p)} /></td>
         <td>${p.conflict
           ? html`<a class="st warn" href="ui/conflicts"><${Icon} name="alert" />conflict: ${nodeNames(p.on)}</a>`
-          : p.where && html`<${NodeLink} id=${p.where} />`}</td><td>${describeProcess(p)}</td>
-        <td class="n">${p.start || ''}${p.wait_exit ? ' waits for its exit' : ''}</td>
-        <td class="n">${p.load ? `${p.load}%` : ''}</td>
+          : html`<${NodesOf} p=${p} />`}</td><td>${describeProcess(p)}</td>
+        ${hasRules() && html`<td class="n">${p.start || ''}${p.wait_exit ? ' waits for its exit' : ''}</td>
+        <td class="n">${p.load ? `${p.load}%` : ''}</td>`}
         <td class="tools">${['start', 'stop', 'restart']
           .map((x) => html`<${ActionButton} action=${x} p=${p} strategy=${query.strategy} bare />`)}</td></tr>`,
       ...(query.copies || p.conflict || isFailed(p) ? p.at : []).map((c) =>
         html`<tr key=${`${p.name} ${c.node}`} class="sub"><td></td><td><${State} word=${copyDisplayState(c)}
           kind=${copyStyle(c)} /></td><td><${NodeLink} id=${c.node} /></td>
         <td>${[c.error, c.disabled && 'disabled', isUp(c.state) && c.pid && `pid ${c.pid}, up for `].filter(Boolean)
-          .join(', ')}${isUp(c.state) && html`<${Since} t=${c.started} />`}</td><td></td><td></td>
+          .join(', ')}${isUp(c.state) && html`<${Since} t=${c.started} />`}</td>${hasRules() && html`<td></td><td></td>`}
         <td class="tools">${isUp(c.state) ? html`<${ActionButton} action="stop" p=${p} id=${c.node} bare />`
           : html`<${ActionButton} action="start" p=${p} id=${c.node} bare />`}</td></tr>`)])}<//>`;
 }

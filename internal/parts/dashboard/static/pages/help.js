@@ -3,7 +3,7 @@ import { html, useLayoutEffect, useRef, useState } from '../vendor/standalone.mo
 import { Button, Choice, Head, State, Table, processPath } from '../ui.js';
 import { nick, state, notify, useStore } from '../store.js';
 import { navigate, pagePath } from '../router.js';
-import { isAdmin, isRestricted, meanings, readOnly, disabledReason, appDisabledReason } from '../facts.js';
+import { hasRules, isAdmin, isRestricted, meanings, readOnly, disabledReason, appDisabledReason } from '../facts.js';
 import { runAction } from '../jobs.js';
 
 // Settings are stored in the browser's localStorage.
@@ -103,10 +103,10 @@ const closePalette = () => { open = false; notify('palette'); };
 /** @returns {[string, string | (() => void)][]} */
 function commands() {
   /** @type {[string, string | (() => void)][]} */
-  const list = [['Overview', 'ui/'], ['Processes', 'ui/processes'], ['History', 'ui/history'],
-    ['Conflicts', 'ui/conflicts'], ['Rules', 'ui/rules'], ['What if', 'ui/whatif'], ['Services', 'ui/services'],
+  const list = [['Overview', 'ui/'], ['Processes', 'ui/processes'], ['History', 'ui/history'], ['Services', 'ui/services'],
     ...(isAdmin ? [/** @type {[string, string]} */ (['Tokens', 'ui/tokens'])] : []), ['Help and settings', 'ui/help'],
     ['Switch the theme', () => saveSetting('theme', isDark() ? 'light' : 'dark')]];
+  if (hasRules()) list.push(['Conflicts', 'ui/conflicts'], ['Rules', 'ui/rules'], ['What if', 'ui/whatif']);
   if (state.sets.size) list.push(['Sets', 'ui/sets']);
   for (const n of state.nodes) {
     list.push([`Node ${n.nick}`, pagePath(['nodes', n.nick])], [`Host of ${n.nick}`,

@@ -8,7 +8,7 @@ import { useStore, useWatch, findNode, now, findProcess, state } from '../store.
 import { get, pagePath, updateQuery } from '../router.js';
 import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, isFailed, appHealth, hostLoad, isUp,
   processStyle, isLost, isMissing, nodeDisplayState, plannedNode, readOnly, isServing, stateStyle,
-  appProblem, appDisplayState, displayState, exclusiveJobNode } from '../facts.js';
+  appProblem, appDisplayState, displayState, exclusiveJobNode, hasRules } from '../facts.js';
 import { AppButtons, ActionButtons, runAction } from '../jobs.js';
 import { Chart } from '../chart.js';
 import { NodeConfig } from '../config.js';
@@ -81,7 +81,7 @@ function NodeHead({ n }) {
     ${isServing(n) && html`${s && html`<${Meter} name="CPU" value=${s.cpu[0]} full><${Spark} values=${cpu} max=${100}
       label="CPU usage of the last minutes" /><//>
       <${Meter} name="Memory" value=${s.memory} full />`}
-      ${state.cluster.clustered && html`<${Meter} name="Expected load" value=${n.load}
+      ${hasRules() && html`<${Meter} name="Expected load" value=${n.load}
         title="The sum of expected_loading of its running processes, as the rules give it" />`}
       ${hostLoad(n) > 0 && html`<${Meter} name="Host total" value=${hostLoad(n)} full
         title="The expected load of all nodes on this host. A start that would take it over 100% is refused" />`}`}
@@ -114,13 +114,14 @@ const Cards = ({ nodes, apps }) =>
 
 function NodeTable({ nodes }) {
   const up = (n, test) => [...state.processes.values()].filter((p) => test(p, copyAt(p, n.id))).length;
-  return html`<${Table} label="Nodes" heads=${['Node', 'State', 'Since', 'Address', 'Expected load', 'CPU', 'Memory',
-    'Up', 'Failed',
+  return html`<${Table} label="Nodes" heads=${['Node', 'State', 'Since', 'Address', ...(hasRules() ? ['Expected load'] : []),
+    'CPU', 'Memory', 'Up', 'Failed',
     'Notes']}>${nodes.map((n) => html`<tr key=${n.id} data-row><th scope="row"><${NodeLink} id=${n.id} />
       ${n.id === state.cluster.master ? ' (Master)' : ''}</th><td><${State} word=${nodeDisplayState(n)} />
       <${WhyButton} name=${n.nick} word=${nodeDisplayState(n)} /></td>
-      <td><${Since} t=${n.since} /></td><td>${n.host}:${n.port}</td><td class="n">${n.load}%${hostLoad(n) != null
-        && `, host ${hostLoad(n)}%`}</td><td class="n">${percent(hostSamples(n.id).at(-1)?.cpu[0])}</td>
+      <td><${Since} t=${n.since} /></td><td>${n.host}:${n.port}</td>
+      ${hasRules() && html`<td class="n">${n.load}%${hostLoad(n) != null && `, host ${hostLoad(n)}%`}</td>`}
+        <td class="n">${percent(hostSamples(n.id).at(-1)?.cpu[0])}</td>
         <td class="n">${percent(hostSamples(n.id).at(-1)?.memory)}</td>
       <td class="n">${up(n, (p) => p.on.includes(n.id))}</td>
       <td class="n">${up(n, (p) => isFailed(p) && p.where === n.id)}</td>
@@ -182,7 +183,7 @@ export function NodePage({ args: [id, tab = ''], query }) {
         && html`<span>Master</span>`}${nodeRemark(n) && html`<span class="badge">${nodeRemark(n)}</span>`}
       ${!isLost(n) && (n.drained || !n.planned) && n.missed && html`<span>${n.missed}</span>`}
       <span>${n.host}:${n.port}</span>${n.id !== n.nick && n.id !== `${n.host}:${n.port}` && html`<span>${n.id}</span>`}
-      ${state.cluster.clustered && html`<span>expected load ${n.load}%${hostLoad(n) != null
+      ${hasRules() && html`<span>expected load ${n.load}%${hostLoad(n) != null
         && `, host total ${hostLoad(n)}%`}</span>`}
       ${n.core && html`<span>core</span>`}
       ${n.stereotypes.length > 0 && html`<span>stereotypes: ${n.stereotypes.join(', ')}</span>`}

@@ -2,10 +2,10 @@
 import { useLayoutEffect, useRef, useState, useReducer } from '../vendor/standalone.module.js';
 import { html, optionsWithAll, Button, Head, State, Since, NodeLink, AppLink, ProcessLink, Choice, Search, Toggle,
   Spark, Memo, Empty, Icon, processPath, nodeNames, percent, plural, formatDuration, formatTime, useMedia,
-  wide } from '../ui.js';
+  megabytes, wide } from '../ui.js';
 import { useStore, findNode, nick, state } from '../store.js';
 import { joinNames, splitNames, pagePath, updateQuery } from '../router.js';
-import { isFailed, isUp, processStyle, mainCopy, copyAt, processStates, disabledReason, displayState,
+import { countCopies, isFailed, isUp, processStyle, mainCopy, copyAt, processStates, disabledReason, displayState,
   activeProblems } from '../facts.js';
 import { ActionButtons, runAction, promptSignal } from '../jobs.js';
 import { megabytesOf, formatMemory, useGauges } from '../gauges.js';
@@ -16,7 +16,29 @@ const maxFullRows = 60;
 
 const shownCopy = (p) => copyAt(p, p.on[0] || p.where) || mainCopy(p);
 export const startTime = (p) => (isUp(p.state) && shownCopy(p)?.pid ? shownCopy(p).started : 0);
-const sampleValue = (p, i) => state.samples.get(p.on[0])?.at(-1)?.processes[p.name]?.[i];
+const sampleValue = (p, id, i) => state.samples.get(id)?.at(-1)?.processes[p.name]?.[i];
+const total = (values) => (values.some((v) => v != null) ? values.reduce((sum, v) => sum + (v || 0), 0) : null);
+const cpuOf = (p) => total(p.on.map((id) => sampleValue(p, id, 0)));
+const memoryOf = (p) => total(p.on.map((id) => megabytesOf(id, sampleValue(p, id, 1))));
+const memoryText = (p) => (p.on.length > 1 ? megabytes(memoryOf(p)) : formatMemory(p.on[0], sampleValue(p, p.on[0], 1)));
+const countAll = (list, kind = 'all') => list.reduce((sum, p) => sum + countCopies(p)[kind], 0);
+
+// NodesOf names the node of a process, or the number of nodes if it has several copies.
+export function NodesOf({ p }) {
+  const { all } = countCopies(p);
+  const id = p.on[0] || p.where;
+  if (all === 1) return id ? html`<${NodeLink} id=${id} />` : null;
+  return html`<a href=${pagePath(['apps', p.name.split(':')[0]], { copies: '1' })} title=${nodeNames(p.on)}>
+    ${p.on.length < all && `${p.on.length} of `}${all} nodes</a>`;
+}
+
+// onNode narrows a process that runs on several nodes to one copy, for a row that belongs to that node.
+function onNode(p, id) {
+  const copy = p.on.length > 1 && !p.conflict && copyAt(p, id);
+  if (!copy) return p;
+  const why = p.where === id ? p.why : '';
+  return { ...p, only: id, on: p.on.filter((x) => x === id), where: id, at: [copy], state: copy.state, why };
+}
 
 // describeProcess returns the explanatory text that is shown beside the state of a process.
 export function describeProcess(p) {
@@ -36,8 +58,8 @@ function remark(p, c) {
 const sorts = {
   name: (p) => p.name, state: (p) => processStates.indexOf(displayState(p)), node: (p) => nick(p.where),
   uptime: (p) => -startTime(p) || 0,
-  starts: (p) => -p.starts, cpu: (p) => -(sampleValue(p, 0) || 0),
-  mem: (p) => -(megabytesOf(p.on[0], sampleValue(p, 1)) || 0),
+  starts: (p) => -p.starts, cpu: (p) => -(cpuOf(p) || 0),
+  mem: (p) => -(memoryOf(p) || 0),
 };
 
 const searchText = (p) =>
@@ -55,6 +77,7 @@ function select(all, query) {
   let list = all.filter((p) => (!query.node || p.on.includes(id) || p.where === id) && (!query.app
     || p.name.split(':')[0] === query.app)
     && (!states.length || states.some((s) => (stateFilters[s] ? stateFilters[s](p) : displayState(p) === s))));
+  if (id) list = list.map((p) => onNode(p, id));
   if (words.length) list = list.filter((p) => { const t = searchText(p); return words.every((w) => t.includes(w)); });
   const [, down, by] = /^(-?)(.*)$/.exec(query.sort || 'name');
   const value = sorts[by] || sorts.name;
@@ -71,11 +94,13 @@ function grouped(list, by) {
   if (!by) return list.map((p) => ({ p }));
   const groups = new Map();
   for (const p of list) {
-    const k = by === 'app' ? p.name.split(':')[0] : p.on[0] || p.where || '';
-    groups.set(k, [...(groups.get(k) || []), p]);
+    const nodes = p.on.length ? p.on : [p.where || ''];
+    for (const k of by === 'app' ? [p.name.split(':')[0]] : nodes) {
+      groups.set(k, [...(groups.get(k) || []), by === 'app' ? p : onNode(p, k)]);
+    }
   }
   return [...groups].sort(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([k, ps]) => [{ group: k, ps }, ...ps.map((p) => ({ p }))]);
+    .flatMap(([k, ps]) => [{ group: k, ps }, ...ps.map((p) => ({ p, group: k }))]);
 }
 
 export const crashNote = 'restarted after a crash';
@@ -87,17 +112,18 @@ const Row = ({ p, on, cpu, mem, history, toggle, now }) =>
   <td class="c-state"><${State} word=${now} kind=${processStyle(p)} /><${WhyButton} name=${p.name} word=${now} /></td>
   <th scope="row" class="c-name"><${ProcessLink} name=${p.name} /></th>
   <td class="c-node">${p.conflict ? html`<a href="ui/conflicts" class="st warn" title=${nodeNames(p.on)}><${Icon}
-    name="alert" />${nodeNames(p.on)}</a>` : p.where ? html`<${NodeLink} id=${p.where} />` : ''}</td>
+    name="alert" />${nodeNames(p.on)}</a>` : html`<${NodesOf} p=${p} />`}</td>
   <td class="c-text"><span title=${describeProcess(p)}>${describeProcess(p)}</span></td>
-  <td class="c-pid n">${startTime(p) ? shownCopy(p).pid : ''}</td>
+  <td class="c-pid n">${startTime(p) && p.on.length < 2 ? shownCopy(p).pid : ''}</td>
   <td class="c-up"><${Since} t=${startTime(p)} /></td>
   <td class="c-starts n">${p.starts}${p.crashed && p.state === 'RUNNING' && html` <span class="st warn"
     title=${crashNote}><${Icon} name="alert" /><span class="sr">${crashNote}</span></span>`}</td>
   <td class="c-cpu n">${percent(cpu)}
   ${history && html`<${Spark} values=${history} label=${`CPU usage of ${p.name}`} />`}</td>
   <td class="c-mem n">${mem}</td>
-  <td class="c-acts tools"><${ActionButtons} p=${p} bare /><a class="b bare" data-do="log" href=${processPath(p.name,
-    { tab: 'log' })} title=${`Log of ${p.name}`} aria-label=${`Log of ${p.name}`}><${Icon} name="log" /></a></td>
+  <td class="c-acts tools"><${ActionButtons} p=${p} id=${p.only} bare />
+    <a class="b bare" data-do="log" href=${processPath(p.name,
+    { tab: 'log', node: p.only && nick(p.only) })} title=${`Log of ${p.name}`} aria-label=${`Log of ${p.name}`}><${Icon} name="log" /></a></td>
 </tr>`;
 
 // useVisibleRows returns the range of rows to draw, and the heights of the rows before and after it. Rows vary
@@ -172,21 +198,22 @@ export function ProcessesPage({ query }) {
   toggle.chosen = chosen;
 
   const tally = new Map();
-  for (const p of all) tally.set(displayState(p), (tally.get(displayState(p)) || 0) + 1);
+  for (const p of all) tally.set(displayState(p), (tally.get(displayState(p)) || 0) + Math.max(1, countCopies(p).up));
   const states = (query.state || '').split(',').filter(Boolean);
   const flip = (s) =>
     updateQuery({ state: (states.includes(s) ? states.filter((x) => x !== s) : [...states, s]).join(',') });
   const draw = (x) =>
-    (x.p ? html`<${Memo} key=${x.p.name} draw=${Row} p=${x.p} on=${chosen.has(x.p.name)} cpu=${sampleValue(x.p, 0)}
-      mem=${formatMemory(x.p.on[0], sampleValue(x.p, 1))} toggle=${stable.current} now=${displayState(x.p)}
-      phase=${state.cluster.state} history=${x.p.on.length && sampleValue(x.p, 0) != null ? cpuHistory(x.p) : null} />`
+    (x.p ? html`<${Memo} key=${`${x.p.name} ${x.group}`} draw=${Row} p=${x.p} on=${chosen.has(x.p.name)} cpu=${cpuOf(x.p)}
+      mem=${memoryText(x.p)} toggle=${stable.current} now=${displayState(x.p)}
+      phase=${state.cluster.state} history=${x.p.on.length === 1 && cpuOf(x.p) != null ? cpuHistory(x.p) : null} />`
     : html`<tr class="group" key=${`group ${x.group}`} data-key=${`group ${x.group}`}><th colspan="5" scope="rowgroup">
       ${query.group === 'app' ? html`<${AppLink} name=${x.group} />` : x.group ? html`<${NodeLink} id=${x.group} />`
         : 'nowhere yet'}
-      <span class="muted"> ${x.ps.filter((p) => p.state === 'RUNNING').length} of ${x.ps.length} running</span></th>
+      <span class="muted"> ${countAll(x.ps, 'up')} of ${countAll(x.ps)} running</span></th>
       ${columns.slice(4).map(([, , kind]) => html`<td class=${kind} />`)}<td /></tr>`);
   const gap = (key, height) => height > 0 && html`<tr key=${key} aria-hidden="true" class="gap"><td colspan="5"
     style=${{ height: `${height}px` }} /></tr>`;
+  const nodeLabels = [...state.nodes.map((n) => n.nick), countAll(all) > all.length ? '2 of 3 nodes' : ''];
   const filters = ['q', 'state', 'node', 'app'].some((k) => query[k]);
 
   return html`<${Head} title="Processes" acts=${html`<${Search} label="Filter: name, node, state, reason" value=${q}
@@ -197,8 +224,8 @@ export function ProcessesPage({ query }) {
       onChange=${(v) => updateQuery({ app: v })} />
       <${Choice} label="Group by" value=${query.group || ''} options=${[['', 'nothing'], ['app', 'application'],
         ['node', 'node']]} onChange=${(v) => updateQuery({ group: v })} />`}>
-      <span class="n" role="status">${list.length === all.length ? plural(all.length, 'process', 'processes')
-        : `${list.length} of ${all.length}`}</span>
+      <span class="n" role="status">${countAll(list) === countAll(all) ? plural(countAll(all), 'process', 'processes')
+        : `${countAll(list)} of ${countAll(all)}`}</span>
       <div class="states" role="group" aria-label="States">
       ${['failed', 'starting', 'conflict'].filter((s) => states.includes(s))
         .concat(processStates.filter((s) => tally.has(s) || states.includes(s))).map((s) =>
@@ -211,7 +238,7 @@ export function ProcessesPage({ query }) {
         ? html`Nothing matches. ${filters && html`<button type="button" class="b" onClick=${() => updateQuery({ q: '',
           state: '', node: '', app: '' })}>Show all</button>`}` : 'No program is configured.'}<//>` : html`
     <table class="list procs ${state.cluster.clustered ? '' : 'alone'}"
-      style=${{ '--name': columnWidth(all.map((p) => p.name)), '--node': columnWidth(state.nodes.map((n) => n.nick)) }}>
+      style=${{ '--name': columnWidth(all.map((p) => p.name)), '--node': columnWidth(nodeLabels) }}>
         <thead><tr><th scope="col" class="c-sel"><label class="tick"><input type="checkbox"
           aria-label="Select all that are shown" checked=${list.every((p) => chosen.has(p.name))}
       onChange=${(e) => pick(e.target.checked ? new Set(list.map((p) => p.name)) : new Set())} /></label></th>

@@ -23,7 +23,9 @@ function useOwners(name = '') {
 }
 
 /** @returns {{ value?: Doc.Endpoint[], error?: string }} */
-const useEndpoints = () => useLive(() => get('ops/services'), ['cluster']);
+export const useEndpoints = () => useLive(() => get('ops/services'), ['cluster']);
+
+export const hostPort = (host, port) => `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
 const Lease = ({ node, token }) => html`<span>owner <${NodeLink} id=${node} />, token <code>${token}</code></span>`;
 
@@ -38,7 +40,7 @@ function Endpoint({ service, address, port, name, node }) {
   const p = findProcess(name);
   const copy = p && copyAt(p, findNode(node)?.id);
   return html`<tr><th scope="row">${service}</th>
-    <td><code>${address.includes(':') ? `[${address}]` : address}:${port}</code></td>
+    <td><code>${hostPort(address, port)}</code></td>
     <td>${copy && html`<${State} word=${copyDisplayState(copy)} />`}</td>
     <td><${ProcessLink} name=${name} /></td><td><${NodeLink} id=${node} /></td>
     <td><${Since} t=${copy?.started} /></td></tr>`;
@@ -51,12 +53,6 @@ const EndpointsPanel = ({ value, error }) => html`<div class="panels"><${Panel} 
     ${value.map((e) => html`<${Endpoint} ...${e} />`)}<//>`}
   ${value?.length === 0 && html`<p class="muted">No program with <code>service=NAME:PORT</code> is running.</p>`}
   <//></div>`;
-
-// Endpoints lists the endpoints of an application's services.
-export function Endpoints({ app }) {
-  const { value, error } = useEndpoints();
-  return html`<${EndpointsPanel} value=${value?.filter((e) => e.name.split(':')[0] === app)} error=${error} />`;
-}
 
 /** @param {{ p: Doc.Process }} props */
 const Unowned = ({ p }) => html`<li><${Icon} name="key" />
@@ -86,10 +82,18 @@ function Voters() {
     <p class="legend">An exclusive process runs only while its node reaches a majority of the voters.</p><//>`;
 }
 
+// clientRoot returns the URL at which other machines reach the API. A page on a loopback address may come through a
+// tunnel or through `supervisorctl dashboard`, whose private address is of no use to them.
+function clientRoot() {
+  if (!/^((.+\.)?localhost|127\.[\d.]+|\[::1\])$/.test(location.hostname)) return root;
+  const { host, port } = findNode(state.cluster.self) || {};
+  return `${'tls' in document.documentElement.dataset ? 'https' : 'http'}://${port ? hostPort(host, port) : 'HOST:PORT'}/`;
+}
+
 const Discovery = ({ service = 'NAME' }) => html`<${Examples} title="How clients find a service" list=${[
   ['Command line', `supervisorctl services ${service}`],
-  ['HTTP', `${root}ops/services?names=${service}`],
-  ['Prometheus', `${root}ops/services?format=prometheus`],
+  ['HTTP', `${clientRoot()}ops/services?names=${service}`],
+  ['Prometheus', `${clientRoot()}ops/services?format=prometheus`],
   ['DNS, if [dns_server] is configured with the default domain', `${service}.service.supvisors`],
 ]} />`;
 
