@@ -25,6 +25,22 @@ func (h *host) lived(phases ...phase) {
 	}
 }
 
+// TestCompareFormerReplicas checks that Compare finds the downtime of replicas that no node has any more.
+func TestCompareFormerReplicas(t *testing.T) {
+	b := newBrowser(t)
+	h := newWorld(t, 0, "[program:mail]\ncommand=/bin/cat\nstartsecs=0\n").nodes[0]
+	h.comes("mail", "RUNNING")
+	h.Kill()
+	h.lived(phase{5 * 60, nil, map[string]string{"shop:web_0": "FATAL", "shop:web_1": "FATAL", "shop:queue_0": "FATAL"}},
+		phase{5 * 60, nil, map[string]string{"shop:web_0": "RUNNING", "shop:web_1": "RUNNING", "shop:queue_0": "RUNNING"}})
+	h.boot()
+	h.comes("mail", "RUNNING")
+
+	tb := b.open(t, h.site+"ui/compare?p=shop,shop:*,shop:web,shop:web_1")
+	tb.until("each name has the downtime of its replicas",
+		`[...document.querySelectorAll('main tr[data-row]')].map((r) => parseInt(r.cells[3].innerText)).join() === '15,15,10,5'`)
+}
+
 // TestCompareAlone has a Supervisor without a cluster show what its programs did before it was started.
 func TestCompareAlone(t *testing.T) {
 	b := newBrowser(t)

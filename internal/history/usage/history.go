@@ -3,8 +3,9 @@ package usage
 import (
 	"context"
 	"math"
-	"slices"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // History holds time series of the usage of some programs and of the host.
@@ -35,7 +36,8 @@ type Series struct {
 }
 
 // Read returns the recent usage of the named programs and of the host, at the finest resolution that is
-// retained for the requested duration. It fails if ctx is done while another goroutine is using the file.
+// retained for the requested duration. The name of a group or of a replicated program selects the series of
+// all its current and former processes. Read fails if ctx is done while another goroutine is using the file.
 func (r *Recorder) Read(ctx context.Context, names []string, during time.Duration) (History, error) {
 	l := 0
 	for l < len(levels)-1 && levels[l].keep < during {
@@ -44,7 +46,7 @@ func (r *Recorder) Read(ctx context.Context, names []string, during time.Duratio
 	step := int64(levels[l].per) * minute
 	last := time.Now().UnixMilli() / step
 	first := last - min(during, levels[l].keep).Milliseconds()/step + 1
-	names = append(slices.Clone(names), daemonSeries)
+	wanted := selectSeries(names)
 	select {
 	case r.disk <- struct{}{}:
 		defer r.unlockDisk()
@@ -54,7 +56,7 @@ func (r *Recorder) Read(ctx context.Context, names []string, during time.Duratio
 	if r.store.exists() {
 		r.openStore()
 	}
-	programs := r.store.read(l, first, last, names, r.unwritten(names))
+	programs := r.store.read(l, first, last, wanted, r.unwritten(wanted))
 	h := History{
 		Step:     float64(step) / 1000,
 		From:     float64(first*step) / 1000,
@@ -88,16 +90,32 @@ func (r *Recorder) Read(ctx context.Context, names []string, during time.Duratio
 	return h, nil
 }
 
-// unwritten returns a copy of the values that have not been merged into the file yet, for the named programs
-// and for the host. It first brings the uptime and downtime of those programs up to date.
-func (r *Recorder) unwritten(names []string) map[int64]periodData {
+// selectSeries returns a function that accepts the series of the daemon, the host and the named processes, programs
+// and groups.
+func selectSeries(names []string) func(series string) bool {
+	isNamed := map[process.Namespec]bool{}
+	for _, name := range names {
+		isNamed[process.ParseNamespec(name)] = true
+	}
+	return func(series string) bool {
+		ns := process.ParseNamespec(series)
+		program, _, isReplica := process.ParseReplicaName(ns.Process)
+		has := func(name string) bool { return isNamed[process.Namespec{Group: ns.Group, Process: name}] }
+		isGroupNamed := has("") || has(ns.Group)
+		return series == daemonSeries || isHostSeries(series) || isNamed[ns] || isGroupNamed || isReplica && has(program)
+	}
+}
+
+// unwritten returns a copy of the values of the wanted series that have not been merged into the file yet. It first
+// brings their uptime and downtime up to date.
+func (r *Recorder) unwritten(wanted func(series string) bool) map[int64]periodData {
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, name := range names {
-		if p := r.programs[name]; p != nil {
+	for name, p := range r.programs {
+		if wanted(name) {
 			r.count(name, p, now)
 		}
 	}
-	return r.copyRecent(func(name string) bool { return isHostSeries(name) || slices.Contains(names, name) })
+	return r.copyRecent(wanted)
 }

@@ -220,10 +220,8 @@ func findExpired(blocks map[blockID][]byte, now time.Time) (drop []blockID) {
 	return drop
 }
 
-// read returns the slots of the named programs and of the host for the steps first to last, counted from the
-// Unix epoch.
-func (s *store) read(level int, first, last int64, names []string, recent map[int64]periodData) map[string][]slot {
-	wanted := func(name string) bool { return isHostSeries(name) || slices.Contains(names, name) }
+// read returns the slots of the wanted series for the steps first to last, counted from the Unix epoch.
+func (s *store) read(level int, first, last int64, wanted func(string) bool, recent map[int64]periodData) map[string][]slot {
 	p := blockCache{wanted: wanted, blocks: map[blockID]block{}}
 	if s.exists() {
 		s.open()

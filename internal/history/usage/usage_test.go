@@ -441,7 +441,7 @@ func TestClock(t *testing.T) {
 		}
 		week := func() (n int) {
 			now := time.Now().Unix() / 60 / periodSteps
-			steps := s.read(1, now-7*144+1, now, []string{"web"}, nil)
+			steps := s.read(1, now-7*144+1, now, selectSeries([]string{"web"}), nil)
 			for _, step := range steps["web"] {
 				n += int(step.up)
 			}

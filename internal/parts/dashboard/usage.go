@@ -4,15 +4,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history/usage"
-	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -29,7 +30,7 @@ type Usage struct {
 	Cores int `json:"cores"`
 }
 
-// serveUsage responds with the recent resource usage of a node's host and of the named programs.
+// serveUsage responds with the recent resource usage of a node's host and of the named processes, programs and apps.
 func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	nodeID, ok := d.requestedNode(w, q)
@@ -52,9 +53,6 @@ func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusNotFound, "no usage is recorded, because history=false is set in [supervisord]")
 		return
 	}
-	for i, name := range names {
-		names[i] = process.ParseNamespec(name).String()
-	}
 	ctx, cancel := context.WithTimeout(r.Context(), usageTimeout)
 	defer cancel()
 	h, err := d.cfg.Usage.Read(ctx, names, time.Duration(min(seconds, 1e6))*time.Second)
@@ -63,6 +61,8 @@ func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 			"the usage cannot be read: the disk of the state folder does not answer")
 		return
 	}
+	user := caller.From(r.Context())
+	maps.DeleteFunc(h.Programs, func(name string, _ usage.Series) bool { return !user.MayAccess(name) })
 	writeJSON(w, http.StatusOK, d.scaleUsage(h))
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http/httptest"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
@@ -85,6 +87,34 @@ func TestUsage(t *testing.T) {
 			if status, _, text := ask(query); status/100 != 4 ||
 				!strings.Contains(text, strings.ReplaceAll(want, `"`, `\"`)) {
 				t.Errorf("%s: %d %s", query, status, text)
+			}
+		}
+	})
+}
+
+// The name of an app or a program finds the usage of processes that no longer exist, as far as the user may see them.
+func TestUsageOfFormerReplicas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t, "", "loose")
+		l.cfg.Usage = newUsage(t)
+		for _, name := range []string{"web_0", "web_1", "web_admin_0"} {
+			l.cfg.Usage.SetState(process.Info{Group: "shop", Name: name, State: process.Backoff})
+		}
+		time.Sleep(time.Minute)
+		for _, c := range []struct{ name, programs, want string }{
+			{name: "shop", want: "shop:web_0 shop:web_1 shop:web_admin_0"},
+			{name: "shop:*", want: "shop:web_0 shop:web_1 shop:web_admin_0"},
+			{name: "shop:web", want: "shop:web_0 shop:web_1"},
+			{name: "shop:web_1", want: "shop:web_1"},
+			{name: "shop", programs: "shop:*,!shop:web_admin*", want: "shop:web_0 shop:web_1"},
+		} {
+			w := httptest.NewRecorder()
+			ctx := caller.With(t.Context(), caller.Caller{Programs: c.programs})
+			l.ServeHTTP(w, httptest.NewRequestWithContext(ctx, "GET", "/ui/api/usage?seconds=3600&process="+c.name, nil))
+			var u Usage
+			err := json.Unmarshal(w.Body.Bytes(), &u)
+			if got := strings.Join(slices.Sorted(maps.Keys(u.Programs)), " "); err != nil || got != c.want {
+				t.Errorf("%+v: got %q, %v", c, got, err)
 			}
 		}
 	})

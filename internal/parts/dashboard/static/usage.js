@@ -3,7 +3,7 @@ import { useEffect, useState } from './vendor/standalone.module.js';
 import { html, Button, Choice, Empty, ProcessLink, Table, megabytes, percent, formatDuration,
   formatTime } from './ui.js';
 import { get, joinNames, updateQuery } from './router.js';
-import { findNode, findProcess } from './store.js';
+import { findProcess, state } from './store.js';
 import { isJob, isServing } from './facts.js';
 import { Chart, cpuUnit } from './chart.js';
 import { useLimits, useMarks } from './marks.js';
@@ -23,6 +23,22 @@ const known = (values) => values.filter((v) => v != null && v >= 0);
 const sum = (values) => (known(values).length ? add(known(values)) : null);
 const mean = (values) => (known(values).length ? add(known(values)) / known(values).length : null);
 
+// fixedNodes returns the nodes of a process that is not a replica. Anything else may have run on any node.
+const fixedNodes = (name) => (findProcess(name)?.replica ? undefined : findProcess(name)?.at.map((c) => c.node));
+
+// covers reports whether the name of a process, a program or an app stands for a recorded process.
+function covers(name, recorded) {
+  const [group] = recorded.split(':');
+  return name === recorded || (!findProcess(name) && [group, `${group}:*`, recorded.replace(/_\d+$/, '')].includes(name));
+}
+
+/**
+ * addSteps returns the total of several processes during one interval.
+ * @type {(steps: Step[]) => Step}
+ */
+const addSteps = (steps) => ({ cpu: sum(steps.map((s) => s.cpu)), memory: sum(steps.map((s) => s.memory)),
+  up: add(steps.map((s) => s.up)), missed: add(steps.map((s) => s.missed)), known: Math.max(...steps.map((s) => s.known)) });
+
 /**
  * mergeUsage combines the records of several nodes, because a program may have moved between them.
  * @param {Map<string, Doc.Usage>} nodes
@@ -36,16 +52,21 @@ function mergeUsage(nodes, names) {
   const at = (u, t) => Math.round((t - u.from) / step); // The clocks of the nodes may differ by a step.
   const count = Math.min(...all.map((u) => u.known.length - at(u, from)));
   const steps = Array.from({ length: count }, (_, i) => from + i * step);
-  return { times: steps, step, cores, programs: names.map((name) => {
-    const homes = (findProcess(name)?.at || []).map((c) => nodes.get(c.node));
-    return { name, steps: steps.map((t) => {
+  const stepsOf = (name) => {
+    const homes = fixedNodes(name)?.map((id) => nodes.get(id)) || all.filter((u) => u.programs[name]);
+    return steps.map((t) => {
       const column = (/** @type {keyof Doc.Series} */ k) => homes.map((u) => u?.programs[name]?.[k][at(u, t)]);
       const up = Math.min(step, sum(column('up')) || 0);
       // A time counts as known only if all nodes have data, since the program may have run on any of them.
       return { cpu: sum(column('cpu')), memory: sum(column('memory')), up,
         missed: Math.min(step - up, sum(column('missed')) || 0),
-        known: Math.max(up, Math.min(...homes.map((u) => u?.known[at(u, t)] || 0))) };
-    }) };
+        known: homes.length && Math.max(up, Math.min(...homes.map((u) => u?.known[at(u, t)] || 0))) };
+    });
+  };
+  const recorded = all.flatMap((u) => Object.keys(u.programs));
+  return { times: steps, step, cores, programs: names.map((name) => {
+    const members = [...new Set([name, ...recorded.filter((other) => covers(name, other))])].map(stepsOf);
+    return { name, steps: steps.map((_, i) => addSteps(members.map((member) => member[i]))) };
   }) };
 }
 
@@ -62,12 +83,12 @@ function useUsage(names, seconds) {
     if (!wanted) return undefined;
     let isCurrent = true;
     const refresh = async () => {
-      const ids = new Set(names.flatMap((name) => (findProcess(name)?.at || []).map((c) => c.node)));
+      const homes = state.nodes.filter((n) => names.some((name) => fixedNodes(name)?.includes(n.id) ?? true));
       const nodes = new Map();
-      let error = '';
-      await Promise.all([...ids].filter((id) => isServing(findNode(id)))
-        .map((id) => get('usage', { node: id, process: wanted, seconds })
-        .then((u) => nodes.set(id, u), (e) => { error = e.message; })));
+      const errors = new Set(homes.filter((n) => !isServing(n)).map((n) => `The records of ${n.nick} cannot be read`));
+      await Promise.all(homes.filter(isServing).map(({ id }) => get('usage', { node: id, process: wanted, seconds })
+        .then((u) => nodes.set(id, u), (e) => errors.add(e.message))));
+      const error = [...errors].join('. ');
       if (isCurrent) set({ past: nodes.size ? mergeUsage(nodes, names) : undefined, error });
     };
     refresh();
@@ -165,7 +186,7 @@ export function UsageHistory({ names, query, drop = undefined, children }) {
     ${past && html`<${Table} label="Availability" heads=${['Process', 'Up', 'Availability', 'Downtime']}>
       ${past.programs.map(({ name, steps }) => {
       const { share, missed } = availability(steps);
-      return html`<tr key=${name} data-row><th scope="row"><${ProcessLink} name=${name} />
+      return html`<tr key=${name} data-row><th scope="row">${findProcess(name) ? html`<${ProcessLink} name=${name} />` : name}
         ${drop && html` <${Button} bare icon="cross" label=${`Remove ${name}`} onClick=${() => drop(name)} />`}</th>
         ${findProcess(name) && isJob(findProcess(name))
           ? html`<td colspan="3"><${RunStrip} p=${findProcess(name)} /></td>`

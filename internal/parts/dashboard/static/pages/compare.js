@@ -1,4 +1,4 @@
-// This page compares the programs named in the URL, over a period from an hour to a week.
+// This page compares the processes, programs and apps named in the URL, over a period from an hour to a week.
 import { useState } from '../vendor/standalone.module.js';
 import { html, Choice, Empty, Head } from '../ui.js';
 import { state, useStore } from '../store.js';
@@ -14,9 +14,11 @@ export function ComparePage({ query }) {
   const [initial] = useState([...state.processes.values()].filter((p) => p.state === 'RUNNING')
     .slice(0, maxCompared / 2).map((p) => p.name));
   const selected = query.p === undefined ? initial : splitNames(query.p);
-  const names = [...new Set(selected)].filter((name) => state.processes.has(name)).slice(0, maxCompared);
+  const names = [...new Set(selected)].slice(0, maxCompared);
   const show = (list) => updateQuery({ p: joinNames(list) });
-  const others = [...state.processes.keys()].filter((name) => !names.includes(name)).sort();
+  const appsAndPrograms = [...state.processes.values()].filter((p) => p.replica)
+    .flatMap((p) => [`${p.name.split(':')[0]}:*`, p.name.replace(/_\d+$/, '')]);
+  const others = [...new Set([...state.processes.keys(), ...appsAndPrograms])].filter((name) => !names.includes(name)).sort();
   const add = names.length < maxCompared && html`<${Choice} label="Add" value="" options=${[['', 'a process…'],
     ...others.map((name) => [name])]} onChange=${(name) => name && show([...names, name])} />`;
   return html`<${Head} title="Compare"><span
