@@ -62,8 +62,10 @@ func (s *logStream) tap(
 	type stream struct{ name, stream string }
 	marks := map[stream]*logfile.LogIndex{}
 	for _, source := range logs.Sources {
-		if !source.Formatted && source.Path != "" {
-			marks[stream{name: source.Name, stream: source.Stream}] = s.marks.ForLog(source.Path)
+		// The current log of a process precedes its former logs.
+		key := stream{name: source.Name, stream: source.Stream}
+		if !source.Formatted && source.Path != "" && marks[key] == nil {
+			marks[key] = s.marks.ForLog(source.Path)
 		}
 	}
 	return func(ns process.Namespec, c event.Channel, pid int, data []byte) {

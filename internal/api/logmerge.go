@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
 	"net/http"
@@ -11,9 +12,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/process/pattern"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 	"github.com/supvisors/supvisors/rpc"
@@ -30,10 +31,15 @@ type nodeLines struct {
 	// resume returns the time from which a new request should continue after the stream has ended. It returns
 	// "" if the stream cannot be resumed.
 	resume func() string
+	// close releases the stream.
+	close func()
 }
 
+// A connectFunc opens the log stream of a node.
+type connectFunc func(target) (*nodeLines, error)
+
 // writeMerged writes the log lines of several nodes, merged by time. It opens one stream for each node, and
-// skips nodes that do not respond.
+// writes a notice for each node that it cannot read.
 func (s *logStream) writeMerged(ctx context.Context, targets []target, query url.Values, q output.Query) error {
 	// The streams must outlive ctx, because the local node sends its last lines after ctx is canceled.
 	open, end := context.WithCancel(context.WithoutCancel(ctx))
@@ -41,26 +47,29 @@ func (s *logStream) writeMerged(ctx context.Context, targets []target, query url
 	ctx, leave := context.WithCancel(ctx)
 	defer leave()
 	query.Del(nodesMember.Name)
-	if names := query.Get(namesMember.Name); names != "" {
-		var list []string
-		for _, name := range rpc.SplitList(names) {
-			list = append(list, s.nameForPeers(strings.TrimSpace(name)))
-		}
-		query.Set(namesMember.Name, rpc.JoinList(list))
+	if len(q.Names) > 0 {
+		query.Set(namesMember.Name, rpc.JoinList(patternsForPeers(q.Names)))
 	}
+	start := s.resumeTime(s.history.Node())
 	if s.follows {
 		query.Set("follow", "true")
 	}
-	connect := func(t target) *nodeLines { return s.openNodeLines(ctx, open, t, query, q) }
+	connect := func(t target) (*nodeLines, error) { return s.openNodeLines(ctx, open, t, query, q) }
 	all := make([]*nodeLines, len(targets))
+	failures := make([]error, len(targets))
 	var requests sync.WaitGroup
 	for i, t := range targets {
-		requests.Go(func() { all[i] = connect(t) })
+		requests.Go(func() { all[i], failures[i] = connect(t) })
 	}
 	requests.Wait()
 	all = slices.DeleteFunc(all, func(n *nodeLines) bool { return n == nil })
 	if rejection := s.rejection.Load(); rejection != nil && len(all) == 0 {
 		return rejection
+	}
+	for i, t := range targets {
+		if err := s.reportUnread(t.name, failures[i]); err != nil {
+			return err
+		}
 	}
 	if err := s.merge(all, q.Limit); err != nil || !s.follows {
 		return err
@@ -69,55 +78,45 @@ func (s *logStream) writeMerged(ctx context.Context, targets []target, query url
 	if err := s.out.Flush(); err != nil {
 		return err
 	}
-	failed := make(chan error, len(all))
-	for _, n := range all {
-		go func() { failed <- s.copyLines(ctx, n, connect) }()
-	}
-	for range all {
-		if err := <-failed; err != nil {
-			return err
-		}
-	}
-	return nil
+	return s.followNodes(ctx, all, start, connect)
 }
 
-// copyLines forwards the live log lines of a node. If the node ends the stream with a resume time, as it does
-// in an upgrade, copyLines reconnects.
-func (s *logStream) copyLines(ctx context.Context, n *nodeLines, connect func(target) *nodeLines) error {
-	for t, last := n.target, ""; ; n = connect(t) {
-		for ; n != nil && !n.isDone; n.read() {
-			if n.next == nil {
-				// Skip the separator between existing and live lines.
-				continue
-			}
-			if err := s.write(n.next); err != nil {
-				return err
-			}
-			last = n.next.Time
+// patternsForPeers turns the literal names in a list into patterns, which a node accepts even if it has no such process.
+func patternsForPeers(names pattern.List) (list []string) {
+	for _, text := range names {
+		name, isExclusion := strings.CutPrefix(text, "!")
+		if !pattern.Is(name) && !strings.Contains(name, `\`) {
+			name = pattern.Exact(name)
 		}
-		since := ""
-		if n != nil {
-			since = n.resume()
+		if isExclusion {
+			name = "!" + name
 		}
-		if at, err := time.Parse(output.TimeFormat, last); since == "" && ctx.Err() != nil && err == nil {
-			since = timestampAfter(at)
-		}
-		s.setResumeTime(t.name, since)
-		if ctx.Err() != nil {
-			return nil
-		}
-		if since == "" {
-			return s.write(&output.Line{Node: t.name, Text: "(its lines have ended)"})
-		}
+		list = append(list, name)
 	}
+	return list
 }
 
-// openNodeLines opens the log stream of one node. It returns nil if the node does not respond. The stream is
-// closed when the context open is canceled.
-func (s *logStream) openNodeLines(ctx, open context.Context, t target, query url.Values, q output.Query) *nodeLines {
-	if t.problem != "" {
+// reportUnread writes a notice that the logs of a node cannot be read, once for each outage. It does nothing if failure
+// is nil or only means that the request has ended.
+func (s *logStream) reportUnread(nick string, failure error) error {
+	if failure == nil || errors.Is(failure, context.Canceled) || errors.Is(failure, rpc.ErrTryAgain) {
 		return nil
 	}
+	if _, isKnown := s.unread.LoadOrStore(nick, true); isKnown {
+		return nil
+	}
+	if request, ok := errors.AsType[*url.Error](failure); ok {
+		failure = request.Err // The URL between the nodes means nothing to the user.
+	}
+	return s.write(new(unreadNodeLine(nick, failure.Error())))
+}
+
+// openNodeLines opens the log stream of one node. The stream is closed when the context open is canceled.
+func (s *logStream) openNodeLines(ctx, open context.Context, t target, query url.Values, q output.Query) (*nodeLines, error) {
+	if t.problem != "" {
+		return nil, errors.New(t.problem)
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
 	n := &nodeLines{target: t}
 	var body io.ReadCloser
 	if t.identifier == "" {
@@ -139,31 +138,46 @@ func (s *logStream) openNodeLines(ctx, open context.Context, t target, query url
 		}()
 		body, n.resume = r, func() string { return local.resumeTime(s.history.Node()) }
 	} else {
-		if since := s.resumeTime(t.name); since != "" {
-			query = maps.Clone(query)
-			query.Set("since", since)
-			query.Del("n")
-		}
-		resp, err := s.cluster.Request(ctx, http.MethodGet, t.identifier, PeerLogsPath+"?"+query.Encode(), nil)
+		go s.cancelWhenLost(ctx, cancel, t)
+		resp, err := s.requestLines(ctx, t, query)
 		if err != nil {
-			return nil
+			cancel(nil)
+			return nil, err
 		}
-		if resp.StatusCode != http.StatusOK {
-			if err := node.Forbidden(resp); err != nil {
-				s.rejection.Store(rpc.AsFault(err))
-			}
-			resp.Body.Close()
-			return nil
-		}
+		s.unread.Delete(t.name)
 		s.setResumeTime(t.name, parseResumeTime(resp.Header))
 		body, n.resume = resp.Body, func() string { return parseResumeTime(resp.Trailer) }
 	}
-	context.AfterFunc(open, func() { body.Close() })
+	stop := context.AfterFunc(open, func() { body.Close() })
+	n.close = func() {
+		stop()
+		cancel(nil)
+		body.Close()
+	}
 	n.scan = bufio.NewScanner(body)
 	// JSON escapes a control character with six bytes, so the buffer must be a multiple of the line limit.
 	n.scan.Buffer(nil, 8*logfile.MaxLine)
 	n.read()
-	return n
+	return n, nil
+}
+
+// requestLines asks a peer for its log lines, from its resume time on if it has one.
+func (s *logStream) requestLines(ctx context.Context, peer target, query url.Values) (*http.Response, error) {
+	if since := s.resumeTime(peer.name); since != "" {
+		query = maps.Clone(query)
+		query.Set("since", since)
+		query.Del("n")
+	}
+	resp, err := s.cluster.Request(ctx, http.MethodGet, peer.identifier, PeerLogsPath+"?"+query.Encode(), nil)
+	if err != nil || resp.StatusCode == http.StatusOK {
+		return resp, err
+	}
+	defer resp.Body.Close()
+	if err := node.Forbidden(resp); err != nil {
+		s.rejection.Store(rpc.AsFault(err))
+		return nil, err
+	}
+	return nil, errors.New("it answers " + resp.Status)
 }
 
 // parseResumeTime extracts the resume time from the header or trailer of a peer's log response. It returns ""
@@ -213,6 +227,11 @@ func (s *logStream) merge(all []*nodeLines, limit int) error {
 			newest = append(newest, *first.next)
 		}
 		first.read()
+	}
+	for _, n := range all {
+		if err := s.reportUnread(n.name, n.scan.Err()); err != nil {
+			return err
+		}
 	}
 	newest = newest[max(0, len(newest)-max(limit, 0)):]
 	for i := range newest {

@@ -63,6 +63,10 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 			w.Header().Set(rpc.ResumeTrailer, s.resume.Encode())
 		}
 		if len(targets) == 0 {
+			if s.peer {
+				// A long search must not look like a node that does not respond. A failure recurs in the next write.
+				_ = http.NewResponseController(w).Flush()
+			}
 			err = s.writeLocal(r.Context(), q)
 		} else {
 			err = s.writeMerged(r.Context(), targets, query, q)
@@ -97,6 +101,10 @@ type logStream struct {
 	rejection atomic.Pointer[rpc.Fault]
 
 	peer, json, follows bool
+	// nodes is the value of the option nodes.
+	nodes []any
+	// unread has a key for each node that the client knows to be unreadable.
+	unread sync.Map
 
 	// mu guards out and resume while several goroutines forward live lines from different nodes.
 	mu  sync.Mutex
@@ -186,8 +194,13 @@ func (s *logStream) parseQuery(ctx context.Context, query url.Values) (targets [
 			return nil, q, err
 		}
 	}
-	if names := optionValue[[]any](a, nodesMember.Name); len(names) > 0 {
-		targets, err = s.resolveTargets(names)
+	a, err = m.Bind(s.expandFormerNames(ctx, a))
+	if err != nil {
+		return nil, q, err
+	}
+	s.nodes = optionValue[[]any](a, nodesMember.Name)
+	if len(s.nodes) > 0 {
+		targets, err = s.resolveTargets(s.nodes)
 		if err != nil {
 			return nil, q, err
 		}

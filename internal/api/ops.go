@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/catalog"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -139,6 +141,7 @@ type operations struct {
 	rollouts   Rollouts // rollouts may be nil.
 	history    *history.Log
 	marks      *logfile.TimeIndex
+	catalog    *catalog.Catalog
 	crashes    *crash.Store
 	directory  *discovery.Directory
 	examine    func(context.Context) doctor.List
@@ -164,6 +167,9 @@ func newOperations(deps Deps) *operations {
 	if deps.Examine == nil {
 		deps.Examine = func(context.Context) doctor.List { return doctor.List{} }
 	}
+	if deps.Catalog == nil {
+		deps.Catalog = catalog.Open("", slog.Default())
+	}
 	return &operations{
 		topology:        newTopology(deps),
 		sup:             deps.Supervisor,
@@ -171,6 +177,7 @@ func newOperations(deps Deps) *operations {
 		scheduler:       deps.Scheduler,
 		rollouts:        deps.Rollouts,
 		history:         deps.History,
+		catalog:         deps.Catalog,
 		crashes:         deps.Crashes,
 		directory:       deps.Directory,
 		examine:         deps.Examine,

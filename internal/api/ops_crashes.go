@@ -26,14 +26,14 @@ const (
 
 func (o *operations) crashMethods() []rpc.Method {
 	return []rpc.Method{
-		o.withNodesOption(rpc.Method{
+		o.withFormerNames(o.withNodesOption(rpc.Method{
 			Name:   "ops.crashes",
 			Doc:    "Return the crashes of processes, newest first: the last 10 of each.",
 			Access: rpc.Read,
 			Params: optionsParam(namesMember),
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the crash reports", Type: []crash.Report(nil)},
 			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.listCrashReports(ctx, a) },
-		}, newestFirst),
+		}, newestFirst)),
 		{
 			Name:   "ops.crash",
 			Doc:    "Return one crash report of a process.",
@@ -76,10 +76,15 @@ func isName(name string) func(string) bool { return func(other string) bool { re
 
 // crashesOf returns this node's crash reports of a process, a replicated program or an app, newest first. For an
 // unknown name it returns an error, together with the reports of a former process of that name.
-func (o *operations) crashesOf(client caller.Caller, name string) ([]crash.Report, error) {
-	members := o.replicaPatterns(process.ParseNamespec(name))
-	if replicaView(o.scheduler).NamesApp(name) {
-		members = pattern.ExpandGroup(name + ":*")
+func (o *operations) crashesOf(ctx context.Context, name string) ([]crash.Report, error) {
+	client, ns := caller.From(ctx), process.ParseNamespec(name)
+	view := replicaView(o.scheduler)
+	members := o.replicaPatterns(ns)
+	switch app := process.ParseNamespec(ns.Group); {
+	case view.NamesApp(name), ns.WholeGroup() && (len(view.ProgramsOf(ns.Group)) > 0 || o.catalog.Has(app)):
+		members = pattern.ExpandGroup(ns.Group + ":*")
+	case o.isFormerName(ctx, name, nil):
+		members = formerPatterns(ns)
 	}
 	if members != nil {
 		isWanted := func(name string) bool { return members.Has(name) && client.MayAccess(name) }
@@ -93,7 +98,7 @@ func (o *operations) crashesOf(client caller.Caller, name string) ([]crash.Repor
 }
 
 func (o *operations) findCrashReport(ctx context.Context, name string, n int) (crash.Report, error) {
-	found, err := o.crashesOf(caller.From(ctx), name)
+	found, err := o.crashesOf(ctx, name)
 	switch {
 	case len(found) == 0 && err != nil:
 		return crash.Report{}, err

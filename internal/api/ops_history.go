@@ -108,7 +108,7 @@ func parseTimeRange(a rpc.Args) (since, until time.Time, err error) {
 
 func (o *operations) historyMethods() []rpc.Method {
 	return []rpc.Method{
-		o.withNodesOption(rpc.Method{
+		o.withFormerNames(o.withNodesOption(rpc.Method{
 			Name:   "ops.history",
 			Doc:    "Return past events and user actions, oldest first.",
 			Access: rpc.Read,
@@ -127,7 +127,7 @@ func (o *operations) historyMethods() []rpc.Method {
 				}),
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the records", Type: []history.Record(nil)},
 			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.queryHistory(ctx, a) },
-		}, mergeRecords),
+		}, mergeRecords)),
 		{
 			Name:   "ops.why",
 			Doc:    "Explain why a process is in its current state.",

@@ -6,9 +6,11 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
-	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -21,7 +23,7 @@ const (
 )
 
 func (o *operations) logsMethod() rpc.Method {
-	return o.withNodesOption(rpc.Method{
+	m := rpc.Method{
 		Name:   "ops.logs",
 		Doc:    "Return the merged logs of processes, oldest line first.",
 		Access: rpc.Read,
@@ -56,46 +58,51 @@ func (o *operations) logsMethod() rpc.Method {
 			})
 			return lines, err
 		},
-	},
-		func(list []rpc.Map, a rpc.Args) []rpc.Map {
-			sortByTime(list)
-			if limit, given, _ := parseLineLimit(a); given && limit < len(list) {
-				notes := slices.DeleteFunc(slices.Clone(list[:len(list)-limit]), func(m rpc.Map) bool {
-					name, _ := m.Get("name")
-					return name != ""
-				})
-				return append(notes, list[len(list)-limit:]...)
-			}
-			return list
-		})
+	}
+	return o.withFormerNames(o.withNodeResponses(m, mergeLines))
 }
 
-// logs returns the logs of the local processes that the caller of ctx may access.
-func (o *operations) logs(ctx context.Context) *output.Logs {
-	client := caller.From(ctx)
-	l := &output.Logs{Node: o.history.Node(), Marks: o.marks}
-	for _, p := range o.sup.Processes() {
-		name := p.Info.Namespec().String()
-		if !client.MayAccess(name) {
-			continue
-		}
-		// The stdout of an event listener carries the listener protocol, not log output.
-		if !p.Spec.Listener {
-			l.Sources = append(l.Sources, output.Source{
-				Name:      name,
-				Stream:    "stdout",
-				Path:      p.Info.StdoutLog,
-				Formatted: p.Spec.Stdout.Format != process.FormatRaw,
-			})
-		}
-		l.Sources = append(l.Sources, output.Source{
-			Name:      name,
-			Stream:    "stderr",
-			Path:      p.Info.StderrLog,
-			Formatted: p.Spec.Stderr.Format != process.FormatRaw,
+// mergeLines sorts the log lines of several nodes by time, and applies the option n. It adds a notice for each node that
+// could not be read.
+func mergeLines(list []rpc.Map, failures []NodeAnswer, a rpc.Args) []rpc.Map {
+	sortByTime(list)
+	if limit, given, _ := parseLineLimit(a); given && limit < len(list) {
+		notes := slices.DeleteFunc(slices.Clone(list[:len(list)-limit]), func(m rpc.Map) bool {
+			name, _ := m.Get("name")
+			return name != ""
 		})
+		list = append(notes, list[len(list)-limit:]...)
 	}
-	return l
+	notices := []rpc.Map{}
+	for _, failure := range failures {
+		if failure.Code != rpc.BadName { // A node that does not know the name has no lines.
+			notice, _ := node.NormalizeValue(unreadNodeLine(failure.Node, failure.Error)) // A Line is always valid.
+			notices = append(notices, notice.(rpc.Map))
+		}
+	}
+	return append(notices, list...)
+}
+
+// unreadNodeLine returns the notice for a node whose logs are missing or incomplete.
+func unreadNodeLine(nick, reason string) output.Line {
+	return output.Line{Node: nick, Text: ops.UnreadNodePrefix + reason + ")"}
+}
+
+// isUnreadNodeLine reports whether an element of a result is a notice from unreadNodeLine.
+func isUnreadNodeLine(item any) bool {
+	line, ok := item.(output.Line)
+	return ok && line.Name == "" && strings.HasPrefix(line.Text, ops.UnreadNodePrefix)
+}
+
+// logs returns the logs of this node's processes and former replicas that the caller of ctx may access.
+func (o *operations) logs(ctx context.Context) *output.Logs {
+	var sources []output.Source
+	for _, p := range o.sup.Processes() {
+		sources = append(sources, output.SourcesOf(&p.Info, p.Spec)...)
+	}
+	client := caller.From(ctx)
+	sources = slices.DeleteFunc(o.catalog.AppendFormer(sources), func(s output.Source) bool { return !client.MayAccess(s.Name) })
+	return &output.Logs{Node: o.history.Node(), Marks: o.marks, Sources: sources}
 }
 
 // logQuery converts the options of ops.logs to a query.

@@ -102,6 +102,13 @@ func (o *operations) forwardCall(ctx context.Context, a rpc.Args) (any, error) {
 // withNodesOption adds the option nodes to a method that returns a list. With that option, the method is called
 // on each selected node, and merge combines the lists. Nodes that fail are skipped, unless all of them fail.
 func (o *operations) withNodesOption(m rpc.Method, merge func(list []rpc.Map, a rpc.Args) []rpc.Map) rpc.Method {
+	return o.withNodeResponses(m, func(list []rpc.Map, _ []NodeAnswer, a rpc.Args) []rpc.Map { return merge(list, a) })
+}
+
+// withNodeResponses is like withNodesOption, but merge also receives the responses of the nodes that have failed.
+func (o *operations) withNodeResponses(
+	m rpc.Method, merge func(list []rpc.Map, failures []NodeAnswer, a rpc.Args) []rpc.Map,
+) rpc.Method {
 	m.Params = slices.Clone(m.Params)
 	m.Params[0].Members = append(slices.Clone(m.Params[0].Members), nodesMember)
 	callLocal := m.Fn
@@ -123,10 +130,12 @@ func (o *operations) withNodesOption(m rpc.Method, merge func(list []rpc.Map, a 
 		}
 		list, hasResponse := []rpc.Map{}, false
 		var failed error
+		var failures []NodeAnswer
 		for _, response := range o.callNodes(ctx, targets, m.Name, options) {
 			values, ok := response.Value.([]any)
 			if !ok {
 				failed = &rpc.Fault{Code: cmp.Or(response.Code, rpc.Failed), Text: response.Error}
+				failures = append(failures, response)
 				continue
 			}
 			hasResponse = true
@@ -139,7 +148,7 @@ func (o *operations) withNodesOption(m rpc.Method, merge func(list []rpc.Map, a 
 		if !hasResponse {
 			return nil, failed
 		}
-		return merge(list, a), nil
+		return merge(list, failures, a), nil
 	}
 	return m
 }

@@ -140,6 +140,7 @@ func TestNamesOfNodes(t *testing.T) {
 	if list, _ := value.([]any); err != nil || len(list) != 1 {
 		t.Errorf("%v, %v", value, err)
 	}
+	w.calls = func(string, []any) (any, error) { return nil, rpc.NewFault(rpc.BadName, "three") }
 	for names, want := range map[string]string{
 		"two":     "n2 two | there\n",
 		"two,cat": "n2 two | there\n",

@@ -99,9 +99,15 @@ func (o *operations) replicaPatterns(name process.Namespec) pattern.List {
 	}
 	list := pattern.List{pattern.Quote(name.String())}
 	if p.Name == name && !p.Options.IsOnAllNodes {
-		for digits := range len(strconv.Itoa(process.MaxReplicas - 1)) {
-			list = append(list, pattern.Quote(name.Group+":"+name.Process)+"_"+strings.Repeat("[0-9]", digits+1))
-		}
+		list = append(list, numberedPatterns(name)...)
+	}
+	return list
+}
+
+// numberedPatterns returns the patterns that match all numbered replicas of a program.
+func numberedPatterns(program process.Namespec) (list pattern.List) {
+	for digits := range len(strconv.Itoa(process.MaxReplicas - 1)) {
+		list = append(list, pattern.Quote(program.Group+":"+program.Process)+"_"+strings.Repeat("[0-9]", digits+1))
 	}
 	return list
 }

@@ -214,7 +214,7 @@ func filterByScope(value, kind any, client caller.Caller) any {
 			}
 			item = typed.Elem().Interface()
 		}
-		if name, about := subjectName(item); about && name != "" && client.MayAccess(name) {
+		if name, about := subjectName(item); about && name != "" && client.MayAccess(name) || isUnreadNodeLine(item) {
 			visible = reflect.Append(visible, list.Index(i))
 		}
 	}

@@ -76,7 +76,7 @@ func (o *operations) secrets(ctx context.Context) ([]secret.String, error) {
 	case o.secretReadSlot <- struct{}{}:
 		go func() {
 			processes := o.sup.Processes()
-			found <- append(readSecrets(processes), o.readAppSecrets(processes)...)
+			found <- append(readSecrets(slices.Concat(processes, o.firstReplicas())), o.readAppSecrets(processes)...)
 			<-o.secretReadSlot
 		}()
 	case <-ctx.Done():
@@ -87,6 +87,17 @@ func (o *operations) secrets(ctx context.Context) ([]secret.String, error) {
 	case <-ctx.Done():
 		return nil, rpc.NewFault(rpc.Failed, "a file of secret_env does not answer, so its value cannot be hidden")
 	}
+}
+
+// firstReplicas returns a process without state for each replicated program. The node may have logs of such a program
+// although its replicas run elsewhere now.
+func (o *operations) firstReplicas() (processes []supervisor.Process) {
+	for _, g := range o.sup.Loaded().Groups {
+		for _, template := range g.Replicated {
+			processes = append(processes, supervisor.Process{Spec: template.First})
+		}
+	}
+	return processes
 }
 
 // readSecrets returns the current content of the secret_env files, and the values in the environments of the

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/catalog"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
@@ -32,6 +33,8 @@ type Deps struct {
 	PID int
 	Log *supervisor.ActivityLog
 
+	// Catalog lists the replicas that the node has run. If it is nil, only current processes are known.
+	Catalog *catalog.Catalog
 	// Marks records when the lines of logs without timestamps were written. It is nil if the times are unknown.
 	Marks *logfile.TimeIndex
 	// History is the log of past events. If it is nil, ops.history, ops.why and most other ops.* queries are

@@ -2,11 +2,12 @@ package ctl
 
 import (
 	"context"
-	"slices"
 	"strconv"
+	"strings"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -14,6 +15,13 @@ func showCrashes(ctx context.Context, c *control, in *invocation) error {
 	members, ok, err := c.narrowToReachable(ctx, in.rpcOptions)
 	if !ok {
 		return err
+	}
+	nodes, err := c.nodesWithPast(ctx, in, in.names)
+	if err != nil {
+		return err
+	}
+	if len(nodes) > 0 {
+		members = append(listOption("nodes", nodes), members...)
 	}
 	reports, err := c.callRecords(ctx, "ops.crashes",
 		append(rpc.Map{{Name: "names", Value: toAnySlice(in.names)}}, members...))
@@ -44,10 +52,15 @@ func showCrash(ctx context.Context, c *control, in *invocation) error {
 			return nil
 		}
 	}
-	if name := in.names[0]; c.node == "" && !operation.IsSelection(name) {
-		found, _ := c.replicas.Find(c.replicas.ExpandApps(in.names)[0])
-		isOwnProcess := func(r operation.Replica) bool { return r.IsLocal() && operation.Selects(name, r.Namespec()) }
-		if nodes := replicaLogNodes(found, true); len(nodes) > 0 && !slices.ContainsFunc(found, isOwnProcess) {
+	if c.node == "" && c.serverNode != "" {
+		return c.showCrashInContext(ctx, in, number)
+	}
+	if name := in.names[0]; name != "all" && !operation.IsPattern(name) {
+		nodes, err := c.nodesWithPast(ctx, in, in.names[:1])
+		if err != nil {
+			return err
+		}
+		if len(nodes) > 0 {
 			return c.showReplicaCrash(ctx, in, nodes, number)
 		}
 	}
@@ -59,6 +72,27 @@ func showCrash(ctx context.Context, c *control, in *invocation) error {
 		}
 	}
 	return err
+}
+
+// showCrashInContext implements the command crash for all nodes. The crashes of replicas are counted across the nodes.
+// For a pattern or another process, each node prints its own report.
+func (c *control) showCrashInContext(ctx context.Context, in *invocation, number int) error {
+	nodes, err := c.respondingNodes(ctx)
+	if err != nil {
+		return err
+	}
+	name := in.names[0]
+	reports, err := c.callRecords(ctx, "ops.crashes", append(listOption("names", in.names[:1]), listOption("nodes", nodes)...))
+	isOfReplicas := c.replicas.Has(c.replicas.ExpandApps(in.names)[0])
+	if err == nil && len(reports) > 0 {
+		nodes = nodesOf(reports) // A node without a report would print an error.
+		isOfReplicas = isOfReplicas || reports[0].text("name") != process.ParseNamespec(name).String()
+	}
+	if isOfReplicas && !operation.IsPattern(name) {
+		return c.showReplicaCrash(ctx, in, nodes, number)
+	}
+	in.set(&nodesFlag, strings.Join(nodes, ","))
+	return c.runOnSelectedNodes(ctx, in)
 }
 
 // showReplicaCrash prints one crash of a replica, a program or an app. It counts the crashes on all the given nodes.

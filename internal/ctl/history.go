@@ -16,6 +16,9 @@ import (
 const followWait = 30
 
 func showHistory(ctx context.Context, c *control, in *invocation) error {
+	if err := c.widenHistory(ctx, in); err != nil {
+		return err
+	}
 	nodes := in.text("nodes")
 	if nodes == "" || !in.isSet("follow") {
 		members, ok, err := c.narrowToReachable(ctx, in.rpcOptions)

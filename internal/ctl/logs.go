@@ -16,6 +16,7 @@ import (
 	"time"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
@@ -43,34 +44,21 @@ func (c *control) followOnNodes(ctx context.Context, nodes, name, channel, prefi
 	return mergeLogs(ctx, c, logs)
 }
 
-// nodesWithLogs returns the nodes that have the current output of the processes that words select. It returns nil if
-// that is only the server.
-func (c *control) nodesWithLogs(ctx context.Context, words []string, follows bool) ([]string, error) {
+// nodesWithLogs returns the nodes that have the current output of the processes that words select, which are not
+// replicas. It returns nil if that is only the server.
+func (c *control) nodesWithLogs(ctx context.Context, words []string) ([]string, error) {
 	elsewhere := c.locations.Names(func(l operation.Location) bool { return len(l.LogNodes()) > 0 })
-	if len(words) == 0 || len(elsewhere) == 0 && len(c.replicas) == 0 {
+	if len(words) == 0 || len(elsewhere) == 0 {
 		return nil, nil
 	}
-	infos, err := c.allProcesses(ctx)
+	known, err := c.knownNames(ctx)
 	if err != nil {
 		return nil, err
 	}
-	known := slices.Concat(elsewhere, c.replicas.Names())
-	for _, info := range infos {
-		known = append(known, info.namespec())
-	}
-	var server string
-	if len(elsewhere) > 0 {
-		server = c.locations[elsewhere[0]].Server
-	} else {
-		server = c.replicas[0].Server
-	}
+	server := c.locations[elsewhere[0]].Server
 	var nodes []string
-	for _, name := range operation.SelectNames(known, c.replicas.Expand(words)) {
-		replicas, _ := c.replicas.Find(name)
-		if len(replicas) == 1 && replicas[0].Node == "" && replicas[0].Reason != "" {
-			c.notef("%s: %s", name, replicas[0].Reason)
-		}
-		if there := slices.Concat(c.locations[name].LogNodes(), replicaLogNodes(replicas, follows)); len(there) > 0 {
+	for _, name := range operation.SelectNames(known, words) {
+		if there := c.locations[name].LogNodes(); len(there) > 0 {
 			nodes = append(nodes, there...)
 		} else {
 			nodes = append(nodes, server)
@@ -83,20 +71,51 @@ func (c *control) nodesWithLogs(ctx context.Context, words []string, follows boo
 	return nodes, nil
 }
 
-func mergeLogs(ctx context.Context, c *control, in *invocation) error {
-	if in.text("nodes") == "" {
-		nodes, err := c.nodesWithLogs(ctx, in.names, in.isSet("follow"))
-		if err != nil {
-			return err
+// selectLogNodes returns the nodes that the command logs should read, as a value of --nodes, and those of them that
+// respond. It names each other node on standard error. An empty selection stands for the server.
+func (c *control) selectLogNodes(ctx context.Context, in *invocation) (selection string, responding []string, err error) {
+	selection = in.text("nodes")
+	if selection == "" {
+		c.noteUnplacedReplicas(in.names)
+		if c.serverNode != "" { // With a context, no result may depend on the server.
+			responding, err = c.respondingNodes(ctx)
+		} else {
+			responding, err = c.nodesWithPast(ctx, in, in.names)
 		}
-		if len(nodes) > 0 {
-			in.set(&nodesFlag, strings.Join(nodes, ","))
+		if err != nil || len(responding) > 0 {
+			return "all", responding, err
+		}
+		nodes, err := c.nodesWithLogs(ctx, in.names)
+		if len(nodes) == 0 {
+			return "", nil, err
+		}
+		selection = strings.Join(nodes, ",")
+	}
+	responding, err = c.reachableNodes(ctx, selection)
+	return selection, responding, err
+}
+
+// noteUnplacedReplicas prints the reason for each selected replica that has no node.
+func (c *control) noteUnplacedReplicas(words []string) {
+	for _, name := range operation.SelectNames(c.replicas.Names(), c.replicas.Expand(words)) {
+		if found, _ := c.replicas.Find(name); len(found) == 1 && found[0].Node == "" && found[0].Reason != "" {
+			c.notef("%s: %s", name, found[0].Reason)
 		}
 	}
-	members, ok, err := c.narrowToReachable(ctx, in.rpcOptions)
-	if !ok {
+}
+
+func mergeLogs(ctx context.Context, c *control, in *invocation) error {
+	selection, nodes, err := c.selectLogNodes(ctx, in)
+	if err != nil || selection != "" && len(nodes) == 0 {
 		return err
 	}
+	if selection != "" {
+		if in.isSet("follow") { // The server adds the selected nodes that return or join later.
+			nodes = append(nodes, selection)
+		}
+		in.set(&nodesFlag, strings.Join(nodes, ","))
+	}
+	members := in.rpcOptions
 	if c.isMCPCall {
 		return c.listLines(ctx, in, members)
 	}
@@ -168,10 +187,14 @@ func (c *control) copyLines(ctx context.Context, query url.Values, in *invocatio
 		if err := json.Unmarshal(data, &line); err != nil {
 			return err
 		}
+		reason, isUnread := strings.CutPrefix(line.Text, ops.UnreadNodePrefix)
 		isNew := !in.isSet("follow") || cursor.add(line)
-		if isNew && c.printsJSON {
+		switch {
+		case isUnread && line.Name == "":
+			c.reportUnreadNode(in, line.Node, strings.TrimSuffix(reason, ")"))
+		case isNew && c.printsJSON:
 			out.Write(data)
-		} else if isNew {
+		case isNew:
 			c.writeLine(out, in, &line)
 		}
 		if lines.Buffered() == 0 {
@@ -179,6 +202,15 @@ func (c *control) copyLines(ctx context.Context, query url.Values, in *invocatio
 				return err
 			}
 		}
+	}
+}
+
+// reportUnreadNode prints that the server could not read the logs of a node.
+func (c *control) reportUnreadNode(in *invocation, node, reason string) {
+	if in.isSet("follow") {
+		c.notef("waiting for %s: %s", node, reason)
+	} else {
+		c.failOnStderr(exitGeneric, "%s: ERROR (%s)", node, reason)
 	}
 }
 

@@ -12,13 +12,11 @@ import (
 
 // This file lets tail, logs and fg reach the output of replicas on any node.
 
-// replicaLogNodes returns the nodes that have the output of some replicas. A job may have run on any eligible node, and
-// a replica may move to any of them while a command follows its output.
-func replicaLogNodes(replicas []operation.Replica, follows bool) (nodes []string) {
+// replicaLogNodes returns the nodes on which some replicas run, or to which they may move while a command follows their
+// output.
+func replicaLogNodes(replicas []operation.Replica) (nodes []string) {
 	for _, r := range replicas {
-		if follows || r.Program.IsJob {
-			nodes = append(nodes, r.Program.Nodes...)
-		}
+		nodes = append(nodes, r.Program.Nodes...)
 		if r.Node != "" {
 			nodes = append(nodes, r.Node)
 		}
@@ -34,7 +32,7 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 		return err
 	}
 	isMany := len(found)+len(others) > 1
-	if nodes := replicaLogNodes(found, true); modifier == "-f" && len(nodes) > 0 {
+	if nodes := replicaLogNodes(found); modifier == "-f" && len(nodes) > 0 {
 		switch {
 		case isMany:
 			return c.followOnNodes(ctx, strings.Join(nodes, ","), name, channel, "")

@@ -8,9 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/client"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 // scope says which nodes a command concerns if the client uses a context. The server is then an arbitrary node, so no
@@ -189,23 +187,16 @@ func (c *control) readFromAllNodes(ctx context.Context, in *invocation) error {
 		in.set(&nodesFlag, "all")
 		return c.dispatchToNodes(ctx, in)
 	}
+	if in.name == "logs" || in.name == "crash" { // These commands choose their nodes themselves.
+		return c.dispatchToNodes(ctx, in)
+	}
 	responses, isComplete, err := c.callAllNodes(ctx, "supervisor.getState")
 	if err != nil {
 		return err
 	}
 	nodes := nodesOf(responses)
-	switch in.name {
-	case "status":
+	if in.name == "status" {
 		return clusterStatus(ctx, c, in, nodes, isComplete)
-	case "crash": // A node without a report would print an error.
-		reports, err := c.callRecords(ctx, "ops.crashes", append(listOption("nodes", nodes),
-			rpc.Member{Name: "names", Value: toAnySlice(in.names[:1])}))
-		if err == nil && len(reports) > 0 {
-			if name := in.names[0]; !operation.IsPattern(name) && !operation.Selects(name, reports[0].text("name")) {
-				return c.dispatchToNodes(ctx, in) // For a program or an app, the command finds the node itself.
-			}
-			nodes = nodesOf(reports)
-		}
 	}
 	in.set(&nodesFlag, strings.Join(nodes, ","))
 	return c.dispatchToNodes(ctx, in)

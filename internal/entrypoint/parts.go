@@ -307,6 +307,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		State:      store.folder,
 		History:    store.history.Log(),
 		Actions:    store.history.Actions(),
+		Catalog:    store.history.Catalog(),
 		Marks:      store.history.Marks(),
 		Crashes:    store.history.Crashes(),
 		Gate:       store.access.Gate(),

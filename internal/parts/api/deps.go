@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/catalog"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -24,6 +25,7 @@ type Deps struct {
 	State      *state.Folder
 	History    *history.Log
 	Actions    *actionlog.Recorder
+	Catalog    *catalog.Catalog
 	Marks      *logfile.TimeIndex // Marks is nil if the history is not stored on disk.
 	Crashes    *crash.Store
 	Gate       *auth.Gate

@@ -43,6 +43,7 @@ func (m *Part) Open() (err error) {
 	d.Scheduler = deps.Scheduler
 	d.History = deps.History
 	d.Crashes = deps.Crashes
+	d.Catalog = deps.Catalog
 	d.Marks = deps.Marks
 	d.Tokens = deps.Gate.Tokens
 	d.Running = deps.Config

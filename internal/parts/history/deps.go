@@ -4,6 +4,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/catalog"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -32,5 +33,14 @@ func (p *Part) Marks() *logfile.TimeIndex { return p.marks }
 // Crashes returns the store of crash reports.
 func (p *Part) Crashes() *crash.Store { return p.crashes }
 
+// Catalog returns the list of the node's current and former replicas.
+func (p *Part) Catalog() *catalog.Catalog { return p.catalog }
+
 // Connect supplies the process manager, which opens later because it reports to the history.
-func (p *Part) Connect(sup *supervisor.Supervisor) { p.supervisor = sup }
+func (p *Part) Connect(sup *supervisor.Supervisor) {
+	p.supervisor = sup
+	// After an upgrade in place, replicas run that an earlier release has not listed.
+	for _, known := range sup.Processes() {
+		p.catalog.Record(&known.Info, known.Spec)
+	}
+}

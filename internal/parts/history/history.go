@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/history/catalog"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -30,6 +31,9 @@ const historyFolder = "history"
 // crashesFile is the file in historyFolder that holds the crash reports.
 const crashesFile = "crashes.jsonl"
 
+// catalogFile is the file in the state folder that lists the logs of current and former replicas.
+const catalogFile = "replica-logs.json"
+
 // Part records the history of the node. Without a state folder, or with history=false, the history is kept in
 // memory.
 type Part struct {
@@ -39,6 +43,7 @@ type Part struct {
 	actions *actionlog.Recorder
 	marks   *logfile.TimeIndex
 	crashes *crash.Store
+	catalog *catalog.Catalog
 	outages outages
 	// supervisor is nil until the process manager has opened.
 	supervisor *supervisor.Supervisor
@@ -50,9 +55,11 @@ func (h *Part) Open() (err error) {
 	o := deps.Config.Supervisord
 	dir := ""
 	crashes := ""
+	catalogPath := ""
 	if o.History && statedir.IsAvailable(deps.Config) && deps.State.Claim() == nil {
 		dir = deps.State.Path(historyFolder)
 		crashes = filepath.Join(dir, crashesFile)
+		catalogPath = deps.State.Path(catalogFile)
 		h.marks = logfile.OpenTimeIndex(deps.State.Path("times"), deps.Log.Logger)
 	}
 	h.log, err = history.Open(dir, history.Limits{Bytes: o.HistoryBytes, Days: o.HistoryDays}, deps.Log.Logger)
@@ -62,6 +69,7 @@ func (h *Part) Open() (err error) {
 	h.actions = actionlog.NewRecorder(h.log)
 	h.log.SetNode(o.Identifier)
 	h.crashes = crash.Open(crashes, deps.Log.Logger)
+	h.catalog = catalog.Open(catalogPath, deps.Log.Logger)
 	verb := "started"
 	if deps.PreviousVersion != "" {
 		verb = "upgraded from " + deps.PreviousVersion
@@ -98,6 +106,7 @@ func (h *Part) close() error {
 	return statedir.AwaitDisk(h.deps.State, func() {
 		h.log.Close()
 		h.crashes.Close()
+		h.catalog.Close()
 		if h.marks != nil {
 			h.marks.Close()
 		}
@@ -119,6 +128,7 @@ func (h *Part) recordEvent(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
 		i := &ev.Change.Info
+		h.catalog.Record(i, ev.Spec)
 		h.log.Add(actionlog.CausedBy(i.Cause.By, history.Record{
 			Kind:    history.Process,
 			Name:    i.Namespec().String(),

@@ -9,6 +9,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
@@ -17,6 +18,18 @@ type Source struct {
 	Name, Stream, Path string
 	// Formatted reports that each line contains its own timestamp (option log_format).
 	Formatted bool
+}
+
+// SourcesOf returns the logs of a process.
+func SourcesOf(info *process.Info, spec *process.Spec) []Source {
+	name := info.Namespec().String()
+	stdout := Source{Name: name, Stream: "stdout", Path: info.StdoutLog, Formatted: spec.Stdout.Format != process.FormatRaw}
+	stderr := Source{Name: name, Stream: "stderr", Path: info.StderrLog, Formatted: spec.Stderr.Format != process.FormatRaw}
+	// The stdout of an event listener carries the listener protocol, not log output.
+	if spec.Listener {
+		return []Source{stderr}
+	}
+	return []Source{stdout, stderr}
 }
 
 // open returns the history of the log, or nil if the log does not exist or cannot be read back.

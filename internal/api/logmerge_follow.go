@@ -1,0 +1,129 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/supervisor/output"
+)
+
+// nodeCheckInterval is how often an open log stream looks for nodes that were lost, have returned or have joined.
+const nodeCheckInterval = time.Second
+
+// followNodes forwards the live lines of the open streams, and of the selected nodes that return or join later. A node
+// that has not been read yet begins at the time start. followNodes returns when no stream is left.
+func (s *logStream) followNodes(ctx context.Context, open []*nodeLines, start string, connect connectFunc) error {
+	type result struct {
+		node string
+		err  error
+	}
+	ended, done := make(chan result), make(chan struct{})
+	defer close(done)
+	followed := map[string]bool{}
+	follow := func(node string, forward func() error) {
+		followed[node] = true
+		go func() {
+			select {
+			case ended <- result{node: node, err: forward()}:
+			case <-done:
+			}
+		}()
+	}
+	for _, n := range open {
+		follow(n.name, func() error { return s.copyLines(ctx, n, connect) })
+	}
+	check := time.NewTicker(nodeCheckInterval)
+	defer check.Stop()
+	for len(followed) > 0 {
+		select {
+		case r := <-ended:
+			if r.err != nil {
+				return r.err
+			}
+			delete(followed, r.node)
+		case <-check.C:
+			for _, t := range s.reachablePeers(s.nodes...) {
+				if !followed[t.name] && ctx.Err() == nil {
+					follow(t.name, func() error { return s.rejoin(ctx, t, start, connect) })
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// reachablePeers returns the other nodes that the names select and that are not known to be down.
+func (s *logStream) reachablePeers(names ...any) (peers []target) {
+	for _, name := range names {
+		targets, _ := s.resolveTargets([]any{name}) // A node that was removed from the cluster is not reachable.
+		peers = append(peers, targets...)
+	}
+	return slices.DeleteFunc(peers, func(t target) bool { return t.identifier == "" || t.problem != "" })
+}
+
+// rejoin forwards the lines of a node that has returned or joined, beginning with those that the client has missed.
+func (s *logStream) rejoin(ctx context.Context, t target, start string, connect connectFunc) error {
+	if s.resumeTime(t.name) == "" {
+		s.setResumeTime(t.name, start)
+	}
+	n, err := connect(t)
+	if err != nil {
+		return s.reportUnread(t.name, err)
+	}
+	return s.copyLines(ctx, n, connect)
+}
+
+// cancelWhenLost cancels the request to a peer once the cluster has lost that peer, because a host without power
+// never closes its connections.
+func (s *logStream) cancelWhenLost(request context.Context, cancel context.CancelCauseFunc, peer target) {
+	check := time.NewTicker(nodeCheckInterval)
+	defer check.Stop()
+	for {
+		select {
+		case <-request.Done():
+			return
+		case <-check.C:
+			if len(s.reachablePeers(peer.identifier)) == 0 {
+				cancel(errors.New("it does not answer"))
+			}
+		}
+	}
+}
+
+// copyLines forwards the live log lines of a node. If the node ends the stream with a resume time, as it does
+// in an upgrade, copyLines reconnects.
+func (s *logStream) copyLines(ctx context.Context, n *nodeLines, connect connectFunc) error {
+	t := n.target
+	for {
+		last := ""
+		for ; !n.isDone; n.read() {
+			if n.next == nil {
+				// Skip the separator between existing and live lines.
+				continue
+			}
+			if err := s.write(n.next); err != nil {
+				return err
+			}
+			last = max(last, n.next.Time)
+		}
+		if at, err := time.Parse(output.TimeFormat, last); err == nil {
+			s.setResumeTime(t.name, timestampAfter(at))
+		}
+		since := n.resume()
+		s.setResumeTime(t.name, since)
+		n.close()
+		if ctx.Err() != nil {
+			return nil
+		}
+		if since == "" {
+			return s.write(&output.Line{Node: t.name, Text: "(its lines have ended)"})
+		}
+		var err error
+		n, err = connect(t)
+		if err != nil {
+			return s.reportUnread(t.name, err)
+		}
+	}
+}

@@ -1,0 +1,57 @@
+package api
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/supervisor/output"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+func TestLogStreamNamesUnreadNodes(t *testing.T) {
+	d, w, _ := newOpsWorld(t)
+	line := strings.NewReader(`{"time":"t","node":"n2","name":"two","text":"there"}` + "\n")
+	w.lines = []*http.Response{
+		{StatusCode: http.StatusOK, Body: io.NopCloser(io.MultiReader(line, iotest.ErrReader(io.ErrUnexpectedEOF)))},
+		{StatusCode: http.StatusBadGateway, Status: "502 Bad Gateway", Body: http.NoBody},
+	}
+	const absent = "n3 | (its logs cannot be read: it is STOPPED)\n"
+	for _, want := range []string{
+		absent + "n2 | (its logs cannot be read: unexpected EOF)\nn2 two | there\n",
+		"n2 | (its logs cannot be read: it answers 502 Bad Gateway)\n" + absent,
+	} {
+		response := httptest.NewRecorder()
+		Logs(d.table, d.deps).ServeHTTP(response, httptest.NewRequest("GET", LogsPath+"?nodes=all&n=1", nil))
+		if got := response.Body.String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestLogsMethodNamesUnreadNodes(t *testing.T) {
+	d, w, _ := newOpsWorld(t)
+	w.calls = func(string, []any) (any, error) { return nil, errors.New("it does not answer") }
+	want := []output.Line{unreadNodeLine("n2", "it does not answer"), unreadNodeLine("n3", "it is STOPPED")}
+	for _, programs := range []string{"", "cat"} {
+		ctx := caller.With(t.Context(), caller.Caller{Programs: programs})
+		value, err := d.table.Call(ctx, "ops.logs", []any{rpc.Map{{Name: "nodes", Value: "all"}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		list := value.([]rpc.Map)
+		got := make([]output.Line, len(list))
+		for i := range list {
+			err = errors.Join(err, rpc.Assign(&got[i], list[i]))
+		}
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("with the programs %q: got %+v, %v", programs, got, err)
+		}
+	}
+}

@@ -1,0 +1,19 @@
+package api
+
+import (
+	"os"
+	"slices"
+	"testing"
+)
+
+// The logs of a replica stay behind when it moves, so its secrets must still be masked on that node.
+func TestSecretsOfProgramWithoutLocalReplica(t *testing.T) {
+	d := newDaemon(t, "[program:web]\ncommand=cat\nreplicas=0\nsecret_env=TOKEN:DIR/token\n", nil)
+	if err := os.WriteFile(d.sup.Path("token"), []byte("the-token"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	secrets, err := newOperations(d.deps).secrets(t.Context())
+	if err != nil || !slices.Contains(secrets, "the-token") {
+		t.Errorf("the token is not among the %d secrets: %v", len(secrets), err)
+	}
+}

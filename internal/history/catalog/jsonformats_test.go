@@ -1,0 +1,11 @@
+package catalog
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[entry](t, "entry")
+}
