@@ -8,18 +8,25 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // Problem is an element of the result of ops.doctor. The OpenAPI document has a schema of this name.
 type Problem doctor.Entry
 
+var mergedMember = rpc.Param{
+	Name: "merged",
+	Kind: rpc.Boolean,
+	Doc:  "cover all nodes, and name the node in the text of another host's problem",
+}
+
 func (o *operations) doctorMethod() rpc.Method {
 	return rpc.Method{
 		Name:   "ops.doctor",
 		Doc:    "List current and imminent problems, and how to fix them.",
 		Access: rpc.Read,
-		Params: optionsParam(nodesMember),
+		Params: optionsParam(nodesMember, mergedMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the problems, errors first", Type: []Problem(nil)},
 		Fn:     o.listProblems,
 	}
@@ -30,13 +37,17 @@ func (o *operations) doctorMethod() rpc.Method {
 func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err error) {
 	self := o.history.Node()
 	targets := []target{{name: self}}
-	if names := optionValue[[]any](a, nodesMember.Name); len(names) > 0 {
+	names, isMerged := optionValue[[]any](a, nodesMember.Name), optionValue[bool](a, mergedMember.Name)
+	if isMerged && len(names) == 0 {
+		names = []any{"all"}
+	}
+	if len(names) > 0 {
 		targets, err = o.resolveTargets(names)
 		if err != nil {
 			return nil, err
 		}
 	}
-	list := o.examine(ctx)
+	list := o.examine(ctx).RedactedFor(caller.From(ctx))
 	unlisted := make([][]Problem, len(targets))
 	errs := make([]error, len(targets))
 	var all sync.WaitGroup
@@ -62,6 +73,11 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 	}
 	for _, problems := range unlisted {
 		found = append(found, slices.DeleteFunc(problems, func(p Problem) bool { return p.repeats(found) })...)
+	}
+	for i, p := range found {
+		if isMerged && p.Node != self && !p.ConcernsCluster() {
+			found[i].Problem.Problem = "on " + p.Node + ", " + p.Problem.Problem
+		}
 	}
 	slices.SortStableFunc(found, func(a, b Problem) int {
 		return cmp.Compare(doctor.Rank(a.Severity, a.Check), doctor.Rank(b.Severity, b.Check))

@@ -7,6 +7,17 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
+// fetchDoctorProblems calls ops.doctor. With isMerged, it requests the problems of all hosts if the daemon can merge them.
+func (c *control) fetchDoctorProblems(ctx context.Context, options rpc.Map, isMerged bool) ([]record, error) {
+	if isMerged {
+		found, err := c.callRecords(ctx, "ops.doctor", rpc.Map{{Name: "merged", Value: true}})
+		if !isFault(err, rpc.IncorrectParameters) {
+			return found, err
+		}
+	}
+	return c.callRecords(ctx, "ops.doctor", append(rpc.Map{}, options...))
+}
+
 // runDoctor implements the command doctor. It exits with 2 if it finds an error, and with 1 if it finds only
 // warnings.
 func runDoctor(ctx context.Context, c *control, in *invocation) error {
@@ -14,7 +25,7 @@ func runDoctor(ctx context.Context, c *control, in *invocation) error {
 	if !ok {
 		return err
 	}
-	found, err := c.callRecords(ctx, "ops.doctor", append(rpc.Map{}, members...))
+	found, err := c.fetchDoctorProblems(ctx, members, in.text("nodes") == "")
 	if err != nil {
 		return c.reportBadArgument(err)
 	}

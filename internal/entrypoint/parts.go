@@ -264,6 +264,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		State:      store.folder,
 		History:    store.history.Log(),
 		Crashes:    store.history.Crashes(),
+		Gate:       store.access.Gate(),
 		Cluster:    node.cluster,
 		Scheduler:  node.scheduler,
 		Loader:     node.loader,

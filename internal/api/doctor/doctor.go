@@ -48,6 +48,8 @@ type Problem struct {
 
 	// Shared is true if several nodes may find this problem, although its check is not cluster-wide.
 	Shared bool `json:"shared,omitempty" xmlrpc:"-"`
+	// Origin is the node that has supplied the problem or its evidence. It is zero for facts of the cluster's view.
+	Origin Origin `json:"-" xmlrpc:"-"`
 	// Breaks lists the resources that this problem makes unusable.
 	Breaks []Resource `json:"breaks,omitempty" xmlrpc:"-"`
 	// CausedBy lists the resources whose failure would explain this problem. See [Merge].

@@ -44,7 +44,7 @@ type testNode struct {
 	isFrozen, isDiskHanging bool
 }
 
-// newTestCluster starts the nodes n0, n1 and so on. The Master is n0.
+// newTestCluster starts the nodes n0, n1 and so on. The Master is n0, and only n2 requires a login.
 func newTestCluster(t *testing.T, size int) *testCluster {
 	c := &testCluster{t: t, master: "n0"}
 	for i := range size {
@@ -56,11 +56,12 @@ func newTestCluster(t *testing.T, size int) *testCluster {
 		t.Cleanup(log.Close)
 		log.SetNode(n.nick)
 		n.lister = newLister(t.Context(), sources{
-			history:      log,
-			view:         n.makeView,
-			watchViews:   func() (<-chan *cluster.View, func()) { return n.views, func() {} },
-			checks:       []check{{cost: cheap, find: n.findOwn}, {cost: costly, find: n.readDisk}},
-			viewProblems: c.findInView,
+			history:       log,
+			view:          n.makeView,
+			watchViews:    func() (<-chan *cluster.View, func()) { return n.views, func() {} },
+			checks:        []check{{cost: cheap, find: n.findOwn}, {cost: costly, find: n.readDisk}},
+			requiresLogin: func() bool { return n.nick == "n2" },
+			viewProblems:  c.findInView,
 		})
 		n.exchange = newExchange(n.lister, n)
 		c.nodes = append(c.nodes, n)

@@ -1,6 +1,7 @@
 package problems
 
 import (
+	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -19,6 +20,7 @@ type Deps struct {
 	State      *state.Folder
 	History    *history.Log
 	Crashes    *crash.Store
+	Gate       *auth.Gate
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
 	Scheduler  clusternode.Scheduler
 	Loader     *configfiles.Loader

@@ -137,6 +137,9 @@ func (e *exchange) gather(ctx context.Context, d depth, withReports bool) summar
 		r := responses[n]
 		s.Reported = append(s.Reported, r.Report.Problems...)
 		s.setSymptoms(i.Nick, r.Report.Symptoms)
+		if r.Report.RequiresLogin {
+			s.RequireLogin = append(s.RequireLogin, i.Nick)
+		}
 		if r.Rules != nil {
 			facts.Rules[i.Identifier] = *r.Rules
 		}
@@ -196,7 +199,7 @@ func (e *exchange) serve(ctx context.Context, identifier string, q request) (r r
 		if findMerger(v).Identifier == identifier {
 			l.seen.adopt(q.Since)
 		}
-		r = response{Report: l.scanner.scan(ctx, d), Rules: new(e.network.rulesSum())}
+		r = response{Report: l.makeReport(ctx, d), Rules: new(e.network.rulesSum())}
 	case topicSummary:
 		if findMerger(v) != v.Self {
 			return r, errNotMerger

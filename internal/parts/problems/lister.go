@@ -18,6 +18,8 @@ type sources struct {
 	view       func() *cluster.View
 	watchViews func() (views <-chan *cluster.View, stop func())
 	checks     []check
+	// requiresLogin reports whether the node refuses anonymous callers.
+	requiresLogin func() bool
 	// viewProblems returns the problems that every node can derive from its view of the cluster. It must not block.
 	viewProblems func(now time.Time) []doctor.Problem
 	// symptoms returns the symptoms of the local processes, and rollouts the last roll-outs. Either may be nil.
@@ -103,13 +105,19 @@ func (l *lister) programProblems(s summary) []doctor.Problem {
 	return doctor.Fold(l.viewProblems(facts.Now), facts)
 }
 
+func (l *lister) makeReport(ctx context.Context, d depth) report {
+	r := l.scanner.scan(ctx, d)
+	r.RequiresLogin = l.requiresLogin()
+	return r
+}
+
 // collect makes a list. The node's own problems and those of its view never come from the merger, whose knowledge may
 // lag behind a command that has just ended on this node.
 func (l *lister) collect(ctx context.Context, d depth) round {
 	began, self := time.Now(), l.history.Node()
 	var own report
 	var scanning sync.WaitGroup
-	scanning.Go(func() { own = l.scanner.scan(ctx, d) })
+	scanning.Go(func() { own = l.makeReport(ctx, d) })
 	s := l.peers.summarize(ctx, d)
 	scanning.Wait()
 	s = s.withReport(self, own)
@@ -123,6 +131,7 @@ func (l *lister) collect(ctx context.Context, d depth) round {
 		Merger:   s.Merger,
 		Time:     began,
 	}
+	s.setOrigins(self, list.Problems)
 	// The findings of intrusive checks would make the published list flicker.
 	if d != thorough && ctx.Err() == nil {
 		l.publish(list)

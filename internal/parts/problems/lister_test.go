@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
 var (
 	fullDisk = []doctor.Problem{{Severity: doctor.Error, Check: doctor.Disk}}
-	fatalWeb = []doctor.Problem{{Severity: doctor.Error, Check: doctor.Fatal, Name: "web"}}
+	fatalWeb = []doctor.Problem{{Severity: doctor.Error, Check: doctor.Fatal, Name: "web", Command: "why web"}}
 )
 
 func TestAllNodesHaveTheSameCurrentList(t *testing.T) {
@@ -183,7 +184,7 @@ func TestWatchSignalsEachChange(t *testing.T) {
 		expectWithin(2*scanInterval, "n0:")
 
 		flapping := doctor.Problem{Check: doctor.Flapping, Name: "web", Until: time.Now().Add(2 * prompt)}
-		flapping.Since = time.Now()
+		flapping.Since, flapping.Command = time.Now(), "why web"
 		c.changeView(func() { c.inView = []doctor.Problem{flapping} })
 		expectWithin(prompt, "n0: flapping/web//")
 		expectWithin(time.Until(flapping.Until)+roundInterval, "n0:")
@@ -210,5 +211,25 @@ func TestWorkEndsWithTheLastReader(t *testing.T) {
 		c.expect(c.nodes[1].Latest(), "n0: disk//n2/")
 		time.Sleep(4 * watchLifetime)
 		expectIdle()
+	})
+}
+
+func TestCallerGetsNoDetailsFromANodeThatRefusesIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestCluster(t, 3)
+		crash := fatalWeb[0]
+		crash.Evidence, crash.Origin.Node = []string{"output"}, "n2"
+		c.change(func() { c.inView, c.nodes[0].own, c.nodes[2].own = []doctor.Problem{crash}, fullDisk, fullDisk })
+		list := c.nodes[1].Refresh(t.Context())
+		for _, client := range []caller.Caller{{Anonymous: true}, {Nodes: "n0,n1"}} {
+			shown := list.RedactedFor(client)
+			c.expect(shown, "n0: fatal/web// disk//n0/")
+			if got := shown.Problems[0].Evidence; got != nil {
+				t.Errorf("%+v got the evidence %q, want none", client, got)
+			}
+		}
+		if got := list.RedactedFor(caller.Caller{User: "admin"}).Problems; len(got) != 3 || got[0].Evidence == nil {
+			t.Errorf("an admin got %+v, want three problems with evidence", got)
+		}
 	})
 }

@@ -44,6 +44,8 @@ type report struct {
 	Symptoms []doctor.Symptom `json:"symptoms,omitempty"`
 	// IsComplete is false if a check has not finished in time.
 	IsComplete bool `json:"complete,omitempty"`
+	// RequiresLogin is true if the node refuses anonymous callers.
+	RequiresLogin bool `json:"requires_login,omitempty"`
 }
 
 // A summary has everything that the merger knows beyond the view of the cluster.
@@ -58,6 +60,8 @@ type summary struct {
 	Nodes []doctor.Problem `json:"nodes,omitempty"`
 	// Unknown has the nicks of the nodes without a complete report.
 	Unknown []string `json:"unknown,omitempty"`
+	// RequireLogin has the nicks of the nodes that refuse anonymous callers.
+	RequireLogin []string `json:"require_login,omitempty"`
 	// Since has the merger's first sightings, by the keys of the problems.
 	Since map[string]time.Time `json:"since,omitempty"`
 }
@@ -91,5 +95,22 @@ func (s summary) withReport(nick string, r report) summary {
 		s.Unknown = append(s.Unknown, nick)
 	}
 	slices.Sort(s.Unknown)
+	if r.RequiresLogin {
+		s.RequireLogin = append(slices.Clip(s.RequireLogin), nick)
+	}
 	return s
+}
+
+// setOrigins completes the origins of the problems in the list of the node self, which admits its callers itself.
+func (s summary) setOrigins(self string, problems []doctor.Problem) {
+	for i, p := range problems {
+		node := p.Origin.Node
+		if !p.ConcernsCluster() {
+			node = p.Node
+		}
+		if node == self {
+			node = ""
+		}
+		problems[i].Origin = doctor.Origin{Node: node, RequiresLogin: slices.Contains(s.RequireLogin, node)}
+	}
 }

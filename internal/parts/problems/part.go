@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 )
@@ -38,6 +39,10 @@ func (m *Part) Open() error {
 		watchViews: func() (<-chan *cluster.View, func()) {
 			w := deps.Scheduler.Watch(1)
 			return w.C, w.Close
+		},
+		requiresLogin: func() bool {
+			_, err := deps.Gate.Admit(caller.Caller{Anonymous: true})
+			return err != nil
 		},
 		checks:       m.ownChecks(),
 		viewProblems: m.viewProblems,

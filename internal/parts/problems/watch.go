@@ -123,7 +123,7 @@ func (l *lister) follow(ctx context.Context) {
 	go l.wakeOnRecords(ctx, l.history.Last())
 	for l.isWanted() {
 		if l.peers.isWatched(topicReport) {
-			l.peers.announce(ctx, topicReport, response{Report: l.scanner.scan(ctx, background)})
+			l.peers.announce(ctx, topicReport, response{Report: l.makeReport(ctx, background)})
 		}
 		if l.isListWanted() {
 			r, _ := l.awaitRound(ctx, background)

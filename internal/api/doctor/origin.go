@@ -1,0 +1,28 @@
+package doctor
+
+import "github.com/supvisors/supvisors/internal/caller"
+
+// An Origin is the node that the details of a problem come from. Nodes collect problems on no caller's behalf, so the
+// node that shows a problem must withhold what its origin would refuse. The zero value admits every caller.
+type Origin struct {
+	// Node is the nick of the node.
+	Node string
+	// RequiresLogin is true if the node refuses anonymous callers.
+	RequiresLogin bool
+}
+
+// Admits reports whether a caller may read from the node.
+func (o Origin) Admits(client caller.Caller) bool {
+	return o.Node == "" || client.MayUseNode(o.Node) && !(o.RequiresLogin && client.Anonymous)
+}
+
+// RedactedFor returns the list without the host problems and the evidence of the nodes that do not admit a caller.
+func (l List) RedactedFor(client caller.Caller) List {
+	l.Problems = l.filter(func(p Problem) bool { return p.ConcernsCluster() || p.Origin.Admits(client) })
+	for i, p := range l.Problems {
+		if !p.Origin.Admits(client) {
+			l.Problems[i].Evidence = nil
+		}
+	}
+	return l
+}
