@@ -17,7 +17,7 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 		p := &all[i]
 		name := p.Info.Namespec().String()
 		if t := slices.IndexFunc(p.Counts.Logs[:], func(t child.Traffic) bool { return t.Lost != "" }); t >= 0 {
-			file := []string{p.Info.StdoutLog, p.Info.StderrLog}[t]
+			file := []string{child.Stdout: p.Info.StdoutLog, child.Stderr: p.Info.StderrLog}[t]
 			found = append(found, Problem{
 				Severity: Error,
 				Name:     name,

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
 func TestFullDiskIsOneProblem(t *testing.T) {
@@ -12,7 +13,7 @@ func TestFullDiskIsOneProblem(t *testing.T) {
 	for i, name := range []string{"a", "b"} {
 		p := &processes[i]
 		p.Info.Group, p.Info.Name, p.Info.StdoutLog = name, name, "/logs/"+name
-		p.Counts.Logs[0].Lost = "no space"
+		p.Counts.Logs[child.Stdout].Lost = "no space"
 	}
 	disks, _ := checkDisks([]string{"/logs/a", "/logs/b"}, func(string) (space, error) {
 		return space{device: 1, size: 1 << 30}, nil
