@@ -27,7 +27,10 @@ func TestFullDiskIsOneProblem(t *testing.T) {
 }
 
 func TestMergeKeepsDistinctProblemsOfOneCheck(t *testing.T) {
-	found := []Problem{{Severity: Warning, Check: Rules, Problem: "a"}, {Severity: Warning, Check: Rules, Problem: "b"}}
+	found := []Problem{
+		{Severity: Warning, Check: Rules, Problem: "a", Hint: "correct it"},
+		{Severity: Warning, Check: Rules, Problem: "b", Hint: "correct it"},
+	}
 	merged := Merge("n1", slices.Concat(FoundBy("n1", found), FoundBy("n2", found)))
 	want(t, merged, "warning rules: a", "warning rules: b")
 }
@@ -37,7 +40,7 @@ func TestRemovedHostListsNoProblemsOfItsCluster(t *testing.T) {
 	found := FoundBy("n1", []Problem{
 		{Severity: Error, Check: Degraded, Name: "shop:web"},
 		{Severity: Error, Check: Majority},
-		{Severity: Error, Check: Memory, Problem: "full"},
+		{Severity: Error, Check: Memory, Problem: "full", Hint: "stop a program"},
 		removal,
 	})
 	want(t, Merge("n1", found), "error memory: full", "warning identity n1: "+removal.Problem)

@@ -122,7 +122,8 @@ func (l *lister) collect(ctx context.Context, d depth) round {
 	scanning.Wait()
 	s = s.withReport(self, own)
 
-	shared := doctor.FoundBy(s.Merger, slices.Concat(l.programProblems(s), s.Nodes))
+	programs := survivePanic(func() []doctor.Problem { return l.programProblems(s) })
+	shared := doctor.FoundBy(s.Merger, slices.Concat(programs, s.Nodes))
 	l.seen.stamp(shared)
 	s.Since = l.seen.all()
 	list := doctor.List{

@@ -233,3 +233,11 @@ func TestCallerGetsNoDetailsFromANodeThatRefusesIt(t *testing.T) {
 		}
 	})
 }
+
+func TestPanicOfACheckIsAProblem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestCluster(t, 1)
+		c.nodes[0].viewProblems = func(time.Time) []doctor.Problem { panic("bug") }
+		c.expect(c.nodes[0].Refresh(t.Context()), "n0: versions///panic")
+	})
+}

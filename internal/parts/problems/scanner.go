@@ -2,6 +2,7 @@ package problems
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -81,7 +82,7 @@ func newScanner(ctx context.Context, log *history.Log, checks []check) *scanner 
 	for i, c := range checks {
 		s.flights[i].run = func() findings {
 			lastRecord := log.Last()
-			return findings{problems: c.find(ctx), lastRecord: lastRecord}
+			return findings{problems: survivePanic(func() []doctor.Problem { return c.find(ctx) }), lastRecord: lastRecord}
 		}
 	}
 	return s
@@ -126,4 +127,20 @@ func (s *scanner) runCheck(ctx context.Context, i int, d depth) (found []doctor.
 		result, isCurrent = s.flights[i].get(ctx, ageAfterEvent, d.checkTimeout())
 	}
 	return result.problems, isCurrent
+}
+
+// survivePanic returns the result of find, or its panic as a problem. A bug in a diagnosis must not end the daemon.
+func survivePanic(find func() []doctor.Problem) (found []doctor.Problem) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			found = []doctor.Problem{{
+				Severity: doctor.Error,
+				Check:    doctor.Versions,
+				Problem:  fmt.Sprint("a check has failed, so the list of problems is incomplete: ", cause),
+				Hint:     "this is a bug in this version of supvisors; please report it",
+				Instance: "panic",
+			}}
+		}
+	}()
+	return find()
 }
