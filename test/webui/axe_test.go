@@ -24,7 +24,11 @@ func (tb *tab) findings() []string {
 		tb.t.Fatal(err)
 	}
 	get[bool](tb, "(() => {"+string(script)+";\n return true; })()")
-	return get[[]string](tb, `axe.run(document, { resultTypes: ['violations'] }).then((r) => r.violations
+	// The lines of a log are alike, and axe needs minutes for thousands of them. It skips those that are scrolled away.
+	return get[[]string](tb, `axe.run({ exclude: [...document.querySelectorAll('.pane .block')].filter((block) => {
+			const b = block.getBoundingClientRect(), pane = block.parentNode.getBoundingClientRect();
+			return b.bottom < pane.top || b.top > pane.bottom;
+		}) }, { resultTypes: ['violations'] }).then((r) => r.violations
 		.filter((v) => v.impact === 'serious' || v.impact === 'critical')
 		.map((v) => v.impact + ' ' + v.id + ' x' + v.nodes.length + ': ' + v.nodes.slice(0, 3).map((n) => n.target.join(' ') + ' ' + (n.failureSummary || '').replace(/\s+/g, ' ').slice(0, 200)).join(' ; ')))`)
 }

@@ -7,6 +7,11 @@ window.T = {
   rows: () => [...document.querySelectorAll('tr[data-row]')].map((r) => r.querySelector('th a').innerText),
   state: (name) => T.row(name)?.querySelector('.c-state')?.innerText.trim() || '',
   live: () => T.text('.lamp') === 'live',
+  // inPane reports whether a line of a log can be read without scrolling.
+  inPane: (line) => {
+    const l = line.getBoundingClientRect(), pane = line.closest('.pane').getBoundingClientRect();
+    return l.top >= pane.top && l.bottom <= pane.bottom;
+  },
   // point is where a click hits an element, null while none would.
   point: (e) => {
     if (!T.seen(e) || e.disabled || e.getAttribute('aria-disabled') === 'true') return null;

@@ -40,7 +40,7 @@ func (h *host) history() (begin time.Time) {
 	return begin
 }
 
-// rests returns where in the pane of the log a line is when it does not move any more: lines get their height when they come near the screen.
+// rests returns where in the pane of the log a line is when it does not move any more.
 func (tb *tab) rests(line string) float64 {
 	tb.t.Helper()
 	return get[float64](tb, `new Promise((resolve) => {
@@ -113,12 +113,8 @@ func TestLogSearch(t *testing.T) {
 	}
 	tb.until("a time has its lines", `T.find('.l', 'order 360 of') && T.find('.l', 'order 419 of') && !T.find('.l', 'order 359 of') && !T.find('.l', 'order 420 of')`)
 	tb.until("the page says what it went by", `T.find('.log', 'uses the timestamps of the lines')`)
-	for range 2 { // what is around it may become higher on the way
-		tb.until("the line can be clicked on", `T.point(T.find('.l', 'order 400 of'))`)
-		tb.rests(`T.find('.l', 'order 400 of')`)
-	}
 	tb.clickOn(`T.find('.l', 'order 400 of')`)
-	tb.until("a click shows what is around a line", `T.point(T.find('.l.now', 'order 400 of')) && T.find('.l', 'order 395 of') && T.find('.l', 'order 405 of')`)
+	tb.until("a click shows what is around a line", `T.inPane(T.find('.l.now', 'order 400 of')) && T.find('.l', 'order 395 of') && T.find('.l', 'order 405 of')`)
 	tb.click("[data-do=follow]", "")
 	tb.until("it follows again", `T.find('.l', 'order 8639 of') && `+atEnd)
 

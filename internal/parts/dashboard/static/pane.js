@@ -1,6 +1,6 @@
-// This module has the parts that all log views share: a pane that follows the end of the log until the user
+// This module has the parts of the log viewer: a pane that follows the end of the log until the user
 // scrolls up, and the controls above it.
-import { Component, useLayoutEffect, useMemo, useReducer } from './vendor/standalone.module.js';
+import { Component, useLayoutEffect, useMemo, useReducer, useRef, useState } from './vendor/standalone.module.js';
 import { html, Button, Search, Memo, Toggle } from './ui.js';
 import { updateQuery } from './router.js';
 import { useStore } from './store.js';
@@ -9,6 +9,12 @@ import { levelOf } from './logmarks.js';
 
 // drawDelay is the time in ms for which new lines are batched before they are drawn.
 export const drawDelay = 250;
+// typingDelay is the time in ms for which a search waits, because the user may still be typing.
+export const typingDelay = 250;
+// retryInterval is the time in ms between attempts to reopen a log that cannot be followed.
+export const retryInterval = 1000;
+// maxLines is the number of lines kept while a log is followed. Twice as many are kept while it is paused.
+export const maxLines = 4000;
 
 export const escapeRegExp = (text) => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
@@ -26,7 +32,7 @@ const Line = ({ line, test, json, now, prefix }) => html`<div class=${`l ${line.
 
 const StartMark = ({ line }) => html`<div class="started" id=${line.key}>${line.text}</div>`;
 
-// A Block is a group of lines that is redrawn only when they change and laid out only while visible. This keeps
+// A Block is a group of lines that is redrawn and laid out only when they change. This keeps
 // the cost of new lines independent of the length of the log.
 class Block extends Component {
   shouldComponentUpdate({ lines, ...rest }) {
@@ -35,10 +41,23 @@ class Block extends Component {
   }
 
   render({ lines, now, ...rest }) {
-    return html`<div class="block" style=${{ containIntrinsicHeight: `auto ${lines.length * 19}px` }}>${
-      lines.map((l) => html`<${Memo} key=${l.key} draw=${l.started ? StartMark : Line} line=${l}
-        now=${l.key === now} ...${rest} />`)}</div>`;
+    return lines.map((l) => html`<${Memo} key=${l.key} draw=${l.started ? StartMark : Line} line=${l}
+      now=${l.key === now} ...${rest} />`);
   }
+}
+
+// HighlightedBlock highlights matches only while its lines are near the visible ones. Otherwise each key that is
+// typed into the search field would redraw the whole log.
+function HighlightedBlock({ test, ...rest }) {
+  const ref = useRef(null);
+  const [isNear, setNear] = useState(false);
+  useLayoutEffect(() => {
+    const observer = new IntersectionObserver((changes) => setNear(changes.at(-1).isIntersecting),
+      { root: ref.current.parentNode, rootMargin: '50% 0px' });
+    observer.observe(ref.current);
+    return () => observer.disconnect();
+  }, []);
+  return html`<div class="block" ref=${ref}><${Block} test=${isNear ? test : null} ...${rest} /></div>`;
 }
 
 // Lines draws log lines in blocks. Each line is randomly chosen, once, to begin a block or not. Blocks
@@ -49,16 +68,10 @@ export function Lines({ lines, ...rest }) {
     if ((l.begins ??= Math.random() < 1 / 40) || !blocks.length) blocks.push([]);
     blocks.at(-1).push(l);
   }
-  return blocks.map((b) => html`<${Block} key=${b[0].key} lines=${b} ...${rest} />`);
+  return blocks.map((b) => html`<${HighlightedBlock} key=${b[0].key} lines=${b} ...${rest} />`);
 }
 
-// pinLine scrolls until the bottom of a line is at the given height in the pane. It repeats for several frames,
-// because neighbouring lines get their real height only when drawn.
-function pinLine(pane, line, height, frames = 5) {
-  if (!line.isConnected) return;
-  pane.scrollTop += line.getBoundingClientRect().bottom - pane.getBoundingClientRect().top - height;
-  if (frames) requestAnimationFrame(() => pinLine(pane, line, height, frames - 1));
-}
+const sizeOf = (pane) => `${pane.clientWidth} ${pane.clientHeight}`;
 
 // Scroll holds the scroll state of a pane. The view supplies two callbacks: isBehind reports whether the pane
 // lacks the newest lines, and reload fetches them.
@@ -70,7 +83,9 @@ class Scroll {
   reload = () => {};
   // anchor is the line to keep in place at the next draw, as { id, height }, or null.
   anchor = null;
-  lastInput = -1e9;
+  // lastTop and lastSize are the position and the size of the pane after the latest draw or scroll.
+  lastTop = 0;
+  lastSize = '';
   drawTimer = 0;
 
   constructor(draw) { this.draw = draw; }
@@ -83,7 +98,6 @@ class Scroll {
 
   follow(on) {
     this.isFollowing = on;
-    this.lastInput = -1e9;
     if (on) this.unseenLines = 0;
     if (on && this.isBehind()) this.reload();
     this.draw();
@@ -91,34 +105,45 @@ class Scroll {
 
   // keepPosition keeps the first visible line in place during the next draw.
   keepPosition() {
+    if (!this.ref.current) return;
     const { top } = this.ref.current.getBoundingClientRect();
     const first = (list) => [...list].find((e) => e.getBoundingClientRect().bottom > top);
     const line = first(first(this.ref.current.querySelectorAll('.block'))?.children || []);
     this.anchor = line && { id: line.id, height: line.getBoundingClientRect().bottom - top };
   }
 
-  centre(id) { this.anchor = { id, height: this.ref.current.clientHeight / 2 }; }
+  // centre puts a line in the middle of the pane at the next draw.
+  centre(id) { this.anchor = { id, height: this.ref.current?.clientHeight / 2 }; }
 
   afterDraw() {
     const p = this.ref.current;
     const line = this.anchor && document.getElementById(this.anchor.id);
-    if (line) pinLine(p, line, this.anchor.height);
-    else if (this.isFollowing) p.scrollTop = p.scrollHeight;
+    if (line) p.scrollTop += line.getBoundingClientRect().bottom - p.getBoundingClientRect().top - this.anchor.height;
     this.anchor = null;
+    this.afterLayout();
   }
 
-  // Only scrolling by the user pauses the pane. The browser also scrolls by itself, because it estimates the
-  // height of lines that have never been visible.
-  onUserInput = () => { this.lastInput = performance.now(); };
+  afterLayout() {
+    const p = this.ref.current;
+    if (this.isFollowing) p.scrollTop = p.scrollHeight;
+    this.lastTop = p.scrollTop;
+    this.lastSize = sizeOf(p);
+  }
 
+  // onScroll pauses or resumes following. It ignores movements that a draw or a resize has caused.
   onScroll = () => {
     const p = this.ref.current;
-    if (p.scrollHeight - p.scrollTop - p.clientHeight < 8) {
-      if (!this.isFollowing && !this.isBehind()) this.follow(true);
-    } else if (this.isFollowing) {
-      if (performance.now() - this.lastInput < 1000) this.follow(false);
-      else p.scrollTop = p.scrollHeight;
-    }
+    if (!p || sizeOf(p) !== this.lastSize) return;
+    const distance = p.scrollTop - this.lastTop;
+    const isAtEnd = p.scrollHeight - p.scrollTop - p.clientHeight < 8;
+    this.lastTop = p.scrollTop;
+    if (this.isFollowing && distance < 0 && !isAtEnd) this.follow(false);
+    else if (!this.isFollowing && distance > 0 && isAtEnd && !this.isBehind()) this.follow(true);
+  };
+
+  // onWheel pauses at once, so that the next draw does not undo the start of a smooth scroll.
+  onWheel = (e) => {
+    if (this.isFollowing && -e.deltaY > Math.abs(e.deltaX) && this.lastTop > 0) this.follow(false);
   };
 }
 
@@ -130,13 +155,12 @@ export function useScroll() {
 
 export function Pane({ scroll, kind = '', onClick, children }) {
   useLayoutEffect(() => {
-    const sizes = new ResizeObserver(() => scroll.afterDraw());
+    const sizes = new ResizeObserver(() => scroll.afterLayout());
     sizes.observe(scroll.ref.current);
     return () => { sizes.disconnect(); clearTimeout(scroll.drawTimer); };
   }, []);
   useLayoutEffect(() => scroll.afterDraw());
-  return html`<div class="pane ${kind}" ref=${scroll.ref} onScroll=${scroll.onScroll} onWheel=${scroll.onUserInput}
-    onTouchMove=${scroll.onUserInput} onKeyDown=${scroll.onUserInput} onPointerDown=${scroll.onUserInput}
+  return html`<div class="pane ${kind}" ref=${scroll.ref} onScroll=${scroll.onScroll} onWheel=${scroll.onWheel}
     onClick=${onClick} role="log" aria-live="off" aria-label="Lines" tabindex="0">${children}</div>
     ${scroll.unseenLines > 0 && html`<button type="button" class="b primary fresh" onClick=${() => scroll.follow(true)}>
       ${scroll.unseenLines} new lines</button>`}`;

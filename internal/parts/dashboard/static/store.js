@@ -222,6 +222,9 @@ tabs.onmessage = (e) => {
   }
 };
 
+// announceLogStream makes the other tabs count the connection on which this tab follows merged logs.
+export const announceLogStream = () => tabs.postMessage(`${tabId} logs`);
+
 function setConnection(l) {
   if (l === 'live') state.lastContact = Date.now();
   if (state.connection === l) return;

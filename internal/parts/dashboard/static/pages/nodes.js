@@ -12,7 +12,7 @@ import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, 
 import { AppButtons, ActionButtons, runAction } from '../jobs.js';
 import { Chart } from '../chart.js';
 import { NodeConfig } from '../config.js';
-import { LogView } from '../log.js';
+import { DaemonLog } from '../log.js';
 import { hostSamples, useGauges } from '../gauges.js';
 import { AppWhyButton, WhyButton } from '../ops.js';
 import { HistoryList } from '../past.js';
@@ -197,7 +197,7 @@ export function NodePage({ args: [id, tab = ''], query }) {
     ${tab === 'host' ? html`<${Host} key=${n.id} id=${n.id} query=${query} />
       <${HostHistory} id=${n.id} query=${query} />`
     : tab === 'config' ? html`<${NodeConfig} key=${n.id} n=${n} />`
-    : tab === 'log' ? html`<${LogView} key=${n.id} node=${n.id} process="" channels=${['main']} query=${query} />`
+    : tab === 'log' ? html`<${DaemonLog} key=${n.id} node=${n.id} query=${query} />`
       : tab === 'history' ? html`<${HistoryList} filter=${{ node: n.nick }} />`
       : html`<${NodeProcesses} n=${n} away=${downReason} />`}`;
 }
