@@ -30,6 +30,9 @@ func runDoctor(ctx context.Context, c *control, in *invocation) error {
 		return c.reportBadArgument(err)
 	}
 	for _, p := range found {
+		if p.text("check") == "deploy" {
+			continue // The deploy has reported its failure, and an app that does not serve has a problem of its own.
+		}
 		status := exitGeneric
 		if p.text("severity") == "error" {
 			status = exitInvalidArgs

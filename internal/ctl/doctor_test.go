@@ -13,6 +13,8 @@ func TestDoctor(t *testing.T) {
 			"cure":     "make room",
 		}
 	}
+	failedDeploy := problem("warning", "")
+	failedDeploy["check"] = "deploy"
 	for _, c := range []struct {
 		args  []string
 		found []any
@@ -23,6 +25,7 @@ func TestDoctor(t *testing.T) {
 		{nil, []any{problem("error", "web"), problem("warning", "")},
 			result{"error (log) web: its output is lost\n    make room\nwarning (log) its output is lost\n    make room\n", "", 2}},
 		{[]string{"-o", "json"}, nil, result{"[]\n", "", 0}},
+		{nil, []any{failedDeploy}, result{"warning (deploy) its output is lost\n    make room\n", "", 0}},
 		{[]string{"web"}, nil, result{"", "doctor: takes no names\n", 2}},
 	} {
 		server := newFake(t, map[string]any{

@@ -28,7 +28,13 @@ func failedDeploys(f Facts) (found []Problem) {
 		switch {
 		case r.Subject.Kind() == rollout.Set:
 		case r.Phase == rollout.RollbackFailed, r.IsWithdrawn() && rollout.IsOfApp(r) && !isCancelled:
-			found = append(found, describeFailedDeploy(p, &r))
+			p = describeFailedDeploy(p, &r)
+			for _, c := range recentSecrets(f.View.Settings, name, p.Since) {
+				if c.Time.UnixMicro() > r.FromClock && r.From.Number > 0 {
+					p.Evidence = append(p.Evidence, "the secret "+c.Name+" has changed since the last successful roll-out")
+				}
+			}
+			found = append(found, p)
 		case r.Phase <= rollout.Changing:
 			if was, isKnown := f.findPrevious(p); isKnown {
 				found = append(found, was)

@@ -60,7 +60,7 @@ type Problem struct {
 // problem does not depend on the node that found it.
 func (p Problem) Key() string {
 	if strings.HasPrefix(p.Instance, incidentPrefix) {
-		return p.Instance + "/" + p.Name
+		return strings.TrimSuffix(p.Instance, "/") + "/" + p.Name
 	}
 	check, node := p.Check, p.Node
 	if p.ConcernsCluster() {

@@ -215,6 +215,10 @@ func (in *incident) describe() Problem {
 	}
 	if was, isKnown := in.facts.findPrevious(p); isKnown {
 		p.Since = earliest(p.Since, was.Since)
+		// A failing replica is not FATAL while another node tries it, which is no improvement.
+		if was.Severity == Error && p.Check == Degraded && len(in.symptoms) > 0 {
+			p.Severity = Error
+		}
 	}
 	return p
 }

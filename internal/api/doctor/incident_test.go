@@ -107,6 +107,11 @@ func TestCrashLoopIsOneProblem(t *testing.T) {
 			}
 		}
 	}
+	s.enter(0, "n1", process.Backoff)
+	s.enter(1, "n1", process.Backoff)
+	if p := s.list(1)[0]; p.Severity != Error {
+		t.Errorf("a retry after FATAL lowers the severity to %s", p.Severity)
+	}
 }
 
 func TestCures(t *testing.T) {
@@ -145,6 +150,10 @@ func TestSuspects(t *testing.T) {
 		"corrected secret": {before: secret, after: secret, kind: ChangeSecret, command: "restart --rolling shop:api"},
 		"later secret":     {after: secret, kind: ChangeDeploy, command: rollback},
 		"another app":      {before: func(s *stage) { s.set("blog", settings.Secret, "DB") }, kind: ChangeDeploy, command: rollback},
+		"secret after one crash": {
+			before: func(s *stage) { s.enter(1, "n2", process.Exited); s.enter(1, "n2", process.Running); secret(s) },
+			kind:   ChangeSecret, command: "secret set shop DB",
+		},
 		"scale": {
 			before: func(s *stage) { s.set("shop", settings.Count, "api"); s.program.IsScaled = true },
 			kind:   ChangeScale, command: "scale shop:api=1",
@@ -213,13 +222,16 @@ func TestFailedAliveCheck(t *testing.T) {
 
 func TestFailedDeploy(t *testing.T) {
 	s := newStage(t)
+	s.set("shop", settings.Secret, "DB")
 	r := &s.Rollouts[0]
+	r.FromClock, r.Clock = r.Clock, s.Now.UnixMicro()
 	r.Phase, s.program.IsRollingOut = rollout.Changing, true
 	s.enter(0, "n1", process.Backoff)
 	s.enter(0, "n1", process.Fatal)
 	s.list(0)
 	r.Phase, r.Reason = rollout.RollingBack, "api_0 is FATAL"
-	if p := s.list(1)[0]; p.Check != Deploy || p.Severity != Warning || !strings.Contains(p.Problem, r.Reason) {
+	if p := s.list(1)[0]; p.Check != Deploy || p.Severity != Warning || !strings.Contains(p.Problem, r.Reason) ||
+		!strings.Contains(strings.Join(p.Evidence, ""), "secret DB") {
 		t.Errorf("got %+v", p)
 	}
 	s.program.Definition.Version = 1

@@ -127,8 +127,11 @@ func (l SymptomLog) add(kind SymptomKind, i *process.Info, text string, current 
 	s := l[name][kind]
 	if s == nil || s.hasExpired(now) || s.Version != i.Version {
 		s = &Symptom{Kind: kind, Process: name.String(), Version: i.Version, First: now}
-		s.Secrets = recentSecrets(current, i.Group, now)
 		l[name][kind] = s
+	}
+	// A single failure from which the process has recovered must not hide a later change.
+	if s.Count <= 1 && !s.IsOngoing {
+		s.Secrets = recentSecrets(current, i.Group, now)
 	}
 	s.Count++
 	s.Last = now

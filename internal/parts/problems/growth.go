@@ -36,7 +36,7 @@ type growthFinder struct {
 func (m *Part) ConnectUsage(recorder *usage.Recorder) { m.collector.growth.recorder = recorder }
 
 // find returns the symptoms of the runs that were growing at the last search, and repeats that search if it is due.
-func (g *growthFinder) find(ctx context.Context, sup *supervisor.Supervisor) []doctor.Symptom {
+func (g *growthFinder) find(ctx context.Context, processes func() []supervisor.Process) []doctor.Symptom {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	isDue := time.Since(g.searched) >= growthPause
@@ -44,7 +44,7 @@ func (g *growthFinder) find(ctx context.Context, sup *supervisor.Supervisor) []d
 		return nil
 	}
 	runs := map[string]*process.Info{}
-	for _, p := range sup.Processes() {
+	for _, p := range processes() {
 		if p.Info.State == process.Running && !p.Spec.RunsOnSchedule() && time.Since(p.Info.Start) >= doctor.MinGrowthUptime {
 			runs[p.Info.Namespec().String()] = &p.Info
 		}

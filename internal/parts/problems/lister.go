@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
@@ -52,6 +53,8 @@ type lister struct {
 	scanner *scanner
 	peers   peers
 	seen    sightings
+	// folded is the last result of programProblems. After maxAge, it may be about earlier incidents.
+	folded atomic.Pointer[doctor.List]
 	// rounds coalesces the calls of collect for each depth.
 	rounds [thorough + 1]flight[round]
 }
@@ -99,10 +102,12 @@ func (l *lister) programProblems(s summary) []doctor.Problem {
 	if l.rollouts != nil {
 		facts.Rollouts = l.rollouts()
 	}
-	if last := l.lastList(); time.Since(last.Time) < maxAge { // An older list may be about an earlier incident.
+	if last := l.folded.Load(); last != nil && time.Since(last.Time) < maxAge {
 		facts.Previous = last.Problems
 	}
-	return doctor.Fold(l.viewProblems(facts.Now), facts)
+	found := doctor.Fold(l.viewProblems(facts.Now), facts)
+	l.folded.Store(&doctor.List{Problems: found, Time: facts.Now})
+	return found
 }
 
 func (l *lister) makeReport(ctx context.Context, d depth) report {

@@ -59,7 +59,7 @@ func (c *symptomCollector) collect(ctx context.Context) []doctor.Symptom {
 	c.mu.Lock()
 	c.quoted = quoted
 	c.mu.Unlock()
-	all = slices.Concat(all, c.growth.find(ctx, c.deps.Supervisor))
+	all = slices.Concat(all, c.growth.find(ctx, c.deps.Supervisor.Processes))
 	if c.deps.Cluster != nil {
 		for i := range all {
 			all[i].At = c.deps.Cluster.View().Self.Identifier

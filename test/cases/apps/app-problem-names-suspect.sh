@@ -25,7 +25,7 @@ listed() {
 import json, sys
 found = [p for p in json.load(sys.stdin) if p.get("app") == "shop" and p["check"] != "replicas"]
 p = found[0] if len(found) == 1 else None
-sys.exit(not eval(sys.argv[1]))' "$1" <<<"$(sv $n doctor -o json)" 2>/dev/null || return 1
+sys.exit(not eval(sys.argv[1]))' "$1" <<<"$(sv "$n" doctor -o json)" 2>/dev/null || return 1
 	done
 }
 bare
