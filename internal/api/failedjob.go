@@ -5,12 +5,13 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // HasFailedRun reports whether the last run of a replicated job has failed, and no user has stopped the job since.
 // Unless the job runs on all nodes, a later run on another node supersedes a failure.
 func HasFailedRun(job *cluster.ProgramView) bool {
 	return slices.ContainsFunc(listedReplicas(job), func(r cluster.ReplicaView) bool {
-		return !r.IsStopped && r.Info != nil && doctor.Failed(r.Info.State, r.Info.Expected)
+		return !r.IsStopped && doctor.OutcomeAt(r.Info).Result == process.RunFailed && r.Info.State.IsStopped()
 	})
 }

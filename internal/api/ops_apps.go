@@ -193,8 +193,8 @@ func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) AppReplica {
 	if r.IsUnhealthy() {
 		replica.Reason = "it is unhealthy: " + r.Info.Unhealthy
 	}
-	if p.Options.IsJob && r.Reason == "" && r.Info != nil && doctor.Failed(r.Info.State, r.Info.Expected) {
-		replica.Reason = "its last run has failed: " + doctor.DescribeExitAt(&cluster.ProcessAt{Info: r.Info})
+	if p.Options.IsJob && r.Reason == "" && doctor.OutcomeAt(r.Info).IsProblem() {
+		replica.Reason = doctor.DescribeOutcome(doctor.OutcomeAt(r.Info))
 	}
 	return replica
 }

@@ -156,6 +156,8 @@ type ProcessInfo struct {
 	NextRun float64 `json:"next_run,omitempty"`
 	// Job is true if the process runs on a schedule. Earlier releases do not send it.
 	Job bool `json:"job,omitempty"`
+	// Outcome is the latest outcome of a job. Earlier releases do not send it.
+	Outcome process.Outcome `json:"outcome,omitzero"`
 
 	// Services lists the services that the process offers, in the format of process.JoinServices.
 	Services string `json:"services,omitempty"`

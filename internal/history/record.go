@@ -71,7 +71,9 @@ const (
 	EventScheduledStart Event = "scheduled_start" // A scheduled run of a job started.
 	// EventParallelStart means that a run of a job started, or failed to start, while other runs were active.
 	EventParallelStart  Event = "parallel_start"
-	EventSkippedRun     Event = "skipped_run" // A job with overlap=allow skipped a run.
+	EventSkippedRun     Event = "skipped_run" // Due runs of a job were left out by design.
+	EventMissedRun      Event = "missed_run"  // A fault has prevented due runs of a job.
+	EventLostRun        Event = "lost_run"    // The node of a job was lost during a run.
 	EventUnexpectedExit Event = "unexpected_exit"
 	EventUnhealthy      Event = "unhealthy"
 	EventNodeLost       Event = "node_lost"

@@ -98,6 +98,9 @@ func (s *step) skipPausedRuns() {
 	}
 	s.m.NextRun = s.runAfter(due)
 	s.log(slog.LevelInfo, "a run of '%s' is skipped: %s", s.spec.Name, PausedReason)
+	if s.ownership.RunsOn == "" && !s.NextRunSpec().CatchUp {
+		s.omitRuns(RunSkipped, PausedReason, due, s.latestDue(due).Unix())
+	}
 	switch {
 	case !s.NextRunSpec().CatchUp:
 	case s.ownership.Leased:
@@ -131,6 +134,7 @@ func (m *Machine) Inherit(former *FormerJob) {
 		m.inheritedRun = info.PlannedRun()
 	}
 	m.m.LastRun = info.LastRun
+	m.AdoptOutcome(info.Outcome)
 	if info.State != Exited && info.State != Fatal {
 		return
 	}

@@ -17,18 +17,32 @@ type ClusterJob struct {
 	Stopped bool
 	// Request identifies the user's last stop or start. It is 0 if there was none.
 	Request int64
+
+	// LastBegun is like LastDue, but includes a run that another node has not finished, and one of a wrong clock.
+	LastBegun int64
+	// RunningOn is the nick of the other node that is running the job, or "".
+	RunningOn string
+	// Token is the latest fencing token of the job.
+	Token   int64
+	Outcome Outcome
+	// LostNodes holds the nicks of the nodes that are down.
+	LostNodes NameList
+	// IsCurrent is true if this node knows what a majority knows. LacksMajority is true if it has had no majority for
+	// longer than an election takes.
+	IsCurrent, LacksMajority bool
 }
 
 // followClusterJob updates the local schedule with the stops, starts and runs of the job on other nodes.
 func (s *step) followClusterJob() {
 	job, followed := s.ownership.Job, s.followedJob
 	s.followedJob = job
+	s.AdoptOutcome(job.Outcome)
 	switch {
 	case s.plan == nil:
 	case s.spec.Replica != nil: // The Master begins and ends the schedule of a replica.
 	case job.Stopped && !s.m.NextRun.IsZero():
 		s.m.NextRun = time.Time{}
-		s.m.RunQueued = false
+		s.dropQueuedRun()
 		s.log(slog.LevelInfo, "the schedule of '%s' has ended in the whole cluster until it is started", s.spec.Name)
 	case !job.Stopped && job.Request != 0 && job.Request != followed.Request && !s.m.Disabled:
 		s.startSchedule()
@@ -48,10 +62,26 @@ func (s *step) followClusterJob() {
 func (s *step) runClusterJob(due time.Time) {
 	isLate := s.now.Round(0).Sub(due) >= time.Second
 	latest := s.latestDue(due).Unix()
+	job := s.ownership.Job
 	if s.isFinished(latest) {
+		// After a clock was set back, an interval must not lose a whole period.
+		if next := time.Unix(job.LastDue, 0).Add(s.plan.Interval()); s.plan.Interval() > 0 && next.After(s.now) {
+			s.m.NextRun = next
+		}
 		return
 	}
 	isChosen := s.ownership.RunsOn == "" && !s.ownership.Unplaced
+	if isChosen && IsAhead(job.LastBegun, s.now.Unix()) && job.LastBegun != s.reportedAhead {
+		s.reportedAhead = job.LastBegun
+		s.reportClockError(time.Unix(job.LastBegun, 0).Sub(s.now))
+	}
+	if s.m.State.IsStopped() || s.m.Phase == AwaitLease && s.m.Due != 0 {
+		s.openRuns(due, latest, s.delayFault(due))
+	} else if isChosen { // The option overlap decides about the latest due time.
+		s.omitOvertakenRuns(due)
+	} else if s.m.PID != 0 { // The chosen node may be lost, and the others leave the report to it.
+		s.omitRuns(RunSkipped, "the one before has not ended", due, latest)
+	}
 	if s.NextRunSpec().CatchUp && (!isChosen || s.m.PID == 0) {
 		s.m.PendingRun = latest
 	}
@@ -81,7 +111,7 @@ func (s *step) isFinished(due int64) bool {
 // identify a missed run by that time, however long each node was down.
 func (s *step) latestDue(due time.Time) time.Time {
 	if interval := s.plan.Interval(); interval > 0 {
-		return s.m.NextRun.Add(-interval)
+		return s.runAfter(due).Add(-interval)
 	}
 	now := s.now.Round(0)
 	hasCome := func(t time.Time) bool { return !t.IsZero() && !t.After(now) }

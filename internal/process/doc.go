@@ -10,6 +10,7 @@
 //   - machine.go, table.go, event.go, effect.go: the state machine, its transition table, inputs and outputs
 //   - starting.go, stopping.go, health.go, flapping.go: starts, stops, exits and health checks
 //   - scheduled.go, parallel.go, clusterjob.go: scheduled jobs
+//   - outcome.go, openruns.go: the outcome of each due run of a job
 //   - lease.go, claim.go, addresswatch.go: cluster leases and virtual IP addresses
 //   - adopted.go, unwatched.go: children that outlived a killed daemon
 //   - spec.go, lifecycle.go, job.go, log.go, resources.go, protection.go: the configuration

@@ -71,12 +71,16 @@ type Info struct {
 	RunsOn string
 	// LastRun is the result of the last run of a scheduled process.
 	LastRun Run
+	// Outcome is the latest outcome of a job. Under a lease, it may come from another node.
+	Outcome Outcome
 	// Runs counts the runs of a job with overlap=allow if there are several, and is 0 otherwise. PID and Start then
 	// describe the oldest run.
 	Runs int
 	// PendingRun is the latest due time, in Unix seconds, whose run the cluster has not finished. It is only
 	// set for a job with catch_up and the QUORUM partition policy.
 	PendingRun int64
+	// UnreportedMiss is the first due time, in Unix seconds, that a fault has left without an outcome so far, or 0.
+	UnreportedMiss int64
 
 	Restarts int // Restarts counts automatic restarts since the last requested start.
 	// FlappingUntil is the time until which the process counts as being in a restart loop, or zero.

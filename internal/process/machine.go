@@ -112,7 +112,9 @@ type Snapshot struct {
 	Overtime bool `json:"overtime,omitempty"`
 
 	// PendingRun is the latest due time, in Unix seconds, whose run the cluster has not finished.
-	PendingRun int64 `json:"pending_run,omitempty"`
+	PendingRun int64    `json:"pending_run,omitempty"`
+	Outcome    Outcome  `json:"outcome,omitzero"`
+	Open       OpenRuns `json:"open_runs,omitzero"`
 
 	// Parallel lists the additional runs of a job with overlap=allow, oldest first.
 	Parallel []ParallelRun `json:"parallel,omitempty"`
@@ -180,6 +182,8 @@ type Machine struct {
 	startExpected bool
 	// followedJob is the cluster-wide job state that followClusterJob saw last.
 	followedJob ClusterJob
+	// reportedAhead is the last due time of a wrong clock that runClusterJob has reported.
+	reportedAhead int64
 }
 
 // NewMachine returns the machine of a process that was never started.
@@ -315,6 +319,7 @@ func (m *Machine) Info() Info {
 		NextRun:      m.m.NextRun,
 		RunsOn:       m.ownership.RunsOn,
 		LastRun:      m.m.LastRun,
+		Outcome:      m.m.Outcome,
 		Unhealthy:    m.unhealthy(),
 		IsUnready:    m.isUnready(),
 		Rollout:      m.m.Rollout,
@@ -330,6 +335,9 @@ func (m *Machine) Info() Info {
 	info.IsExiting = m.isExiting()
 	info.FatalRetries = m.m.FatalRetries
 	info.PendingRun = m.m.PendingRun
+	if m.m.Open.Fault != "" {
+		info.UnreportedMiss = m.m.Open.First.Unix()
+	}
 	info.Version = m.spec.App.Version
 	if m.ownership.Paused {
 		info.PausedRun = m.m.NextRun
@@ -378,6 +386,9 @@ func (m *Machine) deadline() time.Time {
 	at := m.withParallelDeadlines(m.stateDeadline())
 	if m.m.Held || m.m.Planned || at.IsZero() && m.m.NextRun.IsZero() {
 		return at
+	}
+	if open := m.openRunsDeadline(); !open.IsZero() {
+		at = earlier(at, open)
 	}
 	if at.IsZero() {
 		return m.m.NextRun
@@ -496,6 +507,8 @@ type step struct {
 	now     time.Time
 	cause   Cause // cause is recorded with the state changes of this step. It may be zero.
 	effects []Effect
+	// clockJump is how far the wall clock has jumped, if that is the event of this step.
+	clockJump time.Duration
 }
 
 func (s *step) emit(e Effect) { s.effects = append(s.effects, e) }
@@ -542,6 +555,7 @@ func (s *step) changeState(to State, pid int) {
 			Took:   max(0, s.m.Stop.Sub(s.m.Start)),
 			Failed: to != Exited || !s.m.Expected,
 		}
+		s.recordRunEnd(s.Info())
 	}
 	s.releaseUnused(from != Unknown && s.spec.Restarts(s.m.ExitStatus))
 	s.emit(Changed{Change: Change{From: from, Info: s.Info(), Tries: s.m.Backoff, PID: pid}})

@@ -57,15 +57,17 @@ type (
 	}
 	// PromoteParallel makes a parallel run the child of the process.
 	PromoteParallel struct{ PID int }
-	// RunChanged announces that one run started, ended or was skipped, while the state of the process stayed
-	// the same.
+	// RunChanged announces that a run started, ended, or was skipped or missed, while the state of the process
+	// stayed the same.
 	RunChanged struct {
 		Info Info // Info is the status of the process as a whole.
 		// Run describes the run as if it were a process. Its state is RUNNING when the run begins, EXITED or STOPPED
 		// when it ends, and FATAL if it could not start. PID is also set after the end.
 		Run Info
-		// Skipped says why a run that was due does not take place. Run is then zero.
-		Skipped string
+		// Omitted is set for due runs that do not take place. Run is then zero.
+		Omitted Omission
+		// ClockError is set if the schedule begins anew, because a clock was ahead by that much. Run is then zero.
+		ClockError time.Duration
 	}
 )
 
@@ -83,22 +85,18 @@ func (m *Machine) IsStoppingParallel(pid int) bool {
 func (s *step) runInParallel() {
 	switch {
 	case s.ownership.Leased:
-		s.skipRun("overlap=allow does not work under QUORUM, because a lease covers one run: use overlap=wait or skip")
+		s.skipRun(slog.LevelWarn,
+			"overlap=allow does not work under QUORUM, because a lease covers one run: use overlap=wait or skip")
 	case s.m.State == Stopping:
-		s.m.RunQueued = true
+		s.queueRun()
 	case s.m.State != Running:
-		s.skipRun("the one before has not started yet")
+		s.skipRun(slog.LevelWarn, "the one before has not started yet")
 	case len(s.m.Parallel)+1 >= MaxParallelRuns:
-		s.skipRun(fmt.Sprintf("%d runs have not ended, which is the limit: set time_limit to end runs that hang",
-			MaxParallelRuns))
+		s.skipRun(slog.LevelWarn, fmt.Sprintf(
+			"%d runs have not ended, which is the limit: set time_limit to end runs that hang", MaxParallelRuns))
 	default:
 		s.emit(SpawnParallel{})
 	}
-}
-
-func (s *step) skipRun(reason string) {
-	s.log(slog.LevelWarn, "a run of '%s' is skipped: %s", s.spec.Name, reason)
-	s.emit(RunChanged{Info: s.Info(), Skipped: reason})
 }
 
 // describeRun returns the fields of RunChanged.Run that are the same for the start and the end of a run.
@@ -124,6 +122,7 @@ func (s *step) parallelSpawned(ev ParallelSpawned) {
 		info.SpawnErr = ev.Failure
 		info.SpawnErrKind = SpawnErrOther
 		s.m.LastRun = Run{End: s.now.Round(0), Failed: true}
+		s.recordRunEnd(info)
 		s.log(slog.LevelWarn, "a run of '%s' could not start: %s", s.spec.Name, ev.Failure)
 	} else {
 		s.m.Parallel = append(s.m.Parallel, run)
@@ -191,6 +190,7 @@ func (s *step) reportRunEnd(run ParallelRun, status syscall.WaitStatus) {
 		s.log(slog.LevelWarn, "exited: a run of %s with pid %d (%s; not expected)", s.spec.Name, run.PID, info.How)
 	}
 	s.m.LastRun = Run{End: s.now.Round(0), Took: s.now.Sub(run.Start), Failed: info.State != Exited || !info.Expected}
+	s.recordRunEnd(info)
 	s.emit(RunChanged{Info: s.Info(), Run: info})
 	if info.State == Exited && !info.Expected {
 		s.emit(Crashed{Info: info, PID: run.PID, Status: status})

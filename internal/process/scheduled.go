@@ -25,6 +25,9 @@ func (s *step) startSchedule() {
 // resumeSchedule activates the schedule after a daemon restart. due is the next run that the previous daemon
 // had planned. With catch_up, a run that was missed in the meantime becomes due immediately.
 func (s *step) resumeSchedule(due time.Time) {
+	if s.plan != nil && s.m.NextRun.IsZero() && s.isDue(due) && !s.spec.CatchUp {
+		s.openRuns(due, s.latestDue(due).Unix(), reasonDown)
+	}
 	s.startSchedule()
 	missed := s.spec.CatchUp && s.isDue(due)
 	// With catch_up, an interval continues across the restart instead of starting over.
@@ -40,6 +43,7 @@ func (s *step) runDueSchedule() {
 		return
 	}
 	s.followClusterJob()
+	s.settleOpenRuns()
 	if s.ownership.Paused {
 		s.skipPausedRuns()
 		return
@@ -51,6 +55,7 @@ func (s *step) runDueSchedule() {
 		if s.ownership.Leased {
 			s.runClusterJob(due)
 		} else {
+			s.omitOvertakenRuns(due)
 			s.runNow(due.Unix())
 		}
 	}
@@ -69,12 +74,41 @@ func (s *step) runNow(due int64) {
 
 // runAfter returns the time of the next run after the run that was due. It skips runs that were missed in
 // between.
-func (s *step) runAfter(due time.Time) time.Time {
-	now := s.now.Round(0)
+func (s *step) runAfter(due time.Time) time.Time { return s.dueAfter(due, s.now.Round(0)) }
+
+// dueAfter returns the first scheduled time after t. An interval counts from due.
+func (s *step) dueAfter(due, t time.Time) time.Time {
 	if interval := s.plan.Interval(); interval > 0 {
-		return due.Add(now.Sub(due)/interval*interval + interval)
+		return due.Add(t.Sub(due)/interval*interval + interval)
 	}
-	return s.plan.Next(now)
+	return s.plan.Next(t)
+}
+
+// maxHarmlessDelay is how late a run may be without a fault, for example because of an upgrade in place.
+const maxHarmlessDelay = time.Minute
+
+// delayFault returns the fault that has made a run late, or "" if there is none.
+func (s *step) delayFault(due time.Time) string {
+	switch {
+	case s.clockJump > 0:
+		return fmt.Sprintf("the clock jumped ahead by %v", s.clockJump.Round(time.Second))
+	case s.now.Round(0).Sub(due) > maxHarmlessDelay:
+		return reasonDown
+	}
+	return ""
+}
+
+// omitOvertakenRuns reports the due times from due on, except for the latest, which gets the run.
+func (s *step) omitOvertakenRuns(due time.Time) {
+	last := s.latestDue(due).Unix() - 1
+	switch fault := s.delayFault(due); {
+	case s.NextRunSpec().CatchUp:
+		s.omitRuns(RunSkipped, reasonCatchUp, due, last)
+	case fault != "":
+		s.omitRuns(RunMissed, fault, due, last)
+	default:
+		s.omitRuns(RunSkipped, "the daemon was busy until a later run was due", due, last)
+	}
 }
 
 // logMissedRuns logs a warning if a run is so late that later runs were missed. This happens if the host was
@@ -95,18 +129,46 @@ func (s *step) logMissedRuns(due time.Time) {
 	}
 }
 
+// MaxClockStep is the greatest backward step of a clock that a job waits out, so that no due time runs twice. After a
+// greater step, the clock counts as having been wrong, and the job follows the corrected time.
+const MaxClockStep = time.Minute
+
+// IsAhead reports whether a past event was recorded with a clock that was ahead. Both times are in Unix seconds.
+func IsAhead(recorded, now int64) bool { return recorded > now+int64(MaxClockStep/time.Second) }
+
+// reportClockError announces that the job follows a clock that was corrected by the given amount.
+func (s *step) reportClockError(by time.Duration) {
+	by = by.Round(time.Second)
+	s.log(slog.LevelWarn, "a clock was %v ahead; the schedule of '%s' follows the present time", by, s.spec.Name)
+	s.emit(RunChanged{Info: s.Info(), ClockError: by})
+}
+
 // handleClockJump adjusts the next run after the wall clock was set. After a forward jump, a skipped run is due
-// immediately. After a backward jump, the remaining wait stays about the same, so that finished runs are not
+// immediately. After a great backward jump, the remaining wait stays about the same, so that the last run is not
 // repeated: NextRun is shifted by the jump, and then rounded to the nearest future time in the schedule. A job
 // that runs at a fixed interval keeps its remaining wait exactly.
 func (s *step) handleClockJump(by time.Duration) {
+	if s.m.NextRun.IsZero() {
+		return
+	}
+	s.clockJump = by
 	planned := s.m.NextRun.Add(by)
+	wasAhead := by < -MaxClockStep
 	switch {
-	case s.m.NextRun.IsZero():
 	case s.plan.Interval() > 0:
 		s.m.NextRun = planned
-	case by < 0:
+	case wasAhead:
 		s.m.NextRun = s.plan.Nearest(s.now.Round(0), planned)
+	}
+	if wasAhead {
+		// The due times of the wrong clock have not come yet.
+		if s.m.Open.Last > s.now.Unix() {
+			s.m.Open = OpenRuns{}
+		}
+		if s.m.PendingRun > s.now.Unix() {
+			s.m.PendingRun = 0
+		}
+		s.reportClockError(-by)
 	}
 }
 
@@ -121,10 +183,10 @@ func handleOverlap(s *step, ev Event) error {
 	}
 	// A run that has not spawned its child yet also serves as the new run.
 	if s.overlap() == OverlapSkip || s.m.PID == 0 {
-		s.log(slog.LevelInfo, "a run of '%s' is skipped: the one before has not ended", s.spec.Name)
+		s.skipRun(slog.LevelInfo, "the one before has not ended")
 		return nil
 	}
-	s.m.RunQueued = true
+	s.queueRun()
 	if s.overlap() == OverlapReplace && s.m.State != Stopping {
 		s.log(slog.LevelInfo, "stopping %s for its next run", s.spec.Name)
 		s.cause = Cause{Why: "its next run is due", Kind: caller.ReasonOther}
@@ -133,18 +195,34 @@ func handleOverlap(s *step, ev Event) error {
 	return nil
 }
 
+// queueRun makes a run start when the current one has ended. At most one run waits.
+func (s *step) queueRun() {
+	if s.m.RunQueued {
+		s.skipRun(slog.LevelInfo, "another run already waits for the one before")
+	}
+	s.m.RunQueued = true
+}
+
+// dropQueuedRun skips the run that waits, if there is one.
+func (s *step) dropQueuedRun() {
+	if s.m.RunQueued {
+		s.m.RunQueued = false
+		s.skipRun(slog.LevelInfo, reasonStopped)
+	}
+}
+
 // endSchedule wraps a stop action so that it also deactivates the schedule. Between two runs, deactivating the
 // schedule counts as a successful stop.
 func endSchedule(stop action) action {
 	return func(s *step, ev Event) error {
 		if ev.(DoStop).KeepSchedule {
-			s.m.RunQueued = false
+			s.dropQueuedRun()
 			return stop(s, ev)
 		}
 		ended := !s.m.NextRun.IsZero() && !s.m.Held
 		if ended {
 			s.m.NextRun = time.Time{}
-			s.m.RunQueued = false
+			s.dropQueuedRun()
 		}
 		if err := stop(s, ev); !ended || err != ErrNotRunning {
 			return err

@@ -246,7 +246,7 @@ func applySetting(s *step, ev Event) error {
 		s.m.Disabled = ev.On
 		if ev.On {
 			s.m.NextRun = time.Time{}
-			s.m.RunQueued = false
+			s.dropQueuedRun()
 		} else if was && s.spec.Replica == nil { // Only the Master begins the schedule of a replica.
 			s.startSchedule()
 		}

@@ -103,9 +103,7 @@ func (s *Supervisor) passOnJob(m *proc, spec *process.Spec) {
 	s.replaceGroups(s.current.Load().replacing(g.withProcs(procs)))
 	s.cancelRemoval(m)
 	next.CheckSchedule()
-	if spec.CatchUp {
-		s.jobs.recordNextRun(s.work, spec, firstOpenRun(next.Info()))
-	}
+	s.jobs.recordRuns(s.work, spec, next.Info())
 }
 
 // retireJob removes a job now, or when its run has ended. The caller must hold mu.

@@ -214,17 +214,18 @@ func (s *Supervisor) findFlappingDependency(m *proc, pids map[*proc]int) string 
 // dependencies again, applies restart_with, and continues stops that were waiting for this process.
 func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
 	s.recordForcedStop(m, before, now)
+	hasNewOutcome := before.Outcome != now.Outcome
 	// If the state has changed too, the state change event already carries the new values.
-	replanned := (before.NextRun != now.NextRun || before.Again != now.Again || before.Leased != now.Leased) &&
-		before.State == now.State
+	replanned := (before.NextRun != now.NextRun || before.Again != now.Again || before.Leased != now.Leased ||
+		hasNewOutcome) && before.State == now.State
 	waitChanged := before.Waiting != now.Waiting || before.Needy != now.Needy || before.Culprit != now.Culprit
 	// An outdated state would overwrite the newer state that the cluster has already received, such as FATAL
 	// after BACKOFF.
 	if s.deps.WaitChanged != nil && (waitChanged || replanned || before.Version != now.Version) && !m.IsOutdated(now) {
 		s.deps.WaitChanged(now, m.startedSpec())
 	}
-	if m.spec.CatchUp && firstOpenRun(before) != firstOpenRun(now) {
-		s.jobs.recordNextRun(s.work, m.spec, firstOpenRun(now))
+	if (hasNewOutcome || before.FirstOpenRun() != now.FirstOpenRun()) && !m.isRemoved.Load() {
+		s.jobs.recordRuns(s.work, m.spec, now)
 	}
 	p, i, active := s.findInGraph(m)
 	if !active {

@@ -18,10 +18,12 @@ type Jobs struct {
 type Job struct {
 	// Stopped is true if a user has stopped the job. The job does not run until it is started again.
 	Stopped bool `json:"stopped,omitempty"`
-	// Due is the time of the next run. It is recorded only for jobs with catch_up.
+	// Due is the time of the next run. It shows a restarted daemon which runs it has missed.
 	Due time.Time `json:"due,omitzero"`
 	// Schedule is the schedule expression from which Due was computed.
 	Schedule string `json:"schedule,omitempty"`
+	// Outcome is set if the last run has failed or was missed.
+	Outcome process.Outcome `json:"outcome,omitzero"`
 }
 
 // JobStore persists the state of scheduled processes.
@@ -98,24 +100,18 @@ func (j *jobs) clearStops(list ...*proc) {
 	j.save()
 }
 
-// firstOpenRun returns the time of the earliest outstanding run of a job. With catch_up, a restarted daemon
-// makes up for that run.
-func firstOpenRun(info process.Info) time.Time {
-	if info.PendingRun != 0 && !info.PlannedRun().IsZero() {
-		return time.Unix(info.PendingRun, 0)
-	}
-	return info.PlannedRun()
-}
-
-// recordNextRun records the next run of a job that has catch_up. It saves in the background and never waits for
-// the disk.
-func (j *jobs) recordNextRun(ctx context.Context, spec *process.Spec, next time.Time) {
+// recordRuns records the next run and the outcome of a job. It saves in the background and never waits for the disk.
+func (j *jobs) recordRuns(ctx context.Context, spec *process.Spec, info process.Info) {
+	next := info.FirstOpenRun()
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	name := spec.Namespec().String()
 	job := Job{Due: next, Schedule: spec.Schedule}
 	if next.IsZero() {
 		job = Job{Stopped: j.byName[name].Stopped}
+	}
+	if info.Outcome.IsProblem() {
+		job.Outcome = info.Outcome
 	}
 	j.set(name, job)
 	if j.dirty && !j.saving {
@@ -170,6 +166,15 @@ func (s *Supervisor) planRuns(list []*proc) {
 	for _, m := range list {
 		if due, holds := s.storedNextRun(m); holds && !m.isRestored {
 			_ = m.PlanSchedule(s.work, due) // The call cannot fail, because the actor is not closed.
+		}
+	}
+}
+
+// recordRestoredJobs stores the next runs after an upgrade in place. Earlier releases store them only with catch_up.
+func (s *Supervisor) recordRestoredJobs() {
+	for _, m := range s.current.Load().lexical() {
+		if m.spec.Schedule != "" {
+			s.jobs.recordRuns(s.work, m.spec, m.Info())
 		}
 	}
 }

@@ -297,14 +297,13 @@ func TestNextRunOfNewProcesses(t *testing.T) {
 	}
 }
 
-// TestRarelySaved checks that next-run times are saved only for jobs with catch_up, and that the saves are
-// rate-limited.
+// TestRarelySaved checks that the saves of next-run times are rate-limited.
 func TestRarelySaved(t *testing.T) {
 	for _, c := range []struct {
 		jobs     []config.Group
 		min, max int
 	}{
-		{[]config.Group{job("a", "exit 0 0", "@every 1s")}, 0, 0},
+		{[]config.Group{job("a", "exit 0 0", "@every 20s")}, 3, 4},
 		{[]config.Group{job("a", "exit 0 0", "@every 1h", catchUp)}, 1, 1},
 		{
 			[]config.Group{job("a", "exit 0 0", "@every 1s", catchUp), job("b", "exit 0 0", "@every 1.1s", catchUp),

@@ -30,7 +30,7 @@ func (w *world) runNews() (all []string) {
 	for _, ev := range w.told {
 		c, ok := ev.(event.RunChanged)
 		switch {
-		case ok && c.Skipped != "":
+		case ok && c.Omitted.Reason != "":
 			all = append(all, "skipped")
 		case ok:
 			all = append(all, strings.TrimSpace(fmt.Sprint(c.Run.PID, " ", c.Run.State, " ", c.Run.How, " ",

@@ -134,6 +134,9 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 		Published:         func(before, now process.Info) { s.handleInfoChange(m.owner.Load(), before, now) },
 		StartDependencies: func() { s.startDependencies(s.work, m.owner.Load()) },
 	}
+	if spec.RunsOnSchedule() {
+		cfg.Outcome = new(s.jobs.get(spec.Namespec().String()).Outcome)
+	}
 	if spec.IsAppJob() {
 		cfg.IsPaused = func() bool { return s.isPaused(m.owner.Load()) }
 		cfg.FormerJob = g.formerJobs[spec.Name]

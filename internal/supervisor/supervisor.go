@@ -300,6 +300,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 			return nil, err
 		}
 		s.forgetRemoved()
+		s.recordRestoredJobs()
 		s.started.Store(true)
 		return s, nil
 	}

@@ -118,6 +118,7 @@ const (
 	Deploy      Check = "deploy"
 	Needs       Check = "needs"
 	Missing     Check = "missing"
+	Missed      Check = "missed"
 	Conflict    Check = "conflict"
 	Lost        Check = "lost"
 	Ports       Check = "ports"
@@ -152,14 +153,14 @@ const (
 // problem.
 func IsClusterWide(c Check) bool {
 	return slices.Contains([]Check{Fatal, Exited, Flapping, Unhealthy, Needs, Missing, Conflict, Lost, Ports, Secret,
-		Versions, Options, Rules, Clock, Names, Drained, Degraded, Replicas, Unstable, Leak, Deploy, Clash}, c)
+		Versions, Options, Rules, Clock, Names, Drained, Degraded, Replicas, Unstable, Leak, Deploy, Clash, Missed}, c)
 }
 
 // urgent lists the checks whose errors are sorted first, in order: failed programs, conflicts, unreachable
 // nodes, and missing or unhealthy programs.
 var urgent = [][]Check{
 	{Fatal},
-	{Exited},
+	{Exited, Missed},
 	{Conflict},
 	{Identity, Lost, Ports, Secret, Names, Options},
 	{Missing, Degraded},

@@ -55,7 +55,7 @@ func Fold(problems []Problem, f Facts) (folded []Problem) {
 		if in := all.find(p.Name, p.At); in != nil && slices.Contains(incidentChecks, p.Check) && p.Command == "" {
 			in.findings = append(in.findings, p)
 		} else {
-			folded = append(folded, p)
+			folded = append(folded, all.describeJob(p))
 		}
 	}
 	for _, s := range f.Symptoms {

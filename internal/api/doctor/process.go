@@ -85,12 +85,7 @@ func DescribeExit(i *process.Info) string {
 		// run.
 		return "its node is lost"
 	}
-	reason := i.SpawnErr
-	// How already describes the unexpected exit, so SpawnErr would repeat it.
-	if i.How != "" && i.SpawnErrKind == process.SpawnErrBadExit {
-		reason = ""
-	}
-	return strings.Trim(reason+", "+i.How, ", ")
+	return i.DescribeExit()
 }
 
 // Programs returns the problems of all processes in the cluster. The texts are the same on every node.
@@ -112,6 +107,13 @@ func Programs(v *cluster.View, now time.Time) (found []Problem) {
 // a managed application, it checks the nodes where the process is running, or else the node where it ran last.
 // For an application without rules, it checks every running node, because their processes are independent.
 func ClusterProcess(
+	v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, now time.Time,
+) []Problem {
+	return withOutcomes(v, p, stateProblems(v, app, p, now))
+}
+
+// stateProblems returns the problems that the states of a process on its nodes show.
+func stateProblems(
 	v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, now time.Time,
 ) (found []Problem) {
 	if p.IsReplica {
@@ -216,6 +218,7 @@ func toProcessInfo(c *cluster.ProcessInfo) *process.Info {
 	i.Unhealthy.IsAddress = c.AddressLost
 	i.Unhealthy.Reason = c.Unhealthy
 	i.IsUnready = c.IsUnready
+	i.Outcome = c.Outcome
 	i.Rollout = c.Rollout
 	return i
 }

@@ -130,6 +130,9 @@ func (in *incident) suspectSecret(p *Problem, deploy *suspect) *suspect {
 		name = names[i]
 	}
 	restart := "supervisorctl restart --rolling " + p.Name
+	if in.program.Options.IsJob {
+		restart = "supervisorctl start " + p.Name
+	}
 	s.command = "supervisorctl secret set " + in.name.Group + " " + name
 	s.hint = "correct the secret with " + s.command + ", then run " + restart
 	current, _ := in.facts.View.Settings.Get(settings.Key{Application: in.name.Group, Kind: settings.Secret, Name: name})

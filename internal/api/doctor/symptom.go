@@ -71,9 +71,10 @@ func (s Symptom) hasExpired(now time.Time) bool {
 // A SymptomLog derives the symptoms of a node's processes from their changes. It is not safe for concurrent use.
 type SymptomLog map[process.Namespec]map[SymptomKind]*Symptom
 
-// RecordState records that a process has entered a state. It ignores jobs, whose runs have outcomes instead.
+// RecordState records that a process has entered a state.
 func (l SymptomLog) RecordState(i *process.Info, spec *process.Spec, current settings.Set, now time.Time) {
 	if spec.RunsOnSchedule() {
+		l.recordRun(i, spec, current, now)
 		return
 	}
 	var s *Symptom

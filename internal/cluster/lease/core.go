@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // Config describes the local node. Nodes are named by their nicknames.
@@ -257,12 +259,14 @@ func (c *Core) propose() {
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.wanted)) {
 		r, due := g.Records[name], c.wanted[name]
-		isUnowned := r.Node == "" && !r.HasFinished(due)
+		isUnowned := r.Node == "" && !r.HasFinished(due, c.now.Unix)
 		hasExpired := r.Node != "" && c.now.Mono >= safeExpiry(g.seen[name].at, r.Lease)
 		free := isUnowned || hasExpired
 		if _, has := c.held[name]; !has && free && g.Wait == 0 && c.mayRun(name, due) {
 			token := max(max(r.Token, g.Floor, c.histories[name].Owner.Token)+1, c.now.Unix-tokenEpoch)
-			q.Steps = append(q.Steps, step{Verb: acquire, Name: name, Token: token, Stamp: r.Stamp, Due: due})
+			s := step{Verb: acquire, Name: name, Token: token, Stamp: r.Stamp, Due: due}
+			s.Rewinds = due != 0 && process.IsAhead(r.Due, c.now.Unix)
+			q.Steps = append(q.Steps, s)
 		}
 	}
 	if !q.Open && !q.Report && q.Steps == nil {

@@ -3,6 +3,8 @@ package lease
 import (
 	"cmp"
 	"maps"
+
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // The ledger is the lease state that Raft replicates. A new Raft group starts with an empty ledger, so every
@@ -19,10 +21,11 @@ import (
 // History holds the facts about a process that outlive its current lease.
 type History struct {
 	// Owner is the most recent lease, which may have expired. Previous is the lease before it.
-	Owner    Tenure        `json:"owner,omitzero"`
-	Previous Tenure        `json:"previous,omitzero"`
-	LastRun  FinishedRun   `json:"last_run,omitzero"`
-	Schedule ScheduleState `json:"schedule,omitzero"`
+	Owner    Tenure          `json:"owner,omitzero"`
+	Previous Tenure          `json:"previous,omitzero"`
+	LastRun  FinishedRun     `json:"last_run,omitzero"`
+	Schedule ScheduleState   `json:"schedule,omitzero"`
+	Outcome  process.Outcome `json:"outcome,omitzero"`
 }
 
 // Tenure identifies one lease by its owner and fencing token. The zero value means that there is no lease.
@@ -53,14 +56,10 @@ type ScheduleState struct {
 // Histories holds the histories by process name. A value of this type is never modified.
 type Histories map[string]History
 
-// maxClockError is the number of seconds by which a finished run may lie in the future. A run beyond that limit
-// was recorded with a wrong clock, and must not block its job until that time.
-const maxClockError = 24 * 60 * 60
-
 // LastDue returns the scheduled time of the last finished run, or 0. Both now and the result are in Unix
-// seconds.
+// seconds. A run that was recorded with a wrong clock does not count, because it would block its job until that time.
 func (h History) LastDue(now int64) int64 {
-	if h.LastRun.Due > now+maxClockError {
+	if process.IsAhead(h.LastRun.Due, now) {
 		return 0
 	}
 	return h.LastRun.Due
@@ -87,6 +86,9 @@ func (h History) merge(other History) History {
 	}
 	if other.Schedule.Supersedes(h.Schedule) {
 		h.Schedule = other.Schedule
+	}
+	if other.Outcome.Supersedes(h.Outcome) {
+		h.Outcome = other.Outcome
 	}
 	return h
 }
@@ -182,9 +184,11 @@ func (c *Core) mayRun(name string, due int64) bool {
 	return due == 0 || !h.Schedule.Stopped && due > h.LastDue(c.now.Unix)
 }
 
-// HasFinished reports whether the record shows that the run scheduled for due has finished.
-func (r Record) HasFinished(due int64) bool {
-	return r.Node == "" && due != 0 && (due < r.Due || due == r.Due && !r.Interrupted)
+// HasFinished reports whether the record shows that the run scheduled for due has finished. As in LastDue, a run
+// of a wrong clock says nothing about earlier times.
+func (r Record) HasFinished(due, now int64) bool {
+	isOvertaken := due < r.Due && !process.IsAhead(r.Due, now)
+	return r.Node == "" && due != 0 && (isOvertaken || due == r.Due && !r.Interrupted)
 }
 
 // processNames returns the name of the process in each step of the request.

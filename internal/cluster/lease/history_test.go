@@ -50,6 +50,22 @@ func TestFinishedRunSurvivesRestartOfAllNodes(t *testing.T) {
 	})
 }
 
+func TestJobRunsAfterClockWasAhead(t *testing.T) {
+	runScenarios(t, 3, 3, func(w *world, n2 *host) {
+		due := w.time(n2).Unix
+		for _, next := range []int64{due + 3600, due} {
+			if !w.runsJob(n2, next) {
+				w.violate("n2 does not get the run that is due in %d s", next-due)
+			}
+			w.stop(n2, "job")
+			w.run(time.Second, nil)
+		}
+		if w.runsJob(w.hosts[0], due) {
+			w.violate("n1 repeats the first run after the correction")
+		}
+	})
+}
+
 func TestInterruptedRunIsRepeated(t *testing.T) {
 	runScenarios(t, 3, 3, func(w *world, n2 *host) {
 		due := w.time(n2).Unix
@@ -108,8 +124,8 @@ func TestHistoriesMergeInAnyOrder(t *testing.T) {
 }
 
 func TestRunFromWrongClockDoesNotCount(t *testing.T) {
-	h := History{LastRun: FinishedRun{Due: 10 * maxClockError, Token: 1}}
-	if got := h.LastDue(maxClockError); got != 0 {
+	h := History{LastRun: FinishedRun{Due: 7200, Token: 1}}
+	if got := h.LastDue(3600); got != 0 {
 		t.Errorf("LastDue = %d, want 0", got)
 	}
 }

@@ -99,6 +99,9 @@ type step struct {
 
 	// Interrupted is copied to Record.Interrupted when the step releases a lease.
 	Interrupted bool `json:"interrupted,omitempty"`
+	// Rewinds makes an acquisition replace a later Record.Due, which came from a wrong clock. Older daemons keep the
+	// later time. That is safe, because Record.Due never decides whether a step succeeds.
+	Rewinds bool `json:"rewinds,omitempty"`
 }
 
 type verb int
@@ -116,6 +119,9 @@ func (l *ledger) apply(index uint64, q *request, s step) bool {
 	switch {
 	case s.Verb == acquire && l.Wait == 0 && s.Stamp == r.Stamp && s.Token > max(r.Token, l.Floor):
 		r.Due = max(r.Due, s.Due)
+		if s.Rewinds {
+			r.Due = s.Due
+		}
 	// While a new group is still waiting, a node may also renew a lease that an earlier group granted.
 	case s.Verb == renew && (own || !known && l.Wait > 0):
 		r.Due = max(r.Due, s.Due)

@@ -28,7 +28,7 @@ type Run struct {
 	Node   string  `json:"node"`
 	Began  float64 `json:"began"`
 	Ended  float64 `json:"ended"`  // 0 while running, or if the exit was not recorded
-	Result string  `json:"result"` // waiting, running, succeeded, failed, stopped or unknown
+	Result string  `json:"result"` // waiting, running, succeeded, failed, skipped, missed, stopped or unknown
 	How    string  `json:"how"`    // for example "exit status 3"
 	By     string  `json:"by"`     // "its schedule", a user, or empty if the daemon started it for another reason
 	Line   string  `json:"line"`   // the last line of output
@@ -64,7 +64,7 @@ func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
 			run.Result = "unknown"
 		}
 		run.markWaiting(p.At(run.Node))
-		if r.FormValue("lines") != "" {
+		if r.FormValue("lines") != "" && !run.since.IsZero() {
 			reading.Go(func() { run.Line = d.lastLine(ctx, name, run) })
 		}
 	}
@@ -105,7 +105,8 @@ func runsOf(list []records.Record) []Run {
 			before = &runs[i]
 		}
 		switch {
-		case r.Event == records.EventSkippedRun:
+		case r.State == "":
+			runs = appendAbsentRun(runs, &r)
 			continue
 		case r.Event == records.EventParallelStart:
 			run := Run{Node: r.Node, Began: node.Wall(at), Result: "running", By: "its schedule", since: at, pid: r.PID}
@@ -153,6 +154,29 @@ func runsOf(list []records.Record) []Run {
 	}
 	slices.Reverse(runs)
 	return runs[:min(len(runs), maxRuns)]
+}
+
+// absentResults maps the events about runs that have no process on the reporting node to their results.
+var absentResults = map[records.Event]process.Result{
+	records.EventSkippedRun: process.RunSkipped,
+	records.EventMissedRun:  process.RunMissed,
+	records.EventLostRun:    process.RunFailed,
+}
+
+// appendAbsentRun adds the run of a record with one of the absentResults. Consecutive skips for the same reason share
+// an entry, so that they do not displace the run that causes them.
+func appendAbsentRun(runs []Run, r *records.Record) []Run {
+	result, isAbsent := absentResults[r.Event]
+	if !isAbsent {
+		return runs
+	}
+	run := Run{Node: r.Node, Began: node.Wall(r.When()), Result: string(result), How: r.Outcome}
+	if n := len(runs); n > 0 && result == process.RunSkipped {
+		if last := runs[n-1]; last.Result == run.Result && last.Node == run.Node && last.How == run.How {
+			runs = runs[:n-1]
+		}
+	}
+	return append(runs, run)
 }
 
 // runResults maps each process state that ends a run to the result of the run.

@@ -45,6 +45,7 @@ type Part struct {
 	crashes *crash.Store
 	catalog *catalog.Catalog
 	outages outages
+	clocks  doctor.JobClocks
 	// supervisor is nil until the process manager has opened.
 	supervisor *supervisor.Supervisor
 }
@@ -81,6 +82,7 @@ func (h *Part) Open() (err error) {
 		Text: fmt.Sprintf("supervisord %s %s, with pid %d", build.Version, verb, os.Getpid()),
 	})
 	deps.OnChange(h.recordEvent)
+	deps.AddProblems(func() []doctor.Problem { return h.clocks.Problems(time.Now()) })
 	return nil
 }
 
@@ -143,6 +145,7 @@ func (h *Part) recordEvent(ev event.Event) {
 				i.State == process.Stopping,
 		}))
 	case event.RunChanged:
+		h.clocks.Observe(&ev.RunChanged, time.Now())
 		h.log.Add(actionlog.CausedBy(ev.Run.Cause.By, runRecord(&ev.RunChanged)))
 	case event.HealthChanged:
 		i := &ev.Info

@@ -8,14 +8,25 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// runRecord returns the history record for a change in one of a job's parallel runs. The record has the run's
-// state.
+// runRecord returns the history record for a parallel, skipped or missed run of a job. The record of a parallel run has
+// the run's state.
 func runRecord(c *process.RunChanged) history.Record {
 	name, run := c.Info.Namespec().String(), &c.Run
 	r := history.Record{Kind: history.Process, Name: name, Job: true}
-	if c.Skipped != "" {
+	if c.ClockError != 0 {
+		r.Text = fmt.Sprintf("a clock was %v ahead; the schedule of %s follows the present time", c.ClockError, name)
+		return r
+	}
+	if o := c.Omitted; o.Count > 0 {
 		r.Event = history.EventSkippedRun
-		r.Text = "a run of " + name + " is skipped: " + c.Skipped
+		if o.Result == process.RunMissed {
+			r.Event = history.EventMissedRun
+		}
+		r.Text = o.Describe(name)
+		r.Outcome = o.Reason
+		if o.Count > 1 {
+			r.Outcome += fmt.Sprintf(" (%d runs)", o.Count)
+		}
 		return r
 	}
 	r.State, r.PID, r.Alarm, r.Outcome = run.State.String(), run.PID, alarm(run), outcome(run)

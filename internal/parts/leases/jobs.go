@@ -24,6 +24,8 @@ type jobs struct {
 	// catchUps lists the jobs with the catch_up option that this node has been chosen to run.
 	catchUps []process.Namespec
 	attempts map[process.Namespec]catchUpAttempt
+	// seen holds the jobs that this node has had, until their application leaves the cluster.
+	seen map[process.Namespec]bool
 }
 
 // catchUpAttempt records the last attempt to start a missed run of a job.
@@ -37,6 +39,7 @@ type catchUpAttempt struct {
 type placement struct {
 	runsOn     string // runsOn is the nickname of that node, or "" for this node.
 	isUnplaced bool
+	lostNodes  process.NameList
 }
 
 // updateJobs stores the job histories, notifies processes of changed rules and histories, chooses the node for
@@ -52,9 +55,14 @@ func (d *driver) updateJobs(v *lease.View) {
 	view := d.deps.Cluster.View()
 	if j.policy != policy || j.view != view {
 		d.placeJobs(policy, view)
+		d.clearRemovedOutcomes(view)
 	}
 	for ns, notified := range j.notified {
-		if now := d.Ownership(ns); now != notified {
+		now := d.Ownership(ns)
+		if now.RunsOn == "" {
+			d.failLostRun(v, ns, now.Job)
+		}
+		if now != notified {
 			j.notified[ns] = now
 			d.deps.supervisor.CheckLease(ns)
 		}
@@ -70,6 +78,7 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 	notified := map[process.Namespec]process.Ownership{}
 	var withNewRules []process.Namespec
 	j.catchUps = nil
+	lostNodes := downNodes(view)
 	for _, p := range d.deps.supervisor.Processes() {
 		ns := p.Spec.Namespec()
 		before, wasJob := j.notified[ns]
@@ -81,14 +90,19 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 			continue
 		}
 		notified[ns] = before
+		if view.Process(ns) != nil {
+			j.seen[ns] = true
+		}
+		at := placement{lostNodes: lostNodes}
 		switch n := view.NodeOfJob(ns); {
 		case n == nil:
-			placements[ns] = placement{isUnplaced: true}
+			at.isUnplaced = true
 		case n != view.Self:
-			placements[ns] = placement{runsOn: n.Nick}
+			at.runsOn = n.Nick
 		case p.Spec.CatchUp:
 			j.catchUps = append(j.catchUps, ns)
 		}
+		placements[ns] = at
 	}
 	j.policy = policy
 	j.view = view
@@ -112,7 +126,10 @@ func (d *driver) catchUp(v *lease.View, ns process.Namespec) {
 	}
 	// Also consider the run in the lease record: a lost node may have left it unfinished before this node
 	// started.
-	due := max(p.Info.PendingRun, owner.Due)
+	due := p.Info.PendingRun
+	if !process.IsAhead(owner.Due, time.Now().Unix()) {
+		due = max(due, owner.Due)
+	}
 	if due == 0 || isRunOver(v, name, due) {
 		return
 	}
@@ -129,5 +146,6 @@ func (d *driver) catchUp(v *lease.View, ns process.Namespec) {
 
 // isRunOver reports whether the cluster has finished the run of a job for a scheduled time.
 func isRunOver(v *lease.View, name string, due int64) bool {
-	return due != 0 && (v.Owners[name].HasFinished(due) || due <= v.Histories[name].LastDue(time.Now().Unix()))
+	now := time.Now().Unix()
+	return due != 0 && (v.Owners[name].HasFinished(due, now) || due <= v.Histories[name].LastDue(now))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
@@ -40,6 +41,7 @@ func (p *Part) loop(ctx context.Context) {
 		Part:    p,
 		folders: openFolders(deps),
 		senders: senders{Part: p, queues: map[string]chan lease.Message{}},
+		jobs:    jobs{seen: map[process.Namespec]bool{}},
 		saves:   make(chan lease.Saved, 1),
 	}
 	d.saved = p.loadSaved()

@@ -3,7 +3,6 @@ package leases
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
@@ -34,7 +33,8 @@ func (p *Part) replicaOwnership(ns process.Namespec, isExclusive bool) process.O
 	}
 	o := p.leasedOwnership(ns)
 	// The stop of a replicated job is a setting of the cluster, and is not stored with the leases.
-	o.Job = process.ClusterJob{LastDue: o.Job.LastDue}
+	o.Job.Stopped = false
+	o.Job.Request = 0
 	return o
 }
 
@@ -56,19 +56,12 @@ func (p *Part) ruleOwnership(ns process.Namespec) process.Ownership {
 
 // leasedOwnership returns the ownership of a process that needs a lease.
 func (p *Part) leasedOwnership(ns process.Namespec) process.Ownership {
-	o := process.Ownership{Leased: true}
+	var at placement
 	if placements := p.policy.Load().placements.Load(); placements != nil {
-		at := (*placements)[ns]
-		o.RunsOn = at.runsOn
-		o.Unplaced = at.isUnplaced
+		at = (*placements)[ns]
 	}
-	h := p.histories.get()[ns.String()]
-	o.Job = process.ClusterJob{
-		LastDue: h.LastDue(time.Now().Unix()),
-		Stopped: h.Schedule.Stopped,
-		Request: h.Schedule.Clock,
-	}
-	return o
+	job := p.clusterJob(ns.String(), at.lostNodes)
+	return process.Ownership{Leased: true, RunsOn: at.runsOn, Unplaced: at.isUnplaced, Job: job}
 }
 
 // usesLeases reports whether the rules have QUORUM or any node has a program with exclusive replicas.

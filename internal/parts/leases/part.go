@@ -59,7 +59,7 @@ type policy struct {
 	rules  *rules.Set // rules is nil if no program has a QUORUM rule.
 	leased sync.Map   // leased maps a process.Namespec to whether the process needs a lease.
 
-	// placements has an entry for each scheduled job that does not run on this node.
+	// placements has an entry for each scheduled job that needs a lease.
 	placements atomic.Pointer[map[process.Namespec]placement]
 }
 
@@ -78,6 +78,7 @@ func (p *Part) Open() error {
 	c.Rules.BeforeApply(p.useRules)
 	deps.Handle(messagesPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveBatch))
 	deps.Handle(linkPath, base.Peer|base.Essential, http.HandlerFunc(p.receiveLink))
+	deps.OnChange(p.shareOutcome)
 	deps.AddProblems(p.problems)
 	deps.AddProblems(p.folderProblems)
 	deps.AddMetrics(voterMetrics{part: p})

@@ -77,7 +77,7 @@ func (standalone) kernelProblems(ctx context.Context, children *child.System) []
 
 func (standalone) processProblems(local []supervisor.Counted, now time.Time) (found []doctor.Problem) {
 	for i := range local {
-		found = append(found, doctor.Process(&local[i].Info, now)...)
+		found = append(found, doctor.StandaloneProcess(&local[i].Info, now)...)
 	}
 	return found
 }

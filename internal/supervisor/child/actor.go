@@ -143,6 +143,9 @@ func New(cfg Config) (*Actor, error) {
 	if cfg.FormerJob != nil && cfg.Saved == nil {
 		a.machine.Inherit(cfg.FormerJob)
 	}
+	if cfg.Outcome != nil {
+		a.machine.AdoptOutcome(*cfg.Outcome)
+	}
 	a.resumePostStop()
 	if cfg.StartExpected {
 		// ExpectStart has no effects and never fails.

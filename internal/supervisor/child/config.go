@@ -84,7 +84,7 @@ type Config struct {
 	Notify func(process.Change)
 	// Health is called for every process.HealthChanged effect, in order with Notify. It may be nil.
 	Health func(process.Info)
-	// RunChanged is called when a parallel run of a job changes, in order with Notify. It may be nil.
+	// RunChanged is called for every process.RunChanged effect, in order with Notify. It may be nil.
 	RunChanged func(process.RunChanged)
 	Hooks      Hooks
 	// CheckDependencies returns the dependencies that the process is missing. It must not block.
@@ -113,6 +113,8 @@ type Config struct {
 	NextSpec *process.Spec
 	// FormerJob is the job whose interval and last result the process inherits, or nil.
 	FormerJob *process.FormerJob
+	// Outcome is the stored outcome of a job. It may be nil.
+	Outcome *process.Outcome
 	// IsPaused returns process.Ownership.Paused. It may be nil, and must not block.
 	IsPaused func() bool
 }

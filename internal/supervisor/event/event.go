@@ -131,7 +131,7 @@ type HealthChanged struct {
 	Spec *process.Spec
 }
 
-// RunChanged reports a change in one of a job's parallel runs. It is never published on a Bus.
+// RunChanged reports a parallel, skipped or missed run of a job. It is never published on a Bus.
 type RunChanged struct {
 	process.RunChanged
 	Spec *process.Spec

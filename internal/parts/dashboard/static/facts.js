@@ -10,7 +10,7 @@ const stateStyles = {
   CHECKING: ['half', 'busy'], CHECKED: ['half', 'busy'], FAILED: ['cross', 'bad'], ISOLATED: ['cross', 'bad'],
   LOST: ['cross', 'bad'],
   DRAINING: ['half', 'warn'], DRAINED: ['square', 'warn'], succeeded: ['check', 'good'], stopped: ['square', 'idle'],
-  unknown: ['what', 'idle'],
+  unknown: ['what', 'idle'], skipped: ['square', 'idle'], missed: ['alert', 'bad'],
   OPERATION: ['dot', 'good'], CONCILIATION: ['alert', 'warn'], RESTARTING: ['redo', 'warn'], RESTART: ['redo', 'warn'],
   SHUTTING_DOWN: ['square', 'warn'], SHUTDOWN: ['square', 'warn'], OFF: ['square', 'idle'],
   done: ['check', 'good'], failed: ['cross', 'bad'], running: ['half', 'busy'], asked: ['half', 'busy'],

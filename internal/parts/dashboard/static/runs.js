@@ -9,7 +9,7 @@ import { Strip } from './strip.js';
 
 /** @type {(p: Doc.Process, lines?: number) => { value?: Doc.Run[], error?: string }} */
 const useRuns = (p, lines) => useFetch(() => get('runs', { process: p.name, lines }),
-  [p.name, p.at.map((c) => `${c.state} ${c.started} ${c.pid}`).join()]);
+  [p.name, p.at.map((c) => `${c.state} ${c.started} ${c.pid} ${c.next_run}`).join()]);
 
 const formatRunTime = (r) => (!r.ended ? '' : r.ended - r.began < 10 ? `${(r.ended - r.began).toFixed(1)} s`
   : formatDuration(r.ended - r.began));
@@ -17,7 +17,7 @@ const formatRunTime = (r) => (!r.ended ? '' : r.ended - r.began < 10 ? `${(r.end
 const Results = ({ runs }) => html`<div class="strip"><${Strip} label="Results of the runs"
   results=${runs.map((r) => [stateStyle(r.result)[1], `${formatTime(r.began)} ${r.result}`]).reverse()} />
   <span class="muted">${runs.filter((r) => r.result === 'failed').length} of ${plural(runs.length,
-    'run')} failed</span></div>`;
+    'run')} failed${runs.some((r) => r.result === 'missed') && ', some were missed'}</span></div>`;
 
 export function RunStrip({ p }) {
   const { value } = useRuns(p);
@@ -30,7 +30,7 @@ export function Runs({ p }) {
   if (!runs.length) return html`<${Empty}>The history has no run of this job.<//>`;
   return html`<div class="acts"><${Results} runs=${runs} /></div>
     <${Table} label="Runs" kind="runs" heads=${['Time', 'Result', 'Duration', 'Started by',
-      ...(clustered ? ['Node'] : []), 'Last line']}>${runs.map((r) => html`<tr key=${`${r.node} ${r.began}`}>
+      ...(clustered ? ['Node'] : []), 'Last line']}>${runs.map((r) => html`<tr key=${`${r.node} ${r.began} ${r.result}`}>
       <th scope="row" class="n">${formatTime(r.began)}</th><td><${State} word=${r.result} />${r.result !== 'succeeded'
         && html` <span class="muted">${r.how}</span>`}</td><td class="n">${formatRunTime(r)}</td><td>${r.by}</td>
       ${clustered && html`<td><${NodeLink} id=${r.node} /></td>`}

@@ -1,0 +1,186 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
+)
+
+// The state of a job's process is lost in a move or a restart, and changes with each run. The problem of a job
+// therefore comes from its outcome. The state counts only if there is no outcome, as on a node with an earlier release.
+
+// DescribeOutcome returns a clause about a failed or missed run, or "" for any other outcome.
+func DescribeOutcome(o process.Outcome) string {
+	switch o.Result {
+	case process.RunFailed:
+		return "its last run has failed: " + o.Reason
+	case process.RunMissed:
+		return "its last run was missed: " + o.Reason
+	}
+	return ""
+}
+
+// outcomeProblem describes the failed or missed run in the outcome of a job.
+func outcomeProblem(i *process.Info) Problem {
+	name, o := i.Namespec().String(), i.Outcome
+	p := Problem{
+		Severity: Error,
+		Name:     name,
+		App:      i.Group,
+		Check:    Exited,
+		Problem:  DescribeOutcome(o),
+		Hint:     fmt.Sprintf("supervisorctl why %s shows more; supervisorctl start %[1]s tries again", name),
+		Impact:   "the job's work is not done until a run succeeds",
+		Evidence: []string{name + ": " + o.Reason},
+		Command:  "supervisorctl logs " + name,
+		Since:    time.Unix(o.Since, 0),
+		Instance: jobPrefix,
+		Urgent:   true,
+	}
+	if o.IsFatal {
+		p.Check = Fatal
+	}
+	suggestRollback(&p, i)
+	if o.Result == process.RunMissed {
+		p.Check = Missed
+		p.Command = "supervisorctl start " + name
+		p.Hint = "remove the cause; then " + p.Command + " runs it at once"
+		p.Evidence = []string{"the last missed run was due at " + time.Unix(o.Time, 0).UTC().Format(time.RFC3339)}
+	}
+	return p
+}
+
+func isFailedState(p Problem) bool { return p.Check == Fatal || p.Check == Exited }
+func isFlapping(p Problem) bool    { return p.Check == Flapping }
+
+// StandaloneProcess returns the problems of a process of a standalone daemon.
+func StandaloneProcess(i *process.Info, now time.Time) []Problem {
+	found := Process(i, now)
+	isStopped := i.PlannedRun().IsZero()
+	if i.Outcome.Result == "" || isStopped && i.Version == 0 || slices.ContainsFunc(found, isFlapping) {
+		return found
+	}
+	found = slices.DeleteFunc(found, isFailedState)
+	if i.Outcome.IsProblem() && !isStopped {
+		found = append(found, outcomeProblem(i))
+	}
+	return found
+}
+
+// withOutcomes replaces the failures that the states of a job's processes show by the problems of its outcomes.
+func withOutcomes(v *cluster.View, job *cluster.ProcessView, found []Problem) []Problem {
+	if !job.RunsOnSchedule() || slices.ContainsFunc(found, isFlapping) {
+		return found
+	}
+	isClusterWide := job.Rules.Partition == rules.Quorum
+	copies := slices.DeleteFunc(slices.Clone(job.Infos), func(at cluster.ProcessAt) bool {
+		return at.Info.Outcome.Result == "" || !isNodeRunning(v, at.Identifier) || at.Info.NextRun == 0 && !job.IsReplica
+	})
+	if isClusterWide {
+		copies = latestOutcome(job, copies)
+	}
+	for _, at := range copies {
+		found = slices.DeleteFunc(found, func(p Problem) bool {
+			return isFailedState(p) && (isClusterWide || p.At == at.Identifier)
+		})
+		if !at.Info.Outcome.IsProblem() || job.IsReplica && isStoppedReplica(v, at.Info) {
+			continue
+		}
+		p := outcomeProblem(toProcessInfo(at.Info))
+		if !isClusterWide {
+			p.At = at.Identifier
+		} else if p.Check != Missed {
+			p.At = findIdentifier(v, at.Info.Outcome.Node)
+		}
+		if !isClusterWide && !job.IsReplica {
+			p.Instance += at.Identifier
+		}
+		found = append(found, p)
+	}
+	return found
+}
+
+// latestOutcome reduces the copies of a cluster-wide job to the one with the latest outcome. It returns nil if a node
+// with an earlier release has run the job since.
+func latestOutcome(job *cluster.ProcessView, copies []cluster.ProcessAt) []cluster.ProcessAt {
+	if len(copies) == 0 {
+		return nil
+	}
+	latest := copies[0]
+	for _, at := range copies {
+		if at.Info.Outcome.Supersedes(latest.Info.Outcome) {
+			latest = at
+		}
+	}
+	for _, at := range job.Infos {
+		if at.Info.Outcome == (process.Outcome{}) && int64(at.Info.Stop) > latest.Info.Outcome.Time {
+			return nil
+		}
+	}
+	return []cluster.ProcessAt{latest}
+}
+
+// findIdentifier returns the identifier of the node with a nick, or "".
+func findIdentifier(v *cluster.View, nick string) string {
+	for _, n := range v.Instances {
+		if n.Nick == nick {
+			return n.Identifier
+		}
+	}
+	return ""
+}
+
+// OutcomeAt returns the outcome of a job as one node reports it. info may be nil.
+func OutcomeAt(info *cluster.ProcessInfo) process.Outcome {
+	if info == nil {
+		return process.Outcome{}
+	}
+	if info.Outcome.Result == "" && Failed(info.State, info.Expected) {
+		return process.Outcome{Result: process.RunFailed, Reason: DescribeExit(toProcessInfo(info))}
+	}
+	return info.Outcome
+}
+
+// clockWarningPeriod is how long a corrected clock is reported.
+const clockWarningPeriod = time.Hour
+
+// JobClocks remembers the last wrong clock that a job of this node has met. It is safe for concurrent use.
+type JobClocks struct {
+	mu      sync.Mutex
+	problem Problem
+}
+
+// Observe records a change if it reports a wrong clock.
+func (c *JobClocks) Observe(change *process.RunChanged, now time.Time) {
+	if change.ClockError == 0 {
+		return
+	}
+	name := change.Info.Namespec().String()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.problem = Problem{
+		Severity: Warning,
+		Check:    Clock,
+		Instance: "jobs",
+		Problem:  fmt.Sprintf("a clock was %v ahead, so jobs such as %s may have run early or twice", change.ClockError, name),
+		Hint:     "check their results, and synchronize the clocks of all hosts, for example with NTP",
+		Command:  "supervisorctl history " + name,
+		Since:    now,
+		Until:    now.Add(clockWarningPeriod),
+	}
+}
+
+// Problems returns a warning if a job has recently met a wrong clock.
+func (c *JobClocks) Problems(now time.Time) []Problem {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !now.Before(c.problem.Until) {
+		return nil
+	}
+	return []Problem{c.problem}
+}

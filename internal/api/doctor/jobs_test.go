@@ -1,0 +1,44 @@
+package doctor
+
+import (
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func TestProblemOfJobFollowsItsOutcome(t *testing.T) {
+	now := time.Now()
+	for _, c := range []struct {
+		name    string
+		state   process.State
+		result  process.Result
+		nextRun time.Time
+		want    Check
+	}{
+		{"failed", process.Exited, process.RunFailed, now, Exited},
+		{"failed, and runs again", process.Running, process.RunFailed, now, Exited},
+		{"failed before an upgrade", process.Exited, "", now, Exited},
+		{"missed after a failure", process.Exited, process.RunMissed, now, Missed},
+		{"missed, and stopped", process.Stopped, process.RunMissed, time.Time{}, ""},
+		{"succeeded", process.Running, process.RunSucceeded, now, ""},
+	} {
+		i := &process.Info{Name: "job", State: c.state, NextRun: c.nextRun, Outcome: process.Outcome{Result: c.result}}
+		var got Check
+		for _, p := range StandaloneProcess(i, now) {
+			got += p.Check
+		}
+		if got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestWrongClockIsReportedForAWhile(t *testing.T) {
+	var clocks JobClocks
+	now := time.Now()
+	clocks.Observe(&process.RunChanged{ClockError: time.Hour}, now)
+	if early, late := clocks.Problems(now), clocks.Problems(now.Add(clockWarningPeriod)); len(early) != 1 || late != nil {
+		t.Errorf("got %v and later %v, want one warning and later none", early, late)
+	}
+}
