@@ -57,9 +57,18 @@ func (p *Part) loop(ctx context.Context) {
 			d.step(func() { d.core.Tick(now()) })
 		}
 	}()
+	views := deps.Cluster.Watch(1)
+	defer views.Close()
+	var programs, applications int
 	for ctx.Err() == nil {
 		select {
 		case <-p.wakeups:
+		case view := <-views.C:
+			// clearRemovedOutcomes must see that an app is gone, even if it is deployed again before the next tick.
+			if len(view.Programs) == programs && len(view.Applications) == applications {
+				continue
+			}
+			programs, applications = len(view.Programs), len(view.Applications)
 		case <-ctx.Done():
 		}
 		d.step(func() {})
