@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -47,7 +46,7 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 			return nil, err
 		}
 	}
-	list := o.examine(ctx).RedactedFor(caller.From(ctx))
+	list := o.examine(ctx)
 	unlisted := make([][]Problem, len(targets))
 	errs := make([]error, len(targets))
 	var all sync.WaitGroup

@@ -23,7 +23,8 @@ type List struct {
 // A Lister provides the list of problems. Its methods are safe for concurrent use.
 type Lister interface {
 	// Refresh returns a list that was collected after the call began. It takes a few seconds at most, and concurrent
-	// calls share their work. If ctx ends first, Refresh returns the latest list.
+	// calls share their work. If ctx ends first, Refresh returns the latest list. The list is redacted for the caller
+	// in ctx; see [List.RedactedFor].
 	Refresh(ctx context.Context) List
 	// Latest returns the list that was collected last. It never blocks. A call keeps the list current for the
 	// next three minutes, so only the first of regular calls gets an old list, or none.

@@ -8,7 +8,7 @@ const removedInstance = "removed"
 // needsCluster reports whether only a member of a cluster can have the problem. On a removed host, it merely repeats
 // the removal, and its remedy could start a second copy of a process.
 func (p Problem) needsCluster() bool {
-	return slices.Contains([]Check{Degraded, Replicas, Missing, Majority, Behind, Clash}, p.Check) || p.Shared
+	return slices.Contains([]Check{Degraded, Replicas, Missing, Missed, Deploy, Majority, Behind, Clash}, p.Check) || p.Shared
 }
 
 // RemovedNode reports that the local node stays out of its cluster because a user has removed it.

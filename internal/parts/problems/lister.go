@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/history"
@@ -87,9 +88,9 @@ func (l *lister) Examine(ctx context.Context) doctor.List { return l.list(ctx, t
 func (l *lister) list(ctx context.Context, d depth) doctor.List {
 	r, isCurrent := l.awaitRound(ctx, d)
 	if !isCurrent {
-		return l.lastList()
+		r.list = l.lastList()
 	}
-	return r.list
+	return r.list.RedactedFor(caller.From(ctx))
 }
 
 func (l *lister) awaitRound(ctx context.Context, d depth) (r round, isCurrent bool) {

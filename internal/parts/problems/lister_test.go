@@ -222,7 +222,7 @@ func TestCallerGetsNoDetailsFromANodeThatRefusesIt(t *testing.T) {
 		c.change(func() { c.inView, c.nodes[0].own, c.nodes[2].own = []doctor.Problem{crash}, fullDisk, fullDisk })
 		list := c.nodes[1].Refresh(t.Context())
 		for _, client := range []caller.Caller{{Anonymous: true}, {Nodes: "n0,n1"}} {
-			shown := list.RedactedFor(client)
+			shown := c.nodes[1].Refresh(caller.With(t.Context(), client))
 			c.expect(shown, "n0: fatal/web// disk//n0/")
 			if got := shown.Problems[0].Evidence; got != nil {
 				t.Errorf("%+v got the evidence %q, want none", client, got)
