@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -46,6 +47,10 @@ var notifyEvents = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnh
 	NotifyNodeLost, NotifyRefused, NotifyJobFailed, NotifyConflict, NotifyProblem, NotifyRolloutFailed,
 	NotifyRolloutDone, NotifyDegraded}
 
+// failureEvents are the events that always reach a recipient without the option when.
+var failureEvents = []string{NotifyFatal, NotifyFlapping, NotifyUnhealthy, NotifyNodeLost, NotifyJobFailed,
+	NotifyConflict, NotifyRolloutFailed, NotifyDegraded}
+
 // Notify is a [notify:name] section, which describes a recipient of notifications.
 type Notify struct {
 	// Name is APP:NAME in an app.
@@ -61,6 +66,9 @@ type Notify struct {
 	Shell bool
 	// When lists the events that trigger a notification, such as NotifyFatal.
 	When []string
+	// FollowsProblems is true if the section does not list its events. The recipient then gets each problem when it
+	// opens and closes, and When has the events that open a problem however briefly they last.
+	FollowsProblems bool
 	// Names holds patterns that select processes. Nil selects all processes.
 	Names []string
 	// Command, if not empty, receives the message on its standard input.
@@ -73,11 +81,11 @@ type Notify struct {
 
 func (n *Notify) options(*section) []option {
 	return []option{
-		newOption("when", "fatal,flapping,unhealthy,node_lost,job_failed,conflict,rollout_failed,degraded",
+		newOption("when", "fatal,node_lost",
 			"the events to send: fatal, exited, flapping, unhealthy, recovered, job_failed, "+
 				"node_lost, conflict, degraded, rollout_failed, rollout_done, refused (a failed login "+
 				"or a denied call) and problem (any error that doctor finds)",
-			&n.When, wordListParser(notifyEvents)),
+			&n.When, wordListParser(notifyEvents)).defaultingTo("each problem, when it opens and when it closes"),
 		newOption("names", "web:*",
 			"name patterns of the processes to send notifications about",
 			&n.Names, parseNames).defaultingTo("all processes"),
@@ -97,6 +105,9 @@ func (l *loader) readNotifySections() (all []Notify) {
 		s := l.section(section)
 		n := Notify{Name: sectionName(section)}
 		s.read(n.options(s))
+		if s.text("when") == "" {
+			n.FollowsProblems, n.When = true, slices.Clone(failureEvents)
+		}
 		hasCommand, hasURL := n.Command != "", n.URL != ""
 		if l.isOffline { // The values may need variables of the nodes.
 			hasCommand, hasURL = s.text("command") != "", s.text("url") != ""

@@ -20,7 +20,8 @@ func TestNotify(t *testing.T) {
 		Gather: 5 * time.Minute,
 	},
 		{
-			Name: "mail",
+			Name:            "mail",
+			FollowsProblems: true,
 			When: []string{"fatal", "flapping", "unhealthy", "node_lost", "job_failed", "conflict",
 				"rollout_failed", "degraded"},
 			Command: `mail -s "a b" x`,

@@ -323,7 +323,6 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	if err := w.opener.Open(methods); err != nil {
 		return err
 	}
-	notifier.Connect(problemList.FindErrors)
 
 	// The audit trail opens before the APIs, so that it is closed after them.
 	auditTrail := audit.NewPart(audit.Deps{

@@ -56,6 +56,14 @@ type Problem struct {
 	CausedBy []Resource `json:"caused_by,omitempty" xmlrpc:"-"`
 }
 
+// These constants begin the Instance of the problems that other code must distinguish within their check.
+const (
+	AbsentInstance    = "absent"    // A node does not participate in the cluster.
+	DeviceInstance    = "device"    // A file system is full or nearly full.
+	DisplacedInstance = "displaced" // Another version has displaced a version.
+	SetAsideInstance  = "set aside" // State was set aside when a node joined the cluster.
+)
+
 // Key returns the identity of the problem, which stays the same while its text changes. The key of a cluster-wide
 // problem does not depend on the node that found it.
 func (p Problem) Key() string {
@@ -66,7 +74,7 @@ func (p Problem) Key() string {
 	if p.ConcernsCluster() {
 		node = ""
 	}
-	if p.Instance == absentInstance { // The check is only the current diagnosis.
+	if p.Instance == AbsentInstance { // The check is only the current diagnosis.
 		check = Lost
 	}
 	return strings.Join([]string{string(check), p.Name, node, p.Instance}, "/")

@@ -105,7 +105,7 @@ func checkDisks(paths []string, spaceOf func(string) (space, error)) (found []Pr
 				Problem:  fmt.Sprintf("the file system of %s %s", path, state),
 				Hint:     "remove files, or keep less: stdout_logfile_maxbytes, stdout_logfile_backups, log_compress",
 				Command:  "df -h '" + strings.ReplaceAll(path, "'", `'\''`) + "'",
-				Instance: fmt.Sprint("device ", a.device),
+				Instance: fmt.Sprint(DeviceInstance, " ", a.device),
 			})
 		}
 		if severity == Error {

@@ -18,9 +18,6 @@ import (
 // delay of a heartbeat.
 const maxClockSkew = 2 * time.Second
 
-// absentInstance is the Instance of the one problem of a node that does not participate in the cluster.
-const absentInstance = "absent"
-
 // Peers holds the information that was collected from the other nodes. The maps are keyed by node identifier,
 // and nodes that did not respond have no entry.
 type Peers struct {
@@ -133,7 +130,7 @@ func describeAbsence(p *Problem, v *cluster.View, i *cluster.InstanceView) {
 			running++
 		}
 	}
-	p.Instance = absentInstance
+	p.Instance = AbsentInstance
 	p.Impact = fmt.Sprintf("%d of %d nodes are running", running, members)
 	p.Command = "supervisorctl why " + i.Nick
 	p.Breaks = NodeResources(i.Nick)

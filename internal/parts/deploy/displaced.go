@@ -169,7 +169,7 @@ func (d *driver) displacedProblems() (found []doctor.Problem) {
 				Problem:  base.OneLine(displaced.Describe(r.Subject)),
 				Hint: fmt.Sprintf("to use it, run supervisorctl %s %d; the next successful roll-out ends this warning",
 					command, displaced.Number),
-				Instance: fmt.Sprintf("displaced %s %d", r.Subject, displaced.Number),
+				Instance: fmt.Sprintf("%s %s %d", doctor.DisplacedInstance, r.Subject, displaced.Number),
 				Shared:   true,
 			})
 		}

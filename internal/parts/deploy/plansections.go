@@ -26,7 +26,7 @@ func valuesOf(cfg *config.Config, templates []render.Template) sectionValues {
 	}
 	for _, n := range cfg.Notify {
 		all["notify:"+n.Name] = map[string]string{
-			"when":    fmt.Sprint(n.When),
+			"when":    fmt.Sprint(n.When, n.FollowsProblems),
 			"names":   fmt.Sprint(n.Names),
 			"command": n.Command,
 			"url":     n.URL.Reveal(),

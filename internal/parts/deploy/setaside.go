@@ -170,7 +170,7 @@ func (s asideApps) problems() (found []doctor.Problem) {
 				name, listNames(contents), strings.Join(places, " and ")),
 			Hint:     "to get it back, " + strings.Join(steps, ", and ") + ". Otherwise remove " + strings.Join(places, " "),
 			App:      name,
-			Instance: "set aside",
+			Instance: doctor.SetAsideInstance,
 		})
 	}
 	return found

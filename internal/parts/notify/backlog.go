@@ -14,14 +14,16 @@ const maxEvents = 50
 // batch holds the events of one message.
 type batch struct {
 	// records has at most maxEvents of the events.
-	records []history.Record
+	records []event
 	// count is the number of all events, including those that records has no room for.
 	count int
 }
 
-// add appends a record, but keeps rejected requests last, so that an attacker cannot push a failure out of the
+func (b *batch) add(r history.Record) { b.addEvent(event{Record: r}) }
+
+// addEvent appends an event, but keeps rejected requests last, so that an attacker cannot push a failure out of the
 // message.
-func (b *batch) add(r history.Record) {
+func (b *batch) addEvent(r event) {
 	b.count++
 	at := len(b.records)
 	for r.Kind != history.Refused && at > 0 && b.records[at-1].Kind == history.Refused {
@@ -37,7 +39,7 @@ func (b *batch) add(r history.Record) {
 func (b batch) followedBy(later batch) batch {
 	all := batch{records: slices.Clone(b.records), count: b.count + later.count - len(later.records)}
 	for _, r := range later.records {
-		all.add(r)
+		all.addEvent(r)
 	}
 	return all
 }

@@ -1,8 +1,6 @@
 package notify
 
 import (
-	"context"
-
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -23,18 +21,9 @@ type Deps struct {
 	Supervisor  *supervisor.Supervisor
 	ProblemList doctor.Lister
 	Children    *child.System
-
-	// findErrors is set by Connect.
-	findErrors func(context.Context) []doctor.Problem
 }
 
 // NewPart returns a part that is ready to be opened.
 func NewPart(deps Deps) *Part {
 	return &Part{deps: &deps, topology: clusternode.NewTopology(deps.Cluster)}
-}
-
-// Connect supplies the function that finds the errors that the doctor command reports, which may take seconds. It
-// must be called before Run.
-func (p *Part) Connect(findErrors func(context.Context) []doctor.Problem) {
-	p.deps.findErrors = findErrors
 }

@@ -9,4 +9,6 @@ import (
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[state](t, "notify")
 	formattest.Check[message](t, "message")
+	formattest.Check[peerRequest](t, "peer-request")
+	formattest.Check[report](t, "peer-report")
 }

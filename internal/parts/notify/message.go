@@ -7,18 +7,19 @@ import (
 	"strings"
 	"sync"
 	"unicode"
-
-	"github.com/supvisors/supvisors/internal/history"
 )
 
 // maxText bounds the text of a message, in bytes: Discord refuses more than 2,000 characters, Telegram more than 4,096.
 const maxText = 1900
 
+// maxEvidenceLines limits the evidence of one problem in the text of a message.
+const maxEvidenceLines = 12
+
 // message is the JSON body that a receiver gets. Chat services display its Text.
 type message struct {
-	Text   string           `json:"text"`
-	Node   string           `json:"node"`
-	Events []history.Record `json:"events"`
+	Text   string  `json:"text"`
+	Node   string  `json:"node"`
+	Events []event `json:"events"`
 }
 
 // newMessage lists as many events as fit into maxText, and counts the rest. clean must turn the text of an
@@ -28,12 +29,16 @@ func newMessage(node string, b batch, clean func(string) string) message {
 	if b.count > 1 {
 		text += fmt.Sprintf("%d events\n", b.count)
 	}
-	more := func(n int) string { return fmt.Sprintf("and %d more: supervisorctl history", n) }
+	command := "history"
+	if len(b.records) > 0 && b.records[0].Problem != nil {
+		command = "doctor"
+	}
+	more := func(n int) string { return fmt.Sprintf("and %d more: supervisorctl %s", n, command) }
 	room := maxText - len(text) - len(more(b.count))
 	var lines []string
 	for _, r := range b.records {
-		line := clean(r.Text)
-		for cut := []rune(r.Text); len(lines) == 0 && len(line) > room && len(cut) > 0; {
+		line := clean(r.headline())
+		for cut := []rune(r.headline()); len(lines) == 0 && len(line) > room && len(cut) > 0; {
 			cut = cut[:len(cut)/2]
 			line = clean(string(cut)) + "…"
 		}
@@ -43,10 +48,29 @@ func newMessage(node string, b batch, clean func(string) string) message {
 		}
 		lines = append(lines, line)
 	}
+	for i := range lines {
+		details := formatDetails(&b.records[i], room, clean)
+		lines[i] += details
+		room -= len(details)
+	}
 	if left := b.count - len(lines); left > 0 {
 		lines = append(lines, more(left))
 	}
 	return message{Text: text + strings.Join(lines, "\n"), Node: node, Events: b.records}
+}
+
+// formatDetails returns the lines below the headline of an event, with as much evidence as fits into room bytes.
+func formatDetails(e *event, room int, clean func(string) string) string {
+	for evidence := maxEvidenceLines; evidence >= 0; evidence-- {
+		var text strings.Builder
+		for _, line := range e.detailLines(evidence) {
+			text.WriteString("\n" + clean(line))
+		}
+		if text.Len() <= room {
+			return text.String()
+		}
+	}
+	return ""
 }
 
 func (m message) json() []byte {

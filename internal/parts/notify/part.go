@@ -3,6 +3,7 @@ package notify
 import (
 	"context"
 	"log/slog"
+	"net/http"
 	"reflect"
 	"slices"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/history"
 )
@@ -26,6 +28,9 @@ type Part struct {
 	topology clusternode.Topology
 	log      *slog.Logger
 	progress progress
+	// peers is not used on a standalone daemon.
+	peers requester
+	turns turns
 	// receivers has the receivers of the current configuration.
 	receivers atomic.Pointer[[]*receiver]
 	// reread is signaled after the daemon has read its configuration again.
@@ -45,6 +50,10 @@ func (p *Part) Open() error {
 		signal(p.reread)
 	})
 	deps.AddProblems(p.failedReceivers)
+	if deps.Cluster != nil {
+		p.peers = deps.Cluster
+		deps.Handle(peerPath, base.Peer, http.HandlerFunc(p.servePeer))
+	}
 	return nil
 }
 
@@ -75,7 +84,11 @@ func (p *Part) Run(ctx context.Context) {
 		serving, stop := context.WithCancel(ctx)
 		var all sync.WaitGroup
 		for _, r := range receivers {
-			all.Go(func() { p.serve(serving, r) })
+			if r.FollowsProblems {
+				all.Go(func() { p.announce(serving, r) })
+			} else {
+				all.Go(func() { p.serve(serving, r) })
+			}
 		}
 		all.Go(func() { p.watchDegraded(serving) })
 		if isWatched(sections, config.NotifyConflict) {
@@ -105,17 +118,12 @@ func isWatched(sections []config.Notify, event string) bool {
 // Close implements base.Part.
 func (p *Part) Close() error { return nil }
 
-// serve sends notifications to one receiver until ctx ends. Unsent records are delivered after the next start.
+// serve sends the events that a receiver lists until ctx ends. Unsent records are delivered after the next start.
 func (p *Part) serve(ctx context.Context, n *receiver) {
 	h := p.deps.History
 	seen, alarms := p.progress.position(n.Name)
 	w := &recordFilter{groups: n.Groups, when: n.When, names: n.Names, activeAlarms: alarms}
-	waiting := &backlog{
-		deliver: func(b batch) error { return p.deliver(ctx, n, b) },
-		drop: func(b batch, err error) {
-			p.log.Error("notify:"+n.Name+" refuses a message, which is dropped", "error", err, "events", b.count)
-		},
-	}
+	waiting := p.newBacklog(ctx, n)
 	readNewRecords := func() {
 		// Advance to the last record even if some records cannot be read.
 		last := h.Last()
@@ -144,10 +152,8 @@ func (p *Part) serve(ctx context.Context, n *receiver) {
 			if ctx.Err() != nil {
 				return
 			}
-			wait := max(pause, retryAfter(err))
-			p.log.Warn("notify:"+n.Name+" cannot be reached", "error", err, "again", wait)
 			select {
-			case <-time.After(wait):
+			case <-time.After(p.logRetry(n, err, pause)):
 			case <-n.retryNow:
 			case <-ctx.Done():
 				return
@@ -156,6 +162,22 @@ func (p *Part) serve(ctx context.Context, n *receiver) {
 		}
 		p.progress.advance(n.Name, seen, w.activeAlarms, sent)
 	}
+}
+
+func (p *Part) newBacklog(ctx context.Context, n *receiver) *backlog {
+	return &backlog{
+		deliver: func(b batch) error { return p.deliver(ctx, n, b) },
+		drop: func(b batch, err error) {
+			p.log.Error("notify:"+n.Name+" refuses a message, which is dropped", "error", err, "events", b.count)
+		},
+	}
+}
+
+// logRetry logs a failed delivery. It returns the time until the next attempt, which is at least pause.
+func (p *Part) logRetry(n *receiver, err error, pause time.Duration) time.Duration {
+	wait := max(pause, retryAfter(err))
+	p.log.Warn("notify:"+n.Name+" cannot be reached", "error", err, "again", wait)
+	return wait
 }
 
 // signal sends on c without blocking. It does nothing if a signal is already pending.

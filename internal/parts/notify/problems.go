@@ -3,6 +3,7 @@ package notify
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
@@ -17,11 +18,6 @@ const (
 	// They leave the cluster the time to repair what it can.
 	conflictDelay = 10 * time.Second
 	problemDelay  = 30 * time.Second
-
-	// The checks of doctor run at most every minScanInterval. They run at least every maxScanInterval, because no
-	// event announces a full disk or a broken configuration file.
-	minScanInterval = 10 * time.Second
-	maxScanInterval = time.Minute
 )
 
 var (
@@ -78,34 +74,31 @@ func openConflicts(view *cluster.View) []doctor.Problem {
 	})
 }
 
-// watchErrors records the other errors of doctor in the history until ctx ends.
+// watchErrors records the other errors of the list in the history until ctx ends.
 func (p *Part) watchErrors(ctx context.Context) {
 	t := newTracker(problemDelay, p.progress.problems(config.NotifyProblem), time.Now())
+	changed, stop := p.deps.ProblemList.Watch()
+	defer stop()
+	var due <-chan time.Time
 	for {
-		lastRecord := p.deps.History.Last()
-		result := make(chan []doctor.Problem, 1)
-		go func() { result <- p.deps.findErrors(ctx) }() // A disk that hangs must not keep the daemon from ending.
+		var list doctor.List
 		select {
-		case found := <-result:
-			view := p.topology.View()
-			found = slices.DeleteFunc(found, func(problem doctor.Problem) bool {
-				hasOwnEvent := problem.Check == doctor.Conflict || problem.Check == doctor.Degraded
-				return hasOwnEvent || !reportsProblem(view, problem)
-			})
-			p.recordProblems(t, config.NotifyProblem, found, view)
+		case <-changed:
+			list = p.deps.ProblemList.Latest()
+		case <-due:
+			list = p.deps.ProblemList.Refresh(ctx)
 		case <-ctx.Done():
 			return
 		}
-		if !sleep(ctx, minScanInterval) {
-			return
-		}
-		if t.nextDeadline().IsZero() {
-			idle, cancel := context.WithTimeout(ctx, maxScanInterval-minScanInterval)
-			_ = p.deps.History.Wait(idle, lastRecord) // A new record and the timeout both lead to the next scan.
-			cancel()
-		}
-		if ctx.Err() != nil {
-			return
+		view := p.topology.View()
+		found := slices.DeleteFunc(slices.Clone(list.Problems), func(problem doctor.Problem) bool {
+			hasOwnEvent := problem.Check == doctor.Conflict || problem.Check == doctor.Degraded
+			return problem.Severity != doctor.Error || hasOwnEvent || !reportsProblem(view, problem)
+		})
+		p.recordProblems(t, config.NotifyProblem, found, view)
+		due = nil
+		if deadline := t.nextDeadline(); !deadline.IsZero() {
+			due = time.After(time.Until(deadline))
 		}
 	}
 }
@@ -113,11 +106,14 @@ func (p *Part) watchErrors(ctx context.Context) {
 // reportsProblem reports whether this node is the one that sends a problem, which other nodes may see too.
 // The view is nil on a standalone node.
 func reportsProblem(view *cluster.View, p doctor.Problem) bool {
-	if p.Check == doctor.Behind && p.At != "" { // The node that is behind sends that itself.
-		return false
-	}
-	if view == nil || !doctor.IsClusterWide(p.Check) || p.Check == doctor.Rules { // Each node reads its own rules files.
+	if view == nil {
 		return true
+	}
+	if p.Check == doctor.Behind && p.At != "" { // The node that is behind sends that itself.
+		return p.At == view.Self.Identifier
+	}
+	if !doctor.IsClusterWide(p.Check) || p.Check == doctor.Rules { // Each node reads its own rules files.
+		return p.Node == view.Self.Nick
 	}
 	if host := view.Instance(p.At); host != nil && host.State == cluster.InstanceRunning {
 		return host == view.Self
@@ -144,8 +140,21 @@ func (p *Part) recordProblems(t *tracker, event string, found []doctor.Problem, 
 	p.progress.keepProblems(event, t.reported())
 }
 
+// attributeToReplica names the problem of a program after the replica that its text describes. Receivers select
+// records by that name, and recognize by it that they already got the replica's alarm.
+func attributeToReplica(p doctor.Problem) doctor.Problem {
+	for _, replica := range p.Processes {
+		if text, ok := strings.CutPrefix(p.Problem, process.ParseNamespec(replica).Process+": "); ok {
+			p.Name, p.Problem = replica, text
+			break
+		}
+	}
+	return p
+}
+
 // problemRecord returns the history record of a problem. The view is nil on a standalone node.
 func problemRecord(p doctor.Problem, event string, view *cluster.View) history.Record {
+	p = attributeToReplica(p)
 	r := history.Record{Kind: history.Problem, Alarm: event, Text: p.Problem + "; " + p.Hint}
 	if p.Name != "" && !slices.Contains(nodeChecks, p.Check) {
 		r.Name, r.Text = p.Name, p.Name+": "+r.Text

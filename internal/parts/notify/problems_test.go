@@ -1,7 +1,6 @@
 package notify
 
 import (
-	"context"
 	"encoding/json"
 	"net/http"
 	"slices"
@@ -32,14 +31,10 @@ func TestProblemIsSentOnceIfItLasts(t *testing.T) {
 			defer mu.Unlock()
 			sent = append(sent, m.Text)
 		})
-		n := newNode(t, "")
+		n, list := newNode(t, ""), &stagedList{}
 		start := func() (stop func()) {
 			p := newBubblePart(n, config.Notify{Name: "ops", URL: "http://chat.invalid", When: []string{"problem"}})
-			p.deps.findErrors = func(context.Context) []doctor.Problem {
-				mu.Lock()
-				defer mu.Unlock()
-				return slices.Clone(problems)
-			}
+			p.deps.ProblemList = list
 			return runInBubble(t, p)
 		}
 		stop := start()
@@ -59,7 +54,7 @@ func TestProblemIsSentOnceIfItLasts(t *testing.T) {
 			{name: "unknown after a restart", restart: true, lasts: startupGrace / 2},
 			{name: "known again", disks: "a c", lasts: time.Hour},
 			{name: "repaired", lasts: time.Hour},
-			{name: "returns", disks: "b", lasts: maxScanInterval + problemDelay + time.Second, want: "n1: b; cure"},
+			{name: "returns", disks: "b", lasts: problemDelay + time.Second, want: "n1: b; cure"},
 		} {
 			if step.restart {
 				stop()
@@ -67,8 +62,10 @@ func TestProblemIsSentOnceIfItLasts(t *testing.T) {
 			mu.Lock()
 			problems, sent = nil, nil
 			for text := range strings.FieldsSeq(step.disks) {
-				problems = append(problems, doctor.Problem{Check: doctor.Disk, Problem: text, Hint: "cure"})
+				problems = append(problems,
+					doctor.Problem{Severity: doctor.Error, Check: doctor.Disk, Problem: text, Hint: "cure"})
 			}
+			list.set(doctor.List{Problems: problems})
 			mu.Unlock()
 			if step.restart {
 				stop = start()
@@ -86,12 +83,13 @@ func TestProblemIsSentOnceIfItLasts(t *testing.T) {
 func TestNoScanUnlessRequested(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newBubblePart(newNode(t, ""), config.Notify{Name: "ops", When: []string{"fatal", "conflict"}})
-		p.deps.findErrors = func(context.Context) []doctor.Problem {
-			t.Error("the checks of doctor ran, although no receiver has when=problem")
-			return nil
-		}
+		list := &stagedList{}
+		p.deps.ProblemList = list
 		defer runInBubble(t, p)()
 		time.Sleep(time.Hour)
+		if list.isUsed.Load() {
+			t.Error("the checks of doctor ran, although no receiver has when=problem")
+		}
 	})
 }
 
@@ -124,7 +122,7 @@ func TestWhichNodeReports(t *testing.T) {
 		{name: "unheard", master: "n2", problem: doctor.Problem{Check: doctor.Ports, Name: "n4"}, want: "n2 node_lost"},
 		{name: "process", master: "n2", problem: doctor.Problem{Check: doctor.Fatal, At: "n3"}, want: "n3 fatal"},
 		{name: "on a lost node", master: "n2", problem: doctor.Problem{Check: doctor.Fatal, At: "n4"}, want: "n2"},
-		{name: "host", master: "n2", problem: doctor.Problem{Check: doctor.Disk}, want: "n1,n2,n3"},
+		{name: "host", master: "n2", problem: doctor.Problem{Check: doctor.Disk, Node: "n3"}, want: "n3"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var senders []string
@@ -138,6 +136,14 @@ func TestWhichNodeReports(t *testing.T) {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})
+	}
+}
+
+func TestProblemRecordNamesTheReplica(t *testing.T) {
+	p := doctor.Problem{Name: "shop:web", Processes: []string{"shop:web_0", "shop:web_1"},
+		Problem: "web_1: it fails", Hint: "cure"}
+	if r := problemRecord(p, config.NotifyProblem, nil); r.Name != "shop:web_1" || r.Text != "shop:web_1: it fails; cure" {
+		t.Errorf("got %+v", r)
 	}
 }
 

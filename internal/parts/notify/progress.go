@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"maps"
 	"sync"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
 )
@@ -16,6 +17,8 @@ const stateFile = "notify.json"
 // daemon continues where the previous one stopped.
 type progress struct {
 	deps *Deps
+	// inherited does not change after open.
+	inherited map[string]inheritance
 
 	mu    sync.Mutex
 	state state
@@ -31,6 +34,9 @@ type state struct {
 	// Problems has the result of tracker.reported for the events conflict, degraded and problem. Earlier releases
 	// lack it.
 	Problems map[string]map[string]string `json:"problems"`
+
+	// Ledgers has the ledgers by the result of receiverID. Earlier releases lack it.
+	Ledgers map[string]ledger `json:"ledgers"`
 }
 
 // open loads the state file, unless there are no receivers.
@@ -42,6 +48,7 @@ func (d *progress) open(deps *Deps, receivers []config.Notify) {
 	if err := deps.State.Load(stateFile, &d.state); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		deps.Log.Warn("what was told before is not known", "error", err)
 	}
+	d.inherited = inherit(d.state, time.Now())
 	d.keepOnly(receivers)
 }
 
@@ -49,7 +56,12 @@ func (d *progress) open(deps *Deps, receivers []config.Notify) {
 // history, and that position is saved. No receiver may be served during the call.
 func (d *progress) keepOnly(receivers []config.Notify) {
 	before := d.state
-	d.state = state{LastRecord: map[string]int{}, Alarms: map[string]map[string]string{}, Problems: before.Problems}
+	d.state = state{
+		LastRecord: map[string]int{},
+		Alarms:     map[string]map[string]string{},
+		Problems:   before.Problems,
+		Ledgers:    map[string]ledger{},
+	}
 	maps.DeleteFunc(d.state.Problems, func(event string, _ map[string]string) bool {
 		return event != config.NotifyDegraded && !isWatched(receivers, event)
 	})
@@ -60,6 +72,9 @@ func (d *progress) keepOnly(receivers []config.Notify) {
 			position = last
 		}
 		d.state.LastRecord[n.Name], d.state.Alarms[n.Name] = position, before.Alarms[n.Name]
+		if id := receiverID(n); n.FollowsProblems {
+			d.state.Ledgers[id] = before.Ledgers[id]
+		}
 	}
 	if !maps.Equal(before.LastRecord, d.state.LastRecord) {
 		d.save()
@@ -86,6 +101,26 @@ func (d *progress) advance(name string, last int, alarms map[string]string, sent
 	}
 	d.state.Alarms[name] = maps.Clone(alarms)
 	d.save()
+}
+
+// ledger returns the stored ledger of a receiver, which must not be modified.
+func (d *progress) ledger(id string) ledger {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.state.Ledgers[id]
+}
+
+// keepLedger records that a receiver is up to date until record last. It takes ownership of the ledger, and writes the
+// state file only if the ledger has changed.
+func (d *progress) keepLedger(n config.Notify, sent ledger, last int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.state.LastRecord[n.Name] = last
+	if id := receiverID(n); !sent.equal(d.state.Ledgers[id]) {
+		d.state.Ledgers[id] = sent
+		delete(d.state.Alarms, n.Name)
+		d.save()
+	}
 }
 
 // problems returns the problems that were reported for an event and still exist.

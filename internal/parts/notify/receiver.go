@@ -28,6 +28,8 @@ type receiver struct {
 	lastError atomic.Pointer[error]
 	// retryNow is signaled when a test message reaches a receiver that was failing.
 	retryNow chan struct{}
+	// announcer is nil if the section lists its events.
+	announcer atomic.Pointer[announcer]
 }
 
 // deliver sends one message and records the outcome.

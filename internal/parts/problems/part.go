@@ -61,13 +61,3 @@ func (m *Part) Close() error {
 	m.cancel()
 	return nil
 }
-
-// FindErrors returns the errors of this node and of the cluster, for notifications.
-func (m *Part) FindErrors(ctx context.Context) (found []doctor.Problem) {
-	for _, p := range m.Refresh(ctx).Problems {
-		if p.Severity == doctor.Error && (doctor.IsClusterWide(p.Check) || p.Node == m.history.Node()) {
-			found = append(found, p)
-		}
-	}
-	return found
-}

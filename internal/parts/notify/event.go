@@ -1,0 +1,112 @@
+package notify
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/history"
+)
+
+// maxTitleRunes limits how much of a problem's text is stored for its closing message.
+const maxTitleRunes = 200
+
+// An event is one element of a message.
+type event struct {
+	history.Record
+	// Problem is nil for a receiver whose section lists its events.
+	Problem *problemDetails `json:"problem,omitempty"`
+}
+
+// problemDetails describes the opening or closing of a problem.
+type problemDetails struct {
+	// Key is the same in the opening and the closing.
+	Key string `json:"key"`
+	// Status is "open" or "closed".
+	Status   string   `json:"status"`
+	Check    string   `json:"check"`
+	Summary  string   `json:"summary"`
+	Severity string   `json:"severity,omitempty"`
+	App      string   `json:"app,omitempty"`
+	Since    string   `json:"since,omitempty"`
+	Impact   string   `json:"impact,omitempty"`
+	Evidence []string `json:"evidence,omitempty"`
+	Change   string   `json:"change,omitempty"`
+	Hint     string   `json:"cure,omitempty"`
+	Command  string   `json:"command,omitempty"`
+}
+
+// toEvent describes a notice. If the history of this node has an alarm for it, the event is that record.
+func (n *notice) toEvent(node string, now time.Time) event {
+	r := history.Record{Time: history.FormatTime(now), Node: node, Kind: history.Problem, Event: history.EventOther}
+	if e := n.closes; e != nil {
+		r.Name, r.Alarm, r.Text = e.Name, config.NotifyRecovered, "resolved: "+e.Title
+		return event{Record: r, Problem: &problemDetails{Key: n.key, Status: "closed", Check: e.Check, Summary: r.Text}}
+	}
+	p := &n.problem
+	r.Name, r.Alarm, r.Text = p.Name, n.event, n.title
+	if n.alarm != nil {
+		r = *n.alarm
+	}
+	details := &problemDetails{
+		Key:      n.key,
+		Status:   "open",
+		Check:    string(p.Check),
+		Summary:  n.title,
+		Severity: string(p.Severity),
+		App:      p.App,
+		Since:    history.FormatTime(cmp.Or(p.Since, n.firstSeen)),
+		Impact:   p.Impact,
+		Evidence: p.Evidence,
+		Hint:     p.Hint,
+		Command:  p.Command,
+	}
+	if p.Change != nil {
+		details.Change = p.Change.Summary
+	}
+	return event{Record: r, Problem: details}
+}
+
+// closingTitle returns the text by which a closing message refers to an opening. It is "" for a failed roll-out that
+// the list does not have, because nothing shows whether it was repaired.
+func (n *notice) closingTitle() string {
+	if !n.isListed && n.event == config.NotifyRolloutFailed {
+		return ""
+	}
+	if title := []rune(n.title); len(title) > maxTitleRunes {
+		return string(title[:maxTitleRunes]) + "…"
+	}
+	return n.title
+}
+
+// headline returns the first line of the event in the text of a message.
+func (e *event) headline() string {
+	if e.Problem != nil {
+		return e.Problem.Summary
+	}
+	return e.Text
+}
+
+// detailLines returns the lines that follow the headline, with the last maxEvidence lines of the evidence.
+func (e *event) detailLines(maxEvidence int) (lines []string) {
+	p := e.Problem
+	if p == nil {
+		return nil
+	}
+	add := func(label, text string) {
+		if text != "" {
+			lines = append(lines, "  "+label+text)
+		}
+	}
+	if e.Text != p.Summary && e.Kind != history.Problem && e.Alarm != config.NotifyFlapping {
+		add("Event: ", e.Text)
+	}
+	add("Impact: ", p.Impact)
+	for _, line := range p.Evidence[max(0, len(p.Evidence)-maxEvidence):] {
+		add("| ", strings.TrimSpace(line))
+	}
+	add("Last change: ", p.Change)
+	add("Next: ", cmp.Or(p.Command, p.Hint))
+	return lines
+}

@@ -1,0 +1,235 @@
+package notify
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/pattern"
+)
+
+// A stageID identifies one opening message. Ledgers store both strings, so their form must not change.
+type stageID struct {
+	// key identifies the incident. It stays the same while, for example, a program is flapping and degraded in turn.
+	key string
+	// stage names a development that is news even if the incident is open, such as a nearly full disk becoming full.
+	// The stage "" is news only if the incident is not open.
+	stage string
+}
+
+// A sighting is a sign of an incident: a problem of the list, an alarm in the history of this node, or both. An alarm
+// alone shows a failure that was over before the list was collected.
+type sighting struct {
+	stageID
+	problem doctor.Problem
+	alarm   *history.Record
+	title   string
+	event   string
+	// delay is how long the problem must last before it is sent.
+	delay time.Duration
+	// owner is the node that preferably sends the message. witness, unless empty, is the only node that can know
+	// whether the problem is gone.
+	owner, witness string
+
+	isListed bool
+	// isSilent is true if the sighting keeps an incident open, but opens none.
+	isSilent         bool
+	isProgramFailure bool
+}
+
+func (s *sighting) app() string {
+	return cmp.Or(s.problem.App, process.ParseNamespec(s.problem.Name).Group)
+}
+
+func leakKey(programKey string) string { return "leak/" + programKey }
+func deployKey(app string) string      { return "deploy/" + app }
+
+// A situation assigns problems and alarms to incidents.
+type situation struct {
+	list  doctor.List
+	nodes nodes
+	// programs is the view of the scheduler.
+	programs *cluster.View
+}
+
+// observation returns what concerns a receiver. All alarms must concern it.
+func (s *situation) observation(section config.Notify, alarms []history.Record) observation {
+	var all []sighting
+	for _, p := range s.list.Problems {
+		one := s.ofProblem(p)
+		one.isListed = true
+		if concerns(section, &one) {
+			all = append(all, one)
+		}
+	}
+	for _, r := range alarms {
+		all = addAlarm(all, s.ofAlarm(r))
+	}
+	for _, one := range all {
+		if one.isListed && one.isProgramFailure { // The list omits the leak of a program while it has a worse problem.
+			all = append(all, sighting{stageID: stageID{key: leakKey(one.key)}, isListed: true, isSilent: true})
+		}
+	}
+	return observation{sightings: all, isKnown: s.isKnown, isDeploying: s.isDeploying}
+}
+
+// addAlarm attaches an alarm to the listed problem that describes the same failure, or else appends it.
+func addAlarm(all []sighting, alarm sighting) []sighting {
+	at := slices.IndexFunc(all, func(s sighting) bool { return s.stageID == alarm.stageID })
+	if at < 0 {
+		at = slices.IndexFunc(all, func(s sighting) bool {
+			return s.isListed && s.key == alarm.key && (s.stage == "" || s.event == config.NotifyRolloutFailed)
+		})
+	}
+	if at < 0 {
+		return append(all, alarm)
+	}
+	s := &all[at]
+	s.alarm, s.stage = cmp.Or(s.alarm, alarm.alarm), cmp.Or(s.stage, alarm.stage)
+	s.delay, s.isSilent = 0, false
+	return all
+}
+
+func (s *situation) ofProblem(p doctor.Problem) sighting {
+	rule := policyFor(p)
+	one := sighting{
+		stageID:  stageID{key: p.Key()},
+		problem:  p,
+		title:    p.Problem,
+		event:    cmp.Or(rule.event, config.NotifyProblem),
+		witness:  s.nodes.nickOf(p.At),
+		isSilent: p.Severity != doctor.Error && !rule.sendsWarnings && !p.Urgent,
+	}
+	if p.Severity == doctor.Error {
+		one.stage = string(doctor.Error)
+	}
+	if !rule.isImmediate && !p.Urgent {
+		one.delay = problemDelay
+	}
+	if p.Name != "" && !slices.Contains(nodeChecks, p.Check) {
+		one.title = p.Name + ": " + one.title
+	}
+	if !p.ConcernsCluster() {
+		one.witness = cmp.Or(one.witness, p.Node)
+		if len(s.nodes.instances) > 1 {
+			one.title += " (on " + p.Node + ")"
+		}
+	}
+	one.owner = cmp.Or(one.witness, s.nodes.master, s.list.Merger)
+	switch rule.subject {
+	case programSubject:
+		s.assignToProgram(&one)
+	case nodeSubject:
+		one.stageID, one.witness = stageID{key: "node/" + p.Name}, p.Name
+		if p.Check == doctor.Lost {
+			one.stage = "lost"
+		}
+	case leakSubject:
+		s.assignToProgram(&one)
+		one.stageID, one.isProgramFailure = stageID{key: leakKey(one.key)}, false
+	case deploySubject:
+		one.stageID, one.witness = stageID{key: deployKey(one.app())}, ""
+		if p.Change != nil { // Each attempt is news.
+			one.stage = history.FormatTime(p.Change.Time)
+		}
+	}
+	return one
+}
+
+// assignToProgram makes a failure part of the incident of its program.
+func (s *situation) assignToProgram(one *sighting) {
+	p := &one.problem
+	name := process.ParseNamespec(p.Name)
+	program, _ := s.programs.FindReplicas(name)
+	isReplicated := program != nil || len(p.Processes) > 0
+	if program != nil {
+		name = program.Name
+	}
+	one.key, one.isProgramFailure = "program/"+name.String(), true
+	app := s.programs.Application(name.Group)
+	if !isReplicated && one.witness != "" && (app == nil || !app.Rules.Managed) {
+		one.key += "@" + one.witness // Without rules, the processes of one name on several nodes are independent.
+	}
+	switch {
+	case one.witness != "" && !s.nodes.isRunning(one.witness): // The cluster gets the time to replace a lost process.
+		one.stage, one.witness, one.delay = "", "", problemDelay
+	case p.Check == doctor.Degraded && s.nodes.countLost() > 0:
+		one.stage = "node lost"
+	case p.Check == doctor.Degraded || p.Check == doctor.Missing || p.Check == doctor.Needs:
+		one.stage = ""
+	case p.Check == doctor.Fatal && !isReplicated: // The daemon has given up.
+		one.stage = "fatal"
+	default:
+		one.stage = "failing"
+	}
+	if isReplicated {
+		one.witness = ""
+	}
+}
+
+// ofAlarm returns the sighting for a record in the history of this node.
+func (s *situation) ofAlarm(r history.Record) sighting {
+	p := doctor.Problem{
+		Severity: doctor.Error,
+		Check:    checkOfAlarm(r),
+		Node:     s.nodes.self,
+		Name:     r.Name,
+		Since:    r.When(),
+		Command:  "supervisorctl history",
+	}
+	if r.Name != "" {
+		p.Command = "supervisorctl why " + r.Name
+	}
+	if self := s.nodes.find(s.nodes.self); self != nil && r.Kind == history.Process {
+		p.At = self.Identifier
+	}
+	one := s.ofProblem(p)
+	one.alarm, one.title, one.delay = &r, r.Text, 0
+	if p.Check == doctor.Deploy {
+		one.stage = r.Time
+	}
+	return one
+}
+
+// concerns reports whether a listed problem is for a receiver.
+func concerns(section config.Notify, one *sighting) bool {
+	p := &one.problem
+	isOfProgram := p.Name != "" && !slices.Contains(nodeChecks, p.Check) && p.Check != doctor.Behind
+	switch {
+	case p.Check == doctor.Notify && strings.HasPrefix(p.Problem, "[notify:"+section.Name+"]"):
+		return false // The message could arrive only when it is no longer true.
+	case section.Groups != nil && (!isOfProgram && p.App == "" || !slices.Contains(section.Groups, one.app())):
+		return false
+	case !isOfProgram || one.event == config.NotifyRolloutFailed:
+		return true
+	}
+	names, name := pattern.List(section.Names), process.ParseNamespec(p.Name)
+	return names.Has(p.Name, name.Group+":"+name.Process) ||
+		slices.ContainsFunc(p.Processes, func(replica string) bool { return names.Has(replica) })
+}
+
+// isKnown reports whether the list would show an incident if it still existed.
+func (s *situation) isKnown(e entry) bool {
+	if s.list.Time.IsZero() {
+		return false
+	}
+	for _, nick := range e.Witnesses {
+		isMember := nick == s.nodes.self || s.nodes.find(nick) != nil
+		if isMember && (!s.nodes.isRunning(nick) || slices.Contains(s.list.Unknown, nick)) {
+			return false
+		}
+	}
+	isLocal := slices.Equal(e.Witnesses, []string{s.nodes.self})
+	isCutOff := s.nodes.countLost() > len(s.nodes.running())
+	return isLocal || s.nodes.master != "" && !isCutOff
+}
+
+func (s *situation) isDeploying(app string) bool {
+	return slices.ContainsFunc(s.programs.ProgramsOf(app), func(p *cluster.ProgramView) bool { return p.IsRollingOut })
+}
