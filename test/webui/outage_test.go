@@ -58,7 +58,7 @@ func TestOutage(t *testing.T) {
 	tb.leave()
 
 	tb.do(chromedp.EmulateViewport(390, 844))
-	tb.until("the name of a node has one line", `parseFloat(getComputedStyle(T.find('td', 'queue_0'), '::before').height) < 25`)
+	tb.until("the name of a node has one line", `T.find('tr', 'queue_0').querySelector('[data-head=Node] a').getClientRects().length === 1`)
 	tb.do(chromedp.EmulateViewport(1440, 900))
 
 	tb.until("the next version gets a later second than the crash", fmt.Sprint("Date.now() / 1000 > ", time.Now().Unix()+1))
