@@ -177,6 +177,14 @@ groups:
 
   - name: daemon
     rules:
+      - alert: SupvisorsProblem
+        expr: max by (job, application, check) (supvisors_problems_open{severity="error"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The check {{ $labels.check }} has found an error in {{ or $labels.application "the cluster" }}'
+          description: supervisorctl doctor --nodes all shows the cause and the next command.
+
       - alert: SupvisorsListenerOverflow
         expr: increase(supvisors_listener_dropped_events_total[5m]) > 0
         labels: {severity: warning}

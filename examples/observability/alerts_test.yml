@@ -219,3 +219,12 @@ tests:
       - {expr: *firing, eval_time: 3m, exp_samples: []}
       - {expr: *firing, eval_time: 4m, exp_samples: [{labels: '{alertname="SupvisorsNoMajority"}', value: 1}]}
       - {expr: *firing, eval_time: 5m, exp_samples: []}
+  - name: one problem that two nodes report
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_problems_open{job="supvisors", instance="a", check="disk", severity="error"}', values: '1x3 stale'}
+      - {series: 'supvisors_problems_open{job="supvisors", instance="b", check="disk", severity="error"}', values: '1x3 stale'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m, exp_samples: []}
+      - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="SupvisorsProblem"}', value: 1}]}
+      - {expr: *firing, eval_time: 5m, exp_samples: []}

@@ -138,7 +138,8 @@ type operations struct {
 	sup        *supervisor.Supervisor
 	cluster    Cluster // cluster is nil for a standalone daemon.
 	scheduler  Scheduler
-	rollouts   Rollouts // rollouts may be nil.
+	rollouts   Rollouts      // rollouts may be nil.
+	problems   doctor.Lister // problems may be nil.
 	history    *history.Log
 	marks      *logfile.TimeIndex
 	catalog    *catalog.Catalog
@@ -176,6 +177,7 @@ func newOperations(deps Deps) *operations {
 		cluster:         deps.Cluster,
 		scheduler:       deps.Scheduler,
 		rollouts:        deps.Rollouts,
+		problems:        deps.Problems,
 		history:         deps.History,
 		catalog:         deps.Catalog,
 		crashes:         deps.Crashes,

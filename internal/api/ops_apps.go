@@ -21,6 +21,10 @@ type App struct {
 	// State is the first that applies of deploying, degraded, stopped and ok.
 	State    string       `xmlrpc:"state"`
 	Programs []AppProgram `xmlrpc:"programs"`
+	// Problems has the open problems of the application, the most severe first.
+	Problems []Problem `xmlrpc:"problems,omitempty"`
+	// Unknown has the nicks of the nodes whose own findings are not known.
+	Unknown []string `xmlrpc:"unknown,omitempty"`
 }
 
 // AppProgram is a program of an App. Stopped replicas and jobs count neither as desired nor as running.
@@ -71,7 +75,7 @@ func (o *operations) appsMethod() rpc.Method {
 			if err != nil {
 				return nil, err
 			}
-			return listApps(view, caller.From(ctx), applicationNames(a))
+			return listApps(view, o.listCallerProblems(ctx), caller.From(ctx), applicationNames(a))
 		},
 	}
 }
@@ -104,14 +108,14 @@ func (o *operations) awaitReplicaView(ctx context.Context) (*cluster.View, error
 }
 
 // listApps describes the named applications, or all that the caller may see if names is empty.
-func listApps(view *cluster.View, client caller.Caller, names []string) ([]App, error) {
+func listApps(view *cluster.View, list doctor.List, client caller.Caller, names []string) ([]App, error) {
 	isNamed := len(names) > 0
 	if !isNamed {
 		names = replicatedApplications(view)
 	}
 	apps := []App{}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		switch app := newApp(name, view.ProgramsOf(name), client); {
+		switch app := newApp(name, view.ProgramsOf(name), list, client); {
 		case len(app.Programs) > 0:
 			apps = append(apps, app)
 		case !isNamed:
@@ -133,9 +137,9 @@ func replicatedApplications(view *cluster.View) (names []string) {
 }
 
 // newApp describes an application by those of its programs that the caller may see.
-func newApp(name string, programs []*cluster.ProgramView, client caller.Caller) App {
-	app := App{Name: name}
-	var isDeploying, isDegraded, shouldRun bool
+func newApp(name string, programs []*cluster.ProgramView, list doctor.List, client caller.Caller) App {
+	app := App{Name: name, Unknown: list.Unknown}
+	var visible []*cluster.ProgramView
 	for _, p := range programs {
 		replicas, isVisible := visibleReplicas(client, p)
 		if !isVisible {
@@ -145,26 +149,18 @@ func newApp(name string, programs []*cluster.ProgramView, client caller.Caller) 
 		program.Unhealthy = p.Unhealthy
 		for _, r := range replicas {
 			program.Replicas = append(program.Replicas, newAppReplica(p, r))
-			shouldRun = shouldRun || !r.IsStopped
-			isDegraded = isDegraded || r.IsSpared
 		}
 		app.Programs = append(app.Programs, program)
 		if !p.Definition.IsRetired {
 			app.Version = max(app.Version, p.Definition.Version)
 		}
-		isDeploying = isDeploying || p.IsRollingOut
-		isDegraded = isDegraded || p.IsDegraded() || p.Unhealthy > 0 && p.Definition.Version != 0
+		reduced := *p
+		reduced.Replicas = replicas
+		visible = append(visible, &reduced)
 	}
-	switch {
-	case isDeploying:
-		app.State = "deploying"
-	case isDegraded:
-		app.State = "degraded"
-	case !shouldRun:
-		app.State = "stopped"
-	default:
-		app.State = "ok"
-	}
+	problems := list.OfApp(name)
+	app.State = doctor.AppState(visible, problems)
+	app.Problems = newProblems(problems)
 	return app
 }
 

@@ -24,6 +24,8 @@ type Why struct {
 	State  string           `xmlrpc:"state"`
 	Text   string           `xmlrpc:"text"`
 	Causes []history.Record `xmlrpc:"causes"`
+	// Problems has the open problems of the subject. A query of one node has none.
+	Problems []Problem `xmlrpc:"problems,omitempty"`
 }
 
 const (
@@ -39,18 +41,48 @@ const (
 // not query other nodes.
 func (o *operations) explain(ctx context.Context, name string, localOnly bool) (Why, error) {
 	if !localOnly {
-		if view := replicaView(o.scheduler); view.NamesApp(name) {
-			return o.explainApp(ctx, name, view.ProgramsOf(name)), nil
-		}
-		ns := process.ParseNamespec(name)
-		if p, _ := o.findReplicas(ns); p != nil {
-			return o.explainReplicas(ctx, ns, p)
-		}
-		return o.topology.explainEverywhere(ctx, o, name)
+		return o.explainWithProblems(ctx, name)
 	}
 	now := time.Now()
 	w, lines, _ := o.describeLocally(ctx, process.ParseNamespec(name), now)
 	w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, false)...), "\n")
+	return w, nil
+}
+
+// explainWithProblems begins the explanation of an app or a program with its open problems. For a process or a node,
+// the problems follow the first line, in which scripts expect the state.
+func (o *operations) explainWithProblems(ctx context.Context, name string) (w Why, err error) {
+	// A node that hangs delays both the list and the explanation, so the two wait side by side.
+	listed := make(chan doctor.List, 1)
+	go func() { listed <- o.listCallerProblems(ctx) }()
+	view, ns := replicaView(o.scheduler), process.ParseNamespec(name)
+	program, _ := o.findReplicas(ns)
+	switch {
+	case view.NamesApp(name):
+		w = o.explainApp(ctx, name, view.ProgramsOf(name))
+	case program != nil:
+		w, err = o.explainReplicas(ctx, ns, program)
+	default:
+		w, err = o.topology.explainEverywhere(ctx, o, name)
+	}
+	if err != nil {
+		return Why{}, err
+	}
+	list := <-listed
+	problems, position := list.OfProcess(w.Name), 1
+	switch {
+	case view.NamesApp(name):
+		problems, position = list.OfApp(name), 0
+	case program != nil && ns == program.Name:
+		problems = list.OfProgram(program)
+		if w.Name == ns.String() {
+			position = 0
+		}
+	case o.view().Process(ns) == nil && len(o.view().Resolve(name)) == 1:
+		problems = list.OfNode(w.Name)
+	}
+	w.Problems = newProblems(problems)
+	w.Text = insertProblems(w.Text, position, problems, list.Unknown)
 	return w, nil
 }
 
@@ -131,13 +163,6 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 	}
 	lines = append(lines, describeLease(o.owners, ns)...)
 	lines = append(lines, o.explainStoppedSchedule(ns)...)
-	if clusterProcess != nil {
-		for _, p := range doctor.ClusterProcess(view, view.Application(ns.Group), clusterProcess, now) {
-			if p.Check == doctor.Conflict || p.Check == doctor.Missing {
-				lines = append(lines, p.Problem+": "+p.Hint)
-			}
-		}
-	}
 	slices.SortStableFunc(w.Causes, func(a, b history.Record) int { return cmp.Compare(b.Time, a.Time) })
 	if len(w.Causes) > maxCauses {
 		rest := w.Causes[maxCauses-1:]
@@ -180,7 +205,7 @@ func (o *operations) findCauses(ctx context.Context, name string) []history.Reco
 		},
 	})
 	causes, begin := []history.Record{}, ""
-	for _, r := range slices.Backward(records) {
+	for _, r := range slices.Backward(dropUnrelatedRollouts(records, name)) {
 		if begin != "" && (r.Kind == history.Process || r.Time < begin) || len(causes) == maxCauses {
 			break
 		}
@@ -198,6 +223,25 @@ func (o *operations) findCauses(ctx context.Context, name string) []history.Reco
 		causes = append(causes[:maxCauses-len(first)], first...)
 	}
 	return causes
+}
+
+// dropUnrelatedRollouts removes the results of roll-outs from the records about name, which are sorted by time. A
+// result may quote an error of any program or of a migration, so it explains only its app, and only until the next
+// roll-out ends.
+func dropUnrelatedRollouts(records []history.Record, name string) (kept []history.Record) {
+	results := 0
+	for _, r := range slices.Backward(records) {
+		isResult := r.Event == history.EventRolloutEnded
+		if isResult {
+			results++
+		}
+		isOutdated := results > 1 && r.Kind == history.Config
+		if !isOutdated && (!isResult || r.Name == name) {
+			kept = append(kept, r)
+		}
+	}
+	slices.Reverse(kept)
+	return kept
 }
 
 // isInitialStart reports whether a record describes a start by a user or at daemon startup, as opposed to an
@@ -323,13 +367,7 @@ func (o *operations) explainNode(ctx context.Context, view *cluster.View, name s
 			line += ": nothing was heard of it since " + formatTime(i.TickAt, now)
 		}
 	}
-	lines := []string{line}
-	for _, p := range o.examine(ctx).Problems {
-		if p.Name == i.Nick && doctor.IsClusterWide(p.Check) {
-			lines = append(lines, p.Problem+": "+p.Hint)
-		}
-	}
-	w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, true)...), "\n")
+	w.Text = strings.Join(append([]string{line}, formatCauses(w.Causes, now, true)...), "\n")
 	return w, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -69,6 +70,12 @@ func (c *control) printApp(app record, details map[string]operation.Program) {
 			rows = append(rows, replicaCells(r, app.number("version")))
 		}
 		c.printColumns(rows)
+	}
+	for _, p := range app.structs("problems") {
+		c.printProblem("  ", decodeProblem(p).LinesWithNode())
+	}
+	if unknown := app.strings("unknown"); len(unknown) > 0 {
+		c.printf("  %s", console.Sanitize(doctor.UnknownLine(unknown)))
 	}
 }
 

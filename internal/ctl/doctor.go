@@ -3,6 +3,7 @@ package ctl
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -46,13 +47,22 @@ func runDoctor(ctx context.Context, c *control, in *invocation) error {
 		c.printf("nothing is wrong")
 	}
 	for _, p := range found {
-		about := p.text("name")
-		if about != "" {
-			about += ": "
-		}
-		c.printf("%s (%s) %s%s%s", p.text("severity"), p.text("check"), in.nodePrefix(p), console.Sanitize(about),
-			console.Sanitize(p.text("problem")))
-		c.printf("    %s", console.Sanitize(p.text("cure")))
+		c.printProblem("", decodeProblem(p).Lines(in.nodePrefix(p)))
 	}
 	return nil
+}
+
+// decodeProblem converts a problem in a response. Earlier releases send only some of the members.
+func decodeProblem(r record) doctor.Entry {
+	var entry doctor.Entry
+	if err := rpc.Assign(&entry, rpc.Map(r)); err != nil {
+		entry.Problem.Problem = r.text("problem") + " (cannot read the details: " + err.Error() + ")"
+	}
+	return entry
+}
+
+func (c *control) printProblem(indent string, lines []string) {
+	for _, line := range lines {
+		c.printf("%s%s", indent, console.Sanitize(line))
+	}
 }

@@ -450,7 +450,6 @@ func (w wiring) openClientAPIs(
 		Supervisor:  node.manager.Supervisor(),
 		ProblemList: methods.Service().Problems,
 		Rollouts:    rollouts,
-		Scheduler:   node.scheduler,
 		Versions:    rollouts,
 		Theme:       dashboard.Theme{Name: name, Icon: icon, Styles: styles},
 	})

@@ -191,7 +191,9 @@ func TestProblemsOfReplicas(t *testing.T) {
 		if err := setWebCount(d, 2); err != nil {
 			t.Fatal(err)
 		}
-		p.hears("change", func(data string) bool { return strings.Contains(data, `"replica_problems":[]`) })
+		p.hears("change", func(data string) bool {
+			return strings.Contains(data, `"problems":`) && !strings.Contains(data, `"app":"app"`)
+		})
 	})
 }
 

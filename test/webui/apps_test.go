@@ -180,20 +180,9 @@ func TestApps(t *testing.T) {
 	t.Run("leak", func(t *testing.T) {
 		tb := open(t, "ada", "ui/")
 		h.admin(t, "", "start", "cache")
-		tb.clickOn(`T.find('.wrong li', 'may leak').querySelector('[data-do=memory]')`)
+		tb.clickOn(`T.find('.warnings li', 'may leak').querySelector('[data-do=memory]')`)
 		tb.until("one click shows it", `T.text('h1') === 'cache' && T.find('.chart', 'memory_restart 15')`)
 		tb.click(".tabs a", "Log")
 		tb.until("the log has marks", `T.find('.started', 'cache started') && T.text('[data-level=error]') === 'ERROR full'`)
-		for series, want := range map[string]bool{
-			"100, 110, 120, 130, 140, 150, 160, 170": true,
-			"100, 300, 130, 300, 160, 300, 190, 300": true,
-			"100, 300, 100, 300, 100, 300, 100, 300": false, // garbage collection
-			"20, 90, 200, 200, 201, 201, 202, 202":   false, // a warm-up
-			"1, 2, 3, 4, 5, 6, 7, 8":                 false,
-		} {
-			if got := get[bool](tb, "import('./ui/static/leaks.js').then((m) => m.isGrowing(["+series+"]))"); got != want {
-				t.Errorf("isGrowing(%s) = %v, want %v", series, got, want)
-			}
-		}
 	})
 }

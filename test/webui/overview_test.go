@@ -60,7 +60,7 @@ func TestOverviewOfFailures(t *testing.T) {
 	deploy(strings.Replace(gatedApp, "program:report", "program:export", 1))
 	tb.until("the second version runs", `T.find('.fine') && T.find('.subject', 'version 2')`)
 	w.must(os.Rename(h.Path("ready"), h.Path("crash")))
-	tb.until("the crash is shown", `T.find('.wrong [data-do=rollback]') && T.find('.counts a', '1 degraded')`)
+	tb.until("the crash is shown", `T.find('.wrong [data-do=rollback]') && T.find('.counts a', '1 problem')`)
 	get[bool](tb, watchProblemRow)
 	w.until("the cluster gives up", func() string {
 		out, _ := h.adminCommand(t, "apps", "store").CombinedOutput()
@@ -69,13 +69,13 @@ func TestOverviewOfFailures(t *testing.T) {
 		}
 		return ""
 	})
-	tb.until("the row has the cause once", `T.find('.wrong button', 'Start 3') && T.find('.wrong', 'no column price') &&
-		T.text('.wrong').match(/exit status 1/g).length === 1 && !T.find('.wrong', 'supervisorctl')`)
+	tb.until("the row has the cause and the impact", `T.find('.wrong button', 'Start 3') && T.find('.wrong', 'no column price') &&
+		T.find('.wrong', 'exit status 1') && T.find('.wrong', '0 of 3 replicas serve')`)
 	if lapses := get[[]string](tb, `T.lapses`); len(lapses) > 0 {
 		t.Errorf("the problem row was not steady: %q", lapses)
 	}
 	contains(t, "the page without scripts", get[string](tb, `fetch('ui/').then((r) => r.text())`),
-		"<title>(1!)", "store:web is failing: 0 of 3 replicas running")
+		"<title>(1!)", "<b>store:web</b>", "supervisorctl rollback store")
 	tb.usable("failing")
 	tb.pictures("failing")
 

@@ -167,7 +167,7 @@ func (w *world) crowd(n int) string {
 			p["name"], p["process"], p["state"], p["real"], p["why"], p["where"], p["on"], p["conflict"] = name+":"+short, short, "RUNNING", "RUNNING", "", at, []any{at}, false
 			copied := maps.Clone(p["at"].([]any)[0].(map[string]any))
 			copied["node"], copied["state"], copied["pid"] = at, "RUNNING", 1000+i
-			p["at"], p["wrong"], p["program"] = []any{copied}, []any{}, "filter"
+			p["at"], p["program"] = []any{copied}, "filter"
 			processes = append(processes, p)
 		}
 		one := maps.Clone(app)

@@ -54,6 +54,8 @@ type Problem struct {
 	Breaks []Resource `json:"breaks,omitempty" xmlrpc:"-"`
 	// CausedBy lists the resources whose failure would explain this problem. See [Merge].
 	CausedBy []Resource `json:"caused_by,omitempty" xmlrpc:"-"`
+	// Rollback is the command that undoes the roll-out with which the problem began, if the process knows of one.
+	Rollback string `json:"-" xmlrpc:"-"`
 }
 
 // These constants begin the Instance of the problems that other code must distinguish within their check.

@@ -213,6 +213,9 @@ func (in *incident) describe() Problem {
 	if in.program != nil {
 		in.addSuspect(&p)
 	}
+	if p.Change == nil && in.facts.findRollout(p.App) == nil { // The process may belong to a release or a set.
+		p.Command = cmp.Or(p.Rollback, p.Command)
+	}
 	if was, isKnown := in.facts.findPrevious(p); isKnown {
 		p.Since = earliest(p.Since, was.Since)
 		// A failing replica is not FATAL while another node tries it, which is no improvement.

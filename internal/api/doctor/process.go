@@ -74,6 +74,7 @@ func suggestRollback(problem *Problem, i *process.Info) {
 	if i.Rollout.Rollback == "" {
 		return
 	}
+	problem.Rollback = "supervisorctl " + i.Rollout.Rollback
 	problem.Hint = fmt.Sprintf("this began with %s: supervisorctl why %s tells more; supervisorctl %s rolls back",
 		i.Rollout.Name, i.Namespec(), i.Rollout.Rollback)
 }

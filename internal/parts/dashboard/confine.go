@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -132,7 +133,7 @@ func (o scope) filterSnapshot(s *Snapshot) *Snapshot {
 	if s != nil && !o.isUnrestricted() {
 		s.Nodes, s.Applications = filter(o, s.Nodes, o.filterNode), filter(o, s.Applications, o.filterApplication)
 		s.Jobs, s.Moments = filter(o, s.Jobs, o.allowsJob), filter(o, s.Moments, o.allowsEvent)
-		s.ReplicaProblems = filter(o, s.ReplicaProblems, o.allowsReplicaProblem)
+		s.Problems.Items = filter(o, s.Problems.Items, o.allowsProblem)
 	}
 	return s
 }
@@ -194,8 +195,8 @@ func (o scope) filterSequence(s *Sequence) bool {
 
 func (o scope) allowsPlacement(p *Place) bool { return o.MayAccess(p.Process) }
 
-func (o scope) allowsReplicaProblem(p *ReplicaProblem) bool {
-	return p.Program != "" && o.MayAccess(p.Program)
+func (o scope) allowsProblem(p *ProblemRow) bool {
+	return doctor.Problem{Name: p.Name, App: p.App}.IsVisibleTo(o.Caller)
 }
 
 // filterMessage returns a stream event reduced to what the user may see. It returns false if the event must not
@@ -209,8 +210,8 @@ func (o scope) filterMessage(m message) (message, bool) {
 		return filterDocument(m, func(c *Change) bool {
 			c.Nodes, c.Applications = filter(o, c.Nodes, o.filterNode), filter(o, c.Applications, o.filterApplication)
 			c.Gone = filter(o, c.Gone, func(name *string) bool { return o.MayAccessSome(*name) })
-			if c.ReplicaProblems != nil {
-				c.ReplicaProblems = filter(o, c.ReplicaProblems, o.allowsReplicaProblem)
+			if c.Problems != nil {
+				c.Problems.Items = filter(o, c.Problems.Items, o.allowsProblem)
 			}
 			return true
 		})

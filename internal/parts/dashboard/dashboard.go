@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
@@ -51,8 +51,8 @@ type Config struct {
 	MainLog   func() (path string, err error)
 	Version   string
 	Versions  api.AppVersions
-	Rollouts  api.Rollouts          // if nil, no roll-outs are shown
-	Scheduler clusternode.Scheduler // if nil, no problems of replicas are shown
+	Rollouts  api.Rollouts  // if nil, no roll-outs are shown
+	Problems  doctor.Lister // if nil, the problems are shown as unknown
 	Theme     Theme
 	Log       *slog.Logger
 }
@@ -77,7 +77,7 @@ type Dashboard struct {
 	queue         changeQueue   // used only for a standalone supervisor
 	searches      chan struct{} // semaphore that limits concurrent log searches
 
-	// mu guards past, view, published, noMajority, replicaProblems and pendingSequences. The fields stream, jobs and
+	// mu guards past, view, published, noMajority, problems and pendingSequences. The fields stream, jobs and
 	// stats have their own locks.
 	mu        sync.Mutex
 	past      *history
@@ -88,7 +88,7 @@ type Dashboard struct {
 	stats     *gauges
 
 	noMajority       string
-	replicaProblems  []ReplicaProblem
+	problems         ProblemList
 	pendingSequences []*Sequence // long sequences that the next flush publishes
 
 	// showTimeout limits how long a job waits for its effect to appear in the View, which can lag behind the
@@ -115,6 +115,7 @@ func newDashboard(cfg Config, first *cluster.View) *Dashboard {
 		stats:       newGauges(cfg.Irix),
 		stream:      newStream(rand.Text()[:8]),
 		ready:       make(chan struct{}),
+		problems:    newProblemList(doctor.List{}),
 		showTimeout: 2 * time.Second,
 		searches:    make(chan struct{}, maxSearches),
 	}
@@ -149,9 +150,6 @@ func (d *Dashboard) Run(ctx context.Context) {
 	}
 	views, stop := d.watchViews(viewQueue)
 	defer stop()
-	schedulerViews, stopScheduler := d.watchScheduler()
-	defer stopScheduler()
-	var degraded <-chan time.Time
 	flush := time.NewTimer(0)
 	defer flush.Stop()
 	pending := true
@@ -171,10 +169,6 @@ func (d *Dashboard) Run(ctx context.Context) {
 		case <-due:
 			due = nil
 			d.applyQueuedChanges()
-		case v := <-schedulerViews:
-			degraded = nextDegraded(v)
-		case <-degraded:
-			degraded = nextDegraded(d.cfg.Scheduler.View())
 		case <-d.stats.changed:
 		case <-flush.C:
 			pending = false
@@ -256,7 +250,6 @@ func (d *Dashboard) flush() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.publishChange()
-	d.publishReplicaProblems()
 	for _, s := range d.pendingSequences {
 		d.stream.publish("sequence", s.ordered())
 	}
@@ -337,8 +330,7 @@ func (d *Dashboard) snapshot() *Snapshot {
 		Applications: make([]Application, len(d.view.Applications)),
 		Jobs:         d.jobs.list(),
 		Moments:      d.past.latest(snapshotMoments),
-
-		ReplicaProblems: append([]ReplicaProblem{}, d.replicaProblems...),
+		Problems:     d.problems,
 	}
 	for i, n := range d.view.Instances {
 		all.Nodes[i] = s.node(n)
@@ -354,7 +346,7 @@ func (d *Dashboard) Snapshot() *Snapshot {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.publishChange()
-	d.publishReplicaProblems()
+	d.publishProblems()
 	return d.snapshot()
 }
 

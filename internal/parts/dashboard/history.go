@@ -30,8 +30,6 @@ type history struct {
 	crashed map[process.Namespec]bool
 	// lastExits describes the last exit of each process, which its node forgets at the next start.
 	lastExits map[process.Namespec]string
-	// retries holds the crash of each process that its node is starting again.
-	retries map[copyKey]*cluster.ProcessInfo
 
 	moments   []Moment
 	next      uint64
@@ -57,7 +55,6 @@ func newHistory(core []string) *history {
 		starts:    map[process.Namespec]int{},
 		crashed:   map[process.Namespec]bool{},
 		lastExits: map[process.Namespec]string{},
-		retries:   map[copyKey]*cluster.ProcessInfo{},
 		moments:   []Moment{},
 		next:      1,
 		sequences: map[string][]*Sequence{},
@@ -251,7 +248,6 @@ func (t *historyUpdate) recordApplication(is *cluster.ApplicationView) {
 // recordProcess records a change of a process on a node.
 func (t *historyUpdate) recordProcess(about Moment, f cluster.Fact) {
 	was, is := f.Was, f.Is
-	t.recordRetry(copyKey{name: f.Process, node: f.Node.Identifier}, is)
 	// If a node leaves as planned, the node's own event already lists its processes.
 	if n := t.view.Instance(f.Node.Identifier); is == nil || n != nil && n.DownReason.IsPlanned() {
 		return

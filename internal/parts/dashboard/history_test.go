@@ -80,7 +80,7 @@ func TestShutdown(t *testing.T) {
 		!slices.Equal(n.Held, []string{"loose"}) {
 		t.Errorf("%+v", n)
 	}
-	if p := l.shown("loose"); len(p.Wrong) > 0 || p.Crashed {
+	if p := l.shown("loose"); len(l.Snapshot().Problems.Items) > 0 || p.Crashed {
 		t.Errorf("%+v", p)
 	}
 }

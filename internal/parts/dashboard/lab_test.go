@@ -64,9 +64,10 @@ func startLab(t *testing.T, rulesXML string, tune func(*cluster.Config), program
 	l := &lab{t: t, now: time.Unix(labWall, 0), seq: map[string]uint64{}, core: cluster.New(time.Unix(labWall, 0), cfg)}
 	l.core.Step(l.now, cluster.LocalTick{Tick: cluster.Tick{Wall: labWall}})
 	l.Dashboard = newDashboard(Config{
-		Options: cfg,
-		Rules:   func() *rules.Set { return set },
-		Log:     slog.New(slog.DiscardHandler),
+		Options:  cfg,
+		Problems: viewChecker{l},
+		Rules:    func() *rules.Set { return set },
+		Log:      slog.New(slog.DiscardHandler),
 	}, l.core.View())
 	return l
 }

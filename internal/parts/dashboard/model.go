@@ -1,10 +1,6 @@
 package dashboard
 
-import (
-	"strings"
-
-	"github.com/supvisors/supvisors/internal/api/doctor"
-)
+import "slices"
 
 // This file defines the JSON documents of the dashboard API. Times are seconds since the Unix epoch, and 0
 // means never. Nodes are referenced by identifier. Lists are never null.
@@ -17,8 +13,7 @@ type Snapshot struct {
 	Applications []Application `json:"applications"` // sorted by name
 	Jobs         []Job         `json:"jobs"`         // oldest first
 	Moments      []Moment      `json:"moments"`      // the latest timeline events, oldest first
-
-	ReplicaProblems []ReplicaProblem `json:"replica_problems"`
+	Problems     ProblemList   `json:"problems"`
 }
 
 // Change holds the objects that changed since the previous snapshot or Change. Each object fully replaces its
@@ -29,9 +24,7 @@ type Change struct {
 	Nodes        []Node        `json:"nodes,omitempty"`
 	Applications []Application `json:"applications,omitempty"`
 	Gone         []string      `json:"gone,omitempty"` // names of applications that are not configured any more
-
-	// ReplicaProblems replaces the whole list, unless it is nil.
-	ReplicaProblems []ReplicaProblem `json:"replica_problems,omitzero"`
+	Problems     *ProblemList  `json:"problems,omitempty"`
 }
 
 // Cluster holds the cluster-wide state and settings.
@@ -132,16 +125,6 @@ type Process struct {
 	At        []Copy `json:"at"`        // one entry per node that has the process configured
 	Awaited   bool   `json:"awaited"`   // set if the process should be RUNNING and is not
 	Exclusive bool   `json:"exclusive"` // set if the process needs a lease to run
-	// Wrong lists the problems of this process, most severe first.
-	Wrong []Trouble `json:"wrong"`
-}
-
-// Trouble is one finding of package doctor about a process, or a retry after a crash.
-type Trouble struct {
-	Check string  `json:"check"` // name of the check, such as "fatal" or "unhealthy"
-	Node  string  `json:"node"`  // the affected node; empty for all nodes
-	Text  string  `json:"text"`
-	Until float64 `json:"until"` // when the problem expires; 0 for never
 }
 
 // Copy is the state of a process on one node.
@@ -166,10 +149,13 @@ type Copy struct {
 
 // displayState returns the state to display. FLAPPING and UNHEALTHY take precedence over the process state.
 func (p *Process) displayState(now float64) string {
-	for _, w := range p.Wrong {
-		if hides := w.Check == string(doctor.Flapping) ||
-			w.Check == string(doctor.Unhealthy); hides && (w.Until == 0 || w.Until > now) {
-			return strings.ToUpper(w.Check)
+	for _, c := range p.At {
+		switch {
+		case c.Node != p.Where && !slices.Contains(p.On, c.Node):
+		case c.Flapping > now:
+			return "FLAPPING"
+		case c.Unhealthy != "":
+			return "UNHEALTHY"
 		}
 	}
 	return p.State

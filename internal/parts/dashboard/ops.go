@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -59,6 +60,9 @@ func (d *Dashboard) serveOpsQuery(w http.ResponseWriter, r *http.Request) {
 	if arguments == nil {
 		writeError(w, http.StatusNotFound, "there is no question "+name)
 		return
+	}
+	if name == "apps" { // Pages ask for the counts after each change, and receive the problems by their stream.
+		r = r.WithContext(api.WithLatestProblems(r.Context()))
 	}
 	d.serveOpsMethod(w, r, name, arguments(r.URL.Query()))
 }

@@ -176,6 +176,7 @@ func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusMethodNotAllowed, "a page can only be read")
 		return
 	}
+	d.refreshProblems(r.Context())
 	where := strings.TrimPrefix(r.URL.Path, "/ui/")
 	parts := strings.Split(where, "/")
 	p := page{

@@ -26,7 +26,7 @@ func (p *Part) Open() error {
 	cfg := Config{
 		Table:      deps.Table,
 		Supervisor: deps.Supervisor,
-		Scheduler:  deps.Scheduler,
+		Problems:   deps.ProblemList,
 		MainLog:    deps.Log.Path,
 		Version:    build.Version,
 		Log:        deps.Log.Logger,

@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
@@ -86,7 +84,7 @@ func (s renderer) application(a *cluster.ApplicationView) Application {
 		OnCrash:   a.Rules.RunningFailure.String(),
 		Processes: make([]Process, len(a.Processes)),
 	}
-	// The failures of an app come from replicaProblems, which does not count an ordinary start as a failure.
+	// The failures of an app come from the list of problems, which does not count an ordinary start as a failure.
 	if a.Rules.Managed {
 		app.Major = a.Major
 		app.Minor = a.Minor
@@ -129,7 +127,7 @@ func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Pr
 	if last != nil {
 		show.Where = last.Identifier
 	}
-	show.Why, show.Wrong = s.failureReason(p, last), s.problems(a, p)
+	show.Why = s.failureReason(p, last)
 	for i, at := range p.Infos {
 		info := at.Info
 		show.Program = info.Program
@@ -158,24 +156,16 @@ func (s renderer) process(a *cluster.ApplicationView, p *cluster.ProcessView) Pr
 	return show
 }
 
-// problems returns the findings of package doctor for a process and its retries, with details from the history.
-func (s renderer) problems(a *cluster.ApplicationView, p *cluster.ProcessView) []Trouble {
-	all := []Trouble{}
-	for _, problem := range doctor.ClusterProcess(s.view, a, p, time.Now()) {
-		t := Trouble{
-			Check: string(problem.Check),
-			Node:  problem.At,
-			Text:  problem.Problem,
-			Until: node.Wall(problem.Until),
+// isAwaited reports whether a process should be RUNNING and is not. The start of a job's run does not count.
+func (s renderer) isAwaited(p *cluster.ProcessView) bool {
+	return p.Desired && p.State != process.Running || slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool {
+		isStarting := at.Info.State == process.Starting || at.Info.State == process.Backoff || at.Info.WillRestart
+		if at.Info.Job || !isStarting {
+			return false
 		}
-		for i := range p.Infos {
-			if at := &p.Infos[i]; at.Identifier == problem.At {
-				t.Text = cmp.Or(s.failureReason(p, at), t.Text)
-			}
-		}
-		all = append(all, t)
-	}
-	return s.addRetries(all, p)
+		n := s.view.Instance(at.Identifier)
+		return n != nil && n.State == cluster.InstanceRunning
+	})
 }
 
 // failureReason describes why a process failed, waits or is unhealthy. It returns "" if there is no problem.

@@ -5,58 +5,12 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"time"
 
-	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-// ReplicaProblem is a program's lack of replicas, or another finding of package doctor about replicas. It belongs to
-// no Process, because a pending replica has none.
-type ReplicaProblem struct {
-	Program  string `json:"program"` // empty if the problem concerns all programs
-	Check    string `json:"check"`
-	Level    string `json:"level"` // bad, warn, or info for an ordinary start
-	Text     string `json:"text"`
-	Degrades string `json:"degrades"` // the application that lacks replicas, if any
-	Summary  string `json:"summary"`  // such as "1 of 3 replicas running"; set together with Degrades
-
-	since time.Time // when the lack of replicas began
-}
-
-// watchScheduler returns a channel that receives the Views of the scheduler until stop is called.
-func (d *Dashboard) watchScheduler() (views <-chan *cluster.View, stop func()) {
-	if d.cfg.Scheduler == nil {
-		return nil, func() {}
-	}
-	watch := d.cfg.Scheduler.Watch(1)
-	return watch.C, watch.Close
-}
-
-// nextDegraded returns a channel that receives when the next degraded program of v becomes an error, or nil.
-func nextDegraded(v *cluster.View) <-chan time.Time {
-	next := doctor.NextDegraded(v, time.Now())
-	if next.IsZero() {
-		return nil
-	}
-	return time.After(time.Until(next))
-}
-
-// publishReplicaProblems updates d.replicaProblems, and sends them to the clients if they have changed. The caller
-// holds d.mu.
-func (d *Dashboard) publishReplicaProblems() {
-	if d.cfg.Scheduler == nil {
-		return
-	}
-	problems := renderer{view: d.view, past: d.past}.replicaProblems(d.cfg.Scheduler.View(), d.replicaProblems, time.Now())
-	if !slices.Equal(problems, d.replicaProblems) {
-		d.replicaProblems = problems
-		d.stream.publish("change", Change{Now: now(), ReplicaProblems: problems})
-	}
-}
 
 func isReplica(v *cluster.View, name string) bool {
 	p := v.Process(process.ParseNamespec(name))

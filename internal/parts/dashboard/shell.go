@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/parts/markup"
 )
 
@@ -18,7 +19,7 @@ func (p page) write(w *markup.Page) {
 		name = "Supvisors"
 	}
 	title := p.Title + " – " + name
-	if count := p.All.countProblems(); count > 0 {
+	if count := p.All.Problems.countFailures(); count > 0 {
 		title = fmt.Sprintf("(%d!) %s", count, title)
 	}
 	w.Add("<!DOCTYPE html>\n<html lang=\"en\""+markup.If(p.ReadOnly, " data-read-only")+
@@ -58,17 +59,32 @@ func (p page) write(w *markup.Page) {
 	if reason := p.All.Cluster.NoMajority; reason != "" {
 		w.Add("<p class=\"note bad\" role=\"alert\">Exclusive processes cannot run here: {}.</p>\n", reason)
 	}
-	for _, problem := range p.All.ReplicaProblems {
-		if problem.Degrades != "" && (p.App == "" || p.App == problem.Degrades) {
-			w.Add("<p class=\"note {}\">{} is {}: {}; {}</p>\n",
-				problem.Level, problem.Program, problem.Check, problem.Summary, problem.Text)
-		}
-	}
+	p.problems(w)
 	if p.All.Cluster.Clustered && p.App == "" {
 		p.nodes(w)
 	}
 	p.processes(w)
 	w.Add("</div>\n</main>\n<div id=\"toasts\" role=\"status\"></div>\n</body>\n</html>\n")
+}
+
+func (p page) problems(w *markup.Page) {
+	all := p.All.Problems
+	for _, problem := range all.Items {
+		if p.App != "" && p.App != problem.App {
+			continue
+		}
+		level := "warn"
+		if problem.Failure {
+			level = "bad"
+		}
+		w.Add("<p class=\"note {}\"><b>{}</b> {}<br>{}</p>\n", level, strings.TrimSpace(problem.Node+" "+problem.Name),
+			problem.Text, cmp.Or(problem.Command, problem.Hint))
+	}
+	if !all.Known {
+		w.Add("<p class=\"note\">The problems are not known yet.</p>\n")
+	} else if len(all.Unknown) > 0 {
+		w.Add("<p class=\"note\">{}</p>\n", doctor.UnknownLine(all.Unknown))
+	}
 }
 
 func (p page) nodes(w *markup.Page) {

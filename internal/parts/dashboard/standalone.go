@@ -104,11 +104,6 @@ func (d *Dashboard) initStandalone(launched float64) {
 		var end *cluster.ProcessInfo
 		if info, ended := ends[p.Info.Namespec()]; ended {
 			end = localProcessInfo(supervisor.Process{Info: info, Spec: p.Spec})
-			if end.Stop == node.Wall(p.Info.Stop) { // The process has not been stopped since that exit.
-				key := copyKey{name: info.Namespec(), node: v.Self.Identifier}
-				d.past.recordRetry(key, end)
-				d.past.recordRetry(key, localProcessInfo(p.Process))
-			}
 		}
 		d.past.restoreProcess(localProcessInfo(p.Process), end, int(p.Counts.Ups))
 	}

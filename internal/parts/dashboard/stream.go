@@ -227,6 +227,8 @@ func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 	if d.cfg.Rollouts != nil {
 		go d.followRollouts(r.Context(), out.scope, c.side)
 	}
+	problemsChanged, stopWatching := d.watchProblems()
+	defer stopWatching()
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()
 	for out.flush() {
@@ -245,6 +247,11 @@ func (d *Dashboard) serveStream(w http.ResponseWriter, r *http.Request) {
 		}
 		select {
 		case <-more:
+		case <-problemsChanged:
+			d.mu.Lock()
+			d.publishChange()
+			d.publishProblems()
+			d.mu.Unlock()
 		case m := <-c.side:
 			out.event("", 0, m)
 		case <-beat.C:
@@ -263,7 +270,7 @@ func (d *Dashboard) hello(c *client, last string) (from uint64, m message) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.publishChange()
-	d.publishReplicaProblems()
+	d.publishProblems()
 	var all *Snapshot
 	epoch, number, _ := strings.Cut(last, "-")
 	n, err := strconv.ParseUint(number, 10, 64)

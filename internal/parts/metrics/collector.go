@@ -42,6 +42,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	for _, check := range f.checks {
 		out.flag(healthCheck, check.OK, check.Name)
 	}
+	out.problems(f.problems)
 	out.processes(f.processes)
 	out.pools(f.pools)
 	out.replicas(f.programs)

@@ -14,6 +14,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
@@ -42,6 +43,7 @@ type Config struct {
 	Health   func() []health.Check         // nil if there are no health checks
 	Versions func() []api.LocalVersion     // nil if there are no roll-outs
 	Programs func() []*cluster.ProgramView // nil if there are no replicas
+	Problems doctor.Lister                 // may be nil
 	More     []prometheus.Collector        // collectors of other daemon components
 	Version  string                        // the daemon's version
 	Log      *slog.Logger

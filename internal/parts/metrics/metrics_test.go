@@ -58,6 +58,7 @@ func everything() snapshot {
 	}
 	return snapshot{
 		version: "1.2.3", state: supervisor.Running, checks: []health.Check{{Name: "loop", OK: true}, {Name: "store"}},
+		problems: someProblems(),
 		versions: []api.LocalVersion{
 			{Subject: "release shop", State: "degraded", Participates: true, Number: 7, Behind: true},
 			{Subject: "set main", State: "done"},

@@ -22,6 +22,7 @@ func (p *Part) Open() error {
 		Supervisor: deps.Supervisor,
 		Health:     deps.Health,
 		Programs:   func() []*cluster.ProgramView { return deps.Scheduler.View().Programs },
+		Problems:   deps.ProblemList,
 		More:       deps.Metrics(),
 		Version:    build.Version,
 		Log:        deps.Log.Logger,

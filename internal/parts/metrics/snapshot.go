@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/node"
@@ -15,6 +16,7 @@ type snapshot struct {
 	version   string
 	state     supervisor.State
 	checks    []health.Check
+	problems  doctor.List
 	processes []supervisor.Counted
 	pools     []supervisor.Pool
 	view      *cluster.View // nil for a standalone supervisor
@@ -35,6 +37,9 @@ func (c Config) read() snapshot {
 	}
 	if c.Health != nil {
 		f.checks = c.Health()
+	}
+	if c.Problems != nil {
+		f.problems = recentProblems(c.Problems)
 	}
 	if c.Versions != nil {
 		f.versions = c.Versions()

@@ -10,6 +10,8 @@ const (
 	buildInfo series = iota
 	daemonState
 	healthCheck
+	openProblems
+	problemsComplete
 
 	processes
 	processState
@@ -134,6 +136,17 @@ var table = [families]definition{
 		labels: []string{"check"},
 		help: "Whether an internal health check of the daemon passes: loop, collector, store; " +
 			"with the device API also update and report.",
+	},
+	openProblems: {
+		name:   "supvisors_problems_open",
+		kind:   gauge,
+		labels: []string{"application", "check", "severity"},
+		help:   "Number of problems that doctor lists for the whole cluster.",
+	},
+	problemsComplete: {
+		name: "supvisors_problems_complete",
+		kind: gauge,
+		help: "Whether the list of problems has the findings of all nodes.",
 	},
 
 	processes: {

@@ -3,14 +3,15 @@ declare namespace Doc {
 interface Cluster { name: string; icon: string; version: string; clustered: boolean; self: string; state: string; master: string; term: number; no_majority: string; starting_strategy: string; conciliation_strategy: string; supvisors_failure_strategy: string; has_rules: boolean; }
 interface Node { id: string; nick: string; host: string; port: number; state: string; standing: string; since: number; tick: number; load: number; starting: boolean; stopping: boolean; failure: boolean; locks: string[]; core: boolean; stereotypes: string[]; held: string[]; lost: boolean; missed: string; drained: boolean; planned: string; machine: string; }
 interface Copy { node: string; state: string; pid: number; started: number; stopped: number; expected: boolean; error: string; how: string; disabled: boolean; unhealthy: string; restarts: number; flapping_until: number; next_run: number; job: boolean; stdout: boolean; stderr: boolean; }
-interface Trouble { check: string; node: string; text: string; until: number; }
-interface Process { name: string; process: string; program: string; state: string; real: string; why: string; where: string; on: string[]; conflict: boolean; replica: boolean; crashed: boolean; starts: number; extra_args: string; load: number; start: number; stop: number; required: boolean; wait_exit: boolean; allowed: string[]; starting_failure_strategy: string; running_failure_strategy: string; at: Copy[]; awaited: boolean; exclusive: boolean; wrong: Trouble[]; }
+interface Process { name: string; process: string; program: string; state: string; real: string; why: string; where: string; on: string[]; conflict: boolean; replica: boolean; crashed: boolean; starts: number; extra_args: string; load: number; start: number; stop: number; required: boolean; wait_exit: boolean; allowed: string[]; starting_failure_strategy: string; running_failure_strategy: string; at: Copy[]; awaited: boolean; exclusive: boolean; }
 interface Application { name: string; managed: boolean; state: string; since: number; major: boolean; minor: boolean; formula: string; verdict: string; strategy: string; spread: string; start: number; stop: number; starting_failure_strategy: string; running_failure_strategy: string; processes: Process[]; partial: boolean; }
 interface Job { id: number; action: string; target: string; node: string; strategy: string; args: string; signal: string; user: string; began: number; ended: number; state: string; text: string; tail: string; }
 interface Moment { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; }
-interface ReplicaProblem { program: string; check: string; level: string; text: string; degrades: string; summary: string; }
-interface Snapshot { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; jobs: Job[]; moments: Moment[]; replica_problems: ReplicaProblem[]; }
-interface Change { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; gone: string[]; replica_problems: ReplicaProblem[]; }
+interface LastChange { kind: string; time: number; summary: string; }
+interface ProblemRow { key: string; check: string; failure: boolean; name: string; app: string; processes: string[]; node: string; at: string; text: string; hint: string; since: number; impact: string; evidence: string[]; change: LastChange; command: string; }
+interface ProblemList { items: ProblemRow[]; unknown: string[]; known: boolean; }
+interface Snapshot { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; jobs: Job[]; moments: Moment[]; problems: ProblemList; }
+interface Change { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; gone: string[]; problems: ProblemList; }
 interface Step { process: string; number: number; node: string; began: number; ended: number; state: string; text: string; retries: number; }
 interface Sequence { app: string; kind: string; began: number; ended: number; steps: Step[]; }
 interface Stats { node: string; time: number; cpu: number[]; memory: number; processes: Record<string, number[]>; network: Record<string, number[]>; disk: Record<string, number[]>; usage: Record<string, number>; }
@@ -45,7 +46,10 @@ interface Rollout { name: string; number: number; set: number; serial: number; u
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; }
 interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; unhealthy: number; }
-interface App { name: string; version: number; state: string; programs: AppProgram[]; }
+interface Time {  }
+interface ChangeEntry { kind: string; time: number; summary: string; }
+interface Problem { severity: string; node: string; name: string; check: string; hint: string; app: string; processes: string[]; impact: string; evidence: string[]; command: string; instance: string; at: string; until: Time; urgent: boolean; shared: boolean; breaks: string[]; caused_by: string[]; key: string; since: number; change: ChangeEntry; }
+interface App { name: string; version: number; state: string; programs: AppProgram[]; problems: Problem[]; unknown: string[]; }
 interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; description: string; }
 interface ReplicatedProgram { group: string; name: string; job: boolean; all: boolean; uneven: boolean; bare_name: boolean; server: string; nodes: string[]; replicas: ReplicaInfo[]; }
 interface Release { name: string; number: number; file: string; sum: string; since: number; user: string; nodes: string[]; former_number: number; }

@@ -3,7 +3,7 @@ import { html, render, useLayoutEffect } from './vendor/standalone.module.js';
 import { Button, Icon, State, Since, Search, plural } from './ui.js';
 import { listen, start, state, useStore, nick } from './store.js';
 import { useRoute, currentRoute, navigate, pagePath, root } from './router.js';
-import { awaitedNames, countStates, isDelayed, readOnly, isServing, subjectOf, troubledSubjects } from './facts.js';
+import { areProblemsKnown, awaitedNames, countStates, failures, readOnly, isServing, subjectOf } from './facts.js';
 import { Menu, toggleMenu } from './menu.js';
 import { Notices } from './notices.js';
 import { Dialogs } from './dialog.js';
@@ -47,7 +47,7 @@ let failedNames = new Set();
 // each node in turn, and these attempts must cause only one beep.
 /** @param {Set<string>} troubled The names that count as problems already. */
 function countRetries(troubled) {
-  const retries = new Set([...state.processes.values()].filter((p) => p.state === 'STARTING').map(subjectOf)
+  const retries = new Set([...state.processes.values()].filter((p) => !['RUNNING', 'STOPPED'].includes(p.state)).map(subjectOf)
     .filter((name) => failedNames.has(name) && !troubled.has(name)));
   failedNames = new Set([...troubled, ...retries]);
   return retries.size;
@@ -57,18 +57,17 @@ function countRetries(troubled) {
 // tabs. It beeps when the number grows.
 function updateAlarm() {
   const { page, args } = currentRoute();
-  const c = countStates();
-  const troubled = new Set(troubledSubjects().map((s) => s.name));
-  const bad = troubled.size + c.lost + c.conflicts;
+  const troubled = new Set(failures().map((w) => w.name || w.key));
+  const bad = troubled.size;
   const unresolved = bad + countRetries(troubled);
   if (unresolved > lastFailureCount) beep();
-  lastFailureCount = unresolved;
+  if (state.problems.known) lastFailureCount = unresolved;
   const subject = page === 'processes' && args.length ? args.filter((x, i) => x !== args[i - 1]).join(':')
     : args[0] || pages[page]?.[1] || 'Overview';
   const tab = page === 'nodes' && args[1] ? ` ${args[1]}` : '';
   document.title = `${bad ? `(${bad}!) ` : ''}${subject}${tab} · ${state.cluster.name || 'Supvisors'}`;
   const calm = awaitedNames().length || state.cluster.no_majority ? '%234263d7' : '%232e7d32';
-  const colour = state.connection === 'lost' ? '%23888' : bad ? '%23c62828' : calm;
+  const colour = bad && state.connection !== 'lost' ? '%23c62828' : areProblemsKnown() ? calm : '%23888';
   if (iconColour === colour) return;
   iconColour = colour;
   let link = /** @type {HTMLLinkElement} */ (document.querySelector('link[rel~=icon]'));
@@ -115,11 +114,11 @@ function Header() {
   const { page, args } = useRoute();
   const { cluster } = state;
   const c = countStates();
-  const troubled = troubledSubjects();
-  const degraded = troubled.filter((s) => s.shortfall || s.findings.some(({ p }) => isDelayed(p))).length;
+  const problems = failures().length;
   let alarm = null;
   if (cluster.no_majority) alarm = ['cross', 'bad'];
-  else if (c.lost || troubled.length) alarm = ['alert', 'warn'];
+  else if (problems) alarm = ['alert', 'warn'];
+  else if (!areProblemsKnown()) alarm = ['what', 'idle'];
   else if (awaitedNames().length) alarm = ['half', 'busy'];
   const count = (n, text, href, colour) => n > 0 && html`<a class="count ${colour}" href=${href}>${text}</a>`;
   return html`<a class="skip" href="#main" onClick=${(e) => skipTo(e, 'main h1')}>Skip to the content</a>
@@ -133,7 +132,7 @@ function Header() {
     <span class="pill"><${State} word=${cluster.state} kind=${alarm} /></span>
     ${cluster.clustered && html`<span class="master"><${Icon} name="star" />
       ${cluster.master ? html`<span class="sr">Master </span>${nick(cluster.master)}` : 'no Master'}</span>`}
-    <div class="counts">${count(degraded, `${degraded} degraded`, 'ui/', 'bad')}
+    <div class="counts">${count(problems, plural(problems, 'problem'), 'ui/', 'bad')}
     ${count(c.failed, `${c.failed} failed`, 'ui/processes?state=failed', 'bad')}
     ${count(c.flapping, `${c.flapping} flapping`, 'ui/processes?state=FLAPPING', 'warn')}
     ${count(c.unhealthy, `${c.unhealthy} unhealthy`, 'ui/processes?state=UNHEALTHY', 'warn')}

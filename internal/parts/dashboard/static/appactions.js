@@ -138,11 +138,24 @@ async function scale(p) {
     }],
     verb: 'Scale',
   });
-  if (!answer) return;
+  if (answer) setCount(name, answer.count.trim());
+}
+
+/** @param {string} name @param {string | number} count */
+function setCount(name, count) {
   withNotice(`Scale ${name}`, async () => {
-    const [scaled] = await post('ops/scale', [{ counts: [`${name}=${answer.count.trim()}`] }]);
+    const [scaled] = await post('ops/scale', [{ counts: [`${name}=${count}`] }]);
     return `${name} went from ${scaled.before} to ${plural(scaled.count, 'replica')}.`;
   });
+}
+
+/** ScaleBackButton returns a program to its count before the last scale. @param {{ name: string, count: string }} props */
+export function ScaleBackButton({ name, count }) {
+  const scaleBack = async () => {
+    const say = [`The count of its replicas returns to ${count}.`];
+    if (await showDialog({ title: `Scale ${name} back?`, say, verb: 'Scale back' })) setCount(name, count);
+  };
+  return html`<${Button} mutates icon="undo" name="scale-back" label="Scale back" onClick=${scaleBack} />`;
 }
 
 /**

@@ -53,15 +53,23 @@ export const mainCopy = (p) => copyAt(p, p.where) || p.at.find((c) => isUp(c.sta
 export const isJob = (/** @type {Doc.Process} */ p) => p.at.some((c) => c.job);
 export const appOf = (p) => findApp(p.name.split(':')[0]);
 
-// activeProblems returns the problems that the daemon reports for a process, without the expired ones. Flapping
-// expires once the process has been up for long enough.
-/** @type {(p: Doc.Process) => Doc.Trouble[]} */
-export const activeProblems = (p) => p.wrong.filter((w) => !w.until || w.until > now());
-/** @type {(p: Doc.Process, ...checks: string[]) => Doc.Trouble | undefined} */
-const findProblem = (p, ...checks) => activeProblems(p).find((w) => checks.includes(w.check));
-export const isFailed = (p) => !!findProblem(p, 'fatal', 'exited');
-export const isFlapping = (p) => !!findProblem(p, 'flapping');
-const isUnhealthy = (p) => !!findProblem(p, 'unhealthy');
+// The following functions only select from the daemon's list of problems.
+export const failures = () => state.problems.items.filter((w) => w.failure);
+export const problemsOf = (/** @type {string} */ name) => state.problemsByName.get(name) || [];
+export const problemsOfApp = (/** @type {string} */ name) => state.problems.items.filter((w) => w.app === name);
+export const activeProblems = (/** @type {Doc.Process} */ p) => problemsOf(p.name).filter((w) => w.failure);
+export const areProblemsKnown = () => state.problems.known && !state.problems.unknown.length && state.connection !== 'lost';
+
+/** @type {(c: Doc.Copy) => boolean} */
+export const isFailedCopy = (c) => c.state === 'FATAL' || c.state === 'UNKNOWN' || (c.state === 'EXITED' && !c.expected);
+/** @type {(p: Doc.Process, word: string) => boolean} */
+const hasCopyIn = (p, word) => p.at.some((c) => (c.node === p.where || p.on.includes(c.node)) && copyDisplayState(c) === word);
+export const isFlapping = (p) => hasCopyIn(p, 'FLAPPING');
+const isUnhealthy = (p) => hasCopyIn(p, 'UNHEALTHY');
+// isFailed reports whether a process has a problem, and is down because of it.
+/** @type {(p: Doc.Process) => boolean} */
+export const isFailed = (p) => activeProblems(p).length > 0 && !isFlapping(p)
+  && (p.state === 'FATAL' || p.at.some((c) => isFailedCopy(c) && (c.node === p.where || !appOf(p)?.managed)));
 
 // subjectOf returns the name under which the problems of a process are listed. Replicas share their program's name.
 /** @param {Doc.Process} p */
@@ -71,40 +79,13 @@ export function subjectOf(p) {
   return group === p.program ? group : `${group}:${p.program}`;
 }
 
-// shortfalls returns the programs that lack replicas for another reason than an ordinary start.
-export const shortfalls = () => state.replicaProblems.filter((w) => w.degrades && w.level !== 'info');
-
-/**
- * @typedef {{ p: Doc.Process, w: Doc.Trouble }} Finding
- * @typedef {{ name: string, findings: Finding[], shortfall?: Doc.ReplicaProblem }} Subject
- */
-
-/**
- * troubledSubjects returns the processes and replicated programs that have a problem other than a conflict.
- * @returns {Subject[]}
- */
-export function troubledSubjects() {
-  const all = [...state.processes.values()]
-    .flatMap((p) => activeProblems(p).filter((w) => w.check !== 'conflict').map((w) => ({ p, w })));
-  const findings = Map.groupBy(all, ({ p }) => subjectOf(p));
-  const lacking = new Map(shortfalls().map((w) => [w.program, w]));
-  return [...new Set([...lacking.keys(), ...findings.keys()])].sort()
-    .map((name) => ({ name, findings: findings.get(name) || [], shortfall: lacking.get(name) }));
-}
-
 // awaitedNames returns the processes and replicated programs that do not fully run yet, with or without a problem.
-export const awaitedNames = () => [...new Set([
-  ...state.replicaProblems.filter((w) => w.degrades).map((w) => w.program),
-  ...[...state.processes.values()].filter((p) => p.awaited).map(subjectOf),
-])];
-
-// isDelayed reports whether a problem keeps a process from running although it has not failed for good.
-export const isDelayed = (p) => !!findProblem(p, 'retrying', 'missing', 'needs');
+export const awaitedNames = () => [...new Set([...state.processes.values()].filter((p) => p.awaited).map(subjectOf))];
 
 // isIdleJob reports whether a process is a job that waits for its next run, and whose last run has not failed.
 /** @type {(p: Doc.Process) => boolean} */
 export const isIdleJob = (p) => ['STOPPED', 'EXITED'].includes(p.state) && p.at.some((c) => c.next_run > 0)
-  && !activeProblems(p).length;
+  && !isFailed(p);
 // isBlockedJob reports whether an idle job could not run now, because no majority can grant its lease.
 export const isBlockedJob = (/** @type {Doc.Process} */ p) => p.exclusive && !!state.cluster.no_majority && isIdleJob(p);
 /** @type {(a: Doc.Application) => string} */
@@ -115,7 +96,7 @@ export const appDisplayState = (a) => (a.state === 'STOPPED' && a.processes.ever
 /** @type {(c: Doc.Copy) => string} */
 export const copyDisplayState = (c) => (c.flapping_until > now() ? 'FLAPPING' : c.unhealthy ? 'UNHEALTHY' : c.state);
 /** @type {(p: Doc.Process) => string} */
-export const displayState = (p) => findProblem(p, 'flapping', 'unhealthy')?.check.toUpperCase()
+export const displayState = (p) => (isFlapping(p) && 'FLAPPING') || (isUnhealthy(p) && 'UNHEALTHY')
   || (isBlockedJob(p) && 'BLOCKED') || (isIdleJob(p) ? 'SCHEDULED' : p.state);
 // copyStyle and processStyle return the icon and colour of FATAL for an unexpected exit, and otherwise null.
 /** @type {(c: Doc.Copy) => string[] | null} */
@@ -187,21 +168,21 @@ export function hostLoad(n) {
 // appProblem returns the worst problem of an application as [icon, colour, text], or null if there is none.
 /** @param {Doc.Application} a */
 export function appProblem(a) {
-  const failed = a.processes.filter(isFailed).length, flapping = a.processes.filter(isFlapping).length,
-    unhealthy = a.processes.filter(isUnhealthy).length;
   if (a.major) return ['cross', 'bad', 'major failure'];
-  if (failed) return a.minor ? ['alert', 'warn', 'minor failure'] : ['cross', 'bad', `${failed} failed`];
-  if (shortfalls().some((w) => w.degrades === a.name) || a.processes.some(isDelayed)) {
-    return ['alert', 'warn', 'degraded'];
-  }
-  if (flapping) return ['redo', 'warn', `${flapping} flapping`];
-  return unhealthy ? ['alert', 'warn', `${unhealthy} unhealthy`] : a.minor ? ['alert', 'warn', 'minor failure'] : null;
+  if (a.minor) return ['alert', 'warn', 'minor failure'];
+  const problems = problemsOfApp(a.name).filter((w) => w.failure);
+  if (!problems.length) return null;
+  const [{ check }] = problems;
+  const failed = a.processes.filter(isFailed).length;
+  if (failed) return ['cross', 'bad', `${failed} failed`];
+  if (check !== 'flapping' && check !== 'unhealthy') return ['alert', 'warn', 'degraded'];
+  return [...stateStyle(check.toUpperCase()), `${problems.filter((w) => w.check === check).length} ${check}`];
 }
 
 // appHealth returns the overall health of an application as [icon, colour, text].
 /** @type {(a: Doc.Application) => string[]} */
 export function appHealth(a) {
-  const isComplete = !a.processes.some((p) => p.awaited) && !state.replicaProblems.some((w) => w.degrades === a.name);
+  const isComplete = !a.processes.some((p) => p.awaited) && state.problems.known;
   return appProblem(a) || [...stateStyle(appDisplayState(a)), a.state === 'RUNNING' && isComplete ? 'operational' : ''];
 }
 

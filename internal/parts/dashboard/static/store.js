@@ -8,11 +8,13 @@ import { apiURL, get, post } from './router.js';
  *   processes: Map<string, Doc.Process>, jobs: Map<number, Doc.Job>, moments: Doc.Moment[],
  *   sequences: Map<string, Doc.Sequence[]>, samples: Map<string, Doc.Stats[]>, sets: Map<string, Doc.Rollout>,
  *   rollouts: Map<string, Doc.Rollout>,
- *   replicaProblems: Doc.ReplicaProblem[], connection: string, lastContact: number, skew: number }}
+ *   problems: Doc.ProblemList, problemsByName: Map<string, Doc.ProblemRow[]>,
+ *   connection: string, lastContact: number, skew: number }}
  */
 export const state = {
   ready: false, cluster: /** @type {Doc.Cluster} */ ({}), nodes: [], apps: [], processes: new Map(), jobs: new Map(),
-  moments: [], replicaProblems: [], sequences: new Map(),
+  moments: [], problems: { items: [], unknown: [], known: false }, sequences: new Map(),
+  problemsByName: new Map(), // This holds the problems of each process and program.
   samples: new Map(), // This holds the latest samples of each node.
   sets: new Map(), // This holds the latest roll-out of each set, by name.
   rollouts: new Map(), // This holds the latest roll-out of each app and release, by name.
@@ -107,13 +109,24 @@ function reuseUnchanged(a) {
   return a;
 }
 
+/** @param {Doc.ProblemList} problems */
+function setProblems(problems) {
+  state.problems = problems;
+  state.problemsByName = new Map();
+  for (const w of problems.items) {
+    for (const name of new Set([w.name, ...w.processes])) {
+      state.problemsByName.set(name, [...state.problemsByName.get(name) || [], w]);
+    }
+  }
+}
+
 /** @param {Doc.Snapshot} s */
 function applySnapshot(s) {
   state.ready = true;
   state.skew = s.now - Date.now() / 1000;
   state.cluster = s.cluster;
   state.nodes = s.nodes;
-  state.replicaProblems = s.replica_problems;
+  setProblems(s.problems);
   state.apps = s.applications.map(reuseUnchanged);
   state.jobs = new Map(s.jobs.map((j) => [j.id, j]));
   state.moments = [];
@@ -126,7 +139,7 @@ function applySnapshot(s) {
 function applyChange(c) {
   state.skew = c.now - Date.now() / 1000;
   if (c.cluster) state.cluster = c.cluster;
-  if (c.replica_problems) state.replicaProblems = c.replica_problems;
+  if (c.problems) setProblems(c.problems);
   if (c.nodes) {
     const fresh = new Map(c.nodes.map((n) => [n.id, n]));
     state.nodes = state.nodes.map((n) => fresh.get(n.id) || n);

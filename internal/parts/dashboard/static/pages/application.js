@@ -5,7 +5,8 @@ import { html, Head, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink,
 import { useStore, findApp, nick, now, addSequence, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
 import { copyStyle, copyDisplayState, isFailed, appHealth, isUp, processStyle, stateStyle,
-  displayState, appDisplayState, hasRules } from '../facts.js';
+  displayState, appDisplayState, hasRules, problemsOfApp } from '../facts.js';
+import { OwnProblems, UnknownProblems } from '../problem.js';
 import { AppButtons, ActionButton } from '../jobs.js';
 import { AppWhyButton, HistoryEntry, WhyButton } from '../ops.js';
 import { useLive } from '../live.js';
@@ -31,7 +32,8 @@ export function ApplicationPage({ args: [name], query }) {
   if (!a && !d && !programs.length) return html`<${Missing} name=${name} programs=${loaded} />`;
   const rollback = d && html`<${RollbackButton} d=${d} />`;
   const version = d?.current && html`<b class="version">version ${d.current.number}</b>`;
-  const panels = html`${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
+  const panels = html`<${OwnProblems} problems=${problemsOfApp(name)} /><${UnknownProblems} />
+    ${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
     ${programs.length > 0 && html`<${Replicas} programs=${programs} />`}
     ${(isApp || programs.length > 0) && html`<${AppCharts} name=${name} a=${a} versions=${versions} query=${query} />`}
     ${d && html`<div class="panels">

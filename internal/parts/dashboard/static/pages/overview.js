@@ -4,7 +4,6 @@ import { state, useStore } from '../store.js';
 import { countStates, isIdleJob, isServing } from '../facts.js';
 import { useDeployments, usePrograms } from '../apps.js';
 import { LastDay, day, useActivity } from '../activity.js';
-import { useLeaks } from '../leaks.js';
 import { ClusterMap } from './nodes.js';
 import { Running } from './running.js';
 import { UnfinishedRollouts } from './sets.js';
@@ -15,7 +14,6 @@ export function OverviewPage({ query }) {
   const { deployments } = useDeployments();
   const { value: programs = [], error } = usePrograms();
   const activity = useActivity(day);
-  const leaks = useLeaks(activity.value);
   const { up, all } = countStates();
   const idle = [...state.processes.values()].filter(isIdleJob).length;
   const summary = [
@@ -24,7 +22,7 @@ export function OverviewPage({ query }) {
     idle > 0 && `${plural(idle, 'job')} scheduled`,
   ];
   return html`<${Head} title="Overview"><span class="muted">${summary.filter(Boolean).join(', ')}</span><//>
-    <${UnfinishedRollouts} /><${Problems} deployments=${deployments} programs=${programs} leaks=${leaks} />
+    <${UnfinishedRollouts} /><${Problems} deployments=${deployments} programs=${programs} />
     <div class="panels">
       ${apps.length > 0 ? html`<${Running} deployments=${deployments} programs=${programs} error=${error} />`
         : html`<${Empty}>${`No program is configured.

@@ -5,7 +5,8 @@ import { html, Button, Empty, Failure, Head, Icon, State, Since, Tabs, NodeLink,
 import { useStore, findNode, findProcess, state } from '../store.js';
 import { pagePath } from '../router.js';
 import { appOf, copyAt, isFailed, isJob, isUp, processStyle, mainCopy, disabledReason, displayState,
-  activeProblems } from '../facts.js';
+  activeProblems, problemsOf } from '../facts.js';
+import { OwnProblems } from '../problem.js';
 import { ActionButtons, describePlacement, promptStart } from '../jobs.js';
 import { Chart, cpuUnit } from '../chart.js';
 import { Config } from '../config.js';
@@ -72,6 +73,7 @@ function Process({ p, group, query }) {
         : tab !== 'stats' && html`<${DayAvailability} name=${p.name} />`}<//>
     ${describeProcess(p) && html`<p class="note slim ${isFailed(p) ? 'bad' : activeProblems(p).length ? 'warn'
       : ''}">${describeProcess(p)}</p>`}
+    <${OwnProblems} problems=${problemsOf(p.name)} isBare />
     <${Tabs} label="Views of the process"
       tabs=${tabs.map(([label, t]) => [label, processPath(p.name, { node: query.node, tab: t }), t === tab])} />
     ${!c ? html`<${Empty}>No node has it configured.<//>`

@@ -204,7 +204,7 @@ export function ProcessesPage({ query }) {
     updateQuery({ state: (states.includes(s) ? states.filter((x) => x !== s) : [...states, s]).join(',') });
   const draw = (x) =>
     (x.p ? html`<${Memo} key=${`${x.p.name} ${x.group}`} draw=${Row} p=${x.p} on=${chosen.has(x.p.name)} cpu=${cpuOf(x.p)}
-      mem=${memoryText(x.p)} toggle=${stable.current} now=${displayState(x.p)}
+      mem=${memoryText(x.p)} toggle=${stable.current} now=${displayState(x.p)} problems=${activeProblems(x.p).length}
       phase=${state.cluster.state} history=${x.p.on.length === 1 && cpuOf(x.p) != null ? cpuHistory(x.p) : null} />`
     : html`<tr class="group" key=${`group ${x.group}`} data-key=${`group ${x.group}`}><th colspan="5" scope="rowgroup">
       ${query.group === 'app' ? html`<${AppLink} name=${x.group} />` : x.group ? html`<${NodeLink} id=${x.group} />`

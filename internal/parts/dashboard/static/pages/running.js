@@ -1,7 +1,7 @@
 // This module compares, for each program, how many processes run with how many should.
 import { html, AppLink, Panel, State } from '../ui.js';
 import { findProcess, state } from '../store.js';
-import { activeProblems, appProblem, isBlockedJob, isFailed, isIdleJob, isUp, shortfalls } from '../facts.js';
+import { activeProblems, appProblem, isBlockedJob, isFailed, isFailedCopy, isIdleJob, isUp, problemsOf } from '../facts.js';
 import { namespec } from '../apps.js';
 
 /**
@@ -24,7 +24,7 @@ function tallyProcesses(a, name, processes) {
   for (const p of processes) {
     const copies = p.at.filter((c) => c.state === 'RUNNING' && p.on.includes(c.node)).length;
     running += a.managed ? Math.min(1, copies) : copies;
-    const hasProblem = (/** @type {Doc.Copy} */ c) => activeProblems(p).some((w) => w.node === c.node);
+    const hasProblem = (/** @type {Doc.Copy} */ c) => isFailed(p) && isFailedCopy(c);
     desired += a.managed ? 1 : Math.max(1, p.at.filter((c) => isUp(c.state) || hasProblem(c)).length);
   }
   const isAtRest = processes.every((p) => !isUp(p.state) && !p.awaited && !activeProblems(p).length);
@@ -34,7 +34,7 @@ function tallyProcesses(a, name, processes) {
 /** Count shows a text such as "3 of 3". @param {Tally} props */
 export function Count({ group, name, running, desired, processes }) {
   const hasProblem = processes.some((p) => activeProblems(p).length)
-    || shortfalls().some((w) => w.program === namespec(group, name));
+    || problemsOf(namespec(group, name)).some((w) => w.failure);
   if (desired > 0) {
     let level = running === desired ? 'good' : 'STARTING';
     if (hasProblem) level = running > 0 ? 'warn' : 'bad';
@@ -42,6 +42,7 @@ export function Count({ group, name, running, desired, processes }) {
   }
   if (processes.some(isFailed)) return html`<${State} word="failed" />`;
   if (processes.some(isBlockedJob)) return html`<${State} word="BLOCKED" as="blocked" />`;
+  if (hasProblem) return html`<${State} word="failed" />`;
   const word = processes.some(isIdleJob) ? 'SCHEDULED' : processes[0]?.state || 'STOPPED';
   return html`<${State} word=${word} as=${word.toLowerCase()} />`;
 }

@@ -1,0 +1,58 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+// IsFailure reports whether something has failed already. That is true of each error, and of a lack of replicas that
+// is too recent to be an error.
+func (p Problem) IsFailure() bool { return p.Severity == Error || p.Check == Degraded }
+
+// IsVisibleTo reports whether a caller may see the problem. Its evidence may quote any process of its subject.
+func (p Problem) IsVisibleTo(client caller.Caller) bool {
+	return client.Programs == "" || p.Name != "" && client.MayAccess(p.Name) ||
+		p.App != "" && client.MayAccessAll(p.App)
+}
+
+// AppState returns the state of an app with the given programs and problems: the first that applies of deploying,
+// degraded, stopped and ok. A missing replica degrades the app at once, although it becomes an error only later.
+func AppState(programs []*cluster.ProgramView, problems []Problem) string {
+	isDegraded := slices.ContainsFunc(problems, func(p Problem) bool { return p.Severity == Error })
+	shouldRun := false
+	for _, p := range programs {
+		if p.IsRollingOut {
+			return "deploying"
+		}
+		isDegraded = isDegraded || p.IsDegraded() || p.Unhealthy > 0
+		for _, r := range p.Replicas {
+			shouldRun = shouldRun || !r.IsStopped
+			isDegraded = isDegraded || r.IsSpared
+		}
+	}
+	switch {
+	case isDegraded:
+		return "degraded"
+	case !shouldRun:
+		return "stopped"
+	}
+	return "ok"
+}
+
+// OfProgram returns the problems of a replicated program and of its replicas.
+func (l List) OfProgram(program *cluster.ProgramView) []Problem {
+	names := map[string]bool{program.Name.String(): true}
+	for _, r := range program.Replicas {
+		names[r.Name.String()] = true
+	}
+	return l.filter(func(p Problem) bool { return names[p.Name] })
+}
+
+// OfNode returns the problems that the cluster has with a node, and the problems of the node's host.
+func (l List) OfNode(nick string) []Problem {
+	return l.filter(func(p Problem) bool {
+		return p.Name == nick || p.Node == nick && p.App == "" && !p.ConcernsCluster()
+	})
+}

@@ -1,0 +1,62 @@
+package api
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/caller"
+)
+
+type latestProblemsKey struct{}
+
+// WithLatestProblems returns a context in which ops.apps and ops.why use the latest list of problems, and do not wait
+// for a new one. It is for callers that watch the list.
+func WithLatestProblems(ctx context.Context) context.Context {
+	return context.WithValue(ctx, latestProblemsKey{}, true)
+}
+
+// listCallerProblems returns the current list of problems, reduced to what the caller may see.
+func (o *operations) listCallerProblems(ctx context.Context) (list doctor.List) {
+	switch {
+	case o.problems == nil:
+	case ctx.Value(latestProblemsKey{}) != nil:
+		list = o.problems.Latest()
+	default:
+		list = o.problems.Refresh(ctx)
+	}
+	client := caller.From(ctx)
+	list.Problems = slices.DeleteFunc(slices.Clone(list.Problems), func(p doctor.Problem) bool {
+		return !p.IsVisibleTo(client)
+	})
+	return list
+}
+
+func newProblems(found []doctor.Problem) (problems []Problem) {
+	for _, entry := range doctor.Entries(found) {
+		problems = append(problems, Problem(entry))
+	}
+	return problems
+}
+
+// insertProblems returns the text of ops.why with the problems after its first n lines. It drops the later lines that
+// a problem repeats. unknown has the nodes whose findings are not known.
+func insertProblems(text string, n int, problems []doctor.Problem, unknown []string) string {
+	old := strings.Split(text, "\n")
+	lines := slices.Clone(old[:n])
+	for _, e := range doctor.Entries(problems) {
+		lines = append(lines, e.LinesWithNode()...)
+	}
+	for _, line := range old[n:] {
+		if line == "" || !slices.ContainsFunc(problems, func(p doctor.Problem) bool { return p.Repeats(line) }) {
+			lines = append(lines, line)
+		}
+	}
+	text = strings.Join(lines, "\n")
+	if len(unknown) == 0 {
+		return text
+	}
+	summary := cutSummary(text)
+	return summary + "\n" + doctor.UnknownLine(unknown) + text[len(summary):]
+}

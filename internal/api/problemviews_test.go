@@ -1,0 +1,69 @@
+package api
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func TestStateOfAppFollowsItsProblems(t *testing.T) {
+	web := &cluster.ProgramView{Name: process.ParseNamespec("shop:web"), Replicas: []cluster.ReplicaView{{}}}
+	web.Definition.ReplicatedProgram = &process.ReplicatedProgram{}
+	for _, tt := range []struct {
+		problem doctor.Problem
+		state   string
+		listed  int
+	}{
+		{doctor.Problem{App: "shop", Severity: doctor.Error, Check: doctor.Flapping}, "degraded", 1},
+		{doctor.Problem{App: "shop", Severity: doctor.Warning, Check: doctor.Limits}, "ok", 1},
+		{doctor.Problem{App: "blog", Severity: doctor.Error, Check: doctor.Fatal}, "ok", 0},
+	} {
+		list := doctor.List{Problems: []doctor.Problem{tt.problem}, Unknown: []string{"n3"}}
+		app := newApp("shop", []*cluster.ProgramView{web}, list, caller.Caller{})
+		if app.State != tt.state || len(app.Problems) != tt.listed || len(app.Unknown) != 1 {
+			t.Errorf("%s: got %+v, want %s with %d problems", tt.problem.Check, app, tt.state, tt.listed)
+		}
+	}
+}
+
+func TestWhyLeadsWithProblems(t *testing.T) {
+	problem := doctor.Problem{
+		Severity: doctor.Error, Check: doctor.Log, Node: "n2", Name: "web", Problem: "its output is lost",
+		Hint: "make room", Impact: "no log", Evidence: []string{"no space"}, Command: "df",
+	}
+	got := insertProblems("web is RUNNING\nits output is lost\n\nrecord", 1, []doctor.Problem{problem}, []string{"n3"})
+	const want = `web is RUNNING
+error (log) n2 web: its output is lost
+    make room
+    impact: no log
+    | no space
+    next: df
+unknown: there may be further problems on n3
+
+record`
+	if got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+}
+
+func TestWhyQuotesNoUnrelatedRollout(t *testing.T) {
+	records := []history.Record{
+		{Kind: history.Config, Name: "shop", Event: history.EventRolloutEnded, Text: "old failure"},
+		{Kind: history.Config, Name: "shop", Text: "update"},
+		{Kind: history.Config, Name: "shop", Event: history.EventRolloutEnded, Text: "last result"},
+	}
+	for name, want := range map[string][]string{"shop": {"update", "last result"}, "shop:web": {"update"}} {
+		var got []string
+		for _, r := range dropUnrelatedRollouts(records, name) {
+			got = append(got, r.Text)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
