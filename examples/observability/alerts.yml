@@ -183,7 +183,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The check {{ $labels.check }} has found an error in {{ or $labels.application "the cluster" }}'
-          description: supervisorctl doctor --nodes all shows the cause and the next command.
+          description: supervisorctl doctor shows the cause and the next command.
 
       - alert: SupvisorsListenerOverflow
         expr: increase(supvisors_listener_dropped_events_total[5m]) > 0

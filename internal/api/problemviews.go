@@ -27,7 +27,7 @@ func (o *operations) listCallerProblems(ctx context.Context) (list doctor.List) 
 		list = o.problems.Refresh(ctx)
 	}
 	client := caller.From(ctx)
-	list.Problems = slices.DeleteFunc(slices.Clone(list.Problems), func(p doctor.Problem) bool {
+	list.Problems = slices.DeleteFunc(list.RedactedFor(client).Problems, func(p doctor.Problem) bool {
 		return !p.IsVisibleTo(client)
 	})
 	return list

@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -133,7 +132,9 @@ func (o scope) filterSnapshot(s *Snapshot) *Snapshot {
 	if s != nil && !o.isUnrestricted() {
 		s.Nodes, s.Applications = filter(o, s.Nodes, o.filterNode), filter(o, s.Applications, o.filterApplication)
 		s.Jobs, s.Moments = filter(o, s.Jobs, o.allowsJob), filter(o, s.Moments, o.allowsEvent)
-		s.Problems.Items = filter(o, s.Problems.Items, o.allowsProblem)
+	}
+	if s != nil {
+		o.filterProblems(&s.Problems)
 	}
 	return s
 }
@@ -195,14 +196,10 @@ func (o scope) filterSequence(s *Sequence) bool {
 
 func (o scope) allowsPlacement(p *Place) bool { return o.MayAccess(p.Process) }
 
-func (o scope) allowsProblem(p *ProblemRow) bool {
-	return doctor.Problem{Name: p.Name, App: p.App}.IsVisibleTo(o.Caller)
-}
-
 // filterMessage returns a stream event reduced to what the user may see. It returns false if the event must not
 // be sent at all.
 func (o scope) filterMessage(m message) (message, bool) {
-	if o.isUnrestricted() {
+	if o.isUnrestricted() && !m.hasProblems {
 		return m, true
 	}
 	switch m.event {
@@ -211,7 +208,7 @@ func (o scope) filterMessage(m message) (message, bool) {
 			c.Nodes, c.Applications = filter(o, c.Nodes, o.filterNode), filter(o, c.Applications, o.filterApplication)
 			c.Gone = filter(o, c.Gone, func(name *string) bool { return o.MayAccessSome(*name) })
 			if c.Problems != nil {
-				c.Problems.Items = filter(o, c.Problems.Items, o.allowsProblem)
+				o.filterProblems(c.Problems)
 			}
 			return true
 		})

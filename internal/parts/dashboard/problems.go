@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
@@ -41,6 +42,10 @@ type ProblemRow struct {
 	Evidence  []string    `json:"evidence"`
 	Change    *LastChange `json:"change"` // null if no change is related
 	Command   string      `json:"command"`
+
+	// Origin and RequiresLogin are the fields of [doctor.Origin].
+	Origin        string `json:"origin"`
+	RequiresLogin bool   `json:"requires_login"`
 }
 
 // LastChange is the action of a user that may have caused a ProblemRow.
@@ -76,6 +81,9 @@ func newProblemRow(p doctor.Problem) ProblemRow {
 		Impact:    p.Impact,
 		Evidence:  list(p.Evidence),
 		Command:   p.Command,
+
+		Origin:        p.Origin.Node,
+		RequiresLogin: p.Origin.RequiresLogin,
 	}
 	if !p.ConcernsCluster() {
 		shown.Node = p.Node
@@ -84,6 +92,27 @@ func newProblemRow(p doctor.Problem) ProblemRow {
 		shown.Change = &LastChange{Kind: string(c.Kind), Time: node.Wall(c.Time), Summary: c.Summary}
 	}
 	return shown
+}
+
+// filterProblems reduces a list to what the user may see, without changing its shared slices. A node whose own problem
+// is withheld becomes unknown.
+func (o scope) filterProblems(l *ProblemList) {
+	kept := []ProblemRow{}
+	for _, p := range l.Items {
+		subject := doctor.Problem{Name: p.Name, App: p.App}
+		origin := doctor.Origin{Node: p.Origin, RequiresLogin: p.RequiresLogin}
+		switch {
+		case !subject.IsVisibleTo(o.Caller):
+		case origin.Admits(o.Caller):
+			kept = append(kept, p)
+		case p.Node == "":
+			p.Evidence = []string{}
+			kept = append(kept, p)
+		case !slices.Contains(l.Unknown, p.Node):
+			l.Unknown = append(slices.Clip(l.Unknown), p.Node)
+		}
+	}
+	l.Items = kept
 }
 
 // countFailures returns the number for the title of a page. The failures of one subject count once.

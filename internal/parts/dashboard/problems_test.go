@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -55,5 +56,23 @@ func TestLimitedUserSeesOwnProblems(t *testing.T) {
 	}
 	if got := l.Snapshot().Problems.countFailures(); got != 2 {
 		t.Errorf("an admin sees %d failures, want 2", got)
+	}
+}
+
+func TestStreamWithholdsProblemsOfNodeWithLogin(t *testing.T) {
+	origin := doctor.Origin{Node: "n2", RequiresLogin: true}
+	problems := newProblemList(doctor.List{Time: time.Now(), Problems: []doctor.Problem{
+		{Check: doctor.Fatal, Name: "web", Evidence: []string{"private output"}, Origin: origin},
+		{Check: doctor.Disk, Node: "n2", Problem: "private path", Origin: origin},
+	}})
+	s := newStream("epoch")
+	s.addClient(t.Context())
+	s.publish("change", Change{Problems: &problems})
+	for isAnonymous, want := range map[bool]int{true: 0, false: 2} {
+		m, _ := scope{caller.Caller{Anonymous: isAnonymous}}.filterMessage(s.ring[0])
+		got := string(m.data)
+		if strings.Count(got, "private") != want || strings.Contains(got, `"unknown":["n2"]`) != isAnonymous {
+			t.Errorf("anonymous %v: got %s", isAnonymous, got)
+		}
 	}
 }

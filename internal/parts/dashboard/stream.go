@@ -37,6 +37,8 @@ const (
 type message struct {
 	event string
 	data  []byte
+	// hasProblems is set if the event has the list of problems, which is filtered for every user.
+	hasProblems bool
 }
 
 // stream numbers the server-sent events and buffers the latest ones. Its random epoch is part of each event ID,
@@ -76,7 +78,8 @@ func (s *stream) publish(event string, document any) {
 		s.invalidate()
 		return
 	}
-	m := message{event: event, data: encode(document)}
+	change, _ := document.(Change)
+	m := message{event: event, data: encode(document), hasProblems: change.Problems != nil}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.ring) == ringSize {
