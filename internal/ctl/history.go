@@ -109,6 +109,10 @@ func showWhy(ctx context.Context, c *control, in *invocation) error {
 	if nodes := in.text("nodes"); nodes != "" && nodes != "all" && c.node == "" {
 		return c.runOnSelectedNodes(ctx, in)
 	}
+	if explanation := c.explainTroubledApp(ctx, in.names); explanation != nil {
+		c.printExplanation(explanation)
+		return nil
+	}
 	names, err := c.expandPatterns(ctx, familyNative, in.names)
 	if c.node != "" && len(names) == 1 && c.replicas.Has(names[0]) { // A single node explains only its own processes.
 		found, _ := c.requireReplicas(names[0])
@@ -144,10 +148,31 @@ func (c *control) printWhy(ctx context.Context, name string) error {
 	if c.printsJSON {
 		return c.printJSON(explanation)
 	}
+	c.printExplanation(explanation)
+	return nil
+}
+
+func (c *control) printExplanation(explanation record) {
 	for line := range strings.SplitSeq(explanation.text("text"), "\n") {
 		c.printf("%s", console.Sanitize(line))
 	}
-	return nil
+}
+
+// explainTroubledApp returns the explanation of a whole app if words select one that has problems. Otherwise, and for
+// JSON, it returns nil, and why explains each process.
+func (c *control) explainTroubledApp(ctx context.Context, words []string) record {
+	if len(words) != 1 || c.node != "" || c.printsJSON {
+		return nil
+	}
+	app := strings.TrimSuffix(words[0], ":*")
+	if slices.Contains(c.replicas.ExpandApps([]string{app}), app) {
+		return nil
+	}
+	explanation, err := c.callRecord(ctx, "ops.why", app)
+	if err != nil || len(explanation.structs("problems")) == 0 { // The calls for the processes report any error.
+		return nil
+	}
+	return explanation
 }
 
 // reportBadArgument prints the RPC faults for an unknown node, an unknown process and invalid parameters, and
