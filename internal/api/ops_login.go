@@ -95,8 +95,9 @@ func (o *operations) nodeDirectory() login.Directory {
 		addresses[member.Identifier] = member.Address
 	}
 	directory := login.Directory{
-		Nodes:   []login.Node{{Name: o.history.Node(), Address: o.portAddress()}},
-		Revoked: slices.Sorted(maps.Keys(known.Revoked)),
+		Nodes:     []login.Node{{Name: o.history.Node(), Address: o.portAddress()}},
+		Revoked:   slices.Sorted(maps.Keys(known.Revoked)),
+		Authority: o.members.SoleAuthority(),
 	}
 	view, revoked := o.view(), known.RevokedByIdentifier()
 	for _, i := range view.Instances {

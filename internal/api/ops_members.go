@@ -22,6 +22,7 @@ type Members interface {
 	// Certificates returns the fingerprint of the cluster's authority, and the members and revoked keys. It returns
 	// zero values if the node has no certificate of a cluster.
 	Certificates() (authority string, known certs.Shared)
+	AuthorityRotator
 }
 
 // By default, a join token is valid for one hour and for one host.
@@ -77,6 +78,7 @@ func memberMethods(deps Deps) []rpc.Method {
 				return true, memberFault(deps.Members.RotateSecret(ctx))
 			},
 		},
+		rotateAuthorityMethod(deps.Members),
 	}
 }
 

@@ -105,6 +105,13 @@ var accessTopic = topic{
 			argCountMessage: "takes no names",
 			run:             rotateSecret,
 		},
+		{
+			name:            "rotate-authority",
+			summary:         "replace the certificate authority of the cluster",
+			flags:           []flag{leaveOutAbsentFlag},
+			argCountMessage: "takes no names",
+			run:             rotateAuthority,
+		},
 	},
 }
 

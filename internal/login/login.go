@@ -39,6 +39,9 @@ type Node struct {
 type Trust struct {
 	// Authority is the fingerprint of the cluster's own authority. If it is set, no other authority counts.
 	Authority string `json:"authority,omitempty"`
+	// Successors has the fingerprints of the authorities of unfinished rotations that this client has started, oldest
+	// first. They count like Authority.
+	Successors []string `json:"successors,omitempty"`
 	// Revoked has the fingerprints of the public keys of revoked nodes.
 	Revoked []string `json:"revoked,omitempty"`
 	// Certificate is the fingerprint of the certificate in the option certfile, which needs no known authority.
@@ -69,6 +72,8 @@ type Directory struct {
 	Nodes []Node `xmlrpc:"nodes"`
 	// Revoked has the fingerprints of the public keys of revoked nodes.
 	Revoked []string `xmlrpc:"revoked"`
+	// Authority is the fingerprint of the cluster's authority. It is "" if there is none, and during a rotation.
+	Authority string `xmlrpc:"authority,omitempty"`
 }
 
 // Fingerprint returns the fingerprint of a certificate or a public key in DER.

@@ -76,7 +76,7 @@ var methodRules = func() map[string]methodRule {
 	add(methodRule{role: rpc.Admin, reachesOtherNodes: true},
 		"supvisors.end_sync", "supvisors.reread_rules", "supvisors.forget_instance", "supvisors.restart",
 		"supvisors.shutdown", "ops.seize", "ops.remove_node", "ops.revoke", "ops.rotate_secret", "ops.plan_set",
-		"ops.confirm_voters",
+		"ops.confirm_voters", "ops.rotate_authority",
 		"ops.apply")
 	add(methodRule{role: rpc.Admin, needsVerifiedCaller: true}, "ops.upgrade") // With the argument path.
 	add(methodRule{role: rpc.Admin, reachesOtherNodes: true, needsVerifiedCaller: true},

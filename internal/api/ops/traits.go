@@ -148,6 +148,9 @@ var traits = map[string]Traits{
 	"ops.token_revoke":  {IsDashboardAction: true},
 	"ops.revoke":        {AffectsAllNodes: true},
 	"ops.rotate_secret": {AffectsAllNodes: true},
+
+	// The certificate authority.
+	"ops.rotate_authority": {AffectsAllNodes: true},
 }
 
 // Methods returns the sorted names of the ops methods.

@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -92,8 +93,9 @@ func (c *command) join(text string) error {
 	if err != nil {
 		return err
 	}
-	authority, err := certs.FingerprintIn(h.stateDir)
-	isSameCluster := err == nil && authority == token.CA
+	trusted, err := certs.ReadBundle(h.stateDir)
+	isSameCluster := err == nil && trusted.Origin() == cmp.Or(token.Origin, token.CA)
+	hasMissedRotation := isSameCluster && (len(trusted) > 1 || trusted.Fingerprint() != token.CA)
 	if h.hasStateFile(certs.AuthorityKey) && !isSameCluster {
 		return fmt.Errorf("this host has the authority of another cluster: move %s away first",
 			h.statePath(certs.AuthorityKey))
@@ -106,7 +108,8 @@ func (c *command) join(text string) error {
 		return err
 	}
 	const nodes = 2 // This node must see another one.
-	if c.restart && isSameCluster && h.edit == nil && h.checkInCluster(context.Background(), nodes) == nil {
+	isEnrolled := isSameCluster && !hasMissedRotation && h.edit == nil
+	if c.restart && isEnrolled && h.checkInCluster(context.Background(), nodes) == nil {
 		fmt.Fprintf(c.out, "%s is a node of the cluster already: nothing was changed.\n", h.newcomer.Nick)
 		return h.clearPending()
 	}
@@ -115,6 +118,11 @@ func (c *command) join(text string) error {
 	}
 	if err := c.enroll(h, token); err != nil {
 		return err
+	}
+	if _, err := certs.OpenAuthority(h.stateDir); err != nil && hasMissedRotation {
+		if err := enroll.DiscardAuthority(h.stateDir); err != nil {
+			return unfinishedError{error: err}
+		}
 	}
 	if !c.restart {
 		fmt.Fprintf(c.out, "%s is a node of the cluster. Restart its daemon.\n", h.newcomer.Nick)

@@ -38,7 +38,8 @@ func (r *revocations) reportf(format string, args ...any) {
 
 // carryOver applies the later revocations to the backup, which has been extracted into the folder staged.
 func (r *revocations) carryOver(staged string) error {
-	for _, step := range []func(staged string) error{r.keepTokensRevoked, r.keepNodesRevoked, r.dropUsedJoinTokens} {
+	steps := []func(staged string) error{r.keepNewerAuthority, r.keepTokensRevoked, r.keepNodesRevoked, r.dropUsedJoinTokens}
+	for _, step := range steps {
 		if err := step(staged); err != nil {
 			return fmt.Errorf("keep what was revoked: %w", err)
 		}

@@ -213,7 +213,7 @@ func (c *Cluster) probe(ctx context.Context, address string) ([]login.Node, erro
 		return nil, err
 	}
 	c.learn(func() {
-		trust := c.known.Login.Trust.WithRevoked(directory.Revoked)
+		trust := c.known.Login.Trust.WithRevoked(directory.Revoked).SettledOn(directory.Authority)
 		if len(trust.Revoked) > len(c.known.Login.Trust.Revoked) {
 			c.pooled.CloseIdleConnections() // One of them may lead to a revoked node.
 		}

@@ -15,7 +15,8 @@ import (
 
 var (
 	errRevoked        = errors.New("the node was revoked")
-	errOtherAuthority = errors.New("its certificate does not match the fingerprint of the cluster's authority")
+	errOtherAuthority = errors.New("its certificate does not match the fingerprint of the cluster's authority " +
+		"(after rotate-authority, an admin creates a new login with token create NAME --login)")
 )
 
 // dialTLS connects to a node and verifies its certificate, before any request is written.
@@ -41,7 +42,7 @@ func (c *Cluster) verifyChain(host string, chain []*x509.Certificate) error {
 	switch {
 	case isRevoked(trust, leaf):
 		return errRevoked
-	case trust.Authority == login.Fingerprint(last.Raw):
+	case trust.HasAuthority(login.Fingerprint(last.Raw)):
 		// The host name is not checked: this authority signs only nodes, and a tunnel has another name.
 		options.Roots = x509.NewCertPool()
 		options.Roots.AddCert(last)

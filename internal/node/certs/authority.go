@@ -23,7 +23,7 @@ const (
 	// allowed.
 	DefaultLifetime = 90 * 24 * time.Hour
 	MinLifetime     = time.Minute
-	// authorityLifetime is the validity period of the CA certificate, which is never renewed.
+	// authorityLifetime is the validity period of the CA certificate. Only a rotation replaces it.
 	authorityLifetime = 20 * 365 * 24 * time.Hour
 	// maxBackdate is the most that a certificate is backdated, to tolerate clocks that run behind.
 	maxBackdate = time.Hour
@@ -41,7 +41,10 @@ type Authority struct {
 }
 
 // NewAuthority creates a certificate authority, and also returns the contents of ca.crt and ca.key.
-func NewAuthority() (a *Authority, cert, key []byte, err error) {
+func NewAuthority() (a *Authority, cert, key []byte, err error) { return newAuthority(pkix.Name{}) }
+
+func newAuthority(subject pkix.Name) (a *Authority, cert, key []byte, err error) {
+	subject.CommonName = "Supvisors cluster " + strings.ToLower(rand.Text()[:8])
 	signer, key, err := newKey()
 	if err != nil {
 		return nil, nil, nil, err
@@ -49,7 +52,7 @@ func NewAuthority() (a *Authority, cert, key []byte, err error) {
 	now := time.Now()
 	template := &x509.Certificate{
 		SerialNumber: nil, // CreateCertificate generates a random serial number.
-		Subject:      pkix.Name{CommonName: "Supvisors cluster " + strings.ToLower(rand.Text()[:8])},
+		Subject:      subject,
 		NotBefore:    now.Add(-maxBackdate), NotAfter: now.Add(authorityLifetime),
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
 		KeyUsage: x509.KeyUsageCertSign,
@@ -71,7 +74,7 @@ func OpenAuthority(dir string) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	cert, err := readCert(dir + "/" + AuthorityCert)
+	bundle, err := ReadBundle(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -79,11 +82,16 @@ func OpenAuthority(dir string) (*Authority, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", AuthorityKey, err)
 	}
-	if public, ok := signer.Public().(*ecdsa.PublicKey); !ok || !public.Equal(cert.PublicKey) {
-		return nil, fmt.Errorf("%s is not the key of %s", AuthorityKey, AuthorityCert)
+	for _, cert := range bundle {
+		if public, ok := signer.Public().(*ecdsa.PublicKey); ok && public.Equal(cert.PublicKey) {
+			return &Authority{cert: cert, key: signer}, nil
+		}
 	}
-	return &Authority{cert: cert, key: signer}, nil
+	return nil, fmt.Errorf("%s is not the key of %s", AuthorityKey, AuthorityCert)
 }
+
+// Fingerprint returns the fingerprint of the CA certificate.
+func (a *Authority) Fingerprint() string { return fingerprint(a.cert.Raw) }
 
 // Sign issues a certificate for a PEM certificate request. The certificate is slightly backdated, lasts for
 // lifetime, and is valid for both server and client authentication.
@@ -255,13 +263,4 @@ func Validity(path string) (notBefore, end time.Time, err error) {
 		return notBefore, end, err
 	}
 	return cert.NotBefore, cert.NotAfter, nil
-}
-
-// FingerprintIn returns the fingerprint of the CA certificate in dir.
-func FingerprintIn(dir string) (string, error) {
-	cert, err := readCert(dir + "/" + AuthorityCert)
-	if err != nil {
-		return "", err
-	}
-	return fingerprint(cert.Raw), nil
 }

@@ -7,5 +7,5 @@
 // time it joins. Revoking a node means rejecting its key.
 //
 // Start reading at [Node] and [Shared]. authority.go issues certificates, token.go handles join tokens, and
-// files.go installs the files.
+// files.go installs the files. lineage.go orders the authorities of a cluster, and trust.go moves a node to the next one.
 package certs

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -42,22 +43,23 @@ type Node struct {
 	// Revoked reports whether the node with the given key fingerprint was revoked. Set it before first use.
 	Revoked func(key string) bool
 
-	ca     *x509.Certificate
-	pool   *x509.CertPool
 	signer crypto.Signer
 	key    string
-	cert   atomic.Pointer[tls.Certificate]
+
+	// mu serializes changes of cert and trust.
+	mu    sync.Mutex
+	cert  atomic.Pointer[tls.Certificate]
+	trust atomic.Pointer[trust]
 }
 
 // NewNode returns a Node, given the CA certificate, the node's certificate and its private key in PEM.
 func NewNode(ca, cert, key []byte) (*Node, error) {
-	n := &Node{Revoked: func(string) bool { return false }, pool: x509.NewCertPool()}
-	var err error
-	n.ca, err = parseCert(ca)
+	n := &Node{Revoked: func(string) bool { return false }}
+	bundle, err := ParseBundle(ca)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", AuthorityCert, err)
 	}
-	n.pool.AddCert(n.ca)
+	n.trust.Store(&trust{bundle: bundle, issuer: bundle[0]})
 	n.signer, err = parseKey(key)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", NodeKey, err)
@@ -70,21 +72,31 @@ func NewNode(ca, cert, key []byte) (*Node, error) {
 }
 
 // Use installs a certificate for the node's key, which new connections then present. It accepts an expired
-// certificate so that the daemon can load it at startup, although other nodes reject it.
+// certificate so that the daemon can load it at startup, although other nodes reject it. It returns ErrSuperseded
+// if the current certificate is from a newer authority.
 func (n *Node) Use(cert []byte) error {
 	leaf, err := parseCert(cert)
 	if err != nil {
 		return fmt.Errorf("%s: %w", NodeCert, err)
 	}
-	if err = leaf.CheckSignatureFrom(n.ca); err != nil {
-		return fmt.Errorf("%s is not signed by the authority in %s: %w", NodeCert, AuthorityCert, err)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	t := *n.trust.Load()
+	issuer := t.bundle.issuerOf(leaf)
+	switch {
+	case issuer == nil:
+		return fmt.Errorf("%s is not signed by the authority in %s", NodeCert, AuthorityCert)
+	case compareAuthorities(issuer, t.issuer) < 0:
+		return ErrSuperseded
 	}
 	public, ok := n.signer.Public().(interface{ Equal(crypto.PublicKey) bool })
 	if !ok || !public.Equal(leaf.PublicKey) {
 		return fmt.Errorf("%s is not the key of %s", NodeKey, NodeCert)
 	}
 	// The chain includes the CA certificate, because a joining host knows only the CA's fingerprint.
-	n.cert.Store(&tls.Certificate{Certificate: [][]byte{leaf.Raw, n.ca.Raw}, PrivateKey: n.signer, Leaf: leaf})
+	n.cert.Store(&tls.Certificate{Certificate: [][]byte{leaf.Raw, issuer.Raw}, PrivateKey: n.signer, Leaf: leaf})
+	t.issuer = issuer
+	n.trust.Store(&t)
 	return nil
 }
 
@@ -102,11 +114,11 @@ func (n *Node) IsIssuedFor(m Member) bool {
 	return err == nil && leaf.Subject.CommonName == m.Nick && slices.Contains(hostsOf(leaf), host)
 }
 
-// Fingerprint returns the fingerprint of the CA certificate.
-func (n *Node) Fingerprint() string { return fingerprint(n.ca.Raw) }
+// Fingerprint returns the fingerprint of the authority that has signed the node's certificate.
+func (n *Node) Fingerprint() string { return fingerprint(n.trust.Load().issuer.Raw) }
 
 // Authority returns the CA certificate in PEM.
-func (n *Node) Authority() []byte { return encodeCert(n.ca.Raw) }
+func (n *Node) Authority() []byte { return encodeCert(n.trust.Load().issuer.Raw) }
 
 // Lifetime returns the length of the certificate's validity period.
 func (n *Node) Lifetime() time.Duration { return lifetimeOf(n.cert.Load().Leaf) }
@@ -134,14 +146,15 @@ func hostsOf(cert *x509.Certificate) []string {
 	return hosts
 }
 
-// Server returns the TLS configuration for the daemon's port. The handshake accepts any client certificate, or
+// Server returns the TLS configuration for the daemon's port. The handshake accepts unknown client certificates, or
 // none. [Node.Peer] checks the client afterwards, which lets a node with an expired certificate request a
 // renewal.
 func (n *Node) Server() *tls.Config {
 	return &tls.Config{
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return n.cert.Load(), nil },
-		ClientCAs:      n.pool, ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS12,
-		NextProtos: []string{"h2", "http/1.1", StreamProtocol, PacketProtocol},
+		ClientCAs:      n.Bundle().pool(), ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS12,
+		NextProtos:       []string{"h2", "http/1.1", StreamProtocol, PacketProtocol},
+		VerifyConnection: n.refuseRetired,
 	}
 }
 
@@ -153,7 +166,7 @@ func (n *Node) Client() *tls.Config {
 		// This skips the host name check. VerifyConnection performs the other checks.
 		InsecureSkipVerify: true,
 		VerifyConnection: func(c tls.ConnectionState) error {
-			if err := verify(c, n.pool); err != nil {
+			if err := verify(c, n.Bundle().pool()); err != nil {
 				return err
 			}
 			if n.Revoked(KeyOf(c.PeerCertificates[0])) {
@@ -173,7 +186,8 @@ func (n *Node) Peer(c *tls.ConnectionState) (*x509.Certificate, error) {
 	}
 	leaf := c.PeerCertificates[0]
 	now := time.Now()
-	o := x509.VerifyOptions{Roots: n.pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: now}
+	roots := n.trust.Load().rootsFor(leaf)
+	o := x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: now}
 	// Expiry is checked on every call, because a connection may outlive its certificate.
 	isExpired := now.After(leaf.NotAfter)
 	if isExpired {
@@ -208,7 +222,8 @@ func (t Token) ClientTLS() *tls.Config {
 		VerifyConnection: func(c tls.ConnectionState) error {
 			ca := c.PeerCertificates[len(c.PeerCertificates)-1]
 			if fingerprint(ca.Raw) != t.CA {
-				return fmt.Errorf("%s is of another cluster than the join token: its authority has another fingerprint",
+				return fmt.Errorf("%s is of another cluster than the join token: its authority has another fingerprint. "+
+					"After rotate-authority, create a new token",
 					t.Address)
 			}
 			pool := x509.NewCertPool()

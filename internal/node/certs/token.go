@@ -18,6 +18,8 @@ type Token struct {
 	Address string `json:"a"` // Address has the form "host:port".
 	CA      string `json:"ca"`
 	Secret  string `json:"s"`
+	// Origin is the fingerprint of the cluster's first authority, if CA has replaced it.
+	Origin string `json:"o,omitempty"`
 }
 
 // String returns the token in the encoded form that users copy to the joining host.

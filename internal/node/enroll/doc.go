@@ -8,5 +8,6 @@
 //
 // Start reading at [Manager] in manager.go. exchange.go synchronizes the shared state, join.go and namecheck.go
 // admit hosts, renew.go renews the certificate, secret.go revokes nodes and rotates the secret, and claim.go
-// and copies.go detect renamed and cloned hosts.
+// and copies.go detect renamed and cloned hosts. rotation.go replaces the authority, and rotationstep.go is each
+// node's part in that.
 package enroll

@@ -109,6 +109,7 @@ func (k *Manager) syncOnce(ctx context.Context, address string) (known certs.Mem
 		m.Request = string(request)
 	}
 	data, err := post(ctx, k.Node.Client(), address, Path, m)
+	k.noteAuthorityOf(address, err)
 	if errors.Is(err, certs.ErrRevoked) {
 		k.markSelfRevoked()
 	}
@@ -120,7 +121,9 @@ func (k *Manager) syncOnce(ctx context.Context, address string) (known certs.Mem
 		return known, fmt.Errorf("%s answers: %w", address, err)
 	}
 	if response.Certificate != "" {
-		if err := k.installCertificate([]byte(response.Certificate)); err != nil {
+		// During a rotation, the other node may still sign with the old key.
+		err := k.installCertificate([]byte(response.Certificate))
+		if err != nil && !errors.Is(err, certs.ErrSuperseded) {
 			return known, err
 		}
 	}
@@ -166,6 +169,9 @@ func (k *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	case request.TokenRequest != nil && refused == nil:
 		k.serveTokenRequest(w, *request.TokenRequest, cert.Subject.CommonName)
+		return
+	case request.RotationStep != nil:
+		k.serveRotationStep(w, *request.RotationStep, certs.KeyOf(cert))
 		return
 	case request.Copy != nil:
 		k.recordCopy(*request.Copy, certs.KeyOf(cert))

@@ -202,7 +202,13 @@ func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a join
 	}
 	cert, err := authority.Sign([]byte(j.Request), k.Node.Lifetime())
 	if err == nil {
-		err = k.update(func(s certs.Shared) (certs.Shared, error) { return withAdmitted(s, key, member) })
+		err = k.update(func(s certs.Shared) (certs.Shared, error) {
+			// A rotation that has begun does not know the newcomer.
+			if k.Node.IsRotating() || k.Node.Fingerprint() != authority.Fingerprint() {
+				return s, errRotationUnfinished
+			}
+			return withAdmitted(s, key, member)
+		})
 	}
 	if err != nil {
 		return a, err

@@ -55,6 +55,11 @@ type Manager struct {
 	me        atomic.Pointer[certs.Member]
 	isRunning func(identifier string) bool
 
+	// prepared is the result of the last PrepareRotation, until RotateAuthority takes it.
+	prepared atomic.Pointer[rotationPlan]
+	// estranged maps the addresses of nodes with an unknown authority to their *x509.Certificate.
+	estranged sync.Map
+
 	// appCheck is set by SetAppCheck.
 	appCheck atomic.Pointer[func(StoredApps) error]
 
@@ -223,13 +228,20 @@ func (k *Manager) JoinToken(expires time.Duration, uses int) (string, error) {
 		}
 		return "", err
 	}
+	if k.Node.IsRotating() {
+		return "", errRotationUnfinished
+	}
 	now := time.Now()
 	secret := ""
 	err := k.withTokens(func(t certs.Tokens) (err error) {
 		secret, err = t.Add(certs.Grant{Until: now.Add(expires), Uses: uses}, now)
 		return err
 	})
-	return certs.Token{Address: k.self().Address, CA: k.Node.Fingerprint(), Secret: secret}.String(), err
+	token := certs.Token{Address: k.self().Address, CA: k.Node.Fingerprint(), Secret: secret}
+	if origin := k.Node.Bundle().Origin(); origin != token.CA {
+		token.Origin = origin
+	}
+	return token.String(), err
 }
 
 func (k *Manager) signerHint() string {
@@ -278,6 +290,9 @@ type message struct {
 	Run string `json:"run,omitempty"`
 	// Copy describes the sender if the sender has found that it is a clone of another node.
 	Copy *certs.Member `json:"copy,omitempty"`
+	// RotationStep asks for a step in replacing the authority. The response has RotationStatus.
+	RotationStep   *rotationStep   `json:"rotation_step,omitempty"`
+	RotationStatus *rotationStatus `json:"rotation_status,omitempty"`
 	// TokenRequest asks for a join token, which the response has in Token.
 	TokenRequest *tokenRequest `json:"token_request,omitempty"`
 	Token        string        `json:"token,omitempty"`

@@ -77,6 +77,9 @@ func (k *Manager) sign(request []byte, key, nick string) ([]byte, error) {
 	if err == nil && (name != nick || requested != key) {
 		err = errors.New("the certificate request belongs to another node")
 	}
+	if err == nil && k.Node.IsRotating() {
+		err = k.checkMayRotate(key)
+	}
 	if err != nil {
 		return nil, err
 	}

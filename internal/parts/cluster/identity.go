@@ -52,6 +52,7 @@ func (p *IdentityPart) Open() error {
 	}
 	deps.AddProblems(func() []doctor.Problem { return doctor.Excluded(k.ExclusionReason()) })
 	deps.Identity, deps.Secure, deps.Cluster.Secure = k, tlsSettings(k), true
+	deps.AddProblems(func() []doctor.Problem { return rotationProblems(k) })
 	deps.Handle(enroll.Path, base.Key, k)
 	deps.Handle(enroll.JoinPath, base.Key, k.JoinHandler())
 	deps.OnTick(func(clockSet bool) {

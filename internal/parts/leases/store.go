@@ -12,13 +12,13 @@ import (
 // saveRetry is the delay before a failed write of the lease state is retried.
 const saveRetry = 5 * time.Second
 
-// authority returns the fingerprint of the cluster's certificate authority, or "" for a node without
-// certificates.
+// authority returns the fingerprint of the cluster's first certificate authority, which a rotation does not change.
+// It returns "" for a node without certificates.
 func (p *Part) authority() string {
 	if p.deps.Identity == nil {
 		return ""
 	}
-	return p.deps.Identity.Node.Fingerprint()
+	return p.deps.Identity.Node.Bundle().Origin()
 }
 
 // loadSaved reads the node's lease state from disk. It discards the saved voters if they belong to another

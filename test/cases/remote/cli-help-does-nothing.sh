@@ -11,7 +11,7 @@ soon eval 'on 1 sstate | grep -q OPERATION'
 calls() { on 1 history -o json --since 1h | jq -s 'map(select(.kind == "command")) | length'; }
 before="$(untouched) $(calls)"
 commands='status start stop restart signal fg pid services top why history crashes crash doctor audit logs tail maintail clear plan apply fleet deploy releases
-	update reread avail add remove upgrade reload shutdown backup version passwd token join-token revoke rotate-secret drain seize undrain remove-node open mcp
+	update reread avail add remove upgrade reload shutdown backup version passwd token join-token revoke rotate-secret rotate-authority drain seize undrain remove-node open mcp
 	completion sstate master instance_status sstatus local_status application_info conflicts strategies sversion start_application restart_application
 	stop_application test_start_application start_process restart_process stop_process test_start_process start_any_process start_args start_process_args
 	start_any_process_args all_start all_start_args enable disable update_numprocs lazy_update_numprocs application_rules process_rules reread_rules conciliate
