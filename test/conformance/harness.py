@@ -125,7 +125,7 @@ def read(path, mode="r"):
                 return f.read()
         with open(path, "r", encoding="utf-8", errors="replace") as f:
             return f.read()
-    except FileNotFoundError:
+    except (FileNotFoundError, ProcessLookupError):  # The second is for a file in /proc whose process has ended.
         return b"" if "b" in mode else ""
 
 

@@ -135,6 +135,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/device":            {request: "POST /cluster/device", isForPeers: true},
 	"/cluster/logs":              {request: "GET /cluster/logs", isForPeers: true},
 	"/cluster/problems":          {request: "POST /cluster/problems", isForPeers: true},
+	"/cluster/notifications":     {request: "POST /cluster/notifications", isForPeers: true},
 	"/cluster/restart":           {request: "GET /cluster/restart", isForPeers: true},
 	"/cluster/run":               {request: "GET /cluster/run/other", isForPeers: true},
 	"/cluster/seals":             {request: "GET /cluster/seals", isForPeers: true},

@@ -71,18 +71,27 @@ func TestFirstAnswer(t *testing.T) {
 	h := daemontest.NewHost(t)
 	h.Write("conf", basics+"[program:bad]\ncommand=/does/not/exist\nstartretries=0\npriority=1\n"+
 		"[program:many]\ncommand=@SELF@ play idle\nnumprocs=20\nprocess_name=%(process_num)02d\nstartsecs=0\n")
-	d := h.StartNoWait()
-	var all []struct {
-		Name  string `xmlrpc:"name"`
-		State string `xmlrpc:"statename"`
-	}
-	h.Until("the daemon answers", func() bool { return d.Call(&all, "supervisor.getAllProcessInfo") == nil })
-	for _, one := range all {
-		if want := map[bool]string{true: "FATAL", false: "RUNNING"}[one.Name == "bad"]; one.State != want {
-			t.Errorf("%s is %s", one.Name, one.State)
+	h.Until("a start in which the daemon does not reach its timeout", func() bool {
+		began := time.Now()
+		d := h.StartNoWait()
+		defer d.Stop()
+		var all []struct {
+			Name  string `xmlrpc:"name"`
+			State string `xmlrpc:"statename"`
 		}
-	}
-	d.Stop()
+		h.Until("the daemon answers", func() bool { return d.Call(&all, "supervisor.getAllProcessInfo") == nil })
+		// After a second, the daemon responds although starts are pending, so that a hanging one cannot block it.
+		mayHaveTimedOut := time.Since(began) >= time.Second
+		for _, one := range all {
+			if want := map[bool]string{true: "FATAL", false: "RUNNING"}[one.Name == "bad"]; one.State != want {
+				if mayHaveTimedOut {
+					return false
+				}
+				t.Errorf("%s is %s, want %s", one.Name, one.State, want)
+			}
+		}
+		return true
+	})
 }
 
 func TestSignalsThatEnd(t *testing.T) {

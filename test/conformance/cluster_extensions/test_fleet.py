@@ -171,8 +171,11 @@ class FleetCase(ClusterCase):
             for info in node.supervisor.getAllProcessInfo():
                 if info["pid"] and info["name"] != "lone":
                     wait_started(info["pid"])
-                    with open("/proc/%d/cmdline" % info["pid"]) as stream:
-                        words = stream.read().split("\0")
+                    try:
+                        with open("/proc/%d/cmdline" % info["pid"]) as stream:
+                            words = stream.read().split("\0")
+                    except (FileNotFoundError, ProcessLookupError):
+                        continue  # A roll-out has stopped the process since it was listed.
                     found[node.nick][info["name"]] = (words[3] if len(words) > 3 else "", info["pid"])
         return found
 

@@ -65,7 +65,7 @@ class Fleet(Case):
         try:
             with open("/proc/%d/environ" % d.info(name)["pid"], "rb") as f:
                 return re.search(rb"\0VERSION=(\w+)", b"\0" + f.read()).group(1).decode()
-        except (FileNotFoundError, AttributeError):  # it has ended, or just begun
+        except (FileNotFoundError, ProcessLookupError, AttributeError):  # it has ended, or just begun
             return ""
 
 
