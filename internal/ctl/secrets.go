@@ -1,7 +1,6 @@
 package ctl
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,13 +8,6 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
-)
-
-const (
-	// maxSecretBytes is the daemon's limit for a value.
-	maxSecretBytes = 64 << 10
-	// maxTerminalLine is the length at which Linux silently cuts a line that is typed without a line editor.
-	maxTerminalLine = 4095
 )
 
 // findSecretVerb returns a subcommand of secret with its full name, such as "secret set", or nil.
@@ -81,14 +73,18 @@ func setSecret(ctx context.Context, c *control, in *invocation) error {
 	if err := c.call(ctx, "ops.secret_list", nil, app); err != nil {
 		return c.reportPlainly(in, err)
 	}
-	value, err := c.readSecret(ctx, name)
+	input, err := c.readSecret(ctx, name)
+	if err != nil {
+		return c.reportPlainly(in, err)
+	}
+	value, notes, err := parseSecret(input)
 	if err != nil {
 		return c.reportPlainly(in, err)
 	}
 	var change struct {
 		IsDeployed bool `xmlrpc:"deployed"`
 	}
-	if err := c.call(ctx, "ops.secret_set", &change, app, name, value); err != nil {
+	if err := c.call(ctx, "ops.secret_set", &change, app, name, []byte(value)); err != nil {
 		return c.reportPlainly(in, err)
 	}
 	outcome, effect := "set", "programs get it at their next start"
@@ -99,49 +95,48 @@ func setSecret(ctx context.Context, c *control, in *invocation) error {
 		effect = "no app of this name is deployed yet"
 	}
 	c.printf("%s: %s %s; %s", app, name, outcome, effect)
+	c.notef("stored %s", describeLength(value)) // Scripts compare the standard output.
+	for _, note := range notes {
+		c.notef("%s", note)
+	}
 	return nil
 }
 
-// readSecret reads one line without an echo from a terminal or in the shell, and otherwise the whole input.
-func (c *control) readSecret(ctx context.Context, name string) ([]byte, error) {
-	if c.interactive || c.console.InputIsTerminal() {
-		line, err := c.console.ReadPassword(ctx, "Value of "+console.Sanitize(name)+": ")
-		switch {
-		case errors.Is(err, io.EOF):
-			err = errors.New("no value was entered")
-		case len(line) >= maxTerminalLine:
-			err = errors.New("the value is too long for a terminal: redirect standard input from a file")
-		}
-		return []byte(line), err
+func describeLength(value string) string {
+	switch lines := strings.Count(value, "\n") + 1; {
+	case len(value) == 1:
+		return "1 byte"
+	case lines > 1:
+		return fmt.Sprintf("%d bytes in %d lines", len(value), lines)
 	}
-	var value []byte
+	return fmt.Sprintf("%d bytes", len(value))
+}
+
+// readSecret prompts for a value on a terminal or in the shell, and otherwise reads the whole input.
+func (c *control) readSecret(ctx context.Context, name string) (string, error) {
+	if c.interactive || c.console.InputIsTerminal() {
+		value, err := c.console.ReadSecret(ctx, "Value of "+console.Sanitize(name)+": ")
+		if errors.Is(err, io.EOF) {
+			err = errors.New("no value was entered")
+		}
+		return value, err
+	}
+	var input []byte
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		value, err = readSecretValue(c.console.Input())
+		input, err = io.ReadAll(io.LimitReader(c.console.Input(), maxSecretInput))
 		done <- err
 	}()
 	select {
 	case err := <-done:
-		return value, err
+		if err != nil {
+			return "", fmt.Errorf("read the value: %w", err)
+		}
+		return string(input), nil
 	case <-ctx.Done():
-		return nil, context.Canceled
+		return "", context.Canceled
 	}
-}
-
-// readSecretValue returns the input without one final line end.
-func readSecretValue(input io.Reader) ([]byte, error) {
-	value, err := io.ReadAll(io.LimitReader(input, int64(maxSecretBytes+len("\r\n")+1)))
-	if err != nil {
-		return nil, fmt.Errorf("read the value: %w", err)
-	}
-	if line, ok := bytes.CutSuffix(value, []byte("\n")); ok {
-		value = bytes.TrimSuffix(line, []byte("\r"))
-	}
-	if len(value) > maxSecretBytes {
-		return nil, fmt.Errorf("the value has more than %d KiB: pass it to the programs in a file", maxSecretBytes>>10)
-	}
-	return value, nil
 }
 
 func listSecrets(ctx context.Context, c *control, in *invocation) error {

@@ -357,3 +357,28 @@ func TestTerminalWithoutSize(t *testing.T) {
 	s.send("quit\r")
 	s.expectExit(0)
 }
+
+// TestTerminalSecret checks that a paste may exceed the terminal's line limit, and that the shell gets no part of it.
+func TestTerminalSecret(t *testing.T) {
+	replies := liveReplies()
+	replies["ops.secret_list"] = []any{}
+	replies["ops.secret_set"] = map[string]any{"deployed": true}
+	s := startTerminal(t, "xterm", "-s", newFake(t, replies).url)
+	s.expect("supervisor> ")
+	s.send("secret set shop KEY\r")
+	s.expect("Value of KEY: ")
+	s.send("\x1b[200~" + strings.Repeat("tiger", 1000) + "\rquit\x1b[201~\r")
+	if shown := s.expect("stored 5005 bytes in 2 lines"); strings.Contains(shown, "tiger") {
+		t.Errorf("the value is shown: %q", shown)
+	}
+	s.expect("supervisor> ")
+	s.send("secret set shop KEY\r")
+	s.expect("Value of KEY: ")
+	s.send("tiger\rquit\r")
+	s.expect("several lines")
+	s.expect("supervisor> ")
+	s.send("pid\r")
+	s.expect("4242")
+	s.send("quit\r")
+	s.expectExit(0)
+}

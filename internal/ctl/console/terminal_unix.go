@@ -33,3 +33,6 @@ func ensureWindowSize() {
 		_ = unix.IoctlSetWinsize(int(os.Stdout.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: 80})
 	}
 }
+
+// useUTF8Input does nothing, because a Unix terminal chooses its own encoding.
+func useUTF8Input() (restore func()) { return func() {} }

@@ -25,3 +25,14 @@ func disableTerminalEcho(f *os.File) (restore func()) {
 
 // ensureWindowSize does nothing, because a Windows console always has a size.
 func ensureWindowSize() {}
+
+// useUTF8Input makes the console deliver its input in UTF-8, and returns a function that restores the code page.
+func useUTF8Input() (restore func()) {
+	const utf8CodePage = 65001
+	previous, err := windows.GetConsoleCP()
+	if err != nil {
+		return func() {}
+	}
+	windows.SetConsoleCP(utf8CodePage)
+	return func() { windows.SetConsoleCP(previous) }
+}
