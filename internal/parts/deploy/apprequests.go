@@ -62,11 +62,20 @@ func (p *Part) planApp(ctx context.Context, name string, q uploadQuery, body *up
 		Replicas:   counts,
 		Warnings:   slices.Concat(draft.Warnings, pending),
 	}
-	plan.HasChanges = plan.HasNewCode || used.App.ManifestSum != draft.To.App.ManifestSum || len(counts) > 0
+	plan.HasChanges = plan.HasNewCode || len(counts) > 0
 	for _, node := range draft.Nodes {
 		steps := draft.preflights[node].Steps
 		plan.Nodes = append(plan.Nodes, api.NodePlan{Node: node, Steps: steps})
-		plan.HasChanges = plan.HasChanges || len(steps) > 0 || draft.status.nodes[node].Differs[draft.Subject] != ""
+		difference := draft.status.nodes[node].Differs[draft.Subject]
+		if difference != "" {
+			plan.Warnings = append(plan.Warnings, node+" differs from the version in use: "+difference)
+		}
+		plan.HasChanges = plan.HasChanges || len(steps) > 0 || difference != ""
+	}
+	if !plan.HasChanges && used.App.ManifestSum != draft.To.App.ManifestSum {
+		plan.HasChanges = true
+		plan.Warnings = append(plan.Warnings, config.AppFile+" differs only in text that has no effect on these nodes, "+
+			"such as line ends or comments; a deploy still makes a new version")
 	}
 	p.deps.Actions.RecordAction(ctx, "plan the deploy of "+q.file+" to "+name, "ok", false)
 	return plan, nil

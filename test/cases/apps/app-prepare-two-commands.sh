@@ -26,4 +26,7 @@ warns "the plan"
 must 0 ship 1 v1
 said=${said%%changing*}
 warns deploy
+sed -i 's/$/\r/' v1/supvisors.conf
+must 3 sv 1 deploy "$d/v1" --plan
+grep -q 'supvisors.conf differs only.*line ends' <<<"$said" || wrong "the plan names no change: $said"
 right "the warnings come before anything changes"
