@@ -46,13 +46,18 @@ func (o *operations) logsMethod() rpc.Method {
 			}
 			q.Hider = hiderFrom(ctx)
 			lines, size := []output.Line{}, 0
-			err = o.logs(ctx).Each(ctx, q, func(l *output.Line) error {
+			logs := o.logs(ctx)
+			if caller.From(ctx).API == caller.MCP {
+				lines = append(lines, o.withholdUndeployed(logs, q)...)
+			}
+			err = logs.Each(ctx, q, func(l *output.Line) error {
 				size += len(l.Text) + 200
 				if size > maxLogBytes {
 					return rpc.NewFault(rpc.Failed,
 						"these are more than "+strconv.Itoa(maxLogBytes>>20)+
 							" MiB: GET /ops/logs sends them as they are read")
 				}
+				l.Text = q.Hider.Hide(l.Text) // In the output of a program, a secret is masked even if it equals a name.
 				lines = append(lines, *l)
 				return nil
 			})

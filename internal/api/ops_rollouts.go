@@ -60,6 +60,8 @@ type LocalVersion struct {
 	Number int
 	// Behind is true if the node lacks the version that the cluster has agreed on.
 	Behind bool
+	// OldestSince is the Unix time of the first roll-out of the oldest version that the node keeps.
+	OldestSince int64
 }
 
 // Rollout describes a roll-out to RPC clients. All fields are empty if there has been no roll-out.

@@ -98,6 +98,14 @@ func secretKey(a rpc.Args) settings.Key {
 	return settings.Key{Application: a.String(0), Kind: settings.Secret, Name: a.String(1)}
 }
 
+// DescribeChangedSecret names the secret that a successful call has changed. It returns "" for other methods.
+func DescribeChangedSecret(m *rpc.Method, a rpc.Args) string {
+	if m.Name != secretSetMethod && m.Name != secretRemoveMethod {
+		return ""
+	}
+	return "secret " + secretKey(a).Name
+}
+
 // changeSecret stores a secret or its removal, and waits until all nodes that are up have it on disk.
 func (o *operations) changeSecret(ctx context.Context, r settings.Record) (any, error) {
 	app := r.Application

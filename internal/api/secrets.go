@@ -39,6 +39,7 @@ func (o *operations) withoutSecrets(ctx context.Context, call func(context.Conte
 	if hider.IsZero() {
 		return value, err
 	}
+	hider = secret.NewHider(secrets, o.knownNames()...)
 	if err != nil {
 		fault := rpc.AsFault(err)
 		return nil, &rpc.Fault{Code: fault.Code, Text: hider.Hide(fault.Text)}
@@ -47,20 +48,23 @@ func (o *operations) withoutSecrets(ctx context.Context, call func(context.Conte
 	if err == nil {
 		value, err = rpc.ParseJSON(data)
 	}
-	return maskSecrets(value, hider), err
+	return maskSecrets("", value, hider), err
 }
 
-func maskSecrets(value any, hider secret.Hider) any {
+// maskSecrets masks the free text in a result, or in the value of one of its members.
+func maskSecrets(member string, value any, hider secret.Hider) any {
 	switch v := value.(type) {
 	case string:
-		return hider.Hide(v)
+		if !isIdentifierMember(member) {
+			return hider.Hide(v)
+		}
 	case []any:
 		for i := range v {
-			v[i] = maskSecrets(v[i], hider)
+			v[i] = maskSecrets(member, v[i], hider)
 		}
 	case rpc.Map:
 		for i := range v {
-			v[i].Value = maskSecrets(v[i].Value, hider)
+			v[i].Value = maskSecrets(v[i].Name, v[i].Value, hider)
 		}
 	}
 	return value

@@ -2,9 +2,14 @@ package secret
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 )
+
+// minValueLength is the minimum length of a masked value. Masking a value such as "1" would garble ordinary text, and
+// the places of the masks would reveal the value.
+const minValueLength = 4
 
 // minLineLength is the minimum length at which one line of a multi-line secret is masked on its own. Shorter
 // lines, such as "}", are too common in ordinary output.
@@ -16,11 +21,12 @@ type Hider struct {
 }
 
 // NewHider returns a Hider for values. It ignores the white space around each value, and also masks the longer lines
-// of a value on their own, because output is often handled line by line.
-func NewHider(values []String) Hider {
+// of a value on their own, because output is often handled line by line. It leaves the given names whole,
+// even if a value occurs in them.
+func NewHider(values []String, names ...string) Hider {
 	var texts []string
 	for _, value := range values {
-		if text := strings.TrimSpace(value.Reveal()); text != "" {
+		if text := strings.TrimSpace(value.Reveal()); isMaskable(text) {
 			texts = append(texts, text)
 		}
 		for line := range strings.Lines(value.Reveal()) {
@@ -33,13 +39,29 @@ func NewHider(values []String) Hider {
 	if len(texts) == 0 {
 		return Hider{}
 	}
+	kept := map[string]bool{}
+	for _, name := range names {
+		if slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(name, text) }) {
+			kept[name] = true
+		}
+	}
+	texts = slices.AppendSeq(texts, maps.Keys(kept))
 	// The longest text comes first, so that a secret that begins with another one is masked whole.
 	slices.SortFunc(texts, func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) })
 	var pairs []string
 	for _, text := range slices.Compact(texts) {
-		pairs = append(pairs, text, Mask)
+		if kept[text] {
+			pairs = append(pairs, text, text)
+		} else {
+			pairs = append(pairs, text, Mask)
+		}
 	}
 	return Hider{replacer: strings.NewReplacer(pairs...)}
+}
+
+// isMaskable reports whether a value is long enough to be masked, and is not a mere switch.
+func isMaskable(value string) bool {
+	return len(value) >= minValueLength && !strings.EqualFold(value, "true") && !strings.EqualFold(value, "false")
 }
 
 // IsZero reports whether h masks nothing.

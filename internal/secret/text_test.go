@@ -134,9 +134,16 @@ func TestNames(t *testing.T) {
 	}
 }
 
+func TestHiderKeepsShortValuesAndNames(t *testing.T) {
+	hider := NewHider([]String{"1", " web\n", "True", "shop", "workshop-key"}, "workshop", "work")
+	if got, want := hider.Hide("exit 1 True workshop:web shop workshop-key"), "exit 1 True workshop:web *** ***"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestHider(t *testing.T) {
-	hider := NewHider([]String{"", "abc\n", "abcdef", "{\n  long line\n}"})
-	if got, want := hider.Hide("abc abcdef long line }"), "*** *** *** }"; got != want {
+	hider := NewHider([]String{"", "abcd\n", "abcdef", "{\n  long line\n}"})
+	if got, want := hider.Hide("abcd abcdef long line }"), "*** *** *** }"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if got, want := NewHider(nil).Hide("abc"), "abc"; got != want {

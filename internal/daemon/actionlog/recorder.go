@@ -39,7 +39,8 @@ func (rec *Recorder) Subscribe(f func(r history.Record, args []byte)) {
 	rec.subscribers = append(rec.subscribers, f)
 }
 
-// RecordCall records an RPC method call by the caller that is stored in ctx.
+// RecordCall records an RPC method call by the caller that is stored in ctx. It composes the text of the record,
+// and appends any given r.Text in parentheses.
 func (rec *Recorder) RecordCall(ctx context.Context, r history.Record, m *rpc.Method, args rpc.Args) {
 	by := caller.From(ctx)
 	caller.MarkAudited(ctx)
@@ -48,6 +49,7 @@ func (rec *Recorder) RecordCall(ctx context.Context, r history.Record, m *rpc.Me
 	r.Method = auth.RedactTokens(r.Method)
 	r.Result = auth.RedactTokens(r.Result)
 	r = CausedBy(by, r)
+	detail := r.Text
 	r.Text = r.Method
 	if r.Name != "" {
 		r.Text += " " + r.Name
@@ -56,6 +58,9 @@ func (rec *Recorder) RecordCall(ctx context.Context, r history.Record, m *rpc.Me
 		r.Text += " by " + callerName
 	}
 	r.Text += ": " + r.Result
+	if detail != "" {
+		r.Text += " (" + auth.RedactTokens(detail) + ")"
+	}
 	if r.Kind == history.Refused && !rec.refusalCounter(by).Admit(&r) {
 		return
 	}

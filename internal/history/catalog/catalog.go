@@ -137,7 +137,8 @@ func (c *Catalog) AppendFormer(current []output.Source) []output.Source {
 	for _, e := range slices.Backward(c.entries) {
 		if e.Path != "" && !seen[e.Path] {
 			seen[e.Path] = true
-			current = append(current, output.Source{Name: e.Name, Stream: e.Stream, Path: e.Path, Formatted: e.Formatted})
+			current = append(current,
+				output.Source{Name: e.Name, Stream: e.Stream, Path: e.Path, Formatted: e.Formatted, App: e.App})
 		}
 	}
 	return current

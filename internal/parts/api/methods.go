@@ -146,6 +146,9 @@ func (m *Part) recordCall(ctx context.Context, method *rpc.Method, args rpc.Args
 	if (method.Access == rpc.Read || method.Looks) && r.Kind != history.Refused {
 		return
 	}
+	if err == nil { // A refused name may be a value in the wrong place.
+		r.Text = api.DescribeChangedSecret(method, args)
+	}
 	r.Name = api.ReplicaTarget(method, args)
 	for _, name := range targetParams {
 		for i := range method.Params {

@@ -80,6 +80,12 @@ func (d *driver) LocalVersions() (all []api.LocalVersion) {
 		v := api.LocalVersion{Subject: r.Subject, State: r.State(), Participates: d.subjectSkipReason(r.Subject) == ""}
 		if h := now.Inventories[r.Subject]; v.Participates {
 			v.Number = h.InUse().Number
+			v.OldestSince = h.InUse().Since
+			for _, kept := range h.Retained {
+				if kept.App.FirstNumber == h.InUse().App.FirstNumber {
+					v.OldestSince = min(v.OldestSince, kept.Since)
+				}
+			}
 			v.Behind = h.Behind != "" || h.Repair || r.Phase.Ended() && !h.InUse().Is(r.Complete())
 		}
 		all = append(all, v)

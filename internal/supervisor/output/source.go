@@ -18,6 +18,10 @@ type Source struct {
 	Name, Stream, Path string
 	// Formatted reports that each line contains its own timestamp (option log_format).
 	Formatted bool
+	// App is empty outside an app.
+	App string
+	// NotBefore, if not empty, is a time in TimeFormat. Logs.Each omits older lines, and lines without a time.
+	NotBefore string
 }
 
 // SourcesOf returns the logs of a process.
@@ -25,6 +29,7 @@ func SourcesOf(info *process.Info, spec *process.Spec) []Source {
 	name := info.Namespec().String()
 	stdout := Source{Name: name, Stream: "stdout", Path: info.StdoutLog, Formatted: spec.Stdout.Format != process.FormatRaw}
 	stderr := Source{Name: name, Stream: "stderr", Path: info.StderrLog, Formatted: spec.Stderr.Format != process.FormatRaw}
+	stdout.App, stderr.App = spec.App.Name, spec.App.Name
 	// The stdout of an event listener carries the listener protocol, not log output.
 	if spec.Listener {
 		return []Source{stderr}
@@ -90,7 +95,7 @@ func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 			line.Time = formatTime(e.Time)
 			line.PID = e.PID
 			line.Text = e.Text
-			return line, f.q.wants(&line, f.b)
+			return line, line.Time >= f.NotBefore && f.q.wants(&line, f.b)
 		}
 	}
 	if l.File != f.file {
@@ -111,7 +116,7 @@ func (f *lineFilter) convert(l logfile.Line) (line Line, wanted bool) {
 			return line, false
 		}
 	}
-	if !f.b.contains(line.Time) || !f.q.matches(l.Text) {
+	if line.Time < f.NotBefore || !f.b.contains(line.Time) || !f.q.matches(l.Text) {
 		return line, false
 	}
 	line.Text = string(l.Text)
