@@ -205,3 +205,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The disk {{ $labels.mountpoint }} of {{ $labels.instance }} is {{ $value | humanizePercentage }} full'
+
+      - alert: SupvisorsCredentialExpires
+        expr: max by (job, kind, credential) (supvisors_credential_expiring) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The credential {{ $labels.credential }} ({{ $labels.kind }}) expires soon, or has expired'
+          description: supervisorctl doctor shows the date, and how to renew it.

@@ -228,3 +228,11 @@ tests:
       - {expr: *firing, eval_time: 1m, exp_samples: []}
       - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="SupvisorsProblem"}', value: 1}]}
       - {expr: *firing, eval_time: 5m, exp_samples: []}
+  - name: a token that two nodes know expires soon
+    interval: 1m
+    input_series:
+      - {series: 'supvisors_credential_expiring{job="supvisors", instance="a", kind="token", credential="ci"}', values: '0 1x10'}
+      - {series: 'supvisors_credential_expiring{job="supvisors", instance="b", kind="token", credential="ci"}', values: '0 1x10'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m, exp_samples: []}
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="SupvisorsCredentialExpires"}', value: 1}]}

@@ -153,6 +153,7 @@ const (
 	Access      Check = "access"
 	Link        Check = "link"
 	Identity    Check = "identity"
+	Expiry      Check = "expiry"
 	Kernel      Check = "kernel"
 	Degraded    Check = "degraded"
 	Replicas    Check = "replicas"

@@ -23,6 +23,7 @@ type Hooks struct {
 	environment []func(process.Namespec) []string
 	health      []func() []health.Check
 	problems    []func() []doctor.Problem
+	credentials []func() []doctor.Credential
 	metrics     []prometheus.Collector
 	subscribers []Subscriber
 	rereadWaits []func()
@@ -71,6 +72,20 @@ func (h *Hooks) AddProblems(f func() []doctor.Problem) { h.problems = append(h.p
 // Problems returns the problems that all parts currently report.
 func (h *Hooks) Problems() (all []doctor.Problem) {
 	for _, f := range h.problems {
+		all = append(all, f()...)
+	}
+	return all
+}
+
+// AddCredentials registers a source of certificates or tokens that expire. Each gets metrics, and becomes a problem
+// before it expires. The function must not block.
+func (h *Hooks) AddCredentials(f func() []doctor.Credential) {
+	h.credentials = append(h.credentials, f)
+}
+
+// Credentials returns the current credentials of all parts.
+func (h *Hooks) Credentials() (all []doctor.Credential) {
+	for _, f := range h.credentials {
 		all = append(all, f()...)
 	}
 	return all

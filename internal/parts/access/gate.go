@@ -59,6 +59,7 @@ func (a *Part) Open() error {
 		deps.State.Keep(tokensFile, tokenList{all})
 		return nil
 	})
+	deps.AddCredentials(a.credentials)
 	deps.OnTick(func(clockSet bool) {
 		if clockSet {
 			deps.gate.Tokens.HandleClockChange()

@@ -60,6 +60,9 @@ func (p *Part) loadRegistration(deps *Deps) (j clusternode.Joining, err error) {
 	if err != nil {
 		deps.Log.Error("no signature is trusted: " + base.OneLine(err.Error()))
 	}
+	if deps.Config.RequiresSignedConfig() || deps.Config.RequiresSignedRules() {
+		watchExpiry(deps.Hooks, p.trust)
+	}
 	p.start, err = Initial(deps.State, *deps.Config.Agent)
 	if err != nil {
 		deps.Log.Error("the node begins as the options say: " + base.OneLine(err.Error()))

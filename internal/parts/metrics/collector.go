@@ -43,6 +43,10 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		out.flag(healthCheck, check.OK, check.Name)
 	}
 	out.problems(f.problems)
+	for _, c := range f.credentials {
+		out.put(credentialExpiry, seconds(c.Expires), string(c.Kind), c.Name)
+		out.flag(credentialExpiring, c.IsDue(time.Now()), string(c.Kind), c.Name)
+	}
 	out.processes(f.processes)
 	out.pools(f.pools)
 	out.replicas(f.programs)

@@ -47,6 +47,8 @@ type Config struct {
 	More     []prometheus.Collector        // collectors of other daemon components
 	Version  string                        // the daemon's version
 	Log      *slog.Logger
+
+	Credentials func() []doctor.Credential // nil if nothing expires
 }
 
 // Metrics collects and serves the daemon's Prometheus metrics. It is safe for concurrent use.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/node"
@@ -58,7 +59,8 @@ func everything() snapshot {
 	}
 	return snapshot{
 		version: "1.2.3", state: supervisor.Running, checks: []health.Check{{Name: "loop", OK: true}, {Name: "store"}},
-		problems: someProblems(),
+		problems:    someProblems(),
+		credentials: []doctor.Credential{{Kind: doctor.AccessToken, Name: "ci", Expires: epoch}},
 		versions: []api.LocalVersion{
 			{Subject: "release shop", State: "degraded", Participates: true, Number: 7, Behind: true},
 			{Subject: "set main", State: "done"},

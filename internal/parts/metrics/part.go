@@ -33,6 +33,7 @@ func (p *Part) Open() error {
 		cfg.Period = deps.Config.Supvisors.StatsPeriods[0]
 	}
 	cfg.Versions = deps.Rollouts.LocalVersions
+	cfg.Credentials = deps.Credentials
 	m := New(cfg)
 	deps.OnCall(m.ObserveRPC)
 	scrape := m.Handler()

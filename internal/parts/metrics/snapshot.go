@@ -25,6 +25,8 @@ type snapshot struct {
 	versions  []api.LocalVersion
 	host      *stats.HostSample                // nil if there is no sample
 	usage     map[process.Namespec]stats.Point // only processes that have a sample
+
+	credentials []doctor.Credential
 }
 
 // read collects the published state of the daemon.
@@ -40,6 +42,9 @@ func (c Config) read() snapshot {
 	}
 	if c.Problems != nil {
 		f.problems = recentProblems(c.Problems)
+	}
+	if c.Credentials != nil {
+		f.credentials = c.Credentials()
 	}
 	if c.Versions != nil {
 		f.versions = c.Versions()

@@ -10,6 +10,8 @@ const (
 	buildInfo series = iota
 	daemonState
 	healthCheck
+	credentialExpiry
+	credentialExpiring
 	openProblems
 	problemsComplete
 
@@ -129,6 +131,18 @@ var table = [families]definition{
 		kind:   gauge,
 		labels: nil,
 		help:   "State of the daemon, as in supervisor.getState: 1 RUNNING, 0 RESTARTING, -1 SHUTDOWN.",
+	},
+	credentialExpiry: {
+		name:   "supvisors_credential_expiry_timestamp_seconds",
+		kind:   gauge,
+		labels: []string{"kind", "credential"},
+		help:   "Time at which a certificate or a token expires.",
+	},
+	credentialExpiring: {
+		name:   "supvisors_credential_expiring",
+		kind:   gauge,
+		labels: []string{"kind", "credential"},
+		help:   "Whether a certificate or a token expires so soon that a user must act.",
 	},
 	healthCheck: {
 		name:   "supvisors_health_check",

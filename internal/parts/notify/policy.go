@@ -56,6 +56,7 @@ var policies = []policy{
 		event: config.NotifyRolloutFailed, isImmediate: true},
 	{check: doctor.Leak, sendsWarnings: true, subject: leakSubject},
 	{check: doctor.Disk, instance: doctor.DeviceInstance, sendsWarnings: true, isImmediate: true},
+	{check: doctor.Expiry, sendsWarnings: true},
 	{check: doctor.Memory, sendsWarnings: true},
 	{check: doctor.Descriptors, sendsWarnings: true},
 	{check: doctor.Behind, instance: doctor.DisplacedInstance, sendsWarnings: true},

@@ -74,7 +74,7 @@ func openConflicts(view *cluster.View) []doctor.Problem {
 	})
 }
 
-// watchErrors records the other errors of the list in the history until ctx ends.
+// watchErrors records the other errors of the list, and its warnings of an expiry, in the history until ctx ends.
 func (p *Part) watchErrors(ctx context.Context) {
 	t := newTracker(problemDelay, p.progress.problems(config.NotifyProblem), time.Now())
 	changed, stop := p.deps.ProblemList.Watch()
@@ -93,7 +93,8 @@ func (p *Part) watchErrors(ctx context.Context) {
 		view := p.topology.View()
 		found := slices.DeleteFunc(slices.Clone(list.Problems), func(problem doctor.Problem) bool {
 			hasOwnEvent := problem.Check == doctor.Conflict || problem.Check == doctor.Degraded
-			return problem.Severity != doctor.Error || hasOwnEvent || !reportsProblem(view, problem)
+			isSerious := problem.Severity == doctor.Error || problem.Check == doctor.Expiry
+			return !isSerious || hasOwnEvent || !reportsProblem(view, problem)
 		})
 		p.recordProblems(t, config.NotifyProblem, found, view)
 		due = nil

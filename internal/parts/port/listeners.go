@@ -20,6 +20,7 @@ import (
 
 	"golang.org/x/net/netutil"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -57,6 +58,8 @@ func (p *Part) Open() (err error) {
 	if other := otherDaemon(deps); other != 0 {
 		return fmt.Errorf("supervisord runs already, with pid %d and the same pidfile: shut it down first, or give this one another pidfile", other)
 	}
+	credentials := readCredentials(deps.Config)
+	deps.AddCredentials(func() []doctor.Credential { return credentials })
 	deps.OnTick(func(bool) { deps.Sockets.MaintainFiles() })
 	deps.OnRestart(func(ctx context.Context, next *config.Config) error {
 		if err := configfiles.CheckTLS(next); err != nil {

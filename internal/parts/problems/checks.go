@@ -20,6 +20,9 @@ func (m *Part) ownChecks() []check {
 		{cost: cheap, find: func(ctx context.Context) []doctor.Problem {
 			return doctor.Unresponsive(m.deps.Supervisor.UnresponsiveProcesses(ctx))
 		}},
+		{cost: cheap, find: func(context.Context) []doctor.Problem {
+			return doctor.ExpiringCredentials(m.deps.Credentials(), time.Now())
+		}},
 		{cost: costly, find: m.configurationProblems},
 		{cost: costly, find: m.runtimeProblems},
 		{cost: intrusive, find: func(ctx context.Context) []doctor.Problem { return m.probeReceivers(ctx) }},
