@@ -25,6 +25,12 @@ type Membership interface {
 	Undrain(ctx context.Context) error
 	// Leave removes this node from its cluster permanently.
 	Leave(ctx context.Context) error
+	// HandOverAuthority ensures that the key of the cluster's authority outlasts the removal of a running node.
+	HandOverAuthority(ctx context.Context, identifier string) error
+	// ReleaseAuthority deletes that key from this node after Leave, provided that a member has it.
+	ReleaseAuthority(ctx context.Context)
+	// RemovalWarnings says what a removed node keeps, and what to do next. wasHolder is true if it had that key.
+	RemovalWarnings(nick string, wasHolder bool) []string
 	// Watch returns a channel that delivers the cluster view after changes. Calling end cancels the
 	// subscription.
 	Watch() (views <-chan *cluster.View, end func())
@@ -39,6 +45,8 @@ type NodeChange struct {
 	Error     string          `xmlrpc:"error"`
 	// Note describes any step that the operator still has to perform by hand.
 	Note string `xmlrpc:"note"`
+	// Warnings says what a removed node keeps on its disk, and what became of the key of the authority.
+	Warnings []string `xmlrpc:"warnings,omitempty"`
 }
 
 // ProcessChange says on which node a process of a drained node runs or will run.
@@ -317,6 +325,7 @@ func (o *operations) removeNode(ctx context.Context, t target) NodeChange {
 		return NodeChange{Node: t.name, State: nodeRemoved, Processes: []ProcessChange{}}
 	}
 	listed := slices.ContainsFunc(o.configured, func(id cluster.Identity) bool { return id.Identifier == t.identifier })
+	wasHolder := slices.Contains(o.nodeDirectory().Holders, n.Nick)
 	if n != view.Self && n.State != cluster.InstanceRunning {
 		if listed {
 			return failedChange(t, errors.New(removeFromListHint))
@@ -327,7 +336,11 @@ func (o *operations) removeNode(ctx context.Context, t target) NodeChange {
 		if err := o.retireVoter(ctx, n.Nick); err != nil {
 			return failedChange(t, err)
 		}
-		return NodeChange{Node: t.name, State: nodeRemoved, Processes: []ProcessChange{}}
+		warnings := o.membership.RemovalWarnings(n.Nick, wasHolder)
+		return NodeChange{Node: t.name, State: nodeRemoved, Processes: []ProcessChange{}, Warnings: warnings}
+	}
+	if err := o.membership.HandOverAuthority(ctx, t.identifier); err != nil {
+		return failedChange(t, fmt.Errorf("it is not removed, because %w", err))
 	}
 	names, err := o.beginDrain(ctx, t)
 	if err != nil {
@@ -347,22 +360,36 @@ func (o *operations) removeNode(ctx context.Context, t target) NodeChange {
 		}
 	}
 	if n == view.Self {
-		err = o.retireVoter(ctx, n.Nick)
-		if err == nil {
-			err = o.membership.Leave(ctx)
-		}
+		err = o.leaveCluster(ctx, n.Nick)
 	} else {
-		_, err = o.changeRemoteNode(ctx, t, "ops.remove_node")
+		var remote NodeChange
+		remote, err = o.changeRemoteNode(ctx, t, "ops.remove_node")
+		change.Warnings = remote.Warnings
 	}
 	if err != nil {
 		change.Error = err.Error()
 		return change
 	}
 	change.State = nodeRemoved
+	if len(change.Warnings) == 0 {
+		change.Warnings = o.membership.RemovalWarnings(n.Nick, wasHolder)
+	}
 	if listed && (n != view.Self || len(o.configured) > 1) {
 		change.Note = removeFromListHint
 	}
 	return change
+}
+
+// leaveCluster takes this node, which is drained, out of its cluster.
+func (o *operations) leaveCluster(ctx context.Context, nick string) error {
+	if err := o.retireVoter(ctx, nick); err != nil {
+		return err
+	}
+	if err := o.membership.Leave(ctx); err != nil {
+		return err
+	}
+	o.membership.ReleaseAuthority(ctx)
+	return nil
 }
 
 func (o *operations) retireVoter(ctx context.Context, nick string) error {

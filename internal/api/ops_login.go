@@ -14,6 +14,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -99,6 +100,8 @@ func (o *operations) nodeDirectory() login.Directory {
 		Revoked:   slices.Sorted(maps.Keys(known.Revoked)),
 		Authority: o.members.SoleAuthority(),
 	}
+	directory.Holders = certs.Nicks(known.Holders())
+	directory.RevokedHolders = certs.Nicks(known.RevokedHolders())
 	view, revoked := o.view(), known.RevokedByIdentifier()
 	for _, i := range view.Instances {
 		node := login.Node{Name: cmp.Or(i.Nick, i.Identifier), Address: cmp.Or(addresses[i.Identifier], i.Identifier)}

@@ -87,6 +87,11 @@ func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) 
 		return c.printJSON(changes)
 	}
 	_, err = io.WriteString(c.out, text.String())
+	for _, change := range changes {
+		for _, warning := range change.strings("warnings") {
+			fmt.Fprintln(c.errOut, "warning:", console.Sanitize(warning))
+		}
+	}
 	return err
 }
 

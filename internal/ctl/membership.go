@@ -35,6 +35,7 @@ func revoke(ctx context.Context, c *control, in *invocation) error {
 	if c.cluster() != nil {
 		_, _ = c.cluster().Connect(ctx) // This saves the revoked key. After an error, the next command does that.
 	}
+	c.warnOfKeptSecrets(ctx, node)
 	c.warnOfTokens(ctx, node)
 	return nil
 }

@@ -7,12 +7,15 @@ import (
 	"golang.org/x/crypto/bcrypt"
 )
 
+const keptSecrets = " keeps the secrets of the cluster and its apps on its disk: erase its state folder, or change them\n"
+
 // TestFleetCommands covers the cluster commands that have a dash in their name, and checks that a rejection is
 // printed as one line.
 func TestFleetCommands(t *testing.T) {
 	server := newFake(t, map[string]any{
 		"ops.token_list": []any{},
 		"ops.join_token": "svj_x",
+		"ops.directory":  map[string]any{"holders": []any{"n1"}},
 		"ops.revoke":     map[string]any{"fault": []any{10, "BAD_NAME: n9"}},
 		"ops.rotate_secret": map[string]any{"fault": []any{30,
 			"FAILED: this cluster is configured by hand"}},
@@ -38,7 +41,11 @@ func TestFleetCommands(t *testing.T) {
 		},
 		{[]string{"join-token", "x"}, result{"", "join-token: takes no names\n", 2}, ""},
 		{[]string{"join-token", "--what"}, result{"", "join-token: option --what not recognized\n", 2}, ""},
-		{[]string{"revoke", "n2"}, result{"n2: revoked\n", "", 0}, `ops.revoke ["n2"]; ops.token_list []`},
+		{
+			[]string{"revoke", "n2"},
+			result{"n2: revoked\n", "warning: n2" + keptSecrets, 0},
+			`ops.revoke ["n2"]; ops.directory []; ops.token_list []`,
+		},
 		{[]string{"revoke", "n9"}, result{"n9: ERROR (no such node)\n", "", 1}, `ops.revoke ["n9"]`},
 		{[]string{"revoke"}, result{"", "revoke: takes one node\n", 2}, ""},
 		{
@@ -66,6 +73,7 @@ func TestFleetCommands(t *testing.T) {
 func TestRevokeNamesTokens(t *testing.T) {
 	server := newFake(t, map[string]any{
 		"ops.revoke":                       true,
+		"ops.directory":                    map[string]any{"revoked_holders": []any{"n2"}},
 		"supvisors.get_all_instances_info": []any{map[string]any{"identifier": "b:9001", "nick_identifier": "n2"}},
 		"ops.token_list": []any{
 			map[string]any{"name": "a", "node": "n1"},
@@ -73,7 +81,10 @@ func TestRevokeNamesTokens(t *testing.T) {
 			map[string]any{"name": "c"},
 		},
 	})
-	want := "warning: these tokens were made on n2, and stay valid until token revoke: b\n" +
+	want := "warning: b:9001" + keptSecrets +
+		"warning: b:9001 had the only key of the authority, ca.key, so no certificate is renewed and no host can join: " +
+		"run supervisorctl rotate-authority now\n" +
+		"warning: these tokens were made on n2, and stay valid until token revoke: b\n" +
 		"warning: these tokens may have been made on n2, and stay valid until token revoke: c\n"
 	if got := runWith(t, "", "-s", server.url, "revoke", "b:9001"); got.errOut != want || got.exit != 0 {
 		t.Errorf("got %+v, want status 0 and the warnings %q", got, want)

@@ -74,6 +74,10 @@ type Directory struct {
 	Revoked []string `xmlrpc:"revoked"`
 	// Authority is the fingerprint of the cluster's authority. It is "" if there is none, and during a rotation.
 	Authority string `xmlrpc:"authority,omitempty"`
+	// Holders has the nicks of the members that have the key of the authority.
+	Holders []string `xmlrpc:"holders,omitempty"`
+	// RevokedHolders has the nicks of the revoked nodes that have had such a key.
+	RevokedHolders []string `xmlrpc:"revoked_holders,omitempty"`
 }
 
 // Fingerprint returns the fingerprint of a certificate or a public key in DER.

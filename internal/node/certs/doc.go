@@ -6,6 +6,9 @@
 // fingerprint of its public key. It keeps that key when its certificate is renewed, and gets a new key each
 // time it joins. Revoking a node means rejecting its key.
 //
+// A node with the CA key is a holder. After a holder was revoked, a certificate alone proves nothing: its key must
+// be listed in [Shared], or have an [Endorsement] of a remaining member.
+//
 // Start reading at [Node] and [Shared]. authority.go issues certificates, token.go handles join tokens, and
 // files.go installs the files. lineage.go orders the authorities of a cluster, and trust.go moves a node to the next one.
 package certs

@@ -42,6 +42,8 @@ var (
 type Node struct {
 	// Revoked reports whether the node with the given key fingerprint was revoked. Set it before first use.
 	Revoked func(key string) bool
+	// Unlisted is like [Shared.IsUnlisted]. If it is nil, every key that the CA has signed counts as listed.
+	Unlisted func(key string) bool
 
 	signer crypto.Signer
 	key    string
@@ -172,6 +174,9 @@ func (n *Node) Client() *tls.Config {
 			if n.Revoked(KeyOf(c.PeerCertificates[0])) {
 				return ErrPeerRevoked
 			}
+			if n.isUnlisted(c.PeerCertificates[0]) {
+				return ErrUnlisted
+			}
 			return nil
 		},
 		MinVersion: tls.VersionTLS13,
@@ -199,6 +204,8 @@ func (n *Node) Peer(c *tls.ConnectionState) (*x509.Certificate, error) {
 	switch {
 	case n.Revoked(KeyOf(leaf)):
 		return nil, ErrRevoked
+	case n.isUnlisted(leaf):
+		return nil, ErrUnlisted
 	case isExpired:
 		return leaf, ErrExpired
 	}

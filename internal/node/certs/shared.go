@@ -20,6 +20,8 @@ type Shared struct {
 	Nodes map[string]Member `json:"nodes"`
 	// Revoked maps key fingerprints to revoked nodes. Entries are never removed.
 	Revoked map[string]Member `json:"revoked"`
+	// Endorsements maps key fingerprints to the proof of who enrolled the node. Earlier releases make and relay none.
+	Endorsements map[string]Endorsement `json:"endorsements,omitempty"`
 }
 
 // Secrets lists the gossip secrets. The first secret is in use, and the others are still accepted. Change is a
@@ -36,8 +38,9 @@ type Member struct {
 	Nick       string `json:"nick"`
 	Identifier string `json:"identifier"`
 	// Address is the "host:port" at which peers reach the node.
-	Address   string `json:"address"`
-	Authority bool   `json:"authority,omitempty"`
+	Address string `json:"address"`
+	// Authority is true if the node has the CA key. For a revoked node, it is true if the node has ever had it.
+	Authority bool `json:"authority,omitempty"`
 	// Checked is true if the node verified, when it took this name, that no other host with its key was
 	// running. Earlier releases did not check and leave it false.
 	Checked bool `json:"checked,omitempty"`
@@ -75,7 +78,7 @@ func (m Member) isNewer(other Member) bool {
 	}
 	return cmp.Or(cmp.Compare(m.Change, other.Change), rank(m.Checked)-rank(other.Checked),
 		cmp.Compare(m.Identifier, other.Identifier), cmp.Compare(m.Address, other.Address),
-		rank(m.Removed)-rank(other.Removed)) > 0
+		rank(m.Removed)-rank(other.Removed), rank(m.Authority)-rank(other.Authority)) > 0
 }
 
 const (
@@ -120,7 +123,8 @@ func (s Shared) Merge(other Shared) (merged Shared, changed bool) {
 			changed = true
 		}
 	}
-	return merged, changed
+	merged, hasNewEndorsements := merged.WithEndorsements(other.Endorsements)
+	return merged, changed || hasNewEndorsements
 }
 
 // With returns a copy of s in which m is the entry for key. The caller must increment m.Change when it updates
@@ -140,6 +144,7 @@ func (s Shared) Revoke(key string, m Member) Shared {
 	if s.Revoked == nil {
 		s.Revoked = map[string]Member{}
 	}
+	m.Authority = m.Authority || s.Nodes[key].Authority || s.hasEnrolled(key)
 	delete(s.Nodes, key)
 	s.Revoked[key] = m
 	return s

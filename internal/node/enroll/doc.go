@@ -9,5 +9,6 @@
 // Start reading at [Manager] in manager.go. exchange.go synchronizes the shared state, join.go and namecheck.go
 // admit hosts, renew.go renews the certificate, secret.go revokes nodes and rotates the secret, and claim.go
 // and copies.go detect renamed and cloned hosts. rotation.go replaces the authority, and rotationstep.go is each
-// node's part in that.
+// node's part in that. holders.go tracks and hands over the CA key, and unlisted.go recognizes the members that
+// joined in this node's absence.
 package enroll

@@ -150,6 +150,9 @@ func (k *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case errors.Is(refused, certs.ErrRevoked):
 		http.Error(w, refused.Error(), http.StatusGone)
 		return
+	case errors.Is(refused, certs.ErrUnlisted):
+		k.serveUnlisted(w, r)
+		return
 	case refused != nil && cert == nil:
 		http.Error(w, refused.Error(), http.StatusUnauthorized)
 		return
@@ -172,6 +175,9 @@ func (k *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	case request.RotationStep != nil:
 		k.serveRotationStep(w, *request.RotationStep, certs.KeyOf(cert))
+		return
+	case request.HolderRequest != nil:
+		k.serveHolderRequest(w, *request.HolderRequest, cert.Subject.CommonName)
 		return
 	case request.Copy != nil:
 		k.recordCopy(*request.Copy, certs.KeyOf(cert))

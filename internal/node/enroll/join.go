@@ -166,6 +166,9 @@ func (k *Manager) runningPeers() []certs.Member {
 // admit validates a join request, issues the certificate and adds the host to the shared state. It consumes a
 // use of the token only after the request has passed the checks.
 func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a joinResponse, err error) {
+	if k.isRetired() {
+		return a, errRemovedSigner
+	}
 	authority, err := certs.OpenAuthority(k.folder.Path(""))
 	if err != nil {
 		return a, err
@@ -202,13 +205,7 @@ func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a join
 	}
 	cert, err := authority.Sign([]byte(j.Request), k.Node.Lifetime())
 	if err == nil {
-		err = k.update(func(s certs.Shared) (certs.Shared, error) {
-			// A rotation that has begun does not know the newcomer.
-			if k.Node.IsRotating() || k.Node.Fingerprint() != authority.Fingerprint() {
-				return s, errRotationUnfinished
-			}
-			return withAdmitted(s, key, member)
-		})
+		err = k.addNewcomer(key, member, authority)
 	}
 	if err != nil {
 		return a, err

@@ -48,6 +48,8 @@ type Manager struct {
 	rotationLock chan struct{}
 	// clockChanged holds a token when the wall clock has jumped.
 	clockChanged chan struct{}
+	// keyCheckWanted holds a token when the file with the CA key must be checked.
+	keyCheckWanted chan struct{}
 	// runID is a random ID by which this daemon recognizes that a request has reached itself and not a clone.
 	runID string
 
@@ -109,6 +111,7 @@ func Open(folder Folder, logger *slog.Logger) (*Manager, error) {
 		announceWanted: make(chan struct{}, 1),
 		rotationLock:   make(chan struct{}, 1),
 		clockChanged:   make(chan struct{}, 1),
+		keyCheckWanted: make(chan struct{}, 1),
 		claimWanted:    make(chan struct{}, 1),
 		leaveWanted:    make(chan struct{}, 1),
 		runID:          rand.Text(),
@@ -120,6 +123,7 @@ func Open(folder Folder, logger *slog.Logger) (*Manager, error) {
 		_, revoked := k.Shared().Revoked[key]
 		return revoked
 	}
+	node.Unlisted = func(key string) bool { return k.Shared().IsUnlisted(key) }
 	if k.isRenewalDue() {
 		k.renewLocally()
 	}
@@ -135,8 +139,7 @@ func (k *Manager) Shared() certs.Shared { return *k.shared.Load() }
 func (k *Manager) SetSelf(self certs.Member, running func(identifier string) bool, changed func(certs.Shared)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	_, authorityErr := certs.OpenAuthority(k.folder.Path(""))
-	self.Authority = authorityErr == nil
+	self.Authority = k.hasAuthorityKey()
 	s := k.Shared()
 	known, exists := s.Nodes[k.Node.Key()]
 	self.Checked = !exists || known.Checked || k.Node.IsIssuedFor(self)
@@ -197,7 +200,7 @@ func (k *Manager) mergeShared(other certs.Shared) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	before := k.Shared()
-	merged, changed := before.Merge(k.withoutCopies(other))
+	merged, changed := before.Merge(before.RevokeLateEnrollments(k.withoutCopies(other)))
 	if changed {
 		k.store(merged)
 		k.noticeRemoval(before)
@@ -222,6 +225,9 @@ func (k *Manager) update(f func(certs.Shared) (certs.Shared, error)) error {
 // JoinToken issues a join token that is valid for the given duration and number of uses. If this node does not
 // have the CA key, the error matches [certs.ErrNoAuthority] and names a node that has the key.
 func (k *Manager) JoinToken(expires time.Duration, uses int) (string, error) {
+	if k.isRetired() {
+		return "", errRemovedSigner
+	}
 	if _, err := certs.OpenAuthority(k.folder.Path("")); err != nil {
 		if errors.Is(err, certs.ErrNoAuthority) {
 			err = fmt.Errorf("%w%s", err, k.signerHint())
@@ -245,12 +251,12 @@ func (k *Manager) JoinToken(expires time.Duration, uses int) (string, error) {
 }
 
 func (k *Manager) signerHint() string {
-	for _, m := range k.Shared().Nodes {
-		if m.Authority && m.Identifier != k.self().Identifier {
+	for _, m := range k.Remaining() {
+		if m.Authority {
 			return ": ask " + m.Nick
 		}
 	}
-	return ""
+	return ", nor on any other member: supervisorctl rotate-authority makes a new one"
 }
 
 // withTokens loads the join tokens of this node, calls f, and saves the tokens if f succeeds.
@@ -275,6 +281,7 @@ func (k *Manager) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	work.Go(func() { k.runAnnouncements(ctx) })
 	work.Go(func() { k.runClaims(ctx) })
+	work.Go(func() { k.runKeyChecks(ctx) })
 	k.runRenewals(ctx)
 	work.Wait()
 }
@@ -288,6 +295,9 @@ type message struct {
 	Certificate string `json:"certificate,omitempty"`
 	// Run is the sender's run ID. The response to such a request contains only the receiver's run ID.
 	Run string `json:"run,omitempty"`
+	// HolderRequest asks who has the CA key, or hands it over. An earlier release sends no HolderResponse.
+	HolderRequest  *holderRequest  `json:"holder_request,omitempty"`
+	HolderResponse *holderResponse `json:"holder_response,omitempty"`
 	// Copy describes the sender if the sender has found that it is a clone of another node.
 	Copy *certs.Member `json:"copy,omitempty"`
 	// RotationStep asks for a step in replacing the authority. The response has RotationStatus.

@@ -13,6 +13,7 @@ var errRemoved = errors.New("a node that was removed from the cluster takes no p
 // SetRemoved records that a user has removed a node from the cluster, or that the removal has failed. It returns
 // after it has notified the running nodes. The others get the change when they return.
 func (k *Manager) SetRemoved(ctx context.Context, name string, isRemoved bool) {
+	k.publishHolding() // The user may just have copied the CA key here.
 	k.mu.Lock()
 	for _, key := range k.Shared().Find(name) {
 		if member := k.Shared().Nodes[key]; member.Removed != isRemoved {
@@ -72,6 +73,7 @@ func (k *Manager) noticeRemoval(before certs.Shared) {
 // BeforeGossip calls Sync, and returns an error if this node must not begin to gossip with the node at address. A
 // removed node thus learns of its removal before it can take part in an election.
 func (k *Manager) BeforeGossip(ctx context.Context, address string) error {
+	k.renewThrough(ctx, address)
 	if err := k.Sync(ctx, address); err != nil {
 		return err
 	}

@@ -69,6 +69,10 @@ func (k *Manager) renewLocally() bool {
 // sign issues a renewed certificate. The request must have the given key and nick, so that a node cannot change
 // its identity by renewing.
 func (k *Manager) sign(request []byte, key, nick string) ([]byte, error) {
+	// A removed node renews certificates only until a member has the key, so that its removal causes no outage.
+	if k.IsRemoved() && len(k.Shared().Holders()) > 0 {
+		return nil, certs.ErrNoAuthority
+	}
 	authority, err := certs.OpenAuthority(k.folder.Path(""))
 	if err != nil {
 		return nil, err

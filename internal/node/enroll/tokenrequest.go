@@ -24,7 +24,7 @@ func (k *Manager) RequestJoinToken(ctx context.Context, expires time.Duration, u
 		return token, err
 	}
 	request := message{TokenRequest: &tokenRequest{Expires: expires, Uses: uses}}
-	for _, m := range k.Others() {
+	for _, m := range k.Remaining() {
 		if !m.Authority {
 			continue
 		}

@@ -53,9 +53,12 @@ func (p *IdentityPart) Open() error {
 	deps.AddProblems(func() []doctor.Problem { return doctor.Excluded(k.ExclusionReason()) })
 	deps.Identity, deps.Secure, deps.Cluster.Secure = k, tlsSettings(k), true
 	deps.AddProblems(func() []doctor.Problem { return rotationProblems(k) })
+	deps.AddProblems(deps.holderProblems)
+	deps.AddCredentials(deps.credentials)
 	deps.Handle(enroll.Path, base.Key, k)
 	deps.Handle(enroll.JoinPath, base.Key, k.JoinHandler())
 	deps.OnTick(func(clockSet bool) {
+		k.CheckKeyFile()
 		if clockSet {
 			k.ClockSet()
 		}
