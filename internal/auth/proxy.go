@@ -119,6 +119,18 @@ func headerList(h http.Header, name string) []string {
 	return items
 }
 
+// groupsOf returns the groups that the proxy has sent. Most providers separate them by commas, and authentik by "|".
+// In a list with commas, "|" is part of a name.
+func (p *trustedProxy) groupsOf(r *http.Request) []string {
+	groups := headerList(r.Header, p.GroupsHeader)
+	if len(groups) == 1 {
+		for group := range strings.SplitSeq(groups[0], "|") {
+			groups = append(groups, strings.TrimSpace(group))
+		}
+	}
+	return groups
+}
+
 // roleOf returns the highest role of a user with these groups, or "" if the user has none.
 func (p *trustedProxy) roleOf(groups []string) string {
 	isMember := func(group string) bool { return group == "*" || slices.Contains(groups, group) }
@@ -141,7 +153,7 @@ func (g *Gate) logInByProxy(
 	reason := "the proxy must send one valid user name in " + p.UserHeader
 	if names := r.Header.Values(p.UserHeader); len(names) == 1 && isValidProxyUser(names[0]) {
 		client.User = names[0]
-		client.Role = p.roleOf(headerList(r.Header, p.GroupsHeader))
+		client.Role = p.roleOf(p.groupsOf(r))
 		if client.Role != "" {
 			return client, &principal{User: config.User{Name: client.User, Role: client.Role}, ctx: p.ctx}, nil
 		}

@@ -41,6 +41,8 @@ func TestProxyLogin(t *testing.T) {
 		route            Route
 	}{
 		{name: "highest role", header: http.Header{"Groups": {"dev, ops"}}, want: "ann from 192.0.2.1: admin"},
+		{name: "groups of authentik", header: http.Header{"Groups": {"dev|ops"}}, want: "ann from 192.0.2.1: admin"},
+		{name: "bar in a name", header: http.Header{"Groups": {"dev,former|ops"}}, want: ann},
 		{name: "no role", header: http.Header{"Groups": {"devops"}}, want: "403"},
 		{name: "no user", header: http.Header{"User": nil}, want: "401"},
 		{name: "two users", header: http.Header{"User": {"ann", "bob"}}, want: "403"},
