@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/archive/backupfile"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -43,7 +44,7 @@ func (c *control) reportBackupError(err error) error {
 	return nil
 }
 
-// writeBackup downloads a backup to path. It replaces a regular file atomically.
+// writeBackup downloads a backup to path. It replaces a regular file atomically, and only with a verified backup.
 func (c *control) writeBackup(ctx context.Context, path string) (size int64, err error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		to, err := os.OpenFile(path, os.O_WRONLY, 0) // The target is a pipe or a device, such as a tape.
@@ -83,20 +84,41 @@ func rewind(f *os.File) error {
 	return err
 }
 
+// copyBackup downloads a backup, and verifies its checksums on the way.
 func (c *control) copyBackup(ctx context.Context, to io.Writer) (int64, error) {
 	response, err := c.endpoint().Open(ctx, http.MethodPost, "/ops/backup", nil)
 	if err != nil {
 		return 0, err
 	}
 	defer response.Body.Close()
-	size, err := io.Copy(to, response.Body)
-	if err != nil {
-		return size, err
+	download := &countingReader{from: io.TeeReader(response.Body, to)}
+	err = backupfile.Walk(download, func(string, io.Reader) error { return nil })
+	switch {
+	case download.err != nil:
+		return 0, download.err
+	case err != nil:
+		return 0, errors.New("the download is not an intact backup: check the URL and any proxy, and try again")
 	}
 	for _, encoded := range response.Header.Values("Supvisors-Missing") {
 		if file, err := url.QueryUnescape(encoded); err == nil {
 			fmt.Fprintln(c.errOut, "warning: the backup lacks", console.Sanitize(file))
 		}
 	}
-	return size, nil
+	return download.size, nil
+}
+
+// countingReader records the size and the error of a transfer, which distinguishes a failed transfer from bad content.
+type countingReader struct {
+	from io.Reader
+	size int64
+	err  error
+}
+
+func (r *countingReader) Read(p []byte) (int, error) {
+	n, err := r.from.Read(p)
+	r.size += int64(n)
+	if r.err == nil && err != io.EOF {
+		r.err = err
+	}
+	return n, err
 }

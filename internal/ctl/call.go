@@ -20,22 +20,12 @@ import (
 // endpoint returns the current address of the server, and the current credentials.
 func (c *control) endpoint() client.Endpoint {
 	e := client.Endpoint{URL: c.serverURL, Username: c.username, Password: c.password, CACerts: c.caCerts}
+	e.Transport = c.transport
 	e.Cluster = c.cluster()
 	if c.isMCPCall {
 		e.UserAgent = caller.MCPAgent
 	}
 	return e
-}
-
-// dial returns an XML-RPC client for the server at url, with the current credentials. It does not connect yet.
-func (c *control) dial(url string) (*rpc.Client, error) {
-	endpoint := c.endpoint()
-	endpoint.URL = url
-	rpcClient, err := endpoint.NewRPCClient()
-	if errors.Is(err, client.ErrInvalidURL) {
-		return nil, pyError{class: "ValueError", text: "Unknown protocol for serverurl " + url}
-	}
-	return rpcClient, err
 }
 
 // call calls an RPC method on c.node, or on the server if c.node is empty. It stores the result in out, which
@@ -68,17 +58,13 @@ func (c *control) callServer(ctx context.Context, method string, out any, args .
 	return err
 }
 
-// prepareCall creates c.client, and names the target before a method that changes something.
+// prepareCall checks the server's URL, and names the target before a method that changes something.
 func (c *control) prepareCall(method string) error {
 	if !ops.TraitsOf(method).IsReadOnly {
 		c.announceTarget()
 	}
-	if c.client == nil && c.cluster() == nil {
-		rpcClient, err := c.dial(c.serverURL)
-		if err != nil {
-			return err
-		}
-		c.client = rpcClient
+	if c.endpoint().CheckURL() != nil {
+		return pyError{class: "ValueError", text: "Unknown protocol for serverurl " + c.serverURL}
 	}
 	return nil
 }
@@ -110,24 +96,21 @@ func (c *control) withJSON() *control {
 // callOnce makes a single attempt to call a method on the server.
 func (c *control) callOnce(ctx context.Context, method string, out any, args ...any) error {
 	ctx = client.WithMethod(ctx, effectiveMethod(method, args))
-	callXML := c.endpoint().CallXML
-	if c.cluster() == nil {
-		callXML = c.client.Call
-	}
 	if !c.wantsJSON && ops.TraitsOf(effectiveMethod(method, args)).UsesXML {
-		return callXML(ctx, method, out, args...)
+		return c.endpoint().CallXML(ctx, method, out, args...)
 	}
 	err := c.endpoint().CallJSON(ctx, method, out, args...)
 	status, ok := errors.AsType[*rpc.StatusError](err)
 	if ok && status.Code == http.StatusNotFound { // The server may be Supervisor, which has only XML-RPC.
-		return callXML(ctx, method, out, args...)
+		return c.endpoint().CallXML(ctx, method, out, args...)
 	}
 	return err
 }
 
 // followLog copies a growing log from the server to the output, until the server closes the stream or ctx is
-// cancelled. It prints errors on standard error in Supervisor's wording, and leaves the exit status unchanged.
-func (c *control) followLog(ctx context.Context, path string) {
+// cancelled. It prints errors on standard error in Supervisor's wording, and leaves the exit status unchanged. It
+// reports whether something other than the daemon has responded.
+func (c *control) followLog(ctx context.Context, path string) (isForeign bool) {
 	err := errLocalOnly
 	if c.node == "" {
 		err = c.copyStream(ctx, path)
@@ -135,6 +118,7 @@ func (c *control) followLog(ctx context.Context, path string) {
 	if err != nil && ctx.Err() == nil {
 		fmt.Fprintf(c.errOut, "%s%s %s\n", c.serverURL, path, err)
 	}
+	return errors.Is(err, client.ErrForeignResponse)
 }
 
 func (c *control) copyStream(ctx context.Context, path string) error {
@@ -152,6 +136,9 @@ func (c *control) copyStream(ctx context.Context, path string) error {
 // response, next is the position at which to resume. Otherwise next is empty.
 func (c *control) copyStreamPart(ctx context.Context, path string) (next string, err error) {
 	response, err := c.endpoint().Send(ctx, http.MethodGet, path, nil)
+	if errors.Is(err, client.ErrForeignResponse) {
+		return "", err
+	}
 	if err != nil {
 		class, text := toPythonException(err)
 		return "", fmt.Errorf("Cannot connect, error: <class '%s'> (%s)", class, text)

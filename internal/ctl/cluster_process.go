@@ -3,7 +3,9 @@ package ctl
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 
@@ -156,24 +158,29 @@ func startOnAllNodes(ctx context.Context, c *control, in *invocation) error {
 }
 
 // callInstance calls a method of a node from the list of instances. Like Supvisors' client, it connects to the node's
-// port. A user of the Unix socket may have no login for that port, so the server passes the call on if it can.
+// port. A user of the Unix socket may have no login for that port, and a user of a proxy may not reach it, so the
+// server passes their calls on if it can.
 func (c *control) callInstance(ctx context.Context, node record, method string, out any, args []any) error {
 	if c.cluster() != nil {
 		return c.forNode(node.text("identifier")).call(ctx, method, out, args...)
 	}
-	if c.isOnSocket() {
+	if c.isOnSocket() || c.endpoint().IsWebSite() {
 		err := c.forNode(node.text("identifier")).call(ctx, method, out, args...)
-		mayLogIn := isFault(err, rpc.Forbidden) && c.password != ""
+		mayLogIn := c.isOnSocket() && isFault(err, rpc.Forbidden) && c.password != ""
 		if !isFault(err, rpc.UnknownMethod) && !mayLogIn {
 			return err
 		}
 	}
-	client, err := c.dial(c.nodeURL(node))
-	if err != nil {
-		return err
+	direct := c.endpoint()
+	direct.URL = c.nodeURL(node)
+	err := direct.CallXML(ctx, method, out, args...)
+	if network, ok := errors.AsType[*net.OpError](err); ok && network.Op == "dial" {
+		forwardErr := c.forNode(node.text("identifier")).call(ctx, method, out, args...)
+		if !isFault(forwardErr, rpc.UnknownMethod) {
+			return forwardErr
+		}
 	}
-	defer client.Close()
-	return client.Call(ctx, method, out, args...)
+	return err
 }
 
 // nodeURL returns the URL of another node. It assumes the server's scheme, because either all nodes use TLS or

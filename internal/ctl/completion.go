@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/cmdline/completion"
+	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
@@ -73,7 +74,7 @@ func completeCommandLine(program string, words []string, commands commandTable) 
 	if err != nil {
 		return nil, false
 	}
-	c := &control{options: o, commands: commands, out: io.Discard, errOut: io.Discard}
+	c := &control{options: o, commands: commands, out: io.Discard, errOut: io.Discard, transport: &client.Transport{}}
 	for _, word := range c.listCompletions(rest, current) {
 		list = append(list, strings.TrimSuffix(word, " "))
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -43,8 +44,8 @@ type control struct {
 	out, errOut io.Writer
 	console     *console.Console
 	commands    commandTable
-	// client is the XML-RPC client for the server. It is nil until the first call.
-	client *rpc.Client
+	// transport carries the requests if there is no context. Copies of the control share it.
+	transport *client.Transport
 	// node is the node to which the server forwards the calls. It is empty if the calls are for the server
 	// itself.
 	node string
@@ -97,7 +98,15 @@ func newControl(o options, in *console.Console, out, errOut io.Writer) *control 
 	if errOut == nil {
 		errOut = io.Discard
 	}
-	return &control{options: o, console: in, out: out, errOut: errOut, commands: commands, hidesAdvice: isRedirected(errOut)}
+	return &control{
+		options:     o,
+		console:     in,
+		out:         out,
+		errOut:      errOut,
+		commands:    commands,
+		transport:   &client.Transport{},
+		hidesAdvice: isRedirected(errOut),
+	}
 }
 
 // printf prints one line on standard output. It appends the newline.
@@ -316,7 +325,6 @@ func (c *control) login(ctx context.Context) error {
 	c.printf("")
 	c.username = user
 	c.password = password
-	c.client = nil
 	return nil
 }
 
@@ -324,7 +332,6 @@ func (c *control) login(ctx context.Context) error {
 func (c *control) switchServer(url string) {
 	c.serverURL = url
 	c.target = target{}
-	c.client = nil
 	c.serverHasSupvisors = nil
 }
 

@@ -51,8 +51,11 @@ func validateLogin(in *invocation) *usageError {
 	if err := contexts.CheckName(in.text("name")); err != nil && in.flagValues["name"] != nil {
 		return in.usageErrorf("--name: %s", err)
 	}
+	if _, err := client.ParseProxy(in.text("proxy")); err != nil && in.flagValues["proxy"] != nil {
+		return in.usageErrorf("--proxy: %s", err)
+	}
 	for _, address := range addedAddresses(in) {
-		if err := login.CheckAddress(address); err != nil {
+		if err := client.CheckAddress(address); err != nil {
 			return in.usageErrorf("--address: %s", err)
 		}
 	}
@@ -80,8 +83,8 @@ func addContext(ctx context.Context, c *control, in *invocation, store contexts.
 		c.failOnStderr(exitInvalidArgs, "login: %s", err)
 		return nil
 	}
-	added := contexts.Context{Login: l, Addresses: addedAddresses(in)}
-	added.CACerts, err = c.authorityToSave(l.Trust)
+	added := contexts.Context{Login: l, Addresses: addedAddresses(in), Proxy: in.text("proxy")}
+	added.CACerts, err = c.authorityToSave(added)
 	if err != nil {
 		return err
 	}
@@ -89,25 +92,33 @@ func addContext(ctx context.Context, c *control, in *invocation, store contexts.
 	defer cluster.Close()
 	nodes, err := cluster.Connect(ctx)
 	if err != nil {
+		if added.Proxy == "" && os.Getenv("HTTPS_PROXY")+os.Getenv("https_proxy") != "" {
+			c.notef("HTTPS_PROXY has no effect; if the nodes are behind that proxy, add --proxy URL")
+		}
 		return err
 	}
 	name := in.text("name")
 	if name == "" {
-		name = defaultContextName(store, l)
+		name = c.chooseContextName(store, l)
 	}
+	previous, loadErr := store.Load(name)
 	if err := store.Save(name, cluster.Context()); err != nil {
 		return err
+	}
+	if loadErr == nil && previous.Login.Token != l.Token {
+		c.notef("warning: this login replaces the earlier token %s in the context %s",
+			console.Sanitize(previous.Login.TokenName), name)
 	}
 	c.printf("Logged in to %s.", console.Sanitize(strings.Join(nodeNames(nodes), ", ")))
 	return c.makeCurrent(store, name)
 }
 
 // authorityToSave returns the absolute path of the file that --cacert names, or "" if the login has no use for it.
-func (c *control) authorityToSave(trust login.Trust) (string, error) {
+func (c *control) authorityToSave(added contexts.Context) (string, error) {
 	if c.caCerts == "" {
 		return "", nil
 	}
-	if warning := unusedAuthorityWarning(trust); warning != "" {
+	if warning := unusedAuthorityWarning(added); warning != "" {
 		c.notef("warning: %s", warning)
 		return "", nil
 	}
@@ -128,16 +139,24 @@ func (c *control) readLoginString(ctx context.Context, words []string) (string, 
 	return c.console.ReadPlainLine(ctx)
 }
 
-// defaultContextName names a context after its first node. It adds a number if another cluster has that name.
-func defaultContextName(store contexts.Store, l login.Login) string {
+// chooseContextName names a context after its first node. It adds a number if another login has that name. Only a
+// token of the same name and cluster takes the place of an earlier one.
+func (c *control) chooseContextName(store contexts.Store, l login.Login) string {
 	base := l.Nodes[0].Name
 	if contexts.CheckName(base) != nil {
 		base = "cluster"
 	}
 	for name, n := base, 2; ; n++ {
 		other, err := store.Load(name)
-		if err != nil || other.Login.Trust.Authority == l.Trust.Authority && slices.Contains(other.Login.Nodes, l.Nodes[0]) {
+		isSameCluster := other.Login.Trust.Authority == l.Trust.Authority && slices.Contains(other.Login.Nodes, l.Nodes[0])
+		// Without an authority, two hosts behind proxies can have the same name and the same loopback address.
+		isRenewal := isSameCluster && l.Trust.Authority != "" && other.Login.TokenName == l.TokenName
+		if err != nil || isRenewal || other.Login.Token == l.Token {
 			return name
+		}
+		if isSameCluster {
+			c.notef("The context %s keeps the login of %s; context use %[1]s returns to it.",
+				name, console.Sanitize(other.Login.TokenName))
 		}
 		name = fmt.Sprintf("%s-%d", base, n)
 	}
@@ -194,11 +213,16 @@ func listContexts(_ context.Context, c *control, _ *invocation, store contexts.S
 			addresses = append(addresses, node.Address)
 		}
 		slices.Sort(addresses)
+		proxy := ""
+		if parsed, err := client.ParseProxy(saved.Proxy); err == nil {
+			proxy = parsed.Scheme + "://" + parsed.Host
+		}
 		list = append(list, record(rpc.Map{
 			{Name: "name", Value: name},
 			{Name: "current", Value: name == current},
 			{Name: "nodes", Value: toAnySlice(nodeNames(saved.Login.Nodes))},
 			{Name: "addresses", Value: toAnySlice(append(saved.Addresses, addresses...))},
+			{Name: "proxy", Value: proxy},
 		}))
 	}
 	columns := []column{{title: "CURRENT"}, {title: "NAME"}, {title: "NODES", width: ragged}}

@@ -89,3 +89,24 @@ func TestLoginWarnsOfIgnoredSettings(t *testing.T) {
 		t.Errorf("got %+v, want a warning about %s", got, loginVariable)
 	}
 }
+
+func TestSecondLoginKeepsFirst(t *testing.T) {
+	admin, _ := startFakeCluster(t, &fake{})
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	reader, err := login.Parse(admin)
+	if err != nil {
+		t.Fatal(err)
+	}
+	reader.TokenName, reader.Token = "reader", "other"
+	for _, tt := range []struct{ args, context, note string }{
+		{args: admin, context: "n1"},
+		{args: reader.Encode(), context: "n1-2", note: "context use n1"},
+		{args: admin, context: "n1"},
+		{args: admin + " --name n1-2", context: "n1-2", note: "replaces the earlier token reader"},
+	} {
+		got := runWithoutFile(t, strings.Fields("login "+tt.args)...)
+		if !strings.Contains(got.out, "context is "+tt.context+".") || !strings.Contains(got.errOut, tt.note) {
+			t.Errorf("got %+v, want the context %s and %q", got, tt.context, tt.note)
+		}
+	}
+}

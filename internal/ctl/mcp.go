@@ -154,6 +154,7 @@ func (c *control) forAssistant(out io.Writer) *control {
 		out:       out,
 		errOut:    out,
 		commands:  c.commands,
+		transport: c.transport,
 		isMCPCall: true,
 	}
 }
@@ -186,9 +187,7 @@ func (c *control) callTool(ctx context.Context, cmd *command, arguments map[stri
 	var out bytes.Buffer
 	toolControl := c.forAssistant(&out)
 	err := toolControl.dispatch(ctx, in)
-	if toolControl.client != nil {
-		toolControl.client.Close()
-	}
+	c.transport.CloseIdleConnections()
 	switch {
 	case isUnauthorized(err):
 		toolControl.fail(exitGeneric,

@@ -18,6 +18,9 @@ import (
 // Main runs supervisorctl with the arguments and standard streams of the process, and returns the exit status.
 func Main() int {
 	time.Local = ini.LocalTime()
+	// Progress lines, colours and remote terminals all use escape sequences.
+	defer console.EnableEscapes(os.Stdout)()
+	defer console.EnableEscapes(os.Stderr)()
 	in := console.NewStandard()
 	status := run(context.Background(), os.Args, in, os.Stdout, os.Stderr)
 	in.Close()

@@ -159,7 +159,7 @@ func (c *control) runOnChosenNodes(ctx context.Context, in *invocation) error {
 		return nil
 	case isDirect:
 		direct := *c
-		direct.target.cluster, direct.client = c.cluster().Only(nodes[0]), nil
+		direct.target.cluster = c.cluster().Only(nodes[0])
 		defer direct.cluster().Close()
 		err := direct.execute(ctx, *in)
 		c.exitStatus, c.failed = direct.exitStatus, direct.failed

@@ -165,7 +165,10 @@ func (c *control) syslogHint(ctx context.Context, name, channel string) string {
 // tailFollow copies a log as it grows until Ctrl-C, or until the server ends it.
 func (c *control) tailFollow(ctx context.Context, path string) error {
 	c.printf("%s", followBanner)
-	c.followLog(ctx, path)
+	isForeign := c.followLog(ctx, path)
+	if isForeign {
+		c.exitStatus = exitGeneric
+	}
 	if ctx.Err() != nil {
 		c.printf("")
 	}

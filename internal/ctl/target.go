@@ -146,7 +146,7 @@ func (o *options) useCluster(label string, given map[string]string, cluster clie
 	}
 	cluster.Username, cluster.Password = config.TokenUser, cluster.Context.Login.Token
 	cluster.CACerts = given["cacert"]
-	if warning := unusedAuthorityWarning(cluster.Context.Login.Trust); warning != "" && cluster.CACerts != "" {
+	if warning := unusedAuthorityWarning(cluster.Context); warning != "" && cluster.CACerts != "" {
 		o.warnings = append(o.warnings, warning)
 	}
 	o.target = target{label: label, cluster: client.NewCluster(cluster)}
@@ -154,8 +154,10 @@ func (o *options) useCluster(label string, given map[string]string, cluster clie
 }
 
 // unusedAuthorityWarning explains why --cacert does not apply to a login. It returns "" if the flag applies.
-func unusedAuthorityWarning(trust login.Trust) string {
-	switch {
+func unusedAuthorityWarning(saved contexts.Context) string {
+	switch trust := saved.Login.Trust; {
+	case slices.ContainsFunc(saved.Addresses, client.IsHTTPS):
+		return ""
 	case trust.Authority != "":
 		return "--cacert has no effect, because the login trusts only the cluster's own authority"
 	case trust.PlainHTTP:

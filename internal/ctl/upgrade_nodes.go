@@ -57,8 +57,7 @@ func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 func (c *control) reachNode(ctx context.Context, info record) *control {
 	direct := *c
 	direct.serverURL = c.nodeURL(info)
-	direct.client = nil
-	if c.cluster() == nil && direct.call(ctx, "supervisor.getState", nil) == nil {
+	if c.cluster() == nil && !c.endpoint().IsWebSite() && direct.call(ctx, "supervisor.getState", nil) == nil {
 		return &direct
 	}
 	return c.forNode(info.text("nick_identifier"))

@@ -75,6 +75,8 @@ func TestSingleSignOnAsPrinted(t *testing.T) {
 		expect(visitor{}, "GET", site+"/ui/", 302)
 		expect(visitor{"Cookie": {"group=ops"}}, "POST", site+reread, 200)
 		expect(visitor{"Cookie": {"group="}, "Remote-Groups": {"ops"}}, "POST", site+reread, 403)
+		expect(visitor{"Cookie": {"group=" + strings.Repeat("a-group-with-a-rather-long-name|", 300) + "ops"}}, "POST", site+reread, 200)
+		expect(visitor{"Authorization": {"Basic dG9rZW46"}, "Remote-User": {"ann"}, "Remote-Groups": {"ops"}}, "POST", site+reread, 401)
 		otherSite := visitor{"Cookie": {"group=ops"}, "Sec-Fetch-Site": {"cross-site"}}
 		expect(otherSite, "GET", site+"/ui/", 200)
 		expect(otherSite, "GET", site+"/ui/api/snapshot", 403)

@@ -15,6 +15,7 @@ var clientDependencies = []string{
 	"internal/api/control",
 	"internal/api/ops",
 	"internal/archive",
+	"internal/archive/backupfile",
 	"internal/build",
 	"internal/caller",
 	"internal/cmdline",

@@ -49,7 +49,7 @@ var imports = []subsystem{
 	{"internal/auth", []string{"internal/config", "internal/listener", "internal/process", "rest", "rpc"}},
 	{"internal/supervisor", []string{"internal/config", "internal/heartbeat", "internal/listener", "internal/process"}},
 	{"internal/node", []string{"internal/cluster", "internal/legacy", "internal/listener", "internal/process", "rpc", "rules"}},
-	{"internal/state/backup", []string{"internal/history", "internal/state", "internal/supervisor/sandbox"}},
+	{"internal/state/backup", []string{"internal/archive", "internal/history", "internal/state", "internal/supervisor/sandbox"}},
 	{"internal/state", nil},
 	{"internal/history/auditchain", nil},
 	{"internal/history", []string{"internal/legacy", "internal/process", "internal/state", "internal/supervisor"}},

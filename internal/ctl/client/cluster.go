@@ -68,7 +68,8 @@ func (f failures) asError() error {
 type ClusterConfig struct {
 	Context            contexts.Context
 	Username, Password string
-	// CACerts is as in [Endpoint], and overrides that of Context. Neither counts if the cluster has its own authority.
+	// CACerts is as in [Endpoint], and overrides that of Context. If the cluster has its own authority, both
+	// count only for reverse proxies.
 	CACerts string
 	// OnChange, unless it is nil, receives the context whenever the client has learned something new.
 	OnChange func(contexts.Context)
@@ -79,9 +80,8 @@ type ClusterConfig struct {
 type Cluster struct {
 	config ClusterConfig
 	// onlyNode, unless it is empty, is the name of the only node that may get requests.
-	onlyNode string
-	// pooled reuses connections. fresh does not, so that a dead node is noticed before a request is sent.
-	pooled, fresh  *http.Transport
+	onlyNode       string
+	transport      Transport
 	unknownResults atomic.Int64
 
 	mu    sync.Mutex
@@ -96,16 +96,7 @@ type Cluster struct {
 
 // NewCluster returns a Cluster. It does not connect yet.
 func NewCluster(config ClusterConfig) *Cluster {
-	c := &Cluster{config: config, known: config.Context}
-	c.pooled = &http.Transport{
-		DialContext:           (&net.Dialer{Timeout: nodeTimeout}).DialContext,
-		DialTLSContext:        c.dialTLS,
-		ExpectContinueTimeout: time.Minute,
-		IdleConnTimeout:       time.Minute,
-	}
-	c.fresh = c.pooled.Clone()
-	c.fresh.DisableKeepAlives = true
-	return c
+	return &Cluster{config: config, known: config.Context}
 }
 
 // Only returns a Cluster that sends requests to the named node and to no other.
@@ -140,7 +131,7 @@ func (c *Cluster) Connect(ctx context.Context) ([]login.Node, error) {
 }
 
 // Close closes the idle connections.
-func (c *Cluster) Close() { c.pooled.CloseIdleConnections() }
+func (c *Cluster) Close() { c.transport.CloseIdleConnections() }
 
 // avoid makes the next request choose a node again, and try the given address last.
 func (c *Cluster) avoid(address string) {
@@ -158,12 +149,7 @@ func (c *Cluster) chooseAddress(ctx context.Context, failed failures) (string, e
 	if isConnected && failed[known.LastAddress] == nil {
 		return known.LastAddress, nil
 	}
-	addresses := append([]string{known.LastAddress}, known.Addresses...)
-	for _, node := range known.Login.Nodes {
-		if c.onlyNode == "" || c.onlyNode == node.Name {
-			addresses = append(addresses, node.Address)
-		}
-	}
+	addresses := append([]string{known.LastAddress}, c.addressesIn(known)...)
 	addresses = slices.DeleteFunc(addresses, func(address string) bool { return address == avoided })
 	for _, address := range append(addresses, avoided) {
 		if address == "" || failed[address] != nil {
@@ -188,6 +174,20 @@ func (c *Cluster) chooseAddress(ctx context.Context, failed failures) (string, e
 		return address, nil
 	}
 	return "", failed.asError()
+}
+
+// addressesIn returns the addresses of a context that may get requests.
+func (c *Cluster) addressesIn(known contexts.Context) []string {
+	addresses := slices.Clone(known.Addresses)
+	if known.HasReverseProxy() {
+		return addresses // The nodes' own addresses, such as 127.0.0.1, mean other hosts on this side of the proxy.
+	}
+	for _, node := range known.Login.Nodes {
+		if c.onlyNode == "" || c.onlyNode == node.Name {
+			addresses = append(addresses, node.Address)
+		}
+	}
+	return addresses
 }
 
 // learn calls change with c.mu held, and reports a changed context to OnChange.
@@ -215,7 +215,7 @@ func (c *Cluster) probe(ctx context.Context, address string) ([]login.Node, erro
 	c.learn(func() {
 		trust := c.known.Login.Trust.WithRevoked(directory.Revoked).SettledOn(directory.Authority)
 		if len(trust.Revoked) > len(c.known.Login.Trust.Revoked) {
-			c.pooled.CloseIdleConnections() // One of them may lead to a revoked node.
+			c.transport.CloseIdleConnections() // One of them may lead to a revoked node.
 		}
 		c.known.Login.Trust = trust
 	})
@@ -233,8 +233,9 @@ func (c *Cluster) probe(ctx context.Context, address string) ([]login.Node, erro
 }
 
 func (c *Cluster) fetchDirectory(ctx context.Context, address string) (login.Directory, *tls.ConnectionState, error) {
+	const route = "/rpc/ops.directory"
 	var directory login.Directory
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "/rpc/ops.directory", strings.NewReader("[]"))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, route, strings.NewReader("[]"))
 	if err != nil {
 		return directory, nil, err
 	}
@@ -244,6 +245,9 @@ func (c *Cluster) fetchDirectory(ctx context.Context, address string) (login.Dir
 		return directory, nil, err
 	}
 	defer response.Body.Close()
+	if err := checkResponse(route, response); err != nil {
+		return directory, nil, err
+	}
 	response.Body = http.MaxBytesReader(nil, response.Body, maxDirectorySize)
 	if response.StatusCode == http.StatusUnauthorized {
 		return directory, nil, errLoginRefused
@@ -264,31 +268,29 @@ func (c *Cluster) fetchDirectory(ctx context.Context, address string) (login.Dir
 
 // sendTo adds the address and the credentials to a request, and sends it.
 func (c *Cluster) sendTo(address string, r *http.Request, isRead bool) (*http.Response, error) {
-	trust := c.Context().Login.Trust
-	if !trust.Allows(address) {
+	to, err := c.destinationOf(address)
+	if err != nil {
+		return nil, err
+	}
+	if !to.isPrivate() && !c.Context().Login.Trust.Insecure {
 		return nil, errors.New("the login has no TLS and was created without --insecure, so it works only for loopback")
 	}
-	if r.Host == r.URL.Host {
-		r.Host = address
-	}
-	r.URL.Scheme, r.URL.Host = "https", address
-	if trust.PlainHTTP {
-		r.URL.Scheme = "http"
+	if r.Host != "" && c.isProxied(address) {
+		// A proxy routes by the Host header, and the node compares the browser's host with its Origin header.
+		r.Header.Set("X-Forwarded-Host", r.Host)
+		r.Host = ""
 	}
 	r.SetBasicAuth(c.config.Username, c.config.Password)
-	if !isRead {
-		return c.fresh.RoundTrip(r)
+	if isRead {
+		r.Header["Idempotency-Key"] = nil // This lets net/http repeat a POST if an idle connection was closed.
 	}
-	r.Header["Idempotency-Key"] = nil // This lets net/http repeat a POST if an idle connection was closed.
-	return c.pooled.RoundTrip(r)
+	return c.transport.send(to, r, isRead)
 }
 
 // isPrivate reports whether requests to all known addresses use TLS or stay on this host.
 func (c *Cluster) isPrivate() bool {
-	known := c.Context()
-	trust := known.Login.Trust
-	trust.Insecure = false
-	isExposed := func(address string) bool { return !trust.Allows(address) }
-	return !slices.ContainsFunc(known.Addresses, isExposed) &&
-		!slices.ContainsFunc(known.Login.Nodes, func(node login.Node) bool { return isExposed(node.Address) })
+	return !slices.ContainsFunc(c.addressesIn(c.Context()), func(address string) bool {
+		to, err := c.destinationOf(address)
+		return err != nil || !to.isPrivate()
+	})
 }

@@ -165,11 +165,9 @@ func TestClusterLearnsAndFollowsNoRedirect(t *testing.T) {
 	l := p.login
 	l.Nodes = l.Nodes[:1]
 	e := newEndpoint(l)
-	response, err := e.Send(t.Context(), http.MethodGet, "/", nil)
-	if err != nil || response.StatusCode != http.StatusTemporaryRedirect {
-		t.Fatalf("got %v, %v", response, err)
+	if _, err := e.Send(t.Context(), http.MethodGet, "/", nil); !errors.Is(err, ErrForeignResponse) {
+		t.Fatalf("got %v, want ErrForeignResponse", err)
 	}
-	response.Body.Close()
 	if known := e.Cluster.Context().Login; len(known.Nodes) != 2 || len(known.Trust.Revoked) != 1 {
 		t.Errorf("the client knows %+v", known)
 	}

@@ -3,22 +3,23 @@ package client
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
-	"net"
 	"net/http"
-	"strings"
+	"net/url"
 	"time"
 
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Endpoint is the address of a server and the credentials for it. An Endpoint holds no connection, and is safe for
-// concurrent use.
+// dialTimeout limits the time to connect to a server without a context.
+const dialTimeout = 10 * time.Second
+
+// Endpoint is the address of a server and the credentials for it. It is safe for concurrent use.
 type Endpoint struct {
-	// URL begins with http://, https:// or unix://.
+	// URL begins with http://, https:// or unix://. Its path is the prefix of all routes, and its credentials win.
 	URL string
 	// Username and Password are sent with HTTP basic authentication.
 	Username, Password string
@@ -27,36 +28,10 @@ type Endpoint struct {
 	CACerts string
 	// UserAgent replaces the default User-Agent header, unless it is empty.
 	UserAgent string
-	// Cluster, unless it is nil, carries the requests. URL, the credentials and CACerts are then unused.
+	// Transport carries the requests to URL. Endpoints that share it must have the same CACerts.
+	Transport *Transport
+	// Cluster, unless it is nil, carries the requests. URL, the credentials, CACerts and Transport are then unused.
 	Cluster *Cluster
-}
-
-// ErrInvalidURL means that the URL of an Endpoint is malformed or has an unsupported scheme.
-var ErrInvalidURL = errors.New("invalid server URL")
-
-// NewRPCClient returns an XML-RPC client for the server. It does not connect yet. With a Cluster, use CallXML.
-func (e Endpoint) NewRPCClient() (*rpc.Client, error) {
-	tlsConfig, err := e.tlsConfig()
-	if err != nil {
-		return nil, err
-	}
-	client, err := rpc.NewClient(rpc.ClientConfig{
-		URL: e.URL, User: e.Username, Password: e.Password, TLS: tlsConfig,
-		Prepare: func(r *http.Request, _ []byte) error {
-			e.setUserAgent(r)
-			return nil
-		},
-	})
-	if err != nil {
-		return nil, ErrInvalidURL
-	}
-	return client, nil
-}
-
-func (e Endpoint) setUserAgent(r *http.Request) {
-	if e.UserAgent != "" {
-		r.Header.Set("User-Agent", e.UserAgent)
-	}
 }
 
 // CallJSON calls an RPC method through the daemon's JSON route, and stores the result in out, which may be nil.
@@ -71,7 +46,7 @@ func (e Endpoint) CallJSON(ctx context.Context, method string, out any, args ...
 		return err
 	}
 	defer response.Close()
-	data, err := io.ReadAll(response)
+	data, err := readReply(response)
 	if err != nil {
 		return err
 	}
@@ -88,7 +63,12 @@ func (e Endpoint) CallXML(ctx context.Context, method string, out any, args ...a
 	if err != nil {
 		return err
 	}
-	response, err := e.send(ctx, http.MethodPost, rpc.Path, http.Header{"Content-Type": {"text/xml"}}, bytes.NewReader(body))
+	header := http.Header{"Content-Type": {"text/xml"}, "Accept": {"text/xml"}}
+	response, err := e.send(ctx, http.MethodPost, rpc.Path, header, bytes.NewReader(body))
+	if err == nil && response.StatusCode == http.StatusNotFound && e.mayNameRPCRoute() {
+		response.Body.Close()
+		response, err = e.send(ctx, http.MethodPost, "", header, bytes.NewReader(body))
+	}
 	if err != nil {
 		return err
 	}
@@ -96,21 +76,35 @@ func (e Endpoint) CallXML(ctx context.Context, method string, out any, args ...a
 	if response.StatusCode != http.StatusOK {
 		return readError(response)
 	}
-	data, err := io.ReadAll(response.Body)
+	data, err := readReply(response.Body)
 	if err != nil {
 		return err
 	}
 	value, err := rpc.DecodeReply(data)
+	if _, isFault := errors.AsType[*rpc.Fault](err); err != nil && !isFault {
+		return fmt.Errorf("%w: %w", errNotXMLRPC, err)
+	}
+	if e.Cluster == nil {
+		e.Transport.verified.Store(e.URL, true)
+	}
 	if err != nil || out == nil {
 		return err
 	}
 	return rpc.Assign(out, value)
 }
 
-// Send makes an HTTP request on a new connection. The body of a PUT is a file, which is sent only after the server
-// has responded with "100 Continue". Any other body must be JSON.
+// Send makes an HTTP request. The body of a PUT is a file, which is sent only after the server has responded with
+// "100 Continue". Any other body must be JSON. A redirect or another server's page yields ErrForeignResponse.
 func (e Endpoint) Send(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
-	return e.send(ctx, method, path, nil, body)
+	response, err := e.send(ctx, method, path, nil, body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		return response, err
+	}
+	if err := e.verifyServer(ctx); err != nil {
+		response.Body.Close()
+		return nil, err
+	}
+	return response, nil
 }
 
 // RequestUpgrade sends a GET request whose headers ask for another protocol. After status 101, the body of the response
@@ -120,22 +114,11 @@ func (e Endpoint) RequestUpgrade(ctx context.Context, path string, header http.H
 }
 
 func (e Endpoint) send(ctx context.Context, method, path string, h http.Header, body io.Reader) (*http.Response, error) {
-	tlsConfig, err := e.tlsConfig()
-	if err != nil {
-		return nil, err
-	}
-	transport, base := streamTransport(e.URL)
-	if e.Cluster != nil {
-		base = clusterURL
-	}
-	transport.TLSClientConfig = tlsConfig
-	transport.DisableKeepAlives = true
-	request, err := http.NewRequestWithContext(ctx, method, base+path, body)
+	request, err := http.NewRequestWithContext(ctx, method, path, body)
 	if err != nil {
 		return nil, err
 	}
 	if method == http.MethodPut {
-		transport.ExpectContinueTimeout = time.Minute
 		request.Header.Set("Expect", "100-continue")
 		request.ContentLength = remainingSize(body)
 		if upload, ok := body.(*ProgressReader); ok {
@@ -145,14 +128,44 @@ func (e Endpoint) send(ctx context.Context, method, path string, h http.Header, 
 		request.Header.Set("Content-Type", "application/json")
 	}
 	maps.Copy(request.Header, h)
-	e.setUserAgent(request)
+	if e.UserAgent != "" {
+		request.Header.Set("User-Agent", e.UserAgent)
+	}
+	route := request.URL.Path
+	response, err := e.roundTrip(request)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkResponse(route, response); err != nil {
+		response.Body.Close()
+		return nil, err
+	}
+	return response, nil
+}
+
+// roundTrip adds the address and the credentials to a request, and sends it.
+func (e Endpoint) roundTrip(r *http.Request) (*http.Response, error) {
 	if e.Cluster != nil {
-		return e.Cluster.RoundTrip(request) // Unlike an http.Client, this follows no redirect.
+		return e.Cluster.RoundTrip(r)
 	}
-	if e.Password != "" {
-		request.SetBasicAuth(e.Username, e.Password)
+	base, err := parseBaseURL(e.URL)
+	if err != nil {
+		return nil, err
 	}
-	return (&http.Client{Transport: transport}).Do(request)
+	if base.User != nil {
+		e.Username = base.User.Username()
+		e.Password, _ = base.User.Password()
+	}
+	if e.Username != "" || e.Password != "" {
+		r.SetBasicAuth(e.Username, e.Password)
+	}
+	// On its other routes, Supervisor does not read the body, which would spoil the connection.
+	mayReuse := r.URL.Path == rpc.Path
+	response, err := e.Transport.send(destination{base: base, tlsConfig: e.tlsConfig, timeout: dialTimeout}, r, mayReuse)
+	if err != nil {
+		return nil, &url.Error{Op: r.Method, URL: r.URL.String(), Err: err}
+	}
+	return response, nil
 }
 
 // Fetch is like Open, but returns only the body of the response.
@@ -173,30 +186,4 @@ func (e Endpoint) Open(ctx context.Context, method, path string, body io.Reader)
 	}
 	defer response.Body.Close()
 	return nil, readError(response)
-}
-
-// readError converts a response whose status is not 200 into an error.
-func readError(response *http.Response) error {
-	var errorBody struct {
-		Message string `json:"message"`
-		Code    int    `json:"code"`
-	}
-	switch err := json.NewDecoder(response.Body).Decode(&errorBody); {
-	case err == nil && errorBody.Code != 0:
-		return &rpc.Fault{Code: errorBody.Code, Text: errorBody.Message}
-	case err == nil && errorBody.Message != "":
-		return errors.New(errorBody.Message)
-	}
-	return &rpc.StatusError{Code: response.StatusCode, Status: response.Status}
-}
-
-// streamTransport returns an HTTP transport for the server, and the base URL for requests.
-func streamTransport(serverURL string) (*http.Transport, string) {
-	socket, ok := strings.CutPrefix(serverURL, "unix://")
-	if !ok {
-		return &http.Transport{}, strings.TrimRight(serverURL, "/")
-	}
-	return &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "unix", socket)
-	}}, "http://localhost"
 }

@@ -17,8 +17,6 @@ import (
 )
 
 const (
-	// clusterURL stands in for the address of a node until a Cluster has chosen one.
-	clusterURL = "https://cluster.invalid"
 	// heartbeatInterval is the time between two probes of a node while a request to it is open.
 	heartbeatInterval = 2 * time.Second
 	// maxMissesOfAction is the number of heartbeats in a row that a node may miss during a request that changes
@@ -119,6 +117,9 @@ func (a *attempt) send(original *http.Request) (response *http.Response, err err
 	}
 	switch {
 	case err != nil:
+	case a.cluster.isProxied(a.address) && isGatewayFailure(response):
+		response.Body.Close()
+		err = errors.New("the proxy responds with " + response.Status)
 	case response.StatusCode == http.StatusSwitchingProtocols: // The caller owns the connection.
 	case response.StatusCode == http.StatusServiceUnavailable, calledMethod(ctx) != "",
 		r.Method == http.MethodPut && response.StatusCode == http.StatusOK:

@@ -53,14 +53,20 @@ func LoadAuthorities(path string) (*x509.CertPool, error) {
 	return authorities, nil
 }
 
-// ExplainError returns a message with a remedy for a certificate that is not trusted, and for a request that
-// the server forbids with a reason. It returns "" for other errors, which keep Supervisor's wording.
+// ExplainError returns a message with a remedy for a certificate that is not trusted, a foreign response, and a
+// request that the server forbids with a reason. It returns "" for other errors, which keep Supervisor's wording.
 func (e Endpoint) ExplainError(err error) string {
+	if errors.Is(err, ErrForeignResponse) {
+		return err.Error()
+	}
 	server, parseErr := url.Parse(e.URL)
 	if parseErr != nil {
 		return ""
 	}
 	server.User = nil
+	if e.Cluster != nil {
+		server = &url.URL{Opaque: e.Cluster.Context().LastAddress}
+	}
 	var (
 		authority *authorityError
 		unknown   x509.UnknownAuthorityError

@@ -2,12 +2,10 @@ package client
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/login"
@@ -19,23 +17,18 @@ var (
 		"(after rotate-authority, an admin creates a new login with token create NAME --login)")
 )
 
-// dialTLS connects to a node and verifies its certificate, before any request is written.
-func (c *Cluster) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return nil, err
-	}
-	dialer := tls.Dialer{
-		NetDialer: &net.Dialer{Timeout: nodeTimeout},
-		Config: &tls.Config{
-			InsecureSkipVerify: true, // VerifyConnection performs the checks instead.
-			VerifyConnection:   func(s tls.ConnectionState) error { return c.verifyChain(host, s.PeerCertificates) },
+// tlsConfig returns settings that verify the certificate of a host, before any request is written. A reverse proxy,
+// which the user has named by its URL, needs no certificate from the cluster's authority.
+func (c *Cluster) tlsConfig(host string, isReverseProxy bool) *tls.Config {
+	return &tls.Config{
+		InsecureSkipVerify: true, // VerifyConnection performs the checks instead.
+		VerifyConnection: func(s tls.ConnectionState) error {
+			return c.verifyChain(host, isReverseProxy, s.PeerCertificates)
 		},
 	}
-	return dialer.DialContext(ctx, network, address)
 }
 
-func (c *Cluster) verifyChain(host string, chain []*x509.Certificate) error {
+func (c *Cluster) verifyChain(host string, isReverseProxy bool, chain []*x509.Certificate) error {
 	trust := c.Context().Login.Trust
 	leaf, last := chain[0], chain[len(chain)-1]
 	var options x509.VerifyOptions
@@ -46,7 +39,7 @@ func (c *Cluster) verifyChain(host string, chain []*x509.Certificate) error {
 		// The host name is not checked: this authority signs only nodes, and a tunnel has another name.
 		options.Roots = x509.NewCertPool()
 		options.Roots.AddCert(last)
-	case trust.Authority != "":
+	case trust.Authority != "" && !isReverseProxy:
 		return errOtherAuthority
 	case trust.Certificate == login.Fingerprint(leaf.Raw):
 		options.Roots = x509.NewCertPool()
@@ -66,6 +59,9 @@ func (c *Cluster) verifyChain(host string, chain []*x509.Certificate) error {
 		}
 	}
 	_, err := leaf.Verify(options)
+	if err != nil && isReverseProxy {
+		return fmt.Errorf("its certificate is not accepted (%w): check the URL, or log in with --cacert", err)
+	}
 	if err != nil && options.DNSName != "" {
 		return fmt.Errorf("its certificate is not the one of the login (%w): "+
 			"create a new login, or log in again with --address or --cacert", err)

@@ -36,3 +36,6 @@ func ensureWindowSize() {
 
 // useUTF8Input does nothing, because a Unix terminal chooses its own encoding.
 func useUTF8Input() (restore func()) { return func() {} }
+
+// EnableEscapes does nothing, because a Unix terminal always interprets escape sequences.
+func EnableEscapes(*os.File) (restore func()) { return func() {} }

@@ -36,3 +36,14 @@ func useUTF8Input() (restore func()) {
 	windows.SetConsoleCP(utf8CodePage)
 	return func() { windows.SetConsoleCP(previous) }
 }
+
+// EnableEscapes makes the console interpret escape sequences. Consoles before Windows 10 print them instead.
+func EnableEscapes(out *os.File) (restore func()) {
+	handle := windows.Handle(out.Fd())
+	var mode uint32
+	if err := windows.GetConsoleMode(handle, &mode); err != nil {
+		return func() {}
+	}
+	_ = windows.SetConsoleMode(handle, mode|windows.ENABLE_VIRTUAL_TERMINAL_PROCESSING)
+	return func() { _ = windows.SetConsoleMode(handle, mode) }
+}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -22,13 +23,21 @@ const (
 // Context is a login, together with what the client has learned since.
 type Context struct {
 	Login login.Login `json:"login"`
-	// Addresses has the addresses that the user has added, such as a tunnel.
+	// Addresses has the addresses that the user has added: "host:port" for a tunnel, or the URL of a reverse proxy.
 	Addresses []string `json:"addresses,omitempty"`
 	// CACerts is the absolute path of the file that --cacert named at the login, or "".
 	CACerts string `json:"ca_certs,omitempty"`
+	// Proxy is the URL of the HTTP proxy that carries all requests, or "". It may have a password.
+	Proxy string `json:"proxy,omitempty"`
 	// LastAddress is the address that responded last. The client tries it first.
 	LastAddress string `json:"last_address,omitempty"`
 }
+
+// IsURL reports whether an address is the URL of a reverse proxy.
+func IsURL(address string) bool { return strings.Contains(address, "://") }
+
+// HasReverseProxy reports whether the user has added the URL of a reverse proxy.
+func (c Context) HasReverseProxy() bool { return slices.ContainsFunc(c.Addresses, IsURL) }
 
 // Store is a folder with contexts. Reading never creates it.
 type Store struct{ dir string }
@@ -128,7 +137,11 @@ func (s Store) Update(name string, c Context) error {
 	if err != nil || saved.Login.Token != c.Login.Token {
 		return err
 	}
+	if !slices.Equal(c.Addresses, saved.Addresses) {
+		c.LastAddress = saved.LastAddress
+	}
 	c.Addresses = saved.Addresses
+	c.Proxy = saved.Proxy
 	c.CACerts = saved.CACerts
 	c.Login.Trust = c.Login.Trust.WithRevoked(saved.Login.Trust.Revoked)
 	return s.Save(name, c)

@@ -2,10 +2,7 @@
 
 package remote
 
-import (
-	"os"
-	"syscall"
-)
+import "syscall"
 
 var forwardedSignals = []forwardedSignal{
 	{signal: syscall.SIGHUP, name: "SIGHUP", asksToEnd: true},
@@ -16,6 +13,3 @@ var forwardedSignals = []forwardedSignal{
 	{signal: syscall.SIGUSR2, name: "SIGUSR2"},
 	{signal: syscall.SIGWINCH, name: "SIGWINCH"},
 }
-
-// enableEscapes does nothing, because a Unix terminal always interprets escape sequences.
-func enableEscapes(*os.File) (restore func()) { return func() {} }

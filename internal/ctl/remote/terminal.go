@@ -55,9 +55,7 @@ func (t *terminal) makeRaw() (restore func(), err error) {
 	if err != nil {
 		return nil, fmt.Errorf("set the terminal to raw mode: %w", err)
 	}
-	restoreOutput := enableEscapes(t.out)
 	return func() {
-		restoreOutput()
 		_ = term.Restore(t.in.Fd(), state) // The terminal may have been closed.
 	}, nil
 }

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/archive/backupfile"
 )
 
 // write makes the files of a folder.
@@ -173,7 +175,7 @@ func TestRefused(t *testing.T) {
 	from := t.TempDir()
 	write(t, from, state)
 	good := archive(t, from, nil)
-	about := [2]string{manifestName, `{"format": 1}`}
+	about := [2]string{backupfile.ManifestName, `{"format": 1}`}
 	tests := map[string]struct {
 		data []byte
 		want string
@@ -181,7 +183,7 @@ func TestRefused(t *testing.T) {
 		"empty":           {nil, "no backup"},
 		"text":            {[]byte("no archive"), "no backup"},
 		"another archive": {pack(t, [2]string{"etc/passwd", "x"}), "no backup"},
-		"a later format": {pack(t, [2]string{manifestName, `{"format": 2, "version": "9.0"}`}),
+		"a later format": {pack(t, [2]string{backupfile.ManifestName, `{"format": 2, "version": "9.0"}`}),
 			"later release (9.0)"},
 		"a path upwards":     {pack(t, about, [2]string{"../evil", "x"}), "no file of a state folder"},
 		"hidden in the name": {pack(t, about, [2]string{"state/../../evil", "x"}), "no file of a state folder"},
@@ -190,7 +192,7 @@ func TestRefused(t *testing.T) {
 		"a link": {pack(t, about, [2]string{"state/a", "->/etc"}, [2]string{"state/a/evil", "x"}),
 			"no file of a state folder"},
 		"no checksums":    {pack(t, about, [2]string{"state/a", "x"}), "was cut"},
-		"wrong checksums": {pack(t, about, [2]string{"state/a", "x"}, [2]string{sumsName, "x"}), "was cut"},
+		"wrong checksums": {pack(t, about, [2]string{"state/a", "x"}, [2]string{backupfile.SumsName, "x"}), "was cut"},
 		"more behind it":  {append(bytes.Clone(good), "more"...), "was cut"},
 	}
 	for n := 1; n < len(good); n += 7 {

@@ -11,16 +11,12 @@ import (
 	"io/fs"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/archive/backupfile"
 )
 
 // format is the version of the archive format. It only increases for changes that earlier releases cannot read.
 const format = 1
-
-// These are the names of the first and the last file in an archive.
-const (
-	manifestName = "manifest.json"
-	sumsName     = "SHA256SUMS"
-)
 
 // Manifest describes the origin and the contents of a backup.
 type Manifest struct {
@@ -62,7 +58,7 @@ func (s *Snapshot) Write(to io.Writer, m Manifest) error {
 		fmt.Fprintf(&sums, "%x  %s\n", sum.Sum(nil), f.name)
 		return nil
 	}
-	for _, f := range append([]file{inMemory(manifestName, append(about, '\n'))}, s.files...) {
+	for _, f := range append([]file{inMemory(backupfile.ManifestName, append(about, '\n'))}, s.files...) {
 		if f.deferredPath != "" {
 			opened, err := open(f.name, f.deferredPath)
 			if f.optional && errors.Is(err, fs.ErrNotExist) {
@@ -79,7 +75,7 @@ func (s *Snapshot) Write(to io.Writer, m Manifest) error {
 			return err
 		}
 	}
-	if err := add(inMemory(sumsName, []byte(sums.String()))); err != nil {
+	if err := add(inMemory(backupfile.SumsName, []byte(sums.String()))); err != nil {
 		return err
 	}
 	if err := archive.Close(); err != nil {
