@@ -111,6 +111,20 @@ invite() {
 }
 log_in() { said=$(me login "$@") || wrong "login fails: $(last "$said")"; }
 
+# nginx_with PORT LOCATIONS: runs nginx with these locations.
+nginx_with() {
+	mkdir "$d/nginx"
+	cat >"$d/nginx/n.conf" <<-X
+		user root; daemon off; master_process off; pid $d/nginx/pid; events {}
+		http {
+		  access_log off; $(for t in client_body proxy fastcgi uwsgi scgi; do echo "${t}_temp_path $d/nginx/$t;"; done)
+		  server { listen 127.0.0.1:$1; $2 }
+		}
+	X
+	PATH=$PATH:/usr/sbin nginx -e "$d/nginx/log" -p "$d/nginx" -c "$d/nginx/n.conf" &
+	daemons+=($!)
+	soon curl -s "http://127.0.0.1:$1/" || untried "nginx does not start"
+}
 # sso PORT: nginx with auth_request before host 1. It calls from 127.0.0.2. The cookie "who" stands for a session at the provider: ann, dev or guest.
 sso() {
 	mkdir -p "$d/nginx"
