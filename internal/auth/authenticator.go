@@ -75,7 +75,7 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 			return
 		}
 		ctx := WithRoleLimit(caller.WithRequest(r.Context(), client))
-		if r.TLS != nil {
+		if r.TLS != nil || a.isTLSEndedLocally(r, &route) {
 			ctx = context.WithValue(ctx, tlsKey{}, true)
 		}
 		stop := func() bool { return true }

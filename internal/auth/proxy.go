@@ -73,6 +73,13 @@ func (a *Authenticator) isOwnLogin(users map[string]*principal, name, password s
 		name == config.TokenUser && strings.HasPrefix(password, tokenPrefix)
 }
 
+// isTLSEndedLocally reports whether the trusted proxy has received r over TLS, and has passed it on over loopback.
+func (a *Authenticator) isTLSEndedLocally(r *http.Request, route *Route) bool {
+	proxy := a.proxyFor(route)
+	return proxy != nil && proxy.hasSent(r) && parseHop(r.RemoteAddr).IsLoopback() &&
+		r.Header.Get("X-Forwarded-Proto") == "https"
+}
+
 // hasSent reports whether r comes from a trusted address and has the proxy's secret.
 func (p *trustedProxy) hasSent(r *http.Request) bool {
 	if !p.trusts(parseHop(r.RemoteAddr)) {

@@ -89,3 +89,30 @@ func TestProxyChangeEndsLogins(t *testing.T) {
 		t.Error("the login outlives the section")
 	}
 }
+
+func TestProxyThatEndsTLS(t *testing.T) {
+	g, _ := gateOf(nil)
+	cfg := proxyConfig()
+	cfg.ProxyLogin.Trusted = append(cfg.ProxyLogin.Trusted, netip.MustParsePrefix("127.0.0.1/32"))
+	g.Configure(cfg, "one")
+	for _, c := range []struct {
+		from, scheme string
+		isPrivate    bool
+	}{
+		{from: "127.0.0.1:1", scheme: "https", isPrivate: true},
+		{from: "127.0.0.1:1", scheme: "http"},
+		{from: "192.0.2.1:1", scheme: "https"},
+	} {
+		r := proxyRequest(t)
+		r.RemoteAddr = c.from
+		r.Header.Set("X-Forwarded-For", "198.51.100.1")
+		r.Header.Set("X-Forwarded-Proto", c.scheme)
+		isPrivate := false
+		(&Authenticator{Gate: g}).Protect(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			isPrivate = RequirePrivateConnection(r.Context()) == nil
+		}), Route{}).ServeHTTP(httptest.NewRecorder(), r)
+		if isPrivate != c.isPrivate {
+			t.Errorf("%+v: got %v", c, isPrivate)
+		}
+	}
+}
