@@ -74,7 +74,7 @@ func (e Endpoint) CallXML(ctx context.Context, method string, out any, args ...a
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return readError(response)
+		return readXMLError(response)
 	}
 	data, err := readReply(response.Body)
 	if err != nil {

@@ -23,11 +23,10 @@ var ErrForeignResponse = errors.New("the response is not from the daemon")
 
 var errNotXMLRPC = errors.New("the response is not XML-RPC")
 
-// downloadTypes has the media types of the routes whose responses the client passes on as they arrive.
+// downloadTypes has the media types of the routes whose responses the client passes on byte for byte.
 var downloadTypes = map[string]string{
 	"/ops/audit":  "application/x-ndjson",
 	"/ops/backup": "application/gzip",
-	"/ops/logs":   "application/x-ndjson",
 }
 
 func foreignResponseError(finding string) error {
@@ -79,26 +78,30 @@ func (e Endpoint) verifyServer(ctx context.Context) error {
 	return nil
 }
 
-// readError converts a response whose status is not 200 into an error.
-func readError(response *http.Response) error {
-	body := bufio.NewReaderSize(response.Body, maxStatusMessage)
+// readXMLError converts a response of the XML-RPC route whose status is not 200 into an error.
+func readXMLError(response *http.Response) error {
 	status := &rpc.StatusError{Code: response.StatusCode, Status: response.Status}
 	if mediaType(response) == "text/plain" {
-		start, _ := body.Peek(maxStatusMessage) // Most texts are shorter.
-		line, _, _ := strings.Cut(string(start), "\n")
+		// The error is ignored because an incomplete line is still useful.
+		line, _ := bufio.NewReader(io.LimitReader(response.Body, maxStatusMessage)).ReadString('\n')
 		status.Message = strings.TrimSpace(line)
 	}
+	return status
+}
+
+// readError is like readXMLError for the other routes, which explain an error in JSON.
+func readError(response *http.Response) error {
 	var errorBody struct {
 		Message string `json:"message"`
 		Code    int    `json:"code"`
 	}
-	switch err := json.NewDecoder(body).Decode(&errorBody); {
+	switch err := json.NewDecoder(response.Body).Decode(&errorBody); {
 	case err == nil && errorBody.Code != 0:
 		return &rpc.Fault{Code: errorBody.Code, Text: errorBody.Message}
 	case err == nil && errorBody.Message != "":
 		return errors.New(errorBody.Message)
 	}
-	return status
+	return &rpc.StatusError{Code: response.StatusCode, Status: response.Status}
 }
 
 // readReply reads the whole response to a call.
