@@ -21,6 +21,10 @@ var ErrTooLarge = errors.New("the files are too large")
 type Options struct {
 	MaxBytes int64 // MaxBytes limits the total size of all files.
 	UID, GID int   // UID and GID become the owner of the files; -1 leaves that ID unchanged.
+	// Umask has the permissions that no entry of the archive gets.
+	Umask fs.FileMode
+	// Finish, if not nil, may change the complete folder in root before other users can reach it.
+	Finish func(root *os.Root, folder string) error
 }
 
 // Unpack extracts an archive into the new folder name below parent. If the archive has a single top-level
@@ -53,6 +57,9 @@ func Unpack(ctx context.Context, archive *os.File, parent *os.Root, name string,
 	top, err := t.finish()
 	if err == nil {
 		err = makeReadable(root, "."+top)
+	}
+	if err == nil && o.Finish != nil {
+		err = o.Finish(root, "."+top)
 	}
 	if err != nil {
 		return err

@@ -98,6 +98,7 @@ func (t *tree) write(e entry) error {
 	if err := e.validate(); err != nil {
 		return err
 	}
+	e.mode &^= t.Umask
 	name := path.Clean(e.name)
 	if e.mode.IsDir() {
 		t.hasDotEntry = t.hasDotEntry || name == "."

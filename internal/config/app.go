@@ -30,6 +30,8 @@ type AppSource struct {
 	Dir string `json:"dir"`
 	// DefaultPath is the path of the app if its file names none.
 	DefaultPath string `json:"default_path"`
+	// IsDraft is true if the version is only examined, so that no process starts from the result.
+	IsDraft bool `json:"-"`
 }
 
 // App is the [app:name] section of the version that a node uses.
@@ -48,6 +50,12 @@ type App struct {
 	Soak        time.Duration
 	Exclude     []string
 	Gitignore   GitignoreMode
+	// NeedsAccount is true for a draft whose AppAccount does not exist yet. UID and GID are then placeholders.
+	NeedsAccount bool
+	// Users has the IDs of the users of the app and its programs, except root and the daemon's user.
+	Users []int
+	// PrivateFiles has the absolute paths of the app's file, and of the files that hold its variables.
+	PrivateFiles []string
 }
 
 func (a *App) options(*section) []option {
@@ -56,10 +64,10 @@ func (a *App) options(*section) []option {
 			"the folder that holds releases/N/, current, shared/ and logs/",
 			&a.Path, parseAppPath).
 			defaultingTo("/srv/NAME if the daemon is root, otherwise a folder beside the state folder"),
-		manualOption("user", "www-data",
+		manualOption("user", "shop",
 			"the user that owns the files and runs the app's commands and programs, "+
-				"unless a program sets its own; required if the daemon is root, otherwise ignored",
-			&a.User).withoutDefault(),
+				"unless a program sets its own; ignored unless the daemon is root",
+			&a.User).defaultingTo("the account sv-NAME, which the daemon creates"),
 		manualOption("environment", `A="1",B="2"`,
 			"environment variables for all programs and commands of the app",
 			&a.Environment).withoutDefault().open(),

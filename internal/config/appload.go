@@ -41,10 +41,12 @@ type appLoader struct {
 // newAppLoader parses the file of an app. path is the name of the file in messages.
 func (l *loader) newAppLoader(file SavedApp, path string) *appLoader {
 	a := &appLoader{
-		loader: &loader{path: path, host: l.host, readAt: l.readAt, environ: l.env, skipsLogFolders: true},
+		loader: &loader{path: path, host: l.host, readAt: l.readAt, skipsLogFolders: true},
 		source: file.AppSource,
 	}
 	a.isOffline = l.isOffline
+	a.withheld = l.withheld
+	a.environ = l.withheld.removePlaceholders(l.env)
 	a.reset()
 	if file.ReadError != "" {
 		a.fail(Problem{Pos: ini.Position{File: path}, Text: file.ReadError + ": deploy the app again"})
@@ -61,6 +63,8 @@ func (l *loader) newAppLoader(file SavedApp, path string) *appLoader {
 
 // addApps adds the node's apps to c. An app with an error becomes a broken group, and affects nothing else.
 func (l *loader) addApps(c *Config) {
+	c.Credentials = l.findCredentialVariables()
+	l.withheld = c.Credentials
 	var apps []*appLoader
 	for _, file := range l.apps {
 		a := l.newAppLoader(file, file.Name+"/"+AppFile)
@@ -140,7 +144,10 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 		a.env["ENV_"+v.Name] = v.Value.Reveal()
 	}
 	a.env["ENV_"+process.ReleaseVariable] = strconv.Itoa(app.Version)
-	a.readAppGroups(app, mergeEnv(node.Supervisord.Environment, app.Environment))
+	a.readAppGroups(app, mergeEnv(node.EnvironmentForApps(), app.Environment))
+	if a.result.Apps != nil {
+		a.result.Apps[0].addProgramAccess(a.result.Groups)
+	}
 	resolveServerURL(a.result.Groups, node.ServerURL)
 	a.warnAboutReplacedOptions()
 	a.warnAboutUnknown()
@@ -174,17 +181,14 @@ func (a *appLoader) readAppSection(node *Config) App {
 		app.EnvFiles[i].Path = a.resolveInApp(file.Path)
 	}
 
-	const needsUser = "a daemon that runs as root needs user: name the user that owns and runs the app, such as www-data"
-	switch hasUser := a.rawOption("user") != ""; {
-	case a.isOffline && !hasUser:
-		s.warnAt(s.pos(), "user", needsUser)
+	switch {
 	case a.isOffline:
 	case node.RunsAsRoot():
 		s.readGiven([]option{newOption("user", "", "", &app.User, app.setUser)})
 		if app.User == "" {
-			s.failAt(s.optionPos("user"), "user", needsUser)
+			a.useOwnAccount(s, &app)
 		}
-	case hasUser:
+	case a.rawOption("user") != "":
 		s.warnAt(s.optionPos("user"), "user",
 			"it is ignored, because the daemon is not root: the app runs as the daemon's user")
 	}

@@ -55,7 +55,7 @@ func (s *AppScope) resolveShared(path string) string {
 // setUser parses the user option of a program. A program that names the user of its app counts as one that names no
 // user, so that the same file works with a daemon that is not root.
 func (p *programSpec) setUser(s *section, name string) (int, error) {
-	if s.scope != nil && (name == "" || name == s.scope.UserOption) {
+	if s.scope != nil && (name == "" || name == s.scope.UserOption || name == s.scope.User && s.scope.UserOption == "") {
 		return -1, nil
 	}
 	p.User = name

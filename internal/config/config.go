@@ -53,6 +53,8 @@ type Config struct {
 	// Apps holds the apps whose nodes option admits this node. Their groups, templates and notifications are in the
 	// lists above, unless AppError reports a problem.
 	Apps []App
+	// Credentials names the variables that are withheld from the apps.
+	Credentials CredentialVariables `json:"-"`
 	// Rest holds the [rest] and [rest:x] sections in file order.
 	Rest []Rest
 	// Device is the [device] section, or nil if no REST listener serves the device API.

@@ -16,7 +16,9 @@ import (
 // LoadFolder reads an app or a configuration set for nodes that are not known. It returns one Variant for each value
 // of the nodes options, so that every section is in some variant. Users, groups and variables that this machine lacks
 // cause only warnings, because the nodes may have them. The error says why the folder is neither an app nor a set.
-func LoadFolder(dir string) ([]Variant, error) {
+//
+// An app cannot use the environment variables in withheld.
+func LoadFolder(dir string, withheld ...string) ([]Variant, error) {
 	text, err := readAppFileIn(dir)
 	load := func(l *loader, admits ini.Filter) Variant { return l.loadAppOffline(text, admits) }
 	if errors.Is(err, fs.ErrNotExist) {
@@ -34,6 +36,7 @@ func LoadFolder(dir string) ([]Variant, error) {
 			return nil, err
 		}
 		l.isOffline = true
+		l.withheld = withheld
 		l.skipsLogFolders = true
 		variants = append(variants, load(l, func(section string, nodes ini.Value) bool {
 			if kind := SectionKind(section); kind == appKind || !slices.Contains(setKinds, kind) {

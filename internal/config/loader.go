@@ -41,6 +41,8 @@ type loader struct {
 	environ ini.Vars
 	// env is environ plus the variables from [supervisord] environment, once that section has been read.
 	env ini.Vars
+	// withheld names the variables that the files of apps cannot use.
+	withheld CredentialVariables
 
 	problems []Problem
 	warnings []Problem
@@ -215,6 +217,10 @@ func (s *section) failWith(pos ini.Position, key string, err error) {
 	if s.isOffline && p.lacksEnvironmentVariable() {
 		s.warnAt(pos, key, "the variable "+strings.TrimPrefix(p.Subject, "ENV_")+missingHereText)
 		return
+	}
+	if name := strings.TrimPrefix(p.Subject, "ENV_"); p.lacksEnvironmentVariable() && slices.Contains(s.withheld, name) {
+		text := name + " is a credential of the node, which no app gets: give the app its own with supervisorctl secret set"
+		p = Problem{Text: text}.at(pos, in, key)
 	}
 	if s.appendsLocation {
 		p.Brief = p.BriefText()

@@ -8,6 +8,10 @@ import (
 // ReleaseVariable is the environment variable that holds the version of an app or a release.
 const ReleaseVariable = "SUPERVISOR_RELEASE"
 
+// SafeModesFile marks the path of an app in which the daemon closes new logs, data and configuration files to other
+// users. The paths that earlier releases have set up lack it, and keep their modes.
+const SafeModesFile = ".safe-modes"
+
 // App identifies the version of an app that a process, a template or a notification belongs to. It is zero outside
 // an app.
 type App struct {

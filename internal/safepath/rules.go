@@ -153,7 +153,7 @@ func (a account) canAccess(access Access, file *unix.Stat_t, path string) bool {
 		return false
 	// With an ACL, the group bits are only a mask, and an ACL entry may deny this user.
 	case hasACL(path):
-		return false
+		return group && a.isNamedInACL(access, file, path)
 	case group == others:
 		return true
 	case a.inGroup(file.Gid):
@@ -163,7 +163,7 @@ func (a account) canAccess(access Access, file *unix.Stat_t, path string) bool {
 }
 
 func hasACL(path string) bool {
-	size, err := unix.Getxattr(path, "system.posix_acl_access", nil)
+	size, err := unix.Getxattr(path, aclAttribute, nil)
 	return err == nil && size > 0
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // OpenAs opens a file for reading with O_NONBLOCK, but only if the user uid could open it too. A negative uid stands
-// for the effective user. For another user, OpenAs refuses /proc, devices, and access that only an ACL grants.
+// for the effective user. For another user, OpenAs refuses /proc, devices, and files whose ACL omits the user.
 func OpenAs(uid int, path string) (*os.File, error) {
 	const flag = os.O_RDONLY | unix.O_NONBLOCK
 	if uid < 0 || isTrusted(uint32(uid)) {

@@ -107,7 +107,7 @@ func (s *Supervisor) prepareAutoLog(spec *process.Spec, l process.LogSpec, chann
 	}
 	l.File = path
 	l.Auto = true
-	access := child.LogAccess(spec.Name, &l, path, s.deps.Log.Logger)
+	access := child.LogAccess(spec, &l, path, s.deps.Log.Logger)
 	return path, s.autoLogs.run(func() error { return createAutoLog(path, access) })
 }
 

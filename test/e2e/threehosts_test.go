@@ -19,10 +19,14 @@ import (
 const emptyMachine = `
 hostname "$0"
 ip link set lo up
+mkdir etc
+mount -t tmpfs none etc
+cp -a /etc/. etc
 mkdir -p etc/supervisor
+rm -f etc/hosts
 echo "127.0.0.1 localhost $0" >etc/hosts
 for n in 1 2 3; do [ "$0" != laptop ] || echo "192.0.2.$n host$n" >>etc/hosts; done
-mount -t overlay overlay -o "lowerdir=$PWD/etc:/etc" /etc
+mount --bind etc /etc
 for dir in /etc/supervisor /run /srv /var/lib /var/log /sys/fs/cgroup; do mount -t tmpfs -o mode=755 none $dir; done
 echo ready
 exec sleep infinity
@@ -43,7 +47,7 @@ func newMachine(t *testing.T, name, binaries string) machine {
 	t.Cleanup(holder.Kill)
 	h.Until("the machine is ready", func() bool { return holder.Exited() || h.Read("stdout") != "" })
 	if holder.Exited() {
-		t.Skip("needs network namespaces and overlay mounts: " + holder.Stderr())
+		t.Skip("needs network and mount namespaces: " + holder.Stderr())
 	}
 	pid := holder.Cmd.Process.Pid
 	h.Wrapper = []string{"nsenter", "--target", fmt.Sprint(pid), "--mount", "--net", "--uts", "--wd"}

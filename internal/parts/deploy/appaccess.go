@@ -91,29 +91,65 @@ func (a *apps) authorizeVersion(ctx context.Context, t rollout.Task) error {
 	return nil
 }
 
-// hasOperator reports whether a user, a token or a group of [proxy_login] may deploy an app without being an admin.
-func (a *apps) hasOperator(name string) bool {
+// operatorsOf returns the sorted names of the users, tokens and proxy logins that may deploy an app and are no admins.
+func (a *apps) operatorsOf(name string) (operators []string) {
 	cfg := a.deps.Supervisor.Loaded()
 	if cfg.ProxyLogin != nil && len(cfg.ProxyLogin.Operate) > 0 {
-		return true
+		operators = append(operators, "[proxy_login]")
 	}
 	users := slices.Clone(cfg.Users)
 	if tokens := a.deps.Gate.Tokens; tokens != nil {
 		for _, token := range tokens.List() {
-			users = append(users, config.User{Role: token.Role, Programs: token.Programs})
+			users = append(users, config.User{Name: "token:" + token.Name, Role: token.Role, Programs: token.Programs})
 		}
 	}
-	return slices.ContainsFunc(users, func(u config.User) bool {
+	for _, u := range users {
 		client := caller.Caller{Programs: strings.Join(u.Programs, ",")}
-		return rpc.AccessOf(u.Role) == rpc.Act && u.AppliesTo(a.deps.NodeName) && client.MayAccessAll(name)
-	})
+		if rpc.AccessOf(u.Role) == rpc.Act && u.AppliesTo(a.deps.NodeName) && client.MayAccessAll(name) {
+			operators = append(operators, u.Name)
+		}
+	}
+	slices.Sort(operators)
+	return operators
+}
+
+// sharedUsers reports, for the doctor command, each user of an app that an app with different operators has too.
+// unprotectedHost covers the daemon's own user.
+func (a *apps) sharedUsers() (problems []doctor.Problem) {
+	all := a.deps.Supervisor.Loaded().Apps
+	isChecked := map[int]bool{}
+	for _, app := range all {
+		if isChecked[app.UID] {
+			continue
+		}
+		isChecked[app.UID] = true
+		var names []string
+		for _, other := range all {
+			if slices.Contains(other.Users, app.UID) {
+				names = append(names, other.Name)
+			}
+		}
+		operators := a.operatorsOf(app.Name)
+		if !slices.ContainsFunc(names, func(name string) bool { return !slices.Equal(a.operatorsOf(name), operators) }) {
+			continue
+		}
+		problems = append(problems, doctor.Problem{
+			Severity: doctor.Warning,
+			Check:    doctor.Access,
+			Problem: "the apps " + listNames(names) + " have different operators but share the user " + app.User +
+				", so each can read the secrets and change the files of the others",
+			Hint:     "remove user from their files and deploy them as an admin: each app then gets its own account",
+			Instance: "user " + app.User,
+		})
+	}
+	return problems
 }
 
 // unprotectedHost reports, for the doctor command, the apps whose operators can act with the rights of the daemon.
 func (a *apps) unprotectedHost() []doctor.Problem {
 	var names []string
 	for _, app := range a.deps.Supervisor.Loaded().Apps {
-		if app.UID <= 0 && a.hasOperator(app.Name) {
+		if app.UID <= 0 && len(a.operatorsOf(app.Name)) > 0 {
 			names = append(names, app.Name)
 		}
 	}
@@ -125,7 +161,7 @@ func (a *apps) unprotectedHost() []doctor.Problem {
 		Check:    doctor.Access,
 		Problem: "the limits for operators do not protect this host: whoever may deploy " + listNames(names) +
 			" runs code as the daemon's user",
-		Hint:     "run the daemon as root, and name a user other than root in [app:NAME]",
+		Hint:     "run the daemon as root, and do not set user=root in [app:NAME]",
 		Instance: "operators",
 	}}
 }

@@ -37,7 +37,7 @@ func (a *apps) readClusterResources(name, sum string) ([]resource, error) {
 	if err := manifest.write(dir); err != nil {
 		return nil, err
 	}
-	variants, err := config.LoadFolder(dir)
+	variants, err := config.LoadFolder(dir, a.deps.Supervisor.Loaded().Credentials...)
 	if err != nil {
 		return nil, err
 	}

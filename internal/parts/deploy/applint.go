@@ -29,7 +29,7 @@ func parseForLint(name string, manifest files) (lint.App, error) {
 }
 
 // lintUpload returns the warnings about all sections of an uploaded version, and about its code.
-func lintUpload(ctx context.Context, upload appArchive) []string {
+func lintUpload(ctx context.Context, upload appArchive, cfg *config.Config) []string {
 	app, err := parseForLint(upload.Name, upload.manifest)
 	if err != nil {
 		return nil // The preflight check reports the error.
@@ -39,7 +39,17 @@ func lintUpload(ctx context.Context, upload appArchive) []string {
 	app.Code = func(names []string, maxBytes int64, found func(string, fs.FileMode, []byte)) error {
 		return upload.contents.ReadHeads(ctx, names, maxBytes, found)
 	}
-	return warningsOf(lint.CheckApp(ctx, app, lint.ThisMachine()))
+	return warningsOf(lint.CheckApp(ctx, app, machineForApps(cfg)))
+}
+
+// machineForApps returns this host with the environment that apps get, because a warning may quote an expanded option.
+func machineForApps(cfg *config.Config) lint.Machine {
+	machine := lint.ThisMachine()
+	machine.Environ = cfg.Credentials.RemoveFrom(machine.Environ)
+	for _, v := range cfg.EnvironmentForApps() {
+		machine.Environ = append(machine.Environ, v.Name+"="+v.Value.Reveal())
+	}
+	return machine
 }
 
 // lintOnNode returns the warnings about the sections of an app that this node has in cfg.
@@ -49,10 +59,7 @@ func lintOnNode(ctx context.Context, name string, manifest files, cfg *config.Co
 	if err != nil || !isHere {
 		return nil
 	}
-	machine := lint.ThisMachine()
-	for _, v := range cfg.Supervisord.Environment {
-		machine.Environ = append(machine.Environ, v.Name+"="+v.Value.Reveal())
-	}
+	machine := machineForApps(cfg)
 	own := slices.DeleteFunc(slices.Clone(cfg.Warnings), func(p config.Problem) bool {
 		return p.Pos.File != name+"/"+config.AppFile
 	})

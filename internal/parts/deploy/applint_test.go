@@ -24,7 +24,7 @@ func TestLintOnNodeChecksLeases(t *testing.T) {
 	const node = "[supervisord]\nfleet=true\n[inet_http_server]\nport=127.0.0.1:9001\n" +
 		"[rpcinterface:supvisors]\nsupvisors_list=n1,n2,n3\n" +
 		"[program:own]\ncommand=docker run db\nreplicas=1\nexclusive=true\n"
-	user := "" // Only a daemon that is root needs the option, and any other warns of it.
+	user := "" // A daemon that is root would need the app's account, and any other warns of the option.
 	if os.Geteuid() == 0 {
 		user = "user=0"
 	}

@@ -231,6 +231,7 @@ func (a *apps) withDraft(name string, number int, manifest files, f func(*config
 		Version:     number,
 		Dir:         dir,
 		DefaultPath: configfiles.DefaultAppPath(deps.Config, name),
+		IsDraft:     true,
 	}}
 	cfg, err := deps.Loader.ReadAt(site, deps.Path, config.LoadPartly)
 	switch {
@@ -256,13 +257,20 @@ func (a *apps) findUnpacked(name string, manifest files) string {
 }
 
 // readSection returns the [app:x] section of a stored version, and whether its nodes option admits this node.
+// It creates the app's account if the version needs it, so only the tasks of a roll-out may call it.
 func (a *apps) readSection(name string, v rollout.Version) (app config.App, isHere bool, err error) {
+	read := func(cfg *config.Config) error {
+		app, isHere = cfg.App(name)
+		return nil
+	}
 	manifest, err := a.readManifest(name, v.App.ManifestSum)
 	if err == nil {
-		err = a.withDraft(name, v.Number, manifest, func(cfg *config.Config) error {
-			app, isHere = cfg.App(name)
-			return nil
-		})
+		err = a.withDraft(name, v.Number, manifest, read)
+	}
+	if err == nil && app.NeedsAccount {
+		if err = a.createAccount(name); err == nil {
+			err = a.withDraft(name, v.Number, manifest, read)
+		}
 	}
 	return app, isHere, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 )
 
@@ -28,25 +29,67 @@ func (a *apps) transferPath(name string, before *config.Config) error {
 		return err
 	}
 	defer dir.Close()
-	top, err := dir.Open(".")
+	dir.app = &app
+	return errors.Join(dir.transferFrom(old.UID, old.GID, false), dir.admitUsers())
+}
+
+// takeOverPath handles the files of another user in the path of an app that the node does not run. An undeployed app
+// may have left them, or the app's account had another ID on the host from which they were restored.
+func (a *apps) takeOverPath(dir releaseDir, t rollout.Task) error {
+	uid, gid := ownerOf(dir.Root, sharedFolder)
+	if uid < 0 || dir.UID < 0 || uid == dir.UID {
+		return nil
+	}
+	loaded := a.deps.Supervisor.Loaded()
+	_, isRunning := loaded.App(dir.app.Name)
+	switch {
+	case isRunning || uid == 0:
+	case loaded.LacksAccount(dir.app.Name), t.Action == rollout.Adopt && dir.app.HasOwnAccount() && dir.hasSafeModes():
+		return dir.transferFrom(uid, gid, true)
+	case !isFirstVersion(t):
+	case dir.hasSafeModes() && !dir.hasContent(releasesFolder):
+		return dir.transferFrom(uid, gid, false)
+	case dir.app.HasOwnAccount(): // A program that the daemon does not know may still use the files.
+		return fmt.Errorf("%s belongs to the user %d: set user, or run chown -R %s: %s", sharedFolder, uid, dir.User, dir.Path)
+	}
+	return nil
+}
+
+// transferFrom gives the data and the logs of a former user to the directory's user, and optionally also the versions.
+func (d releaseDir) transferFrom(uid, gid int, includesVersions bool) error {
+	top, err := d.Open(".")
 	if err != nil {
 		return err
 	}
 	defer top.Close()
-	change := ownerChange{from: old.UID, uid: app.UID, gid: app.GID}
-	err = errors.Join(change.apply(top, sharedFolder, maxSharedDepth), change.apply(top, config.AppLogsFolder, 0),
-		change.apply(top, releasesFolder, 0))
-	if old.UID != 0 { // A folder of root may have existed before the app.
+	change := ownerChange{from: uid, uid: d.UID, gid: d.GID}
+	if includesVersions {
+		change.includesSymlinks = true
+		err = errors.Join(change.apply(top, releasesFolder, maxSharedDepth), change.apply(top, currentLink, 0))
+	}
+	err = errors.Join(err, change.apply(top, sharedFolder, maxSharedDepth), change.apply(top, unsharedFolder, maxSharedDepth),
+		change.apply(top, config.AppLogsFolder, 0), change.apply(top, releasesFolder, 0))
+	if d.hasSafeModes() {
+		logs := ownerChange{from: os.Geteuid(), onlyGroup: &gid, uid: -1, gid: d.GID}
+		err = errors.Join(err, logs.apply(top, config.AppLogsFolder, 1))
+	}
+	if uid != 0 { // A folder of root may have existed before the app.
 		err = errors.Join(err, change.apply(top, ".", 0))
 	}
 	if err != nil {
-		return fmt.Errorf("give %s to the user %s: %w; change the owner by hand", app.Path, app.User, err)
+		return fmt.Errorf("give %s to the user %s: %w; change the owner by hand", d.Path, d.User, err)
 	}
 	return nil
 }
 
 // An ownerChange gives the files of the user from to another user and group.
-type ownerChange struct{ from, uid, gid int }
+type ownerChange struct {
+	from, uid, gid int
+	// onlyGroup, if not nil, limits the change to the files of that group.
+	onlyGroup *int
+	// includesSymlinks is for an account whose ID has changed, and which thus gains no rights through its links.
+	includesSymlinks bool
+}
 
 // apply changes an entry of a folder, and depth levels below it. The former user may rename files meanwhile, so apply
 // checks and changes each file through one descriptor. It skips hard links, which may have a name outside the app, and
@@ -69,8 +112,8 @@ func (c ownerChange) apply(parent *os.File, name string, depth int) (err error) 
 		return err
 	}
 	isFolder := info.Mode&unix.S_IFMT == unix.S_IFDIR
-	isLink := info.Mode&unix.S_IFMT == unix.S_IFLNK || !isFolder && info.Nlink > 1
-	if int(info.Uid) == c.from && !isLink {
+	isLink := info.Mode&unix.S_IFMT == unix.S_IFLNK && !c.includesSymlinks || !isFolder && info.Nlink > 1
+	if int(info.Uid) == c.from && !isLink && (c.onlyGroup == nil || int(info.Gid) == *c.onlyGroup) {
 		err = unix.Fchownat(fd, "", c.uid, c.gid, unix.AT_EMPTY_PATH)
 	}
 	if err != nil || !isFolder || depth == 0 {

@@ -67,6 +67,16 @@ func (a *apps) createPath(app *config.App, t rollout.Task) (releaseDir, error) {
 		err = dir.giveToUser(".")
 	}
 	err = errors.Join(err, dir.makeFolder(config.AppLogsFolder), dir.makeFolder(sharedFolder))
+	if err == nil {
+		err = a.takeOverPath(dir, t)
+	}
+	isNewApp := isNew || isFirstVersion(t) && !dir.hasContent(releasesFolder)
+	if err == nil && isNewApp && !dir.hasSafeModes() {
+		err = dir.enableSafeModes()
+	}
+	if err == nil {
+		err = dir.admitUsers()
+	}
 	if err != nil {
 		dir.Close()
 		return releaseDir{}, fmt.Errorf("path of [app:%s]: %s: %w", app.Name, app.Path, err)

@@ -67,6 +67,11 @@ func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Co
 	if !isHere {
 		return nil
 	}
+	if app.NeedsAccount {
+		if _, err := a.planAccount(config.AccountOf(name)); err != nil {
+			return err
+		}
+	}
 	found.Warnings = append(found.Warnings, a.warnAboutClashes(cfg, name)...)
 	found.LocalData = findLocalData(cfg, name)
 	found.Keep = &app.Keep

@@ -198,7 +198,7 @@ func (p *Part) checkAppUpload(ctx context.Context, name string, q uploadQuery, u
 	version := rollout.Version{File: q.file, App: rollout.AppVersion{ManifestSum: sum, AdminSum: sum, CodeSum: app.codeSum}}
 	request := preflightRequest{Subject: p.apps.subject(name), Version: version, Source: p.deps.NodeName}
 	endOffer := p.apps.offerManifest(app.manifest)
-	t, err := p.draftApp(ctx, c, request, q.RolloutOptions, lintUpload(ctx, app)...)
+	t, err := p.draftApp(ctx, c, request, q.RolloutOptions, lintUpload(ctx, app, p.deps.Supervisor.Loaded())...)
 	if err != nil {
 		endOffer()
 		return nil, err

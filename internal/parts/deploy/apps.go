@@ -26,6 +26,8 @@ type apps struct {
 	seeds sync.Map
 	// resources caches a manifestResources for the name of each app.
 	resources sync.Map
+	// creatingAccount keeps the tools that create accounts from competing for the user database.
+	creatingAccount sync.Mutex
 }
 
 func isTemplateOfApp(name string, t config.Template) bool { return t.App.Name == name }
@@ -57,6 +59,9 @@ func (a *apps) addStatus(_ caller.Caller, s *nodeStatus) {
 func (a *apps) inspect(name string, v rollout.Version) diskDifference {
 	if !a.isInstalled(name, v) || a.readPointer(name) != v.Number {
 		return diskDifference{missing: "its configuration in " + a.path(name, "") + " is missing or was changed"}
+	}
+	if a.deps.Supervisor.Loaded().LacksAccount(name) {
+		return diskDifference{missing: "its account " + config.AccountOf(name).Name + " is missing"}
 	}
 	app, isHere := a.deps.Supervisor.Loaded().App(name)
 	if !isHere {

@@ -49,7 +49,10 @@ func (r *versionStore) describeCommand(ctx context.Context, c versionCommand, nu
 	if c.option == migrationOption {
 		o.Grace = rollout.MigrationGrace
 	}
+	cfg := r.deps.Supervisor.Loaded()
+	inherited := cfg.Supervisord.Environment
 	if app := c.app; app != nil {
+		inherited = cfg.EnvironmentForApps()
 		o.Shell = app.Shell
 		stored := r.awaitSettings(ctx)
 		o.Env = stored.SecretEnvironment(app.Name)
@@ -58,7 +61,7 @@ func (r *versionStore) describeCommand(ctx context.Context, c versionCommand, nu
 		o, err = o.InApp(ctx, owner, app.Environment, app.EnvFiles)
 	}
 	env := []string{process.ReleaseVariable + "=" + strconv.Itoa(number)}
-	for _, e := range r.deps.Supervisor.Loaded().Supervisord.Environment {
+	for _, e := range inherited {
 		env = append(env, e.Name+"="+e.Value.Reveal())
 	}
 	o.Env = append(env, o.Env...)

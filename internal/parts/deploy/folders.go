@@ -67,6 +67,9 @@ func (r *versionStore) buildFolder(ctx context.Context, dir releaseDir, t rollou
 	if err == nil {
 		err = r.runCommand(ctx, versionCommand{section: dir.Release, app: dir.app, option: "prepare", line: dir.Prepare}, v)
 	}
+	if err == nil { // The command may have written private files.
+		err = errors.Join(dir.closePrivateFiles(dir.Root, folderOf(v.Number)), dir.closePrivateFiles(dir.Root, sharedFolder))
+	}
 	if err == nil {
 		err = dir.sync(unix.Syncfs)
 	}

@@ -60,6 +60,7 @@ func (p *Part) Open() error {
 	deps.Handle(appUploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))
 	deps.AddProblems(p.problems)
 	deps.AddProblems(p.apps.unprotectedHost)
+	deps.AddProblems(p.apps.sharedUsers)
 	deps.AddProblems(p.apps.clashProblems)
 	deps.AddProblems(p.displacedProblems)
 	deps.AddProblems(p.unusedVersions)

@@ -124,6 +124,9 @@ func (d releaseDir) makeFolder(name string) error {
 	if err := d.Mkdir(name, 0o755); err != nil {
 		return err
 	}
+	if name == unsharedFolder && d.hasSafeModes() {
+		return d.closeUnshared()
+	}
 	return d.giveToUser(name)
 }
 

@@ -24,8 +24,11 @@ func (r *versionStore) unpack(ctx context.Context, dir releaseDir, t rollout.Tas
 	folders, err := dir.openReleasesFolder()
 	if err == nil {
 		defer folders.Close()
-		err = archive.Unpack(ctx, file, folders, strconv.Itoa(v.Number),
-			archive.Options{MaxBytes: dir.MaxBytes, UID: dir.UID, GID: dir.GID})
+		options := archive.Options{MaxBytes: dir.MaxBytes, UID: dir.UID, GID: dir.GID, Finish: dir.closePrivateFiles}
+		if dir.hasSafeModes() {
+			options.Umask = 0o022
+		}
+		err = archive.Unpack(ctx, file, folders, strconv.Itoa(v.Number), options)
 	}
 	if errors.Is(err, archive.ErrTooLarge) {
 		return tooLarge(v.File+", unpacked,", dir.MaxBytes)

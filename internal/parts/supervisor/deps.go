@@ -51,6 +51,7 @@ func (p *Part) Disabled() *api.Disabilities { return p.disabled }
 
 // applyConfig activates the users of a configuration that was just reread, and passes it to the other parts.
 func (p *Part) applyConfig(cfg *config.Config) {
+	p.children.WithholdFromApps(cfg.Credentials)
 	p.deps.Gate.Configure(cfg, p.deps.NodeName)
 	p.deps.EmitReread(cfg)
 }

@@ -97,6 +97,7 @@ func (m *Part) Open() (err error) {
 		if err != nil {
 			return err
 		}
+		m.children.WithholdFromApps(loaded.Credentials)
 		managerDeps.Saved = m.saved
 		managerDeps.Loaded = loaded
 	}
@@ -116,6 +117,7 @@ func (m *Part) openChildren() (err error) {
 	if err != nil {
 		return err
 	}
+	m.children.WithholdFromApps(deps.Config.Credentials)
 	if err := m.children.Subreaper(); err != nil {
 		deps.Log.Warn(child.NoSubreaper, "error", err)
 	}

@@ -1,16 +1,20 @@
 package child
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 )
 
 // resolveInApp resolves a relative executable, and the relative entries of its search path, in the working directory
@@ -36,6 +40,40 @@ func openForApp(app process.App, path string) (*os.File, error) {
 		return safepath.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	}
 	return safepath.OpenAs(app.UID, path)
+}
+
+// limitLogToGroup makes a new log in the path of an app readable only by the app's group, unless access has another
+// mode or group.
+func limitLogToGroup(app process.App, access *logfile.Access) {
+	if _, err := os.Lstat(filepath.Join(app.Path(), process.SafeModesFile)); err != nil {
+		return
+	}
+	access.Mode = cmp.Or(access.Mode, 0o640)
+	if access.GID < 0 && app.UID >= 0 {
+		if gid, err := ini.GIDOf(app.UID); err == nil {
+			access.GID = gid
+		}
+	}
+}
+
+// WithholdFromApps adds to the daemon's variables that the commands of apps do not inherit. A variable stays
+// withheld, because a credential can remain valid after its option was removed.
+func (s *System) WithholdFromApps(names []string) {
+	for _, name := range names {
+		s.withheld.Store(name, true)
+	}
+}
+
+// inheritedBy returns the part of the daemon's environment that a command gets. app is zero outside an app.
+func (s *System) inheritedBy(app process.App, environ []string) []string {
+	if app.Name == "" {
+		return environ
+	}
+	return slices.DeleteFunc(slices.Clone(environ), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		_, isWithheld := s.withheld.Load(name)
+		return isWithheld
+	})
 }
 
 // InApp returns a copy of o that runs in the folder of an app, as its user and with its variables. It returns o if

@@ -151,9 +151,13 @@ func (s *Shared) completeCommand(
 		extraEnv = append(s.Inject(spec.Namespec()), extraEnv...)
 	}
 	cmd.Box = box
-	cmd.Env = buildEnvironment(s.Env, spec, append(files, folders...), append(secrets, extraEnv...))
+	inherited := s.Env
+	system, isReal := s.Spawner.(*System)
+	if isReal {
+		inherited = system.inheritedBy(spec.App, inherited)
+	}
+	cmd.Env = buildEnvironment(inherited, spec, append(files, folders...), append(secrets, extraEnv...))
 	cmd.ownsPipes = spec.IsInApp()
-	_, isReal := s.Spawner.(*System)
 	if isReal && spec.IsInApp() && !slices.ContainsFunc(buildEnvironment(nil, spec, files, secrets), isHomeVariable) {
 		waitFor("HOME")
 		if err := cmd.provideHome(spec.App, spec.Protection.Protect); err != nil {

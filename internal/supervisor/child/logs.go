@@ -7,6 +7,7 @@ import (
 	"iter"
 	"log/slog"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -90,7 +91,7 @@ func (a *Actor) openLogFile(
 	if to.RotateAt != "" {
 		before, _ = os.Stat(path) // Open reports any error below.
 	}
-	file, err := a.cfg.Disks.Open(LogAccess(spec.Name, to, path, a.cfg.Logger), path, to.MaxBytes, to.Backups)
+	file, err := a.cfg.Disks.Open(LogAccess(spec, to, path, a.cfg.Logger), path, to.MaxBytes, to.Backups)
 	if err != nil {
 		return nil, err
 	}
@@ -110,13 +111,13 @@ func (a *Actor) openLogFile(
 
 // LogAccess returns the owner and mode for a new log file, from log_owner and log_mode. An AUTO log file is in
 // a shared directory, so its mode defaults to 0600.
-func LogAccess(name string, to *process.LogSpec, path string, log *slog.Logger) logfile.Access {
+func LogAccess(spec *process.Spec, to *process.LogSpec, path string, log *slog.Logger) logfile.Access {
 	access := logfile.Access{
 		UID:  -1,
 		GID:  -1,
 		Mode: fs.FileMode(to.Mode),
 		Refused: func(err error) {
-			log.Warn("log_owner of '"+name+"' has no effect: run supervisord as root, or leave it out", "error", err)
+			log.Warn("log_owner of '"+spec.Name+"' has no effect: run supervisord as root, or leave it out", "error", err)
 		},
 	}
 	if to.Owner != nil {
@@ -125,6 +126,9 @@ func LogAccess(name string, to *process.LogSpec, path string, log *slog.Logger) 
 	}
 	if to.Auto && path == to.File && access.Mode == 0 {
 		access.Mode = 0o600
+	}
+	if spec.IsInApp() && strings.HasPrefix(path, spec.App.Path()+"/") {
+		access.Complete = func(a *logfile.Access) { limitLogToGroup(spec.App, a) }
 	}
 	return access
 }
@@ -283,7 +287,7 @@ func (a *Actor) clearClosedLogs() error {
 			if len(a.cfg.findBacklogs(writesTo(path))) > 0 {
 				return ErrUnresponsive
 			}
-			file, err := a.cfg.Disks.Open(LogAccess(spec.Name, to, path, a.cfg.Logger), path, to.MaxBytes, to.Backups)
+			file, err := a.cfg.Disks.Open(LogAccess(spec, to, path, a.cfg.Logger), path, to.MaxBytes, to.Backups)
 			if err == nil {
 				err = errors.Join(file.Clear(), file.Close())
 			}

@@ -73,7 +73,7 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	cmd := Command{
 		Path:   path,
 		Args:   words,
-		Env:    os.Environ(),
+		Env:    s.inheritedBy(o.app, os.Environ()),
 		Dir:    o.Dir,
 		UID:    -1,
 		Umask:  -1,

@@ -33,6 +33,8 @@ type System struct {
 	scanner       leftover.Scanner
 	// limitWarning ensures that the warning about unenforced cgroup limits is logged only once.
 	limitWarning sync.Once
+	// withheld has the names from WithholdFromApps as its keys.
+	withheld sync.Map
 
 	// subreaperErr is set if the daemon could not become a subreaper, so that it does not inherit orphans.
 	subreaperErr error

@@ -19,6 +19,8 @@ type Access struct {
 	Mode fs.FileMode
 	// Refused, if not nil, is called when chown fails for the first file.
 	Refused func(error)
+	// Complete, if not nil, may set the values that are still unset just before a file is created.
+	Complete func(*Access)
 }
 
 // inheritFrom fills the unset values from the previous log file, which may be nil.
@@ -48,6 +50,9 @@ func (a Access) inheritFrom(before *os.File) Access {
 // create creates a file that never has wider permissions than requested. If another writer has created the file
 // first, create opens it unchanged.
 func (a Access) create(path string, flags int) (*os.File, error) {
+	if a.Complete != nil {
+		a.Complete(&a)
+	}
 	mode := cmp.Or(a.Mode, 0o666)
 	f, err := safepath.OpenFile(path, flags|os.O_CREATE|os.O_EXCL, mode)
 	// O_EXCL also fails if the path is a dangling symbolic link.

@@ -1,0 +1,116 @@
+package deploy
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+)
+
+// accountToolTimeout limits one run of a tool such as useradd, which may wait for the lock of the user database.
+const accountToolTimeout = time.Minute
+
+// accountCommands holds the command lines that create an account on this host.
+type accountCommands struct {
+	addUser []string
+	// addGroup and removeGroup are nil if addUser creates the group.
+	addGroup, removeGroup []string
+}
+
+// findTool returns the path of an administrator's program, or "".
+func (a *apps) findTool(name string) string {
+	path, err := a.deps.Children.Lookup(name, append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin", "/sbin"))
+	if err != nil || !filepath.IsAbs(path) {
+		return ""
+	}
+	return path
+}
+
+// planAccount returns the commands that would create a missing account, or the reason why they cannot succeed.
+func (a *apps) planAccount(account config.AppAccount) (accountCommands, error) {
+	const home = "/nonexistent" // The daemon provides a HOME in the app's path.
+	name, shell := account.Name, a.findTool("nologin")
+	if shell == "" {
+		shell = "/bin/false"
+	}
+	useradd, adduser, addgroup := a.findTool("useradd"), a.findTool("adduser"), a.findTool("addgroup")
+	_, groupErr := user.LookupGroup(name)
+	switch {
+	case groupErr == nil:
+		return accountCommands{}, fmt.Errorf("the group %s exists without the app's account: "+
+			"rename the app or that group, or set user", name)
+	case unix.Access("/etc", unix.W_OK) != nil:
+		return accountCommands{}, accountError(account, "/etc is read-only for the daemon, as with systemd's ProtectSystem")
+	case useradd != "":
+		return accountCommands{
+			addUser: []string{useradd, "-r", "-U", "-M", "-d", home, "-s", shell, "-c", account.Comment, name},
+		}, nil
+	case adduser != "" && addgroup != "": // These are the tools of BusyBox.
+		return accountCommands{
+			addUser:     []string{adduser, "-S", "-D", "-H", "-h", home, "-s", shell, "-g", account.Comment, "-G", name, name},
+			addGroup:    []string{addgroup, "-S", name},
+			removeGroup: []string{filepath.Join(filepath.Dir(addgroup), "delgroup"), name},
+		}, nil
+	}
+	return accountCommands{}, accountError(account, "the host has neither useradd nor adduser")
+}
+
+// accountError takes the reason as text, because a read-only /etc must not count as an error of the app's disk.
+func accountError(account config.AppAccount, reason string) error {
+	return fmt.Errorf("cannot create the account %s: %s; set user in %s, or create it as with useradd -r -U -c '%s' %[1]s",
+		account.Name, reason, config.AppFile, account.Comment)
+}
+
+// createAccount creates the account of an app, unless it exists. Nothing removes it, because files keep its user ID.
+func (a *apps) createAccount(app string) error {
+	a.creatingAccount.Lock()
+	defer a.creatingAccount.Unlock()
+	account := config.AccountOf(app)
+	commands, err := a.planAccount(account)
+	if err == nil {
+		err = a.runAccountCommands(account, commands)
+	}
+	// After a failure, the account exists if another daemon of this host has created it meanwhile.
+	exists, lookupErr := account.Exists()
+	switch {
+	case exists:
+		return nil
+	case err == nil && lookupErr == nil:
+		return accountError(account, commands.addUser[0]+" did not add it to /etc/passwd")
+	}
+	return errors.Join(err, lookupErr)
+}
+
+func (a *apps) runAccountCommands(account config.AppAccount, commands accountCommands) error {
+	run := func(args []string) error {
+		if args == nil {
+			return nil
+		}
+		// A cancelled roll-out must not kill a tool that is rewriting the user database.
+		ctx, cancel := context.WithTimeout(context.Background(), accountToolTimeout)
+		defer cancel()
+		command := child.Command{Path: args[0], Args: args, Env: os.Environ(), UID: -1, Umask: -1}
+		if output, err := child.Output(ctx, a.deps.Children, command); err != nil {
+			return accountError(account, fmt.Sprintf("%s: %v: %s", args[0], err, bytes.TrimSpace(output)))
+		}
+		return nil
+	}
+	if err := run(commands.addGroup); err != nil {
+		return err
+	}
+	if err := run(commands.addUser); err != nil {
+		_ = run(commands.removeGroup) // The next attempt reports a group that remains.
+		return err
+	}
+	a.deps.Log.Info("created the account of an app", "account", account.Name)
+	return nil
+}

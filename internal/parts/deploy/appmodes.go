@@ -1,0 +1,147 @@
+package deploy
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
+)
+
+// This file keeps other users out of the data and the configuration in an app's path. The code stays readable, because
+// the daemon cannot know which files a web server needs.
+
+// webServerUsers are the accounts of the distributions' web servers, which reach uploads and sockets in sharedFolder.
+var webServerUsers = []string{"www-data", "nginx", "apache", "caddy", "haproxy", "http", "lighttpd", "wwwrun"}
+
+// privatePatterns match the files that are private even if no option names them.
+var privatePatterns = []string{".env", ".env.*", ".git"}
+
+// hasSafeModes reports whether the directory has process.SafeModesFile.
+func (d releaseDir) hasSafeModes() bool { return d.hasOwn(process.SafeModesFile) }
+
+// enableSafeModes closes the sharedFolder of a new app, and marks the directory.
+func (d releaseDir) enableSafeModes() error {
+	if err := d.closeDataFolder(sharedFolder); err != nil {
+		return err
+	}
+	marker, err := d.OpenFile(process.SafeModesFile, os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	return marker.Close()
+}
+
+// dataReaders returns the users that may enter the folders with the app's data.
+func (d releaseDir) dataReaders() (uids []int) {
+	if d.app != nil {
+		uids = slices.Clone(d.app.Users)
+	}
+	for _, name := range webServerUsers {
+		if uid, err := ini.UID(name); err == nil {
+			uids = append(uids, uid)
+		}
+	}
+	return uids
+}
+
+// closeDataFolder closes sharedFolder or unsharedFolder.
+func (d releaseDir) closeDataFolder(name string) error {
+	owner, _ := ownerOf(d.Root, sharedFolder)
+	return closeToOthers(d.Root, name, owner, d.dataReaders())
+}
+
+// closeUnshared gives a new unsharedFolder the owner and the protection of sharedFolder.
+func (d releaseDir) closeUnshared() error {
+	d.UID, d.GID = ownerOf(d.Root, sharedFolder)
+	return errors.Join(d.giveToUser(unsharedFolder), d.closeDataFolder(unsharedFolder))
+}
+
+// admitUsers lets the users of the version read the app's data. A folder that an admin has opened stays open.
+func (d releaseDir) admitUsers() (err error) {
+	if !d.hasSafeModes() || !d.hasOwn(sharedFolder) {
+		return nil
+	}
+	for _, name := range []string{sharedFolder, unsharedFolder} {
+		if info, statErr := d.Lstat(name); statErr == nil && info.Mode()&0o007 == 0 {
+			err = errors.Join(err, d.closeDataFolder(name))
+		}
+	}
+	return errors.Join(err, d.closePrivateFiles(d.Root, sharedFolder))
+}
+
+// closePrivateFiles closes the app's file and the files with its variables in a folder of root, which is either
+// sharedFolder or holds a version. It does nothing for a release, or in a directory without safe modes.
+func (d releaseDir) closePrivateFiles(root *os.Root, folder string) (err error) {
+	if d.app == nil || !d.hasSafeModes() {
+		return nil
+	}
+	var names []string
+	for _, file := range d.app.PrivateFiles {
+		for _, parent := range []string{d.app.Folder, path.Join(d.Path, sharedFolder)} {
+			if name, isInside := strings.CutPrefix(file, parent+"/"); isInside {
+				names = append(names, name)
+			}
+		}
+	}
+	for _, entry := range (releaseDir{Root: root}).entriesOf(folder) {
+		for _, pattern := range privatePatterns {
+			if matches, _ := path.Match(pattern, entry.Name()); matches {
+				names = append(names, entry.Name())
+			}
+		}
+	}
+	owner, _ := ownerOf(root, folder)
+	for _, name := range names {
+		err = errors.Join(err, closeToOthers(root, path.Join(folder, name), owner, d.app.Users))
+	}
+	return err
+}
+
+// ownerOf returns the user and the group of a file, or -1 for both.
+func ownerOf(root *os.Root, name string) (uid, gid int) {
+	info, err := root.Lstat(name)
+	if err != nil {
+		return -1, -1
+	}
+	stat := info.Sys().(*syscall.Stat_t)
+	return int(stat.Uid), int(stat.Gid)
+}
+
+// closeToOthers limits a file or folder to its owner, its group and the readers. The app's user can plant links, so it
+// changes only a file of the given owner. If the file system has no ACLs, the readers keep their access as others.
+func closeToOthers(root *os.Root, name string, owner int, readers []int) error {
+	file, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil // The file is missing, or is a link that leaves root.
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil || int(info.Sys().(*syscall.Stat_t).Uid) != owner {
+		return err
+	}
+	mode := info.Mode() &^ 0o007
+	err = safepath.AddReaders(file, readers)
+	if errors.Is(err, errors.ErrUnsupported) {
+		err = nil
+		if info.IsDir() {
+			mode |= 0o001
+		} else {
+			mode |= mode >> 3 & 0o004
+		}
+	}
+	if err == nil && mode != info.Mode() {
+		err = file.Chmod(mode)
+	}
+	if err != nil && !errors.Is(err, fs.ErrPermission) { // The daemon may not change an admin's volume.
+		return fmt.Errorf("close %s to other users: %w", name, err)
+	}
+	return nil
+}
