@@ -8,11 +8,44 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // Problem is an element of the result of ops.doctor. The OpenAPI document has a schema of this name.
-type Problem doctor.Entry
+type Problem ops.Problem
+
+func newProblem(p doctor.Problem) Problem {
+	entry := Problem{
+		Severity:      string(p.Severity),
+		Node:          p.Node,
+		Name:          p.Name,
+		Check:         string(p.Check),
+		Problem:       p.Problem,
+		Hint:          p.Hint,
+		App:           p.App,
+		Processes:     p.Processes,
+		Impact:        p.Impact,
+		Evidence:      p.Evidence,
+		Command:       p.Command,
+		Key:           p.Key(),
+		IsClusterWide: p.ConcernsCluster(),
+	}
+	if !p.Since.IsZero() {
+		entry.Since = p.Since.Unix()
+	}
+	if c := p.Change; c != nil {
+		entry.Change = &ops.Suspect{Kind: string(c.Kind), Time: c.Time.Unix(), Summary: c.Summary}
+	}
+	return entry
+}
+
+// concernsCluster reports whether any node could have found p. Older releases send only the check.
+func (p Problem) concernsCluster() bool {
+	return p.IsClusterWide || doctor.IsClusterWide(doctor.Check(p.Check))
+}
+
+func (p Problem) rank() int { return doctor.Rank(doctor.Severity(p.Severity), doctor.Check(p.Check)) }
 
 var mergedMember = rpc.Param{
 	Name: "merged",
@@ -65,22 +98,20 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 		isSelected[t.name] = errs[i] == nil
 	}
 	found := []Problem{}
-	for _, entry := range doctor.Entries(list.Problems) {
-		if entry.ConcernsCluster() || isSelected[entry.Node] {
-			found = append(found, Problem(entry))
+	for _, p := range list.Problems {
+		if p.ConcernsCluster() || isSelected[p.Node] {
+			found = append(found, newProblem(p))
 		}
 	}
 	for _, problems := range unlisted {
 		found = append(found, slices.DeleteFunc(problems, func(p Problem) bool { return p.repeats(found) })...)
 	}
 	for i, p := range found {
-		if isMerged && p.Node != self && !p.ConcernsCluster() {
-			found[i].Problem.Problem = "on " + p.Node + ", " + p.Problem.Problem
+		if isMerged && p.Node != self && !p.concernsCluster() {
+			found[i].Problem = "on " + p.Node + ", " + p.Problem
 		}
 	}
-	slices.SortStableFunc(found, func(a, b Problem) int {
-		return cmp.Compare(doctor.Rank(a.Severity, a.Check), doctor.Rank(b.Severity, b.Check))
-	})
+	slices.SortStableFunc(found, func(a, b Problem) int { return cmp.Compare(a.rank(), b.rank()) })
 	return found, ctx.Err()
 }
 
@@ -91,7 +122,7 @@ func (o *operations) unlistedProblems(ctx context.Context, t target, list doctor
 	switch {
 	case t.name == o.history.Node():
 		if isUnknown {
-			found = append(found, Problem(doctor.Entries([]doctor.Problem{doctor.Unfinished(t.name)})[0]))
+			found = append(found, newProblem(doctor.Unfinished(t.name)))
 		}
 		return found, nil
 	case !isUnknown:
@@ -112,7 +143,7 @@ func (p Problem) repeats(known []Problem) bool {
 			return p.Key == other.Key
 		}
 		isSame := p.Check == other.Check && p.Name == other.Name && p.Severity == other.Severity
-		isCovered := other.ConcernsCluster() && slices.Contains(other.Processes, p.Name)
-		return p.ConcernsCluster() && (isSame || isCovered)
+		isCovered := other.concernsCluster() && slices.Contains(other.Processes, p.Name)
+		return p.concernsCluster() && (isSame || isCovered)
 	})
 }

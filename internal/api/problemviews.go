@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 )
 
@@ -34,8 +35,8 @@ func (o *operations) listCallerProblems(ctx context.Context) (list doctor.List) 
 }
 
 func newProblems(found []doctor.Problem) (problems []Problem) {
-	for _, entry := range doctor.Entries(found) {
-		problems = append(problems, Problem(entry))
+	for _, p := range found {
+		problems = append(problems, newProblem(p))
 	}
 	return problems
 }
@@ -45,11 +46,11 @@ func newProblems(found []doctor.Problem) (problems []Problem) {
 func insertProblems(text string, n int, problems []doctor.Problem, unknown []string) string {
 	old := strings.Split(text, "\n")
 	lines := slices.Clone(old[:n])
-	for _, e := range doctor.Entries(problems) {
-		lines = append(lines, e.LinesWithNode()...)
+	for _, p := range problems {
+		lines = append(lines, ops.Problem(newProblem(p)).LinesWithNode()...)
 	}
 	for _, line := range old[n:] {
-		if line == "" || !slices.ContainsFunc(problems, func(p doctor.Problem) bool { return p.Repeats(line) }) {
+		if line == "" || !slices.ContainsFunc(problems, func(p doctor.Problem) bool { return coversLine(p, line) }) {
 			lines = append(lines, line)
 		}
 	}
@@ -58,5 +59,10 @@ func insertProblems(text string, n int, problems []doctor.Problem, unknown []str
 		return text
 	}
 	summary := cutSummary(text)
-	return summary + "\n" + doctor.UnknownLine(unknown) + text[len(summary):]
+	return summary + "\n" + ops.UnknownLine(unknown) + text[len(summary):]
+}
+
+// coversLine reports whether a line of ops.why adds nothing to the problem.
+func coversLine(p doctor.Problem, line string) bool {
+	return line == p.Problem || line == p.Problem+": "+p.Hint || slices.Contains(p.Evidence, line)
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
-	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -75,7 +75,7 @@ func (c *control) printApp(app record, details map[string]operation.Program) {
 		c.printProblem("  ", decodeProblem(p).LinesWithNode())
 	}
 	if unknown := app.strings("unknown"); len(unknown) > 0 {
-		c.printf("  %s", console.Sanitize(doctor.UnknownLine(unknown)))
+		c.printf("  %s", console.Sanitize(ops.UnknownLine(unknown)))
 	}
 }
 

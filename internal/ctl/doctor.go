@@ -3,7 +3,7 @@ package ctl
 import (
 	"context"
 
-	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -53,10 +53,10 @@ func runDoctor(ctx context.Context, c *control, in *invocation) error {
 }
 
 // decodeProblem converts a problem in a response. Earlier releases send only some of the members.
-func decodeProblem(r record) doctor.Entry {
-	var entry doctor.Entry
+func decodeProblem(r record) ops.Problem {
+	var entry ops.Problem
 	if err := rpc.Assign(&entry, rpc.Map(r)); err != nil {
-		entry.Problem.Problem = r.text("problem") + " (cannot read the details: " + err.Error() + ")"
+		entry.Problem = r.text("problem") + " (cannot read the details: " + err.Error() + ")"
 	}
 	return entry
 }

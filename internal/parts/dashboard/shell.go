@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/parts/markup"
 )
 
@@ -83,7 +83,7 @@ func (p page) problems(w *markup.Page) {
 	if !all.Known {
 		w.Add("<p class=\"note\">The problems are not known yet.</p>\n")
 	} else if len(all.Unknown) > 0 {
-		w.Add("<p class=\"note\">{}</p>\n", doctor.UnknownLine(all.Unknown))
+		w.Add("<p class=\"note\">{}</p>\n", ops.UnknownLine(all.Unknown))
 	}
 }
 
