@@ -3,7 +3,9 @@ package config
 import (
 	"errors"
 	"net/url"
+	"regexp"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -73,6 +75,9 @@ type Notify struct {
 	Names []string
 	// Command, if not empty, receives the message on its standard input.
 	Command string
+	// CommandTemplate is Command with only its environment variables expanded. Unlike Command, it does not depend on
+	// the name and the folders of the node.
+	CommandTemplate string
 	// URL, if not empty, receives the message as a JSON POST request.
 	URL secret.URL
 	// Gather is the time window in which further events are batched into the same message.
@@ -105,6 +110,7 @@ func (l *loader) readNotifySections() (all []Notify) {
 		s := l.section(section)
 		n := Notify{Name: sectionName(section)}
 		s.read(n.options(s))
+		n.CommandTemplate = s.expandEnvironment("command")
 		if s.text("when") == "" {
 			n.FollowsProblems, n.When = true, slices.Clone(failureEvents)
 		}
@@ -118,6 +124,16 @@ func (l *loader) readNotifySections() (all []Notify) {
 		all = append(all, n)
 	}
 	return all
+}
+
+var environmentPlaceholder = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`%\(ENV_\w+\)s`) })
+
+// expandEnvironment returns the text of an option in which only the environment variables are expanded.
+func (s *section) expandEnvironment(key string) string {
+	return environmentPlaceholder().ReplaceAllStringFunc(s.text(key), func(placeholder string) string {
+		value, _ := s.expand(placeholder, key) // Reading the option reports the error.
+		return value
+	})
 }
 
 // parseWebhookURL parses the URL of a webhook. The error does not quote the URL, because even a mistyped one is

@@ -24,8 +24,9 @@ func TestNotify(t *testing.T) {
 			FollowsProblems: true,
 			When: []string{"fatal", "flapping", "unhealthy", "node_lost", "job_failed", "conflict",
 				"rollout_failed", "degraded"},
-			Command: `mail -s "a b" x`,
-			Gather:  10 * time.Second,
+			Command:         `mail -s "a b" x`,
+			CommandTemplate: `mail -s "a b" x`,
+			Gather:          10 * time.Second,
 		}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
@@ -45,5 +46,13 @@ func TestNotify(t *testing.T) {
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
 		}
+	}
+}
+
+func TestNotifyCommandTemplate(t *testing.T) {
+	const text = "[supervisord]\nenvironment=OPS=ann\n[notify:ops]\ncommand=%(here)s/mail %(host_node_name)s %(ENV_OPS)s\n"
+	const want = "%(here)s/mail %(host_node_name)s ann"
+	if got := mustLoad(t, text).Notify[0].CommandTemplate; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -55,10 +55,9 @@ type report struct {
 	Recent []string `json:"recent,omitempty"`
 }
 
-// receiverID identifies a receiver across nodes. The command is no part of it, because it often contains the name or
-// a path of the host.
+// receiverID identifies a receiver across nodes.
 func receiverID(n config.Notify) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q", n.URL.Reveal(), n.Names))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", n.URL.Reveal(), n.CommandTemplate, n.Names))
 	return fmt.Sprintf("%s/%x", n.Name, sum[:4])
 }
 
