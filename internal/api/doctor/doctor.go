@@ -46,6 +46,9 @@ type Problem struct {
 	// recovery.
 	Urgent bool `json:"urgent,omitempty" xmlrpc:"-"`
 
+	// HasFailures is true if the evidence describes failures of the processes, and not only their absence.
+	HasFailures bool `json:"-" xmlrpc:"-"`
+
 	// Shared is true if several nodes may find this problem, although its check is not cluster-wide.
 	Shared bool `json:"shared,omitempty" xmlrpc:"-"`
 	// Origin is the node that has supplied the problem or its evidence. It is zero for facts of the cluster's view.

@@ -261,6 +261,7 @@ func (in *incident) addEvidence(p *Problem) {
 		heading += fmt.Sprintf(" (the last of %d failures)", count)
 	}
 	p.Evidence = append([]string{heading}, last.Output...)
+	p.HasFailures = true
 	p.Origin.Node = nick(in.facts.View, last.At)
 	if last.HasReport {
 		p.Evidence = append(p.Evidence, "crash report: "+report)

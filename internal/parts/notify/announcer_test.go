@@ -79,6 +79,18 @@ func TestWorseStageIsSent(t *testing.T) {
 	})
 }
 
+func TestSlowFailuresAreSentOnce(t *testing.T) {
+	onStage(t, func(s *stage) {
+		p := failure(doctor.Degraded, "shop:web", "")
+		p.Processes, p.HasFailures = []string{"shop:web_0"}, true
+		s.list(p)
+		s.expect(time.Hour, "open program/shop:web")
+		p.Check = doctor.Fatal
+		s.list(p)
+		s.expect(time.Hour)
+	})
+}
+
 func TestProcessesWithoutRulesAreIndependent(t *testing.T) {
 	onStage(t, func(s *stage) {
 		s.list(failure(doctor.Fatal, "agent", "n1"))

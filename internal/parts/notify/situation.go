@@ -161,7 +161,7 @@ func (s *situation) assignToProgram(one *sighting) {
 		one.stage, one.witness, one.delay = "", "", problemDelay
 	case p.Check == doctor.Degraded && s.nodes.countLost() > 0:
 		one.stage = "node lost"
-	case p.Check == doctor.Degraded || p.Check == doctor.Missing || p.Check == doctor.Needs:
+	case p.Check == doctor.Degraded && !p.HasFailures || p.Check == doctor.Missing || p.Check == doctor.Needs:
 		one.stage = ""
 	case p.Check == doctor.Fatal && !isReplicated: // The daemon has given up.
 		one.stage = "fatal"
