@@ -64,6 +64,23 @@ func querySpace(path string, spaceOf func(string) (space, error)) *spaceQuery {
 	return q
 }
 
+// awaitQueries returns the index of the first query that does not end within diskTimeout, or else len(queries). It
+// measures that time in steps, so that a pause of the whole daemon on a busy host does not count against a disk.
+func awaitQueries(queries []*spaceQuery) (answered int) {
+	const steps = 10
+	ticker := time.NewTicker(diskTimeout / steps)
+	defer ticker.Stop()
+	for waited := 0; answered < len(queries) && waited < steps; {
+		select {
+		case <-queries[answered].done:
+			answered++
+		case <-ticker.C:
+			waited++
+		}
+	}
+	return answered
+}
+
 // Disks reports problems with the file systems that contain the given paths, such as low free space. missing
 // lists the paths that do not exist.
 func Disks(paths []string) (found []Problem, missing []string) { return checkDisks(paths, statSpace) }
@@ -73,13 +90,11 @@ func checkDisks(paths []string, spaceOf func(string) (space, error)) (found []Pr
 	for i, path := range paths {
 		queries[i] = querySpace(path, spaceOf)
 	}
-	timeout := time.After(diskTimeout)
+	answered := awaitQueries(queries)
 	problemOf := map[uint64]int{} // The values are indexes of found.
 	for i, path := range paths {
 		a := queries[i]
-		select {
-		case <-a.done:
-		case <-timeout:
+		if i == answered {
 			p := Problem{
 				Severity: Error,
 				Check:    Disk,

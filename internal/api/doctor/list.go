@@ -34,9 +34,12 @@ type Lister interface {
 	Watch() (changed <-chan struct{}, stop func())
 }
 
-// OfApp returns the problems of an app or group.
+// OfApp returns the problems of an app or group, including the problems of a host that harm its processes.
 func (l List) OfApp(name string) []Problem {
-	return l.filter(func(p Problem) bool { return p.App != "" && p.App == name })
+	isMember := func(namespec string) bool { return process.ParseNamespec(namespec).Group == name }
+	return l.filter(func(p Problem) bool {
+		return p.App != "" && p.App == name || slices.ContainsFunc(p.Processes, isMember)
+	})
 }
 
 // OfProcess returns the problems of a process, including the problems of its program that cover it.

@@ -21,6 +21,9 @@ func NodeResources(nicks ...string) (resources []Resource) {
 	return resources
 }
 
+// StateResource returns the resource that stands for the state folder of a node, whose path other nodes do not know.
+func StateResource(nick string) Resource { return Resource("state of " + nick) }
+
 // isFile reports whether r is an absolute path, which refers to the node that found the problem.
 func (r Resource) isFile() bool { return strings.HasPrefix(string(r), "/") }
 

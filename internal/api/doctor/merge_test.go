@@ -24,6 +24,7 @@ func TestFullDiskIsOneProblem(t *testing.T) {
 	const full = "error disk: the file system of /logs/a is full; a: its output is lost: no space"
 	want(t, list.Problems, full, "error log a: its output is lost: no space")
 	want(t, list.OfProcess("b"), full)
+	want(t, list.OfApp("b"), full)
 }
 
 func TestMergeKeepsDistinctProblemsOfOneCheck(t *testing.T) {

@@ -72,6 +72,8 @@ func unstoredSettings(v *cluster.View) (found []Problem) {
 				Check:    Replicas,
 				Problem:  n.Nick + " does not store the counts and stops of replicas: " + n.SettingsError,
 				Hint:     "remove the cause on " + n.Nick + "; until then, a stop or a scale may not survive a restart",
+				Instance: "settings on " + n.Nick,
+				CausedBy: []Resource{StateResource(n.Nick)},
 			})
 		}
 	}

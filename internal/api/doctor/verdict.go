@@ -47,7 +47,8 @@ func (l List) OfProgram(program *cluster.ProgramView) []Problem {
 	for _, r := range program.Replicas {
 		names[r.Name.String()] = true
 	}
-	return l.filter(func(p Problem) bool { return names[p.Name] })
+	isMember := func(name string) bool { return names[name] }
+	return l.filter(func(p Problem) bool { return isMember(p.Name) || slices.ContainsFunc(p.Processes, isMember) })
 }
 
 // OfNode returns the problems that the cluster has with a node, and the problems of the node's host.

@@ -42,5 +42,6 @@ func unresponsivePeerProblems(s *discovery.Snapshot) []doctor.Problem {
 		Hint:     "restore the connection, or run supervisorctl remove-node for a node that is gone for good",
 		Instance: "endpoints",
 		Shared:   true,
+		CausedBy: doctor.NodeResources(s.Unheard...),
 	}}
 }

@@ -22,3 +22,13 @@ func TestProblems(t *testing.T) {
 	})
 	expect(t, "supvisors_problems_complete", got, map[string]float64{"supvisors_problems_complete": 0})
 }
+
+func TestProblemsBeforeFirstList(t *testing.T) {
+	withoutList := func() snapshot {
+		s := everything()
+		s.problems = doctor.List{}
+		return s
+	}
+	got := own(t, scrape(t, newMetrics(withoutList, silent())))
+	expect(t, "supvisors_problems_complete", got, map[string]float64{"supvisors_problems_complete": 0})
+}

@@ -40,7 +40,7 @@ func (m *Part) hostProblems(context.Context) []doctor.Problem {
 	deps := m.deps
 	processes := deps.Supervisor.Counted()
 	o := deps.Config.Supervisord
-	paths := []string{deps.Config.StateDir(), o.Logfile, o.ChildLogDir}
+	paths := []string{deps.State.Path(""), o.Logfile, o.ChildLogDir}
 	for _, one := range processes {
 		paths = append(append(paths, one.Info.StdoutLog), one.Info.StderrLog)
 	}
@@ -49,10 +49,21 @@ func (m *Part) hostProblems(context.Context) []doctor.Problem {
 	disks, missing := doctor.Disks(paths)
 	found := slices.Concat(disks, doctor.Outputs(processes, missing), doctor.RecreatedLogs(processes, time.Now()),
 		doctor.OpenFiles(), m.writeFailures())
+	found = m.fullFiles.DropRepaired(found)
+	// A full disk precedes the failed write that it has caused.
+	if i := slices.IndexFunc(found, m.breaksState); i >= 0 {
+		found[i].Breaks = append(found[i].Breaks, doctor.StateResource(deps.History.Node()))
+	}
 	if used, err := stats.MemoryUsed(); err == nil {
 		found = append(found, doctor.MemoryUsage(used)...)
 	}
 	return found
+}
+
+// breaksState reports whether a problem of the host keeps the daemon from writing its state folder.
+func (m *Part) breaksState(p doctor.Problem) bool {
+	folder := doctor.Resource(m.deps.State.Path(""))
+	return slices.Contains(p.Breaks, folder) || slices.Contains(p.CausedBy, folder)
 }
 
 // configurationProblems reads the configuration again, and compares it with the host and the cluster.
@@ -67,7 +78,7 @@ func (m *Part) runtimeProblems(ctx context.Context) []doctor.Problem {
 	deps := m.deps
 	processes := deps.Supervisor.Counted()
 	found := slices.Concat(doctor.Survivors(deps.Supervisor.Survivors()),
-		doctor.ReplacedFiles(processes, deps.Config.StateDir()), m.topology.kernelProblems(ctx, deps.Children))
+		doctor.ReplacedFiles(processes, deps.State.Path("")), m.topology.kernelProblems(ctx, deps.Children))
 	for i := range processes {
 		spec := processes[i].Spec
 		found = append(found, doctor.Protection(spec)...)
@@ -99,7 +110,7 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 			Hint:     "make room, or give state_dir= of [supervisord] another place",
 			Impact:   "changes may not survive a restart of the daemon",
 			Instance: "state",
-			CausedBy: []doctor.Resource{doctor.Resource(deps.Config.StateDir())},
+			CausedBy: []doctor.Resource{doctor.Resource(deps.State.Path(""))},
 		})
 	}
 	return found

@@ -16,6 +16,8 @@ type Part struct {
 	topology       topology
 	collector      *symptomCollector
 	probeReceivers func(context.Context) []doctor.Problem
+	// fullFiles belongs to hostProblems, whose runs never overlap.
+	fullFiles doctor.FullFiles
 	// cancel ends the checks and requests that are under way.
 	cancel context.CancelFunc
 }
