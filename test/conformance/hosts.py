@@ -210,7 +210,13 @@ class Host:
         command = self._on_host(self.binary, "-n", "-c", CONFIG_FILE)
         with open(f"{self.disk}.out", "a") as out:
             self.daemon = subprocess.Popen(
-                command, cwd=FOLDER, env=self.env, stdin=subprocess.DEVNULL, stdout=out, stderr=out
+                command,
+                cwd=FOLDER,
+                env=self.env,
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=out,
+                start_new_session=True,
             )
 
         def answers() -> bool:

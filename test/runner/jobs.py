@@ -42,7 +42,9 @@ class Job:
 
     @property
     def timeout(self) -> int:
-        return {Kind.CASE: 240, Kind.CLUSTER: 900}.get(self.kind, 120 + 60 * len(self.tests))
+        if self.kind is Kind.CASE:
+            return max(240, 25 * self.weight)
+        return 900 if self.kind is Kind.CLUSTER else 120 + 60 * len(self.tests)
 
     @property
     def weight(self) -> int:
