@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -219,7 +220,8 @@ func (in *incident) describe() Problem {
 	if was, isKnown := in.facts.findPrevious(p); isKnown {
 		p.Since = earliest(p.Since, was.Since)
 		// A failing replica is not FATAL while another node tries it, which is no improvement.
-		if was.Severity == Error && p.Check == Degraded && len(in.symptoms) > 0 {
+		isStillMissing := p.Check == Degraded || p.Check == Unstable && in.program != nil && in.program.IsDegraded()
+		if was.Severity == Error && isStillMissing && len(in.symptoms) > 0 {
 			p.Severity = Error
 		}
 	}
@@ -244,9 +246,17 @@ func (in *incident) explains(s Symptom, p Problem) bool {
 	return !s.isAboutMemory() || s.Kind == SymptomMemoryLimit && in.facts.Now.Sub(s.Last) < seriesGap
 }
 
+// findLastSymptom returns the last failure. A report is stored a moment after its crash, so until then a crash with the
+// same exit and a report stands in for it.
+func (in *incident) findLastSymptom() Symptom {
+	all := slices.SortedStableFunc(slices.Values(in.symptoms), func(a, b Symptom) int { return b.Last.Compare(a.Last) })
+	i := slices.IndexFunc(all, func(s Symptom) bool { return s.HasReport && strings.HasPrefix(s.Text, all[0].Text) })
+	return all[max(i, 0)]
+}
+
 // addEvidence describes the last failure, and quotes its crash report.
 func (in *incident) addEvidence(p *Problem) {
-	last := slices.MaxFunc(in.symptoms, func(a, b Symptom) int { return a.Last.Compare(b.Last) })
+	last := in.findLastSymptom()
 	count := 0
 	for _, s := range in.symptoms {
 		count += s.Count

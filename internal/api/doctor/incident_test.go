@@ -279,3 +279,18 @@ func TestExcerptKeepsTheException(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestMovingReplicaKeepsSeverityAndOutput(t *testing.T) {
+	s := newStage(t)
+	s.enter(0, "n1", process.Backoff)
+	s.enter(0, "n1", process.Fatal)
+	crash := s.logs["n1"][s.program.Replicas[0].Name][SymptomCrash]
+	crash.HasReport, crash.Output = true, []string{"login refused"}
+	s.list(1)
+	for _, state := range []process.State{process.Starting, process.Backoff} {
+		s.enter(0, "n2", state)
+		if p := s.list(1)[0]; p.Severity != Error || !p.HasFailures || !slices.Contains(p.Evidence, "login refused") {
+			t.Errorf("%s: got %+v, want an error that quotes the output", state, p)
+		}
+	}
+}

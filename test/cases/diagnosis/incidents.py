@@ -156,7 +156,7 @@ class Incident(NamedTuple):
 # An incident of a host affects all apps, so it has a cluster of its own.
 SITES = SHARED, FAILOVER, STORAGE = Site(1, 2, 3), Site(4, 5, 6), Site(7, 8, 9)
 # While the cluster retries a replica, the check of its problem can change between two commands.
-FAILING = "fatal|flapping|degraded"
+FAILING = "fatal|flapping|exited|degraded|unstable"
 INCIDENTS = [
     Incident(crash_loop, SHARED, "shop", FAILING, "no database", "supervisorctl rollback shop"),
     Incident(slow_crashes, SHARED, "queue", "flapping", "ValueError: no address", "supervisorctl crash queue:"),
