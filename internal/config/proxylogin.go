@@ -31,7 +31,7 @@ func (p *ProxyLogin) options(s *section) []option {
 			"a file with the value that the proxy must send in the Proxy-Secret header",
 			&p.Secret, s.readSecret).withoutDefault(),
 		newOption("user_header", "Remote-User", "the header with the name of the user", &p.UserHeader, parseHeaderName),
-		newOption("groups_header", "Remote-Groups", "the header with the groups of the user, separated by commas",
+		newOption("groups_header", "Remote-Groups", "the header with the groups of the user, separated by commas or vertical bars",
 			&p.GroupsHeader, parseHeaderName),
 		newOption("admin", "ops", "the groups that have the role admin", &p.Admin, parseProxyGroups).withoutDefault(),
 		newOption("operate", "developers", "the groups that have the role operate", &p.Operate, parseProxyGroups).

@@ -46,9 +46,8 @@ interface Rollout { name: string; number: number; set: number; serial: number; u
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; }
 interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; unhealthy: number; }
-interface Time {  }
-interface ChangeEntry { kind: string; time: number; summary: string; }
-interface Problem { severity: string; node: string; name: string; check: string; hint: string; app: string; processes: string[]; impact: string; evidence: string[]; command: string; instance: string; at: string; until: Time; urgent: boolean; shared: boolean; breaks: string[]; caused_by: string[]; key: string; since: number; change: ChangeEntry; }
+interface Suspect { kind: string; time: number; summary: string; }
+interface Problem { severity: string; node: string; name: string; check: string; problem: string; cure: string; app: string; processes: string[]; impact: string; evidence: string[]; command: string; key: string; since: number; change: Suspect; cluster_wide: boolean; }
 interface App { name: string; version: number; state: string; programs: AppProgram[]; problems: Problem[]; unknown: string[]; }
 interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; description: string; }
 interface ReplicatedProgram { group: string; name: string; job: boolean; all: boolean; uneven: boolean; bare_name: boolean; server: string; nodes: string[]; replicas: ReplicaInfo[]; }
