@@ -6,6 +6,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -81,4 +82,13 @@ func visibleProblems(bad *config.Error, client caller.Caller) *config.Error {
 		visible = append(visible, config.Problem{Text: "another part of the configuration has a mistake; ask an admin"})
 	}
 	return &config.Error{Problems: visible}
+}
+
+// withoutCredentials returns err, or a redacted fault if err quotes a credential that was given in place of a name.
+func withoutCredentials(err error) error {
+	fault := RedactedFault(err)
+	if !secret.HasCredential(fault.Text) {
+		return err
+	}
+	return &rpc.Fault{Code: fault.Code, Text: secret.RedactCredentials(fault.Text)}
 }

@@ -14,7 +14,10 @@ import (
 // change.
 type Members interface {
 	// JoinToken creates a token that lets up to uses hosts join the cluster before it expires.
-	JoinToken(expires time.Duration, uses int) (string, error)
+	JoinToken(ctx context.Context, expires time.Duration, uses int) (string, error)
+	// RevokeJoinTokens revokes join tokens that Certificates has listed. It returns the IDs of those whose issuers have
+	// not confirmed that.
+	RevokeJoinTokens(ctx context.Context, ids []string) (unconfirmed []string)
 	// Revoke bans a node, given by nickname or identifier, from the cluster.
 	Revoke(ctx context.Context, node string) error
 	// RotateSecret replaces the shared secret that protects the gossip protocol.
@@ -46,7 +49,7 @@ func memberMethods(deps Deps) []rpc.Method {
 			},
 				rpc.Param{Name: "uses", Kind: rpc.Int, Default: tokenUses, Doc: "how many hosts may join with the token"}),
 			Result: rpc.Result{Kind: rpc.String, Doc: "the token", Type: ""},
-			Fn: func(_ context.Context, a rpc.Args) (any, error) {
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				life, err := timespec.ParseDuration(optionValue[string](a, "expires"))
 				if err != nil {
 					return nil, rpc.NewFault(rpc.IncorrectParameters, "expires: "+err.Error())
@@ -55,7 +58,7 @@ func memberMethods(deps Deps) []rpc.Method {
 				if uses < 1 {
 					return nil, rpc.NewFault(rpc.IncorrectParameters, "uses: at least 1 host is to join")
 				}
-				token, err := deps.Members.JoinToken(life, uses)
+				token, err := deps.Members.JoinToken(ctx, life, uses)
 				return token, memberFault(err)
 			},
 		},

@@ -3,19 +3,23 @@ package api
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// TokenInfo describes an API token in the result of ops.token_list. Fields that do not apply are empty.
+// TokenInfo describes a token in the result of ops.token_list. Fields that do not apply are empty.
 type TokenInfo struct {
 	Name     string `xmlrpc:"name"`
 	Role     string `xmlrpc:"role"`
@@ -25,6 +29,10 @@ type TokenInfo struct {
 	By       string `xmlrpc:"by"`
 	// Node is the node on which the token was created.
 	Node string `xmlrpc:"node"`
+	// Unmatched has the patterns of Programs that match no process.
+	Unmatched string `xmlrpc:"unmatched"`
+	// Uses is the number of hosts that a join token still admits.
+	Uses int `xmlrpc:"uses"`
 }
 
 var tokenNameParam = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the token"}
@@ -53,42 +61,86 @@ func (o *operations) tokenMethods() []rpc.Method {
 			Name:   "ops.token_list",
 			Doc:    "List the API tokens.",
 			Access: rpc.Admin,
+			Params: optionsParam(rpc.Param{Name: "join_tokens", Kind: rpc.Boolean, Doc: "also list the join tokens"}),
 			Result: rpc.Result{Kind: rpc.Array, Doc: "each token, by name", Type: []TokenInfo(nil)},
-			Fn: func(context.Context, rpc.Args) (any, error) {
-				all := []TokenInfo{}
-				for _, t := range o.tokens.List() {
-					i := TokenInfo{
-						Name:     t.Name,
-						Role:     t.Role,
-						Programs: strings.Join(t.Programs, ","),
-						Created:  history.FormatTime(t.Created),
-						By:       t.By,
-						Node:     t.Node,
-					}
-					if !t.Expires.IsZero() {
-						i.Expires = history.FormatTime(t.Expires)
-					}
-					all = append(all, i)
+			Fn: func(_ context.Context, a rpc.Args) (any, error) {
+				if optionValue[bool](a, "join_tokens") {
+					return append(o.listTokens(), o.listJoinTokens()...), nil
 				}
-				return all, nil
+				return o.listTokens(), nil
 			},
 		},
 		{
 			Name:   "ops.token_revoke",
-			Doc:    "Revoke an API token immediately.",
+			Doc:    "Revoke a token or a join token immediately, and the join tokens that it has made.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{tokenNameParam},
-			Result: alwaysTrue,
-			Fn: func(_ context.Context, a rpc.Args) (any, error) {
-				if err := o.tokens.Revoke(a.String(0)); errors.Is(err, auth.ErrNoToken) {
-					return nil, rpc.NewFault(rpc.BadName, a.String(0))
-				} else if err != nil {
-					return nil, err
-				}
-				return true, nil
+			Params: append(
+				[]rpc.Param{{Name: "name", Kind: rpc.String, Doc: "a name, or the token, login string or join token itself"}},
+				optionsParam(rpc.Param{Name: "report", Kind: rpc.Boolean, Doc: "return what descends from the token"})...),
+			Result: rpc.Result{
+				Kind: rpc.Boolean,
+				Type: false,
+				Or:   ops.Revocation{},
+				Doc:  "true, or a struct if report is set",
 			},
+			Fn: o.revokeCredential,
 		},
 	}
+}
+
+func (o *operations) listTokens() []TokenInfo {
+	all, known := []TokenInfo{}, o.knownProcesses()
+	for _, t := range o.tokens.List() {
+		requested := t.Requested
+		if requested == nil {
+			requested = t.Programs
+		}
+		i := TokenInfo{
+			Name:      t.Name,
+			Role:      t.Role,
+			Programs:  strings.Join(requested, ","),
+			Created:   history.FormatTime(t.Created),
+			By:        t.By,
+			Node:      t.Node,
+			Unmatched: strings.Join(known.unmatched(requested, t.Programs), ","),
+		}
+		if !t.Expires.IsZero() {
+			i.Expires = history.FormatTime(t.Expires)
+		}
+		all = append(all, i)
+	}
+	return all
+}
+
+func (o *operations) listJoinTokens() (all []TokenInfo) {
+	records := o.sharedState().JoinTokens
+	for _, id := range slices.Sorted(maps.Keys(records)) {
+		r := records[id]
+		if !r.IsValid(time.Now()) {
+			continue
+		}
+		i := TokenInfo{
+			Name:    certs.JoinTokenName(id),
+			Role:    "join",
+			Expires: history.FormatTime(time.UnixMilli(r.Until)),
+			By:      r.Origin.By,
+			Node:    r.Origin.Node,
+			Uses:    r.Uses,
+		}
+		if r.Origin.Created != 0 {
+			i.Created = history.FormatTime(time.UnixMilli(r.Origin.Created))
+		}
+		all = append(all, i)
+	}
+	return all
+}
+
+// sharedState returns the members and the join tokens of the cluster. It is empty without certificates.
+func (o *operations) sharedState() (shared certs.Shared) {
+	if o.members != nil {
+		_, shared = o.members.Certificates()
+	}
+	return shared
 }
 
 func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
@@ -104,6 +156,9 @@ func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
 	invalid := func(text string) error { return rpc.NewFault(rpc.IncorrectParameters, text) }
 	if err := config.CheckAccount(t.Name); err != nil {
 		return nil, invalid(err.Error())
+	}
+	if secret.HasCredential(t.Name) {
+		return nil, invalid("the name is itself a credential: choose a name such as ci")
 	}
 	if !slices.Contains(config.Roles, t.Role) {
 		return nil, invalid("role: " + t.Role + " is none of " + strings.Join(config.Roles, ", "))
@@ -126,12 +181,20 @@ func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
 		}
 		t.Expires = now.Add(span)
 	}
-	secret, err := o.tokens.Create(t)
+	if expanded := o.knownProcesses().expand(t.Programs); len(expanded) > len(t.Programs) {
+		t.Requested, t.Programs = t.Programs, expanded
+	}
+	lineage, err := o.tokens.LineageFor(caller.From(ctx))
+	if err != nil {
+		return nil, rpc.NewFault(rpc.Failed, err.Error())
+	}
+	t.Lineage = lineage
+	token, err := o.tokens.Create(t)
 	if errors.Is(err, auth.ErrTokenExists) {
 		return nil, rpc.NewFault(rpc.AlreadyAdded, t.Name)
 	}
 	if errors.Is(err, auth.ErrTooManyTokens) {
 		return nil, rpc.NewFault(rpc.Failed, err.Error())
 	}
-	return secret, err
+	return token, err
 }

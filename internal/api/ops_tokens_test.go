@@ -36,7 +36,7 @@ func TestTokenOptions(t *testing.T) {
 		}
 		_, err := o.createToken(t.Context(), rpc.Args{"t", options})
 		if tt.text == "" && err == nil {
-			err = o.tokens.Revoke("t")
+			_, err = o.revokeToken("t")
 		}
 		got := ""
 		if err != nil {

@@ -208,7 +208,7 @@ func (o *operations) wrapHandler(m rpc.Method) handlerFunc {
 		}
 		value, err := fn(ctx, a)
 		if err != nil {
-			return nil, o.addGroupHint(ctx, faultFor(ctx, err))
+			return nil, withoutCredentials(o.addGroupHint(ctx, faultFor(ctx, err)))
 		}
 		return value, nil
 	}

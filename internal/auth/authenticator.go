@@ -74,6 +74,9 @@ func (a *Authenticator) Protect(h http.Handler, route Route) http.Handler {
 			rejected.write(w)
 			return
 		}
+		if login != nil && login.release != nil {
+			defer login.release()
+		}
 		ctx := WithRoleLimit(caller.WithRequest(r.Context(), client))
 		if r.TLS != nil || a.isTLSEndedLocally(r, &route) {
 			ctx = context.WithValue(ctx, tlsKey{}, true)

@@ -3,6 +3,7 @@ package auth
 import (
 	"context"
 	"reflect"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -34,6 +35,8 @@ type Gate struct {
 	attachment attachment
 	lockouts   lockoutTable
 	passwords  *passwordChecker
+	// proxyLogins has the *principal of each open request of a user of the proxy as a key.
+	proxyLogins sync.Map
 }
 
 // A userTable holds the users from the [user:NAME] sections of the configuration. It is immutable once
@@ -54,6 +57,8 @@ type principal struct {
 	// requests.
 	ctx    context.Context
 	cancel context.CancelFunc
+	// release frees a principal that was made for one request. It is nil for all others.
+	release func()
 }
 
 func newPrincipal(u config.User) *principal {
@@ -72,7 +77,8 @@ func NewGate(record func(ctx context.Context, action, result string, rejected bo
 // SetUsers replaces the configured users. It cancels the open requests of each user that was removed or
 // changed. node is the nickname of the local node.
 func (g *Gate) SetUsers(all []config.User, node string) {
-	before := g.users.Load().byName
+	previous := g.users.Load()
+	before := previous.byName
 	updated := map[string]*principal{}
 	onOtherNodes := map[string]bool{}
 	for _, u := range all {
@@ -87,6 +93,7 @@ func (g *Gate) SetUsers(all []config.User, node string) {
 		updated[u.Name] = newPrincipal(u)
 	}
 	g.users.Store(&userTable{node: node, byName: updated, onOtherNodes: onOtherNodes})
+	g.endProxyLogins(previous, g.users.Load())
 	for name, m := range before {
 		if updated[name] != m {
 			m.cancel()

@@ -161,10 +161,14 @@ func (g *Gate) logInByProxy(
 	if names := r.Header.Values(p.UserHeader); len(names) == 1 && isValidProxyUser(names[0]) {
 		client.User = names[0]
 		client.Role = p.roleOf(p.groupsOf(r))
-		if client.Role != "" {
-			return client, &principal{User: config.User{Name: client.User, Role: client.Role}, ctx: p.ctx}, nil
-		}
 		reason = "no group of this user has a role in [proxy_login]"
+		if client.Role != "" {
+			admitted, login, err := g.admitProxyUser(p, client)
+			if err == nil {
+				return admitted, login, nil
+			}
+			reason = reasonOf(err)
+		}
 	}
 	g.Record(caller.With(r.Context(), client), "login", reason, true)
 	return client, nil, &rejection{status: http.StatusForbidden, reason: reason, asJSON: route.JSON}

@@ -44,7 +44,7 @@ func TestFullTokenList(t *testing.T) {
 func TestRevocationLeadsTheBatches(t *testing.T) {
 	leaked := Token{Name: "z", Sum: "1", Changed: time.Now().Add(-2 * time.Hour)}
 	tokens := NewTokens(append(expiredTokens(5<<20), leaked), saveNowhere)
-	if err := tokens.Revoke("z"); err != nil {
+	if err := revoke(tokens, "z"); err != nil {
 		t.Fatal(err)
 	}
 	batches, count := Batches(tokens.All()), 0

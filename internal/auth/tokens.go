@@ -7,30 +7,18 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // tokenPrefix begins every token, so that tokens can be recognized in any text.
-const tokenPrefix = "svt_"
-
-var tokenPattern = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(tokenPrefix + `[A-Za-z0-9_-]{20,}`)
-})
-
-// RedactTokens replaces each token in text with "***". Users sometimes enter a token where a user name or the
-// token's name is expected.
-func RedactTokens(text string) string {
-	if !strings.Contains(text, tokenPrefix) {
-		return text
-	}
-	return tokenPattern().ReplaceAllLiteralString(text, "***")
-}
+const tokenPrefix = secret.TokenPrefix
 
 // tombstoneRetention is how long a revoked or expired token stays in the list after its last change, so that
 // nodes that were offline still learn of the revocation.
@@ -48,6 +36,10 @@ type Token struct {
 	By       string    `json:"by,omitempty"`
 	// Node is the node that created the token. It is empty if an earlier release created or relayed the token.
 	Node string `json:"node,omitempty"`
+	// Lineage lists the tokens that this one descends from. Like Node, it is lost in earlier releases.
+	Lineage caller.Lineage `json:"lineage,omitempty"`
+	// Requested has the patterns as the user gave them, if Programs has more. It grants nothing.
+	Requested []string `json:"requested,omitempty"`
 	// Changed is the time of the last change. If two nodes disagree about a token, the later change wins.
 	Changed time.Time `json:"changed"`
 }
@@ -59,7 +51,14 @@ func (t *Token) Valid(now time.Time) bool { return !t.isRevokedOrExpired(now) }
 func (t Token) Revoked() Token {
 	t.Sum = ""
 	t.Programs = nil
+	t.Requested = nil
 	return t
+}
+
+// lacksFieldsOf reports whether t is a copy of other that a node of an earlier release has passed on.
+func (t *Token) lacksFieldsOf(other Token) bool {
+	return t.Node == "" && other.Node != "" || len(t.Lineage) < len(other.Lineage) ||
+		len(t.Requested) < len(other.Requested)
 }
 
 // isForgotten reports whether the token is revoked or expired, and older than tombstoneRetention.
@@ -84,6 +83,8 @@ type Tokens struct {
 	save func([]Token) error
 	// Share sends the token list to the other nodes after a local change. It is nil on a standalone node.
 	Share func([]Token)
+	// OnChange, if not nil, is called after each change, whether it was made here or on another node.
+	OnChange func()
 
 	// changeMu serializes changes, including saving them to disk. It is locked before mu.
 	changeMu sync.Mutex
@@ -114,14 +115,20 @@ func (t *Tokens) find(secret string) *principal {
 	if t == nil || !strings.HasPrefix(secret, tokenPrefix) {
 		return nil
 	}
-	sum := sha256.Sum256([]byte(secret))
+	sum := sumOf(secret)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	h := t.active[hex.EncodeToString(sum[:])]
+	h := t.active[sum]
 	if h.principal == nil || h.isRevokedOrExpired(time.Now()) {
 		return nil
 	}
 	return h.principal
+}
+
+// sumOf returns the value of Token.Sum for a secret.
+func sumOf(secret string) string {
+	sum := sha256.Sum256([]byte(secret))
+	return hex.EncodeToString(sum[:])
 }
 
 // isEmpty reports whether the store has no tokens, not even revoked or expired ones.
@@ -141,8 +148,8 @@ func (t *Tokens) merge(others []Token) (changed bool) {
 	now := time.Now()
 	for _, o := range others {
 		known, exists := t.all[o.Name]
-		if exists && known.Node == "" && o.Node != "" && o.Changed.Equal(known.Changed) {
-			known.Node = o.Node // A node of an earlier release has passed the token on without this field.
+		if exists && o.Changed.Equal(known.Changed) && known.lacksFieldsOf(o) {
+			known.Node, known.Lineage, known.Requested = o.Node, o.Lineage, o.Requested
 			t.all[o.Name] = known
 			changed = true
 		}
@@ -221,7 +228,16 @@ func (t *Tokens) Merge(others []Token) error {
 	if !t.merge(others) {
 		return nil
 	}
-	return t.save(t.All())
+	return t.commit()
+}
+
+// commit saves the list after a change, and calls OnChange. The caller holds t.changeMu.
+func (t *Tokens) commit() error {
+	err := t.save(t.All())
+	if t.OnChange != nil {
+		t.OnChange()
+	}
+	return err
 }
 
 // All returns the records to replicate to other nodes, including revoked and expired tokens, sorted by name.
@@ -248,8 +264,7 @@ func (t *Tokens) Create(token Token) (secret string, err error) {
 	random := make([]byte, 32)
 	_, _ = rand.Read(random) // rand.Read never fails.
 	secret = tokenPrefix + base64.RawURLEncoding.EncodeToString(random)
-	sum := sha256.Sum256([]byte(secret))
-	token.Sum = hex.EncodeToString(sum[:])
+	token.Sum = sumOf(secret)
 	if err := t.updateAndShare(token.Name, func(_ Token, exists bool) (Token, error) {
 		if exists {
 			return token, ErrTokenExists
@@ -264,10 +279,10 @@ func (t *Tokens) Create(token Token) (secret string, err error) {
 	return secret, nil
 }
 
-// Revoke invalidates the named token. The revocation takes effect even if saving it fails.
-func (t *Tokens) Revoke(name string) error {
-	return t.updateAndShare(name, func(known Token, exists bool) (Token, error) {
-		if !exists {
+// Revoke invalidates a token, which may have expired. The revocation takes effect even if saving it fails.
+func (t *Tokens) Revoke(id caller.TokenID) error {
+	return t.updateAndShare(id.Name, func(known Token, _ bool) (Token, error) {
+		if known.Sum == "" || known.ID() != id {
 			return known, ErrNoToken
 		}
 		return known.Revoked(), nil
@@ -300,7 +315,7 @@ func (t *Tokens) update(name string, f func(known Token, exists bool) (Token, er
 		token.Changed = known.Changed.Add(time.Microsecond)
 	}
 	t.merge([]Token{token})
-	if err := t.save(t.All()); err != nil {
+	if err := t.commit(); err != nil {
 		if token.Sum != "" {
 			// Revoke the new token, because Create will not return its secret.
 			token.Sum = ""

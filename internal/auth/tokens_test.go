@@ -16,7 +16,7 @@ func TestTokensAreKept(t *testing.T) {
 	tokens := NewTokens(nil, save)
 	kept, err := tokens.Create(Token{Name: "kept", Role: "read"})
 	gone, err2 := tokens.Create(Token{Name: "gone", Role: "read"})
-	if err != nil || err2 != nil || tokens.Revoke("gone") != nil {
+	if err != nil || err2 != nil || revoke(tokens, "gone") != nil {
 		t.Fatal(err, err2)
 	}
 	if strings.Contains(string(file), kept[len(tokenPrefix):]) ||
@@ -34,7 +34,7 @@ func TestTokensAreKept(t *testing.T) {
 	if _, err := tokens.Create(Token{Name: "kept"}); !errors.Is(err, ErrTokenExists) {
 		t.Error(err)
 	}
-	if err := tokens.Revoke("none"); !errors.Is(err, ErrNoToken) {
+	if err := revoke(tokens, "none"); !errors.Is(err, ErrNoToken) {
 		t.Error(err)
 	}
 }
@@ -51,7 +51,7 @@ func TestTokenThatIsNotKept(t *testing.T) {
 	if other, err := tokens.Create(Token{Name: "b"}); err == nil || other != "" || len(tokens.List()) != 1 {
 		t.Errorf("%q, %v, %v", other, err, tokens.List())
 	}
-	if err := tokens.Revoke("a"); err == nil || tokens.find(secret) != nil {
+	if err := revoke(tokens, "a"); err == nil || tokens.find(secret) != nil {
 		t.Errorf("%v, %v", err, tokens.find(secret))
 	}
 	full = nil
@@ -136,7 +136,7 @@ func TestTokensOfNodes(t *testing.T) {
 				t.Fatal(err, "it is not known everywhere")
 			}
 		}
-		if err := nodes[1].Revoke("a"); err != nil { // The fake clock has not advanced since Create.
+		if err := revoke(nodes[1], "a"); err != nil { // The fake clock has not advanced since Create.
 			t.Fatal(err)
 		}
 		for _, all := range [][]Token{nodes[1].All(), made} {

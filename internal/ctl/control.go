@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -115,11 +116,12 @@ func (c *control) printf(format string, args ...any) { fmt.Fprintf(c.out, format
 // printDiagnostic prints a message that is not part of the result. The message goes to standard output, as in
 // Supervisor, unless that is reserved for JSON.
 func (c *control) printDiagnostic(format string, args ...any) {
+	text := secret.RedactCredentials(fmt.Sprintf(format, args...))
 	if c.printsJSON {
-		fmt.Fprintf(c.errOut, format+"\n", args...)
+		fmt.Fprintln(c.errOut, text)
 		return
 	}
-	c.printf(format, args...)
+	c.printf("%s", text)
 }
 
 // fail prints an error message with printDiagnostic, and sets the exit status.
@@ -140,7 +142,7 @@ func (c *control) failUnknownName(status int, format string, args ...any) {
 func (c *control) failOnStderr(status int, format string, args ...any) {
 	c.exitStatus = status
 	c.failed = true
-	fmt.Fprintln(c.errOut, console.Sanitize(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(c.errOut, console.Sanitize(secret.RedactCredentials(fmt.Sprintf(format, args...))))
 }
 
 // failWithHelp prints a usage error of a Supervisor or Supvisors command, followed by the command's help text.

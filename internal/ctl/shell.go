@@ -6,10 +6,9 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // runShell runs the interactive shell. It first runs "status", and then the user's commands until "quit",
@@ -51,16 +50,12 @@ func (c *control) readCommandLine(ctx context.Context) (string, error) {
 	return line, err
 }
 
-// mayContainSecret reports whether a command line must stay out of the history file. It also recognizes two likely
-// mistakes: a login string without its command, and a value on the line of "secret set".
+// mayContainSecret reports whether a command line must stay out of the history file. That includes any line
+// with a credential, and a value that was put on the line of "secret set" by mistake.
 func mayContainSecret(line string) bool {
 	name, args, _ := parseLine(line)
-	isLoginString := func(word string) bool {
-		_, err := login.Parse(word)
-		return err == nil
-	}
 	hasValue := name == "secret" && len(args) > 0 && args[0] == "set" && (len(args) > 3 || strings.Contains(line, "="))
-	return name == "login" || hasValue || slices.ContainsFunc(strings.Fields(line), isLoginString)
+	return name == "login" || hasValue || secret.HasCredential(line)
 }
 
 // runInterruptible runs one command line, and cancels it on Ctrl-C.

@@ -9,7 +9,9 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -72,7 +74,7 @@ func tokenVerbs() commandTable {
 						long:        "programs",
 						kind:        rpc.String,
 						placeholder: "PATTERNS",
-						description: "limit the token to these processes; for replicas, shop:web_*",
+						description: "limit the token to these apps, programs or processes",
 					},
 					expiresFlag,
 					{long: "login", kind: rpc.Boolean, isLocal: true, description: "print a string for supervisorctl login"},
@@ -81,7 +83,7 @@ func tokenVerbs() commandTable {
 			},
 			{
 				name:            "list",
-				summary:         "list the tokens",
+				summary:         "list the tokens and join tokens with their makers",
 				example:         "--json",
 				argCountMessage: "takes no name",
 				check:           checkSupervisor,
@@ -90,7 +92,7 @@ func tokenVerbs() commandTable {
 			},
 			{
 				name:            "revoke",
-				summary:         "revoke a token",
+				summary:         "revoke a token, given by name or as it is, and its join tokens",
 				example:         "ci",
 				minArgs:         1,
 				maxArgs:         1,
@@ -152,19 +154,73 @@ func createToken(ctx context.Context, c *control, in *invocation) error {
 	if ok, err := checkSupervisor(ctx, c); err != nil || !ok {
 		return err
 	}
-	var secret string
-	err := c.call(ctx, method, &secret, in.names[0], in.rpcOptions)
+	var credential string
+	err := c.call(ctx, method, &credential, in.names[0], in.rpcOptions)
 	if in.isSet("login") && (isFault(err, rpc.Failed) || isFault(err, rpc.UnknownMethod)) {
 		return c.reportPlainly(in, err)
 	}
 	if err == nil {
-		c.printf("%s", secret)
+		c.printf("%s", credential)
+		c.warnOfUnmatchedPatterns(ctx, in)
 	}
 	return err
 }
 
+const unmatchedWarning = "warning: the token %s has a pattern that matches no process now: %s"
+
+// warnOfUnmatchedPatterns reports the patterns of a new token that match no process.
+func (c *control) warnOfUnmatchedPatterns(ctx context.Context, in *invocation) {
+	if _, isLimited := in.rpcOptions.Get("programs"); !isLimited {
+		return
+	}
+	list, _ := c.callRecords(ctx, "ops.token_list") // An error only means that there is no warning.
+	for _, t := range list {
+		if t.text("name") != in.names[0] {
+			continue
+		}
+		for _, p := range unmatchedPatterns(t) {
+			warn := c.notef
+			if strings.HasSuffix(p, ":*") { // Scripts make the token of an app before its first deploy.
+				warn = c.advisef
+			}
+			warn(unmatchedWarning, in.names[0], p)
+		}
+	}
+}
+
+func unmatchedPatterns(token record) []string {
+	list, _ := token.value("unmatched").(string) // Earlier releases lack the member.
+	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' })
+}
+
+// listAllTokens returns the tokens and the join tokens. Earlier releases fail with INCORRECT_PARAMETERS.
+func (c *control) listAllTokens(ctx context.Context) ([]record, error) {
+	return c.callRecords(ctx, "ops.token_list", rpc.Map{{Name: "join_tokens", Value: true}})
+}
+
 func revokeToken(ctx context.Context, c *control, in *invocation) error {
-	return c.call(ctx, "ops.token_revoke", nil, in.names[0])
+	given := in.names[0]
+	if secret.HasCredential(given) {
+		// An earlier release would write the credential into its history.
+		if _, err := c.listAllTokens(ctx); isFault(err, rpc.IncorrectParameters) {
+			c.failOnStderr(exitGeneric, "ERROR: this daemon revokes tokens only by name: see token list")
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+	var report ops.Revocation
+	err := c.call(ctx, "ops.token_revoke", &report, given, rpc.Map{{Name: "report", Value: true}})
+	if isFault(err, rpc.IncorrectParameters) { // Earlier releases have no options.
+		return c.call(ctx, "ops.token_revoke", nil, given)
+	}
+	for _, name := range report.JoinTokens {
+		c.printf("%s: join token revoked", console.Sanitize(name))
+	}
+	for _, warning := range report.Warnings {
+		c.notef("warning: %s", warning)
+	}
+	return err
 }
 
 // nodeOfToken returns the node that created a token. It returns "" for tokens from earlier releases, which lack
@@ -175,7 +231,10 @@ func nodeOfToken(token record) string {
 }
 
 func listTokens(ctx context.Context, c *control, _ *invocation) error {
-	list, err := c.callRecords(ctx, "ops.token_list")
+	list, err := c.listAllTokens(ctx)
+	if isFault(err, rpc.IncorrectParameters) {
+		list, err = c.callRecords(ctx, "ops.token_list")
+	}
 	if err != nil {
 		return err
 	}
@@ -188,7 +247,7 @@ func listTokens(ctx context.Context, c *control, _ *invocation) error {
 		{title: "BY"},
 		{title: "NODE", width: ragged},
 	}
-	return c.showRecords(list, nil, columns, func(t record) []string {
+	err = c.showRecords(list, nil, columns, func(t record) []string {
 		cells := []string{t.text("name"), t.text("role"), t.text("programs"), formatTime(t.text("expires"), false),
 			formatTime(t.text("created"), false), t.text("by"), nodeOfToken(t)}
 		for i, cell := range cells {
@@ -196,4 +255,13 @@ func listTokens(ctx context.Context, c *control, _ *invocation) error {
 		}
 		return cells
 	})
+	if err != nil || c.printsJSON {
+		return err
+	}
+	for _, t := range list {
+		for _, p := range unmatchedPatterns(t) {
+			c.notef(unmatchedWarning, t.text("name"), p)
+		}
+	}
+	return nil
 }

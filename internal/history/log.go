@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/history/lines"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Limits bounds the size and the age of the history.
@@ -75,6 +76,7 @@ func (l *Log) Add(r Record) Record {
 	r.Time = FormatTime(time.Now())
 	r.Event = cmp.Or(r.Event, EventOther)
 	for _, member := range []*string{&r.Name, &r.User, &r.Method, &r.Result, &r.Text, &r.Outcome} {
+		*member = secret.RedactCredentials(*member)
 		if len(*member) > maxText {
 			*member = strings.ToValidUTF8((*member)[:maxText], "") + "…"
 		}

@@ -13,10 +13,11 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/hostport"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // Prefix makes login strings recognizable to people and to secret scanners.
-const Prefix = "svc_"
+const Prefix = secret.LoginPrefix
 
 // Login is the content of a login string.
 type Login struct {

@@ -100,7 +100,7 @@ func redactAddress(word string) string {
 //   - the path of each web address, because the address may be a webhook
 //   - HTTP headers with credentials
 //   - the values of flags and variables that are named like passwords
-//   - everything that [RedactIndented] masks
+//   - everything that [RedactIndented] and [RedactCredentials] mask
 //
 // It cannot recognize a password that is an ordinary argument.
 func RedactCommand(line string) string {
@@ -152,7 +152,7 @@ func (r *argRedactor) redact(word string) string {
 	case r.passwordFlag != "" && len(word) > len(r.passwordFlag) && strings.HasPrefix(word, r.passwordFlag):
 		return r.passwordFlag + Mask
 	}
-	word = authHeader().ReplaceAllString(word, "${1}"+Mask)
+	word = authHeader().ReplaceAllString(RedactCredentials(word), "${1}"+Mask)
 	if strings.ContainsAny(word, " \t\n") {
 		word = redactScript(word)
 	}

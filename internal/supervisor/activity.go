@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // These are the log levels of Supervisor that slog does not define.
@@ -69,7 +70,7 @@ func (h *ActivityHandler) Enabled(_ context.Context, level slog.Level) bool {
 func (h *ActivityHandler) Handle(_ context.Context, r slog.Record) error {
 	const head = "2006-01-02 15:04:05,000 "
 	line := r.Time.Local().AppendFormat(make([]byte, 0, len(head)+len("INFO \n")+len(r.Message)+len(h.attrs)), head)
-	for _, text := range [...]string{levelTag(r.Level), " ", r.Message, h.attrs} {
+	for _, text := range [...]string{levelTag(r.Level), " ", secret.RedactCredentials(r.Message), h.attrs} {
 		line = append(line, text...)
 	}
 	for a := range r.Attrs {
@@ -118,7 +119,7 @@ func appendAttr(line []byte, prefix string, a slog.Attr) []byte {
 	if a.Key == "" {
 		return line
 	}
-	text := v.String()
+	text := secret.RedactCredentials(v.String())
 	if text == "" || strings.ContainsAny(text, " =\"\\") || strconv.Quote(text) != `"`+text+`"` {
 		text = strconv.Quote(text)
 	}

@@ -250,7 +250,7 @@ func TestTokensAreNotRecorded(t *testing.T) {
 	if got := send(t, nil, http.MethodGet, h.URL()+"/supervisor/getPID", "Authorization", token+":"); got.code != http.StatusUnauthorized {
 		t.Error(got)
 	}
-	if err := h.Call(nil, "ops.token_revoke", token); codeOf(err) != rpc.BadName {
+	if err := h.Call(nil, "ops.token_revoke", token); err != nil {
 		t.Error(err)
 	}
 	if err := h.Call(nil, "ops.token_list"); err != nil { // which looks, and leaves nothing
@@ -271,7 +271,7 @@ func TestTokensAreNotRecorded(t *testing.T) {
 	if want := []string{"ops.token_create ci" + self.Username, "login ***", "ops.token_revoke ***" + self.Username}; !slices.Equal(got, want) {
 		t.Errorf("the history has %q", got)
 	}
-	if trail := h.Read("pid.state/audit.jsonl"); strings.Contains(trail, token) || !strings.Contains(trail, `["***"]`) {
+	if trail := h.Read("pid.state/audit.jsonl"); strings.Contains(trail, token) || !strings.Contains(trail, `["***",`) {
 		t.Error(trail)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 const (
@@ -60,7 +61,7 @@ func CheckName(name string) error {
 	isInvalid := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
 	}
-	if len(name) > maxNameLength || strings.HasPrefix(name, login.Prefix) { // The text may be a secret.
+	if len(name) > maxNameLength || strings.HasPrefix(name, login.Prefix) || secret.HasCredential(name) {
 		return fmt.Errorf("the name of a context has at most %d bytes, and is not a login string", maxNameLength)
 	}
 	if !filepath.IsLocal(name) || name[0] == '.' || strings.ContainsFunc(name, isInvalid) {

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // maxResultChars and maxLineChars limit the length of a tool result and of each of its lines.
@@ -22,7 +23,7 @@ func FormatResult(output string, newestLast bool) string {
 	if output == "" {
 		return "There is nothing to show."
 	}
-	lines := strings.Split(strings.TrimSuffix(output, "\n"), "\n")
+	lines := strings.Split(strings.TrimSuffix(secret.RedactCredentials(output), "\n"), "\n")
 	if newestLast {
 		slices.Reverse(lines)
 	}

@@ -3,10 +3,10 @@ package actionlog
 import (
 	"context"
 
-	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -44,10 +44,10 @@ func (rec *Recorder) Subscribe(f func(r history.Record, args []byte)) {
 func (rec *Recorder) RecordCall(ctx context.Context, r history.Record, m *rpc.Method, args rpc.Args) {
 	by := caller.From(ctx)
 	caller.MarkAudited(ctx)
-	by.User = auth.RedactTokens(by.User)
-	r.Name = auth.RedactTokens(r.Name)
-	r.Method = auth.RedactTokens(r.Method)
-	r.Result = auth.RedactTokens(r.Result)
+	by.User = secret.RedactCredentials(by.User)
+	r.Name = secret.RedactCredentials(r.Name)
+	r.Method = secret.RedactCredentials(r.Method)
+	r.Result = secret.RedactCredentials(r.Result)
 	r = CausedBy(by, r)
 	detail := r.Text
 	r.Text = r.Method
@@ -59,7 +59,7 @@ func (rec *Recorder) RecordCall(ctx context.Context, r history.Record, m *rpc.Me
 	}
 	r.Text += ": " + r.Result
 	if detail != "" {
-		r.Text += " (" + auth.RedactTokens(detail) + ")"
+		r.Text += " (" + secret.RedactCredentials(detail) + ")"
 	}
 	if r.Kind == history.Refused && !rec.refusalCounter(by).Admit(&r) {
 		return
@@ -95,7 +95,7 @@ func (rec *Recorder) refusalCounter(by caller.Caller) *history.RefusalCounter {
 func (rec *Recorder) store(r history.Record, m *rpc.Method, args rpc.Args) {
 	r = rec.history.Add(r)
 	for _, f := range rec.subscribers {
-		encoded := auth.RedactTokens(string(encodeArgs(m, args)))
+		encoded := secret.RedactCredentials(string(encodeArgs(m, args)))
 		if r.Kind == history.Refused && len(encoded) > maxArgumentBytes {
 			encoded = `["…"]`
 		}

@@ -22,6 +22,8 @@ type Shared struct {
 	Revoked map[string]Member `json:"revoked"`
 	// Endorsements maps key fingerprints to the proof of who enrolled the node. Earlier releases make and relay none.
 	Endorsements map[string]Endorsement `json:"endorsements,omitempty"`
+	// JoinTokens describes the join tokens of all nodes.
+	JoinTokens JoinRecords `json:"join_tokens,omitempty"`
 }
 
 // Secrets lists the gossip secrets. The first secret is in use, and the others are still accepted. Change is a
@@ -103,7 +105,7 @@ func NewSecret() string { return rand.Text() + rand.Text() }
 
 // Merge returns the combination of s and other, and reports whether the result differs from s.
 func (s Shared) Merge(other Shared) (merged Shared, changed bool) {
-	merged = s
+	merged, changed = s.WithJoinRecords(other.JoinTokens)
 	byVersion := cmp.Compare(other.Secrets.Change, s.Secrets.Change)
 	byContent := slices.Compare(other.Secrets.List, s.Secrets.List)
 	if cmp.Or(byVersion, byContent) > 0 {

@@ -7,10 +7,12 @@ import (
 	"errors"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/secret"
 )
 
 // tokenPrefix makes join tokens recognizable to people and to secret scanners.
-const tokenPrefix = "svj_"
+const tokenPrefix = secret.JoinTokenPrefix
 
 // Token is a join token, which lets one or more hosts join a cluster. It holds the address of the issuing node,
 // the fingerprint of the CA, and a secret.
@@ -49,6 +51,7 @@ func ParseToken(text string) (t Token, err error) {
 var (
 	ErrToken        = errors.New("the join token is not known here, or it was used")
 	ErrTokenExpired = errors.New("the join token is over")
+	ErrTokenRevoked = errors.New("the join token was revoked: supervisorctl join-token makes a new one")
 )
 
 // Tokens holds the join tokens that a node has issued, keyed by the SHA-256 hash of their secrets. It also has an

@@ -138,6 +138,11 @@ func TestRevokedHolderEnrollsNobody(t *testing.T) {
 	two, unaware := one.add("two"), one.add("unaware")
 	one.syncWith(two)
 	two.revokeUnnoticed(one)
+	// The stolen host must not reach the members, from which it would learn of its revocation.
+	mustSucceed(t, one.update(func(s certs.Shared) (certs.Shared, error) {
+		s.Nodes = map[string]certs.Member{one.Node.Key(): one.self()}
+		return s, nil
+	}))
 	late := one.add("late")
 	if err := late.Sync(t.Context(), two.address); err == nil {
 		t.Error("a member has served the late host")

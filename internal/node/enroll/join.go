@@ -148,9 +148,7 @@ func (k *Manager) JoinHandler() http.Handler {
 			return
 		}
 		k.log.Info("node has joined the cluster", "node", j.Nick, "address", r.RemoteAddr)
-		ctx, cancel := context.WithTimeout(r.Context(), joinSyncTimeout)
-		defer cancel()
-		k.syncAll(ctx, k.runningPeers())
+		k.syncBriefly(r.Context(), k.runningPeers())
 		reply(w, response)
 	})
 }
@@ -191,7 +189,7 @@ func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a join
 		return a, k.ExclusionReason()
 	}
 	// Only a host with a valid token learns which names are taken.
-	if err := k.withTokens(func(t certs.Tokens) error { return t.Validate(j.Token, key, time.Now()) }); err != nil {
+	if err := k.validateToken(ctx, j.Token, key); err != nil {
 		return a, err
 	}
 	if err := k.checkApps(j.Apps); err != nil {
@@ -200,7 +198,7 @@ func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a join
 	if err := k.checkNames(ctx, member); err != nil {
 		return a, err
 	}
-	if err := k.withTokens(func(t certs.Tokens) error { return t.Use(j.Token, key, time.Now()) }); err != nil {
+	if err := k.withUnrevoked(j.Token, func(t certs.Tokens) error { return t.Use(j.Token, key, time.Now()) }); err != nil {
 		return a, err
 	}
 	cert, err := authority.Sign([]byte(j.Request), k.Node.Lifetime())

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
@@ -37,6 +38,9 @@ type tokensRecord struct {
 type Manager struct {
 	// Node holds this node's certificate and verifies the certificates of peers.
 	Node *certs.Node
+	// IsTokenRevoked reports whether an API token is revoked, which revokes the join tokens that it has made. It may be
+	// nil, and must be set before the Manager is used.
+	IsTokenRevoked func(caller.TokenID) bool
 
 	folder  Folder
 	log     *slog.Logger
@@ -199,10 +203,11 @@ func (k *Manager) store(s certs.Shared) {
 func (k *Manager) mergeShared(other certs.Shared) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	other = k.withCurrentJoinRecords(other)
 	before := k.Shared()
 	merged, changed := before.Merge(before.RevokeLateEnrollments(k.withoutCopies(other)))
 	if changed {
-		k.store(merged)
+		k.store(merged.WithoutOldJoinRecords(time.Now()))
 		k.noticeRemoval(before)
 	}
 	if known, exists := merged.Nodes[k.Node.Key()]; exists && !known.HasSameEndpoint(k.self()) {
@@ -259,7 +264,7 @@ func (k *Manager) signerHint() string {
 	return ", nor on any other member: supervisorctl rotate-authority makes a new one"
 }
 
-// withTokens loads the join tokens of this node, calls f, and saves the tokens if f succeeds.
+// withTokens loads the join tokens of this node, calls f, and saves and publishes the tokens if f succeeds.
 func (k *Manager) withTokens(f func(certs.Tokens) error) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -273,11 +278,17 @@ func (k *Manager) withTokens(f func(certs.Tokens) error) error {
 	if err := f(record.Tokens); err != nil {
 		return err
 	}
-	return k.folder.Save(tokensFile, record)
+	if err := k.folder.Save(tokensFile, record); err != nil {
+		return err
+	}
+	k.publishJoinRecords(record.Tokens.Records(k.Node.Key(), k.Shared().JoinTokens))
+	return nil
 }
 
 // Run renews the certificate when it is due and propagates changes of the shared state, until ctx ends.
 func (k *Manager) Run(ctx context.Context) {
+	k.publishStoredTokens()
+	k.HandleTokenChange()
 	var work sync.WaitGroup
 	work.Go(func() { k.runAnnouncements(ctx) })
 	work.Go(func() { k.runClaims(ctx) })

@@ -113,6 +113,7 @@ func (k *Manager) useAuthority(step rotationStep) error {
 	if err != nil {
 		return err
 	}
+	k.publishJoinRecords(certs.Tokens{}.Records(k.Node.Key(), k.Shared().JoinTokens))
 	if path := k.folder.Path(certs.AuthorityKey); step.Key == "" {
 		err = disk.Remove(path)
 	} else {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/listener"
@@ -55,6 +56,8 @@ func (p *IdentityPart) Open() error {
 	deps.AddProblems(func() []doctor.Problem { return rotationProblems(k) })
 	deps.AddProblems(deps.holderProblems)
 	deps.AddCredentials(deps.credentials)
+	k.IsTokenRevoked = deps.Gate.Tokens.IsRevoked
+	deps.Gate.Tokens.OnChange = k.HandleTokenChange
 	deps.Handle(enroll.Path, base.Key, k)
 	deps.Handle(enroll.JoinPath, base.Key, k.JoinHandler())
 	deps.OnTick(func(clockSet bool) {
@@ -184,12 +187,27 @@ func (f members) keeper() (*enroll.Manager, error) {
 }
 
 // JoinToken implements api.Members.
-func (f members) JoinToken(expires time.Duration, uses int) (string, error) {
+func (f members) JoinToken(ctx context.Context, expires time.Duration, uses int) (string, error) {
 	k, err := f.keeper()
 	if err != nil {
 		return "", err
 	}
-	return k.RequestJoinToken(context.Background(), expires, uses)
+	client := caller.From(ctx)
+	lineage, err := f.Gate.Tokens.LineageFor(client)
+	if err != nil {
+		return "", err
+	}
+	token, err := k.RequestJoinToken(ctx, expires, uses)
+	if err != nil {
+		return "", err
+	}
+	grant := certs.Grant{Until: time.Now().Add(expires), Uses: uses}
+	return token, k.RecordOrigin(ctx, token, grant, certs.Origin{By: client.User, Lineage: lineage})
+}
+
+// RevokeJoinTokens implements api.Members.
+func (f members) RevokeJoinTokens(ctx context.Context, ids []string) (unconfirmed []string) {
+	return f.Identity.RevokeJoinTokens(ctx, ids)
 }
 
 // Revoke implements api.Members.

@@ -16,7 +16,7 @@ import (
 var opsQueries = map[string]func(url.Values) []any{
 	"why":            nameArgument,
 	"crashes":        flags,
-	"token_list":     noArguments,
+	"token_list":     withJoinTokens,
 	"fleet":          noArguments,
 	"apps":           flags,
 	"replicas":       flags,
@@ -29,6 +29,8 @@ var opsQueries = map[string]func(url.Values) []any{
 }
 
 func nameArgument(q url.Values) []any { return []any{q.Get("name")} }
+
+func withJoinTokens(url.Values) []any { return []any{rpc.Map{{Name: "join_tokens", Value: true}}} }
 
 func noArguments(url.Values) []any { return nil }
 

@@ -52,4 +52,11 @@ done
 now "a refusal has stopped replicas" kept "$before"
 must 0 by "$ci" sv 2 rollback shop
 now "the operator's rollback does not bring v1" runs web 3 v1
+for name in shop shop:web; do
+	named=$(sv 1 token create "for-${name#*:}" --role operate --programs "$name")
+	must 0 by "$named" sv 1 status shop:web_2
+	grep -q RUNNING <<<"$said" || wrong "--programs $name does not cover a replica: $said"
+done
+must 0 sv 1 token create typo --programs shop:wbe
+grep -q 'matches no process' <<<"$said" || wrong "a pattern that matches nothing is not reported"
 right "the token deploys, scales, runs and rolls back its own app, within the admin's limits"

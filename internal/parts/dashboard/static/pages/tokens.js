@@ -8,7 +8,10 @@ import { UserLink } from '../ops.js';
 import { isAdmin } from '../facts.js';
 import { Roles, Users } from './users.js';
 
-/** @typedef {{ name: string, role: string, programs: string, expires: string, created: string, by: string }} Token */
+/**
+ * @typedef {{ name: string, role: string, programs: string, expires: string, created: string, by: string,
+ *   unmatched: string, uses: number }} Token
+ */
 
 const fields = [
   { name: 'name', label: 'Name' },
@@ -47,9 +50,11 @@ function NewToken({ name, secret }) {
 /** @param {{ list: Token[], revoke: (name: string) => void }} props */
 const TokenTable = ({ list, revoke }) => html`<${Table} label="List of tokens" kind="roomy"
   heads=${['Name', 'Role', 'Programs', 'Expires', 'Created', 'By', 'Actions']}>${list.map((t) => html`<tr key=${t.name}>
-    <th scope="row">${t.name}</th><td><span class="badge">${t.role}</span></td><td>${t.programs || 'all'}</td>
+    <th scope="row">${t.name}</th><td><span class="badge">${t.role}</span></td>
+    <td>${t.uses ? `admits ${t.uses} more` : t.programs || 'all'}${t.unmatched
+      && html` <span class="muted">(no process matches ${t.unmatched})</span>`}</td>
     <td>${t.expires ? html`${formatTime(unixTime(t.expires))} <${TimeLeft} t=${unixTime(t.expires)} />` : 'never'}</td>
-    <td>${formatTime(unixTime(t.created))}</td><td>${t.by && html`<${UserLink} user=${t.by} />`}</td>
+    <td>${t.created && formatTime(unixTime(t.created))}</td><td>${t.by && html`<${UserLink} user=${t.by} />`}</td>
     <td class="tools"><${Button} danger label="Revoke" name="revoke" onClick=${() => revoke(t.name)} /></td></tr>`)}<//>`;
 
 const TokenExamples = () => html`<${Examples} title="How scripts use a token" list=${[
@@ -84,12 +89,15 @@ export function TokensPage() {
   const revoke = async (name) => {
     const confirmed = await showDialog({
       title: `Revoke the token ${name}?`,
-      say: ['The node refuses all clients that use it, and closes their streams.'],
+      say: ['The node refuses all clients that use it, and closes their streams. Its join tokens end too.'],
       danger: true,
       verb: 'Revoke',
     });
-    if (!confirmed || !await call('revoke', name)) return;
-    setMessage({ text: `The token ${name} is revoked`, kind: '' });
+    const report = confirmed && await call('revoke', name, { report: true });
+    if (!report) return;
+    const others = report.join_tokens.filter((other) => other !== name);
+    const revoked = `The token ${name} is revoked${others.length > 0 ? `, with ${others.join(', ')}` : ''}`;
+    setMessage({ text: [revoked, ...report.warnings.map(errorSentence)].join('. '), kind: '' });
     if (newToken?.name === name) setNewToken(null);
   };
   return html`<${Head} title="Tokens and users"><span class="muted">Logins for scripts and people</span><//>

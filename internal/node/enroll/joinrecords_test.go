@@ -1,0 +1,37 @@
+package enroll
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/node/certs"
+)
+
+// The issuer has heard nothing of the revocation, and the other node nothing of the join token.
+func TestIssuerAsksForRevocations(t *testing.T) {
+	one := founder(t)
+	two := one.add("two")
+	two.mu.Lock()
+	two.IsTokenRevoked = func(id caller.TokenID) bool { return id.Name == "ann" }
+	two.mu.Unlock()
+	joinBy := func(maker string) error {
+		text, err := one.JoinToken(time.Hour, 1)
+		if err == nil {
+			err = one.RecordOrigin(t.Context(), text, certs.Grant{Uses: 1}, certs.Origin{Lineage: caller.Lineage{{Name: maker}}})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		token, _ := certs.ParseToken(text)
+		_, err = Join(t.Context(), token, newcomer("three", listen(t)))
+		return err
+	}
+	if err := joinBy("ann"); err == nil || !strings.Contains(err.Error(), certs.ErrTokenRevoked.Error()) {
+		t.Errorf("the join token of a revoked maker gives %v", err)
+	}
+	if err := joinBy("bob"); err != nil {
+		t.Error(err)
+	}
+}
