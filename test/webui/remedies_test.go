@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/chromedp/chromedp"
 )
 
 const guardedApp = `[app:store]
@@ -41,6 +43,9 @@ func TestRemedyFitsLastChange(t *testing.T) {
 		tb.visit(h.site + "ui/" + page)
 		tb.until("the "+name+" blames the secret", `T.find('.wrong .command', 'secret set store PASSWORD') &&
 			T.find('.wrong .evidence', 'login refused') && !T.find('.wrong [data-do=rollback]')`)
+		tb.until("the heading is not green", `T.find('.head') && !T.find('.head .st.good')`)
+		tb.until("the evidence extends below the buttons", `T.find('.wrong .evidence')?.getBoundingClientRect().right >=
+			T.find('.wrong .tools')?.getBoundingClientRect().right - 1`)
 		tb.pictures("secret-" + name)
 	}
 
@@ -48,4 +53,13 @@ func TestRemedyFitsLastChange(t *testing.T) {
 	w.nodes[2].KillAll()
 	tb.until("a lost node is unknown", `T.find('.note.unknown', 'node_c')`)
 	tb.pictures("unknown")
+
+	tb.do(chromedp.EmulateViewport(1300, 900))
+	tb.until("the top bar has room for five counts in one line", `(() => {
+		const counts = T.find('.counts'), real = [...counts.childNodes];
+		counts.innerHTML = '<a class="count">2 unhealthy</a>'.repeat(5);
+		const height = T.find('#top').offsetHeight;
+		counts.replaceChildren(...real);
+		return height < 60;
+	})()`)
 }

@@ -113,7 +113,8 @@ export function ProblemCard({ w, deployments, isBare }) {
       ${w.since > 0 && html` <span class="muted">for <${Since} t=${w.since} /></span>`}
       <p>${w.text}</p>
       ${w.impact && html`<p><span class="muted">Impact:</span> ${w.impact}</p>`}
-      ${unhealthy && html`<${Checks} ...${unhealthy} />`}
+      ${unhealthy && html`<${Checks} ...${unhealthy} />`}</div>
+    <div class="diagnosis">
       ${w.evidence.length > 0 && html`<pre class="evidence">${w.evidence.join('\n')}</pre>`}
       ${w.change && html`<p><span class="muted">Last change, at ${formatTime(w.change.time)}:</span>
         ${' '}${w.change.summary}</p>`}

@@ -4,7 +4,7 @@ import { html, Head, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink,
   Panel, formatDuration, formatTime } from '../ui.js';
 import { useStore, findApp, nick, now, addSequence, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
-import { copyStyle, copyDisplayState, isFailed, appHealth, isUp, processStyle, stateStyle,
+import { copyStyle, copyDisplayState, isFailed, appHealth, appProblem, isUp, processStyle, stateStyle,
   displayState, appDisplayState, hasRules, problemsOfApp } from '../facts.js';
 import { OwnProblems, UnknownProblems } from '../problem.js';
 import { AppButtons, ActionButton } from '../jobs.js';
@@ -58,9 +58,7 @@ export function ApplicationPage({ args: [name], query }) {
       ${clustered && html`<${Strategy} value=${strategy} own=${a.strategy} onChange=${(v) =>
         updateQuery({ strategy: v === a.strategy ? '' : v })} />
         <a class="b" href=${pagePath(['whatif'], { app: name, strategy })}>What if…</a>`}`}>
-      ${version}<${State} word=${appDisplayState(a)} /><${AppWhyButton} a=${a} />
-      ${a.since > 0 && html`<span>for <${Since} t=${a.since} /></span>`}
-      ${appHealth(a)[2] && html`<${State} word="" kind=${appHealth(a)} as=${appHealth(a)[2]} />`}
+      ${version}<${AppState} a=${a} />
       ${!a.managed && hasRules() && !a.processes.some((p) => p.replica)
         && html`<span class="badge">not managed by the rules</span>`}<//>
     ${a.verdict && (!d || a.major || a.minor)
@@ -76,6 +74,17 @@ export function ApplicationPage({ args: [name], query }) {
         ${sequences.slice(1).map(lanes)}</details>`}`}
     ${unlisted.length > 0 && html`<${Processes} name=${name} processes=${unlisted} query=${query} />`}
     <${RecentEvents} app=${name} />`;
+}
+
+// AppState shows the state and the health of an app. An app is RUNNING while any of its processes runs, so a problem
+// takes the place of that state.
+function AppState({ a }) {
+  const health = appHealth(a);
+  const word = appDisplayState(a);
+  const badge = health[2] && html`<${State} word="" kind=${health} as=${health[2]} />`;
+  if (word === 'RUNNING' && appProblem(a)) return html`${badge}<${AppWhyButton} a=${a} />`;
+  return html`<${State} word=${word} /><${AppWhyButton} a=${a} />
+    ${a.since > 0 && html`<span>for <${Since} t=${a.since} /></span>`}${badge}`;
 }
 
 // Missing reports an unknown name, but only after the node has confirmed that it is no app or release either.
