@@ -19,6 +19,10 @@ const (
 	maxDeployWait = time.Minute
 	// deployResultTime is how long that result may take to arrive after the deploy has left the program.
 	deployResultTime = 5 * time.Second
+	// evidenceLag is how long the evidence of a failure on another node may arrive after its state, and maxEvidenceWait
+	// is that time for a node that is slow to report.
+	evidenceLag     = 2 * time.Second
+	maxEvidenceWait = 20 * time.Second
 	// maxStages limits the stages of an incident that never closes.
 	maxStages = 200
 	// maxNotices limits the openings that wait for a receiver.
@@ -138,7 +142,8 @@ func (in *incidents) noteOpening(s sighting, now time.Time) {
 		in.openings[s.stageID] = n
 	}
 	alarm := cmp.Or(n.alarm, s.alarm)
-	if s.isListed || !n.isListed {
+	losesEvidence := n.problem.HasFailures && !s.problem.HasFailures
+	if (s.isListed || !n.isListed) && !losesEvidence {
 		n.sighting = s
 	}
 	n.alarm = alarm
@@ -187,7 +192,9 @@ func (in *incidents) hasUnknown() bool {
 func (in *incidents) notices() (all []notice) {
 	isOpening := map[string]bool{}
 	for _, n := range in.openings {
-		all = append(all, *n)
+		held := *n
+		held.due = latest(n.due, n.firstSeen.Add(n.evidenceWait))
+		all = append(all, held)
 		isOpening[n.key] = true
 	}
 	for key, since := range in.quietSince {

@@ -33,6 +33,8 @@ type sighting struct {
 	event   string
 	// delay is how long the problem must last before it is sent.
 	delay time.Duration
+	// evidenceWait is how long the message is held back, because another node may still supply the evidence.
+	evidenceWait time.Duration
 	// owner is the node that preferably sends the message. witness, unless empty, is the only node that can know
 	// whether the problem is gone.
 	owner, witness string
@@ -92,6 +94,9 @@ func addAlarm(all []sighting, alarm sighting) []sighting {
 	}
 	s := &all[at]
 	s.alarm, s.stage = cmp.Or(s.alarm, alarm.alarm), cmp.Or(s.stage, alarm.stage)
+	if s.isSilent && alarm.event == config.NotifyNodeLost { // The list already describes the return of the node.
+		s.title = alarm.title
+	}
 	s.delay, s.isSilent = 0, false
 	return all
 }
@@ -142,6 +147,10 @@ func (s *situation) ofProblem(p doctor.Problem) sighting {
 	return one
 }
 
+// absenceChecks are the checks that may find a program down without a fault of its own, such as a job that has lost
+// its lease. A later failure of the program itself is news.
+var absenceChecks = []doctor.Check{doctor.Degraded, doctor.Missing, doctor.Needs, doctor.Missed, doctor.Exited}
+
 // assignToProgram makes a failure part of the incident of its program.
 func (s *situation) assignToProgram(one *sighting) {
 	p := &one.problem
@@ -159,18 +168,32 @@ func (s *situation) assignToProgram(one *sighting) {
 	switch {
 	case one.witness != "" && !s.nodes.isRunning(one.witness): // The cluster gets the time to replace a lost process.
 		one.stage, one.witness, one.delay = "", "", problemDelay
-	case p.Check == doctor.Degraded && s.nodes.countLost() > 0:
+	case p.Check == doctor.Degraded && s.isShortOfNodes(program):
 		one.stage = "node lost"
-	case p.Check == doctor.Degraded && !p.HasFailures || p.Check == doctor.Missing || p.Check == doctor.Needs:
+	case slices.Contains(absenceChecks, p.Check) && !p.HasFailures:
 		one.stage = ""
 	case p.Check == doctor.Fatal && !isReplicated: // The daemon has given up.
 		one.stage = "fatal"
 	default:
 		one.stage = "failing"
 	}
+	if !p.HasFailures && one.witness != "" && one.witness != s.nodes.self {
+		one.evidenceWait = evidenceLag
+		if slices.Contains(s.list.Unknown, one.witness) {
+			one.evidenceWait = maxEvidenceWait
+		}
+	}
 	if isReplicated {
 		one.witness = ""
 	}
+}
+
+// isShortOfNodes reports whether the loss of a node has left a replica without a node. The program may be nil.
+func (s *situation) isShortOfNodes(program *cluster.ProgramView) bool {
+	isStranded := func(r cluster.ReplicaView) bool {
+		return !r.IsStopped && r.Progress == cluster.ReplicaStuck && !s.nodes.isRunning(r.Nick)
+	}
+	return program != nil && s.nodes.countLost() > 0 && slices.ContainsFunc(program.Replicas, isStranded)
 }
 
 // ofAlarm returns the sighting for a record in the history of this node.

@@ -78,6 +78,8 @@ type conditions struct {
 	// not reach the receiver.
 	cutOff, outdated, offline string
 	isDeploying               bool
+	// isStranded is true if no node can take the replica web_1.
+	isStranded bool
 }
 
 type stagedNode struct {
@@ -199,6 +201,9 @@ func (n *stagedNode) View() *cluster.View {
 			{Name: process.ParseNamespec("shop:web_1")},
 		},
 	}}}
+	if now.isStranded {
+		view.Programs[0].Replicas[1].Progress = cluster.ReplicaStuck
+	}
 	for _, name := range []string{"db", "new", "old"} {
 		app := &cluster.ApplicationView{Name: name}
 		app.Rules.Managed = true

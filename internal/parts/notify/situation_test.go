@@ -1,0 +1,96 @@
+package notify
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/history"
+)
+
+func withEvidence(p doctor.Problem, cause string) doctor.Problem {
+	p.Problem, p.Evidence, p.HasFailures = cause, []string{cause}, true
+	return p
+}
+
+// expectText checks that the next hour brings one event, and that its message contains text.
+func (s *stage) expectText(event, text string) {
+	s.t.Helper()
+	if got := s.expect(time.Hour, event)[0].Text; !strings.Contains(got, text) {
+		s.t.Errorf("got %q, want it to contain %q", got, text)
+	}
+}
+
+func TestFailureOfInterruptedJobIsSent(t *testing.T) {
+	for _, check := range []doctor.Check{doctor.Exited, doctor.Missed} {
+		onStage(t, func(s *stage) {
+			interrupted := failure(check, "db", "n2")
+			s.list(interrupted)
+			s.expect(time.Hour, "open program/db")
+			s.list(withEvidence(failure(doctor.Exited, "db", "n2"), "table missing"))
+			s.expectText("open program/db", "table missing")
+			s.list(interrupted)
+			s.expect(time.Hour)
+			s.list()
+			s.expectText("closed program/db", "table missing")
+		})
+	}
+}
+
+func TestLostNodeRepeatsOnlyWhatItWorsens(t *testing.T) {
+	onStage(t, func(s *stage) {
+		s.list(failure(doctor.Unhealthy, "shop:web", "n2"))
+		s.expect(time.Hour, "open program/shop:web")
+		s.nodes["n1"].stop()
+		s.change(conditions{master: "n2", cutOff: "n1"})
+		s.list(failure(doctor.Degraded, "shop:web", ""))
+		s.expect(time.Hour)
+		s.change(conditions{master: "n2", cutOff: "n1", isStranded: true})
+		s.list(failure(doctor.Degraded, "shop:web", ""))
+		s.expect(time.Hour, "open program/shop:web")
+	})
+}
+
+func TestOpeningWaitsForEvidence(t *testing.T) {
+	bare := failure(doctor.Flapping, "shop:web", "n2")
+	complete := withEvidence(bare, "order 4812")
+	incomplete := doctor.List{Problems: []doctor.Problem{bare}, Unknown: []string{"n2"}}
+	for name, test := range map[string]func(*stage){
+		"another message is due": func(s *stage) {
+			s.nodes["n3"].list.set(doctor.List{Problems: []doctor.Problem{bare, fullDisk}})
+			s.expect(evidenceLag, "open "+fullDisk.Key())
+			s.list(complete, fullDisk)
+			s.expectText("open program/shop:web", "order 4812")
+		},
+		"the node reports late": func(s *stage) {
+			s.nodes["n1"].list.set(incomplete)
+			s.expect(maxEvidenceWait - time.Second)
+			s.list(complete)
+			s.expectText("open program/shop:web", "order 4812")
+		},
+		"the node stops reporting": func(s *stage) {
+			s.nodes["n1"].list.set(doctor.List{Problems: []doctor.Problem{complete}})
+			s.expect(time.Second)
+			s.nodes["n1"].list.set(incomplete)
+			s.expectText("open program/shop:web", "order 4812")
+		},
+		"the node never reports": func(s *stage) {
+			s.nodes["n1"].list.set(incomplete)
+			s.expect(maxEvidenceWait+soon, "open program/shop:web")
+		},
+	} {
+		t.Run(name, func(t *testing.T) { onStage(t, test) })
+	}
+}
+
+func TestLossOfReturningNodeIsSentAsLoss(t *testing.T) {
+	onStage(t, func(s *stage) {
+		s.list(doctor.Problem{Severity: doctor.Warning, Check: doctor.Ports, Name: "n2", Problem: "n2 answers"})
+		s.nodes["n1"].history.Add(history.Record{Name: "n2", Alarm: config.NotifyNodeLost, Text: "n2 is lost"})
+		s.expectText("open node/n2", "n1: n2 is lost")
+		s.list()
+		s.expectText("closed node/n2", "resolved: n2 is lost")
+	})
+}
