@@ -191,7 +191,13 @@ func (o *operation) restartInTurn(ctx context.Context, words ...string) error {
 		}
 		results, err = o.restartWithoutBudget(ctx, services)
 	}
-	return o.reportReplicas(restarting, words, results, err)
+	if err := o.reportReplicas(restarting, words, results, err); err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(results, func(r replicaResult) bool { return r.code == rpc.AbnormalTermination }); i >= 0 {
+		o.quoteCause(ctx, results[i].Replica)
+	}
+	return nil
 }
 
 // restartWithoutBudget restarts replicas one by one on an older daemon. It begins with those that are down, and stops no
@@ -252,6 +258,7 @@ func (o *operation) awaitTurns(
 		results, err = restart()
 		done <- err
 	}()
+	hasQuoted := false
 	for {
 		select {
 		case err := <-done:
@@ -264,6 +271,9 @@ func (o *operation) awaitTurns(
 				}
 				explain := func(r Replica) string { return o.explainStart(ctx, r) }
 				o.notef("%s: %s", strings.Join(words, " "), describeTurns(before, now, explain))
+				if r, isFailing := findFailing(before, now); isFailing && !hasQuoted {
+					hasQuoted = o.quoteCause(ctx, r)
+				}
 			}
 		}
 	}
