@@ -119,6 +119,9 @@ func listApps(view *cluster.View, list doctor.List, client caller.Caller, names 
 		case len(app.Programs) > 0:
 			apps = append(apps, app)
 		case !isNamed:
+		case list.HasFailedDeploy(name): // Its first version was withdrawn, so nothing serves.
+			app.State, app.Programs = "degraded", []AppProgram{}
+			apps = append(apps, app)
 		case !client.MayAccessAll(name):
 			return nil, outOfScopeFault(name)
 		default:

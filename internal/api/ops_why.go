@@ -57,21 +57,25 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (w Wh
 	go func() { listed <- o.listCallerProblems(ctx) }()
 	view, ns := replicaView(o.scheduler), process.ParseNamespec(name)
 	program, _ := o.findReplicas(ns)
+	isApp := view.NamesApp(name)
 	switch {
-	case view.NamesApp(name):
+	case isApp:
 		w = o.explainApp(ctx, name, view.ProgramsOf(name))
 	case program != nil:
 		w, err = o.explainReplicas(ctx, ns, program)
 	default:
 		w, err = o.topology.explainEverywhere(ctx, o, name)
 	}
-	if err != nil {
-		return Why{}, err
-	}
 	list := <-listed
+	if err != nil {
+		if !list.HasFailedDeploy(name) {
+			return Why{}, err
+		}
+		w, isApp = o.explainApp(ctx, name, nil), true
+	}
 	problems, position := list.OfProcess(w.Name), 1
 	switch {
-	case view.NamesApp(name):
+	case isApp:
 		problems, position = list.OfApp(name), 0
 	case program != nil && ns == program.Name:
 		problems = list.OfProgram(program)
@@ -82,6 +86,11 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (w Wh
 		problems = list.OfNode(w.Name)
 	}
 	w.Problems = newProblems(problems)
+	for i, p := range problems {
+		if p.Command == "supervisorctl why "+name { // The user has just run that command.
+			problems[i].Command = ""
+		}
+	}
 	w.Text = insertProblems(w.Text, position, problems, list.Unknown)
 	return w, nil
 }

@@ -46,6 +46,9 @@ func (o *operations) explainApp(ctx context.Context, name string, programs []*cl
 	client := caller.From(ctx)
 	w := Why{Name: name, Causes: []history.Record{}}
 	var lines []string
+	if len(programs) == 0 {
+		lines = []string{name + " has no version in use"}
+	}
 	for _, p := range programs {
 		replicas, isVisible := visibleReplicas(client, p)
 		if !isVisible {

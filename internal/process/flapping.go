@@ -8,6 +8,13 @@ const (
 	flappingPeriod   = 10 * time.Minute
 )
 
+// A replica of an app has recovered once it has stayed up for recoveryFactor times the longest interval between its
+// last restarts, and at least for minRecovery.
+const (
+	recoveryFactor = 3
+	minRecovery    = time.Minute
+)
+
 // Restarts tracks the automatic restarts since the last requested start. These follow an exit, a failed start,
 // or a stop that the daemon initiated, for example because of memory_restart.
 type Restarts struct {
@@ -22,20 +29,37 @@ func (r *Restarts) add(now time.Time) {
 	r.Latest[flappingRestarts-1] = now
 }
 
-// flappingUntil returns the time at which the process stops counting as flapping if it stays up. It returns
-// zero if there were too few restarts.
-func (r *Restarts) flappingUntil() time.Time {
-	oldest := r.Latest[0]
-	if oldest.IsZero() || r.Latest[flappingRestarts-1].Sub(oldest) > flappingPeriod {
+// FlappingUntil returns the time at which a process with the given automatic restarts, oldest first, stops counting as
+// flapping if it stays up. It returns zero if there were too few restarts.
+func FlappingUntil(restarts []time.Time, isInApp bool) time.Time {
+	latest := LatestRestarts(restarts)
+	if len(latest) < flappingRestarts {
 		return time.Time{}
 	}
-	return oldest.Add(flappingPeriod)
+	oldest, newest := latest[0], latest[flappingRestarts-1]
+	if oldest.IsZero() || newest.Sub(oldest) > flappingPeriod {
+		return time.Time{}
+	}
+	until := oldest.Add(flappingPeriod)
+	if !isInApp {
+		return until
+	}
+	recovery := minRecovery
+	for i, at := range latest[1:] {
+		recovery = max(recovery, recoveryFactor*at.Sub(latest[i]))
+	}
+	return earlier(until, newest.Add(recovery))
+}
+
+// LatestRestarts returns the end of a list of restarts, as far as FlappingUntil needs it.
+func LatestRestarts(restarts []time.Time) []time.Time {
+	return restarts[max(0, len(restarts)-flappingRestarts):]
 }
 
 // stableAt returns the time at which a flapping process will have stayed up for a whole flappingPeriod. It
 // returns zero if the process has not been flapping.
 func (r *Restarts) stableAt() time.Time {
-	if r.flappingUntil().IsZero() {
+	if FlappingUntil(r.Latest[:], false).IsZero() {
 		return time.Time{}
 	}
 	return r.Latest[flappingRestarts-1].Add(flappingPeriod)
@@ -49,7 +73,7 @@ func (s *step) clearFlapping() {
 	}
 }
 
-// Flapping reports whether the process is in a restart loop: three automatic restarts within ten minutes.
+// Flapping reports whether the process is in a restart loop. See [FlappingUntil].
 func (i *Info) Flapping(now time.Time) bool { return now.Before(i.FlappingUntil) }
 
 // WillRestart reports whether a process that is down will be started again automatically.

@@ -139,3 +139,24 @@ func TestAutomaticRestartsFlap(t *testing.T) {
 		s.expect("after a user's start", 0, false)
 	}
 }
+
+func TestAppRecoversInProportion(t *testing.T) {
+	for _, tt := range []struct {
+		app            string
+		interval, want time.Duration
+	}{
+		{"shop", time.Second, time.Minute},
+		{"shop", time.Minute, 3 * time.Minute},
+		{"shop", 4 * time.Minute, 2 * time.Minute},
+		{"", time.Minute, 8 * time.Minute},
+	} {
+		s := newStage(t, func(spec *Spec) { spec.App.Name = tt.app })
+		s.play(DoStart{}, ChildSpawned{12}, time.Second, TimerFired{})
+		for range flappingRestarts {
+			s.crash(tt.interval - time.Second)
+		}
+		if got := s.m.Info().FlappingUntil.Sub(s.m.Info().Start); got != tt.want {
+			t.Errorf("app %q, restarts every %v: recovers after %v, want %v", tt.app, tt.interval, got, tt.want)
+		}
+	}
+}

@@ -326,7 +326,7 @@ func (m *Machine) Info() Info {
 	}
 	isRestarting := m.m.StartAgain && m.m.PendingStart == nil
 	if info.State.IsRunning() || isRestarting || info.WillRestart(m.spec) {
-		info.FlappingUntil = m.m.Restarts.flappingUntil()
+		info.FlappingUntil = FlappingUntil(m.m.Restarts.Latest[:], m.spec.IsInApp())
 	}
 	info.Leased = m.ownership.Leased && m.m.PID != 0
 	if len(m.m.Parallel) > 0 {

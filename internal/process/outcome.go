@@ -31,7 +31,7 @@ type Outcome struct {
 	// Node is the nick of the node that the outcome comes from. It is set only for a job under a lease.
 	Node string `json:"node,omitempty"`
 	// Time is when the run ended, or when the last missed run was due. Since is the first such time in the current
-	// series of equal results. Both are in Unix seconds.
+	// series of successes, or of failures and misses. Both are in Unix seconds.
 	Time  int64 `json:"time,omitempty"`
 	Since int64 `json:"since,omitempty"`
 	// Token is the job's latest fencing token at the time, and Serial counts its outcomes.
@@ -54,7 +54,7 @@ func (o Outcome) Following(before Outcome) Outcome {
 	o.Token = max(o.Token, before.Token)
 	o.Serial = before.Serial + 1
 	o.Since = cmp.Or(o.Since, o.Time)
-	if o.Result == before.Result {
+	if o.Result == before.Result || o.IsProblem() && before.IsProblem() {
 		o.Since = min(o.Since, before.Since)
 	}
 	return o

@@ -2,10 +2,11 @@ package doctor
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/history/crash"
 )
 
 // findRollout returns the last roll-out of an app, or nil.
@@ -46,13 +47,13 @@ func failedDeploys(f Facts) (found []Problem) {
 
 func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
 	title := r.Subject.Title(r.To)
-	lines := strings.Split(r.Cause(), "\n")
+	lines := crash.Unquote(r.Cause())
 	p.Problem = fmt.Sprintf("the roll-out of %s has failed: %s", title, shorten(lines[0]))
 	p.Evidence = Excerpt(lines[1:])
 	p.Impact = r.Subject.Title(r.From) + " stays in use"
 	p.Hint = "remove the cause and deploy again; the next successful roll-out ends this warning"
 	p.Command = "supervisorctl releases " + p.Name
-	if r.From.Number > 0 && rollout.IsOfApp(*r) {
+	if rollout.IsOfApp(*r) {
 		p.Command = "supervisorctl why " + p.Name
 	}
 	switch {
@@ -68,4 +69,9 @@ func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
 		p.Change = &Change{Kind: ChangeDeploy, Time: p.Since, Summary: title + " was tried" + byUser(r.By.User)}
 	}
 	return p
+}
+
+// HasFailedDeploy reports whether the list has a failed deploy of an app, which need not have any version in use.
+func (l List) HasFailedDeploy(app string) bool {
+	return slices.ContainsFunc(l.OfApp(app), func(p Problem) bool { return p.Check == Deploy && p.Instance == rollout.App })
 }

@@ -127,6 +127,7 @@ type incident struct {
 func (in *incident) problems() []Problem {
 	if in.program != nil {
 		in.dropCured()
+		in.addMovedLoops()
 	}
 	slices.SortStableFunc(in.symptoms, func(a, b Symptom) int { return a.First.Compare(b.First) })
 	var others []Problem
@@ -268,7 +269,7 @@ func (in *incident) addEvidence(p *Problem) {
 	}
 	heading += ": " + last.Text
 	if count > 1 && last.Kind != SymptomGrowth {
-		heading += fmt.Sprintf(" (the last of %d failures)", count)
+		heading += fmt.Sprintf(" (the last of %d failures, at %s)", count, last.Last.UTC().Format("15:04:05 MST"))
 	}
 	p.Evidence = append([]string{heading}, last.Output...)
 	p.HasFailures = true

@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
@@ -48,6 +49,30 @@ func (in *incident) dropCured() {
 			!slices.ContainsFunc(in.symptoms, func(s Symptom) bool { return s.Process == p.Name && s.WasDown })
 		return isBrief || in.isOnTrial(r.Info.Replica.Version)
 	})
+}
+
+// addMovedLoops adds a finding for each replica that is flapping if its failures on all nodes are counted together. The
+// new node of a replica counts from zero, but a move cures nothing. A node on which the replica was given up does not
+// count, because the cluster has moved the replica in order to cure it.
+func (in *incident) addMovedLoops() {
+	ends := map[*cluster.ReplicaView][]time.Time{}
+	hasMoved := map[*cluster.ReplicaView]bool{}
+	for _, s := range in.symptoms {
+		r := in.findReplica(s.Process, s.At)
+		if s.At == "" || r.Info != nil && slices.Contains(r.Info.Replica.FailedOn.Names(), s.At) {
+			continue
+		}
+		ends[r] = append(ends[r], s.RunEnds...)
+		if s.At != r.Identifier || r.Info == nil || r.Info.Replica.IsLeaving {
+			hasMoved[r] = true
+		}
+	}
+	for r := range hasMoved {
+		slices.SortFunc(ends[r], time.Time.Compare)
+		info := &process.Info{Group: r.Name.Group, Name: r.Name.Process, State: process.Running}
+		info.FlappingUntil = process.FlappingUntil(ends[r], in.program.Definition.Version > 0)
+		in.findings = append(in.findings, Process(info, in.facts.Now)...)
+	}
 }
 
 // isOnTrial reports whether a roll-out is trying a version of the app, or is rolling it back.

@@ -11,8 +11,10 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
 // A stage plays incidents of shop:api, whose version 2 was deployed a minute ago.
@@ -111,6 +113,70 @@ func TestCrashLoopIsOneProblem(t *testing.T) {
 	s.enter(1, "n1", process.Backoff)
 	if p := s.list(1)[0]; p.Severity != Error {
 		t.Errorf("a retry after FATAL lowers the severity to %s", p.Severity)
+	}
+}
+
+func TestCrashLoopOutlastsAMove(t *testing.T) {
+	s := newStage(t)
+	crashOn := func(node string) {
+		s.pass(40 * time.Second)
+		s.enter(0, node, process.Exited)
+		s.enter(0, node, process.Running)
+	}
+	crashOn("n1")
+	began := s.Now
+	crashOn("n1")
+	crashOn("n1")
+	s.enter(0, "n1", process.Stopping)
+	s.logs["n1"].RecordRemoval(s.program.Replicas[0].Name, s.Now)
+	s.enter(0, "n2", process.Running)
+	for _, count := range []string{"3 failures", "4 failures", "5 failures"} {
+		s.Previous = nil
+		if p := s.list(1)[0]; p.Check != Flapping || p.Since.After(began) || !strings.Contains(p.Evidence[0], count) {
+			t.Errorf("after %s: got %+v", count, p)
+		}
+		crashOn("n2")
+	}
+	s.pass(3 * time.Minute)
+	s.list(0)
+}
+
+func TestRestartInPlaceEndsTheSeries(t *testing.T) {
+	s := newStage(t)
+	for _, state := range []process.State{process.Backoff, process.Running, process.Stopping, process.Starting, process.Running} {
+		s.enter(0, "n1", state)
+	}
+	s.list(0)
+}
+
+func TestSecretIsBlamedOnlyIfFailuresBeginWithIt(t *testing.T) {
+	for name, tt := range map[string]struct {
+		// The first run that fails starts and ends so long after the change.
+		start, end  time.Duration
+		how, output string
+		want        ChangeKind
+	}{
+		"fails with it":       {time.Second, 5 * time.Second, "exit status 3", "", ChangeSecret},
+		"fails without it":    {-time.Second, 5 * time.Second, "exit status 3", "", ChangeDeploy},
+		"killed without it":   {-time.Second, 5 * time.Second, "SIGKILL", "", ChangeSecret},
+		"has worked with it":  {time.Second, 5 * time.Minute, "SIGKILL", "", ChangeDeploy},
+		"named in the output": {time.Second, 5 * time.Minute, "exit status 3", "DB is wrong", ChangeSecret},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStage(t)
+			s.set("shop", settings.Secret, "DB")
+			run := &process.Info{Group: "shop", Name: "api_1", State: process.Exited, Version: 2, How: tt.how}
+			run.Start = s.Now.Add(tt.start)
+			s.pass(tt.end)
+			s.logs["n2"].RecordState(run, &process.Spec{Replica: &process.Replica{}}, s.View.Settings, s.Now)
+			s.enter(1, "n2", process.Backoff)
+			s.enter(1, "n2", process.Backoff)
+			s.logs["n2"][run.Namespec()][SymptomCrash].Output = []string{tt.output}
+			p := s.list(1)[0]
+			if p.Change.Kind != tt.want || !strings.Contains(p.Hint, "DB") || !strings.Contains(p.Hint, "version 2") {
+				t.Errorf("got %q with the hint %q, want %q and both changes", p.Change.Kind, p.Hint, tt.want)
+			}
+		})
 	}
 }
 
@@ -243,6 +309,25 @@ func TestFailedDeploy(t *testing.T) {
 	s.list(0)
 	r.Phase, r.FromClock = rollout.RolledBack, r.Clock+1 // A user has cancelled the roll-out.
 	s.list(0)
+}
+
+func TestFailedFirstDeploy(t *testing.T) {
+	s := newStage(t)
+	r := &s.Rollouts[0]
+	output := []string{"Traceback", "ImportError: redis"}
+	r.From.Number = 0
+	r.Reason = "api_0 is BACKOFF\nlast output: ImportError: redis" + crash.Quote("shop:api_0", output)
+	for phase, want := range map[rollout.Phase]int{rollout.Changing: 0, rollout.RolledBack: 0, rollout.Done: 1} {
+		r.Phase = phase
+		plan := []supervisor.Planned{{Namespec: s.program.Replicas[0].Name, Action: supervisor.RemoveAction}}
+		if got := UnappliedGroups(OmitRollouts(plan, s.Rollouts)); len(got) != want {
+			t.Errorf("in the phase %v: got %+v, want %d warnings", phase, got, want)
+		}
+	}
+	r.Phase = rollout.RolledBack
+	if p := s.list(1)[0]; !slices.Equal(p.Evidence, output) {
+		t.Errorf("got the evidence %q, want %q", p.Evidence, output)
+	}
 }
 
 func TestMemoryGrowth(t *testing.T) {

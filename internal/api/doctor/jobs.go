@@ -55,6 +55,27 @@ func outcomeProblem(i *process.Info) Problem {
 	return p
 }
 
+// adviseMajorityFirst replaces the advice to start a missed cluster-wide job while the node self has no majority,
+// without which the job cannot start.
+func adviseMajorityFirst(self string, found []Problem) {
+	lacksMajority := func(p Problem) bool { return p.Node == self && p.Check == Majority && p.Severity == Error }
+	if !slices.ContainsFunc(found, lacksMajority) {
+		return
+	}
+	absent := slices.IndexFunc(found, func(p Problem) bool { return p.Instance == AbsentInstance })
+	for i := range found {
+		p := &found[i]
+		if p.Check != Missed || p.At != "" {
+			continue
+		}
+		p.Hint = "bring a majority of the voters back; then supervisorctl start " + p.Name + " runs it at once"
+		p.Command = "supervisorctl why " + p.Name
+		if absent >= 0 {
+			p.Command = found[absent].Command
+		}
+	}
+}
+
 func isFailedState(p Problem) bool { return p.Check == Fatal || p.Check == Exited }
 func isFlapping(p Problem) bool    { return p.Check == Flapping }
 

@@ -42,3 +42,26 @@ func TestWrongClockIsReportedForAWhile(t *testing.T) {
 		t.Errorf("got %v and later %v, want one warning and later none", early, late)
 	}
 }
+
+func TestMissKeepsTheAgeOfAFailingJob(t *testing.T) {
+	var o process.Outcome
+	for i, result := range []process.Result{process.RunSucceeded, process.RunFailed, process.RunMissed, process.RunFailed} {
+		o = process.Outcome{Result: result, Time: int64(100 + i)}.Following(o)
+	}
+	if got := outcomeProblem(&process.Info{Outcome: o}).Since.Unix(); got != 101 {
+		t.Errorf("got %d, want the time of the first failure", got)
+	}
+}
+
+func TestMissedJobNeedsAMajorityToStart(t *testing.T) {
+	found := []Problem{
+		outcomeProblem(&process.Info{Group: "shop", Name: "job", Outcome: process.Outcome{Result: process.RunMissed}}),
+		{Severity: Error, Check: Majority, Node: "n1"},
+		{Severity: Error, Check: Lost, Name: "n3", Instance: AbsentInstance, Command: "supervisorctl why n3"},
+	}
+	for self, want := range map[string]string{"n1": "supervisorctl why n3", "n2": "supervisorctl start shop:job"} {
+		if got := Merge(self, found)[0].Command; got != want {
+			t.Errorf("on %s: got %q, want %q", self, got, want)
+		}
+	}
+}

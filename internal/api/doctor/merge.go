@@ -52,6 +52,7 @@ func Merge(self string, found []Problem) []Problem {
 		found = slices.DeleteFunc(found, Problem.needsCluster)
 	}
 	slices.SortStableFunc(found, Compare)
+	adviseMajorityFirst(self, found)
 	var merged []Problem
 	isListed := map[string]bool{}
 	for _, p := range found {

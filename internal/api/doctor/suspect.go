@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 const (
@@ -17,6 +18,8 @@ const (
 	suspectPeriod = time.Hour
 	// scalePeriod is the same for a scale, which takes effect at once.
 	scalePeriod = 5 * time.Second
+	// provingRun is how long a run must last to show that its secrets work.
+	provingRun = time.Minute
 	// maxSuspectSecrets limits the names in a Change.
 	maxSuspectSecrets = 5
 )
@@ -25,6 +28,24 @@ const (
 type SecretChange struct {
 	Name string    `json:"name"`
 	Time time.Time `json:"time"`
+	// IsUnlikely is true if the process has failed without the new value too, or has worked with it.
+	IsUnlikely bool `json:"is_unlikely,omitempty"`
+}
+
+// judgeSecrets returns a copy of s.Secrets with IsUnlikely set. The run i is the first or second to fail in the series,
+// and is not yet recorded in s.
+func (s *Symptom) judgeSecrets(i *process.Info, now time.Time) []SecretChange {
+	isJob := i.Outcome.Result != "" // A failed run of a job proves nothing, however long it took.
+	changes := slices.Clone(s.Secrets)
+	for n, c := range changes {
+		start, end := i.Start, now
+		// The first run decides if it had the new value, or has failed in the same way without it.
+		if s.Count > 0 && (c.Time.Before(s.Started) || c.Time.Before(s.Last) && s.how == i.How) {
+			start, end = s.Started, s.Last
+		}
+		changes[n].IsUnlikely = !c.Time.Before(start) || !isJob && end.Sub(start) > provingRun
+	}
+	return changes
 }
 
 // recentSecrets returns the secrets of an app that have changed in the suspectPeriod before a time, the latest first.
@@ -58,13 +79,18 @@ func (in *incident) addSuspect(p *Problem) {
 	if scale := in.suspectScale(p); scale != nil && (latest == nil || latest == deploy && scale.Time.After(deploy.Time)) {
 		latest = scale
 	}
-	if latest == nil {
-		return
+	if latest != nil {
+		p.Change = &latest.Change
+		if latest.command != "" {
+			p.Command = latest.command
+			p.Hint = latest.hint
+		}
 	}
-	p.Change = &latest.Change
-	if latest.command != "" {
-		p.Command = latest.command
-		p.Hint = latest.hint
+	if deploy != nil && latest != deploy {
+		p.Hint += "; a less likely cause is that " + deploy.Summary
+	}
+	if secrets := in.changedSecrets(p, deploy); secrets != nil && (latest == nil || latest.Kind != ChangeSecret) {
+		p.Hint += "; a less likely cause is the change of the secret " + secrets[len(secrets)-1].Name
 	}
 }
 
@@ -103,16 +129,32 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 	return s
 }
 
-// suspectSecret returns the secrets that have changed after the deploy, which may be nil, and that a failed run has got.
-func (in *incident) suspectSecret(p *Problem, deploy *suspect) *suspect {
+// lastFailedStart returns the start of the latest run that has failed. The incident must have a symptom.
+func (in *incident) lastFailedStart() time.Time {
+	return slices.MaxFunc(in.symptoms, func(a, b Symptom) int { return a.Started.Compare(b.Started) }).Started
+}
+
+// changedSecrets returns the secrets that have changed after the deploy, which may be nil, and that a failed run has
+// got. The latest comes last.
+func (in *incident) changedSecrets(p *Problem, deploy *suspect) (changes []SecretChange) {
 	if len(in.symptoms) == 0 || p.Check == Leak {
 		return nil
 	}
-	started := slices.MaxFunc(in.symptoms, func(a, b Symptom) int { return a.Started.Compare(b.Started) }).Started
+	for _, c := range slices.Backward(in.symptoms[0].Secrets) {
+		if c.Time.Before(in.lastFailedStart()) && (deploy == nil || c.Time.After(deploy.Time)) {
+			changes = append(changes, c)
+		}
+	}
+	return changes
+}
+
+// suspectSecret returns the changed secrets with which the failures began, or which the output names.
+func (in *incident) suspectSecret(p *Problem, deploy *suspect) *suspect {
+	output := strings.Join(p.Evidence, "\n")
 	var names []string
 	s := &suspect{Change: Change{Kind: ChangeSecret}}
-	for _, c := range slices.Backward(in.symptoms[0].Secrets) {
-		if c.Time.Before(started) && (deploy == nil || c.Time.After(deploy.Time)) {
+	for _, c := range in.changedSecrets(p, deploy) {
+		if !c.IsUnlikely || strings.Contains(output, c.Name) {
 			names = append(names, c.Name)
 			s.Time = c.Time
 		}
@@ -125,7 +167,6 @@ func (in *incident) suspectSecret(p *Problem, deploy *suspect) *suspect {
 	if len(names) > 1 {
 		s.Summary = "the secrets " + strings.Join(names, ", ") + " were changed"
 	}
-	output := strings.Join(p.Evidence, "\n")
 	if i := slices.IndexFunc(names, func(name string) bool { return strings.Contains(output, name) }); i >= 0 {
 		name = names[i]
 	}
@@ -136,7 +177,7 @@ func (in *incident) suspectSecret(p *Problem, deploy *suspect) *suspect {
 	s.command = "supervisorctl secret set " + in.name.Group + " " + name
 	s.hint = "correct the secret with " + s.command + ", then run " + restart
 	current, _ := in.facts.View.Settings.Get(settings.Key{Application: in.name.Group, Kind: settings.Secret, Name: name})
-	if current.Clock > started.UnixMicro() {
+	if current.Clock > in.lastFailedStart().UnixMicro() {
 		s.command = restart
 		s.hint = "the secret " + name + " has a new value, which " + restart + " applies"
 	}

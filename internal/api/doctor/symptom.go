@@ -36,6 +36,8 @@ type Symptom struct {
 	IsOngoing bool `json:"is_ongoing,omitempty"`
 	// WasDown is true if the process was not started again at once after one of the failures.
 	WasDown bool `json:"was_down,omitempty"`
+	// RunEnds has the times of the last few failures that ended a successfully started run, oldest first.
+	RunEnds []time.Time `json:"run_ends,omitempty"`
 	// Secrets lists the secrets of the app that had changed shortly before the first failure.
 	Secrets []SecretChange `json:"secrets,omitempty"`
 
@@ -45,6 +47,11 @@ type Symptom struct {
 	// HasReport is true if the node has a crash report of the series. Output is then an excerpt from it.
 	HasReport bool     `json:"has_report,omitempty"`
 	Output    []string `json:"output,omitempty"`
+
+	// how is the value of process.Info.How at the last failure.
+	how string
+	// wasStopped is true if the replica was stopped on request. That is a move, unless this node starts it again.
+	wasStopped bool
 }
 
 // SymptomKind says how a process has failed.
@@ -89,11 +96,22 @@ func (l SymptomLog) RecordState(i *process.Info, spec *process.Spec, current set
 	case i.State == process.Running:
 		l.markRecovered(i.Namespec())
 	case i.Cause.By.API == caller.Repair:
+	case i.State == process.Stopping && spec.Replica != nil:
+		l.markRecovered(i.Namespec())
+		for _, s := range l[i.Namespec()] {
+			s.wasStopped = true
+		}
 	case i.State == process.Stopping, i.State == process.Starting && i.Restarts == 0:
 		delete(l, i.Namespec()) // A requested stop or start ends all series.
+	case i.State == process.Starting:
+		maps.DeleteFunc(l[i.Namespec()], func(_ SymptomKind, s *Symptom) bool { return s.wasStopped })
 	}
-	if s != nil {
-		s.IsReplica = spec.Replica != nil
+	if s == nil {
+		return
+	}
+	s.IsReplica = spec.Replica != nil
+	if i.State != process.Backoff {
+		s.RunEnds = process.LatestRestarts(append(slices.Clip(s.RunEnds), now))
 	}
 }
 
@@ -134,6 +152,11 @@ func (l SymptomLog) add(kind SymptomKind, i *process.Info, text string, current 
 	if s.Count <= 1 && !s.IsOngoing {
 		s.Secrets = recentSecrets(current, i.Group, now)
 	}
+	if s.Count <= 1 {
+		s.Secrets = s.judgeSecrets(i, now)
+	}
+	s.how = i.How
+	s.wasStopped = false
 	s.Count++
 	s.Last = now
 	s.IsOngoing = true

@@ -61,3 +61,19 @@ func RemoveQuotes(message string) string {
 	}
 	return strings.Join(kept, "\n")
 }
+
+// Unquote returns the lines of a message without the headings and margins of Quote, for callers that add a margin of
+// their own. It omits a line that only repeats the last output.
+func Unquote(message string) (kept []string) {
+	lines := strings.Split(message, "\n")
+	for i, line := range lines {
+		text, isQuoted := strings.CutPrefix(line, quoteMargin)
+		isBeforeQuote := i+1 < len(lines) && strings.HasPrefix(lines[i+1], quoteMargin)
+		last, isLastOutput := strings.CutPrefix(line, "last output: ")
+		isRepeated := isLastOutput && slices.Contains(lines, quoteMargin+last)
+		if i == 0 || isQuoted || !isBeforeQuote && !isRepeated {
+			kept = append(kept, text)
+		}
+	}
+	return kept
+}

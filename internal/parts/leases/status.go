@@ -141,7 +141,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 		})
 	} else if v := p.view.Load(); v != nil && v.Majority {
 		configured, _ := p.configuredVoters()
-		found = voterWarnings(v.Voters, configured, p.absentVoters(v.Voters))
+		found = voterWarnings(p.deps.Cluster.View(), v.Voters, configured, p.absentVoters(v.Voters))
 	}
 	if reason := p.voterCountWarning(p.Voters()); reason != "" {
 		found = append(found, doctor.Problem{

@@ -191,15 +191,34 @@ func (p *Part) absentVoters(voters []string) []string {
 // spareVoters returns how many more voters can be lost before the majority ends. It is negative without a majority.
 func spareVoters(voters, absent int) int { return voters - absent - (voters/2 + 1) }
 
+// describeAbsentVoters says which voters a user has taken down and which are out of reach, and what to do about it.
+func describeAbsentVoters(view *cluster.View, absent []string) (text, hint string) {
+	var clauses []string
+	unreachable := slices.Clone(absent)
+	for _, n := range view.Instances {
+		kind := n.DownReason.Kind
+		if i := slices.Index(unreachable, n.Nick); i >= 0 && (kind == cluster.WasShutDown || kind == cluster.WasRestarted) {
+			clauses = append(clauses, n.Nick+" "+n.DownReason.String())
+			unreachable = slices.Delete(unreachable, i, i+1)
+		}
+	}
+	hint = "take no other voter down until the daemon runs again on " + strings.Join(absent, ", ")
+	if len(unreachable) > 0 {
+		clauses = append(clauses, "out of reach: "+strings.Join(unreachable, ", "))
+		hint = "bring the voters back, or replace them: edit core_identifiers and run reread, or use remove-node"
+	}
+	return strings.Join(clauses, "; "), hint
+}
+
 // voterWarnings reports a majority that the next loss would end, and a change of the voters that is not complete.
-func voterWarnings(voters, configured, absent []string) (found []doctor.Problem) {
+func voterWarnings(view *cluster.View, voters, configured, absent []string) (found []doctor.Problem) {
 	if len(absent) > 0 && spareVoters(len(voters), len(absent)) <= 0 {
+		text, hint := describeAbsentVoters(view, absent)
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning,
 			Check:    doctor.Majority,
-			Problem:  "the loss of one more voter ends the majority; out of reach: " + strings.Join(absent, ", "),
-			Hint: "bring the voters back, or replace them: " +
-				"edit core_identifiers and run reread, or use remove-node",
+			Problem:  "the loss of one more voter ends the majority; " + text,
+			Hint:     hint,
 			Instance: "spare",
 			Shared:   true,
 			CausedBy: doctor.NodeResources(absent...),

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/node/certs"
@@ -36,7 +37,7 @@ func TestVoterWarnings(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			got := ""
-			for _, p := range voterWarnings(strings.Fields(tc.voters), strings.Fields(tc.configured),
+			for _, p := range voterWarnings(&cluster.View{}, strings.Fields(tc.voters), strings.Fields(tc.configured),
 				strings.Fields(tc.absent)) {
 				got += p.Problem
 			}
@@ -79,5 +80,20 @@ func TestWriteReportsOnlyDurableVoters(t *testing.T) {
 				t.Errorf("loaded %v, want %v", got, voters)
 			}
 		})
+	}
+}
+
+func TestVoterWarningNamesPlannedShutdown(t *testing.T) {
+	n3 := &cluster.InstanceView{Identity: cluster.Identity{Nick: "n3"}}
+	view := &cluster.View{Instances: []*cluster.InstanceView{n3}}
+	for kind, want := range map[cluster.DownKind]string{
+		cluster.WasShutDown: "majority; n3 was shut down",
+		cluster.WasLost:     "majority; out of reach: n3",
+	} {
+		n3.DownReason.Kind = kind
+		p := voterWarnings(view, []string{"n1", "n2", "n3"}, nil, []string{"n3"})[0]
+		if !strings.HasSuffix(p.Problem, want) || strings.Contains(p.Hint, "remove-node") != (kind == cluster.WasLost) {
+			t.Errorf("got %q with the hint %q, want %q", p.Problem, p.Hint, want)
+		}
 	}
 }

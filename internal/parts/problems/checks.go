@@ -167,5 +167,8 @@ func (m *Part) unappliedGroups(fresh *config.Config) []doctor.Problem {
 	plan, _ = sup.PlanGroups(fresh, func(group string) bool {
 		return isUnapplied[group] && fresh.GroupError(group) == nil
 	})
+	if m.deps.LastRollouts != nil {
+		plan = doctor.OmitRollouts(plan, m.deps.LastRollouts())
+	}
 	return doctor.UnappliedGroups(plan)
 }
