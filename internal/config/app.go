@@ -32,6 +32,8 @@ type AppSource struct {
 	DefaultPath string `json:"default_path"`
 	// IsDraft is true if the version is only examined, so that no process starts from the result.
 	IsDraft bool `json:"-"`
+	// MayUseCredentials lets a draft have placeholders for the node's credentials, as an installed version always may.
+	MayUseCredentials bool `json:"-"`
 }
 
 // App is the [app:name] section of the version that a node uses.
@@ -56,6 +58,8 @@ type App struct {
 	Users []int
 	// PrivateFiles has the absolute paths of the app's file, and of the files that hold its variables.
 	PrivateFiles []string
+	// Credentials names the node's credentials that the version still gets, because its placeholders need them.
+	Credentials CredentialVariables
 }
 
 func (a *App) options(*section) []option {

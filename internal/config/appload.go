@@ -67,11 +67,12 @@ func (l *loader) addApps(c *Config) {
 	l.withheld = c.Credentials
 	var apps []*appLoader
 	for _, file := range l.apps {
-		a := l.newAppLoader(file, file.Name+"/"+AppFile)
-		if a.problems == nil {
-			a.read(c, func(section string, nodes ini.Value) bool {
-				return a.parseNodesOption(section, nodes).Has(l.localNames...)
-			})
+		a := l.loadApp(c, file, nil)
+		// A version may be older than the withholding of a variable. That must not stop an app that is in service.
+		if a.problems != nil && (!file.IsDraft || file.MayUseCredentials) {
+			if needed := c.Credentials.usedIn(a.doc); needed != nil {
+				a = l.loadApp(c, file, needed)
+			}
 		}
 		apps = append(apps, a)
 	}
@@ -89,6 +90,26 @@ func (l *loader) addApps(c *Config) {
 		c.Notify = append(c.Notify, a.result.Notify...)
 	}
 	slices.SortStableFunc(c.Groups, compareGroups)
+}
+
+// loadApp reads the sections of an app that apply to this node. Its placeholders may use the granted credentials.
+func (l *loader) loadApp(node *Config, file SavedApp, granted CredentialVariables) *appLoader {
+	a := l.newAppLoader(file, file.Name+"/"+AppFile)
+	if a.problems != nil {
+		return a
+	}
+	for _, name := range granted {
+		if value, isSet := l.env["ENV_"+name]; isSet {
+			a.env["ENV_"+name] = value
+		}
+	}
+	a.read(node, func(section string, nodes ini.Value) bool {
+		return a.parseNodesOption(section, nodes).Has(l.localNames...)
+	})
+	if a.result.Apps != nil {
+		a.result.Apps[0].Credentials = granted
+	}
+	return a
 }
 
 // asBroken describes an app with errors. If a group of the node has the app's name, that group stays usable.

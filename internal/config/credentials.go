@@ -13,7 +13,7 @@ import (
 )
 
 // CredentialVariables names the environment variables that the node's configuration uses as credentials. Apps get
-// them neither in their environment nor as placeholders.
+// them neither in their environment nor as placeholders, except for those in [App.Credentials].
 type CredentialVariables []string
 
 // RemoveFrom returns a copy of environ, whose entries have the form NAME=VALUE, without the variables.
@@ -31,6 +31,26 @@ func (c CredentialVariables) removePlaceholders(vars ini.Vars) ini.Vars {
 		delete(vars, "ENV_"+name)
 	}
 	return vars
+}
+
+// usedIn returns the variables for which doc has a placeholder. doc may be nil.
+func (c CredentialVariables) usedIn(doc *ini.Document) (used CredentialVariables) {
+	if doc == nil {
+		return nil
+	}
+	var names []string
+	for _, section := range doc.Sections() {
+		for _, key := range doc.Keys(section) {
+			v, _ := doc.Lookup(section, key)
+			names = append(names, variablesIn(v.Text)...)
+		}
+	}
+	for _, name := range c {
+		if slices.Contains(names, name) {
+			used = append(used, name)
+		}
+	}
+	return used
 }
 
 // EnvironmentForApps returns the variables of [supervisord] environment that apps inherit.

@@ -1,9 +1,21 @@
 package config
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 )
+
+// draftSite is an appSite whose versions are all drafts.
+type draftSite struct{ appSite }
+
+func (s draftSite) Apps(head *Config) []AppSource {
+	apps := s.appSite.Apps(head)
+	for i := range apps {
+		apps[i].IsDraft = true
+	}
+	return apps
+}
 
 func TestCredentialsAreWithheldFromApps(t *testing.T) {
 	for _, name := range []string{"A", "B", "API_TOKEN"} {
@@ -25,8 +37,17 @@ func TestCredentialsAreWithheldFromApps(t *testing.T) {
 		if got := strings.Join(c.Credentials, " "); got != test.want {
 			t.Errorf("%q: got the credentials %q, want %q", test.own, got, test.want)
 		}
-		if err := c.AppError("shop"); (err != nil) != strings.HasPrefix(test.want+" ", "A ") {
-			t.Errorf("%q: an app with a placeholder for A has the error %v", test.own, err)
+		isWithheld := strings.HasPrefix(test.want+" ", "A ")
+		shop, _ := c.App("shop")
+		if err := c.AppError("shop"); err != nil || (strings.Join(shop.Credentials, " ") == "A") != isWithheld {
+			t.Errorf("%q: an installed app with a placeholder for A gets %q, and the error %v", test.own, shop.Credentials, err)
+		}
+		drafts, err := Load(filepath.Join(c.Here, conf), Flags{Site: draftSite{appSite{version: 2}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := drafts.AppError("shop"); (err != nil) != isWithheld {
+			t.Errorf("%q: a draft with a placeholder for A has the error %v", test.own, err)
 		}
 		blog, _ := c.Group("blog")
 		for _, v := range blog.Specs[0].Environment {

@@ -114,7 +114,7 @@ func (l *loader) globalVars() ini.Vars {
 }
 
 func (l *loader) fail(p Problem) {
-	p.Sensitive = p.Sensitive || l.mayHoldSecret(p.Section, p.Key)
+	p.Sensitive = p.Sensitive || p.Kind != ini.KindWithheldVariable && l.mayHoldSecret(p.Section, p.Key)
 	place := p.dedupKey()
 	if l.reported[place] {
 		return
@@ -220,7 +220,8 @@ func (s *section) failWith(pos ini.Position, key string, err error) {
 	}
 	if name := strings.TrimPrefix(p.Subject, "ENV_"); p.lacksEnvironmentVariable() && slices.Contains(s.withheld, name) {
 		text := name + " is a credential of the node, which no app gets: give the app its own with supervisorctl secret set"
-		p = Problem{Text: text}.at(pos, in, key)
+		s.loader.fail(Problem{Kind: ini.KindWithheldVariable, Text: text}.at(pos, in, key))
+		return
 	}
 	if s.appendsLocation {
 		p.Brief = p.BriefText()

@@ -16,6 +16,9 @@ type AppVersion struct {
 	FirstNumber int `json:"first_number,omitempty"`
 	// Keep is the keep option, for the nodes that the app's nodes option excludes.
 	Keep int `json:"keep,omitempty"`
+	// HasSafeModes is true if a node closes a new path of the app to other users. It is false in all versions of an app
+	// that an older daemon has set up, because other users may depend on its open modes.
+	HasSafeModes bool `json:"safe_modes,omitempty"`
 }
 
 // IsRemoval reports whether the request undeploys an app.
@@ -30,6 +33,7 @@ func IsOfApp(r Rollout) bool { return r.Subject.Kind() == App }
 func (r *Rollout) numberAppVersion() {
 	if !r.ReusesVersion {
 		r.To.App.FirstNumber = cmp.Or(r.From.App.FirstNumber, r.To.Number)
+		r.To.App.HasSafeModes = r.From.Number == 0 || r.From.App.HasSafeModes
 	}
 	r.Replicas = slices.Clone(r.Replicas)
 	for i := range r.Replicas {

@@ -102,3 +102,20 @@ func TestAppWaitsForPortsOfRunningRollout(t *testing.T) {
 		}
 	}
 }
+
+func TestVersionsInheritSafeModes(t *testing.T) {
+	for _, test := range []struct {
+		from Version
+		want bool
+	}{
+		{want: true},
+		{from: Version{Number: 1, App: AppVersion{HasSafeModes: true}}, want: true},
+		{from: Version{Number: 1}, want: false},
+	} {
+		r := Rollout{From: test.from}
+		r.numberAppVersion()
+		if got := r.To.App.HasSafeModes; got != test.want {
+			t.Errorf("the version after %+v has safe modes: got %t, want %t", test.from, got, test.want)
+		}
+	}
+}

@@ -14,6 +14,8 @@ const (
 	KindBadFormat
 	// KindUnknownVariable means that a placeholder names an undefined variable, which is in Error.Subject.
 	KindUnknownVariable
+	// KindWithheldVariable means that an app's placeholder names a credential of the node. The text quotes no value.
+	KindWithheldVariable
 	KindBadEnvironment
 	KindUnclosedQuote
 	KindUnknownProgram

@@ -208,10 +208,10 @@ func (d appDraftSite) Apps(head *config.Config) []config.AppSource {
 	return configfiles.WithApp(d.Site.Apps(head), d.app)
 }
 
-// withDraft calls f with the configuration that the node would have with a manifest as the version of that number.
-// The sources of the app's templates exist only during the call.
-func (a *apps) withDraft(name string, number int, manifest files, f func(*config.Config) error) error {
-	deps := a.deps
+// withDraft calls f with the configuration that the node would have with a manifest as the version that draft names.
+// It fills in the folders of draft. The sources of the app's templates exist only during the call.
+func (a *apps) withDraft(draft config.AppSource, manifest files, f func(*config.Config) error) error {
+	deps, name := a.deps, draft.Name
 	if err := statedir.Claim(deps.Config, deps.State); err != nil {
 		return err
 	}
@@ -226,13 +226,10 @@ func (a *apps) withDraft(name string, number int, manifest files, f func(*config
 	if dir == "" {
 		return err
 	}
-	site := appDraftSite{Site: deps.Loader.Flags().Site, app: config.AppSource{
-		Name:        name,
-		Version:     number,
-		Dir:         dir,
-		DefaultPath: configfiles.DefaultAppPath(deps.Config, name),
-		IsDraft:     true,
-	}}
+	draft.Dir = dir
+	draft.DefaultPath = configfiles.DefaultAppPath(deps.Config, name)
+	draft.IsDraft = true
+	site := appDraftSite{Site: deps.Loader.Flags().Site, app: draft}
 	cfg, err := deps.Loader.ReadAt(site, deps.Path, config.LoadPartly)
 	switch {
 	case err != nil:
@@ -256,20 +253,22 @@ func (a *apps) findUnpacked(name string, manifest files) string {
 	return ""
 }
 
-// readSection returns the [app:x] section of a stored version, and whether its nodes option admits this node.
-// It creates the app's account if the version needs it, so only the tasks of a roll-out may call it.
-func (a *apps) readSection(name string, v rollout.Version) (app config.App, isHere bool, err error) {
+// readSection returns the [app:x] section of a task's version, and whether its nodes option admits this node.
+// It creates the app's account if the version needs it.
+func (a *apps) readSection(t rollout.Task) (app config.App, isHere bool, err error) {
+	name, v := t.Rollout.Subject.Name(), t.Version
+	draft := config.AppSource{Name: name, Version: v.Number, MayUseCredentials: a.mayUseCredentials(t)}
 	read := func(cfg *config.Config) error {
 		app, isHere = cfg.App(name)
 		return nil
 	}
 	manifest, err := a.readManifest(name, v.App.ManifestSum)
 	if err == nil {
-		err = a.withDraft(name, v.Number, manifest, read)
+		err = a.withDraft(draft, manifest, read)
 	}
 	if err == nil && app.NeedsAccount {
 		if err = a.createAccount(name); err == nil {
-			err = a.withDraft(name, v.Number, manifest, read)
+			err = a.withDraft(draft, manifest, read)
 		}
 	}
 	return app, isHere, err

@@ -70,8 +70,8 @@ func (a *apps) createPath(app *config.App, t rollout.Task) (releaseDir, error) {
 	if err == nil {
 		err = a.takeOverPath(dir, t)
 	}
-	isNewApp := isNew || isFirstVersion(t) && !dir.hasContent(releasesFolder)
-	if err == nil && isNewApp && !dir.hasSafeModes() {
+	// A path without versions is new, or has only data that was restored or left by an undeployed app.
+	if err == nil && t.Version.App.HasSafeModes && !dir.hasContent(releasesFolder) && !dir.hasSafeModes() {
 		err = dir.enableSafeModes()
 	}
 	if err == nil {

@@ -49,7 +49,9 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 		return err
 	}
 	// With the number in use, the plan does not show the new folder and SUPERVISOR_RELEASE as changes.
-	return a.withDraft(name, max(1, a.readPointer(name)), manifest, func(cfg *config.Config) error {
+	draft := config.AppSource{Name: name, Version: max(1, a.readPointer(name))}
+	draft.MayUseCredentials = q.ReusesVersion && a.isAdminHere(caller.From(ctx))
+	return a.withDraft(draft, manifest, func(cfg *config.Config) error {
 		found.Warnings = append(found.Warnings, lintOnNode(ctx, name, manifest, cfg)...)
 		err := errors.Join(a.planPath(q, used, cfg, found), a.planGroups(ctx, name, cfg, found))
 		former, _ := a.readManifest(name, used.App.ManifestSum) // Without it, all limits count as new.

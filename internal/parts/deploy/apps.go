@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
@@ -78,6 +79,25 @@ func (a *apps) inspect(name string, v rollout.Version) diskDifference {
 	return a.inspectFolder(dir, v)
 }
 
+// loadProblems reports the installed apps whose files have errors on this node. inspect reports a missing account.
+func (a *apps) loadProblems() (found []doctor.Problem) {
+	cfg := a.deps.Supervisor.Loaded()
+	for _, b := range cfg.Broken {
+		if b.App == "" || cfg.LacksAccount(b.App) {
+			continue
+		}
+		found = append(found, doctor.Problem{
+			Severity: doctor.Error,
+			Check:    doctor.Changed,
+			Problem:  "the app " + b.App + " cannot be loaded: " + b.Problems[0].String(),
+			Impact:   "the daemon starts without the app",
+			Hint:     "deploy a corrected version, or restore what the file needs on this node",
+			Instance: "app " + b.App,
+		})
+	}
+	return found
+}
+
 func (a *apps) prepare(ctx context.Context, t rollout.Task) error {
 	name := t.Rollout.Subject.Name()
 	for _, sum := range []string{t.Version.App.ManifestSum, t.Version.App.AdminSum} {
@@ -92,7 +112,7 @@ func (a *apps) prepare(ctx context.Context, t rollout.Task) error {
 	if err := os.RemoveAll(a.backupFolder(name)); err != nil {
 		return err
 	}
-	app, isHere, err := a.readSection(name, t.Version)
+	app, isHere, err := a.readSection(t)
 	if err != nil || !isHere {
 		return err
 	}
@@ -105,7 +125,7 @@ func (a *apps) prepare(ctx context.Context, t rollout.Task) error {
 }
 
 func (a *apps) migrate(ctx context.Context, t rollout.Task) error {
-	app, _, err := a.readSection(t.Rollout.Subject.Name(), t.Version)
+	app, _, err := a.readSection(t)
 	if err != nil {
 		return err
 	}
@@ -114,7 +134,7 @@ func (a *apps) migrate(ctx context.Context, t rollout.Task) error {
 }
 
 func (a *apps) runAfter(ctx context.Context, t rollout.Task) error {
-	app, _, err := a.readSection(t.Rollout.Subject.Name(), t.Version)
+	app, _, err := a.readSection(t)
 	if err != nil {
 		return err
 	}

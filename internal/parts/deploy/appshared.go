@@ -168,7 +168,7 @@ func (a *apps) switchShared(t rollout.Task, trial *supervisor.Trial) (resume fun
 	if err := a.finishInterruptedMove(name); err != nil || t.Version.Number == 0 {
 		return resume, err
 	}
-	app, isHere, err := a.readSection(name, t.Version)
+	app, isHere, err := a.readSection(t)
 	if err != nil || !isHere {
 		return resume, err
 	}

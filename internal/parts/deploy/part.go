@@ -50,6 +50,9 @@ func (p *Part) Open() error {
 		}
 	}
 	p.openDisk(saved)
+	if cfg := deps.Config; len(cfg.Apps) > 0 && len(cfg.Credentials) > 0 {
+		deps.Log.Info("apps do not inherit the variables that hold the node's credentials: " + listNames(cfg.Credentials))
+	}
 	deps.OnTick(func(bool) {
 		p.releases.pruneReleasedFolders()
 		p.apps.pruneReleasedFolders()
@@ -61,6 +64,8 @@ func (p *Part) Open() error {
 	deps.AddProblems(p.problems)
 	deps.AddProblems(p.apps.unprotectedHost)
 	deps.AddProblems(p.apps.sharedUsers)
+	deps.AddProblems(p.apps.exposedCredentials)
+	deps.AddProblems(p.apps.loadProblems)
 	deps.AddProblems(p.apps.clashProblems)
 	deps.AddProblems(p.displacedProblems)
 	deps.AddProblems(p.unusedVersions)
