@@ -34,6 +34,9 @@ func rotateAuthority(ctx context.Context, c *control, in *invocation) error {
 		return c.reportPlainly(in, fmt.Errorf("nothing was changed, because the context cannot be saved: %w", err))
 	}
 	if err := c.call(ctx, method, nil, rpc.Map{{Name: "authority", Value: rotation.Authority}}); err != nil {
+		if _, isFault := asFault(err); !isFault {
+			c.notef("the rotation may be unfinished: run rotate-authority again to resume it")
+		}
 		return c.reportRejection(in.name, err)
 	}
 	if c.cluster() != nil {
