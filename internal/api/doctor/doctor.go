@@ -57,6 +57,8 @@ type Problem struct {
 	Breaks []Resource `json:"breaks,omitempty" xmlrpc:"-"`
 	// CausedBy lists the resources whose failure would explain this problem. See [Merge].
 	CausedBy []Resource `json:"caused_by,omitempty" xmlrpc:"-"`
+	// Consequences has the problems with a name that [Merge] has folded into this one.
+	Consequences []Problem `json:"-" xmlrpc:"-"`
 	// Rollback is the command that undoes the roll-out with which the problem began, if the process knows of one.
 	Rollback string `json:"-" xmlrpc:"-"`
 }

@@ -105,6 +105,7 @@ func (p *Problem) absorb(consequence Problem) {
 	if consequence.Name != "" {
 		text = consequence.Name + ": " + text
 		p.Processes = append(slices.Clip(p.Processes), consequence.Name)
+		p.Consequences = append(p.Consequences, consequence)
 	}
 	if p.Breaks != nil {
 		p.Problem += "; " + text

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
@@ -25,6 +26,10 @@ func TestFullDiskIsOneProblem(t *testing.T) {
 	want(t, list.Problems, full, "error log a: its output is lost: no space")
 	want(t, list.OfProcess("b"), full)
 	want(t, list.OfApp("b"), full)
+
+	limited := caller.Caller{User: "ann", Programs: "b:*"}
+	visible := list.RedactedFor(limited).filter(func(p Problem) bool { return p.IsVisibleTo(limited) })
+	want(t, visible, "error log b: its output is lost: no space")
 }
 
 func TestMergeKeepsDistinctProblemsOfOneCheck(t *testing.T) {

@@ -17,11 +17,16 @@ func (o Origin) Admits(client caller.Caller) bool {
 }
 
 // RedactedFor returns the list without the host problems and the evidence of the nodes that do not admit a caller.
+// A caller that may not see a problem, such as a full disk, gets its consequences for the caller's programs.
 func (l List) RedactedFor(client caller.Caller) List {
 	l.Problems = l.filter(func(p Problem) bool { return p.ConcernsCluster() || p.Origin.Admits(client) })
 	for i, p := range l.Problems {
 		if !p.Origin.Admits(client) {
 			l.Problems[i].Evidence = nil
+		} else if !p.IsVisibleTo(client) {
+			l.Problems[i].Consequences = nil
+			isVisible := func(consequence Problem) bool { return consequence.IsVisibleTo(client) }
+			l.Problems = append(l.Problems, List{Problems: p.Consequences}.filter(isVisible)...)
 		}
 	}
 	return l

@@ -46,6 +46,8 @@ type ProblemRow struct {
 	// Origin and RequiresLogin are the fields of [doctor.Origin].
 	Origin        string `json:"origin"`
 	RequiresLogin bool   `json:"requires_login"`
+	// Consequences replace the row for a user who may not see it.
+	Consequences []ProblemRow `json:"consequences,omitempty"`
 }
 
 // LastChange is the action of a user that may have caused a ProblemRow.
@@ -91,6 +93,10 @@ func newProblemRow(p doctor.Problem) ProblemRow {
 	if c := p.Change; c != nil {
 		shown.Change = &LastChange{Kind: string(c.Kind), Time: node.Wall(c.Time), Summary: c.Summary}
 	}
+	for _, consequence := range p.Consequences {
+		consequence.Origin = p.Origin
+		shown.Consequences = append(shown.Consequences, newProblemRow(consequence))
+	}
 	return shown
 }
 
@@ -103,10 +109,13 @@ func (o scope) filterProblems(l *ProblemList) {
 		origin := doctor.Origin{Node: p.Origin, RequiresLogin: p.RequiresLogin}
 		switch {
 		case !subject.IsVisibleTo(o.Caller):
+			consequences := ProblemList{Items: p.Consequences}
+			o.filterProblems(&consequences)
+			kept = append(kept, consequences.Items...)
 		case origin.Admits(o.Caller):
 			kept = append(kept, p)
 		case p.Node == "":
-			p.Evidence = []string{}
+			p.Evidence, p.Consequences = []string{}, nil
 			kept = append(kept, p)
 		case !slices.Contains(l.Unknown, p.Node):
 			l.Unknown = append(slices.Clip(l.Unknown), p.Node)
