@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/rpc"
@@ -159,8 +160,9 @@ func (e Endpoint) roundTrip(r *http.Request) (*http.Response, error) {
 	if e.Username != "" || e.Password != "" {
 		r.SetBasicAuth(e.Username, e.Password)
 	}
-	// On its other routes, Supervisor does not read the body, which would spoil the connection.
-	mayReuse := r.URL.Path == rpc.Path
+	// Supervisor holds a log stream back if the request has "Connection: close". On routes that it lacks, it does not
+	// read the body, which would spoil the connection.
+	mayReuse := r.URL.Path == rpc.Path || r.URL.Path == "/mainlogtail" || strings.HasPrefix(r.URL.Path, "/logtail/")
 	response, err := e.Transport.send(destination{base: base, tlsConfig: e.tlsConfig, timeout: dialTimeout}, r, mayReuse)
 	if err != nil {
 		return nil, &url.Error{Op: r.Method, URL: r.URL.String(), Err: err}

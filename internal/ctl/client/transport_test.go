@@ -56,3 +56,21 @@ func TestPlainHTTPToRemoteProxyIsNotPrivate(t *testing.T) {
 		}
 	}
 }
+
+// TestLogStreamKeepsConnectionOpen covers Supervisor, which holds a log back if the connection is to be closed.
+func TestLogStreamKeepsConnectionOpen(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Close || r.Method != http.MethodGet {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+	}))
+	defer server.Close()
+	e := Endpoint{URL: server.URL + "/prefix", Transport: &Transport{}}
+	for _, route := range []string{"/mainlogtail", "/logtail/web/stdout"} {
+		stream, err := e.Fetch(t.Context(), http.MethodGet, route, nil)
+		if err != nil {
+			t.Fatalf("%s: %v", route, err)
+		}
+		stream.Close()
+	}
+}
