@@ -80,6 +80,18 @@ func (s Shared) WithJoinRecords(records JoinRecords) (merged Shared, changed boo
 	return s, changed
 }
 
+// revocationsFor returns a revocation for each token of the node with the key issuer.
+func (records JoinRecords) revocationsFor(issuer string) JoinRecords {
+	revoked := JoinRecords{}
+	for id, r := range records {
+		if r.Issuer == issuer {
+			r.Revoked = true
+			revoked[id] = r
+		}
+	}
+	return revoked
+}
+
 // joinRecordRetention is how long a record outlives its token, because the issuer's clock may be late.
 const joinRecordRetention = 24 * time.Hour
 

@@ -113,7 +113,8 @@ func (s Shared) Merge(other Shared) (merged Shared, changed bool) {
 		changed = true
 	}
 	for key, m := range other.Revoked {
-		if _, known := merged.Revoked[key]; !known {
+		// The node that has revoked a holder may not have known that it had the CA key.
+		if now, known := merged.Revoked[key]; !known || m.Authority && !now.Authority {
 			merged = merged.Revoke(key, m)
 			changed = true
 		}
@@ -140,7 +141,7 @@ func (s Shared) With(key string, m Member) Shared {
 	return s
 }
 
-// Revoke returns a copy of s in which the node with the given key is permanently revoked.
+// Revoke returns a copy of s in which the node with the given key and its join tokens are permanently revoked.
 func (s Shared) Revoke(key string, m Member) Shared {
 	s.Nodes, s.Revoked = maps.Clone(s.Nodes), maps.Clone(s.Revoked)
 	if s.Revoked == nil {
@@ -149,6 +150,7 @@ func (s Shared) Revoke(key string, m Member) Shared {
 	m.Authority = m.Authority || s.Nodes[key].Authority || s.hasEnrolled(key)
 	delete(s.Nodes, key)
 	s.Revoked[key] = m
+	s, _ = s.WithJoinRecords(s.JoinTokens.revocationsFor(key))
 	return s
 }
 

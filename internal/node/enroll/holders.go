@@ -67,13 +67,26 @@ func (k *Manager) runKeyChecks(ctx context.Context) {
 	}
 }
 
-// publishHolding records in the shared state whether this node has the CA key.
+// publishHolding checks the key file and calls listAsHolder, unless the entry may belong to another host.
 func (k *Manager) publishHolding() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	known, exists := k.Shared().Nodes[k.Node.Key()]
 	if exists && known.HasSameEndpoint(k.self()) && k.ExclusionReason() == nil {
 		k.listAsHolder(k.hasAuthorityKey())
+	}
+}
+
+// listAsHolder publishes whether this node has the CA key. The caller must hold k.mu.
+func (k *Manager) listAsHolder(isHolder bool) {
+	self := k.self()
+	self.Authority = isHolder
+	k.me.Store(&self)
+	if m, isListed := k.Shared().Nodes[k.Node.Key()]; isListed && m.Authority != isHolder {
+		m.Authority = isHolder
+		m.Change++
+		k.store(k.Shared().With(k.Node.Key(), m))
+		k.announce()
 	}
 }
 
@@ -137,15 +150,7 @@ type holding struct {
 // askMember sends request to the member with the given key, and to no other node that may have its address.
 func (k *Manager) askMember(ctx context.Context, key string, request holderRequest) holding {
 	m := k.Shared().Nodes[key]
-	settings := k.Node.Client()
-	verify := settings.VerifyConnection
-	settings.VerifyConnection = func(c tls.ConnectionState) error {
-		if certs.KeyOf(c.PeerCertificates[0]) != key {
-			return errors.New("another node has its address")
-		}
-		return verify(c)
-	}
-	holders, err := k.askForHolders(ctx, settings, m.Address, request)
+	holders, err := k.askForHolders(ctx, k.Node.ClientFor(key), m.Address, request)
 	entry, isHolder := holders[key]
 	if isHolder && k.mergeShared(certs.Shared{}.With(key, entry)) {
 		k.announce()

@@ -194,3 +194,16 @@ func TestExpiredMemberFindsNewHolder(t *testing.T) {
 	holder.syncWith(two)
 	mustSucceed(t, absent.BeforeGossip(t.Context(), two.address))
 }
+
+func TestMembersAgreeThatRevokedNodeWasHolder(t *testing.T) {
+	hosts := threeMembers(t)
+	one, two, stolen := hosts[0], hosts[1], hosts[2]
+	two.revokeUnnoticed(stolen)
+	one.copyKeyTo(stolen)
+	one.syncWith(stolen, two, two)
+	for _, h := range []*host{one, two} {
+		if !h.Shared().IsUnlisted("unknown") {
+			t.Errorf("%s accepts keys that the revoked holder signs", h.Node.Nick())
+		}
+	}
+}

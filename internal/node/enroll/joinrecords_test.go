@@ -35,3 +35,24 @@ func TestIssuerAsksForRevocations(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestJoinTokensAreRevokedWithTheirIssuer(t *testing.T) {
+	one := founder(t)
+	two := one.add("two")
+	one.copyKeyTo(two)
+	for _, h := range []*host{one, two} {
+		_, err := h.JoinToken(time.Hour, 1)
+		mustSucceed(t, err)
+	}
+	one.syncWith(two)
+	two.revokeUnnoticed(one)
+	var issuers []string
+	for _, r := range two.Shared().JoinTokens {
+		if r.IsValid(time.Now()) {
+			issuers = append(issuers, r.Issuer)
+		}
+	}
+	if len(issuers) != 1 || issuers[0] != two.Node.Key() {
+		t.Errorf("the valid tokens are from %q, want only %q", issuers, two.Node.Key())
+	}
+}

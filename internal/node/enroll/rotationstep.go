@@ -73,8 +73,7 @@ func (k *Manager) applyStep(step rotationStep, from string) (rotationStatus, err
 		return rotationStatus{}, err
 	}
 	request, err := k.Node.RenewalRequest()
-	_, keyErr := certs.OpenAuthority(k.folder.Path(""))
-	status := rotationStatus{Bundle: string(k.Node.Bundle().PEM()), Request: string(request), IsHolder: keyErr == nil}
+	status := rotationStatus{Bundle: string(k.Node.Bundle().PEM()), Request: string(request), IsHolder: k.hasAuthorityKey()}
 	for key, m := range k.Shared().Nodes {
 		if !m.Removed {
 			status.Members = append(status.Members, key)
@@ -127,17 +126,4 @@ func (k *Manager) useAuthority(step rotationStep) error {
 		return err
 	}
 	return k.folder.Write(certs.NodeCert, []byte(step.Certificate))
-}
-
-// listAsHolder publishes whether this node has the CA key. The caller must hold k.mu.
-func (k *Manager) listAsHolder(isHolder bool) {
-	self := k.self()
-	self.Authority = isHolder
-	k.me.Store(&self)
-	if m, isListed := k.Shared().Nodes[k.Node.Key()]; isListed && m.Authority != isHolder {
-		m.Authority = isHolder
-		m.Change++
-		k.store(k.Shared().With(k.Node.Key(), m))
-		k.announce()
-	}
 }

@@ -59,9 +59,7 @@ func (k *Manager) Revoke(ctx context.Context, name string, running map[string]bo
 	// The hosts that a holder has enrolled must be listed before it is revoked, or they would be shut out with it.
 	if len(after.RevokedHolders()) > len(s.RevokedHolders()) {
 		k.publishHolding()
-		brief, cancel := context.WithTimeout(ctx, joinSyncTimeout)
-		k.syncAll(brief, k.selectPeers(running))
-		cancel()
+		k.syncBriefly(ctx, k.selectPeers(running))
 	}
 	if err := k.update(revoke); err != nil {
 		return err
