@@ -49,14 +49,15 @@ func (o *operations) revokeCredential(ctx context.Context, a rpc.Args) (any, err
 	return true, nil
 }
 
-// revokeToken revokes the token with this name or secret. An expired token counts only while it has descendants.
+// revokeToken revokes the token with this name or secret. An expired token counts only while doctor reports it, or
+// while it has descendants.
 func (o *operations) revokeToken(nameOrSecret string) (descendants, error) {
 	token, ok := o.tokens.Lookup(nameOrSecret)
 	if !ok {
 		return descendants{}, auth.ErrNoToken
 	}
 	before := o.descendantsOf(token)
-	if !token.Valid(time.Now()) && len(before.joinIDs)+len(before.tokens)+len(before.nodes) == 0 {
+	if !token.MayBeInUse(time.Now()) && len(before.joinIDs)+len(before.tokens)+len(before.nodes) == 0 {
 		return descendants{}, auth.ErrNoToken
 	}
 	err := o.tokens.Revoke(token.ID())

@@ -24,6 +24,9 @@ const tokenPrefix = secret.TokenPrefix
 // nodes that were offline still learn of the revocation.
 const tombstoneRetention = 90 * 24 * time.Hour
 
+// expiryReminder is how long users are reminded of a token that has expired, unless they revoke or replace it.
+const expiryReminder = 7 * 24 * time.Hour
+
 // A Token is the stored record of an access token. It holds a hash of the secret, never the secret itself.
 type Token struct {
 	Name string `json:"name"`
@@ -61,9 +64,15 @@ func (t *Token) lacksFieldsOf(other Token) bool {
 		len(t.Requested) < len(other.Requested)
 }
 
-// isForgotten reports whether the token is revoked or expired, and older than tombstoneRetention.
+// MayBeInUse reports whether the token is valid, or has expired so recently that its users may not have noticed.
+// A token with a short lifetime was meant to expire.
+func (t *Token) MayBeInUse(now time.Time) bool {
+	return t.Valid(now) || t.Expires.Sub(t.Created) >= expiryReminder && t.Valid(now.Add(-expiryReminder))
+}
+
+// isForgotten reports whether the token is out of use, and older than tombstoneRetention.
 func (t *Token) isForgotten(now time.Time) bool {
-	return t.isRevokedOrExpired(now) && now.Sub(t.Changed) >= tombstoneRetention
+	return !t.MayBeInUse(now) && now.Sub(t.Changed) >= tombstoneRetention
 }
 
 func (t *Token) isRevokedOrExpired(now time.Time) bool {

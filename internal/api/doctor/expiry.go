@@ -14,7 +14,7 @@ const (
 	oneDay = 24 * time.Hour
 	// MinTokenLifetime is the shortest lifetime of a token that counts as a Credential. Shorter ones are meant to expire.
 	MinTokenLifetime = 7 * oneDay
-	// maxExpiringTokens limits the problems about tokens to those that expire first.
+	// maxExpiringTokens limits the problems about tokens to those that expire first. Expired ones count separately.
 	maxExpiringTokens = 20
 	// authorityKey is the resource without which no certificate of a node is renewed.
 	authorityKey Resource = "authority key"
@@ -79,11 +79,12 @@ func (c Credential) IsDue(now time.Time) bool { return c.Expires.Sub(now) < c.no
 func ExpiringCredentials(all []Credential, now time.Time) (found []Problem) {
 	due := slices.DeleteFunc(slices.Clone(all), func(c Credential) bool { return !c.IsDue(now) })
 	slices.SortStableFunc(due, func(a, b Credential) int { return a.Expires.Compare(b.Expires) })
-	tokens := 0
+	tokens := map[bool]int{}
 	for _, c := range due {
 		if c.Kind == AccessToken {
-			tokens++
-			if tokens > maxExpiringTokens {
+			isValid := now.Before(c.Expires)
+			tokens[isValid]++
+			if tokens[isValid] > maxExpiringTokens {
 				continue
 			}
 		}
@@ -131,7 +132,8 @@ func (c Credential) problem(now time.Time) Problem {
 		p.Hint = "add a new certificate, sign the files with its key, and delete this one"
 	case AccessToken:
 		p.Problem = "the token " + c.Name + deadline
-		p.Impact = "the logins and scripts that use it will be refused"
+		p.Severity = Warning // An expired token may have no users left.
+		p.Impact = "logins and scripts with an expired token are refused"
 		p.Hint = "make another with supervisorctl token create (--login for a login), " +
 			"then run supervisorctl token revoke " + c.Name
 	}

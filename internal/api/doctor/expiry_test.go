@@ -29,6 +29,7 @@ func TestExpiringCredentials(t *testing.T) {
 		{kind: AccessToken, lifetime: 90 * oneDay, left: 15 * oneDay},
 		{kind: AccessToken, lifetime: 90 * oneDay, left: 13 * oneDay, want: Warning},
 		{kind: AccessToken, lifetime: 8 * oneDay, left: 6 * oneDay, want: Warning},
+		{kind: AccessToken, lifetime: 90 * oneDay, left: -oneDay, want: Warning},
 	} {
 		var got Severity
 		for _, p := range ExpiringCredentials(credentialAt(now, c.kind, "x", c.lifetime, c.left), now) {
