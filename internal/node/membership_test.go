@@ -91,13 +91,12 @@ func TestWithdrawAndJoin(t *testing.T) {
 	seen := n1.Watch(1000)
 	defer seen.Close()
 	id := n3.cfg.Core.Self
-	began := time.Now()
 	if err := n3.Withdraw(t.Context(), false); err != nil {
 		t.Fatal(err)
 	}
 	gone := history(t, seen, id, func(v *cluster.View) bool { return sees(v, cluster.InstanceStopped, n3) })
-	if d := time.Since(began); d > soon {
-		t.Errorf("seen by n1 after %v", d)
+	if reason := n1.View().Instance(id).DownReason; reason.Kind != cluster.HasLeft {
+		t.Errorf("n1 has missed the goodbye, and says that n3 %v", reason)
 	}
 	if gone[0] != cluster.InstanceRunning || slices.Contains(gone, cluster.InstanceIsolated) {
 		t.Errorf("n1 saw %v", gone)
@@ -130,7 +129,7 @@ func TestWithdrawAndJoin(t *testing.T) {
 		return inOperation(v) && slices.Equal(runningOn(v, "two"), []string{"n2"})
 	})
 
-	began = time.Now()
+	began := time.Now()
 	if err := n3.Join(within(t, 10*time.Second), joining("s3cret")); err != nil {
 		t.Fatal(err)
 	}

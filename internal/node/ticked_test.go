@@ -12,9 +12,10 @@ func TestTicked(t *testing.T) {
 	if at := m.LastTick(); !at.IsZero() {
 		t.Errorf("before the first tick: %v", at)
 	}
+	began := time.Now()
 	m.run(t)
 	wait.Until(t, time.Minute, "the driver ticks", func() bool { return !m.LastTick().IsZero() })
-	if age := time.Since(m.LastTick()); age < 0 || age > 2*tickPeriod {
-		t.Errorf("it has ticked %v ago", age)
+	if at := m.LastTick(); at.Before(began) || at.After(time.Now()) {
+		t.Errorf("it has ticked at %v, want a time between %v and now", at, began)
 	}
 }

@@ -127,6 +127,7 @@ func TestRealFastCGI(t *testing.T) {
 	s := supervisortest.New(t,
 		"[fcgi-program:f]\nsocket=unix://DIR/f.sock\ncommand=PLAY accept\nstartsecs=0\nautorestart=false\n", nil)
 	s.Start()
+	s.Wait("f", process.Running)
 	c, err := net.Dial("unix", s.Path("f.sock"))
 	if err != nil {
 		t.Fatal(err)

@@ -84,7 +84,7 @@ func TestTroubleInTheChild(t *testing.T) {
 				t.Fatal(err)
 			}
 			b := newBench(t, func(c *Config) {
-				c.Spec.StartSecs, c.Spec.StartRetries, c.Spec.Umask, c.Spec.Command = 1, 0, umask, path
+				c.Spec.StartSecs, c.Spec.StartRetries, c.Spec.Umask, c.Spec.Command = 60, 0, umask, path
 				if tt.change != nil {
 					tt.change(c.Spec)
 				}
@@ -136,7 +136,7 @@ func TestProgramOutOfReach(t *testing.T) {
 	says := func(want string, uid int) {
 		t.Helper()
 		b := newBench(t, func(c *Config) {
-			c.Spec.StartSecs, c.Spec.StartRetries, c.Spec.Command, c.Spec.UID = 1, 0, path, uid
+			c.Spec.StartSecs, c.Spec.StartRetries, c.Spec.Command, c.Spec.UID = 60, 0, path, uid
 		})
 		b.start()
 		b.await(process.Fatal)
@@ -183,8 +183,13 @@ func TestCausesOfSpawnErrors(t *testing.T) {
 		if want == "" {
 			continue
 		}
-		b := newBench(t, func(c *Config) { c.Spec.Stdout.File = dir + path }, "idle")
-		err := b.Start(t.Context())
+		b := newBench(t, func(c *Config) { c.Spec.Stdout.File, c.Spec.StartRetries = dir+path, 0 }, "idle")
+		var err error
+		b.until("a launch fails before Start returns", func() bool {
+			err = b.Start(t.Context())
+			b.await(process.Fatal)
+			return err != nil
+		})
 		want = "unknown error making dispatchers for 'p': " + strings.ReplaceAll(want, "@DIR", dir)
 		spawn, ok := err.(*SpawnError)
 		if !ok || !strings.HasPrefix(spawn.Text, want) || !strings.HasPrefix(spawn.Explain("x"), "x; ") ||

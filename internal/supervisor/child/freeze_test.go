@@ -49,7 +49,7 @@ func upgrade(role, dir string) {
 	d.system, err = NewSystem(slog.New(slog.DiscardHandler))
 	check(err)
 	check(d.system.Subreaper())
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if role == "upgrade" {
 		d.cat, d.idle, d.group, d.late = d.actor("cat", nil), d.actor("idle", nil), d.actor("group",
@@ -72,7 +72,7 @@ func (d *image) actor(name string, saved *Saved) *Actor {
 		play = []string{"parent", "stubborn"}
 	}
 	spec := testSpec(d.dir, play...)
-	spec.KillAsGroup, spec.StopWaitSecs = name == "group", 1
+	spec.KillAsGroup, spec.StopWaitSecs = name == "group", 5 // The upgrade must fit into this time.
 	// This process is STARTING during the upgrade, because its pre_start command is still running.
 	if name == "late" {
 		spec.Hooks[process.PreStart], spec.HookTimeout = "/bin/sh -c 'while ! test -e "+d.dir+
@@ -93,6 +93,7 @@ func (d *image) actor(name string, saved *Saved) *Actor {
 func (d *image) first(ctx context.Context) {
 	check(d.cat.Start(ctx))
 	check(d.idle.Start(ctx))
+	d.until("both children exist", func() bool { return d.cat.Info().PID != 0 && d.idle.Info().PID != 0 })
 	check(d.cat.WriteStdin(ctx, []byte("one\n")))
 	d.awaitLog("one\n")
 	check(d.late.Start(ctx))
@@ -122,7 +123,7 @@ func (d *image) first(ctx context.Context) {
 
 // second runs after the upgrade and prints its findings to stdout.
 func (d *image) second(ctx context.Context) {
-	pid := d.cat.Info().PID
+	pid, was := d.cat.Info().PID, d.group.Info().State
 	check(d.cat.WriteStdin(ctx, []byte("two\n")))
 	d.awaitLog("one\ntwo\n")
 	steps := d.cat.Watch()
@@ -144,7 +145,6 @@ func (d *image) second(ctx context.Context) {
 	check(err)
 	fmt.Printf("late: %s, pid %d, waiting for %s, then %s, log %q\n", before.State, before.PID, before.Waiting,
 		info.State, d.read("late"))
-	was := d.group.Info().State
 	info, err = d.group.Wait(ctx, func(i process.Info) bool { return i.State == process.Stopped })
 	check(err)
 	pid, err = strconv.Atoi(grandchildLine.FindStringSubmatch(d.read("group"))[1])

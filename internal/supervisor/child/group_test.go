@@ -95,7 +95,7 @@ func TestTimeLimitOfAGroup(t *testing.T) {
 	subreaper(t)
 	b := newBench(t, func(cfg *Config) {
 		cfg.Spec.StopAsGroup, cfg.Spec.KillAsGroup, cfg.Spec.StopWaitSecs = true, true, 1
-		cfg.Spec.TimeLimit, cfg.Spec.Autorestart = time.Second, process.RestartNever
+		cfg.Spec.TimeLimit, cfg.Spec.Autorestart = 5*time.Second, process.RestartNever
 	}, "parent", "stubborn")
 	b.start()
 	pid := b.grandchildren(1)[0]

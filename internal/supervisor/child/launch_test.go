@@ -30,7 +30,8 @@ func TestSecretThatComesLate(t *testing.T) {
 		if err := b.Start(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if i := b.Info(); i.State != process.Starting || i.PID != 0 || !strings.Contains(i.Waiting, fifo) {
+		b.until("the launch waits for the secret", func() bool { return strings.Contains(b.Info().Waiting, fifo) })
+		if i := b.Info(); i.State != process.Starting || i.PID != 0 {
 			t.Fatalf("%s with pid %d waits for %q", i.State, i.PID, i.Waiting)
 		}
 		if err := b.Stop(t.Context(), false); err != nil {
@@ -121,6 +122,7 @@ func TestSlowExec(t *testing.T) {
 	if err := b.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	b.until("the launch waits for the exec", func() bool { return b.Info().Waiting == slow })
 	other.start()
 	other.await(process.Exited)
 	if i := b.Info(); i.State != process.Starting || i.Waiting != slow {

@@ -52,14 +52,20 @@ func TestLines(t *testing.T) {
 // Log files get complete, timestamped lines, while events get the raw chunks.
 func TestFormattedLog(t *testing.T) {
 	raw := make(chan string, 10)
+	var pid int // The program may have exited before start returns.
 	b := newBench(t, func(c *Config) {
+		c.Notify = func(change process.Change) {
+			if change.Info.State == process.Running {
+				pid = change.Info.PID
+			}
+		}
 		c.Node, c.Spec.Command = "n1", `/bin/sh -c "printf 'one\ntwo'; printf bye >&2"`
 		c.Spec.Stdout.Format, c.Spec.Stderr.Format = process.FormatJSON, process.FormatTime
 		c.Spec.Stdout.Copies = []string{filepath.Join(filepath.Dir(c.Spec.Stdout.File), "copy")}
 		c.Hooks.Log = func(_ Stream, _ int, data []byte) { raw <- string(data) }
 		c.Spec.Hooks[process.PostStop], c.Spec.HookTimeout = "/bin/echo after", time.Minute
 	})
-	pid := b.start().PID
+	b.start()
 	b.await(process.Exited)
 	wait.Until(t, waitTimeout, "the output of the program and its hook in all three files", func() bool {
 		return strings.Count(b.read("out"), "\n") == 3 && strings.Count(b.read("copy"), "\n") == 3 && b.read("err") != ""

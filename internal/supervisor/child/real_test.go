@@ -146,13 +146,23 @@ func (b *bench) start() process.Info {
 	if err := b.Start(b.t.Context()); err != nil {
 		b.t.Fatal(err)
 	}
+	b.awaitLaunch()
 	return b.Info()
 }
 
-// await waits for a state, for ten seconds at most.
+// awaitLaunch waits until no launch is under way. On a busy host, Start returns before the child exists.
+func (b *bench) awaitLaunch() {
+	b.t.Helper()
+	b.until("the launch has ended", func() bool {
+		var hasEnded bool
+		return b.call(b.t.Context(), func() error { hasEnded = b.launching == nil; return nil }) == nil && hasEnded
+	})
+}
+
+// await waits for a state.
 func (b *bench) await(want process.State) process.Info {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(b.t.Context(), waitTimeout)
 	defer cancel()
 	info, err := b.Wait(ctx, func(i process.Info) bool { return i.State == want })
 	if err != nil {

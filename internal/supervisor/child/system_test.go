@@ -307,9 +307,9 @@ func TestRestartAfterKill(t *testing.T) {
 	first := b.start().PID
 	b.await(process.Running)
 	syscall.Kill(first, syscall.SIGKILL)
-	b.await(process.Starting)
 	wait.Until(t, waitTimeout, "the successor", func() bool { pid := b.Info().PID; return pid != 0 && pid != first })
-	if got, want := b.states(), "STARTING RUNNING EXITED STARTING"; got != want {
+	b.await(process.Running)
+	if got, want := b.states(), "STARTING RUNNING EXITED STARTING RUNNING"; got != want {
 		t.Errorf("states %s, want %s", got, want)
 	}
 }
