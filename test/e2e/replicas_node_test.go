@@ -29,7 +29,7 @@ func TestStopAllOfLimitedUserSparesClusterJob(t *testing.T) {
 
 func TestLimitedUserCannotStopQuorumJob(t *testing.T) {
 	t.Parallel()
-	const programs = "[program:shop]\ncommand=cat\nreplicas=1\n[program:report]\ncommand=true\nschedule=0 3 1 1 *\n"
+	const programs = "[program:shop]\ncommand=cat\nreplicas=1\n[program:report]\ncommand=true\nschedule=0 3 29 2 *\n"
 	pair := startPairWithRules(t,
 		`<root><application name="report"><partition_policy>QUORUM</partition_policy></application></root>`,
 		commandedCluster, portLogins+userSections+programs, programs)

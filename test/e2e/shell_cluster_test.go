@@ -14,7 +14,7 @@ autostart=false
 startsecs=0
 [program:report]
 command=true
-schedule=0 0 1 1 *
+schedule=0 0 29 2 *
 [group:pool]
 programs=worker,report
 [program:colours]

@@ -13,7 +13,8 @@ more 2 3
 on 2 token create weekly --expires 7d >/dev/null
 on 2 token create brief --expires 1h >/dev/null
 power_off 1
-soon sees 2 2 || timed_out "n1 is not lost"
+has_lost_n1() { sees "$1" 2 && on "$1" sstate | grep -q OPERATION; }
+for n in 2 3; do soon has_lost_n1 $n || timed_out "n$n has not lost n1"; done
 said=$(on 2 remove-node n1) || wrong "remove-node fails: $(last "$said")"
 grep -q rotate-authority <<<"$said" || wrong "remove-node names no next step: $said"
 

@@ -11,7 +11,7 @@ for v in v1 v2; do
 		command=./bin/web
 		[program:billing]
 		command=sh -c 'echo begun >>$d/flags/run; until test -e $d/flags/end; do sleep 0.1; done; echo finished >>$d/flags/run'
-		schedule=0 3 1 1 *
+		schedule=0 3 29 2 *
 	X
 done
 must 0 ship 1 v1

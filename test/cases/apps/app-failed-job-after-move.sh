@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../apps.bash"
 nodes=2
 bare
-printf '%s\n' '[app:shop]' '[program:backup]' 'command=sh -c "sleep 1; echo no tape; exit 7"' 'schedule=0 3 1 1 *' | app v1
+printf '%s\n' '[app:shop]' '[program:backup]' 'command=sh -c "sleep 1; echo no tape; exit 7"' 'schedule=0 3 29 2 *' | app v1
 must 0 ship 1 v1
 shown() { sv 2 "$1" | grep "$2" >/dev/null; }
 started() { sv 1 start shop:backup >/dev/null 2>&1 || shown apps 'exit status 7'; }

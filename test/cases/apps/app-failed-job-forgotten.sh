@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../apps.bash"
 nodes=1
 for v in v1 v2; do
-	printf '%s\n' '[app:shop]' '[program:web]' command=./bin/web '[program:backup]' 'command=sh -c "sleep 1; exit 1"' 'schedule=0 3 1 1 *' | app $v
+	printf '%s\n' '[app:shop]' '[program:web]' command=./bin/web '[program:backup]' 'command=sh -c "sleep 1; exit 1"' 'schedule=0 3 29 2 *' | app $v
 done
 bare
 must 0 ship 1 v1

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../apps.bash"
 nodes=1
 for v in v1 v2; do
-	app $v <<<$'[app:shop]\n[program:billing]\ncommand=./bin/web job=600\nschedule=0 3 1 1 *\n[program:web]\ncommand=./bin/web'
+	app $v <<<$'[app:shop]\n[program:billing]\ncommand=./bin/web job=600\nschedule=0 3 29 2 *\n[program:web]\ncommand=./bin/web'
 done
 bare
 must 0 ship 1 v1

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../apps.bash"
 nodes=3
 web=$'[app:shop]\nkeep=1\n[program:web]\nready_check=log:ready\ncommand=./bin/web'
-job=$'command=./bin/web job=600\nschedule=0 3 1 1 *'
+job=$'command=./bin/web job=600\nschedule=0 3 29 2 *'
 jobs=$'\n[program:billing]\n'$job$'\n[program:report]\n'$job
 app v1 <<<"$web$jobs"
 app bad <<<"$web fail_on=all$jobs"

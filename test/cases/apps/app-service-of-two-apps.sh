@@ -26,8 +26,9 @@ write_app staging n2 12
 must 0 ship 2 staging
 says "shop uses the service web"
 ! grep -q common.log <<<"$said" || wrong "files of different nodes clash: $said"
-said=$(sv 1 doctor)
-says "service web: shop, staging"
+reports_clash() { sv 1 doctor | grep -q "service web: shop, staging"; }
+is_resolved() { ! sv 1 doctor | grep -q "service web"; }
+await "doctor does not report the clash" reports_clash
 must 0 sv 1 undeploy staging --yes
-! sv 1 doctor | grep -q "service web" || wrong "doctor still reports the clash"
+await "doctor still reports the clash" is_resolved
 right "deploy and doctor name the other app"

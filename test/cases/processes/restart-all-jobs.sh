@@ -8,7 +8,7 @@ command=sleep 100
 startsecs=0
 [program:bill]
 command=/bin/sh -c 'echo >>$d/billed; exec sleep 100'
-schedule=0 3 1 1 *
+schedule=0 3 29 2 *
 X
 # resumes COMMAND...: the command resumes the schedule, and does not run the job.
 resumes() {
@@ -24,7 +24,7 @@ for selection in all 'bill:*' 'bi*'; do
 	ctl stop bill >/dev/null
 	resumes start "$selection"
 done
-[ -e "$d/billed" ] && wrong "the job of 1 January has run"
+[ -e "$d/billed" ] && wrong "the job of 29 February has run"
 
 ctl start bill >/dev/null
 reach bill RUNNING

@@ -33,9 +33,8 @@ metric() { get port+m /metrics | grep "^supvisors_replicas_$1{" | grep 'applicat
 await "the Master has no metrics that say 2 of 3" eval 'metric desired 3 && metric running 2'
 while [ $((SECONDS - lost)) -lt 25 ]; do sleep 0.5; done
 [ $((SECONDS - lost)) -gt 28 ] || [ ! -s "$d/flags/asked" ] || wrong "the notification came before 30 s"
-rm -f "$d/flags/default" # it has the loss of the node
 await 30 "no notification 'degraded' names basket" grep -q basket "$d/flags/asked"
-await "the notification 'degraded' is not on by default" grep -q basket "$d/flags/default"
+await "the notification 'degraded' is not on by default" grep -q 'basket.*is degraded' "$d/flags/default"
 must '1|2' sv "$m" doctor
 grep -q basket <<<"$said" || wrong "doctor does not name basket"
 now "max_per_node=1 does not hold" spread basket "1 1"

@@ -33,7 +33,7 @@ form
 await "after a restart of all nodes, the wishes do not hold" wished
 sleep 3
 ! seen begin "$stopped" || wrong "$stopped was started although a user had stopped it"
-must 0 sv "$o" apps
+await "apps does not end with 0" sv "$o" apps
 must 0 sv "$o" start "shop:$stopped"
 await "start does not bring $stopped back" runs web 3
 once

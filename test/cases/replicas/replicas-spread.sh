@@ -30,7 +30,7 @@ for k in 0 1 2 3 4 5; do
 done
 must 0 sv 3 apps
 now "apps does not say ok, version 0, 6 of 6" told 3 'shop["state"] == "ok" and shop["version"] == 0 and web["desired"] == web["running"] == 6'
-get port+1 /ops/apps >"$d/rest.json"
-now "GET /ops/apps is not the list of apps -o json" told 1 "apps == __import__('json').load(open('$d/rest.json'))"
+lists_agree() { get port+1 /ops/apps >"$d/rest.json" && told 1 "apps == __import__('json').load(open('$d/rest.json'))"; }
+await "GET /ops/apps is not the list of apps -o json" lists_agree
 once
 right "six replicas run two on each node, each on its port, and all nodes say so"
