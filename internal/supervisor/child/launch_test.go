@@ -27,10 +27,7 @@ func TestSecretThatComesLate(t *testing.T) {
 		c.Spec.Secrets = []process.Secret{{Name: "TOKEN", Path: fifo}}
 	})
 	for range 2 {
-		if err := b.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		b.until("the launch waits for the secret", func() bool { return strings.Contains(b.Info().Waiting, fifo) })
+		b.startBlockedOn(fifo)
 		if i := b.Info(); i.State != process.Starting || i.PID != 0 {
 			t.Fatalf("%s with pid %d waits for %q", i.State, i.PID, i.Waiting)
 		}
@@ -119,10 +116,7 @@ func TestSlowExec(t *testing.T) {
 	slow, release := slowFile(t)
 	b := newBench(t, func(c *Config) { c.Spec.Command = slow + " 1000" })
 	other := newBench(t, func(c *Config) { c.Spec.Autorestart = process.RestartAlways }, "exit", "0")
-	if err := b.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	b.until("the launch waits for the exec", func() bool { return b.Info().Waiting == slow })
+	b.startBlockedOn(slow)
 	other.start()
 	other.await(process.Exited)
 	if i := b.Info(); i.State != process.Starting || i.Waiting != slow {
@@ -180,4 +174,23 @@ func TestSlowCommandsAround(t *testing.T) {
 			b.await(process.Stopped)
 		})
 	}
+}
+
+// startBlockedOn repeats the start until Info names the file. Info shows what the launch waited for when Start
+// returned, which is an earlier step on a busy host.
+func (b *bench) startBlockedOn(file string) {
+	b.t.Helper()
+	b.until("a start waits for "+file, func() bool {
+		if err := b.Start(b.t.Context()); err != nil {
+			b.t.Fatal(err)
+		}
+		if strings.Contains(b.Info().Waiting, file) {
+			return true
+		}
+		if err := b.Stop(b.t.Context(), false); err != nil {
+			b.t.Fatal(err)
+		}
+		b.await(process.Stopped)
+		return false
+	})
 }
