@@ -7,7 +7,7 @@ import "context"
 type AppVersions interface {
 	// FailedVersions returns the latest versions whose deploy was withdrawn, newest first.
 	FailedVersions(ctx context.Context, app string) ([]FailedVersion, error)
-	// AppFiles returns the supvisors.conf of each of some kept or failed versions. Secrets are not masked.
+	// AppFiles returns the supvisors.conf of each given version, kept or failed. Secrets are not masked.
 	AppFiles(ctx context.Context, app string, numbers []int) ([][]byte, error)
 }
 

@@ -103,7 +103,7 @@ type logStream struct {
 	peer, json, follows bool
 	// nodes is the value of the option nodes.
 	nodes []any
-	// unread has a key for each node that the client knows to be unreadable.
+	// unread has a key for each node that was already reported to the client as unreadable.
 	unread sync.Map
 
 	// mu guards out and resume while several goroutines forward live lines from different nodes.

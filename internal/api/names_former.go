@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// withFormerNames lets a method that reads the past accept the names of apps, programs and replicas that have moved or
+// withFormerNames lets a method that reads past data accept the names of apps, programs and replicas that moved or
 // no longer exist. The method must have the options names and nodes.
 func (o *operations) withFormerNames(m rpc.Method) rpc.Method {
 	serve := m.Fn

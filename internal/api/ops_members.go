@@ -16,7 +16,7 @@ type Members interface {
 	// JoinToken creates a token that lets up to uses hosts join the cluster before it expires.
 	JoinToken(ctx context.Context, expires time.Duration, uses int) (string, error)
 	// RevokeJoinTokens revokes join tokens that Certificates has listed. It returns the IDs of those whose issuers have
-	// not confirmed that.
+	// not confirmed the revocation.
 	RevokeJoinTokens(ctx context.Context, ids []string) (unconfirmed []string)
 	// Revoke bans a node, given by nickname or identifier, from the cluster.
 	Revoke(ctx context.Context, node string) error

@@ -52,7 +52,7 @@ func (o *operations) explain(ctx context.Context, name string, localOnly bool) (
 // explainWithProblems begins the explanation of an app or a program with its open problems. For a process or a node,
 // the problems follow the first line, in which scripts expect the state.
 func (o *operations) explainWithProblems(ctx context.Context, name string) (w Why, err error) {
-	// A node that hangs delays both the list and the explanation, so the two wait side by side.
+	// A node that hangs delays both the list and the explanation, so both are requested concurrently.
 	listed := make(chan doctor.List, 1)
 	go func() { listed <- o.listCallerProblems(ctx) }()
 	view, ns := replicaView(o.scheduler), process.ParseNamespec(name)

@@ -17,7 +17,7 @@ import (
 
 // descendants lists what a credential has made, and what is still valid of that.
 type descendants struct {
-	// joinIDs identifies the join tokens that end with the credential.
+	// joinIDs identifies the join tokens that are revoked together with the credential.
 	joinIDs []string
 	// tokens and nodes name the descendants that stay. uncertain names the join tokens whose maker is unknown.
 	tokens, nodes, uncertain []string
@@ -61,7 +61,7 @@ func (o *operations) revokeToken(nameOrSecret string) (descendants, error) {
 		return descendants{}, auth.ErrNoToken
 	}
 	err := o.tokens.Revoke(token.ID())
-	// The token may have made more until it was revoked.
+	// The token may have created more credentials before the revocation took effect.
 	after := o.descendantsOf(token)
 	after.joinIDs = before.joinIDs
 	return after, err

@@ -35,7 +35,7 @@ type Gate struct {
 	attachment attachment
 	lockouts   lockoutTable
 	passwords  *passwordChecker
-	// proxyLogins has the *principal of each open request of a user of the proxy as a key.
+	// proxyLogins is keyed by the *principal of each open request that the proxy has authenticated.
 	proxyLogins sync.Map
 }
 

@@ -11,7 +11,7 @@ import (
 
 // This file chooses the nodes from which logs, crash, crashes and history read if the user has named none.
 
-// mayHaveMoved reports whether the past of the processes that words select may be on any node. That is so for replicas,
+// mayHaveMoved reports whether any node may have records of the selected processes. This is true for replicas,
 // and for names that select no process now, such as a program that a deploy has removed.
 func (c *control) mayHaveMoved(ctx context.Context, words []string) (bool, error) {
 	if len(words) == 0 || c.node != "" {

@@ -159,7 +159,7 @@ func (c *control) printExplanation(explanation record) {
 }
 
 // explainTroubledApp returns the explanation of a whole app if words select one that has problems. Otherwise, and for
-// JSON, it returns nil, and why explains each process.
+// JSON, it returns nil, and the command "why" explains each process.
 func (c *control) explainTroubledApp(ctx context.Context, words []string) record {
 	if len(words) != 1 || c.node != "" || c.printsJSON {
 		return nil

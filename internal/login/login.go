@@ -41,7 +41,7 @@ type Trust struct {
 	// Authority is the fingerprint of the cluster's own authority. If it is set, no other authority counts.
 	Authority string `json:"authority,omitempty"`
 	// Successors has the fingerprints of the authorities of unfinished rotations that this client has started, oldest
-	// first. They count like Authority.
+	// first. The client trusts them in addition to Authority.
 	Successors []string `json:"successors,omitempty"`
 	// Revoked has the fingerprints of the public keys of revoked nodes.
 	Revoked []string `json:"revoked,omitempty"`

@@ -8,7 +8,7 @@ import (
 // ReleaseVariable is the environment variable that holds the version of an app or a release.
 const ReleaseVariable = "SUPERVISOR_RELEASE"
 
-// SafeModesFile marks the path of an app in which the daemon closes new logs, data and configuration files to other
+// SafeModesFile marks the path of an app in which the daemon protects new logs, data and config files from other
 // users. The paths that earlier releases have set up lack it, and keep their modes.
 const SafeModesFile = ".safe-modes"
 

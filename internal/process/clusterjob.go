@@ -18,7 +18,7 @@ type ClusterJob struct {
 	// Request identifies the user's last stop or start. It is 0 if there was none.
 	Request int64
 
-	// LastBegun is like LastDue, but includes a run that another node has not finished, and one of a wrong clock.
+	// LastBegun is like LastDue, but includes another node's unfinished run, and a run recorded with a wrong clock.
 	LastBegun int64
 	// RunningOn is the nick of the other node that is running the job, or "".
 	RunningOn string

@@ -56,7 +56,7 @@ func (a account) isNamedInACL(access Access, file *unix.Stat_t, path string) boo
 	})
 }
 
-// AddReaders gives users the right to read and search that the group of an open file or folder has. It keeps the
+// AddReaders gives users the same read and search rights as the group of an open file or folder. It keeps the
 // other entries of the ACL, except one that names the owner, who would retain that access after a chown. The error is
 // [errors.ErrUnsupported] if the file cannot have such an ACL.
 func AddReaders(f *os.File, uids []int) error {

@@ -14,7 +14,7 @@ import (
 )
 
 // incidentPrefix begins the Instance of an incident. The check of such a problem follows the state of the processes, so
-// it is no part of the key.
+// the check is not part of the key.
 const incidentPrefix = "incident/"
 
 // probation is how long an incident stays open after the last failure, although the process runs again.
@@ -114,7 +114,7 @@ func (all incidents) find(name, at string) *incident {
 type incident struct {
 	facts *Facts
 	name  process.Namespec
-	// program is nil for a process that is no replica.
+	// program is nil for a process that is not a replica.
 	program *cluster.ProgramView
 	// node is the identifier of the node of an independent process, or "".
 	node     string
@@ -190,7 +190,7 @@ func (in *incident) assess(s Symptom) []Problem {
 	return []Problem{p}
 }
 
-// runsElsewhere reports whether the cluster has started a managed process on another node than the symptom's.
+// runsElsewhere reports whether the cluster has started a managed process on a node other than the symptom's.
 func (in *incident) runsElsewhere(s Symptom) bool {
 	p := in.facts.View.Process(in.name)
 	return in.program == nil && in.node == "" && s.At != "" && p != nil && len(p.Running) > 0 &&

@@ -32,7 +32,7 @@ func (in *incident) dropCured() {
 		case r.Info == nil:
 			return s.Version != in.program.Definition.Version
 		}
-		// The node of a replica sees a restart itself, but the nodes that it has left do not.
+		// The node of a replica sees a restart directly, but the replica's former nodes do not.
 		isRestarted := s.At != "" && s.At != r.Identifier && r.Info.Replica.Request > s.Last.UnixMicro()
 		return isRestarted || s.Version != r.Info.Replica.Version
 	})

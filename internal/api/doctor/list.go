@@ -27,7 +27,7 @@ type Lister interface {
 	// in ctx; see [List.RedactedFor].
 	Refresh(ctx context.Context) List
 	// Latest returns the list that was collected last. It never blocks. A call keeps the list current for the
-	// next three minutes, so only the first of regular calls gets an old list, or none.
+	// next three minutes, so a caller that polls gets a stale list, or none, only on its first call.
 	Latest() List
 	// Watch keeps the latest list current until stop is called. The channel receives a value when the first list is
 	// ready, and whenever the list has changed.

@@ -16,7 +16,7 @@ import (
 const (
 	// suspectPeriod is how long after a deploy or a change of a secret a new failure is attributed to it.
 	suspectPeriod = time.Hour
-	// scalePeriod is the same for a scale, which takes effect at once.
+	// scalePeriod is like suspectPeriod for a scale command, which takes effect at once.
 	scalePeriod = 5 * time.Second
 	// provingRun is how long a run must last to show that its secrets work.
 	provingRun = time.Minute
@@ -65,7 +65,7 @@ func precedes(change, event time.Time, period time.Duration) bool {
 	return -maxClockSkew <= event.Sub(change) && event.Sub(change) <= period
 }
 
-// A suspect is a change that may have caused an incident, with the way back. command is "" if there is no way back.
+// A suspect is a change that may have caused an incident, with the command that undoes it, or "" if none does.
 type suspect struct {
 	Change
 	command, hint string

@@ -11,7 +11,7 @@ import (
 )
 
 // keepNewerAuthority keeps the certificates and keys of the replaced state if the cluster's authority was rotated after
-// the backup. The other nodes would refuse those of the backup, whose authority may be in a thief's hands.
+// the backup. The other nodes would refuse the backup's certificates, whose authority may be compromised.
 func (r *revocations) keepNewerAuthority(staged string) error {
 	files := map[string][]byte{}
 	for _, name := range []string{certs.AuthorityCert, certs.AuthorityKey, certs.NodeCert, certs.NodeKey} {

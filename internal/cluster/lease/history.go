@@ -185,7 +185,7 @@ func (c *Core) mayRun(name string, due int64) bool {
 }
 
 // HasFinished reports whether the record shows that the run scheduled for due has finished. As in LastDue, a run
-// of a wrong clock says nothing about earlier times.
+// recorded with a wrong clock says nothing about earlier times.
 func (r Record) HasFinished(due, now int64) bool {
 	isOvertaken := due < r.Due && !process.IsAhead(r.Due, now)
 	return r.Node == "" && due != 0 && (isOvertaken || due == r.Due && !r.Interrupted)

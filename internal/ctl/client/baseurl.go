@@ -41,7 +41,7 @@ func parseBaseURL(text string) (baseURL, error) {
 	return baseURL{URL: *parsed, socket: socket}, nil
 }
 
-// pathPrefix returns the part of a base URL's path that precedes all routes. Users also write the URL of XML-RPC.
+// pathPrefix returns the part of a base URL's path that precedes all routes. The URL may end in /RPC2.
 func pathPrefix(path string) string {
 	return strings.TrimSuffix(strings.TrimRight(path, "/"), rpc.Path)
 }

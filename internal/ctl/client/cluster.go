@@ -68,7 +68,7 @@ func (f failures) asError() error {
 type ClusterConfig struct {
 	Context            contexts.Context
 	Username, Password string
-	// CACerts is as in [Endpoint], and overrides that of Context. If the cluster has its own authority, both
+	// CACerts is as in [Endpoint], and overrides the value in Context. If the cluster has its own authority, both
 	// count only for reverse proxies.
 	CACerts string
 	// OnChange, unless it is nil, receives the context whenever the client has learned something new.

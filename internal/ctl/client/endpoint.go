@@ -20,7 +20,7 @@ const dialTimeout = 10 * time.Second
 
 // Endpoint is the address of a server and the credentials for it. It is safe for concurrent use.
 type Endpoint struct {
-	// URL begins with http://, https:// or unix://. Its path is the prefix of all routes, and its credentials win.
+	// URL begins with http://, https:// or unix://. Its path prefixes all routes. Its credentials take precedence.
 	URL string
 	// Username and Password are sent with HTTP basic authentication.
 	Username, Password string

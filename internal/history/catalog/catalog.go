@@ -105,7 +105,7 @@ func (c *Catalog) takeOver(path, program string) {
 	}
 }
 
-// add makes e the newest entry. A new order alone is not saved, so a crash loop causes no writes. The caller holds c.mu.
+// add makes e the newest entry. Reordering is not saved, so a crash loop causes no writes. The caller holds c.mu.
 func (c *Catalog) add(e entry) {
 	if i := slices.Index(c.entries, e); i >= 0 {
 		c.entries = slices.Delete(c.entries, i, i+1)

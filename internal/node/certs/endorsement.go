@@ -106,7 +106,7 @@ func (s Shared) IsEndorsed(key string, endorsements map[string]Endorsement) bool
 	return isMember && !sponsor.Removed
 }
 
-// RevokeLateEnrollments returns a copy of a peer's state in which the hosts are revoked that a revoked node has
+// RevokeLateEnrollments returns a copy of a peer's state that revokes the hosts that a revoked node has
 // enrolled and that s does not list. The peer may have met such a host before it learned of the revocation.
 func (s Shared) RevokeLateEnrollments(peer Shared) Shared {
 	for key, m := range peer.Nodes {

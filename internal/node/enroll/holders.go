@@ -139,7 +139,7 @@ func (k *Manager) askForHolders(
 	return response.HolderResponse.Holders, nil
 }
 
-// A holding is a member's answer to the question whether it has the CA key.
+// A holding is a member's response that says whether the member has the CA key.
 type holding struct {
 	key      string
 	member   certs.Member
@@ -180,8 +180,8 @@ func (h holding) isEarlierHolder() bool {
 }
 
 // HandOverAuthority prepares the removal of the running node with the given identifier, and returns an error if the
-// cluster would lose the CA key. If that is this node, it gives the key to a member unless one in reach has it.
-// Any other node does the same when it is asked to leave, provided that its release can.
+// cluster would lose the CA key. If this node is leaving, it hands over the key unless a reachable member has it.
+// Any other node does the same when it is asked to leave, provided that its release supports the handover.
 func (k *Manager) HandOverAuthority(ctx context.Context, identifier string) error {
 	if identifier != k.self().Identifier {
 		return k.checkCanHandOver(ctx, identifier)
@@ -196,7 +196,7 @@ func (k *Manager) HandOverAuthority(ctx context.Context, identifier string) erro
 	return k.ensureOtherHolder(ctx, answers)
 }
 
-// checkCanHandOver returns an error if the node with the given identifier is the last holder in reach and runs an
+// checkCanHandOver returns an error if the node with the given identifier is the last reachable holder and runs an
 // earlier release.
 func (k *Manager) checkCanHandOver(ctx context.Context, identifier string) error {
 	isListedHolder := func(m certs.Member) bool { return m.Identifier == identifier && m.Authority }

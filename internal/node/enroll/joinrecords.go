@@ -45,7 +45,7 @@ func (k *Manager) RevokeJoinTokens(ctx context.Context, ids []string) (unconfirm
 	})
 }
 
-// HandleTokenChange revokes the join tokens whose makers IsTokenRevoked now reports.
+// HandleTokenChange revokes the join tokens whose parent tokens IsTokenRevoked now reports as revoked.
 func (k *Manager) HandleTokenChange() {
 	k.mu.Lock()
 	defer k.mu.Unlock()

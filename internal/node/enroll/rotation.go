@@ -18,7 +18,7 @@ import (
 // drop the old one. A step begins only when all nodes have the previous one on disk, so they trust each other wherever
 // a rotation stops.
 //
-// Each attempt creates an authority that is newer than all that the nodes trust, and a node obeys only the attempt with
+// Each attempt creates an authority that is newer than every trusted one, and a node obeys only the attempt with
 // its newest authority. Any node can thus finish an interrupted rotation, and of two simultaneous attempts the older
 // one fails. Nodes recognize each other by their listed keys, so neither the old CA key nor an unexpired certificate
 // is needed.
@@ -120,7 +120,7 @@ func (k *Manager) survey(ctx context.Context, plan *rotationPlan, force bool) er
 	return nil
 }
 
-// createAuthority creates an authority that is newer than all that the participants trust.
+// createAuthority creates an authority that is newer than every authority that the participants trust.
 func (plan *rotationPlan) createAuthority() error {
 	var trusted []byte
 	for _, p := range plan.participants {

@@ -91,7 +91,7 @@ func (a *apps) authorizeVersion(ctx context.Context, t rollout.Task) error {
 	return nil
 }
 
-// operatorsOf returns the sorted names of the users, tokens and proxy logins that may deploy an app and are no admins.
+// operatorsOf returns the sorted names of the non-admin users, tokens and proxy logins that may deploy an app.
 func (a *apps) operatorsOf(name string) (operators []string) {
 	cfg := a.deps.Supervisor.Loaded()
 	if cfg.ProxyLogin != nil && len(cfg.ProxyLogin.Operate) > 0 {
@@ -113,7 +113,7 @@ func (a *apps) operatorsOf(name string) (operators []string) {
 	return operators
 }
 
-// sharedUsers reports, for the doctor command, each user of an app that an app with different operators has too.
+// sharedUsers reports, for the doctor command, each system user that apps with different operators share.
 // unprotectedHost covers the daemon's own user.
 func (a *apps) sharedUsers() (problems []doctor.Problem) {
 	all := a.deps.Supervisor.Loaded().Apps

@@ -27,7 +27,7 @@ var privatePatterns = []string{".env", ".env.*", ".git"}
 // hasSafeModes reports whether the directory has process.SafeModesFile.
 func (d releaseDir) hasSafeModes() bool { return d.hasOwn(process.SafeModesFile) }
 
-// enableSafeModes closes the sharedFolder of a new app, and marks the directory.
+// enableSafeModes restricts access to the sharedFolder of a new app, and marks the directory.
 func (d releaseDir) enableSafeModes() error {
 	if err := d.closeDataFolder(sharedFolder); err != nil {
 		return err
@@ -52,7 +52,7 @@ func (d releaseDir) dataReaders() (uids []int) {
 	return uids
 }
 
-// closeDataFolder closes sharedFolder or unsharedFolder.
+// closeDataFolder restricts access to sharedFolder or unsharedFolder.
 func (d releaseDir) closeDataFolder(name string) error {
 	owner, _ := ownerOf(d.Root, sharedFolder)
 	return closeToOthers(d.Root, name, owner, d.dataReaders())
@@ -77,7 +77,7 @@ func (d releaseDir) admitUsers() (err error) {
 	return errors.Join(err, d.closePrivateFiles(d.Root, sharedFolder))
 }
 
-// closePrivateFiles closes the app's file and the files with its variables in a folder of root, which is either
+// closePrivateFiles restricts access to the app's file and variable files in a folder of root, which is either
 // sharedFolder or holds a version. It does nothing for a release, or in a directory without safe modes.
 func (d releaseDir) closePrivateFiles(root *os.Root, folder string) (err error) {
 	if d.app == nil || !d.hasSafeModes() {
@@ -141,7 +141,7 @@ func closeToOthers(root *os.Root, name string, owner int, readers []int) error {
 		err = file.Chmod(mode)
 	}
 	if err != nil && !errors.Is(err, fs.ErrPermission) { // The daemon may not change an admin's volume.
-		return fmt.Errorf("close %s to other users: %w", name, err)
+		return fmt.Errorf("restrict access to %s: %w", name, err)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 const (
 	// quietTime is how long an incident must be known to be gone before it closes.
 	quietTime = time.Minute
-	// headStart is how long the other nodes leave a message to the node that it concerns most.
+	// headStart is how long the other nodes wait, so that the most affected node can send a message first.
 	headStart = 5 * time.Second
 	// maxDeployWait is how long the failure of a program waits for the result of its deploy, which may explain it.
 	maxDeployWait = time.Minute
@@ -59,7 +59,7 @@ func (n *notice) isExplainedBy(deployFailedAt time.Time) bool {
 	return n.isProgramFailure && lag > -deployResultTime && (n.awaitsDeploy || lag < deployResultTime)
 }
 
-// incidents decides which openings and closings one receiver is due. It has no clock and does no I/O. Its methods are
+// incidents decides which openings and closings to send to a receiver. It uses no clock or I/O. Its methods are
 // safe for concurrent use.
 type incidents struct {
 	self string // the nick of this node
@@ -169,7 +169,7 @@ func (in *incidents) failedDeploys() map[string]time.Time {
 	return times
 }
 
-// isNews reports whether a sighting has neither been sent nor is waiting to be sent.
+// isNews reports whether a sighting is new: it was not sent, and is not waiting to be sent.
 func (in *incidents) isNews(s sighting) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()

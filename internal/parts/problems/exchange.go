@@ -52,7 +52,7 @@ type cachedResponse struct {
 
 // A subscription is the request of a peer to learn when the response that it got is outdated.
 type subscription struct {
-	// sent is nil while the peer has no response that it takes to be current.
+	// sent is nil while the peer has no response that it considers current.
 	sent    *response
 	expires time.Time
 }
@@ -109,7 +109,7 @@ func (e *exchange) summarize(ctx context.Context, d depth) summary {
 	return r.Summary
 }
 
-// gather makes a summary on this node. Without withReports, all other nodes are unknown.
+// gather makes a summary on this node. If withReports is false, all other nodes are unknown.
 func (e *exchange) gather(ctx context.Context, d depth, withReports bool) summary {
 	v := e.lister.view()
 	s := summary{Merger: v.Self.Nick}
@@ -152,7 +152,7 @@ func (e *exchange) gather(ctx context.Context, d depth, withReports bool) summar
 	return s
 }
 
-// fetch returns the response of a peer, in the background from the cache.
+// fetch returns the response of a peer. Background rounds use the cache.
 func (e *exchange) fetch(ctx context.Context, identifier string, q request, timeout time.Duration) (response, error) {
 	c := channel{identifier: identifier, topic: q.Topic}
 	q.Watch = q.Depth != thorough && e.lister.isListWanted()
@@ -243,7 +243,7 @@ func (e *exchange) isWatched(t topic) bool {
 	return false
 }
 
-// announce implements peers. It does not wait for the peers, and sends at most one request for each of their own.
+// announce implements peers. It does not wait for the peers, and sends at most one request per request received.
 func (e *exchange) announce(ctx context.Context, t topic, now response) {
 	if t == topicReport {
 		now.Rules = new(e.network.rulesSum())

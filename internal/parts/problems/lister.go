@@ -35,7 +35,7 @@ type peers interface {
 	summarize(ctx context.Context, d depth) summary
 	// isWatched reports whether a peer waits for a change of the topic.
 	isWatched(topic) bool
-	// announce informs the peers that watch the topic, if their last response differs from now.
+	// announce informs the peers that watch the topic, if the last response that they received is outdated.
 	announce(ctx context.Context, t topic, now response)
 }
 
