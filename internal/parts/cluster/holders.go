@@ -86,6 +86,9 @@ func (r *resources) credentials() []doctor.Credential {
 
 // holderProblems reports a cluster in which no member has the CA key.
 func (r *resources) holderProblems() []doctor.Problem {
+	if len(r.Identity.Shared().Nodes) == 0 { // The first node of a new cluster has not listed itself yet.
+		return nil
+	}
 	if r.Identity.ExclusionReason() != nil || r.Identity.IsRemoved() || len(r.Identity.Shared().Holders()) > 0 {
 		return nil
 	}

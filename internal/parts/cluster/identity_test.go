@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -40,6 +41,7 @@ func TestDoctorReportsExcludedNode(t *testing.T) {
 					Env:   &base.Env{Config: &config.Config{Supvisors: &config.Supvisors{Identity: true}}},
 					Hooks: &base.Hooks{},
 					State: folder,
+					Gate:  &auth.Gate{Tokens: &auth.Tokens{}},
 				},
 				Cluster: &clusternode.Cluster{Log: &supervisor.ActivityLog{Logger: slog.New(slog.DiscardHandler)}},
 			}
