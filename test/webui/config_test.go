@@ -97,12 +97,12 @@ func TestEditing(t *testing.T) {
 		tb.calm()
 	})
 
-	t.Run("an update leaves the editor open", func(t *testing.T) {
-		everywhere := func(method string) {
-			for _, n := range w.nodes {
-				(&host{w: w, site: strings.Replace(n.site, "//", "//ada:pw@", 1)}).must(method, "loose")
-			}
+	everywhere := func(method string) {
+		for _, n := range w.nodes {
+			(&host{w: w, site: strings.Replace(n.site, "//", "//ada:pw@", 1)}).must(method, "loose")
 		}
+	}
+	t.Run("an update leaves the editor open", func(t *testing.T) {
 		tb := open(t, "ada", "processes/loose/loose?tab=config")
 		tb.click(button, "Edit")
 		tb.until("the editor is open", `T.find('main textarea')`)
@@ -111,6 +111,30 @@ func TestEditing(t *testing.T) {
 		if !get[bool](tb, `window.stayed.then((v) => v[0])`) {
 			t.Error("the editor closes as soon as the group is removed")
 		}
+		tb.until("the page follows", `T.find('main .empty', 'There is no process of this name')`)
+		everywhere("supervisor.addProcessGroup")
+	})
+
+	t.Run("so does a slow Apply", func(t *testing.T) {
+		tb := open(t, "ada", "processes/loose/loose?tab=config&node=node_a")
+		tb.click(button, "Edit")
+		tb.until("the text has the focus", `document.activeElement.matches('textarea')`)
+		tb.keys("priority=5")
+		tb.click(button, "Check")
+		get[bool](tb, `(() => {
+			const fetchNow = fetch;
+			window.fetch = (url, options) => (String(url).endsWith('config/write')
+				? new Promise((_, reject) => { T.failApply = reject; }) : fetchNow(url, options));
+			return true;
+		})()`)
+		tb.click(button, "Apply")
+		tb.until("the request is pending", `T.failApply`)
+		everywhere("supervisor.removeProcessGroup")
+		tb.until("the process is gone", `!T.find('nav a', 'loose')`)
+		if get[bool](tb, `T.when(() => !T.find('.editor'), 2000).then(Boolean)`) {
+			t.Error("the editor closes before Apply has ended")
+		}
+		get[bool](tb, `(T.failApply(new Error('refused')), true)`)
 		tb.until("the page follows", `T.find('main .empty', 'There is no process of this name')`)
 		everywhere("supervisor.addProcessGroup")
 	})

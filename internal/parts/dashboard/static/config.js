@@ -28,6 +28,11 @@ function describeStep({ action, running, starts, options }) {
   return options.length ? `${what} (${options.join(', ')})` : what;
 }
 
+let lastApply = Promise.resolve();
+
+// whenApplied resolves as soon as the latest Apply of this tab has succeeded or failed.
+export const whenApplied = () => lastApply.catch(() => {});
+
 // Editor guides the user through one change: { action, program, version, text }. It calls done with the program
 // name after Apply, and without arguments after Cancel.
 function Editor({ id, change, done }) {
@@ -46,7 +51,8 @@ function Editor({ id, change, done }) {
     async () => set({ preview: await call(id, 'check', program, change.action, change.version, text) }));
   const apply = () => attempt('Applying…', async () => {
     const page = location.pathname;
-    await call(id, change.action, program, change.version, ...(writes ? [text] : []));
+    lastApply = call(id, change.action, program, change.version, ...(writes ? [text] : []));
+    await lastApply;
     if (page === location.pathname) done(program, !preview.after);
   });
   useLayoutEffect(() => { if (!writes) check(); }, []);

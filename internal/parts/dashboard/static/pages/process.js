@@ -9,7 +9,7 @@ import { appOf, copyAt, isFailed, isJob, isUp, processStyle, mainCopy, disabledR
 import { OwnProblems } from '../problem.js';
 import { ActionButtons, describePlacement, promptStart } from '../jobs.js';
 import { Chart, cpuUnit } from '../chart.js';
-import { Config } from '../config.js';
+import { Config, whenApplied } from '../config.js';
 import { DayAvailability, UsageHistory } from '../usage.js';
 import { ProcessLog } from '../log.js';
 import { Crashes, WhyButton, useCrashes } from '../ops.js';
@@ -22,7 +22,8 @@ import { useSamples } from './nodes.js';
 import { startTime, crashNote, describeProcess } from './processes.js';
 
 // useProcess still returns a process for one second after its removal from the cluster or from the chosen node. A
-// configuration update removes and adds the process, which must not close what the user has open.
+// configuration update removes and adds the process, which must not close what the user has open. If the update
+// is the user's own, that second begins when the update is over.
 function useProcess(group, name, node) {
   const last = useRef();
   const found = findProcess(`${group}:${name}`) || findProcess(name);
@@ -31,8 +32,14 @@ function useProcess(group, name, node) {
   const [, redraw] = useReducer((n) => n + 1, 0);
   if (p) last.current = { p, group, name };
   useLayoutEffect(() => {
-    const timer = !p && setTimeout(() => { last.current = null; redraw(); }, 1000);
-    return () => clearTimeout(timer);
+    let isMissing = !p;
+    const forget = () => {
+      if (!isMissing) return;
+      last.current = null;
+      redraw();
+    };
+    if (isMissing) whenApplied().then(() => setTimeout(forget, 1000));
+    return () => { isMissing = false; };
   }, [!p]);
   return last.current?.group === group && last.current.name === name ? last.current.p : null;
 }
