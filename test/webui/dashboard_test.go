@@ -97,6 +97,8 @@ func testFailedStart(t *testing.T, b *browser, w *world) {
 	get[bool](tb, `(() => { window.beeps = 0; window.AudioContext = class { currentTime = 0; createOscillator() { return { connect() {}, start() { window.beeps++; }, stop() {} }; } }; return true; })()`)
 	tb.click("#top button[aria-label='Play a sound on failure']", "")
 	tb.until("it can be heard", `window.beeps === 1 && T.find("#top button[aria-label='Mute the alarm']")`)
+	// A failure in the first list of problems would cause no beep.
+	tb.until("the page knows that nothing has failed", `document.querySelector('link[rel=icon]').href.includes('2e7d32')`)
 	tb.until("nothing of it has been written", `T.find('.log .empty', 'Nothing has been written')`)
 	tb.click("main [data-do=start]", "")
 	text := tb.toast("failed", "batch:flaky")

@@ -226,10 +226,12 @@ command=PLAY fail 3 "no database"
 autostart=false
 autorestart=false
 startretries=0
+startsecs=600
 [program:again]
 command=PLAY fail 4 "not yet"
 autostart=false
 startretries=9
+startsecs=600
 [program:none]
 command=DIR/missing
 autostart=false
@@ -291,12 +293,11 @@ startsecs=0
 	if d.get("/ui/api/jobs", &jobs); len(jobs.Jobs) < 10 || jobs.Jobs[0].ID != 1 {
 		t.Errorf("%+v", jobs)
 	}
-	s := d.Snapshot() // process events may arrive after the job's result
-	if !slices.ContainsFunc(s.Moments, func(m Moment) bool {
-		return m.Kind == "job" && m.Level == "bad" && strings.HasPrefix(m.Text, "start group bad: ")
-	}) || len(s.Jobs) != len(jobs.Jobs) {
-		t.Errorf("%+v", s.Moments)
-	}
+	d.until("the snapshot has all jobs and the event of the last failure", func(s *Snapshot) bool {
+		return len(s.Jobs) == len(jobs.Jobs) && slices.ContainsFunc(s.Moments, func(m Moment) bool {
+			return m.Kind == "job" && m.Level == "bad" && strings.HasPrefix(m.Text, "start group bad: ")
+		})
+	})
 }
 
 // An update adds, changes and removes groups.
