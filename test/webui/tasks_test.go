@@ -260,13 +260,16 @@ func testMeasures(t *testing.T, b *browser, w *world) {
 	tb.visit(site + "ui/nodes/node_a/host")
 	tb.until("rates are in MB too", `T.find('.chart', 'Memory') && !T.find('.chart', 'Kibit')`)
 	tb.visit(site + "ui/processes/crawler/crawler")
-	tb.until("it has crashed", `T.find('.tabs a', 'Crashes (') && T.find('.l')`)
+	tb.until("it has crashed", `T.find('.tabs a', 'Crashes (') && T.find('.l') && T.find('.note.slim:is(.warn, .bad)')`)
 	tb.look("process")
 	for _, size := range [][3]int64{{1280, 720, 720 / 3}, {390, 844, 844 * 2 / 5}} { // the rest is for the log
 		tb.do(chromedp.EmulateViewport(size[0], size[1]))
 		tb.until(fmt.Sprint("the tabs leave room at a width of ", size[0]),
-			fmt.Sprintf(`innerWidth === %d && T.find('.tabs').getBoundingClientRect().bottom + scrollY <= %d`, size[0], size[2]))
+			fmt.Sprintf(`innerWidth === %d && T.find('.tabs + .log') &&
+				T.find('.tabs').getBoundingClientRect().bottom + scrollY <= %d`, size[0], size[2]))
 	}
+	tb.click(".tabs a", "Crashes")
+	tb.until("other tabs have the whole problem", `T.find('.wrong li', 'crawler')`)
 	tb.visit(site + "ui/processes")
 	if height := get[float64](tb, `T.row('shop:web').offsetHeight`); height > 65 {
 		t.Errorf("a row on a phone is %v pixels high", height)

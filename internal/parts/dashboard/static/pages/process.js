@@ -51,6 +51,10 @@ export function ProcessPage({ args: [group, name = group], query }) {
     : html`<${NotFound} what="process" name=${name} href="ui/processes" />`;
 }
 
+// problemsAboveLog leaves room for the log. It omits a failure that the note and the log describe already, unless a
+// change may have caused it.
+const problemsAboveLog = (p) => problemsOf(p.name).filter((w) => !w.failure || w.change || !describeProcess(p));
+
 function Process({ p, group, query }) {
   const crashes = useCrashes(p);
   const c = (query.node && copyAt(p, findNode(query.node)?.id)) || mainCopy(p);
@@ -80,9 +84,9 @@ function Process({ p, group, query }) {
         : tab !== 'stats' && html`<${DayAvailability} name=${p.name} />`}<//>
     ${describeProcess(p) && html`<p class="note slim ${isFailed(p) ? 'bad' : activeProblems(p).length ? 'warn'
       : ''}">${describeProcess(p)}</p>`}
-    <${OwnProblems} problems=${problemsOf(p.name)} isBare />
     <${Tabs} label="Views of the process"
       tabs=${tabs.map(([label, t]) => [label, processPath(p.name, { node: query.node, tab: t }), t === tab])} />
+    <${OwnProblems} problems=${tab === 'log' ? problemsAboveLog(p) : problemsOf(p.name)} isBare />
     ${!c ? html`<${Empty}>No node has it configured.<//>`
       : tab === 'stats' ? html`<${UsageHistory} names=${[p.name]} query=${query}><a class="b"
         href=${pagePath(['compare'], { p: p.name, time: query.time })}>Compare with others…</a><//>
