@@ -225,6 +225,10 @@ func (in *incident) describe() Problem {
 		if was.Severity == Error && isStillMissing && len(in.symptoms) > 0 {
 			p.Severity = Error
 		}
+		// Neither is the retry that follows a BACKOFF on the same node.
+		if was.Check == Degraded && isStillMissing && p.Check == Unstable && !in.program.IsRollingOut {
+			p.Check = Degraded
+		}
 	}
 	return p
 }

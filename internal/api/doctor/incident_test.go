@@ -116,6 +116,16 @@ func TestCrashLoopIsOneProblem(t *testing.T) {
 	}
 }
 
+func TestRetryOfAStartRemainsAFailure(t *testing.T) {
+	s := newStage(t)
+	for _, state := range []process.State{process.Backoff, process.Starting, process.Backoff, process.Running} {
+		s.enter(0, "n1", state)
+		if p, want := s.list(1)[0], state != process.Running; p.IsFailure() != want {
+			t.Errorf("in the state %s, IsFailure() = %v, want %v: %+v", state, p.IsFailure(), want, p)
+		}
+	}
+}
+
 func TestCrashLoopOutlastsAMove(t *testing.T) {
 	s := newStage(t)
 	crashOn := func(node string) {
