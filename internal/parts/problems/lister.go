@@ -130,6 +130,12 @@ func (l *lister) collect(ctx context.Context, d depth) round {
 
 	programs := survivePanic(func() []doctor.Problem { return l.programProblems(s) })
 	shared := doctor.FoundBy(s.Merger, slices.Concat(programs, s.Nodes))
+	// Each node sees a problem begin at a slightly different time. All of them show the merger's.
+	for i, p := range shared {
+		if since, isKnown := s.Since[p.Key()]; isKnown {
+			shared[i].Since = since
+		}
+	}
 	l.seen.stamp(shared)
 	s.Since = l.seen.all()
 	list := doctor.List{

@@ -160,6 +160,21 @@ func TestSinceSurvivesTheMaster(t *testing.T) {
 	})
 }
 
+func TestAllNodesShowTheMergersTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestCluster(t, 2)
+		began := time.Now()
+		for i, n := range c.nodes {
+			p := fatalWeb[0]
+			p.Since = began.Add(time.Duration(i) * time.Second)
+			n.viewProblems = func(time.Time) []doctor.Problem { return []doctor.Problem{p} }
+		}
+		if got := c.nodes[1].Refresh(t.Context()).Problems[0].Since; !got.Equal(began) {
+			t.Errorf("Since = %v, want %v", got, began)
+		}
+	})
+}
+
 func TestWatchSignalsEachChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestCluster(t, 3)

@@ -94,7 +94,7 @@ func (s summary) withReport(nick string, r report) summary {
 	if !r.IsComplete {
 		s.Unknown = append(s.Unknown, nick)
 	}
-	slices.Sort(s.Unknown)
+	s.Unknown = slices.Sorted(slices.Values(s.Unknown)) // An empty list becomes nil, which the API omits.
 	if r.RequiresLogin {
 		s.RequireLogin = append(slices.Clip(s.RequireLogin), nick)
 	}
