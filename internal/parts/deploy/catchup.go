@@ -161,7 +161,10 @@ func (p *Part) problems() (found []doctor.Problem) {
 		}
 		if len(found) > first {
 			identifyBehind(&found[first], r.Subject, p.deps.NodeName)
-			found[first].At, found[first].Shared = p.identifier(p.deps.NodeName), h.Behind != ""
+			found[first].Shared = h.Behind != ""
+			if p.canHavePeers() {
+				found[first].At = p.identifier(p.deps.NodeName)
+			}
 		}
 		for _, node := range slices.Sorted(maps.Keys(others[r.Subject])) {
 			add(doctor.Error, node+" cannot take "+title+": "+others[r.Subject][node], hint)
