@@ -45,26 +45,40 @@ type content struct {
 	data, gzip []byte
 }
 
-// assets returns all embedded files by name.
+// assets returns all embedded files by name. The style sheets are served as one file, because each request for one
+// delays the first rendering of a page.
 var assets = sync.OnceValue(func() map[string]*asset {
 	files := map[string]*asset{}
+	var styleSheets []string
 	// Walking an embedded directory cannot fail.
 	_ = fs.WalkDir(embedded, "static", func(name string, entry fs.DirEntry, _ error) error {
-		if !entry.IsDir() {
-			files[strings.TrimPrefix(name, "static/")] = &asset{
-				kind:    mediaType(name),
-				content: sync.OnceValues(func() (*content, error) { return readAsset(name) }),
-			}
+		if path.Ext(name) == ".css" {
+			styleSheets = append(styleSheets, name)
+		} else if !entry.IsDir() {
+			files[strings.TrimPrefix(name, "static/")] = newAsset(name)
 		}
 		return nil
 	})
+	files["app.css"] = newAsset(styleSheets...)
 	return files
 })
 
-func readAsset(name string) (*content, error) {
-	data, err := embedded.ReadFile(name)
-	if err != nil {
-		return nil, err
+// newAsset returns the concatenation of embedded files of one media type.
+func newAsset(names ...string) *asset {
+	return &asset{
+		kind:    mediaType(names[0]),
+		content: sync.OnceValues(func() (*content, error) { return readAsset(names) }),
+	}
+}
+
+func readAsset(names []string) (*content, error) {
+	var data []byte
+	for _, name := range names {
+		part, err := embedded.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		data = append(data, part...)
 	}
 	var packed bytes.Buffer
 	w, err := gzip.NewWriterLevel(&packed, gzip.BestCompression)
