@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -165,7 +166,13 @@ func TestTemplateKeptWithoutPeers(t *testing.T) {
 	awaitFile(front, "peers", want)
 
 	back.KillAll()
-	front.Until("the endpoints are unknown", func() bool { return strings.Contains(diagnoseServices(front), "node2") })
+	front.Until("the endpoints are unknown", func() bool {
+		var found []doctor.Problem
+		front.MustCall(&found, "ops.doctor")
+		return slices.ContainsFunc(found, func(p doctor.Problem) bool {
+			return strings.Contains(p.Problem+strings.Join(p.Evidence, " "), "the endpoints on node2 are unknown")
+		})
+	})
 	c.Nodes[0].Stop()
 	c.Start(0)
 	defer c.Nodes[0].Stop()

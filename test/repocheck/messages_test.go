@@ -17,6 +17,8 @@ import (
 var allowedSearches = map[string][]string{
 	// Texts and formats of other software.
 	"internal/cli/importer/draft/tree.go": {"unmarshal errors: "},
+	"internal/ctl/console/secret.go":      {"-----BEGIN ", "-----END "},
+	"internal/ctl/secrets_value.go":       {"ECHO is on.", "ECHO is off."},
 	"internal/daemon/trust/key.go":        {"PUBLIC KEY", "RSA PUBLIC KEY"},
 	"internal/history/crash/oom.go":       {"Killed process "},
 	"internal/history/auditlog/key.go":    {"EC PRIVATE KEY"},

@@ -167,6 +167,9 @@ func fold(t *testing.T, s *Snapshot, m message) {
 		if c.Cluster != nil {
 			s.Cluster = *c.Cluster
 		}
+		if c.Problems != nil {
+			s.Problems = *c.Problems
+		}
 		for _, n := range c.Nodes {
 			if i := slices.IndexFunc(s.Nodes, func(old Node) bool { return old.ID == n.ID }); i >= 0 {
 				s.Nodes[i] = n
@@ -254,6 +257,7 @@ func TestFold(t *testing.T) {
 		l.flush()
 		l.rename("n1", "last")
 		l.flush()
+		l.publishProblems()
 		events, _, ok := l.stream.read(from)
 		if !ok {
 			t.Fatalf("seed %d: the events are not kept", seed)
