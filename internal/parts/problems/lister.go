@@ -132,7 +132,7 @@ func (l *lister) collect(ctx context.Context, d depth) round {
 	shared := doctor.FoundBy(s.Merger, slices.Concat(programs, s.Nodes))
 	// Each node sees a problem begin at a slightly different time. All of them show the merger's.
 	for i, p := range shared {
-		if since, isKnown := s.Since[p.Key()]; isKnown {
+		if since, isKnown := s.Since[p.Key()]; isKnown && !since.Equal(p.Since) {
 			shared[i].Since = since
 		}
 	}
