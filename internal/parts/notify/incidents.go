@@ -236,6 +236,12 @@ func (in *incidents) due(now time.Time) []notice {
 		hasStage[n.key] = hasStage[n.key] || n.stage != ""
 	}
 	due = slices.DeleteFunc(due, func(n notice) bool { return n.stage == "" && hasStage[n.key] })
+	// An alarm can arrive before the list knows the stage of its incident. The message still needs that record.
+	for i, n := range due {
+		if replaced := in.openings[stageID{key: n.key}]; replaced != nil {
+			due[i].alarm = cmp.Or(n.alarm, replaced.alarm)
+		}
+	}
 	slices.SortFunc(due, func(a, b notice) int {
 		return cmp.Or(doctor.Compare(a.problem, b.problem), cmp.Compare(a.key, b.key), cmp.Compare(a.stage, b.stage))
 	})
