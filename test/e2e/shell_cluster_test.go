@@ -59,6 +59,7 @@ func TestShellOnSeveralNodes(t *testing.T) {
 		t.Errorf("the new process runs with pid %d, want it stopped", pid)
 	}
 	here.says("start_process LOCAL pool:worker_0", 0, "pool:worker_0 started: True")
+	c.Until("the node lists the pid", func() bool { return pidOf(here.Host, "pool:worker_0") != 0 })
 	first := pidOf(here.Host, "pool:worker_0")
 	here.says("start_process LOCAL pool:*", 0, "pool:report: skipped", "pool:worker_1 started", "pool:worker_4 started")
 	if pid := pidOf(here.Host, "pool:worker_0"); pid != first {
