@@ -87,7 +87,7 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (w Wh
 	}
 	w.Problems = newProblems(problems)
 	for i, p := range problems {
-		if p.Command == "supervisorctl why "+name { // The user has just run that command.
+		if p.Command == doctor.WhyCommand(name) { // The user has just run that command.
 			problems[i].Command = ""
 		}
 	}

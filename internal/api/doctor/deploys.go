@@ -54,7 +54,7 @@ func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
 	p.Hint = "remove the cause and deploy again; the next successful roll-out ends this warning"
 	p.Command = "supervisorctl releases " + p.Name
 	if rollout.IsOfApp(*r) {
-		p.Command = "supervisorctl why " + p.Name
+		p.Command = WhyCommand(p.Name)
 	}
 	switch {
 	case r.Phase == rollout.RollbackFailed:

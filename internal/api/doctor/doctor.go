@@ -93,6 +93,9 @@ func (p Problem) ConcernsCluster() bool { return p.Shared || IsClusterWide(p.Che
 // Equal reports whether all fields of the two problems are equal.
 func (p Problem) Equal(other Problem) bool { return reflect.DeepEqual(p, other) }
 
+// WhyCommand returns the Command of a problem that has no better remedy than to ask for an explanation.
+func WhyCommand(name string) string { return "supervisorctl why " + name }
+
 // A Change is an action of a user that may have caused a Problem.
 type Change struct {
 	Kind    ChangeKind `json:"kind"`

@@ -203,7 +203,7 @@ func (in *incident) describe() Problem {
 	p.App = in.name.Group
 	p.Instance = incidentPrefix + in.node
 	p.Urgent = slices.ContainsFunc(in.findings, func(f Problem) bool { return f.Urgent })
-	p.Command = "supervisorctl why " + p.Name
+	p.Command = WhyCommand(p.Name)
 	if in.program != nil {
 		in.describeReplicas(&p)
 	}

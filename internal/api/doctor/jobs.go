@@ -69,7 +69,7 @@ func adviseMajorityFirst(self string, found []Problem) {
 			continue
 		}
 		p.Hint = "bring a majority of the voters back; then supervisorctl start " + p.Name + " runs it at once"
-		p.Command = "supervisorctl why " + p.Name
+		p.Command = WhyCommand(p.Name)
 		if absent >= 0 {
 			p.Command = found[absent].Command
 		}

@@ -103,7 +103,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 				p := add(Error, Ports, i.Nick, fmt.Sprintf("let %s connect to port %d of %s", i.Nick, other.Port,
 					other.Host), "%s does not hear %s", i.Nick, other.Nick)
 				p.Instance = "to " + other.Nick
-				p.Command = "supervisorctl why " + i.Nick
+				p.Command = WhyCommand(i.Nick)
 			}
 		}
 	}
@@ -132,7 +132,7 @@ func describeAbsence(p *Problem, v *cluster.View, i *cluster.InstanceView) {
 	}
 	p.Instance = AbsentInstance
 	p.Impact = fmt.Sprintf("%d of %d nodes are running", running, members)
-	p.Command = "supervisorctl why " + i.Nick
+	p.Command = WhyCommand(i.Nick)
 	p.Breaks = NodeResources(i.Nick)
 	if i.DownReason.Kind == cluster.WasLost {
 		p.Since = i.TickAt

@@ -63,14 +63,14 @@ func RemoveQuotes(message string) string {
 }
 
 // Unquote returns the lines of a message without the headings and margins of Quote, for callers that add a margin of
-// their own. It omits a line that only repeats the last output.
+// their own. It omits a line that only repeats a quoted line after a label.
 func Unquote(message string) (kept []string) {
 	lines := strings.Split(message, "\n")
 	for i, line := range lines {
 		text, isQuoted := strings.CutPrefix(line, quoteMargin)
 		isBeforeQuote := i+1 < len(lines) && strings.HasPrefix(lines[i+1], quoteMargin)
-		last, isLastOutput := strings.CutPrefix(line, "last output: ")
-		isRepeated := isLastOutput && slices.Contains(lines, quoteMargin+last)
+		_, value, hasLabel := strings.Cut(line, ": ")
+		isRepeated := hasLabel && slices.Contains(lines, quoteMargin+value)
 		if i == 0 || isQuoted || !isBeforeQuote && !isRepeated {
 			kept = append(kept, text)
 		}

@@ -207,7 +207,7 @@ func (s *situation) ofAlarm(r history.Record) sighting {
 		Command:  "supervisorctl history",
 	}
 	if r.Name != "" {
-		p.Command = "supervisorctl why " + r.Name
+		p.Command = doctor.WhyCommand(r.Name)
 	}
 	if self := s.nodes.find(s.nodes.self); self != nil && r.Kind == history.Process {
 		p.At = self.Identifier
