@@ -385,7 +385,7 @@ func TestNobodyListens(t *testing.T) {
 			events, _, _ := l.stream.read(from)
 			missed := all == nil && query != "nothing" && !(renamed && len(events) == 1 && events[0].event == "change")
 			if missed || query == "nothing" && all != nil {
-				t.Errorf("%s: snapshot %v, then %q", query, all != nil, events)
+				t.Errorf("%s: snapshot %v, then %v", query, all != nil, events)
 			}
 		})
 	}
