@@ -244,6 +244,7 @@ func (d *driver) endLease(name string, c *claim) {
 	if !c.released && c.Due != 0 && c.Spec.CatchUp {
 		d.core.Interrupt(name, c.held.Token)
 	}
+	d.storeSucceededRun(name, c)
 	if c.folder != "" && (c.Spec == nil || !c.released) {
 		if err := c.folder.Kill(); err != nil {
 			d.deps.Cluster.Log.Error("cannot remove the addresses of "+name+" after its lease ended", "error", err)

@@ -37,6 +37,15 @@ func (p *Part) storeOutcome(ns process.Namespec, o process.Outcome) {
 	p.wakeLoop()
 }
 
+// storeSucceededRun records a scheduled run as finished if it has succeeded under the claim's lease. The release of the
+// lease does that too, but only with a majority. If the nodes stop before that, catch_up would repeat the run.
+func (d *driver) storeSucceededRun(name string, c *claim) {
+	o := d.histories.get()[name].Outcome
+	if c.released && c.Due != 0 && o.Result == process.RunSucceeded && o.Token != 0 && o.Token == c.held.Token {
+		d.histories.add(lease.Histories{name: {LastRun: lease.FinishedRun{Due: c.Due, Token: o.Token}}})
+	}
+}
+
 // clusterJob returns what this node knows about the runs of a job in the cluster.
 func (p *Part) clusterJob(name string, lostNodes process.NameList) process.ClusterJob {
 	h := p.histories.get()[name]
