@@ -33,6 +33,8 @@ type driver struct {
 	votersCheckedAt time.Duration // votersCheckedAt is when followVoters last ran.
 	lacksMajority   bool          // lacksMajority is true after the loss of the majority was logged.
 	jobs            jobs
+	// lastMinorityAt is the last time at which neither Raft nor gossip reached a majority, or 0.
+	lastMinorityAt time.Duration
 }
 
 func (p *Part) loop(ctx context.Context) {

@@ -22,11 +22,26 @@ func (p *Part) checkRejoined(c *claim, now time.Duration) (g child.Grant, isHeld
 		g.Refusal = "a user has stopped it while this node was cut off"
 		return g, true
 	}
-	voters := p.Voters()
-	reachesMajority := spareVoters(len(voters), len(p.absentVoters(voters))) >= 0
-	if c.folder == "" || reachesMajority || now-c.lastCutOffAt >= rejoinLeases*p.lease {
+	if c.folder == "" || p.gossipsWithMajority() || now-c.lastCutOffAt >= rejoinLeases*p.lease {
 		return g, false
 	}
 	g.Missing = "news from the other nodes"
 	return g, true
+}
+
+// mayBeStaleJob reports whether the scheduled run of a replicated job must not request its lease yet. After a
+// partition, another node may have the job, perhaps in a new version. Raft can reconnect before the Master has removed
+// the local replica, so the run waits for one lease duration, and longer while gossip has not reconnected.
+func (d *driver) mayBeStaleJob(c *claim, now time.Duration) bool {
+	isWaitingRun := c.Spec.Replica != nil && c.Due != 0 && c.PID == 0 && c.folder == "" && !c.seized
+	if !isWaitingRun || d.lastMinorityAt == 0 {
+		return false
+	}
+	elapsed := now - d.lastMinorityAt
+	return elapsed < d.lease || elapsed < rejoinLeases*d.lease && !d.gossipsWithMajority()
+}
+
+func (p *Part) gossipsWithMajority() bool {
+	voters := p.Voters()
+	return spareVoters(len(voters), len(p.absentVoters(voters))) >= 0
 }
