@@ -57,7 +57,7 @@ func (a account) isNamedInACL(access Access, file *unix.Stat_t, path string) boo
 }
 
 // AddReaders gives users the same read and search rights as the group of an open file or folder. It keeps the
-// other entries of the ACL, except one that names the owner, who would retain that access after a chown. The error is
+// other ACL entries, but removes a named entry for the owner, so that a chown ends the owner's access. The error is
 // [errors.ErrUnsupported] if the file cannot have such an ACL.
 func AddReaders(f *os.File, uids []int) error {
 	fd := int(f.Fd())

@@ -52,8 +52,8 @@ func (in *incident) dropCured() {
 }
 
 // addMovedLoops adds a finding for each replica that is flapping if its failures on all nodes are counted together. The
-// new node of a replica counts from zero, but a move cures nothing. A node on which the replica was given up does not
-// count, because the cluster has moved the replica in order to cure it.
+// new node of a replica counts from zero, but a move does not fix a crash. Crashes on a node that gave up on the
+// replica are ignored, because the failover from that node may have removed their cause.
 func (in *incident) addMovedLoops() {
 	ends := map[*cluster.ReplicaView][]time.Time{}
 	hasMoved := map[*cluster.ReplicaView]bool{}

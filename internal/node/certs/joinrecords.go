@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 )
 
-// A JoinRecord is what all nodes know about a join token. It admits nobody: only the issuer's [Tokens] do.
+// A JoinRecord is what all nodes know about a join token. Only the issuer's [Tokens] can admit a host.
 type JoinRecord struct {
 	// Issuer is the key of the node that accepts the token. It is empty while that node runs an earlier release, which
 	// ignores these records.

@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
-// The issuer has heard nothing of the revocation, and the other node nothing of the join token.
+// Only the issuer knows about the join token, and only the other node knows about the revocation.
 func TestIssuerAsksForRevocations(t *testing.T) {
 	one := founder(t)
 	two := one.add("two")

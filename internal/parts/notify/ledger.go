@@ -9,8 +9,8 @@ import (
 // maxClosed is how many closed incidents a ledger keeps. They stop a node that was absent from closing them again.
 const maxClosed = 200
 
-// A ledger records, by the key of an incident, what one receiver has been sent. Every node with that receiver stores a
-// copy.
+// A ledger records the notifications that were sent to one receiver, keyed by incident. Every node with that receiver
+// stores a copy.
 type ledger map[string]entry
 
 // An entry is the state of one incident in a ledger.
