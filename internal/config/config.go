@@ -46,6 +46,7 @@ type Config struct {
 	// ProxyLogin is the [proxy_login] section, or nil if there is none.
 	ProxyLogin *ProxyLogin
 	Notify     []Notify
+	Ingress    Ingress
 	// DNS is the [dns_server] section, or nil if there is none.
 	DNS       *DNS
 	Templates []Template

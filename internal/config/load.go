@@ -105,6 +105,7 @@ func (l *loader) load() (*Config, error) {
 		s.read(c.Agent.options(s))
 	}
 	c.Notify = l.readNotifySections()
+	c.Ingress = l.readIngress(c)
 	c.DNS = l.readDNS()
 	c.Templates = l.readTemplates()
 	c.Releases = l.readReleases(c)

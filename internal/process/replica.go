@@ -40,6 +40,8 @@ type ReplicaOptions struct {
 	Port int `json:"port,omitempty"`
 	// HasAutoPort is true for port=auto.
 	HasAutoPort bool `json:"auto_port,omitempty"`
+	// HasDomain is true if the ingress serves the program. Web has the entries.
+	HasDomain bool `json:"has_domain,omitempty"`
 }
 
 // Budget returns how many replicas may be unavailable at once because of deploys, restarts and moves: max_unavailable,
@@ -78,6 +80,7 @@ type ReplicatedProgram struct {
 	Group   string `json:"group"`
 	Program string `json:"program"`
 	ReplicaOptions
+	Web
 	// Version is the version of the app that the program belongs to. It is 0 outside an app.
 	Version int `json:"version,omitempty"`
 	// ReadAt is when the node read this definition from its files, in microseconds since the Unix epoch.

@@ -113,6 +113,7 @@ type Spec struct {
 	Lifecycle
 	Resources
 	Job
+	Web
 	Protection Protection `json:"Protection,omitzero"`
 	// Replica is nil unless the process is a replica.
 	Replica *Replica `json:"Replica,omitempty"`

@@ -98,6 +98,7 @@ func (s *Supervisor) offerPrograms(group string) {
 			Group:          group,
 			Program:        t.Program,
 			ReplicaOptions: t.ReplicaOptions,
+			Web:            t.First.Web,
 			Version:        t.Version,
 			ReadAt:         t.ReadAt,
 			Spared:         g.sparedNames(t.Program),

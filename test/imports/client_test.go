@@ -24,6 +24,7 @@ var clientDependencies = []string{
 	"internal/config/ini",
 	"internal/history/auditchain",
 	"internal/hostport",
+	"internal/ingress/domain",
 	"internal/legacy",
 	"internal/login",
 	"internal/posix",

@@ -32,6 +32,7 @@ var imports = []subsystem{
 	{"internal/timespec", nil},
 	{"internal/cmdline", nil},
 	{"internal/hostport", nil},
+	{"internal/ingress/domain", nil},
 	{"internal/login", nil},
 	{"internal/posix", nil},
 	{"internal/archive", nil},
@@ -71,6 +72,7 @@ var imports = []subsystem{
 var leaves = []string{
 	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk",
 	"internal/cmdline", "internal/timespec", "internal/hostport", "internal/login", "internal/posix",
+	"internal/ingress/domain",
 }
 
 // shared lists the helper packages in internal/parts. Apart from these, a part never imports another part.

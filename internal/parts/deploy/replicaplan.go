@@ -45,6 +45,7 @@ func (d *driver) preflightReplicas(groups []config.Group, affects func(*process.
 			Group:          t.Name().Group,
 			Program:        t.Program,
 			ReplicaOptions: t.ReplicaOptions,
+			Web:            t.First.Web,
 			Version:        t.Version,
 		})
 	}

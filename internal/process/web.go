@@ -1,0 +1,19 @@
+package process
+
+import (
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/domain"
+)
+
+// Web holds the options with which the ingress serves a program. It is zero for a program without a domain.
+type Web struct {
+	// Domains has the entries of the domain option, in the order of the file.
+	Domains []domain.Entry `json:"domains,omitempty"`
+	// RequestTimeout limits each of three waits: of a request for a replica, of a request for the head of its response,
+	// and of a stop for the open requests.
+	RequestTimeout time.Duration `json:"request_timeout,omitempty"`
+}
+
+// HasDomain reports whether the process is a replica that gets requests from the ingress, at Replica.Port.
+func (s *Spec) HasDomain() bool { return len(s.Domains) > 0 }
