@@ -66,7 +66,7 @@ func (s *replicaScheduler) budgetFor(l *layout, purpose stopPurpose) *budget {
 		switch {
 		case progress == ReplicaReady && !r.isClaimed && !h.isReplacing && r.isHealthy() && !r.isUnconfirmed:
 			b.serving++
-		case r.only == nil && r.index >= l.options.Count: // A roll-out is adding the replica, which has never served.
+		case r.only == nil && r.index >= l.options.Count: // The replica is the spare, or a roll-out is adding it.
 		case h == nil && purpose == forRollout && s.chooseReplicaNode(l, r, nil) == nil:
 		case r.isClaimed, progress != ReplicaStuck && h != nil && h.isReplacing:
 			b.returning = append(b.returning, r)

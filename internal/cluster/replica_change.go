@@ -34,6 +34,9 @@ type ReplicaChange struct {
 	Down []int `json:"down,omitempty"`
 	// FreesPorts is true if the surplus replicas cannot stop last, because another program needs their ports.
 	FreesPorts bool `json:"frees_ports,omitempty"`
+	// Spare is nil if the program changes without a spare. NoSpare is then a clause that says why, if it needs one.
+	Spare   *Spare `json:"spare,omitempty"`
+	NoSpare string `json:"no_spare,omitempty"`
 }
 
 // isNumbered reports whether a program has a count of replicas, and not one process on each node.
@@ -45,7 +48,8 @@ func (c *ReplicaChange) keepsKind() bool {
 		c.Before.IsOnAllNodes == c.After.IsOnAllNodes && c.Before.IsJob == c.After.IsJob
 }
 
-// StopsLast reports whether a replica keeps running the old version on a node until all nodes have changed.
+// StopsLast reports whether a replica keeps running the old version on a node until all nodes have changed. It is
+// also true for the spare, which has the new version.
 func (c *ReplicaChange) StopsLast(node string, index int) bool {
 	if slices.Contains(c.Excluded, node) {
 		return !c.FreesPorts
@@ -53,7 +57,7 @@ func (c *ReplicaChange) StopsLast(node string, index int) bool {
 	return c.keepsKind() && isNumbered(*c.After) && index >= c.After.Count
 }
 
-// Adds reports whether a replica exists only because the change raises the count.
+// Adds reports whether a replica exists only because the change raises the count, or as its spare.
 func (c *ReplicaChange) Adds(index int) bool {
 	return c.keepsKind() && isNumbered(*c.Before) && index >= c.Before.Count
 }
@@ -71,6 +75,9 @@ func (c *ReplicaChange) PlanBefore() ReplicaPlan {
 func (c *ReplicaChange) PlanRollback() ReplicaPlan {
 	plan := c.PlanBefore()
 	plan.KeepsSurplus = !c.keepsKind()
+	if c.Spare != nil {
+		plan.WithdrawnVersion = c.Version
+	}
 	plan.Options.HasAutoPort = plan.Options.HasAutoPort || c.keepsKind() && c.After.HasAutoPort
 	return plan
 }
@@ -99,6 +106,9 @@ func (c *ReplicaChange) PlanTurns(started []string) ReplicaPlan {
 		}
 	} else if isNumbered(*options) {
 		options.Count = 0
+	}
+	if c.Spare != nil && slices.Contains(started, c.Spare.Node) {
+		plan.Spare = c.Spare
 	}
 	for index, node := range c.Added {
 		if index < options.Count {

@@ -34,6 +34,10 @@ type layout struct {
 	replicas []*replica
 	byIndex  map[int]*replica
 	byID     map[copyID]*replica
+	// spare is nil unless the program should have one now. It is not counted in active.
+	spare *spare
+	// spareHolders lists the nodes that have the process of a spare, including one that is being removed.
+	spareHolders []*node
 	// surplus lists the copies that belong to no replica.
 	surplus []*replicaCopy
 	// active and stopped count the copies on each node that should run and that a user has stopped.
@@ -160,13 +164,17 @@ func (s *replicaScheduler) buildLayout(p *program) *layout {
 			}
 		}
 	}
+	s.addSpare(l)
 	return l
 }
 
 func (l *layout) countCopy(r *replica, n *node) {
-	if r.isStopped {
+	switch {
+	case l.isSpare(r):
+		l.spareHolders = appendNew(l.spareHolders, n)
+	case r.isStopped:
 		l.stopped[n]++
-	} else {
+	default:
 		l.active[n]++
 	}
 }

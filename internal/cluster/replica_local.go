@@ -94,7 +94,15 @@ func (s *replicaScheduler) acceptReplicaOrder(o Order) {
 	}
 }
 
+// lastLocalRequest returns the latest start or stop that concerns a local replica. The requests for the number of a
+// spare were meant for earlier replicas, so a spare is stopped only together with all replicas of its program.
 func (s *replicaScheduler) lastLocalRequest(info *ProcessInfo) settings.Record {
+	if s.isLocalSpare(info) {
+		if l := s.layoutOf(info.programName()); l.isStopped() && len(l.replicas) > 0 {
+			return l.replicas[0].request
+		}
+		return settings.Record{}
+	}
 	return lastRequestIn(s.settings.current, info.programName(), s.localSuffix(info))
 }
 

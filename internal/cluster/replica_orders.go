@@ -37,6 +37,7 @@ type refusal struct {
 }
 
 func (s *replicaScheduler) addCopy(l *layout, r *replica, n *node, history ReplicaHistory) {
+	history.IsSpare = l.isSpare(r)
 	assignment := &Assignment{Program: l.name.Process, Index: r.index, ReplicaHistory: history}
 	// During a roll-out, only some nodes may have port=auto.
 	if l.options.HasAutoPort && (l.plan == nil || l.offers[n].HasAutoPort) {

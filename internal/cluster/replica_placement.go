@@ -50,7 +50,7 @@ func (s *replicaScheduler) rejectTarget(l *layout, r *replica, n *node) string {
 		return refused.reason
 	}
 	isPlanned := l.plannedNode(r) == n.id.Nick
-	if limit := l.options.MaxPerNode; limit > 0 && l.active[n] >= limit && !r.isStopped && !isPlanned {
+	if limit := l.options.MaxPerNode; limit > 0 && l.countOn(n) >= limit && !r.isStopped && !isPlanned {
 		return fmt.Sprintf("it has reached max_per_node=%d", limit)
 	}
 	isAdded := l.plannedNode(r) != "" && r.index >= l.options.Count
@@ -64,6 +64,9 @@ func (s *replicaScheduler) rejectTarget(l *layout, r *replica, n *node) string {
 func (l *layout) plannedNode(r *replica) string {
 	if l.plan == nil || r.only != nil {
 		return ""
+	}
+	if l.isSpare(r) {
+		return l.spare.node.id.Nick
 	}
 	return cmp.Or(l.plan.Added[r.index], l.plan.Pinned[r.index])
 }
@@ -82,6 +85,9 @@ func (l *layout) hasMissedVersion(n *node) bool {
 
 // destination returns the only node that a replica may go to, or nil. A planned node counts only while it is usable.
 func (s *replicaScheduler) destination(l *layout, r *replica) *node {
+	if l.isSpare(r) {
+		return l.spare.node
+	}
 	nick := l.plannedNode(r)
 	if nick == "" {
 		return r.only
@@ -172,7 +178,7 @@ func (s *replicaScheduler) findUnbalanced(l *layout) *replica {
 		return nil
 	}
 	var found *replica
-	for _, r := range l.replicas {
+	for _, r := range l.regularReplicas() {
 		h := r.holder()
 		if !r.isStopped && h.isReady() && (found == nil || l.active[h.node] >= l.active[found.holder().node]) {
 			found = r

@@ -21,7 +21,7 @@ func portsOf(o process.ReplicaOptions) portRange {
 	if o.Port == 0 {
 		return portRange{}
 	}
-	return portRange{first: o.Port, end: o.Port + max(o.Count, 1)}
+	return portRange{first: o.Port, end: o.Port + countPorts(o)}
 }
 
 func (r portRange) overlaps(other portRange) bool { return r.first < other.end && other.first < r.end }
@@ -63,7 +63,8 @@ func (s *replicaScheduler) mustYieldPorts(l *layout) bool {
 				continue
 			}
 			ports := portsOf(process.ReplicaOptions{Port: numberOf(other), Count: s.highestCount(p, offer)})
-			if ports.overlaps(portsOf(l.options)) {
+			// The port of a spare does not count, because a program that gets a domain must not move any range.
+			if ports.overlaps(portsOf(process.ReplicaOptions{Port: l.options.Port, Count: l.options.Count})) {
 				return true
 			}
 		}
@@ -108,11 +109,11 @@ func (s *replicaScheduler) findFreePorts(l *layout) int {
 		}
 		next = max(next, r.end)
 	}
-	spare := largest.end - largest.first - max(l.options.Count, 1)
-	if spare < 0 {
+	room := largest.end - largest.first - countPorts(l.options)
+	if room < 0 {
 		return 0
 	}
-	return largest.first + spare/2
+	return largest.first + room/2
 }
 
 // takenPorts returns the ports of all other programs, and those that are in use on the hosts of a program.
@@ -127,7 +128,9 @@ func (s *replicaScheduler) takenPorts(l *layout) []portRange {
 	counts := map[settings.Key]int{}
 	for _, p := range s.programs {
 		for _, offer := range p.offers {
-			count := s.highestCount(p, offer)
+			options := offer.ReplicaOptions
+			options.Count = s.highestCount(p, offer)
+			count := countPorts(options)
 			counts[p.key(settings.Port)] = max(counts[p.key(settings.Port)], count)
 			taken = append(taken, portsOf(process.ReplicaOptions{Port: offer.Port, Count: count}))
 		}

@@ -59,6 +59,9 @@ func (v *View) PlanReplicas(proposal ReplicaProposal) ([]ReplicaChange, error) {
 	if !proposal.KeepsOptions {
 		errs = append(errs, p.checkPorts(drafts)...)
 	}
+	for _, d := range drafts {
+		p.planSpare(d, drafts)
+	}
 	return mapSlice(drafts, func(d *changeDraft) ReplicaChange { return d.ReplicaChange }), errors.Join(errs...)
 }
 
@@ -124,6 +127,9 @@ func (d *changeDraft) recordCurrent(current *ProgramView) {
 	d.current = *current
 	d.Before = &d.current.Options
 	for _, r := range current.Replicas {
+		if r.IsSpare {
+			continue
+		}
 		if r.Nick != "" && isNumbered(current.Options) {
 			d.Holders[r.Index] = r.Nick
 		}

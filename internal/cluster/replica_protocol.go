@@ -46,6 +46,11 @@ type ReplicaPlan struct {
 	// the added replicas.
 	Version    int `json:"version,omitempty"`
 	Configured int `json:"configured,omitempty"`
+	// Spare is nil unless the roll-out asks for a spare. Like an added replica, it waits for Version on its node.
+	Spare *Spare `json:"spare,omitempty"`
+	// WithdrawnVersion is the version of the spare during a rollback, or 0. The spare stays until a replica of another
+	// version serves.
+	WithdrawnVersion int `json:"withdrawn_version,omitempty"`
 	// DoubtfulVersion is the app version that a rollback restores, once a node has failed to return to it, or else 0.
 	DoubtfulVersion int `json:"doubtful_version,omitempty"`
 	// Pinned maps numbers below Options.Count to the nicks of the nodes that those replicas wait for when pending.
@@ -111,6 +116,9 @@ type ReplicaHistory struct {
 	IsDisplaced bool `json:"displaced,omitempty"`
 	// WasLost is true if the replica was lost with its node, and has not been RUNNING since.
 	WasLost bool `json:"lost,omitempty"`
+	// IsSpare is true if the replica was added as a spare. It stays true if a higher count makes the replica a regular
+	// one, so readers of a View use ReplicaView.IsSpare.
+	IsSpare bool `json:"spare,omitempty"`
 }
 
 // Assignment describes the replica that an AddReplica order creates.

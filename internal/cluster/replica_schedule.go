@@ -63,6 +63,7 @@ func (s *replicaScheduler) removeSurplus(l *layout) {
 		case l.definition.IsOutdated && l.plan == nil || h.node.shutdown != nil:
 			// The real count is not known yet, or the node stops the copy by itself.
 		case l.plan != nil && l.plan.KeepsSurplus && !isDrained:
+		case s.isSpareStillNeeded(l, h): // It has the name of the spare that a roll-out has asked for meanwhile.
 		case h.info.IsRunOfApp(): // The node itself ends the run in an undeploy.
 		case isDrained && !h.isLeaving && s.mustOutlastDrain(l, h):
 			l.awaitsOtherPrograms = true
@@ -142,6 +143,8 @@ func (h *replicaCopy) awaitsStart() bool {
 func (s *replicaScheduler) mustLeave(l *layout, r *replica) bool {
 	h := r.holder()
 	switch {
+	case l.isSpare(r):
+		return !h.info.isActive() && s.rejectNode(l, h.node) != ""
 	case l.isDueToLeaveSickNode(h):
 		return s.hasOtherNode(l, r) || h.node.availability == Draining && !h.node.keepsUnmovable
 	case l.isOverLimit(h.node) || l.hasWrongPort(r) || l.isExcluded(h.node) || l.hasMissedVersion(h.node):
@@ -169,7 +172,7 @@ func (s *replicaScheduler) placePending(l *layout) {
 	if l.needsPort() {
 		return
 	}
-	pending := matching(l.replicas, func(r *replica) bool { return r.holder() == nil })
+	pending := matching(l.replicas, func(r *replica) bool { return r.holder() == nil && !l.awaitsSpareName(r) })
 	slices.SortStableFunc(pending, func(a, b *replica) int { return trueFirst(!a.isStopped, !b.isStopped) })
 	for _, r := range pending {
 		if nick := s.stoppedOn(r); nick != "" && r.only == nil {

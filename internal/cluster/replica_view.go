@@ -25,7 +25,7 @@ type ProgramView struct {
 	// IsRollingOut is true while a roll-out changes the program.
 	IsRollingOut bool
 	// Replicas is sorted by number. A job and a program with replicas=all have one entry for each eligible node, in
-	// the order of the nicks, or one pending entry if there is no such node.
+	// the order of the nicks, or one pending entry if there is no such node. The spare, if any, is the last entry.
 	Replicas []ReplicaView
 	// Surplus lists the copies that exist but should not, such as those that are stopping after a scale.
 	Surplus []ReplicaView
@@ -33,7 +33,7 @@ type ProgramView struct {
 	// run of an app's job, and a service with replicas=all that waits for the other programs to leave a drained node.
 	Lingering []ReplicaView
 	// Desired counts the replicas that should run, and Running counts those of them that are RUNNING. Both are 0
-	// for a job.
+	// for a job. Neither counts the spare.
 	Desired, Running int
 	// Unhealthy counts the replicas in Running that fail a health check.
 	Unhealthy int
@@ -71,6 +71,8 @@ type ReplicaView struct {
 	WillMove bool
 	// HeldBack is a clause that says why a replica with WillMove stays until another replica is repaired, or "".
 	HeldBack string
+	// IsSpare is true for the extra replica that serves during a roll-out, a restart or a drain, also in Surplus.
+	IsSpare bool
 	// IsSpared is true if the budget has kept the replica out of a rollback or a catch-up of its node.
 	IsSpared bool
 	// CheckFailure is the answer of the last check before a stop, while the replica fails but is not unhealthy yet.
@@ -160,6 +162,7 @@ func (p *ProgramView) addSurplus(h *replicaCopy) {
 		Progress:   ReplicaChanging,
 		Reason:     "it is being removed from " + h.node.id.Nick,
 		WillMove:   h.isLeaving,
+		IsSpare:    h.wasAddedAsSpare(),
 	}
 	if p.Options.IsOnAllNodes && !p.Options.IsJob && h.node.availability == Draining && !h.info.isDown() {
 		r.Reason = "it stops when the other programs have left the drained node " + r.Nick
@@ -183,6 +186,9 @@ func (l *layout) isDrainedEverywhere() bool {
 func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 	desired, ready := 0, 0
 	for _, r := range p.Replicas {
+		if r.IsSpare {
+			continue
+		}
 		if !r.IsStopped {
 			desired++
 		}
@@ -211,6 +217,7 @@ func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 	v := ReplicaView{Name: process.Namespec{Group: l.name.Group, Process: r.name}, Index: r.index, IsStopped: r.isStopped}
 	v.Progress, v.Reason = s.assessReplica(l, r)
+	v.IsSpare = l.isSpare(r)
 	if r.failedCheck != nil {
 		v.CheckFailure = r.failedCheck.Reason
 	}
@@ -288,8 +295,9 @@ func (s *replicaScheduler) assessPending(l *layout, r *replica) (ReplicaProgress
 	switch {
 	case s.master == nil:
 	case s.chooseReplicaNode(l, r, nil) == nil:
-		// A roll-out is about to bring the version, or a copy that is leaving is about to make room.
-		if r.only == nil && s.destination(l, r) != nil || len(l.leaving) > 0 {
+		// A roll-out is about to bring the version, or a spare or a copy that is leaving is about to make room.
+		awaitsSpareRoom := l.spare == nil && len(l.spareHolders) > 0
+		if r.only == nil && s.destination(l, r) != nil || len(l.leaving) > 0 || awaitsSpareRoom {
 			return ReplicaChanging, s.explainNoNode(l, r)
 		}
 		return ReplicaStuck, s.explainNoNode(l, r)

@@ -42,6 +42,26 @@ type ReplicaOptions struct {
 	HasAutoPort bool `json:"auto_port,omitempty"`
 	// HasDomain is true if the ingress serves the program. Web has the entries.
 	HasDomain bool `json:"has_domain,omitempty"`
+	// HasFixedListener is true if the program has a domain, and also the option sockets or address.
+	HasFixedListener bool `json:"fixed_listener,omitempty"`
+}
+
+// AllowsSpare reports whether the program may get an extra replica that serves its domain while the others restart.
+func (o ReplicaOptions) AllowsSpare() bool { return o.HasDomain && o.SpareObstacle() == "" }
+
+// SpareObstacle returns a clause that names the option which rules out a spare, or "".
+func (o ReplicaOptions) SpareObstacle() string {
+	switch {
+	case o.HasFixedListener:
+		return "it has sockets or an address"
+	case o.IsExclusive:
+		return "it has exclusive=true"
+	case o.IsOnAllNodes:
+		return "it has replicas=all"
+	case o.Count >= MaxReplicas:
+		return "it has the highest possible number of replicas"
+	}
+	return ""
 }
 
 // Budget returns how many replicas may be unavailable at once because of deploys, restarts and moves: max_unavailable,

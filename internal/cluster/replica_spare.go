@@ -1,0 +1,181 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// A program with a domain gets one extra replica, the spare, while a command would otherwise leave it without a replica
+// that serves. No node stores that a spare should exist. Each layout derives it from the plan of a roll-out, the
+// published request of a restart, or a draining node, so the spare ends with its cause, whichever node is lost.
+
+// SpareCure is a sentence for the message about a spare that cannot start beside a replica, or the reverse.
+const SpareCure = "If the program cannot run twice on one host, because it has a pid file or another fixed port, " +
+	"set max_per_node=1"
+
+// spare is the extra replica of a layout. Its replica is also the last of layout.replicas.
+type spare struct {
+	*replica
+	purpose stopPurpose
+	// node is the only node that may get the spare. It is nil for a drain.
+	node *node
+	// isEnding is true if no command asks for the spare any more. It then stays until the replicas serve.
+	isEnding bool
+}
+
+func (l *layout) isSpare(r *replica) bool { return l.spare != nil && l.spare.replica == r }
+
+// regularReplicas returns the replicas without the spare.
+func (l *layout) regularReplicas() []*replica {
+	if l.spare == nil {
+		return l.replicas
+	}
+	return l.replicas[:len(l.replicas)-1]
+}
+
+// isStopped reports whether no replica of the program should run.
+func (l *layout) isStopped() bool {
+	return !slices.ContainsFunc(l.regularReplicas(), func(r *replica) bool { return !r.isStopped })
+}
+
+// wasAddedAsSpare reports whether the Master has created a copy as a spare. A higher count may have made it a regular
+// replica since.
+func (h *replicaCopy) wasAddedAsSpare() bool { return h.info != nil && h.info.Replica.IsSpare }
+
+// addSpare completes a layout with its spare, if the program should have one. Until then, its copies are surplus.
+func (s *replicaScheduler) addSpare(l *layout) {
+	for _, h := range matching(l.surplus, (*replicaCopy).wasAddedAsSpare) {
+		l.spareHolders = append(l.spareHolders, h.node)
+	}
+	if l.isOnEachNode() || l.isStopped() {
+		return
+	}
+	sp := s.findWantedSpare(l)
+	if sp == nil {
+		sp = s.findEndingSpare(l)
+	}
+	if sp == nil {
+		return
+	}
+	isOwn := func(h *replicaCopy) bool { return h.name == sp.name && (sp.isEnding || l.fitsSpare(h)) }
+	sp.copies = matching(l.surplus, isOwn)
+	slices.SortFunc(sp.copies, func(a, b *replicaCopy) int { return s.compareCopies(l, a, b) })
+	l.surplus = slices.DeleteFunc(l.surplus, isOwn)
+	l.spare = sp
+	l.replicas = append(l.replicas, sp.replica)
+	l.byIndex[sp.index] = sp.replica
+	l.byID[sp.id()] = sp.replica
+	if h := sp.holder(); h != nil {
+		l.spareHolders = appendNew(l.spareHolders, h.node)
+	}
+}
+
+func (l *layout) newSpare(index int, purpose stopPurpose, n *node) *spare {
+	r := &replica{name: l.options.ReplicaName(l.name.Process, index), index: index}
+	return &spare{replica: r, purpose: purpose, node: n}
+}
+
+// fitsSpare reports whether a copy with the name of the wanted spare is that spare. Otherwise it remains from a scale
+// or from an earlier version, and must be gone before the spare is placed.
+func (l *layout) fitsSpare(h *replicaCopy) bool {
+	return h.info == nil || h.wasAddedAsSpare() && (l.plan == nil || h.info.Replica.Version == l.plan.Version)
+}
+
+// awaitsSpareName reports whether r is the spare, and a surplus copy still has its name.
+func (l *layout) awaitsSpareName(r *replica) bool {
+	return l.isSpare(r) && slices.ContainsFunc(l.surplus, func(h *replicaCopy) bool { return h.name == r.name })
+}
+
+// findWantedSpare returns the spare that a command asks for, or nil. During a roll-out, only its plan decides.
+func (s *replicaScheduler) findWantedSpare(l *layout) *spare {
+	if l.plan != nil && l.plan.Spare != nil {
+		if n := s.nodeByNick(l.plan.Spare.Node); n != nil && s.mayHoldReplicas(n) {
+			return l.newSpare(l.plan.Spare.Index, forRollout, n)
+		}
+	}
+	return nil
+}
+
+// findEndingSpare returns a spare that no command asks for, but that has to stay for now, or nil.
+func (s *replicaScheduler) findEndingSpare(l *layout) *spare {
+	for _, h := range l.surplus {
+		if s.isSpareStillNeeded(l, h) {
+			sp := l.newSpare(h.info.Index, forRequest, h.node)
+			sp.isEnding = true
+			return sp
+		}
+	}
+	return nil
+}
+
+// isSpareStillNeeded reports whether a surplus copy is a RUNNING spare that stands in for replicas on their way.
+func (s *replicaScheduler) isSpareStillNeeded(l *layout, h *replicaCopy) bool {
+	if !h.wasAddedAsSpare() || !h.isReady() || l.isOnEachNode() || l.isStopped() {
+		return false
+	}
+	replicas := l.regularReplicas()
+	switch {
+	case l.plan != nil && l.plan.WithdrawnVersion == h.info.Replica.Version && l.plan.WithdrawnVersion != 0:
+		return !slices.ContainsFunc(replicas, func(r *replica) bool {
+			return s.serves(r) && r.holder().info.Replica.Version != l.plan.WithdrawnVersion
+		})
+	case l.plan != nil && l.plan.EnforcesLimit: // After the turns of a roll-out, the spare stops last.
+		isUnsettled := func(r *replica) bool { return r.usesBudget() && s.mustLeave(l, r) }
+		isRegular := func(other *replicaCopy) bool { return other.name != h.name }
+		if slices.ContainsFunc(replicas, isUnsettled) || slices.ContainsFunc(l.surplus, isRegular) {
+			return true
+		}
+	}
+	return !slices.ContainsFunc(replicas, s.serves) &&
+		slices.ContainsFunc(replicas, func(r *replica) bool { return s.isReturning(l, r) })
+}
+
+// serves reports whether a replica is RUNNING and healthy, and no command is about to stop it.
+func (s *replicaScheduler) serves(r *replica) bool {
+	return r.usesBudget() && s.isConnected(r.holder().node) && r.isHealthy() && !r.isUnconfirmed && !r.isClaimed &&
+		!r.holder().isReplacing
+}
+
+// isReturning reports whether a replica is being restarted, moved or started, and is expected to serve soon.
+func (s *replicaScheduler) isReturning(l *layout, r *replica) bool {
+	switch h := r.holder(); {
+	case r.isStopped:
+		return false
+	case h == nil:
+		return s.chooseReplicaNode(l, r, nil) != nil
+	case r.isClaimed || h.isReplacing:
+		return true
+	}
+	return s.progressOf(l, r) == ReplicaChanging
+}
+
+// countOn returns the number of copies on a node that count towards max_per_node.
+func (l *layout) countOn(n *node) int {
+	if slices.Contains(l.spareHolders, n) {
+		return l.active[n] + 1
+	}
+	return l.active[n]
+}
+
+// isLocalSpare reports whether a local process is a spare that has not become a regular replica.
+func (s *replicaScheduler) isLocalSpare(info *ProcessInfo) bool {
+	l := s.layoutOf(info.programName())
+	return info.Replica.IsSpare && l != nil && (l.byIndex[info.Index] == nil || l.isSpare(l.byIndex[info.Index]))
+}
+
+// Spare returns the spare of the program, or nil. A spare that is being removed is in Surplus instead.
+func (p *ProgramView) Spare() *ReplicaView {
+	if last := len(p.Replicas) - 1; last >= 0 && p.Replicas[last].IsSpare {
+		return &p.Replicas[last]
+	}
+	return nil
+}
+
+// countPorts returns the size of a program's range of ports, which includes the port of its spare.
+func countPorts(o process.ReplicaOptions) int {
+	if o.AllowsSpare() {
+		return o.Count + 1
+	}
+	return max(o.Count, 1)
+}
