@@ -70,6 +70,7 @@ func (l *loader) parseAppFile(text []byte) AppHeader {
 		return AppHeader{}
 	}
 	l.doc = doc
+	l.takeDomainMark()
 	apps := l.sectionsWithPrefix(appKind + ":")
 	switch {
 	case len(doc.Sections()) > maxAppSections:

@@ -130,6 +130,10 @@ func (a *appLoader) appSection() string { return appKind + ":" + a.source.Name }
 
 // read fills a.result with the sections that admits accepts. node is the configuration of the daemon.
 func (a *appLoader) read(node *Config, admits ini.Filter) {
+	var domains []domainLine
+	if a.hasDomainMark || a.isOffline {
+		domains = findDomainLines(a.doc)
+	}
 	var programs, otherSections []string
 	for _, section := range a.doc.Sections() {
 		if SectionKind(section) == Programs.String() {
@@ -155,6 +159,7 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 		Shared:       app.Shared,
 		SharedFolder: filepath.Join(app.Path, AppSharedFolder),
 		Shell:        app.Shell,
+		HasDomains:   domains != nil,
 		Programs:     programs,
 		Sum:          hashTexts(app.Path, app.UID, a.rawOption("environment"), a.rawOption("env_files")),
 	}
@@ -167,6 +172,7 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 	a.env["ENV_"+process.ReleaseVariable] = strconv.Itoa(app.Version)
 	a.readAppGroups(app, mergeEnv(node.EnvironmentForApps(), app.Environment))
 	if a.result.Apps != nil {
+		a.result.Apps[0].Domains = a.readAppDomains(domains)
 		a.result.Apps[0].addProgramAccess(a.result.Groups)
 	}
 	resolveServerURL(a.result.Groups, node.ServerURL)

@@ -35,6 +35,8 @@ type AppScope struct {
 	SharedFolder string   `json:"shared_folder,omitempty"`
 	// Shell is the default of the programs' shell option.
 	Shell bool `json:"shell,omitempty"`
+	// HasDomains is true if the domain options of the programs take effect. See domainMark.
+	HasDomains bool `json:"has_domains,omitempty"`
 	// Programs lists the app's programs, including those of other nodes.
 	Programs []string `json:"programs"`
 	// Sum is a hash of the options of [app:x] that affect programs. It does not depend on the version.
@@ -174,6 +176,9 @@ func (s *section) hashSection() string {
 	}
 	if s.scope.Shell && source.Options[shellKey] == "" {
 		source.Options[shellKey] = "true"
+	}
+	if s.scope.HasDomains && source.Options[domainKey] != "" { // The same text has no effect without the mark.
+		source.Options[domainMark] = "true"
 	}
 	return hashTexts(s.scope.Sum, source.Options, source.DefaultEnvironment)
 }

@@ -46,7 +46,7 @@ func (g *Ingress) options(s *section) []option {
 			"addresses and networks of the proxies in front, which may state the client's address and scheme",
 			&g.TrustedProxies, parseTrustedProxies).withoutDefault(),
 		newOption("acme", DefaultACME, "the directory of the certificate authority, or none", &g.ACME, parseACME),
-		newOption("user", "www-data", "the user that runs the ingress if the daemon is root; never root",
+		newOption("user", "nobody", "the user that runs the ingress if the daemon is root; never root",
 			&g.User, parseIngressUser).defaultingTo("nobody"),
 		newOption("access_log", "/var/log/supvisors-access.log",
 			"a file that gets one JSON line for each request, and is rotated like the log of a program",
@@ -73,7 +73,7 @@ func (l *loader) readIngress(c *Config) (g Ingress) {
 	if g.HTTP != "" && g.HTTP == g.HTTPS {
 		s.failAt(s.optionPos("https"), "https", "http has the same address: give each its own port")
 	}
-	if g.User != "" && !c.RunsAsRoot() {
+	if g.User != "" && g.User != c.Supervisord.User && !c.RunsAsRoot() {
 		s.warnAt(s.optionPos("user"), "user",
 			"it is ignored, because the daemon is not root: the ingress runs as the daemon's user")
 	}

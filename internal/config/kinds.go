@@ -85,6 +85,13 @@ var sectionTypes = []sectionType{
 		tables:          []optionTable{tableOf((*DNS).options)},
 	},
 	{
+		header:          ingressSection,
+		text:            "The web server for the domains of apps. It runs only while an app has a domain, also without this section.",
+		enabledInSample: "",
+		isReloadable:    true,
+		tables:          []optionTable{tableOf((*Ingress).options)},
+	},
+	{
 		header:          "template:upstreams",
 		text:            "A file that the daemon renders from a template whenever the endpoints of services change.",
 		enabledInSample: "",

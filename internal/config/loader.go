@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -34,6 +35,10 @@ type loader struct {
 	localNames []string
 	// scope is nil unless the document is the file of an app.
 	scope *AppScope
+	// hasDomainMark is true if the file of an app has domainMark.
+	hasDomainMark bool
+	// literalDomains is the result of findLiteralDomains. It is set only for the version that limits an operator.
+	literalDomains map[string][]domain.Entry
 	// isOffline is true if the files are checked for nodes that are not known, so that no daemon will use the result.
 	isOffline bool
 

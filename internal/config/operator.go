@@ -22,6 +22,7 @@ func CheckOperatorChange(admin, proposed AppManifest) error {
 	if err != nil {
 		return err
 	}
+	before.literalDomains = before.findLiteralDomains()
 	var problems []Problem
 	for _, name := range after.doc.Sections() {
 		s := after.section(name)
@@ -53,6 +54,7 @@ func parseVersion(manifest AppManifest) (*loader, error) {
 	if l.problems != nil {
 		return nil, &Error{Problems: l.problems}
 	}
+	l.clearUnmarkedDomains()
 	return l, nil
 }
 

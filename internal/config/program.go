@@ -28,8 +28,8 @@ type programSpec struct {
 
 // options returns all options of a [program:x].
 func (p *programSpec) options(s *section) []option {
-	return slices.Concat(p.sharedOptions(s), p.perProcessOptions(s), p.replicaOptions(), p.extensionOptions(s),
-		new(socketOptions).options(s))
+	return slices.Concat(p.sharedOptions(s), p.perProcessOptions(s), p.replicaOptions(), p.webOptions(),
+		p.extensionOptions(s), new(socketOptions).options(s))
 }
 
 // sharedOptions returns the options that all processes of a section have in common, in the order in which
@@ -142,6 +142,7 @@ func (l *loader) readSharedOptions(name, group string) (*section, programSpec) {
 	if _, given := s.lookup("killasgroup"); !given {
 		all.KillAsGroup = all.StopAsGroup
 	}
+	s.readWebOptions(&all)
 	if !hasReplicas {
 		s.readProcessName(&all)
 	}

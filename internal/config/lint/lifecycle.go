@@ -38,17 +38,28 @@ func checkCompanions(p *program) {
 			continue
 		}
 		needs := config.Prerequisites(p.name, key)
-		if len(needs) > 0 && !slices.ContainsFunc(needs, func(key string) bool { _, ok := p.option(key); return ok }) {
+		if len(needs) > 0 && !slices.ContainsFunc(needs, p.hasOption) {
 			p.warn(key, "it has no effect without %s: add that, or leave it out", needs[0])
 		}
 	}
+}
+
+// hasOption reports whether the program sets an option, or gets it from its domain.
+func (p *program) hasOption(key string) bool {
+	_, isSet := p.option(key)
+	return isSet || key == "ready_check" && p.hasDomain()
+}
+
+func (s *section) hasDomain() bool {
+	v, _, _ := config.Lookup(s.doc, s.name, "domain")
+	return s.app != nil && v.Text != ""
 }
 
 // keepsReadyCheck reports whether the program belongs to an app, and has a ready_check that can keep running.
 func (p *program) keepsReadyCheck() bool {
 	v, _ := p.option("ready_check")
 	check, _ := process.ParseCheck(v.Text) // The loader reports an invalid check.
-	return p.app != nil && check.IsNetwork()
+	return p.app != nil && check.IsNetwork() || v.Text == "" && p.hasDomain()
 }
 
 // checkFiles reports missing files in env_files and secret_env, which the daemon reads at each start.

@@ -41,7 +41,7 @@ func (d *driver) warnAboutChecks(ctx context.Context, checked []process.Namespec
 
 func warnAboutRedirects(ctx context.Context, spec *process.Spec) (warnings []string) {
 	for _, check := range slices.Compact([]process.Check{spec.Ready, spec.Alive}) {
-		redirect, ok := probe.FindRedirect(ctx, check, spec.CheckHeaders)
+		redirect, ok := probe.FindRedirect(ctx, check, spec.HeadersOf(check))
 		if !ok {
 			continue
 		}

@@ -105,7 +105,7 @@ func (a *Actor) CheckOnce(ctx context.Context) error {
 // newProbeRequest returns a request that repeats a check until it passes.
 func (a *Actor) newProbeRequest(check process.Check, alive bool) probe.Request {
 	spec := a.machine.Spec()
-	q := probe.Request{Check: check, Headers: spec.CheckHeaders, Timeout: spec.AliveTimeout}
+	q := probe.Request{Check: check, Headers: spec.HeadersOf(check), Timeout: spec.AliveTimeout}
 	if check.Kind == process.CheckCommand {
 		hook := "ready_check"
 		if alive {

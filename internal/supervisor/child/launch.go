@@ -197,6 +197,7 @@ func (l *launch) run() {
 	}
 	l.cmd.Record = &l.record
 	l.cmd.Guard = l.guard
+	l.cmd.freePort = portToBeFree(l.spec)
 	l.cmd.Owner = l.spec.Namespec().String()
 	if l.spec.HasNullStdin() {
 		l.cmd.Stdin = devNull()

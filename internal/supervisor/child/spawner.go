@@ -53,6 +53,8 @@ type Command struct {
 	Owner string
 	// Await makes Spawn wait for the child's setup and fail if the resources, Box or Guard are refused.
 	Await bool
+	// freePort, unless it is 0, makes Spawn fail if another process listens on that port.
+	freePort int
 	// tracksTree makes Spawn call trackTree.
 	tracksTree bool
 	// marker is the argument for leftover.Mark, or "".

@@ -137,6 +137,9 @@ func (s *System) Lookup(program string, path []string) (string, error) { return 
 
 // Spawn implements Spawner.
 func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, error) {
+	if err := checkPortIsFree(ctx, cmd.freePort); err != nil {
+		return nil, err
+	}
 	err := s.makeCgroup(&cmd)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,130 @@
+package config
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+const (
+	domainKey         = "domain"
+	requestTimeoutKey = "request_timeout"
+)
+
+// webOptions returns the options that are read only for a program of an app that has a domain.
+func (p *programSpec) webOptions() []option {
+	return []option{
+		option{
+			name:  domainKey,
+			value: "shop.example.com",
+			text: "in an app, the names under which the nodes serve the program over HTTPS, as [http://]NAME[/PATH], " +
+				"separated by commas; port then defaults to auto, and ready_check to a connection to that port",
+			kind:  exampleValue,
+			field: funcField{write: p.setDomains, read: func() any { return p.domainsText() }},
+		}.openIf(namesOfAdmin()),
+		newOption(requestTimeoutKey, "60",
+			"seconds that a request waits for a replica, and again for the head of its response; "+
+				"a stop waits as long for open requests",
+			&p.RequestTimeout, process.ParsePeriod).requiring(domainKey).open(),
+	}
+}
+
+func (p *programSpec) setDomains(text string) (err error) {
+	p.Domains, err = domain.ParseList(text)
+	return err
+}
+
+func (p *programSpec) domainsText() string {
+	var urls []string
+	for _, e := range p.Domains {
+		urls = append(urls, e.URL())
+	}
+	return strings.Join(urls, ", ")
+}
+
+// readWebOptions fills p.Web. Where a domain has no effect, the options are not parsed, because Supervisor and
+// earlier releases accept any value.
+func (s section) readWebOptions(p *programSpec) {
+	v, _ := s.lookup(domainKey)
+	s.appendsLocation = false
+	s.ignoresEmpty = true
+	switch {
+	case v.Text == "" || isFromDefaultSection(s.doc, domainKey, v.Pos):
+	case s.scope == nil || SectionKind(s.name) != Programs.String():
+		s.warnAt(v.Pos, domainKey, "it has an effect only in a [program:x] of an app: move it there, or remove it")
+	case !s.scope.HasDomains:
+		s.warnAt(v.Pos, domainKey, "it has no effect, because a release of supvisors without domains has deployed "+
+			"this version: deploy the app again")
+	case s.isScheduled():
+		s.failAt(v.Pos, domainKey, "a job does not serve requests between its runs: remove domain or schedule")
+	default:
+		s.read(p.webOptions())
+		_, isExpanded := s.lookupExpanded(domainKey) // A check of a folder may lack the variables of the nodes.
+		p.replicas.HasDomain = p.HasDomain() || !isExpanded
+		if !p.HasDomain() {
+			p.Web = process.Web{}
+		}
+	}
+}
+
+// defaultReadyCheck returns the ready_check of a replica that has a domain.
+func defaultReadyCheck(port int) process.Check {
+	return process.Check{Kind: process.CheckTCP, Target: "tcp://127.0.0.1:" + strconv.Itoa(port)}
+}
+
+// A domainLine is the unexpanded domain option of a program, which may be inherited.
+type domainLine struct {
+	section string
+	ini.Value
+}
+
+// findDomainLines returns the domain options of the programs, in the order of the file.
+func findDomainLines(doc *ini.Document) (lines []domainLine) {
+	for _, section := range doc.Sections() {
+		if v, _, _ := Lookup(doc, section, domainKey); v.Text != "" && SectionKind(section) == Programs.String() {
+			lines = append(lines, domainLine{section: section, Value: v})
+		}
+	}
+	return lines
+}
+
+// readAppDomains returns the entries of all programs, including those of other nodes, and checks them together.
+func (a *appLoader) readAppDomains(lines []domainLine) (all []domain.Entry) {
+	users := map[string]string{}
+	for _, line := range lines {
+		reject := func(format string, args ...any) {
+			a.fail(Problem{Text: fmt.Sprintf(format, args...)}.at(line.Pos, line.section, domainKey))
+		}
+		entries, err := a.parseDomainLine(line)
+		if err != nil && !a.doc.Has(line.section) { // readWebOptions reports the errors of this node's programs.
+			reject("%v", err)
+		}
+		for _, e := range entries {
+			if other, isTaken := users[e.Location()]; isTaken {
+				reject("%s occurs twice, because [%s] has it too: give each program its own name or path", e.Location(), other)
+				break
+			}
+			users[e.Location()] = line.section
+		}
+		all = append(all, entries...)
+		if len(all) > domain.MaxEntries || len(domain.Names(all)) > domain.MaxNamesInApp {
+			reject("an app has at most %d names in %d entries: split the app", domain.MaxNamesInApp, domain.MaxEntries)
+			return nil
+		}
+	}
+	return all
+}
+
+// parseDomainLine returns no entries if the line needs a variable that this node lacks.
+func (a *appLoader) parseDomainLine(line domainLine) ([]domain.Entry, error) {
+	names := ini.Vars{"program_name": sectionName(line.section), "group_name": a.source.Name}
+	text, err := ini.Expand(line.Text, domainKey, names, a.globalVars())
+	if err != nil {
+		return nil, nil
+	}
+	return domain.ParseList(text)
+}
