@@ -225,6 +225,9 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 		if err := s.checkLoginOptions(path, string(out)); err != nil {
 			return err
 		}
+		if err := requireDomainOption(path, string(out), s.Supervisor.Loaded()); err != nil {
+			return err
+		}
 		return s.checkReopen(ctx)
 	}
 	text := strings.TrimSpace(string(out))
@@ -284,6 +287,7 @@ func CheckUpgrade(args []string, in io.Reader, out io.Writer) int {
 	}
 	fmt.Fprintln(out, tokensOnlyOption)
 	fmt.Fprintln(out, proxyLoginOption)
+	fmt.Fprintln(out, domainOption)
 	return 0
 }
 

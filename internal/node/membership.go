@@ -246,7 +246,7 @@ func (n *Node) startMembership(ctx context.Context, j JoinOptions) (s *membershi
 		if n.cfg.Gossip.Secure == nil {
 			n.cfg.Gossip.Keyring.SetSecret(j.Secret)
 			n.hasSecret.Store(j.Secret != "")
-			n.step(driverCtx, cluster.LocalSecrecy{WithholdsSecrets: n.withholdsSecrets()})
+			n.step(driverCtx, cluster.LocalSecrecy{WithholdsSecrets: n.WithholdsSecrets()})
 		}
 		s, err = n.newMembership(n.core.Report().Seq, j.Peers)
 		if err != nil {

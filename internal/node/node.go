@@ -169,7 +169,7 @@ func New(cfg Config) (*Node, error) {
 	n.cfg.Core.InactivityTicks = max(cfg.Gossip.InactivityTicks, timeoutTicks)
 	n.cfg.Core.Processes = n.localProcesses(now)
 	n.cfg.Core.Programs = n.localPrograms()
-	n.cfg.Core.WithholdsSecrets = n.withholdsSecrets()
+	n.cfg.Core.WithholdsSecrets = n.WithholdsSecrets()
 	n.wake = sync.OnceFunc(func() { close(n.awake) })
 	if !n.cfg.beginsDormant() {
 		n.wake()

@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 )
 
-// withholdsSecrets reports whether the secrets of apps must not travel between this node and its peers.
-func (n *Node) withholdsSecrets() bool {
+// WithholdsSecrets reports whether the secrets of apps must not travel between this node and its peers.
+func (n *Node) WithholdsSecrets() bool {
 	return !n.cfg.Core.IsStandalone && !n.cfg.Gossip.Keyring.CanSeal()
 }
 
@@ -18,7 +18,7 @@ func (n *Node) sealSecrets(report *cluster.ReplicaReport) *cluster.ReplicaReport
 		return nil
 	}
 	sealed := *report
-	if n.withholdsSecrets() {
+	if n.WithholdsSecrets() {
 		sealed.Settings = slices.DeleteFunc(slices.Clone(report.Settings), settings.Record.HasSecret)
 	} else {
 		sealed.Settings = settings.EncodeSecrets(report.Settings, n.cfg.Gossip.Keyring)

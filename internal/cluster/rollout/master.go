@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -77,7 +78,7 @@ func (c *Core) Start(request Request, epoch int, now time.Time) (Rollout, error)
 	case epoch != Epoch(all, request.Subject):
 		return Rollout{}, ErrStalePlan
 	}
-	if err := checkPortsBusy(all, request); err != nil {
+	if err := cmp.Or(CheckClaims(all, &request), checkPortsBusy(all, request)); err != nil {
 		return Rollout{}, err
 	}
 	for _, node := range c.ForeignNodes() {
@@ -102,6 +103,7 @@ func (c *Core) Start(request Request, epoch int, now time.Time) (Rollout, error)
 	}
 	if IsOfApp(r) {
 		r.numberAppVersion()
+		r.stampClaims()
 	}
 	r.MaxNumber = max(r.MaxNumber, r.To.Number)
 	// These nodes responded while the roll-out was planned, so their daemons support roll-outs.

@@ -38,6 +38,7 @@ func (r *Rollout) follow(last *Rollout) {
 	r.From = last.Complete()
 	r.From.Author = last.AuthorOf(r.From)
 	r.FromID = last.completeID()
+	r.FromClaims = last.CompleteClaims()
 	r.FromClock = last.commandClock()
 	r.MaxNumber = last.MaxNumber
 	r.Outranked = last.Outranked
@@ -56,6 +57,7 @@ func mergeStates(known, received Rollout, retained []Version) (merged Rollout, h
 		winner, loser = loser, winner
 		hasChanged = true
 	}
+	hasChanged = winner.restoreClaims(&loser) || hasChanged
 	var displaced []Displaced
 	if winner.completeID() != known.completeID() {
 		displaced = winner.findDisplaced(append(slices.Clip(retained), known.Complete()))

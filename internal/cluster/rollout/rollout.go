@@ -241,6 +241,8 @@ type Request struct {
 	AfterNodes []string `json:"after_nodes,omitempty"`
 	// Warnings holds the findings of the preflight check that users see with the progress.
 	Warnings []string `json:"warnings,omitempty"`
+	// Claims lists the domain names of the version To.
+	Claims []DomainClaim `json:"domains,omitempty"`
 }
 
 // migrator returns the node that runs prepare_once.
@@ -254,6 +256,8 @@ type Rollout struct {
 	From Version `json:"from"`
 	// FromID identifies the roll-out that installed the version From.
 	FromID ID `json:"from_id"`
+	// FromClaims lists the domain names of the version From.
+	FromClaims []DomainClaim `json:"from_domains,omitempty"`
 	// Clock is the timestamp of the command that started the roll-out; see package hlc. FromClock is that of the last
 	// command that asked for the version From, which may be the cancellation of this roll-out.
 	Clock     int64 `json:"clock,omitempty"`

@@ -89,5 +89,5 @@ func (a *apps) clashProblems() (found []doctor.Problem) {
 			Instance: c.resource.String(),
 		})
 	}
-	return found
+	return append(found, findLostDomains(a.snapshot().Rollouts)...)
 }

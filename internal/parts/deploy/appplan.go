@@ -53,7 +53,8 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 	draft.MayUseCredentials = q.ReusesVersion && a.isAdminHere(caller.From(ctx))
 	return a.withDraft(draft, manifest, func(cfg *config.Config) error {
 		found.Warnings = append(found.Warnings, lintOnNode(ctx, name, manifest, cfg)...)
-		err := errors.Join(a.planPath(q, used, cfg, found), a.planGroups(ctx, name, cfg, found))
+		err := errors.Join(a.planPath(q, used, cfg, found), a.planGroups(ctx, name, cfg, found),
+			a.planDomains(q, manifest, cfg, found))
 		former, _ := a.readManifest(name, used.App.ManifestSum) // Without it, all limits count as new.
 		found.Replicas.Limits = newLimits(found.Limits, former, manifest)
 		return err

@@ -239,6 +239,7 @@ func readAppArchive(ctx context.Context, u *upload, limit int64) (app appArchive
 		return app, err
 	}
 	maps.Copy(app.manifest, templates)
+	app.manifest[config.AppFile] = config.MarkDomains(app.manifest[config.AppFile])
 	app.codeSum, err = contents.Sum(ctx, config.AppFile)
 	return app, err
 }
@@ -250,6 +251,9 @@ func (p *Part) draftApp(
 	last := rolloutFor(c.rollouts, q.Subject)
 	if !isAdmin(caller.From(ctx)) {
 		q.Version.App.AdminSum = last.Complete().App.AdminSum
+	}
+	if err := p.apps.checkNodesKnowDomains(ctx, c, q); err != nil {
+		return nil, err
 	}
 	t, err := p.preflightCluster(ctx, c, q, o)
 	if err != nil {
@@ -272,6 +276,9 @@ func (p *Part) draftApp(
 		if err := checkNameIsFree(p.deps.Scheduler.View(), q.Subject.Name()); err != nil {
 			return nil, err
 		}
+	}
+	if err := t.claimDomains(c); err != nil {
+		return nil, err
 	}
 	return t, t.addAppNodes(c, o)
 }

@@ -20,12 +20,13 @@ import (
 const (
 	shellFeature        = "shell"
 	checkHeadersFeature = "check_headers"
+	domainFeature       = "domain"
 	// addedSharedFeature is the move of an app's data when its path becomes shared.
 	addedSharedFeature = "shared"
 )
 
 // ownFeatures lists the features of this daemon.
-var ownFeatures = []string{shellFeature, checkHeadersFeature, addedSharedFeature}
+var ownFeatures = []string{shellFeature, checkHeadersFeature, addedSharedFeature, domainFeature}
 
 // A featureUse is a line of a configuration that needs a feature.
 type featureUse struct {

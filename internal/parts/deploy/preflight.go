@@ -75,6 +75,8 @@ type preflightResult struct {
 	HasAfter bool `json:"has_after,omitempty"`
 	// Keep is the keep option of an app. It is nil if the app's nodes option excludes the node.
 	Keep *int `json:"keep,omitempty"`
+	// DomainNames lists the names in the domain options of an app.
+	DomainNames []string `json:"domain_names,omitempty"`
 	// LocalData describes the lasting files that the programs of an app have on the node.
 	LocalData []string `json:"local_data,omitempty"`
 	// HasWrittenData reports whether the app has written such files on the node. It is nil from older daemons.

@@ -27,6 +27,8 @@ type topology interface {
 	canHavePeers() bool
 	// canBePeer reports whether a nickname can refer to another node.
 	canBePeer(nick string) bool
+	// keepsSecrets reports whether only the members of the cluster can read what the nodes share as secrets.
+	keepsSecrets() bool
 	// rulesInForce returns the rules of the cluster, or nil on a standalone daemon.
 	rulesInForce() *rules.Set
 	// isManagedBy reports whether the given rules let the Master place the processes of an application.
@@ -93,6 +95,8 @@ func (clustered) canHavePeers() bool { return true }
 
 func (c clustered) canBePeer(nick string) bool { return nick != "" && nick != c.nick }
 
+func (c clustered) keepsSecrets() bool { return !c.node.WithholdsSecrets() }
+
 func (c clustered) rulesInForce() *rules.Set { return c.node.Rules.Set() }
 
 func (c clustered) isManagedBy(set *rules.Set, application string) bool {
@@ -129,6 +133,7 @@ func (standalone) expectedPeers() []string                             { return 
 func (standalone) discoversPeers() bool                                { return false }
 func (standalone) canHavePeers() bool                                  { return false }
 func (standalone) canBePeer(string) bool                               { return false }
+func (standalone) keepsSecrets() bool                                  { return true }
 func (standalone) rulesInForce() *rules.Set                            { return nil }
 func (standalone) isManagedBy(*rules.Set, string) bool                 { return false }
 func (standalone) reloadRules(context.Context) error                   { return nil }
