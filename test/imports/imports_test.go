@@ -33,6 +33,8 @@ var imports = []subsystem{
 	{"internal/cmdline", nil},
 	{"internal/hostport", nil},
 	{"internal/ingress/domain", nil},
+	{"internal/ingress/route", nil},
+	{"internal/ingress/proxy", nil},
 	{"internal/login", nil},
 	{"internal/posix", nil},
 	{"internal/archive", nil},
@@ -72,7 +74,7 @@ var imports = []subsystem{
 var leaves = []string{
 	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk",
 	"internal/cmdline", "internal/timespec", "internal/hostport", "internal/login", "internal/posix",
-	"internal/ingress/domain",
+	"internal/ingress/domain", "internal/ingress/route",
 }
 
 // shared lists the helper packages in internal/parts. Apart from these, a part never imports another part.

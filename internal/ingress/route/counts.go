@@ -1,0 +1,75 @@
+package route
+
+import "time"
+
+// DurationBounds are the inclusive upper bounds of the buckets of [ProgramCounts.Durations].
+var DurationBounds = [...]time.Duration{
+	time.Millisecond, 2500 * time.Microsecond, 5 * time.Millisecond, 10 * time.Millisecond, 25 * time.Millisecond,
+	50 * time.Millisecond, 100 * time.Millisecond, 250 * time.Millisecond, 500 * time.Millisecond, time.Second,
+	2500 * time.Millisecond, 5 * time.Second, 10 * time.Second, 30 * time.Second, time.Minute,
+}
+
+// Counts is what has happened in an ingress since its previous report. The daemon adds the reports up, so its sums
+// outlive each ingress. Programs and replicas with nothing to report are left out.
+type Counts struct {
+	Programs []ProgramCounts `json:"programs,omitempty"`
+	Replicas []ReplicaCounts `json:"replicas,omitempty"`
+	Errors   []ErrorCount    `json:"errors,omitempty"`
+}
+
+// ProgramCounts counts the responses to the requests that have entered the cluster at this ingress. Clients that
+// gave up before the response are not counted, nor are redirects to HTTPS.
+type ProgramCounts struct {
+	App     string `json:"app"`
+	Program string `json:"program"`
+	// Classes counts the responses from 1xx, at index 0, to 5xx.
+	Classes [5]uint64 `json:"classes"`
+	// Unavailable counts the 503 responses of the ingress itself. Classes includes them.
+	Unavailable uint64 `json:"unavailable,omitempty"`
+	// Durations is a histogram of the time until the head of the response. Each request is in one bucket; the last
+	// bucket is for those above all [DurationBounds].
+	Durations   [len(DurationBounds) + 1]uint64 `json:"durations"`
+	DurationSum time.Duration                   `json:"duration_sum"`
+}
+
+// Add adds the numbers of other to c.
+func (c *ProgramCounts) Add(other ProgramCounts) {
+	for i, n := range other.Classes {
+		c.Classes[i] += n
+	}
+	for i, n := range other.Durations {
+		c.Durations[i] += n
+	}
+	c.Unavailable += other.Unavailable
+	c.DurationSum += other.DurationSum
+}
+
+// ReplicaCounts counts the requests to a replica on this node, wherever they have entered the cluster. A report can
+// have several items with the same name and version, if the replica has started again.
+type ReplicaCounts struct {
+	App     string `json:"app"`
+	Program string `json:"program"`
+	// Replica is the [Replica.Name].
+	Replica string `json:"replica"`
+	Version int    `json:"version"`
+	// Requests counts those that got a response or have failed. Clients that gave up are not counted.
+	Requests uint64 `json:"requests,omitempty"`
+	// Failed counts the Requests with a status of 500 or more, a broken connection or a timeout.
+	Failed uint64 `json:"failed,omitempty"`
+	// Timeouts counts the Failed requests that timed out.
+	Timeouts uint64 `json:"timeouts,omitempty"`
+	// Open is the number of requests that are waiting for the head of their response at the time of the report.
+	// Unlike the other numbers, it must not be added to earlier reports.
+	Open int `json:"open,omitempty"`
+}
+
+// ErrorCount counts the errors of one kind, for the daemon's log.
+type ErrorCount struct {
+	App     string `json:"app"`
+	Program string `json:"program"`
+	// Status is the status with which the ingress has answered.
+	Status int    `json:"status"`
+	Count  uint64 `json:"count"`
+	// Cause describes the first of these errors.
+	Cause string `json:"cause"`
+}
