@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
 )
@@ -51,6 +52,8 @@ func formatValue(option string, value any) (text string, ok bool) {
 	switch v := value.(type) {
 	case bool, int, int64, []int:
 		return strings.Trim(fmt.Sprint(v), "[]"), true
+	case []domain.Entry:
+		return formatDomains(v), true
 	case []string:
 		return secret.RedactCommand(strings.Join(v, ",")), true
 	case string, fmt.Stringer:

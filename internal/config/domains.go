@@ -18,14 +18,10 @@ const (
 // webOptions returns the options that are read only for a program of an app that has a domain.
 func (p *programSpec) webOptions() []option {
 	return []option{
-		option{
-			name:  domainKey,
-			value: "shop.example.com",
-			text: "in an app, the names under which the nodes serve the program over HTTPS, as [http://]NAME[/PATH], " +
+		newOption(domainKey, "shop.example.com",
+			"in an app, the names under which the nodes serve the program over HTTPS, as [http://]NAME[/PATH], "+
 				"separated by commas; port then defaults to auto, and ready_check to a connection to that port",
-			kind:  exampleValue,
-			field: funcField{write: p.setDomains, read: func() any { return p.domainsText() }},
-		}.openIf(namesOfAdmin()),
+			&p.Domains, domain.ParseList).withoutDefault().openIf(namesOfAdmin()),
 		newOption(requestTimeoutKey, "60",
 			"seconds that a request waits for a replica, and again for the head of its response; "+
 				"a stop waits as long for open requests",
@@ -33,14 +29,9 @@ func (p *programSpec) webOptions() []option {
 	}
 }
 
-func (p *programSpec) setDomains(text string) (err error) {
-	p.Domains, err = domain.ParseList(text)
-	return err
-}
-
-func (p *programSpec) domainsText() string {
+func formatDomains(entries []domain.Entry) string {
 	var urls []string
-	for _, e := range p.Domains {
+	for _, e := range entries {
 		urls = append(urls, e.URL())
 	}
 	return strings.Join(urls, ", ")

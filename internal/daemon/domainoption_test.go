@@ -1,0 +1,23 @@
+package daemon
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
+)
+
+func TestRequireDomainOption(t *testing.T) {
+	cfg := &config.Config{Apps: []config.App{{}}}
+	if err := requireDomainOption("/old", "", cfg); err != nil {
+		t.Errorf("without a domain: %v", err)
+	}
+	cfg.Apps[0].Domains = []domain.Entry{{Name: "a.test"}}
+	if err := requireDomainOption("/old", "tokens_only\n", cfg); err == nil || !strings.Contains(err.Error(), "a.test") {
+		t.Errorf("a binary without the ingress: %v", err)
+	}
+	if err := requireDomainOption("/new", "tokens_only\ndomain\n", cfg); err != nil {
+		t.Errorf("a binary with the ingress: %v", err)
+	}
+}
