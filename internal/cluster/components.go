@@ -31,6 +31,7 @@ type schedulerCore interface {
 	runningFilter(n *node) string
 	sendOrder(to *node, o Order)
 	touchApplicationNamed(name string)
+	touchNode(n *node)
 }
 
 // settingsCore is the part of the Core that the settingsStore uses.

@@ -337,6 +337,8 @@ func (c *Core) apply(ev Event) {
 		c.replicas.setPlans(ev.Plans)
 	case LocalSecrecy:
 		c.cfg.WithholdsSecrets = ev.WithholdsSecrets
+	case LocalIngress:
+		c.replicas.handleLocalIngress(ev.Report)
 	case LocalStanding:
 		c.settings.setStanding(ev.Standing)
 	case SettingsSaved:

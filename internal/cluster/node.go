@@ -89,6 +89,8 @@ type node struct {
 	keepsUnmovable bool
 	drain          *Drain
 	settings       nodeSettings
+	// ingress is nil if the node has never had a domain.
+	ingress *IngressReport
 
 	// isDiscovered is true if the node is not in supvisors_list. The nick then comes from the node's Report.
 	isDiscovered bool

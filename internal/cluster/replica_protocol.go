@@ -85,6 +85,8 @@ type ReplicaReport struct {
 	Budget *BudgetReport `json:"budget,omitempty"`
 	// Standing describes the apps of the node. Earlier releases send none.
 	Standing *identity.Standing `json:"standing,omitempty"`
+	// Ingress is nil in a Report if the node has never had a domain.
+	Ingress *IngressReport `json:"ingress,omitempty"`
 }
 
 // StoredSettings acknowledges the settings that a node has on disk.
@@ -135,7 +137,7 @@ func (a Action) ConcernsReplica() bool { return AddReplica <= a && a <= RemoveRe
 
 // replicaReport returns the programs and the settings state of a node, without the settings themselves.
 func (s *replicaScheduler) replicaReport(n *node) *ReplicaReport {
-	r := &ReplicaReport{Budget: s.budgetReport(n), Standing: n.settings.standing}
+	r := &ReplicaReport{Budget: s.budgetReport(n), Standing: n.settings.standing, Ingress: n.ingress}
 	for _, p := range s.programs {
 		if offer := p.offers[n]; offer != nil {
 			r.Programs = append(r.Programs, *offer)
@@ -153,6 +155,7 @@ func (s *replicaScheduler) replaceReplicaReport(n *node, r *ReplicaReport) {
 	n.settings = nodeSettings{}
 	isListed := map[process.Namespec]bool{}
 	s.storeBudgetReport(n, nil)
+	s.storeIngressReport(n, nil)
 	if r != nil {
 		s.applyReplicaReport(n, r)
 		for i := range r.Programs {
@@ -177,6 +180,9 @@ func (s *replicaScheduler) applyReplicaReport(n *node, r *ReplicaReport) {
 	if r.Budget != nil && n != s.self {
 		s.storeBudgetReport(n, r.Budget)
 	}
+	if r.Ingress != nil {
+		s.storeIngressReport(n, r.Ingress)
+	}
 	s.settings.applyPeerSettings(n, r)
 }
 
@@ -185,6 +191,9 @@ func (s *replicaScheduler) applyReplicaReport(n *node, r *ReplicaReport) {
 func (s *replicaScheduler) applyReplicaDelta(n *node, r *ReplicaReport) {
 	if r.Budget != nil && s.budgetReport(n) == nil {
 		s.claims.isUnpublished = true
+	}
+	if r.Ingress != nil && n.ingress == nil {
+		s.repeatIngressReport()
 	}
 	s.applyReplicaReport(n, r)
 }

@@ -73,6 +73,8 @@ type InstanceView struct {
 	Failure bool
 	// SettingsError says why the node does not store the settings. It is normally empty.
 	SettingsError string
+	// Ingress is nil if the node has never had a domain.
+	Ingress *IngressReport
 }
 
 // ApplicationView is one application with its processes, sorted by name.
@@ -195,6 +197,7 @@ func (n *node) buildView() *InstanceView {
 		Problem:        n.problem,
 		ConfigMismatch: n.configMismatch,
 		Load:           n.load,
+		Ingress:        n.ingress,
 		SettingsError:  n.settings.storeError,
 		Failure:        n.state == InstanceRunning && n.crashes > 0,
 	}

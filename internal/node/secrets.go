@@ -18,6 +18,7 @@ func (n *Node) sealSecrets(report *cluster.ReplicaReport) *cluster.ReplicaReport
 		return nil
 	}
 	sealed := *report
+	sealed.Ingress = n.sealIngressKey(report.Ingress)
 	if n.WithholdsSecrets() {
 		sealed.Settings = slices.DeleteFunc(slices.Clone(report.Settings), settings.Record.HasSecret)
 	} else {
@@ -32,6 +33,7 @@ func (n *Node) openSecrets(peer string, report *cluster.ReplicaReport) {
 	if report == nil {
 		return
 	}
+	n.openIngressKey(peer, report.Ingress)
 	var err error
 	report.Settings, err = settings.DecodeSecrets(report.Settings, n.cfg.Gossip.Keyring)
 	if err != nil {

@@ -24,6 +24,8 @@ type Scheduler interface {
 	SetReplicaPlans([]cluster.ReplicaPlan)
 	// SetStanding reports the apps that the roll-outs of this node have. It never blocks.
 	SetStanding(identity.Standing)
+	// SetIngress publishes the key and the domains of this node's ingress. It never blocks.
+	SetIngress(cluster.IngressReport)
 	// Locked replaces the list of the applications that hold an update lock on this node. It never blocks.
 	Locked(applications []string)
 }

@@ -1,0 +1,41 @@
+package node
+
+import "github.com/supvisors/supvisors/internal/cluster"
+
+// SetIngress publishes the key and the domains of this node's ingress. It never blocks.
+func (n *Node) SetIngress(report cluster.IngressReport) {
+	n.inbox.put(cluster.LocalIngress{Report: report})
+}
+
+// ingressKeyLabel binds a sealed key to its purpose and its node.
+func ingressKeyLabel(identifier string) []byte { return []byte("ingress key of " + identifier) }
+
+// sealIngressKey returns a report as the peers may see it. The report may be nil, and is not modified.
+func (n *Node) sealIngressKey(report *cluster.IngressReport) *cluster.IngressReport {
+	if report == nil || len(report.PublicKey) == 0 {
+		return report
+	}
+	sealed := cluster.IngressReport{Versions: report.Versions}
+	if !n.WithholdsSecrets() {
+		sealed.PublicKey = n.cfg.Gossip.Keyring.Seal(report.PublicKey, ingressKeyLabel(n.cfg.Core.Self))
+	}
+	return &sealed
+}
+
+// openIngressKey decrypts the key in the report of a peer, which may be nil. It drops a key that is not authentic.
+func (n *Node) openIngressKey(peer string, report *cluster.IngressReport) {
+	if report == nil || len(report.PublicKey) == 0 {
+		return
+	}
+	sealed := report.PublicKey
+	report.PublicKey = nil
+	if n.WithholdsSecrets() {
+		return
+	}
+	key, err := n.cfg.Gossip.Keyring.Open(sealed, ingressKeyLabel(peer))
+	if err != nil {
+		n.cfg.Logger.Error("ingress key from a peer cannot be read", "peer", peer, "error", err)
+		return
+	}
+	report.PublicKey = key
+}
