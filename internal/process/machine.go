@@ -87,6 +87,10 @@ type Snapshot struct {
 	// RetryAt is the time of the next attempt in BACKOFF, in FATAL, or while an IP address is in use.
 	// In STOPPING, it is the end of the stop delay of a replica.
 	RetryAt time.Time `json:"retry_at,omitzero"`
+	// DrainUntil is when a STOPPING replica with a domain gives up waiting for its requests.
+	DrainUntil time.Time `json:"drain_until,omitzero"`
+	// IsDrained is true if the current stop of such a replica does not wait for requests any more.
+	IsDrained bool `json:"drained,omitempty"`
 	// RestartAt is the time of the automatic restart of an EXITED process, or zero if there is none.
 	RestartAt time.Time `json:"restart_at,omitzero"`
 	// KillAt is the time of the next SIGKILL for a child that is being stopped.
@@ -238,7 +242,7 @@ func (m *Machine) Save(now time.Time) Snapshot {
 // times returns pointers to the times that Save and Restore convert. It clones the slices first, so that writes
 // through the pointers do not affect other copies of the snapshot.
 func (m *Snapshot) times() []*time.Time {
-	all := []*time.Time{&m.Start, &m.Stop, &m.RetryAt, &m.RestartAt, &m.KillAt, &m.ReportAt, &m.Extended}
+	all := []*time.Time{&m.Start, &m.Stop, &m.RetryAt, &m.RestartAt, &m.KillAt, &m.ReportAt, &m.Extended, &m.DrainUntil}
 	for i := range m.Restarts.Latest {
 		all = append(all, &m.Restarts.Latest[i])
 	}
@@ -433,6 +437,9 @@ func (m *Machine) stateDeadline() time.Time {
 			return m.m.RestartAt
 		}
 	case Stopping:
+		if m.m.Phase == AwaitClients && m.mayHaveRequests() {
+			return m.m.DrainUntil
+		}
 		if m.m.Phase == AwaitClients {
 			return m.m.RetryAt
 		}
@@ -468,12 +475,14 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// CurrentCheck returns the check to run in the current state: the HealthCheck in RUNNING, or the ready check in
-// STARTING. The result alive is true in RUNNING.
+// CurrentCheck returns the check to run in the current state: the HealthCheck in RUNNING, the alive_check while a
+// stop waits for requests, or the ready check in STARTING. The result alive is true for the first two.
 func (m *Machine) CurrentCheck() (c Check, alive bool) {
 	switch {
 	case m.m.State == Running && !m.m.Overtime:
 		return m.spec.HealthCheck().Check, true
+	case m.AwaitsRequests():
+		return m.spec.Alive, true
 	case m.m.State == Starting && m.m.PID != 0 && !m.m.Overtime:
 		return m.spec.Ready, false
 	}

@@ -158,7 +158,7 @@ func (s *Spec) StartTimeout() time.Duration {
 // StopTimeout returns how long a stop may take before SIGKILL. It excludes the time for dependent processes,
 // which stop first.
 func (s *Spec) StopTimeout() time.Duration {
-	return s.stopDelay() + s.hookTime(PreStop) + Seconds(s.StopWaitSecs)
+	return max(s.stopDelay(), s.RequestTimeout) + s.hookTime(PreStop) + Seconds(s.StopWaitSecs)
 }
 
 func (s *Spec) hookTime(h Hook) time.Duration {

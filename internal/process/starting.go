@@ -24,7 +24,7 @@ const (
 	AwaitPreStop      Phase = 6 // The stop waits for the pre_stop hook.
 	AwaitAddresses    Phase = 7 // The start waits for its virtual IP addresses.
 	AwaitLease        Phase = 8 // The start waits for the cluster lease.
-	AwaitClients      Phase = 9 // The stop waits for clients to learn that a replica has left its services.
+	AwaitClients      Phase = 9 // The stop waits for the open requests and the stop delay of a replica.
 )
 
 // startProcess moves the process to STARTING and updates its restart counters. It returns an error if starts

@@ -25,9 +25,11 @@ func (s *step) planStopDelay() {
 	}
 }
 
-// awaitClients waits for the rest of the stop delay, if any, and then continues the stop with pre_stop.
+// awaitClients waits for open requests and the rest of the stop delay, and then continues the stop with pre_stop.
 func (s *step) awaitClients() {
-	if s.spec.stopDelay() == 0 || !s.m.RetryAt.After(s.now) {
+	s.limitDrain()
+	isDelayed := s.spec.stopDelay() > 0 && s.m.RetryAt.After(s.now)
+	if !isDelayed && !s.mayHaveRequests() {
 		s.preStop()
 		return
 	}
@@ -35,15 +37,13 @@ func (s *step) awaitClients() {
 	s.enterStopping()
 }
 
-// handleLeaseWhileStopping ends the stop delay of a replica that loses its lease.
+// handleLeaseWhileStopping ends the stop delay and the wait for requests of a replica that loses its lease.
 func handleLeaseWhileStopping(s *step, ev Event) error {
 	response, _ := ev.(LeaseChecked)
 	if response.Missing == "" && response.Refusal == "" {
 		return nil
 	}
 	s.m.RetryAt = time.Time{}
-	if s.m.Phase == AwaitClients {
-		s.preStop()
-	}
+	s.endDrain()
 	return nil
 }

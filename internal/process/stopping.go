@@ -210,6 +210,7 @@ func (s *step) stopChild(hold, again bool) {
 	s.m.KillAt = time.Time{}
 	s.m.ReportAt = s.now.Add(reportPeriod)
 	s.planStopDelay()
+	s.planDrain()
 	switch {
 	case hold:
 		s.m.Phase = AwaitDependents

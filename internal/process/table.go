@@ -122,7 +122,7 @@ var table = map[State][kindCount]action{
 		onDependents:   handleDependentsStopped,
 		onHook:         handleHookEnded,
 		onReady:        ignore,
-		onNotAlive:     ignore,
+		onNotAlive:     handleNotAliveWhileStopping,
 		onAlive:        ignore,
 		onRestart:      ignore,
 		onRun:          handleOverlap,
@@ -265,6 +265,8 @@ func applySetting(s *step, ev Event) error {
 		s.parallelExited(ev)
 	case TreeStopping:
 		s.m.AwaitsTree = s.m.PID != 0
+	case RequestsEnded:
+		s.endDrain()
 	case EndedUnwatched:
 		s.catchUpPostStop()
 	case ClockSet:

@@ -70,6 +70,8 @@ type Deps struct {
 	Inject func(process.Namespec) []string
 	// AppSecrets, if not nil, returns the current secrets of an app. It is called like Inject.
 	AppSecrets func(app string) []child.AppSecret
+	// DrainRequests is child.Shared.DrainRequests. It may be nil.
+	DrainRequests func(ctx context.Context, name process.Namespec, pid int)
 	// Syslog receives the output of programs that log to syslog. If it is nil, the system's syslog is used.
 	Syslog io.Writer
 	// SyslogName returns the prefix for the syslog lines of a process. If it is nil, the process name is used.
@@ -272,26 +274,27 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		s.print, err = logfile.New("/dev/stdout", 0, 0)
 	}
 	s.shared = &child.Shared{
-		Spawner:    deps.Spawner,
-		Logger:     deps.Log.Logger,
-		Crashed:    deps.Crashed,
-		Prober:     s.prober,
-		Leases:     deps.Leases,
-		Sandbox:    deps.Sandbox,
-		Addresses:  s.addresses,
-		Env:        deps.Env,
-		Inject:     deps.Inject,
-		AppSecrets: deps.AppSecrets,
-		StripANSI:  s.daemon.StripANSI,
-		Syslog:     s.deps.Syslog,
-		SyslogName: deps.SyslogName,
-		Print:      s.print,
-		Node:       deps.Node,
-		Compressor: s.compressor,
-		Disks:      logfile.NewDisks(),
-		Marks:      deps.Marks,
-		Forwarder:  s.forwarder,
-		Records:    deps.Records,
+		Spawner:       deps.Spawner,
+		Logger:        deps.Log.Logger,
+		Crashed:       deps.Crashed,
+		Prober:        s.prober,
+		Leases:        deps.Leases,
+		Sandbox:       deps.Sandbox,
+		Addresses:     s.addresses,
+		Env:           deps.Env,
+		Inject:        deps.Inject,
+		AppSecrets:    deps.AppSecrets,
+		DrainRequests: deps.DrainRequests,
+		StripANSI:     s.daemon.StripANSI,
+		Syslog:        s.deps.Syslog,
+		SyslogName:    deps.SyslogName,
+		Print:         s.print,
+		Node:          deps.Node,
+		Compressor:    s.compressor,
+		Disks:         logfile.NewDisks(),
+		Marks:         deps.Marks,
+		Forwarder:     s.forwarder,
+		Records:       deps.Records,
 	}
 	if err == nil && deps.Saved != nil {
 		s.loaded.Store(newLoadedConfig(deps.Loaded))

@@ -114,7 +114,8 @@ const lateRenewal = time.Second
 // computeGrant decides whether a process may run, must wait, or is rejected. The caller must hold p.mu.
 func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 	v, now := p.view.Load(), fence.Now()
-	g.StopTime = min(c.Spec.StopTimeout(), p.deps.Config.Supvisors.LeaseStopTime())
+	// A stop for a lost lease does not wait for requests.
+	g.StopTime = min(c.Spec.StopTimeout()-c.Spec.RequestTimeout, p.deps.Config.Supvisors.LeaseStopTime())
 	stop := g.StopTime + fence.Margin + lease.TickPeriod(p.lease)
 	if c.Due != 0 && c.PID == 0 && p.LocalOwnership(c.Spec).Job.Stopped {
 		g.Refusal = "the job is stopped"

@@ -75,6 +75,8 @@ type Actor struct {
 	unpublished []process.Info
 	// activeCheck is the running ready_check or alive_check, or nil.
 	activeCheck *activeCheck
+	// drain is nil unless a replica with a domain is STOPPING.
+	drain *requestDrain
 	// lineCheck searches the output for the pattern of a ready_check. It is nil if no such check is pending.
 	lineCheck *lineCheck
 	// notify receives sd_notify messages. It is nil if the program does not use them.

@@ -72,7 +72,7 @@ func (a *Actor) CheckOnce(ctx context.Context) error {
 	err := a.call(ctx, func() error {
 		var isRunning bool
 		check, isRunning = a.machine.CurrentCheck()
-		if !isRunning {
+		if !isRunning || a.machine.IsStopping() {
 			return process.ErrNotRunning
 		}
 		if check.Kind == process.NoCheck {
@@ -147,7 +147,7 @@ func (a *Actor) handleCheckResult(q *activeCheck, err error) {
 }
 
 func (a *Actor) reportNotAlive(sign process.Sign, reason string) error {
-	if a.machine.Spec().ActionFor(sign) == process.AliveRestart {
+	if a.machine.Spec().ActionFor(sign) == process.AliveRestart && !a.machine.IsStopping() {
 		a.counters.hung.Add(1)
 	}
 	return a.step(process.NotAlive{Sign: sign, Why: reason})

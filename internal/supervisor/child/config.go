@@ -1,6 +1,7 @@
 package child
 
 import (
+	"context"
 	"io"
 	"log/slog"
 	"sync"
@@ -44,6 +45,9 @@ type Shared struct {
 	Inject func(process.Namespec) []string
 	// AppSecrets returns the current secrets of an app. It may be nil.
 	AppSecrets func(app string) []AppSecret
+	// DrainRequests keeps new requests from the child of a replica, waits until its requests have ended or ctx is done,
+	// and closes its streams. It may be nil.
+	DrainRequests func(ctx context.Context, name process.Namespec, pid int)
 	// StripANSI is the strip_ansi option of [supervisord].
 	StripANSI bool
 	// Syslog receives the output of programs that log to syslog, with one Write call per chunk.

@@ -285,6 +285,9 @@ func (a *Actor) restore(saved *Saved) error {
 		a.perform(e)
 	}
 	a.updateChecks()
+	if a.machine.AwaitsRequests() {
+		a.postEvent(process.TimerFired{}) // Any step after Begin resumes the drain.
+	}
 	return nil
 }
 

@@ -91,7 +91,7 @@ func (a *Actor) AwaitAlive(ctx context.Context) error {
 	var failure atomic.Pointer[error]
 	err := a.call(ctx, func() error {
 		check, running := a.machine.CurrentCheck()
-		if !running {
+		if !running || a.machine.IsStopping() {
 			return process.ErrNotRunning
 		}
 		if check.Kind == process.NoCheck {

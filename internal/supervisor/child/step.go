@@ -46,6 +46,7 @@ func (a *Actor) step(ev process.Event) error {
 	a.spec.Store(a.machine.Spec())
 	a.updateChecks()
 	a.publish(a.info())
+	a.updateDrain()
 	return err
 }
 
@@ -314,6 +315,9 @@ func (a *Actor) shutdown() {
 	a.setTimer(time.Time{})
 	if a.activeCheck != nil {
 		a.activeCheck.task.Stop()
+	}
+	if a.drain != nil {
+		a.drain.cancel()
 	}
 	a.updateWatchdog(false)
 	a.notify.close()
