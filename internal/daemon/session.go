@@ -222,6 +222,11 @@ func (s *session) runParts(ctx context.Context) {
 	s.Log.SetAsync()
 	p.notify.sendStopping(s)
 	s.Topology.AnnounceShutdown(s.Supervisor.State() == supervisor.Restarting, s.Supervisor.EndedBy())
+	for _, part := range s.parts {
+		if f, ok := part.(base.Finisher); ok && s.Supervisor.State() == supervisor.Shutdown {
+			f.Finish(ctx)
+		}
+	}
 	if err := s.Supervisor.Shutdown(caller.WithReason(ctx, caller.ReasonDaemonEnds, process.DaemonEnds)); err != nil {
 		s.Log.Error("shutdown: " + err.Error())
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/events"
 	"github.com/supvisors/supvisors/internal/parts/history"
 	"github.com/supvisors/supvisors/internal/parts/horizon"
+	"github.com/supvisors/supvisors/internal/parts/ingress"
 	"github.com/supvisors/supvisors/internal/parts/leases"
 	"github.com/supvisors/supvisors/internal/parts/legacyui"
 	"github.com/supvisors/supvisors/internal/parts/metrics"
@@ -222,8 +223,22 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 	return node, nil
 }
 
-// openServices opens the roll-outs, the APIs and the HTTP server, and then joins the cluster.
+// openServices opens the ingress, the roll-outs, the APIs and the HTTP server, and then joins the cluster.
 func (w wiring) openServices(store *storageParts, node *nodeParts) error {
+	ingressPart := ingress.NewPart(ingress.Deps{
+		Env:        w.env,
+		Hooks:      w.hooks,
+		State:      store.folder,
+		Cluster:    node.cluster,
+		Scheduler:  node.scheduler,
+		NodeName:   node.name,
+		Supervisor: node.manager.Supervisor(),
+		Children:   node.manager.Children(),
+	})
+	if err := w.opener.Open(ingressPart); err != nil {
+		return err
+	}
+
 	commands := run.NewPart(run.Deps{
 		Hooks:      w.hooks,
 		Actions:    store.history.Actions(),

@@ -27,6 +27,8 @@ type Hooks struct {
 	metrics     []prometheus.Collector
 	subscribers []Subscriber
 	rereadWaits []func()
+	resultWaits []func(context.Context)
+	drains      []func(ctx context.Context, name process.Namespec, pid int)
 
 	onReread   []func(*config.Config)
 	onChange   []func(event.Event)
@@ -137,6 +139,31 @@ func (h *Hooks) AddRereadWait(wait func()) { h.rereadWaits = append(h.rereadWait
 func (h *Hooks) AwaitReread() {
 	for _, wait := range h.rereadWaits {
 		wait()
+	}
+}
+
+// AddResultWait registers a function that delays the end of a command until its result has taken effect in a part.
+// The wait must have a deadline.
+func (h *Hooks) AddResultWait(wait func(context.Context)) {
+	h.resultWaits = append(h.resultWaits, wait)
+}
+
+// AwaitResult calls the functions that were registered with AddResultWait.
+func (h *Hooks) AwaitResult(ctx context.Context) {
+	for _, wait := range h.resultWaits {
+		wait(ctx)
+	}
+}
+
+// AddDrain registers a function that waits until a stopping replica has no open requests, or until ctx is done.
+func (h *Hooks) AddDrain(drain func(ctx context.Context, name process.Namespec, pid int)) {
+	h.drains = append(h.drains, drain)
+}
+
+// DrainRequests calls the functions that were registered with AddDrain.
+func (h *Hooks) DrainRequests(ctx context.Context, name process.Namespec, pid int) {
+	for _, drain := range h.drains {
+		drain(ctx, name, pid)
 	}
 }
 

@@ -35,6 +35,14 @@ type Yielder interface {
 	Yield(ctx context.Context)
 }
 
+// A Finisher is a Part with work that needs the programs, and so must end before a shutdown stops them.
+type Finisher interface {
+	Part
+	// Finish is called at a shutdown, but not at a restart, while all parts and programs still run. It must have a
+	// deadline.
+	Finish(ctx context.Context)
+}
+
 // A Pauser is a Part with work that an in-place upgrade must not interrupt.
 type Pauser interface {
 	Part

@@ -1,0 +1,21 @@
+package ingress
+
+import (
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/state"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
+)
+
+// Deps holds the dependencies of the part.
+type Deps struct {
+	*base.Env
+	*base.Hooks
+	State      *state.Folder
+	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler  clusternode.Scheduler
+	NodeName   string
+	Supervisor *supervisor.Supervisor
+	Children   *child.System
+}
