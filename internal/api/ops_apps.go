@@ -48,6 +48,8 @@ type AppReplica struct {
 	Version int    `xmlrpc:"version"`
 	// Reason says why the replica does not run, is unhealthy or is outdated, or how the last run of a job has failed.
 	Reason string `xmlrpc:"reason"`
+	// IsSpare marks the extra replica of a deploy, a restart or a drain, which is neither desired nor counted as running.
+	IsSpare bool `xmlrpc:"spare,omitempty"`
 }
 
 const appsMethod = "ops.apps"
@@ -174,6 +176,7 @@ func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) AppReplica {
 		State:   replicaState(r),
 		Version: p.Definition.Version,
 		Reason:  r.Reason,
+		IsSpare: r.IsSpare,
 	}
 	switch {
 	case r.Info != nil:

@@ -61,7 +61,8 @@ func controlMethods(o *operations) []rpc.Method {
 		s.method(ops.Start, "Start processes as supervisorctl does."),
 		s.method(ops.Stop, "Stop processes wherever they run, as supervisorctl does."),
 		s.method(ops.Restart, "Restart processes wherever they run. A program or an app restarts replica by replica.",
-			rpc.Param{Name: "rolling", Kind: rpc.Boolean, Doc: "one process at a time, until the first failure"}),
+			rpc.Param{Name: "rolling", Kind: rpc.Boolean, Doc: "one process at a time, until the first failure"},
+			forceSpareMember),
 		{
 			Name:   ops.ProgressMethod,
 			Doc:    "Wait briefly for the next events of a start, stop or restart that is still running.",

@@ -18,8 +18,8 @@ import (
 // daemon.
 type Membership interface {
 	// Drain makes the cluster move its managed processes off this node until Undrain is called. It returns the
-	// processes that were running when the drain began.
-	Drain(ctx context.Context) (processes []string, err error)
+	// processes that were running when the drain began. If isForced is true, a replica moves even if its spare fails.
+	Drain(ctx context.Context, isForced bool) (processes []string, err error)
 	// Undrain lets the cluster start processes on this node again. If the node has left the cluster, it
 	// rejoins.
 	Undrain(ctx context.Context) error
@@ -69,6 +69,9 @@ const (
 
 func (o *operations) drainMethods() []rpc.Method {
 	nodes := rpc.Param{Name: "nodes", Kind: rpc.String, Doc: "nicks or patterns of nodes, separated by commas"}
+	force := forceSpareMember
+	force.Optional = true
+	force.Default = false
 	result := rpc.Result{
 		Kind: rpc.Array,
 		Doc:  "for each node, its state and the locations of its processes, or an error",
@@ -80,9 +83,11 @@ func (o *operations) drainMethods() []rpc.Method {
 			Doc: "Move managed processes off the given nodes, and start none there until ops.undrain. " +
 				"A process stays if no other node can run it.",
 			Access: rpc.Admin,
-			Params: []rpc.Param{nodes, waitParam},
+			Params: []rpc.Param{nodes, waitParam, force},
 			Result: result,
-			Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.drain(ctx, a.String(0), a.Bool(1)) },
+			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				return o.drain(ctx, a.String(0), a.Bool(1), a.Bool(2))
+			},
 		},
 		{
 			Name:   "ops.undrain",
@@ -123,7 +128,7 @@ func (o *operations) eachNode(selection string, do func(target) NodeChange) (any
 
 // drain marks all selected nodes as draining before it waits for any of them, so that no process moves to a
 // node that is about to be drained.
-func (o *operations) drain(ctx context.Context, selection string, wait bool) (any, error) {
+func (o *operations) drain(ctx context.Context, selection string, wait, isForced bool) (any, error) {
 	nodes, err := o.selectNodes(selection)
 	if err != nil {
 		return nil, err
@@ -131,7 +136,7 @@ func (o *operations) drain(ctx context.Context, selection string, wait bool) (an
 	changes := make([]NodeChange, len(nodes))
 	names := make([][]string, len(nodes))
 	for i, t := range nodes {
-		names[i], err = o.beginDrain(ctx, t)
+		names[i], err = o.beginDrain(ctx, t, isForced)
 		if err != nil {
 			changes[i] = failedChange(t, err)
 		}
@@ -159,11 +164,15 @@ func failedChange(t target, err error) NodeChange {
 }
 
 // beginDrain starts to drain a node and returns the names of the processes that must move.
-func (o *operations) beginDrain(ctx context.Context, t target) (names []string, err error) {
+func (o *operations) beginDrain(ctx context.Context, t target, isForced bool) (names []string, err error) {
 	if t.identifier == o.cluster.View().Self.Identifier {
-		return o.membership.Drain(ctx)
+		return o.membership.Drain(ctx, isForced)
 	}
-	change, err := o.changeRemoteNode(ctx, t, "ops.drain", false)
+	args := []any{false}
+	if isForced { // Earlier releases lack the parameter.
+		args = append(args, true)
+	}
+	change, err := o.changeRemoteNode(ctx, t, "ops.drain", args...)
 	for _, p := range change.Processes {
 		names = append(names, p.Name)
 	}
@@ -342,7 +351,7 @@ func (o *operations) removeNode(ctx context.Context, t target) NodeChange {
 	if err := o.membership.HandOverAuthority(ctx, t.identifier); err != nil {
 		return failedChange(t, fmt.Errorf("it is not removed, because %w", err))
 	}
-	names, err := o.beginDrain(ctx, t)
+	names, err := o.beginDrain(ctx, t, false)
 	if err != nil {
 		return failedChange(t, err)
 	}

@@ -104,12 +104,13 @@ var (
 	replicaNamesMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "replicas, programs with replicas, or group:*"}
 	hereMember         = rpc.Param{Name: "here", Kind: rpc.Boolean, Doc: "only the replicas on this node"}
 	inTurnMember       = rpc.Param{Name: "in_turn", Kind: rpc.Boolean, Doc: "replica by replica, within max_unavailable"}
+	forceSpareMember   = rpc.Param{Name: "force", Kind: rpc.Boolean, Doc: "continue without a spare that has failed"}
 )
 
 func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc string) rpc.Method {
 	members := []rpc.Param{replicaNamesMember, hereMember}
 	if verb == cluster.VerbRestart {
-		members = append(members, inTurnMember)
+		members = append(members, inTurnMember, forceSpareMember)
 	}
 	return rpc.Method{
 		Name:   name,
@@ -124,11 +125,12 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 				return nil, err
 			}
 			result, err := o.scheduler.Ask(ctx, cluster.ControlReplicas{
-				Verb:    verb,
-				Names:   names,
-				IsLocal: optionValue[bool](a, hereMember.Name),
-				InTurn:  verb == cluster.VerbRestart && optionValue[bool](a, inTurnMember.Name),
-				Wait:    true,
+				Verb:     verb,
+				Names:    names,
+				IsLocal:  optionValue[bool](a, hereMember.Name),
+				InTurn:   verb == cluster.VerbRestart && optionValue[bool](a, inTurnMember.Name),
+				IsForced: verb == cluster.VerbRestart && optionValue[bool](a, forceSpareMember.Name),
+				Wait:     true,
 			})
 			if err != nil {
 				return nil, err

@@ -27,6 +27,16 @@ func (c *Core) setLocalAvailability(s Availability) {
 	}
 }
 
+// setLocalDrain changes and publishes how a user has drained the local node.
+func (c *Core) setLocalDrain(ev LocalKeepUnmovable) {
+	if ev.On != c.self.keepsUnmovable || ev.Drain != c.self.drain {
+		c.self.keepsUnmovable = ev.On
+		c.self.drain = ev.Drain
+		c.touchNode(c.self)
+		c.share(Delta{KeepUnmovable: &ev.On, Drain: ev.Drain})
+	}
+}
+
 // setLocalStereotypes sets the stereotypes of the local node to the configured ones plus extra.
 func (c *Core) setLocalStereotypes(extra []string) {
 	i := slices.IndexFunc(c.cfg.Instances, func(id Identity) bool { return id.Identifier == c.cfg.Self })

@@ -22,6 +22,7 @@ type currentStep interface {
 type schedulerCore interface {
 	currentStep
 	applications() []*application
+	setLocalDrain(LocalKeepUnmovable)
 	handleLocalProcess(info ProcessInfo)
 	removeProcess(n *node, ns process.Namespec)
 	replicaPartOf(request Request) (ControlReplicas, bool)

@@ -350,12 +350,7 @@ func (c *Core) apply(ev Event) {
 	case LocalShutdown:
 		c.handleLocalShutdown(ev.Shutdown)
 	case LocalKeepUnmovable:
-		if ev.On != c.self.keepsUnmovable || ev.Drain != c.self.drain {
-			c.self.keepsUnmovable = ev.On
-			c.self.drain = ev.Drain
-			c.touchNode(c.self)
-			c.share(Delta{KeepUnmovable: &ev.On, Drain: ev.Drain})
-		}
+		c.setLocalDrain(ev)
 	case LocalStereotypes:
 		c.setLocalStereotypes(ev.Extra)
 	case ClientRequest:

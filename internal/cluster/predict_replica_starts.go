@@ -43,7 +43,7 @@ func (s *replicaScheduler) predictStarts(name process.Namespec) (list []Predicti
 			continue
 		}
 		l.active = maps.Clone(l.active)
-		selected := matching(l.replicas, func(r *replica) bool {
+		selected := matching(l.regularReplicas(), func(r *replica) bool {
 			return name.WholeGroup() || name == p.name || name.Process == r.name
 		})
 		down := matching(selected, func(r *replica) bool { return !r.isUp() })

@@ -21,7 +21,7 @@ func (s *replicaScheduler) predictReplicaMoves(from *node) (moves []Move) {
 		l := *p.layout
 		l.active = maps.Clone(l.active)
 		l.nodes = matching(l.nodes, func(n *node) bool { return n != from })
-		for _, r := range slices.Backward(l.replicas) { // A drain begins with the highest number.
+		for _, r := range slices.Backward(l.regularReplicas()) { // A drain begins with the highest number.
 			if move, ok := t.predictReplicaMove(&l, r, from); ok {
 				moves = append(moves, move)
 			}

@@ -34,10 +34,12 @@ type obstacle struct {
 
 // budget sorts the replicas of a program that should run by what they contribute to its service.
 type budget struct {
-	layout  *layout
-	purpose stopPurpose
-	limit   int
-	// serving counts the replicas that are RUNNING and healthy, and that no command is about to stop.
+	scheduler *replicaScheduler
+	layout    *layout
+	purpose   stopPurpose
+	limit     int
+	// serving counts the replicas that are RUNNING and healthy, and that no command is about to stop. It includes
+	// the spare.
 	serving int
 	// returning lists the unavailable replicas that are expected to serve soon.
 	returning []*replica
@@ -53,7 +55,7 @@ func (s *replicaScheduler) budgetFor(l *layout, purpose stopPurpose) *budget {
 	if options.IsOnAllNodes {
 		options.Count = len(l.replicas)
 	}
-	b := &budget{layout: l, purpose: purpose, limit: options.Budget()}
+	b := &budget{scheduler: s, layout: l, purpose: purpose, limit: options.Budget()}
 	for _, r := range l.replicas {
 		if r.isStopped {
 			continue
@@ -94,9 +96,12 @@ func (b *budget) check(r *replica) obstacle {
 		limit = max(limit, plan.Parallel)
 	}
 	isLast := isHealthy && b.serving <= 1
+	awaitsSpare := b.scheduler.checkSpare(b.layout, r, b.purpose)
 	switch {
 	case r.isClaimed || h.isReplacing:
 		return obstacle{reason: "another command is restarting or moving it"}
+	case awaitsSpare.reason != "":
+		return awaitsSpare
 	case b.failed != nil && b.failed != r && b.purpose == forRollout:
 		return obstacle{reason: b.failed.describe() + " has failed with the new version", isLasting: true}
 	case isLast && len(b.returning) > 0:

@@ -16,8 +16,11 @@ import (
 type BudgetReport struct {
 	Claims []StopClaim `json:"claims,omitempty"`
 	// Grants is empty unless the node is the Master.
-	Grants []StopGrant   `json:"grants,omitempty"`
-	Checks []CheckReport `json:"checks,omitempty"`
+	Grants []StopGrant    `json:"grants,omitempty"`
+	Checks []CheckReport  `json:"checks,omitempty"`
+	Spares []SpareRequest `json:"spares,omitempty"`
+	// KnowsSpares is false if the node runs a release that would start no spare as the Master.
+	KnowsSpares bool `json:"knows_spares,omitempty"`
 }
 
 // StopClaim is a node's request for permission to stop a replica. The replica may be on another node.
@@ -55,16 +58,17 @@ func (c StopClaim) grantTo(n *node) StopGrant {
 
 // claimTable holds the claims and grants of all nodes.
 type claimTable struct {
-	// own, grants and checks are those of the local node.
+	// own, grants, checks and spares are those of the local node.
 	own    []*ownClaim
 	grants []StopGrant
 	checks []CheckReport
+	spares []ownSpareRequest
 	lastID int64
 	// peers has no entry for a node whose release lacks budgets.
 	peers map[*node]BudgetReport
 	// isUnpublished is true if the peers lack the current report of the local node.
 	isUnpublished bool
-	// hasNews is true if a local claim was granted after the requests have last advanced.
+	// hasNews is true if a local claim was granted, or spares has changed, after the requests have last advanced.
 	hasNews bool
 }
 
@@ -82,8 +86,11 @@ type ownClaim struct {
 	obstacle obstacle
 }
 
-// claimant holds the claims of one operation. The zero value has none.
-type claimant struct{ claims []*ownClaim }
+// claimant holds the claims of one operation, and its requests for spares. The zero value has none.
+type claimant struct {
+	claims []*ownClaim
+	spares []SpareRequest
+}
 
 func (c *claimant) hasGrant() bool {
 	return slices.ContainsFunc(c.claims, func(claim *ownClaim) bool { return claim.IsGranted })
@@ -122,6 +129,7 @@ func (s *replicaScheduler) addClaim(c *claimant, l *layout, r *replica) *ownClai
 
 func (s *replicaScheduler) releaseAll(c *claimant) {
 	s.releaseMatching(c, func(*ownClaim) bool { return true })
+	s.setSpareRequests(c, nil)
 }
 
 func (s *replicaScheduler) releaseMatching(c *claimant, matches func(*ownClaim) bool) {
@@ -150,10 +158,13 @@ func (s *replicaScheduler) claimedReplica(l *layout, c StopClaim) *replica {
 // budgetReport returns the claims and grants of a node, or nil if its release lacks budgets.
 func (s *replicaScheduler) budgetReport(n *node) *BudgetReport {
 	if n == s.self {
-		r := &BudgetReport{Grants: append([]StopGrant(nil), s.claims.grants...)}
+		r := &BudgetReport{Grants: append([]StopGrant(nil), s.claims.grants...), KnowsSpares: true}
 		r.Checks = append(r.Checks, s.claims.checks...)
 		for _, claim := range s.claims.own {
 			r.Claims = append(r.Claims, claim.StopClaim)
+		}
+		for _, own := range s.claims.spares {
+			r.Spares = append(r.Spares, own.SpareRequest)
 		}
 		return r
 	}
@@ -176,6 +187,12 @@ func (s *replicaScheduler) storeBudgetReport(n *node, r *BudgetReport) {
 	for _, report := range slices.Concat(before.Checks, s.claims.peers[n].Checks) {
 		s.touchProgram(report.Program)
 	}
+	for _, request := range slices.Concat(before.Spares, s.claims.peers[n].Spares) {
+		s.touchProgram(request.Program)
+	}
+	if n == s.master && before.KnowsSpares != s.claims.peers[n].KnowsSpares {
+		s.touchAll()
+	}
 	for _, claim := range s.claims.own {
 		s.touchProgram(claim.Program)
 	}
@@ -184,7 +201,7 @@ func (s *replicaScheduler) storeBudgetReport(n *node, r *BudgetReport) {
 // resume continues after an upgrade in place, which has ended the operations that made the local claims. saved is nil
 // if the previous release lacked budgets.
 func (t *claimTable) resume(saved *BudgetReport) {
-	t.isUnpublished = saved == nil || len(saved.Claims) > 0 || len(saved.Checks) > 0
+	t.isUnpublished = saved == nil || !saved.KnowsSpares || len(saved.Claims)+len(saved.Checks)+len(saved.Spares) > 0
 	if saved != nil {
 		t.grants = slices.Clone(saved.Grants)
 	}

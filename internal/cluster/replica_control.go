@@ -24,6 +24,8 @@ type ControlReplicas struct {
 	// InTurn makes a restart go replica by replica, within the budget of each program. The name of a whole
 	// application then selects neither its jobs nor its stopped replicas.
 	InTurn bool
+	// IsForced lets a restart in turn continue if its spare fails.
+	IsForced bool
 	// respectsLocks makes a restart of all replicas at once wait for update locks.
 	respectsLocks bool
 	// skipsStopped leaves out the replicas that wait for a user's start.
@@ -71,6 +73,9 @@ func (s *replicaScheduler) selectReplicas(r ControlReplicas) ([]selection, error
 		found := s.programsNamed(name)
 		if len(found) == 0 {
 			return nil, fault(BadName, "%s is neither a replica nor a program with replicas", name)
+		}
+		if spare := found[0].view.Spare(); spare != nil && spare.Name == name && len(r.Names) == 1 && !r.IsLocal {
+			return nil, fault(NotApplicable, "%s is a spare, which ends with its deploy, restart or drain", name)
 		}
 		isNamed[name] = true
 		for _, p := range found {
@@ -151,7 +156,7 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 		if sel.names == nil {
 			keys = append(keys, s.selectionKey(sel, 0))
 		}
-		for _, v := range matching(l.view.Replicas, sel.has) {
+		for _, v := range matching(l.view.RegularReplicas(), sel.has) {
 			ctl.before[l.controlledID(v)] = v
 			keys = append(keys, s.selectionKey(sel, v.Index))
 			if r.IsLocal && r.Verb == VerbStop && !v.IsStopped {
@@ -224,7 +229,7 @@ func (s *replicaScheduler) advanceControl(ctl *control) requestState {
 			}
 			continue
 		}
-		for _, v := range matching(l.view.Replicas, sel.has) {
+		for _, v := range matching(l.view.RegularReplicas(), sel.has) {
 			if !v.Info.IsRunOfApp() && l.isJobLeftToOthers(s.byID[v.Identifier]) {
 				continue
 			}

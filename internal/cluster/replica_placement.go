@@ -114,8 +114,8 @@ func (s *replicaScheduler) candidateNodes(l *layout, r *replica) []*node {
 }
 
 // chooseReplicaNode returns the node with the fewest replicas of the program, then one that need not prepare a
-// version first, then the one with the fewest processes, then with the smallest nick. It skips the nodes whose
-// identifiers are excluded, and returns nil if no node is left.
+// version first, then the one that has the spare, then the one with the fewest processes, then with the smallest nick.
+// It skips the nodes whose identifiers are excluded, and returns nil if no node is left.
 func (s *replicaScheduler) chooseReplicaNode(l *layout, r *replica, excluded []string) *node {
 	nodes := matching(s.candidateNodes(l, r), func(n *node) bool {
 		return !slices.Contains(excluded, n.id.Identifier) && s.rejectTarget(l, r, n) == ""
@@ -134,6 +134,7 @@ func (s *replicaScheduler) chooseReplicaNode(l *layout, r *replica, excluded []s
 	isPrepared := func(n *node) bool { return !l.offers[n].IsOutdated || l.offers[n].Version == l.definition.Version }
 	return slices.MinFunc(nodes, func(a, b *node) int {
 		return cmp.Or(replicas(a)-replicas(b), trueFirst(isPrepared(a), isPrepared(b)), l.stopped[a]-l.stopped[b],
+			trueFirst(slices.Contains(l.spareHolders, a), slices.Contains(l.spareHolders, b)),
 			processes(a)-processes(b), cmp.Compare(a.id.Nick, b.id.Nick))
 	})
 }

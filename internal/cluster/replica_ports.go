@@ -21,7 +21,7 @@ func portsOf(o process.ReplicaOptions) portRange {
 	if o.Port == 0 {
 		return portRange{}
 	}
-	return portRange{first: o.Port, end: o.Port + countPorts(o)}
+	return portRange{first: o.Port, end: o.Port + o.CountPorts()}
 }
 
 func (r portRange) overlaps(other portRange) bool { return r.first < other.end && other.first < r.end }
@@ -109,7 +109,7 @@ func (s *replicaScheduler) findFreePorts(l *layout) int {
 		}
 		next = max(next, r.end)
 	}
-	room := largest.end - largest.first - countPorts(l.options)
+	room := largest.end - largest.first - l.options.CountPorts()
 	if room < 0 {
 		return 0
 	}
@@ -130,7 +130,7 @@ func (s *replicaScheduler) takenPorts(l *layout) []portRange {
 		for _, offer := range p.offers {
 			options := offer.ReplicaOptions
 			options.Count = s.highestCount(p, offer)
-			count := countPorts(options)
+			count := options.CountPorts()
 			counts[p.key(settings.Port)] = max(counts[p.key(settings.Port)], count)
 			taken = append(taken, portsOf(process.ReplicaOptions{Port: offer.Port, Count: count}))
 		}

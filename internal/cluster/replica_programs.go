@@ -102,6 +102,7 @@ type nodeCondition struct {
 	isSilent       bool
 	isShuttingDown bool
 	keepsUnmovable bool
+	drain          *Drain
 	problem        string
 	locks          process.NameList
 }
@@ -321,6 +322,7 @@ func (s *replicaScheduler) noticeNodeChanges() {
 			isSilent:       n.silentEpoch != "",
 			isShuttingDown: n.shutdown != nil,
 			keepsUnmovable: n.keepsUnmovable,
+			drain:          n.drain,
 			problem:        n.problem,
 			locks:          process.NewNameList(n.locks...),
 		}
@@ -395,6 +397,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	s.countUnstarted(p, p.layout.unstartedPerNode())
 	s.stopLocalCopies(p.layout)
 	s.reviewClaims(p.layout)
+	s.recordSpareFailure(p.layout)
 	if s.master == s.self && !s.settings.lacksSettingsOf(p.name.Group) {
 		s.scheduleProgram(p.layout)
 	}

@@ -126,10 +126,7 @@ func (p *changePlanner) draftChange(name process.Namespec) *changeDraft {
 func (d *changeDraft) recordCurrent(current *ProgramView) {
 	d.current = *current
 	d.Before = &d.current.Options
-	for _, r := range current.Replicas {
-		if r.IsSpare {
-			continue
-		}
+	for _, r := range current.RegularReplicas() {
 		if r.Nick != "" && isNumbered(current.Options) {
 			d.Holders[r.Index] = r.Nick
 		}

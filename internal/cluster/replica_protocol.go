@@ -186,10 +186,11 @@ func (s *replicaScheduler) applyReplicaReport(n *node, r *ReplicaReport) {
 	s.settings.applyPeerSettings(n, r)
 }
 
-// applyReplicaDelta is applyReplicaReport for a Delta. A peer that publishes its first BudgetReport this way was
-// upgraded in place. Its previous release has ignored the report of the local node, which therefore repeats it.
+// applyReplicaDelta is applyReplicaReport for a Delta. A peer that publishes its first BudgetReport this way, or the
+// first with KnowsSpares, was upgraded in place. Its previous release has ignored the report of the local node or a part
+// of it, so the local node repeats it.
 func (s *replicaScheduler) applyReplicaDelta(n *node, r *ReplicaReport) {
-	if r.Budget != nil && s.budgetReport(n) == nil {
+	if before := s.budgetReport(n); r.Budget != nil && (before == nil || r.Budget.KnowsSpares && !before.KnowsSpares) {
 		s.claims.isUnpublished = true
 	}
 	if r.Ingress != nil && n.ingress == nil {

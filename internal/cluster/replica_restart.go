@@ -22,6 +22,7 @@ type replicaRestart struct {
 	claimant  *claimant
 	targets   map[controlledID]*restartTarget
 	lockWaits lockWaits
+	spares    restartSpares
 	// haltReason is a clause that says why the restart stops no further replica, or "".
 	haltReason string
 }
@@ -70,7 +71,7 @@ func (s *replicaScheduler) selectServices(names []process.Namespec, selections [
 
 // replicaKeys returns the keys of the selected replicas. Unlike the key of their program, they affect no other replica.
 func (s *replicaScheduler) replicaKeys(l *layout, sel selection) (keys []settings.Key) {
-	for _, v := range matching(l.view.Replicas, sel.has) {
+	for _, v := range matching(l.view.RegularReplicas(), sel.has) {
 		if !l.isOnEachNode() {
 			keys = append(keys, runKey(l.name, indexSuffix(v.Index)))
 		} else if n := s.byID[v.Identifier]; n != nil {
@@ -87,6 +88,7 @@ func newReplicaRestart(s *replicaScheduler, ctl *control, c *claimant) *replicaR
 		claimant:  c,
 		targets:   map[controlledID]*restartTarget{},
 		lockWaits: lockWaits{},
+		spares:    restartSpares{scheduler: s, claimant: c, stages: map[process.Namespec]spareStage{}},
 	}
 	for id := range ctl.before {
 		r.targets[id] = &restartTarget{}
@@ -99,6 +101,7 @@ func (r *replicaRestart) advance(state *requestState) {
 	targets := r.observe()
 	if r.control.InTurn {
 		r.stopInTurn(targets)
+		r.spares.awaitRemoval(state)
 		return
 	}
 	s := r.scheduler
@@ -126,7 +129,7 @@ func (r *replicaRestart) observe() (targets []*restartTarget) {
 		if l == nil {
 			continue
 		}
-		for _, v := range matching(l.view.Replicas, sel.has) {
+		for _, v := range matching(l.view.RegularReplicas(), sel.has) {
 			id := l.controlledID(v)
 			t := r.targets[id]
 			current := l.byID[copyID{node: s.byID[id.node], name: v.Name.Process}]
@@ -217,7 +220,9 @@ func (r *replicaRestart) stopInTurn(targets []*restartTarget) {
 			t.delay = r.haltReason
 			t.isSpared = true
 		}
+		waiting = nil
 	}
+	r.spares.keepFor(slices.Concat(waiting, underWay))
 }
 
 // chooseDue returns the waiting replicas whose stops may be claimed now, and notes the delay of the others. It halts
@@ -251,6 +256,9 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 			return nil // The replica belongs to an earlier stage, or may be about to fail.
 		}
 	}
+	if r.awaitsSpare(next) {
+		return nil
+	}
 	b := r.scheduler.budgetFor(next.layout, forRequest)
 	if found := b.check(next.replica); found.isLasting && len(underWay) == 0 {
 		r.haltReason = next.view.Name.String() + " must not stop: " + found.reason +
@@ -258,6 +266,16 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 		return nil
 	}
 	return stage[:min(len(stage), max(b.limit-len(underWay), 0))]
+}
+
+// awaitsSpare reports whether the stop of a replica lacks its spare. It halts the restart if the spare has failed.
+func (r *replicaRestart) awaitsSpare(t *restartTarget) bool {
+	delay, failure := r.spares.require(t.layout, t.replica)
+	if failure != "" && !r.control.IsForced {
+		r.haltReason = failure + ". " + SpareCure + ". " + forceRemedy
+	}
+	t.delay = cmp.Or(delay, t.delay)
+	return delay != "" || failure != ""
 }
 
 func (t *restartTarget) sharesStage(other *restartTarget) bool {
@@ -302,6 +320,8 @@ func (r *replicaRestart) assess(id controlledID, v ReplicaView) ReplicaView {
 	case t.hasCrashed && v.Progress != ReplicaStuck:
 		v.Progress = ReplicaStuck
 		v.Reason = "it has crashed after its restart"
+	case v.Progress == ReplicaStuck && t.isOrdered && r.spares.stages[t.layout.name] == spareServing:
+		v.Reason += ". " + SpareCure
 	case v.IsUnhealthy():
 		v.Progress = ReplicaChanging
 		v.Reason = "it is unhealthy after its restart: " + v.Info.Unhealthy

@@ -42,7 +42,7 @@ func (s *replicaScheduler) maintainSettings(l *layout) bool {
 	}
 	// Replicas that were up before their program got autostart=false keep their failover. A replica that a user
 	// has started, and whose record a scale has removed, says nothing about the others.
-	for _, r := range l.replicas {
+	for _, r := range l.regularReplicas() {
 		if l.options.BeginsStopped && !r.isStopped && r.request.Value == "" && r.holder().info.Replica.Request == 0 {
 			reset, _ := s.settings.current.Get(settings.Key{Application: l.name.Group, Kind: settings.Reset})
 			started := settings.Record{Key: runKey(l.name, ""), Value: settings.Started, Clock: reset.Clock + 1}

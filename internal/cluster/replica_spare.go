@@ -1,9 +1,8 @@
 package cluster
 
 import (
+	"fmt"
 	"slices"
-
-	"github.com/supvisors/supvisors/internal/process"
 )
 
 // A program with a domain gets one extra replica, the spare, while a command would otherwise leave it without a replica
@@ -13,6 +12,8 @@ import (
 // SpareCure is a sentence for the message about a spare that cannot start beside a replica, or the reverse.
 const SpareCure = "If the program cannot run twice on one host, because it has a pid file or another fixed port, " +
 	"set max_per_node=1"
+
+const forceRemedy = "To continue without a spare, use --force"
 
 // spare is the extra replica of a layout. Its replica is also the last of layout.replicas.
 type spare struct {
@@ -94,7 +95,70 @@ func (s *replicaScheduler) findWantedSpare(l *layout) *spare {
 			return l.newSpare(l.plan.Spare.Index, forRollout, n)
 		}
 	}
+	if !s.mayAskForSpare(l) {
+		return nil
+	}
+	if n := s.findRequestedNode(l); n != nil {
+		return l.newSpare(l.options.Count, forRequest, n)
+	}
+	if s.findDrainedReplica(l) != nil {
+		return l.newSpare(l.options.Count, forMove, nil)
+	}
 	return nil
+}
+
+// mayAskForSpare reports whether a restart or a drain can get a spare now.
+func (s *replicaScheduler) mayAskForSpare(l *layout) bool {
+	isSupported := s.master == nil || s.master == s.self || s.claims.peers[s.master].KnowsSpares
+	return l.options.AllowsSpare() && l.plan == nil && isSupported
+}
+
+// lacksStandIn reports whether only a spare could serve while a replica stops. A replica that is on its way back makes
+// a spare unnecessary, but does not end one that exists, because it may keep failing.
+func (s *replicaScheduler) lacksStandIn(l *layout, r *replica) bool {
+	return !slices.ContainsFunc(l.regularReplicas(), func(other *replica) bool {
+		return other != r && (s.serves(other) || len(l.spareHolders) == 0 && s.isReturning(l, other))
+	})
+}
+
+// explainSpareFailure returns a clause that says why the spare will not serve. It returns "" if there is no spare, or
+// if the spare serves or may still do so.
+func (s *replicaScheduler) explainSpareFailure(l *layout) string {
+	if l.spare == nil || l.spare.holder() == nil || !s.isConnected(l.spare.holder().node) {
+		return ""
+	}
+	sp := l.spare
+	switch progress, reason := s.assessReplica(l, sp.replica); {
+	case progress == ReplicaStuck:
+		return fmt.Sprintf("the spare %s cannot start (%s)", sp.name, reason)
+	case progress != ReplicaReady:
+	case sp.holder().info.Unhealthy != "":
+		return fmt.Sprintf("the spare %s is unhealthy (%s)", sp.describe(), sp.holder().info.Unhealthy)
+	case sp.failedCheck != nil && sp.failedCheck.IsLasting:
+		return fmt.Sprintf("the spare %s fails its check (%s)", sp.describe(), sp.failedCheck.Reason)
+	}
+	return ""
+}
+
+func (l *layout) describeSpareWait() string {
+	return "the spare " + l.options.ReplicaName(l.name.Process, l.options.Count) + " does not serve yet"
+}
+
+// checkSpare returns what keeps a replica from stopping because a restart or a drain needs a spare for it. A roll-out
+// waits for its spare by itself.
+func (s *replicaScheduler) checkSpare(l *layout, r *replica, purpose stopPurpose) obstacle {
+	n := r.holder().node
+	failure := l.spareFailureOn(n)
+	switch sp := l.spare; {
+	case sp == nil && failure == "", l.plan != nil, sp != nil && s.serves(sp.replica), !s.lacksStandIn(l, r):
+	case failure != "" && purpose == forMove && !n.drain.IsForced:
+		return obstacle{reason: failure + ". " + forceRemedy, isLasting: true}
+	case sp == nil || sp.isEnding:
+	case purpose == forMove && !n.keepsUnmovable && s.explainSpareFailure(l) != "": // The node has to become empty.
+	default:
+		return obstacle{reason: l.describeSpareWait()}
+	}
+	return obstacle{}
 }
 
 // findEndingSpare returns a spare that no command asks for, but that has to stay for now, or nil.
@@ -172,10 +236,10 @@ func (p *ProgramView) Spare() *ReplicaView {
 	return nil
 }
 
-// countPorts returns the size of a program's range of ports, which includes the port of its spare.
-func countPorts(o process.ReplicaOptions) int {
-	if o.AllowsSpare() {
-		return o.Count + 1
+// RegularReplicas returns Replicas without the spare.
+func (p *ProgramView) RegularReplicas() []ReplicaView {
+	if p.Spare() == nil {
+		return p.Replicas
 	}
-	return max(o.Count, 1)
+	return slices.Clip(p.Replicas[:len(p.Replicas)-1])
 }

@@ -185,10 +185,7 @@ func (l *layout) isDrainedEverywhere() bool {
 // summarize counts the replicas and decides whether the program is degraded. The previous view may be nil.
 func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 	desired, ready := 0, 0
-	for _, r := range p.Replicas {
-		if r.IsSpare {
-			continue
-		}
+	for _, r := range p.RegularReplicas() {
 		if !r.IsStopped {
 			desired++
 		}

@@ -334,6 +334,10 @@ type Drain struct {
 	By      string   `json:"by,omitempty"`       // By names the user, including the client address.
 	ByLogin string   `json:"by_login,omitempty"` // ByLogin is only the login name of the user.
 	Held    []string `json:"held,omitempty"`     // Held lists the managed processes that were up before the drain.
+	// IsForced is true if a replica moves even though its spare has failed.
+	IsForced bool `json:"forced,omitempty"`
+	// FailedSpares is set by the Core of the drained node.
+	FailedSpares []FailedSpare `json:"failed_spares,omitempty"`
 }
 
 // Delta is one change of a Report. Exactly one field is set, except that Drain accompanies KeepUnmovable.

@@ -37,6 +37,9 @@ func (l *loader) checkReplicaPorts(groups []Group, invalid groupProblems) {
 	report := func(t, other *ReplicaTemplate) {
 		text := fmt.Sprintf("the ports of %s (%s) overlap those of %s (%s) at %s: choose another port, or port=auto",
 			t.Name(), t.portRange(), other.Name(), other.portRange(), l.templates[other].optionPos("port"))
+		if t.AllowsSpare() || other.AllowsSpare() {
+			text += ". A program with a domain needs one more port, for its spare"
+		}
 		invalid.add(t.First.Group, l.templates[t].problemAt("port", text))
 	}
 	var highest *ReplicaTemplate // highest is the earlier program whose range ends last.
@@ -51,7 +54,7 @@ func (l *loader) checkReplicaPorts(groups []Group, invalid groupProblems) {
 	}
 }
 
-func (t *ReplicaTemplate) lastPort() int { return t.Port + configuredCount(t.ReplicaOptions) - 1 }
+func (t *ReplicaTemplate) lastPort() int { return t.Port + t.CountPorts() - 1 }
 
 func (t *ReplicaTemplate) portRange() string {
 	if t.lastPort() == t.Port {

@@ -81,6 +81,9 @@ func (c *control) printApp(app record, details map[string]operation.Program) {
 
 func replicaCells(r record, appVersion int) []string {
 	var facts []string
+	if r.boolean("spare") {
+		facts = append(facts, "spare")
+	}
 	for _, key := range []string{"pid", "port"} {
 		if r.number(key) != 0 {
 			facts = append(facts, key+" "+r.text(key))

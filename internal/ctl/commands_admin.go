@@ -124,7 +124,7 @@ var nodesTopic = topic{
 			completes: argNode,
 			summary:   "move managed programs off nodes before maintenance",
 			example:   "host2",
-			flags:     []flag{outputFlag, nodesFlag, noWaitFlag},
+			flags:     []flag{outputFlag, nodesFlag, noWaitFlag, withoutSpareFlag},
 			run:       drain,
 			maxArgs:   unlimited,
 		},

@@ -15,10 +15,16 @@ func drain(ctx context.Context, c *control, in *invocation) error {
 	if !ok {
 		return nil
 	}
-	if in.isSet("no-wait") || c.printsJSON {
-		return c.changeNodes(ctx, in, nodes, !in.isSet("no-wait"))
+	args := func(wait bool) []any {
+		if in.isSet("force") { // Earlier releases lack the parameter.
+			return []any{nodes, wait, true}
+		}
+		return []any{nodes, wait}
 	}
-	changes, err := c.callRecords(ctx, "ops.drain", nodes, false)
+	if in.isSet("no-wait") || c.printsJSON {
+		return c.changeNodes(ctx, in, args(!in.isSet("no-wait"))...)
+	}
+	changes, err := c.callRecords(ctx, "ops.drain", args(false)...)
 	if err != nil {
 		return c.reportNodeRejection(in.name, err)
 	}
@@ -31,7 +37,7 @@ func drain(ctx context.Context, c *control, in *invocation) error {
 			}
 		}
 	}
-	return c.changeNodes(ctx, in, nodes, true)
+	return c.changeNodes(ctx, in, args(true)...)
 }
 
 func undrain(ctx context.Context, c *control, in *invocation) error {

@@ -99,6 +99,11 @@ var (
 		kind:        rpc.Boolean,
 		description: "handle one process at a time, and stop at the first failure",
 	}
+	withoutSpareFlag = flag{
+		long:        "force",
+		kind:        rpc.Boolean,
+		description: "continue without a spare that has failed",
+	}
 	expiresFlag = flag{
 		long:        "expires",
 		kind:        rpc.String,

@@ -49,6 +49,8 @@ func describeArgument(name string) string {
 		return "only lines that match this regular expression (RE2)"
 	case "stdout", "stderr":
 		return "only this stream"
+	case "force":
+		return withoutSpareFlag.description
 	case "rolling":
 		return "handle one process at a time, and stop at the first failure"
 	}

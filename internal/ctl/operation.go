@@ -70,6 +70,7 @@ func sendVerb(ctx context.Context, c *control, in *invocation, nodes []string, o
 		Typed:             in.rawNames,
 		Nodes:             nodes,
 		IsRolling:         in.isSet("rolling"),
+		IsForced:          in.isSet("force"),
 		UsesMaster:        c.cluster() != nil,
 		IsServerArbitrary: c.serverNode != "",
 	}

@@ -20,7 +20,7 @@ func MovableReplicas(v *cluster.View, identifier string) (names []process.Namesp
 		if p.Options.IsOnAllNodes || p.Options.IsJob {
 			continue
 		}
-		for _, r := range p.Replicas {
+		for _, r := range p.RegularReplicas() {
 			if r.Identifier == identifier && !r.IsStopped && (isUp(r) || r.Progress == cluster.ReplicaChanging) {
 				names = append(names, r.Name)
 			}
@@ -59,12 +59,12 @@ func movingReplicas(
 		isLocked := slices.Contains(n.Locks, p.Name.Group)
 		mayMove := !isLocked && !HasFailedMove(p)
 		for _, r := range p.Replicas {
-			wasHere := seen[r.Name] || n.Drain != nil && slices.Contains(n.Drain.Held, r.Name.String())
 			willLeave := r.Identifier == n.Identifier && r.WillMove && mayMove && r.HeldBack == ""
-			if wasHere && r.Progress == cluster.ReplicaChanging || willLeave {
+			if wasHeld(n, r, seen) && r.Progress == cluster.ReplicaChanging || willLeave {
 				moving = append(moving, r.Name)
 			}
 		}
+		moving = append(moving, awaitedSpares(p, n, seen)...)
 		staysForOthers := p.Options.IsOnAllNodes && !p.Options.IsJob && (othersRemain || isLocked)
 		for _, r := range p.Surplus {
 			if r.Identifier == n.Identifier && (r.WillMove || !staysForOthers) {
@@ -73,6 +73,25 @@ func movingReplicas(
 		}
 	}
 	return moving
+}
+
+// awaitedSpares returns the spares of a program that must be gone before the drain of the node n ends: one on that
+// node, and one that may stand in for a replica of that node.
+func awaitedSpares(
+	p *cluster.ProgramView, n *cluster.InstanceView, seen map[process.Namespec]bool,
+) (names []process.Namespec) {
+	wasHere := slices.ContainsFunc(p.Replicas, func(r cluster.ReplicaView) bool { return wasHeld(n, r, seen) })
+	for _, r := range slices.Concat(p.Replicas, p.Surplus) {
+		if r.IsSpare && (r.Identifier == n.Identifier || wasHere && !p.IsRollingOut) {
+			names = append(names, r.Name)
+		}
+	}
+	return names
+}
+
+// wasHeld reports whether a replica has been on the node n since its drain began.
+func wasHeld(n *cluster.InstanceView, r cluster.ReplicaView, seen map[process.Namespec]bool) bool {
+	return seen[r.Name] || n.Drain != nil && slices.Contains(n.Drain.Held, r.Name.String())
 }
 
 // stallTimer limits the time for which the same replicas are awaited. The zero value waits for none.

@@ -49,6 +49,14 @@ type ReplicaOptions struct {
 // AllowsSpare reports whether the program may get an extra replica that serves its domain while the others restart.
 func (o ReplicaOptions) AllowsSpare() bool { return o.HasDomain && o.SpareObstacle() == "" }
 
+// CountPorts returns the size of the program's range of ports, which includes the port of its spare.
+func (o ReplicaOptions) CountPorts() int {
+	if o.AllowsSpare() {
+		return o.Count + 1
+	}
+	return max(o.Count, 1)
+}
+
 // SpareObstacle returns a clause that names the option which rules out a spare, or "".
 func (o ReplicaOptions) SpareObstacle() string {
 	switch {

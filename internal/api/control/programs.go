@@ -33,6 +33,7 @@ type Replica struct {
 	PID         int    `xmlrpc:"pid"`
 	Reason      string `xmlrpc:"reason"`
 	Description string `xmlrpc:"description"`
+	IsSpare     bool   `xmlrpc:"spare"`
 
 	Program *Program `xmlrpc:"-"`
 }

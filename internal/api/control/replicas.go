@@ -63,6 +63,9 @@ func (o *operation) actOnReplicas(
 	if a.isInTurn {
 		options = append(options, rpc.Member{Name: "in_turn", Value: true})
 	}
+	if a.isInTurn && o.request.IsForced {
+		options = append(options, rpc.Member{Name: "force", Value: true})
+	}
 	var outcomes []processResult
 	if err := o.runner.Call(ctx, node, a.replicasMethod, &outcomes, options); err != nil {
 		return nil, err

@@ -308,17 +308,21 @@ func describeTurns(before, now []Replica, explainStart func(Replica) string) str
 	for _, r := range before {
 		oldPIDs[r.Label()] = r.PID
 	}
+	isOwnSpare := func(r Replica) bool {
+		isSibling := func(other Replica) bool { return other.Program.Namespec() == r.Program.Namespec() }
+		return r.IsSpare && slices.ContainsFunc(before, isSibling)
+	}
 	count, obstacle := 0, "the others wait for max_unavailable or an update lock"
 	for _, r := range now {
 		switch pid, isSelected := oldPIDs[r.Label()]; {
-		case !isSelected:
+		case !isSelected && !isOwnSpare(r):
 		case r.State != process.Running.String():
 			awaited = r
 			obstacle = r.Label() + " is " + r.State
 			if reason := cmp.Or(r.Description, r.Reason); reason != "" {
 				obstacle += " (" + reason + ")"
 			}
-		case r.PID != pid:
+		case r.PID != pid && !r.IsSpare:
 			count++
 			if r.Reason != "" {
 				obstacle = r.Label() + " is RUNNING, but " + r.Reason

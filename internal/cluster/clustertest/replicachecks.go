@@ -21,7 +21,7 @@ func (s *replicaStory) checkSpawn(n *Node, ch *child) {
 	ch.launched = s.w.now
 	name := ch.info.Namespec()
 	p := s.programs[slices.IndexFunc(s.programs, func(p *programModel) bool { return p.name == ch.programName() })]
-	if s.isUndisturbed && !p.isStopped[ch.info.Index].allows(false, p.options.BeginsStopped) {
+	if s.isUndisturbed && !ch.isSpare && !p.isStopped[ch.info.Index].allows(false, p.options.BeginsStopped) {
 		s.w.violate("%s starts the stopped %s", n.label, name)
 	}
 	for _, m := range s.w.liveNodes() {
@@ -163,6 +163,8 @@ func (s *replicaStory) checkDesired(p *programModel, v *cluster.ProgramView) err
 		count = len(v.Replicas)
 	}
 	switch {
+	case v.Spare() != nil:
+		return errors.New("a spare is left behind")
 	case !p.count.allows(count, defaultCount):
 		return fmt.Errorf("an acknowledged count is lost: got %d after %+v", count, p.count)
 	case p.isCounted() && !v.IsScaled && len(v.Replicas) != latest.Count, v.Options.MaxPerNode != latest.MaxPerNode:

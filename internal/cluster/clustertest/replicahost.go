@@ -138,6 +138,7 @@ func (n *Node) addReplica(o cluster.Order) error {
 	ch := &child{prog: &p, info: n.initialInfo(&p), gen: n.w.Steps}
 	ch.info.Job = s.IsJob
 	ch.info.IsReplica = true
+	ch.isSpare = o.Assignment.IsSpare
 	ch.info.Replica.IsExclusive = s.IsExclusive && !s.IsJob // The leases of jobs are not simulated.
 	ch.info.Replica.Version = s.Version
 	if s.Port != 0 || s.HasAutoPort {

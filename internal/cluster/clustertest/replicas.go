@@ -20,6 +20,8 @@ type Replicas struct {
 	// Rules are the rules of the default Programs. Some of those run beside the replicas in a quarter of the stories.
 	Rules *rules.Set
 	Quiet bool
+	// HasDomains gives the programs domains and few replicas, so that restarts and drains use spares.
+	HasDomains bool
 }
 
 // replicaStory is a Replicas scenario in progress.
@@ -31,6 +33,7 @@ type replicaStory struct {
 	maySplit bool
 	// isUndisturbed is true once requests and faults do not overlap any more.
 	isUndisturbed bool
+	hasDomains    bool
 }
 
 // Run runs the scenario, and returns the final world and the first failed check.
@@ -51,6 +54,7 @@ func (r Replicas) Run() (w *World, err error) {
 	s := newReplicaStory(cfg, choices)
 	w = s.w
 	w.quiet = r.Quiet
+	s.hasDomains = r.HasDomains
 	w.upgrades = storytest.Value(choices, "upgrades", 0, 0, 0, 211)
 	for _, name := range []string{"shop:api", "mail:send", "mail:sort"}[:1+choices.IntN("extra programs", 3)] {
 		s.drawProgram(name)
@@ -112,6 +116,10 @@ func (s *replicaStory) drawProgram(name string) {
 		o.Count = choices.IntN("count", maxCount+1)
 		o.MaxPerNode = storytest.Value(choices, "max_per_node", 0, 0, 0, 1, 2)
 		o.MaxUnavailable = storytest.Value(choices, "max_unavailable", 0, 0, 2, 3)
+		if s.hasDomains {
+			o.HasDomain = true
+			o.Count = storytest.Value(choices, "small count", 1, 1, 1, 2)
+		}
 	}
 	certain := s.pickNode()
 	on := slices.DeleteFunc(slices.Clone(s.w.nodes), func(n *Node) bool {

@@ -181,6 +181,8 @@ type child struct {
 	isLeaving bool
 	// isReplacing is true while the node replaces a replica in place.
 	isReplacing bool
+	// isSpare is true if the Master has added the replica as a spare.
+	isSpare bool
 }
 
 // New returns a world in which every node is down.

@@ -45,7 +45,7 @@ func (p drainer) load() (r availabilityRecord) {
 }
 
 // Drain implements api.Membership.
-func (p drainer) Drain(ctx context.Context) ([]string, error) {
+func (p drainer) Drain(ctx context.Context, isForced bool) ([]string, error) {
 	v := p.Cluster.View()
 	if v.Self.Availability >= cluster.Withdrawn {
 		return nil, node.ErrNoMember
@@ -74,7 +74,13 @@ func (p drainer) Drain(ctx context.Context) ([]string, error) {
 		}
 	}
 	p.State.Keep(availabilityFile, r)
-	p.Cluster.SetDrained(r.drain())
+	drain := r.drain()
+	drain.IsForced = isForced
+	p.Cluster.SetDrained(drain)
+	if v.Self.Drain != nil && len(v.Self.Drain.FailedSpares) > 0 {
+		// The caller must not take the failure of the previous attempt for the result of this one.
+		return r.Processes, p.Cluster.Flush(ctx)
+	}
 	return r.Processes, nil
 }
 
