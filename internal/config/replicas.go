@@ -174,6 +174,7 @@ func (s *section) readReplicas(shared *programSpec, env []process.EnvVar) ([]*pr
 		First:          specs[0],
 		Source:         s.saveReplicaSource(env),
 	}
+	t.HasFixedListener = t.HasDomain && len(t.First.Sockets)+len(t.First.Addresses) > 0
 	s.templates[t] = s
 	sortByName(specs)
 	return specs[:count], t
