@@ -164,7 +164,16 @@ func failedChange(t target, err error) NodeChange {
 }
 
 // beginDrain starts to drain a node and returns the names of the processes that must move.
-func (o *operations) beginDrain(ctx context.Context, t target, isForced bool) (names []string, err error) {
+func (o *operations) beginDrain(ctx context.Context, t target, isForced bool) ([]string, error) {
+	before := o.cluster.View().Instance(t.identifier)
+	names, err := o.markDrained(ctx, t, isForced)
+	if err == nil && before != nil && before.Drain != nil && len(before.Drain.FailedSpares) > 0 {
+		o.awaitNextAttempt(ctx, before)
+	}
+	return names, err
+}
+
+func (o *operations) markDrained(ctx context.Context, t target, isForced bool) (names []string, err error) {
 	if t.identifier == o.cluster.View().Self.Identifier {
 		return o.membership.Drain(ctx, isForced)
 	}

@@ -255,7 +255,7 @@ func (s *replicaScheduler) assessReplica(l *layout, r *replica) (ReplicaProgress
 	case r.hasEnded() && s.mayRetryElsewhere(l, r):
 		return ReplicaChanging, "it is FATAL on " + nick + ", and another node will try it"
 	case r.hasEnded():
-		return ReplicaStuck, s.explainEnd(h)
+		return ReplicaStuck, s.explainEnd(h, h.info.WillRetry && !l.isSpare(r))
 	case h.info.State == process.Starting && h.info.WaitsForOthers:
 		reason := "it waits on " + nick + " for " + h.info.Waiting
 		if h.info.BlockedBy != "" {
@@ -323,13 +323,13 @@ func oldMasterReason(master *node) string {
 }
 
 // explainEnd returns why a replica that is FATAL or has exited stays down.
-func (s *replicaScheduler) explainEnd(h *replicaCopy) string {
+func (s *replicaScheduler) explainEnd(h *replicaCopy, willRetry bool) string {
 	if h.info.State != process.Fatal {
 		return "it has exited on " + h.node.id.Nick + ": " + cmp.Or(h.info.How, h.info.failureReason())
 	}
 	nicks := mapSlice(s.core.resolve(h.failedNodes()), func(n *node) string { return n.id.Nick })
 	text := "it has failed on " + strings.Join(nicks, ", ")
-	if h.info.WillRetry {
+	if willRetry {
 		text += ", and is retried automatically"
 	}
 	return text + ": " + h.info.failureReason()

@@ -77,10 +77,6 @@ func (p drainer) Drain(ctx context.Context, isForced bool) ([]string, error) {
 	drain := r.drain()
 	drain.IsForced = isForced
 	p.Cluster.SetDrained(drain)
-	if v.Self.Drain != nil && len(v.Self.Drain.FailedSpares) > 0 {
-		// The caller must not take the failure of the previous attempt for the result of this one.
-		return r.Processes, p.Cluster.Flush(ctx)
-	}
 	return r.Processes, nil
 }
 
