@@ -269,6 +269,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	if err := w.opener.Open(rollouts); err != nil {
 		return err
 	}
+	ingressPart.Connect(rollouts)
 	if node.cluster != nil {
 		node.clusterNode.DelayStarts(rollouts.CaughtUp())
 	}

@@ -88,6 +88,7 @@ func (m *Part) Open() (err error) {
 		return err
 	}
 	m.recordCalls()
+	m.awaitResults()
 	callsAfterStart(m.table, deps.Env)
 	deps.Handle(rpc.Path+"*", base.XMLRPC|base.SelfAuthorizing,
 		&rpc.Handler{Table: m.table, Observe: deps.CallObserver("xmlrpc")})
@@ -107,6 +108,22 @@ type clusterLoop struct{ *node.Node }
 
 // LastBeat implements health.Loop.
 func (d clusterLoop) LastBeat() time.Time { return d.LastTick() }
+
+// awaitResults makes each method that changes something return only when its result has taken effect in all parts.
+func (m *Part) awaitResults() {
+	for _, name := range m.table.Names() {
+		method, _ := m.table.Lookup(name)
+		if method.Access == rpc.Read || method.Looks {
+			continue
+		}
+		handle := method.Fn
+		method.Fn = func(ctx context.Context, args rpc.Args) (any, error) {
+			result, err := handle(ctx, args)
+			m.deps.AwaitResult(ctx)
+			return result, err
+		}
+	}
+}
 
 // targetParams lists the RPC parameters that name the target of a call, in order of preference.
 var targetParams = []string{"name", "namespec", "application_name", "program_name", "identifier"}

@@ -54,7 +54,11 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 		return now.wasOvertaken(subject, serial) || r.ID.Serial > serial || r.ID.Serial == serial &&
 			(serial == 0 || r.Phase.Ended() || len(r.ProgressLines()) > seen)
 	})
-	switch r := rolloutFor(now.Rollouts, subject); {
+	r := rolloutFor(now.Rollouts, subject)
+	if r.Phase.Ended() {
+		d.deps.AwaitResult(ctx)
+	}
+	switch {
 	case err != nil && (ctx.Err() != nil || timeout.Err() == nil):
 		return api.Rollout{}, err
 	case now.wasOvertaken(subject, serial):

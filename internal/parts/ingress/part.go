@@ -3,6 +3,9 @@ package ingress
 import (
 	"context"
 	"sync"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
 // Part runs the ingress of this node. It only connects its components, each of which has a file of its own.
@@ -16,9 +19,25 @@ func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
 
 // Open implements base.Part.
 func (p *Part) Open() error {
-	p.router = newRouter(p.deps)
+	p.openRouter(pendingManager{}, false)
 	return nil
 }
+
+// openRouter creates the router, and lets stops and commands wait for it.
+func (p *Part) openRouter(ingress tableReceiver, isInherited bool) {
+	deps := p.deps
+	p.router = newRouter(deps, ingress, isInherited)
+	deps.OnReread(func(*config.Config) { p.router.refresh() })
+	deps.AddDrain(p.router.drain)
+	results := &confirmer{deps: deps, router: p.router}
+	deps.AddResultWait(results.awaitAll)
+	if deps.Cluster != nil {
+		deps.Handle(routesPath, base.Peer, results)
+	}
+}
+
+// Connect provides the roll-outs, which open after this part.
+func (p *Part) Connect(rollouts Rollouts) { p.router.rollouts = rollouts }
 
 // Run implements base.Part.
 func (p *Part) Run(ctx context.Context) {

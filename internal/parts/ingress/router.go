@@ -1,19 +1,180 @@
 package ingress
 
-import "context"
+import (
+	"context"
+	"reflect"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// Rollouts provides the last roll-out of each app.
+type Rollouts interface {
+	LastRollouts() []rollout.Rollout
+	// Watch calls changed for each change of a roll-out, until ctx is done.
+	Watch(ctx context.Context, changed func(api.Rollout))
+}
+
+// tableReceiver is the part of launch.Manager that the router uses.
+type tableReceiver interface {
+	SetTable(*route.Table)
+	Sync(context.Context) error
+	Drain(ctx context.Context, replica string) error
+}
 
 // router keeps the table of the local ingress up to date. It is the only writer of that table.
 type router struct {
-	deps *Deps
+	deps     *Deps
+	ingress  tableReceiver
+	rollouts Rollouts
+	// additions complete each table, for example with certificates. They must not block, or call sync.
+	additions []func(*route.Table)
+	stale     chan struct{}
+	// inCharge is closed once the router may replace the routes that the previous daemon has left in the ingress.
+	inCharge chan struct{}
+
+	// mu guards the following fields. Its holder never waits.
+	mu        sync.Mutex
+	publisher publisher
+	builder   tableBuilder
+	// source is the state behind table.
+	source clusterState
+	// table is the last table that the ingress got. It is nil while the node has no domain.
+	table *route.Table
 }
 
-func newRouter(deps *Deps) *router { return &router{deps: deps} }
+// newRouter returns a router for an ingress. isInherited says whether that already serves the routes of another daemon.
+func newRouter(deps *Deps, ingress tableReceiver, isInherited bool) *router {
+	r := &router{
+		deps:      deps,
+		ingress:   ingress,
+		stale:     make(chan struct{}, 1),
+		inCharge:  make(chan struct{}),
+		publisher: publisher{deps: deps, unsaved: make(chan storedKey, 1)},
+	}
+	if !isInherited {
+		close(r.inCharge)
+	}
+	// The first report of the node has the key, so that the peers never refuse an inherited ingress.
+	r.publisher.loadKey()
+	r.publisher.publish()
+	return r
+}
 
 // run applies a new table whenever one of its sources has changed, until ctx is done.
-func (r *router) run(ctx context.Context) { <-ctx.Done() }
+func (r *router) run(ctx context.Context) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(func() { r.rollouts.Watch(ctx, func(api.Rollout) { r.refresh() }) })
+	work.Go(func() { r.publisher.saveNewKey(ctx) })
+	if !r.isInCharge() {
+		awaitCompleteView(ctx, r.deps)
+		if ctx.Err() != nil {
+			return
+		}
+		close(r.inCharge)
+	}
+	watch := r.deps.Scheduler.Watch(1)
+	defer watch.Close()
+	for {
+		select {
+		case <-watch.C:
+		case <-r.stale:
+		case <-ctx.Done():
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		r.update()
+	}
+}
+
+func (r *router) isInCharge() bool {
+	select {
+	case <-r.inCharge:
+		return true
+	default:
+		return false
+	}
+}
 
 // refresh makes the router build the table again, because a source other than the view has changed. It never blocks.
-func (r *router) refresh() {}
+func (r *router) refresh() {
+	select {
+	case r.stale <- struct{}{}:
+	default:
+	}
+}
 
 // sync is like refresh, but waits until the local ingress has the new table.
-func (r *router) sync(ctx context.Context) error { return ctx.Err() }
+func (r *router) sync(ctx context.Context) error {
+	select {
+	case <-r.inCharge:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	r.update()
+	return r.ingress.Sync(ctx)
+}
+
+// drain takes a STOPPING replica out of the table, waits until its requests have ended or ctx is done, and closes its
+// streams.
+func (r *router) drain(ctx context.Context, name process.Namespec, pid int) {
+	if r.isInCharge() {
+		r.update()
+	}
+	if p, err := r.deps.Supervisor.Process(name); err == nil && p.Info.PID != pid {
+		return // The child has exited, and the name may belong to its successor.
+	}
+	if err := r.ingress.Drain(ctx, name.String()); err != nil {
+		<-ctx.Done() // The requests may still be open. After an upgrade in place, the next daemon waits for them.
+	}
+}
+
+func (r *router) state() clusterState {
+	return clusterState{rollouts: r.rollouts.LastRollouts(), View: r.deps.Scheduler.View()}
+}
+
+// update builds the table, and passes it on if it has changed.
+func (r *router) update() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	isFirst := r.source.View == nil
+	state := r.state()
+	// A daemon that is ending loses its programs and peers, but after a reload the ingress must still know them.
+	switch {
+	case r.deps.Supervisor.State() == supervisor.Running:
+		r.source = state
+	case r.table == nil:
+		return
+	}
+	table := r.buildTable()
+	if isFirst || !reflect.DeepEqual(table, r.table) {
+		r.table = table
+		r.ingress.SetTable(table)
+	}
+}
+
+// buildTable returns nil if the node has no domain. The caller must hold mu.
+func (r *router) buildTable() *route.Table {
+	table := r.builder.build(r.source, localFacts{view: r.source.View, manager: r.deps.Supervisor})
+	if len(table.Programs) > 0 {
+		r.publisher.ensureKey()
+	}
+	if len(table.Programs) > 0 || r.publisher.hasDomain() {
+		r.publisher.publish()
+	}
+	// The ingress stays while the last replicas of a removed domain finish their requests.
+	if len(table.Programs) == 0 && !r.publisher.hasDomain() {
+		return nil
+	}
+	table.Key = r.publisher.key
+	for _, add := range r.additions {
+		add(&table)
+	}
+	return &table
+}

@@ -1,0 +1,116 @@
+package ingress
+
+import (
+	"net"
+	"slices"
+	"strconv"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// clusterState is a snapshot of the facts from which every node derives its routes.
+type clusterState struct {
+	*cluster.View
+	rollouts []rollout.Rollout
+}
+
+func (c clusterState) isRollingOut(app string) bool {
+	subject := rollout.NewSubject(rollout.App, app)
+	return slices.ContainsFunc(c.rollouts, func(r rollout.Rollout) bool { return r.Subject == subject && !r.Phase.Ended() })
+}
+
+// webPrograms returns the programs that have a domain in a version that some node offers or runs.
+func (c clusterState) webPrograms() (programs []*cluster.ProgramView) {
+	isPublished := map[process.Namespec]bool{}
+	for _, node := range c.Instances {
+		if node.Ingress != nil && isConnected(c.View, node) {
+			for _, v := range node.Ingress.Versions {
+				isPublished[v.Program] = true
+			}
+		}
+	}
+	hasDomain := func(o cluster.Offer) bool { return o.HasDomain }
+	for _, p := range c.Programs {
+		if isPublished[p.Name] || hasDomain(p.Definition) || slices.ContainsFunc(p.Offers, hasDomain) {
+			programs = append(programs, p)
+		}
+	}
+	return programs
+}
+
+// webOf returns the domains of the version that a replica runs.
+func (c clusterState) webOf(p *cluster.ProgramView, r cluster.ReplicaView) process.Web {
+	for _, offer := range p.Offers {
+		if offer.Identifier == r.Identifier && offer.Version == r.Info.Replica.Version {
+			return offer.Web
+		}
+	}
+	if node := c.Instance(r.Identifier); node != nil && node.Ingress != nil {
+		for _, v := range node.Ingress.Versions {
+			if v.Program == p.Name && v.Version == r.Info.Replica.Version {
+				return v.Web
+			}
+		}
+	}
+	return process.Web{}
+}
+
+// currentWeb returns the domains of the version in force. The definition lacks them if an older release has sent it.
+func currentWeb(p *cluster.ProgramView) process.Web {
+	for _, offer := range p.Offers {
+		if !p.Definition.HasDomain && offer.HasDomain && offer.Version == p.Definition.Version {
+			return offer.Web
+		}
+	}
+	return p.Definition.Web
+}
+
+// runningReplicas returns all RUNNING processes of a program, including a spare and those that are about to be removed.
+func runningReplicas(p *cluster.ProgramView) []cluster.ReplicaView {
+	return slices.DeleteFunc(slices.Concat(p.Replicas, p.Surplus), func(r cluster.ReplicaView) bool {
+		return r.Info == nil || r.Info.State != process.Running
+	})
+}
+
+// isDown reports whether it is pointless to wait for a replica. A replica that fails in a roll-out is worth the wait,
+// because the rollback brings it back.
+func (c clusterState) isDown(p *cluster.ProgramView) bool {
+	isRollingOut := c.isRollingOut(p.Name.Group)
+	for _, r := range p.Replicas {
+		hasEnded := r.Progress == cluster.ReplicaStuck && r.Info != nil && r.Info.State.IsStopped() && !r.Info.WillRestart
+		if !r.IsStopped && (!hasEnded || isRollingOut) {
+			return false
+		}
+	}
+	isNew := len(p.Replicas) == 0 && isRollingOut && !p.IsScaled
+	return !isNew && len(runningReplicas(p)) == 0
+}
+
+func isConnected(v *cluster.View, node *cluster.InstanceView) bool {
+	return node == v.Self || node.State == cluster.InstanceRunning || node.State == cluster.InstanceChecked
+}
+
+func isMember(v *cluster.View, node *cluster.InstanceView) bool {
+	hasLeft := node.Availability >= cluster.Withdrawn || slices.Contains(v.Self.Modes.Left, node.Identifier)
+	return !hasLeft && node.State != cluster.InstanceIsolated && node.NickOwner == ""
+}
+
+// peers returns the other members that have published a key. A lost node stays in the list, because its ingress keeps
+// sending requests while its daemon hangs.
+func (c clusterState) peers() (peers []route.Peer) {
+	for _, node := range c.Instances {
+		hasKey := node.Ingress != nil && len(node.Ingress.PublicKey) > 0
+		if hasKey && node != c.Self && isMember(c.View, node) && isMember(c.View, c.Self) {
+			peers = append(peers, route.Peer{
+				Node:    node.Nick,
+				Address: net.JoinHostPort(node.Host, strconv.Itoa(node.Port)),
+				Key:     node.Ingress.PublicKey,
+				IsLost:  !isConnected(c.View, node) && node.State != cluster.InstanceChecking,
+			})
+		}
+	}
+	return peers
+}

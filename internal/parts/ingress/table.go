@@ -1,0 +1,158 @@
+package ingress
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// localNode answers the questions that a view cannot.
+type localNode interface {
+	hasApp(name string) bool
+	// isRunning reports whether a child is still RUNNING. The view learns of a stop a moment later.
+	isRunning(name process.Namespec, pid int) bool
+}
+
+// tableBuilder derives the routes of a node from the state of the cluster. The zero value is ready to use.
+type tableBuilder struct {
+	// established holds, by app and location, the entries whose requests wait for a replica: those from before the
+	// app's roll-out, and those that a replica has served since. It is nil before the first table.
+	established map[string]map[string]domain.Entry
+}
+
+// build returns the routes to the apps of the local node, without a key and certificates.
+func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
+	table := route.Table{Node: c.Self.Nick, IsDrained: c.Self.Availability == cluster.Draining, Peers: c.peers()}
+	byApp := map[string][]*cluster.ProgramView{}
+	for _, p := range c.webPrograms() {
+		byApp[p.Name.Group] = append(byApp[p.Name.Group], p)
+	}
+	claimants := rollout.DomainClaimants(c.rollouts)
+	established := map[string]map[string]domain.Entry{}
+	for _, name := range slices.Sorted(maps.Keys(byApp)) {
+		app := appRoutes{clusterState: c, name: name, local: local, claimants: claimants}
+		app.established = map[string]domain.Entry{}
+		if c.isRollingOut(name) {
+			maps.Copy(app.established, b.established[name])
+		}
+		programs := app.build(byApp[name], b.established == nil)
+		established[name] = app.established
+		if local.hasApp(name) {
+			table.Programs = append(table.Programs, programs...)
+		}
+	}
+	b.established = established
+	return table
+}
+
+// appRoutes builds the routes of one app.
+type appRoutes struct {
+	clusterState
+	name        string
+	local       localNode
+	claimants   map[string][]string
+	established map[string]domain.Entry
+}
+
+// build returns the routes to the programs. isFirst is true if the entries from before a roll-out are unknown.
+func (a *appRoutes) build(views []*cluster.ProgramView, isFirst bool) (programs []route.Program) {
+	isRollingOut := a.isRollingOut(a.name)
+	for _, p := range views {
+		program := a.buildProgram(p)
+		if !isRollingOut || isFirst {
+			a.establish(program.Entries)
+		}
+		for _, r := range program.Replicas {
+			a.establish(r.Entries)
+		}
+		programs = append(programs, program)
+	}
+	if !isRollingOut {
+		return slices.DeleteFunc(programs, func(p route.Program) bool { return len(p.Entries) == 0 })
+	}
+	isServed := map[string]bool{}
+	for _, p := range programs {
+		for _, r := range p.Replicas {
+			for _, e := range r.Entries {
+				isServed[e.Location()] = true
+			}
+		}
+	}
+	for i, p := range views {
+		programs[i].Entries = a.waitingEntries(p, isServed)
+	}
+	return programs
+}
+
+// buildProgram returns the current entries of a program, and its replicas. Outside a roll-out, all replicas serve those
+// entries, even one that a deploy has not restarted.
+func (a *appRoutes) buildProgram(p *cluster.ProgramView) route.Program {
+	current := currentWeb(p)
+	program := route.Program{
+		App:            a.name,
+		Name:           p.Name.Process,
+		RequestTimeout: current.RequestTimeout,
+		Entries:        a.owned(current.Domains),
+		IsDown:         a.isDown(p),
+	}
+	for _, offer := range p.Offers {
+		program.RequestTimeout = cmp.Or(program.RequestTimeout, offer.RequestTimeout)
+	}
+	isRollingOut := a.isRollingOut(a.name)
+	for _, r := range runningReplicas(p) {
+		web := a.webOf(p, r)
+		entries := a.owned(web.Domains)
+		if len(entries) == 0 || r.Identifier == a.Self.Identifier && !a.local.isRunning(r.Name, r.Info.PID) {
+			continue
+		}
+		replica := route.Replica{
+			Name:      r.Name.String(),
+			Node:      r.Nick,
+			Port:      r.Info.Replica.Port,
+			PID:       r.Info.PID,
+			Version:   r.Info.Replica.Version,
+			IsHealthy: r.Info.Unhealthy == "",
+		}
+		if isRollingOut {
+			replica.Entries = entries
+			program.RequestTimeout = max(program.RequestTimeout, web.RequestTimeout)
+		}
+		program.Replicas = append(program.Replicas, replica)
+	}
+	return program
+}
+
+// waitingEntries returns the established entries that no replica serves at the moment, and that a replica of p will.
+func (a *appRoutes) waitingEntries(p *cluster.ProgramView, isServed map[string]bool) (entries []domain.Entry) {
+	isListed := map[string]bool{}
+	for _, offer := range p.Offers {
+		for _, e := range a.owned(offer.Domains) {
+			location := e.Location()
+			if known, ok := a.established[location]; ok && !isServed[location] && !isListed[location] {
+				isListed[location] = true
+				entries = append(entries, known)
+			}
+		}
+	}
+	return entries
+}
+
+func (a *appRoutes) establish(entries []domain.Entry) {
+	for _, e := range entries {
+		a.established[e.Location()] = e
+	}
+}
+
+// owned returns the entries without those whose name another app has claimed earlier.
+func (a *appRoutes) owned(entries []domain.Entry) []domain.Entry {
+	return slices.DeleteFunc(slices.Clone(entries), func(e domain.Entry) bool {
+		apps := a.claimants[e.Name]
+		return len(apps) > 0 && apps[0] != a.name
+	})
+}
