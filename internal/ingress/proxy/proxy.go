@@ -2,9 +2,13 @@ package proxy
 
 import (
 	"context"
-	"crypto/tls"
+	"io"
+	"log"
+	"net"
 	"net/http"
 	"net/netip"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/route"
@@ -40,38 +44,62 @@ type Access struct {
 
 // Proxy passes requests to replicas. Its methods may be called concurrently. The servers that call it limit
 // connections, heads and stalled clients; a wrapper of their ResponseWriter needs an Unwrap method.
-type Proxy struct{}
+type Proxy struct {
+	config      Config
+	balancer    balancer
+	credentials atomic.Pointer[credentials]
+	tableMu     sync.Mutex // serializes SetTable
+
+	dialTCP     func(ctx context.Context, network, address string) (net.Conn, error)
+	transport   *http.Transport
+	copyBuffers bufferPool
+	discardLog  *log.Logger
+
+	requestQuota quota // requests and streams
+	bodyQuota    quota // bytes of buffered bodies
+	openRequests atomic.Int64
+	counter      counter
+}
 
 // New returns a proxy with an empty table.
-func New(config Config) *Proxy { return &Proxy{} }
+func New(config Config) *Proxy {
+	p := &Proxy{
+		config:       config,
+		dialTCP:      new(net.Dialer).DialContext,
+		discardLog:   log.New(io.Discard, "", 0),
+		requestQuota: quota{limit: maxRequests},
+		bodyQuota:    quota{limit: maxBufferedBytes},
+	}
+	p.transport = newTransport(p.dial)
+	p.balancer.init()
+	p.credentials.Store(&credentials{})
+	return p
+}
 
 // SetTable replaces the table, which the caller must not change afterwards. The error lists the keys and certificates
 // that are unusable; the rest of the table is in effect nevertheless.
-func (p *Proxy) SetTable(table route.Table) error { return nil }
+func (p *Proxy) SetTable(table route.Table) error {
+	p.tableMu.Lock()
+	defer p.tableMu.Unlock()
+	next, err := newCredentials(table, p.credentials.Load())
+	p.credentials.Store(next)
+	p.balancer.setRoutes(newRoutes(table, p.balancer.routes.Load()))
+	return err
+}
 
 // Drain sends no more requests to the replica of this node that has the given [route.Replica.Name], waits until its
 // requests have ended or ctx is done, and closes its streams. It does not matter whether the table still lists the
 // replica. The name serves again when a table lists it with another PID, or after a table without it.
-func (p *Proxy) Drain(ctx context.Context, name string) {}
+func (p *Proxy) Drain(ctx context.Context, name string) { p.balancer.drain(ctx, name) }
 
 // TakeCounts returns what has happened since the previous call.
-func (p *Proxy) TakeCounts() route.Counts { return route.Counts{} }
+func (p *Proxy) TakeCounts() route.Counts { return p.counter.take(p.balancer.unanswered()) }
 
 // OpenRequests returns the number of requests from clients and peers that have not ended, without streams.
-func (p *Proxy) OpenRequests() int { return 0 }
+func (p *Proxy) OpenRequests() int { return int(p.openRequests.Load()) }
 
 // Close breaks all connections to replicas and peers, and with them the streams.
-func (p *Proxy) Close() {}
-
-// ServeHTTP serves a request from a client.
-func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {}
-
-// TLSConfig returns the configuration of the HTTPS port. It follows the table.
-func (p *Proxy) TLSConfig() *tls.Config { return nil }
-
-// ServeHop serves a request from the ingress of another node. Its server speaks HTTP/1.1 with [Proxy.HopTLSConfig],
-// keeps idle connections for at least 5 s, and allows larger heads than clients may send.
-func (p *Proxy) ServeHop(w http.ResponseWriter, r *http.Request) {}
-
-// HopTLSConfig returns the configuration for connections from peers, after their [route.HopByte]. It follows the table.
-func (p *Proxy) HopTLSConfig() *tls.Config { return nil }
+func (p *Proxy) Close() {
+	p.balancer.cancelAll()
+	p.transport.CloseIdleConnections()
+}

@@ -1,0 +1,197 @@
+package proxy
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"net/textproto"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/ingress/route"
+)
+
+// An attempt sends a request to one replica, at most once.
+type attempt struct {
+	exchange *exchange
+	replica  *replica
+	ctx      context.Context
+	cancel   context.CancelCauseFunc
+	timer    responseTimer
+	flowing  *flowingBody // nil unless the body flows through
+
+	conn          *conn // nil until the transport has a connection
+	writtenBefore int64 // by earlier requests on conn
+
+	response *http.Response
+	isStream bool
+}
+
+// attemptKey is the context key under which the hooks of the transport find the attempt.
+type attemptKey struct{}
+
+func attemptOf(ctx context.Context) *attempt { return ctx.Value(attemptKey{}).(*attempt) }
+
+func newAttempt(x *exchange, r *replica) *attempt {
+	a := &attempt{exchange: x, replica: r}
+	a.ctx, a.cancel = context.WithCancelCause(x.in.Context())
+	a.timer = responseTimer{timeout: r.responseTimeout(), cancel: a.cancel}
+	return a
+}
+
+// end must be called once for each attempt. It closes the connection unless the response was read to its end.
+func (a *attempt) end() {
+	a.cancel(nil)
+	a.exchange.proxy.balancer.end(a)
+}
+
+// send sends the request, waits for the head of the response, and counts the result.
+func (a *attempt) send(out *http.Request) *failure {
+	p := a.exchange.proxy
+	f := a.roundTrip(out)
+	if f == nil {
+		a.acceptResponse()
+		return nil
+	}
+	if f.isUnsent() && a.flowing != nil && !a.flowing.takeBack() {
+		f.kind = broken
+	}
+	switch f.kind {
+	case unreachable:
+		p.balancer.noteUnreachable(a.replica)
+	case broken:
+		p.counter.countAttempt(a.replica, route.ReplicaCounts{Requests: 1, Failed: 1})
+	case timedOut:
+		p.counter.countAttempt(a.replica, route.ReplicaCounts{Requests: 1, Failed: 1, Timeouts: 1})
+	}
+	return f
+}
+
+func (a *attempt) roundTrip(out *http.Request) *failure {
+	response, err := a.exchange.proxy.transport.RoundTrip(a.newRequest(out))
+	a.timer.stop()
+	if err != nil {
+		return a.classify(err)
+	}
+	var f *failure
+	switch hopFailure := response.Header.Get(failureHeader); {
+	case a.ctx.Err() != nil:
+		f = a.classify(a.ctx.Err())
+	case hopFailure != "" && !a.replica.isLocal():
+		f = parseFailureHeader(hopFailure)
+		_, _ = io.Copy(io.Discard, response.Body) // Reading the one line saves the next hop a handshake.
+	case response.StatusCode < http.StatusOK && !isRequestedSwitch(out, response):
+		f = &failure{kind: broken, cause: fmt.Sprintf("unexpected status %d", response.StatusCode)}
+	default:
+		delete(response.Header, failureHeader)
+		a.response = response
+		return nil
+	}
+	response.Body.Close()
+	return f
+}
+
+func isRequestedSwitch(r *http.Request, response *http.Response) bool {
+	_, isSwitch := response.Body.(io.Writer)
+	return isSwitch && strings.EqualFold(r.Header.Get("Upgrade"), response.Header.Get("Upgrade"))
+}
+
+// newRequest addresses a copy of out to the replica. The transport may still be reading an earlier attempt's copy.
+func (a *attempt) newRequest(out *http.Request) *http.Request {
+	x := a.exchange
+	forward1xx := httptrace.ContextClientTrace(out.Context()).Got1xxResponse
+	trace := &httptrace.ClientTrace{
+		GotConn: a.noteConn,
+		Got1xxResponse: func(code int, header textproto.MIMEHeader) error {
+			if code == http.StatusContinue {
+				return nil // The server sends its own when the body is read.
+			}
+			return forward1xx(code, header)
+		},
+	}
+	r := out.WithContext(httptrace.WithClientTrace(context.WithValue(a.ctx, attemptKey{}, a), trace))
+	r.URL = new(*out.URL)
+	r.URL.Scheme, r.URL.Host = "http", a.replica.urlHost
+	switch {
+	case x.buffered != nil:
+		r.Body = io.NopCloser(bytes.NewReader(x.buffered))
+	case x.hasFlowingBody():
+		a.flowing = &flowingBody{source: out.Body, timer: &a.timer, isRead: &x.isBodyRead}
+		r.Body = io.NopCloser(a.flowing)
+	}
+	if !a.replica.isLocal() {
+		r.Header = out.Header.Clone()
+		r.Header.Set(replicaHeader, a.replica.Name)
+		if a.flowing != nil {
+			// The body stays unread until the peer asks for it, so it can go elsewhere after a refusal.
+			r.Header.Set("Expect", "100-continue")
+		}
+	}
+	return r
+}
+
+// noteConn runs in the goroutine that has called the transport, before the request is written.
+func (a *attempt) noteConn(info httptrace.GotConnInfo) {
+	a.conn = info.Conn.(*conn)
+	a.writtenBefore = a.conn.written.Load()
+	a.timer.restart()
+}
+
+func (a *attempt) hasWritten() bool { return a.conn != nil && a.conn.written.Load() > a.writtenBefore }
+
+// classify turns an error of the transport into a failure.
+func (a *attempt) classify(err error) *failure {
+	err = cmp.Or(context.Cause(a.ctx), err)
+	kind := broken
+	switch {
+	case errors.Is(err, errTimeout):
+		kind = timedOut
+	case a.isClientAtFault():
+		return a.exchange.clientFailure(err)
+	case errors.Is(err, errClosed):
+		kind = abandoned
+	case a.conn == nil || a.conn.isRejected.Load():
+		kind = unreachable
+	case !a.hasWritten():
+		kind = unavailable
+	}
+	return &failure{kind: kind, cause: err.Error()}
+}
+
+func (a *attempt) isClientAtFault() bool {
+	return a.exchange.in.Context().Err() != nil || a.flowing != nil && a.flowing.hasFailed.Load()
+}
+
+func (a *attempt) acceptResponse() {
+	body := a.response.Body
+	if a.response.StatusCode == http.StatusSwitchingProtocols {
+		a.isStream = true
+		// The transport has handed the connection over, and no longer watches the context.
+		context.AfterFunc(a.ctx, func() { body.Close() })
+	} else {
+		mediaType, _, _ := strings.Cut(a.response.Header.Get("Content-Type"), ";")
+		a.isStream = strings.EqualFold(strings.TrimSpace(mediaType), "text/event-stream")
+		a.response.Body = &responseBody{ReadCloser: body, attempt: a}
+	}
+	delta := route.ReplicaCounts{Requests: 1}
+	if a.hasServerError() {
+		delta.Failed = 1
+	}
+	a.exchange.proxy.counter.countAttempt(a.replica, delta)
+	a.exchange.proxy.balancer.noteResponse(a)
+}
+
+func (a *attempt) hasServerError() bool {
+	return a.response.StatusCode >= http.StatusInternalServerError
+}
+
+// noteBrokenResponse counts a response that has ended early as failed, if that is the replica's fault.
+func (a *attempt) noteBrokenResponse() {
+	if !a.isStream && !a.hasServerError() && a.ctx.Err() == nil && !a.isClientAtFault() {
+		a.exchange.proxy.counter.countAttempt(a.replica, route.ReplicaCounts{Failed: 1})
+	}
+}

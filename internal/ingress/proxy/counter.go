@@ -1,0 +1,105 @@
+package proxy
+
+import (
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/route"
+)
+
+// maxCauseLength limits the text of an error, which may quote what a replica has sent.
+const maxCauseLength = 300
+
+// The counter collects the next [route.Counts]. All its keys come from tables, so no client can make it grow.
+type counter struct {
+	mu       sync.Mutex
+	programs tally[programID, route.ProgramCounts]
+	replicas tally[replicaVersion, route.ReplicaCounts]
+	errors   tally[programStatus, route.ErrorCount]
+}
+
+type replicaVersion struct {
+	name    string
+	version int
+}
+
+type programStatus struct {
+	program programID
+	status  int
+}
+
+// countResponse counts a response to a client. f is nil if the response comes from a replica.
+func (c *counter) countResponse(p *route.Program, status int, elapsed time.Duration, f *failure) {
+	bucket, _ := slices.BinarySearch(route.DurationBounds[:], elapsed)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	counts := c.programs.item(idOf(p), route.ProgramCounts{App: p.App, Program: p.Name})
+	counts.Classes[min(status/100, len(counts.Classes))-1]++
+	counts.Durations[bucket]++
+	counts.DurationSum += elapsed
+	if f == nil || status < http.StatusInternalServerError {
+		return
+	}
+	if status == http.StatusServiceUnavailable {
+		counts.Unavailable++
+	}
+	first := route.ErrorCount{App: p.App, Program: p.Name, Status: status, Cause: shorten(f.cause)}
+	c.errors.item(programStatus{program: idOf(p), status: status}, first).Count++
+}
+
+func shorten(cause string) string { return cause[:min(len(cause), maxCauseLength)] }
+
+// countAttempt adds the numbers of delta to those of a replica. A replica on another node is counted there.
+func (c *counter) countAttempt(r *replica, delta route.ReplicaCounts) {
+	if !r.isLocal() {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	counts := c.replicaItem(r)
+	counts.Requests += delta.Requests
+	counts.Failed += delta.Failed
+	counts.Timeouts += delta.Timeouts
+}
+
+func (c *counter) replicaItem(r *replica) *route.ReplicaCounts {
+	first := route.ReplicaCounts{App: r.program.App, Program: r.program.Name, Replica: r.Name, Version: r.Version}
+	return c.replicas.item(replicaVersion{name: r.Name, version: r.Version}, first)
+}
+
+func (c *counter) take(unanswered map[*replica]int) route.Counts {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for r, n := range unanswered {
+		c.replicaItem(r).Open += n
+	}
+	return route.Counts{Programs: c.programs.take(), Replicas: c.replicas.take(), Errors: c.errors.take()}
+}
+
+// A tally is a list with one item for each key.
+type tally[K comparable, V any] struct {
+	index map[K]int
+	items []V
+}
+
+// item returns the item of a key, which begins as first. The pointer is valid until the next call.
+func (t *tally[K, V]) item(key K, first V) *V {
+	i, ok := t.index[key]
+	if !ok {
+		if t.index == nil {
+			t.index = map[K]int{}
+		}
+		i = len(t.items)
+		t.index[key] = i
+		t.items = append(t.items, first)
+	}
+	return &t.items[i]
+}
+
+func (t *tally[K, V]) take() []V {
+	items := t.items
+	*t = tally[K, V]{}
+	return items
+}

@@ -1,0 +1,52 @@
+package proxy
+
+import "net/http"
+
+// A failure is the reason why an attempt or a whole exchange has no response from a replica.
+type failure struct {
+	kind failureKind
+	// cause is for the daemon's log. Clients never see it.
+	cause string
+}
+
+func (f *failure) Error() string { return f.cause }
+
+// The values of failureKind are part of the hop's protocol.
+type failureKind string
+
+const (
+	// After these two, the replica has not seen the request.
+	unavailable failureKind = "unavailable" // it is stopping, or a limit is reached
+	unreachable failureKind = "unreachable" // there is no connection to it
+
+	// After these two, the replica may have acted on the request.
+	broken   failureKind = "broken"
+	timedOut failureKind = "timeout"
+
+	// These are no fault of a replica.
+	badRequest failureKind = "bad-request"
+	notFound   failureKind = "not-found"
+	abandoned  failureKind = "abandoned" // the client has given up
+)
+
+// statusAbandoned appears only in the access log.
+const statusAbandoned = 499
+
+func (f *failure) isUnsent() bool { return f.kind == unavailable || f.kind == unreachable }
+
+func (f *failure) status() int {
+	switch f.kind {
+	case unavailable, unreachable:
+		return http.StatusServiceUnavailable
+	case timedOut:
+		return http.StatusGatewayTimeout
+	case badRequest:
+		return http.StatusBadRequest
+	case notFound:
+		return http.StatusNotFound
+	case abandoned:
+		return statusAbandoned
+	default:
+		return http.StatusBadGateway
+	}
+}

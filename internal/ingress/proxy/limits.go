@@ -1,0 +1,66 @@
+package proxy
+
+import (
+	"sync"
+	"time"
+)
+
+const (
+	// maxWaiting limits the requests that wait for a replica of one program.
+	maxWaiting = 1000
+	// maxRequests limits all open requests and streams. The limit on connections does not, because an HTTP/2
+	// connection carries many.
+	maxRequests = 10_000
+	// maxBufferedBody is the size of the largest body that is read before a replica is chosen, and maxBufferedBytes
+	// limits the sum of these bodies.
+	maxBufferedBody  = 1 << 20
+	maxBufferedBytes = 64 << 20
+	maxResponseHead  = 256 << 10
+
+	// connectTimeout includes the TLS handshake of a hop.
+	connectTimeout = 2 * time.Second
+	// unreachablePeriod is how long a replica is the last choice after a connection to it has failed.
+	unreachablePeriod = 5 * time.Second
+	// idleTimeout is shorter than the keep-alive time of common servers, so that none of them closes a connection
+	// just when a request is sent on it.
+	idleTimeout = time.Second
+	// maxIdleConns applies to each replica and each peer.
+	maxIdleConns = 256
+)
+
+// A quota divides a limited resource among apps. Any app may use the first seven eighths. The rest is reserved for
+// apps that have less than an equal share, so that a flood for one app does not starve the others.
+type quota struct {
+	limit int64
+
+	mu    sync.Mutex
+	total int64
+	byApp map[string]int64
+}
+
+// acquire takes n units for one of appCount apps, and reports whether it got them.
+func (q *quota) acquire(app string, n int64, appCount int) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	needsReserve := q.total+n > q.limit-q.limit/8
+	hasItsShare := q.byApp[app] >= q.limit/int64(appCount)
+	if q.total+n > q.limit || needsReserve && hasItsShare {
+		return false
+	}
+	if q.byApp == nil {
+		q.byApp = map[string]int64{}
+	}
+	q.total += n
+	q.byApp[app] += n
+	return true
+}
+
+func (q *quota) release(app string, n int64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.total -= n
+	q.byApp[app] -= n
+	if q.byApp[app] == 0 {
+		delete(q.byApp, app)
+	}
+}

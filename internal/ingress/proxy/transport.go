@@ -1,0 +1,126 @@
+package proxy
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"math"
+	"net"
+	"net/http"
+	"net/url"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/route"
+)
+
+// earlyResponseWait is how long a failed write waits for the response that may explain it.
+const earlyResponseWait = time.Second
+
+var errBroken = errors.New("the connection broke before a response")
+
+func newTransport(dial func(ctx context.Context, network, address string) (net.Conn, error)) *http.Transport {
+	return &http.Transport{
+		Proxy:                  forbidResend,
+		DialContext:            dial,
+		DisableCompression:     true,
+		IdleConnTimeout:        idleTimeout,
+		MaxIdleConnsPerHost:    maxIdleConns,
+		MaxResponseHeaderBytes: maxResponseHead,
+		ExpectContinueTimeout:  math.MaxInt64, // The timer of the attempt ends this wait.
+	}
+}
+
+// forbidResend keeps the transport from sending a request twice. When a reused connection breaks, the transport
+// repeats all that it considers idempotent, even a POST with an Idempotency-Key. It has no option against that, but it
+// asks for a proxy before each try.
+func forbidResend(r *http.Request) (*url.URL, error) {
+	if attemptOf(r.Context()).hasWritten() {
+		return nil, errBroken
+	}
+	return nil, nil
+}
+
+// dial connects to the replica of the attempt in ctx, or to the ingress of its node.
+func (p *Proxy) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	var c net.Conn
+	var err error
+	if r := attemptOf(ctx).replica; r.isLocal() {
+		c, err = p.dialTCP(ctx, network, address)
+	} else {
+		c, err = p.dialPeer(ctx, r.peer)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &conn{Conn: c, closed: make(chan struct{})}, nil
+}
+
+func (p *Proxy) dialPeer(ctx context.Context, peer *route.Peer) (net.Conn, error) {
+	c, err := p.dialTCP(ctx, "tcp", peer.Address)
+	if err != nil {
+		return nil, err
+	}
+	secured := tls.Client(c, p.hopClientConfig(peer.Key))
+	_, err = c.Write([]byte{route.HopByte})
+	if err == nil {
+		err = secured.HandshakeContext(ctx)
+	}
+	if err != nil {
+		c.Close()
+		return nil, fmt.Errorf("connect to the ingress at %s: %w", peer.Address, err)
+	}
+	return secured, nil
+}
+
+// A conn is a connection to a replica or a peer. It records whether a request can have arrived.
+type conn struct {
+	net.Conn
+	written atomic.Int64
+	// isRejected is true if the peer has refused the key of this ingress. In TLS 1.3, a client learns that only from
+	// its first read, when it has sent its request already.
+	isRejected atomic.Bool
+	hasRead    bool
+
+	closeOnce sync.Once
+	closed    chan struct{}
+}
+
+func (c *conn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.hasRead = c.hasRead || n > 0
+	if !c.hasRead && isBadCertificateAlert(err) {
+		c.isRejected.Store(true)
+	}
+	return n, err
+}
+
+func isBadCertificateAlert(err error) bool {
+	// Package tls does not export the type of the alerts that it receives, but AlertError prints alike.
+	const badCertificate tls.AlertError = 42
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Err.Error() == badCertificate.Error()
+}
+
+// Write delays an error until the transport has read what there is to read. A replica may answer an upload with 413
+// and close the connection, and the transport drops that response if it sees the failed write first.
+func (c *conn) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	c.written.Add(int64(n))
+	if err != nil {
+		select {
+		case <-c.closed:
+		case <-time.After(earlyResponseWait):
+		}
+	}
+	return n, err
+}
+
+func (c *conn) Close() error {
+	c.closeOnce.Do(func() { close(c.closed) })
+	return c.Conn.Close()
+}
