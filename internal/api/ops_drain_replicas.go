@@ -52,6 +52,9 @@ func (o *operations) locateReplicas(
 			case isHere:
 				change.Node = t.name
 				change.Reason = cmp.Or(move.Reason, r.Reason, notMovedReason)
+			case r.Progress == cluster.ReplicaStuck && r.Info != nil && p.Running == 0 && p.Options.AllowsSpare() &&
+				p.Options.MaxPerNode != 1: // The replica may have failed beside its spare.
+				change.Reason = r.Reason + ". " + cluster.SpareCure
 			default:
 				change.Reason = r.Reason
 			}

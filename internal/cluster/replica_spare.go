@@ -130,7 +130,7 @@ func (s *replicaScheduler) explainSpareFailure(l *layout) string {
 	sp := l.spare
 	switch progress, reason := s.assessReplica(l, sp.replica); {
 	case progress == ReplicaStuck:
-		return fmt.Sprintf("the spare %s cannot start (%s)", sp.name, reason)
+		return fmt.Sprintf("the spare %s cannot start: %s; see supervisorctl crash %s", sp.name, reason, l.name)
 	case progress != ReplicaReady:
 	case sp.holder().info.Unhealthy != "":
 		return fmt.Sprintf("the spare %s is unhealthy (%s)", sp.describe(), sp.holder().info.Unhealthy)
