@@ -12,6 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/pidproxy"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/daemon"
+	"github.com/supvisors/supvisors/internal/ingress"
+	"github.com/supvisors/supvisors/internal/ingress/control"
 	"github.com/supvisors/supvisors/internal/parts/restapi"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -43,6 +45,9 @@ func runCommand(args []string, stdout, stderr io.Writer) int {
 	}
 	if len(args) > 1 && args[1] == fence.WatchdogCommand {
 		return fence.Watchdog(args, stderr)
+	}
+	if len(args) > 1 && args[1] == control.Command {
+		return ingress.Main(stderr)
 	}
 	if len(args) > 1 && commands[args[1]] != nil {
 		return commands[args[1]](args, stdout, stderr)

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/route"
 )
 
 // A gossip connection begins with one of these bytes. They cannot be confused with HTTP, which begins with a
@@ -32,6 +34,9 @@ const maxAcceptDelay = time.Second
 // Closing an outlet rejects its connections until it is reopened, and does not affect the other outlets.
 type Split struct {
 	HTTP, Streams, Packets *Outlet
+	// Hops gets the connections from the ingress of another node, without their first byte. They bring their own TLS.
+	// Unlike the other outlets, it is closed at first.
+	Hops *Outlet
 
 	ln               net.Listener
 	secure           *TLSOptions // secure is nil if the Split does not handle TLS.
@@ -62,7 +67,9 @@ func NewSecureSplit(ln net.Listener, secure *TLSOptions, firstByteTimeout time.D
 		HTTP:             newOutlet(ln.Addr()),
 		Streams:          newOutlet(ln.Addr()),
 		Packets:          newOutlet(ln.Addr()),
+		Hops:             newOutlet(ln.Addr()),
 	}
+	s.Hops.Close()
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.wg.Go(s.acceptLoop)
 	return s
@@ -91,8 +98,8 @@ func (s *Split) Drain(timeout time.Duration) {
 	}
 }
 
-// Close closes the underlying listener and the three listeners that it feeds (HTTP, Streams and Packets). It
-// also closes the connections that are still waiting to be accepted from those three. It returns when all
+// Close closes the underlying listener and the outlets that it feeds. It
+// also closes the connections that are still waiting to be accepted from them. It returns when all
 // goroutines of the Split have ended. It may be called more than once.
 func (s *Split) Close() error {
 	s.stop()
@@ -106,7 +113,7 @@ func (s *Split) Close() error {
 }
 
 func (s *Split) closeOutlets() {
-	for _, o := range []*Outlet{s.HTTP, s.Streams, s.Packets} {
+	for _, o := range []*Outlet{s.HTTP, s.Streams, s.Packets, s.Hops} {
 		o.closePermanently()
 	}
 }
@@ -161,6 +168,8 @@ func (s *Split) routeConn(c net.Conn) {
 		s.handshake(&peekedConn{Conn: c, first: first[0], unread: true})
 	case s.secure != nil && (first[0] == StreamByte || first[0] == PacketByte):
 		c.Close()
+	case first[0] == route.HopByte:
+		s.Hops.deliver(c)
 	case first[0] == StreamByte:
 		s.Streams.deliver(c)
 	case first[0] == PacketByte:

@@ -312,6 +312,8 @@ func (l *listeners) openPort(i config.InetServer) (net.Listener, error) {
 	l.ports = append(l.ports, split)
 	if l.split == nil {
 		l.split = split
+		// Hops wait here until the ingress part accepts them. Open fails only for a closed Split.
+		_ = split.Hops.Open()
 	} else {
 		// Only the first port accepts gossip traffic.
 		split.Streams.Close()

@@ -1,0 +1,68 @@
+package launch
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/control"
+	"github.com/supvisors/supvisors/internal/supervisor/logfile"
+)
+
+const (
+	// The access log rotates like a program's log with the default options.
+	accessLogMaxBytes = 50 << 20
+	accessLogBackups  = 10
+	// accessLogPause lets lines collect between two writes.
+	accessLogPause = 50 * time.Millisecond
+)
+
+// copyAccessLog writes the access log of an ingress to path, or discards it if path is empty. The daemon writes the
+// file, so the ingress needs no right to any folder, and a disk that hangs delays no request.
+func (in *instance) copyAccessLog(path string) {
+	m := in.m
+	var warnedAt time.Time
+	for {
+		batch, err := in.client.Call(context.Background(), control.Request{Op: control.ReadLog})
+		if err != nil || len(batch.Log) == 0 {
+			return
+		}
+		if path != "" {
+			err = m.appendAccessLog(path, keepJSONLines(batch.Log))
+		}
+		if err == nil && batch.DroppedLines > 0 {
+			err = fmt.Errorf("%d lines arrived faster than the daemon could write them", batch.DroppedLines)
+		}
+		if err != nil && time.Since(warnedAt) >= errorPeriod {
+			warnedAt = time.Now()
+			m.cfg.Log.Warn("the access log is incomplete", "file", path, "error", err)
+		}
+		<-time.After(accessLogPause)
+	}
+}
+
+// appendAccessLog opens the file for each batch, so a tool such as logrotate may move it at any time.
+func (m *Manager) appendAccessLog(path string, lines []byte) error {
+	m.accessLogMu.Lock()
+	defer m.accessLogMu.Unlock()
+	w, err := logfile.New(path, accessLogMaxBytes, accessLogBackups)
+	if err != nil {
+		return err
+	}
+	_, err = w.Write(lines)
+	return errors.Join(err, w.Close())
+}
+
+// keepJSONLines returns the complete lines that are JSON objects.
+func keepJSONLines(text []byte) []byte {
+	kept := make([]byte, 0, len(text))
+	for line := range bytes.Lines(text) {
+		if bytes.HasSuffix(line, []byte("}\n")) && json.Valid(line) {
+			kept = append(kept, line...)
+		}
+	}
+	return kept
+}
