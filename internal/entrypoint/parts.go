@@ -234,6 +234,9 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		NodeName:   node.name,
 		Supervisor: node.manager.Supervisor(),
 		Children:   node.manager.Children(),
+
+		Port:        node.ports.FirstPort(),
+		IsExclusive: store.state.IsExclusive(),
 	})
 	if err := w.opener.Open(ingressPart); err != nil {
 		return err

@@ -51,6 +51,9 @@ var imports = []subsystem{
 	{"internal/cluster", []string{"internal/legacy", "internal/process", "rules"}},
 	{"internal/auth", []string{"internal/config", "internal/listener", "internal/process", "rest", "rpc"}},
 	{"internal/supervisor", []string{"internal/config", "internal/heartbeat", "internal/listener", "internal/process"}},
+	{"internal/ingress/control", nil},
+	{"internal/ingress/launch", []string{"internal/config", "internal/ingress/control", "internal/listener", "internal/process", "internal/supervisor"}},
+	{"internal/ingress", nil},
 	{"internal/node", []string{"internal/cluster", "internal/legacy", "internal/listener", "internal/process", "rpc", "rules"}},
 	{"internal/state/backup", []string{"internal/archive", "internal/history", "internal/state", "internal/supervisor/sandbox"}},
 	{"internal/state", nil},
@@ -86,7 +89,7 @@ func daemonLayers(above string) []string {
 		"rpc", "rules", "rest", "internal/legacy", "internal/heartbeat", "internal/process", "internal/listener",
 		"internal/config", "internal/cluster", "internal/auth", "internal/supervisor", "internal/node",
 		"internal/state", "internal/history", "internal/discovery", "internal/api", "internal/daemon",
-		"internal/runstream", "internal/archive", "internal/parts", "internal/cli", "internal/entrypoint",
+		"internal/runstream", "internal/archive", "internal/ingress", "internal/parts", "internal/cli", "internal/entrypoint",
 	}
 	return all[:slices.Index(all, above)]
 }

@@ -47,7 +47,8 @@ type Status struct {
 
 // A Manager runs the ingress of a node. It is safe for concurrent use. Without routes it has no process, port or timer.
 type Manager struct {
-	cfg Config
+	cfg          Config
+	hasInherited bool
 	// ctx ends in Close.
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -117,6 +118,9 @@ func Open(cfg Config) *Manager {
 	m.work.Go(r.run)
 	return m
 }
+
+// HasInherited reports whether Open has found an ingress of the previous daemon.
+func (m *Manager) HasInherited() bool { return m.hasInherited }
 
 // Close releases the Manager. Unless Shutdown was called, the ingress keeps serving until the next Open.
 func (m *Manager) Close() {

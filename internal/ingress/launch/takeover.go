@@ -47,6 +47,7 @@ func (m *Manager) adoptPredecessors() {
 			m.removeSocketFile(id)
 			continue
 		}
+		m.hasInherited = true
 		m.newInstance(adoptProcess(m.cfg.Spawner, id), conn).follow(m.cfg.Options.AccessLog)
 	}
 }

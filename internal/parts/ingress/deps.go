@@ -3,6 +3,7 @@ package ingress
 import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -18,4 +19,8 @@ type Deps struct {
 	NodeName   string
 	Supervisor *supervisor.Supervisor
 	Children   *child.System
+	// Port is where other nodes connect. It is nil if the daemon has no TCP port.
+	Port *listener.Split
+	// IsExclusive is false if another daemon uses the state folder.
+	IsExclusive bool
 }

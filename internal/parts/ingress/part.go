@@ -6,12 +6,14 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/ingress/launch"
 )
 
 // Part runs the ingress of this node. It only connects its components, each of which has a file of its own.
 type Part struct {
-	deps   *Deps
-	router *router
+	deps    *Deps
+	router  *router
+	process *launch.Manager
 }
 
 // NewPart returns a part that is ready to be opened.
@@ -19,7 +21,8 @@ func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
 
 // Open implements base.Part.
 func (p *Part) Open() error {
-	p.openRouter(pendingManager{}, false)
+	p.openProcess()
+	p.openRouter(p.process, p.process.HasInherited())
 	return nil
 }
 
@@ -47,4 +50,7 @@ func (p *Part) Run(ctx context.Context) {
 }
 
 // Close implements base.Part.
-func (p *Part) Close() error { return nil }
+func (p *Part) Close() error {
+	p.closeProcess()
+	return nil
+}
