@@ -79,7 +79,7 @@ sim-new:
 
 # takes cures out of the code, one at a time, and expects the simulations to find each of these bugs
 planted:
-	PLANTED=1 $(GO) test ./internal/cluster/... ./internal/supervisor/nodetest -count=1 -timeout 0 -run TestPlanted -v
+	PLANTED=1 $(GO) test ./internal/cluster/... ./internal/process ./internal/supervisor/nodetest -count=1 -timeout 0 -run TestPlanted -v
 
 # make fuzz TIME=10m: each fuzz target in turn
 fuzz:
