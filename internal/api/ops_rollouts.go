@@ -146,6 +146,8 @@ type RolloutOptions struct {
 	IsForced bool
 	// ForcesMigration lets a deploy run prepare_once although an earlier one may still be running.
 	ForcesMigration bool
+	// IsSpareOptional lets a deploy continue without a spare that has failed.
+	IsSpareOptional bool
 }
 
 const (

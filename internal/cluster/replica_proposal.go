@@ -30,6 +30,10 @@ type NodeProposal struct {
 	Removed []process.Namespec `json:"removed,omitempty"`
 	// Dependencies holds the dependencies of the node's affected processes.
 	Dependencies []process.Dependency `json:"dependencies,omitempty"`
+	// Untouched lists the programs whose replicas keep running on the node, because of restart_on_deploy=false.
+	Untouched []process.Namespec `json:"untouched,omitempty"`
+	// MovesFiles is true if the node has to stop the whole app, in order to move its files to the shared folder.
+	MovesFiles bool `json:"moves_files,omitempty"`
 }
 
 // Programs returns the sorted names of all programs that the proposal affects.

@@ -48,15 +48,28 @@ func (p *changePlanner) planSpare(d *changeDraft, drafts []*changeDraft) {
 		return
 	}
 	at := slices.IndexFunc(d.targets, d.replacesRunningOn)
-	if at < 0 {
+	isUntouched := func(n NodeProposal) bool { return slices.Contains(n.Untouched, d.Program) }
+	if at < 0 || slices.ContainsFunc(p.proposal.Nodes, isUntouched) {
 		return
 	}
 	n := d.targets[at]
 	d.Spare = &Spare{Index: max(d.Before.Count, d.After.Count), Node: n.Nick}
-	reason := cmp.Or(d.After.SpareObstacle(), d.Before.SpareObstacle(), d.rejectSpareNode(n), p.checkSparePort(d, drafts))
+	reason := cmp.Or(d.After.SpareObstacle(), d.Before.SpareObstacle(), p.findJointStop(d), d.rejectSpareNode(n),
+		p.checkSparePort(d, drafts))
 	if reason != "" {
 		d.OmitSpare(reason)
 	}
+}
+
+// findJointStop returns why a node has to stop all old replicas before it can start a new one, or "".
+func (p *changePlanner) findJointStop(d *changeDraft) string {
+	switch {
+	case slices.ContainsFunc(p.proposal.Nodes, func(n NodeProposal) bool { return n.MovesFiles }):
+		return "the app stops while its files move to shared"
+	case d.After.HasAutoPort && !d.Before.HasAutoPort:
+		return "it changes to port=auto"
+	}
+	return ""
 }
 
 // replacesRunningOn reports whether a node has to stop a RUNNING replica in its turn.

@@ -30,7 +30,7 @@ var deployFlags = append([]flag{
 		long:        "force",
 		kind:        rpc.Boolean,
 		isLocal:     true,
-		description: "run prepare_once even if an earlier one may still be running",
+		description: "continue if a spare fails or an earlier prepare_once may still run",
 	},
 	planFlag,
 	outputFlag,

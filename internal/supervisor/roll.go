@@ -155,10 +155,7 @@ func sortNamesByDependency(names []string, specs map[string][]*process.Spec) (so
 		for _, spec := range specs[name] {
 			for _, need := range spec.Dependencies {
 				for _, other := range names {
-					if slices.ContainsFunc(specs[other], func(s *process.Spec) bool {
-						return need.Matches(s.QualifiedProgram(), s.Namespec()) ||
-							isReplica(s) && need.Name == s.Group+":"+s.Program
-					}) {
+					if slices.ContainsFunc(specs[other], func(s *process.Spec) bool { return meetsDependency(s, need) }) {
 						visit(other)
 					}
 				}
@@ -170,4 +167,10 @@ func sortNamesByDependency(names []string, specs map[string][]*process.Spec) (so
 		visit(name)
 	}
 	return sorted
+}
+
+// meetsDependency reports whether a dependency names a process, its program or its group.
+func meetsDependency(spec *process.Spec, need process.Dependency) bool {
+	return need.Matches(spec.QualifiedProgram(), spec.Namespec()) ||
+		isReplica(spec) && need.Name == spec.Group+":"+spec.Program
 }

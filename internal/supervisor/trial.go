@@ -58,6 +58,8 @@ type Trial struct {
 	onSoak func()
 	// beforeBatch is nil unless BeforeBatch was called.
 	beforeBatch func(context.Context, []process.Namespec)
+	// spares is set from ProveSparesFirst until the step begins.
+	spares *spareStep
 	// replicaRestarts has the replicas that the node held when the trial began, with their numbers of restarts.
 	replicaRestarts map[*proc]uint64
 

@@ -56,7 +56,17 @@ func (r *replacement) updateGroup(u *update, isNew bool) error {
 		defer r.s.removeEmptyGroup(u.name)
 		defer r.recordRuns(u)
 	}
-	return u.forEachBatch(r.cfg.DaemonCtx, u.trialBatches, func(names []string) (bool, error) {
+	beforeSpares := 0
+	plan := func() (batches [][]string) {
+		batches, beforeSpares = r.planBatches(u)
+		return batches
+	}
+	return u.forEachBatch(r.cfg.DaemonCtx, plan, func(names []string) (bool, error) {
+		if beforeSpares > 0 {
+			beforeSpares--
+		} else if err := r.proveSpares(u); err != nil {
+			return false, err
+		}
 		names, isDue := r.withoutSurplus(u, names)
 		if !isDue {
 			return false, nil

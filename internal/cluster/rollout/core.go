@@ -70,6 +70,8 @@ type Update struct {
 	Waits map[Subject]Waits `json:"waits,omitempty"`
 	// Soaks names the running roll-outs in which the sender has begun its soak.
 	Soaks map[Subject]ID `json:"soaks,omitempty"`
+	// FailedSpares holds the spares that the sender has given up in the running roll-outs.
+	FailedSpares map[Subject]FailedSpares `json:"failed_spares,omitempty"`
 }
 
 // Effects lists the actions that the driver must perform, in the order of the fields.
@@ -95,6 +97,8 @@ type Core struct {
 	waits map[Subject]Waits
 	// soaks is this node's value for Update.Soaks. It is not saved, because its loss only slows a roll-out down.
 	soaks map[Subject]ID
+	// failedSpares is this node's value for Update.FailedSpares. It is not saved, because it belongs to running tasks.
+	failedSpares map[Subject]FailedSpares
 	// resumed marks the subjects whose Prepare or Try task was interrupted by an in-place upgrade.
 	resumed  map[Subject]bool
 	identity Identity
@@ -148,6 +152,7 @@ func New(cfg Config, saved Saved) *Core {
 		updates:     map[string]Update{},
 		foreign:     map[string]bool{},
 	}
+	c.failedSpares = map[Subject]FailedSpares{}
 	c.migrations = migrationLog{open: slices.Clone(saved.Migrations), witnessed: map[witness]ID{}}
 	for _, r := range saved.Rollouts {
 		c.merge(r)
@@ -242,6 +247,8 @@ func (c *Core) UpdateFor(node string) Update {
 		Behind:      map[Subject]string{},
 		Waits:       maps.Clone(c.waits),
 		Soaks:       maps.Clone(c.soaks),
+
+		FailedSpares: maps.Clone(c.failedSpares),
 	}
 	for _, r := range c.Saved().Rollouts {
 		if IsOfApp(r) {

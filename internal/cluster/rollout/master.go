@@ -137,6 +137,7 @@ func (c *Core) advanceRollouts() (moved bool) {
 	for _, subject := range c.subjects() {
 		r := *c.rollouts[subject]
 		c.collectWaits(&r)
+		c.collectFailedSpares(&r)
 		c.suspectMigration(&r)
 		c.withdrawInMinority(&r)
 		c.advance(&r)

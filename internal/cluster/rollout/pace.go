@@ -58,7 +58,7 @@ func (c *Core) giveTurns(r *Rollout) {
 			free--
 		}
 	}
-	turns += max(0, min(free, len(r.Nodes)-turns))
+	turns += max(0, min(free, c.limitTurnsBySpares(r)-turns))
 	r.StartedNodes = max(turns, min(r.Pace.EarlyNodes, len(r.Nodes)))
 	r.NodesAhead = r.StartedNodes - turns
 }

@@ -93,7 +93,7 @@ func (r *Rollout) warningLines() (lines []string) {
 	for _, node := range r.leftOutAsLost() {
 		lines = append(lines, "warning: "+node+" was lost and is left out; it catches up when it returns")
 	}
-	return lines
+	return append(lines, r.describeLostSpares()...)
 }
 
 // removalLines is ProgressLines for an undeploy.

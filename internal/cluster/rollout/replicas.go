@@ -19,6 +19,9 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 		case r.Phase == Changing && r.Stage == InTurn:
 			plan := change.PlanTurns(r.Nodes[:r.StartedNodes])
 			plan.Sick = r.Sick
+			if !r.wantsSpare(&change) {
+				plan.Spare = nil
+			}
 			plans = append(plans, plan)
 		case r.Phase == RollingBack && r.Stage == InTurn:
 			plan := change.PlanRollback()
@@ -84,13 +87,16 @@ func (r *Rollout) IsOutdated(node string, h Inventory) bool {
 	return h.Behind != "" || h.Unsure || !h.InUse().Is(r.Complete())
 }
 
-// DescribeReplicas returns a line for each count that changes, and a warning for each program with pending replicas.
+// DescribeReplicas returns a line for each count that changes, and warnings about pending replicas and missing spares.
 func (o *Request) DescribeReplicas() (counts, warnings []string) {
 	for _, change := range o.Replicas {
 		if line := change.DescribeCount(); line != "" {
 			counts = append(counts, line)
 		}
 		if line := change.DescribePending(); line != "" {
+			warnings = append(warnings, line)
+		}
+		if line := change.DescribeNoSpare(); line != "" {
 			warnings = append(warnings, line)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // Subject names a thing that has versions and can be rolled out, such as "set main" or "release shop".
@@ -233,6 +234,10 @@ type Request struct {
 	IsRollback bool `json:"is_rollback,omitempty"`
 	// IsForced is true if the roll-out ignores the budgets of unavailable replicas.
 	IsForced bool `json:"forced,omitempty"`
+	// IsSpareOptional is true if a deploy continues without a spare that has failed.
+	IsSpareOptional bool `json:"spare_optional,omitempty"`
+	// JudgedByRequests lists the programs whose real requests can fail the version; see RequestTally.
+	JudgedByRequests []process.Namespec `json:"judged_by_requests,omitempty"`
 	// CodeNodes lists the entries of Nodes that get the code of an app, in the order of preference for prepare_once.
 	CodeNodes []string `json:"code_nodes,omitempty"`
 	// Sick lists the nodes that are up, but left out. Each is missing from Nodes, or is in Rollout.LeftOut.
@@ -309,6 +314,8 @@ type Rollout struct {
 	NodesAhead int `json:"nodes_ahead,omitempty"`
 	// EarlyReturns lists the nodes that roll back ahead of their turn; see Pace.ReturnsEarly.
 	EarlyReturns []string `json:"early_returns,omitempty"`
+	// DroppedSpares names the spares that have failed, and without which the roll-out has continued.
+	DroppedSpares []string `json:"dropped_spares,omitempty"`
 }
 
 // State returns the state of the roll-out as users see it: the result of Phase.State, or Degraded.
@@ -358,7 +365,7 @@ func (r *Rollout) compare(o *Rollout) int {
 		slices.Compare(r.Failing, o.Failing), cmp.Compare(len(r.Notes), len(o.Notes)),
 		slices.Compare(r.LeftOut, o.LeftOut), cmp.Compare(r.AfterNode, o.AfterNode),
 		cmp.Compare(o.NodesAhead, r.NodesAhead), slices.Compare(r.EarlyReturns, o.EarlyReturns),
-		slices.Compare(r.Sick, o.Sick),
+		slices.Compare(r.Sick, o.Sick), slices.Compare(r.DroppedSpares, o.DroppedSpares),
 	)
 }
 

@@ -40,6 +40,7 @@ func playSubjects(seed uint64, subjects ...Subject) *world {
 	w.nodes[0].takes = seed%7 != 0
 	w.nodes[0].isEmpty = seed%3 == 0
 	w.nodes[0].skew = time.Duration(int(seed%4)-1) * time.Hour
+	w.hasSpares = seed%2 == 1
 	if seed%4 == 0 {
 		w.migrationTime = 8 * time.Second
 	}
@@ -143,6 +144,14 @@ func TestPlanted(t *testing.T) {
 			Without:   "isProved",
 			Test:      "TestSimulationOfApps",
 			Violation: "are not ready",
+		},
+		{
+			Fault:     "a later node does not wait for the spare",
+			File:      "internal/cluster/rollout/pace.go",
+			Fix:       "c.limitTurnsBySpares(r)",
+			Without:   "len(r.Nodes)",
+			Test:      "TestSimulationOfApps",
+			Violation: "before the spare",
 		},
 		{
 			Fault:     "a lost node is waited for",

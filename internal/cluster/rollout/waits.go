@@ -31,11 +31,12 @@ func (c *Core) NoteWait(subject Subject, text string) {
 	c.notify(c.master)
 }
 
-// forgetEndedWaits drops the waits and soaks of the roll-outs that have ended, so that updates stay small.
+// forgetEndedWaits drops the waits, soaks and failed spares of ended roll-outs, so that updates stay small.
 func (c *Core) forgetEndedWaits() {
 	hasEnded := func(subject Subject) bool { return c.rollouts[subject] == nil || c.rollouts[subject].Phase.Ended() }
 	maps.DeleteFunc(c.waits, func(subject Subject, _ Waits) bool { return hasEnded(subject) })
 	maps.DeleteFunc(c.soaks, func(subject Subject, _ ID) bool { return hasEnded(subject) })
+	maps.DeleteFunc(c.failedSpares, func(subject Subject, _ FailedSpares) bool { return hasEnded(subject) })
 }
 
 // collectWaits adds the new waits of all nodes to the notes of a running roll-out. Only the Master calls it.

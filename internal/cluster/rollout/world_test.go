@@ -22,6 +22,8 @@ type world struct {
 	// soak is copied into each request, and pace into those of apps.
 	soak time.Duration
 	pace Pace
+	// hasSpares gives each request for an app a spare, on one node after another.
+	hasSpares bool
 	// migrationTime prolongs each Migrate task.
 	migrationTime time.Duration
 
@@ -228,6 +230,7 @@ func (w *world) applyEffects(h *host) {
 	}
 	for _, r := range h.core.Saved().Rollouts {
 		w.checkPace(&r)
+		w.checkSpares(&r)
 		if r.Phase >= Committing && slices.ContainsFunc(r.Nodes, func(node string) bool {
 			return !slices.Contains(w.tried[r.To.Sum], node) && r.takesPart(node) && !r.IsFinal
 		}) {
@@ -327,6 +330,9 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 		o.AfterNodes = o.Nodes
 		o.CodeNodes = o.Nodes
 		o.Pace = w.pace
+		if w.hasSpares {
+			o.Replicas = changeWithSpare(o.Nodes[len(w.bad)%len(o.Nodes)])
+		}
 	}
 	if subject.Kind() != Set {
 		o.MigrationTimeout = migrationTimeout

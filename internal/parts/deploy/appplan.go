@@ -145,7 +145,9 @@ func (a *apps) planGroups(ctx context.Context, name string, cfg *config.Config, 
 			return fmt.Errorf("this version would break the app %s: %w", b.App, cfg.AppError(b.App))
 		}
 	}
+	movesFiles := found.Replicas.MovesFiles // planShared has set it.
 	found.Replicas = a.preflightReplicas(cfg.Groups, a.affects(name))
+	found.Replicas.MovesFiles = movesFiles
 	planned, err := a.deps.Supervisor.PlanGroups(cfg, a.groupsOf(name, cfg))
 	if err != nil {
 		return err

@@ -119,7 +119,9 @@ func (r *versionStore) findReplacedLinks(dir releaseDir, next string) replacedLi
 
 // planShared warns about the live data that a version would move, and fails if that data cannot move.
 func (a *apps) planShared(dir releaseDir, number int, found *preflightResult) error {
-	warnings, err := a.findReplacedLinks(dir, folderOf(number)).warn()
+	links := a.findReplacedLinks(dir, folderOf(number))
+	found.Replicas.MovesFiles = a.mustStopForLinks(links)
+	warnings, err := links.warn()
 	if err != nil {
 		return err
 	}
@@ -129,6 +131,7 @@ func (a *apps) planShared(dir releaseDir, number int, found *preflightResult) er
 		return nil
 	}
 	for _, m := range data.plan(added...) {
+		found.Replicas.MovesFiles = true
 		text := fmt.Sprintf("shared: the app has written %s, so it stops on this node while the data moves to %s",
 			m.From, m.To)
 		if dir.hasContent(m.To) {
@@ -197,14 +200,20 @@ func (a *apps) switchShared(t rollout.Task, trial *supervisor.Trial) (resume fun
 		}
 		return a.switchAdded(dir, t, links.report, whileStopped)
 	}
-	// An app whose data had to be set aside before may be one that saves only when it stops.
-	maySaveAtStop := len(links.names) > 0 && dir.hasOwn(unsharedFolder) && a.restartsSingleProcess(name)
-	if links.hasCopies() || maySaveAtStop {
+	if a.mustStopForLinks(links) {
 		err = whileStopped(change)
 	} else {
 		err = change()
 	}
 	return resume, err
+}
+
+// mustStopForLinks reports whether an app has to stop while the links of its shared files are restored.
+func (a *apps) mustStopForLinks(links replacedLinks) bool {
+	// An app whose data had to be set aside before may be one that saves only when it stops.
+	maySaveAtStop := len(links.names) > 0 && links.dir.hasOwn(unsharedFolder) &&
+		a.restartsSingleProcess(links.dir.Release.Name)
+	return links.hasCopies() || maySaveAtStop
 }
 
 // reportTo returns a function that adds a line about an app to the history and to the notes of a trial.
@@ -267,8 +276,9 @@ func (a *apps) switchAdded(
 	if err := a.recordSharedLater(name, data.sources, added); err != nil {
 		return err
 	}
-	// A single process stops in any case, and may write its data only then.
-	if !a.restartsSingleProcess(name) && len(data.plan(added...)) == 0 {
+	// A single process without a spare stops first in any case, and may write its data only then.
+	stopsFirst := a.restartsSingleProcess(name) && len(t.Rollout.SparesOn(a.deps.NodeName)) == 0
+	if !stopsFirst && len(data.plan(added...)) == 0 {
 		return a.linkAdded(data, next, added)
 	}
 	return whileStopped(func() error {

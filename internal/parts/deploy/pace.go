@@ -31,7 +31,7 @@ func rankNodes(v *cluster.View, changes []cluster.ReplicaChange) map[string]urge
 		if p == nil || p.Options.IsJob {
 			continue
 		}
-		for _, r := range p.Replicas {
+		for _, r := range p.RegularReplicas() {
 			switch {
 			case r.IsStopped, r.WillMove:
 			case r.Progress != cluster.ReplicaReady:

@@ -150,6 +150,8 @@ func (d *driver) preflightCluster(
 			Parallel:      o.Parallel,
 			Soak:          o.Soak,
 			By:            caller.From(ctx),
+
+			IsSpareOptional: o.IsSpareOptional,
 		},
 	}
 	for _, node := range slices.Sorted(maps.Keys(missing)) {
@@ -198,6 +200,7 @@ func (d *driver) preflightCluster(
 	setScope(&t.Request, preflights, d.view())
 	d.draftReplicas(t, c.master, hasMaster && !master.KnowsReplicas)
 	t.planPace(d.deps.Scheduler.View(), c, o)
+	d.draftSpares(t)
 	last := rolloutFor(c.rollouts, q.Subject)
 	t.IsAllAtOnce = last.Complete().Number == 0 && o.First == "" && d.startsOnlyReplicas(t)
 	return t, nil

@@ -16,17 +16,17 @@ func (d *driver) soak(ctx context.Context, k subjectKind, r *rollout.Rollout, tr
 	d.mu.Lock()
 	ran := d.runningBefore[r.Subject]
 	d.mu.Unlock()
-	trial.OnSoak(func() {
+	onSoak := func() {
 		d.dispatch(func(c *rollout.Core) { c.SoakBegan(r.Subject) })
 		d.reportSoak(r)
-	})
+	}
 	for range 2 {
 		if trial.Err() == nil {
 			if err := refreshTemplates(ctx, k, r.Subject.Name(), trial, ran); err != nil {
 				return err
 			}
 		}
-		if err := trial.Soak(ctx, r.Soak); err != nil {
+		if err := trial.soakWithRequests(ctx, r.Soak, onSoak); err != nil {
 			return d.explainFailure(err)
 		}
 	}

@@ -38,9 +38,9 @@ func (d *driver) preflightReplicas(groups []config.Group, affects func(*process.
 			}
 		}
 	}
-	isKept := map[process.Namespec]bool{}
+	kept := map[process.Namespec]*config.ReplicaTemplate{}
 	for _, t := range affectedTemplates(groups, affects) {
-		isKept[t.Name()] = true
+		kept[t.Name()] = t
 		found.Programs = append(found.Programs, process.ReplicatedProgram{
 			Group:          t.Name().Group,
 			Program:        t.Program,
@@ -50,8 +50,10 @@ func (d *driver) preflightReplicas(groups []config.Group, affects func(*process.
 		})
 	}
 	for _, t := range affectedTemplates(d.deps.Supervisor.Active(), affects) {
-		if !isKept[t.Name()] {
+		if next := kept[t.Name()]; next == nil {
 			found.Removed = append(found.Removed, t.Name())
+		} else if sum := t.First.App.SectionSum; sum != "" && sum == next.First.App.SectionSum {
+			found.Untouched = append(found.Untouched, t.Name())
 		}
 	}
 	return found
@@ -157,10 +159,24 @@ func findNodeless(
 	return problems
 }
 
-// planReplicas fixes the counts of a request and the nodes of its new replicas.
+// draftSpares plans the replicas again once the order of the nodes is final, because a spare belongs on the first node
+// that stops a replica.
+func (d *driver) draftSpares(t *draftOrder) {
+	if !slices.ContainsFunc(t.Replicas, func(c cluster.ReplicaChange) bool { return c.After != nil && c.After.HasDomain }) {
+		return
+	}
+	slices.SortFunc(t.proposal.Nodes[:len(t.Nodes)], func(a, b cluster.NodeProposal) int {
+		return slices.Index(t.Nodes, a.Nick) - slices.Index(t.Nodes, b.Nick)
+	})
+	_ = d.planReplicas(&t.Request, t.proposal) // draftReplicas has reported the errors, and the Master checks again.
+}
+
+// planReplicas fixes the counts of a request, the nodes of its new replicas, and the programs that requests judge.
 func (d *driver) planReplicas(o *rollout.Request, proposal cluster.ReplicaProposal) (err error) {
 	if len(proposal.Nodes) > 0 {
-		o.Replicas, err = d.deps.Scheduler.View().PlanReplicas(proposal)
+		v := d.deps.Scheduler.View()
+		o.Replicas, err = v.PlanReplicas(proposal)
+		o.JudgedByRequests = findJudgedPrograms(v, o)
 	}
 	return err
 }

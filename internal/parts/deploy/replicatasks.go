@@ -47,6 +47,10 @@ func describeReplica(r cluster.ReplicaView) string {
 	return missingProcess{Name: r.Name.String(), Reason: r.Reason}.String()
 }
 
+func describeUnstopped(r cluster.ReplicaView) string {
+	return r.Name.String() + " has not stopped on " + r.Nick
+}
+
 // findUnstarted returns the replicas that the Master has yet to start on the local node.
 func findUnstarted(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 	isLocal := func(o cluster.Offer) bool { return o.Identifier == v.Self.Identifier }
@@ -55,7 +59,7 @@ func findUnstarted(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 		if p == nil || p.Options.IsJob || !slices.ContainsFunc(p.Offers, isLocal) {
 			continue
 		}
-		for _, replica := range p.Replicas {
+		for _, replica := range p.RegularReplicas() {
 			isHere := replica.Nick == v.Self.Nick || replica.Destination == v.Self.Nick
 			isUnstarted := replica.Info == nil || replica.Info.State == process.Stopped
 			if isHere && isUnstarted && !replica.IsStopped {
@@ -86,11 +90,14 @@ func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 		}
 		for _, surplus := range p.Surplus {
 			if !surplus.Info.IsRunOfApp() {
-				b.changing = append(b.changing, surplus.Name.String()+" has not stopped on "+surplus.Nick)
+				b.changing = append(b.changing, describeUnstopped(surplus))
 			}
 		}
+		if spare := p.Spare(); spare != nil {
+			b.changing = append(b.changing, describeUnstopped(*spare))
+		}
 		if !p.Options.IsJob {
-			for _, replica := range p.Replicas {
+			for _, replica := range p.RegularReplicas() {
 				if !staysOnSickNode(r, replica) {
 					b.addReplica(v, &change, replica)
 				}

@@ -110,5 +110,5 @@ func (d *driver) beginTrial(ctx context.Context, k subjectKind, t rollout.Task, 
 	trial.Include(func(spec *process.Spec) bool { return changed[spec.Namespec()] && affects(spec) },
 		func(ns process.Namespec) bool { return slices.Contains(origin.Failed, ns) || tolerated.has(ns) })
 	d.deps.Log.Info("the trial of " + r.Subject.Title(t.Version) + " continues after the upgrade")
-	return d.explainFailure(trial.Soak(ctx, r.Soak))
+	return d.explainFailure(trial.soakWithRequests(ctx, r.Soak, func() {}))
 }

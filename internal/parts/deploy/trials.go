@@ -22,6 +22,8 @@ type openTrial struct {
 	*supervisor.Trial
 	began  time.Time
 	cancel context.CancelFunc
+	// requests is the zero value unless real requests judge the version.
+	requests requestJudge
 }
 
 // newTrial returns a trial that acts for the caller of ctx, but does not end with ctx. The processes in ran were
@@ -123,6 +125,9 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	trial := d.newTrial(ctx, t.Rollout.Subject, r.IsFinal, mustRun)
 	trial.SkipSurplus(func(spec *process.Spec) bool { return r.IsSurplus(d.deps.NodeName, spec) })
 	d.keepServingUntilTurn(t, trial)
+	trial.requests = d.newRequestJudge(r)
+	spares := &spareTrial{driver: d, rollout: r, trial: trial}
+	spares.register(ctx)
 	stopCancelling := context.AfterFunc(ctx, trial.cancel)
 	err := d.beginTrial(ctx, k, t, trial)
 	if err == nil || r.IsFinal {
@@ -146,14 +151,14 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	if err != nil {
 		trial.close()
-		return rollout.Outcome{Err: err}
+		return rollout.Outcome{Err: spares.explain(err)}
 	}
 	result := trial.Result()
 	warnings := d.warnAboutChecks(ctx, result.Checked)
 	d.keepWatching(r, trial)
 	templates := k.writtenTargets(r.Subject.Name())
 	return rollout.Outcome{
-		Notes:   append(d.describeTrial(k, r.Subject, result, templates), warnings...),
+		Notes:   slices.Concat(d.describeTrial(k, r.Subject, result, templates), trial.requests.describe(ctx), warnings),
 		Checked: len(result.Checked) + len(templates),
 	}
 }
@@ -205,6 +210,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	if wasRestarted {
 		trial = d.newTrial(ctx, t.Rollout.Subject, false, nil)
 		trial.began = time.UnixMilli(r.ID.StartedAt)
+		trial.requests = d.newRequestJudge(r)
 		d.keepWatching(r, trial)
 	}
 	checkedBefore := trial.Result().Checked
@@ -225,7 +231,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	})
 	if len(checked) > 0 {
 		outcome.Notes = []string{"judged " + listProcesses(checked)}
-		outcome.Notes = append(outcome.Notes, d.warnAboutChecks(ctx, checked)...)
+		outcome.Notes = slices.Concat(outcome.Notes, trial.requests.describe(ctx), d.warnAboutChecks(ctx, checked))
 		outcome.Checked = len(checked)
 	}
 	return outcome

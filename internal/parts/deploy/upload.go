@@ -221,6 +221,7 @@ func parseUploadQuery(rawQuery string) (q uploadQuery, err error) {
 	}
 	q.RolloutOptions, err = api.NewRolloutOptions(first, parallel, soak, withoutMissing)
 	q.ForcesMigration = force
+	q.IsSpareOptional = force
 	q.HasSoak = values.Has("soak")
 	q.HasParallel = values.Has("parallel")
 	return q, err

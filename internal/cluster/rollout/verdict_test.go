@@ -1,0 +1,39 @@
+package rollout
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func TestRequestsJudgeVersion(t *testing.T) {
+	tests := []struct {
+		tally                   RequestTally
+		failsAtOnce, failsAtEnd bool
+	}{
+		{tally: RequestTally{}},
+		{tally: RequestTally{Ended: 4, Failed: 4}},
+		{tally: RequestTally{Ended: 5, Failed: 5}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 100, Failed: 5}},
+		{tally: RequestTally{Ended: 99, Failed: 5}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 100, Failed: 45, OldShare: 0.2}},
+		{tally: RequestTally{Ended: 100, Failed: 46, OldShare: 0.2}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 100, Failed: 100, OldShare: 0.5}},
+		{tally: RequestTally{Ended: 1, Failed: 1, Timeouts: 1}, failsAtEnd: true},
+		{tally: RequestTally{Ended: 2, Failed: 1, Timeouts: 1}},
+	}
+	for _, test := range tests {
+		atOnce, atEnd := test.tally.Judge(false), test.tally.Judge(true)
+		if (atOnce != nil) != test.failsAtOnce || (atEnd != nil) != test.failsAtEnd {
+			t.Errorf("%v: got %v during the soak, and %v at its end", test.tally, atOnce, atEnd)
+		}
+	}
+}
+
+func TestRequestsErrorNamesCountsAndFlag(t *testing.T) {
+	tally := RequestTally{Program: process.Namespec{Group: "shop", Process: "web"}, Ended: 12, Failed: 7, OldShare: 0.012}
+	const want = "shop:web: 7 of 12 requests failed (previous version: 1.2%). To deploy the version regardless, use --soak 0"
+	if err := tally.Judge(false); err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}

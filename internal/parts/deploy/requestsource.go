@@ -1,0 +1,62 @@
+package deploy
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Traffic has the counts of the requests to the programs with a domain.
+type Traffic interface {
+	// LocalReplicas returns the sums for each replica of a version that has had requests on this node.
+	LocalReplicas(ctx context.Context, program process.Namespec, version int) []route.ReplicaCounts
+	// OldShare returns the share of failed requests of a version in the whole cluster, in its last five minutes or
+	// since the given time, whichever is higher.
+	OldShare(ctx context.Context, program process.Namespec, version int, since time.Time) float64
+}
+
+// rolloutRequests implements requestSource for the new version of a roll-out.
+type rolloutRequests struct {
+	driver  *driver
+	rollout *rollout.Rollout
+}
+
+func (d *driver) newRequestJudge(r *rollout.Rollout) requestJudge {
+	if d.deps.Traffic == nil {
+		return requestJudge{}
+	}
+	return requestJudge{programs: r.JudgedByRequests, source: rolloutRequests{driver: d, rollout: r}}
+}
+
+func (s rolloutRequests) findTimeout(program process.Namespec) (time.Duration, bool) {
+	for _, p := range s.driver.deps.Supervisor.Processes() {
+		if p.Spec.Group == program.Group && p.Spec.Program == program.Process && p.Spec.App.Version == s.rollout.To.Number {
+			return p.Spec.RequestTimeout, true
+		}
+	}
+	return 0, false
+}
+
+// countRequests leaves out a spare without which the roll-out has continued.
+func (s rolloutRequests) countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally {
+	dropped := rolloutFor(s.driver.snapshot().Rollouts, s.rollout.Subject).DroppedSpares
+	tally := rollout.RequestTally{Program: program}
+	for _, c := range s.driver.deps.Traffic.LocalReplicas(ctx, program, s.rollout.To.Number) {
+		if name := (process.Namespec{Group: program.Group, Process: c.Replica}); slices.Contains(dropped, name.String()) {
+			continue
+		}
+		tally.Ended += c.Requests
+		tally.Failed += c.Failed
+		tally.Timeouts += c.Timeouts
+		tally.Open += c.Open
+	}
+	return tally
+}
+
+func (s rolloutRequests) fetchOldShare(ctx context.Context, program process.Namespec) float64 {
+	return s.driver.deps.Traffic.OldShare(ctx, program, s.rollout.From.Number, time.UnixMilli(s.rollout.ID.StartedAt))
+}

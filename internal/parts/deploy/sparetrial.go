@@ -1,0 +1,158 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// spareTrial is the step of a Try task in which the spares of this node start and soak, before any replica stops.
+type spareTrial struct {
+	driver  *driver
+	rollout *rollout.Rollout
+	// trial is the trial of the task.
+	trial *openTrial
+	// isProving is true from the start of the step until the spares have passed.
+	isProving bool
+}
+
+// register makes the update of the task's trial carry out the step, if this node has spares.
+func (s *spareTrial) register(ctx context.Context) {
+	changes := s.rollout.SparesOn(s.driver.deps.NodeName)
+	if len(changes) == 0 {
+		return
+	}
+	var programs []process.Namespec
+	for _, change := range changes {
+		programs = append(programs, change.Program)
+	}
+	s.trial.ProveSparesFirst(programs, func() error {
+		if !s.rollout.ToleratesFailedSpare() {
+			s.isProving = true
+			err := s.prove(ctx, s.trial, changes...)
+			s.isProving = err != nil
+			return err
+		}
+		var proofs sync.WaitGroup
+		for _, change := range changes {
+			proofs.Go(func() { s.proveOptional(ctx, change) })
+		}
+		proofs.Wait()
+		return ctx.Err()
+	})
+}
+
+// prove waits until the Master has started the spares of the changes, and soaks them under the given trial.
+func (s *spareTrial) prove(ctx context.Context, trial *openTrial, changes ...cluster.ReplicaChange) error {
+	d, r := s.driver, s.rollout
+	var names []process.Namespec
+	for _, change := range changes {
+		find := func(v *cluster.View, _ *rollout.Rollout) replicaBacklog { return findUnstartedSpare(v, &change) }
+		if err := d.awaitReplicas(ctx, r, assignTimeout, find).err(); err != nil {
+			return err
+		}
+		if v := d.deps.Scheduler.View(); hasStartedSpare(v, &change) {
+			names = append(names, change.SpareName())
+		} else {
+			s.drop(ctx, change, "its program is stopped or disabled, or the node is drained")
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	isSpare := func(spec *process.Spec) bool { return slices.Contains(names, spec.Namespec()) }
+	trial.IncludeReplicas(s.trial.began, isSpare, func(*process.Spec) bool { return false })
+	return trial.soakWithRequests(ctx, r.Soak, func() {
+		if r.Soak > noticeableWait {
+			d.noteWait(r.Subject, fmt.Sprintf("the spare %s to soak for %v", listProcesses(names), r.Soak))
+		}
+	})
+}
+
+// proveOptional proves a spare under a trial of its own, so that its failure does not end the task.
+func (s *spareTrial) proveOptional(ctx context.Context, change cluster.ReplicaChange) {
+	trial := s.driver.newTrial(ctx, s.rollout.Subject, false, nil)
+	trial.requests = s.trial.requests.forProgram(change.Program)
+	err := s.prove(ctx, trial, change)
+	trial.close()
+	if err != nil && ctx.Err() == nil {
+		reason, _, _ := strings.Cut(err.Error(), "\n")
+		s.drop(ctx, change, reason)
+	}
+}
+
+// drop continues the roll-out without a spare. It waits for the spare's removal, because a spare that is tried again
+// could take the pid file or the fixed port of a replica that has just stopped.
+func (s *spareTrial) drop(ctx context.Context, change cluster.ReplicaChange, reason string) {
+	d, subject, name := s.driver, s.rollout.Subject, change.SpareName()
+	warning := fmt.Sprintf("warning: the roll-out continues without the spare %s: %s", name, escapeControls(reason))
+	d.dispatch(func(c *rollout.Core) {
+		c.NoteWait(subject, warning)
+		c.DropSpare(subject, name.String())
+	})
+	// If the spare stays, the Master's Launch task reports that.
+	d.awaitReplicas(ctx, s.rollout, assignTimeout, func(v *cluster.View, _ *rollout.Rollout) replicaBacklog {
+		return findRemainingSpare(v, &change)
+	})
+}
+
+// explain adds the remedies to a failure of the task that has to do with a spare.
+func (s *spareTrial) explain(err error) error {
+	if bad, ok := errors.AsType[*supervisor.UnhealthyError](s.trial.Err()); ok && s.isFailedStartBesideSpare(bad) {
+		err = fmt.Errorf("%w\n%s", err, cluster.SpareCure)
+	}
+	if _, isVerdict := errors.AsType[*rollout.RequestsError](err); s.isProving && !isVerdict {
+		err = fmt.Errorf("%w\nThe spare has not passed, so no serving replica of its program was stopped. "+
+			"To continue without a spare, use --force", err)
+	}
+	return err
+}
+
+func (s *spareTrial) isFailedStartBesideSpare(bad *supervisor.UnhealthyError) bool {
+	program := process.Namespec{Group: bad.Info.Group, Process: bad.Info.Program}
+	isOwn := func(change cluster.ReplicaChange) bool { return change.Program == program }
+	hasFailedStart := bad.Info.State == process.Backoff || bad.Info.State == process.Fatal
+	return hasFailedStart && slices.ContainsFunc(s.rollout.SparesOn(s.driver.deps.NodeName), isOwn)
+}
+
+// hasStartedSpare reports whether the Master has started the spare of a change. It may have failed since.
+func hasStartedSpare(v *cluster.View, change *cluster.ReplicaChange) bool {
+	p := v.Program(change.Program)
+	if p == nil || p.Spare() == nil {
+		return false
+	}
+	info := p.Spare().Info
+	return info != nil && info.Replica.Version == change.Version && info.State != process.Stopped
+}
+
+// findUnstartedSpare returns the spare of a change if the Master has yet to start it on the local node.
+func findUnstartedSpare(v *cluster.View, change *cluster.ReplicaChange) (b replicaBacklog) {
+	isDisabledHere := func(o cluster.Offer) bool { return o.Identifier == v.Self.Identifier && o.IsDisabled }
+	switch p := v.Program(change.Program); {
+	case p == nil, p.Spare() == nil, hasStartedSpare(v, change):
+	case v.Self.Availability != cluster.Serving, slices.ContainsFunc(p.Offers, isDisabledHere):
+	default:
+		b.changing = []string{describeReplica(*p.Spare())}
+	}
+	return b
+}
+
+// findRemainingSpare returns the spare of a change if it is still planned, or still has a process.
+func findRemainingSpare(v *cluster.View, change *cluster.ReplicaChange) (b replicaBacklog) {
+	if p := v.Program(change.Program); p != nil {
+		for _, r := range slices.Concat(p.Replicas, p.Surplus) {
+			if r.IsSpare {
+				b.changing = append(b.changing, describeUnstopped(r))
+			}
+		}
+	}
+	return b
+}
