@@ -268,6 +268,8 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 
 		Enrollment:   node.enrollment,
 		StopCommands: commands.StopCommands,
+
+		TryIngressPorts: ingressPart.TryPorts,
 	})
 	if err := w.opener.Open(rollouts); err != nil {
 		return err

@@ -47,7 +47,9 @@ func (a *apps) checkNodesKnowDomains(ctx context.Context, c clusterStatus, q pre
 }
 
 // planDomains checks that this node can serve the domains that an app has in cfg, and adds their names to found.
-func (a *apps) planDomains(q preflightRequest, manifest files, cfg *config.Config, found *preflightResult) error {
+func (a *apps) planDomains(
+	ctx context.Context, q preflightRequest, manifest files, cfg *config.Config, found *preflightResult,
+) error {
 	last := rolloutFor(a.snapshot().Rollouts, q.Subject)
 	hadDomains := len(last.CompleteClaims()) > 0
 	app, _ := cfg.App(q.Subject.Name())
@@ -59,8 +61,10 @@ func (a *apps) planDomains(q preflightRequest, manifest files, cfg *config.Confi
 		return nil
 	case !a.keepsSecrets():
 		return errDomainNeedsSecrets
+	case hadDomains: // One closed port must not block a fix. The replicas of this node serve through the others.
+		return nil
 	}
-	return nil
+	return a.deps.TryIngressPorts(ctx)
 }
 
 // claimDomains adds the names that the nodes have found to the request. The Master repeats the check, because another

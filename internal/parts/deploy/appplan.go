@@ -54,7 +54,7 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 	return a.withDraft(draft, manifest, func(cfg *config.Config) error {
 		found.Warnings = append(found.Warnings, lintOnNode(ctx, name, manifest, cfg)...)
 		err := errors.Join(a.planPath(q, used, cfg, found), a.planGroups(ctx, name, cfg, found),
-			a.planDomains(q, manifest, cfg, found))
+			a.planDomains(ctx, q, manifest, cfg, found))
 		former, _ := a.readManifest(name, used.App.ManifestSum) // Without it, all limits count as new.
 		found.Replicas.Limits = newLimits(found.Limits, former, manifest)
 		return err

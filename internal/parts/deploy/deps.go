@@ -38,6 +38,8 @@ type Deps struct {
 	Enrollment *enroll.Manager
 	// StopCommands ends the one-off commands of an app, and waits for their end.
 	StopCommands func(app string)
+	// TryIngressPorts returns an error if this node cannot open a port of its [ingress] section.
+	TryIngressPorts func(context.Context) error
 
 	// startGate is the result of CaughtUp. It is set by Open.
 	startGate <-chan struct{}
