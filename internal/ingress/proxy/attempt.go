@@ -43,7 +43,7 @@ func newAttempt(x *exchange, r *replica) *attempt {
 	return a
 }
 
-// end must be called once for each attempt. It closes the connection unless the response was read to its end.
+// end must be called at least once for each attempt. It closes the connection unless the response was read to its end.
 func (a *attempt) end() {
 	a.cancel(nil)
 	a.exchange.proxy.balancer.end(a)

@@ -140,7 +140,7 @@ func (b *balancer) noteUnreachable(r *replica) {
 func (b *balancer) end(a *attempt) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.attempts[a] != streaming {
+	if phase, isOpen := b.attempts[a]; isOpen && phase != streaming {
 		a.replica.load.endRequest()
 	}
 	delete(b.attempts, a)

@@ -87,7 +87,7 @@ func (t *responseTimer) stop() {
 	t.pause()
 }
 
-// A responseBody counts the bytes of a response, and reports a connection that breaks in it.
+// A responseBody counts the bytes of a response, and reports its end to the attempt.
 type responseBody struct {
 	io.ReadCloser
 	attempt *attempt
@@ -96,7 +96,9 @@ type responseBody struct {
 func (b *responseBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.attempt.exchange.bytes += int64(n)
-	if err != nil && err != io.EOF {
+	if err == io.EOF {
+		b.attempt.end() // The replica is free before the client has the last byte, and can send its next request.
+	} else if err != nil {
 		b.attempt.noteBrokenResponse()
 	}
 	return n, err

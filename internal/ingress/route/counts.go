@@ -44,8 +44,7 @@ func (c *ProgramCounts) Add(other ProgramCounts) {
 	c.DurationSum += other.DurationSum
 }
 
-// ReplicaCounts counts the requests to a replica on this node, wherever they have entered the cluster. A report can
-// have several items with the same name and version, if the replica has started again.
+// ReplicaCounts counts the requests to a replica on this node, wherever they have entered the cluster.
 type ReplicaCounts struct {
 	App     string `json:"app"`
 	Program string `json:"program"`
@@ -54,7 +53,8 @@ type ReplicaCounts struct {
 	Version int    `json:"version"`
 	// Requests counts those that got a response or have failed. Clients that gave up are not counted.
 	Requests uint64 `json:"requests,omitempty"`
-	// Failed counts the Requests with a status of 500 or more, a broken connection or a timeout.
+	// Failed counts the Requests with a status of 500 or more, a broken connection or a timeout. If the connection
+	// breaks during the response, the request may have been in an earlier report.
 	Failed uint64 `json:"failed,omitempty"`
 	// Timeouts counts the Failed requests that timed out.
 	Timeouts uint64 `json:"timeouts,omitempty"`
