@@ -1,11 +1,18 @@
 package process
 
 import (
+	"flag"
 	"math/rand/v2"
 	"testing"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/domain"
+	_ "github.com/supvisors/supvisors/internal/testutil/storytest" // It declares -brief, which TestPlanted passes.
+)
+
+var (
+	drainSeeds     = flag.Uint64("seeds", 2000, "number of runs of TestDrainSimulation")
+	firstDrainSeed = flag.Uint64("first", 1, "the seed of the first run")
 )
 
 const testRequestTimeout = 5 * time.Second
@@ -38,7 +45,7 @@ func TestAdoptedChildIsDrained(t *testing.T) {
 // TestDrainSimulation stops a replica repeatedly, amid random events and upgrades in place. The signal must come
 // exactly when the requests, the stop delay of a service and the dependents are all done with.
 func TestDrainSimulation(t *testing.T) {
-	for seed := range uint64(2000) {
+	for seed := *firstDrainSeed; seed < *firstDrainSeed+*drainSeeds; seed++ {
 		random := rand.New(rand.NewPCG(seed, 0))
 		s := newStage(t, func(spec *Spec) {
 			withDomain(spec)

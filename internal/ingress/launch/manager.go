@@ -183,10 +183,10 @@ func (m *Manager) Apply(ctx context.Context, table *route.Table) error {
 func (m *Manager) Drain(ctx context.Context, replica string) error {
 	revision := m.desiredState().revision
 	return m.forEachInstance(ctx, func(in *instance) {
-		if m.await(ctx, func() bool { return in.revision >= revision || in.client.Err() != nil }) == nil {
-			// An ingress that fails is killed, which ends its requests too.
-			_, _ = in.client.Call(ctx, control.Request{Op: control.Drain, Replica: replica})
-		}
+		// The request is sent even if ctx has ended, because it also closes the streams.
+		_ = m.await(ctx, func() bool { return in.revision >= revision || in.client.Err() != nil })
+		// An ingress that fails is killed, which ends its requests too.
+		_, _ = in.client.Call(ctx, control.Request{Op: control.Drain, Replica: replica})
 	})
 }
 
