@@ -69,6 +69,18 @@ func (r *Readers) Discard(paths []string) {
 	}
 }
 
+// KeepOlder is like Discard for the processes that have been running since the given time, and watch none of the paths
+// that are different from then. It excludes those that take a signal, because they may have read the files since.
+func (r *Readers) KeepOlder(since time.Time, paths, different []string) {
+	for m := range r.keepPending(paths) {
+		info := m.Info()
+		isOlder := info.State == process.Running && info.Start.Before(since)
+		if isOlder && m.spec.ChangeSignal == 0 && m.files.Inspect(different).Pending == "" {
+			r.takeOver(m)
+		}
+	}
+}
+
 // Update restarts or signals the processes that watch a changed file, and monitors their health. If wanted is
 // not nil, Update also passes it to Trial.Update. The readers are handled first, so that they pick up new
 // endpoints while other processes are replaced. A reader that has dependencies is handled last, and a reader

@@ -145,6 +145,7 @@ func (a *apps) runAfter(ctx context.Context, t rollout.Task) error {
 func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 	name := t.Rollout.Subject.Name()
 	before := a.deps.Supervisor.Loaded()
+	a.recordTargetSums(t)
 	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
 	readers := trial.PauseReaders()
 	defer readers.Resume()
@@ -240,6 +241,7 @@ func (a *apps) prune(t rollout.Task) ([]rollout.Version, error) {
 	if t.Rollout.IsRemoval() && used.Number == 0 && !isHeld {
 		a.holders.Delete(name)
 		a.seeds.Delete(name)
+		a.formerSums.Delete(name)
 		a.resources.Delete(name)
 		a.outcomes.Delete(name)
 		return nil, errors.Join(os.RemoveAll(a.path(name, "")), a.deps.asideApps().removeVersions(&t.Rollout))

@@ -26,6 +26,8 @@ type templateWriter struct {
 	owns func(name string, t config.Template) bool
 	// outcomes maps each name to the templateOutcome of its last activation.
 	outcomes sync.Map
+	// formerSums maps the name of an app to the targetSums of its last trial with a spare.
+	formerSums sync.Map
 }
 
 func (s *templateWriter) backupFolder(name string) string {
@@ -149,6 +151,7 @@ func (s *templateWriter) applyLoaded(
 	targets := s.targets(name)
 	if t.Action == rollout.Rollback {
 		targets = append(targets, targetsOnlyOf(s.templatesOf(name, before), after)...)
+		s.keepReadersOfRestored(t, readers, targets)
 	}
 	// If a template fails during a trial, no program is changed. The rollback that follows restores the
 	// generated files.

@@ -21,7 +21,7 @@ func rawRoutes(table *rpc.Table) []rest.RawRoute {
 		{Name: "parallel", Kind: rpc.Int, Doc: "how many nodes change at a time"},
 		{Name: "soak", Kind: rpc.Int, Doc: "the seconds for which changed programs must keep running"},
 		{Name: "without_missing", Kind: rpc.Boolean, Doc: "leave out the nodes that are down"},
-		{Name: "force", Kind: rpc.Boolean, Doc: "run prepare_once even if an earlier one may still be running"},
+		{Name: "force", Kind: rpc.Boolean, Doc: "continue if a spare fails or an earlier prepare_once may still run"},
 		{Name: "follow", Kind: rpc.Boolean, Optional: true, Default: true, Doc: "stream the progress as text"},
 	}
 	return []rest.RawRoute{
