@@ -120,6 +120,11 @@ func (o *operations) changeSecret(ctx context.Context, r settings.Record) (any, 
 	if err := settings.CheckSecret(r); err != nil {
 		return nil, rpc.NewFault(rpc.IncorrectParameters, err.Error())
 	}
+	if r.Name == settings.OwnCertificate && !r.IsRemoved {
+		if err := o.checkOwnCertificate(ctx, r.Secret); err != nil {
+			return nil, err
+		}
+	}
 	_, exists := view.Settings.Get(r.Key)
 	if r.IsRemoved && !exists && (o.rollouts == nil || !o.rollouts.HasDisplacedSecret(ctx, app, r.Name)) {
 		return nil, rpc.NewFault(rpc.BadName, app+" has no secret "+r.Name)

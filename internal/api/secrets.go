@@ -136,7 +136,7 @@ func (o *operations) readAppSecrets(processes []supervisor.Process) (secrets []s
 	}
 	names := map[string][]string{}
 	for _, r := range o.scheduler.View().Settings.All() {
-		if r.Kind == settings.Secret {
+		if r.Kind == settings.Secret && r.Application != settings.Certificates { // No program ever sees those.
 			secrets = append(secrets, r.Secret)
 			names[r.Application] = append(names[r.Application], r.Name)
 		}

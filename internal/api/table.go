@@ -64,6 +64,8 @@ type Deps struct {
 	Rollouts Rollouts
 	// Receivers tests notification receivers. If it is nil, ops.notify_test is not registered.
 	Receivers Receivers
+	// Certificates describes domains. If it is nil, ops.await_certificates is not registered.
+	Certificates Certificates
 	// CatchUp returns a message while the programs wait for a roll-out that this node has missed, and ""
 	// otherwise. It may be nil.
 	CatchUp func() string
@@ -128,6 +130,7 @@ func methodSets(deps Deps, p *programs, o *operations) []methodSet {
 		{isAvailable: deps.Editor != nil, methods: configMethods(deps.Editor)},
 		{isAvailable: deps.Rollouts != nil, methods: rolloutMethods(deps.Rollouts)},
 		{isAvailable: deps.Receivers != nil, methods: notifyMethods(deps.Receivers)},
+		{isAvailable: deps.Certificates != nil, methods: certificateMethods(deps.Certificates)},
 		{isAvailable: deps.Membership != nil, methods: o.drainMethods()},
 		{isAvailable: deps.Scheduler != nil, methods: append(o.replicaMethods(), o.secretMethods()...)},
 	}

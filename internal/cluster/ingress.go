@@ -13,6 +13,21 @@ type IngressReport struct {
 	PublicKey []byte `json:"public_key,omitempty"`
 	// Versions has the domains of each version that the node offers or still runs.
 	Versions []WebVersion `json:"versions,omitempty"`
+	HTTPS    HTTPSReport  `json:"https,omitzero"`
+}
+
+// HTTPSReport says which certificates a node needs. It is zero if the node serves no name over HTTPS.
+type HTTPSReport struct {
+	// ACME is the directory of the node's certificate authority, or empty for none.
+	ACME string `json:"acme,omitempty"`
+	// Names holds, for each name, the first program that has it.
+	Names map[string]process.Namespec `json:"names,omitempty"`
+}
+
+// Serves reports whether the node serves a name over HTTPS.
+func (r HTTPSReport) Serves(name string) bool {
+	_, ok := r.Names[name]
+	return ok
 }
 
 // WebVersion holds the domains of one version of a program.

@@ -165,6 +165,9 @@ func (s *settingsStore) moveRecords(peer *node) {
 	}
 	theirs, known := settings.NewSet(offered), settings.NewSet(append(stamps, offered...))
 	adopted := settings.NewSet(matching(s.current.All(), func(r settings.Record) bool {
+		if r.Application == settings.Certificates { // A certificate is valid in any cluster.
+			return r.HasSecret()
+		}
 		wouldErase := r.Kind == settings.Reset && known.HasCommands(r.Application)
 		return !wouldErase && !known.Overrides(r) && s.fateOf(r.Application, peer, known) == identity.Adopt
 	}))

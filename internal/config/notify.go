@@ -35,6 +35,8 @@ const (
 	NotifyConflict = "conflict"
 	// NotifyDegraded means that a program has had fewer RUNNING replicas than desired for 30 seconds.
 	NotifyDegraded = "degraded"
+	// NotifyCertificate means that the certificate of a domain is missing or about to expire.
+	NotifyCertificate = "certificate"
 	// NotifyProblem means that the "doctor" diagnostics found an error.
 	NotifyProblem = "problem"
 
@@ -47,7 +49,7 @@ const (
 
 var notifyEvents = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnhealthy, NotifyRecovered,
 	NotifyNodeLost, NotifyRefused, NotifyJobFailed, NotifyConflict, NotifyProblem, NotifyRolloutFailed,
-	NotifyRolloutDone, NotifyDegraded}
+	NotifyRolloutDone, NotifyDegraded, NotifyCertificate}
 
 // failureEvents are the events that always reach a recipient without the option when.
 var failureEvents = []string{NotifyFatal, NotifyFlapping, NotifyUnhealthy, NotifyNodeLost, NotifyJobFailed,
@@ -88,7 +90,7 @@ func (n *Notify) options(*section) []option {
 	return []option{
 		newOption("when", "fatal,node_lost",
 			"the events to send: fatal, exited, flapping, unhealthy, recovered, job_failed, "+
-				"node_lost, conflict, degraded, rollout_failed, rollout_done, refused (a failed login "+
+				"node_lost, conflict, degraded, certificate, rollout_failed, rollout_done, refused (a failed login "+
 				"or a denied call) and problem (any error that doctor finds)",
 			&n.When, wordListParser(notifyEvents)).defaultingTo("each problem, when it opens and when it closes"),
 		newOption("names", "web:*",

@@ -174,6 +174,8 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 		return c.reportOpsFault(in, err)
 	case in.isSet("plan"):
 		return c.showAppPlan(r)
+	case isApp:
+		return c.showDeploy(ctx, u.subject, r)
 	}
 	return c.showRollout(ctx, releaseSubject(u.subject), r, "done")
 }

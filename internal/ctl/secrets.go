@@ -58,6 +58,9 @@ func manageSecrets(ctx context.Context, c *control, in *invocation) error {
 	return nil
 }
 
+// ownCertificateSecret is the secret that the ingress gets in place of the programs.
+const ownCertificateSecret = "SUPVISORS_CERTIFICATE"
+
 func setSecret(ctx context.Context, c *control, in *invocation) error {
 	app, name := in.names[0], in.names[1]
 	switch {
@@ -90,6 +93,9 @@ func setSecret(ctx context.Context, c *control, in *invocation) error {
 	outcome, effect := "set", "programs get it at their next start"
 	if len(value) == 0 {
 		outcome = "set to an empty value"
+	}
+	if name == ownCertificateSecret {
+		effect = "the nodes serve it for the names that it covers"
 	}
 	if !change.IsDeployed {
 		effect = "no app of this name is deployed yet"
@@ -156,6 +162,10 @@ func removeSecret(ctx context.Context, c *control, in *invocation) error {
 	if err := c.call(ctx, "ops.secret_remove", nil, app, name); err != nil {
 		return c.reportPlainly(in, err)
 	}
-	c.printf("%s: %s removed; running programs keep it until their next start", app, name)
+	effect := "running programs keep it until their next start"
+	if name == ownCertificateSecret {
+		effect = "the nodes no longer serve it"
+	}
+	c.printf("%s: %s removed; %s", app, name, effect)
 	return nil
 }

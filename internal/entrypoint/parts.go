@@ -323,6 +323,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	service.Rollouts = rollouts
 	service.CatchUp = rollouts.DescribeCatchUp
 	service.Receivers = notifier
+	service.Certificates = ingressPart.Certificates()
 	methods := api.NewPart(api.Deps{
 		Env:        w.env,
 		Hooks:      w.hooks,
@@ -389,6 +390,8 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Supervisor:  node.manager.Supervisor(),
 		ProblemList: problemList,
 		Rollouts:    rollouts,
+
+		CertificateExpiries: ingressPart.Certificates().Expiries,
 	})
 	if err := w.opener.Open(metricsPart); err != nil {
 		return err

@@ -15,7 +15,8 @@ func (n *Node) sealIngressKey(report *cluster.IngressReport) *cluster.IngressRep
 	if report == nil || len(report.PublicKey) == 0 {
 		return report
 	}
-	sealed := cluster.IngressReport{Versions: report.Versions}
+	sealed := *report
+	sealed.PublicKey = nil
 	if !n.WithholdsSecrets() {
 		sealed.PublicKey = n.cfg.Gossip.Keyring.Seal(report.PublicKey, ingressKeyLabel(n.cfg.Core.Self))
 	}

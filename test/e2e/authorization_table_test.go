@@ -48,7 +48,7 @@ var methodRules = func() map[string]methodRule {
 		"ops.why", "ops.crash", "ops.config_files", "ops.config_section", "ops.fleet", "ops.getBeginningProcesses",
 		"ops.getStaleProcesses", "ops.rollout", "ops.rollout_output")
 	add(methodRule{role: rpc.Read, forLimitedUsers: true}, "ops.directory")
-	add(methodRule{role: rpc.Read}, "ops.secret_list")
+	add(methodRule{role: rpc.Read}, "ops.secret_list", "ops.await_certificates")
 	add(methodRule{role: rpc.Read, needsVerifiedCaller: true}, "ops.plan") // With the argument file.
 
 	add(methodRule{role: rpc.Act, forLimitedUsers: true},

@@ -162,6 +162,7 @@ const (
 	Link        Check = "link"
 	Identity    Check = "identity"
 	Expiry      Check = "expiry"
+	Certificate Check = "certificate"
 	Kernel      Check = "kernel"
 	Degraded    Check = "degraded"
 	Replicas    Check = "replicas"

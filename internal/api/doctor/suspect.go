@@ -52,7 +52,8 @@ func (s *Symptom) judgeSecrets(i *process.Info, now time.Time) []SecretChange {
 func recentSecrets(current settings.Set, app string, before time.Time) (changes []SecretChange) {
 	for _, r := range current.All() { // Unlike List, All includes the removed secrets.
 		at := time.UnixMicro(r.Clock)
-		if r.Application == app && r.Kind == settings.Secret && precedes(at, before, suspectPeriod) {
+		isVariable := r.Kind == settings.Secret && r.Name != settings.OwnCertificate
+		if r.Application == app && isVariable && precedes(at, before, suspectPeriod) {
 			changes = append(changes, SecretChange{Name: r.Name, Time: at})
 		}
 	}

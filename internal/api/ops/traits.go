@@ -149,6 +149,9 @@ var traits = map[string]Traits{
 	"ops.revoke":        {AffectsAllNodes: true},
 	"ops.rotate_secret": {AffectsAllNodes: true},
 
+	// Domains.
+	"ops.await_certificates": {IsReadOnly: true},
+
 	// The certificate authority.
 	"ops.rotate_authority": {AffectsAllNodes: true},
 }

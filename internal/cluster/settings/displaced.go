@@ -20,6 +20,9 @@ func (d Displaced) Remaining(current Set) []Record {
 
 // Displaces reports whether r is a count, a stop or a secret whose value the Set does not have.
 func (s Set) Displaces(r Record) bool {
+	if r.Application == Certificates { // No user has stored it, and the record that wins is as good.
+		return false
+	}
 	if r.IsRemoved || r.Kind != Count && r.Kind != Secret && (r.Kind != Run || r.Value != Stopped) {
 		return false
 	}

@@ -1,13 +1,22 @@
 package settings
 
-import "github.com/supvisors/supvisors/internal/secret"
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/secret"
+)
 
 // HasSecret reports whether the record holds the value of a secret, which may be empty.
 func (r Record) HasSecret() bool { return r.Kind == Secret && !r.IsRemoved }
 
-// SecretEnvironment returns the secrets of an app as "NAME=value", sorted by name. The strings are not redacted.
+// ProgramSecrets returns the secrets that the programs and commands of an app get, sorted by name.
+func (s Set) ProgramSecrets(app string) []Record {
+	return slices.DeleteFunc(s.List(app, Secret), func(r Record) bool { return r.Name == OwnCertificate })
+}
+
+// SecretEnvironment returns the ProgramSecrets of an app as "NAME=value", sorted by name. The strings are not redacted.
 func (s Set) SecretEnvironment(app string) (env []string) {
-	for _, r := range s.List(app, Secret) {
+	for _, r := range s.ProgramSecrets(app) {
 		env = append(env, r.Name+"="+r.Secret.Reveal())
 	}
 	return env

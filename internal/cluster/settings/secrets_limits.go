@@ -26,7 +26,7 @@ func CheckSecret(r Record) error {
 	case name == "", len(name) > maxSecretNameBytes, strings.Trim(name, allowed) != "", strings.Contains(digits, name[:1]):
 		return fmt.Errorf("the name of the secret is invalid: use up to %d letters, digits and _, and no digit first",
 			maxSecretNameBytes)
-	case name == "PORT", strings.HasPrefix(name, "SUPERVISOR_"), strings.HasPrefix(name, "SUPVISORS_"):
+	case name == "PORT", strings.HasPrefix(name, "SUPERVISOR_"), strings.HasPrefix(name, "SUPVISORS_") && name != OwnCertificate:
 		return errors.New("the daemon sets PORT, SUPERVISOR_* and SUPVISORS_* itself: choose another name")
 	case len(r.Secret) > maxSecretBytes:
 		return fmt.Errorf("the value has more than %d KiB: pass it to the programs in a file", maxSecretBytes>>10)
@@ -36,13 +36,17 @@ func CheckSecret(r Record) error {
 	return nil
 }
 
-// CheckSecretFits returns an error if a secret would exceed the limits of its app or of the cluster.
+// CheckSecretFits returns an error if a secret would exceed the limits of its app or of the cluster. The Certificates
+// do not count: they have limits of their own, so that neither can crowd out the other.
 func (s Set) CheckSecretFits(added Record) error {
+	if added.Application == Certificates {
+		return nil
+	}
 	appNames, appBytes := 1, len(added.Secret)
 	clusterNames, clusterBytes := appNames, appBytes
 	for _, records := range s.byApplication {
 		for key, r := range records {
-			if key.Kind != Secret || key == added.Key {
+			if key.Kind != Secret || key == added.Key || key.Application == Certificates {
 				continue
 			}
 			clusterNames++

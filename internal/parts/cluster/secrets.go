@@ -8,7 +8,7 @@ import (
 
 // AppSecrets returns the current secrets of an app, for the start of a program.
 func (p *PlanPart) AppSecrets(app string) (secrets []child.AppSecret) {
-	for _, r := range p.currentSettings().List(app, settings.Secret) {
+	for _, r := range p.currentSettings().ProgramSecrets(app) {
 		secrets = append(secrets, child.AppSecret{
 			Name:        r.Name,
 			Value:       r.Secret,

@@ -91,7 +91,7 @@ func (p *Part) Undeploy(ctx context.Context, name string) (api.Rollout, error) {
 	view := p.deps.Scheduler.View()
 	isOther := func(program *cluster.ProgramView) bool { return program.Definition.Version == 0 }
 	last := rolloutFor(c.rollouts, p.apps.subject(name))
-	hasRemains := c.isApp(name) || c.hasSetAside(name) || len(view.Settings.SecretEnvironment(name)) > 0
+	hasRemains := c.isApp(name) || c.hasSetAside(name) || len(view.Settings.SecretValues(name)) > 0
 	if last.Complete().Number == 0 && (!hasRemains || slices.ContainsFunc(view.ProgramsOf(name), isOther)) {
 		return api.Rollout{}, rpc.NewFault(rpc.BadName, name+" is no deployed app; supervisorctl releases lists them")
 	}

@@ -14,6 +14,8 @@ type Part struct {
 	deps    *Deps
 	router  *router
 	process *launch.Manager
+
+	certificates *certificates
 }
 
 // NewPart returns a part that is ready to be opened.
@@ -23,6 +25,7 @@ func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
 func (p *Part) Open() error {
 	p.openProcess()
 	p.openRouter(p.process, p.process.HasInherited())
+	p.openCertificates()
 	return nil
 }
 
@@ -47,6 +50,7 @@ func (p *Part) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { p.router.run(ctx) })
+	work.Go(func() { p.certificates.run(ctx) })
 }
 
 // Close implements base.Part.

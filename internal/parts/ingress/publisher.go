@@ -35,6 +35,8 @@ type publisher struct {
 	// key is nil until a node of a cluster gets its first domain.
 	key    ed25519.PrivateKey
 	report cluster.IngressReport
+	// https goes into the next report.
+	https cluster.HTTPSReport
 	// unsaved passes a new key to saveNewKey. It has room for one.
 	unsaved chan storedKey
 }
@@ -75,7 +77,7 @@ func (p *publisher) saveNewKey(ctx context.Context) {
 
 // publish brings the report up to date.
 func (p *publisher) publish() {
-	var report cluster.IngressReport
+	report := cluster.IngressReport{HTTPS: p.https}
 	if p.key != nil {
 		report.PublicKey = p.key.Public().(ed25519.PublicKey)
 	}

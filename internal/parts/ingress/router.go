@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/process"
@@ -31,6 +32,8 @@ type router struct {
 	deps     *Deps
 	ingress  tableReceiver
 	rollouts Rollouts
+	// describeHTTPS, unless it is nil, returns the names of a table that need certificates.
+	describeHTTPS func(*route.Table) cluster.HTTPSReport
 	// additions complete each table, for example with certificates. They must not block, or call sync.
 	additions []func(*route.Table)
 	stale     chan struct{}
@@ -165,7 +168,11 @@ func (r *router) buildTable() *route.Table {
 	if len(table.Programs) > 0 {
 		r.publisher.ensureKey()
 	}
-	if len(table.Programs) > 0 || r.publisher.hasDomain() {
+	hadHTTPS := r.publisher.https.Names != nil
+	if r.describeHTTPS != nil {
+		r.publisher.https = r.describeHTTPS(&table)
+	}
+	if len(table.Programs) > 0 || r.publisher.hasDomain() || hadHTTPS {
 		r.publisher.publish()
 	}
 	// The ingress stays while the last replicas of a removed domain finish their requests.

@@ -47,6 +47,9 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		out.put(credentialExpiry, seconds(c.Expires), string(c.Kind), c.Name)
 		out.flag(credentialExpiring, c.IsDue(time.Now()), string(c.Kind), c.Name)
 	}
+	for domain, expires := range f.certificates {
+		out.put(certificateExpiry, seconds(expires), domain)
+	}
 	out.processes(f.processes)
 	out.pools(f.pools)
 	out.replicas(f.programs)

@@ -36,6 +36,9 @@ func maySeeSeries(user caller.Caller, m *dto.Metric) bool {
 	if program, ok := labels["program"]; ok {
 		return user.MayAccess(process.Namespec{Group: labels["application"], Process: program}.String())
 	}
+	if _, ok := labels["domain"]; ok { // The series does not say to which app the domain belongs.
+		return false
+	}
 	switch labels["kind"] {
 	case rollout.Set: // a deployment set can contain any program
 		return false

@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"time"
+
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -17,6 +19,8 @@ type Deps struct {
 	Supervisor  *supervisor.Supervisor
 	ProblemList doctor.Lister
 	Rollouts    api.Rollouts
+	// CertificateExpiries returns, by domain, when the certificates of the ingress expire.
+	CertificateExpiries func() map[string]time.Time
 }
 
 // NewPart returns a part that is ready to be opened.

@@ -49,6 +49,8 @@ type Config struct {
 	Log      *slog.Logger
 
 	Credentials func() []doctor.Credential // nil if nothing expires
+
+	CertificateExpiries func() map[string]time.Time // nil without an ingress
 }
 
 // Metrics collects and serves the daemon's Prometheus metrics. It is safe for concurrent use.

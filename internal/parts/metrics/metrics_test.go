@@ -59,8 +59,9 @@ func everything() snapshot {
 	}
 	return snapshot{
 		version: "1.2.3", state: supervisor.Running, checks: []health.Check{{Name: "loop", OK: true}, {Name: "store"}},
-		problems:    someProblems(),
-		credentials: []doctor.Credential{{Kind: doctor.AccessToken, Name: "ci", Expires: epoch}},
+		problems:     someProblems(),
+		credentials:  []doctor.Credential{{Kind: doctor.AccessToken, Name: "ci", Expires: epoch}},
+		certificates: map[string]time.Time{"shop.example.com": epoch},
 		versions: []api.LocalVersion{
 			{Subject: "release shop", State: "degraded", Participates: true, Number: 7, Behind: true},
 			{Subject: "set main", State: "done"},

@@ -34,6 +34,7 @@ func (p *Part) Open() error {
 	}
 	cfg.Versions = deps.Rollouts.LocalVersions
 	cfg.Credentials = deps.Credentials
+	cfg.CertificateExpiries = deps.CertificateExpiries
 	m := New(cfg)
 	deps.OnCall(m.ObserveRPC)
 	scrape := m.Handler()

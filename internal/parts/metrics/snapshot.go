@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"time"
+
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -27,6 +29,8 @@ type snapshot struct {
 	usage     map[process.Namespec]stats.Point // only processes that have a sample
 
 	credentials []doctor.Credential
+	// certificates holds the expiry of each domain.
+	certificates map[string]time.Time
 }
 
 // read collects the published state of the daemon.
@@ -42,6 +46,9 @@ func (c Config) read() snapshot {
 	}
 	if c.Problems != nil {
 		f.problems = recentProblems(c.Problems)
+	}
+	if c.CertificateExpiries != nil {
+		f.certificates = c.CertificateExpiries()
 	}
 	if c.Credentials != nil {
 		f.credentials = c.Credentials()

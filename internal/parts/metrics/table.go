@@ -10,6 +10,7 @@ const (
 	buildInfo series = iota
 	daemonState
 	healthCheck
+	certificateExpiry
 	credentialExpiry
 	credentialExpiring
 	openProblems
@@ -131,6 +132,12 @@ var table = [families]definition{
 		kind:   gauge,
 		labels: nil,
 		help:   "State of the daemon, as in supervisor.getState: 1 RUNNING, 0 RESTARTING, -1 SHUTDOWN.",
+	},
+	certificateExpiry: {
+		name:   "supvisors_ingress_certificate_expiry_timestamp_seconds",
+		kind:   gauge,
+		labels: []string{"domain"},
+		help:   "Time at which the certificate of a domain expires.",
 	},
 	credentialExpiry: {
 		name:   "supvisors_credential_expiry_timestamp_seconds",

@@ -95,7 +95,10 @@ func (p *Part) Run(ctx context.Context) {
 			all.Go(func() { p.watchConflicts(serving) })
 		}
 		if isWatched(sections, config.NotifyProblem) {
-			all.Go(func() { p.watchErrors(serving) })
+			all.Go(func() { p.watchList(serving, config.NotifyProblem, isSeriousProblem) })
+		}
+		if isWatched(sections, config.NotifyCertificate) {
+			all.Go(func() { p.watchList(serving, config.NotifyCertificate, isCertificateAlarm) })
 		}
 		for ctx.Err() == nil && slices.Equal(receivers, *p.receivers.Load()) {
 			select {
@@ -108,7 +111,7 @@ func (p *Part) Run(ctx context.Context) {
 	}
 }
 
-// isWatched reports whether any receiver needs the event conflict or problem. The latter includes the former.
+// isWatched reports whether any receiver needs the event conflict, certificate or problem. The last includes the others.
 func isWatched(sections []config.Notify, event string) bool {
 	return slices.ContainsFunc(sections, func(n config.Notify) bool {
 		return slices.Contains(n.When, event) || slices.Contains(n.When, config.NotifyProblem)

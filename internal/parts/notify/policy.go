@@ -46,6 +46,7 @@ var policies = []policy{
 	{check: doctor.Needs, subject: programSubject},
 	{check: doctor.Unstable, subject: programSubject},
 	{check: doctor.Conflict, event: config.NotifyConflict},
+	{check: doctor.Certificate, event: config.NotifyCertificate},
 	{check: doctor.Lost, subject: nodeSubject, event: config.NotifyNodeLost, isImmediate: true},
 	{check: doctor.Ports, subject: nodeSubject},
 	{check: doctor.Secret, subject: nodeSubject},

@@ -74,9 +74,18 @@ func openConflicts(view *cluster.View) []doctor.Problem {
 	})
 }
 
-// watchErrors records the other errors of the list, and its warnings of an expiry, in the history until ctx ends.
-func (p *Part) watchErrors(ctx context.Context) {
-	t := newTracker(problemDelay, p.progress.problems(config.NotifyProblem), time.Now())
+// isSeriousProblem selects the errors without an event of their own, and the warnings of an expiry.
+func isSeriousProblem(p doctor.Problem) bool {
+	hasOwnEvent := p.Check == doctor.Conflict || p.Check == doctor.Degraded || p.Check == doctor.Certificate
+	return !hasOwnEvent && (p.Severity == doctor.Error || p.Check == doctor.Expiry)
+}
+
+// isCertificateAlarm selects the problems of certificates, apart from a first order that is under way.
+func isCertificateAlarm(p doctor.Problem) bool { return p.Check == doctor.Certificate && p.Urgent }
+
+// watchList records the selected problems of the list in the history as an event, until ctx ends.
+func (p *Part) watchList(ctx context.Context, event string, selects func(doctor.Problem) bool) {
+	t := newTracker(problemDelay, p.progress.problems(event), time.Now())
 	changed, stop := p.deps.ProblemList.Watch()
 	defer stop()
 	var due <-chan time.Time
@@ -92,11 +101,9 @@ func (p *Part) watchErrors(ctx context.Context) {
 		}
 		view := p.topology.View()
 		found := slices.DeleteFunc(slices.Clone(list.Problems), func(problem doctor.Problem) bool {
-			hasOwnEvent := problem.Check == doctor.Conflict || problem.Check == doctor.Degraded
-			isSerious := problem.Severity == doctor.Error || problem.Check == doctor.Expiry
-			return !isSerious || hasOwnEvent || !reportsProblem(view, problem)
+			return !selects(problem) || !reportsProblem(view, problem)
 		})
-		p.recordProblems(t, config.NotifyProblem, found, view)
+		p.recordProblems(t, event, found, view)
 		due = nil
 		if deadline := t.nextDeadline(); !deadline.IsZero() {
 			due = time.After(time.Until(deadline))

@@ -1,0 +1,217 @@
+package acme
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/mholt/acmez/v3/acme"
+)
+
+const (
+	// maxJobs limits the orders at a time. There are several, so that a name without DNS delays no other.
+	maxJobs = 4
+	// storeTimeout is how long a node that does not confirm a record delays an order.
+	storeTimeout = 5 * time.Second
+	// storeRetry is the pause after the cluster has refused a record, for example because it has not formed yet.
+	storeRetry = 2 * time.Second
+	// maxSleep limits the delay that a step of the wall clock can cause.
+	maxSleep = 10 * time.Minute
+)
+
+// These are the keys of the jobs other than orders, whose key is their name.
+const (
+	inquiryJob = "/inquiry"
+	removalJob = "/removal"
+)
+
+// Cluster connects an Orderer to the nodes. Its methods must be safe for concurrent use.
+type Cluster interface {
+	State() State
+	// Store changes slots, and waits until all nodes that are up have them on disk. The change may apply despite an error.
+	Store(ctx context.Context, changes Slots) error
+	// SyncIngresses waits until every reachable ingress serves what its node has stored.
+	SyncIngresses(ctx context.Context)
+}
+
+// An Orderer gets and renews certificates while its node is the ordering node.
+type Orderer struct {
+	cluster   Cluster
+	transport http.RoundTripper
+	log       *slog.Logger
+	changed   chan struct{}
+	accounts  accounts
+
+	// jobs holds the keys of the running jobs, each of which sends its key to ended. Only Run uses it.
+	jobs    map[string]bool
+	ended   chan string
+	running sync.WaitGroup
+}
+
+// NewOrderer returns an Orderer that reaches the authority through transport.
+func NewOrderer(cluster Cluster, transport http.RoundTripper, log *slog.Logger) *Orderer {
+	return &Orderer{
+		cluster:   cluster,
+		transport: transport,
+		log:       log,
+		changed:   make(chan struct{}, 1),
+		accounts:  accounts{turn: make(chan struct{}, 1), refusals: map[string]refusal{}},
+		jobs:      map[string]bool{},
+		ended:     make(chan string, maxJobs),
+	}
+}
+
+// Refresh makes the Orderer read the State again. It never blocks.
+func (o *Orderer) Refresh() {
+	select {
+	case o.changed <- struct{}{}:
+	default:
+	}
+}
+
+// Run works until ctx is done. It sets no timer while there is neither a name nor a certificate.
+func (o *Orderer) Run(ctx context.Context) {
+	defer o.running.Wait()
+	for ctx.Err() == nil {
+		var due <-chan time.Time
+		next := o.startDueJobs(ctx, o.cluster.State(), time.Now())
+		if !next.IsZero() {
+			due = time.After(min(time.Until(next), maxSleep))
+		}
+		select {
+		case key := <-o.ended:
+			delete(o.jobs, key)
+		case <-o.changed:
+		case <-due:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// startDueJobs returns when the next job is due, or zero.
+func (o *Orderer) startDueJobs(ctx context.Context, s State, now time.Time) (next time.Time) {
+	o.releaseInterrupted(ctx, s)
+	if !s.IsOrderer {
+		return time.Time{}
+	}
+	removals, next := s.obsolete(now)
+	if len(removals) > 0 {
+		o.start(ctx, removalJob, func() error { return o.change(ctx, removals) })
+	}
+	var retries []Need
+	for _, n := range s.Needs {
+		switch at, isPlanned := s.orderTime(n); {
+		case !isPlanned:
+		case at.After(now):
+			next = earlier(next, at)
+		case s.Records.get(orderKind, s.Authority, n.Name).Order.Attempts > 0:
+			retries = append(retries, n)
+		default:
+			o.start(ctx, n.Name, func() error { return o.order(ctx, s, n) })
+		}
+	}
+	// Names that keep failing come last, and the one that has waited longest is the first of them.
+	lastTime := func(n Need) time.Time { return s.Records.get(orderKind, s.Authority, n.Name).Time }
+	slices.SortFunc(retries, func(a, b Need) int { return lastTime(a).Compare(lastTime(b)) })
+	for _, n := range retries {
+		o.start(ctx, n.Name, func() error { return o.order(ctx, s, n) })
+	}
+	if len(s.renewable(now)) == 0 {
+		return next
+	}
+	if at := s.Records.get(inquiryKind, s.Authority, "").Time.Add(inquiryPeriod); at.After(now) {
+		return earlier(next, at)
+	}
+	o.start(ctx, inquiryJob, func() error { return o.inquire(ctx, s) })
+	return next
+}
+
+// releaseInterrupted marks the orders that an earlier daemon of this node has left, so that no peer waits for them.
+func (o *Orderer) releaseInterrupted(ctx context.Context, s State) {
+	for _, n := range s.Needs {
+		if last := s.Records.get(orderKind, s.Authority, n.Name); last.Order.Node == s.Self {
+			last.Order.Node = interruptedNode
+			o.start(ctx, n.Name, func() error { return o.store(ctx, last.record) })
+		}
+	}
+}
+
+// start runs a job, unless it is running already or too many others are. The job returns an error if it could not store
+// its records.
+func (o *Orderer) start(ctx context.Context, key string, job func() error) {
+	if o.jobs[key] || len(o.jobs) >= maxJobs {
+		return
+	}
+	o.jobs[key] = true
+	o.running.Go(func() {
+		if err := job(); err != nil {
+			o.log.Debug("work on certificates is postponed", "job", key, "error", err)
+			pause(ctx, storeRetry)
+		}
+		o.ended <- key
+	})
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
+
+// errOverwritten means that another node has written the same record at the same time, and has won.
+var errOverwritten = errors.New("another node has replaced the record")
+
+func (o *Orderer) store(ctx context.Context, records ...record) error {
+	return o.change(ctx, o.cluster.State().Records.place(records...))
+}
+
+// change returns nil if the changes are in force, even if some node could not write them to its disk.
+func (o *Orderer) change(ctx context.Context, changes Slots) error {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	err := o.cluster.Store(ctx, changes)
+	current := o.cluster.State().Records.slots
+	for slot, value := range changes {
+		if current[slot] != value {
+			return cmp.Or(err, errOverwritten)
+		}
+	}
+	return nil
+}
+
+// inquire asks the authority whether any certificate must be renewed early. A failure leaves the usual time in force.
+func (o *Orderer) inquire(ctx context.Context, s State) error {
+	inquiry := record{recordID: recordID{Kind: inquiryKind, Authority: s.Authority}, Time: time.Now()}
+	if err := o.store(ctx, inquiry); err != nil {
+		return err
+	}
+	session := newSession(s.Authority, o.transport)
+	for _, current := range s.renewable(time.Now()) {
+		at, err := session.askRenewalTime(ctx, current.certificate)
+		if errors.Is(err, acme.ErrUnsupported) || session.isRefused() || ctx.Err() != nil {
+			return nil
+		}
+		if err != nil {
+			o.log.Warn("renewal information is not available", "domain", current.Name, "reason", describeFailure(err))
+			continue
+		}
+		at = later(at, current.Time)
+		records := o.cluster.State().Records
+		last := records.get(orderKind, s.Authority, current.Name)
+		isReplaced := last.Order.Node != "" || records.get(certificateKind, s.Authority, current.Name).PEM != current.PEM
+		if isReplaced || !at.Before(earlier(current.renewalTime(), last.adviceFor(current))) {
+			continue
+		}
+		last.Order.RenewAt = at
+		if err := o.store(ctx, last.record); err != nil {
+			return err
+		}
+	}
+	return nil
+}

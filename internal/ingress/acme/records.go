@@ -1,0 +1,188 @@
+package acme
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/secret"
+)
+
+// These limits keep the records within what nodes can exchange. A name takes two slots, and about 5 KiB.
+const (
+	maxSlots       = 4 * domain.MaxNamesInCluster
+	maxStoredBytes = 4 << 20
+)
+
+// kind says what a record holds. Each kind has records of its own, so that a failed order on one side of a partition
+// cannot replace the certificate that the other side has got.
+type kind string
+
+const (
+	certificateKind kind = "certificate"
+	orderKind       kind = "order"   // the last order of a name
+	accountKind     kind = "account" // the account at an authority
+	inquiryKind     kind = "inquiry" // when an authority was last asked for renewal information
+)
+
+// recordID identifies a record. Name is empty for an account and an inquiry.
+type recordID struct {
+	Kind kind `json:"kind"`
+	// Authority is the URL of the ACME directory.
+	Authority string `json:"authority"`
+	Name      string `json:"name,omitempty"`
+}
+
+// record is the stored form of all kinds.
+type record struct {
+	recordID
+	// Time is when the certificate arrived, the order began or ended, or the inquiry began.
+	Time time.Time `json:"time,omitzero"`
+	// PEM holds the chain and the key of a certificate, or the key of an account.
+	PEM string `json:"pem,omitempty"`
+	// Deploy is the Need.Deploy for which the order was placed or the account was created.
+	Deploy int64 `json:"deploy,omitempty"`
+	// AccountURL is set for an account, and for the certificates that it has ordered.
+	AccountURL string `json:"account_url,omitempty"`
+	// Terms is the URL of the terms that an account has accepted.
+	Terms string `json:"terms,omitempty"`
+	Order order  `json:"order,omitzero"`
+}
+
+// order holds the state of a record of the orderKind.
+type order struct {
+	// Node is the node that works on the order. It is empty once the order has ended.
+	Node      string          `json:"node,omitempty"`
+	Challenge route.Challenge `json:"challenge,omitzero"`
+	// Attempts counts the orders that have begun since the last success, and Failure is the reason of the last failure.
+	Attempts   int       `json:"attempts,omitempty"`
+	Failure    string    `json:"failure,omitempty"`
+	RetryAfter time.Time `json:"retry_after,omitzero"`
+	// RenewAt is when the authority wants the current certificate to be renewed, if that is earlier than usual.
+	RenewAt time.Time `json:"renew_at,omitzero"`
+}
+
+func (r record) encode() secret.String {
+	text, _ := json.Marshal(r) // Only a time beyond the year 9999 could fail.
+	return secret.String(text)
+}
+
+// Slots holds encoded records under opaque names. An empty value is a removal. A cluster remembers each removal
+// forever, so slots are reused once there are many.
+type Slots map[string]secret.String
+
+// storedRecord is a decoded record with its place.
+type storedRecord struct {
+	record
+	slot string
+	// certificate is nil for the other kinds.
+	certificate *Certificate
+}
+
+// Records is an immutable, decoded copy of the slots. The zero value is empty.
+type Records struct {
+	slots  Slots
+	bySlot map[string]storedRecord
+	byID   map[recordID]storedRecord
+	// certificates holds, by name, the certificates of all authorities.
+	certificates map[string][]storedRecord
+}
+
+// Reload returns the records in the slots, and decodes only those that differ from r. It skips a damaged record,
+// which is then ordered again.
+func (r Records) Reload(slots Slots) Records {
+	next := Records{
+		slots:        slots,
+		bySlot:       map[string]storedRecord{},
+		byID:         map[recordID]storedRecord{},
+		certificates: map[string][]storedRecord{},
+	}
+	for _, slot := range slices.Sorted(maps.Keys(slots)) {
+		stored, isValid := r.bySlot[slot]
+		if slots[slot] != r.slots[slot] {
+			stored, isValid = decodeRecord(slot, slots[slot])
+		}
+		if !isValid {
+			continue
+		}
+		next.bySlot[slot] = stored
+		// Two sides of a partition may have reused different slots for one record.
+		if !stored.Time.Before(next.byID[stored.recordID].Time) {
+			next.byID[stored.recordID] = stored
+		}
+		if stored.certificate != nil {
+			next.certificates[stored.Name] = append(next.certificates[stored.Name], stored)
+		}
+	}
+	return next
+}
+
+func decodeRecord(slot string, value secret.String) (stored storedRecord, isValid bool) {
+	stored.slot = slot
+	err := json.Unmarshal([]byte(value.Reveal()), &stored.record)
+	if err == nil && stored.Kind == certificateKind {
+		stored.certificate, err = ParseCertificate(secret.String(stored.PEM))
+	}
+	return stored, err == nil
+}
+
+// get returns a record. If there is none, only the recordID of the result is set.
+func (r Records) get(k kind, authority, name string) storedRecord {
+	id := recordID{Kind: k, Authority: authority, Name: name}
+	stored := r.byID[id]
+	stored.recordID = id
+	return stored
+}
+
+// Challenges returns the challenges of the orders that are under way, sorted by token.
+func (r Records) Challenges() (challenges []route.Challenge) {
+	for _, stored := range r.byID {
+		if stored.Order.Challenge.Token != "" {
+			challenges = append(challenges, stored.Order.Challenge)
+		}
+	}
+	slices.SortFunc(challenges, func(a, b route.Challenge) int { return cmp.Compare(a.Token, b.Token) })
+	return challenges
+}
+
+// place returns the changes that store the records.
+func (r Records) place(records ...record) Slots {
+	changes := Slots{}
+	for _, added := range records {
+		changes[r.chooseSlot(added.recordID, changes)] = added.encode()
+	}
+	return changes
+}
+
+// chooseSlot prefers a slot whose name derives from the ID, so that clusters that meet lose no record.
+func (r Records) chooseSlot(id recordID, taken Slots) string {
+	if stored, exists := r.byID[id]; exists {
+		return stored.slot
+	}
+	if len(r.slots) >= maxSlots {
+		for slot, value := range r.slots {
+			if value == "" && taken[slot] == "" {
+				return slot
+			}
+		}
+	}
+	for i := 0; ; i++ {
+		slot := fmt.Sprintf("%.10x", sha256.Sum256(fmt.Appendln(nil, id.Kind, id.Authority, id.Name, i)))
+		if _, isUsed := r.bySlot[slot]; !isUsed && taken[slot] == "" {
+			return slot
+		}
+	}
+}
+
+func (r Records) size() (bytes int) {
+	for _, value := range r.slots {
+		bytes += len(value)
+	}
+	return bytes
+}

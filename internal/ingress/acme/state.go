@@ -1,0 +1,184 @@
+package acme
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+const (
+	// orderTimeout limits one order.
+	orderTimeout = 3 * time.Minute
+	// takeoverDelay is the least time between an order and its first repetition after the ordering node was lost.
+	takeoverDelay = 5 * time.Second
+	// inquiryPeriod is the time between two requests for the renewal information (ARI) of a certificate.
+	inquiryPeriod = 6 * time.Hour
+	// orderRetention is how long the last order of a name that is out of use is remembered.
+	orderRetention = 24 * time.Hour
+)
+
+// retryDelays holds the pauses after failed orders. The last one repeats.
+var retryDelays = []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute, 30 * time.Minute}
+
+// A Need is a name that some node serves over HTTPS.
+type Need struct {
+	Name string
+	// Own is the certificate that a user has installed for the app, or nil. It may be for other names.
+	Own *Certificate
+	// Obstacle says why no certificate may be ordered for the name. It is normally empty.
+	Obstacle string
+	// Deploy is a number that grows with each deploy of the app.
+	Deploy int64
+	// IsDeploying delays a first order, because some nodes may not have opened their ports yet.
+	IsDeploying bool
+}
+
+// State is an immutable snapshot of the facts that decide which certificates are served and ordered.
+type State struct {
+	Records Records
+	Needs   []Need
+	// Self is the local node, and Peers lists the other nodes that are up.
+	Self  string
+	Peers []string
+	// IsOrderer is true on the one node that places orders and removes records.
+	IsOrderer bool
+	// Authority is the directory of the ordering node, and LocalAuthority is the directory of this node.
+	Authority, LocalAuthority string
+}
+
+// Choose returns the certificate that this node serves for a name, or nil. A certificate of another authority
+// serves only until the node's own has issued one, so that neither a change of the authority nor a misconfigured peer
+// causes an outage.
+func (s State) Choose(n Need, now time.Time) *Certificate {
+	var candidates []*Certificate
+	if n.Own.covers(n.Name) {
+		candidates = append(candidates, n.Own)
+	}
+	for _, authority := range []string{s.LocalAuthority, s.Authority} {
+		if c := s.Records.get(certificateKind, authority, n.Name).certificate; c != nil {
+			candidates = append(candidates, c)
+		}
+	}
+	for _, stored := range s.Records.certificates[n.Name] {
+		candidates = append(candidates, stored.certificate)
+	}
+	for _, c := range candidates {
+		if !c.hasExpired(now) {
+			return c
+		}
+	}
+	return cmp.Or(candidates...) // The local clock may be wrong, so the clients decide.
+}
+
+// orderTime returns the earliest time for the next order of a name, which may be long past. It returns false if no
+// order is planned. The caller must know that the local node is not ordering for the name.
+func (s State) orderTime(n Need) (time.Time, bool) {
+	current := s.Records.get(certificateKind, s.Authority, n.Name)
+	if n.Obstacle != "" || n.IsDeploying && current.certificate == nil {
+		return time.Time{}, false
+	}
+	last := s.Records.get(orderKind, s.Authority, n.Name)
+	at := later(s.retryTime(n, last.record), last.Order.RetryAfter)
+	if current.certificate != nil {
+		at = later(at, earlier(current.renewalTime(), last.adviceFor(current)))
+	}
+	if n.Own.covers(n.Name) {
+		at = later(at, n.Own.Leaf.NotAfter)
+	}
+	return at, true
+}
+
+// renewalTime returns the end of the second third of a certificate's lifetime. A certificate that was already old when
+// it arrived is kept for half of its remaining time, because its successor would be no better.
+func (r storedRecord) renewalTime() time.Time {
+	return later(r.certificate.lastPart(3), r.Time.Add(r.certificate.Leaf.NotAfter.Sub(r.Time)/2))
+}
+
+// adviceFor returns the RenewAt of an order, or zero if that was meant for an earlier certificate.
+func (r storedRecord) adviceFor(current storedRecord) time.Time {
+	if r.Order.RenewAt.Before(current.Time) {
+		return time.Time{}
+	}
+	return r.Order.RenewAt
+}
+
+// retryTime returns when the last order of a name may be repeated, apart from its RetryAfter.
+func (s State) retryTime(n Need, last record) time.Time {
+	switch o := last.Order; {
+	case slices.Contains(s.Peers, o.Node):
+		return last.Time.Add(orderTimeout + takeoverDelay)
+	case o.Attempts <= 0, n.Deploy > last.Deploy && !n.IsDeploying:
+		return time.Time{}
+	case o.Node != "" && o.Attempts == 1:
+		return last.Time.Add(takeoverDelay)
+	default: // Interrupted orders count too, because the daemon may crash again and again.
+		return last.Time.Add(retryDelays[min(o.Attempts, len(retryDelays))-1])
+	}
+}
+
+// renewable returns the valid certificates of the authority that are in use.
+func (s State) renewable(now time.Time) (list []storedRecord) {
+	for _, n := range s.Needs {
+		current := s.Records.get(certificateKind, s.Authority, n.Name)
+		if c := current.certificate; c != nil && n.Obstacle == "" && !c.hasExpired(now) && c == s.Choose(n, now) {
+			list = append(list, current)
+		}
+	}
+	return list
+}
+
+// obsolete returns the removals of the records that are out of use and have expired, and when the next one expires. If
+// a new certificate needs room, it also removes those that would expire first.
+func (s State) obsolete(now time.Time) (removals Slots, next time.Time) {
+	isUsed := map[string]bool{}
+	served := map[*Certificate]bool{}
+	needsRoom := false
+	for _, n := range s.Needs {
+		served[s.Choose(n, now)] = true
+		current := s.Records.get(certificateKind, s.Authority, n.Name)
+		needsRoom = needsRoom || current.certificate == nil && n.Obstacle == "" && !n.Own.covers(n.Name)
+		isUsed[current.slot] = true
+		isUsed[s.Records.get(orderKind, s.Authority, n.Name).slot] = true
+	}
+	var unused []storedRecord
+	for slot, r := range s.Records.bySlot {
+		if !isUsed[slot] && (r.Kind == orderKind || r.Kind == certificateKind && !served[r.certificate]) {
+			unused = append(unused, r)
+		}
+	}
+	slices.SortFunc(unused, func(a, b storedRecord) int { return a.expiry().Compare(b.expiry()) })
+	removals = Slots{}
+	bytes := s.Records.size()
+	for _, r := range unused {
+		hasRoom := bytes < maxStoredBytes*9/10 && len(s.Records.bySlot)-len(removals) < maxSlots*9/10
+		if (hasRoom || !needsRoom) && r.expiry().After(now) {
+			return removals, r.expiry()
+		}
+		removals[r.slot] = ""
+		bytes -= len(s.Records.slots[r.slot])
+	}
+	return removals, time.Time{}
+}
+
+// expiry returns when a certificate or an order that is out of use can be removed.
+func (r storedRecord) expiry() time.Time {
+	if r.certificate != nil {
+		return r.certificate.Leaf.NotAfter
+	}
+	return later(r.Time.Add(orderRetention), r.Order.RetryAfter)
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// earlier returns the earlier of two times, of which a zero one means never.
+func earlier(a, b time.Time) time.Time {
+	if b.IsZero() || !a.IsZero() && a.Before(b) {
+		return a
+	}
+	return b
+}

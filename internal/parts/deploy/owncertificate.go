@@ -1,0 +1,24 @@
+package deploy
+
+import (
+	"context"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+)
+
+// CheckOwnCertificate implements api.Rollouts.
+func (p *Part) CheckOwnCertificate(ctx context.Context) error {
+	c := p.collectStatus(ctx)
+	for _, node := range c.up {
+		if err := c.unreachable[node]; err != nil {
+			return failedFault("%s may be too old to keep %s from programs, and cannot be asked: %v",
+				node, settings.OwnCertificate, err)
+		}
+		if !slices.Contains(c.nodes[node].Features, domainFeature) {
+			return failedFault("the release of supvisors on %s is too old, and would pass %s to programs: upgrade %[1]s",
+				node, settings.OwnCertificate)
+		}
+	}
+	return nil
+}

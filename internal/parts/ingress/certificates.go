@@ -1,0 +1,121 @@
+package ingress
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ingress/acme"
+	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// certificates passes the cluster's certificates to the local ingress, and runs the node's acme.Orderer.
+type certificates struct {
+	store   *certificateStore
+	orderer *acme.Orderer
+	options atomic.Pointer[config.Ingress]
+	// expiry renews the table when a certificate in it expires, because another may take its place.
+	expiry *time.Timer
+}
+
+// openCertificates must follow openRouter.
+func (p *Part) openCertificates() {
+	deps := p.deps
+	store := &certificateStore{deps: deps, router: p.router, own: map[settings.Record]*acme.Certificate{}}
+	c := &certificates{store: store}
+	// Orders are rare, so their connections do not stay.
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: 10 * time.Second}
+	c.orderer = acme.NewOrderer(c.store, transport, deps.Log.Logger)
+	c.expiry = time.AfterFunc(time.Hour, p.router.refresh)
+	c.expiry.Stop()
+	c.options.Store(&deps.Supervisor.Loaded().Ingress)
+	deps.OnReread(func(cfg *config.Config) {
+		c.options.Store(&cfg.Ingress)
+		p.router.refresh()
+	})
+	p.router.describeHTTPS = c.describeHTTPS
+	p.router.additions = append(p.router.additions, c.addToTable)
+	p.certificates = c
+	deps.AddProblems(p.Certificates().problems)
+}
+
+// run orders certificates until ctx is done.
+func (c *certificates) run(ctx context.Context) {
+	defer c.expiry.Stop()
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(func() { c.orderer.Run(ctx) })
+	watch := c.store.deps.Scheduler.Watch(1)
+	defer watch.Close()
+	for {
+		select {
+		case <-watch.C:
+			c.orderer.Refresh()
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// describeHTTPS returns what this node serves over HTTPS with a table.
+func (c *certificates) describeHTTPS(table *route.Table) cluster.HTTPSReport {
+	options := c.options.Load()
+	if options.HTTPS == "" {
+		return cluster.HTTPSReport{}
+	}
+	names := map[string]process.Namespec{}
+	for _, p := range table.Programs {
+		entries := slices.Clone(p.Entries)
+		for _, r := range p.Replicas {
+			entries = append(entries, r.Entries...)
+		}
+		for _, e := range entries {
+			if _, isListed := names[e.Name]; !isListed && !e.IsPlain {
+				names[e.Name] = process.Namespec{Group: p.App, Process: p.Name}
+			}
+		}
+	}
+	if len(names) == 0 {
+		return cluster.HTTPSReport{}
+	}
+	return cluster.HTTPSReport{ACME: options.ACME, Names: names}
+}
+
+// addToTable adds the challenges, and the certificates of the names that the table serves. The ingress gets no other key.
+func (c *certificates) addToTable(table *route.Table) {
+	c.orderer.Refresh() // A roll-out may have ended.
+	local := c.describeHTTPS(table)
+	state := c.store.read()
+	state.LocalAuthority = local.ACME // The view may lag behind the table.
+	table.Challenges = state.Records.Challenges()
+	now := time.Now()
+	index := map[*acme.Certificate]int{}
+	var lifetimes []time.Duration
+	for _, name := range slices.Sorted(maps.Keys(local.Names)) {
+		own := c.store.ownCertificate(state.source.Settings, local.Names[name].Group)
+		chosen := state.Choose(acme.Need{Name: name, Own: own}, now)
+		if chosen == nil {
+			continue
+		}
+		if i, isListed := index[chosen]; isListed {
+			table.Certificates[i].Names = append(table.Certificates[i].Names, name)
+			continue
+		}
+		index[chosen] = len(table.Certificates)
+		table.Certificates = append(table.Certificates, route.Certificate{Names: []string{name}, PEM: chosen.PEM.Reveal()})
+		if left := chosen.Leaf.NotAfter.Sub(now); left > 0 {
+			lifetimes = append(lifetimes, left)
+		}
+	}
+	if lifetimes != nil {
+		c.expiry.Reset(slices.Min(lifetimes))
+	}
+}

@@ -1,0 +1,81 @@
+package ingress
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ingress/acme"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// These are the reasons why nothing is ordered for a name.
+const (
+	noAuthorityObstacle = "[ingress] has acme=none"
+	privateNameObstacle = "the default authority issues none for a private name"
+)
+
+// certificateState is an acme.State with its origin.
+type certificateState struct {
+	acme.State
+	source clusterState
+	// programs holds, by name, the first program that has it.
+	programs map[string]process.Namespec
+}
+
+// newCertificateState derives who orders for which names. The result has no records and no Need.Own.
+//
+// Of the nodes that are up, serve HTTPS and have an authority, the one with the smallest nick orders. If there is no
+// such node, the Master still removes expired certificates.
+func newCertificateState(c clusterState) certificateState {
+	s := certificateState{source: c, programs: map[string]process.Namespec{}}
+	if c.Self == nil {
+		return s
+	}
+	s.Self = c.Self.Nick
+	orderer := c.Master()
+	hasAuthority := map[string]bool{}
+	for _, node := range c.Instances {
+		if !isConnected(c.View, node) || node.Ingress == nil {
+			continue
+		}
+		https := node.Ingress.HTTPS
+		if node == c.Self {
+			s.LocalAuthority = https.ACME
+		} else {
+			s.Peers = append(s.Peers, node.Nick)
+		}
+		if https.ACME != "" && (s.Authority == "" || node.Nick < orderer.Nick) {
+			orderer, s.Authority = node, https.ACME
+		}
+		for name, program := range https.Names {
+			s.programs[name] = program
+			hasAuthority[name] = hasAuthority[name] || https.ACME != ""
+		}
+	}
+	s.IsOrderer = orderer == c.Self
+	for _, name := range slices.Sorted(maps.Keys(s.programs)) {
+		app := s.programs[name].Group
+		need := acme.Need{Name: name, Deploy: c.lastDeploy(app), IsDeploying: c.isRollingOut(app)}
+		switch {
+		case !hasAuthority[name]:
+			need.Obstacle = noAuthorityObstacle
+		case s.Authority == config.DefaultACME && acme.IsPrivateName(name):
+			need.Obstacle = privateNameObstacle
+		}
+		s.Needs = append(s.Needs, need)
+	}
+	return s
+}
+
+// lastDeploy returns the timestamp of an app's last roll-out.
+func (c clusterState) lastDeploy(app string) int64 {
+	subject := rollout.NewSubject(rollout.App, app)
+	for i := range c.rollouts {
+		if c.rollouts[i].Subject == subject {
+			return c.rollouts[i].Clock
+		}
+	}
+	return 0
+}

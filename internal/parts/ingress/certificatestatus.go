@@ -1,0 +1,130 @@
+package ingress
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/ingress/acme"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// CertificateStatus describes the certificates of the cluster to users. It implements api.Certificates.
+type CertificateStatus struct{ store *certificateStore }
+
+// Certificates returns the status of the certificates. The part must be open.
+func (p *Part) Certificates() CertificateStatus {
+	return CertificateStatus{store: p.certificates.store}
+}
+
+// DomainsOf implements api.Certificates.
+func (c CertificateStatus) DomainsOf(p *cluster.ProgramView) []ops.Domain {
+	if len(currentWeb(p).Domains) == 0 {
+		return nil
+	}
+	result, _ := c.store.read().describe(p)
+	return result.Domains
+}
+
+// describe returns the domains of programs, and whether an order for one of them has yet to give its result.
+func (s certificateState) describe(programs ...*cluster.ProgramView) (result ops.AppDomains, isPending bool) {
+	result.Domains = []ops.Domain{}
+	for _, p := range programs {
+		for _, e := range currentWeb(p).Domains {
+			var status acme.Status
+			if i := slices.IndexFunc(s.Needs, func(n acme.Need) bool { return n.Name == e.Name }); i >= 0 && !e.IsPlain {
+				status = s.Status(s.Needs[i], time.Now())
+				result.Terms = status.Terms
+			}
+			described := ops.Domain{URL: e.URL(), Problem: status.Problem}
+			if !status.Expires.IsZero() {
+				described.Expires = status.Expires.Unix()
+			}
+			result.Domains = append(result.Domains, described)
+			isPending = isPending || status.IsPending
+		}
+	}
+	return result, isPending
+}
+
+// Await implements api.Certificates.
+func (c CertificateStatus) Await(ctx context.Context, app string) ops.AppDomains {
+	watch := c.store.deps.Scheduler.Watch(1)
+	defer watch.Close()
+	for isSynced := false; ; {
+		state := c.store.read()
+		result, isPending := state.describe(state.source.ProgramsOf(app)...)
+		switch {
+		case len(result.Domains) == 0, ctx.Err() != nil, isSynced && !isPending:
+			return result
+		case !isPending:
+			// Afterwards, every URL works on every node, and the nodes have published the names that were still missing.
+			c.store.SyncIngresses(ctx)
+			isSynced = true
+			continue
+		}
+		isSynced = false
+		select {
+		case <-watch.C:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// Expiries returns, by name, when the certificates that this node serves expire.
+func (c CertificateStatus) Expiries() map[string]time.Time {
+	state := c.store.read()
+	expiries := map[string]time.Time{}
+	for _, n := range state.Needs {
+		local := state.source.Self.Ingress
+		if chosen := state.Choose(n, time.Now()); chosen != nil && local != nil && local.HTTPS.Serves(n.Name) {
+			expiries[n.Name] = chosen.Leaf.NotAfter
+		}
+	}
+	return expiries
+}
+
+// problems returns the names whose certificate is missing or about to expire.
+func (c CertificateStatus) problems() (problems []doctor.Problem) {
+	state := c.store.read()
+	for _, n := range state.Needs {
+		status := state.Status(n, time.Now())
+		if status.Condition != acme.Valid {
+			problems = append(problems, certificateProblem(state.programs[n.Name], n, status))
+		}
+	}
+	return problems
+}
+
+func certificateProblem(program process.Namespec, n acme.Need, status acme.Status) doctor.Problem {
+	p := doctor.Problem{
+		Severity: doctor.Warning,
+		Check:    doctor.Certificate,
+		Name:     program.String(),
+		App:      program.Group,
+		Instance: n.Name,
+		Shared:   true,
+		Urgent:   status.Condition != acme.Awaited,
+		Problem:  n.Name + ": " + status.Problem,
+	}
+	if status.Condition == acme.Missing {
+		p.Severity, p.Impact = doctor.Error, "browsers cannot open https://"+n.Name
+	}
+	install := "supervisorctl secret set " + program.Group + " " + settings.OwnCertificate + " <both.pem"
+	switch {
+	case status.Condition == acme.Awaited:
+		p.Hint = "wait for the authority, which is asked when the deploy has ended"
+	case status.IsOwn:
+		p.Hint, p.Command = "install a new chain with its key", install
+	case n.Obstacle != "":
+		p.Hint, p.Command = "install your own certificate, set acme in [ingress], or write http:// before the name", install
+	default:
+		p.Hint = "check that DNS leads to the nodes, that port 80 is open, and that the nodes reach the authority; " +
+			"the order is repeated by itself, and at each deploy"
+	}
+	return p
+}
