@@ -10,15 +10,17 @@ import (
 	"sync/atomic"
 )
 
-// A connSet enforces the limits on the number of connections. A connection is idle while it has no complete request,
-// so clients that send their heads slowly make room like those that send nothing.
+// A connSet enforces the limits on connections and unfinished heads. A connection is idle while it has no complete
+// request, so clients that send their heads slowly make room like those that send nothing.
 type connSet struct {
 	limits limits
 
 	mu    sync.Mutex
 	count int
-	// idle lists the idle connections, and large those among them with a large head. The oldest come first.
+	// idle lists the idle connections, and large those among them that exceed smallHead. The oldest come first.
 	idle, large list.List
+	// largeBytes is the sum of recordedBytes over large.
+	largeBytes int64
 }
 
 // A trackedConn is a member of a connSet.
@@ -27,10 +29,12 @@ type trackedConn struct {
 	set *connSet
 	// headBytes counts the bytes that were read since the connection became idle.
 	headBytes atomic.Int64
+	isActive  atomic.Bool
 
 	// set.mu guards the fields below. An element is nil while the connection is not in that list.
-	idle, large *list.Element
-	isClosed    bool
+	idle, large   *list.Element
+	recordedBytes int64
+	isClosed      bool
 }
 
 // admit adds a connection. In a full set, it closes the connection that has been idle longest. If none is idle, it
@@ -80,6 +84,8 @@ func (s *connSet) unlist(c *trackedConn) {
 		s.large.Remove(c.large)
 	}
 	c.idle, c.large = nil, nil
+	s.largeBytes -= c.recordedBytes
+	c.recordedBytes = 0
 }
 
 // setState is the callback for http.Server.ConnState.
@@ -94,24 +100,31 @@ func (s *connSet) setState(conn net.Conn, state http.ConnState) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.unlist(c)
+	c.isActive.Store(state != http.StateIdle)
 	if state == http.StateIdle && !c.isClosed {
 		c.headBytes.Store(0)
 		c.idle = s.idle.PushBack(c)
 	}
 }
 
-func (s *connSet) markLarge(c *trackedConn) {
+// recordHead records the size of an unfinished head. If there are too many, it closes the oldest connections.
+func (s *connSet) recordHead(c *trackedConn) {
 	s.mu.Lock()
-	if c.idle != nil && c.large == nil {
-		c.large = s.large.PushBack(c)
+	if c.idle != nil {
+		if c.large == nil {
+			c.large = s.large.PushBack(c)
+		}
+		size := c.headBytes.Load()
+		s.largeBytes += size - c.recordedBytes
+		c.recordedBytes = size
 	}
-	var evicted *trackedConn
-	if s.large.Len() > s.limits.largeHeads {
-		evicted = s.evictOldest(&s.large)
+	var evicted []*trackedConn
+	for s.largeBytes > s.limits.unfinishedHeads {
+		evicted = append(evicted, s.evictOldest(&s.large))
 	}
 	s.mu.Unlock()
-	if evicted != nil {
-		evicted.Close()
+	for _, c := range evicted {
+		c.Close()
 	}
 }
 
@@ -123,9 +136,12 @@ func (s *connSet) size() int {
 
 func (c *trackedConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
+	if c.isActive.Load() {
+		return n, err
+	}
 	total := c.headBytes.Add(int64(n))
-	if total > smallHead && total-int64(n) <= smallHead {
-		c.set.markLarge(c)
+	if total > smallHead {
+		c.set.recordHead(c)
 	}
 	return n, err
 }

@@ -29,7 +29,7 @@ func newFrontend(handler http.Handler, l limits, isRetired *atomic.Bool) *fronte
 		queue: &connQueue{conns: make(chan net.Conn), closed: make(chan struct{})},
 	}
 	f.server = &http.Server{
-		Handler:           guardExchanges(handler, l.stallTimeout, isRetired),
+		Handler:           guardExchanges(limitLargeHeads(handler, l.largeHeads), l.stallTimeout, isRetired),
 		ReadHeaderTimeout: l.headTimeout,
 		IdleTimeout:       l.idleTimeout,
 		MaxHeaderBytes:    l.headBytes - headSlack,

@@ -15,12 +15,16 @@ type limits struct {
 	idleTimeout  time.Duration
 	headBytes    int
 	conns        int
-	// largeHeads limits the connections that have sent more than smallHead bytes of an unfinished head.
-	largeHeads int
+	// unfinishedHeads limits the sum of the bytes in heads that are still arriving, apart from the small ones. A head
+	// with many short fields needs twenty times its size in memory.
+	unfinishedHeads int64
+	// largeHeads limits the memory of the unusually large heads among the open requests.
+	largeHeads int64
 }
 
 const (
-	smallHead = 8 << 10
+	// smallHead is the size up to which limits.unfinishedHeads ignores a head.
+	smallHead = 512
 	// headSlack is what net/http adds to Server.MaxHeaderBytes.
 	headSlack = 4096
 	// reservedFiles is the number of descriptors that connections leave to the rest of the process.
@@ -29,12 +33,13 @@ const (
 
 func defaultLimits() limits {
 	l := limits{
-		headTimeout:  10 * time.Second,
-		stallTimeout: time.Minute,
-		idleTimeout:  15 * time.Minute,
-		headBytes:    64 << 10,
-		conns:        10_000,
-		largeHeads:   256,
+		headTimeout:     10 * time.Second,
+		stallTimeout:    time.Minute,
+		idleTimeout:     15 * time.Minute,
+		headBytes:       64 << 10,
+		conns:           10_000,
+		unfinishedHeads: 8 << 20,
+		largeHeads:      32 << 20,
 	}
 	// A client also needs a descriptor for the connection to its replica.
 	var files unix.Rlimit

@@ -36,8 +36,10 @@ func (in *instance) fetchReport() {
 		in.client.Close(err)
 		return
 	}
-	if report.IsRetired {
-		in.stopBeingCurrent() // SIGTERM retires an ingress too.
+	if report.IsRetired && in.m.currentInstance() == in {
+		// SIGTERM retires an ingress too. It gets the same deadline as one that the daemon has retired.
+		in.stopBeingCurrent()
+		in.retire(true)
 	}
 	in.logErrors(report.Counts.Errors)
 	in.deliverCounts(report.Counts)

@@ -175,7 +175,7 @@ func (in *instance) call(req control.Request, sockets ...control.Socket) error {
 	return err
 }
 
-// retire returns when the ingress accepts no more connections.
+// retire returns when the ingress accepts no more connections. It kills an ingress that does not end in time.
 func (in *instance) retire(hasSuccessor bool) {
 	timeout := inheritedRetireTimeout
 	if table := in.m.desiredState().table; table != nil {
@@ -184,13 +184,13 @@ func (in *instance) retire(hasSuccessor bool) {
 	if err := in.call(control.Request{Op: control.Retire, HasSuccessor: hasSuccessor}); err != nil {
 		in.client.Close(err)
 	}
-	in.m.work.Go(func() {
+	go func() {
 		select {
 		case <-time.After(timeout + hangTimeout):
 			in.client.Close(errOverdue)
 		case <-in.client.Done():
 		}
-	})
+	}()
 }
 
 // pushTables sends each new table. A retired ingress gets them too, for its waiting requests.

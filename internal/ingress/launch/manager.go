@@ -171,12 +171,6 @@ func (m *Manager) Sync(ctx context.Context) error {
 	return errors.Join(err, failure)
 }
 
-// Apply calls SetTable and Sync.
-func (m *Manager) Apply(ctx context.Context, table *route.Table) error {
-	m.SetTable(table)
-	return m.Sync(ctx)
-}
-
 // Drain waits until no living ingress has a request open at a local replica, and closes the replica's streams. An
 // ingress that starts later knows only the table, so the caller must remove the replica there too. The only error is
 // the end of ctx or of the Manager.

@@ -1,0 +1,55 @@
+package ingress
+
+import (
+	"bytes"
+	"io"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/control"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/ingress/proxy"
+	"github.com/supvisors/supvisors/internal/ingress/route"
+)
+
+func TestRetirementHasDeadlines(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(control.Settings{}, defaultLimits())
+		err := s.setTable(&route.Table{Programs: []route.Program{
+			{App: "shop", Name: "web", RequestTimeout: 30 * time.Second, Entries: []domain.Entry{{Name: "x"}}},
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		send := func(text string) net.Conn {
+			client, server := net.Pipe()
+			s.clients.serveConn(server, nil)
+			io.WriteString(client, text)
+			return client
+		}
+		idle, stalled := send(get("/.well-known/supvisors/up", "")), send(post("/"))
+		expectResult(t, "the health check", idle, "200")
+		s.retire(true)
+		retired := time.Now()
+		expectClosedAfter(t, idle, 5*time.Second)
+		expectClosedAfter(t, stalled, 30*time.Second-time.Since(retired))
+		<-s.finished
+	})
+}
+
+func TestAccessLogDropsWhatTheDaemonDoesNotFetch(t *testing.T) {
+	const requests = 2000
+	log := newAccessLog()
+	long := proxy.Access{Path: strings.Repeat("x", 60_000)}
+	for range requests {
+		log.add(long)
+	}
+	lines, dropped := log.take(t.Context(), nil)
+	kept := bytes.Count(lines, []byte("\n"))
+	if len(lines) > maxLogBuffer || kept < 900 || kept+dropped != requests {
+		t.Errorf("kept %d lines in %d bytes, and dropped %d", kept, len(lines), dropped)
+	}
+}
