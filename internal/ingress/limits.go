@@ -38,7 +38,7 @@ func defaultLimits() limits {
 		idleTimeout:     15 * time.Minute,
 		headBytes:       64 << 10,
 		conns:           10_000,
-		unfinishedHeads: 8 << 20,
+		unfinishedHeads: 4 << 20,
 		largeHeads:      32 << 20,
 	}
 	// A client also needs a descriptor for the connection to its replica.

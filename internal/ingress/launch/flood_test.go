@@ -21,7 +21,7 @@ func TestFloodsStayWithinTheMemoryCap(t *testing.T) {
 		fields.WriteString(strconv.FormatInt(i, 36) + ":\n")
 	}
 	post := "POST / HTTP/1.1\r\nHost: shop.test\r\nContent-Length: 1000000\r\n"
-	for _, c := range []struct {
+	floods := []struct {
 		name, sent string
 		conns      int
 	}{
@@ -29,7 +29,11 @@ func TestFloodsStayWithinTheMemoryCap(t *testing.T) {
 		{name: "unfinished heads", conns: 900, sent: post + fields.String()},
 		{name: "large heads with stalled bodies", conns: 900, sent: post + fields.String() + "\r\n"},
 		{name: "stalled bodies", conns: 900, sent: post + "\r\nx"},
-	} {
+	}
+	if testing.Short() {
+		floods = floods[len(floods)-1:]
+	}
+	for _, c := range floods {
 		t.Run(c.name, func(t *testing.T) {
 			var files syscall.Rlimit
 			if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) != nil || files.Cur < uint64(c.conns+3000) {

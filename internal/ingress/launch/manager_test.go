@@ -64,7 +64,11 @@ func TestIngressHasNoPrivileges(t *testing.T) {
 }
 
 func TestFailedIngressIsReplacedWhileVisitorsWait(t *testing.T) {
-	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM, syscall.SIGSTOP} {
+	signals := []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM}
+	if !testing.Short() {
+		signals = append(signals, syscall.SIGSTOP)
+	}
+	for _, sig := range signals {
 		t.Run(sig.String(), func(t *testing.T) {
 			n := startNode(t)
 			pid := n.Status().PID
