@@ -15,7 +15,8 @@ import (
 //   - Such a release never runs a version with the mark, even if it joins later or becomes the Master.
 //
 // Unlike a field of the roll-out, the mark cannot be dropped by an older daemon, because a checksum covers the file.
-const domainMark = "requires:ingress"
+// Its name is what users read in the error of such a daemon. It is a stored format, and must not change.
+const domainMark = "domain-needs-a-newer-supvisors"
 
 const domainMarkText = "\n[" + domainMark + "]\n"
 

@@ -168,3 +168,10 @@ func FuzzMarkDomains(f *testing.F) {
 		}
 	})
 }
+
+func TestDomainMarkIsStable(t *testing.T) {
+	const stored = webSection + "domain=a.test\n[domain-needs-a-newer-supvisors]\n"
+	if !thirdReplica(t, loadApps(t, 1, "", map[string]string{"shop": stored})).HasDomain() {
+		t.Error("a stored version has lost its domain")
+	}
+}
