@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -29,4 +30,11 @@ func (l localFacts) hasApp(name string) bool {
 func (l localFacts) isRunning(name process.Namespec, pid int) bool {
 	p, err := l.manager.Process(name)
 	return err == nil && p.Info.State == process.Running && p.Info.PID == pid
+}
+
+func (l localFacts) entriesOf(name string, version int) []domain.Entry {
+	if app, ok := l.manager.Loaded().App(name); ok && app.Version == version {
+		return app.Domains
+	}
+	return nil
 }

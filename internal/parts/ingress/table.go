@@ -15,6 +15,8 @@ import (
 // localNode answers the questions that a view cannot.
 type localNode interface {
 	hasApp(name string) bool
+	// entriesOf returns the entries of all programs of an app, if the local node has that version.
+	entriesOf(app string, version int) []domain.Entry
 	// isRunning reports whether a child is still RUNNING. The view learns of a stop a moment later.
 	isRunning(name process.Namespec, pid int) bool
 }
@@ -48,7 +50,40 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 		}
 	}
 	b.established = established
+	table.Programs = append(table.Programs, absentPrograms(c, local, claimants, table.Programs)...)
 	return table
+}
+
+// absentPrograms returns a nameless program for the entries of each app that only absent nodes can serve. The view
+// lacks those if this daemon has never heard from the nodes. Visitors then get 503, and not 404 or a closed port.
+func absentPrograms(
+	c clusterState, local localNode, claimants map[string][]string, known []route.Program,
+) (programs []route.Program) {
+	isAbsent := func(node *cluster.InstanceView) bool { return !isConnected(c.View, node) }
+	if len(claimants) == 0 || !slices.ContainsFunc(c.Instances, isAbsent) {
+		return nil
+	}
+	isKnown := map[string]bool{}
+	for _, p := range known {
+		for _, e := range p.Entries {
+			isKnown[e.Location()] = true
+		}
+	}
+	for _, r := range c.rollouts {
+		if r.Subject.Kind() != rollout.App || !r.Phase.Ended() {
+			continue
+		}
+		program := route.Program{App: r.Subject.Name(), IsDown: true}
+		for _, e := range local.entriesOf(program.App, r.Complete().Number) {
+			if !isKnown[e.Location()] && slices.Index(claimants[e.Name], program.App) == 0 {
+				program.Entries = append(program.Entries, e)
+			}
+		}
+		if len(program.Entries) > 0 {
+			programs = append(programs, program)
+		}
+	}
+	return programs
 }
 
 // appRoutes builds the routes of one app.

@@ -15,6 +15,7 @@ import (
 type shopNode struct{}
 
 func (shopNode) hasApp(name string) bool              { return name == "shop" }
+func (shopNode) entriesOf(string, int) []domain.Entry { return []domain.Entry{{Name: "shop.test"}} }
 func (shopNode) isRunning(process.Namespec, int) bool { return false }
 
 // shopCluster returns the view of n1 while n2 offers one version of shop:web and runs a replica of each of the others.
@@ -159,5 +160,35 @@ func TestPeersAreCurrentMembers(t *testing.T) {
 	c.Instances[1].State = cluster.InstanceIsolated
 	if peers := c.peers(); len(peers) != 0 {
 		t.Errorf("with a revoked node, the peers are %v", peers)
+	}
+}
+
+func TestEntriesOfAbsentNodeAreUnavailable(t *testing.T) {
+	c := shopCluster(rollout.Done, 1)
+	c.Instances[1].State = cluster.InstanceStopped
+	c.Programs = nil
+	if got, want := describeRoutes(&tableBuilder{}, c), "[/] down"; got != want {
+		t.Errorf("the routes are %q, want %q", got, want)
+	}
+}
+
+func TestViewIsCompleteWithReportsOfPeers(t *testing.T) {
+	for name, tt := range map[string]struct {
+		master         string
+		peer           cluster.InstanceState
+		needsAll, want bool
+	}{
+		"all are up":            {master: "n1", peer: cluster.InstanceRunning, needsAll: true, want: true},
+		"no Master":             {peer: cluster.InstanceRunning},
+		"report on its way":     {master: "n1", peer: cluster.InstanceChecking},
+		"absent at first":       {master: "n1", peer: cluster.InstanceStopped, needsAll: true},
+		"absent after the wait": {master: "n1", peer: cluster.InstanceStopped, want: true},
+	} {
+		c := shopCluster(rollout.Done, 1)
+		c.Self.Modes.Master = tt.master
+		c.Instances[1].State = tt.peer
+		if got := hasHeardPeers(c.View, tt.needsAll); got != tt.want {
+			t.Errorf("%s: hasHeardPeers returns %v", name, got)
+		}
 	}
 }
