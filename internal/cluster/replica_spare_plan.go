@@ -19,9 +19,6 @@ type Spare struct {
 	Node string `json:"node"`
 }
 
-// IsSpare reports whether the replica with the given number is the spare of the change.
-func (c *ReplicaChange) IsSpare(index int) bool { return c.Spare != nil && c.Spare.Index == index }
-
 // SpareName returns the name of the spare. Spare must not be nil.
 func (c *ReplicaChange) SpareName() process.Namespec { return c.replicaName(c.Spare.Index) }
 
