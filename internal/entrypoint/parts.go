@@ -270,6 +270,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		StopCommands: commands.StopCommands,
 
 		TryIngressPorts: ingressPart.TryPorts,
+		Traffic:         ingressPart.Traffic(),
 	})
 	if err := w.opener.Open(rollouts); err != nil {
 		return err

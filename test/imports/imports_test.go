@@ -35,6 +35,7 @@ var imports = []subsystem{
 	{"internal/ingress/domain", nil},
 	{"internal/ingress/route", nil},
 	{"internal/ingress/proxy", nil},
+	{"internal/ingress/traffic", []string{"internal/process"}},
 	{"internal/ingress/acme", nil},
 	{"internal/login", nil},
 	{"internal/posix", nil},

@@ -46,7 +46,7 @@ func (s rolloutRequests) countRequests(ctx context.Context, program process.Name
 	dropped := rolloutFor(s.driver.snapshot().Rollouts, s.rollout.Subject).DroppedSpares
 	tally := rollout.RequestTally{Program: program}
 	for _, c := range s.driver.deps.Traffic.LocalReplicas(ctx, program, s.rollout.To.Number) {
-		if name := (process.Namespec{Group: program.Group, Process: c.Replica}); slices.Contains(dropped, name.String()) {
+		if slices.Contains(dropped, c.Replica) {
 			continue
 		}
 		tally.Ended += c.Requests

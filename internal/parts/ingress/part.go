@@ -7,13 +7,15 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/ingress/launch"
+	"github.com/supvisors/supvisors/internal/ingress/traffic"
 )
 
 // Part runs the ingress of this node. It only connects its components, each of which has a file of its own.
 type Part struct {
-	deps    *Deps
-	router  *router
-	process *launch.Manager
+	deps     *Deps
+	router   *router
+	process  *launch.Manager
+	recorder traffic.Recorder
 
 	certificates *certificates
 }
@@ -24,7 +26,8 @@ func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
 // Open implements base.Part.
 func (p *Part) Open() error {
 	p.openProcess()
-	p.openRouter(p.process, p.process.HasInherited())
+	p.openTraffic()
+	p.openRouter(recordedIngress{tableReceiver: p.process, recorder: &p.recorder}, p.process.HasInherited())
 	p.openCertificates()
 	return nil
 }

@@ -17,9 +17,10 @@ const updateTimeout = 15 * time.Second
 func (p *Part) openProcess() {
 	deps := p.deps
 	cfg := launch.Config{
-		Spawner: deps.Children,
-		Log:     deps.Log.Logger,
-		Options: deps.Supervisor.Loaded().Ingress,
+		Spawner:  deps.Children,
+		Log:      deps.Log.Logger,
+		Options:  deps.Supervisor.Loaded().Ingress,
+		OnCounts: p.recorder.Add,
 	}
 	if deps.IsExclusive && statedir.IsAvailable(deps.Config) {
 		cfg.Dir = deps.State.Path("")

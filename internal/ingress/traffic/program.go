@@ -1,0 +1,94 @@
+package traffic
+
+import (
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/route"
+)
+
+// maxEndedVersions limits the versions of a program that are remembered although they no longer serve.
+const maxEndedVersions = 2
+
+// A program has the requests that have entered at this node and, in its versions, those that local replicas got.
+type program struct {
+	created   time.Time
+	isServing bool
+	total     route.ProgramCounts
+	recent    window
+	// unavailable has the 503s of the ingress itself.
+	unavailable series
+	failures    failureDetector
+	versions    []*version
+}
+
+type version struct {
+	number int
+	// ended is zero while the version has a RUNNING replica on some node.
+	ended    time.Time
+	requests series
+	replicas map[string]route.ReplicaCounts
+}
+
+// findVersion returns nil if p is nil, or has no such version.
+func (p *program) findVersion(number int) *version {
+	if p == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(p.versions, func(v *version) bool { return v.number == number }); i >= 0 {
+		return p.versions[i]
+	}
+	return nil
+}
+
+// setReplicas notes which versions serve.
+func (p *program) setReplicas(running []route.Replica) {
+	p.isServing = len(running) > 0
+	serves := map[int]bool{}
+	for _, r := range running {
+		serves[r.Version] = true
+		if p.findVersion(r.Version) == nil {
+			p.versions = append(p.versions, &version{number: r.Version, replicas: map[string]route.ReplicaCounts{}})
+		}
+	}
+	for _, v := range p.versions {
+		switch {
+		case serves[v.number] && !v.ended.IsZero():
+			v.ended = time.Time{}
+			clear(v.replicas) // A version that is deployed again gets a new verdict.
+		case !serves[v.number] && v.ended.IsZero():
+			v.ended = time.Now()
+		}
+	}
+	// The serving versions come first, followed by those that have ended longest ago.
+	slices.SortStableFunc(p.versions, func(a, b *version) int { return a.ended.Compare(b.ended) })
+	p.versions = slices.Delete(p.versions, len(serves), max(len(serves), len(p.versions)-maxEndedVersions))
+}
+
+func (p *program) add(now time.Time, c route.ProgramCounts) {
+	p.total.Add(c)
+	p.recent.add(now, c)
+	p.unavailable.add(now, Tally{Requests: c.Unavailable, Failed: c.Unavailable})
+	if p.isServing { // Otherwise a user has stopped the program, or its replicas have a problem of their own.
+		p.failures.add(now, tallyResponses(c))
+	}
+}
+
+func (p *program) clearOpen() {
+	for _, v := range p.versions {
+		for name, c := range v.replicas {
+			c.Open = 0
+			v.replicas[name] = c
+		}
+	}
+}
+
+func (v *version) add(now time.Time, c route.ReplicaCounts) {
+	v.requests.add(now, Tally{Requests: c.Requests, Failed: c.Failed})
+	before := v.replicas[c.Replica]
+	c.Requests += before.Requests
+	c.Failed += before.Failed
+	c.Timeouts += before.Timeouts
+	c.Open += before.Open
+	v.replicas[c.Replica] = c
+}
