@@ -40,7 +40,8 @@ func (r *resources) saveSettings(file settings.File) error {
 	}
 	var lastRemoval int64
 	for _, record := range file.Records {
-		if record.Kind == settings.Reset || record.Kind == settings.Secret && record.IsRemoved {
+		isRemovedByUser := record.IsRemoved && record.Application != settings.Certificates
+		if record.Kind == settings.Reset || record.Kind == settings.Secret && isRemovedByUser {
 			lastRemoval = max(lastRemoval, record.Clock)
 		}
 	}
