@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -103,22 +102,9 @@ func (o *Orderer) startDueJobs(ctx context.Context, s State, now time.Time) (nex
 	if len(removals) > 0 {
 		o.start(ctx, removalJob, func() error { return o.change(ctx, removals) })
 	}
-	var retries []Need
-	for _, n := range s.Needs {
-		switch at, isPlanned := s.orderTime(n); {
-		case !isPlanned:
-		case at.After(now):
-			next = earlier(next, at)
-		case s.Records.get(orderKind, s.Authority, n.Name).Order.Attempts > 0:
-			retries = append(retries, n)
-		default:
-			o.start(ctx, n.Name, func() error { return o.order(ctx, s, n) })
-		}
-	}
-	// Names that keep failing come last, and the one that has waited longest is the first of them.
-	lastTime := func(n Need) time.Time { return s.Records.get(orderKind, s.Authority, n.Name).Time }
-	slices.SortFunc(retries, func(a, b Need) int { return lastTime(a).Compare(lastTime(b)) })
-	for _, n := range retries {
+	due, nextOrder := s.dueOrders(now)
+	next = earlier(next, nextOrder)
+	for _, n := range due {
 		o.start(ctx, n.Name, func() error { return o.order(ctx, s, n) })
 	}
 	if len(s.renewable(now)) == 0 {

@@ -286,6 +286,15 @@ func TestManyNamesShareOneAccount(t *testing.T) {
 	})
 }
 
+func TestNewNameComesBeforeFailingOne(t *testing.T) {
+	s := State{Needs: []Need{{Name: "failing"}, {Name: "new"}}}
+	failed := record{recordID: recordID{Kind: orderKind, Name: "failing"}, Time: time.Now(), Order: order{Attempts: 1}}
+	s.Records = withChanges(s.Records, s.Records.place(failed))
+	if due, _ := s.dueOrders(time.Now().Add(time.Hour)); len(due) != 2 || due[0].Name != "new" {
+		t.Errorf("due = %+v, want the new name first", due)
+	}
+}
+
 // TestRecordsStayWithinLimits replaces all 500 names again and again, with chains of a realistic size.
 func TestRecordsStayWithinLimits(t *testing.T) {
 	const batch = 50

@@ -27,7 +27,7 @@ const (
 	requestTimeout   = 30 * time.Second
 	maxResponseBytes = 256 << 10
 	maxChainBytes    = 32 << 10
-	maxReasonRunes   = 400
+	maxReasonRunes   = 600
 )
 
 // A refusal is an error response with a Retry-After header.

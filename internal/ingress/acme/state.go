@@ -70,6 +70,23 @@ func (s State) Choose(n Need, now time.Time) *Certificate {
 	return cmp.Or(candidates...) // The local clock may be wrong, so the clients decide.
 }
 
+// dueOrders returns the names whose order is due, and when the next one is. The name whose last order is oldest comes
+// first, so that neither renewals nor names that keep failing can starve another.
+func (s State) dueOrders(now time.Time) (due []Need, next time.Time) {
+	for _, n := range s.Needs {
+		switch at, isPlanned := s.orderTime(n); {
+		case !isPlanned:
+		case at.After(now):
+			next = earlier(next, at)
+		default:
+			due = append(due, n)
+		}
+	}
+	lastTime := func(n Need) time.Time { return s.Records.get(orderKind, s.Authority, n.Name).Time }
+	slices.SortStableFunc(due, func(a, b Need) int { return lastTime(a).Compare(lastTime(b)) })
+	return due, next
+}
+
 // orderTime returns the earliest time for the next order of a name, which may be long past. It returns false if no
 // order is planned. The caller must know that the local node is not ordering for the name.
 func (s State) orderTime(n Need) (time.Time, bool) {

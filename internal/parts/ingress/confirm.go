@@ -54,9 +54,6 @@ func (c clusterState) digest() string {
 	if facts == nil {
 		return ""
 	}
-	for _, r := range c.Settings.List(settings.Certificates, settings.Secret) {
-		add("certificate", r.Clock)
-	}
 	for _, node := range c.Instances {
 		if node.Ingress != nil && isConnected(c.View, node) {
 			add("node", node.Nick, node.Availability == cluster.Draining, node.Ingress.PublicKey)

@@ -7,11 +7,11 @@ nodes=1
 with_authority
 authority
 domain="$shop, typo.example.test" version v1
-script "$d/receive" "cat >>$d/\$1"
+script "$d/receive" "cat >>$d/flags/\$1"
 gates "[notify:default]
-command=$d/receive default.json
+command=$d/receive default
 [notify:listed]
-command=$d/receive listed.json
+command=$d/receive listed
 when=certificate"
 form
 launch v1
@@ -21,8 +21,8 @@ grep -q 'terms: ' <<<"$said" || wrong "deploy does not name the terms: $said"
 await "the site has no certificate" secured 1
 first=$(serial 1)
 await "the metric is missing" gives "certificate_expiry_timestamp_seconds.domain=.$shop.*" get $((port + 1)) /metrics
-for file in default.json listed.json; do
-	await "no notification in $file" grep -q 'typo.example.test: no certificate' "$d/$file"
+for file in default listed; do
+	await "the receiver $file gets no notification" grep -q 'typo.example.test: no certificate' "$d/flags/$file"
 done
 failures() { grep -c 'set INVALID by completed challenge' "$d/pebble.log"; }
 before=$(failures)
