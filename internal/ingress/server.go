@@ -45,7 +45,7 @@ type server struct {
 
 func newServer(settings control.Settings, l limits) *server {
 	s := &server{accessLog: newAccessLog(), finished: make(chan struct{})}
-	config := proxy.Config{TrustedProxies: settings.TrustedProxies, HasHTTPS: settings.HasHTTPS}
+	config := proxy.Config{TrustedProxies: settings.TrustedProxies, HasHTTPS: settings.HasHTTPS, MaxRequests: l.conns}
 	if settings.HasAccessLog {
 		config.LogAccess = s.accessLog.add
 	}

@@ -8,9 +8,6 @@ import (
 const (
 	// maxWaiting limits the requests that wait for a replica of one program.
 	maxWaiting = 1000
-	// maxRequests limits all open requests and streams. The limit on connections does not, because an HTTP/2
-	// connection carries many.
-	maxRequests = 10_000
 	// maxBufferedBody is the size of the largest body that is read before a replica is chosen, and maxBufferedBytes
 	// limits the sum of these bodies.
 	maxBufferedBody  = 1 << 20

@@ -77,7 +77,7 @@ func TestWaitingRequestsAreLimitedForEachProgram(t *testing.T) {
 
 func TestFloodAtAHungReplicaLeavesRoomForOtherApps(t *testing.T) {
 	inBubble(t, func(w *world) {
-		w.n1.requestQuota.limit = 400
+		w.n1 = w.addNode("n1", Config{MaxRequests: 400})
 		w.addReplica(w.shop, "hung", w.site)
 		w.addReplica(w.addProgram("blog", "web", "blog.test"), "blog", nil)
 		checkMemory := capMemory(w, 48)

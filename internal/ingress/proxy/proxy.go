@@ -1,9 +1,11 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log"
+	"math"
 	"net"
 	"net/http"
 	"net/netip"
@@ -20,6 +22,9 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	// HasHTTPS is false for https=none, which turns the redirect to HTTPS off.
 	HasHTTPS bool
+	// MaxRequests, if not zero, limits the open requests and streams, of which an HTTP/2 connection carries many. It
+	// should not exceed the limit on connections, or the requests for one app could occupy them all.
+	MaxRequests int
 	// LogAccess, if not nil, is called at the end of each request from a client. It must not block.
 	LogAccess func(Access)
 }
@@ -67,7 +72,7 @@ func New(config Config) *Proxy {
 		config:       config,
 		dialTCP:      new(net.Dialer).DialContext,
 		discardLog:   log.New(io.Discard, "", 0),
-		requestQuota: quota{limit: maxRequests},
+		requestQuota: quota{limit: cmp.Or(int64(config.MaxRequests), math.MaxInt64)},
 		bodyQuota:    quota{limit: maxBufferedBytes},
 	}
 	p.transport = newTransport(p.dial)
