@@ -1,0 +1,12 @@
+package ingress
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[storedKey](t, "key")
+	formattest.Check[appliedRoutes](t, "applied-routes")
+}
