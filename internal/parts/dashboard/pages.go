@@ -78,6 +78,9 @@ func readAsset(names []string) (*content, error) {
 		if err != nil {
 			return nil, err
 		}
+		if ext := path.Ext(name); ext == ".css" || ext == ".js" && !strings.HasPrefix(name, "static/vendor/") {
+			part = blankComments(part)
+		}
 		data = append(data, part...)
 	}
 	var packed bytes.Buffer
