@@ -140,6 +140,7 @@ type operations struct {
 	scheduler  Scheduler
 	rollouts   Rollouts      // rollouts may be nil.
 	problems   doctor.Lister // problems may be nil.
+	domains    domainSources
 	history    *history.Log
 	marks      *logfile.TimeIndex
 	catalog    *catalog.Catalog
@@ -178,6 +179,7 @@ func newOperations(deps Deps) *operations {
 		scheduler:       deps.Scheduler,
 		rollouts:        deps.Rollouts,
 		problems:        deps.Problems,
+		domains:         domainSources{certificates: deps.Certificates, traffic: deps.Traffic},
 		history:         deps.History,
 		catalog:         deps.Catalog,
 		crashes:         deps.Crashes,

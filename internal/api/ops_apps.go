@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/rpc"
@@ -35,6 +36,9 @@ type AppProgram struct {
 	Replicas []AppReplica `xmlrpc:"replicas"`
 	// Unhealthy counts the running replicas that fail a health check.
 	Unhealthy int `xmlrpc:"unhealthy"`
+	// Domains and Traffic are nil for a program without a domain.
+	Domains []ops.Domain `xmlrpc:"domains,omitempty"`
+	Traffic *ops.Traffic `xmlrpc:"traffic,omitempty"`
 }
 
 // AppReplica is a replica of an AppProgram.
@@ -77,7 +81,12 @@ func (o *operations) appsMethod() rpc.Method {
 			if err != nil {
 				return nil, err
 			}
-			return listApps(view, o.listCallerProblems(ctx), caller.From(ctx), applicationNames(a))
+			apps, err := listApps(view, o.listCallerProblems(ctx), caller.From(ctx), applicationNames(a))
+			if err != nil {
+				return nil, err
+			}
+			o.domains.addTo(ctx, apps, view)
+			return apps, nil
 		},
 	}
 }

@@ -66,6 +66,8 @@ type Deps struct {
 	Receivers Receivers
 	// Certificates describes domains. If it is nil, ops.await_certificates is not registered.
 	Certificates Certificates
+	// Traffic describes the requests to domains. It may be nil.
+	Traffic Traffic
 	// CatchUp returns a message while the programs wait for a roll-out that this node has missed, and ""
 	// otherwise. It may be nil.
 	CatchUp func() string

@@ -65,6 +65,7 @@ func (c *control) printApp(app record, details map[string]operation.Program) {
 			summary += "; the spread is uneven: run supervisorctl rebalance " + name
 		}
 		c.printf("  %s", console.Sanitize(program.text("name")+": "+summary))
+		c.printTraffic(program)
 		var rows [][]string
 		for _, r := range program.structs("replicas") {
 			rows = append(rows, replicaCells(r, app.number("version")))
@@ -76,6 +77,21 @@ func (c *control) printApp(app record, details map[string]operation.Program) {
 	}
 	if unknown := app.strings("unknown"); len(unknown) > 0 {
 		c.printf("  %s", console.Sanitize(ops.UnknownLine(unknown)))
+	}
+}
+
+// printTraffic prints the URLs of a program and its recent requests, if it has a domain.
+func (c *control) printTraffic(program record) {
+	domains := program.structs("domains")
+	for _, d := range domains {
+		line := d.text("url")
+		if problem := d.text("problem"); problem != "" {
+			line += " (" + problem + ")"
+		}
+		c.printf("    %s", console.Sanitize(line))
+	}
+	if len(domains) > 0 {
+		c.printf("    %s", console.Sanitize(program.nested("traffic").text("summary")))
 	}
 }
 

@@ -325,6 +325,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	service.CatchUp = rollouts.DescribeCatchUp
 	service.Receivers = notifier
 	service.Certificates = ingressPart.Certificates()
+	service.Traffic = ingressPart.Traffic()
 	methods := api.NewPart(api.Deps{
 		Env:        w.env,
 		Hooks:      w.hooks,
@@ -393,6 +394,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Rollouts:    rollouts,
 
 		CertificateExpiries: ingressPart.Certificates().Expiries,
+		Requests:            ingressPart.Traffic().Totals,
 	})
 	if err := w.opener.Open(metricsPart); err != nil {
 		return err

@@ -57,7 +57,7 @@ func newAppWorld(t *testing.T) *world {
 	if os.Geteuid() == 0 {
 		options += "user=nobody\n"
 	}
-	w := configureWorld(t, 3, options+appNodes)
+	w := configureWorld(t, 3, options+appNodes+ingressOn)
 	for _, h := range w.nodes {
 		w.must(os.Mkdir(h.Path("site"), 0o755))
 		if os.Geteuid() == 0 {
@@ -177,6 +177,7 @@ func TestApps(t *testing.T) {
 		}
 	})
 	t.Run("release", func(t *testing.T) { testRelease(t, w, open(t, "ada", "ui/help")) })
+	t.Run("domains", func(t *testing.T) { testDomains(t, w, open) })
 	t.Run("leak", func(t *testing.T) {
 		tb := open(t, "ada", "ui/")
 		h.admin(t, "", "start", "cache")

@@ -167,6 +167,8 @@ const (
 	Degraded    Check = "degraded"
 	Replicas    Check = "replicas"
 	Clash       Check = "clash"
+	Ingress     Check = "ingress"
+	Requests    Check = "requests"
 )
 
 // IsClusterWide reports whether a check concerns the whole cluster, so that several nodes may report the same

@@ -72,6 +72,14 @@ type suspect struct {
 	command, hint string
 }
 
+func (s *suspect) addTo(p *Problem) {
+	p.Change = &s.Change
+	if s.command != "" {
+		p.Command = s.command
+		p.Hint = s.hint
+	}
+}
+
 // addSuspect adds the latest change that can explain the problem of a replicated program, and the command that fits it.
 func (in *incident) addSuspect(p *Problem) {
 	deploy := in.suspectDeploy(p)
@@ -81,11 +89,7 @@ func (in *incident) addSuspect(p *Problem) {
 		latest = scale
 	}
 	if latest != nil {
-		p.Change = &latest.Change
-		if latest.command != "" {
-			p.Command = latest.command
-			p.Hint = latest.hint
-		}
+		latest.addTo(p)
 	}
 	if deploy != nil && latest != deploy {
 		p.Hint += "; a less likely cause is that " + deploy.Summary

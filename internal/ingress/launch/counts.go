@@ -133,5 +133,6 @@ func (f countFilter) apply(counts route.Counts) (kept route.Counts) {
 			kept.Replicas = append(kept.Replicas, c)
 		}
 	}
+	kept.Hops = counts.Hops // The receiver ignores nodes that are not peers.
 	return kept
 }

@@ -75,8 +75,13 @@ func (a *attempt) roundTrip(out *http.Request) *failure {
 	response, err := a.exchange.proxy.transport.RoundTrip(a.newRequest(out))
 	a.timer.stop()
 	if err != nil {
-		return a.classify(err)
+		f := a.classify(err)
+		if f.kind == unreachable {
+			a.exchange.proxy.counter.noteHop(a.replica, false)
+		}
+		return f
 	}
+	a.exchange.proxy.counter.noteHop(a.replica, true)
 	var f *failure
 	switch hopFailure := response.Header.Get(failureHeader); {
 	case a.ctx.Err() != nil:

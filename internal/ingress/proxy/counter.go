@@ -18,6 +18,7 @@ type counter struct {
 	programs tally[programID, route.ProgramCounts]
 	replicas tally[replicaVersion, route.ReplicaCounts]
 	errors   tally[programStatus, route.ErrorCount]
+	hops     tally[string, route.HopResult]
 }
 
 type replicaVersion struct {
@@ -64,6 +65,16 @@ func (c *counter) countAttempt(r *replica, delta route.ReplicaCounts) {
 	counts.Timeouts += delta.Timeouts
 }
 
+// noteHop records whether the ingress on the node of a replica was reached.
+func (c *counter) noteHop(r *replica, isReached bool) {
+	if r.isLocal() {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.hops.item(r.Node, route.HopResult{Node: r.Node}).IsReached = isReached
+}
+
 func (c *counter) replicaItem(r *replica) *route.ReplicaCounts {
 	first := route.ReplicaCounts{App: r.program.App, Program: r.program.Name, Replica: r.Name, Version: r.Version}
 	return c.replicas.item(replicaVersion{name: r.Name, version: r.Version}, first)
@@ -75,7 +86,12 @@ func (c *counter) take(unanswered map[*replica]int) route.Counts {
 	for r, n := range unanswered {
 		c.replicaItem(r).Open += n
 	}
-	return route.Counts{Programs: c.programs.take(), Replicas: c.replicas.take(), Errors: c.errors.take()}
+	return route.Counts{
+		Programs: c.programs.take(),
+		Replicas: c.replicas.take(),
+		Errors:   c.errors.take(),
+		Hops:     c.hops.take(),
+	}
 }
 
 // A tally is a list with one item for each key.

@@ -15,6 +15,13 @@ type Counts struct {
 	Programs []ProgramCounts `json:"programs,omitempty"`
 	Replicas []ReplicaCounts `json:"replicas,omitempty"`
 	Errors   []ErrorCount    `json:"errors,omitempty"`
+	Hops     []HopResult     `json:"hops,omitempty"`
+}
+
+// HopResult says whether the latest request for a replica on another node has reached the ingress there.
+type HopResult struct {
+	Node      string `json:"node"`
+	IsReached bool   `json:"reached,omitempty"`
 }
 
 // ProgramCounts counts the responses to the requests that have entered the cluster at this ingress. Clients that

@@ -14,6 +14,7 @@ import (
 type Recorder struct {
 	mu       sync.Mutex
 	programs map[process.Namespec]*program
+	outages  outages
 }
 
 // SetTable names the programs and versions to record, and forgets the others. It must be called before the ingress
@@ -24,8 +25,9 @@ func (r *Recorder) SetTable(table *route.Table) {
 	known := r.programs
 	r.programs = map[process.Namespec]*program{}
 	if table == nil {
-		return
+		table = &route.Table{}
 	}
+	r.outages = r.outages.withPeers(table.Peers)
 	for _, routed := range table.Programs {
 		name := process.Namespec{Group: routed.App, Process: routed.Name}
 		p := known[name]
@@ -44,6 +46,9 @@ func (r *Recorder) Add(report route.Counts) {
 	now := time.Now()
 	for _, p := range r.programs {
 		p.clearOpen()
+	}
+	for _, hop := range report.Hops {
+		r.outages.add(now, hop)
 	}
 	for _, c := range report.Programs {
 		if p := r.programs[process.Namespec{Group: c.App, Process: c.Program}]; p != nil {

@@ -29,6 +29,7 @@ func (p *Part) Open() error {
 	p.openTraffic()
 	p.openRouter(recordedIngress{tableReceiver: p.process, recorder: &p.recorder}, p.process.HasInherited())
 	p.openCertificates()
+	p.deps.AddProblems(p.findProblems)
 	return nil
 }
 

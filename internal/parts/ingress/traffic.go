@@ -73,7 +73,7 @@ func (t Traffic) OldShare(ctx context.Context, program process.Namespec, version
 	return total.Share()
 }
 
-// Recent asks all nodes for their recent requests, and returns a function that describes those to one program.
+// Recent implements api.Traffic.
 func (t Traffic) Recent(ctx context.Context) func(program process.Namespec) ops.Traffic {
 	nodes := t.askNodes(ctx, trafficQuery{})
 	return func(program process.Namespec) ops.Traffic { return sumTraffic(nodes, program) }

@@ -54,6 +54,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	out.pools(f.pools)
 	out.replicas(f.programs)
 	out.rollouts(f.versions)
+	out.requests(f.requests)
 	if f.view != nil {
 		out.cluster(f.view)
 		out.applications(f.view)

@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -21,6 +22,8 @@ type Deps struct {
 	Rollouts    api.Rollouts
 	// CertificateExpiries returns, by domain, when the certificates of the ingress expire.
 	CertificateExpiries func() map[string]time.Time
+	// Requests returns the counts of the requests that have entered at this node.
+	Requests func() []route.ProgramCounts
 }
 
 // NewPart returns a part that is ready to be opened.

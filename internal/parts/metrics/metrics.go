@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
+	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
@@ -50,7 +51,8 @@ type Config struct {
 
 	Credentials func() []doctor.Credential // nil if nothing expires
 
-	CertificateExpiries func() map[string]time.Time // nil without an ingress
+	CertificateExpiries func() map[string]time.Time  // nil without an ingress
+	Requests            func() []route.ProgramCounts // nil without an ingress
 }
 
 // Metrics collects and serves the daemon's Prometheus metrics. It is safe for concurrent use.

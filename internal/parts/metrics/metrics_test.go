@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
+	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/process"
@@ -62,6 +63,7 @@ func everything() snapshot {
 		problems:     someProblems(),
 		credentials:  []doctor.Credential{{Kind: doctor.AccessToken, Name: "ci", Expires: epoch}},
 		certificates: map[string]time.Time{"shop.example.com": epoch},
+		requests:     []route.ProgramCounts{{App: "shop", Program: "web"}},
 		versions: []api.LocalVersion{
 			{Subject: "release shop", State: "degraded", Participates: true, Number: 7, Behind: true},
 			{Subject: "set main", State: "done"},

@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
+	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -31,6 +32,7 @@ type snapshot struct {
 	credentials []doctor.Credential
 	// certificates holds the expiry of each domain.
 	certificates map[string]time.Time
+	requests     []route.ProgramCounts
 }
 
 // read collects the published state of the daemon.
@@ -49,6 +51,9 @@ func (c Config) read() snapshot {
 	}
 	if c.CertificateExpiries != nil {
 		f.certificates = c.CertificateExpiries()
+	}
+	if c.Requests != nil {
+		f.requests = c.Requests()
 	}
 	if c.Credentials != nil {
 		f.credentials = c.Credentials()

@@ -78,6 +78,9 @@ const (
 	rolloutState
 	rolloutBehind
 
+	ingressRequests
+	ingressDuration
+
 	rpcDuration
 	rpcFaults
 
@@ -514,6 +517,18 @@ var table = [families]definition{
 		help:   "Whether this node lacks the version of the app, set or release that the cluster uses.",
 	},
 
+	ingressRequests: {
+		name:   "supvisors_ingress_requests_total",
+		kind:   counter,
+		labels: []string{"application", "program", "code"},
+		help:   "Responses to the requests that have entered at this node, by class of status.",
+	},
+	ingressDuration: {
+		name:   "supvisors_ingress_request_duration_seconds",
+		kind:   histogram,
+		labels: []string{"application", "program"},
+		help:   "Time until the head of the response, for the requests that have entered at this node.",
+	},
 	rpcDuration: {
 		name:   "supvisors_rpc_duration_seconds",
 		kind:   histogram,

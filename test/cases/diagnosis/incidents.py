@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-# Nine incidents happen to apps on joined hosts. For each, doctor, apps, why, the dashboard, an assistant and the metric
+# Ten incidents happen to apps on joined hosts. For each, doctor, apps, why, the dashboard, an assistant and the metric
 # should name the same problem. One alert should open with the cause and the next command, and one should close after the
 # repair. The incidents run side by side, because each waits for a quiet minute.
-# needs: root ip unshare setpriv
+# needs: root ip unshare setpriv curl
 # weight: 18
 import os
 import re
@@ -94,6 +94,19 @@ def hung_server(s: Scene) -> Iterator[None]:
 
 
 @contextmanager
+def failing_requests(s: Scene) -> Iterator[None]:
+    # The server answers a GET with 200, and a POST with 501.
+    visit = f"curl -so /dev/null --noproxy * -H Host:{s.app}.test http://127.0.0.1/"
+    options = f"replicas=1\ndomain=http://{s.app}.test"
+    for method in ("GET", "POST"):
+        visitor = f"set -f; while sleep 1; do [ ! -e {FLAGS}/visitors ] || {visit} -X {method}; done"
+        s.deploy(f"{visitor} & exec python3 -m http.server -b 127.0.0.1 $PORT", options)
+    flag("visitors")
+    yield
+    s.host.must(f"rollback {s.app}")
+
+
+@contextmanager
 def failed_job(s: Scene) -> Iterator[None]:
     s.deploy(f"[ ! -e {FLAGS}/printer ] || {{ echo out of paper >&2; exit 1; }}", "schedule=@every 15s")
     flag("printer")
@@ -162,6 +175,7 @@ INCIDENTS = [
     Incident(slow_crashes, SHARED, "queue", "flapping", "ValueError: no address", "supervisorctl crash queue:"),
     Incident(leak, SHARED, "cache", "leak", "memory", "supervisorctl why cache:"),
     Incident(hung_server, SHARED, "blog", "unhealthy", "8001", "supervisorctl restart blog:blogd_1"),
+    Incident(failing_requests, SHARED, "news", "requests", "500 or more", "supervisorctl rollback news"),
     Incident(failed_job, SHARED, "bill", "exited", "out of paper", "supervisorctl crash bill:"),
     Incident(failed_migration, SHARED, "wiki", "deploy", "duplicate column", "supervisorctl why wiki"),
     Incident(wrong_secret, SHARED, "bank", FAILING, "login refused", "supervisorctl secret set bank PASSWORD"),

@@ -44,12 +44,14 @@ interface NodeSet { node: string; name: string; set: number; sum: string; since:
 interface NodeProgress { node: string; state: string; }
 interface Rollout { name: string; number: number; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; }
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
-interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; }
-interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; unhealthy: number; }
+interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; }
+interface Domain { url: string; expires: number; problem: string; }
+interface Traffic { seconds: number; requests: number; failed: number; median: number; p95: number; unknown: string[]; summary: string; }
+interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; unhealthy: number; domains: Domain[]; traffic: Traffic; }
 interface Suspect { kind: string; time: number; summary: string; }
 interface Problem { severity: string; node: string; name: string; check: string; problem: string; cure: string; app: string; processes: string[]; impact: string; evidence: string[]; command: string; key: string; since: number; change: Suspect; cluster_wide: boolean; }
 interface App { name: string; version: number; state: string; programs: AppProgram[]; problems: Problem[]; unknown: string[]; }
-interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; description: string; }
+interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; description: string; }
 interface ReplicatedProgram { group: string; name: string; job: boolean; all: boolean; uneven: boolean; bare_name: boolean; server: string; nodes: string[]; replicas: ReplicaInfo[]; }
 interface Release { name: string; number: number; file: string; sum: string; since: number; user: string; nodes: string[]; former_number: number; }
 interface ReleaseDifference { name: string; node: string; text: string; }

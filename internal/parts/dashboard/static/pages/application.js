@@ -14,6 +14,7 @@ import { useDeployments, usePrograms } from '../apps.js';
 import { RollbackButton, RollingRestartButton } from '../appactions.js';
 import { AppCharts } from './appcharts.js';
 import { LatestRollout, Secrets } from './deployment.js';
+import { Domains } from './domains.js';
 import { Replicas } from './replicas.js';
 import { AppFile, Versions, useVersions } from './versions.js';
 import { NodesOf, describeProcess } from './processes.js';
@@ -34,6 +35,7 @@ export function ApplicationPage({ args: [name], query }) {
   const version = d?.current && html`<b class="version">version ${d.current.number}</b>`;
   const panels = html`<${OwnProblems} problems=${problemsOfApp(name)} /><${UnknownProblems} />
     ${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
+    ${programs.some((p) => p.domains) && html`<${Domains} name=${name} programs=${programs} />`}
     ${programs.length > 0 && html`<${Replicas} programs=${programs} />`}
     ${(isApp || programs.length > 0) && html`<${AppCharts} name=${name} a=${a} versions=${versions} query=${query} />`}
     ${d && html`<div class="panels">

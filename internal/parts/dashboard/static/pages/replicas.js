@@ -27,7 +27,8 @@ function Replica({ program, r, endpoints }) {
   // The copies of replicas=all share one process, whose description is about the latest copy.
   const details = (program.all && !program.job && p.where !== copy.node ? copy.unhealthy || copy.error : describeProcess(p));
   return html`<tr data-row><th scope="row"><a class="chip ${colour}" href=${processPath(name, { node: r.node })}>
-      <${Icon} name=${icon} /><span>${r.name}</span>${r.version > 0 && html`<small>v${r.version}</small>`}</a></th>
+      <${Icon} name=${icon} /><span>${r.name}</span>${r.version > 0 && html`<small>v${r.version}</small>`}
+      ${r.spare && html`<small>spare</small>`}</a></th>
     <td><span class="st ${colour}">${word}</span><${WhyButton} name=${name} word=${word} /></td>
     <td><${NodeLink} id=${copy.node} /></td>
     <td>${own.map((e) => html`<code title=${`service ${e.service}`}>${hostPort(e.address, e.port)}</code> `)}

@@ -1,0 +1,44 @@
+package doctor
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+)
+
+// RequestFailures describes the lasting failures of the requests that enter at one node.
+type RequestFailures struct {
+	Node             string
+	Since            time.Time
+	Requests, Failed uint64
+}
+
+// FailingRequests returns the problem of a program that runs, but keeps failing requests. If that began after a
+// deploy, it suggests a rollback.
+func FailingRequests(program *cluster.ProgramView, f RequestFailures, rollouts []rollout.Rollout) Problem {
+	name := program.Name.String()
+	p := Problem{
+		Severity: Error,
+		Check:    Requests,
+		Name:     name,
+		App:      program.Name.Group,
+		Shared:   true,
+		Since:    f.Since,
+		Problem:  "its requests keep failing with a status of 500 or more",
+		Impact:   fmt.Sprintf("%d of the last %d requests at %s have failed", f.Failed, f.Requests, f.Node),
+		Hint:     "read the program's log; the daemon's log has the causes of the 502, 503 and 504 of the ingress",
+		Command:  "supervisorctl logs " + name,
+	}
+	in := incident{
+		facts:    &Facts{Rollouts: rollouts},
+		name:     program.Name,
+		program:  program,
+		symptoms: []Symptom{{First: f.Since, Version: program.Definition.Version}},
+	}
+	if deploy := in.suspectDeploy(&p); deploy != nil {
+		deploy.addTo(&p)
+	}
+	return p
+}

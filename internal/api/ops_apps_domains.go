@@ -1,0 +1,46 @@
+package api
+
+import (
+	"context"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Traffic describes the requests to the programs that have a domain.
+type Traffic interface {
+	// Recent asks all nodes for their recent requests, and returns a function that describes those to one program.
+	Recent(ctx context.Context) func(program process.Namespec) ops.Traffic
+}
+
+// domainSources provides what ops.apps says about programs with a domain. Its fields are nil without an ingress.
+type domainSources struct {
+	certificates Certificates
+	traffic      Traffic
+}
+
+// addTo sets the domains and the traffic of the programs. It asks the other nodes only if a program has a domain.
+func (s domainSources) addTo(ctx context.Context, apps []App, view *cluster.View) {
+	if s.certificates == nil || s.traffic == nil {
+		return
+	}
+	withDomain := map[process.Namespec]*AppProgram{}
+	for _, app := range apps {
+		for _, p := range view.ProgramsOf(app.Name) {
+			i := slices.IndexFunc(app.Programs, func(listed AppProgram) bool { return listed.Name == p.Name.Process })
+			if domains := s.certificates.DomainsOf(p); i >= 0 && len(domains) > 0 {
+				app.Programs[i].Domains = domains
+				withDomain[p.Name] = &app.Programs[i]
+			}
+		}
+	}
+	if len(withDomain) == 0 {
+		return
+	}
+	describe := s.traffic.Recent(ctx)
+	for name, program := range withDomain {
+		program.Traffic = new(describe(name))
+	}
+}

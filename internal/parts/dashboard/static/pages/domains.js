@@ -1,0 +1,26 @@
+// This module shows the URLs of an app, with their certificates and their recent requests.
+import { html, Panel } from '../ui.js';
+import { get } from '../router.js';
+import { useLive } from '../live.js';
+import { sanitize } from '../ops.js';
+
+const refreshPause = 4000;
+
+/** @param {{ d: Doc.Domain }} props */
+function Domain({ d }) {
+  const expiry = d.expires > 0 && `certificate until ${new Date(d.expires * 1000).toISOString().slice(0, 10)}`;
+  return html`<div><a href=${d.url} target="_blank" rel="noreferrer">${d.url}</a>${' '}
+    <small class=${d.problem && 'warn'}>${sanitize(d.problem) || expiry}</small></div>`;
+}
+
+/** @param {{ name: string, programs: Doc.AppProgram[] }} props */
+export function Domains({ name, programs }) {
+  // Requests cause no events, so their numbers are polled.
+  /** @type {{ value?: Doc.App[], error?: string }} */
+  const { value, error } = useLive(() => get('ops/apps'), ['clock'], [], refreshPause);
+  const latest = value?.find((a) => a.name === name)?.programs || programs;
+  return html`<div class="panels domains"><${Panel} title="Domains" error=${error}><ul class="rows">
+    ${latest.filter((p) => p.domains).map((p) => html`<li key=${p.name}><b>${p.name}</b>
+      <div>${p.domains.map((d) => html`<${Domain} d=${d} />`)}</div>
+      <span>${error ? 'the requests are unknown' : p.traffic.summary}</span></li>`)}</ul><//></div>`;
+}
