@@ -42,7 +42,7 @@ type requestJudge struct {
 
 // requestSource supplies the facts about a program from which a requestJudge decides.
 type requestSource interface {
-	// findTimeout returns the request_timeout of the new version, and false if none of its replicas is on this node.
+	// findTimeout returns the request_timeout in force, and whether a replica of the new version is on this node.
 	findTimeout(program process.Namespec) (time.Duration, bool)
 	// countRequests returns the tally of those replicas, without its OldShare.
 	countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/process"
@@ -23,22 +24,29 @@ type Traffic interface {
 type rolloutRequests struct {
 	driver  *driver
 	rollout *rollout.Rollout
+	// before is the view from the start of the node's task.
+	before *cluster.View
 }
 
 func (d *driver) newRequestJudge(r *rollout.Rollout) requestJudge {
-	if d.deps.Traffic == nil {
-		return requestJudge{}
-	}
-	return requestJudge{programs: r.JudgedByRequests, source: rolloutRequests{driver: d, rollout: r}}
+	source := rolloutRequests{driver: d, rollout: r, before: d.deps.Scheduler.View()}
+	return requestJudge{programs: r.JudgedByRequests, source: source}
 }
 
-func (s rolloutRequests) findTimeout(program process.Namespec) (time.Duration, bool) {
-	for _, p := range s.driver.deps.Supervisor.Processes() {
-		if p.Spec.Group == program.Group && p.Spec.Program == program.Process && p.Spec.App.Version == s.rollout.To.Number {
-			return p.Spec.RequestTimeout, true
+// findTimeout also considers the old version, because the ingress applies the longer timeout while both serve.
+func (s rolloutRequests) findTimeout(program process.Namespec) (timeout time.Duration, isHere bool) {
+	if p := s.before.Program(program); p != nil {
+		for _, offer := range p.Offers {
+			timeout = max(timeout, offer.RequestTimeout)
 		}
 	}
-	return 0, false
+	for _, p := range s.driver.deps.Supervisor.Processes() {
+		if p.Spec.Group == program.Group && p.Spec.Program == program.Process {
+			timeout = max(timeout, p.Spec.RequestTimeout)
+			isHere = isHere || p.Spec.App.Version == s.rollout.To.Number
+		}
+	}
+	return timeout, isHere
 }
 
 // countRequests leaves out a spare without which the roll-out has continued.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -69,8 +70,10 @@ func (s *spareTrial) prove(ctx context.Context, trial *openTrial, changes ...clu
 		return nil
 	}
 	isSpare := func(spec *process.Spec) bool { return slices.Contains(names, spec.Namespec()) }
-	trial.IncludeReplicas(s.trial.began, isSpare, func(*process.Spec) bool { return false })
+	// The zero time also includes a spare that is STARTING and has no child yet.
+	trial.IncludeReplicas(time.Time{}, isSpare, func(*process.Spec) bool { return false })
 	return trial.soakWithRequests(ctx, r.Soak, func() {
+		d.deps.AwaitResult(ctx) // The soak time begins when every ingress sends requests to the spares.
 		if r.Soak > noticeableWait {
 			d.noteWait(r.Subject, fmt.Sprintf("the spare %s to soak for %v", listProcesses(names), r.Soak))
 		}
