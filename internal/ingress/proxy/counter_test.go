@@ -25,9 +25,13 @@ func TestEntryCountsProgramsAndHomeCountsReplicas(t *testing.T) {
 		want := []route.Counts{
 			{
 				Programs: []route.ProgramCounts{program},
-				Errors:   []route.ErrorCount{{App: "shop", Program: "web", Status: 503, Count: 2, Cause: "no replica is serving"}},
+				Errors: []route.ErrorCount{
+					{App: "shop", Program: "web", Status: 503, Count: 2, Cause: "no replica is serving"},
+				},
 			},
-			{Replicas: []route.ReplicaCounts{{App: "shop", Program: "web", Replica: "a", Version: 1, Requests: 2, Failed: 1}}},
+			{Replicas: []route.ReplicaCounts{
+				{App: "shop", Program: "web", Replica: "a", Version: 1, Requests: 2, Failed: 1},
+			}},
 			{},
 		}
 		if got := []route.Counts{w.n1.TakeCounts(), w.n2.TakeCounts(), w.n1.TakeCounts()}; !reflect.DeepEqual(got, want) {

@@ -166,7 +166,8 @@ func TestExpectContinue(t *testing.T) {
 	withSockets(t, func(w *world) {
 		w.addReplica(w.shop, "a", w.site)
 		for _, size := range []int64{1, maxBufferedBody + 1} {
-			c := w.sendHead("POST / HTTP/1.1", "Host: shop.test", "Expect: 100-continue", fmt.Sprint("Content-Length: ", size))
+			c := w.sendHead("POST / HTTP/1.1", "Host: shop.test", "Expect: 100-continue",
+				fmt.Sprint("Content-Length: ", size))
 			check(w, "first answer", summarize(c.response()), "100")
 			io.CopyN(c, zeros{}, size)
 			check(w, "second answer", summarize(c.response()), fmt.Sprint(size, " bytes"))

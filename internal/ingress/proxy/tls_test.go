@@ -14,7 +14,8 @@ import (
 func newPEM() string {
 	_, key := newKey()
 	chain := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: must(newIdentity(key)).Certificate[0]})
-	return string(chain) + string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))}))
+	private := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))})
+	return string(chain) + string(private)
 }
 
 func TestHTTPS(t *testing.T) {

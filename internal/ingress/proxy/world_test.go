@@ -143,7 +143,9 @@ func (w *world) addReplica(p *route.Program, name string, handler http.HandlerFu
 
 func (w *world) addReplicaAt(p *route.Program, name, address string) {
 	port := int(netip.MustParseAddrPort(address).Port())
-	p.Replicas = append(p.Replicas, route.Replica{Name: name, Node: w.home.peer.Node, Port: port, Version: 1, IsHealthy: true})
+	p.Replicas = append(p.Replicas, route.Replica{
+		Name: name, Node: w.home.peer.Node, Port: port, Version: 1, IsHealthy: true,
+	})
 	w.publish()
 }
 
