@@ -24,8 +24,6 @@ type Config struct {
 	Dir string
 	// Options applies until SetOptions is called.
 	Options config.Ingress
-	// OnChange, if not nil, is called after the result of Status has changed. It must not block.
-	OnChange func()
 	// OnCounts, if not nil, receives what has happened since its previous call, about once a second for each living
 	// ingress. It gets only programs and replicas that have been in a table, and no Errors, which the Manager logs.
 	// The Open fields of each call add up to the open requests of all ingress processes. Calls do not overlap, and

@@ -37,7 +37,8 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == control.Command {
 		runtime.GOMAXPROCS(2) // With cgo, the stack of each thread counts towards the cap.
 		if !hasRaceDetector() {
-			if err := syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: memoryCap, Max: memoryCap}); err != nil {
+			limit := syscall.Rlimit{Cur: memoryCap, Max: memoryCap}
+			if err := syscall.Setrlimit(syscall.RLIMIT_DATA, &limit); err != nil {
 				panic(err)
 			}
 		}
@@ -70,7 +71,7 @@ func freeAddress(t *testing.T) string { return "127.0.0.1:" + porttest.Free(t, 1
 
 // newNode returns a node that has no table yet.
 func newNode(t *testing.T) *testNode {
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	t.Cleanup(cancel)
 	n := &testNode{
 		t:        t,

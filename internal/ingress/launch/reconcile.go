@@ -202,8 +202,5 @@ func (r *reconciler) publishStatus(revision uint64) Status {
 		m.status = status
 		m.reconciled = revision
 	})
-	if status != previous && m.cfg.OnChange != nil {
-		m.cfg.OnChange()
-	}
 	return status
 }
