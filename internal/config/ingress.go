@@ -87,7 +87,7 @@ func parseIngressAddress(text string) (string, error) {
 		return "", nil
 	}
 	host, port, err := hostport.Parse(text)
-	if err != nil {
+	if err != nil || strings.ContainsAny(host, "[]") {
 		return "", fmt.Errorf("%s is not an address: use HOST:PORT, *:PORT for all addresses, or none", ini.Repr(text))
 	}
 	return net.JoinHostPort(host, strconv.Itoa(port)), nil

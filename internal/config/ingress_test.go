@@ -47,7 +47,7 @@ func TestIngressErrors(t *testing.T) {
 
 // FuzzIngressValues checks that the parsers of the section accept only values that the ingress can use.
 func FuzzIngressValues(f *testing.F) {
-	for _, text := range []string{"none", "*:80", "[::1]:443", "10.1.2.3/8, fe80::1%eth0", DefaultACME} {
+	for _, text := range []string{"none", "*:80", "]:1", "[::1]:443", "10.1.2.3/8, fe80::1%eth0", DefaultACME} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
