@@ -28,7 +28,7 @@ failures() { grep -c 'set INVALID by completed challenge' "$d/pebble.log"; }
 before=$(failures)
 launch v1
 await 30 "a deploy does not repeat the failed order" not gives "^$before" failures
-must 0 sv 1 undeploy shop
+must 0 sv 1 undeploy shop --yes
 launch v1
 await "the certificate has not outlived the undeploy" gives "$first" serial 1
 right "deploy, metrics and notifications report the certificates"
