@@ -30,6 +30,8 @@ var allowedSearches = map[string][]string{
 	"rules/pattern.go":                    {"error parsing regexp: ", " in `"},
 	"rules/xmltree.go":                    {"invalid UTF-8"},
 
+	"internal/ingress/acme/certificate.go": {"PRIVATE KEY", "ENCRYPTED PRIVATE KEY"},
+
 	// Shell words in imported files.
 	"internal/cli/importer/compose/compose.go": {"exec "},
 	"internal/cli/importer/crontab/host.go":    {"export "},
