@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/daemon/base"
 )
 
 // TestFollowOvertakenRollout checks that a client does not take the success of the other side of a partition for that
@@ -19,7 +20,7 @@ func TestFollowOvertakenRollout(t *testing.T) {
 			Request: request,
 			Phase:   rollout.Done,
 		}}
-		d := &driver{ctx: t.Context()}
+		d := &driver{ctx: t.Context(), deps: &Deps{Hooks: new(base.Hooks)}}
 		d.latest.Store(&snapshot{Saved: rollout.Saved{Rollouts: winner}, replaced: before.replacedBy(winner)})
 		got, err := d.Follow(t.Context(), request.Subject, own.ID.Serial, 0)
 		if err != nil || got.State != rollout.RolledBack.State() {
