@@ -25,6 +25,7 @@ func TestEntryCountsProgramsAndHomeCountsReplicas(t *testing.T) {
 		want := []route.Counts{
 			{
 				Programs: []route.ProgramCounts{program},
+				Hops:     []route.HopResult{{Node: "n2", IsReached: true}},
 				Errors: []route.ErrorCount{
 					{App: "shop", Program: "web", Status: 503, Count: 2, Cause: "no replica is serving"},
 				},
