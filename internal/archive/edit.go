@@ -61,6 +61,15 @@ func Inspect(ctx context.Context, archive *os.File, name string, maxBytes int64)
 	return result, err
 }
 
+// Repack copies an archive that has passed Inspect or Check as a gzipped tar archive that suits package delta.
+func Repack(ctx context.Context, to io.Writer, archive *os.File) error {
+	w := newWriter(to)
+	if err := readEntries(ctx, archive, w.add); err != nil {
+		return err
+	}
+	return w.finish()
+}
+
 // ReplaceFile copies an archive that has passed Inspect as a gzipped tar archive, in which one file is replaced or
 // added.
 func ReplaceFile(ctx context.Context, to io.Writer, archive *os.File, file File) error {

@@ -3,7 +3,6 @@ package archive
 import (
 	"archive/tar"
 	"bytes"
-	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +19,7 @@ type File struct {
 	Modified time.Time
 }
 
-// PackedName returns the file name for an archive that Folder.Pack or ReplaceFile has made of the named source. The
+// PackedName returns the file name for an archive that this package has packed from the named source. The
 // daemon checks the format against the extension, so the name must not suggest another format.
 func PackedName(source string) string {
 	extension := extensionOf(source)
@@ -35,15 +34,17 @@ func PackedName(source string) string {
 // take the archive for complete.
 type writer struct {
 	tar    *tar.Writer
-	zipped *gzip.Writer
+	zipped *segmentWriter
+	buffer []byte
 }
 
 func newWriter(to io.Writer) *writer {
-	zipped, _ := gzip.NewWriterLevel(to, gzip.BestSpeed) // NewWriterLevel fails only for an invalid level.
-	return &writer{tar: tar.NewWriter(zipped), zipped: zipped}
+	zipped := newSegmentWriter(to)
+	return &writer{tar: tar.NewWriter(zipped), zipped: zipped, buffer: make([]byte, 64<<10)}
 }
 
-// add writes an entry that has passed entry.validate.
+// add writes an entry that has passed entry.validate. Its header and its content are separate segments, so that
+// a new name or time does not change the compressed content.
 func (w *writer) add(e entry) error {
 	h := &tar.Header{Name: e.name, Mode: int64(e.mode.Perm()), ModTime: e.modified, Linkname: e.target}
 	switch {
@@ -57,18 +58,24 @@ func (w *writer) add(e entry) error {
 		h.Typeflag = tar.TypeReg
 		h.Size = e.size
 	}
-	if err := w.tar.WriteHeader(h); err != nil || h.Typeflag != tar.TypeReg {
+	if err := w.tar.WriteHeader(h); err != nil {
+		return err
+	}
+	if err := w.zipped.endSegment(); err != nil || h.Typeflag != tar.TypeReg {
 		return err
 	}
 	// Reading up to the end verifies the checksum of a zipped file. A file that grows, such as a log, is cut.
-	n, err := io.Copy(w.tar, e.content)
+	n, err := io.CopyBuffer(w.tar, struct{ io.Reader }{e.content}, w.buffer) // The struct hides File.WriteTo.
 	if err != nil && !errors.Is(err, tar.ErrWriteTooLong) {
 		return fmt.Errorf("%s: %w", quote(e.name), err)
 	}
 	if n < h.Size {
 		return fmt.Errorf("%s became shorter while it was packed: try again", quote(e.name))
 	}
-	return nil
+	if err := w.tar.Flush(); err != nil {
+		return err
+	}
+	return w.zipped.endSegment()
 }
 
 // finish writes the extra files and the end of the archive.

@@ -16,6 +16,7 @@ var clientDependencies = []string{
 	"internal/api/ops",
 	"internal/archive",
 	"internal/archive/backupfile",
+	"internal/archive/delta",
 	"internal/build",
 	"internal/caller",
 	"internal/cmdline",
