@@ -6,13 +6,15 @@ import os
 import re
 import secrets
 import shutil
+import socket
+import ssl
 import subprocess
 import sys
 import tarfile
 from contextlib import closing
 from pathlib import Path
 
-from hosts import EXIT_SKIPPED, FOLDER, Host, wrong
+from hosts import EXIT_SKIPPED, EXIT_TIMED_OUT, FOLDER, Host, cluster, need, wrong
 from network import inside
 from waiting import PATIENCE, SLOW
 
@@ -31,20 +33,42 @@ def require(pattern: str) -> str:
     return found
 
 
+def ingresses(host: Host) -> set[int]:
+    """Returns the pids of the host's ingress processes."""
+    return {pid for pid, command in host.processes().items() if "ingress-process" in command}
+
+
+class Connection(http.client.HTTPSConnection):
+    """A connection to a domain, as if DNS pointed it at the given host."""
+
+    def __init__(self, domain: str, entry: Host, tls: ssl.SSLContext) -> None:
+        super().__init__(domain, context=tls)
+        self.entry, self.tls = entry, tls
+
+    def connect(self) -> None:
+        plain = socket.create_connection((self.entry.machine.address, self.port), PATIENCE * SLOW)
+        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.sock = self.tls.wrap_socket(plain, server_hostname=self.host)
+
+
 class App:
     """A working copy of an example. Requests come from outside, a host that is no member of the cluster."""
 
-    name: str  # the name of the folder, the app and its service
+    name: str  # the name of the folder and the app
     fault: tuple[str, str]  # a file, and content for it that breaks the server
-    replicas = 2  # the number of endpoints on three hosts
-    survivors = 2  # the number of endpoints after the loss of a host that had one
+    replicas = 2  # the number of web servers on three hosts
+    survivors = 2  # the number of web servers after the loss of a host that had one
     has_notes = False
     has_websocket = False
 
     def __init__(self, outside: Host) -> None:
         self.outside = outside
         self.folder = Path(FOLDER, self.name)
-        self.secrets: dict[str, str] = {}
+        self.domain = f"{self.name}.example.com"
+        self.good_versions: list[str] = []  # the versions that may serve, in the order of their deploys
+        key, certificate = self.make_certificate()
+        self.tls = ssl.create_default_context(cadata=certificate)
+        self.secrets = {"SUPVISORS_CERTIFICATE": key + certificate}
         shutil.copytree(EXAMPLES / self.name, self.folder)
         self.set_up()
 
@@ -54,9 +78,31 @@ class App:
     def build(self, folder: Path) -> None:
         """Does what a developer does before each deploy."""
 
-    def edit_config(self, old: str, new: str) -> None:
-        file = self.folder / "supvisors.conf"
-        file.write_text(file.read_text().replace(old, new))
+    def make_certificate(self) -> tuple[str, str]:
+        """Returns a key and a self-signed certificate for the domain."""
+        options = f"""req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out certificate.pem
+            -subj /CN={self.domain} -addext subjectAltName=DNS:{self.domain}"""
+        self.outside.run(require("openssl"), *options.split()).checked("openssl")
+        return Path(FOLDER, "key.pem").read_text(), Path(FOLDER, "certificate.pem").read_text()
+
+    def edit(self, name: str, pattern: str, replacement: str) -> None:
+        file = self.folder / name
+        file.write_text(re.sub(pattern, replacement, file.read_text(), flags=re.M))
+
+    def spread(self, replicas: int) -> None:
+        """Sets the number of web servers, and lets them run on any host, without local data."""
+        self.edit("supvisors.conf", r"^(replicas|nodes|shared)=.*\n", "")
+        self.edit("supvisors.conf", "^domain=", f"replicas={replicas}\ndomain=")
+
+    def form_cluster(self, count: int) -> list[Host]:
+        """Returns hosts that have the app's secrets, and order no certificates."""
+        hosts = cluster(count, disk_mb=128)
+        for host in hosts:
+            Path(host.disk, "lib/etc/conf.d/ingress.conf").write_text("[ingress]\nacme=none\n")
+            host.must("update")
+        for name, value in self.secrets.items():
+            hosts[0].must(f"secret set {self.name} {name}", value)
+        return hosts
 
     def make_version(self, version: str, broken: bool = False) -> Path:
         """Returns a new folder that is ready for deploy."""
@@ -69,31 +115,48 @@ class App:
         self.build(folder)
         return folder
 
-    def endpoints(self, host: Host) -> list[str]:
-        """Returns ADDRESS:PORT for each endpoint of the app's service that the host knows."""
-        return re.findall(rf"^{self.name} +(\S+:\d+) ", host.ctl(f"services {self.name}", quiet=True).text, re.M)
+    def deploy(self, host: Host, version: str) -> None:
+        self.good_versions.append(version)
+        output = host.must(f"deploy {self.make_version(version)} --soak 1")
+        if "warning" in output.lower() or "SIGKILL" in output:
+            wrong(f"an example must deploy without a warning: {output}")
 
-    def send(
-        self, endpoint: str, path: str, body: str | None = None, headers: dict[str, str] | None = None
-    ) -> http.client.HTTPConnection:
+    def deploy_broken(self, host: Host, version: str) -> None:
+        # PHP's servers keep running, so its deploy fails only after the whole ready_timeout.
+        result = host.ctl(f"deploy {self.make_version(version, broken=True)} --soak 1", limit=150)
+        need(result.status != EXIT_TIMED_OUT, f"the bad deploy did not end: {result.text}")
+        if result.status != 1 or FAULT not in result.text:
+            wrong(f"the bad deploy must fail and show the cause, but ended with {result.status}: {result.text}")
+
+    def replica_nodes(self, host: Host) -> list[str]:
+        """Returns the node of each RUNNING web server that the host knows."""
+        programs = host.apps().get(self.name, {}).get("programs", [])
+        replicas = (replica for program in programs if program["name"] == "web" for replica in program["replicas"])
+        return [replica["node"] for replica in replicas if replica["state"] == "RUNNING"]
+
+    def connection(self, host: Host) -> Connection:
+        """Returns a connection to the host's ingress. Its first request opens it, in the caller's network."""
+        return Connection(self.domain, host, self.tls)
+
+    def send(self, host: Host, path: str, body: str | None = None, headers: dict[str, str] | None = None) -> Connection:
         """Sends a GET, or a POST if there is a body. The caller reads the response and closes the connection."""
-        connection = http.client.HTTPConnection(endpoint, timeout=PATIENCE * SLOW)
-        headers = {"Host": f"{self.name}.example.com", "Connection": "close", **(headers or {})}
+        connection = self.connection(host)
+        headers = {"Connection": "close", **(headers or {})}
         with inside(self.outside.machine.space):
             connection.request("GET" if body is None else "POST", path, body, headers)
         return connection
 
-    def request(self, endpoint: str, path: str, body: str | None = None) -> str:
-        return receive(self.send(endpoint, path, body))
+    def request(self, host: Host, path: str, body: str | None = None) -> str:
+        return receive(self.send(host, path, body))
 
 
-def receive(connection: http.client.HTTPConnection) -> str:
+def receive(connection: Connection) -> str:
     """Returns the body of a response that must be a success, and closes the connection."""
     with closing(connection):
         response = connection.getresponse()
         text = response.read().decode().strip()
     if response.status >= 300:
-        wrong(f"{connection.host}:{connection.port} responded with status {response.status}: {text}")
+        wrong(f"{connection.entry} responded with status {response.status}: {text}")
     return text
 
 
@@ -113,7 +176,7 @@ class Django(App):
             runuser -u postgres -- {programs}/pg_ctl start -D /srv/db -l /srv/db/log -o '-h 0.0.0.0'
         """
         self.outside.run("sh", "-ec", script).checked("the start of PostgreSQL")
-        self.secrets = {
+        self.secrets |= {
             "DATABASE_URL": f"postgresql://postgres@{self.outside}/postgres",
             "SECRET_KEY": secrets.token_hex(),
         }
@@ -146,11 +209,10 @@ class Ruby(App):
 class PHP(App):
     name = "php"
     fault = ("public/index.php", f'<?php throw new Exception("{FAULT}");')
-    replicas = 3
 
     def set_up(self) -> None:
         require("/usr/sbin/nginx")
-        self.edit_config("/usr/sbin/php-fpm8.2", require("/usr/sbin/php-fpm*"))
+        self.edit("serve.sh", "/usr/sbin/php-fpm8.2", require("/usr/sbin/php-fpm*"))
 
 
 class Go(App):
@@ -161,7 +223,7 @@ class Go(App):
     has_notes = True
 
     def set_up(self) -> None:
-        self.edit_config("nodes=host1", "nodes=n2")
+        self.edit("supvisors.conf", "nodes=host1", "nodes=n2")
 
     def build(self, folder: Path) -> None:
         subprocess.run([require(os.environ.get("GO", "go")), "build"], cwd=folder, check=True)

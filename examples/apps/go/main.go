@@ -46,7 +46,7 @@ func serve() error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	server := &http.Server{
-		Addr:              ":" + cmp.Or(os.Getenv("PORT"), "7070"),
+		Addr:              "127.0.0.1:" + cmp.Or(os.Getenv("PORT"), "7070"),
 		Handler:           http.MaxBytesHandler(newHandler(notes), maxBodyBytes),
 		ReadHeaderTimeout: 10 * time.Second,
 	}

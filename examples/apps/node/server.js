@@ -32,4 +32,4 @@ process.on("SIGTERM", () => {
   for (const socket of sockets.clients) socket.close(GOING_AWAY);
 });
 
-server.listen(process.env.PORT ?? 3000);
+server.listen(process.env.PORT ?? 3000, "127.0.0.1");
