@@ -16,23 +16,49 @@ import (
 // scaledReplicas is the number of web servers after the test has scaled the app.
 const scaledReplicas = 4
 
-// TestReadme plays the example under load. It adds eight deploys to the README's two, then scales the app,
-// drains a node and kills another.
-func TestReadme(t *testing.T) {
-	for _, program := range []string{"/usr/bin/gunicorn", "/usr/sbin/nginx", "/usr/bin/curl"} {
+// startNodes plays the example up to its first deploy, and returns the URL that the app will have.
+func startNodes(t *testing.T, programs ...string) (s *story.Story, url string) {
+	t.Helper()
+	for _, program := range append(programs, "/usr/bin/gunicorn", "/usr/bin/curl") {
 		if _, err := os.Stat(program); err != nil {
-			t.Skip("needs gunicorn, nginx and curl: sudo apt-get install gunicorn nginx-light curl")
+			t.Skipf("needs %s: sudo apt-get install gunicorn nginx-light curl", program)
 		}
 	}
-	s := story.Open(t)
-	run(t, s, "sed -i s/^port=.*/port=%s/ examples/app/shop/supvisors.conf", porttest.Range(t, scaledReplicas))
+	s = story.Open(t)
+	run(t, s, "sed -i s/^port=.*/port=%s/ examples/app/*/supvisors.conf", porttest.Range(t, scaledReplicas))
 	s.NotRoot(t)
 	s.Play(t, "Start")
+	return s, "http://localhost:" + s.Port("61810")
+}
+
+// TestReadme plays the example under load.
+func TestReadme(t *testing.T) {
+	t.Parallel()
+	s, url := startNodes(t)
+	s.Play(t, "Deploy")
+	stopLoad := startLoad(t, url)
+	for _, section := range []string{"Change it", "A bad version", "Roll back"} {
+		s.Play(t, section)
+	}
+	want := []string{"Hello from version 1", "Welcome from version 2"}
+	awaitReplicas(t, s, url, want[0], 3)
+	if got := stopLoad(); !slices.Equal(got, want) {
+		t.Errorf("the requests got %q, want only %q", got, want)
+	}
+	s.Play(t, "Stop")
+	s.End(t)
+}
+
+// TestNginx plays the variant with nginx under load. It adds eight deploys to the README's two, then scales the app,
+// drains a node and kills another.
+func TestNginx(t *testing.T) {
+	t.Parallel()
+	s, url := startNodes(t, "/usr/sbin/nginx")
+	run(t, s, "cp examples/app/nginx/* $SHOP")
 	if out := run(t, s, "bin/supvisors check $SHOP"); strings.Contains(out, "restart_on_deploy") {
 		t.Errorf("check objects to the proxy:\n%s", out)
 	}
 	s.Play(t, "Deploy")
-	url := "http://127.0.0.1:" + s.Port("61810")
 	proxy := run(t, s, "ctl pid shop:proxy_0")
 
 	stopLoad := startLoad(t, url)
@@ -86,7 +112,7 @@ func run(t *testing.T, s *story.Story, format string, args ...any) string {
 	return strings.TrimSpace(out)
 }
 
-// awaitReplicas waits until the given number of web servers have responded through nginx. Each response must be page.
+// awaitReplicas waits until the given number of web servers have responded at url. Each response must be page.
 func awaitReplicas(t *testing.T, s *story.Story, url, page string, count int) {
 	t.Helper()
 	seen := map[string]bool{}

@@ -2,6 +2,7 @@ package quickstart
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"os/exec"
 	"path/filepath"
@@ -66,6 +67,23 @@ func checkPrintedClients(t *testing.T, d *demo) {
 			awaitOutput(t, client.want, "env", "no_proxy=*", "sh", "-c", command)
 		})
 	}
+}
+
+// awaitShop waits until url serves the page of the shop.
+func awaitShop(t *testing.T, url string) {
+	t.Helper()
+	wait.UntilNoProblem(t, time.Minute, "the ingress serves the shop", func() string {
+		response, err := http.Get(url)
+		if err != nil {
+			return err.Error()
+		}
+		defer response.Body.Close()
+		page, err := io.ReadAll(response.Body)
+		if err != nil || !strings.Contains(string(page), "orders are done") {
+			return fmt.Sprintf("got the status %s, the error %v and the page\n%s", response.Status, err, page)
+		}
+		return ""
+	})
 }
 
 // findOrSkip returns the path of a program whose Debian package has the same name.

@@ -35,8 +35,9 @@ func copyExample(t *testing.T) (root string, urls []string) {
 			t.Fatal(err)
 		}
 	}
-	used, free := []string{"61001", "61002", "61003", "61010"}, porttest.Free(t, 4)
-	ports := map[string]string{"61011": porttest.Range(t, 3)}
+	used := []string{"61001", "61002", "61003", "61010", "61081", "61082", "61083"}
+	free := porttest.Free(t, len(used))
+	ports := map[string]string{"61011": porttest.Range(t, 4)} // The spare takes the fourth port.
 	for i, p := range used {
 		ports[p] = free[i]
 	}
@@ -45,7 +46,7 @@ func copyExample(t *testing.T) (root string, urls []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := regexp.MustCompile(`610[01]\d`).ReplaceAllStringFunc(string(data),
+		text := regexp.MustCompile(`610[018]\d`).ReplaceAllStringFunc(string(data),
 			func(p string) string { return ports[p] })
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
@@ -178,6 +179,7 @@ func TestDemo(t *testing.T) {
 	d.readUntil(t, `three nodes are in OPERATION after`)
 	m := d.readUntil(t, `Master: (node\d) \(pid (\d+)\)`)
 	checkPrintedClients(t, d)
+	shop := d.readUntil(t, `The shop is at (\S+)`)[1]
 	checkReadme(t, d)
 	pid, err := strconv.Atoi(m[2])
 	if err != nil {
@@ -190,6 +192,7 @@ func TestDemo(t *testing.T) {
 	wait.Until(t, time.Minute, "the shop runs", func() bool { return allRunning(t, survivor, "") })
 
 	t.Run("after the deploy", func(t *testing.T) { checkClients(t, d, survivor) })
+	awaitShop(t, shop)
 
 	var before state
 	if err := call(t, survivor, "supvisors.get_supvisors_state", &before); err != nil {
@@ -205,6 +208,9 @@ func TestDemo(t *testing.T) {
 			s.Master != before.Master && allRunning(t, survivor, before.Master)
 	})
 	t.Run("after the failover", func(t *testing.T) { checkClients(t, d, survivor) })
+	if m[1] != "node2" { // The printed address belongs to node2.
+		awaitShop(t, shop)
+	}
 
 	if err := d.cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)

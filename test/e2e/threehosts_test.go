@@ -150,7 +150,7 @@ func newTutorialMachines(t *testing.T) map[string]machine {
 }
 
 // TestThreeHosts plays docs/three-hosts.md on three empty hosts and a laptop. It also deploys examples/app there,
-// without an edit.
+// without an edit, first with its domain and then with nginx.
 func TestThreeHosts(t *testing.T) {
 	t.Parallel()
 	needRoot(t, "unshare", "nsenter", "ip", "curl", "/usr/bin/gunicorn", nginx)
@@ -166,11 +166,15 @@ func TestThreeHosts(t *testing.T) {
 		t.Errorf("the tutorial leaves extra files, which deploy uploads:\n%s", files)
 	}
 
-	if err := os.CopyFS(laptop.Path("shop"), os.DirFS("../../examples/app/shop")); err != nil {
-		t.Fatal(err)
+	for _, folder := range []string{"shop", "nginx"} {
+		if err := os.CopyFS(laptop.Path(folder), os.DirFS("../../examples/app/"+folder)); err != nil {
+			t.Fatal(err)
+		}
 	}
-	laptop.sh("cd shop; supervisorctl deploy")
-	laptop.await(`curl -sS "$(supervisorctl services shop | grep -o '[^ ]*:61810')" | grep 'Hello from version 1'`)
+	laptop.sh("supervisorctl deploy shop/")
+	laptop.sh("curl -sS -H 'Host: localhost' http://host2/ | grep 'Hello from version 1'")
+	laptop.sh("cp nginx/* shop; supervisorctl deploy shop/ --soak 0")
+	laptop.await(`curl -sS "$(supervisorctl services shop | grep -o '[^ ]*:61810')" | grep 'Hello from version 2'`)
 	for _, name := range tutorialHosts {
 		h := machines[name]
 		h.await("supervisorctl status | grep 'shop:web.* RUNNING'")
@@ -183,6 +187,6 @@ func TestThreeHosts(t *testing.T) {
 
 	// To the other machines, a host without a link looks like a host that was switched off.
 	machines["host1"].sh("ip link set eth0 down")
-	laptop.await("supervisorctl services hello | grep ':8000 .*host[23]'")
-	laptop.sh("curl -sS --fail http://host2:8000/ || curl -sS --fail http://host3:8000/")
+	laptop.await("supervisorctl services hello | grep -c 'host[23]' | grep -x 3")
+	laptop.sh("curl -sS --fail http://host2/ && curl -sS --fail http://host3/")
 }

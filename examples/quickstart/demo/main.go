@@ -33,6 +33,7 @@ func main() {
 type demoNode struct {
 	name       string
 	url        string
+	shopURL    string // shopURL is the address of the shop at the ingress of this node.
 	configFile string
 	cmd        *exec.Cmd
 	exited     chan struct{}
@@ -74,6 +75,9 @@ func run(bin, dir string) error {
 // serverURL extracts the URL of a node from its configuration file.
 var serverURL = regexp.MustCompile(`(?m)^serverurl=(\S+)$`)
 
+// ingressPort extracts the HTTP port of a node's ingress from its configuration file.
+var ingressPort = regexp.MustCompile(`(?m)^http=\S*:(\d+)$`)
+
 func startNode(bin, dir string, i int) (*demoNode, error) {
 	n := &demoNode{name: fmt.Sprintf("node%d", i), exited: make(chan struct{})}
 	n.configFile = filepath.Join(dir, n.name+".conf")
@@ -86,6 +90,11 @@ func startNode(bin, dir string, i int) (*demoNode, error) {
 		return nil, fmt.Errorf("%s: no serverurl", n.configFile)
 	}
 	n.url = string(match[1])
+	match = ingressPort.FindSubmatch(text)
+	if match == nil {
+		return nil, fmt.Errorf("%s: no http in [ingress]", n.configFile)
+	}
+	n.shopURL = fmt.Sprintf("http://localhost:%s/", match[1])
 	shopPath, err := filepath.Abs(filepath.Join(dir, "run", n.name+".shop"))
 	if err != nil {
 		return nil, err
@@ -184,18 +193,20 @@ func printInstructions(ctx context.Context, bin, app string, nodes []*demoNode) 
 	victim, survivor := nodes[0], nodes[1]
 	printClients(bin, survivor)
 	fmt.Printf(`
+The shop is at %[8]s
 The dashboard of %[4]s is at %[2]s/ui/ (user demo, password demo).
 
 Try in another terminal:
   alias ctl='%[1]s/supervisorctl -c %[6]s'
-  curl http://127.0.0.1:61011/
+  curl %[8]s
   ctl scale shop:worker=4
   ctl deploy %[7]s
   ctl rollback shop
   kill -9 %[3]d    # kill %[5]s, and watch its programs move
   ctl apps
 Ctrl-C ends the demo.
-`, bin, survivor.url, victim.cmd.Process.Pid, survivor.name, victim.name, survivor.configFile, app)
+`, bin, survivor.url, victim.cmd.Process.Pid, survivor.name, victim.name, survivor.configFile, app,
+		survivor.shopURL)
 	return nil
 }
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The proxy of examples/app moves to port 443. Like nginx -t, the template's check binds that port.
+# The proxy of examples/app/nginx moves to port 443. Like nginx -t, the template's check binds that port.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 [ "$(id -u)" = 0 ] || skip "needs root"
