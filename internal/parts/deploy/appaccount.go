@@ -70,10 +70,28 @@ func accountError(account config.AppAccount, reason string) error {
 		account.Name, reason, config.AppFile, account.Comment)
 }
 
+// lockAccounts makes the daemons of one host take turns. useradd looks for the name before it locks the user database,
+// so two runs for one name can both succeed, and the second changes the user ID. Any user can hold this lock, so
+// lockAccounts returns without it after a while.
+func lockAccounts() (unlock func()) {
+	const timeout, pause = 20 * time.Second, 20 * time.Millisecond
+	etc, err := os.Open("/etc")
+	if err != nil {
+		return func() {}
+	}
+	deadline := time.Now().Add(timeout)
+	for unix.Flock(int(etc.Fd()), unix.LOCK_EX|unix.LOCK_NB) == unix.EWOULDBLOCK && time.Now().Before(deadline) {
+		time.Sleep(pause)
+	}
+	return func() { etc.Close() }
+}
+
 // createAccount creates the account of an app, unless it exists. Nothing removes it, because files keep its user ID.
 func (a *apps) createAccount(app string) error {
 	a.creatingAccount.Lock()
 	defer a.creatingAccount.Unlock()
+	unlock := lockAccounts()
+	defer unlock()
 	account := config.AccountOf(app)
 	commands, err := a.planAccount(account)
 	if err == nil {
