@@ -45,7 +45,8 @@ func Unpack(ctx context.Context, archive *os.File, parent *os.Root, name string,
 		return err
 	}
 	defer root.Close()
-	t := &tree{ctx: ctx, root: root, Options: o}
+	t := &tree{ctx: ctx, root: root, Options: o, buffer: make([]byte, 64<<10)}
+	defer t.leaveFolder()
 	if err := t.setOwnerAndMode(".", 0o755); err != nil {
 		return err
 	}

@@ -102,6 +102,8 @@ func TestUnpack(t *testing.T) {
 		"made of the folder .":  {tarOf("./", "./bin/run=a"), "bin:755: bin/run:750:a"},
 		"links that stay inside": {tarOf("a=1", "b=>a", "d/c->../a", "later->made/by/prepare"),
 			"a:750:1 b:750:1 d:755: d/c->../a later->made/by/prepare"},
+		"a link to a folder is replaced": {tarOf("a/", "b/", "l->a", "l/x=1", "l->b", "l/y=2"),
+			"a:755: a/x:750:1 b:755: b/y:750:2 l->b"},
 		"a name twice":             {tarOf("a->b", "a=2"), "a:750:2"},
 		"a name that is not UTF-8": {tarOf("gr\xf6\xdfe/a->b", "b=1"), "b:750:1 gr\xf6\xdfe:755: gr\xf6\xdfe/a->b"},
 		"from Windows":             {zipOf(`shop\bin\run`), "bin:755: bin/run:644:x"},

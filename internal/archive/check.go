@@ -60,6 +60,7 @@ type checker struct {
 	entries   int
 	bytesLeft int64
 	topFinder
+	catalog *catalog // catalog is nil if the entries are only checked.
 
 	// rootEscapeErr describes the first symlink that points outside the archive, and topEscapeErr the first
 	// that points outside the top-level folder.
@@ -87,7 +88,15 @@ func (c *checker) add(e entry) error {
 			c.topEscapeErr = linkError(rest, e.target)
 		}
 	}
-	size, err := measure(c.ctx, e.content, c.bytesLeft)
+	if c.catalog != nil {
+		return c.catalog.add(e, c.consume)
+	}
+	return c.consume(e.content)
+}
+
+// consume reads the content of an entry, and counts it against the limit.
+func (c *checker) consume(content io.Reader) error {
+	size, err := measure(c.ctx, content, c.bytesLeft)
 	c.bytesLeft -= size
 	return err
 }

@@ -34,11 +34,7 @@ func TestSumDependsOnlyOnContent(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text, err := contents.Sum(t.Context(), "ignored")
-		if err != nil {
-			t.Fatal(err)
-		}
-		return text
+		return contents.Sum("ignored")
 	}
 	code := &fstest.MapFile{Data: []byte("1"), Mode: 0o644}
 	want := sum(asTar, fstest.MapFS{"web": code})

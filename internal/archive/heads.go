@@ -12,26 +12,34 @@ import (
 func (c *Contents) ReadHeads(
 	ctx context.Context, names []string, maxBytes int64, found func(name string, mode fs.FileMode, head []byte),
 ) error {
-	below := map[string][]string{} // below maps a path to the names that begin with it.
+	uncached := map[string]bool{}
 	for _, name := range names {
-		for above := name; above != "." && above != "/"; above = path.Dir(above) {
-			below[above] = append(below[above], name)
+		r, exists := c.catalog.records[c.keyOf(name)]
+		switch file := c.catalog.cache[c.keyOf(name)]; {
+		case c.leadsThroughLink(name):
+			found(name, fs.ModeSymlink, nil)
+		case int64(len(file.head)) >= maxBytes && exists:
+			found(name, r.mode, file.head[:maxBytes])
+		case file.isWhole:
+			found(name, r.mode, file.head)
+		case exists:
+			uncached[name] = true
 		}
 	}
-	return readEntries(ctx, c.archive, func(e entry) error {
-		entryName := c.unpackedName(e.name)
-		for _, name := range below[entryName] {
-			switch {
-			case e.isHardLink || e.mode&fs.ModeSymlink != 0:
-				found(name, fs.ModeSymlink, nil)
-			case name == entryName && e.mode.IsRegular():
-				head, err := io.ReadAll(io.LimitReader(e.content, maxBytes))
-				if err != nil {
-					return err
-				}
-				found(name, e.mode, head)
-			}
+	return c.reread(ctx, uncached, func(name string, e entry) error {
+		head, err := io.ReadAll(io.LimitReader(e.content, maxBytes))
+		if err == nil {
+			found(name, e.mode, head)
 		}
-		return ctx.Err()
+		return err
 	})
+}
+
+func (c *Contents) leadsThroughLink(name string) bool {
+	for ; name != "." && name != "/"; name = path.Dir(name) {
+		if c.catalog.records[c.keyOf(name)].mode == fs.ModeSymlink {
+			return true
+		}
+	}
+	return false
 }

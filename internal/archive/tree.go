@@ -33,9 +33,13 @@ type tree struct {
 	root        *os.Root
 	entries     int
 	bytes       int64
-	hasLinks    bool   // hasLinks is true once a symlink has been created.
-	hasDotEntry bool   // hasDotEntry is true if the archive lists ".", so no top-level folder is stripped.
-	lastFolder  string // lastFolder caches the folder that makeFolder handled last.
+	hasLinks    bool // hasLinks is true once a symlink has been created.
+	hasDotEntry bool // hasDotEntry is true if the archive lists ".", so no top-level folder is stripped.
+	buffer      []byte
+
+	// folder is the open parent of the last entry, or nil. Keeping it open saves a walk of the path for each operation.
+	folder     *os.Root
+	folderName string
 }
 
 var errEscapes = errors.New("it leads out of the folder of the release")
@@ -100,26 +104,62 @@ func (t *tree) write(e entry) error {
 	}
 	e.mode &^= t.Umask
 	name := path.Clean(e.name)
+	if err := t.countEntry(); err != nil {
+		return err
+	}
 	if e.mode.IsDir() {
 		t.hasDotEntry = t.hasDotEntry || name == "."
-		if err := errors.Join(t.countEntry(), t.makeFolder(name)); err != nil {
-			return err
-		}
 		// The owner must be able to create files in the folder and to remove it.
-		return t.root.Chmod(name, e.mode.Perm()|0o700)
-	}
-	if err := errors.Join(t.countEntry(), t.makeFolder(path.Dir(name))); err != nil {
-		return err
+		return t.createFolder(name, e.mode.Perm()|0o700)
 	}
 	err := t.create(name, e)
 	if errors.Is(err, fs.ErrExist) { // As with tar, a later entry replaces an earlier entry of the same name.
-		t.lastFolder = ""
 		err = t.root.Remove(name)
+		t.leaveFolder() // The path of the folder may have led through the removed entry.
 		if err == nil {
 			err = t.create(name, e)
 		}
 	}
 	return err
+}
+
+// enterFolder opens the named folder as t.folder, and creates it if necessary.
+func (t *tree) enterFolder(name string) error {
+	if t.folder != nil && name == t.folderName {
+		return nil
+	}
+	t.leaveFolder()
+	folder, err := t.root.OpenRoot(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		if err := t.makeFolder(name); err != nil {
+			return err
+		}
+		folder, err = t.root.OpenRoot(name)
+	}
+	t.folder, t.folderName = folder, name
+	return err
+}
+
+func (t *tree) leaveFolder() {
+	if t.folder != nil {
+		t.folder.Close()
+		t.folder = nil
+	}
+}
+
+// createFolder creates a folder that the archive lists, or changes the mode of the existing one.
+func (t *tree) createFolder(name string, mode fs.FileMode) error {
+	if err := t.enterFolder(path.Dir(name)); err != nil {
+		return err
+	}
+	base := path.Base(name)
+	switch err := t.folder.Mkdir(base, 0o700); {
+	case errors.Is(err, fs.ErrExist):
+		return t.root.Chmod(name, mode) // The name may be a link that leaves t.folder.
+	case err != nil:
+		return err
+	}
+	return errors.Join(t.folder.Lchown(base, t.UID, t.GID), t.folder.Chmod(base, mode))
 }
 
 func (t *tree) countEntry() error {
@@ -132,7 +172,7 @@ func (t *tree) countEntry() error {
 
 // makeFolder creates a folder and its parents, which an archive need not list.
 func (t *tree) makeFolder(name string) error {
-	if name == "." || name == t.lastFolder {
+	if name == "." {
 		return nil
 	}
 	err := t.root.Mkdir(name, 0o755)
@@ -141,7 +181,6 @@ func (t *tree) makeFolder(name string) error {
 			err = t.root.Mkdir(name, 0o755)
 		}
 	}
-	t.lastFolder = name
 	if err == nil {
 		return t.setOwnerAndMode(name, 0o755)
 	} else if errors.Is(err, fs.ErrExist) {
@@ -156,27 +195,32 @@ func (t *tree) setOwnerAndMode(name string, mode fs.FileMode) error {
 }
 
 func (t *tree) create(name string, e entry) error {
+	if err := t.enterFolder(path.Dir(name)); err != nil {
+		return err
+	}
+	base := path.Base(name)
 	if e.isHardLink {
 		return t.root.Link(e.target, name)
 	}
 	if e.mode&fs.ModeSymlink != 0 {
-		if err := t.root.Symlink(e.target, name); err != nil {
+		if err := t.folder.Symlink(e.target, base); err != nil {
 			return err
 		}
 		t.hasLinks = true
-		return t.root.Lchown(name, t.UID, t.GID)
+		return t.folder.Lchown(base, t.UID, t.GID)
 	}
-	f, err := t.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err := t.folder.OpenFile(base, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	if _, err = io.Copy(struct{ io.Writer }{f}, countingReader{content: e.content, tree: t}); err == nil {
+	_, err = io.CopyBuffer(struct{ io.Writer }{f}, countingReader{content: e.content, tree: t}, t.buffer)
+	if err == nil {
 		err = errors.Join(f.Chown(t.UID, t.GID), f.Chmod(e.mode.Perm()))
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	return t.root.Chtimes(name, time.Time{}, e.modified)
+	return t.folder.Chtimes(base, time.Time{}, e.modified)
 }
 
 // countingReader reads the content of an entry. It fails when the tree exceeds MaxBytes or the context is

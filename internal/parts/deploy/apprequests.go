@@ -240,8 +240,8 @@ func readAppArchive(ctx context.Context, u *upload, limit int64) (app appArchive
 	}
 	maps.Copy(app.manifest, templates)
 	app.manifest[config.AppFile] = config.MarkDomains(app.manifest[config.AppFile])
-	app.codeSum, err = contents.Sum(ctx, config.AppFile)
-	return app, err
+	app.codeSum = contents.Sum(config.AppFile)
+	return app, nil
 }
 
 // draftApp runs the preflight check of a deploy, a rollback or an undeploy on all nodes.
