@@ -16,11 +16,22 @@ type AppPlan struct {
 	HasChanges bool `xmlrpc:"changes"`
 	// HasNewCode is true if files other than supvisors.conf differ. File times and the archive's format do not count.
 	HasNewCode bool `xmlrpc:"code"`
+	// Files compares the archive with the version in use. It is empty if the app is new.
+	Files FileChanges `xmlrpc:"files"`
 	// Nodes lists the changes of the configuration on each node that takes part.
 	Nodes []NodePlan `xmlrpc:"nodes"`
 	// Replicas has a line for each count that changes.
 	Replicas []string `xmlrpc:"replicas"`
 	Warnings []string `xmlrpc:"warnings"`
+}
+
+// FileChanges names the files and links that a deploy would add, change and remove.
+type FileChanges struct {
+	Added   []string `xmlrpc:"added"`
+	Changed []string `xmlrpc:"changed"`
+	Removed []string `xmlrpc:"removed"`
+	// Total also counts the files that long lists leave out.
+	Total int `xmlrpc:"total"`
 }
 
 func deployMethods(r Rollouts) []rpc.Method {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/archive"
@@ -103,6 +104,7 @@ func (u *upload) readAppArchive(ctx context.Context, appFile string) (config.App
 			"for a [release:NAME], write deploy NAME ARCHIVE", u.name, config.AppFile)
 	}
 	header, err := config.ReadAppHeader(u.name+"/"+found.Path, found.Content)
+	u.shouldRepack = isWorthRepacking(found.Size, header.MaxBytes)
 	return header, found.Size, err
 }
 
@@ -149,6 +151,7 @@ func (c *control) showAppPlan(plan record) error {
 	default:
 		c.printf("code:    the same as in version %d", version)
 	}
+	c.printFileChanges(plan.nested("files"))
 	for _, line := range plan.strings("replicas") {
 		c.printf("replicas of %s", console.Sanitize(line))
 	}
@@ -161,4 +164,20 @@ func (c *control) showAppPlan(plan record) error {
 		c.printf("nothing would change")
 	}
 	return nil
+}
+
+func (c *control) printFileChanges(files record) {
+	unlisted := files.number("total")
+	for _, change := range []string{"added", "changed", "removed"} {
+		for _, name := range files.strings(change) {
+			if quoted := strconv.Quote(name); quoted != `"`+name+`"` {
+				name = quoted // The name may have line ends or other control characters.
+			}
+			c.printf("  %-7s %s", change, name)
+			unlisted--
+		}
+	}
+	if unlisted > 0 {
+		c.printf("  and %d more", unlisted)
+	}
 }

@@ -160,6 +160,10 @@ func TestDeployPlan(t *testing.T) {
 	}{
 		{plan: `{"version": 7}`, want: "nothing would change"},
 		{plan: `{"version": 7, "changes": true, "code": true}`, want: "differs from version 7", exit: 3},
+		{
+			plan: `{"changes": true, "files": {"added": ["a\nb"], "removed": ["ä"], "total": 5}}`,
+			want: "  added   \"a\\nb\"\n  removed ä\n  and 3 more\n", exit: 3,
+		},
 		{plan: `{"changes": true, "nodes": [{"steps": [{"values": ["a -> b"]}]}]}`, want: "a -> b", exit: 3},
 	} {
 		url := deployServer(t, func(w http.ResponseWriter, r *http.Request) {

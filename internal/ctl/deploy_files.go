@@ -103,7 +103,7 @@ func listIgnoredPaths(paths []string) string {
 
 // warnOfFolderOptions names the options that an archive makes ineffective.
 func (u *upload) warnOfFolderOptions(header config.AppHeader) {
-	const format = "%s has no effect on an archive, which is uploaded whole: " +
+	const format = "%s has no effect on an archive, whose files are all deployed: " +
 		"leave the files out when you pack it, or deploy the folder"
 	if len(header.Exclude) > 0 {
 		u.warnf(format, "exclude")

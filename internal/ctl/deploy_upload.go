@@ -35,6 +35,8 @@ type upload struct {
 	stream io.Reader
 	// pack writes the archive. It is nil if file or stream is sent as it is.
 	pack func(io.Writer) error
+	// shouldRepack is true if file is converted for a daemon that knows deltas.
+	shouldRepack bool
 
 	// warnings concern the choice of files, which only the client knows.
 	warnings []string
@@ -75,6 +77,8 @@ func (c *control) openUpload(path string) (*upload, error) {
 	}
 	return u, nil
 }
+
+func (u *upload) urlPath() string { return u.route + url.PathEscape(u.subject) }
 
 func (u *upload) close() {
 	for _, cleanup := range u.cleanups {
@@ -135,7 +139,7 @@ func (c *control) sendUpload(ctx context.Context, u *upload, options rpc.Map) (r
 		}
 	}
 	for attempt := 1; ; attempt++ {
-		r, err := c.sendUploadOnce(ctx, u, options)
+		r, err := c.sendDeltaOrWhole(ctx, u, options)
 		if !errors.Is(err, client.ErrInterrupted) || attempt == maxAttempts {
 			return r, err
 		}
@@ -143,14 +147,19 @@ func (c *control) sendUpload(ctx context.Context, u *upload, options rpc.Map) (r
 	}
 }
 
-func (c *control) sendUploadOnce(ctx context.Context, u *upload, options rpc.Map) (record, error) {
+func (c *control) sendUploadOnce(ctx context.Context, u *upload, base uploadBase, options rpc.Map) (record, error) {
+	query := url.Values{"file": {u.name}, "follow": {"false"}}
+	encode, err := u.chooseEncoder(ctx, base, query)
+	if err != nil {
+		return nil, &packError{err}
+	}
 	content := u.stream
 	switch {
-	case u.pack != nil:
+	case encode != nil:
 		from, to := io.Pipe()
 		defer from.Close()
 		go func() {
-			if err := u.pack(to); err != nil {
+			if err := encode(to); err != nil {
 				to.CloseWithError(&packError{err})
 			}
 			to.Close()
@@ -164,12 +173,11 @@ func (c *control) sendUploadOnce(ctx context.Context, u *upload, options rpc.Map
 		// A refused request may still be reading the file, so each attempt needs an offset of its own.
 		content = io.NewSectionReader(u.file, 0, size)
 	}
-	query := url.Values{"file": {u.name}, "follow": {"false"}}
 	for _, o := range options {
 		query.Set(o.Name, fmt.Sprint(o.Value))
 	}
 	progress := client.NewProgressReader(content, u.name, c.errOut)
-	r, err := c.put(ctx, u.route+url.PathEscape(u.subject)+"?"+query.Encode(), progress)
+	r, err := c.put(ctx, u.urlPath()+"?"+query.Encode(), progress)
 	progress.Finish()
 	return r, err
 }

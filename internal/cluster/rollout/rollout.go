@@ -95,7 +95,8 @@ type Version struct {
 	// the caller had at that time. Older daemons do not store this field.
 	Author caller.Caller `json:"author,omitzero"`
 
-	// FileSum is the SHA-256 hash of the user's file. It is set if a node has wrapped that file in an archive.
+	// FileSum is the SHA-256 hash of the user's file. It is set if a node has wrapped that file in an archive, or if
+	// the client reports that it has repacked the archive of an app.
 	FileSum string `json:"file_sum,omitempty"`
 
 	App AppVersion `json:"app,omitzero"`

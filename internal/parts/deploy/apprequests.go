@@ -25,6 +25,8 @@ type appDraft struct {
 	*draftOrder
 	status clusterStatus
 	upload *upload
+	// fileChanges is set only for a plan.
+	fileChanges api.FileChanges
 	// endOffer stops serving the manifest to other nodes.
 	endOffer func()
 }
@@ -59,6 +61,7 @@ func (p *Part) planApp(ctx context.Context, name string, q uploadQuery, body *up
 		Name:       name,
 		Version:    used.Number,
 		HasNewCode: used.App.CodeSum != draft.To.App.CodeSum,
+		Files:      draft.fileChanges,
 		Replicas:   counts,
 		Warnings:   slices.Concat(draft.Warnings, pending),
 	}
@@ -168,9 +171,9 @@ func (p *Part) receiveApp(ctx context.Context, name string, q uploadQuery, body 
 		return nil, err
 	}
 	defer free()
-	u, err := p.apps.receiveFile(body, q.file, limit)
+	u, err := p.apps.receiveFile(ctx, name, q, body, limit)
 	if err != nil {
-		return nil, failedFault("%v", err)
+		return nil, err
 	}
 	draft, err := p.checkAppUpload(ctx, name, q, u, limit)
 	if err != nil {
@@ -203,7 +206,15 @@ func (p *Part) checkAppUpload(ctx context.Context, name string, q uploadQuery, u
 		endOffer()
 		return nil, err
 	}
-	return &appDraft{draftOrder: t, status: c, upload: u, endOffer: endOffer}, nil
+	draft := &appDraft{draftOrder: t, status: c, upload: u, endOffer: endOffer}
+	if q.isPlan {
+		last := rolloutFor(c.rollouts, t.Subject)
+		draft.fileChanges, err = p.apps.compareFiles(ctx, app, last.Complete())
+		if err != nil {
+			t.Warnings = append(t.Warnings, "the files that differ are unknown: read the version in use: "+err.Error())
+		}
+	}
+	return draft, nil
 }
 
 // appArchive holds what the node that receives an archive reads from it.

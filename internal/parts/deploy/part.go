@@ -26,6 +26,8 @@ type Part struct {
 	apps     apps
 	uploads  uploadSlots
 	copier   *keptCopier
+	// signatureReaders is a semaphore of the size maxSignatureReaders.
+	signatureReaders chan struct{}
 	// pauses counts the in-place upgrades that currently hold back new tasks. It is guarded by driver.mu.
 	pauses int
 }
@@ -41,6 +43,7 @@ func (p *Part) Open() error {
 		deps.Log.Warn("cannot read the saved state of earlier roll-outs", "error", err)
 	}
 	p.open(deps, saved, p.connectKinds())
+	p.signatureReaders = make(chan struct{}, maxSignatureReaders)
 	p.copier = newKeptCopier(&p.driver)
 	p.sets.withdrawLeftoverRules(saved)
 	if deps.Config.Supervisord.Fleet || len(deps.Config.Releases) > 0 || len(saved.Rollouts) > 0 {

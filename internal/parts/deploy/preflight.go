@@ -272,8 +272,11 @@ func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Ro
 	if q.Abort {
 		verb = "withdraw"
 	}
-	action := fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To),
-		strings.TrimSpace(r.To.File+" sha256:"+r.To.UserSum()))
+	sum := r.To.UserSum()
+	if r.Subject.Kind() == rollout.App && r.To.FileSum != "" {
+		sum = r.To.Sum + ", which the client reports as repacked from sha256:" + r.To.FileSum
+	}
+	action := fmt.Sprintf("%s %s (%s)", verb, r.Subject.Title(r.To), strings.TrimSpace(r.To.File+" sha256:"+sum))
 	if r.IsRemoval() {
 		action = "undeploy " + r.Subject.Name()
 	}

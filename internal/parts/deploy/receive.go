@@ -5,11 +5,11 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 
 	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/archive/delta"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
@@ -20,8 +20,7 @@ type upload struct {
 	size int64
 	sum  string
 
-	// fileSum is the SHA-256 of the client's data if that was a single file and not an archive. Otherwise it is
-	// "".
+	// fileSum is the SHA-256 of the user's file if that was wrapped or repacked, and otherwise "".
 	fileSum string
 }
 
@@ -29,38 +28,51 @@ var errUnnamedFile = errors.New("it is damaged, or no archive; a single file nee
 	"deploy it by its path, or add file=NAME to the URL")
 
 // receive stores a client's upload in the state folder. It rejects an archive that the nodes could not unpack,
-// so that no release number is wasted on it.
-func (r *versionStore) receive(ctx context.Context, from io.Reader, name string, limit int64) (*upload, error) {
-	sent, err := r.receiveFile(from, name, limit)
+// so that no release number is wasted on it. Its errors are faults.
+func (r *versionStore) receive(
+	ctx context.Context, name string, q uploadQuery, body *uploadBody, limit int64,
+) (*upload, error) {
+	sent, err := r.receiveFile(ctx, name, q, body, limit)
 	if err != nil {
 		return nil, err
 	}
-	u, err := r.makeArchive(ctx, sent, name, limit)
+	u, err := r.makeArchive(ctx, sent, q.file, limit)
 	if u != sent {
 		sent.file.Close()
 	}
 	if errors.Is(err, archive.ErrTooLarge) {
-		return nil, tooLarge(name+", unpacked,", limit)
+		return nil, failedFault("%v", tooLarge(q.file+", unpacked,", limit))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, failedFault("%s: %v", q.file, err)
 	}
 	return u, nil
 }
 
-// receiveFile stores up to limit bytes from a client in the state folder.
-func (r *versionStore) receiveFile(from io.Reader, name string, limit int64) (*upload, error) {
+// receiveFile stores a file of up to limit bytes, which a client sends whole or as a delta, in the state folder. Its
+// errors are faults.
+func (r *versionStore) receiveFile(
+	ctx context.Context, name string, q uploadQuery, body *uploadBody, limit int64,
+) (*upload, error) {
 	sent, err := r.writeUpload(func(w io.Writer) error {
-		_, err := io.Copy(w, io.LimitReader(from, limit+1))
+		if q.base != "" {
+			return r.rebuildUpload(ctx, w, name, q.base, body, limit)
+		}
+		size, err := io.Copy(w, io.LimitReader(body, limit+1))
+		if size > limit {
+			return archive.ErrTooLarge
+		}
 		return err
 	})
-	if err != nil {
-		return nil, fmt.Errorf("%s did not arrive: %w", name, err)
+	switch {
+	case errors.Is(err, errUnusableBase):
+		return nil, err
+	case errors.Is(err, archive.ErrTooLarge), errors.Is(err, delta.ErrTooLarge):
+		return nil, failedFault("%v", tooLarge(q.file, limit))
+	case err != nil:
+		return nil, failedFault("%s did not arrive: %v", q.file, err)
 	}
-	if sent.size > limit {
-		sent.file.Close()
-		return nil, tooLarge(name, limit)
-	}
+	sent.fileSum = q.repackedFrom
 	return sent, nil
 }
 

@@ -3,6 +3,8 @@ package deploy
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http"
@@ -14,6 +16,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/rpc"
@@ -34,13 +37,19 @@ const unnamedFile = "archive"
 // connection, so that curl fails too.
 func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	name, isApp := strings.CutPrefix(r.URL.Path, appUploadPath)
+	store := &p.apps.versionStore
 	if !isApp {
+		store = &p.releases.versionStore
 		name = strings.TrimPrefix(r.URL.Path, uploadPath)
 	}
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	// This header keeps a reverse proxy from buffering the progress lines.
 	w.Header().Set("X-Accel-Buffering", "no")
+	if name, isSignature := strings.CutSuffix(name, ops.SignatureSuffix); isSignature && r.Method == http.MethodGet {
+		p.serveSignature(w, r, store, name)
+		return
+	}
 	if r.Method != http.MethodPut {
 		w.Header().Set("Allow", http.MethodPut)
 		http.Error(w, "PUT an archive here to deploy it; ops.releases lists the releases", http.StatusMethodNotAllowed)
@@ -61,25 +70,15 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 		started, err = p.deployApp(r.Context(), name, q, body)
 	case q.isPlan:
 		err = rpc.NewFault(rpc.IncorrectParameters, "only the deploy of an app has a plan")
+	case q.repackedFrom != "":
+		err = rpc.NewFault(rpc.IncorrectParameters, ops.RepackedParameter+" is only for apps")
 	default:
 		started, err = p.deploy(r.Context(), name, q, body)
 	}
 	if err != nil {
 		fault := rpc.AsFault(err)
 		p.deps.Actions.RecordAction(r.Context(), "deploy "+q.file+" to "+name, fault.Text, fault.Code == rpc.Forbidden)
-		w.Header().Set("Content-Type", "application/json")
-		w.WriteHeader(cmp.Or(map[int]int{
-			rpc.Forbidden:           403,
-			rpc.BadName:             404,
-			rpc.StillRunning:        409,
-			rpc.IncorrectParameters: 400,
-		}[fault.Code], 422))
-		writeJSON(w, rpc.Map{
-			{Name: "ok", Value: false},
-			{Name: "text", Value: fault.Text},
-			{Name: "message", Value: fault.Text},
-			{Name: "code", Value: fault.Code},
-		})
+		writeUploadFault(w, fault)
 		// HTTP libraries discard an incomplete body, and with it the name of the wrong parameter.
 		if fault.Code == rpc.IncorrectParameters && !strings.HasPrefix(r.UserAgent(), "curl/") {
 			return
@@ -102,6 +101,22 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	writeJSON(w, rpc.Map{{Name: "ok", Value: true}})
+}
+
+func writeUploadFault(w http.ResponseWriter, fault *rpc.Fault) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(cmp.Or(map[int]int{
+		rpc.Forbidden:           403,
+		rpc.BadName:             404,
+		rpc.StillRunning:        409,
+		rpc.IncorrectParameters: 400,
+	}[fault.Code], 422))
+	writeJSON(w, rpc.Map{
+		{Name: "ok", Value: false},
+		{Name: "text", Value: fault.Text},
+		{Name: "message", Value: fault.Text},
+		{Name: "code", Value: fault.Code},
+	})
 }
 
 // writeJSON writes a value and a line end. It also escapes the control characters that JSON allows in a string, because
@@ -175,6 +190,10 @@ type uploadQuery struct {
 	file   string
 	follow bool
 	isPlan bool
+	// base is the SHA-256 of a kept archive if the body is a delta, and otherwise "".
+	base string
+	// repackedFrom is the SHA-256 that the client reports for the user's archive, or "". The node cannot verify it.
+	repackedFrom string
 }
 
 func parseUploadQuery(rawQuery string) (q uploadQuery, err error) {
@@ -210,10 +229,15 @@ func parseUploadQuery(rawQuery string) (q uploadQuery, err error) {
 			force, err = strconv.ParseBool(cmp.Or(text, "true"))
 		case "plan":
 			q.isPlan, err = strconv.ParseBool(cmp.Or(text, "true"))
+		case ops.BaseParameter:
+			q.base, err = parseSum(text)
+		case ops.RepackedParameter:
+			q.repackedFrom, err = parseSum(text)
 		case "follow":
 			q.follow, err = strconv.ParseBool(text)
 		default:
-			err = errors.New("the parameters are file, first, parallel, soak, without_missing, force, follow and plan")
+			err = errors.New("the parameters are file, first, parallel, soak, without_missing, force, follow, plan, " +
+				"base and repacked_from")
 		}
 		if err != nil {
 			return q, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("%.40q: %v", key, err))
@@ -225,6 +249,14 @@ func parseUploadQuery(rawQuery string) (q uploadQuery, err error) {
 	q.HasSoak = values.Has("soak")
 	q.HasParallel = values.Has("parallel")
 	return q, err
+}
+
+func parseSum(text string) (string, error) {
+	sum, err := hex.DecodeString(text)
+	if err != nil || len(sum) != sha256.Size {
+		return "", errors.New("it is not a SHA-256 in hexadecimal digits")
+	}
+	return hex.EncodeToString(sum), nil
 }
 
 // deploy receives an archive and starts its roll-out. It runs all possible checks before it reads the archive.
@@ -258,9 +290,9 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 	if err != nil {
 		return none, err
 	}
-	u, err := p.releases.receive(ctx, body, q.file, terms.MaxBytes)
+	u, err := p.releases.receive(ctx, name, q, body, terms.MaxBytes)
 	if err != nil {
-		return none, failedFault("%v", err)
+		return none, err
 	}
 	order.Order.To.File = q.file
 	r, err := p.releases.submitUpload(ctx, order, u)

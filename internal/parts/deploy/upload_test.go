@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"net"
@@ -25,9 +26,13 @@ func TestSlowUploadEnds(t *testing.T) {
 		piece int
 		pause time.Duration
 		want  error
+		// yield is the number of bytes that are rebuilt from each piece.
+		yield byteCounter
 	}{
 		{name: "a byte now and then", piece: 1, pause: stallTimeout - time.Second, want: errUploadTooSlow},
 		{name: "silence", piece: minUploadProgress, pause: stallTimeout + time.Second, want: errUploadTooSlow},
+		{name: "delta of unchanged files", piece: 1, pause: time.Second, yield: 4 << 10},
+		{name: "slow delta", piece: 1, pause: time.Second, yield: 1 << 10, want: errUploadTooSlow},
 		{name: "slow but steady", piece: 4 << 10, pause: time.Second},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -43,7 +48,12 @@ func TestSlowUploadEnds(t *testing.T) {
 					}
 				}()
 				body := &uploadBody{w: pipeResponse{conn: server}, r: httptest.NewRequest(http.MethodPut, "/", server)}
-				if _, err := io.Copy(io.Discard, body); !errors.Is(err, tt.want) {
+				var err error
+				for err == nil {
+					_, err = body.Read(make([]byte, tt.piece))
+					body.rebuilt += tt.yield
+				}
+				if !errors.Is(err, cmp.Or(tt.want, io.EOF)) {
 					t.Errorf("got %v, want %v", err, tt.want)
 				}
 				server.Close()

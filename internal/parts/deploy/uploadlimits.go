@@ -49,12 +49,26 @@ type uploadBody struct {
 	// disk.
 	received int
 	waited   time.Duration
+	// rebuilt counts the bytes that a delta has produced in the same period. They are progress too, because a client
+	// sends next to nothing while it reads unchanged files.
+	rebuilt byteCounter
+}
+
+type byteCounter int64
+
+// Write implements io.Writer.
+func (c *byteCounter) Write(p []byte) (int, error) {
+	*c += byteCounter(len(p))
+	return len(p), nil
 }
 
 // Read implements io.Reader.
 func (b *uploadBody) Read(p []byte) (int, error) {
 	if err := b.r.Context().Err(); err != nil {
 		return 0, err
+	}
+	if b.received >= minUploadProgress || b.rebuilt >= minUploadProgress {
+		b.received, b.rebuilt, b.waited = 0, 0, 0
 	}
 	start := time.Now()
 	rc := http.NewResponseController(b.w)
@@ -66,9 +80,5 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 	_ = rc.SetReadDeadline(time.Time{})
 	b.received += n
 	b.waited += time.Since(start)
-	if b.received >= minUploadProgress {
-		b.received = 0
-		b.waited = 0
-	}
 	return n, err
 }

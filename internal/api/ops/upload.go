@@ -1,0 +1,17 @@
+package ops
+
+// These names belong to the upload of a delta. The client gets the signature of a kept version, the base, and then
+// sends the delta in place of the archive. The fault NO_FILE asks for the whole archive. Older daemons refuse both the
+// request for the signature and the parameters.
+const (
+	// SignatureSuffix follows the URL path of an upload in the GET request for the signature.
+	SignatureSuffix = "/signature"
+	// BaseHeader accompanies the signature, and has the SHA-256 of the base, or NoBase.
+	BaseHeader = "Supvisors-Base"
+	// NoBase means that the node keeps no version.
+	NoBase = "none"
+	// BaseParameter repeats the value of BaseHeader, and marks the body as a delta.
+	BaseParameter = "base"
+	// RepackedParameter is the SHA-256 of the user's archive, if the client has repacked it.
+	RepackedParameter = "repacked_from"
+)

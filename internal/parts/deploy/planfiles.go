@@ -1,0 +1,52 @@
+package deploy
+
+import (
+	"context"
+	"io"
+	"math"
+
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+// maxPlannedFiles limits each of the three lists of files in a plan.
+const maxPlannedFiles = 1000
+
+// compareFiles returns how an upload differs from the archive of the version in use. It lists nothing for a new app.
+func (a *apps) compareFiles(ctx context.Context, app appArchive, used rollout.Version) (api.FileChanges, error) {
+	switch hasSameCode := app.codeSum == used.App.CodeSum; {
+	case used.Number == 0, hasSameCode && app.manifest.sum() == used.App.ManifestSum:
+		return api.FileChanges{}, nil
+	case hasSameCode:
+		return api.FileChanges{Changed: []string{config.AppFile}, Total: 1}, nil
+	}
+	kept, err := a.fetchTemporaryCopy(ctx, app.Name, used)
+	if err != nil {
+		return api.FileChanges{}, err
+	}
+	defer kept.file.Close()
+	older, err := archive.Open(ctx, kept.file, math.MaxInt64/2) // The size was checked at the upload.
+	if err != nil {
+		return api.FileChanges{}, err
+	}
+	difference, err := app.contents.Compare(ctx, older, maxPlannedFiles)
+	return api.FileChanges(difference), err
+}
+
+// fetchTemporaryCopy gets an intact archive of a version from any node. The caller must close its file.
+func (r *versionStore) fetchTemporaryCopy(ctx context.Context, name string, v rollout.Version) (u *upload, err error) {
+	err = r.fetch(ctx, r.subject(name), v.Sum, "", func(from io.Reader) (err error) {
+		u, err = r.writeUpload(func(to io.Writer) error {
+			_, err := io.Copy(to, io.LimitReader(from, v.Size))
+			return err
+		})
+		if err == nil && u.sum != v.Sum {
+			u.file.Close()
+			return errWrongSum
+		}
+		return err
+	})
+	return u, err
+}

@@ -1,0 +1,113 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/archive/delta"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// This file lets a client upload only the delta to a kept version. The node rebuilds the archive while it receives the
+// delta, so all later checks see a whole archive.
+
+// maxSignatureReaders is the number of archives that a node reads at once for the signatures that clients request.
+const maxSignatureReaders = 2
+
+var errUnusableBase = rpc.NewFault(rpc.NoFile, "this node cannot rebuild the version from that base: send the whole archive")
+
+// serveSignature responds with the signature of the newest version that this node keeps.
+func (p *Part) serveSignature(w http.ResponseWriter, r *http.Request, store *versionStore, name string) {
+	ctx := r.Context()
+	if err := p.authorizeSignature(ctx, store.kind, name); err != nil {
+		writeUploadFault(w, rpc.AsFault(err))
+		return
+	}
+	// Reading a large archive takes long. An error means that the connection has no deadline to clear.
+	_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
+	select {
+	case p.signatureReaders <- struct{}{}:
+	case <-ctx.Done():
+		return
+	}
+	sum, signature := store.readNewestSignature(ctx, name)
+	<-p.signatureReaders
+	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set(ops.BaseHeader, sum)
+	_ = rpc.Write(w, signature) // An error means that the client has disconnected.
+}
+
+// authorizeSignature requires the right to deploy, because a signature confirms guesses about the content of files.
+func (p *Part) authorizeSignature(ctx context.Context, kind, name string) error {
+	if kind == rollout.App {
+		return authorizeApp(ctx, name)
+	}
+	if fault := rpc.Permit(ctx, rpc.Act); fault != nil {
+		return fault
+	}
+	terms, err := p.collectStatus(ctx).releaseTerms(name)
+	if err != nil {
+		return err
+	}
+	return terms.authorize(ctx, name)
+}
+
+// listUploadBases returns the versions to which a client's delta may refer, newest first. Unlike openAnyContent, it
+// never finds an archive of another app or release, whose files the client could then copy.
+func (r *versionStore) listUploadBases(name string) []rollout.Version {
+	h := r.snapshot().Inventories[r.subject(name)]
+	versions := append([]rollout.Version{h.InUse()}, h.Retained...)
+	slices.SortFunc(versions, func(a, b rollout.Version) int { return b.Number - a.Number })
+	return slices.DeleteFunc(versions, func(v rollout.Version) bool { return v.Number == 0 })
+}
+
+// openUploadBase reads the kept archive that has the given sum. The caller must close the file.
+func (r *versionStore) openUploadBase(ctx context.Context, name, sum string) (*delta.Base, *os.File, error) {
+	for _, v := range r.listUploadBases(name) {
+		if v.Sum != sum {
+			continue
+		}
+		file, err := os.Open(r.archivePath(name, v.Number))
+		if err != nil {
+			continue // Another version may have the same archive.
+		}
+		if base, err := delta.ReadBase(ctx, file); err == nil {
+			return base, file, nil
+		}
+		file.Close()
+	}
+	return nil, nil, errUnusableBase
+}
+
+func (r *versionStore) readNewestSignature(ctx context.Context, name string) (sum string, signature []byte) {
+	for _, v := range r.listUploadBases(name) {
+		if base, file, err := r.openUploadBase(ctx, name, v.Sum); err == nil {
+			file.Close()
+			return v.Sum, base.Signature()
+		}
+	}
+	return ops.NoBase, nil
+}
+
+// rebuildUpload writes the file that the delta in body describes.
+func (r *versionStore) rebuildUpload(
+	ctx context.Context, to io.Writer, name, baseSum string, body *uploadBody, limit int64,
+) error {
+	base, file, err := r.openUploadBase(ctx, name, baseSum)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	err = base.Rebuild(ctx, io.MultiWriter(to, &body.rebuilt), body, limit)
+	if errors.Is(err, delta.ErrMismatch) {
+		return errUnusableBase
+	}
+	return err
+}
