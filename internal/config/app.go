@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -45,8 +44,8 @@ type App struct {
 	Folder string
 	// OtherSections lists the sections of the app whose nodes option excludes this node.
 	OtherSections []string
-	// Domains has the entries of all programs, including those in OtherSections.
-	Domains []domain.Entry
+	// WebPrograms lists the programs that have a domain, including those in OtherSections.
+	WebPrograms []WebProgram
 	// Shell makes /bin/sh run the commands of the app, and is the default for its programs.
 	Shell bool
 	// Environment and EnvFiles apply to all programs and commands of the app. The paths are absolute.

@@ -172,7 +172,7 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 	a.env["ENV_"+process.ReleaseVariable] = strconv.Itoa(app.Version)
 	a.readAppGroups(app, mergeEnv(node.EnvironmentForApps(), app.Environment))
 	if a.result.Apps != nil {
-		a.result.Apps[0].Domains = a.readAppDomains(domains)
+		a.result.Apps[0].WebPrograms = a.readWebPrograms(domains)
 		a.result.Apps[0].addProgramAccess(a.result.Groups)
 	}
 	resolveServerURL(a.result.Groups, node.ServerURL)

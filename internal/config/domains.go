@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/ingress/domain"
@@ -13,7 +14,23 @@ import (
 const (
 	domainKey         = "domain"
 	requestTimeoutKey = "request_timeout"
+
+	defaultRequestTimeout = "60"
 )
+
+// A WebProgram is a program of an app that has a domain.
+type WebProgram struct {
+	Name string
+	process.Web
+}
+
+// Domains returns the entries of all WebPrograms.
+func (a *App) Domains() (entries []domain.Entry) {
+	for _, p := range a.WebPrograms {
+		entries = append(entries, p.Domains...)
+	}
+	return entries
+}
 
 // webOptions returns the options that are read only for a program of an app that has a domain.
 func (p *programSpec) webOptions() []option {
@@ -22,7 +39,7 @@ func (p *programSpec) webOptions() []option {
 			"in an app, the names under which the nodes serve the program over HTTPS, as [http://]NAME[/PATH], "+
 				"separated by commas; port then defaults to auto, and ready_check to a connection to that port",
 			&p.Domains, domain.ParseList).withoutDefault().openIf(namesOfAdmin()),
-		newOption(requestTimeoutKey, "60",
+		newOption(requestTimeoutKey, defaultRequestTimeout,
 			"seconds that a request waits for a replica, and again for the head of its response; "+
 				"a stop waits as long for open requests",
 			&p.RequestTimeout, process.ParsePeriod).requiring(domainKey).open(),
@@ -71,20 +88,24 @@ func defaultReadyCheck(port int) process.Check {
 type domainLine struct {
 	section string
 	ini.Value
+	// timeout is the unexpanded request_timeout of the program.
+	timeout string
 }
 
 // findDomainLines returns the domain options of the programs, in the order of the file.
 func findDomainLines(doc *ini.Document) (lines []domainLine) {
 	for _, section := range doc.Sections() {
 		if v, _, _ := Lookup(doc, section, domainKey); v.Text != "" && SectionKind(section) == Programs.String() {
-			lines = append(lines, domainLine{section: section, Value: v})
+			timeout, _, _ := Lookup(doc, section, requestTimeoutKey)
+			lines = append(lines, domainLine{section: section, Value: v, timeout: timeout.Text})
 		}
 	}
 	return lines
 }
 
-// readAppDomains returns the entries of all programs, including those of other nodes, and checks them together.
-func (a *appLoader) readAppDomains(lines []domainLine) (all []domain.Entry) {
+// readWebPrograms reads the entries of all programs, including those of other nodes, and checks them together.
+func (a *appLoader) readWebPrograms(lines []domainLine) (programs []WebProgram) {
+	var all []domain.Entry
 	users := map[string]string{}
 	for _, line := range lines {
 		reject := func(format string, args ...any) {
@@ -106,8 +127,21 @@ func (a *appLoader) readAppDomains(lines []domainLine) (all []domain.Entry) {
 			reject("an app has at most %d names in %d entries: split the app", domain.MaxNamesInApp, domain.MaxEntries)
 			return nil
 		}
+		web := process.Web{Domains: entries, RequestTimeout: a.parseRequestTimeout(line)}
+		programs = append(programs, WebProgram{Name: sectionName(line.section), Web: web})
 	}
-	return all
+	return programs
+}
+
+// parseRequestTimeout returns the default for a value that is missing or invalid. The nodes that run the program report
+// the latter.
+func (a *appLoader) parseRequestTimeout(line domainLine) time.Duration {
+	text, _ := ini.Expand(line.timeout, requestTimeoutKey, a.globalVars())
+	timeout, err := process.ParsePeriod(text)
+	if err != nil {
+		timeout, _ = process.ParsePeriod(defaultRequestTimeout)
+	}
+	return timeout
 }
 
 // parseDomainLine returns no entries if the line needs a variable that this node lacks.

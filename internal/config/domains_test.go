@@ -37,8 +37,8 @@ func TestDomainDefaults(t *testing.T) {
 	t.Setenv("ZONE", "test")
 	c := loadMarkedShop(t, "[program:web]\ncommand=web %(port)d\ndomain=%(program_name)s.%(ENV_ZONE)s, http://b.test/x")
 	spec, want := thirdReplica(t, c), []domain.Entry{{Name: "web.test"}, {Name: "b.test", Path: "/x", IsPlain: true}}
-	if !slices.Equal(spec.Domains, want) || !slices.Equal(c.Apps[0].Domains, want) || spec.RequestTimeout != time.Minute {
-		t.Errorf("the replica has %+v, and the app %v", spec.Web, c.Apps[0].Domains)
+	if !slices.Equal(spec.Domains, want) || !slices.Equal(c.Apps[0].Domains(), want) || spec.RequestTimeout != time.Minute {
+		t.Errorf("the replica has %+v, and the app %v", spec.Web, c.Apps[0].Domains())
 	}
 	if spec.Command != "web 15002" || spec.Ready.Target != "tcp://127.0.0.1:15002" || spec.ReadyTimeout != time.Minute {
 		t.Errorf("command %q, ready_check %v within %v", spec.Command, spec.Ready, spec.ReadyTimeout)
@@ -50,6 +50,15 @@ func TestDomainDefaults(t *testing.T) {
 	spec = thirdReplica(t, loadMarkedShop(t, webSection+"domain=a.test\nport=8000\nready_check=notify\nrequest_timeout=5m"))
 	if spec.Replica.Port != 8002 || spec.Ready.Kind != process.CheckNotify || spec.RequestTimeout != 5*time.Minute {
 		t.Errorf("port %d, ready_check %v, request_timeout %v", spec.Replica.Port, spec.Ready, spec.RequestTimeout)
+	}
+}
+
+func TestDomainOfProgramOnOtherNodes(t *testing.T) {
+	for option, want := range map[string]time.Duration{"": time.Minute, "request_timeout=5": 5 * time.Second} {
+		got := loadMarkedShop(t, webSection+"nodes=other\ndomain=a.test\n"+option).Apps[0].WebPrograms
+		if len(got) != 1 || got[0].Name != "web" || len(got[0].Domains) != 1 || got[0].RequestTimeout != want {
+			t.Errorf("with %q, the programs are %+v", option, got)
+		}
 	}
 }
 

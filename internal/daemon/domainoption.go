@@ -18,9 +18,9 @@ func requireDomainOption(path, report string, cfg *config.Config) error {
 		return nil
 	}
 	for _, app := range cfg.Apps {
-		if len(app.Domains) > 0 {
+		if entries := app.Domains(); len(entries) > 0 {
 			return fmt.Errorf("%s is too old for the domain %s of the app %s: choose a newer release, "+
-				"or first deploy the app without domain", path, app.Domains[0].Name, app.Name)
+				"or first deploy the app without domain", path, entries[0].Name, app.Name)
 		}
 	}
 	return nil

@@ -13,7 +13,8 @@ func TestRequireDomainOption(t *testing.T) {
 	if err := requireDomainOption("/old", "", cfg); err != nil {
 		t.Errorf("without a domain: %v", err)
 	}
-	cfg.Apps[0].Domains = []domain.Entry{{Name: "a.test"}}
+	cfg.Apps[0].WebPrograms = []config.WebProgram{{Name: "web"}}
+	cfg.Apps[0].WebPrograms[0].Domains = []domain.Entry{{Name: "a.test"}}
 	if err := requireDomainOption("/old", "tokens_only\n", cfg); err == nil || !strings.Contains(err.Error(), "a.test") {
 		t.Errorf("a binary without the ingress: %v", err)
 	}

@@ -7,6 +7,19 @@ func (n *Node) SetIngress(report cluster.IngressReport) {
 	n.inbox.put(cluster.LocalIngress{Report: report})
 }
 
+// HopAddress returns the HOST:PORT at which the ingress reaches a peer, whose host name it may be unable to resolve.
+// After an upgrade in place, the saved address applies until gossip has found the peer again. It never blocks.
+func (n *Node) HopAddress(identifier string) string {
+	if saved := n.cfg.Saved; saved != nil && n.member(identifier).Addr == "" {
+		for _, peer := range saved.Peers {
+			if peer.Name == identifier {
+				return peer.Addr
+			}
+		}
+	}
+	return n.dialAddress(identifier)
+}
+
 // ingressKeyLabel binds a sealed key to its purpose and its node.
 func ingressKeyLabel(identifier string) []byte { return []byte("ingress key of " + identifier) }
 

@@ -53,11 +53,11 @@ func (a *apps) planDomains(
 	last := rolloutFor(a.snapshot().Rollouts, q.Subject)
 	hadDomains := len(last.CompleteClaims()) > 0
 	app, _ := cfg.App(q.Subject.Name())
-	found.DomainNames = domain.Names(app.Domains)
+	found.DomainNames = domain.Names(app.Domains())
 	switch text := manifest[config.AppFile]; {
 	case hadDomains && !q.ReusesVersion && !bytes.Equal(config.MarkDomains(text), text):
 		return errDomainsWouldEnd
-	case len(app.Domains) == 0:
+	case len(found.DomainNames) == 0:
 		return nil
 	case !a.keepsSecrets():
 		return errDomainNeedsSecrets

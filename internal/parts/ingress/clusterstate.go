@@ -1,9 +1,7 @@
 package ingress
 
 import (
-	"net"
 	"slices"
-	"strconv"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -78,6 +76,9 @@ func runningReplicas(p *cluster.ProgramView) []cluster.ReplicaView {
 // isDown reports whether it is pointless to wait for a replica. A replica that fails in a roll-out is worth the wait,
 // because the rollback brings it back.
 func (c clusterState) isDown(p *cluster.ProgramView) bool {
+	if !isMember(c.View, c.Self) { // No Master starts a replica here, and no peer accepts a request.
+		return len(runningReplicas(p)) == 0
+	}
 	isRollingOut := c.isRollingOut(p.Name.Group)
 	for _, r := range p.Replicas {
 		hasEnded := r.Progress == cluster.ReplicaStuck && r.Info != nil && r.Info.State.IsStopped() && !r.Info.WillRestart
@@ -99,18 +100,25 @@ func isMember(v *cluster.View, node *cluster.InstanceView) bool {
 }
 
 // peers returns the other members that have published a key. A lost node stays in the list, because its ingress keeps
-// sending requests while its daemon hangs.
-func (c clusterState) peers() (peers []route.Peer) {
+// sending requests while its daemon hangs. An isolated node stays without its key, so that the requests to it end.
+func (c clusterState) peers(addressOf func(identifier string) string) (peers []route.Peer) {
 	for _, node := range c.Instances {
-		hasKey := node.Ingress != nil && len(node.Ingress.PublicKey) > 0
-		if hasKey && node != c.Self && isMember(c.View, node) && isMember(c.View, c.Self) {
+		switch {
+		case node == c.Self, node.Ingress == nil, len(node.Ingress.PublicKey) == 0, node.NickOwner != "":
+		case node.State == cluster.InstanceIsolated:
+			peers = append(peers, route.Peer{Node: node.Nick, IsLost: true})
+		case isMember(c.View, node) && isMember(c.View, c.Self):
 			peers = append(peers, route.Peer{
 				Node:    node.Nick,
-				Address: net.JoinHostPort(node.Host, strconv.Itoa(node.Port)),
+				Address: addressOf(node.Identifier),
 				Key:     node.Ingress.PublicKey,
 				IsLost:  !isConnected(c.View, node) && node.State != cluster.InstanceChecking,
 			})
 		}
 	}
-	return peers
+	// A new host may have taken the nick of an isolated one.
+	all := slices.Clone(peers)
+	return slices.DeleteFunc(peers, func(p route.Peer) bool {
+		return p.Key == nil && slices.ContainsFunc(all, func(q route.Peer) bool { return q.Node == p.Node && q.Key != nil })
+	})
 }

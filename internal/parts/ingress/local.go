@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -32,9 +32,9 @@ func (l localFacts) isRunning(name process.Namespec, pid int) bool {
 	return err == nil && p.Info.State == process.Running && p.Info.PID == pid
 }
 
-func (l localFacts) entriesOf(name string, version int) []domain.Entry {
+func (l localFacts) webProgramsOf(name string, version int) []config.WebProgram {
 	if app, ok := l.manager.Loaded().App(name); ok && app.Version == version {
-		return app.Domains
+		return app.WebPrograms
 	}
 	return nil
 }

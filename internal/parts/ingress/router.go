@@ -44,8 +44,9 @@ type router struct {
 	mu        sync.Mutex
 	publisher publisher
 	builder   tableBuilder
-	// source is the state behind table.
+	// source and peers are the state behind table.
 	source clusterState
+	peers  []route.Peer
 	// table is the last table that the ingress got. It is nil while the node has no domain.
 	table *route.Table
 }
@@ -152,6 +153,9 @@ func (r *router) update() {
 	switch {
 	case r.deps.Supervisor.State() == supervisor.Running:
 		r.source = state
+		if r.deps.Cluster != nil {
+			r.peers = state.peers(r.deps.Cluster.HopAddress)
+		}
 	case r.table == nil:
 		return
 	}
@@ -180,6 +184,7 @@ func (r *router) buildTable() *route.Table {
 		return nil
 	}
 	table.Key = r.publisher.key
+	table.Peers = r.peers
 	for _, add := range r.additions {
 		add(&table)
 	}

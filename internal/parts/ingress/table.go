@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/process"
@@ -15,8 +16,8 @@ import (
 // localNode answers the questions that a view cannot.
 type localNode interface {
 	hasApp(name string) bool
-	// entriesOf returns the entries of all programs of an app, if the local node has that version.
-	entriesOf(app string, version int) []domain.Entry
+	// webProgramsOf returns all programs of an app that have a domain, if the local node has that version.
+	webProgramsOf(app string, version int) []config.WebProgram
 	// isRunning reports whether a child is still RUNNING. The view learns of a stop a moment later.
 	isRunning(name process.Namespec, pid int) bool
 }
@@ -28,9 +29,9 @@ type tableBuilder struct {
 	established map[string]map[string]domain.Entry
 }
 
-// build returns the routes to the apps of the local node, without a key and certificates.
+// build returns the routes to the apps of the local node, without peers, a key and certificates.
 func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
-	table := route.Table{Node: c.Self.Nick, IsDrained: c.Self.Availability == cluster.Draining, Peers: c.peers()}
+	table := route.Table{Node: c.Self.Nick, IsDrained: c.Self.Availability >= cluster.Draining}
 	byApp := map[string][]*cluster.ProgramView{}
 	for _, p := range c.webPrograms() {
 		byApp[p.Name.Group] = append(byApp[p.Name.Group], p)
@@ -50,37 +51,29 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 		}
 	}
 	b.established = established
-	table.Programs = append(table.Programs, absentPrograms(c, local, claimants, table.Programs)...)
+	table.Programs = append(table.Programs, absentPrograms(c, local, claimants)...)
 	return table
 }
 
-// absentPrograms returns a nameless program for the entries of each app that only absent nodes can serve. The view
-// lacks those if this daemon has never heard from the nodes. Visitors then get 503, and not 404 or a closed port.
-func absentPrograms(
-	c clusterState, local localNode, claimants map[string][]string, known []route.Program,
-) (programs []route.Program) {
-	isAbsent := func(node *cluster.InstanceView) bool { return !isConnected(c.View, node) }
-	if len(claimants) == 0 || !slices.ContainsFunc(c.Instances, isAbsent) {
-		return nil
-	}
-	isKnown := map[string]bool{}
-	for _, p := range known {
-		for _, e := range p.Entries {
-			isKnown[e.Location()] = true
-		}
-	}
+// absentPrograms returns the programs that the view lacks, because this daemon has heard from none of their nodes.
+// Their visitors wait for a replica, instead of finding a closed port, 404 or a program with a shorter path.
+func absentPrograms(c clusterState, local localNode, claimants map[string][]string) (programs []route.Program) {
 	for _, r := range c.rollouts {
-		if r.Subject.Kind() != rollout.App || !r.Phase.Ended() {
+		if len(r.CompleteClaims()) == 0 || !r.Phase.Ended() {
 			continue
 		}
-		program := route.Program{App: r.Subject.Name(), IsDown: true}
-		for _, e := range local.entriesOf(program.App, r.Complete().Number) {
-			if !isKnown[e.Location()] && slices.Index(claimants[e.Name], program.App) == 0 {
-				program.Entries = append(program.Entries, e)
+		app := appRoutes{name: r.Subject.Name(), claimants: claimants}
+		for _, p := range local.webProgramsOf(app.name, r.Complete().Number) {
+			entries := app.owned(p.Domains)
+			if len(entries) > 0 && c.Program(process.Namespec{Group: app.name, Process: p.Name}) == nil {
+				programs = append(programs, route.Program{
+					App:            app.name,
+					Name:           p.Name,
+					RequestTimeout: p.RequestTimeout,
+					Entries:        entries,
+					IsDown:         !isMember(c.View, c.Self),
+				})
 			}
-		}
-		if len(program.Entries) > 0 {
-			programs = append(programs, program)
 		}
 	}
 	return programs

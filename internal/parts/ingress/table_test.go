@@ -2,12 +2,16 @@ package ingress
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -15,8 +19,15 @@ import (
 type shopNode struct{}
 
 func (shopNode) hasApp(name string) bool              { return name == "shop" }
-func (shopNode) entriesOf(string, int) []domain.Entry { return []domain.Entry{{Name: "shop.test"}} }
 func (shopNode) isRunning(process.Namespec, int) bool { return false }
+
+func (n shopNode) webProgramsOf(app string, _ int) []config.WebProgram {
+	if !n.hasApp(app) {
+		return nil
+	}
+	web := process.Web{Domains: []domain.Entry{{Name: "shop.test"}}, RequestTimeout: time.Hour}
+	return []config.WebProgram{{Name: "web", Web: web}}
+}
 
 // shopCluster returns the view of n1 while n2 offers one version of shop:web and runs a replica of each of the others.
 // Version N has the entries shop.test and shop.test/vN.
@@ -152,23 +163,47 @@ func TestEarlierClaimGetsRoutes(t *testing.T) {
 }
 
 func TestPeersAreCurrentMembers(t *testing.T) {
-	c := shopCluster(rollout.Done, 1, 1)
-	c.Instances[1].State = cluster.InstanceStopped
-	if peers := c.peers(); len(peers) != 1 || !peers[0].IsLost {
-		t.Errorf("with a lost node, the peers are %v", peers)
+	addressOf := func(identifier string) string { return "address of " + identifier }
+	for state, want := range map[cluster.InstanceState]route.Peer{
+		cluster.InstanceRunning:  {Node: "n2", Address: "address of n2", Key: []byte("n2")},
+		cluster.InstanceStopped:  {Node: "n2", Address: "address of n2", Key: []byte("n2"), IsLost: true},
+		cluster.InstanceIsolated: {Node: "n2", IsLost: true},
+	} {
+		c := shopCluster(rollout.Done, 1, 1)
+		c.Instances[1].State = state
+		if got := c.peers(addressOf); !reflect.DeepEqual(got, []route.Peer{want}) {
+			t.Errorf("%v: the peers are %v, want %v", state, got, want)
+		}
 	}
-	c.Instances[1].State = cluster.InstanceIsolated
-	if peers := c.peers(); len(peers) != 0 {
-		t.Errorf("with a revoked node, the peers are %v", peers)
+
+	c := shopCluster(rollout.Done, 1, 1)
+	replaced := *c.Instances[1]
+	replaced.State = cluster.InstanceIsolated
+	c.Instances = append(c.Instances, &replaced)
+	if got := c.peers(addressOf); len(got) != 1 || got[0].IsLost {
+		t.Errorf("with the successor of an isolated node, the peers are %v", got)
 	}
 }
 
-func TestEntriesOfAbsentNodeAreUnavailable(t *testing.T) {
+func TestRequestsWaitForProgramOfAbsentNode(t *testing.T) {
 	c := shopCluster(rollout.Done, 1)
-	c.Instances[1].State = cluster.InstanceStopped
+	c.Instances = c.Instances[:1]
 	c.Programs = nil
-	if got, want := describeRoutes(&tableBuilder{}, c), "[/] down"; got != want {
-		t.Errorf("the routes are %q, want %q", got, want)
+	want := []route.Program{{App: "shop", Name: "web", RequestTimeout: time.Hour, Entries: []domain.Entry{{Name: "shop.test"}}}}
+	if got := new(tableBuilder).build(c, shopNode{}).Programs; !reflect.DeepEqual(got, want) {
+		t.Errorf("the programs are %+v, want %+v", got, want)
+	}
+}
+
+func TestRemovedNodeTurnsVisitorsAway(t *testing.T) {
+	c := shopCluster(rollout.Done, 1)
+	c.Self.Availability = cluster.Gone
+	c.Programs[0].Replicas = []cluster.ReplicaView{{Progress: cluster.ReplicaChanging}}
+	for _, programs := range [][]*cluster.ProgramView{c.Programs, nil} {
+		c.Programs = programs
+		if table := new(tableBuilder).build(c, shopNode{}); !table.IsDrained || !table.Programs[0].IsDown {
+			t.Errorf("the table is %+v, want a drained node and a program that is down", table)
+		}
 	}
 }
 
