@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"io"
 	"math"
 	"net/http"
@@ -49,8 +50,11 @@ func (c *control) sendDeltaOrWhole(ctx context.Context, u *upload, options rpc.M
 		base.signature = nil
 		r, err = c.sendUploadOnce(ctx, u, base, options)
 	}
-	// A failover or a load balancer may have taken the upload to an older daemon.
-	if base.knowsDeltas && isFault(err, rpc.IncorrectParameters) {
+	// A failover or a load balancer may have taken the upload to an older daemon. A proxy's limit may admit the user's
+	// archive and refuse the repacked one, which is less compressed.
+	status, hasStatus := errors.AsType[*rpc.StatusError](err)
+	mayHaveGrown := u.shouldRepack && hasStatus && status.Code == http.StatusRequestEntityTooLarge
+	if base.knowsDeltas && (isFault(err, rpc.IncorrectParameters) || mayHaveGrown) {
 		return c.sendUploadOnce(ctx, u, uploadBase{}, options)
 	}
 	return r, err

@@ -20,12 +20,14 @@ func TestDeltaFallsBack(t *testing.T) {
 	for _, test := range []struct {
 		name, base, want string
 		refusal, exit    int
+		isTooLarge       bool
 	}{
 		{name: "older daemon", want: "original"},
 		{name: "first version", base: ops.NoBase, want: "repacked"},
 		{name: "kept version", base: "1", want: "delta"},
 		{name: "lost base", base: "1", refusal: rpc.NoFile, want: "delta repacked"},
 		{name: "failover to an older daemon", base: "1", refusal: rpc.IncorrectParameters, want: "delta original"},
+		{name: "limit of a proxy", base: ops.NoBase, isTooLarge: true, want: "repacked original"},
 		{name: "other refusal", base: "1", refusal: rpc.Failed, want: "delta", exit: 1},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -47,6 +49,9 @@ func TestDeltaFallsBack(t *testing.T) {
 					}
 				case query.Get(ops.RepackedParameter) == sum:
 					uploads <- "repacked"
+					if test.isTooLarge {
+						w.WriteHeader(http.StatusRequestEntityTooLarge)
+					}
 				case string(body) == zipped:
 					uploads <- "original"
 				}
