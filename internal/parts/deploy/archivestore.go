@@ -2,12 +2,10 @@ package deploy
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/state/disk"
@@ -15,7 +13,9 @@ import (
 
 // storeArchive fetches the archive of a release into the state folder, and returns the open file. An existing archive
 // is replaced only when the new one is complete, because it may be the only copy.
-func (r *versionStore) storeArchive(ctx context.Context, name string, v rollout.Version, source string) (*os.File, error) {
+func (r *versionStore) storeArchive(
+	ctx context.Context, name string, v rollout.Version, source, relay string,
+) (*os.File, error) {
 	path := r.archivePath(name, v.Number)
 	if err := errors.Join(r.deps.State.Claim(), os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
 		return nil, err
@@ -24,14 +24,13 @@ func (r *versionStore) storeArchive(ctx context.Context, name string, v rollout.
 	if err != nil {
 		return nil, err
 	}
-	err = r.fetch(ctx, r.subject(name), v.Sum, source, func(from io.Reader) error {
-		sum := sha256.New()
-		_, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(file, 0), sum), io.LimitReader(from, v.Size))
-		if err == nil && hex.EncodeToString(sum.Sum(nil)) != v.Sum {
-			return errWrongSum
-		}
-		return err
-	})
+	d := newDownload(r.contentClient(), contentID{subject: r.subject(name), sum: v.Sum}, v.Size, file)
+	if base := r.openNearestArchive(name, v.Number); base != nil {
+		defer base.Close()
+		d.baseFile = base
+	}
+	t := transfer{contentID: d.id, source: source, relay: relay, store: d.storeWhole, fetchFrom: d.fetchFrom}
+	err = d.repeatWhileGrowing(func() error { return r.runTransfer(ctx, t) })
 	if err == nil {
 		err = file.Sync()
 	}
@@ -47,6 +46,20 @@ func (r *versionStore) storeArchive(ctx context.Context, name string, v rollout.
 		return nil, err
 	}
 	return file, nil
+}
+
+// openNearestArchive opens the kept archive that probably has the most in common with a version. It returns nil if there
+// is none.
+func (r *versionStore) openNearestArchive(name string, number int) *os.File {
+	distance := func(other int) int { return max(other-number, number-other) }
+	numbers := r.ownedNumbers(name, rollout.Inventory{})
+	slices.SortFunc(numbers, func(a, b int) int { return distance(a) - distance(b) })
+	for _, other := range numbers {
+		if file, err := os.Open(r.archivePath(name, other)); err == nil {
+			return file
+		}
+	}
+	return nil
 }
 
 // partialArchives is the pattern for the names of archives that are still being fetched.

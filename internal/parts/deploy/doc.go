@@ -19,7 +19,7 @@
 //   - Apps: apps.go, apprequests.go, appplan.go, appmanifest.go, apppath.go and appaccess.go.
 //   - The code of releases and apps: versionstore.go, releasedir.go, folders.go, shared.go, holders.go and command.go.
 //   - The templates of sets and apps: templates.go.
-//   - Communication between nodes: peers.go and transfer.go.
+//   - Communication between nodes: peers.go, transfer.go, content*.go, download.go and relay.go.
 //   - The differences between a cluster and a standalone daemon: topology.go.
 //   - Progress and command output: follow*.go, output*.go and notes.go.
 //   - In-place upgrades and older daemons: upgrade.go, resume.go and compat.go.

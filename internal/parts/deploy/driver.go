@@ -81,6 +81,7 @@ type driver struct {
 	// handedOver is the state that the previous binary passed on in an in-place upgrade, or nil.
 	handedOver *handover
 	output     liveOutput
+	arrivals   arrivals
 	// migrations is held for reading while prepare_once runs.
 	migrations sync.RWMutex
 	// switching is held from the change of a pointer file until the configuration has been read again.

@@ -26,6 +26,8 @@ const (
 	preflightPath = "/cluster/rollout/survey"
 	beginPath     = "/cluster/rollout/begin"
 	contentPath   = "/cluster/rollout/content"
+	deltaPath     = "/cluster/rollout/delta"
+	presencePath  = "/cluster/rollout/presence"
 	keptPath      = "/cluster/rollout/kept"
 	startPath     = "/cluster/rollout/start"
 	processesPath = "/cluster/rollout/processes"
@@ -50,7 +52,10 @@ func (d *driver) servePeers() {
 	deps.Handle(beginPath, base.Peer, jsonHandler(d.handleBegin))
 	deps.Handle(startPath, base.Peer, jsonHandler(d.handleStart))
 	deps.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
-	deps.Handle(contentPath, base.Peer, http.HandlerFunc(d.sendContent))
+	content := d.contentServer()
+	deps.Handle(contentPath, base.Peer, http.HandlerFunc(content.sendWhole))
+	deps.Handle(deltaPath, base.Peer, http.HandlerFunc(content.sendDelta))
+	deps.Handle(presencePath, base.Peer, http.HandlerFunc(content.sendPresence))
 }
 
 func (d *driver) handleUpdate(w http.ResponseWriter, r *http.Request) {

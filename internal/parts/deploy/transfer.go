@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
+	"math/rand/v2"
 	"net/url"
 	"slices"
 	"time"
@@ -28,15 +28,46 @@ func contentSums(v rollout.Version) []string {
 	return []string{v.Sum, v.App.ManifestSum}
 }
 
+// contentID names an archive, a manifest or the files of a set.
+type contentID struct {
+	subject rollout.Subject
+	sum     string
+}
+
+// url returns the URL of the content at an endpoint.
+func (id contentID) url(path string) string {
+	return path + "?" + url.Values{"subject": {string(id.subject)}, "sum": {id.sum}}.Encode()
+}
+
+// transfer describes content that this node needs.
+type transfer struct {
+	contentID
+	// source is the node that had the content first, and relay is a node to ask before it. Both may be "".
+	source, relay string
+	// store receives the whole content, and must verify the checksum.
+	store func(io.Reader) error
+	// fetchFrom gets and stores the content of another node.
+	fetchFrom func(ctx context.Context, node string) error
+}
+
 // fetch finds the content of a version on any node and passes it to store, which must verify the checksum.
 func (d *driver) fetch(
 	ctx context.Context, subject rollout.Subject, sum, source string, store func(io.Reader) error,
 ) error {
+	id := contentID{subject: subject, sum: sum}
+	fetchFrom := func(ctx context.Context, node string) error {
+		return d.contentClient().getWhole(ctx, node, id, store)
+	}
+	return d.runTransfer(ctx, transfer{contentID: id, source: source, store: store, fetchFrom: fetchFrom})
+}
+
+// runTransfer tries all nodes, and does so repeatedly while the source of a new version is up.
+func (d *driver) runTransfer(ctx context.Context, t transfer) error {
 	for attempt := 0; ; attempt++ {
-		err := d.fetchOnce(ctx, subject, sum, source, store)
-		r := rolloutFor(d.snapshot().Rollouts, subject)
-		isOffered := r.Phase == rollout.Preparing && slices.Contains(contentSums(r.To), sum) &&
-			slices.Contains(d.members(d.view()).up, source)
+		err := d.tryTransfer(ctx, t)
+		r := rolloutFor(d.snapshot().Rollouts, t.subject)
+		isOffered := r.Phase == rollout.Preparing && slices.Contains(contentSums(r.To), t.sum) &&
+			slices.Contains(d.members(d.view()).up, t.source)
 		if !errors.Is(err, rollout.ErrNoSource) || !isOffered || attempt == sourceRetries {
 			return err
 		}
@@ -48,103 +79,39 @@ func (d *driver) fetch(
 	}
 }
 
-// fetchOnce tries to get the content from this node, then from the source node, and then from the other running
-// nodes.
-func (d *driver) fetchOnce(
-	ctx context.Context, subject rollout.Subject, sum, source string, store func(io.Reader) error,
-) error {
-	if local, err := d.openAnyContent(subject, sum); err == nil {
+// tryTransfer tries this node, the relay, the source, and then the other running nodes in random order.
+func (d *driver) tryTransfer(ctx context.Context, t transfer) error {
+	if local, err := d.openAnyContent(t.subject, t.sum); err == nil {
 		defer local.Close()
-		if err = store(local); !errors.Is(err, errWrongSum) {
+		if err = t.store(local); !errors.Is(err, errWrongSum) {
 			return err
 		}
 	}
-	nodes := d.members(d.view()).up
-	if d.canBePeer(source) {
-		nodes = append([]string{source}, slices.DeleteFunc(nodes, func(node string) bool { return node == source })...)
+	nodes := slices.Clone(d.members(d.view()).up)
+	rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
+	for _, first := range []string{t.source, t.relay} {
+		if d.canBePeer(first) {
+			nodes = append([]string{first}, slices.DeleteFunc(nodes, func(node string) bool { return node == first })...)
+		}
 	}
-	failed := rollout.ErrNoSource
+	failures := map[string]error{}
 	for _, node := range nodes {
-		from := &stallGuard{}
-		err := from.open(ctx, d, node, contentPath+"?"+url.Values{"subject": {string(subject)}, "sum": {sum}}.Encode())
-		if err == nil {
-			err = store(from)
-		}
-		from.close()
+		err := t.fetchFrom(ctx, node)
 		// After a local error, such as a full disk, trying another node would not help.
-		isLocalError := from.err == nil && !errors.Is(err, errWrongSum)
-		if err == nil || isLocalError || ctx.Err() != nil {
+		if !isPeerError(err) && !errors.Is(err, errWrongSum) || ctx.Err() != nil {
 			return err
 		}
-		if failed == rollout.ErrNoSource {
-			failed = fmt.Errorf("%w; %s: %w", failed, node, err)
-		}
+		failures[node] = err
 	}
-	return failed
+	if len(nodes) == 0 {
+		return rollout.ErrNoSource
+	}
+	// The message does not depend on the random order, so that a lasting problem keeps its text.
+	example := t.source
+	if failures[example] == nil {
+		example = slices.Min(nodes)
+	}
+	return fmt.Errorf("%w; %s: %w", rollout.ErrNoSource, example, failures[example])
 }
 
 var errWrongSum = errors.New("the content does not have the right SHA-256")
-
-// stallGuard reads a response from another node, and fails if no data arrives for stallTimeout.
-type stallGuard struct {
-	body   io.ReadCloser
-	ctx    context.Context
-	cancel context.CancelCauseFunc
-	timer  *time.Timer
-	err    error // err is the last error caused by the other node or the network.
-}
-
-func (g *stallGuard) open(ctx context.Context, d *driver, node, path string) error {
-	g.ctx, g.cancel = context.WithCancelCause(ctx)
-	g.timer = time.AfterFunc(stallTimeout, func() { g.cancel(fmt.Errorf("nothing came for %v", stallTimeout)) })
-	g.body, g.err = d.requestPeer(g.ctx, http.MethodGet, node, path, nil)
-	return g.err
-}
-
-// Read implements io.Reader. The time between two calls does not count as a stall, because the caller spends it
-// writing to disk.
-func (g *stallGuard) Read(p []byte) (int, error) {
-	g.timer.Reset(stallTimeout)
-	n, err := g.body.Read(p)
-	g.timer.Stop()
-	if err != nil && err != io.EOF {
-		g.err = err
-		if g.ctx.Err() != nil {
-			g.err = context.Cause(g.ctx)
-		}
-		return n, g.err
-	}
-	return n, err
-}
-
-func (g *stallGuard) close() {
-	g.timer.Stop()
-	g.cancel(nil)
-	if g.body != nil {
-		g.body.Close()
-	}
-}
-
-func (d *driver) sendContent(w http.ResponseWriter, r *http.Request) {
-	subject := rollout.Subject(r.URL.Query().Get("subject"))
-	if d.kinds[subject.Kind()] == nil {
-		http.Error(w, "unknown kind", http.StatusBadRequest)
-		return
-	}
-	content, err := d.openAnyContent(subject, r.URL.Query().Get("sum"))
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusGone)
-		return
-	}
-	defer content.Close()
-	rc := http.NewResponseController(w)
-	_ = rc.SetReadDeadline(time.Time{}) // An error means that the connection has no deadline to clear.
-	for err == nil && d.ctx.Err() == nil {
-		_ = rc.SetWriteDeadline(time.Now().Add(stallTimeout))
-		_, err = io.CopyN(w, content, 256<<10)
-	}
-	if err != io.EOF {
-		// Abort the connection, so that the receiver notices that the content is incomplete.
-		panic(http.ErrAbortHandler)
-	}
-}

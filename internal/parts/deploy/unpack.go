@@ -16,7 +16,7 @@ func (r *versionStore) unpack(ctx context.Context, dir releaseDir, t rollout.Tas
 	if v.Size > dir.MaxBytes {
 		return tooLarge(v.File, dir.MaxBytes)
 	}
-	file, err := r.storeArchive(ctx, dir.Release.Name, v, t.Rollout.Source)
+	file, err := r.storeAndRelay(ctx, t)
 	if err != nil {
 		return fmt.Errorf("%s: %w", v.File, err)
 	}

@@ -178,7 +178,7 @@ func (r *versionStore) restoreArchives() (isIncomplete bool) {
 		if !now.isReady || h.Repair || !rolledOut.Complete().Is(v) {
 			continue // The Adopt task will fetch the archive.
 		}
-		if file, err := r.storeArchive(r.ctx, name, v, ""); err == nil {
+		if file, err := r.storeArchive(r.ctx, name, v, "", ""); err == nil {
 			file.Close()
 			r.deps.Log.Info("the node has restored the archive of " + subject.Title(v))
 		}

@@ -63,6 +63,9 @@ func (r *versionStore) openContent(name, sum string) (io.ReadCloser, error) {
 			return os.Open(r.archivePath(name, v.Number))
 		}
 	}
+	if a, isKnown := r.arrivals.find(contentID{subject: r.subject(name), sum: sum}); isKnown && a.isComplete {
+		return os.Open(r.archivePath(name, a.number))
+	}
 	return nil, fs.ErrNotExist
 }
 
