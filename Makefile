@@ -58,7 +58,7 @@ race: build
 
 # CONCURRENT lists the packages in which the most goroutines share state.
 CONCURRENT = ./internal/supervisor ./internal/supervisor/child ./internal/supervisor/logfile ./internal/node \
-	./internal/node/gossip ./internal/history/eventlog ./internal/listener
+	./internal/node/gossip ./internal/history/eventlog ./internal/listener ./internal/ingress/proxy
 
 race-short:
 	CGO_ENABLED=1 $(RUN_TESTS) -- -race $(TEST_FLAGS) -short $(CONCURRENT)

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -63,6 +64,7 @@ func FuzzExchange(f *testing.F) {
 			time.Sleep(time.Second)
 			c.Close()
 			time.Sleep(time.Hour)
+			synctest.Wait()
 			for _, n := range []*node{w.n1, w.n2} {
 				check(w, "open requests", n.OpenRequests(), 0)
 				check(w, "open attempts", len(n.balancer.attempts), 0)
