@@ -71,8 +71,9 @@ func (s section) readWebOptions(p *programSpec) {
 		s.failAt(v.Pos, domainKey, "a job does not serve requests between its runs: remove domain or schedule")
 	default:
 		s.read(p.webOptions())
-		_, isExpanded := s.lookupExpanded(domainKey) // A check of a folder may lack the variables of the nodes.
-		p.replicas.HasDomain = p.HasDomain() || !isExpanded
+		expanded, isExpanded := s.lookupExpanded(domainKey) // A check of a folder may lack the variables of the nodes.
+		// An invalid entry also gives the program a port, so that %(port)d causes no second error.
+		p.replicas.HasDomain = strings.Trim(expanded.Text, ", \t\n") != "" || !isExpanded
 		if !p.HasDomain() {
 			p.Web = process.Web{}
 		}

@@ -84,6 +84,20 @@ func TestDomainErrors(t *testing.T) {
 	}
 }
 
+func TestInvalidDomainGivesOnlyItsCause(t *testing.T) {
+	for value, want := range map[string]string{
+		"b.test c.test":              "separate entries with commas",
+		"http://a.test,\n *.b.test":  "is a wildcard",
+		"https://me:hunter2@a.test":  withheldText,
+		"a.test\n password: hunter2": withheldText,
+	} {
+		got := fmt.Sprint(loadMarkedShop(t, "[program:web]\ncommand=web %(port)d\ndomain="+value).AppError("shop"))
+		if !strings.Contains(got, want) || strings.Contains(got, "command") {
+			t.Errorf("%q: %s; want only %q", value, got, want)
+		}
+	}
+}
+
 func TestDomainWithoutEffect(t *testing.T) {
 	const listener = "[eventlistener:mail]\ncommand=mail\nevents=TICK_5\n"
 	for _, options := range []string{"domain=a.test\n", "domain=*.%(nothing)s\nrequest_timeout=never\n"} {
