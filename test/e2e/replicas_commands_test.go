@@ -223,6 +223,7 @@ func TestReplicaAuthorization(t *testing.T) {
 	for _, line := range []string{"apps agent", "scale agent=1", "rebalance agent", "stop agent"} {
 		c.want(as("sam", line), 1, `this user has no agent`)
 	}
+	c.want(as("sam", "restart agent"), 1, `\Aagent: ERROR \(this user has no agent\)\s*\z`)
 	c.want(as("rita", "scale shop:web=1"), 1, `role operate`)
 	c.want(as("pat", "scale shop:web=1"), 1, `this user has no shop:\*`)
 	for _, line := range []string{"scale shop:web=1", "rebalance", "stop shop:web", "restart shop:*", "stop agent"} {

@@ -26,6 +26,8 @@ type operation struct {
 	locations Locations
 	// movedTo has, by process, the nodes on which the process came up while a restart was stopping it.
 	movedTo map[string][]string
+	// denied lists the names for which the user lacks the permission. A restart does not try to start them.
+	denied []string
 
 	hasFailed bool
 	// observerErr is the first error of Runner.Observe.
@@ -60,7 +62,7 @@ func (o *operation) perform(ctx context.Context, a action, names []string) error
 		name, count := names[0], 1
 		var err error
 		switch {
-		case a.precedesStart && o.takesTurns(name):
+		case a.precedesStart && o.takesTurns(name), a.followsStop && slices.Contains(o.denied, name):
 		case a.followsStop && o.takesTurns(name):
 			for count < len(names) && o.sharesTurns(name, names[count]) {
 				count++
@@ -140,8 +142,11 @@ func (o *operation) actOnOne(ctx context.Context, a action, name string) error {
 		return err
 	}
 	kind := ops.EventResult
-	if result.Code == rpc.BadName {
+	switch result.Code {
+	case rpc.BadName:
 		kind = ops.EventNoProcess
+	case rpc.Forbidden:
+		o.denied = append(o.denied, name)
 	}
 	name = process.ParseNamespec(name).String()
 	o.emit(ops.Event{Kind: kind, Verb: a.verb, Name: name, Status: result.Code, Text: result.Text})
