@@ -289,9 +289,9 @@ func assessStopped(r *replica) (ReplicaProgress, string) {
 }
 
 func (s *replicaScheduler) assessPending(l *layout, r *replica) (ReplicaProgress, string) {
-	switch {
+	switch target := s.chooseReplicaNode(l, r, nil); {
 	case s.master == nil:
-	case s.chooseReplicaNode(l, r, nil) == nil:
+	case target == nil:
 		// A roll-out is about to bring the version, or a spare or a copy that is leaving is about to make room.
 		awaitsSpareRoom := l.spare == nil && len(l.spareHolders) > 0
 		if r.only == nil && s.destination(l, r) != nil || len(l.leaving) > 0 || awaitsSpareRoom {
@@ -300,6 +300,8 @@ func (s *replicaScheduler) assessPending(l *layout, r *replica) (ReplicaProgress
 		return ReplicaStuck, s.explainNoNode(l, r)
 	case l.needsPort():
 		return ReplicaChanging, "port=auto has not found a free range of ports"
+	case l.offers[target].IsOutdated:
+		return s.assessScheduler("it waits for " + target.id.Nick + " to get the current version")
 	}
 	return s.assessScheduler("it is being placed")
 }

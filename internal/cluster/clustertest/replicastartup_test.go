@@ -54,3 +54,21 @@ func TestFirstReplicasDoNotWaitForNodeThatPrepares(t *testing.T) {
 		t.Errorf("%d replicas run after the wait for n1, want 3", got)
 	}
 }
+
+func TestPendingReplicaNamesNodeThatLacksItsVersion(t *testing.T) {
+	l := newReplicaLab(t)
+	send := l.add("mail:send", process.ReplicaOptions{Count: 1})
+	for _, n := range l.w.nodes {
+		startWithOffers(n, 1, true)
+	}
+	reasons := map[string]bool{}
+	for range 60 {
+		l.w.Run(time.Second)
+		if v := l.view(send); v != nil && len(v.Replicas) > 0 {
+			reasons[v.Replicas[0].Reason] = true
+		}
+	}
+	if !reasons["it waits for n1 to get the current version"] || reasons["it is being placed"] {
+		t.Errorf("reasons = %v", reasons)
+	}
+}
