@@ -135,25 +135,26 @@ func opsMethods(deps Deps) []rpc.Method {
 type operations struct {
 	topology
 
-	sup        *supervisor.Supervisor
-	cluster    Cluster // cluster is nil for a standalone daemon.
-	scheduler  Scheduler
-	rollouts   Rollouts      // rollouts may be nil.
-	problems   doctor.Lister // problems may be nil.
-	domains    domainSources
-	history    *history.Log
-	marks      *logfile.TimeIndex
-	catalog    *catalog.Catalog
-	crashes    *crash.Store
-	directory  *discovery.Directory
-	examine    func(context.Context) doctor.List
-	readConfig func(file string) (*config.Config, error)
-	running    *config.Config
-	tokens     *auth.Tokens
-	membership Membership
-	members    Members
-	owners     Owners
-	catchUp    func() string
+	sup            *supervisor.Supervisor
+	cluster        Cluster // cluster is nil for a standalone daemon.
+	scheduler      Scheduler
+	rollouts       Rollouts      // rollouts may be nil.
+	problems       doctor.Lister // problems may be nil.
+	domains        domainSources
+	history        *history.Log
+	marks          *logfile.TimeIndex
+	catalog        *catalog.Catalog
+	crashes        *crash.Store
+	directory      *discovery.Directory
+	examine        func(context.Context) doctor.List
+	readConfig     func(file string) (*config.Config, error)
+	running        *config.Config
+	appliedIngress func() (options config.Ingress, obstacle string)
+	tokens         *auth.Tokens
+	membership     Membership
+	members        Members
+	owners         Owners
+	catchUp        func() string
 	// configured lists the nodes in the option supvisors_list.
 	configured []cluster.Identity
 	// table is the method table that contains these methods. It is used to call a method on the local node.
@@ -186,6 +187,7 @@ func newOperations(deps Deps) *operations {
 		directory:       deps.Directory,
 		examine:         deps.Examine,
 		readConfig:      deps.ReadConfig,
+		appliedIngress:  deps.AppliedIngress,
 		running:         deps.Running,
 		marks:           deps.Marks,
 		tokens:          deps.Tokens,

@@ -6,8 +6,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/ingress/acme"
-	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -20,6 +20,9 @@ type Certificates interface {
 	DomainsOf(*cluster.ProgramView) []ops.Domain
 	// Await waits until each name of an app has a certificate or a reason why not, or until ctx is done.
 	Await(ctx context.Context, app string) ops.AppDomains
+	// PrepareOwn returns the records that install a user's certificate, and the served names of the app that it covers.
+	// It returns an error if a name would lose its only valid certificate.
+	PrepareOwn(settings.Record) (records []settings.Record, covered []string, err error)
 }
 
 func certificateMethods(certificates Certificates) []rpc.Method {
@@ -37,13 +40,20 @@ func certificateMethods(certificates Certificates) []rpc.Method {
 	}}
 }
 
-// checkOwnCertificate returns a fault if a value must not become the secret settings.OwnCertificate.
-func (o *operations) checkOwnCertificate(ctx context.Context, value secret.String) error {
-	if err := acme.CheckCertificate(value, time.Now()); err != nil {
-		return rpc.NewFault(rpc.Failed, err.Error())
+// prepareOwnCertificate checks a new value of the secret settings.OwnCertificate. See Certificates.PrepareOwn.
+func (o *operations) prepareOwnCertificate(ctx context.Context, r settings.Record) ([]settings.Record, []string, error) {
+	if err := acme.CheckCertificate(r.Secret, time.Now()); err != nil {
+		return nil, nil, rpc.NewFault(rpc.Failed, err.Error())
 	}
-	if o.rollouts == nil {
-		return nil
+	if o.rollouts == nil || o.domains.certificates == nil {
+		return nil, nil, rpc.NewFault(rpc.Failed, "this daemon serves no domains")
 	}
-	return o.rollouts.CheckOwnCertificate(ctx)
+	if err := o.rollouts.CheckOwnCertificate(ctx); err != nil {
+		return nil, nil, err
+	}
+	records, covered, err := o.domains.certificates.PrepareOwn(r)
+	if err != nil {
+		return nil, nil, rpc.NewFault(rpc.Failed, err.Error())
+	}
+	return records, covered, nil
 }

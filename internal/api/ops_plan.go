@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
@@ -27,6 +28,8 @@ type PlanStep struct {
 	StaysStopped bool `json:"stays_stopped,omitempty" xmlrpc:"stays_stopped,omitempty"`
 	// Values lists changes such as "startsecs: 1 -> 5", with secrets masked. Only ops.plan_set sets it.
 	Values []string `json:"values,omitempty" xmlrpc:"values,omitempty"`
+	// Problem says why the daemon has not applied a section that it has already read. Only ops.plan sets it.
+	Problem string `json:"-" xmlrpc:"problem,omitempty"`
 }
 
 // PlanSteps converts the update plan of a node to the form that RPC clients receive.
@@ -92,7 +95,7 @@ func (o *operations) plan(ctx context.Context, cfg *config.Config) ([]PlanStep, 
 	if err != nil {
 		return nil, detailedConfigFault(ctx, err)
 	}
-	steps := PlanSteps(o.history.Node(), planned)
+	steps := append(PlanSteps(o.history.Node(), planned), o.planIngress(cfg.Ingress)...)
 	if o.running != nil {
 		for _, p := range config.PendingRestart(o.running, cfg) {
 			name := "[" + p.Section + "]"
@@ -104,6 +107,23 @@ func (o *operations) plan(ctx context.Context, cfg *config.Config) ([]PlanStep, 
 		}
 	}
 	return steps, nil
+}
+
+// planIngress returns a step if an [ingress] section differs from the one in force.
+func (o *operations) planIngress(next config.Ingress) []PlanStep {
+	if o.appliedIngress == nil {
+		return nil
+	}
+	applied, obstacle := o.appliedIngress()
+	changed := applied.ChangedOptions(next)
+	if len(changed) == 0 {
+		return nil
+	}
+	step := PlanStep{Node: o.history.Node(), Name: "[ingress]", Action: string(supervisor.ChangeAction), Options: changed}
+	if len(next.ChangedOptions(o.sup.Loaded().Ingress)) == 0 {
+		step.Problem = cmp.Or(obstacle, "the new ingress has not started yet")
+	}
+	return []PlanStep{step}
 }
 
 // reloadAction is the PlanStep action for options that an update does not apply, and that take effect only

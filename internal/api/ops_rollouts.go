@@ -28,7 +28,7 @@ type Rollouts interface {
 	Undeploy(ctx context.Context, name string) (Rollout, error)
 	// HasDisplacedSecret reports whether a node that is up has set aside a secret when it joined the cluster.
 	HasDisplacedSecret(ctx context.Context, app, name string) bool
-	// CheckOwnCertificate returns a fault if a node that is up would pass the key of an app's certificate to programs.
+	// CheckOwnCertificate returns a fault if a node that is up is too old to serve an app's certificate.
 	CheckOwnCertificate(ctx context.Context) error
 	// Releases returns the status of the named releases. Without names, it returns all releases that the caller
 	// may access.

@@ -36,6 +36,8 @@ type SecretInfo struct {
 type SecretChange struct {
 	// IsDeployed is false if the cluster has no app of that name yet.
 	IsDeployed bool `xmlrpc:"deployed"`
+	// Covered lists the names that the nodes serve with a new SUPVISORS_CERTIFICATE.
+	Covered []string `xmlrpc:"covered,omitempty"`
 }
 
 func (o *operations) secretMethods() []rpc.Method {
@@ -120,8 +122,10 @@ func (o *operations) changeSecret(ctx context.Context, r settings.Record) (any, 
 	if err := settings.CheckSecret(r); err != nil {
 		return nil, rpc.NewFault(rpc.IncorrectParameters, err.Error())
 	}
+	change, records := SecretChange{IsDeployed: isDeployed}, []settings.Record{r}
 	if r.Name == settings.OwnCertificate && !r.IsRemoved {
-		if err := o.checkOwnCertificate(ctx, r.Secret); err != nil {
+		records, change.Covered, err = o.prepareOwnCertificate(ctx, r)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -129,10 +133,10 @@ func (o *operations) changeSecret(ctx context.Context, r settings.Record) (any, 
 	if r.IsRemoved && !exists && (o.rollouts == nil || !o.rollouts.HasDisplacedSecret(ctx, app, r.Name)) {
 		return nil, rpc.NewFault(rpc.BadName, app+" has no secret "+r.Name)
 	}
-	if _, err := o.scheduler.Ask(ctx, cluster.ChangeSettings{Records: []settings.Record{r}}); err != nil {
+	if _, err := o.scheduler.Ask(ctx, cluster.ChangeSettings{Records: records}); err != nil {
 		return nil, err
 	}
-	return SecretChange{IsDeployed: isDeployed}, nil
+	return change, nil
 }
 
 // isAppDeployed reports whether any node has a version of the app.

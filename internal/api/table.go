@@ -68,6 +68,8 @@ type Deps struct {
 	Certificates Certificates
 	// Traffic describes the requests to domains. It may be nil.
 	Traffic Traffic
+	// AppliedIngress returns the [ingress] section in force, and the obstacle to a later one, if any. It may be nil.
+	AppliedIngress func() (options config.Ingress, obstacle string)
 	// CatchUp returns a message while the programs wait for a roll-out that this node has missed, and ""
 	// otherwise. It may be nil.
 	CatchUp func() string

@@ -54,6 +54,11 @@ func (g *Ingress) options(s *section) []option {
 	}
 }
 
+// ChangedOptions returns the names of the options that have another value in next.
+func (g *Ingress) ChangedOptions(next Ingress) []string {
+	return differingOptions(g.options(blankSection()), next.options(blankSection()))
+}
+
 // Account returns the IDs with which a root daemon runs the ingress. Neither is 0.
 func (g *Ingress) Account() (uid, gid int, err error) {
 	if g.User != "" {

@@ -8,14 +8,16 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// showDeploy follows the roll-out of an app. If that succeeds, it waits for the certificates and prints the URLs.
+// showDeploy follows a deploy or a rollback. If that succeeds, it waits for the certificates and prints the URLs.
 // Neither changes the exit status.
 func (c *control) showDeploy(ctx context.Context, app string, r record) error {
 	if err := c.showRollout(ctx, releaseSubject(app), r, "done"); err != nil || c.exitStatus != exitSuccess {
 		return err
 	}
 	var result ops.AppDomains
-	if err := c.call(ctx, "ops.await_certificates", &result, app); err != nil && !isFault(err, rpc.UnknownMethod) {
+	err := c.call(ctx, "ops.await_certificates", &result, app)
+	// The name may belong to a [release:x], and so be no app of this user.
+	if err != nil && !isFault(err, rpc.UnknownMethod) && !isFault(err, rpc.Forbidden) {
 		c.notef("the state of the domains is unknown: %s; supervisorctl apps shows it", errorReason(err))
 	}
 	if result.Terms != "" {

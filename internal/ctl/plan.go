@@ -15,14 +15,17 @@ import (
 // update.
 const reloadAction = "reload"
 
-// printPendingReloads lists the changed options that the daemon has read, but that take effect only after a
-// reload. It prints nothing for a server that runs the original Supervisor.
-func (c *control) printPendingReloads(ctx context.Context) {
+// reportUnapplied lists the changed options that the daemon has read, but that take effect only after a reload. It
+// fails for a section that the daemon could not apply. It prints nothing for the original Supervisor.
+func (c *control) reportUnapplied(ctx context.Context) {
 	steps, err := c.callRecords(ctx, "ops.plan", rpc.Map{{Name: "loaded", Value: true}})
 	if err != nil {
 		return
 	}
 	for _, s := range steps {
+		if problem := s.text("problem"); problem != "" {
+			c.fail(exitGeneric, "ERROR: %s", console.Sanitize(s.text("name")+" is not applied: "+problem))
+		}
 		if s.text("action") == reloadAction {
 			c.advisef("%s %s is not applied yet: it holds after supervisorctl reload", s.text("name"), s.joined("options"))
 			if slices.Contains(s.strings("options"), "core_identifiers") {

@@ -120,7 +120,7 @@ func reread(ctx context.Context, c *control, _ *invocation) error {
 		c.printf("No config updates to processes")
 	}
 	c.printRulesProblems(ctx)
-	c.printPendingReloads(ctx)
+	c.reportUnapplied(ctx)
 	return nil
 }
 

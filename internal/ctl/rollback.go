@@ -41,7 +41,7 @@ func (c *control) runRollback(ctx context.Context, in *invocation, name string, 
 			return c.reportOpsFault(in, err)
 		}
 		if !r.boolean("withdrawn") {
-			return c.showRollout(ctx, releaseSubject(name), r, "done")
+			return c.showDeploy(ctx, name, r)
 		}
 		// The call only withdrew an unfinished roll-out. The rollback to a given version is still to do.
 		err = c.showRollout(ctx, releaseSubject(name), r, "back")

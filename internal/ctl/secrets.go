@@ -85,7 +85,8 @@ func setSecret(ctx context.Context, c *control, in *invocation) error {
 		return c.reportPlainly(in, err)
 	}
 	var change struct {
-		IsDeployed bool `xmlrpc:"deployed"`
+		IsDeployed bool     `xmlrpc:"deployed"`
+		Covered    []string `xmlrpc:"covered"`
 	}
 	if err := c.call(ctx, "ops.secret_set", &change, app, name, []byte(value)); err != nil {
 		return c.reportPlainly(in, err)
@@ -94,11 +95,14 @@ func setSecret(ctx context.Context, c *control, in *invocation) error {
 	if len(value) == 0 {
 		outcome = "set to an empty value"
 	}
-	if name == ownCertificateSecret {
-		effect = "the nodes serve it for the names that it covers"
-	}
-	if !change.IsDeployed {
+	switch {
+	case !change.IsDeployed:
 		effect = "no app of this name is deployed yet"
+	case len(change.Covered) > 0:
+		effect = "the nodes serve it for " + console.Sanitize(strings.Join(change.Covered, ", "))
+	case name == ownCertificateSecret:
+		effect = "no node serves it yet"
+		notes = append(notes, "warning: the certificate covers no name that "+app+" serves over HTTPS")
 	}
 	c.printf("%s: %s %s; %s", app, name, outcome, effect)
 	c.notef("stored %s", describeLength(value)) // Scripts compare the standard output.

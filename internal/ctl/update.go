@@ -33,7 +33,7 @@ func update(ctx context.Context, c *control, in *invocation) error {
 		found.removed = slices.DeleteFunc(found.removed, other)
 	}
 	c.printRulesProblems(ctx)
-	defer c.printPendingReloads(ctx)
+	defer c.reportUnapplied(ctx)
 	return c.applyChanges(ctx, found, rolling)
 }
 

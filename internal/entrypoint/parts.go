@@ -325,6 +325,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	service.CatchUp = rollouts.DescribeCatchUp
 	service.Receivers = notifier
 	service.Certificates = ingressPart.Certificates()
+	service.AppliedIngress = ingressPart.AppliedOptions
 	service.Traffic = ingressPart.Traffic()
 	methods := api.NewPart(api.Deps{
 		Env:        w.env,

@@ -78,9 +78,12 @@ func (o *Orderer) Run(ctx context.Context) {
 	defer o.running.Wait()
 	for ctx.Err() == nil {
 		var due <-chan time.Time
-		next := o.startDueJobs(ctx, o.cluster.State(), time.Now())
-		if !next.IsZero() {
-			due = time.After(min(time.Until(next), maxSleep))
+		// Each step of each order changes the State, and a review visits all names. It is useless while no job can start.
+		if len(o.jobs) < maxJobs {
+			next := o.startDueJobs(ctx, o.cluster.State(), time.Now())
+			if !next.IsZero() {
+				due = time.After(min(time.Until(next), maxSleep))
+			}
 		}
 		select {
 		case key := <-o.ended:
@@ -188,6 +191,9 @@ func (o *Orderer) inquire(ctx context.Context, s State) error {
 			continue
 		}
 		at = later(at, current.Time)
+		if !at.Before(current.renewalTime()) {
+			continue
+		}
 		records := o.cluster.State().Records
 		last := records.get(orderKind, s.Authority, current.Name)
 		isReplaced := last.Order.Node != "" || records.get(certificateKind, s.Authority, current.Name).PEM != current.PEM

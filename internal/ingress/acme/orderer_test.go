@@ -24,6 +24,7 @@ type world struct {
 	began   time.Time
 	state   State
 	served  []route.Challenge
+	reads   int
 	orderer *Orderer
 	stop    func()
 	// refusesRecords fails Store without a change, and hasFullDisk fails it after the change.
@@ -46,6 +47,7 @@ func inWorld(t *testing.T, test func(*testing.T, *world)) {
 func (w *world) State() State {
 	w.Lock()
 	defer w.Unlock()
+	w.reads++
 	return w.state
 }
 
@@ -248,12 +250,37 @@ func TestNamesWithoutOrders(t *testing.T) {
 		w.state.Needs = []Need{
 			{Name: shop, Own: newCertificate("*.example.test")},
 			{Name: "private", Obstacle: "it is private"},
-			{Name: "new.example.test", IsDeploying: true},
+			{Name: "new.example.test", IsDeploying: true, AwaitsPorts: true},
 		}
 		w.orderOn("n1")
 		w.pass(91 * day)
 		w.wantOrders(day, 90)
 		w.wantCondition(Valid)
+	})
+}
+
+func TestFirstOrderBeginsDuringRollout(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.state.Needs[0].IsDeploying = true
+		w.orderOn("n1")
+		w.pass(time.Minute)
+		w.wantCondition(Valid)
+	})
+}
+
+func TestBusyOrdererReviewsNoNames(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.isStuck = true
+		for i := range maxJobs {
+			w.state.Needs = append(w.state.Needs, Need{Name: fmt.Sprint("n", i, ".example.test")})
+		}
+		w.orderOn("n1")
+		w.pass(time.Second)
+		w.change(func() { w.reads = 0 })
+		synctest.Wait()
+		if w.reads != 0 {
+			t.Errorf("the state was read %d times, although no job could start", w.reads)
+		}
 	})
 }
 

@@ -29,8 +29,10 @@ type Need struct {
 	Obstacle string
 	// Deploy is a number that grows with each deploy of the app.
 	Deploy int64
-	// IsDeploying delays a first order, because some nodes may not have opened their ports yet.
+	// IsDeploying delays the extra attempt that each deploy gets, because the deploy may remove the name.
 	IsDeploying bool
+	// AwaitsPorts delays a first order, because the authority could ask a node that has not opened its ports yet.
+	AwaitsPorts bool
 }
 
 // State is an immutable snapshot of the facts that decide which certificates are served and ordered.
@@ -70,6 +72,13 @@ func (s State) Choose(n Need, now time.Time) *Certificate {
 	return cmp.Or(candidates...) // The local clock may be wrong, so the clients decide.
 }
 
+// TryOwn reports what would follow if own replaced n.Own: whether it covers the name, and whether the name would lose
+// its only valid certificate.
+func (s State) TryOwn(n Need, own *Certificate, now time.Time) (isCovered, isLost bool) {
+	isValid := func(c *Certificate) bool { return c != nil && !c.hasExpired(now) }
+	return own.covers(n.Name), isValid(s.Choose(n, now)) && !isValid(s.Choose(Need{Name: n.Name, Own: own}, now))
+}
+
 // dueOrders returns the names whose order is due, and when the next one is. The name whose last order is oldest comes
 // first, so that neither renewals nor names that keep failing can starve another.
 func (s State) dueOrders(now time.Time) (due []Need, next time.Time) {
@@ -91,7 +100,7 @@ func (s State) dueOrders(now time.Time) (due []Need, next time.Time) {
 // order is planned. The caller must know that the local node is not ordering for the name.
 func (s State) orderTime(n Need) (time.Time, bool) {
 	current := s.Records.get(certificateKind, s.Authority, n.Name)
-	if n.Obstacle != "" || n.IsDeploying && current.certificate == nil {
+	if n.Obstacle != "" || n.AwaitsPorts && current.certificate == nil {
 		return time.Time{}, false
 	}
 	last := s.Records.get(orderKind, s.Authority, n.Name)

@@ -25,14 +25,13 @@ const (
 func (in *instance) copyAccessLog(path string) {
 	m := in.m
 	var warnedAt time.Time
+	_ = in.writeAccessLog(path, nil) // Status then reports a wrong path before the first request.
 	for {
 		batch, err := in.client.Call(context.Background(), control.Request{Op: control.ReadLog})
 		if err != nil || len(batch.Log) == 0 {
 			return
 		}
-		if path != "" {
-			err = m.appendAccessLog(path, keepJSONLines(batch.Log))
-		}
+		err = in.writeAccessLog(path, keepJSONLines(batch.Log))
 		if err == nil && batch.DroppedLines > 0 {
 			err = fmt.Errorf("%d lines arrived faster than the daemon could write them", batch.DroppedLines)
 		}
@@ -42,6 +41,21 @@ func (in *instance) copyAccessLog(path string) {
 		}
 		<-time.After(accessLogPause)
 	}
+}
+
+// writeAccessLog appends lines unless path is empty, and records the result for Status.
+func (in *instance) writeAccessLog(path string, lines []byte) error {
+	if path == "" {
+		return nil
+	}
+	err := in.m.appendAccessLog(path, lines)
+	in.m.mu.Lock()
+	defer in.m.mu.Unlock()
+	in.logProblem = ""
+	if err != nil {
+		in.logProblem = "cannot write the access log: " + err.Error()
+	}
+	return err
 }
 
 // appendAccessLog opens the file for each batch, so a tool such as logrotate may move it at any time.

@@ -38,6 +38,8 @@ type instance struct {
 
 	// revision is the latest revision of the desired state whose table the ingress has. Manager.mu guards it.
 	revision uint64
+	// logProblem is the source of Status.LogProblem. Manager.mu guards it.
+	logProblem string
 	// filter and open are guarded by Manager.countsMu. open has the open requests of the latest report.
 	filter countFilter
 	open   []route.ReplicaCounts

@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -41,6 +42,8 @@ type Status struct {
 	PortProblem string
 	// StartProblem explains why the latest ingress did not start, or is empty. Its predecessor may still serve.
 	StartProblem string
+	// LogProblem explains why the latest write to the access log has failed, or is empty.
+	LogProblem string
 }
 
 // A Manager runs the ingress of a node. It is safe for concurrent use. Without routes it has no process, port or timer.
@@ -70,6 +73,8 @@ type Manager struct {
 	// reconciled is the revision of the desired state that led to status.
 	reconciled uint64
 	status     Status
+	// applied has the latest options that have taken effect in full, or else Config.Options.
+	applied config.Ingress
 	// instances lists the living processes, including those that are starting or retired.
 	instances []*instance
 	// current takes the new connections. It may be nil.
@@ -109,6 +114,7 @@ func Open(cfg Config) *Manager {
 		hopSlots: make(chan struct{}, maxPendingHops),
 		changed:  make(chan struct{}),
 		desired:  desiredState{revision: 1, options: cfg.Options},
+		applied:  cfg.Options,
 	}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.adoptPredecessors()
@@ -191,7 +197,18 @@ func (m *Manager) RefreshCounts(ctx context.Context) error {
 func (m *Manager) Status() Status {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.status
+	status := m.status
+	if m.current != nil {
+		status.LogProblem = m.current.logProblem
+	}
+	return status
+}
+
+// AppliedOptions returns the latest options that have taken effect in full, and the obstacle to later ones, if any.
+func (m *Manager) AppliedOptions() (options config.Ingress, obstacle string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.applied, cmp.Or(m.status.PortProblem, m.status.StartProblem)
 }
 
 // TryPorts returns an error that names the port and its option if this node cannot open a port of [ingress].

@@ -84,7 +84,7 @@ func (r *reconciler) reconcile() time.Duration {
 		r.replaceCurrent(nil)
 		*r = reconciler{m: r.m}
 	}
-	status := r.publishStatus(desired.revision)
+	status := r.publishStatus(desired)
 	switch {
 	case desired.mode == serving && status.PID == 0:
 		return restartPause
@@ -177,7 +177,7 @@ func (r *reconciler) changePorts(in *instance, ports portSet) {
 	r.setPorts(ports)
 }
 
-func (r *reconciler) publishStatus(revision uint64) Status {
+func (r *reconciler) publishStatus(desired desiredState) Status {
 	m := r.m
 	status := Status{
 		HasHTTP:      r.ports[control.HTTP] != nil,
@@ -200,7 +200,10 @@ func (r *reconciler) publishStatus(revision uint64) Status {
 			status.PID = m.current.process.PID
 		}
 		m.status = status
-		m.reconciled = revision
+		m.reconciled = desired.revision
+		if status.PortProblem == "" && status.StartProblem == "" {
+			m.applied = desired.options
+		}
 	})
 	return status
 }

@@ -102,3 +102,19 @@ func findLostDomains(all []rollout.Rollout) (found []doctor.Problem) {
 	}
 	return found
 }
+
+// warnAboutDroppedDomains returns a warning if the new version lacks names that the app serves.
+func (t *draftOrder) warnAboutDroppedDomains(c clusterStatus) []string {
+	last := rolloutFor(c.rollouts, t.Subject)
+	var dropped []string
+	for _, old := range last.CompleteClaims() {
+		if !slices.ContainsFunc(t.Claims, func(claim rollout.DomainClaim) bool { return claim.Name == old.Name }) {
+			dropped = append(dropped, old.Name)
+		}
+	}
+	if dropped == nil {
+		return nil
+	}
+	return []string{"domain: this version no longer serves " + listNames(dropped) +
+		"; to rename a site, list both names until its visitors have moved"}
+}

@@ -338,7 +338,7 @@ func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
 			t.warnings.add(node, "it is left out: its release of supvisors knows no apps")
 		}
 	}
-	warnings := append(t.warnAboutLocalData(c), t.warnings.lines()...)
+	warnings := slices.Concat(t.warnAboutDroppedDomains(c), t.warnAboutLocalData(c), t.warnings.lines())
 	for _, problem := range config.UnmatchedSelectors(t.preflights[t.Nodes[0]].Limits, c.names) {
 		warnings = append(warnings, problem.String())
 	}

@@ -12,11 +12,11 @@ func (p *Part) CheckOwnCertificate(ctx context.Context) error {
 	c := p.collectStatus(ctx)
 	for _, node := range c.up {
 		if err := c.unreachable[node]; err != nil {
-			return failedFault("%s may be too old to keep %s from programs, and cannot be asked: %v",
+			return failedFault("%s may be too old for %s, and cannot be asked: %v",
 				node, settings.OwnCertificate, err)
 		}
 		if !slices.Contains(c.nodes[node].Features, domainFeature) {
-			return failedFault("the release of supvisors on %s is too old, and would pass %s to programs: upgrade %[1]s",
+			return failedFault("the release of supvisors on %s is too old for %s: upgrade %[1]s",
 				node, settings.OwnCertificate)
 		}
 	}

@@ -1,9 +1,11 @@
 package ingress
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ingress/acme"
@@ -16,7 +18,7 @@ const (
 	privateNameObstacle = "the default authority issues none for a private name"
 )
 
-// certificateState is an acme.State with its origin.
+// certificateState is an acme.State with its origin. Its Needs are sorted by name.
 type certificateState struct {
 	acme.State
 	source clusterState
@@ -55,9 +57,15 @@ func newCertificateState(c clusterState) certificateState {
 		}
 	}
 	s.IsOrderer = orderer == c.Self
+	byApp := map[string]acme.Need{}
 	for _, name := range slices.Sorted(maps.Keys(s.programs)) {
 		app := s.programs[name].Group
-		need := acme.Need{Name: name, Deploy: c.lastDeploy(app), IsDeploying: c.isRollingOut(app)}
+		need, isKnown := byApp[app]
+		if !isKnown {
+			need = c.describeDeploy(app)
+			byApp[app] = need
+		}
+		need.Name = name
 		switch {
 		case !hasAuthority[name]:
 			need.Obstacle = noAuthorityObstacle
@@ -69,13 +77,31 @@ func newCertificateState(c clusterState) certificateState {
 	return s
 }
 
-// lastDeploy returns the timestamp of an app's last roll-out.
-func (c clusterState) lastDeploy(app string) int64 {
+// findNeed returns false for a name that no node serves over HTTPS.
+func (s certificateState) findNeed(name string) (acme.Need, bool) {
+	i, ok := slices.BinarySearchFunc(s.Needs, name, func(n acme.Need, name string) int { return cmp.Compare(n.Name, name) })
+	if !ok {
+		return acme.Need{}, false
+	}
+	return s.Needs[i], true
+}
+
+// describeDeploy returns the fields of a Need that follow from an app's last roll-out.
+func (c clusterState) describeDeploy(app string) acme.Need {
 	subject := rollout.NewSubject(rollout.App, app)
 	for i := range c.rollouts {
-		if c.rollouts[i].Subject == subject {
-			return c.rollouts[i].Clock
+		if r := &c.rollouts[i]; r.Subject == subject {
+			isDeploying := c.isRollingOut(app)
+			return acme.Need{Deploy: r.Clock, IsDeploying: isDeploying, AwaitsPorts: isDeploying && c.lacksIngress(r.CodeNodes)}
 		}
 	}
-	return 0
+	return acme.Need{}
+}
+
+// lacksIngress reports whether one of the nodes is up, but has not reported any domain.
+func (c clusterState) lacksIngress(nicks []string) bool {
+	return slices.ContainsFunc(c.Instances, func(node *cluster.InstanceView) bool {
+		hasDomain := node.Ingress != nil && len(node.Ingress.Versions)+len(node.Ingress.HTTPS.Names) > 0
+		return !hasDomain && isConnected(c.View, node) && slices.Contains(nicks, node.Nick)
+	})
 }

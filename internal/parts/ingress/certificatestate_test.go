@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -45,4 +46,18 @@ func TestObstaclesToOrders(t *testing.T) {
 	check(config.DefaultACME, "", "test.example.com", "a.contest")
 	check("https://ca.test/dir", "", "shop", "a.internal")
 	check("", noAuthorityObstacle, "example.com")
+}
+
+func TestFirstOrderWaitsOnlyForNodesWithoutIngress(t *testing.T) {
+	nodes := []*cluster.InstanceView{httpsNode("n1", "ca", "new.test"), httpsNode("n2", "ca", "old.test"), httpsNode("n3", "", "")}
+	nodes[2].Ingress = &cluster.IngressReport{}
+	for peer, want := range map[string]bool{"n2": false, "n3": true} {
+		r := rollout.Rollout{Phase: rollout.Committing}
+		r.Subject, r.CodeNodes = rollout.NewSubject(rollout.App, "shop"), []string{"n1", peer}
+		view := &cluster.View{Self: nodes[0], Instances: nodes}
+		need, _ := newCertificateState(clusterState{View: view, rollouts: []rollout.Rollout{r}}).findNeed("new.test")
+		if !need.IsDeploying || need.AwaitsPorts != want {
+			t.Errorf("with the app on n1 and %s: %+v", peer, need)
+		}
+	}
 }

@@ -2,7 +2,6 @@ package ingress
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
@@ -36,8 +35,8 @@ func (s certificateState) describe(programs ...*cluster.ProgramView) (result ops
 	for _, p := range programs {
 		for _, e := range currentWeb(p).Domains {
 			var status acme.Status
-			if i := slices.IndexFunc(s.Needs, func(n acme.Need) bool { return n.Name == e.Name }); i >= 0 && !e.IsPlain {
-				status = s.Status(s.Needs[i], time.Now())
+			if need, ok := s.findNeed(e.Name); ok && !e.IsPlain {
+				status = s.Status(need, time.Now())
 				result.Terms = status.Terms
 			}
 			described := ops.Domain{URL: e.URL(), Problem: status.Problem}
@@ -117,7 +116,7 @@ func certificateProblem(program process.Namespec, n acme.Need, status acme.Statu
 	install := "supervisorctl secret set " + program.Group + " " + settings.OwnCertificate + " <both.pem"
 	switch {
 	case status.Condition == acme.Awaited:
-		p.Hint = "wait for the authority, which is asked when the deploy has ended"
+		p.Hint = "wait for the authority, which is asked as soon as all nodes of the app have opened their ports"
 	case status.IsOwn:
 		p.Hint, p.Command = "install a new chain with its key", install
 	case n.Obstacle != "":

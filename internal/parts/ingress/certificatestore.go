@@ -3,6 +3,7 @@ package ingress
 import (
 	"context"
 	"maps"
+	"strings"
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -46,7 +47,7 @@ func (s *certificateStore) decodeRecords(current settings.Set) acme.Records {
 	s.decodedFrom = current.Of(app)
 	slots := acme.Slots{}
 	for _, r := range s.decodedFrom.All() {
-		if r.Kind == settings.Secret {
+		if r.Kind == settings.Secret && !strings.HasPrefix(r.Name, wrappingKeyPrefix) {
 			slots[r.Name] = r.Secret
 		}
 	}
@@ -65,18 +66,25 @@ func (s *certificateStore) ownCertificate(current settings.Set, app string) *acm
 	c, isCached := s.own[r.Stamp()]
 	if !isCached {
 		maps.DeleteFunc(s.own, func(stamp settings.Record, _ *acme.Certificate) bool { return current.Overrides(stamp) })
-		c, _ = acme.ParseCertificate(r.Secret) // The value was checked when it was set.
+		text, ok := unwrapSecret(current, r.Secret)
+		if !ok {
+			return nil
+		}
+		c, _ = acme.ParseCertificate(text) // The value was checked when it was set.
 		s.own[r.Stamp()] = c
 	}
 	return c
+}
+
+func slotKey(slot string) settings.Key {
+	return settings.Key{Application: settings.Certificates, Kind: settings.Secret, Name: slot}
 }
 
 // Store implements acme.Cluster.
 func (s *certificateStore) Store(ctx context.Context, changes acme.Slots) error {
 	var request cluster.ChangeSettings
 	for slot, value := range changes {
-		key := settings.Key{Application: settings.Certificates, Kind: settings.Secret, Name: slot}
-		request.Records = append(request.Records, settings.Record{Key: key, Secret: value, IsRemoved: value == ""})
+		request.Records = append(request.Records, settings.Record{Key: slotKey(slot), Secret: value, IsRemoved: value == ""})
 	}
 	_, err := s.deps.Scheduler.Ask(ctx, request)
 	return err

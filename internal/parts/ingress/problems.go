@@ -46,6 +46,16 @@ func processProblems(status launch.Status) (found []doctor.Problem) {
 		}
 		found = append(found, p)
 	}
+	if status.LogProblem != "" {
+		found = append(found, doctor.Problem{
+			Severity: doctor.Warning,
+			Check:    doctor.Ingress,
+			Instance: "access_log",
+			Problem:  status.LogProblem,
+			Impact:   "requests are served, but not logged",
+			Hint:     "make the file writable, or change access_log in [ingress]; the daemon tries again at the next request",
+		})
+	}
 	return found
 }
 

@@ -30,11 +30,16 @@ func (p *Part) openProcess() {
 	deps.AddRereadWait(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), updateTimeout)
 		defer cancel()
-		_ = p.process.Sync(ctx) // The log and doctor report a failure.
+		_ = p.process.Sync(ctx) // The client learns of a failure from AppliedOptions.
 	})
 	if deps.Port != nil {
 		go p.process.ServeHops(deps.Port.Hops) // It ends when the port closes.
 	}
+}
+
+// AppliedOptions provides api.Deps.AppliedIngress.
+func (p *Part) AppliedOptions() (options config.Ingress, obstacle string) {
+	return p.process.AppliedOptions()
 }
 
 // TryPorts returns an error that names the port and its option if this node cannot open a port of [ingress].
