@@ -16,6 +16,8 @@ type TLSOptions struct {
 	// them. All three are unset for a port without gossip.
 	Streams, Packets string
 	VerifyPeer       func(tls.ConnectionState) error
+	// Peers tracks the connections of other nodes. It may be nil.
+	Peers *PeerConns
 }
 
 // handshake performs the TLS handshake, and delivers the connection to the outlet for the negotiated protocol.
@@ -23,12 +25,13 @@ type TLSOptions struct {
 func (s *Split) handshake(c net.Conn) {
 	ctx, cancel := context.WithTimeout(s.ctx, s.firstByteTimeout)
 	defer cancel()
-	conn := tls.Server(c, s.secure.TLS)
+	conn := tls.Server(s.secure.Peers.wrap(c), s.secure.TLS)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		s.log.Debug("TLS connection refused", "from", c.RemoteAddr().String(), "error", err)
 		c.Close()
 		return
 	}
+	s.secure.Peers.track(conn)
 	state := conn.ConnectionState()
 	outlet := s.HTTP
 	switch state.NegotiatedProtocol {
@@ -41,7 +44,7 @@ func (s *Split) handshake(c net.Conn) {
 	if outlet != s.HTTP {
 		if err := s.secure.VerifyPeer(state); err != nil {
 			s.log.Debug("gossip connection refused", "from", c.RemoteAddr().String(), "error", err)
-			c.Close()
+			conn.NetConn().Close()
 			return
 		}
 	}

@@ -31,7 +31,7 @@ func (n *Node) Authorize(ctx context.Context, identifier string, action any) err
 	}
 	ctx, cancel := context.WithTimeout(ctx, authorizeTimeout)
 	defer cancel()
-	resp, err := n.sendSigned(ctx, n.orderClient, http.MethodPost, identifier, path, body)
+	resp, err := n.sendSigned(ctx, n.client, http.MethodPost, identifier, path, body)
 	if err != nil {
 		return nil
 	}

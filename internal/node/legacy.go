@@ -35,7 +35,7 @@ func (n *Node) deliverOldOrder(ctx context.Context, o cluster.Order) error {
 	if err != nil {
 		return err
 	}
-	resp, err := n.sendSigned(ctx, n.orderClient, http.MethodPost, o.To, rpcorder.Path, body)
+	resp, err := n.sendSigned(ctx, n.client, http.MethodPost, o.To, rpcorder.Path, body)
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ func (n *Node) OpenLink(identifier, path string, timeout time.Duration) (*gossip
 	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return gossip.Dialer(timeout)(ctx, network, n.dialAddress(identifier))
 	}
-	transport := &http.Transport{TLSClientConfig: n.cfg.TLS.Clone(), DialContext: dial}
+	transport := &http.Transport{DialContext: dial, DialTLSContext: n.cfg.Gossip.Conns.Dialer(dial, n.cfg.TLS, timeout)}
 	defer transport.CloseIdleConnections()
 	client := &http.Client{Transport: upgrader{transport}, CheckRedirect: noRedirect}
 	resp, err := n.sendSigned(ctx, client, http.MethodGet, identifier, path, nil)

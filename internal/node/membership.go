@@ -309,7 +309,7 @@ func (n *Node) shutDownMembership(s *membership) {
 		n.cfg.Logger.Debug("cannot notify the peers that this node leaves", "error", err)
 	}
 	s.orders.Wait()
-	n.orderClient.CloseIdleConnections()
+	n.pool.RetireAll()
 	if err := s.members.Shutdown(); err != nil {
 		n.cfg.Logger.Debug("gossip did not shut down", "error", err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/hlc"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/node/peerconn"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -94,10 +95,9 @@ type Node struct {
 	view     atomic.Pointer[cluster.View]
 	watchers watchers
 	samples  samples
-	// requestClient opens a new connection for each request to a peer.
-	requestClient *http.Client
-	// orderClient keeps its connections to peers open between orders.
-	orderClient *http.Client
+	// client sends requests to peers over the connections in pool.
+	client *http.Client
+	pool   *peerconn.Pool
 	// membership is nil while the node is not a cluster member. Only the driver changes it.
 	membership atomic.Pointer[membership]
 	// senders holds the order queue of each node, by identifier. Only the driver accesses senders and ticks.
@@ -158,7 +158,8 @@ func New(cfg Config) (*Node, error) {
 		pendingReplies:   map[uint64]chan cluster.Reply{},
 		pendingDecisions: map[uint64]chan orderDecision{},
 	}
-	n.requestClient, n.orderClient = n.newPeerClient(false), n.newPeerClient(true)
+	n.pool = &peerconn.Pool{Dial: n.dial, TLS: cfg.TLS, Conns: cfg.Gossip.Conns}
+	n.client = &http.Client{Transport: n.pool, CheckRedirect: noRedirect}
 	n.hasSecret.Store(cfg.HasSecret)
 	n.samples.all = map[chan []byte]struct{}{}
 	now := time.Now()
@@ -341,6 +342,7 @@ func (n *Node) runOnDriver(ctx context.Context, f func(driverCtx context.Context
 
 // handleGossipEvent translates an event of the membership s into an event for the core.
 func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
+	n.retireStaleConns(ev)
 	switch ev := ev.(type) {
 	case gossip.Joined:
 		s.firstPeerOnce.Do(func() { close(s.firstPeerJoined) })
@@ -358,11 +360,7 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 			RejectsUs:  errors.Is(ev.Err, gossip.ErrNotConfigured),
 			ReceivesUs: ev.FollowsUs,
 		})
-	case gossip.Updated:
-		// The peer may have a new address, and orders sent on a connection to the old address would be lost.
-		n.orderClient.CloseIdleConnections()
 	case gossip.AddressChanged:
-		n.orderClient.CloseIdleConnections()
 		if n.cfg.OnAddressChange != nil {
 			n.cfg.OnAddressChange(ev.Addr)
 		}

@@ -98,7 +98,7 @@ func (n *Node) deliverOrderList(
 	if err != nil {
 		return 0, err
 	}
-	resp, err := n.sendSigned(ctx, n.orderClient, http.MethodPost, orders[0].To, orderListPath+"?"+typedRefusalsParam,
+	resp, err := n.sendSigned(ctx, n.client, http.MethodPost, orders[0].To, orderListPath+"?"+typedRefusalsParam,
 		body)
 	if err != nil {
 		return 0, err

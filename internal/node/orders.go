@@ -116,7 +116,7 @@ func (n *Node) deliverOrder(ctx context.Context, o cluster.Order) error {
 	if err != nil {
 		return err
 	}
-	resp, err := n.sendSigned(ctx, n.orderClient, http.MethodPost, o.To, ordersPath, body)
+	resp, err := n.sendSigned(ctx, n.client, http.MethodPost, o.To, ordersPath, body)
 	if err != nil {
 		return err
 	}

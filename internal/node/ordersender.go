@@ -22,8 +22,6 @@ const (
 	// orderTimeout limits the delivery of one order. The peer responds after it has tried to spawn or signal
 	// the process.
 	orderTimeout = 10 * time.Second
-	// idleTimeout is how long an idle connection for orders stays open.
-	idleTimeout = 90 * time.Second
 )
 
 // orderSender delivers the orders for one node, which may be this node. It delivers them in sequence on its own

@@ -9,28 +9,24 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
-const (
-	// headerTimeout is how long a peer may take to send the response headers, unless the context ends sooner.
-	headerTimeout = 10 * time.Second
-	// callerParam is the query parameter that names the user on whose behalf a request is made. The request's
-	// signature covers it.
-	callerParam = "for"
-)
+// callerParam is the query parameter that names the user on whose behalf a request is made. The request's
+// signature covers it.
+const callerParam = "for"
 
 // Request sends a signed request to a peer and returns the response, after verifying that it comes from that
 // peer. The path must begin with /cluster/ and may include a query. The caller identity in ctx is forwarded to
-// the peer. The response body must be closed.
+// the peer. The response body must be closed. A GET request must change nothing, because it may arrive twice.
 func (n *Node) Request(ctx context.Context, method, identifier, path string, body []byte) (*http.Response, error) {
 	path, err := withCaller(ctx, path)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := n.sendSigned(ctx, n.requestClient, method, identifier, path, body)
+	resp, err := n.sendSigned(ctx, n.client, method, identifier, path, body)
 	if err != nil {
 		return nil, err
 	}
@@ -81,9 +77,9 @@ func withCaller(ctx context.Context, path string) (string, error) {
 	return path + separator + callerParam + "=" + url.QueryEscape(string(text)), nil
 }
 
-// Post sends a signed POST request to a peer over a persistent connection, and discards the response.
+// Post sends a signed POST request to a peer, and discards the response.
 func (n *Node) Post(ctx context.Context, identifier, path string, body []byte) error {
-	resp, err := n.sendSigned(ctx, n.orderClient, http.MethodPost, identifier, path, body)
+	resp, err := n.sendSigned(ctx, n.client, http.MethodPost, identifier, path, body)
 	if err != nil {
 		return err
 	}
@@ -91,7 +87,8 @@ func (n *Node) Post(ctx context.Context, identifier, path string, body []byte) e
 }
 
 // sendSigned sends a signed request. It retries once after status 401, because a peer whose clock has jumped
-// rejects the timestamp, and its response reveals the new clock skew.
+// rejects the timestamp, and its response reveals the new clock skew. The retry also has a new connection, and
+// so presents the current certificate.
 func (n *Node) sendSigned(
 	ctx context.Context, client *http.Client, method, identifier, path string, body []byte,
 ) (*http.Response, error) {
@@ -147,19 +144,20 @@ func respondNotMember(w http.ResponseWriter) {
 	http.Error(w, ErrNoMember.Error(), http.StatusServiceUnavailable)
 }
 
-// newPeerClient returns an HTTP client for requests to peers. It reuses connections only if keep is true.
-func (n *Node) newPeerClient(keep bool) *http.Client {
-	return &http.Client{
-		Transport: &http.Transport{
-			DialContext:           n.dial,
-			TLSClientConfig:       n.cfg.TLS.Clone(),
-			DisableKeepAlives:     !keep,
-			MaxIdleConnsPerHost:   1,
-			IdleConnTimeout:       idleTimeout,
-			DisableCompression:    true,
-			ResponseHeaderTimeout: headerTimeout,
-		},
-		CheckRedirect: noRedirect,
+// retireStaleConns closes the kept connections that an event casts doubt on: their peer may have restarted, left or
+// moved to another address.
+func (n *Node) retireStaleConns(ev gossip.Event) {
+	switch ev := ev.(type) {
+	case gossip.Joined:
+		n.pool.Retire(ev.Name)
+	case gossip.Updated:
+		n.pool.Retire(ev.Name)
+	case gossip.StreamDown:
+		n.pool.Retire(ev.Name)
+	case gossip.Left:
+		n.pool.Retire(ev.Name)
+	case gossip.AddressChanged:
+		n.pool.RetireAll()
 	}
 }
 

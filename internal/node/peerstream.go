@@ -14,7 +14,7 @@ func (n *Node) RequestUpgrade(ctx context.Context, identifier, path string, h ht
 	if err != nil {
 		return nil, err
 	}
-	client := *n.requestClient
+	client := *n.client
 	client.Transport = headerTransport{next: client.Transport, header: h}
 	return n.sendSigned(ctx, &client, http.MethodGet, identifier, path, nil)
 }

@@ -52,6 +52,8 @@ type Node struct {
 	mu    sync.Mutex
 	cert  atomic.Pointer[tls.Certificate]
 	trust atomic.Pointer[trust]
+
+	verified chainCache
 }
 
 // NewNode returns a Node, given the CA certificate, the node's certificate and its private key in PEM.
@@ -168,7 +170,8 @@ func (n *Node) Client() *tls.Config {
 		// This skips the host name check. VerifyConnection performs the other checks.
 		InsecureSkipVerify: true,
 		VerifyConnection: func(c tls.ConnectionState) error {
-			if err := verify(c, n.Bundle().pool()); err != nil {
+			err := n.verified.verify(n.trust.Load(), c.PeerCertificates[0], x509.ExtKeyUsageServerAuth, time.Now())
+			if err != nil {
 				return err
 			}
 			if n.Revoked(KeyOf(c.PeerCertificates[0])) {
@@ -189,16 +192,28 @@ func (n *Node) Peer(c *tls.ConnectionState) (*x509.Certificate, error) {
 	if c == nil || len(c.PeerCertificates) == 0 {
 		return nil, ErrNoCertificate
 	}
-	leaf := c.PeerCertificates[0]
-	now := time.Now()
-	roots := n.trust.Load().rootsFor(leaf)
-	o := x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: now}
-	// Expiry is checked on every call, because a connection may outlive its certificate.
-	isExpired := now.After(leaf.NotAfter)
-	if isExpired {
-		o.CurrentTime = leaf.NotAfter
+	return n.checkPeer(c.PeerCertificates[0], time.Now())
+}
+
+// IsTrusted reports whether a connection with the owner of a certificate may stay open. It may do so after the
+// certificate has expired, because a renewal does not reach open connections.
+func (n *Node) IsTrusted(leaf *x509.Certificate) bool {
+	at := time.Now()
+	if at.Before(leaf.NotBefore) { // A clock that was set back must not disconnect all peers.
+		at = leaf.NotBefore
 	}
-	if _, err := leaf.Verify(o); err != nil {
+	_, err := n.checkPeer(leaf, at)
+	return err == nil || errors.Is(err, ErrExpired)
+}
+
+// checkPeer is like [Node.Peer] for a certificate and a time.
+func (n *Node) checkPeer(leaf *x509.Certificate, at time.Time) (*x509.Certificate, error) {
+	// Expiry is checked on every call, because a connection may outlive its certificate.
+	isExpired := at.After(leaf.NotAfter)
+	if isExpired {
+		at = leaf.NotAfter
+	}
+	if err := n.verified.verify(n.trust.Load(), leaf, x509.ExtKeyUsageClientAuth, at); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoCertificate, err)
 	}
 	switch {

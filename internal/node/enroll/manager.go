@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
@@ -38,6 +39,8 @@ type tokensRecord struct {
 type Manager struct {
 	// Node holds this node's certificate and verifies the certificates of peers.
 	Node *certs.Node
+	// Conns tracks the connections with peers. The Manager closes those that Node no longer trusts.
+	Conns *listener.PeerConns
 	// IsTokenRevoked reports whether an API token is revoked, which revokes the join tokens that it has made. It may be
 	// nil, and must be set before the Manager is used.
 	IsTokenRevoked func(caller.TokenID) bool
@@ -109,6 +112,7 @@ func Open(folder Folder, logger *slog.Logger) (*Manager, error) {
 	}
 	k := &Manager{
 		Node:           node,
+		Conns:          listener.NewPeerConns(node.IsTrusted),
 		folder:         folder,
 		log:            logger,
 		changed:        func(certs.Shared) {},
@@ -190,13 +194,15 @@ func (k *Manager) requestClaim() {
 	}
 }
 
-// store replaces and persists the shared state, and calls the changed callback. The caller must hold k.mu.
+// store replaces and persists the shared state, calls the changed callback, and disconnects revoked nodes. The caller
+// must hold k.mu.
 func (k *Manager) store(s certs.Shared) {
 	k.shared.Store(&s)
 	if err := k.folder.Save(certs.SharedFile, s); err != nil {
 		k.log.Error("cannot save the shared cluster state", "error", err)
 	}
 	k.changed(s)
+	k.Conns.CloseDistrusted()
 }
 
 // mergeShared merges a peer's shared state into the local state, and reports whether the local state changed.

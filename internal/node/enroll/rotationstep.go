@@ -95,6 +95,7 @@ func (k *Manager) changeAuthority(step rotationStep) error {
 		return k.useAuthority(step)
 	case step.Name == stepDrop:
 		err = k.Node.DropOldAuthorities(step.Renewed)
+		k.Conns.CloseDistrusted()
 	default:
 		err = fmt.Errorf("a rotation has no step %q", step.Name)
 	}

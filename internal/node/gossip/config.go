@@ -54,6 +54,8 @@ type Config struct {
 	TLS *tls.Config
 	// Secure makes gossip connections use TLS as well. If it is nil, they do not.
 	Secure *Secure
+	// Conns tracks the TLS connections to peers. It may be nil.
+	Conns *listener.PeerConns
 
 	// Notify is called with every event; see the package documentation. It may block, but must return
 	// eventually, and must not call Leave or Shutdown.

@@ -101,14 +101,14 @@ func newFollower(cfg *Config, name, addr, epoch string, next uint64, out chan<- 
 // connection for each request.
 func (c *Config) newClient(addr string) *http.Client {
 	timeout := c.scaleTimeout(responseTimeout)
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) { return c.Dial(ctx, network, addr) }
 	return &http.Client{
 		Transport: &http.Transport{
-			DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
-				return c.Dial(ctx, network, addr)
-			},
-			TLSClientConfig:   c.TLS.Clone(),
-			DisableKeepAlives: true, DisableCompression: true,
-			TLSHandshakeTimeout: timeout, ResponseHeaderTimeout: timeout,
+			DialContext:            dial,
+			DialTLSContext:         c.Conns.Dialer(dial, c.TLS, timeout),
+			DisableKeepAlives:      true,
+			DisableCompression:     true,
+			ResponseHeaderTimeout:  timeout,
 			MaxResponseHeaderBytes: 64 << 10,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -57,6 +57,7 @@ type transport struct {
 	keyring  *Keyring
 	tls      *tls.Config // tls is nil if gossip does not use TLS.
 	secure   *Secure
+	conns    *listener.PeerConns
 	log      *slog.Logger
 	once     *onceSet
 	warnings loglimit.Limiter
@@ -91,6 +92,7 @@ func newTransport(cfg *Config) (*transport, error) {
 	if cfg.Secure != nil {
 		t.tls = cfg.TLS
 		t.secure = cfg.Secure
+		t.conns = cfg.Conns
 	}
 	t.ctx, t.stop = context.WithCancel(context.Background())
 	t.senders = senders{transport: t, peers: map[string]*sender{}}
@@ -250,12 +252,7 @@ func (t *transport) handshakeTLS(ctx context.Context, c net.Conn, first byte) (n
 	if first == listener.PacketByte {
 		settings.NextProtos = []string{t.secure.Packets}
 	}
-	conn := tls.Client(c, settings)
-	if err := conn.HandshakeContext(ctx); err != nil {
-		c.Close()
-		return nil, err
-	}
-	return conn, nil
+	return t.conns.Client(ctx, c, settings)
 }
 
 // PacketCh returns the channel of incoming packets.

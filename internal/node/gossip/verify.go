@@ -30,8 +30,8 @@ func (t *Keyring) RequireSignature(h http.Handler, logger *slog.Logger) http.Han
 	})
 }
 
-// rejectRequest responds with an error. It logs a warning the first time that a host gets this error, and a
-// debug message afterwards.
+// rejectRequest responds with an error and closes the connection. It logs a warning the first time that a host gets
+// this error, and a debug message afterwards.
 func (t *Keyring) rejectRequest(w http.ResponseWriter, r *http.Request, status int, err error, logger *slog.Logger) {
 	const message = "request of a peer refused"
 	attrs := []any{"path", r.URL.Path, "address", r.RemoteAddr, "from", r.Header.Get(headerFrom), "error", err.Error()}
@@ -40,5 +40,6 @@ func (t *Keyring) rejectRequest(w http.ResponseWriter, r *http.Request, status i
 	} else {
 		logger.Debug(message, attrs...)
 	}
+	w.Header().Set("Connection", "close")
 	http.Error(w, err.Error(), status)
 }

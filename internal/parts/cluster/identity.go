@@ -104,6 +104,7 @@ func tlsSettings(k *enroll.Manager) *listener.TLSOptions {
 		TLS:     k.Node.Server(),
 		Streams: certs.StreamProtocol,
 		Packets: certs.PacketProtocol,
+		Peers:   k.Conns,
 		VerifyPeer: func(c tls.ConnectionState) error {
 			_, err := k.Node.Peer(&c)
 			return err
@@ -121,6 +122,7 @@ func useCertificates(g *gossip.Config, k *enroll.Manager) {
 		return
 	}
 	g.TLS = k.Node.Client()
+	g.Conns = k.Conns
 	g.Secure.BeforeJoin = k.BeforeGossip
 	g.Keyring.CheckCertificate = func(r *http.Request, from string) error { return k.CheckCertificate(r.TLS, from) }
 	for _, m := range k.Others() {

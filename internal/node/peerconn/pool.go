@@ -1,0 +1,123 @@
+package peerconn
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/listener"
+)
+
+const (
+	// maxIdle is the number of idle connections that are kept for each peer.
+	maxIdle = 2
+	// idleTimeout is how long an idle connection stays open. The peer's server waits longer.
+	idleTimeout = 90 * time.Second
+	// responseTimeout limits each wait for a peer: for its handshake, its request for the body, and its headers.
+	responseTimeout = 10 * time.Second
+)
+
+// A Pool is an [http.RoundTripper] for requests to peers, which it identifies by the host and port in the URL. It is
+// safe for concurrent use. Its fields must not change after the first request.
+type Pool struct {
+	// Dial opens a TCP connection to a peer.
+	Dial func(ctx context.Context, network, peer string) (net.Conn, error)
+	// TLS configures https requests. Its VerifyConnection is also called before each reuse of a connection.
+	TLS *tls.Config
+	// Conns tracks the TLS connections. It may be nil.
+	Conns *listener.PeerConns
+
+	mu         sync.Mutex
+	transports map[string]*http.Transport
+}
+
+// RoundTrip sends a request, over a kept connection if possible. A request with a body must have GetBody.
+func (p *Pool) RoundTrip(r *http.Request) (*http.Response, error) {
+	peer := r.URL.Host
+	if !mayReuse(r) {
+		return p.sendOnNewConn(r)
+	}
+	try := attempt{tls: p.TLS}
+	resp, err := p.transportFor(peer).RoundTrip(try.prepare(r))
+	if err == nil {
+		if resp.StatusCode == http.StatusUnauthorized {
+			// The connections may have presented a certificate that this node has renewed since.
+			p.Retire(peer)
+		}
+		resp.Body = &drainingBody{body: resp.Body}
+		return resp, nil
+	}
+	if r.Context().Err() != nil || !try.withdraw() {
+		return nil, err
+	}
+	p.Retire(peer) // The other connections are probably stale too.
+	again := r.Clone(r.Context())
+	if again.Body, err = r.GetBody(); err != nil {
+		return nil, err
+	}
+	return p.sendOnNewConn(again)
+}
+
+// mayReuse reports whether r can be sent again if its connection turns out to be stale. The transport itself repeats
+// a GET request. Any other request needs a body that can be held back.
+func mayReuse(r *http.Request) bool {
+	return r.Header.Get("Upgrade") == "" && (r.Method == http.MethodGet || r.ContentLength > 0)
+}
+
+// sendOnNewConn sends a request over a connection that serves no other.
+func (p *Pool) sendOnNewConn(r *http.Request) (*http.Response, error) {
+	t := p.newTransport()
+	t.DisableKeepAlives = true
+	return t.RoundTrip(r)
+}
+
+// Retire closes the idle connections to a peer. Those that carry a request are closed when it ends.
+func (p *Pool) Retire(peer string) {
+	p.mu.Lock()
+	t := p.transports[peer]
+	delete(p.transports, peer)
+	p.mu.Unlock()
+	if t != nil {
+		t.CloseIdleConnections()
+	}
+}
+
+// RetireAll is like [Pool.Retire] for all peers.
+func (p *Pool) RetireAll() {
+	p.mu.Lock()
+	all := p.transports
+	p.transports = nil
+	p.mu.Unlock()
+	for _, t := range all {
+		t.CloseIdleConnections()
+	}
+}
+
+// transportFor returns the transport of a peer. Each peer has its own, because a transport can only close all of its
+// connections together.
+func (p *Pool) transportFor(peer string) *http.Transport {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.transports == nil {
+		p.transports = map[string]*http.Transport{}
+	}
+	if p.transports[peer] == nil {
+		p.transports[peer] = p.newTransport()
+	}
+	return p.transports[peer]
+}
+
+func (p *Pool) newTransport() *http.Transport {
+	return &http.Transport{
+		DialContext:           p.Dial,
+		DialTLSContext:        p.Conns.Dialer(p.Dial, p.TLS, responseTimeout),
+		MaxIdleConnsPerHost:   maxIdle,
+		IdleConnTimeout:       idleTimeout,
+		DisableCompression:    true,
+		ExpectContinueTimeout: responseTimeout,
+		ResponseHeaderTimeout: responseTimeout,
+	}
+}
