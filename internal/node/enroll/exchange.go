@@ -240,14 +240,14 @@ func (k *Manager) runAnnouncements(ctx context.Context) {
 		}
 		others := k.Others()
 		rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
-		k.syncAll(ctx, others[:min(gossipFanout, len(others))])
+		k.syncEach(ctx, others[:min(gossipFanout, len(others))], k.syncIfDifferent)
 	}
 }
 
-// SyncNode calls Sync for the node with the given identifier, if its address is known. Errors are only logged,
-// because synchronization is repeated later.
+// SyncNode calls Sync for the node with the given identifier, if its address is known and its state differs.
+// Errors are only logged, because synchronization is repeated later.
 func (k *Manager) SyncNode(ctx context.Context, identifier string) {
-	k.syncAll(ctx, k.selectPeers(map[string]bool{identifier: true}))
+	k.syncEach(ctx, k.selectPeers(map[string]bool{identifier: true}), k.syncIfDifferent)
 }
 
 // CheckCertificate returns an error if the client certificate of a connection is invalid, or is known to belong
@@ -281,10 +281,17 @@ func (k *Manager) Others() []certs.Member {
 
 // syncAll calls Sync for the given nodes concurrently, and returns the errors keyed by identifier.
 func (k *Manager) syncAll(ctx context.Context, members []certs.Member) map[string]error {
+	return k.syncEach(ctx, members, func(ctx context.Context, m certs.Member) error { return k.Sync(ctx, m.Address) })
+}
+
+// syncEach is like syncAll with another function in place of Sync.
+func (k *Manager) syncEach(
+	ctx context.Context, members []certs.Member, syncOne func(context.Context, certs.Member) error,
+) map[string]error {
 	var all sync.WaitGroup
 	errs := make([]error, len(members))
 	for i, m := range members {
-		all.Go(func() { errs[i] = k.Sync(ctx, m.Address) })
+		all.Go(func() { errs[i] = syncOne(ctx, m) })
 	}
 	all.Wait()
 	failed := map[string]error{}

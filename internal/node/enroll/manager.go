@@ -44,11 +44,16 @@ type Manager struct {
 	// IsTokenRevoked reports whether an API token is revoked, which revokes the join tokens that it has made. It may be
 	// nil, and must be set before the Manager is used.
 	IsTokenRevoked func(caller.TokenID) bool
+	// FetchChecksum returns the [Manager.Checksum] of a running peer. It may be nil, and must be set before the Manager
+	// is used.
+	FetchChecksum func(ctx context.Context, identifier string) (string, error)
 
 	folder  Folder
 	log     *slog.Logger
 	changed func(certs.Shared)
 	shared  atomic.Pointer[certs.Shared]
+	// checksum caches the result of Checksum.
+	checksum atomic.Pointer[stateChecksum]
 	// announceWanted holds a token when the shared state must be sent to peers.
 	announceWanted chan struct{}
 	// rotationLock holds a token while this node rotates the gossip secret.

@@ -58,6 +58,8 @@ func (p *IdentityPart) Open() error {
 	deps.AddCredentials(deps.credentials)
 	k.IsTokenRevoked = deps.Gate.Tokens.IsRevoked
 	deps.Gate.Tokens.OnChange = k.HandleTokenChange
+	k.FetchChecksum = p.fetchChecksum
+	deps.Handle(checksumPath, base.Peer, http.HandlerFunc(p.serveChecksum))
 	deps.Handle(enroll.Path, base.Key, k)
 	deps.Handle(enroll.JoinPath, base.Key, k.JoinHandler())
 	deps.OnTick(func(clockSet bool) {

@@ -1,0 +1,54 @@
+package enroll
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/node/certs"
+)
+
+// compareTimeout limits the request for a peer's checksum.
+const compareTimeout = 2 * time.Second
+
+// stateChecksum is the checksum of one version of the shared state.
+type stateChecksum struct {
+	state *certs.Shared
+	text  string
+}
+
+// Checksum returns the SHA-256 of the shared state. Nodes with the same checksum have nothing to exchange.
+func (k *Manager) Checksum() string {
+	state := k.shared.Load()
+	if last := k.checksum.Load(); last != nil && last.state == state {
+		return last.text
+	}
+	data, _ := json.Marshal(state) // The state is also stored as JSON, so it has an encoding.
+	sum := sha256.Sum256(data)
+	text := hex.EncodeToString(sum[:])
+	k.checksum.Store(&stateChecksum{state: state, text: text})
+	return text
+}
+
+// syncIfDifferent calls Sync unless the peer has the same state already. Each join makes all nodes contact several
+// peers, and sending the whole list each time would cost the square of the nodes.
+func (k *Manager) syncIfDifferent(ctx context.Context, peer certs.Member) error {
+	isOwnEntryCurrent := k.Shared().Nodes[k.Node.Key()].HasSameEndpoint(k.self())
+	if isOwnEntryCurrent && !k.isRenewalDue() && k.agreesWith(ctx, peer.Identifier) {
+		return nil
+	}
+	return k.Sync(ctx, peer.Address)
+}
+
+// agreesWith reports whether a peer confirms that it has the same shared state.
+func (k *Manager) agreesWith(ctx context.Context, identifier string) bool {
+	if k.FetchChecksum == nil || !k.isRunning(identifier) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
+	defer cancel()
+	theirs, err := k.FetchChecksum(ctx, identifier)
+	return err == nil && theirs == k.Checksum()
+}
