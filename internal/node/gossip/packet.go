@@ -20,7 +20,7 @@ const (
 	packetTimeout = 2 * time.Second
 )
 
-// senders holds one sender per peer address that packets were sent to in the last minute.
+// senders holds one sender per peer address that packets were sent to recently.
 type senders struct {
 	*transport
 	mu    sync.Mutex
@@ -78,7 +78,7 @@ func (s *senders) closeConnection(addr string) {
 	}
 }
 
-// run writes the queued packets until the queue has been idle for a minute, the connection fails, or ctx ends.
+// run writes the queued packets until the queue has been idle for packetIdle, the connection fails, or ctx ends.
 // The next packet then starts a new sender.
 func (s *senders) run(ctx context.Context, p *sender) {
 	defer p.stop()
@@ -110,7 +110,7 @@ func (s *senders) write(ctx context.Context, p *sender) error {
 	})
 	// The idle timer also interrupts a blocked write. A separate deadline for each write would wake an idle
 	// node twice per packet.
-	idle := time.AfterFunc(packetIdle, p.stop)
+	idle := time.AfterFunc(s.scaleTimeout(packetIdle), p.stop)
 	defer idle.Stop()
 	for {
 		select {
@@ -118,7 +118,7 @@ func (s *senders) write(ctx context.Context, p *sender) error {
 			if _, err := c.Write(frame); err != nil {
 				return err
 			}
-			idle.Reset(packetIdle)
+			idle.Reset(s.scaleTimeout(packetIdle))
 		case <-ctx.Done():
 			return nil
 		}

@@ -32,7 +32,9 @@ const (
 	maxStreamBytes = 4 << 20
 	// maxPacket is the maximum packet size in bytes. The packets of memberlist have at most 1,400 bytes.
 	maxPacket = 1<<16 - 1
-	// packetIdle is how long the sender keeps an idle packet connection open. The receiver waits twice as long.
+	// packetIdle is how long the sender keeps an idle packet connection open in a small cluster. The receiver waits
+	// twice as long. Both grow with the cluster, because a round of probes does, and each probe would otherwise need
+	// two new connections.
 	packetIdle     = time.Minute
 	packetIdleRead = 2 * packetIdle
 )
@@ -167,7 +169,7 @@ func (t *transport) readPackets(c net.Conn) {
 	defer c.Close()
 	r := newFrameReader(c)
 	for {
-		if c.SetReadDeadline(time.Now().Add(packetIdleRead)) != nil {
+		if c.SetReadDeadline(time.Now().Add(t.scaleTimeout(packetIdleRead))) != nil {
 			return
 		}
 		b, err := r.next()

@@ -22,10 +22,11 @@ type testTransport struct {
 	split *listener.Split
 }
 
-func newTestTransport(n *memNet, i int) *testTransport {
+func newTestTransport(n *memNet, i int, peers ...Peer) *testTransport {
 	split := listener.NewSplit(n.listen(testAddr(i)), listener.FirstByteTimeout, discard())
 	t, err := newTransport(&Config{
 		Advertise: testAddr(i),
+		Peers:     peers,
 		Logger:    discard(),
 		Streams:   split.Streams,
 		Packets:   split.Packets,
@@ -112,6 +113,24 @@ func TestIdlePacketConnectionIsClosed(t *testing.T) {
 		defer n.mu.Unlock()
 		if len(n.conns) != 0 {
 			t.Errorf("%d ends of connections are left", len(n.conns))
+		}
+	})
+}
+
+func TestPacketConnectionOutlastsProbesOfLargeCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, peers := newMemNet(1, time.Millisecond, 0), make([]Peer, 100)
+		a, b := newTestTransport(n, 1, peers...), newTestTransport(n, 2, peers...)
+		defer a.close()
+		defer b.close()
+		for range 3 {
+			a.packet(t, testName(2), []byte("x"))
+			<-b.PacketCh()
+			// A peer may be the first in one round of probes and the last in the next.
+			time.Sleep(2 * time.Duration(len(peers)) * DefaultTimings().Probe)
+		}
+		if got := n.dialled(2); got != 1 {
+			t.Errorf("got %d connections, want 1", got)
 		}
 	})
 }
