@@ -15,6 +15,9 @@ const (
 	minReturn, maxReturn = 10 * time.Millisecond, time.Second
 )
 
+// messageCounts counts the messages on the streams between all nodes.
+type messageCounts struct{ ticks, others int }
+
 // gossip makes every node detect the changes in connectivity, each after its own random delay.
 func (w *World) gossip() {
 	for _, a := range w.nodes {
@@ -93,6 +96,9 @@ func (n *Node) receive(peer *Node, stream int, tick bool, deliver func()) {
 	after := w.after
 	if tick {
 		after = w.afterTick
+		w.sent.ticks++
+	} else {
+		w.sent.others++
 	}
 	after(at-w.now, func() {
 		ok := func() bool { return n.core != nil && n.run == run && n.streams[peer.index] == stream }

@@ -99,6 +99,7 @@ type World struct {
 	revoked   []cluster.Identity
 	// Steps counts the steps of all cores.
 	Steps int
+	sent  messageCounts
 	// quiet disables the transcript.
 	quiet bool
 	// hasNoClients is true if no client starts or stops processes during the scenario.
