@@ -46,7 +46,8 @@ func (n *Node) Run(ctx context.Context) {
 	driverCtx, stop := context.WithCancel(context.Background())
 	defer n.closeSenders(true)
 	defer stop()
-	ticker := time.NewTicker(tickPeriod)
+	period := tickPeriod
+	ticker := time.NewTicker(period)
 	defer ticker.Stop()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -98,6 +99,10 @@ func (n *Node) Run(ctx context.Context) {
 			n.pendingStart = nil
 			n.syncLocalPrograms(driverCtx)
 		case <-ticker.C:
+			if next := untilNextTick(time.Now(), len(n.View().Instances)); next != period {
+				period = next
+				ticker.Reset(period)
+			}
 			tick()
 		case <-timer.C:
 			n.step(driverCtx, cluster.Timer{})
