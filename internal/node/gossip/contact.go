@@ -100,8 +100,11 @@ func (m *Membership) isResponsive(ctx context.Context, p member, lastDataAt *ato
 		if at := lastDataAt.Load(); at != nil && time.Since(*at) < m.cfg.suspicionWindow(len(m.Members())+1) {
 			return true
 		}
-		// The connection may have broken without an error, so the next ping uses a new connection.
-		m.transport.senders.closeConnection(p.addr)
+		// The connection may have broken without an error, so the next ping uses a new connection. A large cluster gives
+		// that connection several pings, because a busy node would never finish its handshake otherwise.
+		if try%m.cfg.scaleFactor() == 0 {
+			m.transport.senders.closeConnection(p.addr)
+		}
 	}
 	return false
 }

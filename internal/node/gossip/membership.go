@@ -172,6 +172,9 @@ func (m *Membership) memberlistConfig() *memberlist.Config {
 	c.PushPullInterval = t.PushPull
 	c.AwarenessMaxMultiplier = t.AwarenessMax
 	c.TCPTimeout = maxStreamTimeout
+	// memberlist repeats a late ping over a new connection. In a large cluster, those handshakes make further pings late,
+	// and the pings through other nodes serve the same purpose.
+	c.DisableTcpPingsForNode = func(string) bool { return m.cfg.scaleFactor() > 1 }
 	// A dead node may return at a different address.
 	c.DeadNodeReclaimTime = time.Second
 	// The messages are too small to benefit from compression.
