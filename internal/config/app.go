@@ -144,7 +144,11 @@ func parseShared(text string) (paths []string, err error) {
 
 // pathsOverlap reports whether two clean paths are equal, or one lies inside the other.
 func pathsOverlap(a, b string) bool {
-	return strings.HasPrefix(a+"/", b+"/") || strings.HasPrefix(b+"/", a+"/")
+	if len(a) < len(b) {
+		a, b = b, a
+	}
+	rest, hasPrefix := strings.CutPrefix(a, b)
+	return hasPrefix && (rest == "" || rest[0] == '/')
 }
 
 // App returns the app with the given name, and whether the node has it.

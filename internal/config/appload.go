@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -65,19 +66,8 @@ func (l *loader) newAppLoader(file SavedApp, path string) *appLoader {
 func (l *loader) addApps(c *Config) {
 	c.Credentials = l.findCredentialVariables()
 	l.withheld = c.Credentials
-	var apps []*appLoader
-	for _, file := range l.apps {
-		a := l.loadApp(c, file, nil)
-		// A version may be older than the withholding of a variable. That must not stop an app that is in service.
-		if a.problems != nil && (!file.IsDraft || file.MayUseCredentials) {
-			if needed := c.Credentials.usedIn(a.doc); needed != nil {
-				a = l.loadApp(c, file, needed)
-			}
-		}
-		apps = append(apps, a)
-	}
-	l.checkApps(c, apps)
-	for _, a := range apps {
+	cache := cmp.Or(l.flags.AppCache, new(AppCache))
+	for _, a := range cache.loadApps(l, c) {
 		c.Limits = slices.Concat(c.Limits, a.limits)
 		c.Apps = append(c.Apps, a.result.Apps...)
 		l.warnings = append(l.warnings, a.warnings...)
@@ -90,6 +80,18 @@ func (l *loader) addApps(c *Config) {
 		c.Notify = append(c.Notify, a.result.Notify...)
 	}
 	slices.SortStableFunc(c.Groups, compareGroups)
+}
+
+// loadAppWithCredentials is like loadApp, but grants an installed version the credentials without which it fails. A
+// version may be older than the withholding of a variable, and that must not stop an app that is in service.
+func (l *loader) loadAppWithCredentials(node *Config, file SavedApp) *appLoader {
+	a := l.loadApp(node, file, nil)
+	if a.problems != nil && (!file.IsDraft || file.MayUseCredentials) {
+		if needed := node.Credentials.usedIn(a.doc); needed != nil {
+			return l.loadApp(node, file, needed)
+		}
+	}
+	return a
 }
 
 // loadApp reads the sections of an app that apply to this node. Its placeholders may use the granted credentials.
@@ -293,9 +295,6 @@ func (a *appLoader) readAppGroups(app App, env []process.EnvVar) {
 // checkApps runs the checks that compare apps with each other and with the node's own configuration. Only apps get
 // the errors. If two apps conflict, both do, because either may be the new one.
 func (l *loader) checkApps(c *Config, apps []*appLoader) {
-	if len(apps) == 0 {
-		return
-	}
 	l.checkAppNames(c, apps)
 	checkAppPaths(c, apps)
 	all := Config{Supvisors: c.Supvisors, Groups: slices.Clone(c.Groups)}

@@ -19,6 +19,8 @@ type Flags struct {
 	// Site is set by the caller, not by a flag. If it is nil, no configuration sets are read and the node's
 	// nickname is the identifier from [supervisord].
 	Site Site
+	// AppCache is also set by the caller. If it is nil, each load parses all apps.
+	AppCache *AppCache
 }
 
 // daemonFlags lists the flags of supervisord. A flag without its own case in newFlags overrides the

@@ -59,6 +59,7 @@ type Loader struct {
 func NewLoader(env *base.Env, hooks *base.Hooks, nodeName string) *Loader {
 	flags := env.Flags
 	flags.Site = LocalSite{Name: nodeName}
+	flags.AppCache = new(config.AppCache)
 	return &Loader{env: env, hooks: hooks, flags: flags}
 }
 
