@@ -85,6 +85,8 @@ type ReplicaReport struct {
 	Budget *BudgetReport `json:"budget,omitempty"`
 	// Standing describes the apps of the node. Earlier releases send none.
 	Standing *identity.Standing `json:"standing,omitempty"`
+	// Installed has the changed entries of Standing.Installed. A Delta has it in place of Standing.
+	Installed map[string]identity.Installed `json:"installed,omitempty"`
 	// Ingress is nil in a Report if the node has never had a domain.
 	Ingress *IngressReport `json:"ingress,omitempty"`
 }
@@ -192,6 +194,9 @@ func (s *replicaScheduler) applyReplicaReport(n *node, r *ReplicaReport) {
 func (s *replicaScheduler) applyReplicaDelta(n *node, r *ReplicaReport) {
 	if before := s.budgetReport(n); r.Budget != nil && (before == nil || r.Budget.KnowsSpares && !before.KnowsSpares) {
 		s.claims.isUnpublished = true
+	}
+	if r.Standing != nil && n.settings.standing == nil {
+		s.settings.adoption.published = nil // The peer may lack the standing to which later changes apply.
 	}
 	if r.Ingress != nil && n.ingress == nil {
 		s.repeatIngressReport()

@@ -85,10 +85,7 @@ func (s *settingsStore) sharesLineage(n *node) bool {
 
 func (s *settingsStore) applyPeerSettings(n *node, r *ReplicaReport) {
 	n.settings.isSupported = true
-	if r.Standing != nil {
-		n.settings.standing = r.Standing
-		s.replicas.touchAll()
-	}
+	s.applyPeerStanding(n, r)
 	if r.Lineage != nil {
 		n.settings = nodeSettings{isSupported: true, lineage: *r.Lineage, standing: n.settings.standing}
 		s.replicas.touchAll()

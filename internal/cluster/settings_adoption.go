@@ -20,6 +20,8 @@ type adoption struct {
 	followedMove string
 	// published is the standing that the peers know.
 	published *identity.Standing
+	// hasPublishedChanges is true if the node has published only changes since its last whole standing.
+	hasPublishedChanges bool
 	// displaced holds the records that are out of use, until the driver has written them.
 	displaced []settings.Displaced
 }
@@ -46,8 +48,7 @@ func (s *settingsStore) setStanding(standing identity.Standing) {
 		standing.Move = identity.Move{}
 	}
 	if !reflect.DeepEqual(s.self.settings.standing, &standing) {
-		s.self.settings.standing = &standing
-		s.replicas.touchAll()
+		s.storeStanding(s.self, &standing)
 	}
 }
 
@@ -70,10 +71,7 @@ func (s *settingsStore) publishStanding() {
 			s.finishMove()
 		}
 	}
-	if standing := s.self.settings.standing; standing != s.adoption.published {
-		s.adoption.published = standing
-		s.core.share(Delta{Replicas: &ReplicaReport{Standing: standing}})
-	}
+	s.shareStanding()
 }
 
 func standingOf(n *node) identity.Standing {

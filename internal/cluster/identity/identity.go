@@ -42,6 +42,8 @@ type Standing struct {
 	Move Move     `json:"move,omitzero"`
 	// Installed holds, by app, the last complete version that the node has installed.
 	Installed map[string]Installed `json:"installed,omitempty"`
+	// KnowsChanges is false for an older daemon, which needs the whole standing of a peer whenever it changes.
+	KnowsChanges bool `json:"knows_changes,omitempty"`
 	// Completed and Pending describe, by app, the latest roll-out if the node has taken part in it. They hold the
 	// timestamps of the commands for the version in use and for the version on trial. The peers do not need them.
 	Completed map[string]int64 `json:"-"`

@@ -25,6 +25,7 @@ func (s Saved) Standing() identity.Standing {
 	standing := identity.Standing{Cluster: s.Identity.ID, Apps: appNames(s.Rollouts), Move: s.Move}
 	standing.Completed, standing.Pending = s.witnessedCommands()
 	standing.Installed = s.installedVersions()
+	standing.KnowsChanges = true
 	return standing
 }
 

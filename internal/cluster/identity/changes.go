@@ -1,0 +1,37 @@
+package identity
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+)
+
+// InstalledSince returns the entries of Installed that differ from an earlier standing. isComplete is false if the
+// peers would see any other difference, or if one of the standings is nil.
+func (s *Standing) InstalledSince(old *Standing) (changed map[string]Installed, isComplete bool) {
+	if s == nil || old == nil || s.Cluster != old.Cluster || s.KnowsChanges != old.KnowsChanges ||
+		!slices.Equal(s.Apps, old.Apps) || !reflect.DeepEqual(s.Move, old.Move) {
+		return nil, false
+	}
+	for name := range old.Installed {
+		if _, isInstalled := s.Installed[name]; !isInstalled {
+			return nil, false
+		}
+	}
+	changed = map[string]Installed{}
+	for name, installed := range s.Installed {
+		if before, isKnown := old.Installed[name]; !isKnown || before != installed {
+			changed[name] = installed
+		}
+	}
+	return changed, true
+}
+
+// WithInstalled returns a copy of the standing with the changes that InstalledSince has found.
+func (s Standing) WithInstalled(changed map[string]Installed) *Standing {
+	installed := make(map[string]Installed, len(s.Installed))
+	maps.Copy(installed, s.Installed)
+	maps.Copy(installed, changed)
+	s.Installed = installed
+	return &s
+}
