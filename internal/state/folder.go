@@ -361,19 +361,27 @@ func (f *Folder) Load(name string, into any) error {
 // Save durably writes the struct from to the named file as JSON. It preserves fields of the file that the
 // struct or its nested structs do not declare. A damaged file is moved aside. After an error, the file is
 // unchanged.
-func (f *Folder) Save(name string, from any) error { return f.saveOrKeep(name, from, false) }
+func (f *Folder) Save(name string, from any) error { return f.saveOrKeep(name, from, saveMode{}) }
 
 // Keep is like Save, for state that takes effect even if it cannot be written. If the write fails, the Folder
 // logs the error, keeps the content in memory, and retries on the next write, Retry or Close.
-func (f *Folder) Keep(name string, from any) { _ = f.saveOrKeep(name, from, true) }
+func (f *Folder) Keep(name string, from any) { _ = f.saveOrKeep(name, from, saveMode{keeps: true}) }
 
-func (f *Folder) saveOrKeep(name string, from any, keep bool) error {
+// KeepCompact is like Keep, but does not indent the JSON. That halves the size of a large, deeply nested file.
+func (f *Folder) KeepCompact(name string, from any) {
+	_ = f.saveOrKeep(name, from, saveMode{keeps: true, isCompact: true})
+}
+
+// saveMode holds the differences between Save, Keep and KeepCompact.
+type saveMode struct{ keeps, isCompact bool }
+
+func (f *Folder) saveOrKeep(name string, from any, mode saveMode) error {
 	if err := checkName(name); err != nil {
 		return err
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	err := f.save(name, from, keep)
+	err := f.save(name, from, mode)
 	if err != nil {
 		f.failed.Store(&err)
 	}
@@ -395,7 +403,7 @@ func (f *Folder) Failed() error {
 	return nil
 }
 
-func (f *Folder) save(name string, from any, keep bool) error {
+func (f *Folder) save(name string, from any, mode saveMode) error {
 	fresh, err := json.Marshal(from)
 	if err != nil {
 		return fmt.Errorf("save %s: %w", f.Path(name), err)
@@ -411,11 +419,15 @@ func (f *Folder) save(name string, from any, keep bool) error {
 	})
 	keepUnknown(object, old, from)
 	object["version"] = json.RawMessage(fmt.Sprint(FormatVersion))
-	data, err := json.MarshalIndent(object, "", "  ")
-	if err != nil {
+	var data bytes.Buffer
+	encoder := json.NewEncoder(&data)
+	if !mode.isCompact {
+		encoder.SetIndent("", "  ")
+	}
+	if err := encoder.Encode(object); err != nil {
 		return fmt.Errorf("save %s: %w", f.Path(name), err)
 	}
-	return f.write(name, append(data, '\n'), keep)
+	return f.write(name, data.Bytes(), mode.keeps)
 }
 
 // parseObject returns the fields of a state file.

@@ -29,6 +29,9 @@ func mergeUnknown(object, old map[string]json.RawMessage, t reflect.Type) {
 			object[name] = value
 			continue
 		}
+		if kind := field.kind.Kind(); kind == reflect.Map || kind == reflect.Slice {
+			continue
+		}
 		var inner, oldInner map[string]json.RawMessage
 		if json.Unmarshal(object[field.name], &inner) == nil && inner != nil &&
 			json.Unmarshal(value, &oldInner) == nil {

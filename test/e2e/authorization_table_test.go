@@ -144,6 +144,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/rollout/content":   {request: "GET /cluster/rollout/content", isForPeers: true},
 	"/cluster/rollout/delta":     {request: "POST /cluster/rollout/delta", isForPeers: true},
 	"/cluster/rollout/presence":  {request: "GET /cluster/rollout/presence", isForPeers: true},
+	"/cluster/rollout/changes":   {request: "POST /cluster/rollout/changes", isForPeers: true},
 	"/cluster/rollout/news":      {request: "POST /cluster/rollout/news", isForPeers: true},
 	"/cluster/rollout/output":    {request: "POST /cluster/rollout/output", isForPeers: true},
 	"/cluster/rollout/processes": {request: "POST /cluster/rollout/processes", isForPeers: true},

@@ -120,7 +120,7 @@ func (d *rolloutNode) dispatch(event func(*rollout.Core)) {
 	if effects.Save {
 		d.save()
 	}
-	for _, nick := range effects.Notify {
+	for _, nick := range slices.Concat(effects.Notify, effects.NotifyLater) {
 		d.sendUpdate(d.driver.peer(nick))
 	}
 	for _, task := range effects.Start {

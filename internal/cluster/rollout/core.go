@@ -38,7 +38,7 @@ type Saved struct {
 	Migrations []Migration `json:"migrations,omitempty"`
 }
 
-// Update is the only message that nodes exchange about roll-outs. Each update carries the sender's full state
+// Update is the only message that nodes exchange about roll-outs. Each update stands for the sender's full state
 // and replaces all earlier updates, so it is safe to lose, duplicate or delay one.
 type Update struct {
 	From string `json:"from"`
@@ -53,6 +53,9 @@ type Update struct {
 	Run      string   `json:"run,omitempty"`
 	Seq      int      `json:"seq,omitempty"`
 	Identity Identity `json:"identity,omitzero"`
+	// Base, unless it is 0, is the Seq of an earlier update. The roll-outs and reports that have not changed since
+	// then are omitted.
+	Base int `json:"base,omitempty"`
 	// OwnRollouts is sent instead of Rollouts if the receiver may belong to another cluster. Older daemons
 	// would merge Rollouts without checking the cluster identity, but they ignore this field.
 	OwnRollouts []Rollout `json:"own_rollouts,omitempty"`
@@ -64,6 +67,8 @@ type Update struct {
 	KnowsRounds bool `json:"knows_rounds,omitempty"`
 	// KnowsClock is false if the sender is an older daemon, which orders roll-outs by their IDs alone.
 	KnowsClock bool `json:"knows_clock,omitempty"`
+	// KnowsPartial is false if the sender is an older daemon, which needs the full state in each update.
+	KnowsPartial bool `json:"knows_partial,omitempty"`
 	// Behind holds, for each subject, the reason why the sender lacks the latest complete version.
 	Behind map[Subject]string `json:"behind,omitempty"`
 	// Waits holds what the sender has waited for in the running roll-outs.
@@ -80,7 +85,9 @@ type Effects struct {
 	Save bool
 	// Notify lists the nodes that need an Update. The driver retries for as long as a node is up.
 	Notify []string
-	Start  []Task
+	// NotifyLater lists the nodes whose Update only shows progress. The driver may delay it for some seconds.
+	NotifyLater []string
+	Start       []Task
 	// Cancel lists the subjects whose running task must end early. The driver still calls Finished for them.
 	Cancel []Subject
 }
@@ -107,6 +114,8 @@ type Core struct {
 	// run is this node's value for Update.Run, and sent counts the updates that it has sent.
 	run  string
 	sent int
+	// delivered holds the state in the last message to each node, if the node has accepted that message.
+	delivered map[string]sentState
 
 	master string
 	up     map[string]bool
@@ -149,6 +158,7 @@ func New(cfg Config, saved Saved) *Core {
 		identity:    saved.Identity,
 		move:        saved.Move,
 		run:         cfg.NewID(),
+		delivered:   map[string]sentState{},
 		updates:     map[string]Update{},
 		foreign:     map[string]bool{},
 	}
@@ -172,6 +182,7 @@ func New(cfg Config, saved Saved) *Core {
 // Saved returns a snapshot of the state to persist. Later calls on the Core do not modify the snapshot.
 func (c *Core) Saved() Saved {
 	s := Saved{Inventories: maps.Clone(c.inventories), Identity: c.identity, Move: c.move}
+	s.Rollouts = slices.Grow(s.Rollouts, len(c.rollouts))
 	for _, subject := range c.subjects() {
 		s.Rollouts = append(s.Rollouts, *c.rollouts[subject])
 	}
@@ -224,57 +235,26 @@ func (c *Core) SetMembers(master string, up []string) {
 			c.retry(func(inventory Inventory) bool { return inventory.HasNoSource })
 		}
 	}
+	maps.DeleteFunc(c.delivered, func(node string, _ sentState) bool { return !c.up[node] })
 	if master != c.master {
 		c.master = master
 		c.notify(master)
 	}
 }
 
-// UpdateFor builds the update to send to the given node.
-func (c *Core) UpdateFor(node string) Update {
-	c.sent++
-	n := Update{
-		From:        c.cfg.Self,
-		Run:         c.run,
-		Seq:         c.sent,
-		WantsReply:  !c.received[node] || c.awaitsWitness(node),
-		IsSynced:    c.isSynced,
-		Reports:     map[Subject]Report{},
-		Identity:    c.identity,
-		KnowsStages: true,
-		KnowsRounds: true,
-		KnowsClock:  true,
-		Behind:      map[Subject]string{},
-		Waits:       maps.Clone(c.waits),
-		Soaks:       maps.Clone(c.soaks),
-
-		FailedSpares: maps.Clone(c.failedSpares),
-	}
-	for _, r := range c.Saved().Rollouts {
-		if IsOfApp(r) {
-			n.Apps = append(n.Apps, r)
-		} else {
-			n.Rollouts = append(n.Rollouts, r)
-		}
-	}
-	if c.hidesRolloutsFrom(node) {
-		n.Rollouts, n.OwnRollouts = nil, n.Rollouts
-	}
-	for subject, inventory := range c.inventories {
-		n.Reports[subject] = c.reportOf(c.cfg.Self, subject)
-		if inventory.Behind != "" {
-			n.Behind[subject] = inventory.Behind
-		}
-	}
-	return n
-}
-
-// Receive handles an update from another node.
-func (c *Core) Receive(n Update) {
+// Receive handles an update from another node. It refuses a partial update whose base is not the last update from that
+// node. The sender must then try again.
+func (c *Core) Receive(n Update) (isAccepted bool) {
 	wasHiding := c.hidesRolloutsFrom(n.From)
 	n.Rollouts = slices.Concat(n.Rollouts, n.OwnRollouts, n.Apps)
 	n.Apps = nil
 	n.OwnRollouts = nil
+	if n.IsPartial() {
+		isComplete := n.complete(c.updates[n.From])
+		if !isComplete {
+			return false
+		}
+	}
 	// Ignore an update that arrives after a newer update from the same run of the sender.
 	if known := c.updates[n.From]; n.Run != known.Run || n.Seq >= known.Seq {
 		c.updates[n.From] = n
@@ -285,6 +265,7 @@ func (c *Core) Receive(n Update) {
 	if n.WantsReply || wasHiding && !c.hidesRolloutsFrom(n.From) {
 		c.notify(n.From)
 	}
+	return true
 }
 
 // mergeUpdate merges the roll-outs and reports in an update, unless its sender belongs to another cluster.
@@ -345,17 +326,19 @@ func (c *Core) merge(r Rollout) {
 		return
 	}
 	c.cfg.Clock.Observe(max(r.Clock, r.FromClock))
-	if known := c.rollouts[r.Subject]; known != nil {
+	known := c.rollouts[r.Subject]
+	if known != nil {
 		merged, hasChanged := mergeStates(*known, r, c.inventories[r.Subject].Retained)
 		if !hasChanged {
 			return
 		}
 		r = merged
 	}
-	c.rollouts[r.Subject] = &r
-	c.recordMigration(&r)
+	stored := new(r)
+	c.rollouts[r.Subject] = stored
+	c.recordMigration(stored)
 	c.out.Save = true
-	c.propagate()
+	c.propagateStep(known, stored)
 }
 
 // propagate schedules updates after a state change. The Master notifies all nodes, and any other node notifies

@@ -9,7 +9,8 @@
 // Start reading in rollout.go. The files are:
 //
 //   - rollout.go defines the replicated state and its phases.
-//   - core.go defines Core and the exchange of updates between nodes.
+//   - core.go defines Core and the exchange of updates between nodes. messages.go keeps them small and few.
+//   - checkpoint.go splits the stored state into a checkpoint and the changes since then.
 //   - order.go decides which of two states wins, and displaced.go keeps track of the versions that have lost.
 //   - master.go advances a roll-out on the Master, and decides which failures cause a rollback.
 //   - rollback.go starts, advances and ends a rollback on the Master.

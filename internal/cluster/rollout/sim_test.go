@@ -54,6 +54,7 @@ func playSubjects(seed uint64, subjects ...Subject) *world {
 			case event < 3:
 				// In one of three cases, the node restarts so quickly that the other nodes do not notice.
 				w.kill(h)
+				h.isOld = w.rand.IntN(4) == 0
 				if event == 0 {
 					w.boot(h)
 				}
@@ -97,6 +98,38 @@ func playSubjects(seed uint64, subjects ...Subject) *world {
 func TestPlanted(t *testing.T) {
 	const master, node = "internal/cluster/rollout/master.go", "internal/cluster/rollout/node.go"
 	planttest.Find(t, []planttest.Bug{
+		{
+			Fault:     "a partial update is applied to another base",
+			File:      "internal/cluster/rollout/messages.go",
+			Fix:       "known.Run != n.Run || known.Seq != n.Base",
+			Without:   "known.Run != n.Run",
+			Test:      "TestSimulationOfApps",
+			Violation: "wrong picture",
+		},
+		{
+			Fault:     "a partial update omits a changed report",
+			File:      "internal/cluster/rollout/messages.go",
+			Fix:       "isKnown && reflect.DeepEqual(known, report)",
+			Without:   "isKnown && known.Phase == report.Phase",
+			Test:      "TestSimulationOfApps",
+			Violation: "wrong picture",
+		},
+		{
+			Fault:     "the checkpoint misses a catch-up",
+			File:      "internal/cluster/rollout/checkpoint.go",
+			Fix:       "!h.Committed.Is(old.Committed) || slices",
+			Without:   "false && slices",
+			Test:      "TestSimulationOfApps",
+			Violation: "an older daemon on",
+		},
+		{
+			Fault:     "the checkpoint misses a command that runs once",
+			File:      "internal/cluster/rollout/checkpoint.go",
+			Fix:       "if runsOnce && isNewTask",
+			Without:   "if false && runsOnce && isNewTask",
+			Test:      "TestSimulationOfApps",
+			Violation: "would repeat a command",
+		},
 		{
 			Fault:     "the rollback waits for a node that has committed the cancelled version",
 			File:      "internal/cluster/rollout/core.go",

@@ -26,6 +26,10 @@ type world struct {
 	hasSpares bool
 	// migrationTime prolongs each Migrate task.
 	migrationTime time.Duration
+	// progressDelay is the longest delay of an update that is not urgent.
+	progressDelay time.Duration
+	// isLossless is true if the network loses nothing between nodes that reach each other.
+	isLossless bool
 
 	rand  *rand.Rand
 	now   time.Duration
@@ -46,6 +50,8 @@ type world struct {
 	ready map[string][]string
 	// check is called for each task that starts.
 	check func(h *host, t Task)
+	// onSend is called for each message.
+	onSend func(Message)
 	// decide, if not nil, may change the outcome of a task.
 	decide func(Task, *Outcome)
 }
@@ -70,6 +76,11 @@ type host struct {
 	prepared map[string]bool
 	onReady  func()
 
+	// checkpoint is the part of disk that an older daemon reads, and checkpoints counts its writes.
+	checkpoint  Saved
+	checkpoints int
+	// isOld is true if the daemon neither sends nor accepts partial updates.
+	isOld bool
 	// isStandalone is true if the node runs without a cluster.
 	isStandalone bool
 	// isUpgraded makes the next start of the node an in-place upgrade.
@@ -95,6 +106,9 @@ func newWorld(seed uint64, size int) *world {
 		ready:    map[string][]string{},
 		soak:     2 * time.Second,
 		check:    func(*host, Task) {},
+		onSend:   func(Message) {},
+
+		progressDelay: 5 * time.Second,
 	}
 	for i := range size {
 		w.nodes = append(w.nodes, &host{
@@ -171,6 +185,7 @@ func (w *world) boot(h *host) {
 	}
 	w.note("%s starts", h.name)
 	h.isUpgraded = false
+	h.checkpoint = saved
 	h.core, h.seen, h.tasks = New(cfg, saved), nil, map[Subject]*running{}
 	w.later(h, 10*time.Second, h.core.StopWaiting)
 	w.regroup()
@@ -217,10 +232,13 @@ func (w *world) applyEffects(h *host) {
 	w.checkMajority(h, before)
 	w.checkMigrationsAreKnown()
 	if e.Save {
-		h.disk, _ = json.Marshal(h.core.Saved())
+		w.save(h)
 	}
 	for _, name := range e.Notify {
 		w.send(h, w.host(name), 0)
+	}
+	for _, name := range e.NotifyLater {
+		w.later(h, w.upTo(w.progressDelay), func() { w.send(h, w.host(name), 0) })
 	}
 	for _, t := range e.Start {
 		w.start(h, t)
@@ -239,20 +257,6 @@ func (w *world) applyEffects(h *host) {
 	}
 	if !ready && h.core.Ready() && h.onReady != nil {
 		h.onReady()
-	}
-}
-
-// send delivers an update and retries like the real driver: for some seconds in any case, and beyond that for
-// as long as the receiver appears to be up.
-func (w *world) send(from, to *host, attempt int) {
-	if w.reaches(from, to) && w.rand.IntN(10) > 0 {
-		news := from.core.UpdateFor(to.name)
-		w.later(to, w.upTo(50*time.Millisecond), func() { to.core.Receive(news) })
-		if w.rand.IntN(10) == 0 {
-			w.later(to, w.upTo(5*time.Second), func() { to.core.Receive(news) })
-		}
-	} else if attempt < 20 || slices.Contains(from.seen, to.name) {
-		w.later(from, 200*time.Millisecond, func() { w.send(from, to, attempt+1) })
 	}
 }
 

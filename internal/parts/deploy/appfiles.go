@@ -25,7 +25,7 @@ func (a *apps) manifestSums(ctx context.Context, name string) map[int]string {
 	for _, v := range a.collectFailed(ctx, name) {
 		sums[v.Number] = v.ManifestSum
 	}
-	c := a.collectStatus(ctx)
+	c := a.collectStatusFor(ctx, name)
 	var versions []rollout.Version
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
 		versions = append(versions, c.keptVersions(node, a.subject(name))...)

@@ -117,7 +117,7 @@ func (p *Part) admitAppRequest(ctx context.Context, name string) (c clusterStatu
 	if err := config.CheckName(name); err != nil {
 		return c, rpc.NewFault(rpc.IncorrectParameters, err.Error())
 	}
-	c = p.collectStatus(ctx)
+	c = p.collectStatusFor(ctx, name)
 	if c.hasOldMaster() {
 		return c, failedFault("the Master %s runs a release of supvisors that knows no apps: upgrade it", c.master)
 	}

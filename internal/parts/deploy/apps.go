@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
@@ -27,6 +28,8 @@ type apps struct {
 	seeds sync.Map
 	// resources caches a manifestResources for the name of each app.
 	resources sync.Map
+	// rereading names the app for which reread is running, or is nil.
+	rereading atomic.Pointer[string]
 	// creatingAccount keeps the tools that create accounts from competing for the user database.
 	creatingAccount sync.Mutex
 }
@@ -213,6 +216,8 @@ func (a *apps) switchTo(t rollout.Task, before *config.Config) error {
 
 // reread reads the configuration again. Errors in other apps and groups do not count.
 func (a *apps) reread(name string) error {
+	a.rereading.Store(&name)
+	defer a.rereading.Store(nil)
 	if _, err := a.deps.Supervisor.StageGroup(name); err != nil {
 		return err
 	}

@@ -135,7 +135,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 		add(doctor.Warning, "no program has started, because "+reason,
 			"wait for it; a release has to be fetched and prepared")
 	}
-	findings := p.verifyDisk()
+	findings := p.verifyDisk(statusRequest{})
 	p.mu.Lock()
 	now, others, late := p.snapshot(), p.core.NodesBehind(), p.core.LateApps()
 	p.mu.Unlock()

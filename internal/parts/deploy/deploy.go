@@ -107,7 +107,11 @@ func (t *draftOrder) requireArchive() {
 
 // Releases implements api.Rollouts.
 func (p *Part) Releases(ctx context.Context, names []string) (list api.ReleaseStatus, err error) {
-	c, named := p.collectStatus(ctx), len(names) > 0
+	only := ""
+	if len(names) == 1 {
+		only = names[0]
+	}
+	c, named := p.collectStatusFor(ctx, only), len(names) > 0
 	if !named {
 		for _, s := range c.nodes {
 			names = slices.AppendSeq(names, maps.Keys(s.Releases))

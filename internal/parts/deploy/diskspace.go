@@ -10,9 +10,6 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/state"
 )
 
 // This file detects disks that cannot be written, and lets a node keep working with such a disk.
@@ -20,7 +17,7 @@ import (
 const (
 	// probeBytes is the size of the test file that must fit on a disk for the disk to count as writable.
 	probeBytes = 16 << 10
-	// reserveFile occupies reserveBytes of the state folder, which stateFile can use when the disk is full.
+	// reserveFile occupies reserveBytes of the state folder, which the stateStore can use when the disk is full.
 	reserveFile  = "reserve.tmp"
 	reserveBytes = 256 << 10
 	// maxUploadInMemory limits the size of an upload that is kept in memory because the disk cannot store it.
@@ -61,20 +58,6 @@ func leastFreeBytes(folders []string) uint64 {
 		return 0
 	}
 	return slices.Min(free)
-}
-
-// saveState writes stateFile. A node with an app keeps a reserve for that, because a restart would otherwise undo a
-// rollback that was made while the disk was full.
-func saveState(folder *state.Folder, saved rollout.Saved) {
-	folder.Keep(stateFile, saved)
-	if !slices.ContainsFunc(saved.Rollouts, rollout.IsOfApp) || folder.Claim() != nil {
-		return
-	}
-	reserve := folder.Path(reserveFile)
-	if _, isUnwritten := folder.Unwritten()[stateFile]; isUnwritten && os.Remove(reserve) == nil {
-		folder.Keep(stateFile, saved)
-	}
-	_ = fillReserve(reserve) // A full disk leaves the reserve smaller, until the next call.
 }
 
 // fillReserve extends a file to reserveBytes with data that no file system can compress.

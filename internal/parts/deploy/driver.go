@@ -89,10 +89,13 @@ type driver struct {
 
 	mu      sync.Mutex
 	core    *rollout.Core
+	stored  stateStore
 	cancels map[rollout.Subject]context.CancelFunc
 	// pendingUpdates has an entry for each node with a running sendUpdates goroutine. The value is true if the
 	// node needs another update.
 	pendingUpdates map[string]bool
+	// delayedUpdates holds the nodes for sendDelayedUpdates. It is nil unless that goroutine is waiting.
+	delayedUpdates map[string]bool
 	// runningBefore holds the processes that were RUNNING before the node tried the new version.
 	runningBefore map[rollout.Subject]map[process.Namespec]bool
 	origins       map[rollout.Subject]trialOrigin
@@ -181,7 +184,7 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	}
 	now.replaced = d.snapshot().replacedBy(now.Rollouts)
 	if e.Save {
-		saveState(d.deps.State, now.Saved)
+		d.stored.save(now.Saved)
 		d.publishReplicaState(now.Saved)
 		d.wake()
 	}
@@ -191,11 +194,9 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	if now.isReady && !before.isReady {
 		close(d.caughtUp)
 	}
+	d.notifyLater(e.NotifyLater)
 	for _, node := range e.Notify {
-		if _, sending := d.pendingUpdates[node]; !sending {
-			d.work.Go(func() { d.sendUpdates(node) })
-		}
-		d.pendingUpdates[node] = true
+		d.notify(node)
 	}
 	for _, t := range e.Start {
 		ctx, cancel := context.WithCancel(d.ctx)

@@ -94,8 +94,12 @@ func (s *snapshot) wasOvertaken(subject rollout.Subject, serial int) bool {
 func (s *snapshot) replacedBy(next []rollout.Rollout) map[rollout.Subject]rollout.Rollout {
 	replaced := map[rollout.Subject]rollout.Rollout{}
 	maps.Copy(replaced, s.replaced)
+	ids := make(map[rollout.Subject]rollout.ID, len(next))
+	for i := range next {
+		ids[next[i].Subject] = next[i].ID
+	}
 	for _, r := range s.Rollouts {
-		if rolloutFor(next, r.Subject).ID != r.ID {
+		if ids[r.Subject] != r.ID {
 			replaced[r.Subject] = r
 		}
 	}

@@ -2,8 +2,6 @@ package deploy
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"net/http"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -12,9 +10,6 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 )
-
-// stateFile stores the roll-outs that the node knows and the versions that it has installed.
-const stateFile = configfiles.RolloutsFile
 
 // Part implements the apply and deploy commands. Every node runs it, because any node may receive a request or
 // become the Master. It stays idle until the node is configured for roll-outs or learns of one.
@@ -38,8 +33,9 @@ func (p *Part) Open() error {
 	noDelay := make(chan struct{})
 	close(noDelay)
 	deps.startGate = noDelay
-	var saved rollout.Saved
-	if err := deps.State.Load(stateFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	p.stored = stateStore{folder: deps.State}
+	saved, err := p.stored.load()
+	if err != nil {
 		deps.Log.Warn("cannot read the saved state of earlier roll-outs", "error", err)
 	}
 	p.open(deps, saved, p.connectKinds())
@@ -75,14 +71,7 @@ func (p *Part) Open() error {
 	deps.AddProblems(p.identityProblems)
 	deps.AddProblems(deps.asideApps().problems)
 	deps.AddEnvironment(p.releases.environment)
-	deps.OnReread(func(*config.Config) {
-		if len(p.snapshot().Rollouts) > 0 {
-			go func() {
-				p.verifyDisk()
-				p.dispatch((*rollout.Core).Retry)
-			}()
-		}
-	})
+	deps.OnReread(p.verifyAfterReread)
 	if deps.Enrollment != nil {
 		deps.Enrollment.SetAppCheck(p.checkNewcomerApps)
 	}
@@ -93,6 +82,22 @@ func (p *Part) Open() error {
 		deps.Handle(outputPath, base.Peer, jsonHandler(p.releases.serveOutput))
 	}
 	return nil
+}
+
+// verifyAfterReread repairs missing files and retries failed catch-ups in the background. The reread in the roll-out of
+// an app does not inspect the other apps.
+func (p *Part) verifyAfterReread(*config.Config) {
+	if len(p.snapshot().Rollouts) == 0 {
+		return
+	}
+	var q statusRequest
+	if name := p.apps.rereading.Load(); name != nil {
+		q.App = *name
+	}
+	go func() {
+		p.verifyDisk(q)
+		p.dispatch((*rollout.Core).Retry)
+	}()
 }
 
 // connectKinds initializes the three kinds of subjects, and returns them by name.
@@ -130,6 +135,7 @@ func (p *Part) Yield(context.Context) {
 		p.mu.Lock()
 		defer p.work.Wait()
 		defer p.mu.Unlock()
+		p.stored.flush(p.snapshot().Saved)
 	})
 	if err != nil {
 		p.deps.Log.Warn("a roll-out task did not stop in time", "error", err)

@@ -7,21 +7,18 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/node"
-	"github.com/supvisors/supvisors/internal/node/gossip"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 // These are the HTTP endpoints that nodes call on each other. Only requests are signed in full, so a node
 // learns of roll-outs only from requests, and verifies downloaded content by its SHA-256.
 const (
 	updatePath    = "/cluster/rollout/news"
+	partialPath   = "/cluster/rollout/changes"
 	statusPath    = "/cluster/rollout/status"
 	preflightPath = "/cluster/rollout/survey"
 	beginPath     = "/cluster/rollout/begin"
@@ -47,6 +44,7 @@ var errPeerTooOld = errors.New("its release of supvisors knows no roll-outs: upg
 func (d *driver) servePeers() {
 	deps := d.deps
 	deps.Handle(updatePath, base.Peer, http.HandlerFunc(d.handleUpdate))
+	deps.Handle(partialPath, base.Peer, http.HandlerFunc(d.handleUpdate))
 	deps.Handle(statusPath, base.Peer, jsonHandler(d.localStatus))
 	deps.Handle(preflightPath, base.Peer, jsonHandler(d.localPreflight))
 	deps.Handle(beginPath, base.Peer, jsonHandler(d.handleBegin))
@@ -56,55 +54,6 @@ func (d *driver) servePeers() {
 	deps.Handle(contentPath, base.Peer, http.HandlerFunc(content.sendWhole))
 	deps.Handle(deltaPath, base.Peer, http.HandlerFunc(content.sendDelta))
 	deps.Handle(presencePath, base.Peer, http.HandlerFunc(content.sendPresence))
-}
-
-func (d *driver) handleUpdate(w http.ResponseWriter, r *http.Request) {
-	var update rollout.Update
-	from := d.view().Instance(gossip.PeerOf(r.Context()))
-	switch err := json.NewDecoder(r.Body).Decode(&update); {
-	case err != nil:
-		http.Error(w, err.Error(), http.StatusBadRequest)
-	case from == nil || from.Nick != update.From || from.NickOwner != "":
-		http.Error(w, "the sender is not known under this nick", http.StatusConflict)
-	case !d.dispatch(func(c *rollout.Core) { c.Receive(update) }):
-		http.Error(w, "the daemon ends", http.StatusServiceUnavailable)
-	default:
-		w.WriteHeader(http.StatusNoContent)
-	}
-}
-
-// sendUpdates sends the latest roll-out state to a node until no update is pending. It gives up on a node that
-// is down only after peerStartupWait, because the node may be up before the cluster reports that.
-func (d *driver) sendUpdates(node string) {
-	for pause, begin := firstRetry, time.Now(); ; {
-		d.mu.Lock()
-		update := d.core.UpdateFor(node)
-		due := d.pendingUpdates[node] && d.ctx.Err() == nil
-		d.pendingUpdates[node] = false
-		if !due {
-			delete(d.pendingUpdates, node)
-		}
-		d.mu.Unlock()
-		if !due {
-			return
-		}
-		ctx, cancel := context.WithTimeout(d.ctx, peerTimeout)
-		err := d.deps.Cluster.PostJSON(ctx, d.identifier(node), updatePath, update)
-		cancel()
-		if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
-			(status.Code == http.StatusNotFound || status.Code == http.StatusForbidden) {
-			d.dispatch(func(c *rollout.Core) { c.MarkUnsupported(node) })
-		} else if err != nil && (time.Since(begin) < peerStartupWait || slices.Contains(d.members(d.view()).up, node)) {
-			select {
-			case <-time.After(pause):
-			case <-d.ctx.Done():
-			}
-			pause = min(2*pause, lastRetry)
-			d.mu.Lock()
-			d.pendingUpdates[node] = true
-			d.mu.Unlock()
-		}
-	}
 }
 
 // identifier returns the Supvisors identifier (the address) of the node with a nickname, or "" if the node is

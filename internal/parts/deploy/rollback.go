@@ -84,7 +84,7 @@ type rollbackOrder struct {
 }
 
 func (p *Part) startRollback(ctx context.Context, name string, o rollbackOrder) (api.Rollout, error) {
-	c := p.collectStatus(ctx)
+	c := p.collectStatusFor(ctx, name)
 	if o.isCommand && c.hasOldMaster() {
 		return api.Rollout{}, failedFault("the Master %s is too old for rollback: upgrade it, or use deploy --back", c.master)
 	}

@@ -33,10 +33,38 @@ type nodeStatus struct {
 	Features []string `json:"features,omitempty"`
 }
 
-func (d *driver) localStatus(ctx context.Context, _ struct{}) nodeStatus {
-	findings := d.verifyDisk()
+// statusRequest selects the subjects of a nodeStatus. Older daemons ignore it, and describe all subjects.
+type statusRequest struct {
+	// App, unless it is empty, leaves out the apps with other names.
+	App string `json:"app,omitempty"`
+}
+
+func (q statusRequest) omits(s rollout.Subject) bool {
+	return q.App != "" && s.Kind() == rollout.App && s.Name() != q.App
+}
+
+// filter returns a copy of a state with only the requested subjects.
+func (q statusRequest) filter(all rollout.Saved) rollout.Saved {
+	s := all
+	s.Rollouts = nil
+	s.Inventories = map[rollout.Subject]rollout.Inventory{}
+	for _, r := range all.Rollouts {
+		if !q.omits(r.Subject) {
+			s.Rollouts = append(s.Rollouts, r)
+		}
+	}
+	for subject, h := range all.Inventories {
+		if !q.omits(subject) {
+			s.Inventories[subject] = h
+		}
+	}
+	return s
+}
+
+func (d *driver) localStatus(ctx context.Context, q statusRequest) nodeStatus {
+	findings := d.verifyDisk(q)
 	s := nodeStatus{
-		Saved:    d.snapshot().Saved,
+		Saved:    q.filter(d.snapshot().Saved),
 		Features: ownFeatures,
 		Differs:  map[rollout.Subject]string{},
 		Links:    map[rollout.Subject]string{},
@@ -64,12 +92,18 @@ type clusterStatus struct {
 	rollouts []rollout.Rollout
 }
 
-func (d *driver) collectStatus(ctx context.Context) clusterStatus {
+// collectStatus asks all nodes about all subjects.
+func (d *driver) collectStatus(ctx context.Context) clusterStatus { return d.collectStatusFor(ctx, "") }
+
+// collectStatusFor is collectStatus for a command about the app or release with the given name. Of the other apps, the
+// result has only this node's copies of their roll-outs.
+func (d *driver) collectStatusFor(ctx context.Context, name string) clusterStatus {
+	q := statusRequest{App: name}
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	c := clusterStatus{members: d.members(d.view())}
 	self := d.deps.NodeName
-	c.nodes, c.unreachable = callNodes(ctx, d, append([]string{self}, c.up...), statusPath, d.localStatus, struct{}{})
+	c.nodes, c.unreachable = callNodes(ctx, d, append([]string{self}, c.up...), statusPath, d.localStatus, q)
 	for _, node := range c.down {
 		c.unreachable[node] = errors.New("it is down")
 	}
@@ -82,6 +116,12 @@ func (d *driver) collectStatus(ctx context.Context) clusterStatus {
 		c.rollouts = c.nodes[self].Rollouts
 		if c.hasOldMaster() { // The epoch of a set must count only the roll-outs that the Master knows.
 			c.rollouts = slices.DeleteFunc(slices.Clone(c.rollouts), rollout.IsOfApp)
+		}
+	}
+	c.rollouts = slices.DeleteFunc(slices.Clone(c.rollouts), func(r rollout.Rollout) bool { return q.omits(r.Subject) })
+	for _, r := range d.snapshot().Rollouts {
+		if q.omits(r.Subject) {
+			c.rollouts = append(c.rollouts, r)
 		}
 	}
 	return c
@@ -124,8 +164,10 @@ func (d *driver) LastRollouts() []rollout.Rollout { return d.snapshot().Rollouts
 
 // rolloutFor returns the roll-out of a subject, or the zero value if there is none.
 func rolloutFor(all []rollout.Rollout, subject rollout.Subject) rollout.Rollout {
-	if i := slices.IndexFunc(all, func(r rollout.Rollout) bool { return r.Subject == subject }); i >= 0 {
-		return all[i]
+	for i := range all { // slices.IndexFunc would copy each of the large elements.
+		if all[i].Subject == subject {
+			return all[i]
+		}
 	}
 	return rollout.Rollout{}
 }

@@ -262,7 +262,7 @@ func parseSum(text string) (string, error) {
 // deploy receives an archive and starts its roll-out. It runs all possible checks before it reads the archive.
 func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none api.Rollout, err error) {
 	subject := rollout.NewSubject(rollout.Release, name)
-	c := p.collectStatus(ctx)
+	c := p.collectStatusFor(ctx, name)
 	if c.isApp(name) {
 		return none, rpc.NewFault(rpc.BadName, name+" is an app, not a release: run deploy FOLDER without the name, "+
 			"or use PUT /ops/apps/"+name)

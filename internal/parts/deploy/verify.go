@@ -99,9 +99,9 @@ func (s *sets) inspect(name string, v rollout.Version) diskDifference {
 	return diskDifference{changed: "its kept files were changed by hand", hint: hint}
 }
 
-// inspectDisk returns how the disk differs from the versions recorded in a snapshot. It skips sets and releases
+// inspectDisk returns how the disk differs from the versions recorded in a state. It skips sets and releases
 // that are being changed.
-func (d *driver) inspectDisk(now *snapshot) map[rollout.Subject]diskDifference {
+func (d *driver) inspectDisk(now rollout.Saved) map[rollout.Subject]diskDifference {
 	found := map[rollout.Subject]diskDifference{}
 	for subject, h := range now.Inventories {
 		if h.Committed.Number == 0 || h.Trial != nil || h.Unsure || d.subjectSkipReason(subject) != "" {
@@ -115,9 +115,9 @@ func (d *driver) inspectDisk(now *snapshot) map[rollout.Subject]diskDifference {
 }
 
 // verifyDisk starts the repair of missing files, and returns all differences between the disk and the recorded
-// versions.
-func (d *driver) verifyDisk() map[rollout.Subject]diskDifference {
-	before := d.snapshot()
+// versions of the requested subjects.
+func (d *driver) verifyDisk(q statusRequest) map[rollout.Subject]diskDifference {
+	before := q.filter(d.snapshot().Saved)
 	found := d.inspectDisk(before)
 	for subject, f := range found {
 		was := before.Inventories[subject]
@@ -139,7 +139,7 @@ func (d *driver) verifyDisk() map[rollout.Subject]diskDifference {
 // do not start until the repair is done.
 func (d *driver) verifyDiskAtStart() {
 	var found map[rollout.Subject]diskDifference
-	if err := statedir.AwaitDisk(d.deps.State, func() { found = d.inspectDisk(d.snapshot()) }); err != nil {
+	if err := statedir.AwaitDisk(d.deps.State, func() { found = d.inspectDisk(d.snapshot().Saved) }); err != nil {
 		d.deps.Log.Warn("the disk does not answer, so the sets and releases of this node are not verified")
 		return
 	}
