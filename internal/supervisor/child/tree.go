@@ -28,8 +28,8 @@ const treeTimeout = 10 * time.Second
 
 // treeKiller is implemented by a Child that can find and kill its descendants.
 type treeKiller interface {
-	// recordDescendants lists the child's descendants before the stop signal. Without a cgroup, some of them
-	// can be identified only while their parents are alive.
+	// recordDescendants lists the child's descendants before the stop signal. Some of them can be identified
+	// only while their parents are alive, and a cgroup omits an exiting process that still holds its ports.
 	recordDescendants()
 	// killTree kills all descendants and calls gone once when they have exited. It does not block.
 	killTree(group, name string, gone func())
@@ -78,11 +78,7 @@ type tree struct {
 }
 
 // recordDescendants implements treeKiller.
-func (c *osChild) recordDescendants() {
-	if c.cgroup == "" {
-		c.descendants = leftover.DescendantsOf(c.pid)
-	}
-}
+func (c *osChild) recordDescendants() { c.descendants = leftover.DescendantsOf(c.pid) }
 
 // newTree returns the tree of the child, whose process has the given group and name.
 func (c *osChild) newTree(group, name string) *tree {
@@ -109,7 +105,7 @@ func (t *tree) startKilling() {
 		t.system.reaper.logger.Warn(fmt.Sprintf("descendants of '%s' do not end by SIGKILL", t.name))
 		t.finish()
 	})
-	t.system.Go(t.kill)
+	t.system.Go(func() { t.kill(nil) })
 }
 
 // finish reports that the descendants are gone. Further calls do nothing.
@@ -122,17 +118,18 @@ func (t *tree) finish() {
 }
 
 // kill sends SIGKILL to all descendants. It repeats until none remain, because a process may fork before it
-// dies.
-func (t *tree) kill() {
+// dies. killed lists the processes of the previous round, which may be unrecognizable while they exit.
+func (t *tree) kill(killed []leftover.Process) {
 	// After the timeout, any descendants found could belong to a new start of the process.
 	if t.isFinished.Load() {
 		return
 	}
 	if t.cgroup != "" {
+		killed = append(killed, t.listCgroup()...)
 		// Old kernels lack cgroup.kill. The loop below then kills the processes one by one.
 		_ = cgroup.Kill(t.cgroup)
 	}
-	rest := t.findRemaining()
+	rest := t.findRemaining(killed...)
 	if len(rest) == 0 {
 		t.timer.Stop()
 		t.finish()
@@ -146,14 +143,26 @@ func (t *tree) kill() {
 		}
 		_ = l.kill(syscall.SIGKILL, false) // An error means that the process has just exited.
 	}
-	t.system.watchForeign(rest[0].PID, rest[0].Started, func(syscall.WaitStatus) { t.kill() })
+	t.system.watchForeign(rest[0].PID, rest[0].Started, func(syscall.WaitStatus) { t.kill(rest) })
 }
 
-func (t *tree) findRemaining() []leftover.Process {
-	all := t.kin.Descendants(t.system.reaper.isTracked)
+// findRemaining returns the living descendants, including those among known.
+func (t *tree) findRemaining(known ...leftover.Process) []leftover.Process {
+	kin := t.kin
+	kin.Seen = slices.Concat(kin.Seen, known)
+	all := kin.Descendants(t.system.reaper.isTracked)
+	for _, p := range t.listCgroup() {
+		if !slices.Contains(all, p) {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+func (t *tree) listCgroup() (all []leftover.Process) {
 	if t.cgroup != "" {
 		for _, pid := range cgroup.Processes(t.cgroup) {
-			if p, _, lives := leftover.Lookup(pid); lives && !slices.Contains(all, p) {
+			if p, _, lives := leftover.Lookup(pid); lives {
 				all = append(all, p)
 			}
 		}

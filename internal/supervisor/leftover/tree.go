@@ -121,7 +121,7 @@ func environ(pid int) []byte {
 		// An unreadable environment is treated as empty.
 		env, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
 		after, gone := readStat(pid)
-		if len(env) > 0 || gone != nil || after.IsZombie ||
+		if len(env) > 0 || gone != nil || after.HasMainThreadExited ||
 			after.CodeAddress != 0 && after.CodeAddress == before.CodeAddress ||
 			tries == execTries {
 			return env

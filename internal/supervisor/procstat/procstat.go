@@ -33,8 +33,11 @@ const flagKernelThread = 0x00200000
 
 // Stat describes a process.
 type Stat struct {
-	// IsZombie reports that the process has exited but is still listed in /proc.
+	// IsZombie reports that all threads of the process have exited, but it is still listed in /proc.
 	IsZombie bool
+	// HasMainThreadExited is what ps shows as a zombie. Other threads may still hold the files and ports of the
+	// process, for example while the last of them frees its memory.
+	HasMainThreadExited bool
 	// IsStopped reports that a signal or a debugger has stopped the process.
 	IsStopped      bool
 	IsKernelThread bool
@@ -76,18 +79,21 @@ func Parse(data []byte) (Stat, error) {
 		return Stat{}, err
 	}
 	state := fields[fieldState][0]
+	threads := int(parseInt(fields[fieldThreads]))
+	hasMainThreadExited := state == 'Z' || state == 'X'
 	return Stat{
-		IsZombie:       state == 'Z' || state == 'X',
-		IsStopped:      state == 'T' || state == 't',
-		IsKernelThread: parseUint(fields[fieldFlags])&flagKernelThread != 0,
-		Parent:         int(parseInt(fields[fieldParent])),
-		Group:          int(parseInt(fields[fieldGroup])),
-		Threads:        int(parseInt(fields[fieldThreads])),
-		StartTicks:     startTicks,
-		CPUTicks:       parseInt(fields[fieldUser]) + parseInt(fields[fieldSystem]),
-		ChildCPUTicks:  parseInt(fields[fieldChildUser]) + parseInt(fields[fieldChildSystem]),
-		ResidentPages:  parseInt(fields[fieldResident]),
-		CodeAddress:    parseUint(fields[fieldStartCode]),
+		IsZombie:            hasMainThreadExited && threads <= 1,
+		HasMainThreadExited: hasMainThreadExited,
+		IsStopped:           state == 'T' || state == 't',
+		IsKernelThread:      parseUint(fields[fieldFlags])&flagKernelThread != 0,
+		Parent:              int(parseInt(fields[fieldParent])),
+		Group:               int(parseInt(fields[fieldGroup])),
+		Threads:             threads,
+		StartTicks:          startTicks,
+		CPUTicks:            parseInt(fields[fieldUser]) + parseInt(fields[fieldSystem]),
+		ChildCPUTicks:       parseInt(fields[fieldChildUser]) + parseInt(fields[fieldChildSystem]),
+		ResidentPages:       parseInt(fields[fieldResident]),
+		CodeAddress:         parseUint(fields[fieldStartCode]),
 	}, nil
 }
 
