@@ -272,7 +272,7 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 func (r *replicaRestart) awaitsSpare(t *restartTarget) bool {
 	delay, failure := r.spares.require(t.layout, t.replica)
 	if failure != "" && !r.control.IsForced {
-		r.haltReason = failure + ". " + SpareCure + ". " + forceRemedy
+		r.haltReason = failure + SpareCure(failure, ". ") + ". " + forceRemedy
 	}
 	t.delay = cmp.Or(delay, t.delay)
 	return delay != "" || failure != ""
@@ -321,7 +321,7 @@ func (r *replicaRestart) assess(id controlledID, v ReplicaView) ReplicaView {
 		v.Progress = ReplicaStuck
 		v.Reason = "it has crashed after its restart"
 	case v.Progress == ReplicaStuck && t.isOrdered && r.spares.stages[t.layout.name] == spareServing:
-		v.Reason += ". " + SpareCure
+		v.Reason += SpareCure(v.Reason, ". ")
 	case v.IsUnhealthy():
 		v.Progress = ReplicaChanging
 		v.Reason = "it is unhealthy after its restart: " + v.Info.Unhealthy

@@ -17,3 +17,6 @@ type Web struct {
 
 // HasDomain reports whether the process is a replica that gets requests from the ingress, at Replica.Port.
 func (s *Spec) HasDomain() bool { return len(s.Domains) > 0 }
+
+// PortInUse ends the SpawnErr of a replica that was not started because another process listens on its port.
+const PortInUse = "is already in use: stop the process that listens there, or set another port"

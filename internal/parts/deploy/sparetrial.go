@@ -110,10 +110,10 @@ func (s *spareTrial) drop(ctx context.Context, change cluster.ReplicaChange, rea
 // explain adds the remedies to a failure of the task that has to do with a spare.
 func (s *spareTrial) explain(err error) error {
 	if bad, ok := errors.AsType[*supervisor.UnhealthyError](s.trial.Err()); ok && s.isFailedStartBesideSpare(bad) {
-		err = fmt.Errorf("%w\n%s", err, cluster.SpareCure)
+		err = fmt.Errorf("%w%s", err, cluster.SpareCure(bad.Info.SpawnErr, "\n"))
 	}
 	if _, isVerdict := errors.AsType[*rollout.RequestsError](err); s.isProving && !isVerdict {
-		err = fmt.Errorf("%w\nThe spare has not passed, so no serving replica of its program was stopped. "+
+		err = fmt.Errorf("%w\nThe spare has not passed, so no serving replica of its program was replaced. "+
 			"To continue without a spare, use --force", err)
 	}
 	return err

@@ -42,6 +42,5 @@ func checkPortIsFree(ctx context.Context, port int) error {
 		return nil
 	}
 	conn.Close()
-	return &SpawnError{Text: fmt.Sprintf("the port %d is already in use: stop the process that listens there, "+
-		"or set another port", port)}
+	return &SpawnError{Text: fmt.Sprintf("the port %d %s", port, process.PortInUse)}
 }
