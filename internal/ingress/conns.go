@@ -134,6 +134,12 @@ func (s *connSet) size() int {
 	return s.count
 }
 
+func (s *connSet) countIdle() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.idle.Len()
+}
+
 func (c *trackedConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if c.isActive.Load() {

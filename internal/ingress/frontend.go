@@ -1,6 +1,7 @@
 package ingress
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -78,6 +79,13 @@ func (f *frontend) serveConn(conn net.Conn, secure *tls.Config) {
 	case f.queue.conns <- conn:
 	case <-f.queue.closed:
 		conn.Close()
+	}
+}
+
+// shutDown closes each connection as soon as it is idle, and all of them when ctx ends.
+func (f *frontend) shutDown(ctx context.Context) {
+	if f.server.Shutdown(ctx) != nil {
+		f.server.Close()
 	}
 }
 

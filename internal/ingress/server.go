@@ -138,7 +138,7 @@ func (s *server) retire(hasSuccessor bool) {
 	go s.finish(grace, s.retireTimeout)
 }
 
-// finish ends the idle connections after grace, and the streams after the last request. It gives up after timeout.
+// finish disconnects idle clients after grace, and the streams after the last request. It gives up after timeout.
 func (s *server) finish(grace, timeout time.Duration) {
 	defer close(s.finished)
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
@@ -150,15 +150,24 @@ func (s *server) finish(grace, timeout time.Duration) {
 	pollUntil(graceCtx, func() bool { return s.clients.conns.size()+s.hops.conns.size() == 0 })
 
 	var closing sync.WaitGroup
-	for _, f := range []*frontend{s.clients, s.hops} {
-		closing.Go(func() {
-			if f.server.Shutdown(ctx) != nil {
-				f.server.Close()
+	closing.Go(func() { s.clients.shutDown(ctx) })
+
+	// Another ingress cannot know whether a request on a broken connection has reached the replica. So it is left to
+	// that ingress to close its idle connections, which it does after a second unless it hangs.
+	lastBusy := time.Now()
+	awaitPeers := func(countConns func() int) {
+		pollUntil(ctx, func() bool {
+			if s.proxy.OpenRequests() > 0 {
+				lastBusy = time.Now()
+				return false
 			}
+			return countConns() == 0 || time.Since(lastBusy) >= control.IdleGrace
 		})
 	}
-	pollUntil(ctx, func() bool { return s.proxy.OpenRequests() == 0 })
+	awaitPeers(s.hops.conns.countIdle)
 	s.proxy.Close()
+	awaitPeers(s.hops.conns.size) // A connection may still have been sending the end of a response.
+	s.hops.shutDown(ctx)
 	closing.Wait()
 }
 

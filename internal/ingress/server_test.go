@@ -40,6 +40,31 @@ func TestRetirementHasDeadlines(t *testing.T) {
 	})
 }
 
+func TestShutdownAnswersOnConnectionsThatPeersKeep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(control.Settings{}, defaultLimits())
+		if err := s.setTable(&route.Table{Programs: []route.Program{{RequestTimeout: time.Minute}}}); err != nil {
+			t.Fatal(err)
+		}
+		connect := func() net.Conn {
+			peer, server := net.Pipe()
+			s.hops.serveConn(server, nil)
+			return peer
+		}
+		kept, hung := connect(), connect()
+		defer hung.Close()
+		s.retire(false)
+		retired := time.Now()
+		time.Sleep(time.Second)
+		io.WriteString(kept, get("/", ""))
+		expectResult(t, "a hop without a key", kept, "503")
+		<-s.finished
+		if took := time.Since(retired); took > control.IdleGrace+2*time.Second {
+			t.Errorf("a peer that hangs has delayed the end by %v", took)
+		}
+	})
+}
+
 func TestAccessLogDropsWhatTheDaemonDoesNotFetch(t *testing.T) {
 	const requests = 2000
 	log := newAccessLog()
