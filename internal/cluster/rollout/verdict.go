@@ -53,8 +53,23 @@ func (t RequestTally) String() string {
 	if t.hasOnlyTimeouts() {
 		cause = " with a timeout"
 	}
-	return fmt.Sprintf("%s: %d of %d requests failed%s (previous version: %.1f%%)", t.Program, t.Failed, t.Ended, cause,
+	text := fmt.Sprintf("%s: %d of %d requests failed%s (previous version: %.1f%%)", t.Program, t.Failed, t.Ended, cause,
 		100*t.OldShare)
+	if t.Open > 0 {
+		text += fmt.Sprintf("; %d more had no response yet", t.Open)
+	}
+	return text
+}
+
+// Notes describes a tally that has passed. It warns about timeouts, because a client that hangs sends few requests, so
+// that their share understates the harm.
+func (t RequestTally) Notes() []string {
+	notes := []string{t.String()}
+	if t.Timeouts > 0 {
+		notes = append(notes, fmt.Sprintf("warning: %s: %d of the requests timed out, too few to fail the deploy; "+
+			"if the version hangs, use rollback %s", t.Program, t.Timeouts, t.Program.Group))
+	}
+	return notes
 }
 
 // RequestsError reports that a version has failed too many real requests.

@@ -48,6 +48,13 @@ func describeReplica(r cluster.ReplicaView) string {
 }
 
 func describeUnstopped(r cluster.ReplicaView) string {
+	switch {
+	case !r.IsSpare || r.Info == nil:
+	case r.Info.State == process.Running:
+		return "the spare " + r.Name.String() + " still serves on " + r.Nick
+	case r.Info.State == process.Stopping:
+		return "the spare " + r.Name.String() + " finishes its requests and stops on " + r.Nick
+	}
 	return r.Name.String() + " has not stopped on " + r.Nick
 }
 

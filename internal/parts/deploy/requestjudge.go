@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// judgeInterval is how often a node looks at the requests during a soak.
+	// judgeInterval is how often a node looks at the requests.
 	judgeInterval = time.Second
 	// timeoutReportDelay is how long it may take until the counts of the ingress show that a request has timed out.
 	timeoutReportDelay = 5 * time.Second
@@ -38,6 +38,8 @@ func findJudgedPrograms(v *cluster.View, o *rollout.Request) (programs []process
 type requestJudge struct {
 	programs []process.Namespec
 	source   requestSource
+	// reported holds the number of failed requests in the latest note about each program.
+	reported map[process.Namespec]uint64
 }
 
 // requestSource supplies the facts about a program from which a requestJudge decides.
@@ -108,17 +110,19 @@ func (j requestJudge) conclude(ctx context.Context, failed <-chan struct{}) erro
 	}
 }
 
-// describe returns a note for each judged program that has a replica of the new version on this node.
-func (j requestJudge) describe(ctx context.Context) (notes []string) {
+// describe returns notes about the programs whose requests have failed since the previous call. After a soak, it also
+// describes the other programs that have a replica of the new version on this node.
+func (j requestJudge) describe(ctx context.Context, hasSoaked bool) (notes []string) {
 	for _, program := range j.programs {
-		if _, isHere := j.source.findTimeout(program); !isHere {
+		tally := j.source.countRequests(ctx, program)
+		if _, isHere := j.source.findTimeout(program); !(hasSoaked && isHere) && tally.Failed == j.reported[program] {
 			continue
 		}
-		tally := j.source.countRequests(ctx, program)
+		j.reported[program] = tally.Failed
 		if tally.Ended > 0 {
 			tally.OldShare = j.source.fetchOldShare(ctx, program)
 		}
-		notes = append(notes, tally.String())
+		notes = append(notes, tally.Notes()...)
 	}
 	return limitLines(notes)
 }
@@ -145,4 +149,24 @@ func (t *openTrial) soakWithRequests(ctx context.Context, d time.Duration, onSoa
 	}
 	err = t.requests.conclude(ctx, t.Failed())
 	return cmp.Or(t.Err(), err)
+}
+
+// awaitFailure returns the first failure of the processes or the requests after the soak, or the error of ctx.
+func (t *openTrial) awaitFailure(ctx context.Context) error {
+	var ticks <-chan time.Time
+	if len(t.requests.programs) > 0 {
+		ticks = time.Tick(judgeInterval)
+	}
+	for {
+		select {
+		case <-ticks:
+			if _, err := t.requests.judge(ctx, false); err != nil {
+				return err
+			}
+		case <-t.Failed():
+			return t.Err()
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 }

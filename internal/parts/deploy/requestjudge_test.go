@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -58,5 +59,31 @@ func TestSoakContinuesUntilRequestEnds(t *testing.T) {
 				t.Errorf("%s: %v after %v, want failure %t after %v", name, err, time.Since(began), test.fails, test.takes)
 			}
 		})
+	}
+}
+
+func TestLateTimeoutsAreReportedOnce(t *testing.T) {
+	web := process.Namespec{Group: "shop", Process: "web"}
+	judge := requestJudge{programs: []process.Namespec{web}, reported: map[process.Namespec]uint64{}}
+	for i, step := range []struct {
+		tally rollout.RequestTally
+		want  string
+	}{
+		{
+			tally: rollout.RequestTally{Program: web, Ended: 46, Open: 3},
+			want:  "shop:web: 0 of 46 requests failed (previous version: 0.0%); 3 more had no response yet",
+		},
+		{
+			tally: rollout.RequestTally{Program: web, Ended: 200, Failed: 3, Timeouts: 3},
+			want: "shop:web: 3 of 200 requests failed (previous version: 0.0%)\n" +
+				"warning: shop:web: 3 of the requests timed out, too few to fail the deploy; " +
+				"if the version hangs, use rollback shop",
+		},
+		{tally: rollout.RequestTally{Program: web, Ended: 300, Failed: 3, Timeouts: 3}},
+	} {
+		judge.source = scriptedRequests{later: step.tally}
+		if got := strings.Join(judge.describe(t.Context(), i == 0), "\n"); got != step.want {
+			t.Errorf("got %q, want %q", got, step.want)
+		}
 	}
 }

@@ -30,7 +30,7 @@ type rolloutRequests struct {
 
 func (d *driver) newRequestJudge(r *rollout.Rollout) requestJudge {
 	source := rolloutRequests{driver: d, rollout: r, before: d.deps.Scheduler.View()}
-	return requestJudge{programs: r.JudgedByRequests, source: source}
+	return requestJudge{programs: r.JudgedByRequests, source: source, reported: map[process.Namespec]uint64{}}
 }
 
 // findTimeout also considers the old version, because the ingress applies the longer timeout while both serve.

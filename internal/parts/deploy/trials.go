@@ -54,8 +54,8 @@ func (t *openTrial) close() {
 	t.Close()
 }
 
-// keepWatching keeps monitoring the processes of a trial that has passed, and reports a later failure to the
-// roll-out core.
+// keepWatching keeps monitoring the processes and requests of a trial that has passed, and reports a later failure to
+// the roll-out core.
 func (d *driver) keepWatching(r *rollout.Rollout, trial *openTrial) {
 	ctx, cancel := context.WithCancel(d.ctx)
 	cancelTrial := trial.cancel
@@ -67,9 +67,8 @@ func (d *driver) keepWatching(r *rollout.Rollout, trial *openTrial) {
 	d.trials[r.Subject] = trial
 	d.mu.Unlock()
 	d.spawn(func() {
-		select {
-		case <-trial.Failed():
-		case <-ctx.Done():
+		cause := trial.awaitFailure(ctx)
+		if ctx.Err() != nil {
 			return
 		}
 		// Wait until the core has recorded the trial as passed, because the core ignores a process failure
@@ -79,7 +78,7 @@ func (d *driver) keepWatching(r *rollout.Rollout, trial *openTrial) {
 			return held != nil && held.IsHealthy
 		})
 		if err == nil {
-			failure := d.explainFailure(trial.Err())
+			failure := d.explainFailure(cause)
 			d.recordFailure(caller.With(ctx, r.By), r.Subject.Title(r.To)+" is not good", failure)
 			d.dispatch(func(c *rollout.Core) { c.ProcessFailed(r.Subject, r.ID, failure) })
 		}
@@ -157,8 +156,9 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	warnings := d.warnAboutChecks(ctx, result.Checked)
 	d.keepWatching(r, trial)
 	templates := k.writtenTargets(r.Subject.Name())
+	requests := trial.requests.describe(ctx, true)
 	return rollout.Outcome{
-		Notes:   slices.Concat(d.describeTrial(k, r.Subject, result, templates), trial.requests.describe(ctx), warnings),
+		Notes:   slices.Concat(d.describeTrial(k, r.Subject, result, templates), requests, warnings),
 		Checked: len(result.Checked) + len(templates),
 	}
 }
@@ -224,14 +224,19 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	if err := d.soak(ctx, k, r, trial); err != nil {
 		return rollout.Outcome{Err: err}
 	}
+	// Requests that hang at a spare fail just before it is gone, and so just before this task.
+	if _, err := trial.requests.judge(ctx, false); err != nil {
+		return rollout.Outcome{Err: err}
+	}
 	result := trial.Result()
 	outcome := rollout.Outcome{Failing: d.describeFailing(k, r.Subject, result)}
 	checked := slices.DeleteFunc(slices.Clone(result.Checked), func(ns process.Namespec) bool {
 		return slices.Contains(checkedBefore, ns)
 	})
+	outcome.Notes = trial.requests.describe(ctx, len(checked) > 0)
 	if len(checked) > 0 {
-		outcome.Notes = []string{"judged " + listProcesses(checked)}
-		outcome.Notes = slices.Concat(outcome.Notes, trial.requests.describe(ctx), d.warnAboutChecks(ctx, checked))
+		judged := []string{"judged " + listProcesses(checked)}
+		outcome.Notes = slices.Concat(judged, outcome.Notes, d.warnAboutChecks(ctx, checked))
 		outcome.Checked = len(checked)
 	}
 	return outcome

@@ -1,0 +1,25 @@
+#!/bin/bash
+# Requests that are open during the soak, and fail while the spare finishes them, still withdraw the version.
+# needs: root curl ip ss unshare
+. "$(dirname "$0")/../lib.bash"
+. "$(dirname "$0")/../ingress.bash"
+nodes=1
+version v1
+domain="http://$shop, http://new.example.test" version v2 '' request_timeout=200
+sed -i "s/if page == 'hold': wait(key)/&; return self.answer(500)/" "$d/v2/bin/web"
+gates
+form
+launch v1
+hold 1 old # This request keeps web_0 from restarting, so only the spare serves the new name.
+behind sv 1 deploy "$d/v2" --soak 1
+host=new.example.test
+await "the spare does not serve" gives 'web_1 v2 .* 200' ask 1 /
+for i in 1 2 3 4 5; do hold 1 "late$i"; done
+release old ' 200'
+await "deploy does not say what the spare does" grep -q 'the spare shop:web_1 finishes its requests' "$d/behind"
+now "deploy does not count the open requests" grep -q '5 more had no response yet' "$d/behind"
+touch "$d"/flags/late{1..5}
+joined 1
+grep -qE '5 of [0-9]+ requests failed' <<<"$said" || wrong "the failure does not count the requests: $said"
+await "the old version is not back" runs web 1 v1
+right "five failures after the soak withdrew the version"
