@@ -65,6 +65,7 @@ func (v *View) PlanReplicas(proposal ReplicaProposal) ([]ReplicaChange, error) {
 	}
 	for _, d := range drafts {
 		p.planSpare(d, drafts)
+		errs = append(errs, p.checkEarlyStops(d))
 	}
 	return mapSlice(drafts, func(d *changeDraft) ReplicaChange { return d.ReplicaChange }), errors.Join(errs...)
 }
@@ -330,8 +331,12 @@ func (p *changePlanner) checkPorts(drafts []*changeDraft) (errs []error) {
 		if own.ports.end > maxPort+1 {
 			errs = append(errs, fmt.Errorf("%s would need the %s: lower its port or the count", d.Program, own.ports))
 		}
+		freed := before[d.Program]
+		if first := freed.ports.first; first != 0 && d.shrinksWithDomain() && len(d.Excluded) == 0 {
+			freed.ports = portRange{first: first + d.After.Count, end: first + d.Before.Count}
+		}
 		for _, other := range names {
-			d.FreesPorts = d.FreesPorts || other != d.Program && collide(before[d.Program], uses[other])
+			d.FreesPorts = d.FreesPorts || other != d.Program && collide(freed, uses[other])
 			if !isChecked[other] && collide(own, uses[other]) {
 				errs = append(errs, fmt.Errorf("%s would need the %s, but %s has the %s: change the port of one of them",
 					d.Program, own.ports, other, uses[other].ports))

@@ -117,3 +117,30 @@ func (p *changePlanner) checkSparePort(d *changeDraft, drafts []*changeDraft) st
 	}
 	return ""
 }
+
+// shrinksWithDomain reports whether the change lowers the count of a program that has a domain in both versions.
+func (c *ReplicaChange) shrinksWithDomain() bool {
+	return c.keepsKind() && isNumbered(*c.After) && c.Before.HasDomain && c.After.HasDomain &&
+		c.After.Count < c.Before.Count
+}
+
+// DescribeEarlyStops returns a line if replicas with a domain stop at the start of the roll-out, or "".
+func (c *ReplicaChange) DescribeEarlyStops() string {
+	if !c.FreesPorts || !c.shrinksWithDomain() {
+		return ""
+	}
+	return fmt.Sprintf("another program takes ports of %s, so its surplus replicas must stop before the version is tried",
+		c.Program)
+}
+
+// checkEarlyStops refuses a deploy that would stop serving replicas before a spare has passed. It accepts a rollback,
+// whose version the user cannot edit, and a program that cannot have a spare.
+func (p *changePlanner) checkEarlyStops(d *changeDraft) error {
+	isServingSurplus := func(r ReplicaView) bool { return r.Progress == ReplicaReady && r.Index >= d.After.Count }
+	reason := d.DescribeEarlyStops()
+	if reason == "" || p.proposal.IsRollback || d.NoSpare != "" ||
+		!slices.ContainsFunc(d.current.RegularReplicas(), isServingSurplus) {
+		return nil
+	}
+	return fmt.Errorf("%s: give that program other ports, or first run scale %s=%d", reason, d.Program, d.After.Count)
+}

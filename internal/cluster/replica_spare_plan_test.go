@@ -63,3 +63,37 @@ func TestPlanSpare(t *testing.T) {
 		}
 	}
 }
+
+func TestSurplusReplicasOutlastSpare(t *testing.T) {
+	type options = process.ReplicaOptions
+	for _, c := range []struct {
+		name                    string
+		workPort                int
+		isRollback, isFirstDown bool
+		isRefused, stopsEarly   bool
+	}{
+		{name: "port of a surplus replica", workPort: 8002, isRefused: true, stopsEarly: true},
+		{name: "only the surplus serves", workPort: 8002, isFirstDown: true, isRefused: true, stopsEarly: true},
+		{name: "rollback", workPort: 8002, isRollback: true, stopsEarly: true},
+		{name: "port of the old spare", workPort: 8004},
+	} {
+		v := viewWithScaledWeb()
+		v.Settings = settings.NewSet(nil)
+		v.Programs[0].Options = options{Count: 4, Port: 8000, HasDomain: true}
+		if c.isFirstDown {
+			v.Programs[0].Replicas[0].Progress = ReplicaStuck
+		}
+		proposal := ReplicaProposal{IsRollback: c.isRollback}
+		for _, n := range v.Instances {
+			proposal.Nodes = append(proposal.Nodes, NodeProposal{Nick: n.Nick, Programs: []process.ReplicatedProgram{
+				{Group: "shop", Program: "web", ReplicaOptions: options{Count: 1, Port: 8000, HasDomain: true}},
+				{Group: "shop", Program: "work", ReplicaOptions: options{Count: 1, Port: c.workPort}},
+			}})
+		}
+		changes, err := v.PlanReplicas(proposal)
+		count, warning := changes[0].PlanTurns(nil).Options.Count, changes[0].DescribeEarlyStops()
+		if (err != nil) != c.isRefused || (count < 4) != c.stopsEarly || (warning != "") != c.stopsEarly {
+			t.Errorf("%s: got %d replicas, the warning %q and the error %v", c.name, count, warning, err)
+		}
+	}
+}

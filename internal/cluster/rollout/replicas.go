@@ -87,13 +87,16 @@ func (r *Rollout) IsOutdated(node string, h Inventory) bool {
 	return h.Behind != "" || h.Unsure || !h.InUse().Is(r.Complete())
 }
 
-// DescribeReplicas returns a line for each count that changes, and warnings about pending replicas and missing spares.
+// DescribeReplicas returns a line for each count that changes, and warnings about pending or unprotected replicas.
 func (o *Request) DescribeReplicas() (counts, warnings []string) {
 	for _, change := range o.Replicas {
 		if line := change.DescribeCount(); line != "" {
 			counts = append(counts, line)
 		}
 		if line := change.DescribePending(); line != "" {
+			warnings = append(warnings, line)
+		}
+		if line := change.DescribeEarlyStops(); line != "" {
 			warnings = append(warnings, line)
 		}
 		if line := change.DescribeNoSpare(); line != "" {
