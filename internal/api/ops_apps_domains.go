@@ -11,7 +11,7 @@ import (
 
 // Traffic describes the requests to the programs that have a domain.
 type Traffic interface {
-	// Recent asks all nodes for their recent requests, and returns a function that describes those to one program.
+	// Recent asks all nodes for their recent traffic. The returned function describes the traffic of one program.
 	Recent(ctx context.Context) func(program process.Namespec) ops.Traffic
 }
 

@@ -20,7 +20,7 @@ type IngressReport struct {
 type HTTPSReport struct {
 	// ACME is the directory of the node's certificate authority, or empty for none.
 	ACME string `json:"acme,omitempty"`
-	// Names holds, for each name, the first program that has it.
+	// Names maps each domain name to the first program that uses the name.
 	Names map[string]process.Namespec `json:"names,omitempty"`
 }
 

@@ -58,7 +58,7 @@ func (c StopClaim) grantTo(n *node) StopGrant {
 
 // claimTable holds the claims and grants of all nodes.
 type claimTable struct {
-	// own, grants, checks and spares are those of the local node.
+	// The fields own, grants, checks and spares belong to the local node.
 	own    []*ownClaim
 	grants []StopGrant
 	checks []CheckReport
@@ -68,7 +68,8 @@ type claimTable struct {
 	peers map[*node]BudgetReport
 	// isUnpublished is true if the peers lack the current report of the local node.
 	isUnpublished bool
-	// hasNews is true if a local claim was granted, or spares has changed, after the requests have last advanced.
+	// hasNews is true if the requests must advance again, because a local claim was granted or the spares field
+	// changed.
 	hasNews bool
 }
 

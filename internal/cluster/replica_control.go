@@ -75,7 +75,8 @@ func (s *replicaScheduler) selectReplicas(r ControlReplicas) ([]selection, error
 			return nil, fault(BadName, "%s is neither a replica nor a program with replicas", name)
 		}
 		if spare := found[0].view.Spare(); spare != nil && spare.Name == name && len(r.Names) == 1 && !r.IsLocal {
-			return nil, fault(NotApplicable, "%s is a spare, which ends with its deploy, restart or drain", name)
+			return nil, fault(NotApplicable,
+				"%s is a spare, which runs only during the deploy, restart or drain that needs it", name)
 		}
 		isNamed[name] = true
 		for _, p := range found {

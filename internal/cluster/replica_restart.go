@@ -268,7 +268,8 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 	return stage[:min(len(stage), max(b.limit-len(underWay), 0))]
 }
 
-// awaitsSpare reports whether the stop of a replica lacks its spare. It halts the restart if the spare has failed.
+// awaitsSpare reports whether a replica must wait for its spare before stopping. If the spare has failed, awaitsSpare
+// halts the restart, unless the restart is forced.
 func (r *replicaRestart) awaitsSpare(t *restartTarget) bool {
 	delay, failure := r.spares.require(t.layout, t.replica)
 	if failure != "" && !r.control.IsForced {

@@ -153,8 +153,8 @@ func (l *layout) describeSpareWait() string {
 	return "the spare " + l.options.ReplicaName(l.name.Process, l.options.Count) + " does not serve yet"
 }
 
-// checkSpare returns what keeps a replica from stopping because a restart or a drain needs a spare for it. A roll-out
-// waits for its spare by itself.
+// checkSpare returns an obstacle if a restart or a drain needs a spare before it can stop the replica. Roll-outs are
+// not checked here, because they wait for their spares themselves.
 func (s *replicaScheduler) checkSpare(l *layout, r *replica, purpose stopPurpose) obstacle {
 	n := r.holder().node
 	failure := l.spareFailureOn(n)
@@ -182,7 +182,8 @@ func (s *replicaScheduler) findEndingSpare(l *layout) *spare {
 	return nil
 }
 
-// isSpareStillNeeded reports whether a surplus copy is a RUNNING spare that stands in for replicas on their way.
+// isSpareStillNeeded reports whether a surplus copy is a RUNNING spare that must keep serving while the regular
+// replicas start, restart or move.
 func (s *replicaScheduler) isSpareStillNeeded(l *layout, h *replicaCopy) bool {
 	if !h.wasAddedAsSpare() || !h.isReady() || l.isOnEachNode() || l.isStopped() {
 		return false

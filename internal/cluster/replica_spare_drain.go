@@ -15,7 +15,7 @@ import (
 type FailedSpare struct {
 	Program process.Namespec `json:"program"`
 	Version int              `json:"version,omitempty"`
-	// Reason is a clause.
+	// Reason says why the spare failed. It is worded to fit into a longer message.
 	Reason string `json:"reason"`
 }
 

@@ -104,7 +104,7 @@ func (p *changePlanner) checkSparePort(d *changeDraft, drafts []*changeDraft) st
 	for _, q := range p.view.Programs {
 		for _, r := range q.Replicas {
 			if r.Nick == d.Spare.Node && r.Name != d.SpareName() && r.Info != nil && r.Info.Replica.Port == port.first {
-				return fmt.Sprintf("%s has its %s", r.Name, port)
+				return fmt.Sprintf("%s already uses the spare's %s", r.Name, port)
 			}
 		}
 	}
@@ -112,7 +112,7 @@ func (p *changePlanner) checkSparePort(d *changeDraft, drafts []*changeDraft) st
 	for _, other := range drafts {
 		if other != d && other.After != nil && portsOf(*other.After).overlaps(port) &&
 			slices.ContainsFunc(other.targets, isSpareNode) {
-			return fmt.Sprintf("%s gets its %s", other.Program, port)
+			return fmt.Sprintf("%s will use the spare's %s", other.Program, port)
 		}
 	}
 	return ""

@@ -25,10 +25,10 @@ func TestPlanSpare(t *testing.T) {
 		{name: "full node", web: options{Count: 3, MaxPerNode: 1}, want: "n1 has reached max_per_node=1"},
 		{name: "exclusive", web: options{Count: 3, IsExclusive: true}, want: "exclusive=true"},
 		{name: "all nodes", web: options{IsOnAllNodes: true}, want: "replicas=all"},
-		{name: "port of an old replica", web: options{Count: 4, Port: 7996}, want: "has its port 8000"},
+		{name: "port of an old replica", web: options{Count: 4, Port: 7996}, want: "uses the spare's port 8000"},
 		{
 			name: "port beyond a shrunken range", web: options{Count: 1, Port: 8000}, work: options{Count: 1, Port: 8004},
-			want: "shop:work gets its port 8004",
+			want: "shop:work will use the spare's port 8004",
 		},
 		{
 			name: "one more port", web: options{Count: 4, Port: 8000}, work: options{Count: 1, Port: 8004},

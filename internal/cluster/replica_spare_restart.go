@@ -60,7 +60,7 @@ func (s *replicaScheduler) canTakeSpare(l *layout, n *node) bool {
 	return s.mayAskForSpare(l) && hasRoom && s.rejectNode(l, n) == ""
 }
 
-// restartSpares holds the spares of one restart in turn.
+// restartSpares holds the spares of one rolling restart.
 type restartSpares struct {
 	scheduler *replicaScheduler
 	claimant  *claimant

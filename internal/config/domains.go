@@ -65,8 +65,8 @@ func (s section) readWebOptions(p *programSpec) {
 	case s.scope == nil || SectionKind(s.name) != Programs.String():
 		s.warnAt(v.Pos, domainKey, "it has an effect only in a [program:x] of an app: move it there, or remove it")
 	case !s.scope.HasDomains:
-		s.warnAt(v.Pos, domainKey, "it has no effect, because a release of supvisors without domains has deployed "+
-			"this version: deploy the app again")
+		s.warnAt(v.Pos, domainKey, "it has no effect, because this version was deployed by a release of supvisors "+
+			"that does not support domains: deploy the app again")
 	case s.isScheduled():
 		s.failAt(v.Pos, domainKey, "a job does not serve requests between its runs: remove domain or schedule")
 	default:
@@ -134,8 +134,8 @@ func (a *appLoader) readWebPrograms(lines []domainLine) (programs []WebProgram) 
 	return programs
 }
 
-// parseRequestTimeout returns the default for a value that is missing or invalid. The nodes that run the program report
-// the latter.
+// parseRequestTimeout returns the program's request_timeout, or the default if the value is missing or invalid. An
+// invalid value is reported by the nodes that run the program.
 func (a *appLoader) parseRequestTimeout(line domainLine) time.Duration {
 	text, _ := ini.Expand(line.timeout, requestTimeoutKey, a.globalVars())
 	timeout, err := process.ParsePeriod(text)

@@ -43,7 +43,7 @@ func (g *Ingress) options(s *section) []option {
 		newOption("https", "*:443", "the HOST:PORT for HTTPS, or none, which also turns off the redirect to HTTPS",
 			&g.HTTPS, parseIngressAddress),
 		newOption("trusted_proxies", "127.0.0.1,10.0.0.0/8",
-			"addresses and networks of the proxies in front, which may state the client's address and scheme",
+			"addresses and networks of the reverse proxies that are trusted to report the client's address and scheme",
 			&g.TrustedProxies, parseTrustedProxies).withoutDefault(),
 		newOption("acme", DefaultACME, "the directory of the certificate authority, or none", &g.ACME, parseACME),
 		newOption("user", "nobody", "the user that runs the ingress if the daemon is root; never root",

@@ -86,7 +86,7 @@ var sectionTypes = []sectionType{
 	},
 	{
 		header:          ingressSection,
-		text:            "The web server for the domains of apps. It runs only while an app has a domain, also without this section.",
+		text:            "Optional settings of the web server for apps, which runs only while an app has a domain.",
 		enabledInSample: "",
 		isReloadable:    true,
 		tables:          []optionTable{tableOf((*Ingress).options)},

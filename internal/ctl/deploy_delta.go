@@ -23,7 +23,7 @@ type uploadBase struct {
 	signature   *delta.Signature // signature is nil if the whole upload must be sent.
 }
 
-// fetchUploadBase asks the node for a base. It ignores errors, because the upload reports those that last.
+// fetchUploadBase asks the node for the base of a delta. It ignores errors: if one persists, the upload reports it.
 func (c *control) fetchUploadBase(ctx context.Context, u *upload) uploadBase {
 	if u.stream != nil { // A stream could not be sent again after a refused delta.
 		return uploadBase{}

@@ -8,7 +8,7 @@ import (
 const (
 	// fieldOverhead estimates the memory that a header field needs beyond its text.
 	fieldOverhead = 128
-	// usualHead is the memory up to which limitLargeHeads ignores a head.
+	// usualHead is a size in bytes. limitLargeHeads ignores request heads that need at most this much memory.
 	usualHead = 16 << 10
 )
 

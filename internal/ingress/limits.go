@@ -49,7 +49,8 @@ func defaultLimits() limits {
 	return l
 }
 
-// forHops returns the limits for other nodes. They have applied the limits for clients, and have added headers.
+// forHops returns the limits for requests that other nodes forward. These limits are higher, because those nodes have
+// already applied the limits for clients, and have added headers.
 func (l limits) forHops() limits {
 	l.headBytes *= 4
 	l.stallTimeout *= 2

@@ -87,7 +87,8 @@ func (s *server) setPorts(schemes []control.Scheme, sockets []control.Socket) er
 	return nil
 }
 
-// closePorts returns when all accepted connections are being served. The caller must hold mu.
+// closePorts closes the listeners, and waits until every accepted connection has been passed to the HTTP server. The
+// caller must hold mu.
 func (s *server) closePorts() {
 	for _, ln := range s.ports {
 		ln.Close()

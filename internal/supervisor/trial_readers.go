@@ -69,8 +69,9 @@ func (r *Readers) Discard(paths []string) {
 	}
 }
 
-// KeepOlder is like Discard for the processes that have been running since the given time, and watch none of the paths
-// that are different from then. It excludes those that take a signal, because they may have read the files since.
+// KeepOlder is like Discard, but only for running processes that started before the given time and watch no file that
+// differs from its content at that time. The argument different lists these files. KeepOlder skips processes that get a
+// signal when a file changes, because they may have reread the files in the meantime.
 func (r *Readers) KeepOlder(since time.Time, paths, different []string) {
 	for m := range r.keepPending(paths) {
 		info := m.Info()

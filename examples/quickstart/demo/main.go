@@ -92,7 +92,7 @@ func startNode(bin, dir string, i int) (*demoNode, error) {
 	n.url = string(match[1])
 	match = ingressPort.FindSubmatch(text)
 	if match == nil {
-		return nil, fmt.Errorf("%s: no http in [ingress]", n.configFile)
+		return nil, fmt.Errorf("%s: the option http is missing from [ingress]", n.configFile)
 	}
 	n.shopURL = fmt.Sprintf("http://localhost:%s/", match[1])
 	shopPath, err := filepath.Abs(filepath.Join(dir, "run", n.name+".shop"))

@@ -28,7 +28,7 @@ func FailingRequests(program *cluster.ProgramView, f RequestFailures, rollouts [
 		Since:    f.Since,
 		Problem:  "its requests keep failing with a status of 500 or more",
 		Impact:   fmt.Sprintf("%d of the last %d requests at %s have failed", f.Failed, f.Requests, f.Node),
-		Hint:     "read the program's log; the daemon's log has the causes of the 502, 503 and 504 of the ingress",
+		Hint:     "read the program's log; if the ingress itself sent 502, 503 or 504, the daemon's log says why",
 		Command:  "supervisorctl logs " + name,
 	}
 	in := incident{

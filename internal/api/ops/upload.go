@@ -4,7 +4,7 @@ package ops
 // sends the delta in place of the archive. The fault NO_FILE asks for the whole archive. Older daemons refuse both the
 // request for the signature and the parameters.
 const (
-	// SignatureSuffix follows the URL path of an upload in the GET request for the signature.
+	// SignatureSuffix is appended to the URL path of an upload to request the signature with GET.
 	SignatureSuffix = "/signature"
 	// BaseHeader accompanies the signature, and has the SHA-256 of the base, or NoBase.
 	BaseHeader = "Supvisors-Base"

@@ -47,7 +47,8 @@ func (c *Core) limitTurnsBySpares(r *Rollout) int {
 	return len(r.Nodes)
 }
 
-// DropSpare asks the Master to remove a spare of the subject's running Try task, which continues without it.
+// DropSpare asks the Master to remove a spare from the Try task that is running for subject. The task continues without
+// the spare.
 func (c *Core) DropSpare(subject Subject, name string) {
 	task := c.tasks[subject]
 	if task.Action != Try {

@@ -105,7 +105,8 @@ func CheckCertificate(text secret.String, now time.Time) error {
 	case c.hasExpired(now):
 		return fmt.Errorf("the certificate expired on %s: pass a current one", formatTime(c.Leaf.NotAfter))
 	case c.Leaf.NotBefore.After(now.Add(clockTolerance)):
-		return fmt.Errorf("the certificate is not valid before %s: set it then", formatTime(c.Leaf.NotBefore))
+		return fmt.Errorf("the certificate is not valid before %s: try again after that time",
+			formatTime(c.Leaf.NotBefore))
 	case len(c.Leaf.DNSNames) == 0:
 		return errors.New("the certificate has no DNS name: list the domains in its subjectAltName")
 	}

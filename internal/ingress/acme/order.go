@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/route"
 )
 
-// interruptedNode is the order.Node of an order on which no node works any more. It is the name of no node.
+// interruptedNode is the value of order.Node for an abandoned order. It never matches the name of a real node.
 const interruptedNode = "(interrupted)"
 
 // order places one order, and stores its result. The cluster learns of the order before the authority does, so that it
@@ -51,7 +51,7 @@ func (o *Orderer) order(ctx context.Context, s State, n Need) error {
 	return o.keep(ctx, result)
 }
 
-// keep stores what the authority has responded. It tries until ctx is done, and at least once.
+// keep stores the records from the authority's response. It always tries once, and retries until ctx is done.
 func (o *Orderer) keep(ctx context.Context, records ...record) error {
 	for {
 		err := o.store(context.WithoutCancel(ctx), records...)

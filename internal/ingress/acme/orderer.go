@@ -23,7 +23,7 @@ const (
 	maxSleep = 10 * time.Minute
 )
 
-// These are the keys of the jobs other than orders, whose key is their name.
+// These are the keys of the jobs that are not orders. An order uses its domain name as the key.
 const (
 	inquiryJob = "/inquiry"
 	removalJob = "/removal"
@@ -95,7 +95,7 @@ func (o *Orderer) Run(ctx context.Context) {
 	}
 }
 
-// startDueJobs returns when the next job is due, or zero.
+// startDueJobs starts the jobs that are due. It returns the time of the next job, or zero if there is none.
 func (o *Orderer) startDueJobs(ctx context.Context, s State, now time.Time) (next time.Time) {
 	o.releaseInterrupted(ctx, s)
 	if !s.IsOrderer {

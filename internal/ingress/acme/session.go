@@ -167,7 +167,7 @@ func (s *session) obtain(
 // checkIssued returns the preferred chain with its key, unless it is unfit to replace a working certificate.
 func checkIssued(chains []acme.Certificate, keyPEM, name string) (*Certificate, error) {
 	if len(chains) == 0 || len(chains[0].ChainPEM) > maxChainBytes {
-		return nil, fmt.Errorf("the authority has sent no chain of up to %d KiB", maxChainBytes>>10)
+		return nil, fmt.Errorf("the authority's certificate chain is missing or exceeds %d KiB", maxChainBytes>>10)
 	}
 	c, err := ParseCertificate(secret.String(keyPEM + string(chains[0].ChainPEM)))
 	switch {

@@ -120,7 +120,7 @@ func (r storedRecord) renewalTime() time.Time {
 	return later(r.certificate.lastPart(3), r.Time.Add(r.certificate.Leaf.NotAfter.Sub(r.Time)/2))
 }
 
-// adviceFor returns the RenewAt of an order, or zero if that was meant for an earlier certificate.
+// adviceFor returns the order's RenewAt, or zero if RenewAt was meant for an earlier certificate than current.
 func (r storedRecord) adviceFor(current storedRecord) time.Time {
 	if r.Order.RenewAt.Before(current.Time) {
 		return time.Time{}
@@ -128,7 +128,7 @@ func (r storedRecord) adviceFor(current storedRecord) time.Time {
 	return r.Order.RenewAt
 }
 
-// retryTime returns when the last order of a name may be repeated, apart from its RetryAfter.
+// retryTime returns the earliest time to repeat the last order for a name. It ignores the order's RetryAfter.
 func (s State) retryTime(n Need, last record) time.Time {
 	switch o := last.Order; {
 	case slices.Contains(s.Peers, o.Node):
@@ -153,8 +153,8 @@ func (s State) renewable(now time.Time) (list []storedRecord) {
 	return list
 }
 
-// obsolete returns the removals of the records that are out of use and have expired, and when the next one expires. If
-// a new certificate needs room, it also removes those that would expire first.
+// obsolete returns the changes that remove expired, unused records, and the time at which the next unused record
+// expires. If a new certificate needs room, the changes also remove the unused records that are closest to expiry.
 func (s State) obsolete(now time.Time) (removals Slots, next time.Time) {
 	isUsed := map[string]bool{}
 	served := map[*Certificate]bool{}

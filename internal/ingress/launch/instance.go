@@ -44,7 +44,7 @@ type instance struct {
 	filter countFilter
 	open   []route.ReplicaCounts
 
-	// reportMu keeps the reports in order, and guards the kinds of errors that were logged after errorsSince.
+	// reportMu keeps the reports in order. It also guards loggedErrors, the kinds of errors logged since errorsSince.
 	reportMu     sync.Mutex
 	errorsSince  time.Time
 	loggedErrors []errorKind

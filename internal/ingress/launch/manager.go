@@ -97,7 +97,7 @@ const (
 	undecided mode = iota
 	serving
 	unused
-	// shutDown is like unused, but final.
+	// shutDown has the same effect as the mode unused, but the Manager never leaves it.
 	shutDown
 )
 

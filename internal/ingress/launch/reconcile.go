@@ -98,7 +98,7 @@ func (r *reconciler) serve(options config.Ingress) {
 	plan := planPorts(r.m.ctx, r.ports, options)
 	r.portProblem = plan.problem()
 	if r.applied != nil && plan.failsChange(*r.applied, options) {
-		// Half of a section could cause an outage, for example by redirecting to a closed HTTPS port.
+		// Applying only part of [ingress] could cause an outage, for example by redirecting to a closed HTTPS port.
 		r.portProblem += ". Until then, the previous [ingress] section applies"
 		plan.ports.closeExcept(r.ports)
 		options = *r.applied

@@ -15,11 +15,11 @@ func (f *failure) Error() string { return f.cause }
 type failureKind string
 
 const (
-	// After these two, the replica has not seen the request.
+	// With the next two kinds of failure, the replica has not seen the request.
 	unavailable failureKind = "unavailable" // it is stopping, or a limit is reached
 	unreachable failureKind = "unreachable" // there is no connection to it
 
-	// After these two, the replica may have acted on the request.
+	// With the next two kinds of failure, the replica may have acted on the request.
 	broken   failureKind = "broken"
 	timedOut failureKind = "timeout"
 

@@ -125,7 +125,7 @@ func (rs *routes) addLocation(entry domain.Entry, program *route.Program) *locat
 		if l.path != entry.Path {
 			continue
 		}
-		// Browsers remember a redirect, so it begins only when all versions ask for it.
+		// Browsers cache redirects, so the ingress redirects to HTTPS only when all versions require HTTPS.
 		l.isPlain = l.isPlain || entry.IsPlain
 		if l.program.IsDown {
 			l.program = program

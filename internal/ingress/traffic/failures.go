@@ -2,8 +2,8 @@ package traffic
 
 import "time"
 
-// Failures are lasting if they reach failingShare in each of failingPeriods periods in a row, and minFailures in all.
-// They have ended when two periods together stay below half of that share.
+// Failures count as lasting if the failure rate reaches failingShare in each of failingPeriods consecutive periods,
+// with at least minFailures failures in total. They end when the rate over two periods is below half of failingShare.
 const (
 	failingShare   = 0.05
 	failingPeriods = 4
@@ -23,7 +23,8 @@ type Failures struct {
 // A failureDetector distinguishes lasting failures from a burst, such as a rejected deploy causes.
 type failureDetector struct {
 	responses series
-	// since is zero unless failures are lasting. period is then the length with which they were detected.
+	// since is when the lasting failures began, or zero if there are none. period is the length of the periods that
+	// were used to detect them.
 	since  time.Time
 	period time.Duration
 }

@@ -10,7 +10,8 @@ import (
 // maxEndedVersions limits the versions of a program that are remembered although they no longer serve.
 const maxEndedVersions = 2
 
-// A program has the requests that have entered at this node and, in its versions, those that local replicas got.
+// A program counts the requests that entered the cluster at this node. Its versions field counts the requests that
+// local replicas received.
 type program struct {
 	created   time.Time
 	isServing bool

@@ -17,7 +17,7 @@ import (
 // This file refuses a version whose domains the cluster could not serve, before anything changes.
 
 var (
-	errDomainNeedsSecrets = errors.New("domain: the cluster cannot keep the keys of the ingress secret: " +
+	errDomainNeedsSecrets = errors.New("domain: the cluster cannot protect the keys of the ingress: " +
 		"set the same cluster_secret on all nodes, or give them certificates for TLS")
 	errDomainsWouldEnd = errors.New("domain: the app would lose its domains, because the node that has received this " +
 		"deploy is too old for them: upgrade that node")

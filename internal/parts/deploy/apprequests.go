@@ -211,7 +211,8 @@ func (p *Part) checkAppUpload(ctx context.Context, name string, q uploadQuery, u
 		last := rolloutFor(c.rollouts, t.Subject)
 		draft.fileChanges, err = p.apps.compareFiles(ctx, app, last.Complete())
 		if err != nil {
-			t.Warnings = append(t.Warnings, "the files that differ are unknown: read the version in use: "+err.Error())
+			t.Warnings = append(t.Warnings,
+				"the files that differ are unknown: cannot read the version in use: "+err.Error())
 		}
 	}
 	return draft, nil

@@ -210,7 +210,7 @@ func (a *apps) switchShared(t rollout.Task, trial *supervisor.Trial) (resume fun
 
 // mustStopForLinks reports whether an app has to stop while the links of its shared files are restored.
 func (a *apps) mustStopForLinks(links replacedLinks) bool {
-	// An app whose data had to be set aside before may be one that saves only when it stops.
+	// If the app's data had to be set aside earlier, the app might save its data only when it stops.
 	maySaveAtStop := len(links.names) > 0 && links.dir.hasOwn(unsharedFolder) &&
 		a.restartsSingleProcess(links.dir.Release.Name)
 	return links.hasCopies() || maySaveAtStop
@@ -276,7 +276,8 @@ func (a *apps) switchAdded(
 	if err := a.recordSharedLater(name, data.sources, added); err != nil {
 		return err
 	}
-	// A single process without a spare stops first in any case, and may write its data only then.
+	// A single process without a spare must stop before the new version starts anyway, and might write its data only
+	// when it stops.
 	stopsFirst := a.restartsSingleProcess(name) && len(t.Rollout.SparesOn(a.deps.NodeName)) == 0
 	if !stopsFirst && len(data.plan(added...)) == 0 {
 		return a.linkAdded(data, next, added)

@@ -51,7 +51,7 @@ func (c contentClient) stream(
 ) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	timer := time.AfterFunc(stallTimeout, func() { cancel(fmt.Errorf("nothing came for %v", stallTimeout)) })
+	timer := time.AfterFunc(stallTimeout, func() { cancel(fmt.Errorf("no data arrived for %v", stallTimeout)) })
 	defer timer.Stop()
 	response, err := c.request(ctx, method, node, path, body)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 type Traffic interface {
 	// LocalReplicas returns the sums for each replica of a version that has had requests on this node.
 	LocalReplicas(ctx context.Context, program process.Namespec, version int) []route.ReplicaCounts
-	// OldShare returns the share of failed requests of a version in the whole cluster, in its last five minutes or
-	// since the given time, whichever is higher.
+	// OldShare returns the cluster-wide failure rate of a version's requests. It returns the higher of two rates: over
+	// the version's last five minutes, and since the given time.
 	OldShare(ctx context.Context, program process.Namespec, version int, since time.Time) float64
 }
 
@@ -49,7 +49,7 @@ func (s rolloutRequests) findTimeout(program process.Namespec) (timeout time.Dur
 	return timeout, isHere
 }
 
-// countRequests leaves out a spare without which the roll-out has continued.
+// countRequests counts the requests to the new version on this node, except for spares that the roll-out has dropped.
 func (s rolloutRequests) countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally {
 	dropped := rolloutFor(s.driver.snapshot().Rollouts, s.rollout.Subject).DroppedSpares
 	tally := rollout.RequestTally{Program: program}

@@ -113,7 +113,7 @@ func (s *spareTrial) explain(err error) error {
 		err = fmt.Errorf("%w%s", err, cluster.SpareCure(bad.Info.SpawnErr, "\n"))
 	}
 	if _, isVerdict := errors.AsType[*rollout.RequestsError](err); s.isProving && !isVerdict {
-		err = fmt.Errorf("%w\nThe spare has not passed, so no serving replica of its program was replaced. "+
+		err = fmt.Errorf("%w\nThe spare did not pass its checks, so no serving replica of its program was replaced. "+
 			"To continue without a spare, use --force", err)
 	}
 	return err

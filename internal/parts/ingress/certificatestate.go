@@ -15,14 +15,14 @@ import (
 // These are the reasons why nothing is ordered for a name.
 const (
 	noAuthorityObstacle = "[ingress] has acme=none"
-	privateNameObstacle = "the default authority issues none for a private name"
+	privateNameObstacle = "the default authority issues no certificate for a private name"
 )
 
 // certificateState is an acme.State with its origin. Its Needs are sorted by name.
 type certificateState struct {
 	acme.State
 	source clusterState
-	// programs holds, by name, the first program that has it.
+	// programs maps each domain name to the first program that uses the name.
 	programs map[string]process.Namespec
 }
 

@@ -33,7 +33,7 @@ func (p *Part) Open() error {
 	return nil
 }
 
-// openRouter creates the router, and lets stops and commands wait for it.
+// openRouter creates the router, and registers the hooks that make commands and stopping replicas wait for the router.
 func (p *Part) openRouter(ingress tableReceiver, isInherited bool) {
 	deps := p.deps
 	p.router = newRouter(deps, ingress, isInherited)

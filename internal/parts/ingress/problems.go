@@ -68,7 +68,7 @@ func hopProblems(unreachableSince map[string]time.Time) (found []doctor.Problem)
 			Since:    unreachableSince[nick],
 			Problem:  "the ingress of " + nick + " is unreachable from this node",
 			Impact:   "the requests that enter here cannot use the replicas on " + nick,
-			Hint:     "check that it runs, and that no firewall keeps the user of [ingress] from the daemon's port there",
+			Hint:     "check that its ingress runs, and that firewalls let the [ingress] user reach its daemon's port",
 			Command:  doctor.WhyCommand(nick),
 		})
 	}

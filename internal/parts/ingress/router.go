@@ -149,7 +149,8 @@ func (r *router) update() {
 	defer r.mu.Unlock()
 	isFirst := r.source.View == nil
 	state := r.state()
-	// A daemon that is ending loses its programs and peers, but after a reload the ingress must still know them.
+	// Keep the last state while the daemon shuts down. The daemon loses its programs and peers at that point, but the
+	// ingress still needs them after a reload.
 	switch {
 	case r.deps.Supervisor.State() == supervisor.Running:
 		r.source = state

@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// An ingress that has outlived the previous daemon keeps its routes until this daemon knows as much. These are the
-// longest waits for that, from the start of the programs.
+// An ingress that has outlived the previous daemon keeps its routes until this daemon has caught up with the cluster.
+// These timeouts limit the wait. They count from the start of the programs.
 const (
 	// absentNodeWait applies if the cluster has a Master, but some of its members are absent.
 	absentNodeWait = 5 * time.Second

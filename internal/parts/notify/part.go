@@ -111,7 +111,8 @@ func (p *Part) Run(ctx context.Context) {
 	}
 }
 
-// isWatched reports whether any receiver needs the event conflict, certificate or problem. The last includes the others.
+// isWatched reports whether any receiver needs the event, which is "conflict", "certificate" or "problem". A receiver
+// of "problem" also needs the other two events.
 func isWatched(sections []config.Notify, event string) bool {
 	return slices.ContainsFunc(sections, func(n config.Notify) bool {
 		return slices.Contains(n.When, event) || slices.Contains(n.When, config.NotifyProblem)

@@ -45,8 +45,8 @@ type Shared struct {
 	Inject func(process.Namespec) []string
 	// AppSecrets returns the current secrets of an app. It may be nil.
 	AppSecrets func(app string) []AppSecret
-	// DrainRequests keeps new requests from the child of a replica, waits until its requests have ended or ctx is done,
-	// and closes its streams. It may be nil.
+	// DrainRequests stops routing new requests to a replica's child process, waits until the open requests have ended
+	// or ctx is done, and closes the replica's streams. DrainRequests may be nil.
 	DrainRequests func(ctx context.Context, name process.Namespec, pid int)
 	// StripANSI is the strip_ansi option of [supervisord].
 	StripANSI bool

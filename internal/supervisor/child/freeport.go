@@ -15,8 +15,8 @@ import (
 // freePortTimeout limits the attempt to connect to a port that should be free.
 const freePortTimeout = time.Second
 
-// portToBeFree returns the port on which nothing may listen before a process starts, or 0. Otherwise the other
-// listener would pass the ready check, and the ingress would publish it under the domain.
+// portToBeFree returns the port that must be free before a process starts, or 0. If another program listened there,
+// that program would pass the ready check, and the ingress would publish it under the domain.
 func portToBeFree(spec *process.Spec) int {
 	if !spec.HasDomain() || spec.Replica == nil {
 		return 0
