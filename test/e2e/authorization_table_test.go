@@ -140,6 +140,8 @@ var routeRules = map[string]routeRule{
 	"/cluster/run":               {request: "GET /cluster/run/other", isForPeers: true},
 	"/cluster/seals":             {request: "GET /cluster/seals", isForPeers: true},
 	"/cluster/statistics":        {request: "GET /cluster/statistics", isForPeers: true},
+	"/cluster/ingress/routes":    {request: "GET /cluster/ingress/routes", isForPeers: true},
+	"/cluster/ingress/traffic":   {request: "POST /cluster/ingress/traffic", isForPeers: true},
 	"/cluster/rollout/begin":     {request: "POST /cluster/rollout/begin", isForPeers: true},
 	"/cluster/rollout/content":   {request: "GET /cluster/rollout/content", isForPeers: true},
 	"/cluster/rollout/delta":     {request: "POST /cluster/rollout/delta", isForPeers: true},
