@@ -171,7 +171,7 @@ lint-scripts:
 	done
 	$(RUFF) check
 	$(RUFF) format --diff
-	$(MYPY) --strict --cache-dir bin/cache/mypy test/runner test/bench/bench_deploy.py test/bench/bench_nodes.py
+	$(MYPY) --strict --cache-dir bin/cache/mypy test/runner $(patsubst %,test/bench/bench_%.py,apps deploy nodes)
 	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS)
 	@echo shellcheck; shellcheck $(SCRIPTS)
 	@echo shfmt; $(LINTER) shfmt --diff $(SCRIPTS)
