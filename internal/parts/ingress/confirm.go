@@ -69,16 +69,15 @@ type confirmer struct {
 	router *router
 
 	mu sync.Mutex
-	// awaited is the digest of the last wait. A command that leaves it unchanged does not wait again.
-	awaited string
+	// awaited is the router's revision at the last wait. A command that leaves it unchanged does not wait again.
+	awaited uint64
 }
 
 // awaitAll waits until the ingress of each connected node has the state that this node knows.
 func (c *confirmer) awaitAll(ctx context.Context) {
-	state := c.router.state()
-	digest := state.digest()
+	state, revision := c.router.observe()
 	c.mu.Lock()
-	isUnchanged := digest == c.awaited
+	isUnchanged := revision == c.awaited
 	c.mu.Unlock()
 	if isUnchanged || c.deps.Supervisor.State() != supervisor.Running {
 		return
@@ -96,7 +95,7 @@ func (c *confirmer) awaitAll(ctx context.Context) {
 	if ctx.Err() == nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.awaited = digest
+		c.awaited = revision
 	}
 }
 

@@ -49,6 +49,9 @@ type router struct {
 	peers  []route.Peer
 	// table is the last table that the ingress got. It is nil while the node has no domain.
 	table *route.Table
+	// digest belongs to the last observed state, and revision counts its changes.
+	digest   string
+	revision uint64
 }
 
 // newRouter returns a router for an ingress. isInherited says whether that already serves the routes of another daemon.
@@ -143,12 +146,29 @@ func (r *router) state() clusterState {
 	return clusterState{rollouts: r.rollouts.LastRollouts(), View: r.deps.Scheduler.View()}
 }
 
+// observe returns the current state and its revision. A state that returns after another one gets a new revision,
+// because an ingress may still have the routes from in between.
+func (r *router) observe() (state clusterState, revision uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.observeLocked()
+}
+
+func (r *router) observeLocked() (state clusterState, revision uint64) {
+	state = r.state()
+	if digest := state.digest(); digest != r.digest {
+		r.digest = digest
+		r.revision++
+	}
+	return state, r.revision
+}
+
 // update builds the table, and passes it on if it has changed.
 func (r *router) update() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	isFirst := r.source.View == nil
-	state := r.state()
+	state, _ := r.observeLocked()
 	// Keep the last state while the daemon shuts down. The daemon loses its programs and peers at that point, but the
 	// ingress still needs them after a reload.
 	switch {
