@@ -99,9 +99,19 @@ func (in *instance) logErrors(errors []route.ErrorCount) {
 	}
 }
 
-// A countFilter has the programs and local replicas of all tables that an ingress has received. It keeps a compromised
+// A countFilter has the programs and local replicas of the recent tables of an ingress. It keeps a compromised
 // ingress from filling the daemon's memory and metrics with names of its choice.
-type countFilter map[countKey]bool
+type countFilter map[countKey]*admission
+
+// An admission outlasts its entry in the table, because requests that are open by then are counted later.
+type admission struct {
+	requestTimeout time.Duration
+	// expires is zero while the entry is in the table.
+	expires time.Time
+}
+
+// lateCountPeriod is how long after the request timeout the counts of a removed entry are still accepted.
+const lateCountPeriod = 10 * time.Minute
 
 // A countKey identifies a replica, or a program if replica is empty.
 type countKey struct {
@@ -109,12 +119,22 @@ type countKey struct {
 	version               int
 }
 
+// admit adds the entries of a new table, and forgets those that have expired.
 func (f countFilter) admit(table *route.Table) {
+	now := time.Now()
+	for key, a := range f {
+		if a.expires.IsZero() {
+			a.expires = now.Add(a.requestTimeout + lateCountPeriod)
+		} else if now.After(a.expires) {
+			delete(f, key)
+		}
+	}
 	for _, p := range table.Programs {
-		f[countKey{app: p.App, program: p.Name}] = true
+		a := &admission{requestTimeout: p.RequestTimeout}
+		f[countKey{app: p.App, program: p.Name}] = a
 		for _, r := range p.Replicas {
 			if r.Node == table.Node {
-				f[countKey{app: p.App, program: p.Name, replica: r.Name, version: r.Version}] = true
+				f[countKey{app: p.App, program: p.Name, replica: r.Name, version: r.Version}] = a
 			}
 		}
 	}
@@ -123,13 +143,13 @@ func (f countFilter) admit(table *route.Table) {
 // apply returns the plausible counts of known programs and replicas.
 func (f countFilter) apply(counts route.Counts) (kept route.Counts) {
 	for _, c := range counts.Programs {
-		if f[countKey{app: c.App, program: c.Program}] && c.DurationSum >= 0 {
+		if f[countKey{app: c.App, program: c.Program}] != nil && c.DurationSum >= 0 {
 			kept.Programs = append(kept.Programs, c)
 		}
 	}
 	for _, c := range counts.Replicas {
 		key := countKey{app: c.App, program: c.Program, replica: c.Replica, version: c.Version}
-		if f[key] && c.Replica != "" && c.Open >= 0 {
+		if f[key] != nil && c.Replica != "" && c.Open >= 0 {
 			kept.Replicas = append(kept.Replicas, c)
 		}
 	}
