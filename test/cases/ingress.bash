@@ -34,6 +34,8 @@ ingress_of() (
 	from=$(ss -Htnp "dport = :$(web_port "$1")" | awk "/pid=$asker,/"'{sub(/.*:/, "", $4); print $4}')
 	ss -Htnp "sport = :$(web_port "$1") and dport = :$from" | grep -oP 'pid=\K[0-9]+' | head -n 1
 )
+# has_new_ingress N PID: another process than this one answers.
+has_new_ingress() { gives '^[0-9]+' ingress_of "$1" && [ "${got% }" != "$2" ]; }
 power_cut() {
 	local p
 	p=$(ingress_of "$1")

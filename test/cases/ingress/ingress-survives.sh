@@ -32,7 +32,7 @@ replaced "an update"
 
 hold 1 order
 must 0 sock 1 upgrade
-await "the old ingress still takes connections after the upgrade" not gives "^$current" ingress_of 1
+await "the old ingress still takes connections after the upgrade" has_new_ingress 1 "$current"
 release order 'v1 n1 200'
 replaced "an upgrade"
 expect "a request after the upgrade" 'v1 n1 200' ask 1 /logged

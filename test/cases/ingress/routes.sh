@@ -24,7 +24,7 @@ for event in reload upgrade crash; do
 	else
 		must 0 sock 1 $event
 	fi
-	await "$event: the daemon does not take its ingress over" not gives "^$before" ingress_of 1
+	await "$event: the daemon does not take its ingress over" has_new_ingress 1 "$before"
 	complete
 	clean $event
 done

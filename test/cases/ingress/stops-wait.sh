@@ -14,9 +14,9 @@ sv 1 stop shop:web >/dev/null 2>&1 &
 await "the replica does not begin to stop" stopping shop:web_0
 before=$(ingress_of 1)
 must 0 sock 1 upgrade
-await "the upgrade starts no ingress" not gives "^$before" ingress_of 1
+await "the upgrade starts no ingress" has_new_ingress 1 "$before"
 release first 'v1 n1 200'
-await "the replica does not stop after its request" not stopping shop:web_0
+await "the replica does not stop after its request" gives 'shop:web_0 +STOPPED.*' sv 1 status
 
 must 0 sv 1 start shop:web
 await "the worker does not run" runs worker 1

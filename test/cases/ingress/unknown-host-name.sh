@@ -16,7 +16,7 @@ traffic 1
 for event in upgrade reload; do
 	before=$(ingress_of 1)
 	must 0 sock 1 $event
-	await "$event: the daemon does not take its ingress over" not gives "^$before" ingress_of 1
+	await "$event: the daemon does not take its ingress over" has_new_ingress 1 "$before"
 	complete
 	clean $event
 done
