@@ -1,8 +1,10 @@
 package importpeers
 
 import (
+	"fmt"
 	"os"
 	"testing"
+	"time"
 )
 
 // pm2Variables are the settings and the state that PM2 also exports to each process. The import passes on only name.
@@ -52,6 +54,9 @@ func (s pm2Site) callPM2(folder string, args ...string) {
 	}
 }
 
+// distantSchedule returns a cron expression that is not due for months.
+func distantSchedule() string { return fmt.Sprintf("0 0 1 %d *", time.Now().AddDate(0, 6, 0).Month()) }
+
 func TestPM2Ecosystem(t *testing.T) {
 	s := newPM2Site(t)
 	s.writeFiles("apps", map[string]string{"ecosystem.config.json": `{apps: [
@@ -62,7 +67,7 @@ func TestPM2Ecosystem(t *testing.T) {
 		{script: "@DIR@/probe", args: "play server binary", instances: 2},
 		{script: "shop/index.sh", args: "off", autostart: false},
 		// This app is the last, because PM2 leaks its cwd into the PWD of later ones.
-		{script: "bot.py", cwd: "@DIR@/apps/bot", args: ["bot"], cron_restart: "0 0 1 1 *"},
+		{script: "bot.py", cwd: "@DIR@/apps/bot", args: ["bot"], cron_restart: "` + distantSchedule() + `"},
 	]}`})
 	s.callPM2("apps", "start", "ecosystem.config.json")
 	const probes = 6
@@ -76,7 +81,7 @@ func TestPM2Dump(t *testing.T) {
 	s.callPM2("apps/shop", "start", "index.sh", "--instances", "2", "--", "shop")
 	s.callPM2("apps/blog", "start", "index.sh", "--", "blog")
 	s.callPM2("apps/bot", "start", "bot.py", "--", "bot")
-	s.callPM2("apps", "start", "bin/www", "--cron-restart", "0 0 1 1 *", "--", "stopped")
+	s.callPM2("apps", "start", "bin/www", "--cron-restart", distantSchedule(), "--", "stopped")
 	s.callPM2("apps", "stop", "www")
 	s.callPM2("apps", "save")
 	const probes = 4

@@ -47,7 +47,7 @@ exclusive=true
 startsecs=0
 [program:report]
 command=true
-schedule=0 3 1 1 *
+schedule=@every 100d
 `
 
 // newAppWorld starts three nodes that take apps. They do not run as root, because they would share /srv/store.

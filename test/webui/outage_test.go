@@ -23,7 +23,7 @@ replicas=12
 startsecs=0
 [program:report]
 command=true
-schedule=0 3 1 1 *
+schedule=@every 100d
 `
 
 // TestOutage checks that the pages of an app stay true while its processes and nodes fail.

@@ -21,7 +21,7 @@ exclusive=true
 startsecs=0
 [program:report]
 command=false
-schedule=0 3 1 1 *
+schedule=@every 100d
 `
 
 // watchProblemRow collects in T.lapses each state of the page that lacks the alarm, the single row or its button.

@@ -43,7 +43,7 @@ command=/bin/sh -c "echo >>@DIR@/runs; n=$(wc -l <@DIR@/runs); echo copying; ech
 autostart=false
 autorestart=false
 startsecs=0
-schedule=@yearly
+schedule=@every 100d
 `
 
 // login is a transport that sends the login of alice.

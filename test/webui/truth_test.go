@@ -148,7 +148,7 @@ func TestTruthAlone(t *testing.T) {
 func TestUnhealthy(t *testing.T) {
 	b := newBrowser(t)
 	w := newWorld(t, 0, "[program:hangs]\ncommand=sleep 1000\nstartsecs=0\nalive_check=unix:///nowhere\nalive_period=0.1\nalive_action=none\n"+
-		"[program:nightly]\ncommand=sh -c 'exit 3'\nstartsecs=0\nautostart=true\nautorestart=false\nschedule=@yearly\n")
+		"[program:nightly]\ncommand=sh -c 'exit 3'\nstartsecs=0\nautostart=true\nautorestart=false\nschedule=@every 100d\n")
 	w.nodes[0].answers()
 	tb := b.open(t, w.nodes[0].site+"ui/")
 	for what, expression := range map[string]string{

@@ -8,7 +8,7 @@ import (
 )
 
 func TestJobReadsEndOfFile(t *testing.T) {
-	b := newBench(t, func(c *Config) { c.Spec.Schedule = "@yearly" }, "cat")
+	b := newBench(t, func(c *Config) { c.Spec.Schedule = "@every 100d" }, "cat")
 	b.start()
 	b.await(process.Exited)
 }

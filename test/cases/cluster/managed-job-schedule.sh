@@ -14,7 +14,7 @@ autostart=false
 startsecs=0
 [program:backup]
 command=sh -c "echo run >>$d/runs; test ! -e $d/slow || exec sleep 1000"
-schedule=@yearly
+schedule=@every 100d
 X
 done
 cluster

@@ -3,7 +3,7 @@
 . "$(dirname "$0")/../lib.bash"
 echo "touch $d/done" >"$d/backup"
 chmod +x "$d/backup"
-echo "0 3 1 1 * $d/backup" >"$d/shop"
+echo "0 3 1 $(date -d '6 months' +%-m) * $d/backup" >"$d/shop"
 "$SUPERVISORD" import "$d/shop" >"$d/i.conf"
 conf <"$d/i.conf"
 up

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A cron job reads its standard input. After the import it should still get the end of file, and not wait for ever.
 . "$(dirname "$0")/../lib.bash"
-echo "0 3 1 1 * cat; touch $d/done" >"$d/shop"
+echo "0 3 1 $(date -d '6 months' +%-m) * cat; touch $d/done" >"$d/shop"
 "$SUPERVISORD" import "$d/shop" >"$d/i.conf"
 conf <"$d/i.conf"
 up

@@ -8,7 +8,7 @@ from harness import Case, SharedCase, Timeout, cases, wait_until
 
 # Notes when it was spawned, then does what its arguments say.
 JOB = PRINT_SPAWN_TICKS + ' >> @DIR@/$1; shift; exec "$@"\n'
-EVER = "0 0 3 1 1 *"  # a time that does not come while a test runs
+EVER = "0 0 3 1 %d *" % ((time.gmtime().tm_mon + 5) % 12 + 1)  # a time that does not come while a test runs
 
 
 def job(name="p", then="true", **options):
@@ -114,6 +114,8 @@ class NextRun(SharedCase):
         yearly=("@yearly", {}, "Jan 01 12:00 AM"),
         timezone=("0 3 7 5 *", {"schedule_timezone": "Asia/Tokyo"}, "May 06 06:00 PM"),
     )
+    if time.gmtime().tm_hour in (22, 23):  # The year must not begin during the test.
+        ROWS["yearly"] = ("@yearly", {"schedule_timezone": "Asia/Tokyo"}, "Dec 31 03:00 PM")
     CONFIG = "".join(job(n, schedule=s, **o) for n, (s, o, _) in ROWS.items())
     OPTIONS = dict(env={"TZ": "UTC"}, scripts={"job": JOB})
 
