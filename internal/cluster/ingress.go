@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"reflect"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -14,6 +15,45 @@ type IngressReport struct {
 	// Versions has the domains of each version that the node offers or still runs.
 	Versions []WebVersion `json:"versions,omitempty"`
 	HTTPS    HTTPSReport  `json:"https,omitzero"`
+	// Changed, unless it is empty, marks a report in a Delta as partial: Versions covers only these programs, and HTTPS
+	// is omitted because it is unchanged.
+	Changed []process.Namespec `json:"changed,omitempty"`
+}
+
+func (r *IngressReport) isPartial() bool { return r != nil && len(r.Changed) > 0 }
+
+// since returns what the peers need if they have the old report, which may be nil. The result is partial if possible,
+// so that the deploy of one app does not send the domains of all.
+func (r *IngressReport) since(old *IngressReport) *IngressReport {
+	if old == nil || !reflect.DeepEqual(r.HTTPS, old.HTTPS) {
+		return r
+	}
+	partial := &IngressReport{PublicKey: r.PublicKey}
+	before, after := old.versionsByProgram(), r.versionsByProgram()
+	for _, v := range slices.Concat(old.Versions, r.Versions) {
+		if !slices.Contains(partial.Changed, v.Program) && !reflect.DeepEqual(before[v.Program], after[v.Program]) {
+			partial.Changed = append(partial.Changed, v.Program)
+			partial.Versions = append(partial.Versions, after[v.Program]...)
+		}
+	}
+	if !partial.isPartial() {
+		return r
+	}
+	return partial
+}
+
+// with returns the report that results from a partial one.
+func (r *IngressReport) with(partial *IngressReport) *IngressReport {
+	kept := matching(r.Versions, func(v WebVersion) bool { return !slices.Contains(partial.Changed, v.Program) })
+	return &IngressReport{PublicKey: partial.PublicKey, Versions: slices.Concat(kept, partial.Versions), HTTPS: r.HTTPS}
+}
+
+func (r *IngressReport) versionsByProgram() map[process.Namespec][]WebVersion {
+	versions := make(map[process.Namespec][]WebVersion, len(r.Versions))
+	for _, v := range r.Versions {
+		versions[v.Program] = append(versions[v.Program], v)
+	}
+	return versions
 }
 
 // HTTPSReport says which certificates a node needs. It is zero if the node serves no name over HTTPS.
@@ -46,8 +86,18 @@ func (s *replicaScheduler) handleLocalIngress(report IngressReport) {
 	if reflect.DeepEqual(s.self.ingress, &report) {
 		return
 	}
+	s.core.share(Delta{Replicas: &ReplicaReport{Ingress: report.since(s.self.ingress)}})
 	s.storeIngressReport(s.self, &report)
-	s.core.share(Delta{Replicas: &ReplicaReport{Ingress: &report}})
+}
+
+// applyIngressReport applies a whole or partial report that a node has published.
+func (s *replicaScheduler) applyIngressReport(n *node, report *IngressReport) {
+	switch {
+	case !report.isPartial():
+		s.storeIngressReport(n, report)
+	case n.ingress != nil:
+		s.storeIngressReport(n, n.ingress.with(report))
+	}
 }
 
 func (s *replicaScheduler) storeIngressReport(n *node, report *IngressReport) {
@@ -55,8 +105,7 @@ func (s *replicaScheduler) storeIngressReport(n *node, report *IngressReport) {
 	s.core.touchNode(n)
 }
 
-// repeatIngressReport publishes the local domains again when a peer gets its first domain. The peer may have been
-// upgraded in place from a release that has ignored them.
+// repeatIngressReport publishes the local domains again, for a peer whose previous release has ignored them.
 func (s *replicaScheduler) repeatIngressReport() {
 	if s.self.ingress != nil {
 		programs := matching(s.replicaReport(s.self).Programs, func(p process.ReplicatedProgram) bool { return p.HasDomain })

@@ -89,6 +89,8 @@ type ReplicaReport struct {
 	Installed map[string]identity.Installed `json:"installed,omitempty"`
 	// Ingress is nil in a Report if the node has never had a domain.
 	Ingress *IngressReport `json:"ingress,omitempty"`
+	// WantsRepeat, in a Delta, asks all peers to publish their whole Budget, Standing and Ingress again.
+	WantsRepeat bool `json:"wants_repeat,omitempty"`
 }
 
 // StoredSettings acknowledges the settings that a node has on disk.
@@ -183,7 +185,7 @@ func (s *replicaScheduler) applyReplicaReport(n *node, r *ReplicaReport) {
 		s.storeBudgetReport(n, r.Budget)
 	}
 	if r.Ingress != nil {
-		s.storeIngressReport(n, r.Ingress)
+		s.applyIngressReport(n, r.Ingress)
 	}
 	s.settings.applyPeerSettings(n, r)
 }
@@ -195,11 +197,19 @@ func (s *replicaScheduler) applyReplicaDelta(n *node, r *ReplicaReport) {
 	if before := s.budgetReport(n); r.Budget != nil && (before == nil || r.Budget.KnowsSpares && !before.KnowsSpares) {
 		s.claims.isUnpublished = true
 	}
-	if r.Standing != nil && n.settings.standing == nil {
-		s.settings.adoption.published = nil // The peer may lack the standing to which later changes apply.
-	}
-	if r.Ingress != nil && n.ingress == nil {
+	if r.WantsRepeat {
+		s.claims.isUnpublished = true
+		s.settings.adoption.published = nil
 		s.repeatIngressReport()
 	}
+	if r.Installed != nil && n.settings.standing == nil || r.Ingress.isPartial() && n.ingress == nil {
+		s.askForRepeat()
+	}
 	s.applyReplicaReport(n, r)
+}
+
+// askForRepeat requests the reports to which the peers' changes apply. A node lacks them after an upgrade in place from
+// a release that has ignored them. The peers cannot know that, because they do not notice an earlier downgrade.
+func (s *replicaScheduler) askForRepeat() {
+	s.core.share(Delta{Replicas: &ReplicaReport{WantsRepeat: true}})
 }

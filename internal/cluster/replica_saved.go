@@ -66,6 +66,7 @@ func (s *replicaScheduler) restore(saved *savedReplicas) {
 		// The earlier release ignored what its peers published, and the peers take this node for such a release.
 		s.settings.load(s.cfg.Settings)
 		s.core.share(Delta{Replicas: s.replicaReport(s.self)})
+		s.askForRepeat()
 		return
 	}
 	records, err := settings.DecodeSecrets(saved.Settings, settings.Plaintext{})
@@ -92,6 +93,9 @@ func (s *replicaScheduler) restore(saved *savedReplicas) {
 	s.settings.resume()
 	if own := saved.Nodes[s.self.id.Identifier]; own != nil {
 		s.claims.resume(own.Budget)
+		if own.Budget == nil || !own.Budget.KnowsSpares { // The previous release knew no domains.
+			s.askForRepeat()
+		}
 	}
 	s.reviewPrograms()
 	s.publishClaims()

@@ -1,0 +1,97 @@
+package cluster
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/cluster/identity"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// findShared returns the first published report that matches, or nil.
+func findShared(effects []Effect, matches func(*ReplicaReport) bool) *ReplicaReport {
+	for _, effect := range effects {
+		if share, ok := effect.(Share); ok && share.Delta.Replicas != nil && matches(share.Delta.Replicas) {
+			return share.Delta.Replicas
+		}
+	}
+	return nil
+}
+
+func hasIngress(r *ReplicaReport) bool { return r.Ingress != nil }
+
+// shopIngress returns a report with the given versions of one app, beside an app that never changes.
+func shopIngress(authority string, versions ...int) IngressReport {
+	report := IngressReport{PublicKey: []byte("key"), HTTPS: HTTPSReport{ACME: authority}}
+	report.Versions = []WebVersion{{Program: process.ParseNamespec("mail:web"), Version: 1}}
+	for _, version := range versions {
+		report.Versions = append(report.Versions, WebVersion{Program: process.ParseNamespec("shop:web"), Version: version})
+	}
+	return report
+}
+
+func TestIngressIsSharedAsChanges(t *testing.T) {
+	l := newLab(t, "", nil)
+	peer := l.c.replicas.nodes[1]
+	for _, step := range []struct {
+		name     string
+		report   IngressReport
+		wantSent int
+	}{
+		{name: "first report", report: shopIngress("a"), wantSent: 1},
+		{name: "new app", report: shopIngress("a", 1), wantSent: 1},
+		{name: "trial", report: shopIngress("a", 2, 1), wantSent: 2},
+		{name: "commit", report: shopIngress("a", 2), wantSent: 1},
+		{name: "other authority", report: shopIngress("b", 3), wantSent: 2},
+		{name: "undeploy", report: shopIngress("b")},
+	} {
+		sent := findShared(l.step(LocalIngress{Report: step.report}), hasIngress)
+		if got := len(sent.Ingress.Versions); got != step.wantSent {
+			t.Errorf("%s: the node publishes %d versions, want %d", step.name, got, step.wantSent)
+		}
+		l.c.replicas.applyReplicaDelta(peer, sent)
+		if !reflect.DeepEqual(*peer.ingress, step.report) {
+			t.Errorf("%s: rebuilt report = %+v, want %+v", step.name, *peer.ingress, step.report)
+		}
+	}
+}
+
+func TestMissingReportsAreRepeated(t *testing.T) {
+	receive := func(l *lab, r *ReplicaReport) { l.c.replicas.applyReplicaDelta(l.c.replicas.nodes[1], r) }
+	for name, cause := range map[string]func(*lab){
+		"upgrade from an older release": func(l *lab) {
+			saved := l.c.replicas.save()
+			saved.Nodes[l.c.self.id.Identifier] = &ReplicaReport{}
+			l.c.replicas.restore(saved)
+		},
+		"changes to an unknown standing": func(l *lab) {
+			receive(l, &ReplicaReport{Installed: map[string]identity.Installed{"shop": {}}})
+		},
+		"changes to unknown domains": func(l *lab) {
+			receive(l, &ReplicaReport{Ingress: new(shopIngress("a", 2)).since(new(shopIngress("a", 1)))})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			asker := newLab(t, "", nil)
+			cause(asker)
+			request := findShared(asker.c.effects, func(r *ReplicaReport) bool { return r.WantsRepeat })
+			if request == nil {
+				t.Fatal("the node does not ask for the whole reports")
+			}
+
+			peer, want := newLab(t, "", nil), shopIngress("a", 2)
+			peer.step(LocalIngress{Report: want})
+			peer.step(LocalStanding{Standing: identity.Standing{KnowsChanges: true}})
+			peer.c.effects = nil
+			receive(peer, request)
+			effects := slices.Concat(slices.Clone(peer.c.effects), peer.step(Timer{}))
+			if got := findShared(effects, hasIngress); got == nil || !reflect.DeepEqual(*got.Ingress, want) {
+				t.Errorf("the peer publishes %+v, want its domains", got)
+			}
+			if findShared(effects, func(r *ReplicaReport) bool { return r.Standing != nil }) == nil {
+				t.Error("the peer does not repeat its standing")
+			}
+		})
+	}
+}
