@@ -16,7 +16,8 @@ import (
 const (
 	// lineLimit is the number of bytes at the end of a file that are searched for the last newline.
 	lineLimit = 1 << 20
-	// A Snapshot copies state files of up to maxCopied bytes, and keeps at most maxOpen larger ones open.
+	// A Snapshot copies state files of up to maxCopied bytes, and keeps at most maxOpen larger ones open. The few JSON
+	// files at the top of the folder do not count. They refer to each other, so they must be from the same moment.
 	maxCopied = 4 << 10
 	maxOpen   = 64
 )
@@ -25,7 +26,7 @@ const (
 // not reach the archive. All others are opened one at a time, while the archive is written.
 type Snapshot struct {
 	files   []file
-	open    int // open is the number of files that hold a file descriptor.
+	open    int // open is the number of open files that count for maxOpen.
 	missing []MissingFile
 }
 
@@ -123,6 +124,8 @@ func (s *Snapshot) addState(name, path string) error {
 			return err
 		}
 		f = inMemory(f.name, data)
+	case filepath.Dir(name) == "." && filepath.Ext(name) == ".json":
+		f = opened
 	case s.open < maxOpen:
 		f = opened
 		s.open++

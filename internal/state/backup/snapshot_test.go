@@ -46,6 +46,36 @@ func TestSnapshotHoldsFewDescriptors(t *testing.T) {
 	}
 }
 
+func TestSnapshotIsConsistentBesideManyApps(t *testing.T) {
+	large := strings.Repeat("x", maxCopied+1)
+	files := map[string]string{"rollouts.json": large}
+	for i := range maxOpen {
+		files[fmt.Sprintf("apps/app%d/supvisors.conf", i)] = large
+	}
+	dir := t.TempDir()
+	write(t, dir, files)
+	s, err := Take(dir, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	write(t, dir, map[string]string{"next": "a later checkpoint"})
+	if err := os.Rename(filepath.Join(dir, "next"), filepath.Join(dir, "rollouts.json")); err != nil {
+		t.Fatal(err)
+	}
+	var packed bytes.Buffer
+	if err := s.Write(&packed, Manifest{}); err != nil {
+		t.Fatal(err)
+	}
+	restored := t.TempDir()
+	if _, err := extract(&packed, restored); err != nil {
+		t.Fatal(err)
+	}
+	if got := read(t, restored)["rollouts.json"]; got != large {
+		t.Errorf("the backup has %.30q, want the content at the time of the snapshot", got)
+	}
+}
+
 // TestSetRemovedDuringBackup checks that a backup fails rather than holding half of a set.
 func TestSetRemovedDuringBackup(t *testing.T) {
 	dir := t.TempDir()
