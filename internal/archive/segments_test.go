@@ -1,7 +1,9 @@
 package archive
 
 import (
+	"archive/tar"
 	"bytes"
+	"compress/gzip"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -107,5 +109,27 @@ func TestTarReadsPackedFolder(t *testing.T) {
 	cmd.Stdin = bytes.NewReader(packToBytes(t, dir))
 	if got, err := cmd.Output(); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("tar gives %d bytes and the error %v, want the %d bytes of the file", len(got), err, len(want))
+	}
+}
+
+func TestRepackDoesNotRoundTimesUp(t *testing.T) {
+	file, err := os.Create(filepath.Join(t.TempDir(), "app.tar"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	modified := time.Unix(1e9, 9e8)
+	w := tar.NewWriter(file)
+	err = w.WriteHeader(&tar.Header{Name: "app.py", ModTime: modified, Format: tar.FormatPAX})
+	var repacked bytes.Buffer
+	if err := errors.Join(err, w.Close(), Repack(t.Context(), &repacked, file)); err != nil {
+		t.Fatal(err)
+	}
+	plain, err := gzip.NewReader(&repacked)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if h, err := tar.NewReader(plain).Next(); err != nil || h.ModTime.Unix() != modified.Unix() {
+		t.Errorf("got the header %+v and the error %v, want the second of %v", h, err, modified)
 	}
 }

@@ -46,7 +46,9 @@ func newWriter(to io.Writer) *writer {
 // add writes an entry that has passed entry.validate. Its header and its content are separate segments, so that
 // a new name or time does not change the compressed content.
 func (w *writer) add(e entry) error {
-	h := &tar.Header{Name: e.name, Mode: int64(e.mode.Perm()), ModTime: e.modified, Linkname: e.target}
+	// Package tar would round the time up, which invalidates caches that record it, such as Python's bytecode.
+	modified := e.modified.Truncate(time.Second)
+	h := &tar.Header{Name: e.name, Mode: int64(e.mode.Perm()), ModTime: modified, Linkname: e.target}
 	switch {
 	case e.mode.IsDir():
 		h.Typeflag = tar.TypeDir
