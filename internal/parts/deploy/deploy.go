@@ -142,6 +142,7 @@ func (p *Part) Releases(ctx context.Context, names []string) (list api.ReleaseSt
 // listReleases returns the releases that any node uses or retains, newest first.
 func (c clusterStatus) listReleases(subject rollout.Subject) (rows []api.Release) {
 	displaced := c.withDisplaced(subject).Displaced
+	var listed []rollout.Version // A row does not identify its version, because a client may have supplied its sum.
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
 		h := c.nodes[node].Inventories[subject]
 		used := c.nodes[node].releaseInUse(subject)
@@ -155,11 +156,10 @@ func (c clusterStatus) listReleases(subject rollout.Subject) (rows []api.Release
 					v, formerNumber = d.Version(), d.Original.Number
 				}
 			}
-			at := slices.IndexFunc(rows, func(row api.Release) bool {
-				return row.Number == v.Number && row.Sum == v.UserSum()
-			})
+			at := slices.IndexFunc(listed, v.Is)
 			if at < 0 {
 				at = len(rows)
+				listed = append(listed, v)
 				rows = append(rows, api.Release{
 					Name:         subject.Name(),
 					Number:       v.Number,

@@ -56,10 +56,12 @@ func mergeFailed(known []failedVersion, r *rollout.Rollout) []failedVersion {
 			Clock:       r.Clock,
 		})
 	}
-	slices.SortStableFunc(all, func(a, b failedVersion) int {
-		return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(a.Sum, b.Sum))
-	})
-	all = slices.CompactFunc(all, func(a, b failedVersion) bool { return a.Number == b.Number && a.Sum == b.Sum })
+	// A client may have supplied Sum, so that alone must not decide which manifests are kept.
+	compare := func(a, b failedVersion) int {
+		return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(a.Sum, b.Sum), cmp.Compare(a.ManifestSum, b.ManifestSum))
+	}
+	slices.SortStableFunc(all, compare)
+	all = slices.CompactFunc(all, func(a, b failedVersion) bool { return compare(a, b) == 0 })
 	return all[:min(len(all), maxFailedVersions)]
 }
 
