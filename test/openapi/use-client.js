@@ -26,6 +26,9 @@ while (rollout.state === 'running') {
 assert.equal(rollout.state, 'done', JSON.stringify(rollout));
 assert.deepEqual((await ok(api.getOpsApps({ names: ['shop'] }))).map((app) => app.name), ['shop']);
 
+const signature = await api.getOpsAppsSignature('shop');
+assert.match(signature.headers.get('Supvisors-Base'), /^[0-9a-f]{64}$/);
+
 const plan = await ok(api.postOpsPlanSet({ files: { 'extra.conf': '[program:extra]\ncommand=sleep 1000\n' } }));
 assert.match(JSON.stringify(plan), /extra/);
 

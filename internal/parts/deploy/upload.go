@@ -47,7 +47,8 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	// This header keeps a reverse proxy from buffering the progress lines.
 	w.Header().Set("X-Accel-Buffering", "no")
 	if name, isSignature := strings.CutSuffix(name, ops.SignatureSuffix); isSignature && r.Method == http.MethodGet {
-		p.serveSignature(w, r, store, name)
+		serve := func(w http.ResponseWriter, r *http.Request) { p.serveSignature(w, r, store, name) }
+		api.AcceptOnly(serve).ServeHTTP(w, r)
 		return
 	}
 	if r.Method != http.MethodPut {

@@ -52,7 +52,7 @@ func (p *Part) authorizeSignature(ctx context.Context, kind, name string) error 
 	if fault := rpc.Permit(ctx, rpc.Act); fault != nil {
 		return fault
 	}
-	terms, err := p.collectStatus(ctx).releaseTerms(name)
+	terms, err := p.collectStatusFor(ctx, name).releaseTerms(name)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
 	"github.com/supvisors/supvisors/rest"
 	"github.com/supvisors/supvisors/rpc"
@@ -14,8 +15,10 @@ import (
 // describe the WebSocket of /ops/run.
 func rawRoutes(table *rpc.Table) []rest.RawRoute {
 	logs, _ := table.Lookup("ops.logs") // Every daemon has this method.
+	name := rpc.Param{Name: "name", Kind: rpc.String, Doc: "the name of the app or release"}
+	const signatureDoc = "Return the hashes of the newest kept version, for the upload of a delta."
 	upload := []rpc.Param{
-		{Name: "name", Kind: rpc.String, Doc: "the name of the app or release"},
+		name,
 		{Name: "file", Kind: rpc.String, Doc: "the file name of the archive"},
 		{Name: "first", Kind: rpc.String, Doc: "the node that changes first"},
 		{Name: "parallel", Kind: rpc.Int, Doc: "how many nodes change at a time"},
@@ -23,6 +26,7 @@ func rawRoutes(table *rpc.Table) []rest.RawRoute {
 		{Name: "without_missing", Kind: rpc.Boolean, Doc: "leave out the nodes that are down"},
 		{Name: "force", Kind: rpc.Boolean, Doc: "continue if a spare fails or an earlier prepare_once may still run"},
 		{Name: "follow", Kind: rpc.Boolean, Optional: true, Default: true, Doc: "stream the progress as text"},
+		{Name: ops.BaseParameter, Kind: rpc.String, Doc: "if the body is a delta, the signature's header " + ops.BaseHeader},
 	}
 	return []rest.RawRoute{
 		{
@@ -67,9 +71,22 @@ func rawRoutes(table *rpc.Table) []rest.RawRoute {
 			Doc: "Deploy an archive as an app.",
 			Params: slices.Concat(upload, []rpc.Param{
 				{Name: "plan", Kind: rpc.Boolean, Doc: "only return what would change"},
+				{Name: ops.RepackedParameter, Kind: rpc.String, Doc: "the original archive's SHA-256, which is not verified"},
 			}),
 			HasUpload: true,
 			Produces:  []string{"text/plain", "application/json"},
+		},
+		{
+			Verb: http.MethodGet, Path: "/ops/releases/{name}" + ops.SignatureSuffix, ID: "get_ops_releases_signature",
+			Doc:      signatureDoc,
+			Params:   []rpc.Param{name},
+			Produces: []string{"application/octet-stream"},
+		},
+		{
+			Verb: http.MethodGet, Path: "/ops/apps/{name}" + ops.SignatureSuffix, ID: "get_ops_apps_signature",
+			Doc:      signatureDoc,
+			Params:   []rpc.Param{name},
+			Produces: []string{"application/octet-stream"},
 		},
 	}
 }

@@ -61,6 +61,7 @@ responds() {
 sum_of() { sha256sum "$(kept_archives "$1" | tail -n 1)" | cut -c1-64; }
 blogger=$(sv 1 token create blogger --role operate --programs 'blog:*')
 responds "$(sum_of blog)" "$blogger" blog/signature
+responds '400 Bad Request' "$blogger" 'blog/signature?colour=red'
 responds '403 Forbidden' "$blogger" shop/signature
 responds '403 Forbidden' "$(sv 1 token create reader --role read)" shop/signature
 python3 -c 'print("supvisors delta 1\n" + "c\0\4" * 20000, end="")' >copies
