@@ -8,7 +8,7 @@ import (
 )
 
 // Reconciling after an event visits all commands and all nodes, and so do the readers of each new View.
-// Starting a large application produces thousands of events, as do the startup and the ticks of a large
+// Starting a large application produces thousands of events, as do the startup, ticks and deploys of a large
 // cluster. The Core applies such events immediately, but reconciles only once per batch.
 
 const (
@@ -43,7 +43,7 @@ func (c *Core) isBatchable(ev Event) bool {
 		}
 		return orderVerbs[ev.Order.Action] != "" && !ev.Order.Again && c.isLarge(ev.Order.Namespec.Group)
 	case PeerDelta:
-		if ev.Delta.Instance != nil || ev.Delta.Tick != nil {
+		if ev.Delta.Instance != nil || ev.Delta.Tick != nil || ev.Delta.Replicas.isRoutine() {
 			return c.exceedsBatchThreshold(len(c.nodes) * len(c.nodes))
 		}
 		if ev.Delta.Removed != nil {
@@ -52,6 +52,13 @@ func (c *Core) isBatchable(ev Event) bool {
 		return ev.Delta.Process != nil && c.isProgress(ev.Delta.Process)
 	}
 	return false
+}
+
+// isRoutine reports whether r, which may be nil, has only what every node publishes during a deploy: its programs, its
+// installed versions, and the acknowledgment of settings.
+func (r *ReplicaReport) isRoutine() bool {
+	return r != nil && r.Withdrawn == nil && r.Lineage == nil && r.Settings == nil && r.Budget == nil &&
+		r.Standing == nil && r.Ingress == nil
 }
 
 // isProgress reports whether info is a normal start or stop transition in a large application.

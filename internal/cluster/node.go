@@ -68,7 +68,9 @@ type node struct {
 	// seenRunning and seenUnstable count the entries of modes.Instances that are RUNNING or in a transitional
 	// state.
 	seenRunning, seenUnstable int
-	tick                      Tick
+	// seesOnlyRunning is true if all RUNNING entries of modes.Instances are known to be in agreementCache.running.
+	seesOnlyRunning bool
+	tick            Tick
 	// tickAt is the local time at which the node's last tick arrived.
 	tickAt time.Time
 	// clock is the reading of the node's monotonic clock at the local time clockAt.
@@ -191,6 +193,7 @@ func (n *node) countState(s InstanceState, by int) {
 	switch {
 	case s == InstanceRunning:
 		n.seenRunning += by
+		n.seesOnlyRunning = false
 	case !s.isStable():
 		n.seenUnstable += by
 	}

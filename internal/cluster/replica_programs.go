@@ -107,6 +107,20 @@ type nodeCondition struct {
 	locks          process.NameList
 }
 
+func conditionOf(n *node) nodeCondition {
+	return nodeCondition{
+		node:           n,
+		state:          n.state,
+		availability:   n.availability,
+		isSilent:       n.silentEpoch != "",
+		isShuttingDown: n.shutdown != nil,
+		keepsUnmovable: n.keepsUnmovable,
+		drain:          n.drain,
+		problem:        n.problem,
+		locks:          process.NewNameList(n.locks...),
+	}
+}
+
 func compareNames(a, b process.Namespec) int {
 	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Process, b.Process))
 }
@@ -314,28 +328,18 @@ func (s *replicaScheduler) reviewPrograms() {
 
 // noticeNodeChanges touches all programs if a node has changed in a way that matters for placement.
 func (s *replicaScheduler) noticeNodeChanges() {
-	conditions := mapSlice(s.nodes, func(n *node) nodeCondition {
-		return nodeCondition{
-			node:           n,
-			state:          n.state,
-			availability:   n.availability,
-			isSilent:       n.silentEpoch != "",
-			isShuttingDown: n.shutdown != nil,
-			keepsUnmovable: n.keepsUnmovable,
-			drain:          n.drain,
-			problem:        n.problem,
-			locks:          process.NewNameList(n.locks...),
-		}
-	})
+	if !slices.EqualFunc(s.nodes, s.conditions, func(n *node, last nodeCondition) bool { return conditionOf(n) == last }) {
+		s.conditions = mapSlice(s.nodes, conditionOf)
+		s.haveNodesChanged = true
+	}
 	master := s.findScheduler()
-	if s.haveNodesChanged || master != s.master || !slices.Equal(conditions, s.conditions) {
+	if s.haveNodesChanged || master != s.master {
 		s.settings.recordLineageMembers()
 		for _, p := range s.programs {
 			s.touch(p)
 		}
 	}
 	s.haveNodesChanged = false
-	s.conditions = conditions
 	s.master = master
 	s.hasHadMaster = s.hasHadMaster || master != nil
 }

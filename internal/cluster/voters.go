@@ -41,13 +41,16 @@ func (c *Core) electors() []*node {
 type agreementCache struct {
 	topologyVersion uint64
 	isAgreed        bool
+	// running lists the nodes to which node.seesOnlyRunning refers.
+	running []*node
 }
 
 // isTopologyAgreed reports whether all running nodes see each other as RUNNING, and all other nodes in a stable
 // state. It is called after every event, so the result is cached.
 func (c *Core) isTopologyAgreed() bool {
 	if c.agreement.topologyVersion != c.topologyVersion {
-		c.agreement = agreementCache{topologyVersion: c.topologyVersion, isAgreed: c.compareTopologies()}
+		c.agreement.topologyVersion = c.topologyVersion
+		c.agreement.isAgreed = c.compareTopologies()
 	}
 	return c.agreement.isAgreed
 }
@@ -60,14 +63,28 @@ func (c *Core) compareTopologies() bool {
 			return false
 		}
 	}
-	for _, n := range running {
+	for _, n := range c.nodesToCompare() {
 		for id, s := range n.modes.Instances {
 			if m := c.byID[id]; s == InstanceRunning && (m == nil || m.state != InstanceRunning) {
 				return false
 			}
 		}
+		n.seesOnlyRunning = true
 	}
 	return true
+}
+
+// nodesToCompare returns the running nodes for which no earlier comparison still holds. Every peer reports a new
+// member, and comparing all nodes each time would cost the cube of their number.
+func (c *Core) nodesToCompare() []*node {
+	running := c.runningNodes()
+	if !slices.Equal(running, c.agreement.running) {
+		c.agreement.running = running
+		for _, n := range running {
+			n.seesOnlyRunning = false
+		}
+	}
+	return matching(running, func(n *node) bool { return !n.seesOnlyRunning })
 }
 
 // isStable reports whether an election can proceed: the nodes agree on the topology, or all voters have
