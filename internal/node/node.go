@@ -92,6 +92,7 @@ type Node struct {
 	clock    Clock
 	core     *cluster.Core // Only the driver accesses core.
 	inbox    *inbox
+	deltas   deltaDecoder
 	view     atomic.Pointer[cluster.View]
 	watchers watchers
 	samples  samples
@@ -382,8 +383,8 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 		n.openSecrets(ev.Name, report.Replicas)
 		n.inbox.put(cluster.PeerReport{Report: report})
 	case gossip.StreamEntry:
-		var delta cluster.Delta
-		if err := json.Unmarshal(ev.Data, &delta); err != nil {
+		delta, err := n.deltas.decode(ev.Data)
+		if err != nil {
 			n.cfg.Logger.Error("change of a peer cannot be read", "peer", ev.Name, "error", err)
 			s.members.Resync(ev.Name)
 			return
