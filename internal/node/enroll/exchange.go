@@ -129,9 +129,7 @@ func (k *Manager) syncOnce(ctx context.Context, address string) (known certs.Mem
 	}
 	if response.Shared != nil {
 		known = response.Shared.Nodes[k.Node.Key()]
-		if k.mergeShared(*response.Shared) {
-			k.announce()
-		}
+		k.mergeAndForward(*response.Shared)
 	}
 	return known, nil
 }
@@ -194,8 +192,8 @@ func (k *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if refused == nil {
-		if request.Shared != nil && k.mergeShared(*request.Shared) {
-			k.announce()
+		if request.Shared != nil {
+			k.mergeAndForward(*request.Shared)
 		}
 		s := k.Shared()
 		response.Shared = &s

@@ -97,7 +97,7 @@ func (k *Manager) validateToken(ctx context.Context, secret, key string) error {
 	if err := k.withUnrevoked(secret, func(t certs.Tokens) error { return t.Validate(secret, key, time.Now()) }); err != nil {
 		return err
 	}
-	k.syncBriefly(ctx, k.Others())
+	k.syncBriefly(ctx, k.peersToAskAbout(ctx, certs.Token{Secret: secret}.ID()))
 	return errors.Join(k.ExclusionReason(), k.checkUnrevoked(secret))
 }
 

@@ -56,6 +56,8 @@ type Manager struct {
 	checksum atomic.Pointer[stateChecksum]
 	// announceWanted holds a token when the shared state must be sent to peers.
 	announceWanted chan struct{}
+	// isForwardPending is true while mergeAndForward delays an announcement.
+	isForwardPending atomic.Bool
 	// rotationLock holds a token while this node rotates the gossip secret.
 	rotationLock chan struct{}
 	// clockChanged holds a token when the wall clock has jumped.

@@ -1,0 +1,83 @@
+package enroll
+
+import (
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/node/certs"
+)
+
+// An exchange costs a TLS handshake and two copies of the list of members. A large cluster avoids those exchanges of
+// a join that would bring nothing new.
+
+const (
+	// largeCluster is the number of members above which a cluster is large.
+	largeCluster = 20
+	// joinCompareTimeout limits how long a joining host waits for the checksums of the members.
+	joinCompareTimeout = 500 * time.Millisecond
+)
+
+// peersToAskAbout returns the members that may know of a revocation of the join token with this ID. A member that
+// does not confirm an equal state in time is among them.
+func (k *Manager) peersToAskAbout(ctx context.Context, tokenID string) []certs.Member {
+	if len(k.Shared().Nodes) <= largeCluster {
+		return k.Others()
+	}
+	ctx, cancel := context.WithTimeout(ctx, joinCompareTimeout)
+	defer cancel()
+	var all sync.WaitGroup
+	peers := k.Others()
+	agreeing := make([]certs.Member, len(peers))
+	for i, m := range peers {
+		all.Go(func() {
+			if k.agreesWith(ctx, m.Identifier) {
+				agreeing[i] = m
+			}
+		})
+	}
+	all.Wait()
+	if len(k.Shared().JoinTokens[tokenID].Origin.Lineage) > 0 {
+		// An API token has made the join token, and the checksum does not cover revocations of API tokens.
+		return k.Others()
+	}
+	return slices.DeleteFunc(k.Others(), func(m certs.Member) bool { return slices.Contains(agreeing, m) })
+}
+
+// mergeAndForward merges the state of a peer, and schedules forwarding any change. A large cluster forwards a join
+// only after joinSyncTimeout, because until then the admitting node is itself sending it to all running nodes.
+func (k *Manager) mergeAndForward(other certs.Shared) {
+	before := k.Shared()
+	if !k.mergeShared(other) {
+		return
+	}
+	if len(before.Nodes) <= largeCluster || !differsOnlyByJoins(before, k.Shared()) {
+		k.announce()
+		return
+	}
+	isPending := k.isForwardPending.Swap(true)
+	if !isPending {
+		time.AfterFunc(joinSyncTimeout, func() {
+			k.isForwardPending.Store(false)
+			k.announce()
+		})
+	}
+}
+
+// differsOnlyByJoins reports whether the only news in after are added members and the uses of join tokens.
+func differsOnlyByJoins(before, after certs.Shared) bool {
+	for key, m := range after.Nodes {
+		if old, isKnown := before.Nodes[key]; m != old && (isKnown || m.Removed) {
+			return false
+		}
+	}
+	isSameToken := func(a, b certs.JoinRecord) bool {
+		a.Uses, a.Admitted = b.Uses, b.Admitted
+		return reflect.DeepEqual(a, b)
+	}
+	return maps.Equal(before.Revoked, after.Revoked) && reflect.DeepEqual(before.Secrets, after.Secrets) &&
+		maps.EqualFunc(before.JoinTokens, after.JoinTokens, isSameToken)
+}
