@@ -78,7 +78,7 @@ func (s *stateStore) save(saved rollout.Saved) {
 		s.writeCheckpoint(saved)
 	} else {
 		s.hasChanges = true
-		s.write(changesFile, storedChanges{Changes: changes, Base: s.sum}, s.folder.Keep)
+		s.writeChanges(storedChanges{Changes: changes, Base: s.sum})
 	}
 	if slices.ContainsFunc(saved.Rollouts, rollout.IsOfApp) && s.folder.Claim() == nil {
 		_ = fillReserve(s.folder.Path(reserveFile)) // A full disk leaves the reserve smaller, until the next call.
@@ -95,7 +95,8 @@ func (s *stateStore) flush(saved rollout.Saved) {
 
 // writeCheckpoint replaces stateFile. If the disk has no room for that, it stores the changes to the file on disk.
 func (s *stateStore) writeCheckpoint(saved rollout.Saved) {
-	isWritten := s.write(stateFile, storedCheckpoint{Saved: saved, ID: rand.Text()}, s.folder.KeepCompact)
+	checkpoint := storedCheckpoint{Saved: saved, ID: rand.Text()}
+	isWritten := s.write(stateFile, func() { s.folder.KeepCompact(stateFile, checkpoint) })
 	s.checkpoint = saved
 	s.sum = ""
 	s.hasChanges = false
@@ -109,20 +110,24 @@ func (s *stateStore) writeCheckpoint(saved rollout.Saved) {
 	}
 	var old rollout.Saved
 	if err := json.Unmarshal(data, &old); err == nil {
-		s.write(changesFile, storedChanges{Changes: saved.ChangesSince(old), Base: checkpointSum(data)}, s.folder.Keep)
+		s.writeChanges(storedChanges{Changes: saved.ChangesSince(old), Base: checkpointSum(data)})
 	}
+}
+
+func (s *stateStore) writeChanges(changes storedChanges) {
+	s.write(changesFile, func() { s.folder.Keep(changesFile, changes) })
 }
 
 // write stores a file with keep, using the reserve if necessary. It reports whether the file is on disk. If not, the
 // folder writes it as soon as it can.
-func (s *stateStore) write(name string, content any, keep func(string, any)) bool {
+func (s *stateStore) write(name string, keep func()) bool {
 	isWritten := func() bool { return s.folder.Unwritten()[name] == nil }
-	keep(name, content)
+	keep()
 	if isWritten() {
 		return true
 	}
 	if s.folder.Claim() == nil && os.Remove(s.folder.Path(reserveFile)) == nil {
-		keep(name, content)
+		keep()
 	}
 	return isWritten()
 }

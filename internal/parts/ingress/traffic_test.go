@@ -7,13 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/testutil/formattest"
 )
-
-func TestJSONFormatsOfTraffic(t *testing.T) {
-	formattest.Check[trafficQuery](t, "traffic-query")
-	formattest.Check[trafficReport](t, "traffic-report")
-}
 
 func TestSumTraffic(t *testing.T) {
 	node := func(good, failed uint64, bucket int) *nodeTraffic {

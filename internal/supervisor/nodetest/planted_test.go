@@ -33,8 +33,8 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "a stop that a user requests while the disk is full is lost",
 			File:      "internal/state/folder.go",
-			Fix:       "append(data, '\\n'), keep)",
-			Without:   "append(data, '\\n'), false)",
+			Fix:       "data.Bytes(), mode.keeps)",
+			Without:   "data.Bytes(), false)",
 			Story:     "stop-with-full-disk",
 			Violation: "is (STOPPED|STARTING|RUNNING|EXITED), and was to be (up|down)",
 		},
