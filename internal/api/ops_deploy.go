@@ -25,7 +25,7 @@ type AppPlan struct {
 	Warnings []string `xmlrpc:"warnings"`
 }
 
-// FileChanges names the files and links that a deploy would add, change and remove.
+// FileChanges names the files, links and folders that a deploy would add, change and remove.
 type FileChanges struct {
 	Added   []string `xmlrpc:"added"`
 	Changed []string `xmlrpc:"changed"`

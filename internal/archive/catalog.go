@@ -28,10 +28,11 @@ const (
 	cacheOverhead    = 128 // cacheOverhead is about the memory that an empty file takes.
 )
 
-// catalog records the files and links of an archive while it is checked. The keys of its maps are the digests of the
+// catalog records the entries of an archive while it is checked. The keys of its maps are the digests of the
 // paths in the archive.
 type catalog struct {
 	records       map[digest]record
+	folders       map[digest]folderRecord
 	cache         map[digest]cachedFile
 	cachedAtLevel [cachedLevels]int
 }
@@ -43,6 +44,8 @@ type record struct {
 	sum digest
 	// mode is fs.ModeSymlink for both kinds of links.
 	mode fs.FileMode
+	// permissions has the comparedPermissions of a file, or of the target of a hard link.
+	permissions fs.FileMode
 }
 
 type cachedFile struct {
@@ -51,7 +54,7 @@ type cachedFile struct {
 }
 
 func newCatalog() *catalog {
-	return &catalog{records: map[digest]record{}, cache: map[digest]cachedFile{}}
+	return &catalog{records: map[digest]record{}, folders: map[digest]folderRecord{}, cache: map[digest]cachedFile{}}
 }
 
 // add records an entry. It calls consume, which must read the content to its end.
@@ -67,7 +70,8 @@ func (c *catalog) add(e entry, consume func(content io.Reader) error) error {
 	var err error
 	switch {
 	case e.isHardLink:
-		r.sum = c.records[digestOf(path.Clean(e.target))].sum
+		target := c.records[digestOf(path.Clean(e.target))]
+		r.sum, r.permissions = target.sum, target.permissions
 		err = consume(e.content)
 	case e.mode.IsRegular():
 		sum := sha256.New()
@@ -75,6 +79,7 @@ func (c *catalog) add(e entry, consume func(content io.Reader) error) error {
 		head := &headWriter{unfilled: c.reserveCache(name, e.size)}
 		err = consume(io.TeeReader(e.content, io.MultiWriter(sum, head)))
 		r.sum, r.mode = digest(sum.Sum(nil)), e.mode
+		r.permissions = e.mode & comparedPermissions
 	default:
 		r.sum = digestOf("link " + e.target + "\n")
 		err = consume(e.content)

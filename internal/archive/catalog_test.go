@@ -1,6 +1,8 @@
 package archive
 
 import (
+	"archive/tar"
+	"bytes"
 	"crypto/sha256"
 	"fmt"
 	"io/fs"
@@ -14,12 +16,17 @@ import (
 
 func contentsOf(t *testing.T, entries ...string) *Contents {
 	t.Helper()
+	return contentsOfTar(t, tarOf(entries...))
+}
+
+func contentsOfTar(t *testing.T, data []byte) *Contents {
+	t.Helper()
 	file, err := os.Create(filepath.Join(t.TempDir(), "archive"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { file.Close() })
-	file.Write(tarOf(entries...))
+	file.Write(data)
 	contents, err := Open(t.Context(), file, 1<<30)
 	if err != nil {
 		t.Fatal(err)
@@ -84,8 +91,38 @@ func TestCompare(t *testing.T) {
 	older := contentsOf(t, "v1/same=1", "v1/text=1", "v1/link->same", "v1/gone=1", "v1/empty/")
 	newer := contentsOf(t, "c=1", "b=1", "a=1", "same=1", "text=2", "link->text")
 	got, err := newer.Compare(t.Context(), older, 2)
-	want := Difference{Added: []string{"b", "c"}, Changed: []string{"link", "text"}, Removed: []string{"gone"}, Total: 6}
+	want := Difference{
+		Added: []string{"b", "c"}, Changed: []string{"link", "text"}, Removed: []string{"empty/", "gone"}, Total: 7,
+	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
+	}
+}
+
+func TestCompareModesAndFolders(t *testing.T) {
+	type modes map[string]int64
+	pack := func(entries modes) *Contents {
+		var b bytes.Buffer
+		w := tar.NewWriter(&b)
+		for name, mode := range entries {
+			w.WriteHeader(&tar.Header{Name: name, Mode: mode})
+		}
+		w.Close()
+		return contentsOfTar(t, b.Bytes())
+	}
+	older := pack(modes{"a": 0o644, "lib/b": 0o644})
+	for _, tt := range []struct {
+		entries modes
+		want    string
+	}{
+		{modes{"./": 0o700, "a": 0o664, "lib/": 0o775, "lib/b": 0o666}, "{[] [] [] 0}"},
+		{modes{"v/": 0o755, "v/a": 0o644, "v/lib/": 0o555, "v/lib/b": 0o644}, "{[] [] [] 0}"},
+		{modes{"a": 0o600, "lib/b": 0o644, "var/cache/": 0o755}, "{[var/cache/] [a] [] 2}"},
+		{modes{"v/": 0o750, "v/a": 0o644, "v/lib/": 0o700, "v/lib/b": 0o644}, "{[] [./ lib/] [] 2}"},
+		{modes{"a/": 0o755, "lib/": 0o755}, "{[a/] [] [a lib/b] 3}"},
+	} {
+		if got, err := pack(tt.entries).Compare(t.Context(), older, 9); err != nil || fmt.Sprint(got) != tt.want {
+			t.Errorf("%v: got %v, %v; want %s", tt.entries, got, err, tt.want)
+		}
 	}
 }

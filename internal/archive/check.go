@@ -77,6 +77,9 @@ func (c *checker) add(e entry) error {
 	}
 	name := path.Clean(e.name)
 	rest := c.observe(e)
+	if c.catalog != nil {
+		c.catalog.addFolders(e)
+	}
 	if name == "." {
 		return nil
 	}

@@ -60,7 +60,7 @@ func (p *Part) planApp(ctx context.Context, name string, q uploadQuery, body *up
 	plan := api.AppPlan{
 		Name:       name,
 		Version:    used.Number,
-		HasNewCode: used.App.CodeSum != draft.To.App.CodeSum,
+		HasNewCode: used.App.CodeSum != draft.To.App.CodeSum || changesCode(draft.fileChanges),
 		Files:      draft.fileChanges,
 		Replicas:   counts,
 		Warnings:   slices.Concat(draft.Warnings, pending),
@@ -80,6 +80,7 @@ func (p *Part) planApp(ctx context.Context, name string, q uploadQuery, body *up
 		plan.Warnings = append(plan.Warnings, config.AppFile+" differs only in text that has no effect on these nodes, "+
 			"such as line ends or comments; a deploy still makes a new version")
 	}
+	plan.HasChanges = plan.HasChanges || plan.Files.Total > 0 // The mode of the app file may differ.
 	p.deps.Actions.RecordAction(ctx, "plan the deploy of "+q.file+" to "+name, "ok", false)
 	return plan, nil
 }
@@ -222,6 +223,7 @@ func (p *Part) checkAppUpload(ctx context.Context, name string, q uploadQuery, u
 type appArchive struct {
 	config.AppHeader
 	manifest files
+	sum      string
 	codeSum  string
 	contents *archive.Contents
 }
@@ -234,7 +236,7 @@ func readAppArchive(ctx context.Context, u *upload, limit int64) (app appArchive
 	if err != nil {
 		return app, err
 	}
-	app.contents = contents
+	app.contents, app.sum = contents, u.sum
 	app.manifest, err = contents.ReadFiles(ctx, []string{config.AppFile}, config.MaxAppFileBytes)
 	if err != nil {
 		return app, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"math"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/archive"
@@ -16,11 +17,8 @@ const maxPlannedFiles = 1000
 
 // compareFiles returns how an upload differs from the archive of the version in use. It lists nothing for a new app.
 func (a *apps) compareFiles(ctx context.Context, app appArchive, used rollout.Version) (api.FileChanges, error) {
-	switch hasSameCode := app.codeSum == used.App.CodeSum; {
-	case used.Number == 0, hasSameCode && app.manifest.sum() == used.App.ManifestSum:
+	if used.Number == 0 || app.sum == used.Sum {
 		return api.FileChanges{}, nil
-	case hasSameCode:
-		return api.FileChanges{Changed: []string{config.AppFile}, Total: 1}, nil
 	}
 	kept, err := a.fetchTemporaryCopy(ctx, app.Name, used)
 	if err != nil {
@@ -33,6 +31,12 @@ func (a *apps) compareFiles(ctx context.Context, app appArchive, used rollout.Ve
 	}
 	difference, err := app.contents.Compare(ctx, older, maxPlannedFiles)
 	return api.FileChanges(difference), err
+}
+
+// changesCode reports whether anything but the app file differs. That includes the modes and folders which the stored
+// CodeSum of a version does not cover.
+func changesCode(changes api.FileChanges) bool {
+	return changes.Total > 1 || changes.Total == 1 && !slices.Contains(changes.Changed, config.AppFile)
 }
 
 // fetchTemporaryCopy gets an intact archive of a version from any node. The caller must close its file.

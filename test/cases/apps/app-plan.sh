@@ -24,6 +24,13 @@ must 0 ship 1 v1
 before=$(live)
 rm "$d/flags/prepared"
 must 0 sv 2 deploy "$d/v1" --plan
+cp -a "$d/v1" "$d/modes"
+chmod -R g+w "$d/modes"/*
+must 0 sv 2 deploy "$d/modes" --plan
+chmod u-w "$d/modes/bin/web"
+mkdir "$d/modes/cache"
+must 3 sv 2 deploy "$d/modes" --plan
+for text in 'differs from' 'changed bin/web' 'added *cache/'; do grep -q "$text" <<<"$said" || wrong "the plan does not show '$text'"; done
 must 3 sv 2 deploy "$d/v2" --plan
 for word in apple cherry mailer; do grep -q $word <<<"$said" || wrong "the plan does not show '$word'"; done
 json=$(sv 2 deploy "$d/v2" --plan -o json 2>/dev/null)
