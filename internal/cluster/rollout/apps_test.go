@@ -41,6 +41,14 @@ func TestAppLeavesOutLostNode(t *testing.T) {
 	})
 }
 
+func TestLeftOutNodeShowsNoProgress(t *testing.T) {
+	r := Rollout{Phase: RolledBack, StartedNodes: 2, LeftOut: []string{"n2"}}
+	r.Subject, r.Nodes, r.To = shopApp, []string{"n1", "n2"}, Version{Number: 1}
+	if lines := strings.Join(r.ProgressLines(), "\n"); !strings.Contains(lines, "n1: changing") || strings.Contains(lines, "n2: ") {
+		t.Errorf("want only the progress of n1:\n%s", lines)
+	}
+}
+
 func TestFinalRolloutIsNotUndone(t *testing.T) {
 	runScenarios(t, 3, func(s *scenario) {
 		s.deployApp()

@@ -26,7 +26,9 @@ func (r *Rollout) ProgressLines() []string {
 	}
 	lines = append(lines, r.warningLines()...)
 	for i, node := range r.Nodes[:r.StartedNodes] {
-		lines = append(lines, node+": changing")
+		if r.takesPart(node) {
+			lines = append(lines, node+": changing")
+		}
 		for _, note := range r.Notes {
 			if note.Node == node && note.Stage == InTurn {
 				lines = append(lines, node+": "+note.Text)
@@ -45,7 +47,7 @@ func (r *Rollout) ProgressLines() []string {
 		lines = append(lines, r.Cause())
 	}
 	for _, node := range slices.Backward(r.Nodes[:r.StartedNodes]) {
-		if r.Phase < Committing && r.isRollbackDue(node) {
+		if r.Phase < Committing && r.takesPart(node) && r.isRollbackDue(node) {
 			lines = append(lines, node+": going back")
 		}
 	}
