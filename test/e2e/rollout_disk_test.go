@@ -201,6 +201,22 @@ func TestMissingArchiveIsRestored(t *testing.T) {
 	awaitVersions(h, "web", "1")
 }
 
+func TestLostArchiveIsReported(t *testing.T) {
+	t.Parallel()
+	c, master, other := newReleasingFleet(t, releasing, "1")
+	defer c.Stop()
+	const file, problem = "state/releases/web/1.archive", "the archive of release 1 of web is missing or damaged"
+	first, second := c.Nodes[master].Host, c.Nodes[other].Host
+	// The size stays right at first, so that neither node restores its archive from the other.
+	first.Write(file, strings.Repeat("x", len(first.Read(file))))
+	removeFile(second, file)
+	first.Write(file, "short")
+	awaitBehind(first, problem)
+	awaitBehind(second, problem)
+	deployVersions(first, "2")
+	second.Until("the problem is gone", func() bool { return !hasProblem(second, doctor.Behind, doctor.Warning, problem) })
+}
+
 func TestCatchUpIsShownAndRetried(t *testing.T) {
 	t.Parallel()
 	prepare := strings.Replace(heldCommand("prepare"), "done; ", "done; test ! -e @DIR@/unready && ", 1)

@@ -158,6 +158,9 @@ func (p *Part) problems() (found []doctor.Problem) {
 			add(doctor.Error, "this node lacks "+title+": "+f.missing, "wait until the node has repaired it")
 		case f.changed != "":
 			add(doctor.Error, "this node does not use "+title+": "+f.changed, f.hint)
+		case p.apps.hasLostArchive(r, h), p.releases.hasLostArchive(r, h):
+			add(doctor.Warning, "the archive of "+title+" is missing or damaged, and this node cannot fetch it",
+				"deploy it again; new nodes and repairs need the archive")
 		}
 		if len(found) > first {
 			identifyBehind(&found[first], r.Subject, p.deps.NodeName)

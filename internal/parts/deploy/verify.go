@@ -164,12 +164,11 @@ func (r *versionStore) restoreArchives() (isIncomplete bool) {
 	}
 	for subject, h := range r.snapshot().Inventories {
 		name, v := subject.Name(), h.Committed
-		if _, isHere := r.deps.Supervisor.Loaded().App(name); r.kind == rollout.App && !isHere {
+		if subject.Kind() != r.kind {
 			continue
 		}
-		if subject.Kind() != r.kind || r.driver.subjectSkipReason(subject) != "" ||
-			!slices.ContainsFunc(h.Retained, v.Is) ||
-			r.hasArchive(name, v) {
+		if !r.lacksCurrentArchive(name, h) {
+			r.unavailable.Delete(name)
 			continue
 		}
 		isIncomplete = true
@@ -178,12 +177,39 @@ func (r *versionStore) restoreArchives() (isIncomplete bool) {
 		if !now.isReady || h.Repair || !rolledOut.Complete().Is(v) {
 			continue // The Adopt task will fetch the archive.
 		}
-		if file, err := r.storeArchive(r.ctx, name, v, "", ""); err == nil {
-			file.Close()
-			r.deps.Log.Info("the node has restored the archive of " + subject.Title(v))
+		file, err := r.storeArchive(r.ctx, name, v, "", "")
+		if err != nil {
+			if before, _ := r.unavailable.Swap(name, v.Sum); before != v.Sum && r.ctx.Err() == nil {
+				r.deps.Log.Info("the node cannot restore the archive of "+subject.Title(v), "error", err)
+			}
+			continue
 		}
+		file.Close()
+		r.unavailable.Delete(name)
+		r.deps.Log.Info("the node has restored the archive of " + subject.Title(v))
 	}
 	return isIncomplete
+}
+
+// lacksCurrentArchive reports whether this node should keep the archive of its committed version, but has no file of
+// the right size.
+func (r *versionStore) lacksCurrentArchive(name string, h rollout.Inventory) bool {
+	if _, isHere := r.deps.Supervisor.Loaded().App(name); r.kind == rollout.App && !isHere {
+		return false
+	}
+	return r.subjectSkipReason(r.subject(name)) == "" && slices.ContainsFunc(h.Retained, h.Committed.Is) &&
+		!r.hasArchive(name, h.Committed)
+}
+
+// hasLostArchive reports whether this node lacks the archive of the version in use, and cannot get it from another
+// node. It returns false during a roll-out, a catch-up or a repair.
+func (r *versionStore) hasLostArchive(last rollout.Rollout, h rollout.Inventory) bool {
+	if last.Subject.Kind() != r.kind || h.Committed.Number == 0 || !last.IsSettled(h) {
+		return false
+	}
+	name := last.Subject.Name()
+	sum, _ := r.unavailable.Load(name)
+	return (sum == h.Committed.Sum || !r.canHavePeers()) && r.lacksCurrentArchive(name, h)
 }
 
 // numberOfFolder returns the release number in a folder name of the form "releases/NUMBER", or 0 for any other

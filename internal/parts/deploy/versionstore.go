@@ -32,6 +32,8 @@ type versionStore struct {
 	offered sync.Map
 	// holders maps the name of a release or an app to a []holder. A stored slice is never modified.
 	holders sync.Map
+	// unavailable maps the name of a release or an app to the sum of the archive that restoreArchives has failed to fetch.
+	unavailable sync.Map
 }
 
 func (r *versionStore) subject(name string) rollout.Subject { return rollout.NewSubject(r.kind, name) }
