@@ -23,7 +23,7 @@ func (c *control) reportUnapplied(ctx context.Context) {
 		return
 	}
 	for _, s := range steps {
-		if problem := s.text("problem"); problem != "" {
+		if problem, _ := s.value("problem").(string); problem != "" {
 			c.fail(exitGeneric, "ERROR: %s", console.Sanitize(s.text("name")+" is not applied: "+problem))
 		}
 		if s.text("action") == reloadAction {
