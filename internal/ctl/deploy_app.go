@@ -152,7 +152,7 @@ func (c *control) showAppPlan(plan record) error {
 		c.printf("code:    the same as in version %d", version)
 	}
 	c.printFileChanges(plan.nested("files"))
-	if plan.value("files") == nil && plan.number("version") > 0 {
+	if plan.value("files") == nil && plan.boolean("code") && plan.number("version") > 0 {
 		c.advisef("this node is too old to list the files that differ: upgrade it, or connect to another node")
 	}
 	for _, line := range plan.strings("replicas") {

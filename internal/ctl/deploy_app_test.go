@@ -159,7 +159,7 @@ func TestDeployPlan(t *testing.T) {
 		isTooOld   bool
 		exit       int
 	}{
-		{plan: `{"version": 7}`, want: "nothing would change", isTooOld: true},
+		{plan: `{"version": 7}`, want: "nothing would change"},
 		{plan: `{"version": 7, "files": {"total": 0}}`, want: "nothing would change"},
 		{plan: `{"version": 7, "changes": true, "code": true}`, want: "differs from version 7", isTooOld: true, exit: 3},
 		{
