@@ -114,7 +114,7 @@ func TestLogSearch(t *testing.T) {
 	tb.until("a time has its lines", `T.find('.l', 'order 360 of') && T.find('.l', 'order 419 of') && !T.find('.l', 'order 359 of') && !T.find('.l', 'order 420 of')`)
 	tb.until("the page says what it went by", `T.find('.log', 'uses the timestamps of the lines')`)
 	tb.clickOn(`T.find('.l', 'order 400 of')`)
-	tb.until("a click shows what is around a line", `T.inPane(T.find('.l.now', 'order 400 of')) && T.find('.l', 'order 395 of') && T.find('.l', 'order 405 of')`)
+	tb.until("a click shows what is around a line", `T.inPane(T.find('.l.now', 'order 400 of')) && T.find('.l', 'order 359 of') && T.find('.l', 'order 420 of')`)
 	tb.click("[data-do=follow]", "")
 	tb.until("it follows again", `T.find('.l', 'order 8639 of') && `+atEnd)
 

@@ -58,6 +58,7 @@ export function LogViewer({ useLog, source, query, starts, filters, prefix, more
     setSelected(match.id);
     if (inContext && (showsMatches || !log.lines.some((l) => l.id === match.id))) await log.loadAround(match);
     if (inContext && showsMatches) showOnlyMatches(false);
+    if (scroll.isFollowing && log.newer) await log.load(); // The user has resumed following during the request.
     scroll.centre((inContext ? log : matches).lines.find((l) => l.id === match.id)?.key);
   });
   const openMatch = (e) => {
