@@ -16,6 +16,7 @@ func replicatedProgram(name string, replicas int) string {
 	return fmt.Sprintf(`[program:%s]
 command=sh -c "sleep 0.2; echo ready; exec sleep 3600"
 ready_check=log:ready
+stopasgroup=true
 redirect_stderr=true
 replicas=%d
 `, name, replicas)
