@@ -19,7 +19,7 @@ const ingressSection = "ingress"
 // DefaultACME is the directory of Let's Encrypt, the default certificate authority.
 const DefaultACME = "https://acme-v02.api.letsencrypt.org/directory"
 
-// nobodyID is the user and group ID of nobody on a host that lacks the account, as many containers do.
+// nobodyID is the fallback user and group ID if the account "nobody" does not exist, as in many containers.
 const nobodyID = 65534
 
 // Ingress is the [ingress] section. A node without the section has the defaults.

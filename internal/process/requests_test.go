@@ -42,8 +42,8 @@ func TestAdoptedChildIsDrained(t *testing.T) {
 	}
 }
 
-// TestDrainSimulation stops a replica repeatedly, amid random events and upgrades in place. The signal must come
-// exactly when the requests, the stop delay of a service and the dependents are all done with.
+// TestDrainSimulation stops a replica repeatedly, between random events and upgrades in place. The stop signal must be
+// sent as soon as the open requests have ended, the stop delay of a service has passed and the dependents have stopped.
 func TestDrainSimulation(t *testing.T) {
 	for seed := *firstDrainSeed; seed < *firstDrainSeed+*drainSeeds; seed++ {
 		random := rand.New(rand.NewPCG(seed, 0))

@@ -44,7 +44,7 @@ func (x *exchange) sendWithRetry(out *http.Request) (*attempt, *failure) {
 	return a, f
 }
 
-// sendForPeer sends the request to the replica that a peer has chosen. What follows a failure is the peer's decision.
+// sendForPeer sends the request to the replica that a peer has chosen. The peer decides whether to retry.
 func (x *exchange) sendForPeer(out *http.Request) (*attempt, *failure) {
 	return x.sendToBest(out, []*replica{x.replica}, anyReplica)
 }

@@ -55,7 +55,7 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 	return table
 }
 
-// absentPrograms returns the programs that the view lacks, because this daemon has heard from none of their nodes.
+// absentPrograms returns the programs that the cluster view lacks, because none of their nodes has connected yet.
 // Their visitors wait for a replica, instead of finding a closed port, 404 or a program with a shorter path.
 func absentPrograms(c clusterState, local localNode, claimants map[string][]string) (programs []route.Program) {
 	for _, r := range c.rollouts {
