@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strconv"
@@ -87,6 +88,9 @@ func (r *versionStore) runCommand(ctx context.Context, c versionCommand, v rollo
 	once.Output = output.write
 	err = r.deps.Children.RunOnce(ctx, once)
 	output.flush()
+	if failure, ok := errors.AsType[*child.OutputError](err); ok {
+		err = fmt.Errorf("%w%s", err, describeMissingTool(r.deps.NodeName, failure.Output))
+	}
 	logErr := log.close()
 	if logErr != nil {
 		r.deps.Log.Warn("the output of "+option+" cannot be kept", "error", logErr)

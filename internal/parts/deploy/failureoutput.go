@@ -33,6 +33,7 @@ func (d *driver) quoteFailure(failure *supervisor.UnhealthyError) string {
 	if text == "" {
 		return ""
 	}
+	text += describeMissingTool(d.deps.NodeName, output)
 	command := "crash "
 	switch p, err := d.deps.Supervisor.Process(name); {
 	case report != nil:
