@@ -104,7 +104,7 @@ APPS ?= django node ruby php go
 
 # takes each app of examples/apps from deploy to undeploy, and counts lost requests. It fails without root or the servers of .ci/install --all-apps
 apps: build
-	@failed=; for app in $(APPS); do for test in "app_lifecycle.py $$app" "app_requests.py $$app 1" "app_requests.py $$app 3"; do \
+	@failed=; for app in $(APPS); do for test in "app_init.py $$app" "app_lifecycle.py $$app" "app_requests.py $$app 1" "app_requests.py $$app 3"; do \
 		GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/$$test || failed="$$failed ($$test)"; \
 	done; done; [ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
 
@@ -162,7 +162,7 @@ lint-go:
 	$(GO) tool -modfile=tools/go.mod staticcheck ./...
 
 LINTER = $(GO) tool -modfile=tools/lint/go.mod
-TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_ansible app_lifecycle app_requests children example_apps hosts network on_call probes waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
+TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call probes waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
 SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/* test/platforms/run test/platforms/*.sh)
 
 lint-scripts:

@@ -37,6 +37,17 @@ var configurationTopic = topic{
 			run:             showFleet,
 		},
 		{
+			name:            "init",
+			completes:       argFile,
+			summary:         "write the supvisors.conf that deploy needs for a project",
+			example:         "--domain shop.example.com",
+			flags:           initFlags,
+			maxArgs:         1,
+			argCountMessage: "takes the folder of one project",
+			validate:        validateInit,
+			run:             initApp,
+		},
+		{
 			name:            "deploy",
 			completes:       argFile,
 			summary:         "roll out a new version of an app or a release to all nodes",

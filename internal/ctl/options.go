@@ -102,7 +102,7 @@ func readOptions(args []string) (options, error) {
 	}
 	o.args = rest
 	o.override(given)
-	if managesContexts(rest) {
+	if needsNoTarget(rest) {
 		o.warnOfUnusedFlags(rest[0], given)
 		return o, nil
 	}

@@ -25,7 +25,7 @@ const (
 
 func (cmd *command) defaultScope() scope {
 	switch cmd.name {
-	case "login", "logout", "context", "help", "passwd", "completion", "open", "quit", "exit", "EOF",
+	case "login", "logout", "context", "help", "passwd", "completion", "open", "quit", "exit", "EOF", "init",
 		"mcp", "token", "secret": // These three dispatch further commands.
 		return scopeClient
 	case "status", "logs", "history", "crashes", "crash", "doctor", "plan", "avail", "version", "local_status",

@@ -52,7 +52,7 @@ func loadTargetOptions(program string, given map[string]string, words []string) 
 		return o, err
 	}
 	o, err := loadOptions("")
-	if err != nil || managesContexts(words) && !hasName {
+	if err != nil || needsNoTarget(words) && !hasName {
 		return o, err // An unreadable file of the system must not prevent a login.
 	}
 	current, currentErr := currentContext()
@@ -76,9 +76,9 @@ func loadTargetOptions(program string, given map[string]string, words []string) 
 	return o, err
 }
 
-// managesContexts reports whether a command line works on the saved contexts instead of a daemon.
-func managesContexts(words []string) bool {
-	return len(words) > 0 && slices.Contains([]string{"login", "logout", "context"}, words[0])
+// needsNoTarget reports whether a command line works on the saved contexts or on local files, instead of a daemon.
+func needsNoTarget(words []string) bool {
+	return len(words) > 0 && slices.Contains([]string{"login", "logout", "context", "init"}, words[0])
 }
 
 func currentContext() (string, error) {
@@ -166,7 +166,7 @@ func unusedAuthorityWarning(saved contexts.Context) string {
 	return ""
 }
 
-// warnOfUnusedFlags warns of the global flags that login, logout and context do not use.
+// warnOfUnusedFlags warns of the global flags that login, logout, context and init do not use.
 func (o *options) warnOfUnusedFlags(command string, given map[string]string) {
 	unused := []string{"serverurl", "username", "password", "token-file"}
 	if command != "login" {

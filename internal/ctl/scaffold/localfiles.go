@@ -1,0 +1,104 @@
+package scaffold
+
+import (
+	"fmt"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// maxSharedPaths is the limit of the option shared.
+const maxSharedPaths = 100
+
+// dataFolders lists the folders in which apps usually write their data.
+var dataFolders = []string{"data", "storage", "uploads", "public/uploads"}
+
+// protectLocalFiles keeps passwords and databases out of the upload, and keeps the hosts' data across deploys. The
+// patterns do not depend on .gitignore, and also cover files that the user creates later.
+func (d *draft) protectLocalFiles() {
+	found := surveyFiles(d.project)
+	for _, folder := range found.virtualEnvs {
+		d.exclude(makePattern(folder))
+	}
+	d.exclude(envFilePatterns...)
+	if len(found.envFiles) > 0 {
+		d.assume("These files may hold passwords, and are not uploaded: %s", strings.Join(found.envFiles, ", "))
+	}
+	if name := d.project.find(".env.production", ".env"); name != "" {
+		d.report.EnvFile = d.project.pathOf(name)
+		d.addTask("Check that the values in %s are those for production.", name)
+	}
+	// The patterns with a hyphen match SQLite's -wal, -shm and -journal files.
+	for _, extension := range databaseExtensions {
+		d.exclude("*"+extension, "*"+extension+"-*")
+	}
+	for _, name := range found.databases {
+		if !isDatabaseName(name) {
+			pattern := makePattern(name)
+			d.exclude(pattern, pattern+"-wal", pattern+"-shm", pattern+"-journal")
+		}
+	}
+	d.shareData(found.listDatabases())
+}
+
+func (d *draft) shareData(databases []string) {
+	for _, folder := range dataFolders {
+		if isDataFolder(d.project, folder, databases) {
+			d.share(folder + "/")
+		}
+	}
+	for _, name := range databases {
+		d.share(name)
+	}
+	if len(d.shared) > maxSharedPaths {
+		d.project.fail(fmt.Errorf("the project has more than %d databases, which shared cannot list: "+
+			"move them into the folder data/, and run init again", maxSharedPaths))
+	}
+	if len(d.shared) == 0 {
+		d.assume("The app keeps no data in its folder. List such paths in shared, or the next deploy loses them.")
+		return
+	}
+	d.assume("The app writes its data only to these shared paths, which outlive deploys: %s", strings.Join(d.shared, ", "))
+	if len(databases) > 0 {
+		d.assume("The hosts start with empty databases. Local database files are not uploaded.")
+	}
+	d.addTask("In a cluster, add nodes=HOST to [app:%s], because each host has its own copy of the data.", d.report.App)
+}
+
+// isDataFolder reports whether a folder is meant for data, and has no code. Later deploys do not update a shared folder.
+func isDataFolder(p *project, folder string, databases []string) bool {
+	if p.isFile(folder) || p.git.FindIgnored(path.Dir(folder)+"/any", false) != "" {
+		return false
+	}
+	entries, _ := fs.ReadDir(p.files, folder) // The app may create the folder when it starts.
+	for _, entry := range entries {
+		name := folder + "/" + entry.Name()
+		isDatabase := slices.ContainsFunc(databases, func(db string) bool { return strings.HasPrefix(name+"-", db+"-") })
+		if !isDatabase && !strings.HasPrefix(entry.Name(), ".") && p.git.FindIgnored(name, entry.IsDir()) == "" {
+			return false
+		}
+	}
+	// A database that the code names without a folder may lie here too.
+	mayHaveDatabase := slices.ContainsFunc(databases, func(db string) bool {
+		return path.Dir(db) == folder || !p.isFile(db) && p.isFolder(folder)
+	})
+	return mayHaveDatabase || p.git.FindIgnored(folder+"/any", false) != ""
+}
+
+// share adds a file, or a folder with a final slash, to the option shared, unless a shared folder contains it.
+func (d *draft) share(name string) {
+	covers := func(other string) bool { return strings.HasSuffix(other, "/") && strings.HasPrefix(name, other) }
+	if slices.ContainsFunc(d.shared, covers) {
+		return
+	}
+	if regexp.MustCompile(`[,\pC\x{fffd}]|\pZ[;#]|^\pZ|\pZ$`).MatchString(name) {
+		d.project.fail(fmt.Errorf("the option shared cannot list the database %q: "+
+			"give it a name without punctuation, and run init again", name))
+	}
+	if strings.HasSuffix(name, "/") {
+		d.shared = slices.DeleteFunc(d.shared, func(other string) bool { return strings.HasPrefix(other, name) })
+	}
+	d.shared = appendNew(d.shared, name)
+}

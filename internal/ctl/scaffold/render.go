@@ -1,0 +1,104 @@
+package scaffold
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// emptyPlaceholder expands to nothing. The file's syntax has no other way to write ; or # after a space.
+const emptyPlaceholder = "%(here).0s"
+
+// fileText builds the text of an app file.
+type fileText struct{ bytes.Buffer }
+
+func (f *fileText) addLine(format string, args ...any) { fmt.Fprintf(f, format+"\n", args...) }
+
+// addOption adds an option below its comment, unless the value is empty.
+func (f *fileText) addOption(name, value, comment string) {
+	if value == "" {
+		return
+	}
+	if comment != "" {
+		f.addLine("# %s", comment)
+	}
+	if strings.Contains(value, emptyPlaceholder) {
+		f.addLine("# %s expands to nothing, and keeps the next character from starting a comment.", emptyPlaceholder)
+	}
+	f.addLine("%s=%s", name, value)
+}
+
+func (d *draft) render() []byte {
+	var exclude []string
+	for _, pattern := range d.restored {
+		exclude = append(exclude, "!"+pattern)
+	}
+	// Later patterns win, so a restored folder brings back no password and no database.
+	exclude = append(exclude, d.excluded...)
+
+	var f fileText
+	f.addLine("[app:%s]", d.report.App)
+	f.addOption("shell", "true", "Commands run in /bin/sh. Write %% for a percent sign.")
+	f.addOption("gitignore", "true", "A deploy leaves out what Git ignores, and these patterns. A ! brings files back.")
+	f.addOption("exclude", escapePercent(strings.Join(exclude, ",")), "")
+	f.addOption("environment", strings.Join(d.environment, ","), "A staging file that renames the app must repeat this.")
+	f.addOption("prepare", escapeCommand(strings.Join(d.prepare, " && ")), "Each host runs this before a version starts.")
+	f.addOption("prepare_once", escapeCommand(d.prepareOnce), "One host runs this in each deploy.")
+	f.addOption("shared", escapePercent(strings.Join(d.shared, ",")),
+		"These paths outlive deploys. Each host has its own copy, so in a cluster add nodes=HOST.")
+	for _, p := range d.programs {
+		f.addLine("\n[program:%s]", p.name)
+		f.addOption("command", escapeCommand(p.command), "")
+		switch {
+		case p.name == webProgram:
+			f.addOption("port", "auto", "The server must listen on $PORT.")
+			f.addOption("domain", escapePercent(d.formatDomains()), "")
+			f.addOption("ready_check", "tcp://127.0.0.1:%(port)d",
+				"A URL such as http://127.0.0.1:%(port)d/health also catches a version that listens but fails.")
+		case regexp.MustCompile(`\$\{?PORT\b`).MatchString(p.command):
+			f.addOption("port", "auto", "")
+		}
+	}
+	return f.Bytes()
+}
+
+func (d *draft) formatDomains() string {
+	var entries []string
+	for _, entry := range d.domains {
+		entries = append(entries, strings.TrimPrefix(entry.URL(), "https://"))
+	}
+	return strings.Join(entries, ",")
+}
+
+func escapePercent(text string) string { return strings.ReplaceAll(text, "%", "%%") }
+
+// escapeCommand returns an option value that means the same to the shell as line. In the file, a ; or # after white
+// space would start a comment.
+func escapeCommand(line string) string {
+	const quotes = "'\"`(){}"
+	line = escapePercent(line)
+	var escaped strings.Builder
+	copied := 0
+	for _, match := range regexp.MustCompile(`[\s\v\pZ\x1c-\x1f\x85]+[;#]`).FindAllStringIndex(line, -1) {
+		start, sign := match[0], match[1]-1
+		before, space, after := line[:start], line[start:sign], line[sign:]
+		escaped.WriteString(line[copied:start])
+		copied = sign
+		mayBeQuoted := strings.ContainsAny(before, quotes) && strings.ContainsAny(after, quotes)
+		if mayBeQuoted || strings.HasSuffix(before, `\`) || strings.Trim(space, " \t") != "" {
+			escaped.WriteString(space + emptyPlaceholder)
+		} else if line[sign] == '#' {
+			return escaped.String() // The rest is a comment for the shell too.
+		}
+	}
+	return escaped.String() + line[copied:]
+}
+
+// QuoteWord quotes a file name for the shell, if that is necessary.
+func QuoteWord(word string) string {
+	if regexp.MustCompile(`^[\w./-]+$`).MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
