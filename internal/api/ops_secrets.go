@@ -20,6 +20,7 @@ import (
 
 const (
 	secretSetMethod    = "ops.secret_set"
+	secretImportMethod = "ops.secret_import"
 	secretListMethod   = "ops.secret_list"
 	secretRemoveMethod = "ops.secret_remove"
 )
@@ -52,6 +53,18 @@ func (o *operations) secretMethods() []rpc.Method {
 			Params: []rpc.Param{applicationParam, variable, value},
 			Result: change,
 			Fn:     o.setSecret,
+		},
+		{
+			Name:   secretImportMethod,
+			Doc:    "Set all variables of a dotenv file as secrets of an app, or none of them. Other secrets stay.",
+			Access: rpc.Act,
+			Params: []rpc.Param{
+				applicationParam,
+				{Name: "text", Kind: rpc.String, Secret: true, Doc: "the content of the file"},
+				{Name: "path", Kind: rpc.String, Optional: true, Default: ".env", Doc: "name of the file in messages"},
+			},
+			Result: rpc.Result{Kind: rpc.Struct, Doc: "the names that were set", Type: SecretImport{}},
+			Fn:     o.importSecrets,
 		},
 		{
 			Name:   secretListMethod,
@@ -100,43 +113,64 @@ func secretKey(a rpc.Args) settings.Key {
 	return settings.Key{Application: a.String(0), Kind: settings.Secret, Name: a.String(1)}
 }
 
-// DescribeChangedSecret names the secret that a successful call has changed. It returns "" for other methods.
+// DescribeChangedSecret names the secrets that a successful call has changed. It returns "" for other methods.
 func DescribeChangedSecret(m *rpc.Method, a rpc.Args) string {
-	if m.Name != secretSetMethod && m.Name != secretRemoveMethod {
-		return ""
+	switch m.Name {
+	case secretSetMethod, secretRemoveMethod:
+		return "secret " + secretKey(a).Name
+	case secretImportMethod:
+		return describeImportedSecrets(a.String(1))
 	}
-	return "secret " + secretKey(a).Name
+	return ""
 }
 
-// changeSecret stores a secret or its removal, and waits until all nodes that are up have it on disk.
+// changeSecret checks and stores a secret or its removal.
 func (o *operations) changeSecret(ctx context.Context, r settings.Record) (any, error) {
 	app := r.Application
-	view, err := o.viewForSecrets(ctx, app)
+	view, isDeployed, err := o.admitSecretChange(ctx, app)
 	if err != nil {
-		return nil, err
-	}
-	isDeployed := o.isAppDeployed(view, app)
-	if err := o.authorizeSecretChange(ctx, app, isDeployed); err != nil {
 		return nil, err
 	}
 	if err := settings.CheckSecret(r); err != nil {
 		return nil, rpc.NewFault(rpc.IncorrectParameters, err.Error())
 	}
-	change, records := SecretChange{IsDeployed: isDeployed}, []settings.Record{r}
-	if r.Name == settings.OwnCertificate && !r.IsRemoved {
-		records, change.Covered, err = o.prepareOwnCertificate(ctx, r)
-		if err != nil {
-			return nil, err
-		}
-	}
 	_, exists := view.Settings.Get(r.Key)
 	if r.IsRemoved && !exists && (o.rollouts == nil || !o.rollouts.HasDisplacedSecret(ctx, app, r.Name)) {
 		return nil, rpc.NewFault(rpc.BadName, app+" has no secret "+r.Name)
 	}
-	if _, err := o.scheduler.Ask(ctx, cluster.ChangeSettings{Records: records}); err != nil {
+	covered, err := o.storeSecrets(ctx, r)
+	if err != nil {
 		return nil, err
 	}
-	return change, nil
+	return SecretChange{IsDeployed: isDeployed, Covered: covered}, nil
+}
+
+// admitSecretChange returns an error unless the caller may change the secrets of an app.
+func (o *operations) admitSecretChange(ctx context.Context, app string) (view *cluster.View, isDeployed bool, err error) {
+	view, err = o.viewForSecrets(ctx, app)
+	if err != nil {
+		return nil, false, err
+	}
+	isDeployed = o.isAppDeployed(view, app)
+	return view, isDeployed, o.authorizeSecretChange(ctx, app, isDeployed)
+}
+
+// storeSecrets makes one change of the settings, which each node receives and saves as a whole, and waits until all
+// nodes that are up have it on disk. It returns the names that a certificate among the secrets covers.
+func (o *operations) storeSecrets(ctx context.Context, secrets ...settings.Record) (covered []string, err error) {
+	var change cluster.ChangeSettings
+	for _, r := range secrets {
+		records := []settings.Record{r}
+		if r.Name == settings.OwnCertificate && !r.IsRemoved {
+			records, covered, err = o.prepareOwnCertificate(ctx, r)
+			if err != nil {
+				return nil, err
+			}
+		}
+		change.Records = append(change.Records, records...)
+	}
+	_, err = o.scheduler.Ask(ctx, change)
+	return covered, err
 }
 
 // isAppDeployed reports whether any node has a version of the app.

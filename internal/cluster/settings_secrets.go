@@ -20,16 +20,15 @@ func (s *settingsStore) unsharedKinds() []settings.Kind {
 	return nil
 }
 
-// checkNewSecrets returns an error if the cluster cannot take one of the secrets among the records.
+// checkNewSecrets returns an error if the cluster cannot take all the secrets among the records.
 func (s *settingsStore) checkNewSecrets(records []settings.Record) error {
-	for _, r := range matching(records, settings.Record.HasSecret) {
-		if s.cfg.WithholdsSecrets {
-			return fault(Failed, "the cluster takes no secrets, because any host could read them from its nodes: "+
-				"set the same cluster_secret on all nodes, or give them certificates for TLS")
-		}
-		if err := s.current.CheckSecretFits(r); err != nil {
-			return fault(Failed, "%s", err)
-		}
+	secrets := matching(records, settings.Record.HasSecret)
+	if len(secrets) > 0 && s.cfg.WithholdsSecrets {
+		return fault(Failed, "the cluster takes no secrets, because any host could read them from its nodes: "+
+			"set the same cluster_secret on all nodes, or give them certificates for TLS")
+	}
+	if err := s.current.CheckSecretFits(secrets...); err != nil {
+		return fault(Failed, "%s", err)
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ var accessTopic = topic{
 			example:    "list shop",
 			maxArgs:    unlimited,
 			passesArgs: true,
-			verbs:      []string{"set", "list", "rm"},
+			verbs:      []string{"set", "import", "list", "rm"},
 			findVerb:   findSecretVerb,
 			run:        manageSecrets,
 		},

@@ -23,6 +23,16 @@ func findSecretVerb(word string) *command {
 			run:             setSecret,
 		},
 		{
+			name:            "import",
+			completes:       argFile,
+			summary:         "set all variables of a dotenv file as secrets, or none",
+			example:         "shop .env",
+			minArgs:         2,
+			maxArgs:         2,
+			argCountMessage: "takes an app and a dotenv file, or - for standard input",
+			run:             importSecrets,
+		},
+		{
 			name:            "list",
 			summary:         "list the names of an app's secrets",
 			example:         "shop",
@@ -54,27 +64,35 @@ func manageSecrets(ctx context.Context, c *control, in *invocation) error {
 			return c.runCommand(ctx, verb, in.names[1:])
 		}
 	}
-	c.failOnStderr(exitInvalidArgs, "secret: takes set, list or rm")
+	c.failOnStderr(exitInvalidArgs, "secret: takes set, import, list or rm")
 	return nil
 }
 
 // ownCertificateSecret is the secret that the ingress gets in place of the programs.
 const ownCertificateSecret = "SUPVISORS_CERTIFICATE"
 
-func setSecret(ctx context.Context, c *control, in *invocation) error {
-	app, name := in.names[0], in.names[1]
-	switch {
-	case strings.Contains(app+name, "="): // The audit log would record the value as a part of the name.
-		c.failOnStderr(exitInvalidArgs, "%s: give only the name, and pass the value on standard input", in.name)
-		return nil
-	case !c.endpoint().IsPrivate():
+// checkSecretConnection reports whether a command may read and send values. It prints the reason if not.
+func (c *control) checkSecretConnection(ctx context.Context, in *invocation) (bool, error) {
+	if !c.endpoint().IsPrivate() {
 		c.failOnStderr(exitGeneric, "%s: the value would cross the network unencrypted: "+
 			"use TLS (https://), localhost or the Unix socket", in.name)
-		return nil
+		return false, nil
 	}
 	// The input can be read only once, so a prompt for a login must come first.
-	if err := c.call(ctx, "ops.secret_list", nil, app); err != nil {
-		return c.reportPlainly(in, err)
+	if err := c.call(ctx, "ops.secret_list", nil, in.names[0]); err != nil {
+		return false, c.reportPlainly(in, err)
+	}
+	return true, nil
+}
+
+func setSecret(ctx context.Context, c *control, in *invocation) error {
+	app, name := in.names[0], in.names[1]
+	if strings.Contains(app+name, "=") { // The audit log would record the value as a part of the name.
+		c.failOnStderr(exitInvalidArgs, "%s: give only the name, and pass the value on standard input", in.name)
+		return nil
+	}
+	if ok, err := c.checkSecretConnection(ctx, in); !ok {
+		return err
 	}
 	input, err := c.readSecret(ctx, name)
 	if err != nil {
@@ -131,17 +149,22 @@ func (c *control) readSecret(ctx context.Context, name string) (string, error) {
 		}
 		return value, err
 	}
+	return readUpTo(ctx, c.console.Input(), maxSecretInput)
+}
+
+// readUpTo reads at most limit bytes. Ctrl-C ends the wait for them.
+func readUpTo(ctx context.Context, r io.Reader, limit int64) (string, error) {
 	var input []byte
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		input, err = io.ReadAll(io.LimitReader(c.console.Input(), maxSecretInput))
+		input, err = io.ReadAll(io.LimitReader(r, limit))
 		done <- err
 	}()
 	select {
 	case err := <-done:
 		if err != nil {
-			return "", fmt.Errorf("read the value: %w", err)
+			return "", fmt.Errorf("read the input: %w", err)
 		}
 		return string(input), nil
 	case <-ctx.Done():

@@ -64,7 +64,7 @@ var methodRules = func() map[string]methodRule {
 	add(methodRule{role: rpc.Act, reachesOtherNodes: true},
 		"supvisors.start_application", "supvisors.stop_application", "supvisors.restart_application",
 		"supvisors.start_process", "supvisors.stop_process", "supvisors.restart_process", "supvisors.start_args",
-		"supvisors.conciliate", "supvisors.restart_sequence", "ops.secret_set", "ops.secret_remove")
+		"supvisors.conciliate", "supvisors.restart_sequence", "ops.secret_set", "ops.secret_import", "ops.secret_remove")
 
 	add(methodRule{role: rpc.Admin},
 		"supervisor.reloadConfig", "supervisor.reloadGroup", "supervisor.addProcessGroup",

@@ -197,7 +197,8 @@ func TestMethodAuthorization(t *testing.T) {
 		t.Fatalf("the daemon has %d methods, but methodRules has %d", len(methods), len(methodRules))
 	}
 	canBeForwarded := func(method string) bool {
-		return method != "ops.on" && method != "system.multicall" && method != "ops.secret_set"
+		return method != "ops.on" && method != "system.multicall" && method != "ops.secret_set" &&
+			method != "ops.secret_import"
 	}
 
 	for _, a := range accountsOf(guarded.Host) {

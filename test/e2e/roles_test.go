@@ -56,7 +56,7 @@ func TestRoles(t *testing.T) {
 			if method == "ops.on" || method == "system.multicall" {
 				continue
 			}
-			if method == "ops.secret_set" {
+			if method == "ops.secret_set" || method == "ops.secret_import" {
 				// A secret is never forwarded, so the call fails as a whole for every role.
 				if got := codeOf(client.Call(t.Context(), "ops.on", nil, "all", method, nine)); got != want {
 					t.Errorf("%s by ops.on as %s: %d, want %d", method, user, got, want)

@@ -125,6 +125,7 @@ var traits = map[string]Traits{
 	"ops.undeploy":       {},
 	"ops.secret_list":    {IsReadOnly: true},
 	"ops.secret_set":     {UsesXML: true, CarriesSecret: true}, // The base64 values of XML-RPC can carry any bytes.
+	"ops.secret_import":  {UsesXML: true, CarriesSecret: true},
 	"ops.secret_remove":  {},
 
 	// Nodes and leases.

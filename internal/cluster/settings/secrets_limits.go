@@ -3,6 +3,8 @@ package settings
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 )
 
@@ -11,7 +13,7 @@ import (
 const (
 	maxSecretNameBytes    = 128
 	maxSecretBytes        = 64 << 10
-	maxAppSecretNames     = 500
+	MaxAppSecretNames     = 500
 	maxAppSecretBytes     = 512 << 10
 	maxClusterSecretNames = 5000
 	maxClusterSecretBytes = 4 << 20
@@ -36,40 +38,66 @@ func CheckSecret(r Record) error {
 	return nil
 }
 
-// CheckSecretFits returns an error if a secret would exceed the limits of its app or of the cluster. The Certificates
-// do not count: they have limits of their own, so that neither can crowd out the other.
-func (s Set) CheckSecretFits(added Record) error {
-	if added.Application == Certificates {
+// CheckSecretFits returns an error if the added secrets together would exceed the limits of an app or of the cluster.
+// The Certificates do not count: they have limits of their own, so that neither can crowd out the other.
+func (s Set) CheckSecretFits(added ...Record) error {
+	growth := map[string]secretUsage{}
+	for _, r := range added {
+		old, isKnown := s.byApplication[r.Application][r.Key]
+		change := secretUsage{bytes: len(r.Secret) - len(old.Secret)}
+		if !isKnown {
+			change.names = 1
+		}
+		growth[r.Application] = growth[r.Application].plus(change)
+	}
+	delete(growth, Certificates)
+	if len(growth) == 0 {
 		return nil
 	}
-	appNames, appBytes := 1, len(added.Secret)
-	clusterNames, clusterBytes := appNames, appBytes
-	for _, records := range s.byApplication {
-		for key, r := range records {
-			if key.Kind != Secret || key == added.Key || key.Application == Certificates {
-				continue
-			}
-			clusterNames++
-			clusterBytes += len(r.Secret)
-			if key.Application == added.Application {
-				appNames++
-				appBytes += len(r.Secret)
-			}
+	var cluster secretUsage
+	for app := range s.byApplication {
+		if app != Certificates {
+			cluster = cluster.plus(s.measureSecrets(app))
 		}
 	}
+	for _, app := range slices.Sorted(maps.Keys(growth)) {
+		cluster = cluster.plus(growth[app])
+		if err := checkSecretUsage(app, growth[app], s.measureSecrets(app).plus(growth[app]), cluster); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// secretUsage is the number and the total size of some secrets.
+type secretUsage struct{ names, bytes int }
+
+func (u secretUsage) plus(other secretUsage) secretUsage {
+	return secretUsage{names: u.names + other.names, bytes: u.bytes + other.bytes}
+}
+
+func (s Set) measureSecrets(app string) (usage secretUsage) {
+	for key, r := range s.byApplication[app] {
+		if key.Kind == Secret {
+			usage = usage.plus(secretUsage{names: 1, bytes: len(r.Secret)})
+		}
+	}
+	return usage
+}
+
+// checkSecretUsage compares the usage of an app and of the cluster, which include the growth, with the limits.
+func checkSecretUsage(app string, growth, own, cluster secretUsage) error {
 	// Concurrent changes on several nodes can exceed a limit. A user must then still be able to replace a secret.
-	old, isKnown := s.byApplication[added.Application][added.Key]
-	grows := len(added.Secret) > len(old.Secret)
 	switch {
-	case grows && appBytes > maxAppSecretBytes:
-		return fmt.Errorf("the secrets of %s would exceed %d KiB: remove some", added.Application, maxAppSecretBytes>>10)
-	case grows && clusterBytes > maxClusterSecretBytes:
+	case growth.bytes > 0 && own.bytes > maxAppSecretBytes:
+		return fmt.Errorf("the secrets of %s would exceed %d KiB: remove some", app, maxAppSecretBytes>>10)
+	case growth.bytes > 0 && cluster.bytes > maxClusterSecretBytes:
 		return fmt.Errorf("the secrets of all apps would exceed %d MiB: remove some", maxClusterSecretBytes>>20)
-	case !isKnown && appNames > maxAppSecretNames:
-		return fmt.Errorf("%s has used %d names for secrets, including removed ones: reuse a name",
-			added.Application, maxAppSecretNames)
-	case !isKnown && clusterNames > maxClusterSecretNames:
-		return fmt.Errorf("all apps together have used %d names for secrets, including removed ones: "+
+	case growth.names > 0 && own.names > MaxAppSecretNames:
+		return fmt.Errorf("%s would use more than %d names for secrets, including removed ones: reuse a name",
+			app, MaxAppSecretNames)
+	case growth.names > 0 && cluster.names > maxClusterSecretNames:
+		return fmt.Errorf("all apps together would use more than %d names for secrets, including removed ones: "+
 			"reuse a name, or undeploy an app", maxClusterSecretNames)
 	}
 	return nil

@@ -55,6 +55,9 @@ func TestCheckSecretFits(t *testing.T) {
 		if err := NewSet(all[1:]).CheckSecretFits(all[0]); !strings.Contains(fmt.Sprint(err), tt.want) {
 			t.Errorf("the first secret beyond %s: %v", tt.want, err)
 		}
+		if err := NewSet(nil).CheckSecretFits(all...); !strings.Contains(fmt.Sprint(err), tt.want) {
+			t.Errorf("secrets that only together exceed %s: %v", tt.want, err)
+		}
 		if err := NewSet(all).CheckSecretFits(all[0]); err != nil {
 			t.Errorf("a replacement beyond %s: %v", tt.want, err)
 		}

@@ -1,0 +1,120 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/auth"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/config/envfile"
+	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// maxImportMessages limits the errors, the warnings and the recorded names of one import.
+const maxImportMessages = 20
+
+// SecretImport is the result of ops.secret_import.
+type SecretImport struct {
+	IsDeployed bool     `xmlrpc:"deployed"`
+	Names      []string `xmlrpc:"names"`
+	Warnings   []string `xmlrpc:"warnings,omitempty"`
+}
+
+func (o *operations) importSecrets(ctx context.Context, a rpc.Args) (any, error) {
+	if err := auth.RequirePrivateConnection(ctx); err != nil {
+		return nil, err
+	}
+	app, path := a.String(0), fmt.Sprintf("%.200s", a.String(2))
+	_, isDeployed, err := o.admitSecretChange(ctx, app)
+	if err != nil {
+		return nil, err
+	}
+	records, warnings, err := parseSecretFile(app, path, a.String(1))
+	if err != nil {
+		return nil, err
+	}
+	if _, err := o.storeSecrets(ctx, records...); err != nil {
+		return nil, err
+	}
+	return SecretImport{IsDeployed: isDeployed, Names: namesOfSecrets(records), Warnings: warnings}, nil
+}
+
+// parseSecretFile returns the secrets in a dotenv file, sorted by name. Its messages name lines but never quote them,
+// because even an apparent name can be a part of a value.
+func parseSecretFile(app, path, text string) (records []settings.Record, warnings []string, err error) {
+	refuse := func(reasons ...string) error {
+		return rpc.NewFault(rpc.IncorrectParameters, strings.Join(reasons, "\n")+"\nno secret was changed")
+	}
+	if len(text) > envfile.MaxSize {
+		return nil, nil, refuse(fmt.Sprintf("%s is larger than %d MiB: name a dotenv file", path, envfile.MaxSize>>20))
+	}
+	variables, mistakes := envfile.ParseStrictly(text)
+	latest := map[string]envfile.Variable{}
+	var doubts []envfile.Warning
+	for _, v := range variables {
+		if doubt := describeDoubtfulVariable(v, latest[v.Name].Line); doubt != "" && len(doubts) < maxImportMessages {
+			doubts = append(doubts, envfile.Warning{Line: v.Line, Text: doubt})
+		}
+		latest[v.Name] = v
+		if len(latest) > settings.MaxAppSecretNames {
+			return nil, nil, refuse(fmt.Sprintf("%s has too many variables: an app can have %d names for secrets",
+				path, settings.MaxAppSecretNames))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(latest)) {
+		r := settings.Record{
+			Key:    settings.Key{Application: app, Kind: settings.Secret, Name: name},
+			Secret: secret.String(latest[name].Value),
+		}
+		if err := settings.CheckSecret(r); err != nil {
+			mistake := envfile.Warning{Line: latest[name].Line, Text: err.Error() + ", or remove the line"}
+			mistakes = append(mistakes, mistake)
+		}
+		// Without copies, each stored secret would keep the whole file in memory.
+		r.Name, r.Secret = strings.Clone(name), secret.String(strings.Clone(r.Secret.Reveal()))
+		records = append(records, r)
+	}
+	switch {
+	case len(mistakes) > 0:
+		slices.SortStableFunc(mistakes, func(a, b envfile.Warning) int { return a.Line - b.Line })
+		return nil, nil, refuse(envfile.Describe(path, mistakes, maxImportMessages)...)
+	case len(records) == 0:
+		return nil, nil, refuse(path + " has no variables: write one NAME=value on each line")
+	}
+	return records, envfile.Describe(path, doubts, maxImportMessages), nil
+}
+
+// describeDoubtfulVariable returns a warning about an assignment, or "". earlierLine is 0 for a new name.
+func describeDoubtfulVariable(v envfile.Variable, earlierLine int) string {
+	switch {
+	case earlierLine > 0:
+		return fmt.Sprintf("line %d sets the same variable; the later value is used", earlierLine)
+	case v.Value == "":
+		return "the value is empty, so the programs get an empty variable"
+	case strings.Contains(v.Value, "${") && !strings.HasPrefix(v.Literal, "'"):
+		return "a reference such as ${NAME} is stored as it is written, and is not expanded"
+	}
+	return ""
+}
+
+func namesOfSecrets(records []settings.Record) (names []string) {
+	for _, r := range records {
+		names = append(names, r.Name)
+	}
+	return names
+}
+
+// describeImportedSecrets names the secrets of a file that ops.secret_import has accepted.
+func describeImportedSecrets(text string) string {
+	records, _, _ := parseSecretFile("", "", text)
+	shown := records[:min(len(records), maxImportMessages)]
+	description := "secrets " + strings.Join(namesOfSecrets(shown), ", ")
+	if len(records) > len(shown) {
+		description += fmt.Sprintf(" and %d more", len(records)-len(shown))
+	}
+	return description
+}

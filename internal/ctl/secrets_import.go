@@ -1,0 +1,87 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// maxSecretFileBytes is the daemon's limit for a dotenv file.
+const maxSecretFileBytes = 2 << 20
+
+func importSecrets(ctx context.Context, c *control, in *invocation) error {
+	app, path := in.names[0], in.names[1]
+	if ok, err := c.checkSecretConnection(ctx, in); !ok {
+		return err
+	}
+	text, err := c.readSecretFile(ctx, path)
+	if err != nil {
+		return c.reportPlainly(in, err)
+	}
+	if path == "-" {
+		path = "stdin"
+	}
+	result, err := c.callRecord(ctx, "ops.secret_import", app, []byte(text), path)
+	switch {
+	case isFault(err, rpc.UnknownMethod): // A call of ops.secret_set for each value could stop halfway.
+		c.failOnStderr(exitUnimplemented, "%s: the daemon is too old to set several secrets at once, so no secret "+
+			"was changed: upgrade the daemon, or use secret set for each value", in.name)
+		return nil
+	case isFault(err, rpc.IncorrectParameters):
+		for line := range strings.SplitSeq(errorReason(err), "\n") {
+			c.failOnStderr(exitGeneric, "%s: %s", in.name, line)
+		}
+		return nil
+	case err != nil:
+		return c.reportPlainly(in, err)
+	}
+	for _, warning := range result.strings("warnings") {
+		c.notef("warning: %s", warning)
+	}
+	names, noun := result.strings("names"), "secrets"
+	if len(names) == 1 {
+		noun = "secret"
+	}
+	c.printf("%s: %d %s set: %s", app, len(names), noun, console.Sanitize(strings.Join(names, ", ")))
+	if result.boolean("deployed") {
+		c.printf("to apply the change to running programs, run: supervisorctl restart --rolling %s", app)
+	} else {
+		c.printf("no app of this name is deployed yet; to start it with its secrets, run: supervisorctl deploy")
+	}
+	return nil
+}
+
+// readSecretFile returns the text of a dotenv file in UTF-8. The path "-" is the standard input.
+func (c *control) readSecretFile(ctx context.Context, path string) (string, error) {
+	input := c.console.Input()
+	if path != "-" {
+		file, err := os.Open(path)
+		if err != nil && strings.Contains(path, "=") { // The error would quote a value.
+			return "", errors.New("the last argument is not a readable file: put the NAME=value lines into a file")
+		}
+		if err != nil {
+			return "", err
+		}
+		defer file.Close()
+		input = file
+	} else if c.interactive || c.console.InputIsTerminal() {
+		return "", errors.New("- reads the standard input: pipe a dotenv file into the command, or name the file")
+	}
+	text, err := readUpTo(ctx, input, maxSecretFileBytes+1)
+	if err != nil {
+		return "", err
+	}
+	if len(text) > maxSecretFileBytes {
+		return "", fmt.Errorf("the file is larger than %d MiB: name a dotenv file", maxSecretFileBytes>>20)
+	}
+	text, _, err = decodeSecret(text)
+	if err != nil {
+		return "", errors.New("the file has a NUL byte or damaged UTF-16, so no secret was changed: save it as UTF-8")
+	}
+	return text, nil
+}
