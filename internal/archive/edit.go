@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path"
+	"time"
 )
 
 // Size is the number of regular files in a folder or an archive, and their total length when they are unpacked.
@@ -27,7 +29,9 @@ type Inspection struct {
 	// Path is the path that the wanted file has in the archive, or would have.
 	Path string
 	// Content is the beginning of that file. It is nil if the archive has no such regular file.
-	Content []byte
+	Content  []byte
+	Mode     fs.FileMode
+	Modified time.Time
 }
 
 // Inspect measures an archive, and reads at most maxBytes of the file that Unpack would put at the top of the new
@@ -36,7 +40,7 @@ func Inspect(ctx context.Context, archive *os.File, name string, maxBytes int64)
 	var finder topFinder
 	result := Inspection{Path: name}
 	// Only the last entry shows whether the archive has a top-level folder, so there are two candidates.
-	candidates := map[string][]byte{}
+	candidates := map[string]File{}
 	entries := 0
 	err := readEntries(ctx, archive, func(e entry) (err error) {
 		if err := e.validate(); err != nil {
@@ -50,14 +54,17 @@ func Inspect(ctx context.Context, archive *os.File, name string, maxBytes int64)
 		finder.observe(e)
 		at := path.Clean(e.name)
 		if e.mode.IsRegular() && !e.isHardLink && (at == name || at == path.Join(finder.top, name)) {
-			candidates[at], err = io.ReadAll(io.LimitReader(e.content, maxBytes))
+			file := File{Mode: e.mode, Modified: e.modified}
+			file.Content, err = io.ReadAll(io.LimitReader(e.content, maxBytes))
+			candidates[at] = file
 		}
 		return err
 	})
 	if !finder.hasNoTop {
 		result.Path = path.Join(finder.top, name)
 	}
-	result.Content = candidates[result.Path]
+	file := candidates[result.Path]
+	result.Content, result.Mode, result.Modified = file.Content, file.Mode, file.Modified
 	return result, err
 }
 

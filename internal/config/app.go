@@ -54,6 +54,8 @@ type App struct {
 	Soak        time.Duration
 	Exclude     []string
 	Gitignore   GitignoreMode
+	// Context names a saved login. The daemon never uses it; see MergedApp.
+	Context string
 	// NeedsAccount is true for a draft whose AppAccount does not exist yet. UID and GID are then placeholders.
 	NeedsAccount bool
 	// Users has the IDs of the users of the app and its programs, except root and the daemon's user.
@@ -90,6 +92,9 @@ func (a *App) options(*section) []option {
 		newOption("gitignore", "true",
 			"whether deploy leaves out the files that Git ignores; if not set, deploy uploads and names them",
 			&a.Gitignore, parseGitignoreMode).withoutDefault().open(),
+		manualOption(contextKey, "production",
+			"the saved login that supervisorctl uses for the app, unless a flag or SUPVISORS_LOGIN names a server",
+			&a.Context).withoutDefault().open(),
 	}, a.versionOptions())
 }
 

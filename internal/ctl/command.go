@@ -104,6 +104,8 @@ type command struct {
 	originalRejectsExtraArgs bool
 	// validate checks the arguments without the server. It returns nil if it finds no mistake.
 	validate func(in *invocation) *usageError
+	// readInput reads local files before the server is chosen. It returns false after printing why it cannot.
+	readInput func(ctx context.Context, c *control, in *invocation) (bool, error)
 
 	// check tests the server before run is called. It returns false after printing why the command cannot run.
 	check func(ctx context.Context, c *control) (bool, error)

@@ -58,6 +58,7 @@ var configurationTopic = topic{
 			check:           checkForStatus,
 			run:             deploy,
 			validate:        validateDeploy,
+			readInput:       readDeployInput,
 		},
 		{
 			name:            "rollback",

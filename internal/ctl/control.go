@@ -45,6 +45,10 @@ type control struct {
 	out, errOut io.Writer
 	console     *console.Console
 	commands    commandTable
+	// optionsOutsideApp holds the options that enterAppContext has replaced, or nil.
+	optionsOutsideApp *options
+	// sentApp is the app file of the running deploy, or nil. The daemon's messages refer to its lines.
+	sentApp *appFile
 	// transport carries the requests if there is no context. Copies of the control share it.
 	transport *client.Transport
 	// node is the node to which the server forwards the calls. It is empty if the calls are for the server
@@ -181,6 +185,7 @@ func (c *control) runLine(ctx context.Context, line string) error {
 			return nil
 		}
 	}
+	defer c.leaveAppContext()
 	err := c.runCommand(ctx, cmd, args)
 	for isUnauthorized(err) {
 		c.printDiagnostic("Server requires authentication")
@@ -236,11 +241,21 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	c.printsJSON = in.text("output") == "json"
 	c.locations = nil
 	c.replicas = nil
+	usageErr := in.findUsageError()
+	if usageErr == nil && cmd.readInput != nil {
+		defer in.input.close()
+		if ok, err := cmd.readInput(ctx, c, in); !ok {
+			return err
+		}
+	}
+	if usageErr == nil {
+		c.enterAppContext(in)
+	}
 	if c.target.err != nil && cmd.defaultScope() != scopeClient && !in.isSet("client") {
 		c.failOnStderr(cmp.Or(cmd.usageStatus, exitInvalidArgs), "%s: %s", cmd.name, c.target.err)
 		return nil
 	}
-	if usageErr := in.findUsageError(); usageErr != nil {
+	if usageErr != nil {
 		return c.reportUsageError(ctx, cmd, usageErr)
 	}
 	return c.dispatchToTarget(ctx, in)

@@ -1,13 +1,11 @@
 package ctl
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math"
-	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,12 +17,13 @@ import (
 
 var deployFlags = append([]flag{
 	{
-		long:        "file",
-		short:       "f",
-		kind:        rpc.String,
-		isLocal:     true,
-		placeholder: "FILE",
-		description: "use this app file instead of " + config.AppFile,
+		long:         "file",
+		short:        "f",
+		kind:         rpc.String,
+		isLocal:      true,
+		placeholder:  "FILE",
+		description:  "use this app file instead of " + config.AppFile + "; a further -f overrides its options",
+		isRepeatable: true,
 	},
 	{
 		long:        "force",
@@ -44,12 +43,12 @@ func validateDeploy(in *invocation) *usageError {
 	switch {
 	case waitErr != nil:
 		return in.usageErrorf("--wait: %v", waitErr)
-	case in.flagValues["file"] == "", len(in.names) > 0 && in.names[len(in.names)-1] == "":
+	case slices.Contains(in.texts("file"), ""), len(in.names) > 0 && in.names[len(in.names)-1] == "":
 		// An unset variable of a script must not select the current folder or its app file.
 		return in.usageErrorf("a name is empty")
 	case in.text("output") != "" && !in.isSet("plan"):
 		return in.usageErrorf("-o json needs --plan")
-	case hasName && in.text("file") != "":
+	case hasName && in.texts("file") != nil:
 		return in.usageErrorf("-f cannot be combined with a name, because the app file has the name")
 	case in.isSet("back") && (in.isSet("plan") || in.text("wait") != ""):
 		return in.usageErrorf("--back cannot be combined with --plan or --wait")
@@ -86,9 +85,6 @@ func (in *invocation) waitTime() (time.Duration, error) {
 func releaseSubject(name string) rpc.Member { return rpc.Member{Name: "release", Value: name} }
 
 func deploy(ctx context.Context, c *control, in *invocation) error {
-	if len(in.names) == 0 {
-		in.names = []string{"."}
-	}
 	name, words := in.names[0], in.names[1:]
 	options, err := rolloutOptions(in, words)
 	if err != nil {
@@ -97,12 +93,8 @@ func deploy(ctx context.Context, c *control, in *invocation) error {
 	if !in.isSet("back") && !in.isSet("follow") {
 		return c.deployVersion(ctx, in, options)
 	}
-	if isPath(name) {
-		_, header, err := readAppFile(cmp.Or(in.text("file"), filepath.Join(name, config.AppFile)))
-		if err != nil {
-			return c.failDeploy(exitInvalidArgs, err)
-		}
-		name = header.Name
+	if in.input.app != nil {
+		name = in.input.app.Name
 	}
 	if in.isSet("back") {
 		return c.runRollback(ctx, in, name, func() (record, error) {
@@ -132,19 +124,15 @@ func (c *control) failDeploy(status int, err error) error {
 
 // deployVersion uploads a new version of an app or a release, and shows its roll-out or its plan.
 func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc.Map) error {
-	isApp := len(in.names) == 1
-	u, err := c.openUpload(in.names[len(in.names)-1])
-	if isApp && errors.Is(err, fs.ErrNotExist) {
-		return c.failDeploy(exitInvalidArgs, fmt.Errorf("there is no folder or archive %s; the name of a release "+
-			"takes an archive or a folder, or --back, or --follow", in.names[0]))
-	}
-	if err != nil {
-		return c.failDeploy(exitGeneric, err)
-	}
-	defer u.close()
+	u, isApp := in.input.upload, in.input.app != nil
+	c.sentApp = in.input.app
+	defer func() { c.sentApp = nil }()
 	wait, _ := in.waitTime() // validateDeploy has checked the value.
 	if isApp {
-		size, err := u.prepareApp(ctx, in.text("file"))
+		for _, note := range in.input.app.Notes {
+			c.notef("note: %s", note)
+		}
+		size, err := u.prepareApp(ctx, in.input.app)
 		for _, warning := range u.warnings {
 			c.notef("warning: %s", warning)
 		}
@@ -187,7 +175,7 @@ func (c *control) sendWhenFree(ctx context.Context, u *upload, options rpc.Map, 
 	defer cancel()
 	shown := ""
 	for delay := firstDelay; ; delay = min(2*delay, maxDelay) {
-		r, err := c.sendUpload(ctx, u, options)
+		r, err := c.sentApp.relocateResponse(c.sendUpload(ctx, u, options))
 		if !isFault(err, rpc.StillRunning) || waitCtx.Err() != nil {
 			return r, err
 		}

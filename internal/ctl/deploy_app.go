@@ -1,14 +1,10 @@
 package ctl
 
 import (
-	"cmp"
+	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,45 +15,20 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/gitignore"
 )
 
-// readAppFile reads an app file, which goes into the archive as supvisors.conf whatever its name is.
-func readAppFile(path string) (file archive.File, header config.AppHeader, err error) {
-	f, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return file, header, fmt.Errorf("there is no app file %s: write one with a section [app:NAME], "+
-			"or name another with -f", path)
-	}
-	if err != nil {
-		return file, header, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return file, header, err
-	}
-	// ReadAppHeader refuses a text that has the extra byte.
-	text, err := io.ReadAll(io.LimitReader(f, config.MaxAppFileBytes+1))
-	if err != nil {
-		return file, header, err
-	}
-	header, err = config.ReadAppHeader(path, text)
-	// The mask keeps a private file private, and corrects the mode 0666 that Windows reports.
-	file = archive.File{Name: config.AppFile, Content: text, Mode: info.Mode() & 0o644, Modified: info.ModTime()}
-	return file, header, err
-}
-
-// prepareApp makes the upload a version of an app, and checks its limits. Unless appFile is empty, that file replaces
-// the supvisors.conf of the folder or the archive.
-func (u *upload) prepareApp(ctx context.Context, appFile string) (archive.Size, error) {
-	read := u.readAppArchive
-	if u.folder != "" {
-		read = u.readAppFolder
-	}
-	header, size, err := read(ctx, appFile)
-	if err != nil {
-		return size, err
+// prepareApp makes the upload a version of an app, and checks its limits.
+func (u *upload) prepareApp(ctx context.Context, app *appFile) (size archive.Size, err error) {
+	header := app.AppHeader
+	for _, warning := range app.Warnings {
+		u.warnf("%s", warning)
 	}
 	if u.folder == "" {
+		size = u.archiveSize
 		u.warnOfFolderOptions(header)
+	} else {
+		size, err = u.readAppFolder(ctx, app)
+	}
+	if err != nil {
+		return size, err
 	}
 	if size.Bytes > header.MaxBytes {
 		return size, fmt.Errorf("the files of %s have %s, but maxbytes allows %s: leave some out (in a folder, with "+
@@ -68,44 +39,52 @@ func (u *upload) prepareApp(ctx context.Context, appFile string) (archive.Size, 
 	return size, nil
 }
 
-func (u *upload) readAppFolder(ctx context.Context, appFile string) (config.AppHeader, archive.Size, error) {
-	appFile = cmp.Or(appFile, filepath.Join(u.folder, config.AppFile))
-	file, header, err := readAppFile(appFile)
+func (u *upload) readAppFolder(ctx context.Context, app *appFile) (archive.Size, error) {
+	excluded, err := gitignore.Parse(app.Exclude)
 	if err != nil {
-		return header, archive.Size{}, err
+		return archive.Size{}, fmt.Errorf("%s: exclude: %w", app.ExcludePos, err)
 	}
-	excluded, err := gitignore.Parse(header.Exclude)
+	folder, err := u.selectAppFiles(ctx, app.file, app.AppHeader, excluded)
 	if err != nil {
-		return header, archive.Size{}, fmt.Errorf("%s: exclude: %w", appFile, err)
+		return archive.Size{}, err
 	}
-	folder, err := u.selectAppFiles(ctx, file, header, excluded)
-	if err != nil {
-		return header, archive.Size{}, err
-	}
-	u.setPacker(func(to io.Writer) error { return folder.Pack(to, file) })
-	return header, archive.Size{Files: folder.Files + 1, Bytes: folder.Bytes + int64(len(file.Content))}, nil
+	u.setPacker(func(to io.Writer) error { return folder.Pack(to, app.file) })
+	return archive.Size{Files: folder.Files + 1, Bytes: folder.Bytes + int64(len(app.Text))}, nil
 }
 
-func (u *upload) readAppArchive(ctx context.Context, appFile string) (config.AppHeader, archive.Size, error) {
+// readAppFile returns the app file of the upload. Any files in paths replace the supvisors.conf of the folder or the
+// archive.
+func (u *upload) readAppFile(ctx context.Context, paths []string) (*appFile, error) {
+	if u.folder != "" {
+		return readAppFile(paths, u.folder)
+	}
 	if err := u.spool(); err != nil {
-		return config.AppHeader{}, archive.Size{}, err
+		return nil, err
 	}
 	found, err := archive.Inspect(ctx, u.file, config.AppFile, config.MaxAppFileBytes+1)
+	app := &appFile{file: archive.File{Mode: found.Mode, Modified: found.Modified}}
 	switch {
 	case err != nil:
-		return config.AppHeader{}, found.Size, fmt.Errorf("%s: %w", u.name, err)
-	case appFile != "":
-		file, header, err := readAppFile(appFile)
-		file.Name = found.Path
-		u.setPacker(func(to io.Writer) error { return archive.ReplaceFile(ctx, to, u.file, file) })
-		return header, found.Size, err
+		return nil, fmt.Errorf("%s: %w", u.name, err)
+	case paths != nil:
+		app, err = readAppFile(paths, "")
 	case found.Content == nil:
-		return config.AppHeader{}, found.Size, fmt.Errorf("%s has no file %s at its top: add it, or name one with -f; "+
+		return nil, fmt.Errorf("%s has no file %s at its top: add it, or name one with -f; "+
 			"for a [release:NAME], write deploy NAME ARCHIVE", u.name, config.AppFile)
+	default:
+		app.MergedApp, err = config.MergeAppLayers([]config.AppLayer{{Path: u.name + "/" + found.Path, Text: found.Content}})
 	}
-	header, err := config.ReadAppHeader(u.name+"/"+found.Path, found.Content)
-	u.shouldRepack = isWorthRepacking(found.Size, header.MaxBytes)
-	return header, found.Size, err
+	if err != nil {
+		return nil, err
+	}
+	u.archiveSize = found.Size
+	app.file.Name, app.file.Content = found.Path, app.Text
+	if paths == nil && bytes.Equal(app.Text, found.Content) {
+		u.shouldRepack = isWorthRepacking(found.Size, app.MaxBytes)
+	} else {
+		u.setPacker(func(to io.Writer) error { return archive.ReplaceFile(ctx, to, u.file, app.file) })
+	}
+	return app, nil
 }
 
 // printDeployHeading says which app goes where, before anything is uploaded.

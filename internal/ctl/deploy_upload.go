@@ -35,6 +35,8 @@ type upload struct {
 	stream io.Reader
 	// pack writes the archive. It is nil if file or stream is sent as it is.
 	pack func(io.Writer) error
+	// archiveSize is the unpacked size of the file of an app.
+	archiveSize archive.Size
 	// shouldRepack is true if file is converted for a daemon that knows deltas.
 	shouldRepack bool
 

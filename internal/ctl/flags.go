@@ -33,6 +33,8 @@ type flag struct {
 	// isList is set if the value is a list with commas that narrows what the command does. Repeating the flag extends
 	// the list. An empty list is refused, because it usually comes from an unset variable of a script.
 	isList bool
+	// isRepeatable is set if the flag keeps all its values; see invocation.texts.
+	isRepeatable bool
 	// isSeconds is set if the value is a number of whole seconds, which may have a unit.
 	isSeconds bool
 }
@@ -177,6 +179,8 @@ type invocation struct {
 	modifier string
 	// unknownFlag is the first unknown flag. It is also in names, because Supervisor treats it as an argument.
 	unknownFlag string
+	// input is set by the readInput function of the command.
+	input deployInput
 }
 
 // isSet reports whether a boolean flag was given.
@@ -186,6 +190,12 @@ func (in *invocation) isSet(long string) bool { return in.flagValues[long] == tr
 func (in *invocation) text(long string) string {
 	text, _ := in.flagValues[long].(string)
 	return text
+}
+
+// texts returns the values of a repeatable flag in their order.
+func (in *invocation) texts(long string) []string {
+	texts, _ := in.flagValues[long].([]string)
+	return texts
 }
 
 // allFlags returns the flags that the command declares, --json if it has -o, and --help.
@@ -306,6 +316,8 @@ func (in *invocation) addFlag(g cmdline.Given) error {
 		in.set(f, n)
 	case f.choices != "" && !slices.Contains(strings.Fields(f.choices), g.Arg):
 		return fmt.Errorf("-%s: there is no %s", f.short, g.Arg)
+	case f.isRepeatable:
+		in.set(f, append(in.texts(f.long), g.Arg))
 	case f.isList && strings.Trim(g.Arg, ", ") == "":
 		return fmt.Errorf("option --%s needs at least one name", f.long)
 	case f.isList && in.text(f.long) != "":

@@ -90,7 +90,7 @@ func (c *control) callRecord(ctx context.Context, method string, args ...any) (r
 	if !ok {
 		return nil, fmt.Errorf("unexpected result of %s: %s", method, pyRepr(v))
 	}
-	return record(m), nil
+	return c.sentApp.relocateResponse(record(m), nil)
 }
 
 // callRecords calls an RPC method that returns an array of structs.

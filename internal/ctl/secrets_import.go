@@ -48,10 +48,14 @@ func importSecrets(ctx context.Context, c *control, in *invocation) error {
 		noun = "secret"
 	}
 	c.printf("%s: %d %s set: %s", app, len(names), noun, console.Sanitize(strings.Join(names, ", ")))
+	program := "supervisorctl"
+	if c.target.context != "" && c.target.context == c.target.flags["context"] {
+		program += " --context " + c.target.context
+	}
 	if result.boolean("deployed") {
-		c.printf("to apply the change to running programs, run: supervisorctl restart --rolling %s", app)
+		c.printf("to apply the change to running programs, run: %s restart --rolling %s", program, app)
 	} else {
-		c.printf("no app of this name is deployed yet; to start it with its secrets, run: supervisorctl deploy")
+		c.printf("no app of this name is deployed yet; to start it with its secrets, run: %s deploy", program)
 	}
 	return nil
 }

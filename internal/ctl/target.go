@@ -29,6 +29,10 @@ type target struct {
 	err error
 	// isAmbiguous is true if both a context and a file exist. A command that acts then prints the label.
 	isAmbiguous bool
+	// isDefault is true unless the user has named the target. The context of an app file then takes precedence.
+	isDefault bool
+	// flags holds the global flags by their long names. It is nil with -s and -c.
+	flags map[string]string
 }
 
 // cluster returns the connection to the nodes of the context, or nil if the client uses no context.
@@ -62,7 +66,10 @@ func loadTargetOptions(program string, given map[string]string, words []string) 
 	case hasVariable:
 		o.useLoginVariable(text, given)
 	case current == "" && currentErr == nil:
-		return loadOptions(path)
+		o, err = loadOptions(path)
+		o.target.isDefault = true
+		o.target.flags = given
+		return o, err
 	case findProjectConfiguration() != "":
 		path = findProjectConfiguration()
 		o, err = loadOptions(path)
@@ -73,6 +80,8 @@ func loadTargetOptions(program string, given map[string]string, words []string) 
 		o.useContext(current, given)
 	}
 	o.target.isAmbiguous = path != ""
+	o.target.isDefault = !hasName && !hasVariable
+	o.target.flags = given
 	return o, err
 }
 

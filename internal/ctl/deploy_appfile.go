@@ -1,0 +1,158 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// appFile is the configuration that a deploy sends.
+type appFile struct {
+	config.MergedApp
+	// file goes into the archive as supvisors.conf, whatever the names of its sources are.
+	file archive.File
+}
+
+// readAppFile reads and merges the files that -f names, or else the app file of a folder.
+func readAppFile(paths []string, folder string) (*appFile, error) {
+	if len(paths) == 0 {
+		paths = []string{filepath.Join(folder, config.AppFile)}
+	}
+	file := archive.File{Name: config.AppFile, Mode: 0o644}
+	var layers []config.AppLayer
+	for _, path := range paths {
+		layer, info, err := readAppLayer(path)
+		if err != nil {
+			return nil, err
+		}
+		layers = append(layers, layer)
+		// The mask keeps a private file private, and corrects the mode 0666 that Windows reports.
+		file.Mode &= info.Mode()
+		file.Modified = info.ModTime()
+	}
+	merged, err := config.MergeAppLayers(layers)
+	if err != nil {
+		return nil, err
+	}
+	file.Content = merged.Text
+	return &appFile{MergedApp: merged, file: file}, nil
+}
+
+func readAppLayer(path string) (layer config.AppLayer, info fs.FileInfo, err error) {
+	f, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return layer, nil, fmt.Errorf("there is no app file %s: write one with a section [app:NAME], "+
+			"or name another with -f", path)
+	}
+	if err != nil {
+		return layer, nil, err
+	}
+	defer f.Close()
+	info, err = f.Stat()
+	if err != nil {
+		return layer, nil, err
+	}
+	// MergeAppLayers refuses a text that has the extra byte.
+	text, err := io.ReadAll(io.LimitReader(f, config.MaxAppFileBytes+1))
+	return config.AppLayer{Path: path, Text: text}, info, err
+}
+
+// deployInput holds what deploy reads before it connects, because the app file may name the cluster.
+type deployInput struct {
+	// upload is nil for --back and --follow.
+	upload *upload
+	// app is nil if the command line has the name of the app or the release.
+	app *appFile
+}
+
+func (d *deployInput) close() {
+	if d.upload != nil {
+		d.upload.close()
+	}
+}
+
+// readDeployInput sets in.input. It returns false after printing why that has failed.
+func readDeployInput(ctx context.Context, c *control, in *invocation) (ok bool, err error) {
+	if len(in.names) == 0 {
+		in.names = []string{"."}
+	}
+	path, status := in.names[0], exitGeneric
+	switch isUpload := !in.isSet("back") && !in.isSet("follow"); {
+	case !isUpload && isPath(path):
+		status = exitInvalidArgs
+		in.input.app, err = readAppFile(in.texts("file"), path)
+	case isUpload && len(in.names) == 1:
+		in.input.upload, err = c.openUpload(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			return false, c.failDeploy(exitInvalidArgs, fmt.Errorf("there is no folder or archive %s; the name of a "+
+				"release takes an archive or a folder, or --back, or --follow", path))
+		}
+		if err == nil {
+			in.input.app, err = in.input.upload.readAppFile(ctx, in.texts("file"))
+		}
+	case isUpload:
+		in.input.upload, err = c.openUpload(in.names[1])
+	}
+	if err != nil {
+		return false, c.failDeploy(status, err)
+	}
+	return true, nil
+}
+
+// relocateResponse replaces the positions in a merged file, which the user has never seen, with those in its sources.
+// The receiver may be nil.
+func (a *appFile) relocateResponse(r record, err error) (record, error) {
+	if a == nil || a.Origins == nil {
+		return r, err
+	}
+	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
+		fault.Text = a.relocateText(fault.Text)
+	}
+	a.relocateValue(rpc.Map(r))
+	return r, err
+}
+
+// relocateValue changes structs and arrays in place.
+func (a *appFile) relocateValue(value any) any {
+	switch v := value.(type) {
+	case string:
+		return a.relocateText(v)
+	case []any:
+		for i := range v {
+			v[i] = a.relocateValue(v[i])
+		}
+	case rpc.Map:
+		for i := range v {
+			v[i].Value = a.relocateValue(v[i].Value)
+		}
+	}
+	return value
+}
+
+// appFilePosition matches a position in an app file, which daemons write with or without the name of the app.
+var appFilePosition = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`([\w./-]*)` + regexp.QuoteMeta(config.AppFile) + `:(\d+)`)
+})
+
+func (a *appFile) relocateText(text string) string {
+	return appFilePosition().ReplaceAllStringFunc(text, func(position string) string {
+		match := appFilePosition().FindStringSubmatch(position)
+		line, err := strconv.Atoi(match[2])
+		if err != nil || match[1] != "" && match[1] != a.Name+"/" {
+			return position
+		}
+		return a.Relocate(ini.Position{File: match[1] + config.AppFile, Line: line}).String()
+	})
+}

@@ -1,0 +1,123 @@
+package ctl
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/ini"
+)
+
+// enterAppContext makes the context of an app file the target until leaveAppContext, unless the user has named a
+// target. All commands that name the app follow the file, so that a secret or a rollback goes where the deploy went.
+func (c *control) enterAppContext(in *invocation) {
+	if !c.target.isDefault || c.isMCPCall {
+		return
+	}
+	var name ini.Value
+	var err error
+	if in.input.app != nil {
+		name = in.input.app.Context
+	} else if apps := in.namedApps(); apps != nil {
+		name, err = findFolderContext(apps, c.target.context)
+	}
+	if err == nil && (name.Text == "" || name.Text == c.target.context) {
+		return
+	}
+	previous := c.options
+	c.optionsOutsideApp = &previous
+	c.switchServer("")
+	c.username, c.password, c.caCerts, c.warnings = "", "", previous.target.flags["cacert"], nil
+	if err != nil {
+		c.target.err = err
+		return
+	}
+	c.useContext(name.Text, previous.target.flags)
+	if c.target.err != nil {
+		c.target.err = fmt.Errorf("%s: %w", name.Pos, c.target.err)
+		return
+	}
+	for _, warning := range c.warnings {
+		c.notef("warning: %s", warning)
+	}
+	c.notef("using context %s, which %s names", name.Text, name.Pos)
+}
+
+// leaveAppContext undoes enterAppContext, for the next command of the interactive shell.
+func (c *control) leaveAppContext() {
+	if c.optionsOutsideApp == nil {
+		return
+	}
+	if c.cluster() != nil {
+		c.cluster().Close()
+	}
+	c.options, c.optionsOutsideApp = *c.optionsOutsideApp, nil
+	c.serverHasSupvisors, c.cachedProcesses, c.serverNode = nil, nil, ""
+}
+
+// namedApps returns the parts of the arguments that may be names of apps.
+func (in *invocation) namedApps() (apps []string) {
+	words := in.names
+	switch {
+	case in.name == "deploy" && !in.isSet("back") && !in.isSet("follow"):
+		return nil
+	case in.name == "deploy", in.name == "run", strings.HasPrefix(in.name, "secret "):
+		words = words[:min(1, len(words))]
+	case in.defaultScope() == scopeDaemon:
+		return nil
+	case in.strategies != nil:
+	case !slices.Contains([]argumentKind{argGroup, argProcess, argApplication, argCount, argRelease}, in.completes):
+		return nil
+	}
+	for _, word := range words {
+		if end := strings.IndexAny(word, ":.="); end >= 0 {
+			word = word[:end]
+		}
+		apps = append(apps, word)
+	}
+	return apps
+}
+
+// findFolderContext returns the context that the app files and overlays in the current folder name for some apps, or
+// the zero Value. It returns an error if the context depends on the files with which the user deploys.
+func findFolderContext(apps []string, current string) (found ini.Value, err error) {
+	mainApp, mainContext := readAppContext(config.AppFile)
+	if mainApp != "" && slices.Contains(apps, mainApp) && mainContext.Text == "" {
+		return found, nil
+	}
+	fileWithoutContext := ""
+	paths, _ := filepath.Glob("*.conf") // The pattern is valid.
+	for _, path := range paths {
+		switch app, context := readAppContext(path); {
+		case app == "" || !slices.Contains(apps, app):
+		case context.Text == "":
+			fileWithoutContext = path
+		case found.Text != "" && found.Text != context.Text:
+			return found, fmt.Errorf("%s names the context %s, but %s names %s: choose one with supervisorctl --context NAME",
+				found.Pos, found.Text, context.Pos, context.Text)
+		default:
+			found = context
+		}
+	}
+	// As an overlay, such a file inherits the context. Alone, it is deployed to the current one.
+	if found.Text == "" && fileWithoutContext != "" && mainContext.Text != "" && mainContext.Text != current {
+		return found, fmt.Errorf("%s names no context, and %s names %s, which is not the current one: "+
+			"set context in %[1]s, or use supervisorctl --context NAME", fileWithoutContext, mainContext.Pos, mainContext.Text)
+	}
+	return found, nil
+}
+
+// readAppContext returns empty values if the path is not a readable app file.
+func readAppContext(path string) (app string, context ini.Value) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // Opening a named pipe would block.
+		return "", context
+	}
+	layer, _, err := readAppLayer(path)
+	if err != nil {
+		return "", context
+	}
+	return config.ReadAppContext(layer)
+}
