@@ -1,6 +1,10 @@
 package api
 
-import "context"
+import (
+	"context"
+
+	"github.com/supvisors/supvisors/internal/git"
+)
 
 // AppVersions gives access to the past versions of apps. The caller needs access to all programs of the app. The
 // errors are RPC faults.
@@ -21,4 +25,6 @@ type FailedVersion struct {
 	User        string `json:"user"`
 	Cause       string `json:"cause"`
 	IsCancelled bool   `json:"cancelled"`
+
+	Commit git.Commit `json:"commit,omitzero"`
 }

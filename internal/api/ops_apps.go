@@ -11,6 +11,8 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -19,6 +21,8 @@ type App struct {
 	Name string `xmlrpc:"name"`
 	// Version is 0 for an application that was not deployed as an app.
 	Version int `xmlrpc:"version"`
+	// Commit is the Git commit of the version, or nil if it is unknown.
+	Commit *git.Commit `xmlrpc:"commit,omitempty"`
 	// State is the first that applies of deploying, degraded, stopped and ok.
 	State    string       `xmlrpc:"state"`
 	Programs []AppProgram `xmlrpc:"programs"`
@@ -85,9 +89,19 @@ func (o *operations) appsMethod() rpc.Method {
 			if err != nil {
 				return nil, err
 			}
+			o.addCommits(apps)
 			o.domains.addTo(ctx, apps, view)
 			return apps, nil
 		},
+	}
+}
+
+func (o *operations) addCommits(apps []App) {
+	if o.rollouts == nil {
+		return
+	}
+	for i, app := range apps {
+		apps[i].Commit = o.rollouts.FindVersion(rollout.NewSubject(rollout.App, app.Name), app.Version).Commit.OrNil()
 	}
 }
 

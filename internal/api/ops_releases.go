@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -37,6 +38,8 @@ type Release struct {
 	Nodes []string `xmlrpc:"nodes"`
 	// FormerNumber is the number that the version had before it lost at the end of a network partition, or else 0.
 	FormerNumber int `xmlrpc:"former_number"`
+	// Commit is the Git commit of the version, or nil if it is unknown.
+	Commit *git.Commit `xmlrpc:"commit,omitempty"`
 }
 
 func releaseMethods(r Rollouts) []rpc.Method {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -48,6 +49,8 @@ type Rollouts interface {
 	// LocalVersions returns the state of each configuration set and release as this node knows it. It does not
 	// block.
 	LocalVersions() []LocalVersion
+	// FindVersion returns a version as this node knows it, or the zero value. It does not block.
+	FindVersion(subject rollout.Subject, number int) rollout.Version
 }
 
 // LocalVersion is the state of a configuration set or a release on one node.
@@ -72,6 +75,8 @@ type Rollout struct {
 	Name string `xmlrpc:"name"`
 	// Number is the number of the version that is rolled out.
 	Number int `xmlrpc:"number"`
+	// Commit is the Git commit of the version, or nil if it is unknown.
+	Commit *git.Commit `xmlrpc:"commit,omitempty"`
 	// Set equals Number for a configuration set, and is 0 for a release.
 	Set int `xmlrpc:"set"`
 	// Serial is the sequence number of this roll-out among those with the same name.
@@ -109,6 +114,7 @@ func RolloutOf(r rollout.Rollout) Rollout {
 	result := Rollout{
 		Name:       r.Subject.Name(),
 		Number:     r.To.Number,
+		Commit:     r.To.Commit.OrNil(),
 		Serial:     r.ID.Serial,
 		User:       r.By.User,
 		Node:       r.Node(),

@@ -50,7 +50,7 @@ func (c *control) printApp(app record, details map[string]operation.Program) {
 	name := app.text("name")
 	title := name + ": " + app.text("state")
 	if version := app.number("version"); version != 0 {
-		title += fmt.Sprintf(", version %d", version)
+		title += fmt.Sprintf(", version %d", version) + commitOf(app).Suffix()
 	}
 	c.printf("%s", console.Sanitize(title))
 	for _, program := range app.structs("programs") {

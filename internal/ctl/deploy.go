@@ -151,7 +151,9 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 		}
 	}
 
+	u.commit = c.findCommit(ctx, u)
 	r, err := c.sendWhenFree(ctx, u, options, wait)
+	c.reportDroppedCommit(u.commit, r)
 	local, isLocal := errors.AsType[*packError](err)
 	switch {
 	case isLocal:

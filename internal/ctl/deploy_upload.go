@@ -10,8 +10,10 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/ctl/client"
+	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -28,6 +30,8 @@ type upload struct {
 	subject, route string
 	// name is the file name that the daemon records.
 	name string
+	// commit is the Git commit that the daemon records.
+	commit git.Commit
 
 	// Exactly one of folder, file and stream is the source. file is a regular file. stream can be sent only once.
 	folder string
@@ -178,15 +182,19 @@ func (c *control) sendUploadOnce(ctx context.Context, u *upload, base uploadBase
 	for _, o := range options {
 		query.Set(o.Name, fmt.Sprint(o.Value))
 	}
+	header := http.Header{}
+	if !u.commit.IsZero() {
+		header.Set(ops.CommitHeader, u.commit.EncodeHeader())
+	}
 	progress := client.NewProgressReader(content, u.name, c.errOut)
-	r, err := c.put(ctx, u.urlPath()+"?"+query.Encode(), progress)
+	r, err := c.put(ctx, u.urlPath()+"?"+query.Encode(), header, progress)
 	progress.Finish()
 	return r, err
 }
 
 // put makes a PUT request whose response is a JSON object.
-func (c *control) put(ctx context.Context, path string, body io.Reader) (record, error) {
-	response, err := c.endpoint().Fetch(ctx, http.MethodPut, path, body)
+func (c *control) put(ctx context.Context, path string, header http.Header, body io.Reader) (record, error) {
+	response, err := c.endpoint().Put(ctx, path, header, body)
 	if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
 		(status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
 		err = rpc.NewFault(rpc.UnknownMethod)

@@ -23,12 +23,14 @@ func showReleases(ctx context.Context, c *control, in *invocation) error {
 	var rows [][]string
 	for _, r := range list.structs("releases") {
 		row := append([]string{r.text("name"), r.text("number"), r.text("file")}, originCells(r)...)
+		usage := ""
 		if nodes := r.strings("nodes"); len(nodes) > 0 {
-			row = append(row, "in use on "+strings.Join(nodes, ", "))
+			usage = "in use on " + strings.Join(nodes, ", ")
 		} else if r.number("former_number") > 0 {
-			row = append(row, "displaced after a network split; it had the number "+r.text("former_number"))
+			usage = "displaced after a network split; it had the number " + r.text("former_number")
 		}
-		rows = append(rows, row)
+		// The commit comes last, because scripts count the other columns.
+		rows = append(rows, append(row, usage, strings.TrimSpace(commitOf(r).Suffix())))
 	}
 	c.printColumns(rows)
 	if len(rows) == 0 {

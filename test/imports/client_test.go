@@ -23,6 +23,7 @@ var clientDependencies = []string{
 	"internal/cmdline/completion",
 	"internal/config",
 	"internal/config/ini",
+	"internal/git",
 	"internal/history/auditchain",
 	"internal/hostport",
 	"internal/ingress/domain",

@@ -31,6 +31,7 @@ var imports = []subsystem{
 	{"internal/caller", []string{"internal/process/pattern"}},
 	{"internal/timespec", nil},
 	{"internal/cmdline", nil},
+	{"internal/git", nil},
 	{"internal/hostport", nil},
 	{"internal/ingress/domain", nil},
 	{"internal/ingress/route", nil},
@@ -79,7 +80,7 @@ var imports = []subsystem{
 var leaves = []string{
 	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk",
 	"internal/cmdline", "internal/timespec", "internal/hostport", "internal/login", "internal/posix",
-	"internal/ingress/domain", "internal/ingress/route",
+	"internal/ingress/domain", "internal/ingress/route", "internal/git",
 }
 
 // shared lists the helper packages in internal/parts. Apart from these, a part never imports another part.

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ func testAppVersions(t *testing.T, w *world, dir string, open func(t *testing.T,
 	h, file := w.nodes[0], filepath.Join(dir, "supvisors.conf")
 	broken := strings.Replace(storeApp, "echo 42 packages installed", "false <b>bold</b>\nenvironment=KEY=hunter1", 1)
 	w.must(os.WriteFile(file, []byte(broken), 0o644))
+	commitAll(t, dir, "Add <b>currency</b> "+strings.Repeat("w", 200))
 	if out, err := h.adminCommand(t, "deploy", dir).CombinedOutput(); err == nil {
 		t.Fatalf("the broken version was deployed:\n%s", out)
 	}
@@ -28,6 +30,10 @@ func testAppVersions(t *testing.T, w *world, dir string, open func(t *testing.T,
 	tb.until("the failed version stays listed", `/failed.*prepare/s.test(T.find('.versions li', 'v4').innerText)`)
 	tb.until("the file is compared with the last good one",
 		`T.find('.appfile', 'From v3 to v5: 5 lines added, 0 removed') && T.find('.plus', 'replicas=all')`)
+	tb.until("the failed version has its commit, whose markup stays text",
+		`/[0-9a-f]{7} Add <b>currency<.b> w+…/.test(T.find('.versions li', 'v4').innerText) && !T.find('.commit b')`)
+	tb.until("only the version in use had uncommitted changes",
+		`T.find('.head .commit', 'uncommitted changes') && document.querySelectorAll('.versions .commit .badge').length === 1`)
 	tb.usable("app")
 	tb.pictures("app")
 	testUsageSums(t, tb)
@@ -46,6 +52,21 @@ func testAppVersions(t *testing.T, w *world, dir string, open func(t *testing.T,
 	tb = open(t, "max", "ui/help")
 	if status := get[int](tb, `fetch('ui/api/app/files?app=store&versions=5').then((r) => r.status)`); status != 404 {
 		t.Errorf("the file has the status %d for a user of other programs, want 404", status)
+	}
+}
+
+// commitAll makes dir a Git repository with one commit.
+func commitAll(t *testing.T, dir, subject string) {
+	t.Helper()
+	for _, args := range [][]string{
+		{"init"}, {"add", "."}, {"-c", "user.name=Ann", "-c", "user.email=ann@example.test", "commit", "-m", subject},
+	} {
+		cmd := exec.Command("git", args...)
+		cmd.Dir = dir
+		cmd.Env = []string{"GIT_CONFIG_NOSYSTEM=1"}
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("git %q: %v\n%s", args, err, out)
+		}
 	}
 }
 

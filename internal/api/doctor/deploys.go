@@ -66,7 +66,8 @@ func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
 	}
 	if r.Clock != 0 { // Earlier releases store no time.
 		p.Since = time.UnixMicro(r.Clock)
-		p.Change = &Change{Kind: ChangeDeploy, Time: p.Since, Summary: title + " was tried" + byUser(r.By.User)}
+		summary := title + " was tried" + byUser(r.By.User) + r.To.Commit.Suffix()
+		p.Change = &Change{Kind: ChangeDeploy, Time: p.Since, Summary: summary}
 	}
 	return p
 }

@@ -131,6 +131,7 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 		s.hint = fmt.Sprintf("this began with %s: %s returns to version %d", r.Subject.Title(version), s.command,
 			version.Replaces)
 	}
+	s.Summary += version.Commit.Suffix()
 	return s
 }
 

@@ -1,5 +1,9 @@
 package ops
 
+// CommitHeader carries the Git commit of an upload; see git.ParseHeader. It is a header because older daemons refuse
+// unknown parameters.
+const CommitHeader = "Supvisors-Commit"
+
 // These names belong to the upload of a delta. The client gets the signature of a kept version, the base, and then
 // sends the delta in place of the archive. The fault NO_FILE asks for the whole archive. Older daemons refuse both the
 // request for the signature and the parameters.

@@ -136,7 +136,8 @@ func (r *Rollout) mergeDisplaced(others []Displaced) {
 	})
 	slices.SortFunc(all, func(a, b Displaced) int {
 		return cmp.Or(a.Original.ref().compare(b.Original.ref()), cmp.Compare(b.Number, a.Number),
-			cmp.Compare(b.Clock, a.Clock), b.Winner.compare(a.Winner))
+			cmp.Compare(b.Clock, a.Clock), b.Winner.compare(a.Winner),
+			cmp.Compare(b.Original.Commit.Hash, a.Original.Commit.Hash))
 	})
 	all = slices.CompactFunc(all, func(a, b Displaced) bool { return a.Original.Is(b.Original) })
 	isTaken := map[int]bool{0: true}

@@ -58,6 +58,7 @@ func mergeStates(known, received Rollout, retained []Version) (merged Rollout, h
 		hasChanged = true
 	}
 	hasChanged = winner.restoreClaims(&loser) || hasChanged
+	hasChanged = winner.restoreGitCommits(&loser, retained) || hasChanged
 	var displaced []Displaced
 	if winner.completeID() != known.completeID() {
 		displaced = winner.findDisplaced(append(slices.Clip(retained), known.Complete()))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -98,6 +99,9 @@ type Version struct {
 	// FileSum is the SHA-256 hash of the user's file. It is set if a node has wrapped that file in an archive, or if
 	// the client reports that it has repacked the archive of an app.
 	FileSum string `json:"file_sum,omitempty"`
+
+	// Commit is the Git commit of the files. It is not part of any sum, and older daemons drop it.
+	Commit git.Commit `json:"commit,omitzero"`
 
 	App AppVersion `json:"app,omitzero"`
 }

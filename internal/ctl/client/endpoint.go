@@ -97,7 +97,26 @@ func (e Endpoint) CallXML(ctx context.Context, method string, out any, args ...a
 // Send makes an HTTP request. The body of a PUT is a file, which is sent only after the server has responded with
 // "100 Continue". Any other body must be JSON. A redirect or another server's page yields ErrForeignResponse.
 func (e Endpoint) Send(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
-	response, err := e.send(ctx, method, path, nil, body)
+	return e.sendVerified(ctx, method, path, nil, body)
+}
+
+// Put is like Fetch for the upload of a file, with further headers.
+func (e Endpoint) Put(ctx context.Context, path string, header http.Header, body io.Reader) (io.ReadCloser, error) {
+	response, err := e.sendVerified(ctx, http.MethodPut, path, header, body)
+	if err != nil {
+		return nil, err
+	}
+	if response.StatusCode != http.StatusOK {
+		defer response.Body.Close()
+		return nil, readError(response)
+	}
+	return response.Body, nil
+}
+
+func (e Endpoint) sendVerified(
+	ctx context.Context, method, path string, header http.Header, body io.Reader,
+) (*http.Response, error) {
+	response, err := e.send(ctx, method, path, header, body)
 	if err != nil || response.StatusCode != http.StatusOK {
 		return response, err
 	}

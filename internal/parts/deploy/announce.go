@@ -66,7 +66,8 @@ func resultRecord(r rollout.Rollout) history.Record {
 		record.Name = r.Subject.Name()
 	}
 	record.Outcome = base.OneLine(text)
-	record.Text = base.OneLine("the roll-out has ended: " + text)
+	// The commit comes first, because the text may name the previous version too, and a long cause is cut off.
+	record.Text = base.OneLine("the roll-out has ended" + r.To.Commit.Suffix() + ": " + text)
 	return actionlog.CausedBy(r.By, record)
 }
 

@@ -37,6 +37,7 @@ func (p *Part) deployApp(ctx context.Context, name string, q uploadQuery, body *
 	if err != nil {
 		return api.Rollout{}, err
 	}
+	draft.To.Commit = draft.upload.chooseCommit(ctx, q.commit)
 	r, err := p.apps.submitUpload(ctx, draft.beginRequest(draft.status), draft.upload)
 	if err != nil {
 		draft.endOffer()

@@ -168,6 +168,7 @@ func (c clusterStatus) listReleases(subject rollout.Subject) (rows []api.Release
 					Since:        float64(v.Since),
 					User:         v.User,
 					FormerNumber: formerNumber,
+					Commit:       c.withCommit(subject, v).Commit.OrNil(),
 				})
 			}
 			if isInUse && !slices.Contains(rows[at].Nodes, node) {

@@ -51,6 +51,7 @@ func mergeFailed(known []failedVersion, r *rollout.Rollout) []failedVersion {
 				User:        r.To.User,
 				Cause:       strings.ToValidUTF8(cause[:min(len(cause), maxCauseBytes)], ""),
 				IsCancelled: r.IsCancelled() && r.FailedNode == "",
+				Commit:      r.To.Commit,
 			},
 			ManifestSum: r.To.App.ManifestSum,
 			Clock:       r.Clock,
@@ -60,7 +61,10 @@ func mergeFailed(known []failedVersion, r *rollout.Rollout) []failedVersion {
 	compare := func(a, b failedVersion) int {
 		return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(a.Sum, b.Sum), cmp.Compare(a.ManifestSum, b.ManifestSum))
 	}
-	slices.SortStableFunc(all, compare)
+	// An older daemon's copy lacks the commit, so it comes last.
+	slices.SortStableFunc(all, func(a, b failedVersion) int {
+		return cmp.Or(compare(a, b), cmp.Compare(b.Commit.Hash, a.Commit.Hash))
+	})
 	all = slices.CompactFunc(all, func(a, b failedVersion) bool { return compare(a, b) == 0 })
 	return all[:min(len(all), maxFailedVersions)]
 }

@@ -187,7 +187,7 @@ func (c clusterStatus) earlierVersion(subject rollout.Subject, number int) (roll
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
 		for _, v := range c.keptVersions(node, subject) {
 			if v.Number == number && v.App.FirstNumber == firstNumber {
-				return v, nil
+				return c.withCommit(subject, v), nil
 			}
 		}
 	}

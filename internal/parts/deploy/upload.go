@@ -19,6 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -57,6 +58,9 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	q, err := parseUploadQuery(r.URL.RawQuery)
+	if err == nil {
+		q.commit, err = parseCommitHeader(r.Header)
+	}
 	// For a read-only user, the permission error takes precedence over errors in the query.
 	if fault := rpc.Permit(r.Context(), rpc.Act); fault != nil {
 		err = fault
@@ -195,6 +199,8 @@ type uploadQuery struct {
 	base string
 	// repackedFrom is the SHA-256 that the client reports for the user's archive, or "". The node cannot verify it.
 	repackedFrom string
+	// commit comes from a header of the request. The node cannot verify it either.
+	commit git.Commit
 }
 
 func parseUploadQuery(rawQuery string) (q uploadQuery, err error) {
@@ -296,6 +302,7 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 		return none, err
 	}
 	order.Order.To.File = q.file
+	order.Order.To.Commit = u.chooseCommit(ctx, q.commit)
 	r, err := p.releases.submitUpload(ctx, order, u)
 	return api.RolloutOf(r), err
 }

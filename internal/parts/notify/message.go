@@ -90,8 +90,8 @@ func plainText(text string) string {
 }
 
 var (
-	// entities escapes the characters that Slack treats as markup.
-	entities = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+	// entities escapes the characters that Slack treats as markup, and breaks up Markdown's links and images.
+	entities = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "](", "]\u200b(")
 	everyone = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)@(everyone|here|channel|all)\b`) })
 )
 

@@ -39,10 +39,11 @@ interface User { name: string; role: string; programs: string[]; nodes: string[]
 interface Limit { option: string; value: number; }
 interface ReleaseSection { name: string; processes: string[]; needs_admin: boolean; }
 interface FileLine { text: string; id: number; }
-interface FailedVersion { number: number; file: string; sum: string; since: number; user: string; cause: string; cancelled: boolean; }
+interface Commit { hash: string; subject: string; dirty: boolean; }
+interface FailedVersion { number: number; file: string; sum: string; since: number; user: string; cause: string; cancelled: boolean; commit: Commit; }
 interface NodeSet { node: string; name: string; set: number; sum: string; since: number; user: string; differs: string; }
 interface NodeProgress { node: string; state: string; }
-interface Rollout { name: string; number: number; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; }
+interface Rollout { name: string; number: number; commit: Commit; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; }
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; }
 interface Domain { url: string; expires: number; problem: string; }
@@ -50,10 +51,10 @@ interface Traffic { seconds: number; requests: number; failed: number; median: n
 interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; unhealthy: number; domains: Domain[]; traffic: Traffic; }
 interface Suspect { kind: string; time: number; summary: string; }
 interface Problem { severity: string; node: string; name: string; check: string; problem: string; cure: string; app: string; processes: string[]; impact: string; evidence: string[]; command: string; key: string; since: number; change: Suspect; cluster_wide: boolean; }
-interface App { name: string; version: number; state: string; programs: AppProgram[]; problems: Problem[]; unknown: string[]; }
+interface App { name: string; version: number; commit: Commit; state: string; programs: AppProgram[]; problems: Problem[]; unknown: string[]; }
 interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; description: string; }
 interface ReplicatedProgram { group: string; name: string; job: boolean; all: boolean; uneven: boolean; bare_name: boolean; server: string; nodes: string[]; replicas: ReplicaInfo[]; }
-interface Release { name: string; number: number; file: string; sum: string; since: number; user: string; nodes: string[]; former_number: number; }
+interface Release { name: string; number: number; file: string; sum: string; since: number; user: string; nodes: string[]; former_number: number; commit: Commit; }
 interface ReleaseDifference { name: string; node: string; text: string; }
 interface ReleaseStatus { releases: Release[]; rollouts: Rollout[]; differences: ReleaseDifference[]; }
 interface OutputLine { node: string; text: string; }

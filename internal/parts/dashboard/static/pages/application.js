@@ -9,6 +9,7 @@ import { copyStyle, copyDisplayState, isFailed, appHealth, appProblem, isUp, pro
 import { OwnProblems, UnknownProblems } from '../problem.js';
 import { AppButtons, ActionButton } from '../jobs.js';
 import { AppWhyButton, HistoryEntry, WhyButton } from '../ops.js';
+import { Commit } from '../commit.js';
 import { useLive } from '../live.js';
 import { useDeployments, usePrograms } from '../apps.js';
 import { RollbackButton, RollingRestartButton } from '../appactions.js';
@@ -32,7 +33,8 @@ export function ApplicationPage({ args: [name], query }) {
   const programs = (loaded.value || []).filter((p) => p.group === name);
   if (!a && !d && !programs.length) return html`<${Missing} name=${name} programs=${loaded} />`;
   const rollback = d && html`<${RollbackButton} d=${d} />`;
-  const version = d?.current && html`<b class="version">version ${d.current.number}</b>`;
+  const version = d?.current && html`<b class="version">version ${d.current.number}</b>
+    <${Commit} commit=${d.current.commit} />`;
   const panels = html`<${OwnProblems} problems=${problemsOfApp(name)} /><${UnknownProblems} />
     ${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
     ${programs.some((p) => p.domains) && html`<${Domains} name=${name} programs=${programs} />`}

@@ -3,6 +3,7 @@ import { useMemo } from '../vendor/standalone.module.js';
 import { html, Choice, Failure, Panel, State, Toggle, formatTime, plural, useFetch } from '../ui.js';
 import { get, updateQuery } from '../router.js';
 import { RollbackButton } from '../appactions.js';
+import { Commit } from '../commit.js';
 import { Source, diffRows } from '../diff.js';
 import { useLive } from '../live.js';
 import { sanitize } from '../ops.js';
@@ -44,6 +45,7 @@ function VersionRow({ d, v }) {
   const nodes = v.kept?.nodes || [];
   return html`<li><b class="version ${v.failure ? 'withdrawn' : ''}">v${v.number}</b>
     <div class="grow">${formatTime(v.since)}${v.user && ` by ${v.user}`}<br />
+      <${Commit} commit=${v.commit} />
       <small><code title=${v.sum}>${v.sum.slice(0, 8)}</code> ${sanitize(v.file)}
         ${nodes.length > 0 && ` on ${nodes.join(', ')}`}
         ${v.kept?.former_number > 0 && `, deployed as v${v.kept.former_number} during a network split`}</small></div>

@@ -1,0 +1,22 @@
+package rollout
+
+// WithCommitFrom returns v with the Git commit that another copy of the same version has, unless v has one. Older
+// daemons drop the commit from the versions that they store or relay.
+func (v Version) WithCommitFrom(others ...Version) Version {
+	for _, other := range others {
+		if v.Commit.IsZero() && v.Is(other) {
+			v.Commit = other.Commit
+		}
+	}
+	return v
+}
+
+// restoreGitCommits completes the versions of r from another state of the subject, and from the retained versions.
+func (r *Rollout) restoreGitCommits(other *Rollout, retained []Version) (hasChanged bool) {
+	for _, v := range []*Version{&r.To, &r.From} {
+		restored := v.WithCommitFrom(other.To, other.From).WithCommitFrom(retained...)
+		hasChanged = hasChanged || restored.Commit != v.Commit
+		*v = restored
+	}
+	return hasChanged
+}

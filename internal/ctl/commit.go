@@ -1,0 +1,45 @@
+package ctl
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
+	"github.com/supvisors/supvisors/internal/git"
+)
+
+// gitTimeout is how long Git may delay a deploy.
+const gitTimeout = 10 * time.Second
+
+// commitOf returns the Git commit of an app, a release or a roll-out. It is safe to print on a terminal.
+func commitOf(r record) git.Commit {
+	commit := r.nested("commit")
+	return git.NewCommit(commit.text("hash"), commit.text("subject"), commit.boolean("dirty"))
+}
+
+// findCommit returns the Git commit of an upload. A failure is only a warning, because a deploy needs no commit.
+func (c *control) findCommit(ctx context.Context, u *upload) git.Commit {
+	gitCtx, cancel := context.WithTimeoutCause(ctx, gitTimeout,
+		fmt.Errorf("git did not finish within %v: check that git status works in the folder", gitTimeout))
+	defer cancel()
+	switch {
+	case u.stream != nil: // A stream can be read only once, so the daemon looks for its hash.
+		return git.Commit{}
+	case u.file != nil:
+		return gitrepo.AddSubject(gitCtx, ".", archive.ReadCommit(ctx, u.file))
+	}
+	commit, err := gitrepo.ReadHead(gitCtx, u.folder)
+	if err != nil && ctx.Err() == nil {
+		c.notef("warning: the version will not record its Git commit: %v", err)
+	}
+	return commit
+}
+
+// reportDroppedCommit explains why the roll-out of an upload lacks the commit that was sent.
+func (c *control) reportDroppedCommit(sent git.Commit, started record) {
+	if !sent.IsZero() && started.number("serial") > 0 && commitOf(started).IsZero() {
+		c.advisef("the version does not record its Git commit, because this node or the Master is too old: upgrade them")
+	}
+}

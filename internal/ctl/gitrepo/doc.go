@@ -1,0 +1,2 @@
+// Package gitrepo asks the user's git command for the commit of a folder. It never changes a repository.
+package gitrepo
