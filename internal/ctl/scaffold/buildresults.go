@@ -41,8 +41,24 @@ func (d *draft) restoreBuildResults() {
 	if strings.Contains(d.startScript, "next start") {
 		d.restoreIfBuilt(".next", false)
 	}
+	d.restoreAssets()
 	for _, pattern := range d.restored {
 		d.assume("You build %s before each deploy. It is uploaded even if Git ignores it.", pattern[1:])
+	}
+}
+
+// restoreAssets brings back the built folders that the server's code names, or that lie among its public files.
+func (d *draft) restoreAssets() {
+	p := d.project
+	code := []string{"*.js", "*.[cm]js", "src/*.js", "*.go", "cmd/*/*.go", "*.rb", "app.py", "*/settings.py"}
+	for _, pattern := range []string{"dist", "build", "public", "*/dist", "*/build"} {
+		folders, _ := fs.Glob(p.files, pattern) // The patterns are valid.
+		for _, folder := range folders {
+			isPublic := path.Dir(folder) == "public" || path.Dir(folder) == "static"
+			if p.isFolder(folder) && (isPublic || p.mentions(`["'/]`+path.Base(folder)+`["'/]`, code...)) {
+				d.restoreIfBuilt(folder, false)
+			}
+		}
 	}
 }
 
@@ -66,6 +82,10 @@ func (d *draft) restoreIfBuilt(name string, isExecuted bool) {
 	case isInBuildFolder && top == "target": // The rest of this folder is the compiler's cache.
 		d.restored = appendNew(d.restored, makePattern(name))
 	case isInBuildFolder:
+		ignoredAs = strings.TrimSuffix(ignoredAs, "/")
+		if p.isFolder(ignoredAs) {
+			ignoredAs += "/"
+		}
 		d.restored = appendNew(d.restored, makePattern(ignoredAs))
 	case isExecuted || isCode || p.startsWith(name, elfMagic) || p.startsWith(name, "#!"):
 		d.restored = appendNew(d.restored, makePattern(name))

@@ -12,8 +12,11 @@ const elfMagic = "\x7fELF"
 
 // configureGo runs a binary that the user builds, so that the hosts need no compiler.
 func configureGo(d *draft) {
-	const build = "CGO_ENABLED=0 GOOS=linux go build"
 	p := d.project
+	build := "CGO_ENABLED=0 GOOS=linux go build"
+	if p.mentions(`mattn/go-sqlite3`, "go.mod") { // Without cgo, this driver compiles but cannot open a database.
+		build = "CGO_ENABLED=1 GOOS=linux go build"
+	}
 	source, name := findMainPackage(p)
 	binary := findGoBinary(p, name)
 	if d.hasProcfilePrograms() {
@@ -27,6 +30,9 @@ func configureGo(d *draft) {
 		return
 	}
 	d.proposeProgram(webProgram, QuoteWord("./"+binary))
+	if !p.mentions(`"PORT\b`, "*.go", "*/*.go", "*/*/*.go") {
+		d.addTask("Add the flag that makes %s listen on $PORT to command. Its code does not seem to read PORT.", name)
+	}
 	d.restored = append(d.restored, makePattern(binary))
 	d.addTask("Build the binary before each deploy, with GOARCH if the hosts have another processor: %s -o %s %s",
 		build, QuoteWord(binary), QuoteWord(source))

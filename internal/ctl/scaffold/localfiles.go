@@ -69,7 +69,7 @@ func (d *draft) shareData(databases []string) {
 
 // isDataFolder reports whether a folder is meant for data, and has no code. Later deploys do not update a shared folder.
 func isDataFolder(p *project, folder string, databases []string) bool {
-	if p.isFile(folder) || p.git.FindIgnored(path.Dir(folder)+"/any", false) != "" {
+	if p.isFile(folder) || !p.isFolder(path.Dir(folder)) || p.git.FindIgnored(path.Dir(folder)+"/any", false) != "" {
 		return false
 	}
 	entries, _ := fs.ReadDir(p.files, folder) // The app may create the folder when it starts.

@@ -50,10 +50,21 @@ func (d *draft) addProcfile() error {
 		writtenAs[name] = written
 		d.procfile = append(d.procfile, program{name: name, command: command})
 	}
+	if web := indexOf(d.procfile, webProgram); web >= 0 && hasFixedPort(d.procfile[web].command) {
+		d.addTask("Replace the fixed port in the command of web with $PORT, because each replica gets its own port.")
+	}
 	if len(d.procfile) > 0 {
 		d.report.Sources = append(d.report.Sources, procfileName)
 	}
 	return nil
+}
+
+func hasFixedPort(command string) bool {
+	return !usesPortVariable(command) && regexp.MustCompile(`(?i)(:|-p |port[ =])\d{2,5}\b`).MatchString(command)
+}
+
+func usesPortVariable(command string) bool {
+	return regexp.MustCompile(`\$\{?PORT\b`).MatchString(command)
 }
 
 func (d *draft) hasProcfilePrograms() bool {

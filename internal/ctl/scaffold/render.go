@@ -56,7 +56,7 @@ func (d *draft) render() []byte {
 			f.addOption("domain", escapePercent(d.formatDomains()), "")
 			f.addOption("ready_check", "tcp://127.0.0.1:%(port)d",
 				"A URL such as http://127.0.0.1:%(port)d/health also catches a version that listens but fails.")
-		case regexp.MustCompile(`\$\{?PORT\b`).MatchString(p.command):
+		case usesPortVariable(p.command):
 			f.addOption("port", "auto", "")
 		}
 	}

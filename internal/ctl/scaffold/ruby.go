@@ -44,7 +44,7 @@ func configureRails(d *draft) {
 	if p.isFolder("app/assets") && usesGem(p, "propshaft|sprockets-rails|sass-rails") {
 		d.prepare = append(d.prepare, "bundle exec rails assets:precompile")
 	}
-	if p.has("config/database.yml") {
+	if p.has("config/database.yml") && !p.mentions(`^#\s*require .active_record`, "config/application.rb") {
 		d.proposeMigration("bundle exec rails db:prepare")
 	}
 	if usesGem(p, "sidekiq") {

@@ -154,6 +154,18 @@ var projects = map[string]struct {
 		local: files{"package-lock.json": ""},
 		has:   []string{"prepare=npm install"},
 	},
+	"Node with built assets": {
+		uploaded: files{
+			"package.json": "{}", "server.js": "serve('./client/dist')", ".gitignore": "dist/\nbuild/",
+			"client/dist/app.js": "", "Procfile": "web: node server.js --port 3000",
+		},
+		local: files{"build/report": ""},
+		says:  "fixed port",
+	},
+	"Go with cgo": {
+		uploaded: files{"go.mod": "module feed\nrequire github.com/mattn/go-sqlite3 v1.14.7"},
+		says:     "CGO_ENABLED=1",
+	},
 	"Rails": {
 		uploaded: files{
 			"config.ru": "", "Gemfile": "gem 'rails'\ngem 'puma'\ngem 'propshaft'\n# gem 'sidekiq'", "app/assets/a": "",
