@@ -97,6 +97,29 @@ func TestPackedVersionsShareUnchangedFiles(t *testing.T) {
 	}
 }
 
+func TestIsPacked(t *testing.T) {
+	packed := packToBytes(t, writeLibraries(t, 3))
+	r, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var plain, whole, flushed bytes.Buffer
+	plain.ReadFrom(r)
+	w := gzip.NewWriter(&whole) // Older clients write the same gzip header as Pack.
+	w.Write(plain.Bytes())
+	w.Close()
+	w.Reset(&flushed)
+	w.Write(plain.Bytes()[:3*blockSize])
+	w.Flush()
+	for name, data := range map[string][]byte{
+		"packed": packed, "plain": plain.Bytes(), "whole": whole.Bytes(), "flushed later": flushed.Bytes(), "empty": nil,
+	} {
+		if got := IsPacked(bytes.NewReader(data)); got != (name == "packed") {
+			t.Errorf("%s: IsPacked() = %v", name, got)
+		}
+	}
+}
+
 func TestTarReadsPackedFolder(t *testing.T) {
 	for _, tool := range []string{"tar", "gzip"} {
 		if _, err := exec.LookPath(tool); err != nil {

@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"slices"
 	"time"
+
+	"github.com/klauspost/compress/gzip"
 )
 
 // File is a regular file that is added to an archive from memory.
@@ -28,6 +30,24 @@ func PackedName(source string) string {
 		return source + ".tgz"
 	}
 	return source
+}
+
+// IsPacked reports whether an archive begins like those that this package writes: with a tar header that is compressed
+// by itself. It returns false if the archive cannot be read.
+func IsPacked(archive io.Reader) bool {
+	const maxSegment, flushMarker = 4 << 10, "\x00\x00\xff\xff"
+	head, _ := io.ReadAll(io.LimitReader(archive, maxSegment))
+	end := bytes.Index(head, []byte(flushMarker))
+	if end < 0 {
+		return false
+	}
+	segment, err := gzip.NewReader(bytes.NewReader(head[:end+len(flushMarker)]))
+	if err != nil {
+		return false
+	}
+	_, err = tar.NewReader(segment).Next()
+	rest, _ := io.CopyN(io.Discard, segment, 1)
+	return err == nil && rest == 0
 }
 
 // writer writes a gzipped tar archive. After an error the caller does not call finish, so that the receiver cannot

@@ -28,7 +28,7 @@ func (c *control) fetchUploadBase(ctx context.Context, u *upload) uploadBase {
 	if u.stream != nil { // A stream could not be sent again after a refused delta.
 		return uploadBase{}
 	}
-	response, err := c.endpoint().Open(ctx, http.MethodGet, u.urlPath()+ops.SignatureSuffix, nil)
+	response, err := c.requestSignature(ctx, u)
 	if err != nil {
 		return uploadBase{}
 	}
@@ -39,6 +39,17 @@ func (c *control) fetchUploadBase(ctx context.Context, u *upload) uploadBase {
 		base.signature, _ = delta.ReadSignature(response.Body)
 	}
 	return base
+}
+
+func (c *control) requestSignature(ctx context.Context, u *upload) (*http.Response, error) {
+	path := u.urlPath() + ops.SignatureSuffix
+	if u.pack != nil || u.shouldRepack {
+		response, err := c.endpoint().Open(ctx, http.MethodGet, path+"?"+ops.PackedParameter+"=true", nil)
+		if !isFault(err, rpc.IncorrectParameters) { // An older daemon may know deltas, but not the parameter.
+			return response, err
+		}
+	}
+	return c.endpoint().Open(ctx, http.MethodGet, path, nil)
 }
 
 // sendDeltaOrWhole sends what the node lacks of an upload, and the whole upload if the node cannot use that.

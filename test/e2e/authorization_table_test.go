@@ -144,6 +144,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/ingress/traffic":   {request: "POST /cluster/ingress/traffic", isForPeers: true},
 	"/cluster/rollout/begin":     {request: "POST /cluster/rollout/begin", isForPeers: true},
 	"/cluster/rollout/content":   {request: "GET /cluster/rollout/content", isForPeers: true},
+	"/cluster/rollout/packed":    {request: "GET /cluster/rollout/packed", isForPeers: true},
 	"/cluster/rollout/delta":     {request: "POST /cluster/rollout/delta", isForPeers: true},
 	"/cluster/rollout/presence":  {request: "GET /cluster/rollout/presence", isForPeers: true},
 	"/cluster/rollout/changes":   {request: "POST /cluster/rollout/changes", isForPeers: true},

@@ -10,7 +10,10 @@ const CommitHeader = "Supvisors-Commit"
 const (
 	// SignatureSuffix is appended to the URL path of an upload to request the signature with GET.
 	SignatureSuffix = "/signature"
-	// BaseHeader accompanies the signature, and has the SHA-256 of the base, or NoBase.
+	// PackedParameter, if true, requests a signature that suits an upload which the client packs itself.
+	PackedParameter = "packed"
+	// BaseHeader accompanies the signature. It has the SHA-256 of the kept archive, an ID of the same form for a
+	// repacked copy of it, or NoBase.
 	BaseHeader = "Supvisors-Base"
 	// NoBase means that the node keeps no version.
 	NoBase = "none"

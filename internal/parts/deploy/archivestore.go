@@ -27,7 +27,11 @@ func (r *versionStore) storeArchive(
 	d := newDownload(r.contentClient(), contentID{subject: r.subject(name), sum: v.Sum}, v.Size, file)
 	if base := r.openNearestArchive(name, v.Number); base != nil {
 		defer base.Close()
+		defer d.dropBase()
 		d.baseFile = base
+		if !isPackedFile(base) {
+			d.repackBase = func(ctx context.Context) (*os.File, error) { return r.repackBase(ctx, base) }
+		}
 	}
 	t := transfer{contentID: d.id, source: source, relay: relay, store: d.storeWhole, fetchFrom: d.fetchFrom}
 	err = d.repeatWhileGrowing(func() error { return r.runTransfer(ctx, t) })

@@ -2,12 +2,16 @@ package deploy
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"time"
 )
+
+// maxShortAnswer limits a response that consists of one word.
+const maxShortAnswer = 64
 
 // peerError marks an error that the other node or the network has caused.
 type peerError struct{ error }
@@ -36,13 +40,20 @@ func (c contentClient) getDelta(
 
 // getPresence asks whether a node has some content. A node that knows no deltas causes errPeerTooOld.
 func (c contentClient) getPresence(ctx context.Context, node string, id contentID) (answer presence, err error) {
-	const maxAnswer = 64
 	err = c.stream(ctx, http.MethodGet, node, id.url(presencePath), nil, func(from io.Reader) error {
-		text, err := io.ReadAll(io.LimitReader(from, maxAnswer))
+		text, err := io.ReadAll(io.LimitReader(from, maxShortAnswer))
 		answer = presence(text)
 		return err
 	})
 	return answer, err
+}
+
+// isPacked asks a node whether package archive has packed some content. It returns false if the node does not say.
+func (c contentClient) isPacked(ctx context.Context, node string, id contentID) (answer bool) {
+	err := c.stream(ctx, http.MethodGet, node, id.url(packedPath), nil, func(from io.Reader) error {
+		return json.NewDecoder(io.LimitReader(from, maxShortAnswer)).Decode(&answer)
+	})
+	return err == nil && answer
 }
 
 // stream passes the response of a node to read, and aborts it if no data arrives for stallTimeout.

@@ -2,12 +2,14 @@ package deploy
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
 	"strconv"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/archive/delta"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
@@ -53,6 +55,13 @@ func (s contentServer) sendPresence(w http.ResponseWriter, r *http.Request) {
 		answer = contentPresent
 	}
 	_, _ = io.WriteString(w, string(answer)) // An error means that the caller has disconnected.
+}
+
+// sendIsPacked responds with the result of archive.IsPacked in JSON.
+func (s contentServer) sendIsPacked(w http.ResponseWriter, r *http.Request) {
+	s.send(w, r, func(to io.Writer, content io.Reader) error {
+		return json.NewEncoder(to).Encode(archive.IsPacked(content))
+	})
 }
 
 func (s contentServer) sendWhole(w http.ResponseWriter, r *http.Request) {

@@ -85,7 +85,7 @@ type spool struct {
 
 // newSpool returns an empty spool in a folder. The caller must close its file.
 func newSpool(folder string) (*spool, error) {
-	file, err := os.CreateTemp(folder, "upload-*.tmp")
+	file, err := createUnlinked(folder)
 	s := &spool{file: file}
 	if isDiskError(err) {
 		return s, s.moveToMemory(err)
@@ -93,11 +93,20 @@ func newSpool(folder string) (*spool, error) {
 	if err != nil {
 		return nil, err
 	}
+	return s, nil
+}
+
+// createUnlinked creates a file that disappears when it is closed, even if the daemon is killed.
+func createUnlinked(folder string) (*os.File, error) {
+	file, err := os.CreateTemp(folder, "upload-*.tmp")
+	if err != nil {
+		return nil, err
+	}
 	if err := os.Remove(file.Name()); err != nil {
 		file.Close()
 		return nil, err
 	}
-	return s, nil
+	return file, nil
 }
 
 // Write implements io.Writer.

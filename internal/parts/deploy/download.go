@@ -7,6 +7,7 @@ import (
 	"errors"
 	"hash"
 	"io"
+	"os"
 
 	"github.com/supvisors/supvisors/internal/archive/delta"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -26,6 +27,9 @@ type download struct {
 	// baseFile is the kept archive, or nil. base is nil until the first delta needs it.
 	baseFile io.ReaderAt
 	base     *delta.Base
+	// repackBase makes a repacked copy of the kept archive. It is nil if that is not needed, or has been tried.
+	repackBase func(context.Context) (*os.File, error)
+	repacked   *os.File
 
 	file     io.WriterAt
 	received int64
@@ -66,6 +70,7 @@ func (d *download) fetchDelta(ctx context.Context, node string) error {
 	case answer != contentPresent:
 		return peerError{errNotOnNode}
 	}
+	d.adaptBase(ctx, node)
 	d.readBase(ctx)
 	hasResponse, err := d.rebuild(ctx, node, d.base)
 	if !hasResponse && d.baseFile != nil { // A slow link may not carry the signature in time.
@@ -94,6 +99,18 @@ func (d *download) rebuild(ctx context.Context, node string, base *delta.Base) (
 	return hasResponse, err
 }
 
+// adaptBase replaces the kept archive by a repacked copy if the new archive is packed. If that fails, more bytes travel.
+func (d *download) adaptBase(ctx context.Context, node string) {
+	if d.repackBase == nil || !d.peers.isPacked(ctx, node, d.id) {
+		return
+	}
+	if file, err := d.repackBase(ctx); err == nil {
+		d.repacked = file
+		d.baseFile, d.base = file, nil
+	}
+	d.repackBase = nil
+}
+
 // readBase sets base. An archive that cannot be read counts as empty.
 func (d *download) readBase(ctx context.Context) {
 	if d.base == nil && d.baseFile != nil {
@@ -104,7 +121,14 @@ func (d *download) readBase(ctx context.Context) {
 	}
 }
 
-func (d *download) dropBase() { d.baseFile, d.base = nil, &delta.Base{} }
+// dropBase continues with an empty base, and frees the space of a repacked copy.
+func (d *download) dropBase() {
+	if d.repacked != nil {
+		d.repacked.Close()
+	}
+	d.repackBase, d.repacked = nil, nil
+	d.baseFile, d.base = nil, &delta.Base{}
+}
 
 // storeWhole reads the archive from its beginning.
 func (d *download) storeWhole(from io.Reader) error {

@@ -25,6 +25,7 @@ const (
 	contentPath   = "/cluster/rollout/content"
 	deltaPath     = "/cluster/rollout/delta"
 	presencePath  = "/cluster/rollout/presence"
+	packedPath    = "/cluster/rollout/packed"
 	keptPath      = "/cluster/rollout/kept"
 	startPath     = "/cluster/rollout/start"
 	processesPath = "/cluster/rollout/processes"
@@ -54,6 +55,7 @@ func (d *driver) servePeers() {
 	deps.Handle(contentPath, base.Peer, http.HandlerFunc(content.sendWhole))
 	deps.Handle(deltaPath, base.Peer, http.HandlerFunc(content.sendDelta))
 	deps.Handle(presencePath, base.Peer, http.HandlerFunc(content.sendPresence))
+	deps.Handle(packedPath, base.Peer, http.HandlerFunc(content.sendIsPacked))
 }
 
 // identifier returns the Supvisors identifier (the address) of the node with a nickname, or "" if the node is

@@ -49,7 +49,7 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Accel-Buffering", "no")
 	if name, isSignature := strings.CutSuffix(name, ops.SignatureSuffix); isSignature && r.Method == http.MethodGet {
 		serve := func(w http.ResponseWriter, r *http.Request) { p.serveSignature(w, r, store, name) }
-		api.AcceptOnly(serve).ServeHTTP(w, r)
+		api.AcceptOnly(serve, ops.PackedParameter).ServeHTTP(w, r)
 		return
 	}
 	if r.Method != http.MethodPut {
@@ -195,7 +195,7 @@ type uploadQuery struct {
 	file   string
 	follow bool
 	isPlan bool
-	// base is the SHA-256 of a kept archive if the body is a delta, and otherwise "".
+	// base is the value of ops.BaseHeader if the body is a delta, and otherwise "".
 	base string
 	// repackedFrom is the SHA-256 that the client reports for the user's archive, or "". The node cannot verify it.
 	repackedFrom string

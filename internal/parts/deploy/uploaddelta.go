@@ -1,12 +1,16 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -30,6 +34,11 @@ func (p *Part) serveSignature(w http.ResponseWriter, r *http.Request, store *ver
 		writeUploadFault(w, rpc.AsFault(err))
 		return
 	}
+	isPacked, err := strconv.ParseBool(cmp.Or(r.URL.Query().Get(ops.PackedParameter), "false"))
+	if err != nil {
+		writeUploadFault(w, rpc.NewFault(rpc.IncorrectParameters, ops.PackedParameter+" must be true or false"))
+		return
+	}
 	// Reading a large archive takes long. An error means that the connection has no deadline to clear.
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
 	select {
@@ -37,10 +46,10 @@ func (p *Part) serveSignature(w http.ResponseWriter, r *http.Request, store *ver
 	case <-ctx.Done():
 		return
 	}
-	sum, signature := store.readNewestSignature(ctx, name)
+	id, signature := store.readNewestSignature(ctx, name, isPacked)
 	<-p.signatureReaders
 	w.Header().Set("Content-Type", "application/octet-stream")
-	w.Header().Set(ops.BaseHeader, sum)
+	w.Header().Set(ops.BaseHeader, id)
 	_ = rpc.Write(w, signature) // An error means that the client has disconnected.
 }
 
@@ -68,15 +77,29 @@ func (r *versionStore) listUploadBases(name string) []rollout.Version {
 	return slices.DeleteFunc(versions, func(v rollout.Version) bool { return v.Number == 0 })
 }
 
-// openUploadBase reads the kept archive that has the given sum. The caller must close the file.
-func (r *versionStore) openUploadBase(ctx context.Context, name, sum string) (*delta.Base, *os.File, error) {
+// repackedBaseID names the repacked copy of a version's archive. The archive itself is named by its sum. An older node
+// takes the ID for an unknown sum, and asks for the whole upload.
+func repackedBaseID(v rollout.Version) string {
+	return fmt.Sprintf("%x", sha256.Sum256([]byte("repacked "+v.Sum)))
+}
+
+// openUploadBase reads the kept archive or the repacked copy that has the given ID. The caller must close the file.
+func (r *versionStore) openUploadBase(ctx context.Context, name, id string) (*delta.Base, *os.File, error) {
 	for _, v := range r.listUploadBases(name) {
-		if v.Sum != sum {
+		if id != v.Sum && id != repackedBaseID(v) {
 			continue
 		}
 		file, err := os.Open(r.archivePath(name, v.Number))
 		if err != nil {
 			continue // Another version may have the same archive.
+		}
+		if id != v.Sum {
+			kept := file
+			file, err = r.repackBase(ctx, kept)
+			kept.Close()
+			if err != nil {
+				break
+			}
 		}
 		if base, err := delta.ReadBase(ctx, file); err == nil {
 			return base, file, nil
@@ -86,21 +109,37 @@ func (r *versionStore) openUploadBase(ctx context.Context, name, sum string) (*d
 	return nil, nil, errUnusableBase
 }
 
-func (r *versionStore) readNewestSignature(ctx context.Context, name string) (sum string, signature []byte) {
+// readNewestSignature returns the ID and the signature of the base that suits an upload.
+func (r *versionStore) readNewestSignature(ctx context.Context, name string, isUploadPacked bool) (string, []byte) {
 	for _, v := range r.listUploadBases(name) {
-		if base, file, err := r.openUploadBase(ctx, name, v.Sum); err == nil {
-			file.Close()
-			return v.Sum, base.Signature()
+		ids := []string{v.Sum}
+		if isUploadPacked && !r.hasPackedArchive(name, v) {
+			ids = []string{repackedBaseID(v), v.Sum}
+		}
+		for _, id := range ids {
+			if base, file, err := r.openUploadBase(ctx, name, id); err == nil {
+				file.Close()
+				return id, base.Signature()
+			}
 		}
 	}
 	return ops.NoBase, nil
 }
 
+func (r *versionStore) hasPackedArchive(name string, v rollout.Version) bool {
+	file, err := os.Open(r.archivePath(name, v.Number))
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	return isPackedFile(file)
+}
+
 // rebuildUpload writes the file that the delta in body describes.
 func (r *versionStore) rebuildUpload(
-	ctx context.Context, to io.Writer, name, baseSum string, body *uploadBody, limit int64,
+	ctx context.Context, to io.Writer, name, baseID string, body *uploadBody, limit int64,
 ) error {
-	base, file, err := r.openUploadBase(ctx, name, baseSum)
+	base, file, err := r.openUploadBase(ctx, name, baseID)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ func rawRoutes(table *rpc.Table) []rest.RawRoute {
 	logs, _ := table.Lookup("ops.logs") // Every daemon has this method.
 	name := rpc.Param{Name: "name", Kind: rpc.String, Doc: "the name of the app or release"}
 	const signatureDoc = "Return the hashes of the newest kept version, for the upload of a delta."
+	packed := rpc.Param{Name: ops.PackedParameter, Kind: rpc.Boolean, Doc: "supervisorctl packs the new version itself"}
 	upload := []rpc.Param{
 		name,
 		{Name: "file", Kind: rpc.String, Doc: "the file name of the archive"},
@@ -79,13 +80,13 @@ func rawRoutes(table *rpc.Table) []rest.RawRoute {
 		{
 			Verb: http.MethodGet, Path: "/ops/releases/{name}" + ops.SignatureSuffix, ID: "get_ops_releases_signature",
 			Doc:      signatureDoc,
-			Params:   []rpc.Param{name},
+			Params:   []rpc.Param{name, packed},
 			Produces: []string{"application/octet-stream"},
 		},
 		{
 			Verb: http.MethodGet, Path: "/ops/apps/{name}" + ops.SignatureSuffix, ID: "get_ops_apps_signature",
 			Doc:      signatureDoc,
-			Params:   []rpc.Param{name},
+			Params:   []rpc.Param{name, packed},
 			Produces: []string{"application/octet-stream"},
 		},
 	}

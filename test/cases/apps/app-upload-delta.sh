@@ -53,6 +53,11 @@ must 3 sv 1 deploy shop --plan
 grep -q 'files that differ are unknown' <<<"$said" || wrong "the plan hides that it cannot compare: $said"
 deploys 1200 shop
 
+# A damaged archive from curl cannot be repacked.
+must 0 curl -sSf --noproxy '*' -m 75 -u ops:case-password -T shop.tgz "http://127.0.0.1:$((port + 1))/ops/apps/shop"
+for file in $(kept_archives shop); do truncate -s 1000000 "$file"; done
+deploys 2200 shop
+
 # responds TEXT TOKEN PATH [FLAGS]: the response to a request has this text.
 responds() {
 	said=$(curl -si --noproxy '*' -m 60 -H "Authorization: Bearer $2" "http://127.0.0.1:$((port + 1))/ops/apps/$3" "${@:4}" | tr -d '\0')
@@ -62,6 +67,7 @@ sum_of() { sha256sum "$(kept_archives "$1" | tail -n 1)" | cut -c1-64; }
 blogger=$(sv 1 token create blogger --role operate --programs 'blog:*')
 responds "$(sum_of blog)" "$blogger" blog/signature
 responds '400 Bad Request' "$blogger" 'blog/signature?colour=red'
+responds '400 Bad Request' "$blogger" 'blog/signature?packed=red'
 responds '403 Forbidden' "$blogger" shop/signature
 responds '403 Forbidden' "$(sv 1 token create reader --role read)" shop/signature
 python3 -c 'print("supvisors delta 1\n" + "c\0\4" * 20000, end="")' >copies
