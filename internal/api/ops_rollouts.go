@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/git"
@@ -98,6 +99,8 @@ type Rollout struct {
 	Progress []NodeProgress `xmlrpc:"progress"`
 	// RollbackTo is the number of the version that a rollback without a number would restore, or 0 if there is none.
 	RollbackTo int `xmlrpc:"rollback_to"`
+	// Phase is empty once the roll-out has ended.
+	Phase ops.RolloutPhase `xmlrpc:"phase"`
 }
 
 // NodeProgress is the state of one node in a roll-out.
@@ -125,6 +128,7 @@ func RolloutOf(r rollout.Rollout) Rollout {
 		Lines:      r.ProgressLines(),
 		Cause:      r.Cause(),
 		RollbackTo: r.From.Number,
+		Phase:      PhaseOf(r),
 	}
 	if r.Phase.Ended() {
 		result.RollbackTo = r.Complete().Replaces
@@ -140,6 +144,27 @@ func RolloutOf(r rollout.Rollout) Rollout {
 	}
 	result.Text = crash.RemoveQuotes(result.Text)
 	return result
+}
+
+// PhaseOf returns the phase of a roll-out as clients see it, or "" if the roll-out has ended.
+func PhaseOf(r rollout.Rollout) ops.RolloutPhase {
+	switch {
+	case r.Phase.Ended():
+		return ""
+	case r.IsRemoval():
+		return ops.PhaseRemoving
+	case r.Phase == rollout.RollingBack:
+		return ops.PhaseRollingBack
+	case r.Phase == rollout.Migrating && r.MigrationTimeout > 0:
+		return ops.PhaseMigrating
+	case r.Phase < rollout.Changing:
+		return ops.PhasePreparing
+	case r.Phase > rollout.Changing:
+		return ops.PhaseFinishing
+	case r.Stage == rollout.InTurn:
+		return ops.PhaseUpdating
+	}
+	return ops.PhaseChecking
 }
 
 // RolloutOptions controls the order and the pace in which a roll-out updates the nodes.

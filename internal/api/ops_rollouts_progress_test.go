@@ -7,6 +7,22 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
+func TestPhaseOf(t *testing.T) {
+	for want, r := range map[string]rollout.Rollout{
+		"preparing":    {Phase: rollout.Migrating},
+		"migrating":    {Phase: rollout.Migrating, Request: rollout.Request{MigrationTimeout: 1}},
+		"updating":     {Phase: rollout.Changing},
+		"checking":     {Phase: rollout.Changing, Stage: rollout.Confirming},
+		"rolling_back": {Phase: rollout.RollingBack},
+		"finishing":    {Phase: rollout.Launching},
+		"":             {Phase: rollout.RolledBack},
+	} {
+		if got := PhaseOf(r); string(got) != want {
+			t.Errorf("phase %d, stage %d: got %q, want %q", r.Phase, r.Stage, got, want)
+		}
+	}
+}
+
 func TestRolloutOfReportsProgress(t *testing.T) {
 	for _, tt := range []struct {
 		rollout    rollout.Rollout

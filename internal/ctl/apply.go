@@ -20,7 +20,7 @@ import (
 const exitChanges = 3
 
 var applyFlags = append([]flag{
-	{long: "set", kind: rpc.String, placeholder: "NAME", description: "the name of the set"},
+	{long: "set", kind: rpc.String, placeholder: "NAME", description: "the name of the configuration set"},
 	planFlag,
 	outputFlag,
 	yesFlag,
@@ -80,7 +80,7 @@ func (c *control) followSet(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return c.reportOpsFault(in, err)
 	}
-	return c.showRollout(ctx, rpc.Member{Name: "set", Value: r.text("name")}, r, "done")
+	return c.showRollout(ctx, r, showOptions{subject: rpc.Member{Name: "set", Value: r.text("name")}})
 }
 
 // awaitRollouts waits until the running roll-outs of configuration sets and releases have ended.
@@ -96,7 +96,7 @@ func (c *control) awaitRollouts(ctx context.Context) error {
 	} {
 		for _, r := range rollouts {
 			if err == nil {
-				_, err = c.followRollout(ctx, rpc.Member{Name: kind, Value: r.text("name")}, r, func(string) {}, nil)
+				err = c.awaitRollout(ctx, rpc.Member{Name: kind, Value: r.text("name")}, r)
 			}
 		}
 	}
@@ -185,10 +185,10 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 	}
 	subject := rpc.Member{Name: "set", Value: r.text("name")}
 	if !ends {
-		return c.showRollout(ctx, subject, r, "done", replicaCountLines(plan)...)
+		return c.showRollout(ctx, r, showOptions{subject: subject, began: time.Now(), shown: replicaCountLines(plan)})
 	}
-	if err := c.showRollout(ctx, subject, r, "back"); err != nil || c.exitStatus != exitSuccess ||
-		len(in.names) == 0 {
+	err = c.showRollout(ctx, r, showOptions{subject: subject, began: time.Now(), isCancellation: true})
+	if err != nil || c.exitStatus != exitSuccess || len(in.names) == 0 {
 		return err
 	}
 	// The roll-out above only rolled back an unfinished roll-out. The user's folder still has to be applied.

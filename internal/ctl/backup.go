@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/archive/backupfile"
+	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -26,7 +27,7 @@ func saveBackup(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return c.reportBackupError(err)
 	}
-	c.printf("%s: saved, %.1f MB; it holds keys of the node", console.Sanitize(path), float64(size)/1e6)
+	c.printf("%s: saved, %s; it holds keys of the node", console.Sanitize(path), client.FormatMegabytes(size))
 	return nil
 }
 

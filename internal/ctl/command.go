@@ -2,7 +2,6 @@ package ctl
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -163,35 +162,6 @@ func (t commandTable) names(keep func(*command) bool) (names []string) {
 // namesOfFamily returns the sorted names of the commands of a family.
 func (t commandTable) namesOfFamily(f family) []string {
 	return t.names(func(cmd *command) bool { return cmd.family == f })
-}
-
-// dailyCommands are the commands with which the help begins.
-var dailyCommands = []string{
-	"status", "start", "stop", "restart", "logs", "why", "doctor", "top", "update", "deploy", "rollback", "scale",
-}
-
-// dailyOverview lists the commands of daily use, with a line for each.
-func (t commandTable) dailyOverview() string {
-	daily := topic{title: "Daily use"}
-	for _, name := range dailyCommands {
-		daily.commands = append(daily.commands, *t.find(name))
-	}
-	return commandTable{daily}.overview(func(*command) bool { return true })
-}
-
-// overview lists all commands that pass a filter, with a line for each.
-func (t commandTable) overview(keep func(*command) bool) string {
-	var b strings.Builder
-	for _, topic := range t {
-		title := "\n" + topic.title + "\n"
-		for i := range topic.commands {
-			if cmd := &topic.commands[i]; cmd.summary != "" && keep(cmd) {
-				fmt.Fprintf(&b, "%s  %-22s  %s\n", title, cmd.name, cmd.summary)
-				title = ""
-			}
-		}
-	}
-	return b.String()
 }
 
 // parseLine splits a command line as Python's cmd.Cmd does. The leading letters, digits and underscores are the

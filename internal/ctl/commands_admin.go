@@ -142,7 +142,7 @@ var nodesTopic = topic{
 		},
 		{
 			name:            "confirm-voters",
-			summary:         "activate the configured voters after a restore or a lost majority",
+			summary:         "activate the configured QUORUM voters after a restore or a lost majority",
 			flags:           []flag{yesFlag},
 			argCountMessage: "takes no arguments",
 			check:           checkForStatus,

@@ -237,7 +237,7 @@ var clusterApplicationsTopic = topic{
 		{
 			name:            "lazy_update_numprocs",
 			family:          familySupvisors,
-			summary:         "change the number of processes, but let surplus ones run until they exit",
+			summary:         "change the number of processes, but let surplus processes run until they exit",
 			example:         "worker 4",
 			flags:           []flag{nodesFlag},
 			minArgs:         2,

@@ -63,7 +63,7 @@ var configurationTopic = topic{
 		{
 			name:            "rollback",
 			completes:       argRelease,
-			summary:         "return an app or a release to an earlier version",
+			summary:         "roll back an app or a release to an earlier version",
 			example:         "shop",
 			flags:           rollbackFlags,
 			minArgs:         1,
@@ -87,7 +87,7 @@ var configurationTopic = topic{
 		{
 			name:      "releases",
 			completes: argRelease,
-			summary:   "show which node uses which release",
+			summary:   "list the stored versions, and the nodes that use them",
 			example:   "shop",
 			flags:     []flag{outputFlag},
 			check:     checkForStatus,

@@ -8,7 +8,7 @@ var shellTopic = topic{
 			name:      "help",
 			family:    familyShell,
 			completes: argAction,
-			summary:   "list the commands, or explain one",
+			summary:   "list the daily commands, or explain one; help all lists all",
 			example:   "restart",
 			run:       help,
 			maxArgs:   unlimited,

@@ -35,7 +35,7 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 	} else if cmd != nil {
 		switch cmd.completes {
 		case argAction:
-			all = c.availableCommands(ctx)
+			all = append(c.availableCommands(ctx), "all")
 		case argGroup:
 			all = groupNames(c.knownProcesses(ctx))
 		case argProcess:

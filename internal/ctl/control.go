@@ -229,7 +229,7 @@ func (c *control) runCommand(ctx context.Context, cmd *command, args []string) e
 		return nil
 	}
 	if in.isSet("help") {
-		fmt.Fprint(c.out, cmd.helpPage())
+		cmd.printHelpPage(c.out)
 		return nil
 	}
 	return c.dispatch(ctx, in)

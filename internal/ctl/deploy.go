@@ -29,7 +29,7 @@ var deployFlags = append([]flag{
 		long:        "force",
 		kind:        rpc.Boolean,
 		isLocal:     true,
-		description: "continue if a spare fails or an earlier prepare_once may still run",
+		description: "continue if the spare replica fails, or an earlier prepare_once may still run",
 	},
 	planFlag,
 	outputFlag,
@@ -108,7 +108,8 @@ func deploy(ctx context.Context, c *control, in *invocation) error {
 	if r == nil {
 		return c.failDeploy(exitGeneric, fmt.Errorf("there was no roll-out of %s yet", name))
 	}
-	return c.showRollout(ctx, releaseSubject(name), r, "done")
+	isTerminal := console.ScreenOf(c.out) != nil
+	return c.showRollout(ctx, r, showOptions{subject: releaseSubject(name), printsAddresses: isTerminal})
 }
 
 // failDeploy prints a problem with the arguments or the local files. It returns only an interruption.
@@ -124,6 +125,7 @@ func (c *control) failDeploy(status int, err error) error {
 
 // deployVersion uploads a new version of an app or a release, and shows its roll-out or its plan.
 func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc.Map) error {
+	began := time.Now()
 	u, isApp := in.input.upload, in.input.app != nil
 	c.sentApp = in.input.app
 	defer func() { c.sentApp = nil }()
@@ -164,10 +166,9 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 		return c.reportOpsFault(in, err)
 	case in.isSet("plan"):
 		return c.showAppPlan(r)
-	case isApp:
-		return c.showDeploy(ctx, u.subject, r)
 	}
-	return c.showRollout(ctx, releaseSubject(u.subject), r, "done")
+	c.printSentSize(u)
+	return c.showRollout(ctx, r, showOptions{subject: releaseSubject(u.subject), began: began, printsAddresses: isApp})
 }
 
 // sendWhenFree sends an upload. While another roll-out or upload is in the way, it waits for up to the given time.
@@ -209,6 +210,5 @@ func (c *control) awaitBlockingRollout(ctx context.Context, name string) bool {
 	if r.text("state") != "running" {
 		return false
 	}
-	_, err := c.followRollout(ctx, subject, r, func(string) {}, nil)
-	return err == nil
+	return c.awaitRollout(ctx, subject, r) == nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/ctl/client"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -43,6 +44,9 @@ type upload struct {
 	archiveSize archive.Size
 	// shouldRepack is true if file is converted for a daemon that knows deltas.
 	shouldRepack bool
+	// sentBytes is the size of the latest request's body, and wasDelta is true if that body was a delta.
+	sentBytes int64
+	wasDelta  bool
 
 	// warnings concern the choice of files, which only the client knows.
 	warnings []string
@@ -188,8 +192,24 @@ func (c *control) sendUploadOnce(ctx context.Context, u *upload, base uploadBase
 	}
 	progress := client.NewProgressReader(content, u.name, c.errOut)
 	r, err := c.put(ctx, u.urlPath()+"?"+query.Encode(), header, progress)
-	progress.Finish()
+	u.sentBytes = progress.Finish()
+	u.wasDelta = base.signature != nil
 	return r, err
+}
+
+// printSentSize prints, on a terminal, how much of an upload has crossed the network.
+func (c *control) printSentSize(u *upload) {
+	if console.ScreenOf(c.out) == nil {
+		return
+	}
+	content := "the whole version"
+	switch {
+	case u.wasDelta:
+		content = "only the differences from an earlier version"
+	case u.pack != nil:
+		content += ", compressed"
+	}
+	c.printf("sent:    %s (%s)", formatSize(float64(u.sentBytes)), content)
 }
 
 // put makes a PUT request whose response is a JSON object.

@@ -72,7 +72,7 @@ var (
 		kind:        rpc.String,
 		placeholder: "NODES",
 		isList:      true,
-		description: "run on these nodes: all, or nicks separated by commas",
+		description: "run on these nodes: all, or node names separated by commas",
 	}
 	numberFlag = flag{
 		long:        "n",
@@ -104,7 +104,7 @@ var (
 	withoutSpareFlag = flag{
 		long:        "force",
 		kind:        rpc.Boolean,
-		description: "continue without a spare that has failed",
+		description: "continue even if the spare (extra) replica fails",
 	}
 	expiresFlag = flag{
 		long:        "expires",
@@ -158,7 +158,7 @@ var (
 		{long: "stderr", kind: rpc.Boolean, description: "show only standard error"},
 		{long: "follow", short: "f", kind: rpc.Boolean, description: "keep printing new lines"},
 		{long: "time", short: "t", kind: rpc.Boolean, isLocal: true, description: "print the time of each line"},
-		{long: "no-prefix", kind: rpc.Boolean, isLocal: true, description: "omit the node and the process"},
+		{long: "no-prefix", kind: rpc.Boolean, isLocal: true, description: "omit the node and process names before each line"},
 		sinceFlag, untilFlag, utcFlag}
 )
 

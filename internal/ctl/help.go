@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 )
 
@@ -72,18 +73,21 @@ func quit(_ context.Context, c *control, _ *invocation) error {
 }
 
 func help(ctx context.Context, c *control, in *invocation) error {
-	if len(in.names) > 0 {
+	switch {
+	case slices.Equal(in.names, []string{"all"}):
+		fmt.Fprint(c.out, c.commands.overview())
+	case len(in.names) > 0:
 		c.explainCommand(in.names)
-		return nil
-	}
-	cluster := c.hasSupvisors(ctx)
-	// Scripts parse the two lists below in the format of Supervisor and Supvisors, so the overview is advice.
-	c.advise(c.commands.dailyOverview() + c.commands.overview(func(cmd *command) bool {
-		return !slices.Contains(dailyCommands, cmd.name) && (cluster || cmd.family != familySupvisors)
-	}))
-	c.printCommandList("default", c.commands.namesOfFamily(familySupervisor))
-	if cluster {
-		c.printCommandList("supvisors", c.commands.namesOfFamily(familySupvisors))
+	case console.ScreenOf(c.out) != nil:
+		fmt.Fprint(c.out, c.commands.dailyOverview()+dailyFooter)
+	default:
+		// Scripts parse these two lists in the format of Supervisor and Supvisors.
+		isCluster := c.hasSupvisors(ctx)
+		c.printCommandList("default", c.commands.namesOfFamily(familySupervisor))
+		if isCluster {
+			c.printCommandList("supvisors", c.commands.namesOfFamily(familySupvisors))
+		}
+		c.advisef(`There are more commands: "help all" lists them.`)
 	}
 	return nil
 }
@@ -99,7 +103,7 @@ func (c *control) explainCommand(words []string) {
 			c.suggestCommands(words[0])
 		}
 	case cmd.family == familyNative:
-		fmt.Fprint(c.out, cmd.helpPage())
+		cmd.printHelpPage(c.out)
 	default:
 		c.printf("%s", helpOf(cmd.name))
 		if cmd.name == "conciliate" {
@@ -146,7 +150,7 @@ func (c *control) suggestCommands(word string) {
 	}
 	switch {
 	case len(similar) > maxSuggested:
-		c.advisef("Write help for a list of all commands.")
+		c.advisef("Write help all for a list of all commands.")
 	case similar[0] != "":
 		c.advisef("Did you mean %s?", strings.Join(similar, ", "))
 	}

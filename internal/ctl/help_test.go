@@ -103,7 +103,7 @@ func TestUnknownCommands(t *testing.T) {
 			result{"*** Unknown syntax: reboot\n",
 				"Did you mean rebalance, releases, reload, remove, remove-node, reread, reread_rules, restart, restart_application, restart_process, restart_sequence, revoke?\n", 1},
 		},
-		{[]string{"sx"}, result{"*** Unknown syntax: sx\n", "Write help for a list of all commands.\n", 1}},
+		{[]string{"sx"}, result{"*** Unknown syntax: sx\n", "Write help all for a list of all commands.\n", 1}},
 		{
 			[]string{"nodes"},
 			result{"*** Unknown syntax: nodes\n", "Write instance_status for a list of the cluster's nodes.\n", 1},
@@ -125,14 +125,5 @@ func TestUnknownCommands(t *testing.T) {
 		if got := runWith(t, "", append([]string{"-s", server.url}, c.words...)...); got != c.want {
 			t.Errorf("%q: %+v, want %+v", c.words, got, c.want)
 		}
-	}
-	r := runWith(t, "", "-s", server.url, "help")
-	for _, name := range []string{"why", "history", "doctor", "logs", "top", "token", "completion"} {
-		if slices.Contains(strings.Fields(r.out), name) || !strings.Contains(r.errOut, "\n  "+name+" ") {
-			t.Errorf("help tells of %s in the wrong place, or not at all:\n%s", name, r.errOut)
-		}
-	}
-	if strings.Contains(r.errOut, "sstate") {
-		t.Error("a server without Supvisors has commands of a cluster")
 	}
 }

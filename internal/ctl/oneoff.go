@@ -16,7 +16,7 @@ var oneNodeFlag = flag{
 	kind:        rpc.String,
 	placeholder: "NODE",
 	isList:      true,
-	description: "run on this node instead of any that has the program",
+	description: "run on this node instead of any node that has the program",
 }
 
 func validateOneOff(in *invocation) *usageError {

@@ -59,8 +59,8 @@ Usage: %s [options] [action [arguments]]
 
 Options:
 %s%s
-Without an action, supervisorctl starts an interactive shell. "help" lists all
-actions, and "ACTION --help" explains the arguments and flags of one.
+Without an action, supervisorctl starts an interactive shell. "help all" lists
+all actions, and "ACTION --help" explains the arguments and flags of one.
 `
 
 // readOptions returns these errors if the user has requested the help text or the version.

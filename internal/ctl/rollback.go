@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -36,15 +37,16 @@ func rollback(ctx context.Context, c *control, in *invocation) error {
 // runRollback starts a rollback with begin, and follows it. The command's second argument, if any, is the version.
 func (c *control) runRollback(ctx context.Context, in *invocation, name string, begin func() (record, error)) error {
 	for {
+		began := time.Now()
 		r, err := begin()
 		if err != nil {
 			return c.reportOpsFault(in, err)
 		}
 		if !r.boolean("withdrawn") {
-			return c.showDeploy(ctx, name, r)
+			return c.showRollout(ctx, r, showOptions{subject: releaseSubject(name), began: began, printsAddresses: true})
 		}
 		// The call only withdrew an unfinished roll-out. The rollback to a given version is still to do.
-		err = c.showRollout(ctx, releaseSubject(name), r, "back")
+		err = c.showRollout(ctx, r, showOptions{subject: releaseSubject(name), began: began, isCancellation: true})
 		if err != nil || c.exitStatus != exitSuccess || len(in.names) < 2 {
 			return err
 		}

@@ -34,8 +34,8 @@ var waitFlag = flag{
 
 // rolloutOptionFlags control how a new roll-out proceeds.
 var rolloutOptionFlags = []flag{
-	{long: "first", kind: rpc.String, placeholder: "NODE", description: "begin with this node"},
-	{long: "parallel", kind: rpc.Int, placeholder: "N", description: "change N nodes at a time after the first"},
+	{long: "first", kind: rpc.String, placeholder: "NODE", description: "update this node first"},
+	{long: "parallel", kind: rpc.Int, placeholder: "N", description: "after the first node, update N at a time"},
 	{
 		long:        "soak",
 		kind:        rpc.Int,
@@ -94,39 +94,64 @@ func rolloutOptions(in *invocation, words []string) (rpc.Map, error) {
 	if len(words) > 0 {
 		number, _ = strconv.Atoi(words[0])
 		if number < 1 {
-			return nil, fmt.Errorf("--back: %q is no number", words[0])
+			return nil, fmt.Errorf("--back: %q is not a version number", words[0])
 		}
 	}
 	return append(options, rpc.Member{Name: "back", Value: number}), nil
 }
 
-// showRollout follows a roll-out, and fails unless it ends in the wanted state. It omits the lines in shown, which the
-// user has already seen in a plan.
-func (c *control) showRollout(ctx context.Context, subject rpc.Member, r record, wanted string, shown ...string) error {
-	printNew := func(line string) {
-		if !slices.Contains(shown, line) {
-			c.printLines(line)
-		}
+// showOptions says how showRollout presents a roll-out.
+type showOptions struct {
+	subject rpc.Member
+	// began is the time at which the command began its work. It is zero if another command started the roll-out.
+	began time.Time
+	// isCancellation is true if the command has canceled the roll-out, so that a rollback is a success.
+	isCancellation bool
+	// printsAddresses is true if a success ends with the URLs of the app.
+	printsAddresses bool
+	// shown holds the progress lines that the user has already seen in a plan.
+	shown []string
+}
+
+// showRollout follows a roll-out to its end, and sets the exit status.
+func (c *control) showRollout(ctx context.Context, r record, o showOptions) error {
+	name, isRelease := fmt.Sprint(o.subject.Value), o.subject.Name == "release"
+	command, wanted := "apply", "done"
+	if isRelease {
+		command = "deploy " + name
 	}
-	state, err := c.followRollout(ctx, subject, r, printNew, func(node, text string) {
-		c.printf("%s | %s", console.Sanitize(node), console.Sanitize(text))
-	})
-	command := "apply"
-	if subject.Name == "release" {
-		command = fmt.Sprint("deploy ", subject.Value)
+	if o.isCancellation {
+		wanted = "back"
 	}
+	timerStart := cmp.Or(o.began, time.Now())
+	f := follower{
+		control:     c,
+		subject:     o.subject,
+		display:     c.newRolloutDisplay(timerStart),
+		wantsOutput: isRelease && r.number("serial") > 0,
+	}
+	var addresses []string
+	state, err := f.follow(ctx, r, o.shown)
 	switch {
 	case errors.Is(err, errNodeGone):
-		c.failOnStderr(exitGeneric, "error: %s; %s --follow shows it, also on another node", err, command)
+		c.failOnStderr(exitGeneric, "error: %s; %s --follow shows the roll-out from any node", err, command)
 		return nil
 	case err != nil:
 		fmt.Fprintf(c.errOut, "the roll-out goes on; %s --follow shows it again\n", command)
+		return err
 	case state == "":
 		c.printf("there was no roll-out yet")
+		return nil
 	case state != wanted:
 		c.exitStatus = exitGeneric
+	case o.printsAddresses:
+		addresses = c.awaitAddresses(ctx, name, timerStart)
 	}
-	return err
+	c.printDuration(o.began)
+	for _, line := range addresses {
+		c.printLines(line)
+	}
+	return nil
 }
 
 // printLines prints a text that may quote the output of a program. It indents all lines after the first, so

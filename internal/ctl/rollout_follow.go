@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ctl/client"
@@ -20,24 +19,36 @@ import (
 // programs of the node first.
 const reconnectTimeout = 2 * time.Minute
 
-// followRollout prints the progress lines of a roll-out until it ends, and returns its final state. subject
-// names the configuration set or the release. Unless printOutput is nil, it receives the output of the
-// release's commands.
-func (c *control) followRollout(ctx context.Context, subject rpc.Member, r record,
-	print func(line string), printOutput func(node, text string)) (state string, err error) {
-	f := follower{control: c, subject: subject, serial: r.number("serial"), began: time.Now(), latest: r}
-	f.wantsOutput = printOutput != nil && subject.Name == "release" && f.serial > 0
-	printed := map[string]bool{}
-	printNew := func(lines []string) {
-		for _, line := range lines {
-			if !printed[line] {
-				printed[line] = true
-				print(line)
-			}
-		}
-		f.seen = len(lines)
-	}
+// follower polls the daemon for the progress of one roll-out.
+type follower struct {
+	*control
+	// subject names the configuration set, the app or the release.
+	subject rpc.Member
+	display rolloutDisplay
+	// wantsOutput is true if the follower prints the output of the roll-out's commands, such as prepare.
+	wantsOutput bool
+	// shown holds the progress lines that the user has seen.
+	shown map[string]bool
 
+	// serial identifies the roll-out. seen counts the progress lines, and cursor marks the output, received so far.
+	serial, seen int
+	cursor       string
+}
+
+// awaitRollout waits for the end of a roll-out that another command has started.
+func (c *control) awaitRollout(ctx context.Context, subject rpc.Member, r record) error {
+	f := follower{control: c, subject: subject, display: blockerDisplay{control: c, began: time.Now()}}
+	_, err := f.follow(ctx, r, nil)
+	return err
+}
+
+// follow displays a roll-out until it ends, and returns its final state. It omits the progress lines in shown.
+func (f *follower) follow(ctx context.Context, r record, shown []string) (state string, err error) {
+	f.serial = r.number("serial")
+	f.shown = map[string]bool{}
+	for _, line := range shown {
+		f.shown[line] = true
+	}
 	lines := r.strings("lines")
 	state = r.text("state")
 	// Command output must follow the first progress line, so the loop below polls even if the roll-out has
@@ -46,41 +57,44 @@ func (c *control) followRollout(ctx context.Context, subject rpc.Member, r recor
 		lines = lines[:min(1, len(lines))]
 		state = "running"
 	}
-	printNew(lines)
+	f.display.update(r, f.takeNewLines(lines), state != "running")
 	for state == "running" {
 		r, output, err := f.next(ctx)
 		if err != nil {
 			return "", err
 		}
-		f.latest = r
 		for _, line := range output {
-			printOutput(line.text("node"), line.text("text"))
+			f.printf("%s | %s", console.Sanitize(line.text("node")), console.Sanitize(line.text("text")))
 		}
-		printNew(r.strings("lines"))
 		state = r.text("state")
+		f.display.update(r, f.takeNewLines(r.strings("lines")), state != "running")
 	}
 	return state, nil
 }
 
-// follower polls the daemon for the progress of one roll-out.
-type follower struct {
-	*control
-	subject      rpc.Member
-	serial, seen int
-	wantsOutput  bool
-	cursor       string
-	// began is the time at which the client began to follow, and latest is the last known state of the roll-out.
-	began  time.Time
-	latest record
+// takeNewLines returns the lines that the user has not seen, and marks them as shown.
+func (f *follower) takeNewLines(lines []string) (news []string) {
+	for _, line := range lines {
+		if !f.shown[line] {
+			f.shown[line] = true
+			news = append(news, line)
+		}
+	}
+	f.seen = len(lines)
+	return news
 }
 
 // next waits for the next state of the roll-out. It retries while the node is being upgraded or reloaded.
 func (f *follower) next(ctx context.Context) (r record, output []record, err error) {
+	hide := f.display.showStatus()
 	r, output, err = f.poll(ctx)
+	hide()
 	if !isRestarting(err) || ctx.Err() != nil {
 		return r, output, err
 	}
 	fmt.Fprintf(f.errOut, "the node does not respond; waiting up to %v for it\n", reconnectTimeout)
+	hide = f.display.showStatus()
+	defer hide()
 	deadline := time.Now().Add(reconnectTimeout)
 	for isRestarting(err) && ctx.Err() == nil {
 		if time.Now().After(deadline) {
@@ -99,10 +113,6 @@ func (f *follower) poll(ctx context.Context) (r record, output []record, err err
 	// A healthy node responds to this long poll within 20 seconds.
 	ctx, cancel := context.WithTimeout(ctx, reconnectTimeout)
 	defer cancel()
-	if f.console.IsFullTerminal() {
-		hide := console.ShowStatus(f.out, summarizeRollout(f.latest), f.began)
-		defer hide()
-	}
 	options := rpc.Map{f.subject, {Name: "serial", Value: f.serial}, {Name: "seen", Value: f.seen}}
 	if f.wantsOutput {
 		r, err = f.callRecord(ctx, "ops.rollout_output", append(options, rpc.Member{Name: "cursor", Value: f.cursor}))
@@ -119,29 +129,6 @@ func (f *follower) poll(ctx context.Context) (r record, output []record, err err
 	}
 	r, err = f.callRecord(ctx, "ops.rollout", options)
 	return r, nil, err
-}
-
-// summarizeRollout describes a running roll-out in one line. Earlier releases do not report the progress of each node.
-func summarizeRollout(r record) string {
-	nodes := r.structs("progress")
-	byState := map[string][]string{}
-	for _, node := range nodes {
-		byState[node.text("state")] = append(byState[node.text("state")], node.text("node"))
-	}
-	switch {
-	case r.boolean("withdrawn"):
-		return "rolling back"
-	case len(nodes) <= 1:
-		return "rolling out"
-	}
-	text := fmt.Sprintf("rolling out: %d of %d nodes done", len(byState["healthy"])+len(byState["changed"]), len(nodes))
-	if changing := byState["changing"]; len(changing) > 0 {
-		text += "; changing " + strings.Join(changing, ", ")
-	}
-	if leftOut := byState["left_out"]; len(leftOut) > 0 {
-		text += "; left out " + strings.Join(leftOut, ", ")
-	}
-	return text
 }
 
 // isRestarting reports whether err can come from a daemon that is upgraded or reloaded, or from its proxy.

@@ -8,26 +8,6 @@ import (
 	"testing"
 )
 
-func TestRolloutShowsProgressOnTerminal(t *testing.T) {
-	url := deployServer(t, func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/rpc/ops.rollback" {
-			io.WriteString(w, `{"rollout": {"state": "done", "lines": ["begun", "ended"]}}`)
-			return
-		}
-		io.WriteString(w, `{"serial": 1, "state": "running", "lines": ["begun"], "progress": [
-			{"node": "n1", "state": "healthy"}, {"node": "n2", "state": "left_out"},
-			{"node": "n3", "state": "changing"}, {"node": "n4", "state": "waiting"}]}`)
-	})
-	if got, want := runWith(t, "", "-s", url, "rollback", "shop"), (result{out: "begun\nended\n"}); got != want {
-		t.Errorf("without a terminal: got %+v, want %+v", got, want)
-	}
-	s := startTerminal(t, "xterm", "-s", url, "rollback", "shop")
-	s.expect("begun")
-	s.expect("s] rolling out: 1 of 4 nodes done; changing n3; left out n2")
-	s.expect("\r\x1b[Kended")
-	s.expectExit(exitSuccess)
-}
-
 func TestFollowWithoutRollout(t *testing.T) {
 	url := deployServer(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{}`) })
 	got := runWith(t, "", "-s", url, "deploy", "shop", "--follow")

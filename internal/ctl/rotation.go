@@ -14,7 +14,7 @@ import (
 var leaveOutAbsentFlag = flag{
 	long:        "force",
 	kind:        rpc.Boolean,
-	description: "leave out the members that are absent; they must join again",
+	description: "skip unreachable nodes, which must then join again",
 }
 
 // rotateAuthority makes two calls, so that the client trusts the new authority before any node uses it.

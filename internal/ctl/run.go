@@ -32,7 +32,7 @@ func run(ctx context.Context, args []string, in *console.Console, out, errOut io
 	isCallback := len(args) > 2 && args[1] == "completion" && args[2] == "words"
 	// --help is handled before the configuration is read, so that it works without a valid configuration.
 	if cmd := findHelpRequest(args[1:]); cmd != nil && !isCallback {
-		fmt.Fprint(out, cmd.helpPage())
+		cmd.printHelpPage(out)
 		return exitSuccess
 	}
 	// Completion also works without a valid configuration.

@@ -69,7 +69,7 @@ func tokenVerbs() commandTable {
 				argCountMessage: "takes one name",
 				run:             createToken,
 				flags: []flag{
-					{long: "role", kind: rpc.String, placeholder: "ROLE", description: "read, operate or admin"},
+					{long: "role", kind: rpc.String, placeholder: "ROLE", description: "the role of the token: read, operate or admin"},
 					{
 						long:        "programs",
 						kind:        rpc.String,

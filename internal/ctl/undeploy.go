@@ -1,6 +1,9 @@
 package ctl
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 func undeploy(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
@@ -12,5 +15,5 @@ func undeploy(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return c.reportOpsFault(in, err)
 	}
-	return c.showRollout(ctx, releaseSubject(name), r, "done")
+	return c.showRollout(ctx, r, showOptions{subject: releaseSubject(name), began: time.Now()})
 }

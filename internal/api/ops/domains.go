@@ -1,5 +1,10 @@
 package ops
 
+import (
+	"fmt"
+	"net/url"
+)
+
 // Domain describes one entry of a program's domain option.
 type Domain struct {
 	URL string `xmlrpc:"url"`
@@ -7,6 +12,18 @@ type Domain struct {
 	Expires int64 `xmlrpc:"expires"`
 	// Problem says why the certificate is missing or about to expire. It is normally empty.
 	Problem string `xmlrpc:"problem"`
+	// Port is the port that visitors must add to URL, or 0.
+	Port int `xmlrpc:"port,omitempty"`
+}
+
+// URLWithPort returns the URL that a visitor opens.
+func (d Domain) URLWithPort() string {
+	u, err := url.Parse(d.URL)
+	if err != nil || d.Port == 0 {
+		return d.URL
+	}
+	u.Host = fmt.Sprintf("%s:%d", u.Host, d.Port)
+	return u.String()
 }
 
 // AppDomains is the result of ops.await_certificates.

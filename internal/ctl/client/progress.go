@@ -45,7 +45,7 @@ func NewProgressReader(from io.Reader, name string, to io.Writer) *ProgressReade
 		size:     remainingSize(from),
 		interval: firstReport,
 	}
-	if file, ok := to.(*os.File); ok && console.IsTerminal(file) {
+	if screen := console.ScreenOf(to); screen != nil && screen.CanRedraw {
 		p.inPlace = true
 		p.interval = redrawInterval
 	}
@@ -80,12 +80,12 @@ func (p *ProgressReader) Read(data []byte) (int, error) {
 	switch {
 	case p.isDone:
 	case err == io.EOF && p.hasShown:
-		p.show(fmt.Sprintf("sent %s: %.1f MB", p.name, megabytes(p.sent)))
-		p.endLine()
+		p.show(fmt.Sprintf("sent %s: %s", p.name, FormatMegabytes(p.sent)))
+		p.isDone = true
 	case err == nil && !time.Now().Before(p.due):
-		text := fmt.Sprintf("sending %s: %.1f MB", p.name, megabytes(p.sent))
+		text := fmt.Sprintf("sending %s: %s", p.name, FormatMegabytes(p.sent))
 		if p.size > 0 {
-			text += fmt.Sprintf(" of %.1f MB (%d%%)", megabytes(p.size), 100*p.sent/p.size)
+			text += fmt.Sprintf(" of %s (%d%%)", FormatMegabytes(p.size), 100*p.sent/p.size)
 		}
 		p.show(text)
 		if !p.inPlace {
@@ -96,28 +96,32 @@ func (p *ProgressReader) Read(data []byte) (int, error) {
 	return n, err
 }
 
-func megabytes(n int64) float64 { return float64(n) / 1e6 }
+// FormatMegabytes formats a size in MB, the unit that scripts expect. A small size is rounded up to whole kilobytes, so
+// that it does not look empty.
+func FormatMegabytes(bytes int64) string {
+	if bytes < 100_000 {
+		return fmt.Sprintf("0.%03d MB", (bytes+999)/1000)
+	}
+	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
+}
 
 func (p *ProgressReader) show(text string) {
-	const clearRest = "\x1b[K"
 	p.hasShown = true
 	if p.inPlace {
-		fmt.Fprint(p.to, "\r", text, clearRest)
+		console.ReplaceLine(p.to, text)
 	} else {
 		fmt.Fprintln(p.to, text)
 	}
 }
 
-// Finish ends the progress reports. It must also be called after a failed upload.
-func (p *ProgressReader) Finish() {
+// Finish ends the progress reports, erases them from a terminal, and returns the number of bytes read. It must also be
+// called after a failed upload.
+func (p *ProgressReader) Finish() int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.endLine()
-}
-
-func (p *ProgressReader) endLine() {
-	if p.inPlace && p.hasShown && !p.isDone {
-		fmt.Fprintln(p.to)
+	if p.inPlace && p.hasShown {
+		console.ReplaceLine(p.to, "")
 	}
 	p.isDone = true
+	return p.sent
 }

@@ -39,3 +39,5 @@ func useUTF8Input() (restore func()) { return func() {} }
 
 // EnableEscapes does nothing, because a Unix terminal always interprets escape sequences.
 func EnableEscapes(*os.File) (restore func()) { return func() {} }
+
+func areEscapesEnabled(*os.File) bool { return true }

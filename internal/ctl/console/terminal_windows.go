@@ -47,3 +47,10 @@ func EnableEscapes(out *os.File) (restore func()) {
 	_ = windows.SetConsoleMode(handle, mode|windows.ENABLE_VIRTUAL_TERMINAL_PROCESSING)
 	return func() { _ = windows.SetConsoleMode(handle, mode) }
 }
+
+// areEscapesEnabled reports whether EnableEscapes has succeeded.
+func areEscapesEnabled(out *os.File) bool {
+	var mode uint32
+	err := windows.GetConsoleMode(windows.Handle(out.Fd()), &mode)
+	return err == nil && mode&windows.ENABLE_VIRTUAL_TERMINAL_PROCESSING != 0
+}

@@ -77,8 +77,8 @@ func (p *Part) FollowOutput(
 	return result, err
 }
 
-// awaitProgress waits until a roll-out has ended or has more than seen lines, until a node has output beyond the
-// cursor, or for outputWait.
+// awaitProgress waits until a roll-out enters another phase or has more than seen lines, until a node has output
+// beyond the cursor, or for outputWait.
 func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, serial, seen int, cursor outputCursor) {
 	var watchers sync.WaitGroup
 	defer watchers.Wait()
@@ -87,11 +87,16 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 	now, err := p.await(ctx, func(now *snapshot) bool {
 		return rolloutFor(now.Rollouts, subject).ID.Serial >= serial || now.wasOvertaken(subject, serial)
 	})
+	if err != nil {
+		return
+	}
+	phase := api.PhaseOf(rolloutFor(now.Rollouts, subject))
 	hasProgressed := func(now *snapshot) bool {
 		r := rolloutFor(now.Rollouts, subject)
-		return serial == 0 || r.ID.Serial != serial || r.Phase.Ended() || len(r.ProgressLines()) > seen
+		return serial == 0 || r.ID.Serial != serial || r.Phase.Ended() || len(r.ProgressLines()) > seen ||
+			api.PhaseOf(r) != phase
 	}
-	if err != nil || hasProgressed(now) {
+	if hasProgressed(now) {
 		return
 	}
 	r := rolloutFor(now.Rollouts, subject)

@@ -2,22 +2,30 @@ package ingress
 
 import (
 	"context"
+	"net"
+	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ingress/acme"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
 // CertificateStatus describes the certificates of the cluster to users. It implements api.Certificates.
-type CertificateStatus struct{ store *certificateStore }
+type CertificateStatus struct {
+	store   *certificateStore
+	options *atomic.Pointer[config.Ingress]
+}
 
 // Certificates returns the status of the certificates. The part must be open.
 func (p *Part) Certificates() CertificateStatus {
-	return CertificateStatus{store: p.certificates.store}
+	return CertificateStatus{store: p.certificates.store, options: &p.certificates.options}
 }
 
 // DomainsOf implements api.Certificates.
@@ -25,12 +33,14 @@ func (c CertificateStatus) DomainsOf(p *cluster.ProgramView) []ops.Domain {
 	if len(currentWeb(p).Domains) == 0 {
 		return nil
 	}
-	result, _ := c.store.read().describe(p)
+	result, _ := c.store.read().describe(c.options.Load(), p)
 	return result.Domains
 }
 
 // describe returns the domains of programs, and whether an order for one of them has yet to give its result.
-func (s certificateState) describe(programs ...*cluster.ProgramView) (result ops.AppDomains, isPending bool) {
+func (s certificateState) describe(
+	options *config.Ingress, programs ...*cluster.ProgramView,
+) (result ops.AppDomains, isPending bool) {
 	result.Domains = []ops.Domain{}
 	for _, p := range programs {
 		for _, e := range currentWeb(p).Domains {
@@ -39,7 +49,7 @@ func (s certificateState) describe(programs ...*cluster.ProgramView) (result ops
 				status = s.Status(need, time.Now())
 				result.Terms = status.Terms
 			}
-			described := ops.Domain{URL: e.URL(), Problem: status.Problem}
+			described := ops.Domain{URL: e.URL(), Problem: status.Problem, Port: visitorPort(options, e)}
 			if !status.Expires.IsZero() {
 				described.Expires = status.Expires.Unix()
 			}
@@ -50,13 +60,28 @@ func (s certificateState) describe(programs ...*cluster.ProgramView) (result ops
 	return result, isPending
 }
 
+// visitorPort returns the port that the URL of an entry needs, or 0. Behind a reverse proxy, visitors do not use the
+// port of the ingress.
+func visitorPort(options *config.Ingress, e domain.Entry) int {
+	address, standard := options.HTTPS, "443"
+	if e.IsPlain {
+		address, standard = options.HTTP, "80"
+	}
+	_, text, err := net.SplitHostPort(address)
+	if err != nil || text == standard || len(options.TrustedProxies) > 0 {
+		return 0
+	}
+	port, _ := strconv.Atoi(text) // The configuration has checked the number.
+	return port
+}
+
 // Await implements api.Certificates.
 func (c CertificateStatus) Await(ctx context.Context, app string) ops.AppDomains {
 	watch := c.store.deps.Scheduler.Watch(1)
 	defer watch.Close()
 	for isSynced := false; ; {
 		state := c.store.read()
-		result, isPending := state.describe(state.source.ProgramsOf(app)...)
+		result, isPending := state.describe(c.options.Load(), state.source.ProgramsOf(app)...)
 		switch {
 		case len(result.Domains) == 0, ctx.Err() != nil, isSynced && !isPending:
 			return result

@@ -1,0 +1,42 @@
+package ctl
+
+import (
+	"strings"
+	"testing"
+)
+
+func checkHelpWidth(t *testing.T, text string) {
+	t.Helper()
+	for line := range strings.Lines(text) {
+		if len(strings.TrimRight(line, "\r\n")) > 80 || strings.Contains(line, "\t") {
+			t.Errorf("%q does not fit 80 columns", line)
+		}
+	}
+}
+
+func TestHelpOnTerminalFitsOneScreen(t *testing.T) {
+	got := startTerminal(t, "xterm", "-s", newFake(t, nil).url, "help").expect(`"help all"`)
+	checkHelpWidth(t, got)
+	if strings.Count(got, "\n") > 21 || !strings.Contains(got, "\n  deploy ") {
+		t.Errorf("got %s, want one screen with the daily commands", got)
+	}
+}
+
+func TestHelpAllListsEveryCommand(t *testing.T) {
+	got := runWith(t, "", "-s", newFake(t, nil).url, "help", "all").out
+	checkHelpWidth(t, got)
+	for _, name := range commands.names(func(cmd *command) bool { return cmd.name != "EOF" }) {
+		if !strings.Contains(got, "\n  "+name+" ") {
+			t.Errorf("help all lacks %s", name)
+		}
+	}
+}
+
+func TestHelpPageIsWrappedOnTerminal(t *testing.T) {
+	got := startTerminal(t, "xterm", "deploy", "--help").expect("Example:")
+	checkHelpWidth(t, got)
+	want, _, _ := strings.Cut(commands.find("deploy").helpPage(), "Example:")
+	if strings.Join(strings.Fields(got), " ") != strings.Join(strings.Fields(want), " ") {
+		t.Errorf("got %s, want the words of %s", got, want)
+	}
+}
