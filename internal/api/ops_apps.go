@@ -23,6 +23,8 @@ type App struct {
 	Version int `xmlrpc:"version"`
 	// Commit is the Git commit of the version, or nil if it is unknown.
 	Commit *git.Commit `xmlrpc:"commit,omitempty"`
+	// Deployed is the Unix time of the first roll-out of the version, or 0 if it is unknown.
+	Deployed int64 `xmlrpc:"deployed,omitempty"`
 	// State is the first that applies of deploying, degraded, stopped and ok.
 	State    string       `xmlrpc:"state"`
 	Programs []AppProgram `xmlrpc:"programs"`
@@ -40,6 +42,11 @@ type AppProgram struct {
 	Replicas []AppReplica `xmlrpc:"replicas"`
 	// Unhealthy counts the running replicas that fail a health check.
 	Unhealthy int `xmlrpc:"unhealthy"`
+	// Health and Problem are the results of [doctor.List.Health].
+	Health  string `xmlrpc:"health"`
+	Problem string `xmlrpc:"problem,omitempty"`
+	// NextRun is the Unix time of a job's next run, or 0.
+	NextRun int64 `xmlrpc:"next_run,omitempty"`
 	// Domains and Traffic are nil for a program without a domain.
 	Domains []ops.Domain `xmlrpc:"domains,omitempty"`
 	Traffic *ops.Traffic `xmlrpc:"traffic,omitempty"`
@@ -89,19 +96,21 @@ func (o *operations) appsMethod() rpc.Method {
 			if err != nil {
 				return nil, err
 			}
-			o.addCommits(apps)
+			o.describeVersions(apps)
 			o.domains.addTo(ctx, apps, view)
 			return apps, nil
 		},
 	}
 }
 
-func (o *operations) addCommits(apps []App) {
+func (o *operations) describeVersions(apps []App) {
 	if o.rollouts == nil {
 		return
 	}
 	for i, app := range apps {
-		apps[i].Commit = o.rollouts.FindVersion(rollout.NewSubject(rollout.App, app.Name), app.Version).Commit.OrNil()
+		version := o.rollouts.FindVersion(rollout.NewSubject(rollout.App, app.Name), app.Version)
+		apps[i].Commit = version.Commit.OrNil()
+		apps[i].Deployed = version.Since
 	}
 }
 
@@ -178,18 +187,30 @@ func newApp(name string, programs []*cluster.ProgramView, list doctor.List, clie
 		for _, r := range replicas {
 			program.Replicas = append(program.Replicas, newAppReplica(p, r))
 		}
-		app.Programs = append(app.Programs, program)
+		program.NextRun = nextRun(replicas)
 		if !p.Definition.IsRetired {
 			app.Version = max(app.Version, p.Definition.Version)
 		}
 		reduced := *p
 		reduced.Replicas = replicas
 		visible = append(visible, &reduced)
+		program.Health, program.Problem = list.Health(&reduced)
+		app.Programs = append(app.Programs, program)
 	}
 	problems := list.OfApp(name)
 	app.State = doctor.AppState(visible, problems)
 	app.Problems = newProblems(problems)
 	return app
+}
+
+// nextRun returns the Unix time at which the first of the replicas runs on its schedule, or 0 if none will.
+func nextRun(replicas []cluster.ReplicaView) (next int64) {
+	for _, r := range replicas {
+		if r.Info != nil && r.Info.NextRun != 0 && (next == 0 || int64(r.Info.NextRun) < next) {
+			next = int64(r.Info.NextRun)
+		}
+	}
+	return next
 }
 
 func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) AppReplica {

@@ -27,6 +27,8 @@ func newProblem(p doctor.Problem) Problem {
 		Processes:     p.Processes,
 		Impact:        p.Impact,
 		Evidence:      p.Evidence,
+		Cause:         p.Cause,
+		Failures:      p.Failures,
 		Command:       p.Command,
 		Key:           p.Key(),
 		IsClusterWide: p.ConcernsCluster(),

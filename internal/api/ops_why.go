@@ -26,6 +26,8 @@ type Why struct {
 	Causes []history.Record `xmlrpc:"causes"`
 	// Problems has the open problems of the subject. A query of one node has none.
 	Problems []Problem `xmlrpc:"problems,omitempty"`
+	// Summary describes the state like Text, but without the problems and the causes. A query of one node has none.
+	Summary []string `xmlrpc:"summary,omitempty"`
 }
 
 const (
@@ -89,6 +91,12 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (w Wh
 	for i, p := range problems {
 		if p.Command == doctor.WhyCommand(name) { // The user has just run that command.
 			problems[i].Command = ""
+		}
+	}
+	w.Summary = summaryLines(w.Text, problems, list.Unknown)
+	if program != nil {
+		if next := nextRun(program.Replicas); next != 0 {
+			w.Summary = append(w.Summary, "its next run is scheduled for "+formatTime(time.Unix(next, 0), time.Now()))
 		}
 	}
 	w.Text = insertProblems(w.Text, position, problems, list.Unknown)

@@ -62,6 +62,19 @@ func insertProblems(text string, n int, problems []doctor.Problem, unknown []str
 	return summary + "\n" + ops.UnknownLine(unknown) + text[len(summary):]
 }
 
+// summaryLines returns the lines of the text of ops.why that precede the causes, without those that a problem repeats.
+func summaryLines(text string, problems []doctor.Problem, unknown []string) (lines []string) {
+	for i, line := range strings.Split(cutSummary(text), "\n") {
+		if i == 0 || !slices.ContainsFunc(problems, func(p doctor.Problem) bool { return coversLine(p, line) }) {
+			lines = append(lines, line)
+		}
+	}
+	if len(unknown) > 0 {
+		lines = append(lines, ops.UnknownLine(unknown))
+	}
+	return lines
+}
+
 // coversLine reports whether a line of ops.why adds nothing to the problem.
 func coversLine(p doctor.Problem, line string) bool {
 	return line == p.Problem || line == p.Problem+": "+p.Hint || slices.Contains(p.Evidence, line)

@@ -33,6 +33,8 @@ type Deps struct {
 	PID int
 	Log *supervisor.ActivityLog
 
+	// StateDir is the state folder, whose free space ops.host reports.
+	StateDir string
 	// Catalog lists the replicas that the node has run. If it is nil, only current processes are known.
 	Catalog *catalog.Catalog
 	// Marks records when the lines of logs without timestamps were written. It is nil if the times are unknown.
@@ -131,6 +133,7 @@ func methodSets(deps Deps, p *programs, o *operations) []methodSet {
 		{isAvailable: deps.Upgrade != nil, methods: opsMethods(deps)},
 		{isAvailable: deps.History != nil, methods: append(o.methods(), ownerMethods(deps.Owners)...)},
 		{isAvailable: deps.History != nil, methods: controlMethods(o)},
+		{isAvailable: deps.History != nil, methods: nodeListMethods(o, deps.StateDir)},
 		{isAvailable: deps.Editor != nil, methods: configMethods(deps.Editor)},
 		{isAvailable: deps.Rollouts != nil, methods: rolloutMethods(deps.Rollouts)},
 		{isAvailable: deps.Receivers != nil, methods: notifyMethods(deps.Receivers)},

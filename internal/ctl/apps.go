@@ -28,12 +28,20 @@ func showApps(ctx context.Context, c *control, in *invocation) error {
 	if c.printsJSON {
 		return c.printJSON(apps)
 	}
-	if len(apps) == 0 {
-		c.notef("No program has the option replicas.")
-	}
 	programs, err := c.fetchReplicas(ctx, in.names)
 	if err != nil {
 		return c.reportPlainly(in, err)
+	}
+	if page, isTerminal := c.terminalPage(); isTerminal {
+		described, err := c.describeApps(ctx, apps, programs)
+		if err == nil {
+			page.Apps(described)
+		}
+		return err
+	}
+	if len(apps) == 0 {
+		c.notef("No program has the option replicas. To deploy an app, run supervisorctl init and " +
+			"supervisorctl deploy in the folder of its code.")
 	}
 	details := map[string]operation.Program{}
 	for _, p := range programs {

@@ -120,6 +120,12 @@ var nodesTopic = topic{
 	title: "Nodes",
 	commands: []command{
 		{
+			name:    "nodes",
+			summary: "list the nodes with their state and free resources",
+			flags:   []flag{outputFlag},
+			run:     listNodes,
+		},
+		{
 			name:      "drain",
 			completes: argNode,
 			summary:   "move managed programs off nodes before maintenance",

@@ -46,6 +46,14 @@ func runDoctor(ctx context.Context, c *control, in *invocation) error {
 	if len(found) == 0 && c.exitStatus == exitSuccess {
 		c.printf("nothing is wrong")
 	}
+	if page, isTerminal := c.terminalPage(); isTerminal {
+		var problems []ops.Problem
+		for _, p := range found {
+			problems = append(problems, decodeProblem(p))
+		}
+		page.Problems(problems)
+		return nil
+	}
 	for _, p := range found {
 		c.printProblem("", decodeProblem(p).Lines(in.nodePrefix(p)))
 	}

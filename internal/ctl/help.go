@@ -124,10 +124,6 @@ func (c *control) suggestCommands(word string) {
 	if len(c.args) == 0 && (c.console == nil || !c.console.InputIsTerminal()) {
 		return
 	}
-	if word == "nodes" || word == "node" {
-		c.advisef("Write instance_status for a list of the cluster's nodes.")
-		return
-	}
 	for _, plugin := range config.Plugins {
 		if instead := plugin.Commands[word]; instead != "" {
 			c.advisef("%s is a command of a plugin, which is not needed here. Write: %s", word, instead)

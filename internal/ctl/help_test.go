@@ -104,10 +104,6 @@ func TestUnknownCommands(t *testing.T) {
 				"Did you mean rebalance, releases, reload, remove, remove-node, reread, reread_rules, restart, restart_application, restart_process, restart_sequence, revoke?\n", 1},
 		},
 		{[]string{"sx"}, result{"*** Unknown syntax: sx\n", "Write help all for a list of all commands.\n", 1}},
-		{
-			[]string{"nodes"},
-			result{"*** Unknown syntax: nodes\n", "Write instance_status for a list of the cluster's nodes.\n", 1},
-		},
 		{[]string{"bogus"}, result{"*** Unknown syntax: bogus\n", "", 1}},
 		{
 			[]string{"mstop", "web*"},

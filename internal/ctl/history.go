@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/ctl/view"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -109,6 +110,9 @@ func showWhy(ctx context.Context, c *control, in *invocation) error {
 	if nodes := in.text("nodes"); nodes != "" && nodes != "all" && c.node == "" {
 		return c.runOnSelectedNodes(ctx, in)
 	}
+	if page, isTerminal := c.terminalPage(); isTerminal && c.showWholeApp(ctx, page, in.names[0]) {
+		return nil
+	}
 	if explanation := c.explainTroubledApp(ctx, in.names); explanation != nil {
 		c.printExplanation(explanation)
 		return nil
@@ -147,6 +151,14 @@ func (c *control) printWhy(ctx context.Context, name string) error {
 	}
 	if c.printsJSON {
 		return c.printJSON(explanation)
+	}
+	if page, isTerminal := c.terminalPage(); isTerminal {
+		var decoded view.Explanation
+		if err := rpc.Assign(&decoded, rpc.Map(explanation)); err != nil {
+			return err
+		}
+		page.Why(name, decoded, nil)
+		return nil
 	}
 	c.printExplanation(explanation)
 	return nil

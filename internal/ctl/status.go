@@ -127,23 +127,10 @@ func (s *statusReport) selectInOrderOfRows(all []statusRow) []statusRow {
 	return slices.DeleteFunc(all, func(r statusRow) bool { return !slices.Contains(wanted, r.namespec()) })
 }
 
-// printLines prints Supervisor's line for each row. The reasons that the cluster has for the states follow as hints.
+// printLines prints a line for each row. The reasons that the cluster has for the states follow as hints.
 func (s *statusReport) printLines(ctx context.Context, rows []statusRow) {
-	width := 30
-	for _, r := range rows {
-		width = max(width, utf8.RuneCountInString(console.Sanitize(r.namespec())))
-	}
-	lines := make([]string, len(rows))
-	for i, r := range rows {
-		description := r.Description
-		if !s.followsSupervisor {
-			description = withNode(description, r.Node)
-		}
-		lines[i] = pad(console.Sanitize(r.namespec()), width+3) + pad(r.StateName, 10) + console.SanitizeLines(description)
-	}
-	// All lines are printed with one write, because there may be thousands.
-	if len(lines) > 0 {
-		s.c.printf("%s", strings.Join(lines, "\n"))
+	if !s.showReplicaRows(ctx, rows) {
+		s.printSupervisorLines(rows)
 	}
 	if slices.ContainsFunc(rows, statusRow.isStopped) {
 		reasons := s.c.fetchReasons(ctx)
@@ -154,6 +141,30 @@ func (s *statusReport) printLines(ctx context.Context, rows []statusRow) {
 	if len(s.names) == 0 {
 		s.c.printDrainedNodes(ctx)
 	}
+}
+
+func (s *statusReport) printSupervisorLines(rows []statusRow) {
+	width := 30
+	for _, r := range rows {
+		width = max(width, utf8.RuneCountInString(console.Sanitize(r.namespec())))
+	}
+	lines := make([]string, len(rows))
+	for i, r := range rows {
+		description := s.describe(r)
+		lines[i] = pad(console.Sanitize(r.namespec()), width+3) + pad(r.StateName, 10) + console.SanitizeLines(description)
+	}
+	// All lines are printed with one write, because there may be thousands.
+	if len(lines) > 0 {
+		s.c.printf("%s", strings.Join(lines, "\n"))
+	}
+}
+
+// describe returns the description of a row, with its node if the report covers a cluster.
+func (s *statusReport) describe(r statusRow) string {
+	if s.followsSupervisor {
+		return r.Description
+	}
+	return withNode(r.Description, r.Node)
 }
 
 func (s *statusReport) printTable(rows []statusRow) {

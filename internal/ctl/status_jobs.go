@@ -13,11 +13,17 @@ func (s *statusReport) isAnyDown(ctx context.Context, rows []statusRow) bool {
 	if first < 0 {
 		return false
 	}
+	programs := s.replicatedPrograms(ctx)
+	return slices.ContainsFunc(rows[first:], func(r statusRow) bool { return r.isStopped() && !r.isIdleJob(programs) })
+}
+
+// replicatedPrograms returns the programs to which the rows may belong.
+func (s *statusReport) replicatedPrograms(ctx context.Context) operation.Programs {
 	programs := s.c.replicas
 	if wantsAll(s.names) && programs == nil {
-		programs, _ = s.c.fetchReplicas(ctx, nil) // Without the programs, every stopped process counts.
+		programs, _ = s.c.fetchReplicas(ctx, nil) // Without the programs, every row counts as an ordinary process.
 	}
-	return slices.ContainsFunc(rows[first:], func(r statusRow) bool { return r.isStopped() && !r.isIdleJob(programs) })
+	return programs
 }
 
 // isIdleJob reports whether a stopped row is that of a job whose schedule is active, and whose last run has not failed.

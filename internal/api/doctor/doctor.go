@@ -48,6 +48,10 @@ type Problem struct {
 
 	// HasFailures is true if the evidence describes failures of the processes, and not only their absence.
 	HasFailures bool `json:"-" xmlrpc:"-"`
+	// Failures counts those failures.
+	Failures int `json:"-" xmlrpc:"-"`
+	// Cause sums up the evidence of a crash in one line. Like the evidence, it may quote the output of a program.
+	Cause string `json:"-" xmlrpc:"-"`
 
 	// Shared is true if several nodes may find this problem, although its check is not cluster-wide.
 	Shared bool `json:"shared,omitempty" xmlrpc:"-"`

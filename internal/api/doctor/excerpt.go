@@ -42,6 +42,20 @@ func Excerpt(output []string) (lines []string) {
 	return slices.Clone(lines[first:])
 }
 
+// summarizeCrash returns the last line of the output that names an exception. Without one, it returns the description
+// of the exit and the last line, which may be unrelated.
+func summarizeCrash(exit string, output []string) string {
+	for _, line := range slices.Backward(output) {
+		if exceptionLine().MatchString(line) {
+			return line
+		}
+	}
+	if len(output) == 0 {
+		return exit
+	}
+	return exit + "; last output: " + output[len(output)-1]
+}
+
 // shorten returns a text as one printable line of limited length.
 func shorten(text string) string {
 	text = strings.TrimSpace(strings.Map(func(r rune) rune {

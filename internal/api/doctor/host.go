@@ -81,6 +81,16 @@ func awaitQueries(queries []*spaceQuery) (answered int) {
 	return answered
 }
 
+// FreeSpace returns the bytes that an ordinary user can still write to the file system of a path. isKnown is false if
+// the file system does not respond within diskTimeout.
+func FreeSpace(path string) (bytes uint64, isKnown bool) {
+	q := querySpace(path, statSpace)
+	if awaitQueries([]*spaceQuery{q}) == 0 {
+		return 0, false
+	}
+	return q.free, q.err == nil && q.size > 0
+}
+
 // Disks reports problems with the file systems that contain the given paths, such as low free space. missing
 // lists the paths that do not exist.
 func Disks(paths []string) (found []Problem, missing []string) { return checkDisks(paths, statSpace) }

@@ -277,6 +277,12 @@ func (in *incident) addEvidence(p *Problem) {
 	}
 	p.Evidence = append([]string{heading}, last.Output...)
 	p.HasFailures = true
+	if last.Kind != SymptomGrowth {
+		p.Failures = count
+	}
+	if last.Kind == SymptomCrash {
+		p.Cause = summarizeCrash(last.Text, last.Output)
+	}
 	p.Origin.Node = nick(in.facts.View, last.At)
 	if last.HasReport {
 		p.Evidence = append(p.Evidence, "crash report: "+report)

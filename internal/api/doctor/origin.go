@@ -23,6 +23,7 @@ func (l List) RedactedFor(client caller.Caller) List {
 	for i, p := range l.Problems {
 		if !p.Origin.Admits(client) {
 			l.Problems[i].Evidence = nil
+			l.Problems[i].Cause = ""
 		} else if !p.IsVisibleTo(client) {
 			l.Problems[i].Consequences = nil
 			isVisible := func(consequence Problem) bool { return consequence.IsVisibleTo(client) }

@@ -18,6 +18,8 @@ type Problem struct {
 	Processes     []string `xmlrpc:"processes,omitempty"`
 	Impact        string   `xmlrpc:"impact,omitempty"`
 	Evidence      []string `xmlrpc:"evidence,omitempty"`
+	Cause         string   `xmlrpc:"cause,omitempty"`
+	Failures      int      `xmlrpc:"failures,omitempty"`
 	Command       string   `xmlrpc:"command,omitempty"`
 	Key           string   `xmlrpc:"key,omitempty"`
 	Since         int64    `xmlrpc:"since,omitempty"`

@@ -131,6 +131,8 @@ var traits = map[string]Traits{
 	// Nodes and leases.
 	"ops.on":             {Delegates: true, Scope: ScopeOpen}, // The client applies the traits of the forwarded method.
 	"ops.info":           {IsReadOnly: true, Scope: ScopeOpen},
+	"ops.nodes":          {IsReadOnly: true, Scope: ScopeHandler},
+	"ops.host":           {IsReadOnly: true, Scope: ScopeOpen},
 	"ops.upgrade":        {UsesXML: true, NeedsRunningDaemon: true},
 	"ops.drain":          {},
 	"ops.undrain":        {},

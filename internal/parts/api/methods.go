@@ -44,6 +44,7 @@ func (m *Part) Open() (err error) {
 	d.History = deps.History
 	d.Crashes = deps.Crashes
 	d.Catalog = deps.Catalog
+	d.StateDir = deps.State.Path("")
 	d.Marks = deps.Marks
 	d.Tokens = deps.Gate.Tokens
 	d.Running = deps.Config

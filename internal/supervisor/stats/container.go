@@ -105,6 +105,17 @@ func lookupValue(list, name string) float64 {
 	return max(0, parseNumber(value))
 }
 
+// MemoryFree returns the bytes of the container's or host's memory that are available to new programs.
+func MemoryFree() (float64, error) {
+	h := hostSampler{container: "/sys/fs/cgroup"}
+	proc, err := procfs.NewDefaultFS()
+	if err != nil {
+		return 0, err
+	}
+	used, total, err := h.readMemoryBytes(proc)
+	return max(0, total-used), err
+}
+
 // MemoryUsed returns the percentage of the container's or host's memory that is unavailable to new programs.
 func MemoryUsed() (float64, error) {
 	h := hostSampler{container: "/sys/fs/cgroup"}

@@ -163,9 +163,17 @@ func (h *hostSampler) readCPU(proc procfs.FS) (map[int64]cpuTimes, error) {
 
 // readMemory returns the percentage of memory that is unavailable to new programs. Caches count as available.
 func (h *hostSampler) readMemory(proc procfs.FS) (Float, error) {
-	m, err := proc.Meminfo()
+	used, total, err := h.readMemoryBytes(proc)
 	if err != nil {
 		return 0, err
+	}
+	return percent(used, total), nil
+}
+
+func (h *hostSampler) readMemoryBytes(proc procfs.FS) (used, total float64, err error) {
+	m, err := proc.Meminfo()
+	if err != nil {
+		return 0, 0, err
 	}
 	value := func(p *uint64) float64 {
 		if p == nil {
@@ -173,10 +181,10 @@ func (h *hostSampler) readMemory(proc procfs.FS) (Float, error) {
 		}
 		return float64(*p)
 	}
-	total := value(m.MemTotalBytes)
+	total = value(m.MemTotalBytes)
 	available := value(m.MemAvailableBytes)
 	if used, limit, limited := h.container.memory(total); limited {
-		return percent(used, limit), nil
+		return used, limit, nil
 	}
 	// Kernels before Linux 3.14 do not report MemAvailable.
 	if m.MemAvailableBytes == nil {
@@ -186,7 +194,7 @@ func (h *hostSampler) readMemory(proc procfs.FS) (Float, error) {
 	if available > total {
 		available = value(m.MemFreeBytes)
 	}
-	return percent(max(0, total-available), total), nil
+	return max(0, total-available), total, nil
 }
 
 // readNet returns the counters of the interfaces that are running.

@@ -1,0 +1,49 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// SurveyTimeout is how long an overview waits for the figures of a node. After that, it shows them as unknown.
+const SurveyTimeout = 3 * time.Second
+
+// A Node is a member of the cluster in the result of ops.nodes. A value that is not known is nil or "".
+type Node struct {
+	Name      string `xmlrpc:"name"`
+	State     string `xmlrpc:"state"`
+	IsMaster  bool   `xmlrpc:"master"`
+	IsDrained bool   `xmlrpc:"drained"`
+	// Reason says why the node is down, or why some of its values are not known.
+	Reason   string `xmlrpc:"reason"`
+	Replicas *int   `xmlrpc:"replicas,omitempty"`
+	HostInfo
+}
+
+// HostInfo is the result of ops.host. Sizes are in bytes, and are floats because XML-RPC integers end at 2 GB.
+type HostInfo struct {
+	Version    string   `xmlrpc:"version,omitempty"`
+	Commit     string   `xmlrpc:"commit,omitempty"`
+	FreeMemory *float64 `xmlrpc:"free_memory,omitempty"`
+	FreeDisk   *float64 `xmlrpc:"free_disk,omitempty"`
+}
+
+// Survey runs fetch, which asks the node for its HostInfo, and records a failure in n. A node that does not respond
+// gets the state UNKNOWN, because the cluster takes longer to notice a loss.
+func (n *Node) Survey(ctx context.Context, fetch func(context.Context) error) {
+	ctx, cancel := context.WithTimeout(ctx, SurveyTimeout)
+	defer cancel()
+	err := fetch(ctx)
+	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
+		n.Reason = fault.Text
+	} else if err != nil {
+		n.State, n.Replicas = "UNKNOWN", nil
+		n.Reason = "it does not respond"
+		if ctx.Err() == nil {
+			n.Reason += ": " + err.Error()
+		}
+	}
+}

@@ -1,0 +1,75 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/ctl/fallback"
+	"github.com/supvisors/supvisors/internal/ctl/view"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// unknownCell stands for a value that a node has not reported.
+const unknownCell = "?"
+
+// listNodes implements the command nodes. A node that is down is part of the result, and does not fail the command.
+func listNodes(ctx context.Context, c *control, in *invocation) error {
+	var nodes []ops.Node
+	err := c.call(ctx, "ops.nodes", &nodes)
+	if isFault(err, rpc.UnknownMethod) {
+		nodes, err = fallback.ListNodes(ctx, c.callNode)
+		if err == nil {
+			c.advisef("The daemon is too old to report free memory and disk space.")
+		}
+	}
+	if err != nil {
+		return c.reportPlainly(in, err)
+	}
+	slices.SortStableFunc(nodes, func(a, b ops.Node) int { return cmp.Compare(a.Name, b.Name) })
+	if c.printsJSON {
+		return c.printJSON(nodes)
+	}
+	if page, isTerminal := c.terminalPage(); isTerminal {
+		page.Table("", nodeRows(nodes, view.Size))
+	} else {
+		c.printColumns(nodeRows(nodes, formatSize)) // Each cell before the note is one word.
+	}
+	return nil
+}
+
+func nodeRows(nodes []ops.Node, formatBytes func(float64) string) [][]string {
+	size := func(bytes *float64) string {
+		if bytes == nil {
+			return unknownCell
+		}
+		return formatBytes(*bytes)
+	}
+	rows := [][]string{{"NODE", "STATE", "VERSION", "REPLICAS", "FREE-MEMORY", "FREE-DISK", ""}}
+	for _, n := range nodes {
+		version, replicas := cmp.Or(n.Version, unknownCell), unknownCell
+		if n.Commit != "" {
+			version += "+" + n.Commit[:min(len(n.Commit), 7)]
+		}
+		if n.Replicas != nil {
+			replicas = strconv.Itoa(*n.Replicas)
+		}
+		var notes []string
+		if n.IsMaster {
+			notes = append(notes, "Master")
+		}
+		if n.IsDrained {
+			notes = append(notes, "drained")
+		}
+		if n.Reason != "" {
+			notes = append(notes, n.Reason)
+		}
+		rows = append(rows, []string{
+			n.Name, n.State, version, replicas, size(n.FreeMemory), size(n.FreeDisk), strings.Join(notes, ", "),
+		})
+	}
+	return rows
+}

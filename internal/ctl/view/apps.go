@@ -1,0 +1,218 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/git"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// An App is an element of the result of ops.apps. The members that an older daemon lacks are zero, and are not shown.
+type App struct {
+	Name     string        `xmlrpc:"name"`
+	Version  int           `xmlrpc:"version"`
+	Commit   git.Commit    `xmlrpc:"commit"`
+	Deployed int64         `xmlrpc:"deployed"`
+	State    string        `xmlrpc:"state"`
+	Programs []Program     `xmlrpc:"programs"`
+	Problems []ops.Problem `xmlrpc:"problems"`
+	Unknown  []string      `xmlrpc:"unknown"`
+}
+
+// A Program is a program of an App.
+type Program struct {
+	Name       string       `xmlrpc:"name"`
+	Desired    int          `xmlrpc:"desired"`
+	Running    int          `xmlrpc:"running"`
+	Health     string       `xmlrpc:"health"`
+	ProblemKey string       `xmlrpc:"problem"`
+	NextRun    int64        `xmlrpc:"next_run"`
+	Replicas   []Replica    `xmlrpc:"replicas"`
+	Domains    []ops.Domain `xmlrpc:"domains"`
+	Traffic    ops.Traffic  `xmlrpc:"traffic"`
+	IsJob      bool         `xmlrpc:"-"`
+	IsUneven   bool         `xmlrpc:"-"`
+}
+
+// A Replica is a replica of a Program.
+type Replica struct {
+	Name   string `xmlrpc:"name"`
+	Node   string `xmlrpc:"node"`
+	PID    int    `xmlrpc:"pid"`
+	Reason string `xmlrpc:"reason"`
+	// Status is nil if the node of the replica has not reported its usage.
+	Status *ops.ProcessStatus `xmlrpc:"-"`
+}
+
+// Apps writes a summary of each app, with a line for each problem and the next command.
+func (p Page) Apps(apps []App) {
+	if len(apps) == 0 {
+		p.Text("", "No apps are deployed yet. To deploy one, run in the folder of its code:")
+		p.Text(gap, client+"init")
+		p.command(" ", client+"deploy")
+		p.Text("", "The command status lists the programs that have no replicas.")
+	}
+	for i, app := range apps {
+		if i > 0 {
+			p.line("")
+		}
+		p.appSummary(app)
+		for _, problem := range app.Problems {
+			subject := cmp.Or(app.programOf(problem), problem.Name)
+			p.Text("", withSubject(problem, subject, cmp.Or(problem.Cause, problem.Problem)))
+		}
+		if next := app.nextCommand(); next != "" {
+			p.command("Next:", client+next)
+		}
+	}
+}
+
+// appSummary writes the headline of an app, a row for each program, and the URLs.
+func (p Page) appSummary(app App) {
+	p.Text("", p.headline(app))
+	var services, jobs [][]string
+	for _, program := range app.Programs {
+		details := p.details(app, program)
+		if program.IsJob {
+			jobs = append(jobs, []string{program.Name, "job", program.Health, details})
+		} else {
+			ratio := fmt.Sprintf("%d/%d", program.Running, program.Desired)
+			services = append(services, []string{program.Name, ratio, program.Health, details})
+		}
+	}
+	p.Table(gap, append(services, jobs...))
+	for _, program := range app.Programs {
+		for _, d := range program.Domains {
+			if d.Problem != "" {
+				d.URL += " (" + d.Problem + ")"
+			}
+			p.Text(gap, d.URL)
+		}
+		if program.Traffic.Summary != "" {
+			p.Text(gap+gap, program.Traffic.Summary)
+		}
+	}
+	if len(app.Unknown) > 0 {
+		p.Text("", ops.UnknownLine(app.Unknown))
+	}
+}
+
+func (p Page) headline(app App) string {
+	head, tail := app.Name, ": "+app.verdict()
+	if app.Version != 0 {
+		head += fmt.Sprintf("  v%d", app.Version)
+	}
+	if app.Deployed != 0 {
+		tail = ", deployed " + p.age(app.Deployed) + tail
+	}
+	if app.Commit.Hash == "" {
+		return head + tail
+	}
+	// The subject is shortened until the headline fits. Below minSubject characters, the headline wraps instead.
+	const minSubject = 12
+	for length := len(app.Commit.Subject); ; length-- {
+		line := head + " (" + app.Commit.Shorten(max(length, minSubject)).String() + ")" + tail
+		if width(line) <= p.Width || length <= minSubject {
+			return line
+		}
+	}
+}
+
+func (app App) verdict() string {
+	problems := count(len(app.Problems), "problem")
+	switch {
+	case len(app.Problems) > 0 && (app.State == "ok" || app.State == "degraded"):
+		return problems
+	case len(app.Problems) > 0:
+		return app.State + ", " + problems
+	case app.State == "ok" && len(app.Unknown) > 0:
+		return "partly unknown"
+	}
+	return app.State
+}
+
+// details returns the last cell of a program's row, which has the facts that best explain its health.
+func (p Page) details(app App, program Program) string {
+	var problem ops.Problem
+	for _, other := range app.Problems {
+		if app.programOf(other) == program.Name {
+			problem = other
+		}
+	}
+	explained := slices.IndexFunc(program.Replicas, func(r Replica) bool { return r.Reason != "" })
+	switch {
+	case problem.Failures > 1:
+		return count(problem.Failures, "failure") + " since " + p.clock(problem.Since)
+	case problem.Since != 0:
+		return "since " + p.clock(problem.Since)
+	case explained >= 0:
+		return program.Replicas[explained].Name + ": " + program.Replicas[explained].Reason
+	case program.NextRun != 0:
+		return "next run " + p.clock(program.NextRun)
+	case program.IsUneven:
+		return program.usage() + ", spread unevenly"
+	}
+	return program.usage()
+}
+
+// usage returns the memory and the automatic restarts of all replicas that have a process.
+func (program Program) usage() string {
+	memory, restarts := 0.0, 0
+	for _, r := range program.Replicas {
+		switch {
+		case r.PID == 0:
+		case r.Status == nil || r.Status.Memory == 0:
+			return "memory unknown"
+		default:
+			memory += r.Status.Memory
+			restarts += r.Status.Restarts
+		}
+	}
+	switch {
+	case memory == 0:
+		return ""
+	case restarts == 0:
+		return Size(memory)
+	}
+	return Size(memory) + ", " + count(restarts, "restart")
+}
+
+// programOf returns the name of the first program whose health a problem determines, or "".
+func (app App) programOf(problem ops.Problem) string {
+	for _, program := range app.Programs {
+		if problem.Key != "" && problem.Key == program.ProblemKey {
+			return program.Name
+		}
+	}
+	return ""
+}
+
+// nextCommand returns the arguments of the command that follows up on the summary, or "" if none is needed.
+func (app App) nextCommand() string {
+	why := func(program string) string {
+		return "why " + quote(process.Namespec{Group: app.Name, Process: program}.String())
+	}
+	short := slices.IndexFunc(app.Programs, func(p Program) bool { return p.Running < p.Desired })
+	switch {
+	case len(app.Problems) > 0:
+		first := app.Problems[0]
+		if program := app.programOf(first); program != "" {
+			return why(program)
+		}
+		if strings.HasPrefix(first.Command, client+"why ") {
+			return strings.TrimPrefix(first.Command, client)
+		}
+		return "doctor"
+	case short >= 0:
+		return why(app.Programs[short].Name)
+	case len(app.Unknown) > 0:
+		return "nodes"
+	case slices.ContainsFunc(app.Programs, func(p Program) bool { return p.IsUneven }):
+		return "rebalance " + quote(app.Name)
+	}
+	return ""
+}

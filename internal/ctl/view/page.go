@@ -1,0 +1,166 @@
+package view
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
+)
+
+const (
+	// gap separates the columns of a table, and is also one level of indentation.
+	gap = "  "
+	// minColumn is the least width in which a text is worth wrapping.
+	minColumn = 20
+)
+
+// A Page writes lines that fit a terminal. Its methods escape control characters, so all text may be untrusted.
+type Page struct {
+	Out io.Writer
+	// Width is the number of columns.
+	Width int
+	// Now is the time from which ages are counted.
+	Now time.Time
+	// Context is the saved login that suggested commands must name to reach the same cluster, or "".
+	Context string
+}
+
+// Text writes a paragraph after a prefix. Further lines are indented deeper than the first.
+func (p Page) Text(prefix, text string) { p.wrap(prefix, prefix+gap, text) }
+
+// wrap writes a text with the prefix first on its first line, and rest on the others. Unlike ansi.Wrap, it does not
+// break at hyphens, so that names and flags can be copied. It splits only a word that is longer than a line.
+func (p Page) wrap(first, rest, text string) {
+	line, separator := first, ""
+	for word := range strings.SplitSeq(printable(text), " ") {
+		room := max(p.Width-width(rest), 2)
+		for part := range strings.SplitSeq(ansi.Hardwrap(word, room, true), "\n") {
+			if separator != "" && width(line+separator+part) > p.Width {
+				p.line(line)
+				line, separator = rest, ""
+			}
+			line += separator + part
+			separator = " "
+		}
+	}
+	p.line(line)
+}
+
+func (p Page) line(text string) { fmt.Fprintln(p.Out, strings.TrimRight(text, " ")) }
+
+// Table writes rows with the same number of cells in aligned columns. The first cell is a name, which gets a line of
+// its own if it is too long. The last cell is free text, which wraps.
+func (p Page) Table(indent string, rows [][]string) {
+	if len(rows) == 0 {
+		return
+	}
+	last := len(rows[0]) - 1
+	widths, room := make([]int, last), p.Width-len(indent)-last*len(gap)
+	for i := last - 1; i >= 0; i-- {
+		for _, row := range rows {
+			if w := width(printable(row[i])); i > 0 || w <= min(room, p.Width/2) {
+				widths[i] = max(widths[i], w)
+			}
+		}
+		room -= widths[i]
+	}
+	for _, row := range rows {
+		line := indent
+		for i, cell := range row[:last] {
+			cell = printable(cell)
+			if width(cell) > widths[i] {
+				p.Text(indent, cell)
+				cell = ""
+			}
+			line += cell + strings.Repeat(" ", widths[i]-width(cell)) + gap
+		}
+		if room >= min(minColumn, width(printable(row[last]))) {
+			p.wrap(line, strings.Repeat(" ", width(line)), row[last])
+			continue
+		}
+		p.Text("", strings.TrimRight(line, " "))
+		if row[last] != "" {
+			p.Text(indent+gap, row[last])
+		}
+	}
+}
+
+// command writes a label and a command that can be pasted into a shell. A long command continues after a backslash.
+func (p Page) command(label, command string) {
+	if arguments, ok := strings.CutPrefix(command, client); ok && p.Context != "" {
+		command = client + "--context " + quote(p.Context) + " " + arguments
+	}
+	line := printable(label + " " + command)
+	// A backslash does not continue a line within quotes, so the terminal must wrap such a command.
+	for width(line) > max(p.Width, minColumn) && !strings.Contains(command, "'") {
+		head, indent := ansi.Truncate(line, max(p.Width, minColumn)-1, ""), ""
+		if space := strings.LastIndexByte(head, ' '); space > len(gap) {
+			head, indent = head[:space+1], gap
+		}
+		p.line(head + `\`)
+		line = indent + line[len(head):]
+	}
+	p.line(line)
+}
+
+// client begins each suggested command of supervisorctl.
+const client = "supervisorctl "
+
+// quote returns a name as one word for a shell.
+func quote(name string) string {
+	if !strings.ContainsAny(name, " !\"#$&'()*;<>?[\\]`{|}~") {
+		return name
+	}
+	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+}
+
+func printable(text string) string { return strings.ReplaceAll(console.Sanitize(text), "\t", " ") }
+
+func width(text string) int { return ansi.StringWidth(text) }
+
+// age says how long ago a Unix time was.
+func (p Page) age(unix int64) string {
+	switch d := p.Now.Sub(time.Unix(unix, 0)); {
+	case d < time.Minute:
+		return "just now"
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%d min ago", d/time.Minute)
+	case d < 48*time.Hour:
+		return fmt.Sprintf("%d hours ago", d/time.Hour)
+	default:
+		return fmt.Sprintf("%d days ago", d/(24*time.Hour))
+	}
+}
+
+// clock returns a Unix time as the local time of day, with the date unless that is today.
+func (p Page) clock(unix int64) string {
+	t := time.Unix(unix, 0).In(p.Now.Location())
+	if t.Format(time.DateOnly) == p.Now.Format(time.DateOnly) {
+		return t.Format("15:04")
+	}
+	return t.Format("Jan 2 15:04")
+}
+
+// Size formats a number of bytes, such as "162 MB". As in the configuration, a MB has 1024 KB.
+func Size(bytes float64) string {
+	switch {
+	case bytes >= 1<<40:
+		return fmt.Sprintf("%.1f TB", bytes/(1<<40))
+	case bytes >= 1<<30:
+		return fmt.Sprintf("%.1f GB", bytes/(1<<30))
+	case bytes >= 1<<20:
+		return fmt.Sprintf("%.0f MB", bytes/(1<<20))
+	}
+	return fmt.Sprintf("%.0f KB", bytes/(1<<10))
+}
+
+func count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}

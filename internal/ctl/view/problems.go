@@ -1,0 +1,62 @@
+package view
+
+import (
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+)
+
+// Problems writes each problem with its evidence, its fix and its next command.
+func (p Page) Problems(problems []ops.Problem) {
+	for i, problem := range problems {
+		if i > 0 {
+			p.line("")
+		}
+		p.problem(problem)
+		if problem.Command != "" {
+			p.command(gap+nextLabel(problem), problem.Command)
+		}
+	}
+}
+
+func (p Page) problem(problem ops.Problem) {
+	kind := problem.Severity + " (" + problem.Check + "): "
+	p.Text("", kind+withSubject(problem, problem.Name, problem.Problem))
+	for _, line := range problem.Evidence {
+		p.Text(gap+"| ", line)
+	}
+	if problem.Since != 0 {
+		p.Text(gap, "Since: "+p.clock(problem.Since)+" ("+p.age(problem.Since)+")")
+	}
+	if problem.Impact != "" {
+		p.Text(gap, "Impact: "+problem.Impact)
+	}
+	if c := problem.Change; c != nil {
+		p.Text(gap, "Last change ("+p.age(c.Time)+"): "+c.Summary)
+	}
+	if problem.Hint != "" {
+		p.Text(gap, "Advice: "+problem.Hint)
+	}
+}
+
+// withSubject puts the subject of a problem, which may be "", before a text that does not begin with it. It adds the
+// node only for a problem of that node. For other problems, Node is merely the node that has noticed them.
+func withSubject(problem ops.Problem, subject, text string) string {
+	place := ""
+	if problem.Node != "" && !problem.IsClusterWide {
+		place = "on " + problem.Node + ", "
+	}
+	text = strings.TrimPrefix(text, place) // The merged list of ops.doctor names the other nodes itself.
+	if subject != "" && !strings.HasPrefix(text, subject+" ") {
+		text = subject + ": " + text
+	}
+	return place + text
+}
+
+// nextLabel returns the label of a problem's command. A command of the system must run on the affected host.
+func nextLabel(problem ops.Problem) string {
+	if problem.Node != "" && !strings.HasPrefix(problem.Command, client) {
+		return "Next, on " + problem.Node + ":"
+	}
+	return "Next:"
+}

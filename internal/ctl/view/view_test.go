@@ -1,0 +1,122 @@
+package view
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/git"
+)
+
+var now = time.Date(2026, 12, 18, 10, 32, 0, 0, time.UTC)
+
+func render(columns int, write func(Page)) string {
+	var out strings.Builder
+	write(Page{Out: &out, Width: columns, Now: now})
+	return out.String()
+}
+
+func troubledShop() App {
+	return App{
+		Name: "shop", Version: 6, State: "degraded", Deployed: now.Unix() - 240,
+		Commit: git.Commit{Hash: "a1b2c3d" + strings.Repeat("0", 33), Subject: "Add currency"},
+		Programs: []Program{
+			{Name: "report", IsJob: true, Health: "scheduled", NextRun: now.Unix() + 60},
+			{Name: "web", Desired: 1, Running: 1, Health: "healthy",
+				Replicas: []Replica{{PID: 7, Status: &ops.ProcessStatus{Memory: 162 << 20}}}},
+			{Name: "worker", Desired: 2, Running: 2, Health: "crashing", ProblemKey: "key"},
+		},
+		Problems: []ops.Problem{{
+			Key: "key", Name: "shop:worker", Node: "n1", IsClusterWide: true, Since: now.Unix() - 180, Failures: 4,
+			Cause: "ValueError: order 4812 has no address",
+		}},
+	}
+}
+
+func TestLayouts(t *testing.T) {
+	silent := App{Name: "shop", State: "ok", Unknown: []string{"n2"}, Programs: []Program{{
+		Name: "web", Desired: 2, Running: 2, Health: "unknown",
+		Replicas: []Replica{{PID: 7, Status: &ops.ProcessStatus{Memory: 1 << 20}}, {PID: 8}},
+	}}}
+	problems := []ops.Problem{
+		{Severity: "error", Check: "behind", Node: "n4", IsClusterWide: true, Problem: "n7 cannot take version 2"},
+		{Severity: "error", Check: "disk", Node: "n2", Problem: "on n2, /var is full", Command: "df -h '/var'"},
+	}
+	fromOldDaemon := Explanation{
+		Name: "web", Text: "web is STOPPED\n\n10:22:00 ops stopped web",
+		Causes: []Record{{Kind: "refused", Text: "refused"}, {Time: "2026-12-18T10:22:00Z", Text: "ops stopped web"}},
+	}
+	for _, c := range []struct {
+		write func(Page)
+		want  string
+	}{
+		{write: func(p Page) { p.Apps([]App{troubledShop()}) }, want: `
+shop  v6 (a1b2c3d "Add currency"), deployed 4 min ago: 1 problem
+  web     1/1  healthy    162 MB
+  worker  2/2  crashing   4 failures since 10:29
+  report  job  scheduled  next run 10:33
+worker: ValueError: order 4812 has no address
+Next: supervisorctl why shop:worker
+`},
+		{write: func(p Page) { p.Apps([]App{silent}) }, want: `
+shop: partly unknown
+  web  2/2  unknown  memory unknown
+unknown: there may be further problems on n2
+Next: supervisorctl nodes
+`},
+		{write: func(p Page) { p.Problems(problems) }, want: `
+error (behind): n7 cannot take version 2
+
+error (disk): on n2, /var is full
+  Next, on n2: df -h '/var'
+`},
+		{write: func(p Page) { p.Why("web", fromOldDaemon, nil) }, want: `
+web is STOPPED
+Last change (10 min ago): ops stopped web
+Next: supervisorctl history web
+`},
+	} {
+		if got := "\n" + render(80, c.write); got != c.want {
+			t.Errorf("got%s\nwant%s", got, c.want)
+		}
+	}
+}
+
+func TestEveryLineFits(t *testing.T) {
+	for _, unit := range []string{"x", "界", "a 界界\t\x1b"} {
+		for length := 1; length < 100; length += 7 {
+			text := strings.Repeat(unit, length)
+			app := troubledShop()
+			app.Name = strings.Repeat("界", length)
+			app.Commit.Subject, app.Programs[1].Name, app.Problems[0].Cause = text, text, text
+			app.Programs[1].Replicas[0].Reason = text
+			app.Problems[0].Evidence = []string{text}
+			for _, columns := range []int{30, 79, 80} {
+				out := render(columns, func(p Page) {
+					p.Apps([]App{app})
+					p.Why(app.Name, Explanation{Summary: []string{text}, Problems: app.Problems}, nil)
+				})
+				for line := range strings.SplitSeq(out, "\n") {
+					if len([]rune(line))+strings.Count(line, "界") > columns || strings.ContainsAny(line, "\t\x1b") {
+						t.Fatalf("%q does not fit %d columns", line, columns)
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestLongCommandCanBePasted(t *testing.T) {
+	for _, name := range []string{"shop", "it's;", strings.Repeat("x", 70), strings.Repeat("界", 90)} {
+		script := render(80, func(p Page) {
+			p.Context = "staging"
+			p.command("echo", client+"rollback "+quote(name))
+		})
+		got, err := exec.Command("sh", "-c", script).Output()
+		if want := "supervisorctl --context staging rollback " + name + "\n"; err != nil || string(got) != want {
+			t.Errorf("the shell reads %q as %q, %v", script, got, err)
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package view
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+)
+
+// An Explanation is the result of ops.why.
+type Explanation struct {
+	Name string `xmlrpc:"name"`
+	Text string `xmlrpc:"text"`
+	// Summary is nil from an older daemon.
+	Summary  []string      `xmlrpc:"summary"`
+	Problems []ops.Problem `xmlrpc:"problems"`
+	// Causes is sorted with the newest record first.
+	Causes []Record `xmlrpc:"causes"`
+}
+
+// A Record is an entry of the history.
+type Record struct {
+	Time string `xmlrpc:"time"`
+	Kind string `xmlrpc:"kind"`
+	Text string `xmlrpc:"text"`
+}
+
+// Why writes the state of a subject, the cause, the last change and the next command. name is the subject as the
+// user has named it. app is nil unless the subject is a whole app.
+func (p Page) Why(name string, e Explanation, app *App) {
+	problems := e.Problems
+	switch {
+	case app != nil:
+		p.appSummary(*app)
+	case e.Summary != nil:
+		p.paragraphs(strings.Join(e.Summary, "\n"))
+	default: // The text has the problems already, and the records after an empty line.
+		summary, _, _ := strings.Cut(e.Text, "\n\n")
+		p.paragraphs(summary)
+		problems = nil
+	}
+	for _, problem := range problems {
+		p.line("")
+		p.problem(problem)
+	}
+	if len(problems) > 0 {
+		p.line("")
+	}
+	p.lastChange(e)
+	for _, problem := range e.Problems {
+		if c := problem.Command; c != "" && c != client+"why "+name && c != client+"why "+e.Name {
+			p.command(nextLabel(problem), c)
+			return
+		}
+	}
+	if len(e.Causes) > 0 || app != nil {
+		p.command("Next:", client+"history "+quote(name))
+	}
+}
+
+// lastChange writes the newest record of a change, unless a problem has named its own suspect.
+func (p Page) lastChange(e Explanation) {
+	i := slices.IndexFunc(e.Causes, func(r Record) bool { return r.Kind != "problem" && r.Kind != "refused" })
+	if i < 0 || slices.ContainsFunc(e.Problems, func(problem ops.Problem) bool { return problem.Change != nil }) {
+		return
+	}
+	label := "Last change"
+	if at, err := time.Parse(time.RFC3339Nano, e.Causes[i].Time); err == nil {
+		label += " (" + p.age(at.Unix()) + ")"
+	}
+	p.paragraphs(label + ": " + e.Causes[i].Text)
+}
+
+func (p Page) paragraphs(text string) {
+	for line := range strings.SplitSeq(text, "\n") {
+		p.Text("", line)
+	}
+}

@@ -1,0 +1,124 @@
+package ctl
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/charmbracelet/x/term"
+
+	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/ctl/view"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// This file fetches the data that package view lays out on a terminal.
+
+// terminalPage returns a page for standard output. ok is false if a program may read that output.
+func (c *control) terminalPage() (page view.Page, ok bool) {
+	file, isFile := c.out.(*os.File)
+	if !isFile || c.printsJSON || !console.IsTerminal(file) {
+		return view.Page{}, false
+	}
+	page = view.Page{Out: file, Width: 80, Now: time.Now()}
+	if columns, _, err := term.GetSize(file.Fd()); err == nil && columns > 0 {
+		page.Width = columns
+	}
+	// A suggested rollback for staging must not go to the current context, which may be production.
+	if current, _ := currentContext(); current != c.target.context {
+		page.Context = c.target.context
+	}
+	return page, true
+}
+
+// describeApps converts the result of ops.apps, and adds the kinds of the programs and the usage of the replicas.
+func (c *control) describeApps(ctx context.Context, list []record, programs operation.Programs) ([]view.App, error) {
+	type place struct{ namespec, node string }
+	replicas := map[place]*view.Replica{}
+	var nodes []string
+	apps := make([]view.App, len(list))
+	for i, members := range list {
+		app := &apps[i]
+		if err := rpc.Assign(app, rpc.Map(members)); err != nil {
+			return nil, fmt.Errorf("read the state of %s: %w", members.text("name"), err)
+		}
+		for j := range app.Programs {
+			p := &app.Programs[j]
+			for _, known := range programs {
+				if known.Group == app.Name && known.Name == p.Name {
+					p.IsJob, p.IsUneven = known.IsJob, known.IsUneven
+				}
+			}
+			for k, r := range p.Replicas {
+				replicas[place{namespec: shortName(app.Name, r.Name), node: r.Node}] = &p.Replicas[k]
+				if r.PID != 0 && !slices.Contains(nodes, r.Node) && !slices.Contains(app.Unknown, r.Node) {
+					nodes = append(nodes, r.Node)
+				}
+			}
+		}
+	}
+	if nodes == nil {
+		return apps, nil
+	}
+	limited, cancel := context.WithTimeout(ctx, ops.SurveyTimeout)
+	defer cancel()
+	rows, _ := fetchStatusRows(limited, c, listOption("nodes", nodes)) // The page shows missing usage as unknown.
+	for _, row := range rows {
+		if r := replicas[place{namespec: row.namespec(), node: row.Node}]; r != nil {
+			r.Status = &row.ProcessStatus
+		}
+	}
+	return apps, ctx.Err()
+}
+
+// showWholeApp explains an app as one subject. It returns false if the word selects no app, or if the daemon cannot
+// explain the app. The command why then explains each process, and reports any error.
+func (c *control) showWholeApp(ctx context.Context, page view.Page, word string) bool {
+	name := strings.TrimSuffix(word, ":*")
+	if slices.Contains(c.replicas.ExpandApps([]string{name}), name) {
+		return false
+	}
+	var explanation view.Explanation
+	if err := c.call(ctx, "ops.why", &explanation, name); err != nil {
+		return false
+	}
+	list, _ := c.callRecords(ctx, "ops.apps", listOption("names", []string{name})) // It fails without a Master.
+	var app *view.App
+	if apps, err := c.describeApps(ctx, list, c.replicas); err == nil && len(apps) == 1 {
+		app = &apps[0]
+	}
+	page.Why(name, explanation, app)
+	return true
+}
+
+// showReplicaRows prints the rows of status in columns that fit the terminal. It returns false, and prints nothing,
+// if the output is no terminal or has no replica. The rows then keep Supervisor's layout.
+func (s *statusReport) showReplicaRows(ctx context.Context, rows []statusRow) bool {
+	page, isTerminal := s.c.terminalPage()
+	if !isTerminal {
+		return false
+	}
+	programs := s.replicatedPrograms(ctx)
+	if !slices.ContainsFunc(rows, func(r statusRow) bool { return programs.Has(r.namespec()) }) {
+		return false
+	}
+	var table [][]string
+	for _, r := range rows {
+		state, description := r.StateName, s.describe(r)
+		if r.isStopped() && r.isIdleJob(programs) {
+			state = "scheduled"
+			// The next run of a job with one replica need not be on the node that lists the job.
+			if jobs, _ := programs.Find(r.namespec()); !jobs[0].Program.IsOnAllNodes {
+				description = jobs[0].Description
+			}
+		}
+		table = append(table, []string{r.namespec(), state, description})
+	}
+	page.Table("", table)
+	return true
+}
