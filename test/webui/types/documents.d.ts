@@ -43,10 +43,10 @@ interface Commit { hash: string; subject: string; dirty: boolean; }
 interface FailedVersion { number: number; file: string; sum: string; since: number; user: string; cause: string; cancelled: boolean; commit: Commit; }
 interface NodeSet { node: string; name: string; set: number; sum: string; since: number; user: string; differs: string; }
 interface NodeProgress { node: string; state: string; }
-interface Rollout { name: string; number: number; commit: Commit; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; }
+interface Rollout { name: string; number: number; commit: Commit; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; phase: string; }
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; }
-interface Domain { url: string; expires: number; problem: string; }
+interface Domain { url: string; expires: number; problem: string; port: number; }
 interface Traffic { seconds: number; requests: number; failed: number; median: number; p95: number; unknown: string[]; summary: string; }
 interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; unhealthy: number; domains: Domain[]; traffic: Traffic; }
 interface Suspect { kind: string; time: number; summary: string; }
