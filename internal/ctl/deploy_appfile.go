@@ -53,8 +53,8 @@ func readAppFile(paths []string, folder string) (*appFile, error) {
 func readAppLayer(path string) (layer config.AppLayer, info fs.FileInfo, err error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return layer, nil, fmt.Errorf("there is no app file %s: write one with a section [app:NAME], "+
-			"or name another with -f", path)
+		return layer, nil, fmt.Errorf("there is no app file %s: run supervisorctl init, "+
+			"write one with a section [app:NAME], or name another with -f", path)
 	}
 	if err != nil {
 		return layer, nil, err

@@ -36,6 +36,10 @@ var allowedSearches = map[string][]string{
 	"internal/cli/importer/compose/compose.go": {"exec "},
 	"internal/cli/importer/crontab/host.go":    {"export "},
 
+	// Shell words in the commands of a user's project.
+	"internal/ctl/scaffold/buildresults.go": {"cd ", "next start"},
+	"internal/ctl/scaffold/node.go":         {"--env-file "},
+
 	// This only shortens a text for a narrow column.
 	"internal/ctl/status_row.go": {"it is "},
 }
