@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/git"
@@ -203,8 +202,8 @@ func (app App) nextCommand() string {
 		if program := app.programOf(first); program != "" {
 			return why(program)
 		}
-		if strings.HasPrefix(first.Command, client+"why ") {
-			return strings.TrimPrefix(first.Command, client)
+		if first.Command == whyCommand(first.Name) {
+			return "why " + quote(first.Name)
 		}
 		return "doctor"
 	case short >= 0:

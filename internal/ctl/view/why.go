@@ -49,7 +49,7 @@ func (p Page) Why(name string, e Explanation, app *App) {
 	}
 	p.lastChange(e)
 	for _, problem := range e.Problems {
-		if c := problem.Command; c != "" && c != client+"why "+name && c != client+"why "+e.Name {
+		if c := problem.Command; c != "" && c != whyCommand(name) && c != whyCommand(e.Name) {
 			p.command(nextLabel(problem), c)
 			return
 		}
@@ -58,6 +58,9 @@ func (p Page) Why(name string, e Explanation, app *App) {
 		p.command("Next:", client+"history "+quote(name))
 	}
 }
+
+// whyCommand returns the command with which the daemon refers a problem to an explanation; see doctor.WhyCommand.
+func whyCommand(name string) string { return client + "why " + name }
 
 // lastChange writes the newest record of a change, unless a problem has named its own suspect.
 func (p Page) lastChange(e Explanation) {
