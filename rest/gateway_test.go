@@ -360,7 +360,7 @@ func TestBadInput(t *testing.T) {
 		}
 	}
 	bad := s.do("POST", "/supervisor/startProcess/p?wait=maybe", "")
-	if want := `{"errors": {"wait": "whether to answer when all is done Invalid literal for boolean(): maybe"}, "message": "Input payload validation failed"}` + "\n"; bad.StatusCode != 400 || bad.Text != want {
+	if want := `{"errors": {"wait": "whether to wait until the action has finished Invalid literal for boolean(): maybe"}, "message": "Input payload validation failed"}` + "\n"; bad.StatusCode != 400 || bad.Text != want {
 		t.Errorf("%s %s", bad.Status, bad.Text)
 	}
 	for _, path := range []string{"/supervisor/getProcessInfo/%", "/supervisor/getProcessInfo/%zz",

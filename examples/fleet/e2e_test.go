@@ -14,7 +14,7 @@ func TestReadme(t *testing.T) {
 		s.Play(t, title)
 	}
 	s.AwaitInOrder(t, "run/back.log", 0, "the trial of set 2 begins", "success: mailer entered RUNNING",
-		"went back to set 1")
+		"rolled back to set 1")
 	for _, node := range []string{"web1", "web2"} {
 		if starts := strings.Count(s.Read("run/"+node+".log"), "spawned: 'web'"); starts != 1 {
 			t.Errorf("%s has started web %d times", node, starts)

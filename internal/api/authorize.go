@@ -58,7 +58,7 @@ func AuthorizeExtraArgs(ctx context.Context, sup *supervisor.Supervisor, ns proc
 		return nil // A process that does not exist here cannot start here.
 	}
 	return rpc.NewFault(rpc.Forbidden, fmt.Sprintf(
-		"extra arguments for %s take the role admin, or allow_extra_args=true in [program:%s]", ns, p.Spec.Program))
+		"extra arguments for %s require the admin role, or allow_extra_args=true in [program:%s]", ns, p.Spec.Program))
 }
 
 // AuthorizeHandler serves [node.AuthorizePath]. It responds with status 204, or with 403 and the reason.

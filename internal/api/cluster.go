@@ -155,6 +155,6 @@ var (
 		Kind:     rpc.Boolean,
 		Optional: true,
 		Default:  true,
-		Doc:      "whether to answer when all is done",
+		Doc:      "whether to wait until the action has finished",
 	}
 )

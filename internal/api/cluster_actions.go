@@ -173,14 +173,14 @@ func (s *supvisors) actionMethods() []rpc.Method {
 		},
 		{
 			Name:   "supvisors.reread_rules",
-			Doc:    "Have all instances read their rules files again. The fault names those that keep their old rules.",
+			Doc:    "Make all instances read their rules files again. The fault names those that keep their old rules.",
 			Access: rpc.Admin,
 			Result: alwaysTrue,
 			Fn:     func(ctx context.Context, _ rpc.Args) (any, error) { return true, s.node.ReadRules(ctx) },
 		},
 		{
 			Name:   "supvisors.forget_instance",
-			Doc:    "Take an instance that was discovered and is lost out of the lists of all instances.",
+			Doc:    "Remove a discovered instance that is lost from the member lists of all instances.",
 			Access: rpc.Admin,
 			Params: []rpc.Param{identifierParam},
 			Result: alwaysTrue,

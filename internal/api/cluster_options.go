@@ -47,7 +47,7 @@ func (s *supvisors) optionMethods() []rpc.Method {
 		},
 		{
 			Name:   "supvisors.get_rules_problems",
-			Doc:    "Get the mistakes in the rules files of this instance, as they were read last.",
+			Doc:    "Get the errors in the most recently read rules files of this instance.",
 			Access: rpc.Read,
 			Result: rpc.Result{Kind: rpc.Array, Doc: "file, line and text of each", Type: []string(nil)},
 			Fn: func(context.Context, rpc.Args) (any, error) {

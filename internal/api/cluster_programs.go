@@ -52,7 +52,7 @@ func (s *supvisors) programMethods() []rpc.Method {
 					Kind:     rpc.Boolean,
 					Optional: true,
 					Default:  false,
-					Doc:      "whether processes that are too many may go on until they end",
+					Doc:      "whether surplus processes may keep running until they exit",
 				}},
 			Result: alwaysTrue,
 			Fn:     ignoreDisconnect(s.updateNumprocs),

@@ -145,14 +145,15 @@ func (s *supvisors) statusMethods() []rpc.Method {
 		},
 		{
 			Name:   "supvisors.get_process_reasons",
-			Doc:    "Get why processes are shown in another state than they are in: what came of their starts and stops.",
+			Doc:    "Explain why the displayed state of processes differs from their real state, after a start or stop.",
 			Access: rpc.Read,
 			Result: array("the reason of each", []ProcessReason(nil)),
 			Fn:     s.getReasons,
 		},
 		{
-			Name:   "supvisors.get_instance_reasons",
-			Doc:    "Get what is wrong with instances: why they have no say in elections or take no part, and what is configured otherwise there.",
+			Name: "supvisors.get_instance_reasons",
+			Doc: "Get the problems of instances: why they cannot vote or participate, " +
+				"and how their configuration differs.",
 			Access: rpc.Read,
 			Result: array("the reason of each", []InstanceReason(nil)),
 			Fn:     s.getInstanceReasons,

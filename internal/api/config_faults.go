@@ -79,7 +79,7 @@ func visibleProblems(bad *config.Error, client caller.Caller) *config.Error {
 		}
 	}
 	if len(visible) < len(bad.Problems) {
-		visible = append(visible, config.Problem{Text: "another part of the configuration has a mistake; ask an admin"})
+		visible = append(visible, config.Problem{Text: "another part of the configuration has an error; ask an admin"})
 	}
 	return &config.Error{Problems: visible}
 }

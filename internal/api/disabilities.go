@@ -40,7 +40,7 @@ func OpenDisabilities(files Files, name string) (*Disabilities, error) {
 		known := map[string]bool{}
 		err := json.Unmarshal(data, &known)
 		if err == nil && known == nil {
-			err = errors.New("it holds no object")
+			err = errors.New("the file does not contain a JSON object")
 		}
 		if err == nil {
 			d.known = known

@@ -127,7 +127,7 @@ func asFault(err error) error {
 		return rpc.NewFault(rpc.AbnormalTermination, name+": "+waits.Error())
 	case errors.Is(err, child.ErrUnresponsive) && errors.Is(err, supervisor.ErrAbnormalTermination):
 		return rpc.NewFault(rpc.AbnormalTermination,
-			name+"; it does not answer: one of its files may be on a disk that stands still")
+			name+"; it does not respond: one of its files may be on an unresponsive disk")
 	case errors.Is(err, child.ErrNullStdin):
 		return rpc.NewFault(rpc.NoFile, name+"; "+child.ErrNullStdin.Error())
 	case errors.Is(err, process.ErrUnknownState):

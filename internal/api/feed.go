@@ -317,7 +317,7 @@ func (f *Feed) publish(header string, value any) {
 	}
 	body, err := rpc.AppendJSON(nil, value)
 	if err != nil {
-		f.s.deps.Log.Error("message of the event interface cannot be made", "header", header, "error", err)
+		f.s.deps.Log.Error("cannot encode a message for the event interface", "header", header, "error", err)
 		return
 	}
 	f.subscribers.Publish(header, body)

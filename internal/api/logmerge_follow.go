@@ -86,7 +86,7 @@ func (s *logStream) cancelWhenLost(request context.Context, cancel context.Cance
 			return
 		case <-check.C:
 			if len(s.reachablePeers(peer.identifier)) == 0 {
-				cancel(errors.New("it does not answer"))
+				cancel(errors.New("it does not respond"))
 			}
 		}
 	}
@@ -118,7 +118,7 @@ func (s *logStream) copyLines(ctx context.Context, n *nodeLines, connect connect
 			return nil
 		}
 		if since == "" {
-			return s.write(&output.Line{Node: t.name, Text: "(its lines have ended)"})
+			return s.write(&output.Line{Node: t.name, Text: "(the log stream of this node has ended)"})
 		}
 		var err error
 		n, err = connect(t)

@@ -37,8 +37,8 @@ func TestLogStreamNamesUnreadNodes(t *testing.T) {
 
 func TestLogsMethodNamesUnreadNodes(t *testing.T) {
 	d, w, _ := newOpsWorld(t)
-	w.calls = func(string, []any) (any, error) { return nil, errors.New("it does not answer") }
-	want := []output.Line{unreadNodeLine("n2", "it does not answer"), unreadNodeLine("n3", "it is STOPPED")}
+	w.calls = func(string, []any) (any, error) { return nil, errors.New("it does not respond") }
+	want := []output.Line{unreadNodeLine("n2", "it does not respond"), unreadNodeLine("n3", "it is STOPPED")}
 	for _, programs := range []string{"", "cat"} {
 		ctx := caller.With(t.Context(), caller.Caller{Programs: programs})
 		value, err := d.table.Call(ctx, "ops.logs", []any{rpc.Map{{Name: "nodes", Value: "all"}}})

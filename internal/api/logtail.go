@@ -66,7 +66,8 @@ func LogTail(deps Deps) http.Handler {
 func MainLogTail(deps Deps) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if caller.From(r.Context()).Programs != "" {
-			http.Error(w, rpc.NewFault(rpc.Forbidden, "this user has only some programs").Text, http.StatusForbidden)
+			http.Error(w, rpc.NewFault(rpc.Forbidden,
+				"this user has access to only some programs").Text, http.StatusForbidden)
 			return
 		}
 		path, err := deps.Log.Path()
@@ -89,7 +90,8 @@ func serveTail(w http.ResponseWriter, r *http.Request, path string, start int64,
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENOSPC) {
 		w.Header().Set("Retry-After", "5")
 		http.Error(w,
-			"Service Unavailable: no more logs can be followed, fs.inotify.max_user_instances or the number of open files is the limit",
+			"Service Unavailable: no more logs can be followed; "+
+				"raise fs.inotify.max_user_instances or the limit on open files",
 			http.StatusServiceUnavailable)
 		return
 	}

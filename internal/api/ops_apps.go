@@ -159,7 +159,7 @@ func listApps(view *cluster.View, list doctor.List, client caller.Caller, names 
 		case !client.MayAccessAll(name):
 			return nil, outOfScopeFault(name)
 		default:
-			return nil, rpc.NewFault(rpc.BadName, name+" is no application with replicas")
+			return nil, rpc.NewFault(rpc.BadName, name+" is not an application with replicas")
 		}
 	}
 	return apps, nil
@@ -234,7 +234,7 @@ func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) AppReplica {
 		replica.Reason = cluster.SparedReason
 	}
 	if r.CheckFailure != "" {
-		replica.Reason = "it has failed its last check: " + r.CheckFailure
+		replica.Reason = "it has failed its last health check: " + r.CheckFailure
 	}
 	if r.IsUnhealthy() {
 		replica.Reason = "it is unhealthy: " + r.Info.Unhealthy

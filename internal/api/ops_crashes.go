@@ -103,7 +103,7 @@ func (o *operations) findCrashReport(ctx context.Context, name string, n int) (c
 	case len(found) == 0 && err != nil:
 		return crash.Report{}, err
 	case n < 1:
-		return crash.Report{}, rpc.NewFault(rpc.IncorrectParameters, "n is less than 1")
+		return crash.Report{}, rpc.NewFault(rpc.IncorrectParameters, "n must be at least 1")
 	case n > len(found):
 		return crash.Report{}, rpc.NewFault(rpc.NoFile, fmt.Sprintf("%s has %d crash reports", name, len(found)))
 	}

@@ -192,11 +192,12 @@ func (o *operations) markDrained(ctx context.Context, t target, isForced bool) (
 func (o *operations) changeRemoteNode(ctx context.Context, t target, method string, args ...any) (NodeChange, error) {
 	if n := o.cluster.View().Instance(t.identifier); n == nil || n.State != cluster.InstanceRunning {
 		return NodeChange{},
-			errors.New("it does not answer: start supervisord there, or call this command on the node itself if it has left the cluster")
+			errors.New("it does not respond: start supervisord there, " +
+				"or call this command on the node itself if it has left the cluster")
 	}
 	value, err := o.cluster.Call(ctx, t.identifier, method, append([]any{pattern.Quote(t.identifier)}, args...)...)
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok && fault.Code == rpc.UnknownMethod {
-		err = errors.New("its release does not know that; upgrade it first")
+		err = errors.New("its release of supvisors does not support this command; upgrade it first")
 	}
 	var changes []NodeChange
 	if err == nil {
@@ -366,7 +367,7 @@ func (o *operations) removeNode(ctx context.Context, t target) NodeChange {
 	}
 	change := o.awaitDrain(ctx, t, names)
 	if change.Error == "" && change.State != nodeDrained {
-		change.Error = "it is not removed, for these processes are left on it: stop them, or let them run elsewhere"
+		change.Error = "it is not removed, because these processes still run on it: stop them, or let them run elsewhere"
 	}
 	if change.Error != "" {
 		return change
@@ -418,5 +419,5 @@ func (o *operations) retireVoter(ctx context.Context, nick string) error {
 }
 
 // removeFromListHint explains how to remove a node that the option supvisors_list still names.
-const removeFromListHint = "it is in supvisors_list: take it out there on all other nodes, " +
+const removeFromListHint = "it is in supvisors_list: remove it from that option on all other nodes, " +
 	"then restart their daemons one after the other (drain, reload, undrain)"

@@ -62,7 +62,7 @@ func (o *operations) selectNames(a rpc.Args, known func(name string) bool) (list
 	for _, value := range optionValue[[]any](a, "names") {
 		name, ok := value.(string)
 		if !ok {
-			return nil, rpc.NewFault(rpc.IncorrectParameters, "names are not all texts")
+			return nil, rpc.NewFault(rpc.IncorrectParameters, "names must be a list of strings")
 		}
 		out := ""
 		if _, err := o.sup.Process(process.ParseNamespec(name)); err != nil && strings.HasPrefix(name, "!") {
@@ -180,7 +180,7 @@ func (o *operations) queryHistory(ctx context.Context, a rpc.Args) ([]history.Re
 		},
 	}
 	if q.Limit < 0 {
-		return nil, rpc.NewFault(rpc.IncorrectParameters, "n is less than 0")
+		return nil, rpc.NewFault(rpc.IncorrectParameters, "n must not be negative")
 	}
 	if q.Limit == 0 && q.After == 0 && since.IsZero() && until.IsZero() {
 		q.Limit = defaultRecords

@@ -54,8 +54,8 @@ func (o *operations) logsMethod() rpc.Method {
 				size += len(l.Text) + 200
 				if size > maxLogBytes {
 					return rpc.NewFault(rpc.Failed,
-						"these are more than "+strconv.Itoa(maxLogBytes>>20)+
-							" MiB: GET /ops/logs sends them as they are read")
+						"the selected lines exceed "+strconv.Itoa(maxLogBytes>>20)+
+							" MiB: use GET /ops/logs, which streams them")
 				}
 				l.Text = q.Hider.Hide(l.Text) // In the output of a program, a secret is masked even if it equals a name.
 				lines = append(lines, *l)
@@ -157,7 +157,7 @@ func parseLineLimit(a rpc.Args) (limit int, given bool, err error) {
 		ok = err == nil
 	}
 	if !ok || limit < 0 {
-		return 0, false, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("n: %q is no number", fmt.Sprint(value)))
+		return 0, false, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("n: %q is not a number", fmt.Sprint(value)))
 	}
 	return limit, true, nil
 }

@@ -56,7 +56,7 @@ func memberMethods(deps Deps) []rpc.Method {
 				}
 				uses := optionValue[int](a, "uses")
 				if uses < 1 {
-					return nil, rpc.NewFault(rpc.IncorrectParameters, "uses: at least 1 host is to join")
+					return nil, rpc.NewFault(rpc.IncorrectParameters, "uses: the number of hosts must be at least 1")
 				}
 				token, err := deps.Members.JoinToken(ctx, life, uses)
 				return token, memberFault(err)

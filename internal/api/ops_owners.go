@@ -105,7 +105,8 @@ func ownerMethods(owners Owners) []rpc.Method {
 			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				if owners == nil {
-					return nil, rpc.NewFault(rpc.NotApplicable, "only a cluster has leases: start it")
+					return nil, rpc.NewFault(rpc.NotApplicable,
+						"only a cluster has leases: use supervisorctl start instead")
 				}
 				return true, withSubject(a.String(0), owners.Seize(ctx, process.ParseNamespec(a.String(0))))
 			},
@@ -128,7 +129,8 @@ func describeLease(owners Owners, ns process.Namespec) []string {
 	}
 	for _, o := range owners.List() {
 		if o.Name == ns.String() {
-			return []string{fmt.Sprintf("%s owns it with the token %d; its lease ends in %.0f s unless it is renewed",
+			return []string{fmt.Sprintf(
+				"%s owns it with the fencing token %d; its lease ends in %.0f s unless it is renewed",
 				o.Node, o.Token, o.Until)}
 		}
 	}

@@ -91,7 +91,7 @@ func releaseMethods(r Rollouts) []rpc.Method {
 				number := optionValue[int](a[1:], back.Name)
 				if number < 0 {
 					return nil, rpc.NewFault(rpc.IncorrectParameters,
-						"back is needed; a new release comes by PUT /ops/releases/NAME")
+						"the option back is required; to upload a new release, use PUT /ops/releases/NAME")
 				}
 				return r.RollBackRelease(ctx, a.String(0), number, o)
 			},

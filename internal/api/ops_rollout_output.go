@@ -47,7 +47,7 @@ func rolloutOutputMethod(r Rollouts) rpc.Method {
 			name := optionValue[string](a, "release")
 			if caller.From(ctx).Programs != "" {
 				if name == "" {
-					return nil, outOfScopeFault("release without a name")
+					return nil, outOfScopeFault("a release without a name")
 				}
 				if _, err := r.Releases(ctx, []string{name}); err != nil {
 					return nil, err

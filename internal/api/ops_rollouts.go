@@ -194,7 +194,7 @@ const (
 func NewRolloutOptions(first string, parallel, soak int, withoutMissing bool) (RolloutOptions, error) {
 	if parallel < 1 || soak < 0 || soak > maxSoak {
 		return RolloutOptions{}, rpc.NewFault(rpc.IncorrectParameters,
-			"parallel is at least 1, and soak between 0 and 86400 seconds")
+			"parallel must be at least 1, and soak between 0 and 86400 seconds")
 	}
 	return RolloutOptions{
 		First:          first,

@@ -76,7 +76,7 @@ func (o *operations) scale(ctx context.Context, a rpc.Args) ([]ScaledProgram, er
 		}
 	}
 	if failures != nil {
-		return nil, rpc.NewFault(rpc.AbnormalTermination, strings.Join(failures, "; ")+"; the count stays as asked")
+		return nil, rpc.NewFault(rpc.AbnormalTermination, strings.Join(failures, "; ")+"; the requested count is kept")
 	}
 	return scaled, nil
 }

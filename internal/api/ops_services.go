@@ -73,7 +73,7 @@ func (o *operations) endpoints(client caller.Caller, wanted []any) ([]discovery.
 
 func unknownEndpoints(of string) error {
 	return rpc.NewFault(rpc.BadSupvisorsState,
-		"the endpoints of "+of+" are unknown, because this node does not hear all its peers. Ask another node")
+		"the endpoints of "+of+" are unknown, because this node cannot reach all its peers. Ask another node")
 }
 
 // scrapeTargets converts endpoints to the format of Prometheus's HTTP service discovery.

@@ -172,7 +172,7 @@ func TestFollowOfNodes(t *testing.T) {
 		stream("after", nil)}
 	response := httptest.NewRecorder()
 	Logs(d.table, d.deps).ServeHTTP(response, httptest.NewRequest("GET", LogsPath+"?nodes=n2&n=0&follow=true", nil))
-	if got, want := response.Body.String(), "n2 two | before\nn2 two | after\nn2 | (its lines have ended)\n"; got != want {
+	if got, want := response.Body.String(), "n2 two | before\nn2 two | after\nn2 | (the log stream of this node has ended)\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if len(w.asked) != 2 || !strings.Contains(w.asked[0], "n=0") || strings.Contains(w.asked[1], "n=0") ||
@@ -184,7 +184,7 @@ func TestFollowOfNodes(t *testing.T) {
 // TestWhyOfALoop checks that ops.why names the user who started a process, even after many automatic restarts.
 func TestWhyOfALoop(t *testing.T) {
 	d, w, log := newOpsWorld(t)
-	w.calls = func(string, []any) (any, error) { return nil, errors.New("it does not answer") }
+	w.calls = func(string, []any) (any, error) { return nil, errors.New("it does not respond") }
 	add := func(state, text string, event history.Event) {
 		log.Add(history.Record{
 			Kind:  history.Process,
@@ -349,7 +349,7 @@ func TestWhyAfterCrash(t *testing.T) {
 	if err == nil {
 		err = rpc.Assign(&reason, value)
 	}
-	if want := "\nlast output of the run before: cannot reach db1"; err != nil || !strings.Contains(reason.Text, want) {
+	if want := "\nlast output of the previous run: cannot reach db1"; err != nil || !strings.Contains(reason.Text, want) {
 		t.Errorf("%v, %s", err, reason.Text)
 	}
 }

@@ -161,23 +161,23 @@ func (o *operations) createToken(ctx context.Context, a rpc.Args) (any, error) {
 		return nil, invalid("the name is itself a credential: choose a name such as ci")
 	}
 	if !slices.Contains(config.Roles, t.Role) {
-		return nil, invalid("role: " + t.Role + " is none of " + strings.Join(config.Roles, ", "))
+		return nil, invalid("role: " + t.Role + " is not one of " + strings.Join(config.Roles, ", "))
 	}
 	for _, p := range option("programs").([]any) {
 		text := strings.TrimSpace(asText(p))
 		// An empty pattern is rejected, because it would grant access to all programs.
 		if text == "" {
-			return nil, invalid("programs: they are not all texts")
+			return nil, invalid("programs: the value must be a list of strings")
 		}
 		t.Programs = append(t.Programs, text)
 	}
 	if t.Programs != nil && t.Role == config.Roles[len(config.Roles)-1] {
-		return nil, invalid("programs: an admin has all of them")
+		return nil, invalid("programs: a token with the admin role cannot be limited to some programs")
 	}
 	if text := option("expires").(string); text != "" {
 		span, err := timespec.ParseDuration(text)
 		if err != nil {
-			return nil, invalid("expires: " + text + " is no time such as 12h or 30d")
+			return nil, invalid("expires: " + text + " is not a duration such as 12h or 30d")
 		}
 		t.Expires = now.Add(span)
 	}

@@ -21,13 +21,13 @@ func TestTokenOptions(t *testing.T) {
 	}{
 		{"read", nil, "", ""},
 		{"operate", []any{"web:*", " cat "}, "1h30m", ""},
-		{"boss", nil, "", "role: boss is none of read, operate, admin"},
-		{"admin", []any{"cat"}, "", "programs: an admin has all of them"},
-		{"read", []any{""}, "", "programs: they are not all texts"},
-		{"read", []any{1}, "", "programs: they are not all texts"},
-		{"read", nil, "0s", "expires: 0s is no time such as 12h or 30d"},
-		{"read", nil, "10:32", "expires: 10:32 is no time such as 12h or 30d"},
-		{"read", nil, "2020-01-01", "expires: 2020-01-01 is no time such as 12h or 30d"},
+		{"boss", nil, "", "role: boss is not one of read, operate, admin"},
+		{"admin", []any{"cat"}, "", "programs: a token with the admin role cannot be limited to some programs"},
+		{"read", []any{""}, "", "programs: the value must be a list of strings"},
+		{"read", []any{1}, "", "programs: the value must be a list of strings"},
+		{"read", nil, "0s", "expires: 0s is not a duration such as 12h or 30d"},
+		{"read", nil, "10:32", "expires: 10:32 is not a duration such as 12h or 30d"},
+		{"read", nil, "2020-01-01", "expires: 2020-01-01 is not a duration such as 12h or 30d"},
 	} {
 		options := rpc.Map{
 			{Name: "role", Value: tt.role},

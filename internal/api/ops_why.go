@@ -308,7 +308,7 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 			reasons = append(reasons, "waits for "+i.Waiting)
 		}
 		if failure := o.sup.AwaitedCheckFailure(i.Namespec()); failure != nil {
-			reasons = append(reasons, "last answer: "+failure.Error())
+			reasons = append(reasons, "last response: "+failure.Error())
 		}
 		if how := doctor.DescribeExit(i); how != "" {
 			reasons = append(reasons, how)
@@ -327,7 +327,7 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 	for _, problem := range doctor.Process(i, now) {
 		switch problem.Check {
 		case doctor.Flapping:
-			reasons = append(reasons, fmt.Sprintf("it is flapping, started again %d times by itself", i.Restarts))
+			reasons = append(reasons, fmt.Sprintf("it is flapping: it was restarted automatically %d times", i.Restarts))
 		case doctor.Unhealthy:
 			reasons = append(reasons, problem.Problem+", since "+formatTime(i.Unhealthy.Since, now))
 		}
@@ -377,11 +377,11 @@ func (o *operations) explainNode(ctx context.Context, view *cluster.View, name s
 	if i.State == cluster.InstanceStopped || i.State == cluster.InstanceFailed {
 		switch {
 		case i.TickAt.IsZero():
-			line += ": nothing was heard of it yet"
+			line += ": there has been no contact yet"
 		case i.DownReason.IsPlanned():
-			line += ", and was last heard at " + formatTime(i.TickAt, now)
+			line += ", and was last seen at " + formatTime(i.TickAt, now)
 		default:
-			line += ": nothing was heard of it since " + formatTime(i.TickAt, now)
+			line += ": there has been no contact since " + formatTime(i.TickAt, now)
 		}
 	}
 	w.Text = strings.Join(append([]string{line}, formatCauses(w.Causes, now, true)...), "\n")
@@ -424,7 +424,7 @@ func (o *operations) lastCrash(i *process.Info) *crash.Report {
 // while the process is RUNNING.
 func (o *operations) lastOutput(ctx context.Context, i *process.Info, last *crash.Report) (string, []string) {
 	if i.PID != 0 && last != nil && crash.LastLine(last.Output) != "" {
-		return "last output of the run before", last.Output
+		return "last output of the previous run", last.Output
 	}
 	if i.State == process.Running {
 		return "", nil

@@ -70,7 +70,7 @@ func (c *absentCopy) headline(p *cluster.ProcessView, loss []history.Record, now
 	}
 	text += "its node " + cmp.Or(c.node.Nick, c.node.Identifier)
 	if c.node.DownReason.Kind == cluster.Present {
-		return text + " does not answer, so this is the last known state"
+		return text + " does not respond, so this is the last known state"
 	}
 	return text + " " + c.node.DownReason.String()
 }

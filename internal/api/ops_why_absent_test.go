@@ -33,7 +33,7 @@ func (w *absentWorld) View() *cluster.View {
 
 func TestWhyOnAbsentNode(t *testing.T) {
 	const idleCopy = "[program:idle]\ncommand=cat\nautostart=false\n"
-	lost := cluster.DownReason{Kind: cluster.WasLost, Reason: "it does not answer"}
+	lost := cluster.DownReason{Kind: cluster.WasLost, Reason: "it does not respond"}
 	for _, tt := range []struct {
 		name, config string
 		absence      cluster.DownReason
@@ -43,12 +43,12 @@ func TestWhyOnAbsentNode(t *testing.T) {
 		{
 			name: "lost with its node", config: idleCopy, absence: lost,
 			info: cluster.ProcessInfo{State: process.Fatal, Start: 1, SpawnErrKind: process.SpawnErrNodeLost},
-			want: ": its node n3 is lost: it does not answer",
+			want: ": its node n3 is lost: it does not respond",
 		},
 		{
 			name: "exited before the loss", config: idleCopy, absence: lost,
 			info: cluster.ProcessInfo{State: process.Exited, Start: 1, Stop: 2, How: "exit status 3"},
-			want: ": exit status 3, and its node n3 is lost: it does not answer",
+			want: ": exit status 3, and its node n3 is lost: it does not respond",
 		},
 		{
 			name: "shut down", config: idleCopy, absence: cluster.DownReason{Kind: cluster.WasShutDown},
@@ -58,12 +58,12 @@ func TestWhyOnAbsentNode(t *testing.T) {
 		{
 			name: "unanswered", config: idleCopy,
 			info: cluster.ProcessInfo{State: process.Running, Start: 1},
-			want: ": its node n3 does not answer, so this is the last known state",
+			want: ": its node n3 does not respond, so this is the last known state",
 		},
 		{
 			name: "configured only there", absence: lost,
 			info: cluster.ProcessInfo{State: process.Stopped},
-			want: "idle is STOPPED: its node n3 is lost: it does not answer",
+			want: "idle is STOPPED: its node n3 is lost: it does not respond",
 		},
 		{
 			name: "never started anywhere", config: idleCopy, absence: cluster.DownReason{Kind: cluster.WasShutDown},

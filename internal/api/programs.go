@@ -158,7 +158,7 @@ func (p *programs) groupMethods() []rpc.Method {
 	return []rpc.Method{
 		{
 			Name:   "supervisor.reloadConfig",
-			Doc:    "Read the configuration again and tell which groups differ, without applying it.",
+			Doc:    "Read the configuration again and report which groups differ, without applying it.",
 			Access: rpc.Admin,
 			Result: differences,
 			Fn:     func(context.Context, rpc.Args) (any, error) { return p.finishReread(p.sup.Reread()) },

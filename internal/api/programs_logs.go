@@ -151,7 +151,8 @@ func (p *programs) readLog(c event.Channel) handlerFunc {
 func describeUnreadableLog(path string) string {
 	return "its output goes to " + path +
 
-		", which keeps nothing: look where supervisord or that device writes, or name a file in stdout_logfile or stderr_logfile"
+		", which cannot be read back: check the output of supervisord or of that device, " +
+		"or name a file in stdout_logfile or stderr_logfile"
 }
 
 func (p *programs) tailLog(c event.Channel) handlerFunc {

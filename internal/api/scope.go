@@ -88,7 +88,7 @@ func (o *operations) withScope(m rpc.Method) handlerFunc {
 		}
 		if !named && !listed && scope == ops.ScopeProcesses {
 			return nil, rpc.NewFault(rpc.Forbidden,
-				"this user has only some programs, and "+m.Name+" is about more than them")
+				"this user has access to only some programs, and "+m.Name+" requires access to all of them")
 		}
 		value, err := m.Fn(ctx, a)
 		if err != nil {
@@ -189,7 +189,7 @@ func (o *operations) mayAccessProgram(client caller.Caller, program string) bool
 }
 
 func outOfScopeFault(name string) error {
-	return rpc.NewFault(rpc.Forbidden, "this user has no "+name)
+	return rpc.NewFault(rpc.Forbidden, "this user has no access to "+name)
 }
 
 // filterByScope removes the elements of a result list that describe processes which the caller may not access.

@@ -48,7 +48,7 @@ func TestPrograms(t *testing.T) {
 			}
 			text := ""
 			if err != nil {
-				text = strings.ReplaceAll(err.Error(), "this user has no "+name, "")
+				text = strings.ReplaceAll(err.Error(), "this user has no access to "+name, "")
 			} else if data, err := rpc.AppendJSON(nil, value); err == nil {
 				text = string(data)
 			}
@@ -78,7 +78,7 @@ func TestSomeOfAGroup(t *testing.T) {
 		{"supervisor.signalProcessGroup", []any{"shop", "CONT"}, "web"},
 		{"supervisor.signalAllProcesses", []any{"none"}, "web"},
 		{"supervisor.clearAllProcessLogs", nil, "web"},
-		{"supervisor.stopProcess", []any{"shop:db"}, "FORBIDDEN: this user has no shop:db"},
+		{"supervisor.stopProcess", []any{"shop:db"}, "FORBIDDEN: this user has no access to shop:db"},
 		{"supervisor.sendRemoteCommEvent", []any{"a", "b"}, "FORBIDDEN"},
 		{"supervisor.readLog", []any{0, 0}, "FORBIDDEN"},
 	} {

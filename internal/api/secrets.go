@@ -89,7 +89,7 @@ func (o *operations) secrets(ctx context.Context) ([]secret.String, error) {
 	case secrets := <-found:
 		return secrets, nil
 	case <-ctx.Done():
-		return nil, rpc.NewFault(rpc.Failed, "a file of secret_env does not answer, so its value cannot be hidden")
+		return nil, rpc.NewFault(rpc.Failed, "a file of secret_env does not respond, so its value cannot be hidden")
 	}
 }
 

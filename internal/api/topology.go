@@ -139,5 +139,5 @@ func (s standalone) resolveTargets(names []any) ([]target, error) {
 }
 
 func (standalone) selectNodes(string) ([]target, error) {
-	return nil, rpc.NewFault(rpc.Failed, "this node is in no cluster")
+	return nil, rpc.NewFault(rpc.Failed, "this node is not in a cluster")
 }

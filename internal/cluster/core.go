@@ -197,7 +197,7 @@ func New(now time.Time, cfg Config) *Core {
 	}
 	c.self = c.byID[cfg.Self]
 	if c.self == nil {
-		panic(fmt.Sprintf("cluster: %s is not one of its own instances", cfg.Self))
+		panic(fmt.Sprintf("cluster: the local node %s is missing from the list of nodes", cfg.Self))
 	}
 	c.starter = sequencer{lowFirst: true}
 	c.restoredFrozen = slices.Clone(cfg.Frozen)
@@ -273,7 +273,7 @@ func (c *Core) advanceClock(now time.Time) {
 	if pause < 2*tickPeriod {
 		return
 	}
-	c.log(Warn, "nothing happened for %s: deadlines are put off", pause.Round(time.Second))
+	c.log(Warn, "the daemon was paused for %s, so the cluster's timeouts are extended", pause.Round(time.Second))
 	c.resumedAt = now
 	later := func(cmd *command) {
 		if !cmd.deadline.IsZero() {
@@ -361,7 +361,7 @@ func (c *Core) apply(ev Event) {
 		c.handleOrderFailed(ev)
 	case OrderReceived:
 		if c.suspendReason != "" {
-			c.emit(Refuse{ID: ev.ID, Reason: "this instance takes no part: " + c.suspendReason})
+			c.emit(Refuse{ID: ev.ID, Reason: "this instance does not participate in the cluster: " + c.suspendReason})
 			return
 		}
 		c.handleOrderReceived(ev)

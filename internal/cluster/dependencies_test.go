@@ -90,7 +90,7 @@ func TestCircle(t *testing.T) {
 		t.Fatalf("%d starts are left", l.c.starter.size())
 	}
 	waits("shop:db", "other (unknown), shop:api (STARTING)")
-	if !l.logged("process shop:api on n1 waits for shop:db (STARTING), in a circle") || l.c.starter.isBusy() ||
+	if !l.logged("process shop:api on n1 waits for shop:db (STARTING), which is a dependency cycle") || l.c.starter.isBusy() ||
 		l.answer(l.asked) == "pending" {
 		t.Errorf("busy %v, answer %s", l.c.starter.isBusy(), l.answer(l.asked))
 	}

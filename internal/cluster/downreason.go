@@ -42,7 +42,7 @@ var downTexts = [...]string{
 	WasRevoked:     "was revoked",
 	WasLost:        "is lost",
 	WasRefused:     "is refused",
-	IsUnresponsive: "is not heard",
+	IsUnresponsive: "does not respond",
 }
 
 // IsUnplanned reports whether the node is down although no user requested that.

@@ -28,19 +28,19 @@ func TestDownReasons(t *testing.T) {
 			l.delta("n2", Delta{Shutdown: &NodeShutdown{By: caller.Caller{User: "alice"}}})
 			l.process("n2", "loose", process.Stopping, process.Stopped)
 			// The host may disappear before its exit message arrives.
-			l.step(PeerLeft{"n2", "it does not answer", false})
+			l.step(PeerLeft{"n2", "it does not respond", false})
 		}, "n2 was shut down by alice", false},
 		{"alice restarts it", nil, func(l *lab) {
 			l.delta("n2", Delta{Shutdown: &NodeShutdown{Restart: true, By: caller.Caller{User: "alice"}}})
 			l.step(PeerJoined{Identity: Identity{Identifier: "n2"}, Run: "n2#2"})
 		}, "n2 is being restarted by alice", false},
 		{"it is silent", nil, func(l *lab) {
-			l.step(PeerLeft{"n2", "it does not answer", false})
-		}, "n2 is lost: it does not answer", true},
+			l.step(PeerLeft{"n2", "it does not respond", false})
+		}, "n2 is lost: it does not respond", true},
 		{"it is fenced out", func(cfg *Config) { cfg.AutoFence = true }, func(l *lab) {
-			l.step(PeerLeft{"n2", "it does not answer", false})
+			l.step(PeerLeft{"n2", "it does not respond", false})
 		},
-			"n2 is lost: it does not answer; it is fenced out", true},
+			"n2 is lost: it does not respond; it is fenced out", true},
 		{"it fences this one out", nil, func(l *lab) {
 			m := l.modes(Operation, "n1")
 			m.Instances["n1"] = InstanceIsolated
@@ -101,7 +101,7 @@ func TestStaleGossip(t *testing.T) {
 	var read uint64
 	l.c.View().UnreadFacts(&read)
 	l.step(PeerJoined{Identity: Identity{Identifier: "n2"}})
-	l.step(PeerLeft{"n2", "it does not answer", false})
+	l.step(PeerLeft{"n2", "it does not respond", false})
 	if v := l.c.View(); len(v.UnreadFacts(&read)) > 0 || v.Instance("n2").DownReason.Kind != WasShutDown {
 		t.Errorf("%+v", v.Instance("n2").DownReason)
 	}
@@ -188,7 +188,7 @@ func TestFactsAreBounded(t *testing.T) {
 	was := slices.Clone(first.Facts)
 	for range 3 * maxFacts {
 		l.wait(time.Second)
-		l.step(PeerLeft{"n2", "it does not answer", false})
+		l.step(PeerLeft{"n2", "it does not respond", false})
 		l.join("n2")
 		l.step(LocalTick{})
 	}

@@ -115,8 +115,8 @@ func TestTerms(t *testing.T) {
 func TestOrderTerms(t *testing.T) {
 	ns := process.ParseNamespec("shop:db")
 	for term, want := range map[uint64]string{
-		0: "the order belongs to a term that is over",
-		6: "the order belongs to a term that is over",
+		0: "the request is from an earlier election term",
+		6: "the request is from an earlier election term",
 		7: "",
 		8: "", // The local node has not learned of this term yet.
 	} {
@@ -142,7 +142,7 @@ func TestOrderTerms(t *testing.T) {
 	m.Term = 7
 	l.c.byID["n2"].modes.Term = 8
 	l.step(OrderReceived{ID: 6, Order: Order{From: "n3", Term: 7}})
-	if !slices.Contains(l.effects, Effect(Refuse{ID: 6, Reason: "the order belongs to a term that is over"})) {
+	if !slices.Contains(l.effects, Effect(Refuse{ID: 6, Reason: "the request is from an earlier election term"})) {
 		t.Errorf("%+v", l.effects)
 	}
 }
@@ -277,7 +277,7 @@ func TestNoVote(t *testing.T) {
 	l.peerModes("n2", l.modes(Operation, "n1").with("n3", InstanceChecked))
 	for _, when := range []string{"at first", "after it was lost"} {
 		l.wait(disagreementTimeout)
-		if v := l.c.View(); v.Instance("n3").Problem != "n2 does not hear it" || v.Instance("n2").Problem != "" {
+		if v := l.c.View(); v.Instance("n3").Problem != "n2 receives no messages from it" || v.Instance("n2").Problem != "" {
 			t.Errorf("%s: n3 has the trouble %q, n2 %q", when, v.Instance("n3").Problem, v.Instance("n2").Problem)
 		}
 		l.step(PeerLeft{Identifier: "n3", Reason: "gone"})

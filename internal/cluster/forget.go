@@ -27,7 +27,8 @@ func (c *Core) requestForget(identifier string) error {
 	case !nodes[0].isDiscovered:
 		return fault(NotApplicable, "%s is in supvisors_list", identifier)
 	case nodes[0].isRevoked:
-		return fault(NotApplicable, "%s was revoked, and is in the lists so that everybody knows", identifier)
+		return fault(NotApplicable, "%s was revoked, and stays in the member list so that all nodes keep refusing it",
+			identifier)
 	case !nodes[0].canBeForgotten():
 		return fault(Failed, "%s is not lost, it is %s", identifier, nodes[0].state)
 	}

@@ -29,7 +29,7 @@ func (c *Core) runStateMachine() {
 		}
 		to, ok := nextTransition(c.state(), want)
 		if !ok {
-			c.log(Critical, "no way from state %s to %s", c.state(), want)
+			c.log(Critical, "no transition from state %s to %s", c.state(), want)
 			return
 		}
 		c.enterState(to)
@@ -265,7 +265,7 @@ func (c *Core) nextWorking(gone []*node) State {
 			return Operation // There is no direct transition from CONCILIATION to ELECTION.
 		case Operation:
 			c.admitCheckedNodes()
-			c.log(Info, "new instances ask for an election")
+			c.log(Info, "new nodes have joined, so a Master is elected again")
 			return Election
 		}
 	}

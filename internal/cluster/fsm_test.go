@@ -231,7 +231,7 @@ func TestFrozen(t *testing.T) {
 	before, _ := l.c.Deadline()
 	l.now = l.now.Add(time.Hour)
 	l.step(Timer{})
-	if !l.logged("nothing happened for 1h0m0s") {
+	if !l.logged("the daemon was paused for 1h0m0s") {
 		t.Error("the pause is not in the log")
 	}
 	if after, _ := l.c.Deadline(); after.Sub(before) != time.Hour {

@@ -31,7 +31,7 @@ func TestWhyNoNode(t *testing.T) {
 	l.process("n1", "shop:db", process.Starting, process.Running)
 	l.ask(StartProcesses{Namespec: "shop:web"})
 	p := l.c.View().Application("shop").Process("web")
-	if p.Reason != "No resource available" || p.Detail != "n1: load 60+60 is over 100" {
+	if p.Reason != "No resource available" || p.Detail != "n1: its expected load 60+60 would exceed 100" {
 		t.Errorf("%q, %q", p.Reason, p.Detail)
 	}
 }

@@ -11,7 +11,7 @@ import (
 func (c *Core) handleNameTaken(ev NameTaken) {
 	reason := ""
 	if ev.There != "" {
-		reason = fmt.Sprintf("its name is in use at %s, and it is at %s", ev.There, ev.Here)
+		reason = fmt.Sprintf("its name is in use by the node at %s; its own address is %s", ev.There, ev.Here)
 	}
 	c.setSuspended(reason)
 }
@@ -28,7 +28,7 @@ func (c *Core) setSuspended(reason string) {
 		c.rejoin()
 		return
 	}
-	c.log(Warn, "this instance takes no part: %s", reason)
+	c.log(Warn, "this instance does not participate in the cluster: %s", reason)
 	c.abortJobs()
 	c.lost = nil
 	c.setInstance(c.self, InstanceStopped)
@@ -55,15 +55,15 @@ func (c *Core) resolveNickConflict(n *node, r *Report) bool {
 		n.contact = contactUnresponsive
 		n.nickOwner = m
 		n.id.Nick = n.id.Identifier
-		c.setProblem(n, fmt.Sprintf("its nick %s is that of %s", r.Identity.Nick, m.id.Identifier))
+		c.setProblem(n, fmt.Sprintf("its nick %s is already used by %s", r.Identity.Nick, m.id.Identifier))
 		c.setDownReason(n, DownReason{Kind: WasRefused, Reason: n.problem})
 		return false
 	case m == c.self:
 		m.nickOwner = n
-		c.setSuspended(fmt.Sprintf("its nick %s is that of %s", r.Identity.Nick, n.id.Identifier))
+		c.setSuspended(fmt.Sprintf("its nick %s is already used by %s", r.Identity.Nick, n.id.Identifier))
 	default:
 		m.nickOwner = n
-		c.loseContact(m, fmt.Sprintf("its nick is that of %s", n.id.Identifier))
+		c.loseContact(m, fmt.Sprintf("its nick is already used by %s", n.id.Identifier))
 		m.id.Nick = m.id.Identifier
 	}
 	return true

@@ -43,13 +43,13 @@ func TestNameTaken(t *testing.T) {
 	l := operation(t, "", nil, "shop:db")
 	l.step(NameTaken{Here: "10.0.0.9:1", There: "10.0.0.1:1"})
 	l.wantState(Off)
-	const reason = "its name is in use at 10.0.0.1:1, and it is at 10.0.0.9:1"
+	const reason = "its name is in use by the node at 10.0.0.1:1; its own address is 10.0.0.9:1"
 	if got := l.c.View().Self.Problem; got != reason || !l.logged(reason) {
 		t.Errorf("it says %q", got)
 	}
 	l.step(LocalTick{})
 	l.step(OrderReceived{ID: 1, Order: Order{From: "n2", To: "n1", Term: 99, Action: StartProcess}})
-	if e, ok := l.effects[len(l.effects)-1].(Refuse); !ok || e.Reason != "this instance takes no part: "+reason {
+	if e, ok := l.effects[len(l.effects)-1].(Refuse); !ok || e.Reason != "this instance does not participate in the cluster: "+reason {
 		t.Errorf("an order: %+v", l.effects)
 	}
 	l.step(NameTaken{})

@@ -13,7 +13,7 @@ func (c *Core) handleOrderFailed(ev OrderFailed) {
 		c.replicas.handleOrderFailed(ev)
 		return
 	}
-	c.log(Warn, "order %s %s to %s: %s", o.Action, o.Namespec, o.To, ev.Reason)
+	c.log(Warn, "request to %s %s on %s was refused: %s", o.Action, o.Namespec, o.To, ev.Reason)
 	// With AlreadyStarted, another node's order arrived first, and the events of that start will follow.
 	if ev.Lost || ev.AlreadyStarted {
 		return
@@ -42,19 +42,20 @@ func (c *Core) handleOrderFailed(ev OrderFailed) {
 func (c *Core) handleOrderReceived(ev OrderReceived) {
 	o := ev.Order
 	if n := c.byID[o.From]; n != nil && n.state == InstanceIsolated {
-		c.log(Warn, "order %s %s of %s refused: it is isolated", o.Action, o.Namespec, n)
+		c.log(Warn, "request to %s %s from %s refused: the sender is isolated", o.Action, o.Namespec, n)
 		c.emit(Refuse{ID: ev.ID, Reason: "the sender is isolated"})
 		return
 	}
 	if latest := max(c.self.modes.Term, c.masterTerm()); o.Term < latest {
-		c.log(Warn, "order %s %s of %s refused: its term %d is over, term is %d", o.Action, o.Namespec, o.From, o.Term,
+		c.log(Warn, "request to %s %s from %s refused: it is from election term %d, and the current term is %d",
+			o.Action, o.Namespec, o.From, o.Term,
 			latest)
-		c.emit(Refuse{ID: ev.ID, Reason: "the order belongs to a term that is over"})
+		c.emit(Refuse{ID: ev.ID, Reason: "the request is from an earlier election term"})
 		return
 	}
 	if c.isLate(o) {
-		c.log(Warn, "order %s %s of %s refused: it came too late", o.Action, o.Namespec, o.From)
-		c.emit(Refuse{ID: ev.ID, Reason: "the order came too late"})
+		c.log(Warn, "request to %s %s from %s refused: it arrived too late", o.Action, o.Namespec, o.From)
+		c.emit(Refuse{ID: ev.ID, Reason: "the request arrived too late"})
 		return
 	}
 	if !c.self.availability.isMember() {

@@ -54,7 +54,8 @@ func (c *Core) handlePeerReport(r *Report) {
 	}
 	n.coreIdentifiers = r.Core
 	if n.state == InstanceChecking && r.Core != nil && !slices.Equal(r.Core, c.self.coreIdentifiers) {
-		text := fmt.Sprintf("other core_identifiers: %q here and %q there; those of the smallest nick count",
+		text := fmt.Sprintf("other core_identifiers: %q here and %q there; "+
+			"the cluster uses the value of the node whose nick sorts first",
 			c.self.coreIdentifiers, r.Core)
 		c.log(Warn, "instance %s has %s", n, text)
 		n.configMismatch = strings.TrimPrefix(n.configMismatch+"; "+text, "; ")
@@ -137,7 +138,7 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 		return
 	}
 	if ev.Seq != n.seq+1 {
-		c.log(Warn, "instance %s: change %d is missing", n, n.seq+1)
+		c.log(Warn, "instance %s: state update %d is missing", n, n.seq+1)
 		n.localTick = c.self.tick // The peer is still sending, so it must not time out.
 		c.emit(Resync{Identifier: ev.Identifier})
 		return

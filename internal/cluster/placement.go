@@ -73,7 +73,7 @@ func configuredFilter(p *proc) filter {
 	return func(n *node) string {
 		switch info := p.infos[n]; {
 		case info == nil:
-			return "it does not know " + p.ns.String()
+			return "it is not configured to run " + p.ns.String()
 		case info.Disabled:
 			return p.ns.String() + " is disabled"
 		}
@@ -107,7 +107,7 @@ func (c *Core) chooseNode(
 		if cand.hostLoad+load > maxLoad {
 			rejected = append(rejected, rejection{
 				node:          n,
-				reason:        fmt.Sprintf("load %d+%d is over %d", cand.hostLoad, load, maxLoad),
+				reason:        fmt.Sprintf("its expected load %d+%d would exceed %d", cand.hostLoad, load, maxLoad),
 				hasSharedHost: cand.hostLoad > cand.nodeLoad,
 			})
 			continue
@@ -276,7 +276,7 @@ func (c *Core) placeTogether(j *job) {
 	}
 	j.chosenNodes, j.rejected = c.nodesTogether(j)
 	if len(j.chosenNodes) == 0 {
-		c.log(Warn, "application %s: no instance can bear all of it (%s)", j.app.name, j.rejected)
+		c.log(Warn, "application %s: no instance has capacity for the whole application (%s)", j.app.name, j.rejected)
 	}
 	for cmd := range j.commands() {
 		cmd.node = nil
@@ -376,7 +376,7 @@ func (c *Core) machineFilter(app *application, nodes []*node) filter {
 			if !slices.ContainsFunc(nodes, func(m *node) bool {
 				return n.sharesMachine(m) && configuredFilter(p)(m) == ""
 			}) {
-				return "its machine does not know " + p.ns.String()
+				return "no node on its host is configured to run " + p.ns.String()
 			}
 		}
 		return ""

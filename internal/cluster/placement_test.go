@@ -80,12 +80,12 @@ func TestChoose(t *testing.T) {
 		{"over 100 everywhere", func(l *lab) {
 			l.process("n1", "x:x60", process.Starting)
 			l.process("n2", "x:x60", process.Starting)
-		}, "x:x61", rules.Config, "n1: load 80+61 is over 100; n2: load 90+61 is over 100; n3: load 40+61 is over 100"},
+		}, "x:x61", rules.Config, "n1: its expected load 80+61 would exceed 100; n2: its expected load 90+61 would exceed 100; n3: its expected load 40+61 would exceed 100"},
 		{"a shared machine", func(l *lab) {
 			for _, n := range l.c.nodes {
 				n.id.Machine = "host"
 			}
-		}, "x:x60", rules.Config, "n1: load 90+60 is over 100; n2: load 90+60 is over 100; n3: load 90+60 is over 100"},
+		}, "x:x60", rules.Config, "n1: its expected load 90+60 would exceed 100; n2: its expected load 90+60 would exceed 100; n3: its expected load 90+60 would exceed 100"},
 		{"a node that is gone", func(l *lab) { l.step(PeerLeft{Identifier: "n3"}) }, "x:some", rules.Config, "n2"},
 		{"nobody left", func(l *lab) {
 			l.step(PeerLeft{Identifier: "n3"})

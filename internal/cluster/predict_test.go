@@ -175,7 +175,7 @@ func TestWhatIf(t *testing.T) {
 			"1 migrate EXITED n1  | n1 0  | n2 0  | n3 0 ",
 			"2 db RUNNING n1  | n1 0  | n2 0  | n3 0 ",
 			"2 web RUNNING n2  | n1 40  | n2 0  | n3 0 ",
-			"3 big FATAL  No resource available | n1 40 load 40+70 is over 100 | n2 40 the rules do not allow it | n3 0 the rules do not allow it"}},
+			"3 big FATAL  No resource available | n1 40 its expected load 40+70 would exceed 100 | n2 40 the rules do not allow it | n3 0 the rules do not allow it"}},
 		{WhatIf{Application: "shop", Strategy: rules.LessLoaded, Down: []string{"n2", "n1"}}, []string{
 			"1 migrate EXITED n3  | n1 0 it is STOPPED | n2 0 it is STOPPED | n3 0 ",
 			"2 db RUNNING n3  | n1 0 it is STOPPED | n2 0 it is STOPPED | n3 0 ",

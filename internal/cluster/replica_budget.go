@@ -120,7 +120,7 @@ func (b *budget) explainLast() obstacle {
 	const prefix = "it is the last replica that serves, and "
 	for _, r := range b.broken {
 		if r.isUnconfirmed || r.failedCheck != nil && !r.failedCheck.IsLasting {
-			return obstacle{reason: prefix + r.describe() + " has not passed its check"}
+			return obstacle{reason: prefix + r.describe() + " has not passed its health check"}
 		}
 	}
 	return obstacle{reason: prefix + b.broken[0].describe() + " is down or unhealthy", isLasting: true}

@@ -72,7 +72,7 @@ func (s *replicaScheduler) checkReplicaOrder(o Order) string {
 func (s *replicaScheduler) checkAssignment(o Order) string {
 	a := o.Assignment
 	if a == nil || a.Index < 0 || a.Index >= process.MaxReplicas {
-		return "the order names no replica"
+		return "the request does not name a replica"
 	}
 	p := s.find(process.Namespec{Group: o.Namespec.Group, Process: a.Program})
 	if p == nil || p.offers[s.self] == nil || p.offers[s.self].ReplicaName(a.Program, a.Index) != o.Namespec.Process {

@@ -192,7 +192,7 @@ func (s *replicaScheduler) handleOrderFailed(ev OrderFailed) {
 			continue
 		}
 		if p.refusals[id.node].reason != ev.Reason {
-			s.core.log(Warn, "order %s %s to %s: %s", o.Action, o.Namespec, o.To, ev.Reason)
+			s.core.log(Warn, "request to %s %s on %s was refused: %s", o.Action, o.Namespec, o.To, ev.Reason)
 		}
 		delete(p.orders, id)
 		p.refusals[id.node] = refusal{action: o.Action, reason: ev.Reason, until: s.core.currentTime().Add(orderPause)}

@@ -21,7 +21,7 @@ func (l *layout) rejectOffer(n *node) string {
 	case offer.IsDisabled:
 		return "the program is disabled"
 	case offer.IsOnAllNodes != l.options.IsOnAllNodes || offer.IsJob != l.options.IsJob:
-		return "its configuration has another kind of replicas"
+		return "its configuration of the program differs in replicas=all or schedule"
 	}
 	return ""
 }

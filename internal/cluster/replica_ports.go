@@ -84,7 +84,7 @@ func (s *replicaScheduler) allocatePorts(l *layout) bool {
 	if first == 0 {
 		return false
 	}
-	s.core.log(Info, "program %s gets the ports from %d", l.name, first)
+	s.core.log(Info, "program %s gets the ports starting at %d", l.name, first)
 	s.settings.write(caller.Caller{}, []settings.Record{{Key: l.key(settings.Port), Value: strconv.Itoa(first)}})
 	return true
 }

@@ -38,7 +38,7 @@ type rebalance struct {
 func (s *replicaScheduler) requestRebalance(r Rebalance, by caller.Caller) (*replicaRequest, error) {
 	for _, name := range r.Applications {
 		if len(s.ofApplication(name)) == 0 {
-			return nil, fault(BadName, "%s is no application with replicas", name)
+			return nil, fault(BadName, "%s is not an application with replicas", name)
 		}
 	}
 	request := &replicaRequest{}

@@ -328,7 +328,7 @@ func (r *replicaRestart) assess(id controlledID, v ReplicaView) ReplicaView {
 		v.Reason = "it is unhealthy after its restart: " + v.Info.Unhealthy
 	case v.CheckFailure != "":
 		v.Progress = ReplicaChanging
-		v.Reason = "it fails its check after its restart: " + v.CheckFailure
+		v.Reason = "it fails its health check after its restart: " + v.CheckFailure
 	}
 	return v
 }

@@ -64,7 +64,7 @@ func (s *replicaScheduler) requestScale(r Scale) (*replicaRequest, error) {
 func checkScale(l *layout, wanted ReplicaCount) error {
 	switch {
 	case l == nil:
-		return fault(BadName, "%s is no program with replicas", wanted.Program)
+		return fault(BadName, "%s is not a program with replicas", wanted.Program)
 	case l.options.IsJob:
 		return fault(NotApplicable, "%s is a job, which has no count: use start or stop", l.name)
 	case l.options.IsOnAllNodes:

@@ -144,7 +144,7 @@ func (s *replicaScheduler) explainSpareFailure(l *layout) string {
 	case sp.holder().info.Unhealthy != "":
 		return fmt.Sprintf("the spare %s is unhealthy (%s)", sp.describe(), sp.holder().info.Unhealthy)
 	case sp.failedCheck != nil && sp.failedCheck.IsLasting:
-		return fmt.Sprintf("the spare %s fails its check (%s)", sp.describe(), sp.failedCheck.Reason)
+		return fmt.Sprintf("the spare %s fails its health check (%s)", sp.describe(), sp.failedCheck.Reason)
 	}
 	return ""
 }

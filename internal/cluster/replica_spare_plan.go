@@ -129,7 +129,8 @@ func (c *ReplicaChange) DescribeEarlyStops() string {
 	if !c.FreesPorts || !c.shrinksWithDomain() {
 		return ""
 	}
-	return fmt.Sprintf("another program takes ports of %s, so its surplus replicas must stop before the version is tried",
+	return fmt.Sprintf(
+		"another program needs ports of %s, so its surplus replicas must stop before the new version is checked",
 		c.Program)
 }
 

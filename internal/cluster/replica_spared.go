@@ -3,7 +3,7 @@ package cluster
 import "slices"
 
 // SparedReason is a clause that explains ReplicaView.IsSpared to users.
-const SparedReason = "it has missed a change of version to keep serving, and is replaced once the other replicas serve"
+const SparedReason = "it kept its previous version to avoid an outage, and is replaced once the other replicas serve"
 
 // IsReplacementDue reports whether the node of a spared replica should ask the budget again. A replica that serves
 // waits for all others, because they may be down for a reason that would also hit its successor.

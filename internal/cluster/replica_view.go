@@ -321,7 +321,7 @@ func (s *replicaScheduler) assessScheduler(reason string) (ReplicaProgress, stri
 }
 
 func oldMasterReason(master *node) string {
-	return "the Master " + master.id.Nick + " runs a release without replicas: upgrade it"
+	return "the Master " + master.id.Nick + " runs a release of supvisors that does not support replicas: upgrade it"
 }
 
 // explainEnd returns why a replica that is FATAL or has exited stays down.

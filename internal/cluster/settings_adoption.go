@@ -171,7 +171,8 @@ func (s *settingsStore) moveRecords(peer *node) {
 	}))
 	result, _ := theirs.Merge(adopted.All())
 	if lost := matching(append(s.current.All(), theirs.All()...), result.Displaces); len(lost) > 0 {
-		s.core.log(Warn, "this node sets aside %d counts, stops and secrets as it joins the cluster of %s", len(lost), peer)
+		s.core.log(Warn, "this node sets aside %d replica counts, "+
+			"recorded stops and secrets as it joins the cluster of %s", len(lost), peer)
 		s.adoption.displaced = append(s.adoption.displaced, settings.Displaced{Clock: known.Clock(), Records: lost})
 	}
 	s.current = adopted

@@ -24,7 +24,7 @@ func (s *settingsStore) unsharedKinds() []settings.Kind {
 func (s *settingsStore) checkNewSecrets(records []settings.Record) error {
 	secrets := matching(records, settings.Record.HasSecret)
 	if len(secrets) > 0 && s.cfg.WithholdsSecrets {
-		return fault(Failed, "the cluster takes no secrets, because any host could read them from its nodes: "+
+		return fault(Failed, "the cluster stores no secrets, because any host could read them from its nodes: "+
 			"set the same cluster_secret on all nodes, or give them certificates for TLS")
 	}
 	if err := s.current.CheckSecretFits(secrets...); err != nil {

@@ -196,7 +196,7 @@ func (c *Core) abortBlockedStarts() {
 			if info := cmd.waitingInfo(); info.BlockedBy != "" && !ordered[info.BlockedBy] {
 				c.endWait(j, cmd, info.BlockedBy)
 			} else if c.hasWaitCycle(cmd.proc, map[*proc]bool{}) {
-				c.endWait(j, cmd, info.Waiting+", in a circle")
+				c.endWait(j, cmd, info.Waiting+", which is a dependency cycle")
 			}
 		}
 	}

@@ -203,12 +203,12 @@ func (c *Core) explainNoVote(n *node, voters []string) string {
 		case v == nil:
 			return fmt.Sprintf("it does not know %s", id)
 		case v.state == InstanceRunning && !v.seesRunning(n):
-			return fmt.Sprintf("%s does not hear it", v)
+			return fmt.Sprintf("%s receives no messages from it", v)
 		case !n.seesRunning(v):
-			return fmt.Sprintf("it does not hear %s", v)
+			return fmt.Sprintf("it receives no messages from %s", v)
 		}
 	}
-	return "others hear more nodes"
+	return "other nodes are connected to more of the cluster"
 }
 
 // setProblem stores and logs why a node has no vote. An empty reason clears the problem.
@@ -252,7 +252,7 @@ func (n *node) clearSilence() {
 func (c *Core) markUnresponsive(n *node) {
 	c.setInstance(n, InstanceStopped)
 	n.contact = contactUnresponsive
-	c.setProblem(n, cmp.Or(n.silenceReason, "its report does not come"))
+	c.setProblem(n, cmp.Or(n.silenceReason, "it has not sent its state"))
 	if a := (DownReason{Kind: IsUnresponsive, Reason: n.problem, WasRunning: c.processesUpOn(n)}); n.isInGossip {
 		c.setDownReason(n, a)
 	} else {

@@ -53,12 +53,12 @@ func TestJob(t *testing.T) {
 
 func TestJobProblems(t *testing.T) {
 	for option, want := range map[string]string{
-		"schedule=0 0 30 2 *":            `"0 0 30 2 *" is no schedule such as 30 3 * * *, @daily or @every 90s: that time never comes`,
-		"cron=61 * * * *":                `"61 * * * *" is no schedule such as 30 3 * * *, @daily or @every 90s: end of range (61) above maximum (59): 61`,
-		"schedule_timezone=Mars/Olympus": `"Mars/Olympus" is no time zone such as Europe/Paris or UTC`,
+		"schedule=0 0 30 2 *":            `"0 0 30 2 *" is not a schedule such as 30 3 * * *, @daily or @every 90s: no date matches it`,
+		"cron=61 * * * *":                `"61 * * * *" is not a schedule such as 30 3 * * *, @daily or @every 90s: end of range (61) above maximum (59): 61`,
+		"schedule_timezone=Mars/Olympus": `"Mars/Olympus" is not a time zone such as Europe/Paris or UTC`,
 		"overlap=maybe":                  `"maybe" is not one of skip, wait, replace, allow`,
 		"catch_up=maybe":                 `not a valid boolean value: 'maybe'`,
-		"time_limit=-1":                  `"-1" is not 0 or more seconds, such as 90 or 0.5`,
+		"time_limit=-1":                  `"-1" is not a number of seconds of at least 0, such as 90 or 0.5`,
 	} {
 		key, _, _ := strings.Cut(option, "=")
 		wrong, _ := problems(t, daemon+program+option+"\n")

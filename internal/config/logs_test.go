@@ -57,7 +57,7 @@ func TestLogProblems(t *testing.T) {
 		"log_owner=nosuchuser":                    `Invalid log_owner value nosuchuser`,
 		"stdout_logfile=/tmp/a,/nowhere/b":        `The directory named as part of the path /nowhere/b does not exist`,
 		"stdout_logfile=/tmp/a,/tmp//a":           `/tmp//a is there twice`,
-		"stderr_logfile=syslog@127.0.0.1:many":    `"syslog@127.0.0.1:many" is not syslog@[udp:|tcp:]HOST[:PORT]: "many" is no port`,
+		"stderr_logfile=syslog@127.0.0.1:many":    `"syslog@127.0.0.1:many" is not syslog@[udp:|tcp:]HOST[:PORT]: "many" is not a port`,
 		"stdout_logfile=syslog@":                  `"syslog@" is not syslog@[udp:|tcp:]HOST[:PORT]: there is no host`,
 		"stdout_logfile=/tmp/a,syslog@udp::514":   `"syslog@udp::514" is not syslog@[udp:|tcp:]HOST[:PORT]: there is no host`,
 		"stdout_logfile=/tmp/a,syslog@fe80::1::9": `"syslog@fe80::1::9" is not syslog@[udp:|tcp:]HOST[:PORT]: an IPv6 address with a port is written [::1]:514`,

@@ -71,14 +71,14 @@ func TestResourcesProblems(t *testing.T) {
 		{"memory_max", "12 apples", `@ is no size such as 512MB`},
 		{"memory_high", "0", `@ is no size such as 512MB`},
 		{"memory_restart", "-5MB", `@ is no size such as 512MB`},
-		{"cpu_max", "half", `@ is no percentage of one CPU, such as 50% or 150%`},
-		{"cpu_max", "0%%", `@ is no percentage of one CPU, such as 50% or 150%`},
-		{"cpu_max", "12.5%", `@ is no percentage of one CPU, such as 50% or 150%`},
+		{"cpu_max", "half", `@ is not a percentage of one CPU, such as 50% or 150%`},
+		{"cpu_max", "0%%", `@ is not a percentage of one CPU, such as 50% or 150%`},
+		{"cpu_max", "12.5%", `@ is not a percentage of one CPU, such as 50% or 150%`},
 		{"pids_max", "0", `0 is not 1 or more`},
 		{"kill_tree", "maybe", `not a valid boolean value: 'maybe'`},
-		{"cpu_affinity", "0,x", `"x" is no CPU of 0 to 1023: write a list such as 0,2-3`},
-		{"cpu_affinity", "3-2", `@ is no CPU of 0 to 1023: write a list such as 0,2-3`},
-		{"cpu_affinity", "0-4000000000", `@ is no CPU of 0 to 1023: write a list such as 0,2-3`},
+		{"cpu_affinity", "0,x", `"x" is not a CPU number from 0 to 1023: write a list such as 0,2-3`},
+		{"cpu_affinity", "3-2", `@ is not a CPU number from 0 to 1023: write a list such as 0,2-3`},
+		{"cpu_affinity", "0-4000000000", `@ is not a CPU number from 0 to 1023: write a list such as 0,2-3`},
 	} {
 		t.Run(c.key+"="+c.value, func(t *testing.T) {
 			want := strings.Replace(c.want, "@", strconv.Quote(strings.ReplaceAll(c.value, "%%", "%")), 1)

@@ -9,7 +9,7 @@ import (
 // TestReasons checks that the reason why a process is stopped is printed in addition to the output of
 // Supervisor and Supvisors.
 func TestReasons(t *testing.T) {
-	no := "No resource available; n1: load 60+60 is over 100"
+	no := "No resource available; n1: its expected load 60+60 would exceed 100"
 	server := newFake(t, map[string]any{
 		"supervisor.getVersion": "3.0", "supvisors.get_api_version": "0.19",
 		"supervisor.getAllProcessInfo": []any{map[string]any{

@@ -195,7 +195,7 @@ func (p *daemonProcess) runSessions(cfg *config.Config) error {
 		switch {
 		case err != nil && len(p.fallbackConfigs) > 0:
 			p.logEarly(supervisor.LevelCritical,
-				"supervisord goes on with the configuration that it had before: correct the files, then reload it")
+				"supervisord keeps its previous configuration: correct the files, then reload it")
 			cfg = p.fallbackConfigs[0]
 			p.fallbackConfigs = p.fallbackConfigs[1:]
 			err = nil
@@ -221,7 +221,7 @@ func (p *daemonProcess) prepare(cfg *config.Config) error {
 	o := cfg.Supervisord
 	if os.Getuid() == 0 && o.User != "" && o.UID != 0 {
 		if err := statedir.Create(cfg); err != nil {
-			p.logEarly(slog.LevelWarn, "state directory cannot be made: "+err.Error())
+			p.logEarly(slog.LevelWarn, "cannot create the state directory: "+err.Error())
 		}
 	}
 	if err := p.dropPrivileges(o); err != nil {

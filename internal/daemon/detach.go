@@ -96,7 +96,7 @@ func detach(args []string, notify *notifier) (pid int, err error) {
 	case err != nil:
 		return 0, fmt.Errorf("detach: %w", err)
 	case len(report) == 0:
-		return 0, fmt.Errorf("the daemon ended before it was up: %v", end)
+		return 0, fmt.Errorf("the daemon exited during startup: %v", end)
 	}
 	return 0, errors.New(string(report))
 }

@@ -127,7 +127,7 @@ func takeState() (*savedState, error) {
 	defer file.Close()
 	var s savedState
 	if err := json.NewDecoder(file).Decode(&s); err != nil {
-		return nil, fmt.Errorf("state of the image before: %w", err)
+		return nil, fmt.Errorf("read the state saved before the upgrade: %w", err)
 	}
 	if s.Former > 0 {
 		unix.CloseOnExec(s.Former)
@@ -174,7 +174,7 @@ func checkBinary(path string) error {
 		return errors.New("this daemon has no build information")
 	}
 	if !isBuiltFrom(path, own.Path) {
-		return fmt.Errorf("%s is not this daemon, as far as its build information tells", path)
+		return fmt.Errorf("%s is not a supvisors binary, according to its build information", path)
 	}
 	return nil
 }
@@ -204,7 +204,7 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 		return err
 	}
 	if err := child.CheckFeature(ctx, s.Children, child.Memfd); err != nil {
-		return fmt.Errorf("cannot pass on the state: %w", err)
+		return fmt.Errorf("cannot pass the state to the new binary: %w", err)
 	}
 	file, err := stateFile(&savedState{Format: stateFormat, Config: s.Config.Save()})
 	if err != nil {

@@ -29,7 +29,7 @@ func (s *session) checkLoginOptions(path, report string) error {
 }
 
 func requireLoginOptions(path, report string, configs ...*config.Config) error {
-	const text = "%s does not know %s, and would open the ports without a login: choose a newer release"
+	const text = "%s does not support %s, and would open the ports without a login: choose a newer release"
 	known := strings.Split(report, "\n")
 	for _, cfg := range configs {
 		switch {

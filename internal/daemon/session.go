@@ -76,7 +76,7 @@ func (p *daemonProcess) runSession(cfg *config.Config) (next *config.Config, err
 	}
 	s.Log, err = supervisor.OpenActivityLog(cfg.Supervisord, console)
 	if err != nil {
-		return nil, fmt.Errorf("%w; [supervisord] logfile= names another one, or /dev/null", err)
+		return nil, fmt.Errorf("%w; set another file, or /dev/null, with [supervisord] logfile=", err)
 	}
 	defer s.Log.Close()
 	p.flushEarlyLogs(s)
@@ -267,7 +267,7 @@ func (s *session) close(ctx context.Context) {
 			err = part.Close()
 		}
 		if err != nil {
-			s.Log.Error("the end is not complete: " + base.OneLine(err.Error()))
+			s.Log.Error("the shutdown is incomplete: " + base.OneLine(err.Error()))
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // ErrShuttingDown is returned for operations that are requested after the daemon has begun to shut down.
-var ErrShuttingDown = errors.New("the daemon is ending")
+var ErrShuttingDown = errors.New("the daemon is shutting down")
 
 // Operations tracks running client operations. Each operation runs to completion, even if its client stops
 // waiting.
@@ -58,7 +58,7 @@ func (o *Operations) Do(ctx context.Context, op func(context.Context) error) err
 	accepted := o.Go(func(work context.Context) {
 		err := op(work)
 		if err != nil && ctx.Err() != nil {
-			o.log.Warn("an operation has failed after its caller had left", "error", err)
+			o.log.Warn("an operation has failed after its caller had disconnected", "error", err)
 		}
 		done <- err
 	})

@@ -36,7 +36,7 @@ func (w *Worker) Set(s Status) {
 	if w == nil || !w.set(s) {
 		return
 	}
-	w.registry.logger.Debug("worker has changed", "worker", w.label(), "status", s)
+	w.registry.logger.Debug("worker status changed", "worker", w.label(), "status", s)
 }
 
 func (w *Worker) set(s Status) bool {

@@ -157,7 +157,7 @@ func TestFullDisk(t *testing.T) {
 		l.Add(Record{Kind: Command, Text: "held"})
 		written(t, l)
 	}
-	if n := strings.Count(said.String(), "history is not complete"); n != 1 {
+	if n := strings.Count(said.String(), "cannot write the history, so it will be incomplete"); n != 1 {
 		t.Errorf("told %d times: %s", n, said.String())
 	}
 	if got := texts(l.Select(Query{})); got != "2before 3held 4held" {

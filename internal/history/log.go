@@ -110,7 +110,7 @@ func (l *Log) write() error {
 	l.mu.Unlock()
 	err := l.files.append(records)
 	if err != nil && !l.files.isFailing {
-		l.logger.Error("history is not complete", "error", err)
+		l.logger.Error("cannot write the history, so it will be incomplete", "error", err)
 	}
 	l.files.isFailing = err != nil
 	if lost > 0 {

@@ -23,7 +23,7 @@ const (
 	retirePollPeriod = 20 * time.Millisecond
 )
 
-var errRetired = errors.New("the ingress has retired")
+var errRetired = errors.New("this ingress process no longer accepts connections")
 
 // A server connects the public ports and the hops of other nodes to the proxy.
 type server struct {

@@ -33,7 +33,7 @@ func RequireTLSForRemote(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.TLS == nil && !isLocalRequest(r) {
 			http.Error(w,
-				"this port speaks TLS: call it by https://, or set plain_http=true in its [inet_http_server] section",
+				"this port requires TLS: use https://, or set plain_http=true in its [inet_http_server] section",
 				http.StatusForbidden)
 			return
 		}

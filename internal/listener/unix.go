@@ -77,7 +77,8 @@ func (u Unix) Listen(ctx context.Context, logger *slog.Logger) (net.Listener, er
 func (u Unix) createAtPath(ctx context.Context, logger *slog.Logger) (*net.UnixListener, error) {
 	temp := filepath.Join(filepath.Dir(u.Path), "."+strconv.Itoa(os.Getpid())+".sock")
 	if n := max(len(temp), len(u.Path)); n > hostport.MaxUnixPath {
-		return nil, fmt.Errorf("the path needs %d bytes and the system takes %d", n, hostport.MaxUnixPath)
+		return nil, fmt.Errorf("the socket path needs %d bytes, and the system allows at most %d",
+			n, hostport.MaxUnixPath)
 	}
 	ln, err := u.createTemporary(ctx, temp)
 	if err != nil {

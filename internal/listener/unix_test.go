@@ -146,7 +146,7 @@ func TestUnixErrors(t *testing.T) {
 	for _, c := range []struct{ path, text string }{
 		{filepath.Join(dir, "none", "s"), "Cannot open an HTTP server: socket.error reported errno.ENOENT (2) (" +
 			filepath.Join(dir, "none", "s")},
-		{filepath.Join(dir, strings.Repeat("x", 120)), "the path needs"},
+		{filepath.Join(dir, strings.Repeat("x", 120)), "the socket path needs"},
 	} {
 		_, err := Unix{Path: c.path, Mode: 0o700, UID: -1, GID: -1}.Listen(t.Context(), discard())
 		var open *OpenError

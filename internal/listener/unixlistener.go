@@ -91,7 +91,7 @@ func (l *unixListener) maintainFile() {
 	if err != nil {
 		if l.lastLoggedError != err.Error() {
 			l.lastLoggedError = err.Error()
-			l.logger.Error("the socket was removed, and cannot be made again", "path", l.Path, "error", err)
+			l.logger.Error("the socket was removed, and cannot be recreated", "path", l.Path, "error", err)
 		}
 		return
 	}
@@ -112,5 +112,5 @@ func (l *unixListener) maintainFile() {
 		return
 	}
 	l.lastLoggedError = ""
-	l.logger.Warn("the socket was removed, and was made again", "path", l.Path)
+	l.logger.Warn("the socket was removed, and was recreated", "path", l.Path)
 }

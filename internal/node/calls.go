@@ -41,7 +41,7 @@ func (n *Node) Call(ctx context.Context, identifier, method string, args ...any)
 	timeout := time.AfterFunc(callHeaderTimeout, cancel)
 	resp, err := n.Request(ctx, http.MethodPost, identifier, CallPath, body)
 	if !timeout.Stop() {
-		err = errors.New("it does not answer")
+		err = errors.New("it does not respond")
 	}
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func (n *Node) Call(ctx context.Context, identifier, method string, args ...any)
 		return nil, err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("it answers %s", resp.Status)
+		return nil, fmt.Errorf("it responded with %s", resp.Status)
 	}
 	response, err := io.ReadAll(io.LimitReader(resp.Body, maxCallResponse))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNodeDown means that a node went down while it was being drained.
-var ErrNodeDown = errors.New("the node does not answer any more")
+var ErrNodeDown = errors.New("the node does not respond any more")
 
 // WaitDrain waits until the Master has moved all movable processes away from a node that a user is draining.
 // The views may come from any node. WaitDrain does not wait for processes that no other node can run, or whose

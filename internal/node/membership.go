@@ -19,7 +19,7 @@ var (
 	ErrNoMember         = errors.New("the node is not a member of a cluster")
 	ErrSecret           = errors.New("the cluster has another secret")
 	ErrNotConfigured    = errors.New("the node is not configured in the cluster")
-	ErrSecretUnverified = errors.New("no member of the cluster answers that knows the secret")
+	ErrSecretUnverified = errors.New("no member of the cluster with the same secret responds")
 )
 
 // JoinOptions holds the parameters of [Node.Join].

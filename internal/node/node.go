@@ -372,7 +372,7 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 	case gossip.StreamSnapshot:
 		var report cluster.Report
 		if err := json.Unmarshal(ev.Data, &report); err != nil {
-			n.cfg.Logger.Error("report of a peer cannot be read", "peer", ev.Name, "error", err)
+			n.cfg.Logger.Error("cannot read the state report of another node", "peer", ev.Name, "error", err)
 			return
 		}
 		if report.Identity.Identifier != ev.Name {
@@ -385,7 +385,7 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 	case gossip.StreamEntry:
 		delta, err := n.deltas.decode(ev.Data)
 		if err != nil {
-			n.cfg.Logger.Error("change of a peer cannot be read", "peer", ev.Name, "error", err)
+			n.cfg.Logger.Error("cannot read a state update from another node", "peer", ev.Name, "error", err)
 			s.members.Resync(ev.Name)
 			return
 		}

@@ -91,7 +91,7 @@ func (n *Node) deliverOrderList(
 	timeout := time.AfterFunc(orderTimeout, cancel)
 	defer func() {
 		if !timeout.Stop() {
-			err = errors.New("it does not answer")
+			err = errors.New("it does not respond")
 		}
 	}()
 	body, err := json.Marshal(orders)

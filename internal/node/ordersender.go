@@ -80,7 +80,7 @@ func (p *orderSender) send(o cluster.Order) {
 	case p.queue <- o:
 	default:
 		p.node.pendingOrders.Add(-1)
-		p.fail(o, errors.New("too many orders are waiting for this instance"))
+		p.fail(o, errors.New("too many requests are waiting for this instance"))
 	}
 }
 
@@ -180,7 +180,7 @@ var reasons = map[cluster.CauseKind]string{
 	cluster.ByFailure:  "the cluster restarted the failed process",
 	cluster.ByConflict: "the cluster ends a conflict",
 	cluster.ByDrain:    "its node is being drained",
-	cluster.ByRollout:  "a roll-out starts what should run",
+	cluster.ByRollout:  "a roll-out is starting the processes that should run",
 	cluster.ByScale:    "the scheduler keeps the desired replicas running",
 }
 

@@ -115,7 +115,7 @@ func (n *Node) sendSignedOnce(
 	}
 	if err := n.cfg.Gossip.Keyring.VerifyResponse(resp); err != nil {
 		resp.Body.Close()
-		return nil, fmt.Errorf("%w (it answered %s)", err, resp.Status)
+		return nil, fmt.Errorf("%w (it responded with %s)", err, resp.Status)
 	}
 	return resp, nil
 }

@@ -55,7 +55,7 @@ func parseAddress(item string) (Address, error) {
 	switch {
 	case err != nil || p.Bits() == 0 || p.Addr().Is4In6():
 		return Address{},
-			fmt.Errorf("%q is no IP address with a prefix length: write 10.0.0.50/24 or fd00::50/64@eth0, "+
+			fmt.Errorf("%q is not an IP address with a prefix length: write 10.0.0.50/24 or fd00::50/64@eth0, "+
 				"and commas between addresses", item)
 	case !p.Addr().IsGlobalUnicast():
 		return Address{},
@@ -66,8 +66,8 @@ func parseAddress(item string) (Address, error) {
 			p.Addr(), p.Masked())
 	case named && (name == "" || len(name) > maxInterfaceName || strings.ContainsAny(name, "/:@ \t")):
 		return Address{},
-			fmt.Errorf("%q is no name of an interface: write one such as eth0 after the @, "+
-				"and commas between addresses", name)
+			fmt.Errorf("%q is not an interface name: write one such as eth0 after the @, and commas between addresses",
+				name)
 	}
 	return Address{IP: p.Addr().String(), Bits: p.Bits(), Interface: name}, nil
 }

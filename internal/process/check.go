@@ -67,7 +67,7 @@ func ParseCheck(s string) (Check, error) {
 		return parseLogCheck(s[len(logScheme):])
 	case !isURL || strings.ContainsAny(scheme, " \t\r\n/"):
 		if isAddress(s) {
-			return Check{}, fmt.Errorf("%q is no command: write tcp://%s", s, s)
+			return Check{}, fmt.Errorf("%q is not a command: write tcp://%s", s, s)
 		}
 		command, err := ParseCommand(s)
 		return Check{Kind: CheckCommand, Target: command}, err
@@ -76,8 +76,7 @@ func ParseCheck(s string) (Check, error) {
 	c := Check{Target: scheme + "://" + rest}
 	if strings.ContainsAny(rest, " \t\r\n") && scheme != "unix" {
 		return c,
-			fmt.Errorf("%q is an address with something after it: what needs more than an address is a command, "+
-				"such as curl", s)
+			fmt.Errorf("%q has text after the address: write only the address, or use a command such as curl", s)
 	}
 	switch scheme {
 	case "tcp":
@@ -93,7 +92,7 @@ func ParseCheck(s string) (Check, error) {
 	case "http", "https":
 		c.Kind = CheckHTTP
 		if u, err := url.Parse(c.Target); err != nil || u.Hostname() == "" {
-			return c, fmt.Errorf("%q is no address: write %s://HOST:PORT/PATH", s, scheme)
+			return c, fmt.Errorf("%q is not an address: write %s://HOST:PORT/PATH", s, scheme)
 		}
 	default:
 		return c, fmt.Errorf("%s:// is not one of tcp://, unix://, http://, https://", scheme)
@@ -111,7 +110,7 @@ func isAddress(s string) bool {
 func parseLogCheck(expr string) (Check, error) {
 	c := Check{Kind: CheckLog, Target: strings.TrimSpace(expr)}
 	if c.Target == "" {
-		return c, fmt.Errorf("%s says nothing to look for: write log:REGEX", logScheme)
+		return c, fmt.Errorf("%s has no pattern: write log:REGEX", logScheme)
 	}
 	_, err := regexp.Compile(c.Target)
 	return c, err

@@ -22,16 +22,16 @@ func TestParseCheck(t *testing.T) {
 		}
 	}
 	for s, want := range map[string]string{
-		"127.0.0.1:5432":        `"127.0.0.1:5432" is no command: write tcp://127.0.0.1:5432`,
+		"127.0.0.1:5432":        `"127.0.0.1:5432" is not a command: write tcp://127.0.0.1:5432`,
 		"tcp://h:99999":         `"tcp://h:99999" has no port: write tcp://HOST:PORT`,
 		"tcp://h:80/":           `"tcp://h:80/" has no port: write tcp://HOST:PORT`,
-		"http://h:port/":        `"http://h:port/" is no address: write http://HOST:PORT/PATH`,
-		"http:///health":        `"http:///health" is no address: write http://HOST:PORT/PATH`,
-		"log:":                  `log: says nothing to look for: write log:REGEX`,
+		"http://h:port/":        `"http://h:port/" is not an address: write http://HOST:PORT/PATH`,
+		"http:///health":        `"http:///health" is not an address: write http://HOST:PORT/PATH`,
+		"log:":                  `log: has no pattern: write log:REGEX`,
 		"log:ready (":           "error parsing regexp: missing closing ): `ready (`",
 		"log://x":               `log:// is not one of tcp://, unix://, http://, https://`,
 		"/bin/sh -c 'exit 0":    "No closing quotation",
-		"http://h/ -H 'A: b'":   `"http://h/ -H 'A: b'" is an address with something after it: what needs more than an address is a command, such as curl`,
+		"http://h/ -H 'A: b'":   `"http://h/ -H 'A: b'" has text after the address: write only the address, or use a command such as curl`,
 		`"http://127.0.0.1:80"`: `"http:// is not one of tcp://, unix://, http://, https://`,
 	} {
 		if got, err := ParseCheck(s); err == nil || err.Error() != want {

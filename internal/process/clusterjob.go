@@ -43,7 +43,8 @@ func (s *step) followClusterJob() {
 	case job.Stopped && !s.m.NextRun.IsZero():
 		s.m.NextRun = time.Time{}
 		s.dropQueuedRun()
-		s.log(slog.LevelInfo, "the schedule of '%s' has ended in the whole cluster until it is started", s.spec.Name)
+		s.log(slog.LevelInfo, "the schedule of '%s' is stopped in the whole cluster until the job is started",
+			s.spec.Name)
 	case !job.Stopped && job.Request != 0 && job.Request != followed.Request && !s.m.Disabled:
 		s.startSchedule()
 	}
@@ -80,7 +81,7 @@ func (s *step) runClusterJob(due time.Time) {
 	} else if isChosen { // The option overlap decides about the latest due time.
 		s.omitOvertakenRuns(due)
 	} else if s.m.PID != 0 { // The chosen node may be lost, and the others leave the report to it.
-		s.omitRuns(RunSkipped, "the one before has not ended", due, latest)
+		s.omitRuns(RunSkipped, "the previous run has not ended", due, latest)
 	}
 	if s.NextRunSpec().CatchUp && (!isChosen || s.m.PID == 0) {
 		s.m.PendingRun = latest

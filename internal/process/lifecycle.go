@@ -98,7 +98,7 @@ func parseSeconds(s string, least float64) (time.Duration, error) {
 	n, err := timespec.ParseSeconds(s)
 	// The comparison is negated so that NaN is rejected too.
 	if err != nil || !(n >= least && n <= most) {
-		return 0, fmt.Errorf("%q is not %v or more seconds, such as 90 or 0.5", s, least)
+		return 0, fmt.Errorf("%q is not a number of seconds of at least %v, such as 90 or 0.5", s, least)
 	}
 	return time.Duration(math.Round(n * float64(time.Second))), nil
 }
@@ -259,7 +259,7 @@ func ParsePatterns(s string) (patterns []string, err error) {
 			pattern += "*"
 		}
 		if _, err := filepath.Match(pattern, ""); err != nil {
-			return nil, fmt.Errorf("%q is no pattern: a [ is not closed", pattern)
+			return nil, fmt.Errorf("%q is not a pattern: a [ is not closed", pattern)
 		}
 		patterns = append(patterns, filepath.Clean(pattern))
 	}

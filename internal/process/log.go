@@ -156,7 +156,7 @@ func ParseSyslogServer(target string) (string, error) {
 	}
 	host = strings.Trim(host, "[]")
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-		return invalid(strconv.Quote(port) + " is no port")
+		return invalid(strconv.Quote(port) + " is not a port")
 	}
 	if host == "" || strings.ContainsAny(host, " \t/@,") {
 		return invalid("there is no host")

@@ -344,7 +344,7 @@ func TestStories(t *testing.T) {
 		{"a stop by signal is one", nil, []any{DoStart{}, ChildSpawned{12}, DoStop{}, death(syscall.SIGTERM)}, Stopped,
 			`→STOPPED, WARN "stopped: p (terminated by SIGTERM)", timer off`},
 		{"a stop before there is a child", nil, []any{DoStart{}, DoStop{}}, Stopped,
-			`→STOPPED, INFO "start of p was called off"`},
+			`→STOPPED, INFO "start of p was cancelled"`},
 		{"no signal before there is a child", nil, []any{DoStart{}, DoSignal{syscall.SIGHUP}}, Starting,
 			`refused: not running`},
 		{"no exit before there is a child", nil, []any{DoStart{}, exit(0)}, Starting,

@@ -34,7 +34,7 @@ const (
 const (
 	reasonDown       = "the daemon was not running"
 	reasonNoMajority = "there was no majority of the voters to grant its lease"
-	reasonCatchUp    = "catch_up makes up for several runs with one"
+	reasonCatchUp    = "catch_up replaces several missed runs with a single run"
 	reasonStopped    = "the job was stopped"
 )
 
@@ -113,12 +113,12 @@ func (s *step) settleOpenRuns() {
 	case s.ownership.Paused:
 		s.skipOpenRuns(PausedReason)
 	case job.RunningOn != "" && s.m.State.IsStopped():
-		s.skipOpenRuns("the one before has not ended on " + job.RunningOn)
+		s.skipOpenRuns("the previous run has not ended on " + job.RunningOn)
 	case s.isDue(s.openRunsDeadline()):
 		if s.ownership.Unplaced {
 			open.Fault = cmp.Or(open.Fault, "no node could run it")
 		} else if s.m.Phase == AwaitLease {
-			open.Fault = cmp.Or(open.Fault, "it has waited in vain for "+s.m.Missing)
+			open.Fault = cmp.Or(open.Fault, "it was still waiting for "+s.m.Missing)
 		}
 		s.closeOpenRuns(open.Last, "the job was moving to another node")
 	}

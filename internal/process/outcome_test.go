@@ -23,7 +23,7 @@ func TestOutcomes(t *testing.T) {
 	}{
 		{"failure", append(run, exit(3), time.Hour, TimerFired{}), "", RunFailed},
 		{"stop", append(run, DoStop{}, exit(1), 5*time.Hour, DoSchedule{}), "", ""},
-		{"overlap", append(run, time.Hour, TimerFired{}), "1 skipped: the one before has not ended", ""},
+		{"overlap", append(run, time.Hour, TimerFired{}), "1 skipped: the previous run has not ended", ""},
 		{"daemon down", []any{DoSchedule{Due: noon.Add(-3 * time.Hour)}}, "3 missed: " + reasonDown, RunMissed},
 		{"daemon down for years", []any{DoSchedule{Due: noon.AddDate(-50, 0, 0)}}, "10000 missed: " + reasonDown, RunMissed},
 		{"clock jumps ahead", []any{DoSchedule{}, 3 * time.Hour, ClockSet{By: 3 * time.Hour}},

@@ -90,7 +90,7 @@ func (s *step) runInParallel() {
 	case s.m.State == Stopping:
 		s.queueRun()
 	case s.m.State != Running:
-		s.skipRun(slog.LevelWarn, "the one before has not started yet")
+		s.skipRun(slog.LevelWarn, "the previous run has not started yet")
 	case len(s.m.Parallel)+1 >= MaxParallelRuns:
 		s.skipRun(slog.LevelWarn, fmt.Sprintf(
 			"%d runs have not ended, which is the limit: set time_limit to end runs that hang", MaxParallelRuns))

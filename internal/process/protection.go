@@ -76,7 +76,8 @@ func ParseCapabilities(text string) (*uint64, error) {
 		number := slices.Index(strings.Fields(capabilityNames), strings.TrimPrefix(name, "cap_"))
 		if number < 0 {
 			return nil,
-				fmt.Errorf("%q is no capability: use names of capabilities(7), such as net_bind_service, or none alone",
+				fmt.Errorf(
+					"%q is not a capability: use names of capabilities(7), such as net_bind_service, or none alone",
 					name)
 		}
 		bits |= 1 << number
@@ -100,7 +101,7 @@ func ParsePaths(text string) ([]string, error) {
 	paths := splitLines(text)
 	for _, path := range paths {
 		if !filepath.IsAbs(strings.TrimPrefix(path, "-")) {
-			return nil, fmt.Errorf("%q is no absolute path: begin it with / or %%(here)s", path)
+			return nil, fmt.Errorf("%q is not an absolute path: begin it with / or %%(here)s", path)
 		}
 	}
 	if paths == nil { // A nil list would mean no restriction at all.
@@ -115,7 +116,8 @@ func ParseFolderNames(text string) ([]string, error) {
 	for i, name := range names {
 		names[i] = filepath.Clean(name)
 		if !filepath.IsLocal(name) || names[i] == "." || strings.ContainsAny(name, ": \t") {
-			return nil, fmt.Errorf("%q is no name of a folder: write it as shop or shop/cache, and several with commas",
+			return nil, fmt.Errorf(
+				"%q is not a valid folder name: write it as shop or shop/cache, and several with commas",
 				name)
 		}
 	}

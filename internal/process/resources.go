@@ -71,7 +71,7 @@ func ParseCPUs(s string) (cpus []int, err error) {
 			last, err = strconv.ParseUint(strings.TrimSpace(to), 10, 32)
 		}
 		if err != nil || last < first || last >= maxCPUs {
-			return nil, fmt.Errorf("%q is no CPU of 0 to %d: write a list such as 0,2-3", item, maxCPUs-1)
+			return nil, fmt.Errorf("%q is not a CPU number from 0 to %d: write a list such as 0,2-3", item, maxCPUs-1)
 		}
 		for cpu := first; cpu <= last; cpu++ {
 			cpus = append(cpus, int(cpu))
@@ -86,7 +86,7 @@ func ParseCPUMax(s string) (int, error) {
 	number, found := strings.CutSuffix(s, "%")
 	n, err := strconv.Atoi(strings.TrimSpace(number))
 	if !found || err != nil || n < 1 || n > 100*maxCPUs {
-		return 0, fmt.Errorf("%q is no percentage of one CPU, such as 50%% or 150%%", s)
+		return 0, fmt.Errorf("%q is not a percentage of one CPU, such as 50%% or 150%%", s)
 	}
 	return n, nil
 }

@@ -124,7 +124,7 @@ func (s *step) logMissedRuns(due time.Time) {
 		missed = !next.IsZero() && !next.After(s.now)
 	}
 	if missed {
-		s.log(slog.LevelWarn, "a run of '%s' comes %v late; those that were due since are left out", s.spec.Name,
+		s.log(slog.LevelWarn, "a run of '%s' is %v late; the runs that were due since then are skipped", s.spec.Name,
 			late.Round(time.Millisecond))
 	}
 }
@@ -183,7 +183,7 @@ func handleOverlap(s *step, ev Event) error {
 	}
 	// A run that has not spawned its child yet also serves as the new run.
 	if s.overlap() == OverlapSkip || s.m.PID == 0 {
-		s.skipRun(slog.LevelInfo, "the one before has not ended")
+		s.skipRun(slog.LevelInfo, "the previous run has not ended")
 		return nil
 	}
 	s.queueRun()
@@ -198,7 +198,7 @@ func handleOverlap(s *step, ev Event) error {
 // queueRun makes a run start when the current one has ended. At most one run waits.
 func (s *step) queueRun() {
 	if s.m.RunQueued {
-		s.skipRun(slog.LevelInfo, "another run already waits for the one before")
+		s.skipRun(slog.LevelInfo, "another run already waits for the previous run")
 	}
 	s.m.RunQueued = true
 }
@@ -227,7 +227,7 @@ func endSchedule(stop action) action {
 		if err := stop(s, ev); !ended || err != ErrNotRunning {
 			return err
 		}
-		s.log(slog.LevelInfo, "the schedule of '%s' has ended until it is started", s.spec.Name)
+		s.log(slog.LevelInfo, "the schedule of '%s' is stopped until the job is started", s.spec.Name)
 		return nil
 	}
 }

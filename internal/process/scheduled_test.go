@@ -390,7 +390,7 @@ func TestJobIsSaved(t *testing.T) {
 
 // TestMissedRuns checks that a late run is only logged if it causes other runs to be missed.
 func TestMissedRuns(t *testing.T) {
-	const text = "a run of 'p' comes %s late; those that were due since are left out"
+	const text = "a run of 'p' is %s late; the runs that were due since then are skipped"
 	for _, c := range []struct {
 		schedule string
 		late     time.Duration

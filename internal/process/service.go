@@ -28,14 +28,14 @@ func ParseServices(text string, port int) (all []Service, err error) {
 		s := Service{Name: name, Port: port}
 		if !isServiceName(name) {
 			return nil,
-				fmt.Errorf("%q is no name of a service: use 1 to %d lower-case letters, digits and hyphens, "+
+				fmt.Errorf("%q is not a valid service name: use 1 to %d lower-case letters, digits and hyphens, "+
 					"and begin with a letter", name, maxServiceName)
 		}
 		if given {
 			n, err := strconv.ParseUint(digits, 10, 16)
 			s.Port = int(n)
 			if err != nil || n == 0 {
-				return nil, fmt.Errorf("%q is no port: use a number from 1 to 65535, and commas between services",
+				return nil, fmt.Errorf("%q is not a port: use a number from 1 to 65535, and commas between services",
 					digits)
 			}
 		} else if port == 0 {

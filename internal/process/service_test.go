@@ -19,9 +19,9 @@ func TestParseServices(t *testing.T) {
 		{text: "Web:80", wrong: "lower-case"},
 		{text: "a_b:80", wrong: "lower-case"},
 		{text: strings.Repeat("a", 64) + ":80", wrong: "1 to 63"},
-		{text: "web:+80", wrong: "is no port"},
-		{text: "web:65536", wrong: "is no port"},
-		{text: "web:", port: 8000, wrong: "is no port"},
+		{text: "web:+80", wrong: "is not a port"},
+		{text: "web:65536", wrong: "is not a port"},
+		{text: "web:", port: 8000, wrong: "is not a port"},
 	} {
 		all, err := ParseServices(c.text, c.port)
 		if (err != nil) != (c.wrong != "") || err != nil && !strings.Contains(err.Error(), c.wrong) ||

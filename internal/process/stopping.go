@@ -230,7 +230,7 @@ func cancelStart(s *step) error {
 	s.m.Stop = s.now
 	s.m.Backoff = 0
 	s.changeState(Stopped, 0)
-	s.log(slog.LevelInfo, "start of %s was called off", s.spec.Name)
+	s.log(slog.LevelInfo, "start of %s was cancelled", s.spec.Name)
 	return nil
 }
 

@@ -50,7 +50,7 @@ func explainRefusal(response *http.Response) error {
 	case http.StatusUnauthorized:
 		return status
 	case http.StatusNotFound:
-		return fmt.Errorf("the server does not know run (%s): upgrade it", response.Status)
+		return fmt.Errorf("the server does not support the command run (%s): upgrade it", response.Status)
 	case http.StatusUpgradeRequired:
 		return errors.New("the request did not arrive as a WebSocket: let the proxy pass the header Upgrade")
 	}

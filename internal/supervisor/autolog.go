@@ -53,8 +53,8 @@ func (s *Supervisor) resolveAutoLogs(configured *process.Spec) (*process.Spec, e
 		var err error
 		l.File, err = s.prepareAutoLog(&spec, *l.LogSpec, l.channel)
 		if err != nil {
-			return nil, fmt.Errorf("create log of %s: %w; [supervisord] childlogdir= names another directory, "+
-				"and with print_output=true none is needed", spec.Name, err)
+			return nil, fmt.Errorf("create log of %s: %w; choose another directory with [supervisord] childlogdir=, "+
+				"or set print_output=true, which needs none", spec.Name, err)
 		}
 		l.Auto = true
 		if isReplica(&spec) {

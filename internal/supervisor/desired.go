@@ -243,7 +243,8 @@ func (s *Supervisor) withDesiredNumprocs(cfg *config.Config) *config.Config {
 				cfg = changed
 				continue
 			}
-			s.deps.Log.Warn(fmt.Sprintf("restore_state: %s does not get %d processes", program, n.Wanted), "error", err)
+			s.deps.Log.Warn(fmt.Sprintf("restore_state: cannot restore %s to %d processes",
+				program, n.Wanted), "error", err)
 		}
 		s.updateDesired(func(w *DesiredState) { delete(w.Numprocs, program) })
 	}

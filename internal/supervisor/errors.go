@@ -47,7 +47,7 @@ func (e *DependencyError) Error() string {
 	if slices.Contains(e.Names.Names(), e.BlockedBy) {
 		return "it waits for " + e.Missing
 	}
-	return "it waits for " + e.Missing + ", and that for " + e.BlockedBy
+	return "it waits for " + e.Missing + ", which waits for " + e.BlockedBy
 }
 
 // Unwrap returns ErrAbnormalTermination, which is the error that clients of Supervisor expect.

@@ -28,7 +28,7 @@ type unresponsiveError struct {
 }
 
 func (e *unresponsiveError) Error() string {
-	return fmt.Sprintf("%s does not answer: one of its files may be on a disk that stands still", e.namespec())
+	return fmt.Sprintf("%s does not respond: one of its files may be on an unresponsive disk", e.namespec())
 }
 
 func (e *unresponsiveError) Unwrap() error { return e.err }

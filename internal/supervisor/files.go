@@ -46,7 +46,7 @@ func WritePIDFile(path string) error {
 		err = errors.Join(err, file.Close())
 	}
 	if err != nil {
-		return fmt.Errorf("could not write pidfile %s: %w; [supervisord] pidfile= names another one", path, err)
+		return fmt.Errorf("could not write pidfile %s: %w; choose another path with [supervisord] pidfile=", path, err)
 	}
 	return nil
 }

@@ -185,7 +185,7 @@ func (s *Supervisor) startSchedule(m *proc) {
 		_ = m.Schedule(s.work, due)
 	} else if m.spec.Schedule != "" && !m.isReplica() {
 		s.deps.Log.Warn("the schedule of '" + m.spec.Name +
-			"' does not hold, as it was stopped: start it to have it run again")
+			"' is inactive, because the job was stopped: start the job to resume it")
 	}
 }
 

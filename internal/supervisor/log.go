@@ -125,7 +125,7 @@ func (a *ActivityLog) SetAsync() {
 	}
 }
 
-var errStuck = errors.New("its disk does not answer")
+var errStuck = errors.New("its disk does not respond")
 
 // Path returns the path of the logfile. It returns a *NoFileError if no file is configured or the file was
 // removed.

@@ -126,7 +126,7 @@ func (s *Supervisor) CheckLogs(ctx context.Context) error {
 
 // flushLogs waits at most actorTimeout until the output that is queued for slow disks has been written.
 func (s *Supervisor) flushLogs(ctx context.Context) error {
-	timeout := errors.New("output of a program waits for a disk that does not answer")
+	timeout := errors.New("output of a program waits for a disk that does not respond")
 	ctx, cancel := context.WithTimeoutCause(ctx, actorTimeout, timeout)
 	defer cancel()
 	if s.shared.FlushLogs(ctx) != nil {

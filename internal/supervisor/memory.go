@@ -46,7 +46,7 @@ func (s *Supervisor) checkMemory() {
 		m.resident.Store(has)
 		if limit := m.startedSpec().MemoryRestart; limit > 0 && has > limit && info.State != process.Stopping {
 			m.memoryRestarts.Add(1)
-			reason := fmt.Sprintf("memory_restart: it has %s, and may have %s", megabytes(has), megabytes(limit))
+			reason := fmt.Sprintf("memory_restart: it uses %s, and its limit is %s", megabytes(has), megabytes(limit))
 			m.RestartSoon(caller.ReasonMemory, reason)
 		}
 	}

@@ -25,7 +25,7 @@ func TestMemoryRestart(t *testing.T) {
 	next(t, sub, becomes("hungry", process.Running))
 	if log := read(t,
 		s.Path("main.log")); !regexp.MustCompile(
-		`restarting hungry: memory_restart: it has \d+\.\d MB, and may have 150\.0 MB\n`).MatchString(log) {
+		`restarting hungry: memory_restart: it uses \d+\.\d MB, and its limit is 150\.0 MB\n`).MatchString(log) {
 		t.Error(log)
 	}
 	if info, err := s.Process(process.ParseNamespec("fed")); err != nil || info.Info.State != process.Running ||

@@ -325,7 +325,7 @@ func TestCulpritIsNamed(t *testing.T) {
 	inWorld(t, groups, func(t *testing.T, w *world) {
 		for _, c := range [][2]string{
 			{"db", "start db: it waits for disk (FATAL)"},
-			{"web", "start web: it waits for db (STARTING), and that for disk"},
+			{"web", "start web: it waits for db (STARTING), which waits for disk"},
 		} {
 			if err := w.StartProcess(t.Context(), ns(c[0]), true); err == nil || err.Error() != c[1] {
 				t.Errorf("got %v, want %s", err, c[1])

@@ -31,7 +31,7 @@ func (s *Supervisor) buildGroup(cfg config.Group, saved *SavedGroup) (*group, er
 		if saved != nil && saved.Socket != nil {
 			socket.restore(*saved.Socket)
 		} else if s.adoptFastCGISocket(socket, cfg.Specs) {
-			s.deps.Log.Info("Taking up socket " + cfg.Socket.URL)
+			s.deps.Log.Info("Taking over socket " + cfg.Socket.URL)
 			// This is only a warning, because each start tries to open the socket again and then reports the error.
 		} else if err := socket.probe(); err != nil {
 			s.deps.Log.Warn(err.Error())

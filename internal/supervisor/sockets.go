@@ -187,7 +187,7 @@ func (s *Sockets) adoptLeftovers(spawner child.Spawner, left []leftover.Child, l
 				continue
 			}
 			if file := child.RecoverSocket(spawner, c, url); file != nil {
-				log.Info("Taking up socket " + url)
+				log.Info("Taking over socket " + url)
 				s.open[url] = &sharedSocket{config: process.Socket{URL: url}, log: log, held: true, file: file}
 			}
 		}

@@ -76,7 +76,7 @@ var leftReasonTexts = map[LeftReason]string{
 	LeftStopped:      "was stopped on request, and stays stopped",
 	LeftDisabled:     "is disabled, and gets the new version at its next start",
 	LeftDrained:      "is not started, because the node is drained",
-	LeftNeedsStopped: "is not started anew, because a process that it depends on is stopped",
+	LeftNeedsStopped: "is not restarted, because a process that it depends on is stopped",
 }
 
 // String returns the reason as a phrase that follows the process name in a message.

@@ -32,7 +32,7 @@ func TestShutdownWithFrozenDisk(t *testing.T) {
 		w.Start()
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
-		if err := w.CheckLogs(t.Context()); err == nil || !strings.Contains(err.Error(), "does not answer") {
+		if err := w.CheckLogs(t.Context()); err == nil || !strings.Contains(err.Error(), "does not respond") {
 			t.Errorf("an upgrade would begin: %v", err)
 		}
 		w.spawner.take()
@@ -50,7 +50,7 @@ func TestShutdownWithFrozenDisk(t *testing.T) {
 		if took := time.Since(begin); took > time.Minute {
 			t.Errorf("it took %v", took)
 		}
-		if lines := w.log.take("stuck does not answer"); len(lines) != 1 {
+		if lines := w.log.take("stuck does not respond"); len(lines) != 1 {
 			t.Errorf("told %q", lines)
 		}
 		close(disk)
@@ -88,7 +88,7 @@ func TestChangesBesideAHungProcess(t *testing.T) {
 			if err := w.AddGroup(t.Context(), "stuck"); !errors.Is(err, ErrAlreadyAdded) || time.Since(begin) > 0 {
 				t.Errorf("%s: another change takes %v: %v", name, time.Since(begin), err)
 			}
-			if err := <-done; err == nil || !strings.Contains(err.Error(), "does not answer") {
+			if err := <-done; err == nil || !strings.Contains(err.Error(), "does not respond") {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
@@ -134,7 +134,7 @@ func TestRequestsBesideAHungProcess(t *testing.T) {
 				{"update", func() error { return w.UpdateGroup(t.Context(), "stuck", func() {}) }},
 			} {
 				err := request.do()
-				if err == nil || !strings.Contains(err.Error(), "stuck does not answer") {
+				if err == nil || !strings.Contains(err.Error(), "stuck does not respond") {
 					t.Errorf("%s: %v", request.name, err)
 				}
 				if known := errors.Is(err, ErrAbnormalTermination); known != (request.name == "start") {

@@ -35,7 +35,7 @@ func (s *Supervisor) AwaitedCheckFailure(name process.Namespec) error {
 func describeWait(spec *process.Spec, info process.Info, failure error) string {
 	answer := ""
 	if failure != nil {
-		answer = " (last answer: " + failure.Error() + ")"
+		answer = " (last response: " + failure.Error() + ")"
 	}
 	switch {
 	case info.State == process.Stopping:

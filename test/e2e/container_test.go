@@ -83,15 +83,15 @@ func TestReadOnlyDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.Write("conf", "[supervisord]\nuser=root\nlogfile=@DIR@/log\npidfile=@DIR@/pid\n")
-	if r := h.Run("-n", "-c", h.Path("conf")); r.Code != 2 || !strings.Contains(r.Stderr, "; [supervisord] logfile= names another one") {
+	if r := h.Run("-n", "-c", h.Path("conf")); r.Code != 2 || !strings.Contains(r.Stderr, "; set another file, or /dev/null, with [supervisord] logfile=") {
 		t.Errorf("log: %+v", r)
 	}
 	h.Write("conf", "[supervisord]\nuser=root\nlogfile=/dev/null\npidfile=@DIR@/log\n[program:quick]\ncommand=/bin/true\nstartsecs=0\nautorestart=false\nend_daemon=exited\n")
-	if r := h.Run("-n", "-c", h.Path("conf")); r.Code != 0 || !strings.Contains(r.Stdout, "; [supervisord] pidfile= names another one") {
+	if r := h.Run("-n", "-c", h.Path("conf")); r.Code != 0 || !strings.Contains(r.Stdout, "; choose another path with [supervisord] pidfile=") {
 		t.Errorf("pidfile: %+v", r)
 	}
 	h.Write("conf", "[supervisord]\nuser=root\nlogfile=/dev/null\npidfile=@DIR@/pid\nchildlogdir=/proc\n[program:quick]\ncommand=/bin/true\n")
-	if r := h.Run("-n", "-c", h.Path("conf")); r.Code != 2 || !strings.Contains(r.Stderr, "; [supervisord] childlogdir= names another directory") {
+	if r := h.Run("-n", "-c", h.Path("conf")); r.Code != 2 || !strings.Contains(r.Stderr, "; choose another directory with [supervisord] childlogdir=") {
 		t.Errorf("childlogdir: %+v", r)
 	}
 	os.Remove(h.Path("log"))

@@ -156,7 +156,7 @@ func TestEditRefusals(t *testing.T) {
 		if s := e.section(user, "cat"); s.Version != "" || s.Parts[0].Text != "[program:cat]\ncommand=/bin/cat ; grün\nenvironment=***\n    ***\n;environment=***\n" {
 			t.Errorf("%s sees %+v", user, s)
 		}
-		e.refuses(user, "role admin", "write", "cat", version, good)
+		e.refuses(user, "admin role", "write", "cat", version, good)
 	}
 	e.refuses("sam", "has no cat", "section", "cat")
 	e.refuses("sam", "only some programs", "files")

@@ -75,7 +75,7 @@ takeover_timeout=2
 	third.Write("ready", "")
 	second.Stop()
 	awaitDB(third, "RUNNING")
-	awaitAnswer(first, "supervisor.getProcessInfo", []any{"db"}, "no end within 2 seconds")
+	awaitAnswer(first, "supervisor.getProcessInfo", []any{"db"}, "timed out after 2 seconds")
 	for _, file := range []string{"check.env", "program.env"} {
 		for _, want := range []string{"SUPVISORS_LAST_OWNER=node2\n", fmt.Sprintf("SUPVISORS_LAST_TOKEN=%d\n", owners[0].Token)} {
 			third.Until(file+" has "+want, func() bool { return strings.Contains(third.Read(file), want) })

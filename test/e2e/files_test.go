@@ -42,7 +42,7 @@ func TestStartBesideADaemonWithoutSocket(t *testing.T) {
 		}
 		second := h.Run("-n", "-c", h.Path("conf"))
 		d.Cmd.Process.Signal(syscall.SIGCONT)
-		if want := fmt.Sprintf("Error: supervisord runs already, with pid %d and the same pidfile", d.Cmd.Process.Pid); second.Code != 2 || !strings.HasPrefix(second.Stderr, want) {
+		if want := fmt.Sprintf("Error: supervisord is already running, with pid %d and the same pidfile", d.Cmd.Process.Pid); second.Code != 2 || !strings.HasPrefix(second.Stderr, want) {
 			t.Errorf("%+v, want %s", second, want)
 		}
 		if n := strings.Count(h.Read("log"), "spawned: 'idle'"); n != 1 {

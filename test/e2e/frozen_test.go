@@ -76,7 +76,7 @@ func TestFrozenDisk(t *testing.T) {
 		_ = syscall.Kill(before, syscall.SIGKILL)
 		d.Until("the program runs again", func() bool { now := pid(); return now != 0 && now != before })
 	}
-	if err := d.Call(nil, "ops.upgrade", ""); err == nil || !strings.Contains(err.Error(), "does not answer") {
+	if err := d.Call(nil, "ops.upgrade", ""); err == nil || !strings.Contains(err.Error(), "does not respond") {
 		t.Errorf("an upgrade that could not go on with the state: %v", err)
 	}
 	var problems []doctor.Problem

@@ -53,7 +53,7 @@ func TestShellActsWhereProcessRuns(t *testing.T) {
 	c := newShopCluster(t)
 	c.Start(1)
 	here := shell{Host: c.Nodes[1].Host, control: control}
-	here.says("start shop:db", 1, "cannot tell where it runs")
+	here.says("start shop:db", 1, "cannot determine where it runs")
 	here.says("restart plain", 0, "plain: started")
 	c.Start(0)
 	there := c.Nodes[0].Host

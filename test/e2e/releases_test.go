@@ -81,7 +81,7 @@ func TestReleaseIsInterrupted(t *testing.T) {
 				upgradeInPlace(h)
 				h.AwaitLog("continues after the upgrade", 1)
 				h.MustCall(nil, "ops.deploy", "web", map[string]any{"back": 0})
-				cause = "--back was asked for"
+				cause = "a rollback was requested with --back"
 			} else {
 				d.Kill()
 				d = h.Start()
@@ -173,7 +173,7 @@ func TestBackAsRoot(t *testing.T) {
 	wantRefusal := func(number int) {
 		t.Helper()
 		err := h.CallAt(operator, nil, "ops.deploy", "web", map[string]any{"back": number})
-		has(t, fmt.Sprint("the response to back=", number), fmt.Sprint(err), "takes the role admin")
+		has(t, fmt.Sprint("the response to back=", number), fmt.Sprint(err), "requires the admin role")
 	}
 	awaitRollout(h, deployRelease(h, "1", "soak=0"), "done")
 	awaitRollout(h, deployRelease(h, "2", "soak=0"), "done")

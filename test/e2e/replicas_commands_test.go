@@ -126,7 +126,7 @@ func (c replicaClient) checkEverydayCommands(holder *daemontest.Host) {
 	c.want("stop shop:report", 0, `^shop:report_0: stopped\n$`)
 
 	c.want("scale shop:web=many", 2, `^scale: "shop:web=many" is invalid`)
-	c.want("scale shop:nothing=1", 1, `^scale: shop:nothing is no program with replicas\n$`)
+	c.want("scale shop:nothing=1", 1, `^scale: shop:nothing is not a program with replicas\n$`)
 	c.want("scale shop:web=0 -o json", 0, `"name": "shop:web", "before": 2, "count": 0`)
 	c.want("status shop:web", 0, `^shop:web has no replicas\n$`)
 	c.want("scale shop:web=default", 0, `^shop:web: scaled from 0 to 2\n$`)
@@ -221,11 +221,11 @@ func TestReplicaAuthorization(t *testing.T) {
 
 	c.want(as("sam", "apps"), 0, `^shop: ok`)
 	for _, line := range []string{"apps agent", "scale agent=1", "rebalance agent", "stop agent"} {
-		c.want(as("sam", line), 1, `this user has no agent`)
+		c.want(as("sam", line), 1, `this user has no access to agent`)
 	}
-	c.want(as("sam", "restart agent"), 1, `\Aagent: ERROR \(this user has no agent\)\s*\z`)
+	c.want(as("sam", "restart agent"), 1, `\Aagent: ERROR \(this user has no access to agent\)\s*\z`)
 	c.want(as("rita", "scale shop:web=1"), 1, `role operate`)
-	c.want(as("pat", "scale shop:web=1"), 1, `this user has no shop:\*`)
+	c.want(as("pat", "scale shop:web=1"), 1, `this user has no access to shop:\*`)
 	for _, line := range []string{"scale shop:web=1", "rebalance", "stop shop:web", "restart shop:*", "stop agent"} {
 		c.want(as("nora", line), 1, `no access to the node node2`)
 	}

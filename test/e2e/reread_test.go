@@ -49,7 +49,7 @@ func TestRulesAreReread(t *testing.T) {
 	rules("later.xml", "<root><application name=\"idle\"/></root>") // the pattern did not find it at the start
 	wantManaged(true)
 	d.Stop()
-	if log := h.Read("log"); strings.Contains(log, configfiles.NoneManaged) || !strings.Contains(log, "the rules stay as they were") {
+	if log := h.Read("log"); strings.Contains(log, configfiles.NoneManaged) || !strings.Contains(log, "the previous rules stay in effect") {
 		t.Error("the log does not say which rules are in force")
 	}
 }

@@ -92,7 +92,7 @@ func TestRestartOnFormerConfiguration(t *testing.T) {
 				t.Fatal(err)
 			}
 			d.AwaitLog("spawned: 'idle'", 2)
-			has(t, "log", h.Read("log"), "CRIT supervisord goes on with the configuration that it had before")
+			has(t, "log", h.Read("log"), "CRIT supervisord keeps its previous configuration")
 			d.Stop()
 		})
 	}

@@ -225,7 +225,7 @@ func TestCatchUpIsShownAndRetried(t *testing.T) {
 	first, late, nick := c.Nodes[master].Host, c.Nodes[other].Host, fmt.Sprint("node", other+1)
 	c.Nodes[other].Stop()
 	awaitRollout(first, deployRelease(first, "2", "soak=0&without_missing"), "done")
-	has(t, "releases", listReleases(first), nick+": it does not answer")
+	has(t, "releases", listReleases(first), nick+": it does not respond")
 
 	late.Write("prepare.hold", "")
 	late.Write("unready", "")
@@ -276,7 +276,7 @@ func TestSecondRollbackNeedsNumber(t *testing.T) {
 	h.MustCall(nil, "ops.deploy", "web", map[string]any{"back": 0})
 	awaitRollout(h, r, "back")
 	err := h.Call(nil, "ops.deploy", "web", map[string]any{"back": 0})
-	has(t, "the second rollback", fmt.Sprint(err), "release 3 of web was already withdrawn", "--back 1")
+	has(t, "the second rollback", fmt.Sprint(err), "release 3 of web was already rolled back", "--back 1")
 	rollBack(h, 1)
 	awaitCurrent(h, "1")
 }

@@ -56,7 +56,7 @@ func TestMigrationIsNotKilled(t *testing.T) {
 		h, d, _ := begin(t)
 		d.Stop()
 		awaitSteps(h, "migrate", "begin term")
-		h.AwaitLog("the shutdown has cut short prepare_once of release 1 of web", 1)
+		h.AwaitLog("the shutdown has interrupted prepare_once of release 1 of web", 1)
 	})
 }
 

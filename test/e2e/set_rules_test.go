@@ -129,9 +129,9 @@ func TestAdoptSetWithSameNumber(t *testing.T) {
 	h.Write("state/rollouts.json", strings.ReplaceAll(holdings, sum, otherSum)+`"rollouts"`+rollouts)
 	h.Write("state/sets/main/1/a.conf", other)
 	conf := h.Read("conf")
-	h.Write("conf", conf+versioned("web", 9)) // The cluster's set has this section too, so the node cannot take it.
+	h.Write("conf", conf+versioned("web", 9)) // The cluster's set has this section too, so the node cannot prepare it.
 	c.Start(away)
-	h.AwaitLog("the node cannot take set 1", 1)
+	h.AwaitLog("the node cannot prepare set 1", 1)
 	awaitRunning(h, "old")
 
 	h.Write("conf", conf)

@@ -131,7 +131,7 @@ func TestPlanIsOvertaken(t *testing.T) {
 	files := map[string]any{"a.conf": h.Expand(versioned("web", 1))}
 	h.MustCall(&plan, "ops.plan_set", map[string]any{}, files)
 	applySet(h, versioned("web", 2))
-	has(t, "apply", fmt.Sprint(h.Call(nil, "ops.apply", map[string]any{"plan": plan.ID}, files)), "another roll-out came after the plan")
+	has(t, "apply", fmt.Sprint(h.Call(nil, "ops.apply", map[string]any{"plan": plan.ID}, files)), "another roll-out has run since the plan was made")
 	awaitSetNumbers(h, 1)
 	awaitVersions(h, "web", "2")
 }
@@ -189,7 +189,7 @@ func TestSetIsInterrupted(t *testing.T) {
 			if method == "ops.upgrade" {
 				h.AwaitLog("continues after the upgrade", 1)
 				h.MustCall(nil, "ops.apply", map[string]any{"back": 0})
-				cause = "--back was asked for"
+				cause = "a rollback was requested with --back"
 			}
 			has(t, "the roll-out", awaitRollout(h, r, "back"), cause, "set 2 is withdrawn; set 1 is in use")
 			awaitVersions(h, "web", starts+" 2 1")

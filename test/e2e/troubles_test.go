@@ -77,7 +77,7 @@ startsecs=0
 		"needy":   {"needy is STARTING", "waits for missing (FATAL)"},
 		"full":    {"full is RUNNING", "its output is lost: write /dev/full: no space left on device"},
 		"web":     {"web is STOPPED", "by "},
-		"n2":      {"n2 is STOPPED", "n2 has another secret than n1"},
+		"n2":      {"n2 is STOPPED", "n2 and n1 have different cluster secrets"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var why struct {
@@ -109,7 +109,7 @@ startsecs=0
 	for _, one := range found {
 		told[string(one.Check)+" "+one.Name] = one.Problem
 	}
-	for about, fact := range map[string]string{"fatal missing": "can't find command", "exited killed": "SIGKILL", "needs needy": "missing", "unhealthy hangs": "/nowhere", "flapping loop": "started again", "log full": "no space left", "changed ": h.Path("conf"), "secret n2": "another secret"} {
+	for about, fact := range map[string]string{"fatal missing": "can't find command", "exited killed": "SIGKILL", "needs needy": "missing", "unhealthy hangs": "/nowhere", "flapping loop": "restarted automatically", "log full": "no space left", "changed ": h.Path("conf"), "secret n2": "different cluster secrets"} {
 		if !strings.Contains(told[about], fact) {
 			t.Errorf("%s: %q lacks %q", about, told[about], fact)
 		}

@@ -98,7 +98,7 @@ func TestUpgradeNodes(t *testing.T) {
 	}{
 		{[]string{"--nodes", "all"}, `^node1 upgraded: \S+ -> \S+\nnode2 upgraded: \S+ -> \S+\n$`, 0},
 		{[]string{"--nodes=node2"}, `^node2 upgraded: \S+ -> \S+\n$`, 0},
-		{[]string{"--nodes", "all", "/bin/true"}, `^node1 upgrade: ERROR \(/bin/true is not this daemon, .*\)\n$`, 1},
+		{[]string{"--nodes", "all", "/bin/true"}, `^node1 upgrade: ERROR \(/bin/true is not a supvisors binary, .*\)\n$`, 1},
 		{[]string{"--nodes", "node2,node7,other"}, `^ERROR: no such node: node7, other\n$`, 2},
 	} {
 		cmd := exec.Command(control, append([]string{"-s", "http://127.0.0.1:" + c.Nodes[0].Port, "-u", "u", "-p", "p", "upgrade"}, step.args...)...)

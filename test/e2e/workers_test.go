@@ -18,7 +18,7 @@ import (
 func workerStates(h *daemontest.Host, name string) string {
 	var all []string
 	for line := range strings.Lines(h.Read("log")) {
-		if _, status, found := strings.Cut(line, " worker has changed worker="+name+" status="); found {
+		if _, status, found := strings.Cut(line, " worker status changed worker="+name+" status="); found {
 			all = append(all, strings.Trim(status, "\"\n"))
 		}
 	}
@@ -150,7 +150,7 @@ func TestHealthyWhileDriverStands(t *testing.T) {
 		t.Errorf("it is unhealthy after %s", after)
 	}
 	got := n.ask("GET", "/v1/healthy?verbose=true", "", "")
-	if got.code != 500 || strings.Count(got.text, `"ok":false`) != 1 || !strings.Contains(got.text, "the loop of the cluster has not turned for") {
+	if got.code != 500 || strings.Count(got.text, `"ok":false`) != 1 || !strings.Contains(got.text, "the event loop of the cluster has been blocked for") {
 		t.Errorf("%d %s", got.code, got.text)
 	}
 	release()

@@ -55,7 +55,7 @@ func TestMixedClusterTellsTheTruth(t *testing.T) {
 	if starts := c.countStarts(); starts["0"] != 1 || starts["1"] != 1 || starts["2"] != 1 {
 		t.Errorf("starts after apply on the node that is not upgraded: got %v, want one of each member", starts)
 	}
-	c.expect(ctl, 0, []string{"apply", "--follow"}, 0, "node3: warning: its earlier version")
+	c.expect(ctl, 0, []string{"apply", "--follow"}, 0, "node3: warning: the node runs an earlier version")
 
 	c.ctl(ctl, 2, "upgrade", daemon)
 	for i := range c.Nodes {

@@ -26,7 +26,7 @@ func testAppVersions(t *testing.T, w *world, dir string, open func(t *testing.T,
 	tb.until("each replica has one row", `[['web_0', 1], ['proxy', 3]].every(([name, count]) =>
 		[...document.querySelectorAll('main tr:not(.group)')].filter((r) => r.innerText.includes(name)).length === count)`)
 	tb.until("the row has the endpoint", `/127.0.0.1:\d+/.test(T.find('main tr', 'web_0').innerText)`)
-	tb.until("charts show programs and deploys", `/proxy.*web.*1 withdrawn deploy/s.test(T.find('.chart', 'Memory').innerText)`)
+	tb.until("charts show programs and deploys", `/proxy.*web.*1 failed deploy/s.test(T.find('.chart', 'Memory').innerText)`)
 	tb.until("the failed version stays listed", `/failed.*prepare/s.test(T.find('.versions li', 'v4').innerText)`)
 	tb.until("the file is compared with the last good one",
 		`T.find('.appfile', 'From v3 to v5: 5 lines added, 0 removed') && T.find('.plus', 'replicas=all')`)

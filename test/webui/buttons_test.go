@@ -195,7 +195,7 @@ func TestButtonsAlone(t *testing.T) {
 	w.must(os.WriteFile(file, []byte(strings.Replace(string(conf), "numprocs=5", "numprocs=2", 1)), 0o600))
 	tb.visit(w.nodes[0].site + "ui/nodes/supervisor")
 	tb.click("main .head button", "Update")
-	tb.until("it tells what ends", `T.find('dialog[open] li', 'plain:job_4 ends: it is configured otherwise')`)
+	tb.until("it tells what ends", `T.find('dialog[open] li', 'plain:job_4 ends: its configuration has changed')`)
 	tb.agree()
 	contains(t, "the notice", tb.toast("done", "Update"), "changed plain")
 	tb.until("two are left", `T.rows().filter((n) => n.startsWith('job_')).length === 2`)

@@ -152,7 +152,7 @@ func TestEditing(t *testing.T) {
 
 	t.Run("refusals", func(t *testing.T) {
 		tb := open(t, "otto", "processes/mail/mail?tab=config")
-		tb.until("an operator sees no secret", `T.find('.source', 'environment=***') && T.find('main .note', 'role admin') && !T.find('main button', 'Edit')`)
+		tb.until("an operator sees no secret", `T.find('.source', 'environment=***') && T.find('main .note', 'admin role') && !T.find('main button', 'Edit')`)
 		if status := get[int](tb, `fetch('ui/api/config/write', { method: 'POST', headers: { 'Content-Type': 'application/json' },
 			body: JSON.stringify({ node: 'node_b', args: ['x', '', '[program:x]\ncommand=/bin/cat'] }) }).then((r) => r.status)`); status != 403 {
 			t.Errorf("an operator's write gets status %d", status)

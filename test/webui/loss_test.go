@@ -28,7 +28,7 @@ func TestLoss(t *testing.T) {
 	tb.visit(serving.site + "ui/nodes/" + lost.name)
 	tb.until("its page tells the same", `T.find('.hatch', 'Lost') && T.find('.hatch li', 'loose')`)
 	tb.click("main header [data-do=why]", "Why?")
-	tb.until("it is said why", `T.text('dialog[open] .sentence').includes('nothing was heard of it since')`)
+	tb.until("it is said why", `T.text('dialog[open] .sentence').includes('there has been no contact since')`)
 	tb.leave()
 	tb.click(".tabs a", "History")
 	tb.until("the others know of it", `T.find('.note', 'is down') && T.find('.moment', 'node_c is')`)
@@ -37,7 +37,7 @@ func TestLoss(t *testing.T) {
 
 	tb.visit(serving.site + "ui/processes?q=shop")
 	serving.Kill()
-	tb.until("the page tells that its node is gone", `T.find('[role=alert]', 'does not answer') && T.text('.lamp').startsWith('stale')`)
+	tb.until("the page tells that its node is gone", `T.find('[role=alert]', 'does not respond') && T.text('.lamp').startsWith('stale')`)
 	tb.untilEqual("it links to the remaining node", `[...document.querySelectorAll('[role=alert] a')].map((a) => a.href).join()`, other.site+"ui/processes?q=shop")
 	tb.click("[role=alert] a", other.name)
 	tb.until("the other node goes on with the same page", fmt.Sprintf(`location.href === '%sui/processes?q=shop' && T.live() && T.rows().length === 2`, other.site))

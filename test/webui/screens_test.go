@@ -154,7 +154,7 @@ func (w *world) crowd(n int) string {
 		node["id"], node["nick"], node["host"], node["load"], node["state"], node["held"], node["missed"] = name, name, name, i*37%100, "RUNNING", []any{}, ""
 		if i == 7 {
 			node["lost"] = true
-			node["state"], node["held"], node["missed"] = "STOPPED", []any{"imaging:filter_07"}, "it does not answer any more"
+			node["state"], node["held"], node["missed"] = "STOPPED", []any{"imaging:filter_07"}, "it does not respond any more"
 		}
 		nodes = append(nodes, node)
 	}

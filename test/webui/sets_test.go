@@ -77,7 +77,7 @@ func TestSets(t *testing.T) {
 	tb.pictures("sets")
 	tb.do(chromedp.EmulateViewport(390, 844))
 	first.Kill()
-	tb.until("a lost node differs", inSet("edge", "tr.iswarn", "it does not answer"))
+	tb.until("a lost node differs", inSet("edge", "tr.iswarn", "it does not respond"))
 	tb.calm()
 }
 

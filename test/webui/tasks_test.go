@@ -187,7 +187,7 @@ func TestTasks(t *testing.T) {
 		tb.look("node")
 		tb.click("main .head button", "Undrain")
 		tb.agree()
-		tb.toast("done", "node_b takes processes again")
+		tb.toast("done", "node_b can run processes again")
 		tb.until("it serves", `T.find('main .head button', 'Drain') && !T.find('#nav', 'drained')`)
 	})
 	task("shut it down", "alice", 3, func(tb *tab) {

@@ -59,7 +59,7 @@ func TestTokens(t *testing.T) {
 			tb.fill("main [name=name]", "deploy")
 			tb.fill("main [name=expires]", "soon")
 			tb.click("main form button", "Create")
-			tb.until("a wrong value is told, and what was typed stays", `T.find('main .note.bad', 'soon is no time') && document.querySelector('main [name=name]').value === 'deploy'`)
+			tb.until("a wrong value is told, and what was typed stays", `T.find('main .note.bad', 'soon is not a duration') && document.querySelector('main [name=name]').value === 'deploy'`)
 			tb.fill("main [name=expires]", "30d")
 			tb.keys("\r")
 			secret := awaitValue[string](tb, "it is shown", `document.querySelector('main .secret')?.value`)

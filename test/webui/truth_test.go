@@ -77,7 +77,7 @@ func TestTruth(t *testing.T) {
 		}
 	}
 	w.until("the metrics tell that it flaps", flaps("1"))
-	tb.until("the first page tells that it flaps, why, and what it has written", `(() => { const l = T.find('.wrong li', 'flapper'); return l && ['FLAPPING', 'again by itself', 'exit status 7', 'cannot reach the queue'].every((s) => l.innerText.includes(s)) && l.querySelector('[data-do=stop]'); })()`)
+	tb.until("the first page tells that it flaps, why, and what it has written", `(() => { const l = T.find('.wrong li', 'flapper'); return l && ['FLAPPING', 'restarted automatically', 'exit status 7', 'cannot reach the queue'].every((s) => l.innerText.includes(s)) && l.querySelector('[data-do=stop]'); })()`)
 	for what, expression := range map[string]string{
 		"the map": `T.find('.map .chip.warn', 'flapper')`, "the list of applications": `T.find('#nav li', 'flapper')?.innerText.includes('1 flapping')`,
 		"the top": `T.find('#top .counts a', '1 flapping')`, "the title": `document.title.startsWith('(2!)')`,

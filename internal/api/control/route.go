@@ -52,13 +52,13 @@ func (o *operation) routeOf(a action, name string) route {
 	case len(l.Running) > 1:
 		r.rejection = "it runs on " + nodes + "; choose with --nodes"
 	case a.isConfined && a.followsLastNode && l.Last != here:
-		r.rejection = "managed, and not running on this node"
+		r.rejection = "the cluster manages it, and it is not running on this node"
 		r.isOptional = true
 	case o.isOneOfMany && !(a.followsLastNode && l.Last == here):
 		r.rejection = "it must run only once; name one node with --nodes"
 		r.isOptional = a.followsProcess
 	case l.Doubt != "" && o.node == "":
-		r.rejection = "cannot tell where it runs: " + l.Doubt
+		r.rejection = "cannot determine where it runs: " + l.Doubt
 		if !o.request.IsLocal {
 			r.rejection += "; try again later, or choose a node with --nodes"
 		}

@@ -61,7 +61,7 @@ func TestProcess(t *testing.T) {
 		{info("off", process.Stopped, nil), nil},
 		{info("loop", process.Running, func(i *process.Info) {
 			i.FlappingUntil = now.Add(time.Second)
-		}), []string{"error flapping loop: it is flapping, started again and again by itself"}},
+		}), []string{"error flapping loop: it is flapping: it keeps being restarted automatically"}},
 		{info("web", process.Fatal, func(i *process.Info) {
 			i.SpawnErr, i.How = "Exited too quickly", "exit status 3"
 		}), []string{"error fatal web: it is FATAL: Exited too quickly, exit status 3"}},
@@ -78,7 +78,7 @@ func TestProcess(t *testing.T) {
 			i.Unhealthy.Reason, i.FlappingUntil = "no answer", now.Add(time.Second)
 		}),
 			[]string{"error unhealthy web: it is unhealthy: no answer",
-				"error flapping web: it is flapping, started again and again by itself"}},
+				"error flapping web: it is flapping: it keeps being restarted automatically"}},
 	} {
 		want(t, Process(tt.info, now), tt.want...)
 	}
@@ -159,8 +159,8 @@ func TestPrograms(t *testing.T) {
 		{"no node could take it", true, cluster.ProcessView{
 			Shown:  process.Fatal,
 			Reason: "no resource available",
-			Detail: "n1: load 90+20 is over 100",
-		}, []string{"error fatal p: it is FATAL: no resource available; n1: load 90+20 is over 100"}},
+			Detail: "n1: its expected load 90+20 would exceed 100",
+		}, []string{"error fatal p: it is FATAL: no resource available; n1: its expected load 90+20 would exceed 100"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.process.Namespec = process.Namespec{Group: "p", Process: "p"}
@@ -195,7 +195,7 @@ func TestDisks(t *testing.T) {
 		t.Errorf("missing are %q", missing)
 	}
 	want(t, found, "error disk: the file system of /also/full is full",
-		"error disk: the file system of /files can have no more files",
+		"error disk: the file system of /files has no free inodes left",
 		"warning disk: the file system of /low has 512 MB left")
 	here, err := statSpace(filepath.Join(t.TempDir(), "not", "yet", "there"))
 	if err != nil || here.size == 0 || here.device == 0 || !here.missing {
@@ -210,7 +210,7 @@ func TestDiskWithoutAnAnswer(t *testing.T) {
 	hangs := make(chan bool)
 	defer close(hangs)
 	found, _ := checkDisks([]string{"/nfs"}, func(string) (space, error) { <-hangs; return space{}, nil })
-	want(t, found, "error disk: the file system of /nfs does not answer")
+	want(t, found, "error disk: the file system of /nfs does not respond")
 }
 
 func TestHangingDiskIsQueriedOnce(t *testing.T) {
@@ -232,7 +232,7 @@ func TestHangingDiskIsQueriedOnce(t *testing.T) {
 func TestUse(t *testing.T) {
 	want(t, append(checkOpenFiles(899, 1000), MemoryUsage(89)...))
 	want(t, append(checkOpenFiles(900, 1000), MemoryUsage(97.2)...), "error memory: 97 % of the memory is used",
-		"warning descriptors: supervisord has 900 of the 1000 files open that it may have")
+		"warning descriptors: supervisord has 900 files open, and its limit is 1000")
 	if found := OpenFiles(); len(found) > 0 {
 		t.Error(show(found))
 	}
@@ -279,27 +279,27 @@ func TestNodes(t *testing.T) {
 		Kind:   cluster.WasRefused,
 		Reason: "its options are inconsistent",
 	}
-	v.Instances[5].State, v.Instances[5].NickOwner, v.Instances[5].Problem = cluster.InstanceStopped, "h2:61000", "its nick n2 is that of h2:61000"
+	v.Instances[5].State, v.Instances[5].NickOwner, v.Instances[5].Problem = cluster.InstanceStopped, "h2:61000", "its nick n2 is already used by h2:61000"
 	refused := &url.Error{Op: "Get", URL: "x", Err: syscall.ECONNREFUSED}
 	want(t, Nodes(v, Peers{
 		Versions: map[string]string{"h1:61000": "1.0", "h2:61000": "1.1", "h3:61000": "1.0"},
 		Rules:    map[string]string{"h1:61000": "a", "h3:61000": ""},
 		Reached:  map[string]error{"h4:61000": fmt.Errorf("node h4: %w", refused)},
 	}),
-		"error names n6: n6 takes no part: its nick n2 is that of h2:61000",
+		"error names n6: n6 does not participate in the cluster: its nick n2 is already used by h2:61000",
 		"error options n5: n5 is ISOLATED: its options are inconsistent",
-		"error ports n3: n3 does not hear n2",
-		"error ports n4: n1 does not reach n4: connection refused",
+		"error ports n3: n3 receives no messages from n2",
+		"error ports n4: n1 cannot reach n4: connection refused",
 		"warning clock n1,n2: the clocks of n1 and n2 are 1m0s apart",
 		"warning options n2: n2: starting_strategy is CONFIG here and LOCAL there",
 		"warning rules: the nodes have different rules: on n3; a on n1",
 		"warning versions: the nodes have different versions: 1.0 on n1, n3; 1.1 on n2")
 
 	for err, line := range map[error]string{
-		gossip.ErrSignature:                                 "error secret n4: n4 has another secret than n1",
+		gossip.ErrSignature:                                 "error secret n4: n4 and n1 have different cluster secrets",
 		gossip.ErrNotConfigured:                             "error options n4: n4 does not know n1",
-		fmt.Errorf("node h4: %w", context.DeadlineExceeded): "error ports n4: n1 does not reach n4: it does not answer",
-		nil: "warning ports n4: n4 answers, and is STOPPED",
+		fmt.Errorf("node h4: %w", context.DeadlineExceeded): "error ports n4: n1 cannot reach n4: it does not respond",
+		nil: "warning ports n4: n4 responds, but its state is STOPPED",
 	} {
 		v := nodes()
 		v.Instances[3].State = cluster.InstanceStopped
@@ -310,15 +310,15 @@ func TestNodes(t *testing.T) {
 	v.Instances[3].State, v.Instances[3].Availability = cluster.InstanceStopped, cluster.Withdrawn
 	v.Instances[4].State, v.Instances[4].DownReason.Kind = cluster.InstanceStopped, cluster.WasShutDown
 	want(t, Nodes(v, Peers{Reached: map[string]error{"h5:61000": refused}}))
-	v.Self.State, v.Self.Problem = cluster.InstanceStopped, "its name is in use at 10.0.0.7"
-	want(t, Nodes(v, Peers{}), "error names n1: n1 takes no part in its cluster: its name is in use at 10.0.0.7")
+	v.Self.State, v.Self.Problem = cluster.InstanceStopped, "its name is in use by the node at 10.0.0.7"
+	want(t, Nodes(v, Peers{}), "error names n1: n1 does not participate in its cluster: its name is in use by the node at 10.0.0.7")
 }
 
 func TestLostNode(t *testing.T) {
 	v := nodes()
 	v.Instances[3].State, v.Instances[3].DownReason.Kind = cluster.InstanceStopped, cluster.WasLost
 	want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": syscall.ECONNREFUSED}}),
-		"error lost n4: n1 does not reach n4: connection refused")
+		"error lost n4: n1 cannot reach n4: connection refused")
 	want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": gossip.ErrSignature}}),
-		"error secret n4: n4 has another secret than n1")
+		"error secret n4: n4 and n1 have different cluster secrets")
 }

@@ -114,7 +114,8 @@ func (c Credential) problem(now time.Time) Problem {
 	case NodeCertificate:
 		p.Problem = "the certificate of " + c.Name + " was not renewed, and" + deadline
 		p.Impact = "other nodes and clients refuse a node whose certificate has expired"
-		p.Hint = "let it reach a node with the key of the authority (" + cmp.Or(strings.Join(c.Holders, ", "), "none") +
+		p.Hint = "connect the node to one that has the key of the certificate authority (" +
+			cmp.Or(strings.Join(c.Holders, ", "), "none") +
 			"); if that key is lost, run supervisorctl rotate-authority"
 		p.CausedBy = []Resource{authorityKey}
 	case AuthorityCertificate:

@@ -108,8 +108,8 @@ func checkDisks(paths []string, spaceOf func(string) (space, error)) (found []Pr
 			p := Problem{
 				Severity: Error,
 				Check:    Disk,
-				Problem:  fmt.Sprintf("the file system of %s does not answer", path),
-				Hint:     "look at its server, or mount it anew",
+				Problem:  fmt.Sprintf("the file system of %s does not respond", path),
+				Hint:     "check its disk or file server, or mount it again",
 				Impact:   "the programs that use this file system may hang",
 				Instance: "hanging",
 			}
@@ -128,7 +128,8 @@ func checkDisks(paths []string, spaceOf func(string) (space, error)) (found []Pr
 				Severity: severity,
 				Check:    Disk,
 				Problem:  fmt.Sprintf("the file system of %s %s", path, state),
-				Hint:     "remove files, or keep less: stdout_logfile_maxbytes, stdout_logfile_backups, log_compress",
+				Hint: "remove files, or keep fewer logs with stdout_logfile_maxbytes, stdout_logfile_backups, " +
+					"log_compress",
 				Command:  "df -h '" + strings.ReplaceAll(path, "'", `'\''`) + "'",
 				Instance: fmt.Sprint(DeviceInstance, " ", a.device),
 			})
@@ -148,7 +149,7 @@ func (s *space) shortage() (severity Severity, state string) {
 	switch {
 	case s.size == 0: // No disk backs the path.
 	case s.inodes > 0 && s.freeInodes == 0:
-		return Error, "can have no more files"
+		return Error, "has no free inodes left"
 	case isLow && s.free < fullBytes:
 		return Error, "is full"
 	case isLow && s.free < lowBytes:
@@ -215,7 +216,7 @@ func checkOpenFiles(open, limit uint64) []Problem {
 	return []Problem{{
 		Severity: severity,
 		Check:    Descriptors,
-		Problem:  fmt.Sprintf("supervisord has %d of the %d files open that it may have", open, limit),
+		Problem:  fmt.Sprintf("supervisord has %d files open, and its limit is %d", open, limit),
 		Hint:     "raise minfds of [supervisord], and LimitNOFILE where systemd starts it",
 		Impact:   "at the limit, the daemon can neither start programs nor accept connections",
 	}}
@@ -231,7 +232,7 @@ func MemoryUsage(memory float64) []Problem {
 		Severity: severity,
 		Check:    Memory,
 		Problem:  fmt.Sprintf("%.0f %% of the memory is used", memory),
-		Hint:     "supervisorctl top shows which programs use it; memory_max and memory_restart bound a program",
+		Hint:     "supervisorctl top shows which programs use it; memory_max and memory_restart limit a program",
 		Impact:   "the kernel may kill processes",
 		Command:  "supervisorctl top",
 	}}

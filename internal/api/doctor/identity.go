@@ -14,12 +14,12 @@ func Excluded(reason error) []Problem {
 	}
 	hint := "run supervisorctl join-token on a member and supvisors join here, then restart supervisord"
 	if errors.Is(reason, certs.ErrRevoked) {
-		hint += "; if this host is to stay out, stop supervisord, because its managed programs may run twice"
+		hint += "; if this host should not be a member, stop supervisord, because its managed programs may run twice"
 	}
 	return []Problem{{
 		Severity: Error,
 		Check:    Identity,
-		Problem:  "this node takes no part in its cluster: " + reason.Error(),
+		Problem:  "this node does not participate in its cluster: " + reason.Error(),
 		Hint:     hint,
 	}}
 }

@@ -18,7 +18,7 @@ var features = []struct {
 }{
 	{feature: child.Memfd, loss: "upgrades in place and notifications by command do not work"},
 	{feature: child.Inotify, loss: "logs cannot be followed, and update locks are not watched"},
-	{feature: child.Timerfd, loss: "this node takes no part in leases", clusterOnly: true},
+	{feature: child.Timerfd, loss: "this node cannot hold or grant leases", clusterOnly: true},
 	{feature: child.Netlink, loss: "this node cannot see or change the addresses of its host", clusterOnly: true},
 }
 
@@ -35,7 +35,8 @@ func KernelFeatures(ctx context.Context, system *child.System, inCluster bool) (
 		warn(child.NoSubreaper, err, allowCall)
 	}
 	if err := fork.Unsupported(); err != nil {
-		warn("a program on a disk that hangs blocks supervisord, which also has only the open files of a program", err,
+		warn("starting a program from an unresponsive disk blocks supervisord, "+
+			"and supervisord has the same limit on open files as its programs", err,
 			"run it without an emulator; or keep programs on local disks, and raise minfds for many programs")
 	}
 	if _, err := os.Stat("/proc/self/stat"); err != nil {

@@ -23,7 +23,8 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 				Name:     name,
 				Check:    Log,
 				Problem:  "its output is lost: " + p.Counts.Logs[t].Lost,
-				Hint:     "make room, or let the user of supervisord write there; else give it another stdout_logfile or stderr_logfile",
+				Hint: "free some disk space, let the user of supervisord write there, " +
+					"or choose another stdout_logfile or stderr_logfile",
 				App:      p.Info.Group,
 				Instance: "lost",
 				CausedBy: []Resource{Resource(secret.RedactIndented(file))},
@@ -38,7 +39,7 @@ func Outputs(all []supervisor.Counted, missing []string) (found []Problem) {
 					Name:     name,
 					Check:    Log,
 					Problem:  "its log " + file + " was removed",
-					Hint:     "its next output begins a new one, as does supervisorctl clear " + name,
+					Hint:     "a new log file is created at the next output, or by supervisorctl clear " + name,
 					App:      p.Info.Group,
 					Instance: file,
 				})
@@ -83,8 +84,9 @@ func Unresponsive(names []process.Namespec) (found []Problem) {
 			Severity: Error,
 			Name:     name.String(),
 			Check:    Log,
-			Problem:  "it waits for a disk that does not answer, as does its output",
-			Hint:     "look at the disk or the server of its logs, or give it another stdout_logfile or stderr_logfile",
+			Problem:  "the process and its output are blocked by a disk that does not respond",
+			Hint: "check the disk or file server that holds its logs, " +
+				"or choose another stdout_logfile or stderr_logfile",
 			App:      name.Group,
 			Instance: "hanging",
 		})

@@ -85,7 +85,7 @@ func TakeoverCheck(spec *process.Spec, isUnderQuorum bool) []Problem {
 		Severity: Warning,
 		Name:     spec.Namespec().String(),
 		Check:    Rules,
-		Problem:  "its takeover_check is ignored, because it is not under QUORUM",
+		Problem:  "its takeover_check is ignored, because its partition_policy is not QUORUM",
 		Hint:     "give it the partition_policy QUORUM in the rules, or use pre_start",
 	}}
 }

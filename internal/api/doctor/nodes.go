@@ -51,7 +51,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 	const ownName = "give each node a nick and an identifier of its own, in supvisors_list or [supervisord]"
 	self := v.Self
 	if self.State == cluster.InstanceStopped && self.Problem != "" {
-		add(Error, Names, self.Nick, ownName, "%s takes no part in its cluster: %s", self.Nick, self.Problem)
+		add(Error, Names, self.Nick, ownName, "%s does not participate in its cluster: %s", self.Nick, self.Problem)
 		return found
 	}
 	if self.Availability >= cluster.Withdrawn {
@@ -59,18 +59,18 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 	}
 	for _, i := range v.Instances {
 		if i.KeepUnmovable && i.State == cluster.InstanceRunning {
-			p := add(Warning, Drained, i.Nick, "when it is to take programs again: supervisorctl undrain "+i.Nick,
+			p := add(Warning, Drained, i.Nick, "to run programs there again, use supervisorctl undrain "+i.Nick,
 				"%s is drained: the cluster starts nothing there", i.Nick)
 			p.Command = "supervisorctl undrain " + i.Nick
 		}
 		switch {
 		case i == self || i.Availability >= cluster.Withdrawn || i.DownReason.IsPlanned():
 		case i.NickOwner != "":
-			p := add(Error, Names, i.Nick, ownName, "%s takes no part: %s", i.Nick, i.Problem)
+			p := add(Error, Names, i.Nick, ownName, "%s does not participate in the cluster: %s", i.Nick, i.Problem)
 			p.Instance = i.Identifier
 		case i.State == cluster.InstanceIsolated:
 			p := add(Error, Options, i.Nick,
-				"make the options of [rpcinterface:supvisors] alike, and restart supervisord there",
+				"make the options of [rpcinterface:supvisors] the same on all nodes, and restart supervisord there",
 				"%s is ISOLATED: %s", i.Nick, i.DownReason.Reason)
 			describeAbsence(p, v, i)
 		case i.State != cluster.InstanceRunning:
@@ -81,14 +81,15 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 			}
 		default:
 			if i.ConfigMismatch != "" {
-				add(Warning, Options, i.Nick, "make the options of [rpcinterface:supvisors] alike", "%s: %s", i.Nick,
+				add(Warning, Options, i.Nick, "make the options of [rpcinterface:supvisors] the same on all nodes",
+					"%s: %s", i.Nick,
 					i.ConfigMismatch)
 			}
 			if apart := time.Duration(
 				(i.Tick.Wall - unixSeconds(i.TickAt)) * float64(time.Second)); apart.Abs() > maxClockSkew {
 				pair := []string{self.Nick, i.Nick}
 				slices.Sort(pair)
-				add(Warning, Clock, strings.Join(pair, ","), "have NTP set the clocks of both",
+				add(Warning, Clock, strings.Join(pair, ","), "synchronize the clocks of both hosts with NTP",
 					"the clocks of %s and %s are %s apart", pair[0], pair[1], apart.Abs().Round(time.Second))
 			}
 		}
@@ -101,18 +102,19 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 			if state, known := i.Modes.Instances[other.Identifier]; known && i != self &&
 				other.State == cluster.InstanceRunning && state != cluster.InstanceRunning {
 				p := add(Error, Ports, i.Nick, fmt.Sprintf("let %s connect to port %d of %s", i.Nick, other.Port,
-					other.Host), "%s does not hear %s", i.Nick, other.Nick)
+					other.Host), "%s receives no messages from %s", i.Nick, other.Nick)
 				p.Instance = "to " + other.Nick
 				p.Command = WhyCommand(i.Nick)
 			}
 		}
 	}
 	if text, differ := compareBuilds(v, peers); differ {
-		add(Warning, Versions, "", "install the new package on the older ones, then supervisorctl upgrade --nodes all",
+		add(Warning, Versions, "",
+			"install the new package on the older nodes, then run supervisorctl upgrade --nodes all",
 			"the nodes have different versions: %s", text)
 	}
 	if text, differ := compareValues(v, peers.Rules); differ {
-		add(Warning, Rules, "", "copy the rules files to all nodes, then supervisorctl reread_rules",
+		add(Warning, Rules, "", "copy the rules files to all nodes, then run supervisorctl reread_rules",
 			"the nodes have different rules: %s", text)
 	}
 	return found
@@ -158,30 +160,31 @@ func diagnoseAbsentNode(self, i *cluster.InstanceView, err error) Problem {
 		p.Check = Lost
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = errors.New("it does not answer")
+		err = errors.New("it does not respond")
 	}
 	var request *url.Error
 	switch {
 	case errors.Is(err, gossip.ErrSignature):
-		p.Check, p.Problem = Secret, fmt.Sprintf("%s has another secret than %s", i.Nick, self.Nick)
+		p.Check, p.Problem = Secret, fmt.Sprintf("%s and %s have different cluster secrets", i.Nick, self.Nick)
 		p.Hint = "give all nodes the same cluster_secret, or without one the same username and password of [inet_http_server]"
 	case errors.Is(err, gossip.ErrNotConfigured):
 		p.Check, p.Problem = Options, fmt.Sprintf("%s does not know %s", i.Nick, self.Nick)
-		p.Hint = fmt.Sprintf("name %s in the supvisors_list there, and restart it", self.Nick)
+		p.Hint = fmt.Sprintf("add %s to supvisors_list on that node, and restart its daemon", self.Nick)
 	case errors.Is(err, gossip.ErrPythonPeer):
 		p.Check = Versions
 		p.Problem = i.Nick + " runs the Python Supervisor, which cannot join this cluster, so programs may run twice"
 		p.Hint = "stop that daemon, and start supvisors in its place; all nodes must switch together"
 	case errors.As(err, &request):
-		p.Problem = fmt.Sprintf("%s does not reach %s: %v", self.Nick, i.Nick, request.Err)
+		p.Problem = fmt.Sprintf("%s cannot reach %s: %v", self.Nick, i.Nick, request.Err)
 	case err != nil:
-		p.Problem = fmt.Sprintf("%s does not reach %s: %v", self.Nick, i.Nick, err)
+		p.Problem = fmt.Sprintf("%s cannot reach %s: %v", self.Nick, i.Nick, err)
 	default:
-		p.Severity, p.Problem = Warning, fmt.Sprintf("%s answers, and is %s", i.Nick, i.State)
+		p.Severity, p.Problem = Warning, fmt.Sprintf("%s responds, but its state is %s", i.Nick, i.State)
 		if i.Problem != "" {
 			p.Problem += ": " + i.Problem
 		}
-		p.Hint = "wait some seconds; if it stays so, let both connect to the port of the other by TCP"
+		p.Hint = "wait a few seconds; if the state does not change, " +
+			"allow TCP connections between the two nodes in both directions"
 	}
 	return p
 }

@@ -30,8 +30,8 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 	}
 	switch {
 	case i.State != process.Fatal && i.Flapping(now):
-		add(Flapping, "it is flapping, started again and again by itself",
-			"supervisorctl why %s tells how it ends; restart_delay has it come back less often", name)
+		add(Flapping, "it is flapping: it keeps being restarted automatically",
+			"supervisorctl why %s shows how it exits; set restart_delay to restart it less often", name)
 		if i.Cause.Kind.IsAutomaticRestart() { // restart_delay does not apply to such a restart.
 			found[0].Hint = "remove the reason for its restarts: " + i.Cause.Why
 		}
@@ -48,7 +48,7 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 		if how := DescribeExit(i); how != "" {
 			problem += ": " + how
 		}
-		add(check, problem, "supervisorctl why %s tells more; supervisorctl start %[1]s tries again", name)
+		add(check, problem, "supervisorctl why %s shows more; supervisorctl start %[1]s tries again", name)
 		suggestRollback(&found[0], i)
 	case i.Culprit == process.Majority:
 		// A missing majority is reported once for the node, not for each process.
@@ -60,10 +60,11 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 			"repair the network of its host, or move %s to another node", name)
 	} else if i.IsUnready {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
-			"supervisorctl logs %s may tell why; if it hangs, restart it, or add an alive_check, which does that", name)
+			"supervisorctl logs %s may show why; if it hangs, restart it, "+
+				"or add an alive_check to restart it automatically", name)
 	} else if i.Unhealthy.Reason != "" {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
-			"supervisorctl restart %s; with alive_action=restart the daemon does that", name)
+			"supervisorctl restart %s; with alive_action=restart the daemon restarts it automatically", name)
 	}
 	return found
 }
@@ -75,7 +76,7 @@ func suggestRollback(problem *Problem, i *process.Info) {
 		return
 	}
 	problem.Rollback = "supervisorctl " + i.Rollout.Rollback
-	problem.Hint = fmt.Sprintf("this began with %s: supervisorctl why %s tells more; supervisorctl %s rolls back",
+	problem.Hint = fmt.Sprintf("this began with %s: supervisorctl why %s shows more; supervisorctl %s rolls back",
 		i.Rollout.Name, i.Namespec(), i.Rollout.Rollback)
 }
 
@@ -130,7 +131,7 @@ func stateProblems(
 			Name:     name,
 			Check:    Conflict,
 			Problem:  "it runs more than once: on " + strings.Join(nicks(v, p.Running), ", "),
-			Hint:     "supervisorctl conciliate SENICIDE keeps the youngest one, INFANTICIDE the oldest",
+			Hint:     "supervisorctl conciliate SENICIDE keeps the newest process, INFANTICIDE the oldest",
 		})
 	}
 	last := LatestCopy(p)

@@ -10,7 +10,7 @@ import (
 )
 
 func TestCureNamesRollback(t *testing.T) {
-	const hint = "this began with release 2 of shop: supervisorctl why shop:web tells more; " +
+	const hint = "this began with release 2 of shop: supervisorctl why shop:web shows more; " +
 		"supervisorctl deploy shop --back rolls back"
 	now := time.Now()
 	flapsUntil := float64(now.Add(time.Minute).Unix())

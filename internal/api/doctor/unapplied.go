@@ -98,11 +98,11 @@ func UnappliedDaemonOptions(launch config.Launch, running, fresh *config.Config)
 		switch {
 		case isLaunchOption && option.Section == "supervisord":
 		case option.Key == "core_identifiers":
-			warn("core_identifiers was changed: the voters of QUORUM follow it after reread, "+
-				"and the election of the Master after a restart of supervisord",
-				"supervisorctl reread on all nodes, then reload on one after the other")
+			warn("core_identifiers was changed: the change applies to the QUORUM voters after reread, "+
+				"and to the election of the Master after a restart of supervisord",
+				"run supervisorctl reread on all nodes, then reload them one at a time")
 		default:
-			warn(option.Key+" of ["+option.Section+"] was changed, and holds after a restart of supervisord",
+			warn(option.Key+" of ["+option.Section+"] was changed, and takes effect after a restart of supervisord",
 				"supervisorctl reload")
 		}
 	}

@@ -142,7 +142,7 @@ func withSlot[T any](ctx context.Context, slots chan struct{}, work func() (T, e
 		defer func() { <-slots }()
 		return work()
 	case <-time.After(slotTimeout):
-		return none, rpc.NewFault(rpc.Failed, "other calls still work on the configuration. Try again later")
+		return none, rpc.NewFault(rpc.Failed, "other calls are still using the configuration. Try again later")
 	case <-ctx.Done():
 		return none, ctx.Err()
 	}
@@ -153,9 +153,9 @@ func withSlot[T any](ctx context.Context, slots chan struct{}, work func() (T, e
 func (e *Editor) lockReason(ctx context.Context) string {
 	switch client, reason := caller.From(ctx), e.Locked(); {
 	case client.Role != "" && client.Role != rpc.Admin.Role():
-		return "Editing takes the role admin."
+		return "Editing requires the admin role."
 	case reason == "" && client.User == "" && client.Address != caller.Unix:
-		return "Editing takes a login. Use a node whose port asks for one."
+		return "Editing requires a login. Use a node whose port asks for one."
 	default:
 		return reason
 	}

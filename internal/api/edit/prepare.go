@@ -48,7 +48,7 @@ func (e *Editor) prepare(ctx context.Context, c Change) (ed *edit, err error) {
 	case Undo:
 		ed, err = e.undo(c)
 	default:
-		err = invalidParams("the action is none of %s, %s and %s", Write, Remove, Undo)
+		err = invalidParams("the action must be %s, %s or %s", Write, Remove, Undo)
 	}
 	if err != nil {
 		return nil, err
@@ -177,7 +177,7 @@ func (e *Editor) undo(c Change) (*edit, error) {
 	past := e.changes()
 	i := slices.IndexFunc(past, func(ed *edit) bool { return ed.program == c.Program })
 	if i < 0 {
-		return nil, rpc.NewFault(rpc.BadName, "the daemon has kept no change of "+c.Program)
+		return nil, rpc.NewFault(rpc.BadName, "there is no change to undo for "+c.Program)
 	}
 	last := past[i]
 	now, err := readFile(last.new.path)

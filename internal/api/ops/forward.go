@@ -17,7 +17,7 @@ func SoleAnswer(node string, result any) (any, error) {
 		return nil, err
 	}
 	if len(answers) != 1 {
-		return nil, fmt.Errorf("%d answers from %s", len(answers), node)
+		return nil, fmt.Errorf("received %d responses from %s instead of one", len(answers), node)
 	}
 	a := answers[0]
 	switch {

@@ -132,7 +132,7 @@ func TestBudgetChecksBeforeGrant(t *testing.T) {
 	}{
 		"all serve":       {count: 2, want: "[web_1]"},
 		"another serves":  {count: 3, hung: []int{0}, want: "[web_1]"},
-		"the others hang": {count: 3, hung: []int{0, 2}, want: "web_0 on n1 has not passed its check"},
+		"the others hang": {count: 3, hung: []int{0, 2}, want: "web_0 on n1 has not passed its health check"},
 		"all hang":        {count: 3, hung: []int{0, 1, 2}, want: "[web_1]"},
 		"hung first":      {count: 6, hung: []int{4}, want: "[web_4]"},
 	}

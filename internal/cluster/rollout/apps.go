@@ -54,7 +54,7 @@ func (r *Rollout) hasParticipants() bool { return slices.ContainsFunc(r.Nodes, r
 
 // failUntried fails a roll-out whose nodes have all been left out, so that none has judged the version.
 func (r *Rollout) failUntried() {
-	const reason = "all nodes that took part were lost before they had judged the version"
+	const reason = "all nodes that took part were lost before they had checked the version"
 	switch {
 	case !r.IsFinal:
 		r.startRollback("", reason+": deploy again")

@@ -101,8 +101,9 @@ func (d Displaced) Describe(subject Subject) string {
 	if d.Original.File != "" {
 		title += " (" + d.Original.File + ")"
 	}
-	return fmt.Sprintf("%s was rolled out while the cluster was split, and has lost against a command on the other "+
-		"side; it is kept as %s %d", title, subject.Noun(), d.Number)
+	return fmt.Sprintf("%s was rolled out while the cluster was split, "+
+		"and a command on the other side of the split took precedence; "+
+		"it is kept as %s %d", title, subject.Noun(), d.Number)
 }
 
 // HasDisplaced reports whether v is a displaced version under its original number.

@@ -12,7 +12,7 @@ import (
 var ErrNoMaster = errors.New("the cluster has no Master that has received the state of all nodes")
 
 // ErrStalePlan means that another roll-out started after the request was planned.
-var ErrStalePlan = errors.New("another roll-out came after the plan")
+var ErrStalePlan = errors.New("another roll-out has run since the plan was made")
 
 // BusyError reports the running roll-out that must end before a new roll-out can start.
 type BusyError struct{ Rollout }
@@ -46,7 +46,8 @@ func checkPortsBusy(all []Rollout, request Request) error {
 		}
 		for _, change := range request.Replicas {
 			if at := slices.IndexFunc(r.Replicas, change.ContendsForPorts); at >= 0 {
-				return fmt.Errorf("%w, and the ports of %s overlap those of %s: wait for its end, or choose another port",
+				return fmt.Errorf("%w, and the ports of %s overlap those of %s: wait until that roll-out ends, "+
+					"or choose another port",
 					&BusyError{Rollout: r}, r.Replicas[at].Program, change.Program)
 			}
 		}
@@ -70,7 +71,7 @@ func (c *Core) Start(request Request, epoch int, now time.Time) (Rollout, error)
 	all := c.Saved().Rollouts
 	switch busy := CheckBusy(all, request.Subject); {
 	case len(request.Nodes) == 0:
-		return Rollout{}, errors.New("no node takes part")
+		return Rollout{}, errors.New("no node takes part in the roll-out")
 	case busy != nil:
 		return Rollout{}, busy
 	case !c.IsActiveMaster():
@@ -308,11 +309,12 @@ func (c *Core) awaitConfirmations(r *Rollout) {
 		if report := c.reportOf(node, r.Subject); report.isCurrent(r) {
 			r.addReport(node, report)
 		} else if !c.isUp(node) {
-			const warning = "warning: the node was lost after it was good; " +
-				"if only its daemon ended, its programs still run"
+			const warning = "warning: the node was lost after it passed its health checks; if only its daemon ended, " +
+				"its programs still run"
 			r.addReport(node, Report{Notes: []string{warning}})
 		} else if r.Round == 0 {
-			const warning = "warning: its earlier version of supvisors has judged nothing after its turn; upgrade it"
+			const warning = "warning: the node runs an earlier version of supvisors, " +
+				"which did not repeat the health checks at the end of the roll-out; upgrade it"
 			r.addReport(node, Report{Notes: []string{warning}})
 		}
 	}

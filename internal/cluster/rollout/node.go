@@ -148,7 +148,7 @@ type Outcome struct {
 }
 
 // ErrNoSource is wrapped by the error of a task that failed because no node could send the version's content.
-var ErrNoSource = errors.New("no node could send it")
+var ErrNoSource = errors.New("no node could send the version's files")
 
 // ErrUnchanged is wrapped by the error of a Rollback task that failed and left the rejected version in use.
 var ErrUnchanged = errors.New("the version in use has not changed")

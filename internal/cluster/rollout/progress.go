@@ -57,8 +57,8 @@ func (r *Rollout) ProgressLines() []string {
 			lines = append(lines, noScopeWarning)
 		}
 		if r.Confirmed && r.Checked == 0 && !r.IsFinal {
-			lines = append(lines, "warning: no node has restarted or judged a process, so "+title+
-				" was not seen to work")
+			lines = append(lines, "warning: no node has restarted or checked a process, so "+title+
+				" is untested")
 		}
 		lines = append(lines, title+" is in use")
 		if len(r.Failing) > 0 {

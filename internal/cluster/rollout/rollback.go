@@ -33,7 +33,7 @@ func (c *Core) Abort(subject Subject, by caller.Caller, now time.Time) (r Rollou
 	}
 	r = *known
 	if r.Phase.allowsRollback() {
-		reason := "--back was asked for"
+		reason := "a rollback was requested with --back"
 		if IsOfApp(r) {
 			reason = "a rollback was requested"
 		}

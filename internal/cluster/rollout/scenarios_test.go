@@ -173,7 +173,7 @@ func TestTwoUsers(t *testing.T) {
 		}
 		s.host("n2").core.Abort(mainSet, caller.Caller{User: "bob"}, s.wallClock(s.host("n2")))
 		s.applyEffects(s.host("n2"))
-		if r := s.want("n3", "back", "n1:2 n2:2 n2:1 n1:1"); r.Reason != "--back was asked for by bob" {
+		if r := s.want("n3", "back", "n1:2 n2:2 n2:1 n1:1"); r.Reason != "a rollback was requested with --back by bob" {
 			t.Error(r.Reason)
 		}
 		if _, err := n1.core.Start(Request{Subject: mainSet, Nodes: []string{"n1"}}, planned,

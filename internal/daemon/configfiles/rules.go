@@ -166,7 +166,7 @@ func (f *RulesFiles) Reload() error {
 	if err != nil {
 		return err
 	}
-	set, texts := f.load(f.find(f.Config.FindRulesFiles()), read, "the rules stay as they were")
+	set, texts := f.load(f.find(f.Config.FindRulesFiles()), read, "the previous rules stay in effect")
 	// A reload rejects files with errors even with strict_rules=false.
 	if slices.ContainsFunc(*f.Problems(), func(p rules.Problem) bool { return !p.Warning }) {
 		return errors.New("the rules files are not applied, see the log")

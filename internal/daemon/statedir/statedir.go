@@ -145,7 +145,7 @@ func AwaitDisk(folder *state.Folder, write func()) error {
 	case <-written:
 		return nil
 	case <-time.After(diskTimeout):
-		return errors.New("the disk of the state folder " + folder.Path("") + " does not answer")
+		return errors.New("the disk of the state folder " + folder.Path("") + " does not respond")
 	}
 }
 

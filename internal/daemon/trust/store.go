@@ -78,7 +78,7 @@ func (s *Store) createDir() error {
 // checkOwnership returns an error if a user other than root or the user of this process can write to the file.
 func checkOwnership(path string, info fs.FileInfo) error {
 	if mode := info.Mode().Perm(); mode&0o022 != 0 {
-		return fmt.Errorf("%s may be written by others (mode %04o): take that away with chmod go-w", path, mode)
+		return fmt.Errorf("%s may be written by others (mode %04o): remove that permission with chmod go-w", path, mode)
 	}
 	if owner, ok := info.Sys().(*syscall.Stat_t); ok && owner.Uid != 0 && int(owner.Uid) != os.Geteuid() {
 		return fmt.Errorf("%s belongs to user %d, not to user %d of the daemon", path, owner.Uid, os.Geteuid())

@@ -44,7 +44,7 @@ func (s *Store) Verify(data, signature []byte) (signer string, err error) {
 			if reason == "" {
 				return name, nil
 			}
-			notes = append(notes, fmt.Sprintf("%s would have fitted, but %s", name, reason))
+			notes = append(notes, fmt.Sprintf("%s matches the signature, but %s", name, reason))
 		}
 	}
 	if names == nil {

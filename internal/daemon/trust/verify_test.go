@@ -179,13 +179,13 @@ func TestKeysThatAreNotUsed(t *testing.T) {
 		want    string
 	}{
 		{"expired", good, certificate(t, good, -2*time.Hour, -time.Hour),
-			"ops.pem would have fitted, but the certificate has expired at 20"},
+			"ops.pem matches the signature, but the certificate has expired at 20"},
 		{"not yet", good, certificate(t, good, time.Hour, 2*time.Hour),
-			"ops.pem would have fitted, but the certificate is not valid before 20"},
+			"ops.pem matches the signature, but the certificate is not valid before 20"},
 		{"expired, of another", newEd25519(t), certificate(t, good, -2*time.Hour, -time.Hour), ""},
-		{"short", weak, publicKey(t, weak), "ops.pem would have fitted, but its RSA key has 1024 bits only"},
+		{"short", weak, publicKey(t, weak), "ops.pem matches the signature, but its RSA key has 1024 bits only"},
 		{"short, certified", weak, certificate(t, weak, -time.Hour, time.Hour),
-			"ops.pem would have fitted, but its RSA key has 1024 bits only"},
+			"ops.pem matches the signature, but its RSA key has 1024 bits only"},
 		{"valid", good, certificate(t, good, -time.Hour, time.Hour), "none"},
 		{"expired and renewed", good, slices.Concat(certificate(t, good, -2*time.Hour, -time.Hour),
 			certificate(t, good, -time.Hour, time.Hour)), "none"},

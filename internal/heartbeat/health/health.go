@@ -50,17 +50,17 @@ func (d *Daemon) Checks() []Check {
 // CheckLoops checks that the loops of the process manager and the cluster have sent a recent heartbeat.
 func (d *Daemon) CheckLoops() Check {
 	now := time.Now()
-	c := Check{Name: "loop", OK: true, Detail: "the loops turn"}
+	c := Check{Name: "loop", OK: true, Detail: "the event loops are running"}
 	// During shutdown, the loops exit while processes may still be stopping.
 	if d.Supervisor.State() != supervisor.Running {
-		c.Detail = "the daemon is ending"
+		c.Detail = "the daemon is shutting down"
 		return c
 	}
 	checkLoop := func(name string, l Loop) {
 		age := d.age(now, l)
 		c.Age = max(c.Age, age)
 		if age > maxLoopAge {
-			c.OK, c.Detail = false, fmt.Sprintf("the loop of the %s has not turned for %s", name,
+			c.OK, c.Detail = false, fmt.Sprintf("the event loop of the %s has been blocked for %s", name,
 				age.Round(time.Second))
 		}
 	}
@@ -89,7 +89,7 @@ func (d *Daemon) collector(now time.Time) Check {
 		return c
 	}
 	if status.Dormant {
-		c.Detail = "statistics begin with their first reader"
+		c.Detail = "statistics are collected from the first request on"
 		return c
 	}
 	c.Age = d.age(now, d.Collector)
@@ -104,5 +104,5 @@ func (d *Daemon) store() Check {
 	if err := d.State.Failed(); err != nil {
 		return Check{Name: "store", Detail: err.Error()}
 	}
-	return Check{Name: "store", OK: true, Detail: "the last write was done"}
+	return Check{Name: "store", OK: true, Detail: "the last write succeeded"}
 }

@@ -194,7 +194,7 @@ func (t *Log) flush() error {
 func (t *Log) write() (err error) {
 	defer func() {
 		if err != nil && !t.failing {
-			t.options.Log.Error("audit trail cannot be written: its records wait", "error", err)
+			t.options.Log.Error("audit trail cannot be written: its records are queued in memory", "error", err)
 		}
 		t.failing = err != nil
 	}()

@@ -78,7 +78,7 @@ func (f *File) claim() error {
 	}
 	info, err := os.Lstat(f.Path)
 	if err == nil && !info.Mode().IsRegular() {
-		err = f.moveAside(errors.New("it is no file"))
+		err = f.moveAside(errors.New("it is not a regular file"))
 	} else if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
@@ -94,7 +94,7 @@ func (f *File) claim() error {
 		}
 	}
 	f.Close()
-	if err = f.moveAside(errors.New("nothing in it can be read")); err == nil {
+	if err = f.moveAside(errors.New("it has no readable records")); err == nil {
 		err = f.Lock()
 	}
 	return err
@@ -178,7 +178,7 @@ func (o *legacyDB) importInto(to *lines.File, convert func(bucket string, key, v
 		return err
 	}
 	if !info.Mode().IsRegular() {
-		o.damaged = errors.New("it is no file")
+		o.damaged = errors.New("it is not a regular file")
 		return nil
 	}
 	var batch [][]byte
@@ -203,7 +203,8 @@ func (o *legacyDB) importInto(to *lines.File, convert func(bucket string, key, v
 func (o *legacyDB) remove(logger *slog.Logger) {
 	if o.damaged != nil {
 		movedTo, err := state.MoveAside(o.path)
-		logger.Error("file of an earlier release was damaged: what can be read of it is used", "file", o.path, "kept",
+		logger.Error("file of an earlier release was damaged: only its readable records are used",
+			"file", o.path, "kept",
 			movedTo, "error", errors.Join(o.damaged, err))
 		return
 	}

@@ -96,7 +96,7 @@ func Open(path string, limits Limits, logger *slog.Logger) *Log {
 		logger.Warn("event log is not on disk: it is kept in memory until the daemon ends", "error", err)
 	}
 	if d := l.file.Damage; d != nil {
-		logger.Error("event log was damaged: a new one is begun", "kept", d.MovedTo, "error", d.Cause)
+		logger.Error("event log was damaged: starting a new file", "kept", d.MovedTo, "error", d.Cause)
 		l.Append(Record{
 			Severity: Error, Code: CodeDatabaseError, Source: Database{},
 			Message: fmt.Sprintf("the event log was damaged, its file was moved to %s", d.MovedTo),
@@ -128,7 +128,7 @@ func (l *Log) initIDs() {
 		l.logger.Warn("event log: damaged records were dropped", "count", found.unreadable)
 	}
 	if found.closed == 0 && mark > 0 && l.file.Damage == nil {
-		l.logger.Warn("event log was not closed: what was not acknowledged after the last record is dropped", "last",
+		l.logger.Warn("event log was not closed cleanly: unacknowledged events after the last record are lost", "last",
 			found.last, "next", l.next)
 	}
 }

@@ -303,7 +303,7 @@ func TestOverflowIsCountedAndToldOnce(t *testing.T) {
 	if len(got) != 1 || got[0].Message != "1000 events could not be logged" || got[0].Severity != Error {
 		t.Errorf("the log tells %+v", got)
 	}
-	if a, b := w.count("loses events"), w.count("has lost events"); a != 1 || b != 1 {
+	if a, b := w.count("is dropping events"), w.count("has lost events"); a != 1 || b != 1 {
 		t.Errorf("told %d and %d times, want once each:\n%s", a, b, w.all.String())
 	}
 }
@@ -341,7 +341,7 @@ func TestFullDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if w.count("loses events") != 1 || w.count("has lost events") != 1 || w.count("count=3") != 1 {
+	if w.count("is dropping events") != 1 || w.count("has lost events") != 1 || w.count("count=3") != 1 {
 		t.Errorf("told:\n%s", w.all.String())
 	}
 	if got := read(t, l, nil); len(got) != 5 || got[0].ID != before {
@@ -385,7 +385,7 @@ func TestNumbersRunOut(t *testing.T) {
 		if n := len(read(t, l, nil)); n != reserveStep+2 {
 			t.Errorf("%d records", n)
 		}
-		for _, text := range []string{"cannot reserve numbers", "loses events", "has lost events"} {
+		for _, text := range []string{"cannot reserve record IDs", "is dropping events", "has lost events"} {
 			if w.count(text) != 1 {
 				t.Errorf("told:\n%s", w.all.String())
 			}

@@ -19,7 +19,7 @@ func (l *Log) Select(sel *Selection, since time.Time) iter.Seq[Record] {
 			if err != nil {
 				if !lines.HasValidChecksum(line) {
 					l.logDamageOnce.Do(func() {
-						l.logger.Error("event log was damaged while it was in use: what cannot be read is left out")
+						l.logger.Error("event log was damaged while it was in use: unreadable records are skipped")
 					})
 				}
 				return false, true

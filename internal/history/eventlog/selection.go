@@ -31,7 +31,7 @@ func ParseSelection(query url.Values) (*Selection, error) {
 		if name == limitName {
 			n, err := strconv.Atoi(strings.Join(values, " and "))
 			if err != nil || n < 1 {
-				return nil, fmt.Errorf("limit takes one whole number from 1 on, not %q", values)
+				return nil, fmt.Errorf("limit must be a whole number of at least 1, not %q", values)
 			}
 			s.Limit = n
 			continue

@@ -72,7 +72,7 @@ func (l *Log) commit(b *batch, reserve uint64) error {
 			err = writeMark(l.path, reserve)
 		}
 		if err != nil && !w.reserveFailed {
-			l.logger.Error("event log cannot reserve numbers", "error", err)
+			l.logger.Error("event log cannot reserve record IDs", "error", err)
 		}
 		w.reserveFailed = err != nil
 		if w.reserveFailed {
@@ -118,7 +118,7 @@ func (l *Log) trackLosses(err error, entries int) {
 	switch {
 	case more && !w.isLosing:
 		w.isLosing = true
-		l.logger.Error("event log loses events", "count", lost-w.reported, "error", err)
+		l.logger.Error("event log is dropping events", "count", lost-w.reported, "error", err)
 	case !more && w.isLosing && err == nil && !w.reserveFailed:
 		n := lost - w.reported
 		w.isLosing = false

@@ -216,14 +216,14 @@ func (r *Recorder) measure() {
 	if r.cfg.MeasureHost != nil {
 		host, err := r.cfg.MeasureHost()
 		if err != nil {
-			r.cfg.Logger.Debug("usage of the host cannot be measured", "error", err)
+			r.cfg.Logger.Debug("cannot measure the resource usage of the host", "error", err)
 		} else {
 			measured = hostSlots(host)
 		}
 	}
 	uses, err := r.cfg.Measure()
 	if err != nil {
-		r.cfg.Logger.Debug("usage of the programs cannot be measured", "error", err)
+		r.cfg.Logger.Debug("cannot measure the resource usage of the programs", "error", err)
 	}
 	for name, use := range uses {
 		measured[name] = slot{cpu: encodePercent(use.CPU), memory: uint32(min(use.Memory/1024, 1<<32-1))}

@@ -72,7 +72,7 @@ func (r *Recorder) merge() {
 // reportWrite logs the first of a series of failed writes. The caller holds r.disk.
 func (r *Recorder) reportWrite(err error) {
 	if err != nil && !r.isFailing {
-		r.cfg.Logger.Warn("usage of the programs cannot be written: it is lost until that works again",
+		r.cfg.Logger.Warn("cannot save the resource usage of the programs: samples are lost until a write succeeds",
 			"file", r.cfg.Path, "error", err)
 	}
 	r.isFailing = err != nil

@@ -48,11 +48,12 @@ func (s *store) open() {
 	s.file = eventlog.OpenFile(s.cfg.Path, maxBuffered, fromDatabase, s.cfg.Logger)
 	s.file.NewFilter = lines.NewestEntries
 	if d := s.file.Damage; d != nil {
-		s.cfg.Logger.Warn("usage of the programs: the file was damaged, a new one is begun", "kept", d.MovedTo, "error",
+		s.cfg.Logger.Warn("the resource usage file was damaged: starting a new file", "kept", d.MovedTo, "error",
 			d.Cause)
 	}
 	if s.file.PersistErr != nil && !errors.Is(claimErr, fs.ErrNotExist) {
-		s.cfg.Logger.Warn("usage of the programs is not on disk: it is kept in memory until the daemon ends", "error",
+		s.cfg.Logger.Warn("resource usage of the programs cannot be stored on disk: "+
+			"it is kept in memory until the daemon exits", "error",
 			errors.Join(claimErr, s.file.PersistErr))
 	}
 }

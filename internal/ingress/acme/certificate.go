@@ -38,7 +38,7 @@ func ParseCertificate(text secret.String) (*Certificate, error) {
 		}
 	}
 	if leaf == nil {
-		return nil, errors.New("the private key does not fit the certificate: pass the key for which it was issued")
+		return nil, errors.New("the private key does not match the certificate: pass the key for which it was issued")
 	}
 	var sorted []byte
 	for _, c := range sortChain(leaf, chain) {

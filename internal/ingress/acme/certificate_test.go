@@ -32,7 +32,7 @@ func TestCheckCertificateRefuses(t *testing.T) {
 	}{
 		{text: key, want: "no certificate"},
 		{text: leaf, want: "no private key"},
-		{text: leaf + otherKey, want: "does not fit"},
+		{text: leaf + otherKey, want: "does not match"},
 		{text: leaf + key + otherKey, want: "several private keys"},
 		{text: leaf + strings.ReplaceAll(key, "EC PRIVATE", "ENCRYPTED PRIVATE"), want: "passphrase"},
 		{text: strings.ReplaceAll(key, "EC PRIVATE KEY", "CERTIFICATE"), want: "damaged"},

@@ -37,7 +37,7 @@ type refusal struct {
 }
 
 func (r refusal) Error() string {
-	return fmt.Sprintf("the authority has responded with status %d, and takes no request before %s",
+	return fmt.Sprintf("the authority has responded with status %d, and accepts no request before %s",
 		r.status, formatTime(r.until))
 }
 
@@ -172,7 +172,7 @@ func checkIssued(chains []acme.Certificate, keyPEM, name string) (*Certificate, 
 	c, err := ParseCertificate(secret.String(keyPEM + string(chains[0].ChainPEM)))
 	switch {
 	case err != nil || !c.covers(name):
-		return nil, errors.New("the authority has sent a certificate that does not fit the order")
+		return nil, errors.New("the authority has sent a certificate that does not match the order")
 	case c.hasExpired(time.Now()):
 		return nil, errors.New("the new certificate has already expired: check the clocks of the nodes")
 	}

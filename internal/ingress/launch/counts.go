@@ -94,7 +94,7 @@ func (in *instance) logErrors(errors []route.ErrorCount) {
 			continue
 		}
 		in.loggedErrors = append(in.loggedErrors, kind)
-		in.m.cfg.Log.Warn("the ingress could not pass on requests", "program", kind.app+":"+kind.program,
+		in.m.cfg.Log.Warn("the ingress could not forward requests", "program", kind.app+":"+kind.program,
 			"status", e.Status, "requests", e.Count, "cause", control.CleanText(e.Cause))
 	}
 }

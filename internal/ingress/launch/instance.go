@@ -26,7 +26,7 @@ const (
 var (
 	errHung     = fmt.Errorf("it has not responded for %v", hangTimeout)
 	errFinished = errors.New("it has finished its requests")
-	errOverdue  = errors.New("it has outlived the request timeout")
+	errOverdue  = errors.New("it was still running after the request timeout")
 )
 
 // An instance is the daemon's handle on one ingress process. Closing its client kills the process, unless the reason
@@ -133,9 +133,10 @@ func (in *instance) remove() {
 	in.stopBeingCurrent()
 	exit := in.process.kill()
 	if reason := in.client.Err(); errors.Is(reason, errFinished) {
-		m.cfg.Log.Info("a retired ingress has ended", "pid", in.process.PID)
+		m.cfg.Log.Info("the previous ingress process has exited", "pid", in.process.PID)
 	} else {
-		m.warnings.Warn(m.cfg.Log, "lost the ingress", "pid", in.process.PID, "error", reason.Error(), "exit", exit)
+		m.warnings.Warn(m.cfg.Log, "lost the connection to the ingress",
+			"pid", in.process.PID, "error", reason.Error(), "exit", exit)
 	}
 	m.removeSocketFile(in.process.Process)
 	m.update(func() {

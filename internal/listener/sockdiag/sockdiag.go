@@ -82,7 +82,7 @@ func (c *Conn) Find(local, peer netip.AddrPort) (Socket, error) {
 	case n >= headerSize+4 && native.Uint16(c.buffer[4:]) == unix.NLMSG_ERROR:
 		return Socket{}, fmt.Errorf("sock_diag: %w", syscall.Errno(-int32(native.Uint32(response))))
 	case n < responseSize:
-		return Socket{}, errors.New("sock_diag: short answer")
+		return Socket{}, errors.New("sock_diag: short response")
 	}
 	return Socket{
 		Peer:  binary.BigEndian.Uint16(response[idOffset+2:]),

@@ -59,7 +59,7 @@ func newAuthority(subject pkix.Name) (a *Authority, cert, key []byte, err error)
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, signer.Public(), signer)
 	if err != nil {
-		return nil, nil, nil, fmt.Errorf("make the authority: %w", err)
+		return nil, nil, nil, fmt.Errorf("create the certificate authority: %w", err)
 	}
 	parsed, err := x509.ParseCertificate(der)
 	return &Authority{cert: parsed, key: signer}, encodeCert(der), key, err
@@ -174,7 +174,7 @@ func parseRequest(request []byte) (*x509.CertificateRequest, error) {
 		return nil, errors.New("request for a certificate: the key is not an ECDSA key")
 	}
 	if name := r.Subject.CommonName; name == "" || len(name) > maxName {
-		return nil, fmt.Errorf("request for a certificate: the name has 1 to %d bytes", maxName)
+		return nil, fmt.Errorf("request for a certificate: the name must have 1 to %d bytes", maxName)
 	}
 	return r, nil
 }
@@ -199,11 +199,11 @@ func fingerprint(b []byte) string {
 func newKey() (crypto.Signer, []byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make a key: %w", err)
+		return nil, nil, fmt.Errorf("generate a key: %w", err)
 	}
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make a key: %w", err)
+		return nil, nil, fmt.Errorf("generate a key: %w", err)
 	}
 	return key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }

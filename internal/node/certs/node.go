@@ -31,8 +31,8 @@ const (
 // These errors explain why a certificate is rejected.
 var (
 	ErrNoCertificate = errors.New("the caller has shown no certificate of the cluster")
-	ErrExpired       = errors.New("the certificate of the caller has ended")
-	ErrRevoked       = errors.New("the node was revoked: supvisors join brings it back")
+	ErrExpired       = errors.New("the certificate of the caller has expired")
+	ErrRevoked       = errors.New("the node was revoked: run supvisors join to add it again")
 	// ErrPeerRevoked is the error that a client gets when the server's certificate was revoked.
 	ErrPeerRevoked = errors.New("the other node was revoked")
 )
@@ -244,8 +244,8 @@ func (t Token) ClientTLS() *tls.Config {
 		VerifyConnection: func(c tls.ConnectionState) error {
 			ca := c.PeerCertificates[len(c.PeerCertificates)-1]
 			if fingerprint(ca.Raw) != t.CA {
-				return fmt.Errorf("%s is of another cluster than the join token: its authority has another fingerprint. "+
-					"After rotate-authority, create a new token",
+				return fmt.Errorf("%s belongs to another cluster than the join token: "+
+					"its authority has another fingerprint. After rotate-authority, create a new token",
 					t.Address)
 			}
 			pool := x509.NewCertPool()

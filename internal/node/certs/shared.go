@@ -92,10 +92,10 @@ const (
 // Check validates a Shared that was received from another node.
 func (s *Shared) Check() error {
 	if len(s.Secrets.List) == 0 || len(s.Secrets.List) > maxSecrets || slices.Contains(s.Secrets.List, "") {
-		return errors.New("it has no secrets")
+		return errors.New("the shared cluster state has no valid list of secrets")
 	}
 	if len(s.Nodes) > maxNodes || len(s.Revoked) > maxRevoked {
-		return errors.New("it has too many nodes")
+		return errors.New("the shared cluster state has too many nodes")
 	}
 	return nil
 }

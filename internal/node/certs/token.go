@@ -34,7 +34,7 @@ func (t Token) String() string {
 func ParseToken(text string) (t Token, err error) {
 	coded, ok := strings.CutPrefix(strings.TrimSpace(text), tokenPrefix)
 	if !ok {
-		return t, errors.New("this is no join token: supervisorctl join-token prints one, which begins with " +
+		return t, errors.New("this is not a join token: supervisorctl join-token prints one, which begins with " +
 			tokenPrefix)
 	}
 	data, err := base64.RawURLEncoding.DecodeString(coded)
@@ -49,8 +49,8 @@ func ParseToken(text string) (t Token, err error) {
 
 // These errors explain why a join token is rejected.
 var (
-	ErrToken        = errors.New("the join token is not known here, or it was used")
-	ErrTokenExpired = errors.New("the join token is over")
+	ErrToken        = errors.New("the join token is not known here, or it was used already")
+	ErrTokenExpired = errors.New("the join token has expired: supervisorctl join-token creates a new one")
 	ErrTokenRevoked = errors.New("the join token was revoked: supervisorctl join-token makes a new one")
 )
 

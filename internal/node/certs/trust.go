@@ -8,7 +8,7 @@ import (
 )
 
 // ErrSuperseded means that a change would take a node back to an older authority.
-var ErrSuperseded = errors.New("another rotation has brought a newer authority")
+var ErrSuperseded = errors.New("another rotation has installed a newer authority")
 
 // trust is an immutable snapshot of the authorities of a [Node].
 type trust struct {

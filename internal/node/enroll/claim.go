@@ -112,7 +112,7 @@ func (k *Manager) resolveRejectedClaim(ctx context.Context, known certs.Member) 
 	if isRunning || time.Since(k.rejectedSince) >= claimTimeout {
 		return k.markAsCopy(known)
 	}
-	return fmt.Errorf("the cluster still sees %s, whose key this host has", known.Nick)
+	return fmt.Errorf("the node %s is still active in the cluster, and has the same key as this host", known.Nick)
 }
 
 // withoutCopies filters a peer's shared state. It drops the entries that would give the key of a running node

@@ -13,7 +13,8 @@ import (
 type CopyError struct{ Of certs.Member }
 
 func (e *CopyError) Error() string {
-	return fmt.Sprintf("this host is a copy of %s at %s, which runs: to make it a node of its own, run supvisors join here with a new token, then restart the daemon",
+	return fmt.Sprintf("this host is a copy of %s at %s, which is running: to make it a node of its own, "+
+		"run supvisors join here with a new token, then restart the daemon",
 		e.Of.Nick, e.Of.Address)
 }
 
@@ -45,7 +46,7 @@ type copyRecord struct {
 func (k *Manager) markAsCopy(original certs.Member) error {
 	k.copyOf.Store(&original)
 	err := k.ExclusionReason()
-	k.log.Error("this node takes no part in its cluster: " + err.Error())
+	k.log.Error("this node does not participate in its cluster: " + err.Error())
 	record := copyRecord{Key: k.Node.Key(), Identifier: k.self().Identifier, Of: original}
 	if err := k.folder.Save(copyFile, record); err != nil {
 		k.log.Error("cannot save that this host is a copy", "error", err)
@@ -66,7 +67,7 @@ func (k *Manager) loadCopyRecord() bool {
 		return false
 	}
 	k.copyOf.Store(&record.Of)
-	k.log.Error("this node takes no part in its cluster: " + k.ExclusionReason().Error())
+	k.log.Error("this node does not participate in its cluster: " + k.ExclusionReason().Error())
 	k.announce()
 	return true
 }
@@ -113,9 +114,11 @@ func (k *Manager) rejectCopyName(name string, s certs.Shared) error {
 		case c.host.Nick != name && c.host.Identifier != name || len(s.Find(c.host.Identifier)) > 0:
 			// This copy has a different name, or has since joined with a key of its own.
 		case c.host.Nick == c.of.Nick:
-			return fmt.Errorf("%s is also the name of its copy at %s, which is no node of the cluster; to shut out the node, revoke %s", name, c.host.Address, c.of.Identifier)
+			return fmt.Errorf("%s is also the name of its copy at %s, which is not a node of the cluster; "+
+				"to shut out the node, revoke %s", name, c.host.Address, c.of.Identifier)
 		default:
-			return fmt.Errorf("%s is a copy of %s and no node of the cluster, so there is nothing to revoke: to make it a node of its own, run supvisors join there",
+			return fmt.Errorf("%s is a copy of %s and not a node of the cluster, so there is nothing to revoke: "+
+				"to make it a node of its own, run supvisors join there",
 				name, c.of.Nick)
 		}
 	}

@@ -204,7 +204,7 @@ func TestRenewed(t *testing.T) {
 	if err := one.Rotate(t.Context(), map[string]bool{"three:1": true}); err != nil {
 		t.Fatal(err)
 	}
-	if err := two.Sync(t.Context(), three.address); err == nil || !strings.Contains(err.Error(), "has ended") {
+	if err := two.Sync(t.Context(), three.address); err == nil || !strings.Contains(err.Error(), "has expired") {
 		t.Errorf("who cannot renew it: %v", err)
 	}
 	if len(two.Shared().Secrets.List) != 1 || two.Shared().Secrets.List[0] == one.Shared().Secrets.List[0] {

@@ -188,7 +188,7 @@ func (k *Manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		case err == nil:
 			response.Certificate = string(signed)
 		case !errors.Is(err, certs.ErrNoAuthority):
-			k.log.Error("certificate is not renewed", "node", cert.Subject.CommonName, "error", err)
+			k.log.Error("cannot renew a certificate", "node", cert.Subject.CommonName, "error", err)
 		}
 	}
 	if refused == nil {

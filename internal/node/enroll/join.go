@@ -129,7 +129,7 @@ func (k *Manager) JoinHandler() http.Handler {
 	var warnings loglimit.Limiter
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.TLS == nil {
-			http.Error(w, "a host joins by TLS", http.StatusForbidden)
+			http.Error(w, "joining the cluster requires TLS", http.StatusForbidden)
 			return
 		}
 		data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxJoin))
@@ -143,7 +143,7 @@ func (k *Manager) JoinHandler() http.Handler {
 		}
 		response, err := k.admit(r.Context(), j, r.RemoteAddr)
 		if err != nil {
-			warnings.Warn(k.log, "host is not let in", "node", j.Nick, "address", r.RemoteAddr, "error", err.Error())
+			warnings.Warn(k.log, "join request refused", "node", j.Nick, "address", r.RemoteAddr, "error", err.Error())
 			http.Error(w, err.Error(), http.StatusForbidden)
 			return
 		}

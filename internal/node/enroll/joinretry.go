@@ -14,7 +14,7 @@ import (
 
 // ErrUnanswered is wrapped by the error of a Join that the cluster may have carried out. The host can repeat it with
 // the same token and the same key.
-var ErrUnanswered = errors.New("the cluster has not answered")
+var ErrUnanswered = errors.New("the cluster has not responded")
 
 const (
 	// joinAttemptTimeout limits one join request, and joinRetryPause is the time between two attempts.

@@ -32,7 +32,7 @@ func (k *Manager) checkNames(ctx context.Context, newcomer certs.Member) error {
 					known.Nick, known.Identifier, identifierHint)
 			}
 		case known.Nick == newcomer.Nick && isRunning:
-			return fmt.Errorf("the cluster has a node %s already, %s, which runs: %s",
+			return fmt.Errorf("the cluster has a node %s already, %s, which is running: %s",
 				known.Nick, known.Identifier, nickHint)
 		case known.Nick == newcomer.Nick:
 			return fmt.Errorf("the cluster has a node %s already, %s: %s, or revoke that one",

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
-var errRemoved = errors.New("a node that was removed from the cluster takes no part in gossip")
+var errRemoved = errors.New("a node that was removed from the cluster does not participate in gossip")
 
 // SetRemoved records that a user has removed a node from the cluster, or that the removal has failed. It returns
 // after it has notified the running nodes. The others get the change when they return.

@@ -24,8 +24,8 @@ const maxOldSecrets = 3
 // These errors explain why a revocation or a rotation is rejected.
 var (
 	ErrUnknown  = errors.New("no node has that name")
-	ErrSelf     = errors.New("this is the node that was asked: ask another one")
-	errRotating = errors.New("another node changes the secret at the moment")
+	ErrSelf     = errors.New("a node cannot revoke itself: run the command on another node")
+	errRotating = errors.New("another node is changing the secret: try again later")
 )
 
 // Revoke permanently revokes the node with the given nick or identifier, notifies the running nodes, and
@@ -66,7 +66,8 @@ func (k *Manager) Revoke(ctx context.Context, name string, running map[string]bo
 	}
 	k.syncAll(ctx, k.selectPeers(running))
 	if err := k.Rotate(ctx, running); err != nil {
-		return fmt.Errorf("%s is revoked, but the secret of gossip is as it was; supervisorctl rotate-secret changes it: %w", name, err)
+		return fmt.Errorf(
+			"%s is revoked, but the gossip secret is unchanged; supervisorctl rotate-secret changes it: %w", name, err)
 	}
 	return nil
 }

@@ -97,9 +97,9 @@ func (m *Membership) warnIfAddressLost(lost, hasNoSignals bool) {
 	if m.address.needsPolling.Swap(lost || hasNoSignals) || !lost {
 		return
 	}
-	hint := "waiting for another one"
+	hint := "waiting for the host to get a new address"
 	if m.cfg.HostWatcher.IsBound {
-		hint = "give it back, or change port and supvisors_list and restart the daemon"
+		hint = "restore the address, or change port and supvisors_list and restart the daemon"
 	}
 	m.cfg.Logger.Warn("other nodes cannot reach this one: its host has lost the address", "address",
 		m.CurrentAddr().String(),
@@ -108,7 +108,7 @@ func (m *Membership) warnIfAddressLost(lost, hasNoSignals bool) {
 
 // changeAddress advertises a new address for this node and notifies the event loop.
 func (m *Membership) changeAddress(to netip.AddrPort) {
-	m.cfg.Logger.Warn("this node has another address", "old", m.CurrentAddr().String(), "new", to.String())
+	m.cfg.Logger.Warn("the address of this node has changed", "old", m.CurrentAddr().String(), "new", to.String())
 	if literal, err := netip.ParseAddrPort(m.cfg.Name); err == nil && literal.Addr() != to.Addr() {
 		m.cfg.Logger.Warn("supvisors_list has the old address of this node. "+
 			"Correct it on all nodes before one of them restarts", "node", m.cfg.Name)

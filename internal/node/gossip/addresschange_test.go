@@ -130,7 +130,7 @@ func TestAddressChanges(t *testing.T) {
 				settle(20 * time.Second)
 				for _, i := range []int{1, 3} {
 					got, _ := c.nodes[i].events.of(testName(2))
-					if slices.Contains(got, "left: it does not answer") ||
+					if slices.Contains(got, "left: it does not respond") ||
 						!slices.ContainsFunc(got, func(s string) bool { return strings.HasPrefix(s, "entry") }) {
 						t.Errorf("move %d, signalled %v: node %d was told %q", n+1, signalled, i, got)
 					}

@@ -39,7 +39,7 @@ func TestPeerThatOnlyItsStreamProvesAlive(t *testing.T) {
 		}
 		lost := func() bool {
 			texts, _ := c.nodes[1].events.of(testName(3))
-			return slices.Contains(texts, "left: it does not answer")
+			return slices.Contains(texts, "left: it does not respond")
 		}
 		for range 100 {
 			c.nodes[3].publish(t)

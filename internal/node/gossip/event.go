@@ -94,7 +94,7 @@ const (
 )
 
 var reasonTexts = [...]string{
-	Unresponsive: "it does not answer",
+	Unresponsive: "it does not respond",
 	Refused:      "nothing listens on its port",
 	Leaving:      "it is shutting down",
 	Restarted:    "it was restarted",

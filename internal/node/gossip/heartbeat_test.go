@@ -27,7 +27,7 @@ func meetWithTimeout(c *testCluster, timeout time.Duration) {
 func measureLoss(c *testCluster, i, peer int) time.Duration {
 	c.t.Helper()
 	texts, times := c.nodes[i].events.of(testName(peer))
-	at := slices.Index(texts, "left: it does not answer")
+	at := slices.Index(texts, "left: it does not respond")
 	if at < 0 {
 		c.t.Fatalf("node %d has not lost node %d: %q", i, peer, texts)
 	}

@@ -17,7 +17,7 @@ const joinCheckParam = "knock"
 
 // These errors explain why a node cannot join a cluster.
 var (
-	ErrNoPeers       = errors.New("no other node of the cluster answers")
+	ErrNoPeers       = errors.New("no other node of the cluster responds")
 	ErrNotConfigured = errors.New("the node is not configured there")
 	ErrPythonPeer    = errors.New("the node runs the Python Supervisor")
 )

@@ -64,7 +64,7 @@ func (t *Keyring) OpenLink(resp *http.Response) (*Link, error) {
 	conn, upgraded := resp.Body.(io.ReadWriteCloser)
 	if !upgraded {
 		resp.Body.Close()
-		return nil, fmt.Errorf("%w: it answered %s", ErrNoLink, resp.Status)
+		return nil, fmt.Errorf("%w: it responded with %s", ErrNoLink, resp.Status)
 	}
 	l, err := t.newLink(resp.Request.Header, resp.Header, conn)
 	if err != nil {

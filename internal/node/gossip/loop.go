@@ -27,7 +27,7 @@ type Member struct {
 
 var (
 	errNotMember = errors.New("the node is not a member any more")
-	errReopened  = errors.New("the stream is opened anew")
+	errReopened  = errors.New("the stream is being reopened")
 )
 
 // loop is the event loop of a Membership. It merges the reports of memberlist and of the followers into one

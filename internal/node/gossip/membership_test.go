@@ -129,7 +129,7 @@ func TestSilentNodeIsLost(t *testing.T) {
 		c.isolate(3)
 		settle(10 * time.Second)
 		for _, i := range []int{1, 2} {
-			times := c.expect(i, 3, "down", "left: it does not answer")
+			times := c.expect(i, 3, "down", "left: it does not respond")
 			if times[1] > 6*time.Second {
 				t.Errorf("node %d noticed after %v", i, times[1])
 			}
@@ -155,7 +155,7 @@ func TestSplitAndHeal(t *testing.T) {
 		half := func(i int) bool { return i >= 4 }
 		c.each(func(i, p int) {
 			if half(i) != half(p) {
-				c.expect(i, p, "down", "left: it does not answer")
+				c.expect(i, p, "down", "left: it does not respond")
 			} else {
 				c.expect(i, p)
 			}
@@ -275,7 +275,7 @@ func TestInactivityTicksStretchTheSuspicion(t *testing.T) {
 			c.forget()
 			c.isolate(3)
 			settle(time.Minute)
-			d = c.expect(1, 3, "down", "left: it does not answer")[1]
+			d = c.expect(1, 3, "down", "left: it does not respond")[1]
 		})
 		return d
 	}

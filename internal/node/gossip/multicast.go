@@ -170,7 +170,7 @@ func (a *announcer) listen(in *net.UDPConn) error {
 		msg, err := readAnnouncement(buf[:n], a.cfg.Keyring)
 		switch {
 		case err != nil:
-			a.warnOnce("announcement is not of this cluster", fmt.Errorf("from %s: %w", from.Addr(), err))
+			a.warnOnce("announcement does not belong to this cluster", fmt.Errorf("from %s: %w", from.Addr(), err))
 		case msg.Name != a.cfg.Name:
 			a.onAnnouncement(msg.Name, msg.Address)
 		}

@@ -75,7 +75,7 @@ func TestAnnouncersHearEachOther(t *testing.T) {
 	strange := announceAs(t, m, "10.0.0.9:9001", "other", heard)
 	pairs := map[heardPeer]bool{}
 	deadline := time.After(time.Minute)
-	for len(pairs) < 6 || !strings.Contains(strange.String(), "not of this cluster") {
+	for len(pairs) < 6 || !strings.Contains(strange.String(), "does not belong to this cluster") {
 		select {
 		case p := <-heard:
 			pairs[p] = true

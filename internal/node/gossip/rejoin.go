@@ -247,7 +247,7 @@ func (r *rejoiner) logJoinFailure(p Peer, err error) {
 	// The text must be matched because memberlist does not wrap the original error.
 	closedConnection := strings.Contains(err.Error(), "EOF") || strings.Contains(err.Error(), "reset by peer")
 	if closedConnection && r.once.isFirst(p.Addr) {
-		r.log.Warn("node cannot be joined: it hangs up; it may have another cluster secret",
+		r.log.Warn("node cannot be joined: it closes the connection; it may have another cluster secret",
 			"node", p.Name, "address", p.Addr)
 	}
 	r.log.Debug("node cannot be joined", "node", p.Name, "address", p.Addr, "error", err)

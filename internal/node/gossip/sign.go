@@ -46,7 +46,7 @@ const (
 var (
 	ErrUnsigned       = errors.New("the request is not signed")
 	ErrSignature      = errors.New("the signature is wrong")
-	ErrClock          = errors.New("the time of the request is too far off")
+	ErrClock          = errors.New("the timestamp of the request is too far off: synchronize the clocks of the nodes")
 	ErrReplay         = errors.New("the request was seen before")
 	ErrWrongRecipient = errors.New("the request is for another node")
 	ErrCert           = errors.New("the request comes without a certificate")
@@ -184,7 +184,7 @@ func (t *Keyring) VerifyResponse(resp *http.Response) error {
 	to := resp.Request.Header.Get(headerTo)
 	ms, err := strconv.ParseInt(resp.Header.Get(headerTime), 10, 64)
 	if err != nil || t.responseKeys(resp.Request.Header, resp.Header) == nil {
-		return fmt.Errorf("answer of %s: %w", to, ErrSignature)
+		return fmt.Errorf("response from %s: %w", to, ErrSignature)
 	}
 	skew := time.Until(time.UnixMilli(ms))
 	t.mu.Lock()

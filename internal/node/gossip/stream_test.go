@@ -446,7 +446,7 @@ func TestRefusedStreams(t *testing.T) {
 		keyring := s.trust()
 		keyring.skews[testName(1)] = time.Hour // The local clock is an hour ahead.
 		s.follow(keyring, "", 0)
-		s.expect(`down: answer "401 Unauthorized": "the time of the request is too far off\n"`, "up A", "snapshot A 0")
+		s.expect(`down: answer "401 Unauthorized": "the timestamp of the request is too far off: synchronize the clocks of the nodes\n"`, "up A", "snapshot A 0")
 	})
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 		w := httptest.NewRecorder()
@@ -475,10 +475,10 @@ func TestStrangeAnswers(t *testing.T) {
 		want    []string
 	}{
 		"no proof": {func(w http.ResponseWriter, r *http.Request) { w.Header().Set(headerEpoch, "A") },
-			[]string{"down: answer of 10.0.0.1:9001: the signature is wrong"}},
+			[]string{"down: response from 10.0.0.1:9001: the signature is wrong"}},
 		"another name": {func(w http.ResponseWriter, r *http.Request) {
 			keyring.primaryKeys().signResponse(w, "10.0.0.7:9001", r.Header.Get(headerNonce), time.Now())
-		}, []string{"down: answer of 10.0.0.1:9001: the signature is wrong"}},
+		}, []string{"down: response from 10.0.0.1:9001: the signature is wrong"}},
 		"not found": {http.NotFound, []string{`down: answer "404 Not Found": "404 page not found\n"`}},
 		"redirect": {func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, "http://10.0.0.9/", http.StatusFound)

@@ -15,7 +15,7 @@ const (
 
 var (
 	errWithdrawn = errors.New("the request was moved to another connection")
-	errNotAsked  = errors.New("it does not answer")
+	errNotAsked  = errors.New("it does not respond")
 )
 
 // A heldBody is the body of a request that can be read only after the peer has asked for it.

@@ -95,7 +95,7 @@ func (a *Part) syncPeer(identifier string, all []auth.Token) {
 		return
 	}
 	if err != nil {
-		a.deps.Log.Warn("node does not know of the newest tokens yet", "node", identifier, "error", err)
+		a.deps.Log.Warn("cannot send the newest tokens to a node", "node", identifier, "error", err)
 		a.stalePeers.Store(identifier, true)
 	}
 }

@@ -44,7 +44,7 @@ func (m *Part) serveBackup(w http.ResponseWriter, r *http.Request) {
 	}
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
-		refuse(http.StatusMethodNotAllowed, "the backup of a node holds its keys: admins get it by POST")
+		refuse(http.StatusMethodNotAllowed, "the backup of a node contains its keys: request it with POST, as an admin")
 		return
 	}
 	var state *backup.Snapshot

@@ -67,7 +67,7 @@ func (p *Part) Open() error {
 		return nil
 	}
 	if err := deps.State.Load(stateFile, &p.state); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		deps.Log.Error("what is known of audit trails cannot be read", "error", err)
+		deps.Log.Error("cannot read the saved keys and seals of the audit trails", "error", err)
 	}
 	if !o.Audit {
 		return nil

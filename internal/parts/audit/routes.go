@@ -39,7 +39,7 @@ func writeError(w http.ResponseWriter, status int, text string) {
 // requireTrail reports whether the audit log is enabled. If it is not, requireTrail responds with 404.
 func (p *Part) requireTrail(w http.ResponseWriter) bool {
 	if p.trail == nil {
-		writeError(w, http.StatusNotFound, "no audit trail is kept: it takes audit=true in [supervisord]")
+		writeError(w, http.StatusNotFound, "no audit trail is kept: set audit=true in [supervisord]")
 	}
 	return p.trail != nil
 }
@@ -119,7 +119,7 @@ func (p *Part) serveSeals(w http.ResponseWriter, r *http.Request) {
 		var s auditchain.Seal
 		if json.NewDecoder(http.MaxBytesReader(w, r.Body, maxSealBytes)).Decode(&s) != nil || s.ID <= 0 ||
 			s.Node == "" {
-			http.Error(w, "this is no seal", http.StatusBadRequest)
+			http.Error(w, "the request body is not a valid audit seal", http.StatusBadRequest)
 			return
 		}
 		p.storePeerSeal(s)

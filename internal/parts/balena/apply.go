@@ -232,7 +232,7 @@ func (u *updater) publishStopTimeout(groups []string) {
 // restart.
 func (u *updater) warnIfDaemonOptionsChanged(cfg *config.Config) {
 	if !reflect.DeepEqual(daemonOptionsOf(u.d.cfg.Started), daemonOptionsOf(cfg)) {
-		u.d.log.Warn("options of the daemon have changed; they count from its next restart on")
+		u.d.log.Warn("options of the daemon have changed; they take effect at its next restart")
 	}
 }
 

@@ -24,7 +24,7 @@ func (d *Device) Blink() {
 		defer d.isBlinking.Store(false)
 		if len(d.options.BlinkCommand) > 0 {
 			if err := d.system.Run(ctx, d.options.BlinkCommand); err != nil {
-				d.log.Warn("device does not blink", "error", err)
+				d.log.Warn("the blink command has failed", "error", err)
 			}
 		}
 		if d.options.LEDPath != "" {
@@ -42,7 +42,7 @@ func (d *Device) blinkLED(ctx context.Context) {
 	for i := range int(blinkTime / blinkHalf) {
 		was, err := d.system.SetLED(d.options.LEDPath, []string{"1", "0"}[i%2])
 		if err != nil {
-			d.log.Warn("device does not blink", "error", err)
+			d.log.Warn("the blink command has failed", "error", err)
 			return
 		}
 		if i == 0 {
@@ -56,6 +56,6 @@ func (d *Device) blinkLED(ctx context.Context) {
 		break
 	}
 	if _, err := d.system.SetLED(d.options.LEDPath, before); err != nil {
-		d.log.Warn("the LED is not as it was", "error", err)
+		d.log.Warn("cannot restore the state of the LED", "error", err)
 	}
 }

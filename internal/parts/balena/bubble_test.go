@@ -407,7 +407,7 @@ func TestHealthAtTheEnd(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		want(t, "unhealthy", b.unhealthy(), "")
-		want(t, "detail", b.Health().Checks[0].Detail, "the daemon is ending")
+		want(t, "detail", b.Health().Checks[0].Detail, "the daemon is shutting down")
 	})
 }
 

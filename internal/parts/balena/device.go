@@ -185,7 +185,8 @@ func (d *Device) openLocks() (err error) {
 			d.log.Warn("device: there are no directories for legacy locks", "error", err)
 		}
 		if err := d.locks.Pin(); err != nil {
-			d.log.Warn("device: the host may clean the directories of locks", "error", err)
+			d.log.Warn("device: cannot protect the lock directories from the host's cleanup of temporary files",
+				"error", err)
 		}
 	}
 	for _, g := range d.sup.Groups() {

@@ -191,10 +191,10 @@ func (d *Device) Forward(
 ) (device.Answer, error) {
 	path, err := url.PathUnescape(r.Path)
 	if err != nil || path != "/ping" && !strings.HasPrefix(path, "/v1/") && !strings.HasPrefix(path, "/v2/") {
-		return device.Answer{}, &device.BadRequest{Text: "only ping, v1/… and v2/… go to other nodes"}
+		return device.Answer{}, &device.BadRequest{Text: "only ping, v1/… and v2/… can be forwarded to other nodes"}
 	}
 	if !d.canHavePeers() || d.cfg.Call == nil {
-		return device.Answer{}, &device.Unreachable{Text: "there is no way to other nodes"}
+		return device.Answer{}, &device.Unreachable{Text: "this node cannot forward requests to other nodes"}
 	}
 	i := d.cluster.View().Instance(n.Identifier)
 	if i == nil || i.State != cluster.InstanceRunning {

@@ -34,7 +34,7 @@ func (d *Device) followLocks(ctx context.Context, others <-chan event.Notice, re
 	}
 	changes, err := d.locks.Watch(apps...)
 	if err != nil {
-		d.log.Error("device: update locks are not told to the cluster", "error", err)
+		d.log.Error("device: cannot report update locks to the cluster", "error", err)
 		return false
 	}
 	defer changes.Close()

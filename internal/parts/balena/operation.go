@@ -62,7 +62,7 @@ func (d *Device) withLock(
 // soon as it runs.
 func (o *operation) unlock() {
 	if err := o.locks.Release(); err != nil {
-		o.log.Error("update lock is left behind", "error", err)
+		o.log.Error("cannot release an update lock", "error", err)
 	}
 }
 

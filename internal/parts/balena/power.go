@@ -92,7 +92,7 @@ func (d *Device) stopForPowerAction(ctx context.Context, e powerAction, op *oper
 	if d.cfg.Leave != nil {
 		if err := d.cfg.Leave(ctx); err != nil {
 			// The peers will notice on their own that this node is gone.
-			d.log.Warn("the cluster was not left", "error", err)
+			d.log.Warn("cannot leave the cluster", "error", err)
 		}
 	}
 	op.releaseReplicas = d.sup.ReserveReplicas()
@@ -109,7 +109,7 @@ func (d *Device) stopForPowerAction(ctx context.Context, e powerAction, op *oper
 func (d *Device) undoPowerAction(ctx context.Context, op *operation, before []supervisor.Process) error {
 	if d.cfg.Rejoin != nil {
 		if err := d.cfg.Rejoin(ctx); err != nil {
-			d.log.Error("the cluster is not joined again", "error", err)
+			d.log.Error("cannot rejoin the cluster", "error", err)
 		}
 	}
 	op.unlock()
@@ -118,7 +118,7 @@ func (d *Device) undoPowerAction(ctx context.Context, op *operation, before []su
 }
 
 // errHostStillUp means that the reboot or shutdown command succeeded, but the host is still running.
-var errHostStillUp = errors.New("the host lives on")
+var errHostStillUp = errors.New("the command succeeded, but the host is still running")
 
 // runPowerCommand reboots or shuts down the host. It holds the locks meanwhile, so that no other operation
 // starts or stops a process.
@@ -138,11 +138,11 @@ func (d *Device) runPowerCommand(ctx context.Context, e powerAction, op *operati
 		d.report(Note{
 			Code: e.code,
 			Err:  err,
-			Text: "the " + e.name + " of the host came to nothing, the applications are started again",
+			Text: "the " + e.name + " of the host has failed, so the applications are started again",
 		})
 	}
 	if err := d.undoPowerAction(ctx, op, before); err != nil {
-		d.log.Error("applications are not started again", "error", err)
+		d.log.Error("cannot start the applications again", "error", err)
 	}
 }
 

@@ -97,7 +97,7 @@ func TestPowerRefused(t *testing.T) {
 	w.lock("grp")
 	wantText[*device.Locked](t, "locked", w.Reboot(t.Context(), false), w.locks.Path("grp"))
 	w.unlock("grp")
-	w.host.cannot = errors.New("this node lives in a container")
+	w.host.cannot = errors.New("this node runs in a container")
 	wantText[*device.NotPossible](t, "container", w.Shutdown(t.Context(), true), "container")
 	w.host.cannot = nil
 	w.options.ShutdownCommand = []string{"no-such-command"}

@@ -66,7 +66,7 @@ func (c clustered) resolveNodeName(name string) (string, error) {
 	case 1:
 		return found[0].Identifier, nil
 	}
-	return "", &device.BadRequest{Text: name + " stands for several nodes"}
+	return "", &device.BadRequest{Text: name + " matches several nodes"}
 }
 
 func (clustered) canHavePeers() bool { return true }
@@ -113,7 +113,7 @@ func (c clustered) checkKeepsIdentifier(system host.System, hostname string) err
 	self := c.node.View().Self
 	if err == nil && current != hostname && strings.EqualFold(shortHostname(self.Host), shortHostname(current)) {
 		return &device.BadRequest{Text: fmt.Sprintf(
-			"the identifier %s of this node is made of the name of the host: only force changes it",
+			"the identifier %s of this node is derived from the host name: use force to change the host name anyway",
 			self.Identifier)}
 	}
 	return nil

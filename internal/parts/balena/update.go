@@ -178,7 +178,7 @@ func (u *updater) retryTriggers() (retry <-chan time.Time, locks <-chan struct{}
 	delay := retryDelay(u.failures, u.d.options.UpdatePollInterval)
 	news, unwatch, err := u.watch(u.pendingApps())
 	if err != nil {
-		u.d.log.Warn("update locks are not watched", "error", err)
+		u.d.log.Warn("cannot watch the update locks", "error", err)
 		unwatch = func() {}
 	} else if u.isAnyLockReleased() { // The lock was released before the watch began.
 		delay = min(delay, firstRetry)

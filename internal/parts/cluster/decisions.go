@@ -130,7 +130,7 @@ func (d *decisions) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		err = json.NewDecoder(bytes.NewReader(body)).Decode(&r)
 	}
 	if err != nil || r.Kind != history.Master {
-		http.Error(w, "this is no decision", http.StatusBadRequest)
+		http.Error(w, "the request body is not a history record of the Master", http.StatusBadRequest)
 		return
 	}
 	d.deps.History.Add(r)

@@ -47,13 +47,13 @@ func TestNodesInHistory(t *testing.T) {
 	look("n2", 3, cluster.DownReason{Kind: cluster.WasLost})
 	look("", 1, cluster.DownReason{Kind: cluster.WasShutDown, By: alice})
 	look("n1", 0, cluster.DownReason{})
-	look("n1", 2, cluster.DownReason{Kind: cluster.WasLost, Reason: "it does not answer"})
+	look("n1", 2, cluster.DownReason{Kind: cluster.WasLost, Reason: "it does not respond"})
 	var got []string
 	for _, r := range log.Select(history.Query{Limit: 10}) {
 		got = append(got, r.Text+" "+r.User+" "+r.Alarm)
 	}
 	if want := []string{"n2 was shut down by alice alice ", "n1 is the Master, after n2  ",
-		"n3 is lost: it does not answer  " + config.NotifyNodeLost}; !slices.Equal(got, want) {
+		"n3 is lost: it does not respond  " + config.NotifyNodeLost}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

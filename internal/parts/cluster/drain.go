@@ -102,7 +102,7 @@ func (p drainer) awaitReplicas(ctx context.Context) error {
 	views, end := p.Watch()
 	defer end()
 	if err := node.WaitUndrain(ctx, views); err != nil {
-		return fmt.Errorf("it serves again, but %w", err)
+		return fmt.Errorf("it is no longer drained, but %w", err)
 	}
 	return nil
 }
@@ -125,7 +125,7 @@ func (p drainer) startAgain(ctx context.Context, names []string) error {
 			Strategy: app.Rules.StartingStrategy,
 			Namespec: name,
 		}); err != nil {
-			return fmt.Errorf("it serves again, but %s does not start: %w", name, err)
+			return fmt.Errorf("it is no longer drained, but %s does not start: %w", name, err)
 		}
 	}
 	return nil

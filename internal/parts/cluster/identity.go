@@ -40,11 +40,11 @@ func (p *IdentityPart) Open() error {
 		err = k.ExclusionReason()
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("it has no certificate in %s, supvisors join gets one: %w", deps.State.Path(""), err)
+		err = fmt.Errorf("it has no certificate in %s (run supvisors join to get one): %w", deps.State.Path(""), err)
 	}
 	if err != nil {
 		deps.Cluster.Log.Log(context.Background(), supervisor.LevelCritical,
-			"this node takes no part in its cluster: "+base.OneLine(err.Error()))
+			"this node does not participate in its cluster: "+base.OneLine(err.Error()))
 		deps.Joining.Standing = cluster.Withdrawn
 	}
 	if k == nil {
@@ -144,7 +144,7 @@ func (c *NodePart) startIdentity(trust *gossip.Keyring, address string) {
 	self := certs.Member{Nick: n.Nick(), Identifier: n.Options.Self, Address: address}
 	k.SetSelf(self, func(identifier string) bool { return n.ActivePeers()[identifier] }, func(known certs.Shared) {
 		if err := trust.SetSecrets(known.Secrets.List); err != nil {
-			n.Log.Error("the secret of the cluster is not changed: " + err.Error())
+			n.Log.Error("cannot change the secret of the cluster: " + err.Error())
 		}
 		n.SetRevoked(identitiesOf(slices.Collect(maps.Values(known.RevokedByIdentifier()))))
 		n.SetMembers(c.deps.expectedNodes())
@@ -178,12 +178,14 @@ func (f members) keeper() (*enroll.Manager, error) {
 	switch {
 	case cfg.Supvisors == nil:
 		return nil,
-			errors.New("this node is in no cluster: supvisors cluster init makes one, and supvisors join takes it into another one")
+			errors.New("this node is not in a cluster: supvisors cluster init creates one, " +
+				"and supvisors join adds the node to an existing one")
 	case !cfg.Supvisors.Identity && key != "":
 		return nil, fmt.Errorf("this cluster is configured by hand: %s in [%s] decides which nodes belong to it", key,
 			section)
 	case !cfg.Supvisors.Identity:
-		return nil, errors.New("this cluster has no identity of its own: supvisors cluster init gives it one")
+		return nil, errors.New(
+			"this cluster has no certificate authority of its own: supvisors cluster init creates one")
 	case f.Identity == nil:
 		return nil, errors.New("this node has no certificate: supvisors join gets one")
 	}

@@ -147,7 +147,7 @@ func (l *localNode) Start(ctx context.Context, ns process.Namespec, extraArgs st
 	select {
 	case <-l.deps.CaughtUp:
 	case <-ctx.Done():
-		return errors.New("the node still fetches a set or a release that it has missed")
+		return errors.New("the node is still fetching a set or a release that it has missed")
 	}
 	return l.deps.Supervisor.StartProcessArgs(supervisor.ForCluster(ctx), ns, l.trustedArgs(ctx, ns, extraArgs), false)
 }

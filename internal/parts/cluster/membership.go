@@ -226,7 +226,8 @@ func (c *NodePart) loadTerm() uint64 {
 		os.Remove(former)
 	}
 	if damaged && term == 0 {
-		c.deps.Cluster.Log.Warn("the term of the cluster was lost with its file: it is learned from the other nodes")
+		c.deps.Cluster.Log.Warn(
+			"the file with the election term was lost: the node will get the term from the other nodes")
 	}
 	return term
 }

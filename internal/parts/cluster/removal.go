@@ -41,7 +41,8 @@ func (p drainer) loadAtStartup(isUpgrade bool) availabilityRecord {
 func (p drainer) stayOut(since time.Time) {
 	p.removal.isOut.Store(true)
 	p.Gate.Detach(since)
-	p.Cluster.Log.Warn("this node was removed from its cluster and stays out of it; to take it back, call supervisorctl undrain here")
+	p.Cluster.Log.Warn(
+		"this node was removed from its cluster and stays out of it; to add it again, run supervisorctl undrain here")
 }
 
 // followRemovals takes the node out of its cluster whenever it learns that it was removed in its absence, until ctx

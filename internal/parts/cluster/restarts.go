@@ -34,7 +34,7 @@ func (c *NodePart) checkRestarts(ctx context.Context) error {
 			if explained, ok := errors.AsType[*config.Error](err); ok {
 				failures[i] = instance.Nick + ": " + explained.Explained()
 			} else if err != nil {
-				failures[i] = instance.Nick + " does not say whether it could start again: " + err.Error()
+				failures[i] = instance.Nick + " did not confirm that it can start again: " + err.Error()
 			}
 		})
 	}

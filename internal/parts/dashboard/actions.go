@@ -291,7 +291,7 @@ func (d *Dashboard) conciliate(ctx context.Context, r task) error {
 		}
 		return d.stopPlaces(ctx, r.Stops)
 	}
-	return fmt.Errorf("%s is for all conflicts at once", r.Strategy)
+	return fmt.Errorf("the strategy %s can only be applied to all conflicts at once", r.Strategy)
 }
 
 // rereadConfig makes a node reread its configuration and returns the groups that differ from the running ones.
@@ -303,7 +303,7 @@ func (d *Dashboard) rereadConfig(ctx context.Context, node string) (added, chang
 	}
 	var answer [][][]string
 	if err := rpc.Assign(&answer, value); err != nil || len(answer) != 1 || len(answer[0]) != 3 {
-		return nil, nil, nil, errors.New("the answer is none of reloadConfig")
+		return nil, nil, nil, errors.New("unexpected response from reloadConfig")
 	}
 	return answer[0][0], answer[0][1], answer[0][2], nil
 }
@@ -324,7 +324,7 @@ func (d *Dashboard) forecastUpdate(ctx context.Context, v *cluster.View, r JobRe
 		why    string
 	}{
 		{groups: removed, why: "it is not configured any more"},
-		{groups: changed, why: "it is configured otherwise, and begins anew"},
+		{groups: changed, why: "its configuration has changed, so it is replaced"},
 	} {
 		for _, name := range list.groups {
 			if app := v.Application(name); app != nil {
@@ -360,6 +360,6 @@ func (d *Dashboard) update(ctx context.Context, r task) error {
 			parts = append(parts, list.word+strings.Join(list.groups, ", "))
 		}
 	}
-	r.messages[""] = cmp.Or(strings.Join(parts, "; "), "nothing is configured otherwise")
+	r.messages[""] = cmp.Or(strings.Join(parts, "; "), "the configuration has not changed")
 	return nil
 }

@@ -54,7 +54,7 @@ func readJSON(w http.ResponseWriter, r *http.Request, into any) bool {
 		if _, err = d.Token(); err == io.EOF {
 			return true
 		}
-		err = errors.New("something follows the document")
+		err = errors.New("unexpected data after the JSON document")
 	}
 	writeError(w, http.StatusBadRequest, "the body cannot be read: "+err.Error())
 	return false
@@ -175,7 +175,7 @@ func (d *Dashboard) serveRules(w http.ResponseWriter, r *http.Request) {
 func (d *Dashboard) servePlan(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	if !d.fixed.Clustered {
-		writeError(w, http.StatusNotFound, "there is no cluster in which a place would have to be found")
+		writeError(w, http.StatusNotFound, "this node is not in a cluster, so there is no placement to predict")
 		return
 	}
 	query := cluster.WhatIf{Application: q.Get("app")}

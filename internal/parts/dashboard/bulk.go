@@ -24,7 +24,7 @@ func (d *Dashboard) startApplication(ctx context.Context, r task) error {
 	case r.usesSequence || d.current().Application(r.Target) == nil: // the call rejects an unknown name
 		return d.callChecked(ctx, "", "supvisors.start_application", d.strategy(r.JobRequest), r.Target, true)
 	case len(r.Starts) == 0 && len(r.resumes) == 0 && len(d.current().ProgramsOf(r.Target)) == 0:
-		return errors.New("all that starts with it is up")
+		return errors.New("all processes that start with the application are already running")
 	}
 	return d.startWithReplicas(ctx, r)
 }

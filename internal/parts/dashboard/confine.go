@@ -105,7 +105,7 @@ func requirePermission(pattern string, h http.HandlerFunc) http.HandlerFunc {
 
 // outOfScopeText is the error for a program that the user may not access. The text does not reveal whether the
 // program exists.
-const outOfScopeText = "FORBIDDEN: this user has only some programs"
+const outOfScopeText = "FORBIDDEN: this user has access to only some programs"
 
 // scope filters API documents down to the processes that a user may access.
 type scope struct{ caller.Caller }

@@ -48,7 +48,7 @@ func preview(
 	case rules.Infanticide:
 		keep = slices.MaxFunc(p.Running, age)
 	case rules.ConciliationRestart:
-		show.Then = "it is started once, by " + app.Rules.StartingStrategy.String()
+		show.Then = "it is restarted on one node, chosen by the strategy " + app.Rules.StartingStrategy.String()
 	case rules.ConciliationRunningFailure:
 		show.Then = "running_failure_strategy " + p.Rules.RunningFailure.String() + " is applied"
 	}

@@ -387,7 +387,7 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if site := r.Header.Get("Sec-Fetch-Site"); r.Method == http.MethodPost &&
 		(site == "cross-site" || site == "same-site") {
-		writeError(w, http.StatusForbidden, "a page of another site must not do this")
+		writeError(w, http.StatusForbidden, "requests from pages of another site are not allowed")
 		return
 	}
 	d.ensureStarted()

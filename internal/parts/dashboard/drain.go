@@ -99,7 +99,7 @@ func (d *Dashboard) drain(ctx context.Context, r task) error {
 
 func (d *Dashboard) undrain(ctx context.Context, r task) error {
 	change, err := d.changeNode(ctx, "ops.undrain", pattern.Quote(r.Node))
-	r.messages[""] = change.Node + " takes processes again"
+	r.messages[""] = change.Node + " can run processes again"
 	return err
 }
 

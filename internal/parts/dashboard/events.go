@@ -41,7 +41,7 @@ func (d *Dashboard) parseFilter(q url.Values) (f *entryFilter, err error) {
 		level: slices.Index(levels, cmp.Or(q.Get("level"), "info")),
 	}
 	if f.level < 0 {
-		return nil, fmt.Errorf("level: %q is none of %s", q.Get("level"), strings.Join(levels, ", "))
+		return nil, fmt.Errorf("level: %q is not one of %s", q.Get("level"), strings.Join(levels, ", "))
 	}
 	// An unknown node name is kept as it is, because the node may have been removed from the cluster.
 	if id, ok := d.identifier(f.node); ok && f.node != "" {

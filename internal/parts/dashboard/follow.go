@@ -68,7 +68,7 @@ func (d *Dashboard) streamLog(ctx context.Context, l LogWatch, send func(LogChun
 	for documents := json.NewDecoder(resp.Body); ; {
 		var chunk LogChunk
 		if err := documents.Decode(&chunk); err == io.EOF {
-			return errors.New("the node has ended the log")
+			return errors.New("the node has closed the log stream")
 		} else if err != nil {
 			return err
 		}

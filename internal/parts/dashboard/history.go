@@ -281,7 +281,7 @@ func (t *historyUpdate) recordProcess(about Moment, f cluster.Fact) {
 	if is.FlappingUntil > 0 && !flapped {
 		m := about
 		m.Level = "bad"
-		m.Text = fmt.Sprintf("%s is FLAPPING on %s: it was restarted by itself %d times", m.Process, f.Node.Nick,
+		m.Text = fmt.Sprintf("%s is FLAPPING on %s: it was restarted automatically %d times", m.Process, f.Node.Nick,
 			is.Restarts)
 		t.addMoment(m)
 	}

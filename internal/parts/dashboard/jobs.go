@@ -142,7 +142,7 @@ func (j *jobs) start(by context.Context, request JobRequest, work func(context.C
 	if j.ctx == nil || j.ctx.Err() != nil || j.running >= maxRunning {
 		j.mu.Unlock()
 		if j.ctx == nil || j.ctx.Err() != nil {
-			return Job{}, errors.New("the daemon does not take anything on now")
+			return Job{}, errors.New("the daemon is starting or stopping, and accepts no actions")
 		}
 		return Job{}, fmt.Errorf("%d jobs are running already", maxRunning)
 	}

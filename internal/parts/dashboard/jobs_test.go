@@ -102,7 +102,7 @@ func TestActions(t *testing.T) {
 		}
 	}
 	for request, want := range map[string]string{
-		`"conciliate","strategy":"RUNNING_FAILURE","target":"app:one"`: "RUNNING_FAILURE is for all conflicts at once",
+		`"conciliate","strategy":"RUNNING_FAILURE","target":"app:one"`: "the strategy RUNNING_FAILURE can only be applied to all conflicts at once",
 		`"conciliate","strategy":"SENICIDE","target":"app:bad"`:        "app:bad is not in conflict",
 	} {
 		if job := nodes[0].done(`{"action":` + request + `}`); job.State != "failed" || job.Text != want ||
@@ -128,7 +128,7 @@ func TestActions(t *testing.T) {
 		`{"action":"conciliate","strategy":"CONFIG"}`:             "CONFIG",
 		`{"action":"start","target":"app:one","user":"root"}`:     "unknown field",
 		`{"action":"start","target":7}`:                           "cannot be read",
-		`{"action":"start","target":"app:one"}{}`:                 "something follows",
+		`{"action":"start","target":"app:one"}{}`:                 "unexpected data after",
 		`[]`: "cannot be read",
 		`{"action":"start","target":"` + strings.Repeat("x", maxBody) + `"}`: "too large",
 	} {

@@ -65,7 +65,7 @@ func (d *Dashboard) describeLimits(ctx context.Context, ns process.Namespec) []s
 		rpc.Map{{Name: "names", Value: []any{ns.String()}}})
 	// If the current usage is unavailable, the limits are still reported.
 	if err == nil && p.Info.PID > 0 && rpc.Assign(&takes, value) == nil && len(takes) == 1 {
-		text += fmt.Sprintf(" It takes %.1f MB of memory and %.0f%% of a processor.", takes[0].Memory/(1<<20),
+		text += fmt.Sprintf(" It uses %.1f MB of memory and %.0f%% of a processor.", takes[0].Memory/(1<<20),
 			takes[0].CPU)
 	}
 	return []string{text}

@@ -40,7 +40,7 @@ func (d *Dashboard) logPath(name, channel string) (string, error) {
 	}
 	c, ok := channels[channel]
 	if !ok {
-		return "", fmt.Errorf("channel %q is none of stdout, stderr, main", channel)
+		return "", fmt.Errorf("channel %q is not one of stdout, stderr, main", channel)
 	}
 	return d.cfg.Supervisor.LogPath(process.ParseNamespec(name), c)
 }
@@ -190,7 +190,7 @@ func openLog(path string) (*os.File, int64, error) {
 	}
 	info, err := file.Stat()
 	if err == nil && !info.Mode().IsRegular() {
-		err = errors.New("this log is no file that could be read")
+		err = errors.New("this log is not a readable file")
 	}
 	if err != nil {
 		file.Close()

@@ -60,7 +60,7 @@ func (d *Dashboard) serveOpsQuery(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("question")
 	arguments := opsQueries[name]
 	if arguments == nil {
-		writeError(w, http.StatusNotFound, "there is no question "+name)
+		writeError(w, http.StatusNotFound, "there is no query "+name)
 		return
 	}
 	if name == "apps" { // Pages ask for the counts after each change, and receive the problems by their stream.
@@ -82,7 +82,7 @@ func (d *Dashboard) serveOpsCommand(w http.ResponseWriter, r *http.Request) {
 	value, _ := rpc.ParseJSON(body)
 	arguments, ok := value.([]any)
 	if !ok {
-		writeError(w, http.StatusBadRequest, "the body is no list of arguments")
+		writeError(w, http.StatusBadRequest, "the body is not a list of arguments")
 		return
 	}
 	d.serveOpsMethod(w, r, name, arguments)

@@ -39,7 +39,7 @@ func TestQuestions(t *testing.T) {
 		{"crashes?nodes=all", 200, "ops.crashes[[{nodes [all]}]]"},
 		{"why?name=nope", 404, "BAD_NAME"},
 		{"crashes?since=soon", 400, "since: soon is no time"},
-		{"upgrade?path=x", 404, "there is no question upgrade"},
+		{"upgrade?path=x", 404, "there is no query upgrade"},
 	} {
 		w := httptest.NewRecorder()
 		l.ServeHTTP(w, httptest.NewRequest("GET", "/ui/api/ops/"+c.query, nil))

@@ -190,7 +190,7 @@ func (p page) Nick(id string) string {
 func (d *Dashboard) servePage(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")
-		writeError(w, http.StatusMethodNotAllowed, "a page can only be read")
+		writeError(w, http.StatusMethodNotAllowed, "pages accept only GET and HEAD")
 		return
 	}
 	d.refreshProblems(r.Context())

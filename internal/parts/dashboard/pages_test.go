@@ -251,11 +251,11 @@ func TestAlonePages(t *testing.T) {
 		t.Errorf("%+v", config)
 	}
 	if limits := regexp.MustCompile(
-		`^Its limits are memory_restart 400\.0 MB\.( It takes [0-9.]+ MB of memory and [0-9]+% of a processor\.)?$`); len(config.Notes) != 1 || !limits.MatchString(config.Notes[0]) {
+		`^Its limits are memory_restart 400\.0 MB\.( It uses [0-9.]+ MB of memory and [0-9]+% of a processor\.)?$`); len(config.Notes) != 1 || !limits.MatchString(config.Notes[0]) {
 		t.Errorf("of its limits it says %q", config.Notes)
 	}
 	d.refused("/ui/api/config?process=g:zz", 404, "g:zz is not configured there")
-	d.refused("/ui/api/plan?app=g", 404, "no cluster")
+	d.refused("/ui/api/plan?app=g", 404, "not in a cluster")
 	d.refused("/ui/api/stats", 404, "there are no statistics")
 	var previews struct{ Previews []Preview }
 	if d.get("/ui/api/previews", &previews); previews.Previews == nil || len(previews.Previews) != 0 {

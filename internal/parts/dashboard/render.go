@@ -187,7 +187,7 @@ func (s renderer) failureReason(p *cluster.ProcessView, last *cluster.ProcessAt)
 	case last.Info.Unhealthy != "":
 		parts = append(parts, "unhealthy: "+last.Info.Unhealthy)
 	case last.Info.State.IsRunning() && last.Info.Restarts > 0:
-		text := "restarted by itself " + plural(last.Info.Restarts, "time", "times")
+		text := "restarted automatically " + plural(last.Info.Restarts, "time", "times")
 		if s.past != nil && s.past.lastExits[p.Namespec] != "" {
 			text += ", the last run ended with " + s.past.lastExits[p.Namespec]
 		}

@@ -58,7 +58,7 @@ func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 	h, err := d.cfg.Usage.Read(ctx, names, time.Duration(min(seconds, 1e6))*time.Second)
 	if err != nil {
 		writeError(w, http.StatusServiceUnavailable,
-			"the usage cannot be read: the disk of the state folder does not answer")
+			"the usage cannot be read: the disk of the state folder does not respond")
 		return
 	}
 	user := caller.From(r.Context())

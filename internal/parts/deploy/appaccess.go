@@ -17,8 +17,8 @@ import (
 )
 
 var (
-	errFirstNeedsAdmin    = rpc.NewFault(rpc.Forbidden, "the first version of an app takes the role admin")
-	errUndeployNeedsAdmin = rpc.NewFault(rpc.Forbidden, "undeploy takes the role admin")
+	errFirstNeedsAdmin    = rpc.NewFault(rpc.Forbidden, "the first version of an app requires the admin role")
+	errUndeployNeedsAdmin = rpc.NewFault(rpc.Forbidden, "undeploy requires the admin role")
 )
 
 // requireLogin returns a FORBIDDEN fault unless the caller has logged in, or is root or the daemon's user on the
@@ -34,7 +34,7 @@ func requireLogin(ctx context.Context) error {
 // checkAppScope returns a FORBIDDEN fault unless the caller may access all programs of an app.
 func checkAppScope(ctx context.Context, name string) error {
 	if !caller.From(ctx).MayAccessAll(name) {
-		return rpc.NewFault(rpc.Forbidden, "this user does not have all programs of the app "+name)
+		return rpc.NewFault(rpc.Forbidden, "this user needs access to all programs of the app "+name)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (a *apps) authorizeVersion(ctx context.Context, t rollout.Task) error {
 		adminSum = t.Inventory.Committed.App.AdminSum
 	}
 	if err := a.checkLimits(ctx, author, name, adminSum, manifest); err != nil {
-		return fmt.Errorf("it came from %s: %w", author, err)
+		return fmt.Errorf("it was deployed by %s: %w", author, err)
 	}
 	return nil
 }

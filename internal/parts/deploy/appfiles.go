@@ -13,7 +13,7 @@ import (
 // checkReadable returns a BAD_NAME fault unless name is an app whose versions the caller may see.
 func (a *apps) checkReadable(ctx context.Context, name string) error {
 	if checkAppScope(ctx, name) != nil || rolloutFor(a.snapshot().Rollouts, a.subject(name)).To.Number == 0 {
-		return rpc.NewFault(rpc.BadName, "this user has no app "+name)
+		return rpc.NewFault(rpc.BadName, "this user has no access to the app "+name)
 	}
 	return nil
 }

@@ -114,7 +114,8 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 	plan.New = plan.New || t.hasProcessesToStart(p.view())
 	plan.Rules, t.Starts = mergeRules(rules)
 	if _, takesPart := t.preflights[c.master]; !takesPart && len(rules) > 0 {
-		t.warnings.add(c.master, "the Master takes no part, so it will not act by these rules: set fleet=true there")
+		t.warnings.add(c.master,
+			"the Master is left out of the roll-out, so it will not apply these rules: set fleet=true there")
 	}
 	plan.order, plan.Errors, plan.Warnings = t.Request, t.errors.lines(), t.warnings.lines()
 	counts, pending := t.DescribeReplicas()
@@ -173,7 +174,7 @@ func (c clusterStatus) describeSetDifference(node string, subject rollout.Subjec
 	case errors.Is(c.unreachable[node], errForeignCluster):
 		return errForeignCluster.Error()
 	case c.unreachable[node] != nil:
-		return "it does not answer: " + c.unreachable[node].Error()
+		return "it does not respond: " + c.unreachable[node].Error()
 	case has.NoSets != "":
 		return has.NoSets
 	case !v.Is(r.Complete()) && (r.Phase.Ended() || !v.Is(r.To)):

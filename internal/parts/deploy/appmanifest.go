@@ -235,7 +235,7 @@ func (a *apps) withDraft(draft config.AppSource, manifest files, f func(*config.
 	case err != nil:
 		return err
 	case !cfg.Supervisord.Fleet:
-		return errors.New("fleet=true was taken out of " + deps.Path)
+		return errors.New("fleet=true was removed from " + deps.Path)
 	case cfg.AppError(name) != nil:
 		return errors.New(strings.ReplaceAll(cfg.AppError(name).Error(), dir, name))
 	}

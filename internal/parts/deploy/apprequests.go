@@ -98,7 +98,7 @@ func (p *Part) Undeploy(ctx context.Context, name string) (api.Rollout, error) {
 	last := rolloutFor(c.rollouts, p.apps.subject(name))
 	hasRemains := c.isApp(name) || c.hasSetAside(name) || len(view.Settings.SecretValues(name)) > 0
 	if last.Complete().Number == 0 && (!hasRemains || slices.ContainsFunc(view.ProgramsOf(name), isOther)) {
-		return api.Rollout{}, rpc.NewFault(rpc.BadName, name+" is no deployed app; supervisorctl releases lists them")
+		return api.Rollout{}, rpc.NewFault(rpc.BadName, name+" is not a deployed app; supervisorctl releases lists them")
 	}
 	q := preflightRequest{Subject: p.apps.subject(name), ReusesVersion: true}
 	t, err := p.draftApp(ctx, c, q, api.RolloutOptions{Parallel: 1})
@@ -121,7 +121,8 @@ func (p *Part) admitAppRequest(ctx context.Context, name string) (c clusterStatu
 	}
 	c = p.collectStatusFor(ctx, name)
 	if c.hasOldMaster() {
-		return c, failedFault("the Master %s runs a release of supvisors that knows no apps: upgrade it", c.master)
+		return c, failedFault("the Master %s runs a release of supvisors that does not support apps: upgrade it",
+			c.master)
 	}
 	if busy := rollout.CheckBusy(c.rollouts, p.apps.subject(name)); busy != nil {
 		return c, asFault(busy)
@@ -339,7 +340,7 @@ func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
 	}
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
 		if !c.nodes[node].KnowsApps {
-			t.warnings.add(node, "it is left out: its release of supvisors knows no apps")
+			t.warnings.add(node, "it is left out: its release of supvisors does not support apps")
 		}
 	}
 	warnings := slices.Concat(t.warnAboutDroppedDomains(c), t.warnAboutLocalData(c), t.warnings.lines())

@@ -42,7 +42,7 @@ func (t releaseTerms) authorize(ctx context.Context, name string) error {
 	}
 	if t.AsRoot && rpc.Permit(ctx, rpc.Admin) != nil {
 		return rpc.NewFault(rpc.Forbidden,
-			"the release would run commands as root, which takes the role admin: set user in [release:"+name+"]")
+			"the release would run commands as root, which requires the admin role: set user in [release:"+name+"]")
 	}
 	return nil
 }
@@ -50,7 +50,7 @@ func (t releaseTerms) authorize(ctx context.Context, name string) error {
 // authorizeReading returns a FORBIDDEN fault if the named release includes programs outside the caller's scope.
 func (t releaseTerms) authorizeReading(name string) error {
 	if t.IsOutOfScope {
-		return rpc.NewFault(rpc.Forbidden, "this user does not have all programs of the release "+name)
+		return rpc.NewFault(rpc.Forbidden, "this user needs access to all programs of the release "+name)
 	}
 	return nil
 }
@@ -69,7 +69,8 @@ func (d *driver) authorizeTask(t rollout.Task) error {
 		err = errUndeployNeedsAdmin
 	}
 	if err != nil {
-		return fmt.Errorf("it came from %s: %s; an admin can also roll it out again", author, rpc.AsFault(err).Text)
+		return fmt.Errorf("it was deployed by %s: %s; an admin can also roll it out again",
+			author, rpc.AsFault(err).Text)
 	}
 	return nil
 }

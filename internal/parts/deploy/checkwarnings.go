@@ -45,7 +45,7 @@ func warnAboutRedirects(ctx context.Context, spec *process.Spec) (warnings []str
 		if !ok {
 			continue
 		}
-		remedy := "check a page that answers with 200, or set check_headers"
+		remedy := "check a page that responds with 200, or set check_headers"
 		if redirect.IsToHTTPS {
 			remedy = `the redirect leads to HTTPS, so add "X-Forwarded-Proto: https" to check_headers`
 		}

@@ -210,7 +210,7 @@ func (c clusterStatus) releaseDifferences(subject rollout.Subject) (all []api.Re
 		case r.Phase == 0, c.unreachable[node] == nil && !hasSection:
 			continue
 		case c.unreachable[node] != nil:
-			text = "it does not answer: " + c.unreachable[node].Error()
+			text = "it does not respond: " + c.unreachable[node].Error()
 		case !v.Is(r.Complete()) && (r.Phase.Ended() || !v.Is(r.To)):
 			text = strings.TrimSuffix("it is behind "+subject.Title(r.Complete())+": "+text, ": ")
 		}

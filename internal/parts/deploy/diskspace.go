@@ -118,7 +118,7 @@ func (s *spool) Write(p []byte) (int, error) {
 	}
 	switch {
 	case isDiskError(err) && isTooLarge:
-		return 0, fmt.Errorf("%w; make room, or deploy through another node", err)
+		return 0, fmt.Errorf("%w; free some disk space, or deploy through another node", err)
 	case isDiskError(err) && s.diskErr == nil:
 		if err := s.moveToMemory(err); err != nil {
 			return 0, err

@@ -153,7 +153,7 @@ func (d *driver) subjectSkipReason(s rollout.Subject) string {
 	deps, k := d.deps, d.kinds[s.Kind()]
 	switch {
 	case k == nil:
-		return "it does not know this kind of roll-out"
+		return "it does not support this kind of roll-out"
 	case k.skipReason(s.Name()) != "":
 		return k.skipReason(s.Name())
 	case !statedir.IsAvailable(deps.Config):

@@ -27,7 +27,8 @@ func (d *driver) identityProblems() []doctor.Problem {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Error, Check: doctor.Behind, Name: node, Hint: foreignClusterHint,
 			Problem: node +
-				" and this node have the sets or releases of different clusters, so neither takes the other's",
+				" and this node have the sets or releases of different clusters, " +
+				"so neither accepts roll-outs from the other",
 		})
 	}
 	for _, subject := range slices.Sorted(maps.Keys(now.Inventories)) {

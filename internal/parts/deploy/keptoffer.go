@@ -40,8 +40,8 @@ func (p *Part) HandOverVersions(ctx context.Context) error {
 		}
 		offer := keptOffer{Subject: r.Subject, Versions: p.copier.storedVersions(r, now.Inventories[r.Subject])}
 		if err := p.copier.handOver(ctx, offer); err != nil {
-			return fmt.Errorf("it is not removed, because %w; repeat the command later, or stop its daemon first to give "+
-				"that version up", err)
+			return fmt.Errorf("it is not removed, because %w; repeat the command later, "+
+				"or stop its daemon first to discard that version", err)
 		}
 	}
 	return nil

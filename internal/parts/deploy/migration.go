@@ -52,7 +52,7 @@ func (r *versionStore) runMigration(ctx context.Context, c versionCommand, t rol
 	err := r.runCommand(untilShutdown, c, t.Version)
 	if errors.Is(err, context.Canceled) {
 		text := fmt.Sprintf(
-			"the shutdown has cut short prepare_once of %s: check what the migration has left half done",
+			"the shutdown has interrupted prepare_once of %s: check what the migration has left half done",
 			t.Rollout.Subject.Title(t.Version))
 		r.deps.Log.Error(text)
 		r.deps.History.Add(actionlog.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Text: text}))

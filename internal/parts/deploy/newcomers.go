@@ -19,8 +19,8 @@ func (p *Part) checkNewcomerApps(apps enroll.StoredApps) error {
 	for _, name := range apps.Names {
 		if rollout.FateOfApp(name, now.Rollouts) == identity.SetAside || checkNameIsFree(p.deps.Scheduler.View(), name) != nil {
 			return fmt.Errorf("the cluster cannot adopt the app %s, because it uses or has used that name: "+
-				"deploy the app under another name if you need it, run supervisorctl undeploy %[1]s on this host "+
-				"while it is in no cluster, and join again", name)
+				"deploy the app under another name if you need it, "+
+				"run supervisorctl undeploy %[1]s on this host while it is not in a cluster, and join again", name)
 		}
 	}
 	return checkPortsAreFree(p.deps.Scheduler.View(), apps.Ports)

@@ -35,7 +35,7 @@ func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result su
 	switch {
 	case len(parts) > 0:
 	case subject.Kind() == rollout.Release && len(d.affectedSpecs(k, subject)) == 0:
-		notes[0] = fmt.Sprintf("warning: no process belongs to the release, so nothing was restarted or judged: "+
+		notes[0] = fmt.Sprintf("warning: no process belongs to the release, so nothing was restarted or checked: "+
 			"check programs in [release:%s]", subject.Name())
 	default:
 		notes[0] = "no process was restarted or judged"

@@ -43,7 +43,8 @@ func (t *draftOrder) admitMigration(c clusterStatus, isForced bool) error {
 		case isForced:
 			t.Warnings = append(t.Warnings, fmt.Sprintf("prepare_once of %s may still be running on %s", title, node))
 		case c.unreachable[node] == nil:
-			return failedFault("prepare_once of %s is still running on %s: wait for its end, or add --force", title, node)
+			return failedFault("prepare_once of %s is still running on %s: wait until it ends, or add --force",
+				title, node)
 		default:
 			return failedFault("prepare_once of %s may still be running on %s, which is lost: wait until it returns or "+
 				"for %v, run remove-node %[2]s if it is gone for good, or add --force to run another one now",

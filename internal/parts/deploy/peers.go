@@ -40,7 +40,7 @@ const (
 	firstRetry, lastRetry = 50 * time.Millisecond, 2 * time.Second
 )
 
-var errPeerTooOld = errors.New("its release of supvisors knows no roll-outs: upgrade it")
+var errPeerTooOld = errors.New("its release of supvisors does not support roll-outs: upgrade it")
 
 func (d *driver) servePeers() {
 	deps := d.deps
@@ -144,7 +144,7 @@ func (d *driver) requestPeer(ctx context.Context, method, nick, path string, bod
 		err = node.Forbidden(resp)
 	default:
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
-		err = fmt.Errorf("it answers %s: %s", resp.Status, base.OneLine(string(text)))
+		err = fmt.Errorf("it responded with %s: %s", resp.Status, base.OneLine(string(text)))
 	}
 	resp.Body.Close()
 	return nil, err

@@ -97,7 +97,7 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 		return err
 	}
 	if !cfg.Supervisord.Fleet {
-		return errors.New("fleet=true was taken out of " + deps.Path)
+		return errors.New("fleet=true was removed from " + deps.Path)
 	}
 	for _, app := range cfg.Apps { // A set must not take the name or a port of an app.
 		if err := cfg.AppError(app.Name); err != nil && deps.Supervisor.Loaded().AppError(app.Name) == nil {

@@ -166,7 +166,7 @@ func (d *driver) preflightCluster(
 		case errors.Is(missing[node], errForeignCluster):
 			t.errors.add(node, errForeignCluster.Error()+"; --without-missing leaves it out")
 		default:
-			t.errors.add(node, "it does not answer: "+missing[node].Error()+"; --without-missing leaves it out")
+			t.errors.add(node, "it does not respond: "+missing[node].Error()+"; --without-missing leaves it out")
 		}
 	}
 	master, hasMaster := preflights[c.master]
@@ -190,7 +190,7 @@ func (d *driver) preflightCluster(
 	first := slices.Index(t.Nodes, o.First)
 	switch {
 	case len(t.Nodes) == 0:
-		return nil, failedFault("no node takes part; %s", strings.Join(t.skipReasons.lines(), "; "))
+		return nil, failedFault("no node takes part in the roll-out; %s", strings.Join(t.skipReasons.lines(), "; "))
 	case o.First != "" && first < 0:
 		return nil, failedFault("%s cannot be the first: the nodes that take part are %s", o.First,
 			strings.Join(t.Nodes, ", "))
@@ -263,7 +263,7 @@ func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Ro
 	v, err := callNode(response, d, master, beginPath, d.handleBegin, q)
 	switch {
 	case err != nil:
-		return v.Rollout, failedFault("the Master %s does not answer: %v; the roll-out may have begun", master, err)
+		return v.Rollout, failedFault("the Master %s does not respond: %v; the roll-out may have begun", master, err)
 	case v.Fault != nil:
 		return v.Rollout, v.Fault
 	}

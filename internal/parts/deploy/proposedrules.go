@@ -22,7 +22,7 @@ func (s *sets) proposeRules(ctx context.Context, name string, v rollout.Version)
 		err = s.reloadRules(ctx)
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("its rules cannot be put in force: %w", err), s.withdrawRules(name))
+		return errors.Join(fmt.Errorf("its rules cannot be applied: %w", err), s.withdrawRules(name))
 	}
 	return nil
 }

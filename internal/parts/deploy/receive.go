@@ -24,8 +24,8 @@ type upload struct {
 	fileSum string
 }
 
-var errUnnamedFile = errors.New("it is damaged, or no archive; a single file needs a name: " +
-	"deploy it by its path, or add file=NAME to the URL")
+var errUnnamedFile = errors.New(
+	"it is damaged, or not an archive; a single file needs a name: deploy it by its path, or add file=NAME to the URL")
 
 // receive stores a client's upload in the state folder. It rejects an archive that the nodes could not unpack,
 // so that no release number is wasted on it. Its errors are faults.

@@ -33,7 +33,7 @@ func openReleaseDir(r config.Release) (releaseDir, error) {
 	if safepath.AsRefused(err) != nil {
 		err = fmt.Errorf("path of [release:%s]: %w", r.Name, err)
 	} else if err != nil {
-		err = fmt.Errorf("path of [release:%s]: %w; make the folder", r.Name, err)
+		err = fmt.Errorf("path of [release:%s]: %w; create the folder", r.Name, err)
 	}
 	return releaseDir{Root: root, Release: r}, err
 }
@@ -67,7 +67,7 @@ func (d releaseDir) current() (string, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return "", nil
 	case errors.Is(err, unix.EINVAL):
-		return "", fmt.Errorf("%s/%s is no link: move it to another name, and make %[2]s a link to that", d.Path,
+		return "", fmt.Errorf("%s/%s is not a link: move it to another name, and make %[2]s a link to that", d.Path,
 			currentLink)
 	}
 	return target, err

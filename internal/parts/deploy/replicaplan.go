@@ -97,7 +97,7 @@ func (d *driver) draftReplicas(t *draftOrder, master string, isMasterTooOld bool
 	if len(proposal.Programs()) == 0 {
 		return
 	}
-	const tooOld = "its release of supvisors knows no replicas: upgrade it"
+	const tooOld = "its release of supvisors does not support replicas: upgrade it"
 	if isMasterTooOld {
 		t.errors.add(master, tooOld)
 	}

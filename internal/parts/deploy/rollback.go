@@ -105,7 +105,7 @@ func (p *Part) startRollback(ctx context.Context, name string, o rollbackOrder) 
 		warning := fmt.Sprintf("warning: no node has used %s, so this rollback replaces %s", subject.Title(last.To),
 			subject.Title(last.Complete()))
 		if last.StartedNodes > 0 {
-			warning = fmt.Sprintf("warning: %s was already withdrawn, so this rollback replaces %s",
+			warning = fmt.Sprintf("warning: %s was already rolled back, so this rollback replaces %s",
 				subject.Title(last.To), subject.Title(last.Complete()))
 		}
 		display.Lines = slices.Insert(display.Lines, 0, warning)
@@ -164,7 +164,7 @@ func (p *Part) draftRollback(
 // that rolls back after each failure would otherwise replace a good release by an older one.
 func refuseSecondRollback(last rollout.Rollout) error {
 	subject, used := last.Subject, last.Complete()
-	text := fmt.Sprintf("%s was already withdrawn, and the nodes were rolled back to %s", subject.Title(last.To),
+	text := fmt.Sprintf("%s was already rolled back, and the nodes have returned to %s", subject.Title(last.To),
 		subject.Title(used))
 	switch {
 	case used.Number == 0:

@@ -42,7 +42,8 @@ func (found *preflightResult) checkDisks(q preflightRequest, folders []string) {
 	switch {
 	case err == nil, q.isRemoval():
 	case q.ReusesVersion && !found.LacksFolder && len(found.Errors) == 0 && probeDisks(0, folders...) == nil:
-		found.Warnings = append(found.Warnings, err.Error()+"; the rollback needs no space, but make room soon")
+		found.Warnings = append(found.Warnings, err.Error()+
+			"; the rollback needs no space, but free some soon")
 	default:
 		found.DiskError = err.Error()
 	}
@@ -94,10 +95,10 @@ func (t *draftOrder) leaveOutSick(v *cluster.View, master string, o api.RolloutO
 		switch reason := t.preflights[node].DiskError; {
 		case reason == "":
 		case !isApp && !o.WithoutMissing && !t.isIdle(v, programs, node):
-			t.errors.add(node, reason+"; make room, or leave the node out with --without-missing")
+			t.errors.add(node, reason+"; free some disk space, or leave the node out with --without-missing")
 		case hasMaster && !ofMaster.KnowsSick && hasReplicas(programs, node):
 			// Such a Master would also stop the replicas that no other node can take.
-			t.errors.add(node, reason+"; make room, drain the node, or upgrade the Master "+master)
+			t.errors.add(node, reason+"; free some disk space, drain the node, or upgrade the Master "+master)
 		default:
 			t.leaveOut(node, reason)
 		}

@@ -48,7 +48,8 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	displaced := d.displacedStore(r.Subject)
 	if slices.Contains([]rollout.Action{rollout.Prepare, rollout.Try, rollout.Adopt, rollout.Prune}, t.Action) {
 		if err := displaced.keep(k, r); err != nil {
-			d.recordFailure(ctx, "the node cannot replace a displaced version", err)
+			d.recordFailure(ctx, "the node cannot replace a version that was rolled out while the cluster was split",
+				err)
 			return rollout.Outcome{Err: err, Retained: t.Inventory.Retained}
 		}
 	}
@@ -59,7 +60,7 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	if t.Action == rollout.Try && r.ReusesVersion && t.Version.Number > 0 {
 		d.output.discard(r.Subject)
 		if err := k.prepare(ctx, t); err != nil {
-			d.recordResult(ctx, "", "the node cannot take "+title, err)
+			d.recordResult(ctx, "", "the node cannot prepare "+title, err)
 			return rollout.Outcome{Err: err}
 		}
 	}
@@ -77,16 +78,17 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 		d.recordResult(ctx, "the trial of "+title+" begins", "", nil)
 		d.takeForcedStops(r.Subject) // Earlier stops do not belong to this roll-out.
 		o = d.runTrial(ctx, k, t)
-		d.recordResult(ctx, title+" is good", title+" is not good", o.Err)
+		d.recordResult(ctx, title+" is good", title+" has failed on this node", o.Err)
 	case rollout.Rollback:
 		o = d.rollback(ctx, k, t)
-		d.recordResult(ctx, "the node went back to "+title, "the node could not go back to "+title, o.Err)
+		d.recordResult(ctx, "the node rolled back to "+title, "the node could not roll back to "+title, o.Err)
 	case rollout.Commit:
-		d.recordFailure(ctx, "programs that "+title+" lacks cannot be removed", d.removeRetiredPrograms(ctx, k, t))
-		d.recordResult(ctx, title+" is in use", "the rules of "+title+" are not in force", k.commit(t))
+		d.recordFailure(ctx, "cannot remove the programs that are not in "+title,
+			d.removeRetiredPrograms(ctx, k, t))
+		d.recordResult(ctx, title+" is in use", "the rules of "+title+" cannot be applied", k.commit(t))
 	case rollout.Adopt:
 		o.Err = d.adopt(ctx, k, t)
-		d.recordResult(ctx, "the node has caught up with "+title, "the node cannot take "+title, o.Err)
+		d.recordResult(ctx, "the node has caught up with "+title, "the node cannot prepare "+title, o.Err)
 	case rollout.ReplaceSpared:
 		d.recordFailure(ctx, "a replica cannot catch up with "+title, d.replaceSpared(ctx, r.Subject))
 	case rollout.Prune:

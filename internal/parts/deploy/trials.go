@@ -79,7 +79,7 @@ func (d *driver) keepWatching(r *rollout.Rollout, trial *openTrial) {
 		})
 		if err == nil {
 			failure := d.explainFailure(cause)
-			d.recordFailure(caller.With(ctx, r.By), r.Subject.Title(r.To)+" is not good", failure)
+			d.recordFailure(caller.With(ctx, r.By), r.Subject.Title(r.To)+" has failed on this node", failure)
 			d.dispatch(func(c *rollout.Core) { c.ProcessFailed(r.Subject, r.ID, failure) })
 		}
 	})
@@ -265,7 +265,7 @@ func (d *driver) adopt(ctx context.Context, k subjectKind, t rollout.Task) error
 	}
 	failure := errors.Join(d.explainFailure(trial.Soak(ctx, 0)), k.commit(t))
 	if failure != nil {
-		d.recordResult(ctx, "", t.Rollout.Subject.Title(t.Version)+" is not good", failure)
+		d.recordResult(ctx, "", t.Rollout.Subject.Title(t.Version)+" has failed on this node", failure)
 	}
 	if d.snapshot().isReady {
 		d.startReplacements(ctx, &t.Rollout, before, ran)

@@ -33,7 +33,7 @@ func (d *driver) handleUpdate(w http.ResponseWriter, r *http.Request) {
 	case from == nil || from.Nick != update.From || from.NickOwner != "":
 		http.Error(w, "the sender is not known under this nick", http.StatusConflict)
 	case !d.dispatch(func(c *rollout.Core) { isAccepted = c.Receive(update) }):
-		http.Error(w, "the daemon ends", http.StatusServiceUnavailable)
+		http.Error(w, "the daemon is shutting down", http.StatusServiceUnavailable)
 	case !isAccepted:
 		http.Error(w, "the previous update is missing: send the full state", http.StatusPreconditionFailed)
 	default:

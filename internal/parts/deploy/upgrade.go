@@ -22,7 +22,7 @@ func (p *Part) PauseForUpgrade(ctx context.Context) (resume func(), err error) {
 	select {
 	case <-p.deps.startGate:
 	case <-ctx.Done():
-		return nil, errors.New("the node still catches up with a set or a release")
+		return nil, errors.New("the node is still catching up with a set or a release")
 	}
 	p.addPauses(1)
 	resume = func() { p.addPauses(-1) }

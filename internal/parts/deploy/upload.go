@@ -169,7 +169,7 @@ func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, started a
 		var err error
 		progress, err = p.FollowOutput(ctx, started.Name, started.Serial, len(r.Lines), progress.Cursor)
 		if err != nil {
-			return "this node ends or is upgraded; supervisorctl deploy --follow shows the rest"
+			return "this node is shutting down or being upgraded; supervisorctl deploy --follow shows the rest"
 		}
 	}
 }

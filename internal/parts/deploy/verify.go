@@ -44,7 +44,7 @@ func (r *versionStore) inspectFolder(dir releaseDir, v rollout.Version) diskDiff
 	link := dir.Path + "/" + currentLink
 	folder := folderOf(v.Number)
 	hint := fmt.Sprintf(
-		"turn it back, or run supervisorctl deploy %s --back N for the release N that all nodes should use", name)
+		"restore the link, or run supervisorctl deploy %s --back N for the release N that all nodes should use", name)
 	target, err := dir.current()
 	if err != nil {
 		return diskDifference{
@@ -140,7 +140,7 @@ func (d *driver) verifyDisk(q statusRequest) map[rollout.Subject]diskDifference 
 func (d *driver) verifyDiskAtStart() {
 	var found map[rollout.Subject]diskDifference
 	if err := statedir.AwaitDisk(d.deps.State, func() { found = d.inspectDisk(d.snapshot().Saved) }); err != nil {
-		d.deps.Log.Warn("the disk does not answer, so the sets and releases of this node are not verified")
+		d.deps.Log.Warn("the disk does not respond, so the sets and releases of this node are not verified")
 		return
 	}
 	for subject, f := range found {

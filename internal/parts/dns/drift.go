@@ -76,7 +76,7 @@ func (a *appliedTargets) findDrift() map[string]error {
 		maps.Copy(drift, scan.drift)
 	case <-time.After(diskTimeout):
 		for name, applied := range expected {
-			drift[name] = fmt.Errorf("its target %s cannot be verified: a disk does not answer", applied.path)
+			drift[name] = fmt.Errorf("its target %s cannot be verified: a disk does not respond", applied.path)
 		}
 	}
 	return drift

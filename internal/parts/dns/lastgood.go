@@ -15,7 +15,7 @@ import (
 const peerTimeout = 10 * time.Second
 
 var errTargetRetained = errors.New(
-	"its target is kept, because this node does not hear the peers that may offer its services")
+	"its target is kept, because this node cannot reach the peers that may provide its services")
 
 // mustKeep reports whether an existing generated file may be more complete than a new rendering with the given
 // services. That is possible only for a file that this daemon has not written yet, because it does not know the
@@ -38,7 +38,7 @@ func unresponsivePeerProblems(s *discovery.Snapshot) []doctor.Problem {
 		Severity: doctor.Warning,
 		Check:    doctor.Services,
 		Problem: "the endpoints on " + strings.Join(s.Unheard, ", ") + " are unknown: for a service without other " +
-			"endpoints, templates keep the last ones and DNS answers SERVFAIL",
+			"endpoints, templates keep the last ones and DNS returns SERVFAIL",
 		Hint:     "restore the connection, or run supervisorctl remove-node for a node that is gone for good",
 		Instance: "endpoints",
 		Shared:   true,

@@ -84,4 +84,4 @@ func (t *Templates) Write(ctx context.Context, restore []string, folder string) 
 	return failed, restoreErr
 }
 
-var errDiskHangs = errors.New("the templates were not written in time: a disk does not answer")
+var errDiskHangs = errors.New("the templates were not written in time: a disk does not respond")

@@ -48,7 +48,7 @@ func (s *nameServer) open(deps *Deps) {
 		Check:    doctor.Services,
 		Problem:  fmt.Sprintf("[dns_server] cannot use the port %s: %v", address, rootCause(err)),
 		Hint:     "free the port or choose another one, then restart the daemon",
-		Impact:   "this node answers no DNS queries",
+		Impact:   "this node serves no DNS queries",
 		Instance: "dns",
 	}
 	s.log.Error(problem.Problem)
@@ -83,7 +83,7 @@ func (s *nameServer) serve(ctx context.Context) {
 		}
 		work.Go(func() {
 			if err := server.ActivateAndServe(); err != nil {
-				s.log.Error("[dns_server] does not answer any more", "error", err)
+				s.log.Error("[dns_server] does not respond any more", "error", err)
 			}
 		})
 	}

@@ -102,7 +102,7 @@ func (t *Templates) open(deps *Deps) (err error) {
 		select {
 		case <-firstUpdateDone:
 		case <-time.After(updateTimeout(len(t.list))):
-			deps.Log.Warn("the programs start before all templates are written: a disk does not answer")
+			deps.Log.Warn("the programs start before all templates are written: a disk does not respond")
 		}
 	}
 	return nil

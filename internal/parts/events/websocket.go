@@ -253,7 +253,7 @@ func (c *wsClient) pingLoop(done <-chan struct{}) {
 		case errors.Is(err, net.ErrClosed):
 			return
 		case errors.Is(err, errNoPong):
-			c.logger.Debug("websocket client gives no sign of life")
+			c.logger.Debug("websocket client does not respond")
 			c.hub.leave(c.sub)
 			c.close(websocket.StatusInternalError, "keepalive ping timeout")
 			return

@@ -66,7 +66,7 @@ func (a *Agent) relocateGroup(ctx context.Context, group string, avoid bool) {
 		unlock()
 	}
 	if err != nil {
-		a.log.Error("an agreement is not cancelled", "application", group, "error", err)
+		a.log.Error("cannot cancel an agreement", "application", group, "error", err)
 		return
 	}
 	if avoid {
@@ -74,7 +74,7 @@ func (a *Agent) relocateGroup(ctx context.Context, group string, avoid bool) {
 		defer a.updateRegistry(func(r *registry) { r.avoiding-- })
 	}
 	if err := a.startAgain(ctx, group, ran, avoid); err != nil {
-		a.log.Warn("the cluster does not start an application whose agreement was cancelled", "application", group,
+		a.log.Warn("the cluster cannot restart an application whose agreement was cancelled", "application", group,
 			"error", err)
 	}
 }

@@ -106,7 +106,7 @@ func (a *Agent) refreshDefinitions() []definition {
 		d.now.Store(&list)
 		err := a.cfg.Folder.Save(definitionsFile, savedDefinitions{list})
 		if err != nil && !d.unsaved {
-			a.log.Error("definitions of applications are not kept", "error", err)
+			a.log.Error("cannot save the definitions of applications", "error", err)
 		}
 		d.unsaved = err != nil
 	}

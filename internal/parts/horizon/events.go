@@ -35,7 +35,7 @@ func (a *Agent) append(ctx context.Context, r eventlog.Record) {
 	ctx, cancel := context.WithTimeout(ctx, eventWriteTimeout)
 	defer cancel()
 	if _, err := a.cfg.Log.AppendSync(ctx, r); err != nil {
-		a.log.Error("an event is not in the event log", "event_code", r.Code, "error", err)
+		a.log.Error("cannot write an event to the event log", "event_code", r.Code, "error", err)
 	}
 }
 

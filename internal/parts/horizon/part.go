@@ -58,14 +58,15 @@ func (p *Part) loadRegistration(deps *Deps) (j clusternode.Joining, err error) {
 	p.worker = deps.Workers.Add("AgreementLedger")
 	p.trust, err = trust.Open(deps.State.Path("trust"))
 	if err != nil {
-		deps.Log.Error("no signature is trusted: " + base.OneLine(err.Error()))
+		deps.Log.Error("cannot open the trust store, so no signature is trusted: " + base.OneLine(err.Error()))
 	}
 	if deps.Config.RequiresSignedConfig() || deps.Config.RequiresSignedRules() {
 		watchExpiry(deps.Hooks, p.trust)
 	}
 	p.start, err = Initial(deps.State, *deps.Config.Agent)
 	if err != nil {
-		deps.Log.Error("the node begins as the options say: " + base.OneLine(err.Error()))
+		deps.Log.Error("cannot read the saved registration, so the node starts from the options in [agent]: " +
+			base.OneLine(err.Error()))
 		p.start, err = Initial(emptyFolder{deps.State}, *deps.Config.Agent)
 	}
 	if err != nil {

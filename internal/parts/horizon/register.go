@@ -169,7 +169,7 @@ func (a *Agent) SetState(ctx context.Context, state agent.State) error {
 		case m.state != agent.Configuring || state != agent.Configured:
 			return &agent.WrongState{Text: "the node cannot become " + state.String() + ": it is " + m.state.String()}
 		case !m.isTokenValid:
-			return &agent.WrongState{Text: "the node cannot become configured: the cluster does not take its token"}
+			return &agent.WrongState{Text: "the node cannot become configured: the cluster does not accept its token"}
 		}
 		m.state = agent.Configured
 		if err := a.saveRegistration(m); err != nil {

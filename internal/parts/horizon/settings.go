@@ -136,7 +136,7 @@ func (a *Agent) restartStaleGroups(ctx context.Context, groups []string) {
 		}
 		ran, err := a.stopRunning(ctx, name, reasonInput, "user input changed")
 		if err != nil {
-			a.log.Error("an application keeps its old environment", "application", name, "error", err)
+			a.log.Error("cannot stop an application, so it keeps its old environment", "application", name, "error", err)
 			continue
 		}
 		// The processes of a node that is being unregistered must stay stopped.

@@ -61,7 +61,7 @@ func (a *Agent) checkSharedPrograms(groups []supervisor.Group, requested []strin
 				if slices.Contains(a.programs(other), program) {
 					return &agent.BadInput{
 						Input: "url",
-						Text: fmt.Sprintf("the program %s of the application %s is one of the application %s as well",
+						Text: fmt.Sprintf("the program %s of the application %s also belongs to the application %s",
 							program, g.Name, other.Name),
 					}
 				}
@@ -130,7 +130,7 @@ func (a *Agent) resume(ctx context.Context, g supervisor.Group) {
 	})
 	// An application that is already started is not an error.
 	if err != nil && !isRejectedFor(err, cluster.AlreadyStarted) {
-		a.log.Warn("the cluster does not start an application that goes on", "application", g.Name, "error", err)
+		a.log.Warn("the cluster cannot start a resumed application", "application", g.Name, "error", err)
 	}
 }
 
@@ -145,7 +145,7 @@ func (a *Agent) start(ctx context.Context, list []supervisor.Process) {
 			err = a.sup.StartProcess(ctx, p.Spec.Namespec(), false)
 		}
 		if err != nil && !errors.Is(err, process.ErrAlreadyStarted) {
-			a.log.Warn("a process is not started", "process", p.Spec.Namespec(), "error", err)
+			a.log.Warn("cannot start a process of a resumed application", "process", p.Spec.Namespec(), "error", err)
 		}
 	}
 }

@@ -71,7 +71,7 @@ func TestShared(t *testing.T) {
 	w.sup.Wait("left:a", process.Running)
 	w.sup.Wait("right:a", process.Running)
 	wantText[*agent.BadInput](t, "one of them", w.Suspend(t.Context(), []string{"left"}, true),
-		"the program a of the application left is one of the application right as well")
+		"the program a of the application left also belongs to the application right")
 	wantText[*agent.BadInput](t, "unknown", w.Suspend(t.Context(), []string{"up"}, true), "no application up")
 	want(t, "nothing was done", w.sup.States(), "left:a RUNNING, right:a RUNNING")
 	if err := w.Suspend(t.Context(), []string{"left", "right"}, true); err != nil {

@@ -22,7 +22,7 @@ func (a *Agent) WriteTrusted(ctx context.Context, name string, data []byte) erro
 	return a.operations.Do(ctx, func(ctx context.Context) error {
 		err := a.cfg.Trust.Write(name, data)
 		if errors.Is(err, fs.ErrInvalid) {
-			return &agent.BadInput{Input: "filename", Text: "no trusted file can be called so"}
+			return &agent.BadInput{Input: "filename", Text: "this is not a valid name for a file in the trust store"}
 		}
 		if err != nil {
 			return err

@@ -143,7 +143,7 @@ func (a *Agent) drain(ctx context.Context) {
 	views, end := a.cluster.Watch(1)
 	defer end()
 	if err := node.WaitLocalDrain(limited, views); err != nil && ctx.Err() == nil {
-		a.log.Warn("the cluster has not moved everything; what is left is stopped", "error", err)
+		a.log.Warn("the cluster has not moved all processes; the remaining ones are stopped", "error", err)
 	}
 }
 

@@ -44,7 +44,7 @@ func (machine) Hostname() (string, error) { return os.Hostname() }
 func (machine) CheckPowerControl() error {
 	for _, mark := range []string{"/.dockerenv", "/run/.containerenv", "/run/systemd/container"} {
 		if _, err := os.Stat(mark); err == nil {
-			return errors.New("this node lives in a container")
+			return errors.New("this node runs in a container")
 		}
 	}
 	return nil

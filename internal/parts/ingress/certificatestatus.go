@@ -148,7 +148,7 @@ func certificateProblem(program process.Namespec, n acme.Need, status acme.Statu
 		p.Hint, p.Command = "install your own certificate, set acme in [ingress], or write http:// before the name", install
 	default:
 		p.Hint = "check that DNS leads to the nodes, that port 80 is open, and that the nodes reach the authority; " +
-			"the order is repeated by itself, and at each deploy"
+			"the order is repeated automatically, and at each deploy"
 	}
 	return p
 }

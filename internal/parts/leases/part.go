@@ -110,7 +110,7 @@ func (p *Part) Run(ctx context.Context) {
 	var err error
 	p.alarm, err = fence.NewAlarm()
 	if err != nil {
-		p.deps.Cluster.Log.Error("this node takes no part in leases until it is restarted", "error", err)
+		p.deps.Cluster.Log.Error("this node does not participate in leases until it is restarted", "error", err)
 		return
 	}
 	defer p.alarm.Close()

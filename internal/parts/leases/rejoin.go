@@ -25,7 +25,7 @@ func (p *Part) checkRejoined(c *claim, now time.Duration) (g child.Grant, isHeld
 	if c.folder == "" || p.gossipsWithMajority() || now-c.lastCutOffAt >= rejoinLeases*p.lease {
 		return g, false
 	}
-	g.Missing = "news from the other nodes"
+	g.Missing = "the current state from the other nodes"
 	return g, true
 }
 

@@ -30,7 +30,7 @@ func (p *Part) StopJobs(ctx context.Context, names []process.Namespec) error {
 	}
 	reason := cmp.Or(p.NoMajority(), "the voters have not confirmed the stop")
 	return rpc.NewFault(rpc.Failed, "the job is stopped only on "+p.deps.Cluster.Nick()+", because "+reason+
-		". The other nodes keep running it until they hear of the stop; or stop it on one of them")
+		". The other nodes keep running it until they learn of the stop; or stop it on one of them")
 }
 
 // ResumeJobs implements child.Leases and api.Owners.

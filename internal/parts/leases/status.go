@@ -86,9 +86,9 @@ func (p *Part) Seize(ctx context.Context, ns process.Namespec) error {
 	case err != nil:
 		return err
 	case !p.LocalOwnership(found.Spec).Leased:
-		return rpc.NewFault(rpc.NotApplicable, name+" is not under QUORUM: start it")
+		return rpc.NewFault(rpc.NotApplicable, name+" is not under QUORUM: use supervisorctl start instead")
 	case v == nil || v.Majority:
-		return rpc.NewFault(rpc.NotApplicable, "there is a majority of the voters: start "+name)
+		return rpc.NewFault(rpc.NotApplicable, "there is a majority of the voters, so use supervisorctl start "+name)
 	case found.Info.PID != 0:
 		return process.ErrAlreadyStarted
 	}
@@ -135,7 +135,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 			Severity: doctor.Error,
 			Check:    doctor.Majority,
 			Problem:  reason + ", so no process under QUORUM runs here",
-			Hint:     "bring the voters back; supervisorctl seize starts a process all the same",
+			Hint:     "bring the voters back; supervisorctl seize starts a process without a majority",
 			Instance: "none",
 			Shared:   true,
 		})

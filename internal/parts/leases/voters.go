@@ -113,8 +113,8 @@ func describeObstacle(obstacle lease.Obstacle, voters, configured []string) stri
 	list := func(nicks []string) string { return strings.Join(nicks, ", ") }
 	switch {
 	case obstacle == lease.Unconfirmed:
-		return "no majority, because this node was restored from a backup and hears no node that was not " +
-			"(if no such node is left, " + confirm + ")"
+		return "no majority, because this node was restored from a backup and reaches no node that has kept its " +
+			"state (if no such node is left, " + confirm + ")"
 	case len(voters) == 0:
 		return "no majority, because there are no voters: set core_identifiers to the nicks of three nodes"
 	case obstacle == lease.FirstNodeAbsent:
@@ -134,7 +134,8 @@ func (p *Part) ConfirmVoters() ([]string, error) {
 	voters, _ := p.configuredVoters()
 	switch {
 	case d == nil || v == nil:
-		return nil, rpc.NewFault(rpc.NotApplicable, "no rule says QUORUM, so there is nothing to confirm")
+		return nil, rpc.NewFault(rpc.NotApplicable,
+			"no rule has the partition_policy QUORUM, so there is nothing to confirm")
 	case v.Majority:
 		return nil, rpc.NewFault(rpc.NotApplicable, "there is a majority of the voters, so there is nothing to confirm")
 	case len(voters) == 0:

@@ -50,14 +50,14 @@ func (p *Pages) runAction(w http.ResponseWriter, r *http.Request, actionName str
 		return
 	}
 	if a.needsProcess && !caller.From(r.Context()).MayAccess(name) {
-		p.fail(w, http.StatusForbidden, rpc.NewFault(rpc.Forbidden, "this user has no "+name).Text)
+		p.fail(w, http.StatusForbidden, rpc.NewFault(rpc.Forbidden, "this user has no access to "+name).Text)
 		return
 	}
 	switch p.checkOrigin(r) {
 	case foreignOrigin:
 		p.warnings.Warn(p.Log, "action of another site refused",
 			"remote", r.RemoteAddr, "origin", r.Header.Get("Origin"), "referer", r.Referer())
-		p.fail(w, http.StatusForbidden, "a page of another site must not do this")
+		p.fail(w, http.StatusForbidden, "requests from pages of another site are not allowed")
 		return
 	case unknownOrigin:
 		p.show(w, http.StatusOK, confirmPage{action: actionName, name: name})

@@ -85,7 +85,7 @@ func (p *Pages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case isView && r.Method == http.MethodPost:
 		if status := readForm(w, r); status == http.StatusRequestEntityTooLarge {
-			p.fail(w, status, fmt.Sprintf("%s: %d KiB are the most", http.StatusText(status), maxBody>>10))
+			p.fail(w, status, fmt.Sprintf("%s: the limit is %d KiB", http.StatusText(status), maxBody>>10))
 			return
 		} else if status != 0 {
 			p.fail(w, status, http.StatusText(status))

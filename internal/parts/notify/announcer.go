@@ -17,7 +17,7 @@ import (
 const turnPause = 2 * time.Second
 
 // errBusy means that another node is sending to the receiver.
-var errBusy = errors.New("another node has the turn")
+var errBusy = errors.New("another node is sending to this receiver")
 
 // An announcer sends the openings and closings of incidents to a receiver whose section does not list its events.
 type announcer struct {

@@ -248,7 +248,7 @@ func TestAnswers(t *testing.T) {
 		for range len(r.refused) { // A 307 redirect is followed.
 			<-r.refused
 		}
-		if err == nil || isRefusal(err) != drops || !strings.Contains(err.Error(), fmt.Sprint("it answers ", status)) {
+		if err == nil || isRefusal(err) != drops || !strings.Contains(err.Error(), fmt.Sprint("it responded with ", status)) {
 			t.Errorf("%d: %v, refused %v", status, err, isRefusal(err))
 		}
 	}

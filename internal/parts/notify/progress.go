@@ -46,7 +46,7 @@ func (d *progress) open(deps *Deps, receivers []config.Notify) {
 		return
 	}
 	if err := deps.State.Load(stateFile, &d.state); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		deps.Log.Warn("what was told before is not known", "error", err)
+		deps.Log.Warn("cannot read which notifications were already sent", "error", err)
 	}
 	d.inherited = inherit(d.state, time.Now())
 	d.keepOnly(receivers)

@@ -54,7 +54,7 @@ func newStatusError(resp *http.Response, address secret.URL) *statusError {
 
 // Error implements error.
 func (e *statusError) Error() string {
-	text := strings.TrimSpace(fmt.Sprintf("it answers %d %s", e.code, http.StatusText(e.code)))
+	text := strings.TrimSpace(fmt.Sprintf("it responded with %d %s", e.code, http.StatusText(e.code)))
 	switch {
 	case e.location != "":
 		return fmt.Sprintf("%s; if %v is its new address, set url to it", text, e.location)

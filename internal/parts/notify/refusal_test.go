@@ -28,7 +28,7 @@ func TestErrorsHaveReasonButNoSecret(t *testing.T) {
 		{
 			name:    "reason",
 			handler: refuseWith(func(*http.Request) string { return "channel_is_archived\r\n\x1b\xff" }),
-			want:    "it answers 404 Not Found: channel_is_archived ?",
+			want:    "it responded with 404 Not Found: channel_is_archived ?",
 		},
 		{
 			name: "quoted request",

@@ -56,7 +56,8 @@ func (p *Part) Open() (err error) {
 		return err
 	}
 	if other := otherDaemon(deps); other != 0 {
-		return fmt.Errorf("supervisord runs already, with pid %d and the same pidfile: shut it down first, or give this one another pidfile", other)
+		return fmt.Errorf("supervisord is already running, with pid %d and the same pidfile: shut it down first, "+
+			"or give this one another pidfile", other)
 	}
 	credentials := readCredentials(deps.Config)
 	deps.AddCredentials(func() []doctor.Credential { return credentials })

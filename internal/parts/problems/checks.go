@@ -98,7 +98,7 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 			Severity: doctor.Error,
 			Check:    doctor.Log,
 			Problem:  "the log of supervisord cannot be written: " + err.Error(),
-			Hint:     "make room, or give logfile= of [supervisord] another place",
+			Hint:     "free some disk space, or change logfile= in [supervisord]",
 			CausedBy: []doctor.Resource{doctor.Resource(deps.Config.Supervisord.Logfile)},
 		})
 	}
@@ -106,8 +106,8 @@ func (m *Part) writeFailures() (found []doctor.Problem) {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Error,
 			Check:    doctor.Disk,
-			Problem:  "state is not kept: " + err.Error(),
-			Hint:     "make room, or give state_dir= of [supervisord] another place",
+			Problem:  "cannot save the daemon's state: " + err.Error(),
+			Hint:     "free some disk space, or change state_dir= in [supervisord]",
 			Impact:   "changes may not survive a restart of the daemon",
 			Instance: "state",
 			CausedBy: []doctor.Resource{doctor.Resource(deps.State.Path(""))},
@@ -134,10 +134,11 @@ func (m *Part) changedFiles() (found []doctor.Problem) {
 	var invalid *config.Error
 	switch {
 	case errors.As(err, &invalid):
-		changed(doctor.Error, "", "correct it: supervisord would not start again",
+		changed(doctor.Error, "", "correct the configuration, or supervisord will fail at its next start",
 			"the configuration was changed, and cannot be read: %s", invalid.Problems[0])
 	case err != nil:
-		changed(doctor.Error, "", "correct it: supervisord would not start again", "the configuration cannot be read: %v",
+		changed(doctor.Error, "", "correct the configuration, or supervisord will fail at its next start",
+			"the configuration cannot be read: %v",
 			err)
 	default:
 		for _, file := range config.ChangedFiles(deps.Supervisor.Loaded(), fresh) {

@@ -61,7 +61,7 @@ func (c clustered) rulesProblems() (found []doctor.Problem) {
 			Severity: severity,
 			Check:    doctor.Rules,
 			Problem:  problem.String(),
-			Hint:     "correct it, then supervisorctl reread_rules",
+			Hint:     "correct it, then run supervisorctl reread_rules",
 			Instance: problem.String(),
 		})
 	}

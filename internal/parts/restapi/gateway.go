@@ -81,7 +81,7 @@ func parseGateway(args []string, getenv func(string) string) (gatewayOptions, er
 		}
 	}
 	if o.client.URL == "" {
-		return o, errors.New("the daemon is not named: -u URL or SUPERVISOR_SERVER_URL is needed")
+		return o, errors.New("the daemon's address is missing: pass -u URL, or set SUPERVISOR_SERVER_URL")
 	}
 	return o, nil
 }

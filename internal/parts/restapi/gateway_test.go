@@ -36,7 +36,7 @@ func TestGatewayCommandLine(t *testing.T) {
 			level:   slog.LevelDebug,
 		}, ""},
 		{"--help", "", gatewayOptions{address: listener.Address{Host: "127.0.0.1", Port: 5000}, help: true}, ""},
-		{"", "", gatewayOptions{}, "the daemon is not named: -u URL or SUPERVISOR_SERVER_URL is needed"},
+		{"", "", gatewayOptions{}, "the daemon's address is missing: pass -u URL, or set SUPERVISOR_SERVER_URL"},
 		{"-u x -p many", "", gatewayOptions{}, `-p: "many" is not a port`},
 		{"-u x -p 70000", "", gatewayOptions{}, `-p: "70000" is not a port`},
 		{"-u x more", "", gatewayOptions{}, `positional arguments are not supported: ["more"]`},

@@ -134,7 +134,7 @@ func (p *Part) addStream(s *stream) error {
 		}
 	}
 	if len(p.streams) >= maxStreams || ofApp >= maxStreamsPerApp {
-		return fmt.Errorf("%s takes at most %d commands of one app at a time, and %d in all: wait until one has ended",
+		return fmt.Errorf("%s runs at most %d commands of one app at a time, and %d in all: wait until one has ended",
 			p.deps.NodeName, maxStreamsPerApp, maxStreams)
 	}
 	p.streams[s] = struct{}{}

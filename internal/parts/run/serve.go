@@ -108,7 +108,7 @@ func authorize(ctx context.Context, app string) error {
 		return fault
 	}
 	if !caller.From(ctx).MayAccessAll(app) {
-		return rpc.NewFault(rpc.Forbidden, fmt.Sprintf("this user does not have all programs of %.100q", app))
+		return rpc.NewFault(rpc.Forbidden, fmt.Sprintf("this user needs access to all programs of %.100q", app))
 	}
 	if !caller.IsAuthenticated(ctx) {
 		return rpc.NewFault(rpc.Forbidden, "run needs a login, or root or the daemon's user on the Unix socket. "+

@@ -55,7 +55,7 @@ func (p *Part) findSpec(ctx context.Context, appName, program string) (*process.
 	spec, err := programs[i].Spec(0, port)
 	if err == nil && !isAdmin && !hasUserOfApp(spec, app) {
 		return nil, rpc.NewFault(rpc.Forbidden,
-			fmt.Sprintf("%s runs as %s and not as the app's user, so run needs the role admin", program, spec.User))
+			fmt.Sprintf("%s runs as %s and not as the app's user, so run requires the admin role", program, spec.User))
 	}
 	return spec, err
 }

@@ -129,7 +129,7 @@ func (m *Part) openChildren() (err error) {
 	ctx, stop := context.WithCancel(context.Background())
 	reap := func(context.Context) {
 		if err := m.children.Run(); err != nil {
-			deps.Log.Error("children are not watched any more", "error", err)
+			deps.Log.Error("cannot monitor the child processes any more", "error", err)
 		}
 	}
 	m.startReaper = func() {

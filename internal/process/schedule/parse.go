@@ -48,7 +48,7 @@ func Parse(text string, zone *time.Location) (*Schedule, error) {
 		err = s.parseTable(fields)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%q is no schedule such as 30 3 * * *, @daily or @every 90s: %w", text, err)
+		return nil, fmt.Errorf("%q is not a schedule such as 30 3 * * *, @daily or @every 90s: %w", text, err)
 	}
 	return s, nil
 }
@@ -60,7 +60,7 @@ func Zone(name string) (*time.Location, error) {
 	}
 	zone, err := time.LoadLocation(name)
 	if err != nil {
-		return nil, fmt.Errorf("%q is no time zone such as Europe/Paris or UTC", name)
+		return nil, fmt.Errorf("%q is not a time zone such as Europe/Paris or UTC", name)
 	}
 	return zone, nil
 }
@@ -71,7 +71,7 @@ func parseInterval(text string) (time.Duration, error) {
 	if count, after, found := strings.Cut(text, "d"); found { // time.ParseDuration knows no days.
 		hours, err := time.ParseDuration(count + "h")
 		if _, bad := strconv.ParseFloat(count, 64); err != nil || bad != nil || hours < 0 || hours > maxInterval/24 {
-			return 0, fmt.Errorf("%q is no number of days", count)
+			return 0, fmt.Errorf("%q is not a number of days", count)
 		}
 		days, rest = 24*hours, cmp.Or(after, "0")
 	}
@@ -105,7 +105,7 @@ func (s *Schedule) parseTable(fields []string) error {
 		s.isWild = starBit(fields[last-4])|starBit(fields[last-3]) != 0
 	}
 	if s.table.Next(time.Unix(0, 0)).IsZero() {
-		return errors.New("that time never comes")
+		return errors.New("no date matches it")
 	}
 	return nil
 }

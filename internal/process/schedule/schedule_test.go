@@ -161,9 +161,9 @@ func TestWrongSchedules(t *testing.T) {
 		"61 * * * *":                     "above maximum (59)",
 		"* 24 * * *":                     "above maximum (23)",
 		"0 0 0 * *":                      "below minimum",
-		"0 0 30 2 *":                     "never comes",
-		"0 0 31 2,4,6,9,11 *":            "never comes",
-		"0 , * * *":                      "never comes",
+		"0 0 30 2 *":                     "no date matches",
+		"0 0 31 2,4,6,9,11 *":            "no date matches",
+		"0 , * * *":                      "no date matches",
 		"*/0 * * * *":                    "positive",
 		"5-1 * * * *":                    "beyond end",
 		"a * * * *":                      "parse int",
@@ -177,10 +177,10 @@ func TestWrongSchedules(t *testing.T) {
 		"@every 0s":                      "less than a second",
 		"@every -5m":                     "less than a second",
 		"@every 10ms":                    "less than a second",
-		"TZ=0":                           "no time zone",
-		"CRON_TZ=Mars/Olympus 0 3 * * *": "no time zone",
+		"TZ=0":                           "not a time zone",
+		"CRON_TZ=Mars/Olympus 0 3 * * *": "not a time zone",
 		"CRON_TZ=UTC":                    "empty",
-		"TZ=../../etc/passwd 0 3 * * *":  "no time zone",
+		"TZ=../../etc/passwd 0 3 * * *":  "not a time zone",
 	} {
 		if s, err := Parse(text, time.UTC); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %+v, %v; want an error with %q", text, s, err, says)

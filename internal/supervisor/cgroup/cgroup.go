@@ -161,7 +161,7 @@ func (g *Groups) Make(name string, limits process.Cgroup) (string, error) {
 	}
 	dir := filepath.Join(base, g.name()+"-"+name)
 	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
-		return "", &Unavailable{Reason: err.Error(), Hint: "see the limits of the cgroup above"}
+		return "", &Unavailable{Reason: err.Error(), Hint: "check the limits of the parent cgroup"}
 	}
 	for _, s := range all {
 		file := filepath.Join(dir, s.file)

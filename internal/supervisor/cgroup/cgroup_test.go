@@ -224,7 +224,7 @@ func TestUnavailable(t *testing.T) {
 			return newHost(t, "/user.slice/session-3.scope/y", "memory")
 		}, "session-3.scope belongs to systemd: " + hintDelegate},
 		{"others", func(t *testing.T) *host { return newHost(t, "/x", "memory", os.Getpid(), os.Getppid()) },
-			fmt.Sprintf("@ has processes of others, such as %d: start the daemon as a service of its own, with Delegate=yes", os.Getppid())},
+			fmt.Sprintf("@ contains processes that do not belong to the daemon, such as %d: start the daemon as a service of its own, with Delegate=yes", os.Getppid())},
 		{"no such folder", func(t *testing.T) *host {
 			h := newHost(t, "/x", "memory")
 			h.file(t, filepath.Join(h.root, "proc/self/cgroup"), "0::/../y\n")

@@ -110,7 +110,7 @@ func (g *Groups) checkExclusive(base string, pids []string) *Unavailable {
 	for _, text := range pids {
 		if pid, _ := strconv.Atoi(text); !g.isNamespaceRoot && !leftover.IsDescendant(pid, g.pid) {
 			return &Unavailable{
-				Reason: fmt.Sprintf("%s has processes of others, such as %d", base, pid),
+				Reason: fmt.Sprintf("%s contains processes that do not belong to the daemon, such as %d", base, pid),
 				Hint:   "start the daemon as a service of its own, with Delegate=yes",
 			}
 		}

@@ -135,7 +135,7 @@ func (a *Actor) handleCheckResult(q *activeCheck, err error) {
 		a.reportAlive(process.AliveCheck)
 	case errors.Is(err, probe.ErrNotPerformed):
 		spec := a.machine.Spec()
-		a.cfg.Logger.Warn(spec.HealthCheck().Option+" of '"+spec.Name+"' was left out", "error", err)
+		a.cfg.Logger.Warn(spec.HealthCheck().Option+" of '"+spec.Name+"' was skipped", "error", err)
 	default:
 		a.counters.silent.Store(true)
 		q.failures++

@@ -54,7 +54,7 @@ func explainMissingCommand(program string, err error) string {
 		return explainPath(program)
 	case !filepath.IsAbs(program):
 		folder, _ := os.Getwd()
-		return fmt.Sprintf("it begins at the directory of the daemon, %s, not at the one of the program: "+
+		return fmt.Sprintf("a relative path is resolved from the daemon's directory, %s, not from the program's: "+
 			"write the full path", ini.Repr(folder))
 	}
 	return ""
@@ -64,7 +64,7 @@ func explainMissingCommand(program string, err error) string {
 func explainResourceError(err error) string {
 	switch {
 	case errors.Is(err, unix.EAGAIN):
-		return fmt.Sprintf("%s has as many processes as it may: raise minprocs, its limit (ulimit -u), "+
+		return fmt.Sprintf("%s has reached its limit on processes: raise minprocs, its limit (ulimit -u), "+
 			"or the limit of the container (pids.max)", describeCurrentUser())
 	case errors.Is(err, unix.ENOMEM):
 		return "there is too little memory, or the container is at its limit"
@@ -91,7 +91,7 @@ func explainTooLong(args, env []string) string {
 	total := 0
 	for i, arg := range args {
 		if len(arg) >= maxString {
-			return fmt.Sprintf("argument %d (%.20s…) has %d bytes, and Linux takes %d: hand it over in a file", i,
+			return fmt.Sprintf("argument %d (%.20s…) has %d bytes, and Linux allows %d: pass it in a file", i,
 				ini.Repr(arg), len(arg), maxString-1)
 		}
 		// Each string also needs a terminating zero byte and an 8-byte pointer.
@@ -99,7 +99,7 @@ func explainTooLong(args, env []string) string {
 	}
 	for _, variable := range env {
 		if name, _, _ := strings.Cut(variable, "="); len(variable) >= maxString {
-			return fmt.Sprintf("the environment variable %s has %d bytes, and Linux takes %d: hand it over in a file",
+			return fmt.Sprintf("the environment variable %s has %d bytes, and Linux allows %d: pass it in a file",
 				name, len(variable), maxString-1)
 		}
 		total += len(variable) + 9
@@ -144,7 +144,7 @@ func explainProgramFile(path string, err error, depth int) string {
 		}
 	}
 	if errors.Is(err, unix.EACCES) || errors.Is(err, unix.EPERM) {
-		return "its mode allows it: a security module (SELinux, AppArmor, seccomp) refuses"
+		return "the file's permissions allow execution, but a security module (SELinux, AppArmor, seccomp) denies it"
 	}
 	return ""
 }
@@ -177,7 +177,7 @@ func explainScript(path string, line []byte, err error, depth int) string {
 	case depth < 4:
 		return explainProgramFile(interpreter, err, depth+1)
 	}
-	return fmt.Sprintf("%s is interpreted by itself", ini.Repr(path))
+	return fmt.Sprintf("%s names itself as its interpreter", ini.Repr(path))
 }
 
 // explainFileFormat explains why the kernel does not recognize the format of a file that starts with head.
@@ -261,7 +261,7 @@ func explainLogError(err error) string {
 	case errors.Is(err, unix.EROFS):
 		return path + " is on a read-only file system: use another path, NONE, or /dev/stdout with maxbytes=0"
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
-		return "there is no room for " + path
+		return "there is no disk space for " + path
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.EACCES),
 		errors.Is(err, unix.EPERM):
 		if text := explainDirectory(filepath.Dir(failed.Path)); text != "" {

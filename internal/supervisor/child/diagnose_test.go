@@ -72,10 +72,10 @@ func TestTroubleInTheChild(t *testing.T) {
 		{elfFile(own, "/lib/no-such-ld.so.1"), nil,
 			"couldn't exec @FILE: ENOENT; '@FILE' was built for another C library: its loader /lib/no-such-ld.so.1 does not exist"},
 		{"#!/bin/sh\n", func(s *process.Spec) { s.Command += " a " + strings.Repeat("y", maxString) },
-			"couldn't exec @FILE: E2BIG; argument 2 ('yyyyyyyyyyyyyyyyyyy…) has 131072 bytes, and Linux takes 131071"},
+			"couldn't exec @FILE: E2BIG; argument 2 ('yyyyyyyyyyyyyyyyyyy…) has 131072 bytes, and Linux allows 131071"},
 		{"#!/bin/sh\n", func(s *process.Spec) {
 			s.Environment = []process.EnvVar{{Name: "BIG", Value: secret.String(strings.Repeat("y", maxString))}}
-		}, "couldn't exec @FILE: E2BIG; the environment variable BIG has 131076 bytes, and Linux takes 131071"},
+		}, "couldn't exec @FILE: E2BIG; the environment variable BIG has 131076 bytes, and Linux allows 131071"},
 		{"x", func(s *process.Spec) { s.UID = int(nobody) }, "couldn't setuid to 4294967295: " + refusal},
 	} {
 		for _, umask := range []int{-1, 0o022} {

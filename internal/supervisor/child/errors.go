@@ -20,9 +20,9 @@ var (
 	// ErrNoStdin means that the child has no stdin or has closed it.
 	ErrNoStdin = errors.New("stdin is closed")
 	// ErrStdinFull means that the child has not read earlier input and the buffer is full.
-	ErrStdinFull = errors.New("stdin takes no more")
+	ErrStdinFull = errors.New("stdin is full: the process has not read its earlier input")
 	// ErrUnresponsive means that the timeout set by WithBusyTimeout has expired.
-	ErrUnresponsive = errors.New("process does not answer")
+	ErrUnresponsive = errors.New("process does not respond")
 )
 
 // ErrNullStdin is returned for input to a process whose stdin is /dev/null.

@@ -223,10 +223,10 @@ func (a *Actor) restore(saved *Saved) error {
 		var err error
 		a.logs, err = a.openLogs(spec, func(string) {})
 		if err != nil && saved.Memory.AdoptedRules == nil {
-			return fmt.Errorf("take up %s: %w", spec.Name, err)
+			return fmt.Errorf("take over %s: %w", spec.Name, err)
 		} else if err != nil {
 			// A log error must not prevent the daemon from starting after a crash.
-			a.cfg.Logger.Warn("output of '"+spec.Name+"' is not taken up", "error", err)
+			a.cfg.Logger.Warn("output of '"+spec.Name+"' cannot be logged, and is discarded", "error", err)
 			discard = [3]bool{true, true, true}
 		}
 		s := newSession(a, spec, a.logs, discard)
@@ -244,7 +244,7 @@ func (a *Actor) restore(saved *Saved) error {
 		child, err := a.cfg.Spawner.Adopt(*saved.Child, s)
 		if err != nil {
 			a.closeLogs()
-			return fmt.Errorf("take up %s: %w", spec.Name, err)
+			return fmt.Errorf("take over %s: %w", spec.Name, err)
 		}
 		s.child, a.session = child, s
 		if !s.hasExited {
@@ -268,7 +268,7 @@ func (a *Actor) restore(saved *Saved) error {
 		}
 	}
 	if err := errors.Join(a.restoreParallel(saved.Parallel), a.restoreAuxiliary(saved)); err != nil {
-		return fmt.Errorf("take up %s: %w", spec.Name, err)
+		return fmt.Errorf("take over %s: %w", spec.Name, err)
 	}
 	if held := a.machine.Addresses(); held != nil {
 		a.cfg.Addresses.Resume(a, held)
@@ -334,7 +334,7 @@ func (a *Actor) restoreAuxiliary(saved *Saved) (err error) {
 					a.perform(process.RunHook{Hook: hook, Status: info.ShellStatus, Expected: expected})
 					return a.step(process.TimerFired{})
 				}
-				return a.step(process.HookEnded{Hook: hook, Err: "its start was called off by an upgrade"})
+				return a.step(process.HookEnded{Hook: hook, Err: "its start was cancelled by an upgrade"})
 			})
 		}
 	}

@@ -226,10 +226,10 @@ func (a *Actor) killHook(kind process.Hook) {
 		// An error from Kill means that the command has just exited.
 		_ = h.child.Kill(syscall.SIGKILL, true)
 	case h.hasTimedOut:
-		a.abandonHook(h, fmt.Sprintf("one of its files does not answer within %v seconds",
+		a.abandonHook(h, fmt.Sprintf("one of its files does not respond within %v seconds",
 			a.machine.Spec().HookTimeout.Seconds()))
 	default:
-		a.abandonHook(h, "it was called off")
+		a.abandonHook(h, "it was cancelled")
 	}
 }
 
@@ -243,7 +243,7 @@ func (a *Actor) handleHookExit(h *hook) {
 	if _, how := process.ExitText(h.status); h.hasTimedOut && h.isShortened {
 		reason = "it was killed to leave time for the stop signal before the lease ends"
 	} else if h.hasTimedOut {
-		reason = fmt.Sprintf("no end within %v seconds", a.machine.Spec().HookTimeout.Seconds())
+		reason = fmt.Sprintf("timed out after %v seconds", a.machine.Spec().HookTimeout.Seconds())
 	} else if reason == "" && h.status != 0 {
 		reason = how
 	}

@@ -90,7 +90,7 @@ func TestHookThatHangs(t *testing.T) {
 			t.Errorf("it got %s", got)
 		}
 		if info := s.Info(); info.State != process.Backoff ||
-			info.SpawnErr != "pre_start failed: no end within 30 seconds" {
+			info.SpawnErr != "pre_start failed: timed out after 30 seconds" {
 			t.Errorf("%s: %s", info.State, info.SpawnErr)
 		}
 	})
@@ -111,7 +111,7 @@ func TestHookWhoseFileHangs(t *testing.T) {
 		pre := s.next("pre_start")
 		s.sleep(30 * time.Second)
 		if info := s.Info(); info.State != process.Backoff ||
-			info.SpawnErr != "pre_start failed: one of its files does not answer within 30 seconds" {
+			info.SpawnErr != "pre_start failed: one of its files does not respond within 30 seconds" {
 			t.Errorf("%s: %s", info.State, info.SpawnErr)
 		}
 		close(answers)

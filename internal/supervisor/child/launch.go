@@ -147,7 +147,7 @@ func (a *Actor) startLaunch() {
 				return nil
 			}
 			a.cancelLaunch()
-			return a.step(process.ChildNotSpawned{Reason: fmt.Sprintf("%s does not answer within %v", *l.file.Load(),
+			return a.step(process.ChildNotSpawned{Reason: fmt.Sprintf("%s does not respond within %v", *l.file.Load(),
 				launchTimeout)})
 		})
 	})

@@ -135,7 +135,7 @@ func LogAccess(spec *process.Spec, to *process.LogSpec, path string, log *slog.L
 
 func (a *Actor) rotate(spec *process.Spec, file *logfile.Writer) {
 	if err := file.Rotate(); err != nil {
-		a.cfg.Logger.Warn("log of '"+spec.Name+"' stays as it is", "error", redactError(err))
+		a.cfg.Logger.Warn("log of '"+spec.Name+"' cannot be rotated", "error", redactError(err))
 	}
 }
 

@@ -166,7 +166,7 @@ func (a *Actor) handleNotification(line string) {
 		a.lastKeepalive = time.Now()
 		a.reportAlive(process.Watchdog)
 	case name == "WATCHDOG" && value == "trigger":
-		_ = a.reportNotAlive(process.Watchdog, "it has found an error itself (WATCHDOG=trigger)")
+		_ = a.reportNotAlive(process.Watchdog, "the program has reported a failure (WATCHDOG=trigger)")
 	case name == "WATCHDOG_USEC" && a.watchdog != nil:
 		if asked := parseMicroseconds(value); asked > 0 {
 			a.notify.watchdog = asked

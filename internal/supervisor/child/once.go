@@ -57,7 +57,7 @@ const maxRetainedOutput = 1024
 func (s *System) RunOnce(ctx context.Context, o Once) error {
 	words, err := commandLine{text: o.Line}.split(o.Shell)
 	if err != nil || len(words) == 0 {
-		return errors.New("it is no command")
+		return errors.New("the command is empty or cannot be parsed")
 	}
 	if o.Dir != "" && strings.Contains(words[0], "/") && !filepath.IsAbs(words[0]) {
 		words[0] = filepath.Join(o.Dir, words[0])
@@ -94,7 +94,7 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 	err = runToEnd(ctx, s, cmd, o.Grace, output.write)
 	output.flush()
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = fmt.Errorf("no end within %v", o.Limit)
+		err = fmt.Errorf("timed out after %v", o.Limit)
 	}
 	end = bytes.TrimSpace(end)
 	if err == nil || len(end) == 0 {

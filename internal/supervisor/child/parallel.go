@@ -85,7 +85,7 @@ func (a *Actor) launchParallel() {
 	case missing != "":
 		failure = "it needs " + missing
 	case a.parallel.launch != nil:
-		failure = "the start of the run before still waits for " + *a.parallel.launch.file.Load()
+		failure = "the start of the previous run still waits for " + *a.parallel.launch.file.Load()
 	case !a.areLogsOpen():
 		failure = "its logs are not open"
 	}
@@ -112,7 +112,7 @@ func (a *Actor) launchParallel() {
 	l.timer = time.AfterFunc(launchTimeout, func() {
 		a.mailbox.post(func() error {
 			if a.parallel.launch == l {
-				a.failParallelLaunch(fmt.Sprintf("%s does not answer within %v", *l.file.Load(), launchTimeout))
+				a.failParallelLaunch(fmt.Sprintf("%s does not respond within %v", *l.file.Load(), launchTimeout))
 			}
 			return nil
 		})

@@ -162,7 +162,7 @@ func newSetupError(option string, err error) error {
 	}
 	cause := ""
 	if errno == unix.EPERM || errno == unix.EACCES {
-		cause = "only root may, and only up to what the system allows"
+		cause = "this requires root, and a value within the system's limit"
 	}
 	return &setupError{appendCause("couldn't set "+option+": "+errnoName(errno), cause)}
 }

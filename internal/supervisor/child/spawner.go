@@ -86,7 +86,7 @@ type Listen struct {
 }
 
 // ErrGone is returned by Child.Kill if the child has already been reaped.
-var ErrGone = errors.New("child has gone")
+var ErrGone = errors.New("the child process has exited")
 
 // Spawner starts children.
 type Spawner interface {

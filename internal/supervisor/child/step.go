@@ -35,7 +35,7 @@ func (a *Actor) step(ev process.Event) error {
 		a.dropTakeoverCheck()
 	}
 	if a.machine.State() != process.Running {
-		a.failParallelLaunch("the job has stopped before the files of the run answered")
+		a.failParallelLaunch("the job stopped while the run was still waiting for its files to open")
 	}
 	a.endIdleRun()
 	a.releaseIdleLease()

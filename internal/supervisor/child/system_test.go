@@ -175,8 +175,8 @@ func TestLookup(t *testing.T) {
 		{"none", []string{first, second}, "", ErrNotFound, "can't find command 'none'"},
 		{"none", nil, "", ErrNotFound, "can't find command 'none'"},
 		{"/no/such/file", []string{first}, "", ErrNotFound, "can't find command '/no/such/file'"},
-		{"./none", nil, "", ErrNotFound, "can't find command './none'; it begins at the directory of the daemon, '" +
-			here + "', not at the one of the program: " +
+		{"./none", nil, "", ErrNotFound, "can't find command './none'; a relative path is resolved from the daemon's directory, '" +
+			here + "', not from the program's: " +
 			"write the full path"},
 		{first + "/link", nil, "", ErrNotFound,
 			"can't find command '" + first + "/link'; '" + first + "/link' is a link to 'gone', which does not exist"},

@@ -64,7 +64,7 @@ func (a *Actor) startTakeoverCheck(lastOwner LastOwner) {
 	}
 	// The timeout is reported even if a file of the command is on a disk that does not answer.
 	stopTimeout := context.AfterFunc(ctx, func() {
-		report(fmt.Errorf("no end within %v seconds (takeover_timeout)", spec.TakeoverTimeout.Seconds()))
+		report(fmt.Errorf("timed out after %v seconds (takeover_timeout)", spec.TakeoverTimeout.Seconds()))
 	})
 	a.goAsync(func() {
 		defer close(check.done)

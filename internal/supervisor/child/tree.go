@@ -102,7 +102,7 @@ func (c *osChild) killTree(group, name string, gone func()) {
 // startKilling kills the descendants in the background, and gives up after treeTimeout.
 func (t *tree) startKilling() {
 	t.timer = time.AfterFunc(treeTimeout, func() {
-		t.system.reaper.logger.Warn(fmt.Sprintf("descendants of '%s' do not end by SIGKILL", t.name))
+		t.system.reaper.logger.Warn(fmt.Sprintf("descendants of '%s' are still running after SIGKILL", t.name))
 		t.finish()
 	})
 	t.system.Go(func() { t.kill(nil) })

@@ -37,7 +37,7 @@ const (
 const maxScans = 1000
 
 // errUnresponsive means that a file system access timed out.
-var errUnresponsive = errors.New("its disk does not answer")
+var errUnresponsive = errors.New("its disk does not respond")
 
 // A Watcher watches the directories that contain the files of its tasks. All tasks share one inotify instance,
 // because the system limits their number. Each task scans its files in its own goroutine, so an unreachable

@@ -246,7 +246,7 @@ func TestFullDisk(t *testing.T) {
 	other, _ := sleeper(t)
 	f.recordStarted(f.recordStarting(other), other.PID)
 	killed(t, path, nil)
-	if _, left := open(t, path); len(left) != 2 || strings.Count(log.String(), "not written down") != 1 {
+	if _, left := open(t, path); len(left) != 2 || strings.Count(log.String(), "cannot save the list") != 1 {
 		t.Errorf("left: %+v, log:\n%s", left, &log)
 	}
 }
@@ -306,7 +306,7 @@ func TestDiskThatStandsStill(t *testing.T) {
 	case <-time.After(time.Minute):
 		t.Error("a start waits for the disk")
 	}
-	if told := strings.Count(log.String(), "does not answer"); told != 1 {
+	if told := strings.Count(log.String(), "does not respond"); told != 1 {
 		t.Errorf("told %d times:\n%s", told, &log)
 	}
 	for text, buffer := "", make([]byte, 1<<20); !strings.Contains(text, `"dir":"late"`); {

@@ -58,8 +58,9 @@ func (f *File) unlockAndAwait() {
 	defer f.mu.Unlock()
 	if f.isWriting && !f.isStalled {
 		f.isStalled = true
-		f.log.Warn("children are not written down: if the daemon is killed, the next one will not find them", "error",
-			f.path+" does not answer")
+		f.log.Warn("cannot save the list of child processes: if the daemon is killed, the next one will not find them",
+			"error",
+			f.path+" does not respond")
 	}
 }
 
@@ -81,7 +82,8 @@ func (f *File) run() {
 		case err != nil:
 			f.size = 0
 			if !f.hasFailed {
-				f.log.Warn("children are not written down: if the daemon is killed, the next one will not find them",
+				f.log.Warn(
+					"cannot save the list of child processes: if the daemon is killed, the next one will not find them",
 					"error", err)
 			}
 		case needsRewrite:

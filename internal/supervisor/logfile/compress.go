@@ -113,7 +113,7 @@ func (c *Compressor) run() {
 		c.waiting = c.waiting[1:]
 		c.mu.Unlock()
 		if err := c.compressAll(path); err != nil && !errors.Is(err, errClosed) {
-			c.log.Warn("old files of a log stay as they are", "log", path, "error", err)
+			c.log.Warn("cannot compress the rotated files of a log", "log", path, "error", err)
 		}
 	}
 }
@@ -223,7 +223,7 @@ func (c *Compressor) writeGzip(from *Content, to *os.File, f File, name string) 
 	return to.Sync()
 }
 
-var errClosed = errors.New("the daemon ends")
+var errClosed = errors.New("the daemon is shutting down")
 
 // Write discards data, and fails once the Compressor is closed. Input is copied through Write so that Close can
 // abort a compression.

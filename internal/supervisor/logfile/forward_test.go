@@ -260,7 +260,7 @@ func TestForwardToAServerThatHangs(t *testing.T) {
 		expectSplitLine(t, string(line), func() (string, error) { return in.ReadString('\n') })
 	}
 	wait.Until(t, waitTimeout, "the number", func() bool {
-		return log.count(fmt.Sprintf("takes lines again\" lost=%d", lost)) == 1
+		return log.count(fmt.Sprintf("accepts lines again\" lost=%d", lost)) == 1
 	})
 }
 

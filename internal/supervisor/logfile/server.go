@@ -166,7 +166,7 @@ func (s *server) recordSent(n int, err error) {
 	}
 	// Recovery takes two sent messages, because a refused datagram only causes an error on the following write.
 	if err == nil && s.isLosing && s.sentSinceLoss > 1 && time.Since(s.lastLossAt) >= s.f.recoveryPeriod {
-		s.f.log.Warn("the syslog server "+s.name+" takes lines again", "lost", s.lost)
+		s.f.log.Warn("the syslog server "+s.name+" accepts lines again", "lost", s.lost)
 		s.isLosing = false
 		s.lost = 0
 	}

@@ -149,7 +149,7 @@ func fullPort(t *testing.T) string {
 
 // The check fails for a program whose accept queue is full.
 func TestFull(t *testing.T) {
-	expectAnswer(t, "tcp://"+fullPort(t), "no answer within 0.5 s")
+	expectAnswer(t, "tcp://"+fullPort(t), "no response within 0.5 s")
 
 	path := filepath.Join(t.TempDir(), "socket")
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
@@ -232,7 +232,7 @@ func TestUnasked(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, err := range answers {
-		if !errors.Is(err, ErrNotPerformed) || err.Error() != "could not be asked: too many open files, raise minfds" {
+		if !errors.Is(err, ErrNotPerformed) || err.Error() != "the health check could not run: too many open files, raise minfds" {
 			t.Errorf("%v", err)
 		}
 	}

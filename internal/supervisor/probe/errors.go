@@ -12,10 +12,10 @@ import (
 
 // ErrNotPerformed is wrapped by errors that say nothing about the program, because the daemon could not run the
 // check.
-var ErrNotPerformed = errors.New("could not be asked")
+var ErrNotPerformed = errors.New("the health check could not run")
 
 // errWouldBlock is returned by a non-blocking check that cannot get a result without waiting.
-var errWouldBlock = errors.New("no answer yet")
+var errWouldBlock = errors.New("no response yet")
 
 var errRefused = errors.New("refused")
 
@@ -39,7 +39,7 @@ func simplifyError(err error) error {
 	case unix.ENFILE, unix.ENOMEM, unix.ENOBUFS, unix.EAGAIN:
 		return fmt.Errorf("%w: %w", ErrNotPerformed, err)
 	case io.EOF, io.ErrUnexpectedEOF:
-		return errors.New("closed without an answer")
+		return errors.New("closed without a response")
 	}
 	if late, ok := err.(interface{ Timeout() bool }); ok && late.Timeout() {
 		return context.DeadlineExceeded

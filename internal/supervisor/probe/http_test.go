@@ -50,8 +50,8 @@ func TestHTTP(t *testing.T) {
 	for page, want := range map[string]string{
 		"/fine": "", "/fine?a=b#c": "", "/empty": "", "/moved": "", "/stream": "", "/größe": "",
 		"/missing": "HTTP status 404", "/private": "HTTP status 401", "/starting": "HTTP status 503",
-		"/hanging": "no answer within 0.5 s",
-		"/dead":    "closed without an answer",
+		"/hanging": "no response within 0.5 s",
+		"/dead":    "closed without a response",
 		"/boasts":  "more than 65536 bytes of HTTP header",
 	} {
 		expectAnswer(t, plain.URL+page, want)

@@ -179,7 +179,7 @@ func TestTimeout(t *testing.T) {
 		g := &program{took: -1}
 		g.ask(p, 0, 1500*time.Millisecond)
 		sleep(4 * time.Second)
-		expect(t, "told", g.told, "1.5s no answer within 1.5 s", "3.38s no answer within 1.5 s")
+		expect(t, "told", g.told, "1.5s no response within 1.5 s", "3.38s no response within 1.5 s")
 		expect(t, "asked", g.asked, 0, 2*time.Second)
 		expect(t, "killed", []int{g.killed}, 2)
 	})

@@ -50,7 +50,7 @@ func (t *Task) runBlockingCheck() {
 	defer cancel()
 	err := t.blockingCheck(ctx)
 	if err == context.DeadlineExceeded {
-		err = fmt.Errorf("no answer within %g s", timeout.Seconds())
+		err = fmt.Errorf("no response within %g s", timeout.Seconds())
 	}
 	t.handleResult(err)
 }

@@ -129,7 +129,7 @@ func (b *Box) boundCapabilities() error {
 			return fmt.Errorf("the daemon itself does not have %s", process.CapabilityName(number))
 		case !wanted && err == nil && has == 1:
 			if unix.Prctl(unix.PR_CAPBSET_DROP, uintptr(number), 0, 0, 0) != nil {
-				return errors.New("the daemon needs setpcap to take the others away")
+				return errors.New("the daemon needs setpcap to drop the other capabilities")
 			}
 		}
 	}

@@ -83,7 +83,8 @@ func newPathRules(option string, paths []string, access landlock.AccessFSSet) (r
 		switch info, err := os.Stat(path); {
 		case err != nil && optional:
 		case errors.Is(err, fs.ErrNotExist):
-			return nil, &Error{Option: option, Err: fmt.Errorf("%s is missing: make it, or write -%[1]s", path)}
+			return nil, &Error{Option: option, Err: fmt.Errorf(
+				"%s is missing: create it, or write -%[1]s to make it optional", path)}
 		case err != nil:
 			return nil, &Error{Option: option, Err: err}
 		case info.IsDir():

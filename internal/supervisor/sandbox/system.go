@@ -73,10 +73,10 @@ func needsLandlock(option string) bool {
 func (s System) Refusal(option string) string {
 	switch {
 	case needsLandlock(option) && s.Landlock == 0:
-		return "this kernel has no Landlock: it takes Linux 5.13 with landlock among its security modules, " +
-			"and a container that allows its system calls"
+		return "this kernel has no Landlock: the option requires Linux 5.13 with landlock among its security " +
+			"modules, and a container that allows its system calls"
 	case !s.Root && (option == "capabilities" || option == "groups" || option == "private_tmp"):
-		return "it takes a daemon that runs as root"
+		return "the option requires a daemon that runs as root"
 	case !s.Mounts && option == "private_tmp":
 		return "the daemon may not mount: give its container CAP_SYS_ADMIN, or leave the option out"
 	}

@@ -45,7 +45,8 @@ func (r *Run) useTmp(mounts map[string]string) {
 	for _, folder := range mounts {
 		pin, err := disk.Pin(filepath.Dir(folder))
 		if err != nil {
-			r.manager.Log.Warn("the host may clean the private /tmp of '"+r.spec.Namespec().String()+"'", "error", err)
+			r.manager.Log.Warn("the host's cleanup of temporary files may empty the private /tmp of '"+
+				r.spec.Namespec().String()+"'", "error", err)
 			continue
 		}
 		tmp.pins = append(tmp.pins, pin)
@@ -100,7 +101,7 @@ func (k *Manager) Sweep() {
 		}
 		k.mu.Unlock()
 		if err := removeAll(found); err != nil {
-			k.Log.Warn("temporary folders of an earlier daemon stay", "error", err)
+			k.Log.Warn("cannot remove the temporary folders of an earlier daemon", "error", err)
 		}
 	})
 }
@@ -165,7 +166,7 @@ func (k *Manager) makeTmp(ns process.Namespec, inherited bool) (map[string]strin
 		mounts[tmp] = inner
 	}
 	if len(mounts) == 0 {
-		return nil, errors.New("/tmp and /var/tmp are no folders")
+		return nil, errors.New("/tmp and /var/tmp are not folders")
 	}
 	return mounts, nil
 }

@@ -16,7 +16,7 @@ rm flags/web_1
 kill -STOP "$(pid_of web_1)"
 sv "$(node_of web_0)" restart shop >restart.out 2>&1 &
 restart=$!
-await "the restart does not show the last answer" grep -q 'web_1 is STARTING.*last answer: .*refused' restart.out
+await "the restart does not show the last response" grep -q 'web_1 is STARTING.*last response: .*refused' restart.out
 now "the restart has stopped the last replica that serves" kept "$serving"
 touch flags/web_1
 wait $restart || wrong "the restart has failed: $(<restart.out)"

@@ -179,7 +179,7 @@ INCIDENTS = [
     Incident(failed_job, SHARED, "bill", "exited", "out of paper", "supervisorctl crash bill:"),
     Incident(failed_migration, SHARED, "wiki", "deploy", "duplicate column", "supervisorctl why wiki"),
     Incident(wrong_secret, SHARED, "bank", FAILING, "login refused", "supervisorctl secret set bank PASSWORD"),
-    Incident(lost_master, FAILOVER, "chat", "lost", "does not reach", "supervisorctl why n[456]"),
+    Incident(lost_master, FAILOVER, "chat", "lost", "cannot reach", "supervisorctl why n[456]"),
     Incident(full_disk, STORAGE, "feed", "disk", "is full", "df -h"),
 ]
 

@@ -106,7 +106,7 @@ func Open(cfg Config) (*Locks, error) {
 		return nil, err
 	}
 	if err := safepath.MkdirAll(cfg.Dir, 0o755); err != nil {
-		return nil, fmt.Errorf("make lock directory: %w; [device] lock_dir= names another one", err)
+		return nil, fmt.Errorf("create lock directory: %w; choose another directory with [device] lock_dir=", err)
 	}
 	for _, dir := range []string{filepath.Dir(cfg.Dir), cfg.Dir} {
 		var st unix.Stat_t
@@ -323,7 +323,7 @@ func openDirByPath(path string) (fd int, err error) {
 // checkName returns an error unless name is valid as a single path element.
 func checkName(name string) error {
 	if name == "" || name == "." || name == ".." || len(name) > 255 || strings.ContainsAny(name, "/\x00") {
-		return fmt.Errorf("lock of %q: not a name of a directory", name)
+		return fmt.Errorf("lock of %q: not a valid directory name", name)
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ function DisconnectedBanner() {
   if (state.connection !== 'lost') return null;
   const others = state.nodes.filter((n) => n.id !== state.cluster.self && isServing(n) && n.port);
   return html`<div class="note bad" role="alert"><p><b>${nick(state.cluster.self)
-    || 'The node'} does not answer.</b> The page shows the state of <${Since}
+    || 'The node'} does not respond.</b> The page shows the state of <${Since}
       t=${state.lastContact / 1000 + state.skew} /> ago.</p>
     ${others.length > 0
       && html`<p>Continue on another node: ${others.map((n) =>

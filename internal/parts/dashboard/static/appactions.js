@@ -72,7 +72,7 @@ function describeRollback(d, to) {
   }
   const target = `version ${to.number} (deployed ${formatTime(to.since)})`;
   return [
-    rollout.state === 'back' && `Version ${rollout.number} is already withdrawn.`,
+    rollout.state === 'back' && `Version ${rollout.number} is already rolled back.`,
     rollout.state === 'done' && `The roll-out of version ${rollout.number} has ended.`,
     current ? `Version ${current.number} is replaced by ${target} on all its nodes.` : `The nodes change to ${target}.`,
     'The programs restart. If they fail, the nodes return to the version in use. Migrations are not undone.',

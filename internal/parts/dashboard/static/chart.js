@@ -44,7 +44,7 @@ export function ticks(max) {
 
 const markStyles = {
   deploy: { colour: 'busy', width: 2, dash: [] },
-  'withdrawn deploy': { colour: 'bad', width: 2, dash: [2, 3] },
+  'failed deploy': { colour: 'bad', width: 2, dash: [2, 3] },
   restart: { colour: 'warn', width: 1, dash: [3, 3] },
   limit: { colour: 'bad', width: 1.5, dash: [6, 4] },
 };

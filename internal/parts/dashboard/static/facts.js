@@ -21,11 +21,11 @@ export const stateStyle = (word) => stateStyles[word] || ['half', 'busy'];
 
 export const meanings = {
   RUNNING: 'It is up', STARTING: 'It has been started and has not been up for startsecs yet',
-  BACKOFF: 'It ended too early and will be started again', STOPPING: 'It has been told to stop',
+  BACKOFF: 'It ended too early and will be started again', STOPPING: 'It has been asked to stop',
   STOPPED: 'It was stopped, or never started',
   EXITED: 'It has ended by itself', FATAL: 'It could not be started', UNKNOWN: 'The daemon has lost track of it',
   FLAPPING: 'The daemon has restarted it three times within ten minutes',
-  UNHEALTHY: 'It is up and does not answer its alive_check',
+  UNHEALTHY: 'It is up and fails its alive_check',
   SCHEDULED: 'It is a job that waits for its next run',
   BLOCKED: 'It is an exclusive job, and cannot run without a majority',
 };
@@ -33,8 +33,8 @@ export const meanings = {
 export const processStates = ['FATAL', 'UNKNOWN', 'FLAPPING', 'UNHEALTHY', 'BACKOFF', 'STARTING', 'STOPPING', 'RUNNING',
   'BLOCKED', 'SCHEDULED', 'EXITED', 'STOPPED'];
 export const strategies = {
-  CONFIG: 'the first node of the rules that has room', LESS_LOADED: 'the node with the lowest load',
-  MOST_LOADED: 'the node with the highest load that has room', LOCAL: 'the node that serves this page',
+  CONFIG: 'the first node of the rules that has capacity', LESS_LOADED: 'the node with the lowest load',
+  MOST_LOADED: 'the node with the highest load that has capacity', LOCAL: 'the node that serves this page',
   LESS_LOADED_NODE: 'as LESS_LOADED, on the machine with the lowest load',
   MOST_LOADED_NODE: 'as MOST_LOADED, on the machine with the highest load',
 };

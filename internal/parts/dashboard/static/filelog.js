@@ -10,7 +10,7 @@ import { maxLines, retryInterval, typingDelay } from './pane.js';
 const pageBytes = 128 << 10, contextBytes = 32 << 10;
 
 const rotationMark = (channel, file, at) =>
-  ({ key: `${file}/${at}/anew`, channel, text: 'The log has begun anew', mark: true });
+  ({ key: `${file}/${at}/anew`, channel, text: 'The log was cleared or rotated', mark: true });
 
 /** splitChunk returns the lines of a chunk. The last is unterminated and may be empty. @param {Doc.LogChunk} c */
 const splitChunk = (c) => c.text.split('\n').map((text, i) =>

@@ -5,7 +5,7 @@ import { mainCopy } from './facts.js';
 import { useLive } from './live.js';
 import { useActivity } from './activity.js';
 
-/** @typedef {{ time: number, kind: 'deploy' | 'withdrawn deploy' | 'restart', label?: string }} Mark */
+/** @typedef {{ time: number, kind: 'deploy' | 'failed deploy' | 'restart', label?: string }} Mark */
 
 /**
  * useMarks returns the deploys and restarts that concern some processes. The record of a set or a release names no

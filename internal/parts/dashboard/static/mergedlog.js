@@ -90,10 +90,10 @@ class MergedLog {
       try {
         await this.receive(follow, signal);
         if (!follow || signal.aborted) return;
-        this.error = 'The node has ended the logs. The page tries again.';
+        this.error = 'The node has closed the log stream. The page tries again.';
       } catch (e) {
         if (signal.aborted) return;
-        this.error = e.isFinal ? e.message : 'The node does not answer. The page tries again.';
+        this.error = e.isFinal ? e.message : 'The node does not respond. The page tries again.';
         if (e.isFinal) this.stop();
       }
       this.scroll.draw();

@@ -94,7 +94,7 @@ export function apiURL(name, query = {}) {
 // readResponse returns the JSON body of a response, or throws an error with the daemon's message.
 async function readResponse(request) {
   let r;
-  try { r = await request; } catch { throw new Error('The node does not answer'); }
+  try { r = await request; } catch { throw new Error('The node does not respond'); }
   if (r.status === 204) return null;
   const body = await r.json().catch(() => ({}));
   if (!r.ok) {

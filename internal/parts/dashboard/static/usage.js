@@ -228,7 +228,7 @@ export function HostHistory({ id, query }) {
 
 /** @param {{ usage: Doc.Usage, marks: import('./marks.js').Mark[] }} props */
 function HostCharts({ usage: { host, from, step }, marks }) {
-  if (!host) return html`<${Empty}>This node runs an earlier release, which does not record its host.<//>`;
+  if (!host) return html`<${Empty}>This node runs an earlier release, which records no host usage.<//>`;
   if (!known(host.memory).length) {
     return html`<${Empty}>There are no measurements in this period. The daemon measures its host once a minute.<//>`;
   }

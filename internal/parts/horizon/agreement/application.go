@@ -188,7 +188,7 @@ func (h *History) handleStopping(app *application, m *member) {
 func (h *History) stopReason(app *application, stopCause cause, found bool) cause {
 	switch {
 	case !found && h.stopping:
-		return cause{reason: UserRequested, text: "the daemon ends"}
+		return cause{reason: UserRequested, text: "the daemon is shutting down"}
 	case !found:
 		return cause{reason: UserRequested}
 	case stopCause.earlyReason != 0 && app.agreement != nil && app.agreement.Finalized == 0:

@@ -66,7 +66,7 @@ func openStore(cfg Config) (s *store, agreements []*agent.Agreement, instances [
 	s.timer = time.AfterFunc(time.Hour, func() { _ = s.flush() })
 	s.timer.Stop()
 	if d := s.file.Damage; d != nil {
-		s.log.Error("agreement history was damaged: a new one is begun", "kept", d.MovedTo, "error", d.Cause)
+		s.log.Error("agreement history was damaged: starting a new file", "kept", d.MovedTo, "error", d.Cause)
 		cfg.Log.Append(eventlog.Record{
 			Severity: eventlog.Error,
 			Code:     eventlog.CodeDatabaseError,

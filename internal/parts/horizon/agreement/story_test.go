@@ -48,7 +48,7 @@ func TestStories(t *testing.T) {
 			lines: []string{"order web:a request; start web:a; wait 1s; up web:a",
 				"ending; stop web:a; exit web:a 0"},
 			records:    reached + " container_running cancel_agreement container_stopped agreement_canceled",
-			agreements: []string{"web [a] n2 start_application: 0 0 0 1 1; 1 1 1: 105 user requested: the daemon ends"},
+			agreements: []string{"web [a] n2 start_application: 0 0 0 1 1; 1 1 1: 105 user requested: the daemon is shutting down"},
 		},
 		{
 			name: "suspended",

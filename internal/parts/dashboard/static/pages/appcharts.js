@@ -63,7 +63,7 @@ function deployMarks(events, versions) {
   const waiting = versions.toSorted((a, b) => a.since - b.since || a.number - b.number);
   return events.map(({ time }) => {
     const v = waiting[0]?.since <= time ? waiting.shift() : undefined;
-    return { time, kind: v?.failure ? 'withdrawn deploy' : 'deploy', label: v && `v${v.number}` };
+    return { time, kind: v?.failure ? 'failed deploy' : 'deploy', label: v && `v${v.number}` };
   });
 }
 

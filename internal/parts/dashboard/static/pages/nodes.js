@@ -229,7 +229,7 @@ function NodeProcesses({ n, away: downReason }) {
           <${WhyButton} name=${p.name} word=${`${copyDisplayState(c)} on ${n.nick}`} colour=${(copyStyle(c)
             || stateStyle(copyDisplayState(c)))[1]} /></td><td class="n">${c.pid || ''}</td>
           <td><${Since} t=${isUp(c.state) ? c.started : 0} /></td>
-          <td>${[c.error, c.how, c.restarts > 0 && `restarted by itself ${plural(c.restarts, 'time')}`,
+          <td>${[c.error, c.how, c.restarts > 0 && `restarted automatically ${plural(c.restarts, 'time')}`,
             c.disabled && 'disabled', p.conflict && isUp(c.state) && 'conflict'].filter(Boolean).join(', ')}</td>
           <td class="tools"><${ActionButtons} p=${p} id=${n.id} bare /></td></tr>`;
       })])}<//>`;

@@ -53,7 +53,7 @@ function Row({ a, programs, d }) {
   const tallies = [...programs.map(tallyReplicas), ...[...plain].map(([name, all]) => tallyProcesses(a, name, all))];
   return html`<li><div class="subject"><b><${AppLink} name=${a.name} /></b>
       ${d?.current && html`<small>version ${d.current.number}${d.name !== a.name && ` of ${d.name}`}</small>`}
-      ${d?.rollout.state === 'back' && html`<small class="warn">version ${d.rollout.number} withdrawn</small>`}</div>
+      ${d?.rollout.state === 'back' && html`<small class="warn">version ${d.rollout.number} rolled back</small>`}</div>
     <div class="tallies">${tallies.slice(0, maxPrograms).map((t) =>
       html`<span class="tally"><span class="cut">${t.name}</span> <${Count} ...${t} /></span>`)}
       ${tallies.length > maxPrograms && html`<small>and ${tallies.length - maxPrograms} more</small>`}</div></li>`;

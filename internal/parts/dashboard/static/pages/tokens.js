@@ -89,7 +89,7 @@ export function TokensPage() {
   const revoke = async (name) => {
     const confirmed = await showDialog({
       title: `Revoke the token ${name}?`,
-      say: ['The node refuses all clients that use it, and closes their streams. Its join tokens end too.'],
+      say: ['The node refuses all clients that use it, and closes their streams. Its join tokens are revoked too.'],
       danger: true,
       verb: 'Revoke',
     });
