@@ -25,9 +25,7 @@ as login, top, history, crashes, plan and upgrade.
 func (t commandTable) dailyOverview() string {
 	daily := topic{title: "Daily use"}
 	for _, name := range dailyCommands {
-		if cmd := t.find(name); cmd != nil {
-			daily.commands = append(daily.commands, *cmd)
-		}
+		daily.commands = append(daily.commands, *t.find(name))
 	}
 	return commandTable{daily}.overview()
 }

@@ -86,10 +86,11 @@ func (p Page) appSummary(app App) {
 	p.Table(gap, append(services, jobs...))
 	for _, program := range app.Programs {
 		for _, d := range program.Domains {
+			line := d.URLWithPort()
 			if d.Problem != "" {
-				d.URL += " (" + d.Problem + ")"
+				line += " (" + d.Problem + ")"
 			}
-			p.Text(gap, d.URL)
+			p.Text(gap, line)
 		}
 		if program.Traffic.Summary != "" {
 			p.Text(gap+gap, program.Traffic.Summary)
