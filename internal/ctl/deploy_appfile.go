@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/archive"
@@ -147,6 +148,8 @@ var appFilePosition = sync.OnceValue(func() *regexp.Regexp {
 })
 
 func (a *appFile) relocateText(text string) string {
+	// Supervisor's messages name the file again after the position.
+	text = strings.ReplaceAll(text, " (file: "+ini.Repr(a.Name+"/"+config.AppFile)+")", "")
 	return appFilePosition().ReplaceAllStringFunc(text, func(position string) string {
 		match := appFilePosition().FindStringSubmatch(position)
 		line, err := strconv.Atoi(match[2])

@@ -29,6 +29,7 @@ before=$(live)
 overlay startsecs=soon
 must '1|2' stage
 grep -q 'staging.conf:3' <<<"$said" || wrong "the error does not name the overlay's line: $said"
+! grep -q staging/supvisors.conf <<<"$said" || wrong "the error names the merged file: $said"
 overlay environment=STEP=1 colour=red
 must 0 stage
 grep -q 'staging.conf:4' <<<"$said" || wrong "the warning does not name the overlay's line: $said"
