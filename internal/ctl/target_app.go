@@ -61,10 +61,11 @@ func (c *control) leaveAppContext() {
 // namedApps returns the parts of the arguments that may be names of apps.
 func (in *invocation) namedApps() (apps []string) {
 	words := in.names
+	parent, _, isSubcommand := strings.Cut(in.name, " ")
 	switch {
 	case in.name == "deploy" && !in.isSet("back") && !in.isSet("follow"):
 		return nil
-	case in.name == "deploy", in.name == "run", strings.HasPrefix(in.name, "secret "):
+	case in.name == "deploy", in.name == "run", isSubcommand && parent == "secret":
 		words = words[:min(1, len(words))]
 	case in.defaultScope() == scopeDaemon:
 		return nil
