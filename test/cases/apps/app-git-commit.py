@@ -43,7 +43,6 @@ first = commit("Add <€>\x1b & more") + ' "Add <€> & more"'
 host.must(deploy)
 await_output("apps", f"version 1 (commit {first})")
 await_output("releases", f"in use on supervisor  (commit {first})")
-wait(lambda: first in events.read_text(errors="replace"), "the commit in the notification of a deploy")
 
 second = commit("Change nothing")
 if "nothing would change" not in host.must(deploy + " --plan"):
@@ -53,6 +52,7 @@ await_output("apps", f'version 2 (commit {second} "Change nothing")')
 
 if host.ctl(app("code", WEB, "prepare=false")).status != 1:
     wrong("the broken version has not failed")
+wait(lambda: first in events.read_text(errors="replace"), "the commit in the notification of a deploy")
 wait(lambda: f"{second}-dirty" in problems.read_text(errors="replace"), "the commit in the notification of a failure")
 
 host.must("rollback shop 1 --soak 0")
