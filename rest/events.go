@@ -338,7 +338,7 @@ func newFilter(q url.Values) (*filter, error) {
 	for _, word := range list("type") {
 		aliased, isAlias := typeAliases[word]
 		if !isAlias && !slices.Contains(eventTypes, word) {
-			return nil, fmt.Errorf("INCORRECT_PARAMETERS: type: %s is none of %s, state, statistics, all", word,
+			return nil, fmt.Errorf("INCORRECT_PARAMETERS: type: %s is not one of %s, state, statistics, all", word,
 				strings.Join(eventTypes, ", "))
 		}
 		f.types = append(append(f.types, word), aliased...)

@@ -117,16 +117,16 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		escaped = g.cfg.Prefix + escaped
 		w.Header().Set("Location", escaped)
-		g.writeError(w, http.StatusPermanentRedirect, "the path is "+escaped)
+		g.writeError(w, http.StatusPermanentRedirect, "redirecting to "+escaped)
 		return
 	}
 	if g.reader.Refuses(r) {
-		g.writeError(w, http.StatusForbidden, "a page of another site must not do this")
+		g.writeError(w, http.StatusForbidden, "requests from a page of another site are not allowed")
 		return
 	}
 	router, err := g.router()
 	if err != nil {
-		g.cfg.Log.Error("there is no REST", "error", err)
+		g.cfg.Log.Error("cannot set up the routes of the REST API", "error", err)
 		g.writeError(w, http.StatusInternalServerError, err.Error())
 		return
 	}
@@ -134,7 +134,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (g *Gateway) notFound(w http.ResponseWriter, r *http.Request) {
-	g.writeError(w, http.StatusNotFound, "there is no "+r.URL.EscapedPath())
+	g.writeError(w, http.StatusNotFound, "unknown path "+r.URL.EscapedPath())
 }
 
 // requireVerb restricts h to one HTTP method, where GET also allows HEAD. It answers OPTIONS with the allowed

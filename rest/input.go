@@ -98,7 +98,7 @@ func parseSegment(p *rpc.Param, text string) (any, error) {
 		if slices.Contains(p.Values, text) {
 			return text, nil
 		}
-		return nil, fmt.Errorf("%s is none of %s", text, strings.Join(p.Values, ", "))
+		return nil, fmt.Errorf("%s is not one of %s", text, strings.Join(p.Values, ", "))
 	}
 	switch word := p.TypeWord(); word {
 	case "int":

@@ -50,7 +50,7 @@ func (g *Gateway) writeCallError(w http.ResponseWriter, name string, err error) 
 	if _, known := g.cfg.Table.Lookup(name); known && fault.Code == rpc.UnknownMethod {
 		w.Header().Set(headerFault, rpc.FaultName(fault.Code))
 		g.writeJSON(w, http.StatusNotImplemented, failure{
-			Message: "UNKNOWN_METHOD: the daemon has no " + name,
+			Message: "UNKNOWN_METHOD: the daemon has no method " + name,
 			Code:    fault.Code,
 		})
 		return

@@ -73,7 +73,8 @@ func (b *budget) tryReserve(n int64) (ok bool, freed <-chan struct{}) {
 // available.
 func (b *budget) reserve(ctx context.Context, n int64) error {
 	if n > maxReservedForLarge {
-		return NewFault(Busy, fmt.Sprintf("this takes %s of memory, and one request may take %s: ask for less at once",
+		return NewFault(Busy, fmt.Sprintf("the request needs %s of memory, but the limit for one request is %s: "+
+			"request less data at once",
 			formatSize(n), formatSize(maxReservedForLarge)))
 	}
 	ok, freed := b.tryReserve(n)
@@ -90,7 +91,7 @@ func (b *budget) reserve(ctx context.Context, n int64) error {
 			return ctx.Err()
 		case <-timeout.C:
 			return NewFault(Busy,
-				fmt.Sprintf("the requests in progress hold the %s of memory that they may: try again later",
+				fmt.Sprintf("the requests in progress have reached the memory limit of %s: try again later",
 					formatSize(maxReserved)))
 		}
 	}

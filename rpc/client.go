@@ -145,7 +145,7 @@ func splitURL(text string) (address *url.URL, socket string, err error) {
 		return nil, "", errors.New("is malformed") // The parser's error would reveal the password.
 	}
 	if (address.Scheme != "http" && address.Scheme != "https") || address.Host == "" {
-		return nil, "", fmt.Errorf("%s is none of http://host, https://host, unix:///path", address.Redacted())
+		return nil, "", fmt.Errorf("%s must have the form http://host, https://host or unix:///path", address.Redacted())
 	}
 	if address.Path == "" || address.Path == "/" {
 		address.Path = Path
@@ -220,7 +220,7 @@ func (c *Client) post(ctx context.Context, body []byte) ([]byte, error) {
 		return nil, err
 	}
 	if int64(reply.Len()) > c.config.MaxReply {
-		return nil, fmt.Errorf("%w: %s are the most", ErrReplyTooLarge, formatSize(c.config.MaxReply))
+		return nil, fmt.Errorf("%w: the limit is %s", ErrReplyTooLarge, formatSize(c.config.MaxReply))
 	}
 	return reply.Bytes(), nil
 }

@@ -132,7 +132,7 @@ func (e encoder) appendReflect(b []byte, v reflect.Value, depth int) ([]byte, er
 		return appendBool(b, v.Bool()), nil
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64, reflect.Uintptr:
 		if v.Uint() > math.MaxInt64 {
-			return nil, fmt.Errorf("encode %d: beyond 64 bit", v.Uint())
+			return nil, fmt.Errorf("encode %d: the number does not fit in 64 bits", v.Uint())
 		}
 		return appendInt(b, int64(v.Uint())), nil
 	case reflect.Float32, reflect.Float64:

@@ -175,7 +175,7 @@ func (h *Handler) readBody(w http.ResponseWriter, r *http.Request) (body []byte,
 		}
 	}
 	if err == nil && max(r.ContentLength, int64(len(body))) > limit {
-		err = NewFault(IncorrectParameters, "the call is too large, "+formatSize(limit)+" are the most")
+		err = NewFault(IncorrectParameters, "the call is too large: the limit is "+formatSize(limit))
 	}
 	_, isFault := errors.AsType[*Fault](err)
 	switch {

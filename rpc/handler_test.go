@@ -150,11 +150,11 @@ func TestHandlerRefuses(t *testing.T) {
 func TestHandlerNamesLimits(t *testing.T) {
 	deep := strings.Repeat("<value><array><data>", maxDepth+1) + strings.Repeat("</data></array></value>", maxDepth+1)
 	for body, want := range map[string]string{
-		strings.Repeat("x", 1<<20+1): "INCORRECT_PARAMETERS: the call is too large, 1 MiB are the most",
+		strings.Repeat("x", 1<<20+1): "INCORRECT_PARAMETERS: the call is too large: the limit is 1 MiB",
 		"<methodCall><methodName>test.echo</methodName><params><param>" + deep +
 			"</param></params></methodCall>": "INCORRECT_PARAMETERS: values are nested deeper than 100",
 		string(mustCall(t, "system.multicall",
-			make([]bool, maxCalls+1))): "INCORRECT_PARAMETERS: one system.multicall may have 10000 calls",
+			make([]bool, maxCalls+1))): "INCORRECT_PARAMETERS: one system.multicall can have at most 10000 calls",
 	} {
 		w := post(&Handler{Table: testTable(t), MaxBody: 1 << 20}, []byte(body))
 		_, err := DecodeReply(w.Body.Bytes())
@@ -216,7 +216,7 @@ func TestHandlerTakesChunks(t *testing.T) {
 	for _, c := range []struct {
 		padding string
 		want    string
-	}{{"", "<int>4711</int>"}, {strings.Repeat(" ", 1000), "1000 bytes are the most"}} {
+	}{{"", "<int>4711</int>"}, {strings.Repeat(" ", 1000), "the limit is 1000 bytes"}} {
 		fmt.Fprintf(conn, "POST /RPC2 HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s%s\r\n0\r\n\r\n",
 			len(body)+len(c.padding), body, c.padding)
 		response, err := http.ReadResponse(reader, nil)
@@ -237,7 +237,7 @@ func TestHandlerOverHTTP2(t *testing.T) {
 	t.Cleanup(server.Close)
 	for padding, want := range map[string]string{
 		"":                        "<int>4711</int>",
-		strings.Repeat(" ", 1000): "1000 bytes are the most",
+		strings.Repeat(" ", 1000): "the limit is 1000 bytes",
 	} {
 		body := io.MultiReader(bytes.NewReader(mustCall(t, "test.getPID")), strings.NewReader(padding))
 		response, err := server.Client().Post(server.URL, "text/xml", body)

@@ -101,7 +101,7 @@ func WithAccess(ctx context.Context, limit Access) context.Context {
 // not limited by [WithAccess] permits everything.
 func Permit(ctx context.Context, need Access) *Fault {
 	if limit, limited := ctx.Value(accessKey{}).(Access); limited && limit < need {
-		return NewFault(Forbidden, "this user may only "+limit.Role()+", it takes the role "+need.Role())
+		return NewFault(Forbidden, "this user may only "+limit.Role()+", but the request requires the role "+need.Role())
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func ParseJSON(data []byte) (any, error) {
 		return nil, err
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return nil, errors.New("something follows the value")
+		return nil, errors.New("unexpected data after the value")
 	}
 	return value, nil
 }
@@ -74,7 +74,7 @@ func decodeJSONValue(d *json.Decoder, depth int) (any, error) {
 		_, err := d.Token()
 		return members, err
 	case nil:
-		return nil, errors.New("null has no meaning here")
+		return nil, errors.New("null is not allowed here")
 	}
 	return token, nil
 }

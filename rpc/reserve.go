@@ -35,7 +35,8 @@ func (t *Table) collectResults(ctx context.Context, all lazyResults) (_ any, err
 			err = t.Reserve(ctx, maxResults-t.budget.takePrepaid(ctx))
 		}
 		if size > maxResults {
-			err = NewFault(Busy, fmt.Sprintf("the results of one %s may take %s: make fewer calls at once", multicall,
+			err = NewFault(Busy, fmt.Sprintf("the results of one %s are limited to %s: make fewer calls at once",
+				multicall,
 				formatSize(maxResults)))
 		}
 		if err == nil {

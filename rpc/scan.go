@@ -323,7 +323,7 @@ func (s *scanner) expectEnd() error {
 		return err
 	}
 	if s.pos < len(s.buf) {
-		return s.syntaxError("text behind the document")
+		return s.syntaxError("text after the document")
 	}
 	return nil
 }

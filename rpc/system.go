@@ -98,7 +98,7 @@ func (m *Method) Signature() []string {
 // half done.
 func (t *Table) multicall(ctx context.Context, calls []any) (any, error) {
 	if len(calls) > maxCalls {
-		return nil, NewFault(IncorrectParameters, fmt.Sprintf("one %s may have %d calls", multicall, maxCalls))
+		return nil, NewFault(IncorrectParameters, fmt.Sprintf("one %s can have at most %d calls", multicall, maxCalls))
 	}
 	return lazyResults(func(yield func(any) bool) {
 		wanted := true
@@ -119,7 +119,7 @@ func (t *Table) multicall(ctx context.Context, calls []any) (any, error) {
 func (t *Table) callOne(ctx context.Context, call any, wanted bool) (any, error) {
 	members, ok := call.(Map)
 	if !ok {
-		return nil, NewFault(IncorrectParameters, "a call is a struct")
+		return nil, NewFault(IncorrectParameters, "each call must be a struct")
 	}
 	name, _ := members.Get("methodName")
 	if name == nil {

@@ -192,7 +192,7 @@ const ResumeTrailer = "Supvisors-Resume"
 
 // ErrTryAgain is the cause with which a server cancels the contexts of its calls when it hands over to a
 // successor. The [Handler] then asks the clients to retry, with status 503 and a Retry-After header.
-var ErrTryAgain = errors.New("the server changes, ask again")
+var ErrTryAgain = errors.New("the daemon is being upgraded: retry the request")
 
 // Whole returns a context for a change that has several steps and must not stop halfway. The context survives
 // the cancellation of ctx, as when the client disconnects, unless the cause is [ErrTryAgain].

@@ -24,7 +24,7 @@ func (l *loader) checkAliases() {
 	for i, a := range l.set.aliases {
 		for _, earlier := range l.set.aliases[:i+1] {
 			if slices.Contains(a.names, earlier.name) {
-				l.addWarning(a.element, "the alias %s has to be defined after this one to be replaced here",
+				l.addWarning(a.element, "the alias %s is not expanded here: define it after the alias that uses it",
 					earlier.name)
 			}
 		}
@@ -48,11 +48,12 @@ func (l *loader) checkApplication(a *application) {
 		chain := l.set.modelChain(p)
 		if slices.ContainsFunc(chain, func(m *program) bool { return m.invalid }) && !a.invalid {
 			a.invalid = l.isolateErrors("the application is not managed", func() {
-				l.addError(p.element, "the model %s is wrong", p.reference)
+				l.addError(p.element, "the model %s has errors", p.reference)
 			})
 		}
 		if last := chain[len(chain)-1]; len(chain) == maxReferences && l.set.models[last.reference] != nil {
-			l.addWarning(p.element, "the model %s is not read: references end after %d models", last.reference,
+			l.addWarning(p.element, "the model %s is ignored: a chain of references can have at most %d models",
+				last.reference,
 				maxReferences-1)
 		}
 		if p.isUnreachable() {

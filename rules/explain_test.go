@@ -144,7 +144,7 @@ func TestUnused(t *testing.T) {
 	const (
 		z = `r.xml:17:3: warning: /root/application[@name="app"]/programs/program[@pattern="z"]: the pattern matches no process of the group here`
 		q = `r.xml:15:3: warning: /root/application[@name="app"]/programs/program[@name="q"]: no process of the group is called q here`
-		p = `r.xml:16:3: warning: /root/application[@name="app"]/programs/program[@pattern="p"]: other elements apply to all that the pattern matches here`
+		p = `r.xml:16:3: warning: /root/application[@name="app"]/programs/program[@pattern="p"]: other elements take precedence for every name that the pattern matches here`
 		x = `r.xml:19:1: warning: /root/application[@pattern="x"]: the pattern matches no group here`
 		y = `r.xml:20:1: warning: /root/application[@name="y"]: no group is called y here`
 		a = `r.xml:8:1: warning: /root/application[@name="app"]: no group is called app here`
@@ -185,8 +185,8 @@ func TestUnknownNames(t *testing.T) {
 		return func(name string) bool { return slices.Contains(names, name) }
 	}
 	const (
-		n9 = `r.xml:2:1: warning: /root/alias[@name="both"]: n9 is no alias, and no node or stereotype that is known here`
-		n7 = `r.xml:19:26: warning: /root/application[@pattern="x"]/identifiers: n7 is no alias, and no node or stereotype that is known here`
+		n9 = `r.xml:2:1: warning: /root/alias[@name="both"]: n9 is not a known alias, node or stereotype`
+		n7 = `r.xml:19:26: warning: /root/application[@pattern="x"]/identifiers: n7 is not a known alias, node or stereotype`
 	)
 	if got := texts(set.UnknownNames(known("n1", "n7", "n9"))); got != nil {
 		t.Errorf("%q", got)

@@ -94,7 +94,7 @@ func (j junction) eval(names []string, up func(string) bool) ([]bool, error) {
 		if err != nil {
 			return nil, err
 		}
-		value, err := singleValue(values, "an operand of and, or")
+		value, err := singleValue(values, "an operand of 'and' or 'or'")
 		if err != nil {
 			return nil, err
 		}
@@ -112,7 +112,7 @@ func (n negation) eval(names []string, up func(string) bool) ([]bool, error) {
 	if err != nil {
 		return nil, err
 	}
-	value, err := singleValue(values, "the operand of not")
+	value, err := singleValue(values, "the operand of 'not'")
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func (n negation) eval(names []string, up func(string) bool) ([]bool, error) {
 
 func singleValue(values []bool, what string) (bool, error) {
 	if len(values) != 1 {
-		return false, fmt.Errorf("%s matches %d processes, any() or all() is missing", what, len(values))
+		return false, fmt.Errorf("%s matches %d processes: wrap it in any() or all()", what, len(values))
 	}
 	return values[0], nil
 }

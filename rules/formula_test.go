@@ -73,9 +73,9 @@ func TestFormulaEvalErrors(t *testing.T) {
 		{`'web' or 'nobody'`, `"nobody" matches no process`},
 		{`'we'`, `"we" matches no process`},
 		{`any('nobody.*')`, `"nobody.*" matches no process`},
-		{`'disk_.'`, "the formula matches 2 processes, any() or all() is missing"},
-		{`not 'movie_.'`, "the operand of not matches 2 processes, any() or all() is missing"},
-		{`'LOG' and '.*'`, "an operand of and, or matches 11 processes, any() or all() is missing"},
+		{`'disk_.'`, "the formula matches 2 processes: wrap it in any() or all()"},
+		{`not 'movie_.'`, "the operand of 'not' matches 2 processes: wrap it in any() or all()"},
+		{`'LOG' and '.*'`, "an operand of 'and' or 'or' matches 11 processes: wrap it in any() or all()"},
 	}
 	for _, tt := range tests {
 		got, err := evalFormula(t, tt.text)
@@ -105,11 +105,11 @@ func TestFormulaAlternative(t *testing.T) {
 }
 
 func TestParseFormulaErrors(t *testing.T) {
-	const operand = "expected a name between quotes, any, all, not or ("
+	const operand = "expected a quoted name, 'any', 'all', 'not' or '('"
 	tests := []struct{ text, want string }{
 		{"", "column 1: unexpected end, " + operand},
 		{"   ", "column 4: unexpected end, " + operand},
-		{"any('web(')", `column 5: "web(" is no regular expression: missing closing )`},
+		{"any('web(')", `column 5: "web(" is not a regular expression: missing closing )`},
 		{"any(", "column 5: unexpected end, " + operand},
 		{"any('x'", "column 4: ( is never closed"},
 		{"any 'x'", "column 5: unexpected string, expected ( after any"},
@@ -118,14 +118,14 @@ func TestParseFormulaErrors(t *testing.T) {
 		{"any('x', 'y')", `column 8: unexpected ",", expected )`},
 		{"none('x')", `column 1: unexpected "none", ` + operand},
 		{"web", `column 1: unexpected "web", ` + operand},
-		{"'x' 'y' z", `column 9: unexpected "z", expected and, or or the end`},
+		{"'x' 'y' z", `column 9: unexpected "z", expected 'and', 'or' or the end of the formula`},
 		{"'x' and", "column 8: unexpected end, " + operand},
 		{"'x' and or 'y'", `column 9: unexpected "or", ` + operand},
 		{"not", "column 4: unexpected end, " + operand},
-		{"'x')", `column 4: unexpected ")", expected and, or or the end`},
+		{"'x')", `column 4: unexpected ")", expected 'and', 'or' or the end of the formula`},
 		{"('x'", "column 1: ( is never closed"},
 		{"('x' 5)", `column 6: unexpected "5", expected )`},
-		{"'é' + 'y'", `column 5: unexpected "+", expected and, or or the end`},
+		{"'é' + 'y'", `column 5: unexpected "+", expected 'and', 'or' or the end of the formula`},
 		{"'x", "column 1: the string is never closed"},
 		{"'web' or \"x", "column 10: the string is never closed"},
 		{`'a\x4'`, `column 3: the escape \x is not complete`},
@@ -133,8 +133,8 @@ func TestParseFormulaErrors(t *testing.T) {
 		{`'\U00110000'`, `column 2: the escape \U is not complete`},
 		{`b'x'`, `column 1: unexpected "b", ` + operand},
 		{"1", `column 1: unexpected "1", ` + operand},
-		{"'x' == 'y'", `column 5: unexpected "=", expected and, or or the end`},
-		{"'x' # and 'y'\n 'z' 1", `column 20: unexpected "1", expected and, or or the end`},
+		{"'x' == 'y'", `column 5: unexpected "=", expected 'and', 'or' or the end of the formula`},
+		{"'x' # and 'y'\n 'z' 1", `column 20: unexpected "1", expected 'and', 'or' or the end of the formula`},
 	}
 	for _, tt := range tests {
 		_, err := ParseFormula(tt.text)

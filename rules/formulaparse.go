@@ -18,7 +18,7 @@ func ParseFormula(text string) (*Formula, error) {
 	p.next()
 	root, err := p.disjunction()
 	if err == nil && p.token.kind != tokenEnd {
-		err = p.unexpected("and, or or the end")
+		err = p.unexpected("'and', 'or' or the end of the formula")
 	}
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (p *formulaParser) primary() (expr, error) {
 		arg, err := p.parenthesis()
 		return call{all: t.text == "all", arg: arg}, err
 	}
-	return nil, p.unexpected("a name between quotes, any, all, not or (")
+	return nil, p.unexpected("a quoted name, 'any', 'all', 'not' or '('")
 }
 
 // parenthesis parses an expression in parentheses. The current token is the opening parenthesis.
@@ -135,7 +135,7 @@ func (p *formulaParser) operand() (expr, error) {
 	// prefix of the name.
 	pattern, err := CompilePattern(`\A(?:^` + text.String() + `$)`)
 	if err != nil {
-		return nil, p.errorAt(at, "%q is no regular expression: %w", text.String(), err)
+		return nil, p.errorAt(at, "%q is not a regular expression: %w", text.String(), err)
 	}
 	return operand{text: text.String(), pattern: pattern}, nil
 }

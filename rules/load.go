@@ -72,7 +72,7 @@ func (l *loader) read(file string, data []byte) {
 		return
 	}
 	if root.name != "root" || root.space != "" {
-		l.addError(root, "the root element is called root")
+		l.addError(root, "the root element must be <root>")
 		l.rejected = true
 		return
 	}
@@ -220,7 +220,7 @@ func (l *loader) readSelector(e *element) selector {
 	}
 	match, err := compileSelector(text)
 	if err != nil {
-		l.addError(e, "the pattern is no regular expression: %v", err)
+		l.addError(e, "the pattern is not a regular expression: %v", err)
 	}
 	k.pattern = text
 	k.match = match
@@ -251,7 +251,7 @@ func readField[T any](l *loader, e *element, fields []field[T], set []setting[T]
 
 func addNamed[E any](l *loader, named map[string]E, k *selector, e E) {
 	if _, taken := named[k.name]; taken {
-		l.addWarning(k.element, "the name is already used before: the first element is used")
+		l.addWarning(k.element, "the name is already in use: only the first element with this name applies")
 		return
 	}
 	named[k.name] = e
@@ -295,7 +295,7 @@ func (l *loader) checkAttributes(e *element, allowed ...string) {
 
 func (l *loader) checkNoText(e *element) {
 	if strings.TrimSpace(e.text.String()) != "" {
-		l.addError(e, "text between the elements")
+		l.addError(e, "text is not allowed between elements")
 	}
 }
 

@@ -61,9 +61,9 @@ func TestParseErrors(t *testing.T) {
 			[]string{"r.xml:2:4: malformed XML: invalid character entity &x;"}},
 		{"encoding", lines("<?xml version='1.0' encoding='EBCDIC'?><root/>"),
 			[]string{`r.xml:1:1: malformed XML: xml: opening charset "EBCDIC": encoding "EBCDIC" is not supported: save the file as UTF-8 and declare that`}},
-		{"root", lines("<rules/>"), []string{"r.xml:1:1: /rules: the root element is called root"}},
+		{"root", lines("<rules/>"), []string{"r.xml:1:1: /rules: the root element must be <root>"}},
 		{"namespace of the root", lines("<root xmlns='urn:x'/>"),
-			[]string{"r.xml:1:1: /root: the root element is called root"}},
+			[]string{"r.xml:1:1: /root: the root element must be <root>"}},
 		{"unknown element", lines("<root>", "", `  <program name="p"/>`, "</root>"),
 			[]string{`r.xml:3:3: /root/program[@name="p"]: unknown element, expected alias, model or application`}},
 		{"unknown element in a namespace", lines("<root>", "<x:alias xmlns:x='u' name='a'>n1</x:alias></root>"),
@@ -87,9 +87,9 @@ func TestParseErrors(t *testing.T) {
 				`r.xml:4:1: /root/application[@name="a"]/programs: unknown attribute n`,
 				`r.xml:5:1: /root/application[@name="a"]/identifiers: unknown attribute lang`}},
 		{"text", lines("<root>x", "<application name='a'>y", "<programs>z</programs></application></root>"),
-			[]string{"r.xml:1:1: /root: text between the elements",
-				`r.xml:2:1: /root/application[@name="a"]: text between the elements`,
-				`r.xml:3:1: /root/application[@name="a"]/programs: text between the elements`}},
+			[]string{"r.xml:1:1: /root: text is not allowed between elements",
+				`r.xml:2:1: /root/application[@name="a"]: text is not allowed between elements`,
+				`r.xml:3:1: /root/application[@name="a"]/programs: text is not allowed between elements`}},
 		{"elements in values", lines("<root><alias name='a'>", "<b/>n1</alias><model name='m'>",
 			"<reference><x/></reference>",
 			"<identifiers>n1<n2/></identifiers></model></root>"),
@@ -101,7 +101,7 @@ func TestParseErrors(t *testing.T) {
 			[]string{`r.xml:2:1: /root/model[@name="m"]/required: the element is given twice`,
 				`r.xml:4:1: /root/application[@name="a"]/programs: the element is given twice`}},
 		{"pattern", lines("<root>", "<application pattern='('/></root>"),
-			[]string{`r.xml:2:1: /root/application[@pattern="("]: the pattern is no regular expression: missing closing )`}},
+			[]string{`r.xml:2:1: /root/application[@pattern="("]: the pattern is not a regular expression: missing closing )`}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -145,7 +145,7 @@ func TestParseValues(t *testing.T) {
 		{"running_failure_strategy", " RESTART", `unknown running failure strategy " RESTART", expected one of ` +
 			"CONTINUE, RESTART_PROCESS, STOP_APPLICATION, RESTART_APPLICATION, SHUTDOWN, RESTART"},
 		{"running_failure_strategy", "SHUTDOWN", ""},
-		{"identifiers", "", "warning: an empty list stands for the default, the value is ignored"},
+		{"identifiers", "", "warning: an empty list stands for the default, so the value is ignored"},
 		{"identifiers", "n1,n2", ""},
 		{"reference", "nothing", ""}, // TestWarnings covers the warning for an unknown model.
 	}
@@ -173,9 +173,9 @@ func TestParseApplicationValues(t *testing.T) {
 		{"starting_strategy", "", `unknown starting strategy "", expected one of ` +
 			"CONFIG, LESS_LOADED, MOST_LOADED, LOCAL, LESS_LOADED_NODE, MOST_LOADED_NODE"},
 		{"operational_status", "any(",
-			"warning: column 5: unexpected end, expected a name between quotes, any, all, not or (" +
+			"warning: column 5: unexpected end, expected a quoted name, 'any', 'all', 'not' or '('" +
 				", the value is ignored"},
-		{"operational_status", "", "warning: an empty formula, the value is ignored"},
+		{"operational_status", "", "warning: the formula is empty, so the value is ignored"},
 		{"operational_status", "any('x')", ""},
 	}
 	for _, tt := range tests {
@@ -224,18 +224,18 @@ func TestWarnings(t *testing.T) {
 		`r.xml:9:1: warning: /root/model[@name="m3"]: replaces the model at r.xml:8:1`,
 		`r.xml:10:1: warning: /root/application: an application without a name or a pattern is never used`,
 		`r.xml:12:3: warning: /root/application[@name="a"]/programs/program: a program without a name or a pattern is never used`,
-		`r.xml:14:3: warning: /root/application[@name="a"]/programs/program[@name="p"]: the name is already used before: the first element is used`,
+		`r.xml:14:3: warning: /root/application[@name="a"]/programs/program[@name="p"]: the name is already in use: only the first element with this name applies`,
 		`r.xml:15:3: warning: /root/application[@name="a"]/programs/program[@name="q"]: replaces the same pattern at r.xml:14:3`,
-		`r.xml:18:1: warning: /root/application[@name="a"]: the name is already used before: the first element is used`,
-		`r.xml:19:1: warning: /root/application[@name="a"]: the name is already used before: the first element is used`,
+		`r.xml:18:1: warning: /root/application[@name="a"]: the name is already in use: only the first element with this name applies`,
+		`r.xml:19:1: warning: /root/application[@name="a"]: the name is already in use: only the first element with this name applies`,
 		`r.xml:20:1: warning: /root/application[@pattern="b"]: replaces the same pattern at r.xml:18:1`,
-		`r.xml:2:36: warning: /root/alias[@name="early"]: the alias late has to be defined after this one to be replaced here`,
+		`r.xml:2:36: warning: /root/alias[@name="early"]: the alias late is not expanded here: define it after the alias that uses it`,
 		`r.xml:8:1: warning: /root/model[@name="m3"]: the model gone does not exist`,
-		`r.xml:13:3: warning: /root/application[@name="a"]/programs/program[@name="p"]: the model m3 is not read: references end after 2 models`,
-		`r.xml:15:3: warning: /root/application[@name="a"]/programs/program[@name="q"]: # and @ need a program pattern: all identifiers are allowed`,
+		`r.xml:13:3: warning: /root/application[@name="a"]/programs/program[@name="p"]: the model m3 is ignored: a chain of references can have at most 2 models`,
+		`r.xml:15:3: warning: /root/application[@name="a"]/programs/program[@name="q"]: # and @ need a program pattern, so they are ignored and all nodes are allowed`,
 		`r.xml:15:3: warning: /root/application[@name="a"]/programs/program[@name="q"]: required needs a start_sequence: required is ignored`,
 		`r.xml:16:3: warning: /root/application[@name="a"]/programs/program[@pattern="r"]: # and @ exclude each other: # is ignored`,
-		`r.xml:21:1: warning: /root/application[@name="c"]: # needs an application name that ends with - or _ and a number above 0: no identifier is allowed`,
+		`r.xml:21:1: warning: /root/application[@name="c"]: # needs an application name that ends with - or _ and a number above 0: the application cannot start on any node`,
 	}
 	if got := texts(problems); !slices.Equal(got, want) {
 		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -350,7 +350,7 @@ func TestMistakeCostsOneApplication(t *testing.T) {
 		{`<model name="m"><required>2</required></model>`, "b",
 			`r.xml:1:158: /root/model[@name="m"]/required: "2" is not a boolean, expected true or false; the applications that refer to the model are not managed` + "\n" +
 
-				`r.xml:1:39: /root/application[@name="a"]/programs/program[@name="p"]: the model m is wrong; the application is not managed`},
+				`r.xml:1:39: /root/application[@name="a"]/programs/program[@name="p"]: the model m has errors; the application is not managed`},
 		{`<alias>x</alias>`, "a b", `r.xml:1:142: /root/alias: the attribute name is missing; the alias is not used`},
 		{`<aplication name="a"/>`, "a b",
 			`r.xml:1:142: /root/aplication[@name="a"]: unknown element, expected alias, model or application; the element is not used`},

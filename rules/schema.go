@@ -100,14 +100,14 @@ func parseBoolean(text string) (bool, error) {
 // after all files are read.
 func parseIdentifiers(text string) (Identifiers, error) {
 	if text == "" {
-		return Identifiers{}, fmt.Errorf("an empty list stands for the default, %w", errIgnored)
+		return Identifiers{}, fmt.Errorf("an empty list stands for the default, so %w", errIgnored)
 	}
 	return Identifiers{Names: splitNames(text)}, nil
 }
 
 func parseStatus(text string) (*Formula, error) {
 	if text == "" {
-		return nil, fmt.Errorf("an empty formula, %w", errIgnored)
+		return nil, fmt.Errorf("the formula is empty, so %w", errIgnored)
 	}
 	f, err := ParseFormula(text)
 	if err != nil {

@@ -181,7 +181,7 @@ func (s *Set) modelChain(elt *program) []*program {
 func (p *Program) normalize(byPattern bool) (changed []string) {
 	if (p.Identifiers.Hash || p.Identifiers.At) && !byPattern {
 		p.Identifiers = Identifiers{All: true}
-		changed = append(changed, "# and @ need a program pattern: all identifiers are allowed")
+		changed = append(changed, "# and @ need a program pattern, so they are ignored and all nodes are allowed")
 	}
 	if p.Identifiers.Hash && p.Identifiers.At {
 		p.Identifiers.Hash = false
@@ -222,11 +222,11 @@ func (a *Application) normalize(name string) {
 			a.StartSequence = 0
 			a.Identifiers = Identifiers{}
 			a.Warning = "# needs an application name that ends with - or _ and a number above 0: " +
-				"no identifier is allowed"
+				"the application cannot start on any node"
 		}
 	case at:
 		a.Identifiers = Identifiers{}
-		a.Warning = "@ is for programs, not for applications: no identifier is allowed"
+		a.Warning = "@ is for programs, not for applications: the application cannot start on any node"
 	}
 }
 

@@ -240,8 +240,8 @@ func TestIdentifiersSupersedeThoseOfTheModel(t *testing.T) {
 }
 
 func TestNumberedApplications(t *testing.T) {
-	const hash = "# needs an application name that ends with - or _ and a number above 0: no identifier is allowed"
-	const at = "@ is for programs, not for applications: no identifier is allowed"
+	const hash = "# needs an application name that ends with - or _ and a number above 0: the application cannot start on any node"
+	const at = "@ is for programs, not for applications: the application cannot start on any node"
 	tests := []struct {
 		name, identifiers string
 		want              Application

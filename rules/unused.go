@@ -95,7 +95,7 @@ func (k *selector) unusedWarning(what string, matched bool) unusedElement {
 	text := fmt.Sprintf("no %s is called %s here", what, k.name)
 	switch {
 	case matched:
-		text = "other elements apply to all that the pattern matches here"
+		text = "other elements take precedence for every name that the pattern matches here"
 	case k.name == "":
 		text = fmt.Sprintf("the pattern matches no %s here", what)
 	}
@@ -119,7 +119,7 @@ func (s *Set) UnknownNames(known func(name string) bool) []Problem {
 			if !ok(name) && !slices.Contains(seen, name) {
 				seen = append(seen, name)
 				found = append(found,
-					e.warning(fmt.Sprintf("%s is no alias, and no node or stereotype that is known here", name)))
+					e.warning(fmt.Sprintf("%s is not a known alias, node or stereotype", name)))
 			}
 		}
 	}

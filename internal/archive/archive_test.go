@@ -122,18 +122,18 @@ func TestRefused(t *testing.T) {
 		archive []byte
 		want    string
 	}{
-		"a path that leaves":            {zipOf("a", "../odd"), `"../odd": it leads out`},
+		"a path that leaves":            {zipOf("a", "../odd"), `"../odd": the path leads out`},
 		"a file written through a link": {tarOf("up->../..", "up/odd=1"), `"up/odd": `},
 		"a link that leaves by another": {tarOf("a=1", "d/here->..", "odd->d/here/.."),
-			`"odd" -> "d/here/..": it leads out`},
-		"a link to beside the top folder":  {tarOf("shop/odd->../other"), `"odd" -> "../other": it leads out`},
-		"a link that leaves once it fills": {tarOf("a=1", "odd->missing/../../x"), "it leads out"},
-		"a hard link to a link":            {tarOf("d/up->..", "odd=>d/up"), `"odd" -> "..": it leads out`},
+			`"odd" -> "d/here/..": the path leads out`},
+		"a link to beside the top folder":  {tarOf("shop/odd->../other"), `"odd" -> "../other": the path leads out`},
+		"a link that leaves once it fills": {tarOf("a=1", "odd->missing/../../x"), "the path leads out"},
+		"a hard link to a link":            {tarOf("d/up->..", "odd=>d/up"), `"odd" -> "..": the path leads out`},
 		"too much together": {tarOf("a="+strings.Repeat("x", 60), "b="+strings.Repeat("x", 60)),
 			ErrTooLarge.Error()},
-		"a wrong checksum": {wrongSum, "it is damaged"},
+		"a wrong checksum": {wrongSum, "the file is damaged"},
 		"nothing":          {nil, "it has no files"},
-		"xz":               {[]byte("\xfd7zXZ\x00"), "it is damaged"},
+		"xz":               {[]byte("\xfd7zXZ\x00"), "the file is damaged"},
 	} {
 		if got, err := unpack(t.Context(), t, c.archive); got != "" || err == nil ||
 			!strings.Contains(err.Error(), c.want) {

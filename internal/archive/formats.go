@@ -29,10 +29,11 @@ const blockSize = 512
 const supportedFormats = ".tar, .tar.gz, .tar.zst, .tar.xz, .tar.bz2 or .zip"
 
 func damagedError(err error) error {
-	return fmt.Errorf("it is damaged, or no %s: %w", supportedFormats, err)
+	return fmt.Errorf("the file is damaged, or is not in the format %s: %w", supportedFormats, err)
 }
 
-var errNoEndMarker = errors.New("it is cut off: the end of the tar archive is missing, so files may be missing too")
+var errNoEndMarker = errors.New("the file is truncated: the end of the tar archive is missing, " +
+	"so files may be missing too")
 
 // readEntries calls add for each entry of an archive. It detects the format from the first bytes.
 func readEntries(ctx context.Context, archive *os.File, add func(entry) error) error {

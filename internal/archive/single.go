@@ -54,7 +54,8 @@ func IsSingleFile(ctx context.Context, file *os.File, name string) (bool, error)
 
 	extension := extensionOf(name)
 	actual := compressionOf(file)
-	mismatch := fmt.Errorf("it is damaged, or no %s: check how it was made, or correct its name", extension)
+	mismatch := fmt.Errorf("the file is damaged, or is not in the format %s: check how it was made, "+
+		"or correct its name", extension)
 	expected, expectsTar := tarExtensions[extension]
 	switch {
 	case expectsTar && (actual != expected || !isTar(head)), extension == ".zip" && !isZip(file):
@@ -69,7 +70,7 @@ func IsSingleFile(ctx context.Context, file *os.File, name string) (bool, error)
 	case isZip(file):
 		return false, nil
 	case strings.HasPrefix(extension, ".tar."), extension == ".7z", extension == ".rar":
-		return false, fmt.Errorf("%s is not read: pack it as %s", extension, supportedFormats)
+		return false, fmt.Errorf("%s is not supported: pack the files as %s", extension, supportedFormats)
 	case slices.Contains([]compression{withGzip, withZstd, withXZ, withBzip2}, compression(extension)):
 		if compression(extension) != actual {
 			return false, mismatch
@@ -85,7 +86,7 @@ func Wrap(ctx context.Context, to io.Writer, file *os.File, name string, maxByte
 		name = strings.TrimSuffix(name, extension)
 	}
 	if name == "" || name == "." || name == ".." || strings.Contains(name, "/") {
-		return fmt.Errorf("%q is no name for a file", name)
+		return fmt.Errorf("%q is not a valid file name", name)
 	}
 	plain, err := decompress(ctx, file)
 	if err != nil {

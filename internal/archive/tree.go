@@ -42,16 +42,16 @@ type tree struct {
 	folderName string
 }
 
-var errEscapes = errors.New("it leads out of the folder of the release")
+var errEscapes = errors.New("the path leads out of the folder of the release")
 
-var errTooDeep = fmt.Errorf("a path in a release has at most %d levels; nest the folders less deeply", MaxDepth)
+var errTooDeep = fmt.Errorf("a path in a release can have at most %d levels; nest the folders less deeply", MaxDepth)
 
-var errTooMany = fmt.Errorf("a release has at most %d files", MaxEntries)
+var errTooMany = fmt.Errorf("a release can have at most %d files", MaxEntries)
 
 var errEmpty = errors.New("it has no files")
 
 func linkError(name, target string) error {
-	return fmt.Errorf("%q -> %q: %w; let prepare make such links", name, target, errEscapes)
+	return fmt.Errorf("%q -> %q: %w; create such links in the prepare command", name, target, errEscapes)
 }
 
 // escapesRoot reports whether a symlink points outside the release, judging only by the text of its target.

@@ -238,7 +238,7 @@ func (a *Authenticator) requiresLogin(users map[string]*principal, name, passwor
 	return !a.Unix && (a.AlwaysRequiresLogin || len(users) > 0 || a.proxy.Load() != nil || a.HasUsers())
 }
 
-const otherSiteReason = "a page of another site must not do this"
+const otherSiteReason = "requests from a page of another site are not allowed"
 
 // authorize returns the reason why the authenticated caller may not send r to h, or nil if the request is
 // allowed.
@@ -258,7 +258,8 @@ func (route *Route) authorize(r *http.Request, h http.Handler, sites *http.Cross
 		return nil
 	}
 	if caller.From(r.Context()).Programs != "" {
-		return &rejection{status: http.StatusForbidden, reason: "this user has only some programs", asJSON: true}
+		const reason = "this request requires access to all programs"
+		return &rejection{status: http.StatusForbidden, reason: reason, asJSON: true}
 	}
 	need := rpc.Admin
 	if isReadOnlyRequest(r) {

@@ -357,7 +357,7 @@ func TestKeyAPIs(t *testing.T) {
 		{"paul:x", "POST", "/v1/blink", 200, "paul true false"},
 		{"paul:x", "POST", "/v1/reboot", 403, "admin"},
 		{"paul:x", "PUT", "/node", 403, "admin"},
-		{"otto:pw-otto", "GET", "/v1/device", 403, "some programs"},
+		{"otto:pw-otto", "GET", "/v1/device", 403, "access to all programs"},
 		{"bea:pw-bea", "POST", "/v1/reboot", 200, "bea true false"},
 	} {
 		r := httptest.NewRequestWithContext(t.Context(), tt.verb, tt.path, nil)

@@ -60,8 +60,8 @@ func (k *KnownHosts) checkHost(r *http.Request) *rejection {
 	k.warnings.Warn(k.Log, "browser refused: the host is not a name of this node", "host", host, "remote", r.RemoteAddr)
 	return &rejection{
 		status: http.StatusForbidden,
-		reason: "the host " + host + " is not known to be this one: give this port a username and a password, or add " +
-			"the name to allowed_hosts in its [inet_http_server] section",
+		reason: "the host " + host + " is not a known name of this node: give this port a username and a password, " +
+			"or add the name to allowed_hosts in its [inet_http_server] section",
 	}
 }
 

@@ -38,7 +38,8 @@ func (g *Gate) RequireTrustedPeers() error {
 func (g *Gate) Admit(client caller.Caller) (caller.Caller, error) {
 	users := g.users.Load()
 	if client.Anonymous && (g.RequiresLogin() || !g.HasOpenPort) {
-		return client, forbiddenFault("%s asks for a login, and this request came to a port without one", users.node)
+		return client, forbiddenFault("%s requires a login, but this request came through a port that has no login",
+			users.node)
 	}
 	// A caller without a role is a system account or a listener's own login, so no [user:NAME] section applies.
 	isUser := client.Role != ""

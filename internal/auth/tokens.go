@@ -81,7 +81,7 @@ func (t *Token) isRevokedOrExpired(now time.Time) bool {
 
 // These errors are returned by [Tokens.Create] and [Tokens.Revoke].
 var (
-	ErrTokenExists   = errors.New("there is a token of that name")
+	ErrTokenExists   = errors.New("a token with that name already exists")
 	ErrNoToken       = errors.New("there is no token of that name")
 	ErrTooManyTokens = errors.New("the list of tokens has reached its limit of 3 MiB, about 10,000 tokens: " +
 		"reuse the name of a revoked or expired token, which stays in the list for 90 days")

@@ -96,7 +96,7 @@ func parseInputs(text string) ([]string, error) {
 
 func parseAgentName(s string) (string, error) {
 	if !agentName().MatchString(s) {
-		return "", fmt.Errorf(`%s is not made of letters, digits, spaces and - * + ( ) ? & ! _ . @ , : / \`,
+		return "", fmt.Errorf(`%s must consist of letters, digits, spaces and - * + ( ) ? & ! _ . @ , : / \`,
 			ini.Repr(s))
 	}
 	return s, nil
@@ -106,7 +106,7 @@ func parseAgentName(s string) (string, error) {
 func parseTimeout(s string) (time.Duration, error) {
 	d, err := parseSeconds(s)
 	if err == nil && d == 0 {
-		err = fmt.Errorf("%s is not 1 or more seconds", ini.Repr(s))
+		err = fmt.Errorf("%s is too small: the minimum is 1 second", ini.Repr(s))
 	}
 	return d, err
 }

@@ -278,7 +278,7 @@ func (a *appLoader) readAppGroups(app App, env []process.EnvVar) {
 		a.checkName(section)
 		a.addProgram(&g, section, env)
 		if len(g.Specs) > maxProcs {
-			a.section(section).fail(fmt.Sprintf("an app has at most %d replicas in all: lower the counts", maxProcs))
+			a.section(section).fail(fmt.Sprintf("an app can have at most %d replicas in all: lower the counts", maxProcs))
 			return
 		}
 	}

@@ -118,7 +118,8 @@ func (s *section) warnAboutVersionFiles(spec *process.Spec) {
 	hasSocket := slices.ContainsFunc(spec.Sockets, func(socket process.Socket) bool { return isInVersion(socket.Address) })
 	if spec.App.SectionSum != "" && (hasSocket || slices.ContainsFunc(spec.OnChange, isInVersion)) {
 		s.warnAt(s.optionPos(restartOnDeployKey), restartOnDeployKey, "it has no effect, because sockets or "+
-			"restart_on_change names a file in the version's folder: move that file to a folder that shared names")
+			"restart_on_change names a file in the version's folder: "+
+			"move that file to a folder that is listed in the option shared")
 	}
 	usesVersion := strings.Contains(" "+spec.Command, " ./") || strings.Contains(spec.Command, spec.App.Folder)
 	if spec.User != s.scope.User && spec.UID != spec.App.UID && (usesVersion || len(s.scope.EnvFiles) > 0) {

@@ -48,7 +48,7 @@ func (l *loader) checkDependencies(groups []Group, invalid groupProblems) {
 		for _, e := range graph.Dependencies(i) {
 			if job := n.specs[e.To]; e.Exited && job.StartSecs > 0 && job.Ready.Kind == process.NoCheck {
 				l.warn(n.newProblem(spec, e.RestartWith,
-					fmt.Sprintf("a start of %s that ends within startsecs=%d has failed: set startsecs=0 there",
+					fmt.Sprintf("%s counts as failed if it exits within startsecs=%d: set startsecs=0 for that program",
 						job.Program, job.StartSecs)))
 			}
 		}
@@ -78,7 +78,8 @@ func (n *dependencyChecker) reportUnknown(spec *process.Spec, need process.Depen
 		if n.isOnOtherNodes(spec, need.Name) {
 			return
 		}
-		n.warn(n.newProblem(spec, need.RestartWith, fmt.Sprintf("%s is not known here, so another node must have it",
+		n.warn(n.newProblem(spec, need.RestartWith, fmt.Sprintf("%s is not defined on this node, "+
+			"so another node must define it",
 			need.Name)))
 		return
 	}

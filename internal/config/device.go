@@ -195,7 +195,8 @@ func pairsParser[T any](parse func(string) (T, error)) func(string) (map[string]
 			name, value, ok := strings.Cut(item, ":")
 			name, value = strings.TrimSpace(name), strings.TrimSpace(value)
 			if _, twice := all[name]; !ok || name == "" || twice {
-				return nil, fmt.Errorf("%s is not name:value of another name", ini.Repr(item))
+				return nil, fmt.Errorf("%s must have the form name:value, and each name may occur only once",
+					ini.Repr(item))
 			}
 			parsed, err := parse(value)
 			if err != nil {
@@ -209,7 +210,8 @@ func pairsParser[T any](parse func(string) (T, error)) func(string) (map[string]
 
 func parseAbsolutePath(path string) (string, error) {
 	if !filepath.IsAbs(path) || filepath.Clean(path) != path {
-		return "", fmt.Errorf("%s is not an absolute path without detours", ini.Repr(path))
+		return "", fmt.Errorf("%s is not an absolute path in its simplest form: begin it with /, and remove any ., "+
+			".., doubled or trailing /", ini.Repr(path))
 	}
 	return path, nil
 }

@@ -125,7 +125,8 @@ func (a *appLoader) readWebPrograms(lines []domainLine) (programs []WebProgram) 
 		}
 		all = append(all, entries...)
 		if len(all) > domain.MaxEntries || len(domain.Names(all)) > domain.MaxNamesInApp {
-			reject("an app has at most %d names in %d entries: split the app", domain.MaxNamesInApp, domain.MaxEntries)
+			reject("an app can have at most %d names in %d entries: split the app",
+				domain.MaxNamesInApp, domain.MaxEntries)
 			return nil
 		}
 		web := process.Web{Domains: entries, RequestTimeout: a.parseRequestTimeout(line)}

@@ -75,7 +75,7 @@ func TestDomainErrors(t *testing.T) {
 		"domain=n%(process_num)d.test":                   "process_num",
 		"domain=a.test" + other + "domain=http://A.test": "[program:api] domain: a.test occurs twice",
 		"domain=a.test" + other + "domain=a.test:80":     "[program:api] domain: ",
-		names + other + "domain=more.test":               "domain: an app has at most 100 names",
+		names + other + "domain=more.test":               "domain: an app can have at most 100 names",
 		names + other + "domain=n1.test/api":             "<nil>",
 	} {
 		if err := loadMarkedShop(t, webSection+options).AppError("shop"); !strings.Contains(fmt.Sprint(err), want) {

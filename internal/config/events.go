@@ -94,9 +94,10 @@ func (s *section) parseResultHandler(handler string, ignore bool) (string, error
 		return handler, nil
 	case ignore:
 		v, _ := s.lookup("result_handler")
-		s.warnAt(v.Pos, "result_handler", handler+" is not run: "+known+"; the first is used instead")
+		s.warnAt(v.Pos, "result_handler", handler+" is not run: "+known+"; the default handler is used instead")
 		return defaultHandler, nil
 	}
 	return "",
-		fmt.Errorf("%s cannot be resolved within [%s]: it is Python code, and %s. With ignore_result_handler=true the first is used instead", handler, s.name, known)
+		fmt.Errorf("%s cannot be resolved within [%s]: it is Python code, and %s. "+
+			"With ignore_result_handler=true the default handler is used instead", handler, s.name, known)
 }

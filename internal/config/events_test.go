@@ -18,10 +18,10 @@ func TestResultHandler(t *testing.T) {
 		{"other", "result_handler=mine:handler", defaultHandler,
 			[]string{"s.conf:2: [eventlistener:e] result_handler: mine:handler cannot be resolved within " +
 				"[eventlistener:e]: it is Python code, and " + known +
-				". With ignore_result_handler=true the first is used instead"}, nil},
+				". With ignore_result_handler=true the default handler is used instead"}, nil},
 		{"ignored", "result_handler=mine:handler\nignore_result_handler=true", defaultHandler, nil,
 			[]string{"s.conf:2: [eventlistener:e] result_handler: mine:handler is not run: " + known +
-				"; the first is used instead"}},
+				"; the default handler is used instead"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			doc, err := ini.Parse("s.conf", "[eventlistener:e]\n"+c.options+"\n")

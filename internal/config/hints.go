@@ -21,14 +21,14 @@ var hints = map[ini.Kind]string{
 	ini.KindBadBool:                "expected true or false",
 	ini.KindBadAutorestart:         "expected true, false or unexpected",
 	ini.KindBadInt:                 "expected a whole number",
-	ini.KindBadExitCodes:           "expected numbers of 0 to 255 with commas between them",
+	ini.KindBadExitCodes:           "expected numbers from 0 to 255, separated by commas",
 	ini.KindBadSignal:              "expected TERM, HUP, INT, QUIT, KILL, USR1 or USR2; stop_command can send several",
 	ini.KindBadLogLevel:            "expected critical, error, warn, info, debug, trace or blather",
-	ini.KindBadOctal:               "expected digits of 0 to 7, as in 022",
-	ini.KindBadMode:                "expected digits of 0 to 7, as in 0700",
+	ini.KindBadOctal:               "expected octal digits, as in 022",
+	ini.KindBadMode:                "expected octal digits, as in 0700",
 	ini.KindBadAddress:             "expected 9001, 127.0.0.1:9001 or [::1]:9001",
 	ini.KindBadSocket:              "expected unix:///path or tcp://host:port",
-	ini.KindMissingDirectory:       "make it, or name another one",
+	ini.KindMissingDirectory:       "create the directory, or choose another one",
 	ini.KindUnknownUser:            "add the user, or name another one",
 	ini.KindMissingProcessNum:      "add process_name=%(program_name)s_%(process_num)02d",
 	ini.KindMissingCommand:         "add command=",
@@ -48,7 +48,7 @@ func (p Problem) hint() string {
 	case p.Kind == ini.KindBadFormat && strings.HasSuffix(p.Key, "_logfile"): // Supervisor expands these options twice.
 		return "a percent sign is written %%%% here"
 	case p.Kind == ini.KindBadMode && p.Key == "log_mode":
-		return "expected digits of 0 to 7, as in 0640"
+		return "expected octal digits, as in 0640"
 	case p.Kind == ini.KindUnknownVariable && p.Subject == "port":
 		return "%(port)d needs the options replicas and port, and works only in options that can differ between processes"
 	case p.Kind == ini.KindUnknownVariable && p.Subject == "numprocs":
@@ -73,7 +73,7 @@ func (p Problem) formatVerbHint() string {
 		name, kind := found[1], found[2]
 		isNumber := strings.HasSuffix(name, "process_num") || name == "numprocs" || name == "port"
 		if kind == "" || !isNumber && strings.HasSuffix(kind, "d") {
-			return "a letter for the kind of value follows the bracket: write %(" + name + ")s"
+			return "the placeholder needs the letter s after its closing parenthesis: write %(" + name + ")s"
 		}
 	}
 	return ""

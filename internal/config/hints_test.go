@@ -22,8 +22,8 @@ func TestHintsForErrors(t *testing.T) {
 			"@F@:3: [group:g]: [group:g] names unknown program or fcgi-program none (there is no [program:x] section of that name)",
 			"[group:g] names unknown program or fcgi-program none (@F@:3: there is no [program:x] section of that name)"},
 		"umask=99": {
-			"@F@:2: [supervisord] umask: 99 can not be converted to an octal type (expected digits of 0 to 7, as in 022)",
-			"99 can not be converted to an octal type (@F@:2: umask: expected digits of 0 to 7, as in 022)"},
+			"@F@:2: [supervisord] umask: 99 can not be converted to an octal type (expected octal digits, as in 022)",
+			"99 can not be converted to an octal type (@F@:2: umask: expected octal digits, as in 022)"},
 		"[rest]\nprefix=api": {"@F@:3: [rest] prefix: 'api' is not a path like /api",
 			"'api' is not a path like /api (@F@:3: prefix)"},
 	} {

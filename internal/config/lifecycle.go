@@ -415,7 +415,7 @@ func parseLivenessScript(s string) (process.Check, error) {
 func parseCount(s string) (int, error) {
 	n, err := ini.Int(s)
 	if err == nil && n < 1 {
-		err = fmt.Errorf("%s is not 1 or more", s)
+		err = fmt.Errorf("%s is too small: the minimum is 1", s)
 	}
 	return n, err
 }

@@ -173,7 +173,7 @@ func TestInvalidLifecycleOptions(t *testing.T) {
 		"alive_period=0":                           `"0" is not a number of seconds of at least 0.1, such as 90 or 0.5`,
 		"alive_timeout=3ms":                        `"3ms" is not a number of seconds of at least 0.1, such as 90 or 0.5`,
 		"alive_failures=few":                       `invalid literal for int() with base 10: 'few'`,
-		"alive_failures=0":                         `0 is not 1 or more`,
+		"alive_failures=0":                         `0 is too small: the minimum is 1`,
 		"alive_action=explode":                     `"explode" is not one of restart, stop, none`,
 		"watchdog_secs=-2":                         `"-2" is not a number of seconds of at least 0, such as 90 or 0.5`,
 		"depends_on=p(finished)":                   `"p(finished)": only (exited) may follow a name`,
@@ -201,9 +201,9 @@ func TestInvalidLifecycleOptions(t *testing.T) {
 		"sockets=tcp://h":                          `Bad socket format tcp://h`,
 		"sockets=tcp://h:99999":                    `99999 is above upper bound (65535)`,
 		"sockets=unix://a.sock":                    `Unix socket path a.sock is not an absolute path`,
-		"sockets=unix:///" + long:                  `the path /` + long + ` has 111 bytes, and the system takes 107`,
-		"sockets=a b=tcp://h:80":                   `'a b' is no name for a socket: it has 1 to 255 ASCII characters, without blanks and colons`,
-		"sockets=tcp://h:80, x=tcp://h:80":         `tcp://h:80 is there twice`,
+		"sockets=unix:///" + long:                  `the path /` + long + ` has 111 bytes, but the limit for a Unix socket is 107: use a shorter path`,
+		"sockets=a b=tcp://h:80":                   `'a b' is not a valid socket name: use 1 to 255 ASCII characters, without spaces or colons`,
+		"sockets=tcp://h:80, x=tcp://h:80":         `tcp://h:80 is listed twice`,
 		"socket_mode=700\nsockets=tcp://h:80":      `socket_owner and socket_mode params should only be used with a Unix domain socket`,
 	} {
 		t.Run(option, func(t *testing.T) {
@@ -279,14 +279,14 @@ func TestNeeds(t *testing.T) {
 		{"once for all processes", two + "[program:db]\ndepends_on=nope\n",
 			[]string{"13: [program:db] depends_on: there is no program, process or group nope"}, nil},
 		{"a program without processes", two + "[program:db]\nnumprocs=0\n[program:web]\ndepends_on=db\n", nil,
-			[]string{"13: [program:db] numprocs: it replaces the value in line 6: leave one of the two out"}},
+			[]string{"13: [program:db] numprocs: it replaces the value in line 6: remove one of the two"}},
 		{"a program with a mistake", two + "[program:cache]\nstartsecs=x\n[program:web]\ndepends_on=db,shop:db1\n",
 			[]string{
 				"13: [program:cache] startsecs: invalid literal for int() with base 10: 'x' in section 'program:cache' (file: '@DIR@/supervisord.conf')"}, nil},
 		{"in a cluster",
 			two + "[program:web]\ndepends_on=nope\n[inet_http_server]\nport=9001\n[rpcinterface:supvisors]\n", nil,
 			[]string{
-				"13: [program:web] depends_on: nope is not known here, so another node must have it"}},
+				"13: [program:web] depends_on: nope is not defined on this node, so another node must define it"}},
 		{"itself", two + "[program:db]\ndepends_on=db\n",
 			[]string{"13: [program:db] depends_on: processes wait for each other: shop:db0 -> shop:db0"}, nil},
 		{"each other",
@@ -297,7 +297,7 @@ func TestNeeds(t *testing.T) {
 				"15: [program:cache] restart_with: processes wait for each other: shop:cache -> web -> shop:cache"},
 			nil},
 		{"a job", two + "[program:web]\ndepends_on=cache(exited)\n", nil, []string{
-			"13: [program:web] depends_on: a start of cache that ends within startsecs=1 has failed: set startsecs=0 there"}},
+			"13: [program:web] depends_on: cache counts as failed if it exits within startsecs=1: set startsecs=0 for that program"}},
 		{"a quick job", two + "[program:web]\ndepends_on=cache(exited)\n[program:cache]\nstartsecs=0\n", nil, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -320,11 +320,11 @@ func TestSocketsOfTwo(t *testing.T) {
 		{"unix:///a", "unix:///b", ""},
 		{"tcp://*:80", "tcp://[::1]:80", ""},
 		{"tcp://h:80,unix:///a", "x=tcp://H:080",
-			"4: [program:p] sockets: q has the socket tcp://h:80, too\n7: [program:q] sockets: p has the socket tcp://h:80, too"},
+			"4: [program:p] sockets: q also uses the socket tcp://h:80: give each program its own socket\n7: [program:q] sockets: p also uses the socket tcp://h:80: give each program its own socket"},
 		{"tcp://*:80", "tcp://h:80",
-			"4: [program:p] sockets: q has the socket tcp://h:80, too\n7: [program:q] sockets: p has the socket tcp://*:80, too"},
+			"4: [program:p] sockets: q also uses the socket tcp://h:80: give each program its own socket\n7: [program:q] sockets: p also uses the socket tcp://*:80: give each program its own socket"},
 		{"tcp://localhost:80", "tcp://127.0.0.1:80",
-			"4: [program:p] sockets: q has the socket tcp://127.0.0.1:80, too\n7: [program:q] sockets: p has the socket tcp://localhost:80, too"},
+			"4: [program:p] sockets: q also uses the socket tcp://127.0.0.1:80: give each program its own socket\n7: [program:q] sockets: p also uses the socket tcp://localhost:80: give each program its own socket"},
 	} {
 		wrong, _ := problems(t, daemon+program+"sockets="+c.one+"\n[program:q]\ncommand=x\nsockets="+c.two+
 			"\nnumprocs=2\nprocess_name=%(process_num)d\n")
@@ -334,5 +334,5 @@ func TestSocketsOfTwo(t *testing.T) {
 		daemon+
 
 			"[fcgi-program:f]\ncommand=x\nsocket=unix:///a\n[fcgi-program:g]\ncommand=x\nsocket=unix:///a\n[program:p]\ncommand=x\nsockets=unix:///a\n")
-	same(t, "FastCGI", wrong, []string{"10: [program:p] sockets: f has the socket unix:///a, too"})
+	same(t, "FastCGI", wrong, []string{"10: [program:p] sockets: f also uses the socket unix:///a: give each program its own socket"})
 }

@@ -142,14 +142,14 @@ func (l *loader) warnAboutReplacedOptions() {
 				Pos:     r.By,
 				Section: r.Section,
 				Key:     r.Key,
-				Text:    fmt.Sprintf("it replaces the value in line %d: leave one of the two out", r.Pos.Line),
+				Text:    fmt.Sprintf("it replaces the value in line %d: remove one of the two", r.Pos.Line),
 			})
 		case r.Pos.File != r.By.File && strings.Contains(r.Section, ":") &&
 			slices.Contains([]string{"command", "programs", "password", "url"}, r.Key):
 			l.warn(Problem{
 				Pos:     r.By,
 				Section: r.Section,
-				Text: fmt.Sprintf("%s has this section too, and its %s= is lost: rename one of the two sections",
+				Text: fmt.Sprintf("%s has this section too, and its %s= is overridden: rename one of the two sections",
 					r.Pos, r.Key),
 			})
 		}

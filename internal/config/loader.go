@@ -224,7 +224,8 @@ func (s *section) failWith(pos ini.Position, key string, err error) {
 		return
 	}
 	if name := strings.TrimPrefix(p.Subject, "ENV_"); p.lacksEnvironmentVariable() && slices.Contains(s.withheld, name) {
-		text := name + " is a credential of the node, which no app gets: give the app its own with supervisorctl secret set"
+		text := name + " is a credential of the node, which apps cannot read: " +
+			"give the app its own credential with supervisorctl secret set"
 		s.loader.fail(Problem{Kind: ini.KindWithheldVariable, Text: text}.at(pos, in, key))
 		return
 	}

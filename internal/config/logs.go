@@ -99,7 +99,7 @@ func (s *section) setLogFiles(key, text string, spec *process.LogSpec) error {
 		case slices.ContainsFunc(files, func(other string) bool {
 			return filepath.Clean(other) == filepath.Clean(file)
 		}):
-			return fmt.Errorf("%s is there twice", target)
+			return fmt.Errorf("%s is listed twice", target)
 		default:
 			files = append(files, file)
 		}

@@ -56,7 +56,7 @@ func TestLogProblems(t *testing.T) {
 		"log_mode=0440":                           `with mode 0440 the owner of a log cannot read and write it: add 0600`,
 		"log_owner=nosuchuser":                    `Invalid log_owner value nosuchuser`,
 		"stdout_logfile=/tmp/a,/nowhere/b":        `The directory named as part of the path /nowhere/b does not exist`,
-		"stdout_logfile=/tmp/a,/tmp//a":           `/tmp//a is there twice`,
+		"stdout_logfile=/tmp/a,/tmp//a":           `/tmp//a is listed twice`,
 		"stderr_logfile=syslog@127.0.0.1:many":    `"syslog@127.0.0.1:many" is not syslog@[udp:|tcp:]HOST[:PORT]: "many" is not a port`,
 		"stdout_logfile=syslog@":                  `"syslog@" is not syslog@[udp:|tcp:]HOST[:PORT]: there is no host`,
 		"stdout_logfile=/tmp/a,syslog@udp::514":   `"syslog@udp::514" is not syslog@[udp:|tcp:]HOST[:PORT]: there is no host`,

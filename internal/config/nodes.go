@@ -39,7 +39,7 @@ func UnmatchedSelectors(limits []NodeSelector, names []string) (all []Problem) {
 				Pos:     l.Pos,
 				Section: l.Section,
 				Key:     ini.NodesKey,
-				Text:    ini.Repr(l.Value) + " fits no node: use a nick, a pattern of nicks or a stereotype",
+				Text:    ini.Repr(l.Value) + " matches no node: use a node name, a name pattern or a stereotype",
 			})
 		}
 	}
@@ -120,7 +120,7 @@ func (l *loader) parseNodesOption(section string, nodes ini.Value) pattern.List 
 	text, err := ini.Expand(nodes.Text, section+"."+ini.NodesKey, l.globalVars())
 	values := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 	if err == nil && len(values) == 0 {
-		err = errors.New("it names no node: name some, or leave it out for all nodes")
+		err = errors.New("the list is empty: name at least one node, or remove the option to select all nodes")
 	}
 	if err != nil {
 		l.fail(problemOf(err).at(nodes.Pos, section, ini.NodesKey))

@@ -121,7 +121,7 @@ func (l *loader) readNotifySections() (all []Notify) {
 			hasCommand, hasURL = s.text("command") != "", s.text("url") != ""
 		}
 		if hasCommand == hasURL {
-			s.fail("one of command and url is needed in " + section)
+			s.fail("exactly one of command and url is required in " + section)
 		}
 		all = append(all, n)
 	}
@@ -143,7 +143,7 @@ func (s *section) expandEnvironment(key string) string {
 func parseWebhookURL(text string) (secret.URL, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return "", errors.New("the value is no address that begins with http:// or https://")
+		return "", errors.New("the value is not a URL that begins with http:// or https://")
 	}
 	return secret.URL(text), nil
 }

@@ -36,11 +36,11 @@ func TestNotify(t *testing.T) {
 		t.Errorf("got %v, want an error that does not quote the address", err)
 	}
 	for text, want := range map[string]string{
-		"url=ftp://x":               "is no address that begins with",
+		"url=ftp://x":               "is not a URL that begins with",
 		"command=mail 'x":           "No closing quotation",
 		"when=always\nurl=http://h": "is not one of fatal,",
-		"":                          "one of command and url is needed",
-		"url=http://h\ncommand=x":   "one of command and url is needed",
+		"":                          "exactly one of command and url is required",
+		"url=http://h\ncommand=x":   "exactly one of command and url is required",
 	} {
 		if _, _, err := loadText(t, daemon+"[notify:ops]\n"+text+"\n", Flags{}); err == nil ||
 			!strings.Contains(err.Error(), want) {

@@ -16,7 +16,7 @@ import (
 func CheckOperatorChange(admin, proposed AppManifest) error {
 	before, err := parseVersion(admin)
 	if err != nil {
-		return fmt.Errorf("read the last version of an admin: %w", err)
+		return fmt.Errorf("read the last version that an admin deployed: %w", err)
 	}
 	after, err := parseVersion(proposed)
 	if err != nil {

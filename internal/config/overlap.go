@@ -31,6 +31,6 @@ func (s *section) checkParallelRuns(spec *process.Spec) {
 	if len(conflicts) > 0 {
 		v, _ := s.lookup("overlap")
 		s.failAt(v.Pos, "overlap", "overlap=allow does not work with "+strings.Join(conflicts, ", ")+
-			", which can follow only one run: do without, or use overlap=wait")
+			", which can track only one run at a time: remove the conflicting options, or use overlap=wait")
 	}
 }

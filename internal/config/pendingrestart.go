@@ -40,7 +40,7 @@ func PendingRestart(running, fresh *Config) (all []Problem) {
 				Pos:     after.Pos,
 				Section: section,
 				Key:     key,
-				Text:    "it holds after a restart of the daemon",
+				Text:    "the change takes effect after a restart of the daemon",
 			})
 		}
 	}

@@ -61,9 +61,9 @@ func TestGivenTwice(t *testing.T) {
 		got = append(got, strings.ReplaceAll(p.String(), dir+"/", ""))
 	}
 	want := []string{
-		"main.conf:3: [supervisord] nodaemon: it replaces the value in line 2: leave one of the two out",
-		"b.conf:2: [program:x]: a.conf:2 has this section too, and its command= is lost: rename one of the two sections",
-		"b.conf:6: [group:g]: a.conf:6 has this section too, and its programs= is lost: rename one of the two sections",
+		"main.conf:3: [supervisord] nodaemon: it replaces the value in line 2: remove one of the two",
+		"b.conf:2: [program:x]: a.conf:2 has this section too, and its command= is overridden: rename one of the two sections",
+		"b.conf:6: [group:g]: a.conf:6 has this section too, and its programs= is overridden: rename one of the two sections",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

@@ -108,19 +108,20 @@ func (l *loader) readReleases(c *Config) (all []Release) {
 		case CheckName(r.Name) != nil:
 			s.fail(CheckName(r.Name).Error())
 		case r.Path == "":
-			s.fail("path is needed in " + section)
+			s.fail("path is required in " + section)
 		case owners[r.Path] != "":
 			s.fail(fmt.Sprintf("%s and %s have the same path: give each its own", owners[r.Path], section))
 		case err != nil || !info.IsDir():
-			s.warnAt(s.optionPos("path"), "path", r.Path+" is no folder, so deploy will fail: make it")
+			s.warnAt(s.optionPos("path"), "path", r.Path+" is not a folder, so deploy will fail: create the folder")
 		}
 		if _, given := s.lookup("user"); !given && c.RunsAsRoot() {
 			s.warnAt(s.pos(), "user",
-				"a daemon that runs as root needs it: without it, root runs the commands of each release, and only admins may deploy")
+				"set this option, because the daemon runs as root: "+
+					"otherwise root runs the commands of each release, and only admins may deploy")
 		}
 		if !c.restartsAny(r) {
 			s.warnAt(s.optionPos("programs"), "programs",
-				"no process fits "+cmp.Or(strings.Join(r.Programs, ","), r.Name+":*")+", so deploy restarts nothing")
+				"no process matches "+cmp.Or(strings.Join(r.Programs, ","), r.Name+":*")+", so deploy restarts nothing")
 		}
 		owners[r.Path] = section
 		all = append(all, r)

@@ -38,7 +38,7 @@ func (l *loader) checkReplicaPorts(groups []Group, invalid groupProblems) {
 		text := fmt.Sprintf("the ports of %s (%s) overlap those of %s (%s) at %s: choose another port, or port=auto",
 			t.Name(), t.portRange(), other.Name(), other.portRange(), l.templates[other].optionPos("port"))
 		if t.AllowsSpare() || other.AllowsSpare() {
-			text += ". A program with a domain needs one more port, for its spare"
+			text += ". A program with a domain needs one more port, for its spare replica"
 		}
 		invalid.add(t.First.Group, l.templates[t].problemAt("port", text))
 	}
@@ -80,8 +80,8 @@ func (l *loader) findExclusiveWithoutVoters(c *Config) groupProblems {
 		if t.IsJob {
 			key, subject = replicasKey, "a job with replicas=1"
 		}
-		invalid.add(t.First.Group, l.templates[t].problemAt(key, subject+" needs voters for its lease, and join or "+
-			"multicast_group names none: name three nodes in core_identifiers of ["+supvisorsSection+"]"))
+		invalid.add(t.First.Group, l.templates[t].problemAt(key, subject+" needs voters for its lease, which join "+
+			"and multicast_group do not define: name three nodes in core_identifiers of ["+supvisorsSection+"]"))
 	}
 	return invalid
 }

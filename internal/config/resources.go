@@ -37,7 +37,7 @@ func parseLimit(text string) (l process.Limit, err error) {
 func parseMemory(text string) (int64, error) {
 	n, err := parseSize(text)
 	if err != nil || n == 0 {
-		return 0, fmt.Errorf("%q is no size such as 512MB", text)
+		return 0, fmt.Errorf("%q is not a size such as 512MB", text)
 	}
 	return n, nil
 }
@@ -50,7 +50,7 @@ func parseSize(text string) (int64, error) {
 	}
 	n, err := ini.ByteSize(text)
 	if err == nil && n < 0 {
-		err = fmt.Errorf("%d is below 0", n)
+		err = fmt.Errorf("%d must not be negative", n)
 	}
 	return n, err
 }
@@ -60,7 +60,7 @@ func numberParser(least, most int) func(string) (*int, error) {
 	return func(text string) (*int, error) {
 		n, err := ini.Int(text)
 		if err != nil || n < least || n > most {
-			return nil, fmt.Errorf("%q is no whole number of %d to %d", text, least, most)
+			return nil, fmt.Errorf("%q is not a whole number from %d to %d", text, least, most)
 		}
 		return &n, nil
 	}

@@ -89,7 +89,7 @@ func (l *loader) warnAboutExtraStateDirs(all []Rest, dir string) {
 				Pos:     v.Pos,
 				Section: name,
 				Key:     "state_dir",
-				Text: fmt.Sprintf("%s is ignored: a node has one state_dir, and the one of [%s] is %s", r.StateDir,
+				Text: fmt.Sprintf("%s is ignored: a node has one state_dir, and [%s] already sets it to %s", r.StateDir,
 					effective.Server.Section, effective.StateDir),
 			})
 		}
@@ -155,13 +155,14 @@ func (l *loader) readRestServer(name string, inet []InetServer) Rest {
 		}
 	}
 	if r.Socket != "" && r.Server.TokensOnly {
-		s.failAt(s.optionPos("tokens_only"), "tokens_only", "it is for TCP ports: the file mode protects a socket")
+		s.failAt(s.optionPos("tokens_only"), "tokens_only", "it applies only to TCP ports: remove it, "+
+			"because file permissions protect a Unix socket")
 	}
 	open := r.Socket == "" && r.Server.Username == ""
 	r.Guarded = open && !r.insecure && !isLoopback(r.Server.Host)
 	if r.Guarded && !r.Server.TokensOnly && !l.doc.Has(proxyLoginSection) && len(l.sectionsWithPrefix("user:")) == 0 {
 		s.failAt(s.optionPos("port"), "port",
-			"others than this machine can reach it, so it needs a username and a password, or insecure=true")
+			"other machines can reach this port, so it needs a username and a password, or insecure=true")
 	}
 	_, r.TrustAsked = s.lookup("trust_loopback")
 	if !r.TrustAsked {

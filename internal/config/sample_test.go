@@ -27,7 +27,7 @@ func sampleWith(wanted func(line string) bool) string {
 
 // ofThisHost matches the warnings about a release that this host does not have.
 var ofThisHost = regexp.MustCompile(
-	`\[release:shop\] (path: .* is no folder|user: a daemon that runs as root|programs: no process fits)`)
+	`\[release:shop\] (path: .* is not a folder|user: set this option|programs: no process matches)`)
 
 // loadSample reads a sample in a directory with the files that it names.
 func loadSample(t *testing.T, dir, text string) *Config {

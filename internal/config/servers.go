@@ -97,7 +97,7 @@ func (l *loader) warnAboutPlainHTTP(c *Config) {
 				Pos:     value.Pos,
 				Section: i.Section,
 				Key:     "plain_http",
-				Text:    "it changes nothing without cluster_identity in [rpcinterface:supvisors]",
+				Text:    "it has no effect without cluster_identity in [rpcinterface:supvisors]",
 			})
 		}
 	}
@@ -177,7 +177,8 @@ func (s *section) readLogin(l *Login) {
 	switch {
 	case l.ReadOnlyUsername == "":
 	case l.Username == "":
-		s.fail(fmt.Sprintf("section [%s] has a read_only_username, but without a username everybody may do everything",
+		s.fail(fmt.Sprintf("section [%s] has a read_only_username, "+
+			"but without a username every client has full access: add username and password",
 			s.name))
 	case l.ReadOnlyUsername == l.Username:
 		s.fail(fmt.Sprintf("section [%s] has the same username and read_only_username", s.name))

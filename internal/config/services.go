@@ -37,7 +37,7 @@ func firstPort(sockets []process.Socket) (port int) {
 func parseServiceAddress(text string) (string, error) {
 	addr, err := netip.ParseAddr(strings.Trim(text, "[]"))
 	if err != nil || addr.IsUnspecified() || addr.Zone() != "" {
-		return "", fmt.Errorf("%s is no IP address of a host: write it as 10.0.0.2 or fd00::2", ini.Repr(text))
+		return "", fmt.Errorf("%s is not the IP address of a host: write it as 10.0.0.2 or fd00::2", ini.Repr(text))
 	}
 	return addr.Unmap().String(), nil
 }
@@ -88,7 +88,7 @@ const maxTTL = 86400
 func parseTTL(text string) (int, error) {
 	seconds, err := strconv.Atoi(text)
 	if err != nil || seconds < 0 || seconds > maxTTL {
-		return 0, fmt.Errorf("%s is no TTL: use a whole number of seconds from 0 to %d", ini.Repr(text), maxTTL)
+		return 0, fmt.Errorf("%s is not a valid TTL: use a whole number of seconds from 0 to %d", ini.Repr(text), maxTTL)
 	}
 	return seconds, nil
 }
@@ -101,7 +101,7 @@ func parseDomain(text string) (string, error) {
 	for label := range strings.SplitSeq(domain, ".") {
 		if label == "" || len(label) > 63 || len(domain) > maxDomain ||
 			strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
-			return "", fmt.Errorf("%s is no domain: use at most %d letters, digits, hyphens and dots", ini.Repr(text),
+			return "", fmt.Errorf("%s is not a domain: use at most %d letters, digits, hyphens and dots", ini.Repr(text),
 				maxDomain)
 		}
 	}
@@ -143,7 +143,7 @@ func (l *loader) readTemplates() (all []Template) {
 		s.read(t.options(s))
 		switch {
 		case t.Source == "" || t.Target == "":
-			s.fail("source and target are needed in " + section)
+			s.fail("source and target are required in " + section)
 		case t.Source == t.Target:
 			s.fail("the target would replace the source in " + section + ": name another file")
 		case writers[t.Target] != "":

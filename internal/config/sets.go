@@ -25,14 +25,14 @@ const (
 const MaxSetBytes, maxSetFiles = 10 << 20, 5000
 
 // ErrSetTooLarge is returned for a configuration set that has too many bytes or files.
-var ErrSetTooLarge = fmt.Errorf("a set has at most %d MB and %d files", MaxSetBytes>>20, maxSetFiles)
+var ErrSetTooLarge = fmt.Errorf("a set can have at most %d MB and %d files", MaxSetBytes>>20, maxSetFiles)
 
 // CheckSet returns an error if the files, keyed by name, do not form a valid configuration set.
 func CheckSet(files map[string][]byte) error {
 	size, configures := 0, false
 	for name, data := range files {
 		if !IsSetFile(name) {
-			return fmt.Errorf("%s cannot be in a set, which has files named *.conf, *.ini, *.xml and *.tmpl",
+			return fmt.Errorf("%s cannot be in a set, which can contain only files named *.conf, *.ini, *.xml and *.tmpl",
 				ini.Repr(name))
 		}
 		size += len(data)
@@ -42,7 +42,7 @@ func CheckSet(files map[string][]byte) error {
 	case size > MaxSetBytes || len(files) > maxSetFiles:
 		return ErrSetTooLarge
 	case !configures:
-		return errors.New("there is no file *.conf, *.ini or *.xml; to remove all programs of a set, apply an empty one")
+		return errors.New("there is no file *.conf, *.ini or *.xml; to remove all programs of a set, apply an empty file")
 	}
 	return nil
 }
@@ -51,7 +51,7 @@ func CheckSet(files map[string][]byte) error {
 func CheckName(name string) error {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 	if name == "" || len(name) > 64 || name[0] == '-' || strings.Trim(name, allowed) != "" {
-		return fmt.Errorf("%s is no valid name: use up to 64 letters, digits, _ and -", ini.Repr(name))
+		return fmt.Errorf("%s is not a valid name: use up to 64 letters, digits, _ and -", ini.Repr(name))
 	}
 	return nil
 }

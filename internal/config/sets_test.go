@@ -71,7 +71,7 @@ func TestMistakesInSets(t *testing.T) {
 			shop: web,
 			want: "sets/shop/a.conf:1: [program:web]: sets/main/a.conf:2 has this section too",
 		},
-		{main: web + "nodes=,\n", want: "sets/main/a.conf:3: [program:web] nodes: it names no node"},
+		{main: web + "nodes=,\n", want: "sets/main/a.conf:3: [program:web] nodes: the list is empty"},
 		{main: "[program-default]\nstartsecs=soon\n" + web, want: "sets/main/a.conf:2: "},
 		{
 			main: "[program-default]\nstartsec=1\n" + web,
@@ -203,7 +203,7 @@ func TestNodesWithoutCluster(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 	if unfit := UnmatchedSelectors(c.Limits, []string{"n1", "n2"}); len(unfit) != 1 ||
-		!strings.Contains(unfit[0].String(), ":5: [program:p] nodes: 'typo*' fits no node") {
+		!strings.Contains(unfit[0].String(), ":5: [program:p] nodes: 'typo*' matches no node") {
 		t.Error(unfit)
 	}
 }

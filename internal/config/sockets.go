@@ -59,7 +59,7 @@ func (s *section) readSockets(spec *process.Spec) {
 				return nil, err
 			}
 			if slices.ContainsFunc(all, func(o process.Socket) bool { return addressesConflict(o, one) }) {
-				return nil, fmt.Errorf("%s is there twice", one.URL)
+				return nil, fmt.Errorf("%s is listed twice", one.URL)
 			}
 			all = append(all, one)
 		}
@@ -105,7 +105,8 @@ func (l *loader) checkSockets(groups []Group, invalid groupProblems) {
 						Pos:     v.Pos,
 						Section: s.definingSection("sockets", v.Pos),
 						Key:     "sockets",
-						Text:    fmt.Sprintf("%s has the socket %s, too", also.spec.QualifiedProgram(), also.socket.URL),
+						Text: fmt.Sprintf("%s also uses the socket %s: give each program its own socket",
+							also.spec.QualifiedProgram(), also.socket.URL),
 					})
 				}
 			}
@@ -205,12 +206,13 @@ func (o *socketOptions) parseNamed(text, program string) (process.Socket, error)
 		return r <= ' ' || r == ':' || r > '~'
 	}) {
 		return process.Socket{},
-			fmt.Errorf("%s is no name for a socket: it has 1 to %d ASCII characters, without blanks and colons",
+			fmt.Errorf("%s is not a valid socket name: use 1 to %d ASCII characters, without spaces or colons",
 				ini.Repr(name), maxSocketName)
 	}
 	socket, err := o.parse(strings.TrimSpace(address))
 	if err == nil && socket.Network == "unix" && len(socket.Address) > hostport.MaxUnixPath {
-		err = fmt.Errorf("the path %s has %d bytes, and the system takes %d", socket.Address, len(socket.Address),
+		err = fmt.Errorf("the path %s has %d bytes, but the limit for a Unix socket is %d: use a shorter path",
+			socket.Address, len(socket.Address),
 			hostport.MaxUnixPath)
 	}
 	socket.Name = name

@@ -17,9 +17,9 @@ func TestStateDir(t *testing.T) {
 		{"all the same", daemon + with("/a") + rest + with("/a") + second + with("/a"), "/a", ""},
 		{"an empty one says nothing", daemon + with("") + rest + with("/a"), "/a", ""},
 		{"two", daemon + with("/a") + rest + with("/b"), "/a",
-			"[rest] state_dir: /b is ignored: a node has one state_dir, and the one of [supervisord] is /a"},
+			"[rest] state_dir: /b is ignored: a node has one state_dir, and [supervisord] already sets it to /a"},
 		{"two listeners", daemon + second + with("/b") + rest + with("/a"), "/a",
-			"[rest:x] state_dir: /b is ignored: a node has one state_dir, and the one of [rest] is /a"},
+			"[rest:x] state_dir: /b is ignored: a node has one state_dir, and [rest] already sets it to /a"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cfg := mustLoad(t, c.text)

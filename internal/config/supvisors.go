@@ -123,7 +123,7 @@ func (c *Config) UnknownCoreIdentifiers(known func(name string) bool) []Problem 
 	for _, name := range c.Supvisors.CoreIdentifiers {
 		if !known(name) {
 			found = append(found, c.SupvisorsProblem("core_identifiers",
-				name+" is no node or stereotype that is known here"))
+				name+" is not a known node or stereotype"))
 		}
 	}
 	return found

@@ -250,9 +250,9 @@ func TestSupvisorsProblems(t *testing.T) {
 		{node + alone + "cluster_secret_file=none\n",
 			"6: [rpcinterface:supvisors] cluster_secret_file: read the secret: stat @DIR@/none: no such file or directory"},
 		{node + alone + "cluster_secret_file=/dev/zero\n",
-			"6: [rpcinterface:supvisors] cluster_secret_file: read the secret: /dev/zero is no file of at most 65536 bytes"},
+			"6: [rpcinterface:supvisors] cluster_secret_file: read the secret: /dev/zero is not a regular file of at most 65536 bytes"},
 		{node + alone + "cluster_secret=a\ncluster_secret_file=b\n",
-			"7: [rpcinterface:supvisors] cluster_secret_file: cluster_secret is given too, and only one of them can hold"},
+			"7: [rpcinterface:supvisors] cluster_secret_file: cluster_secret is also set: remove one of the two"},
 		{node + alone + "software_name=100%\n",
 			"6: [rpcinterface:supvisors] software_name: Format string '100%' for 'rpcinterface:supvisors.software_name' is badly formatted: incomplete format"},
 	} {
@@ -385,8 +385,8 @@ func TestUnknownCoreIdentifiers(t *testing.T) {
 		got = append(got, strings.TrimPrefix(p.String(), c.Path+":"))
 	}
 	same(t, "unknown", got,
-		[]string{"6: [rpcinterface:supvisors] core_identifiers: x is no node or stereotype that is known here",
-			"6: [rpcinterface:supvisors] core_identifiers: y is no node or stereotype that is known here"})
+		[]string{"6: [rpcinterface:supvisors] core_identifiers: x is not a known node or stereotype",
+			"6: [rpcinterface:supvisors] core_identifiers: y is not a known node or stereotype"})
 	if p := c.SupvisorsProblem("join", "text"); strings.TrimPrefix(p.String(),
 		c.Path+":") != "4: [rpcinterface:supvisors] join: text" {
 		t.Errorf("an option that is not given is placed at %s", p)

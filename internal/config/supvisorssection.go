@@ -33,7 +33,7 @@ func (l *loader) readSupvisors(inet []InetServer) *Supvisors {
 	s.lenient = false
 	_, secret := s.lookup("cluster_secret")
 	if file, both := s.lookup("cluster_secret_file"); secret && both {
-		s.failAt(file.Pos, "cluster_secret_file", "cluster_secret is given too, and only one of them can hold")
+		s.failAt(file.Pos, "cluster_secret_file", "cluster_secret is also set: remove one of the two")
 	}
 	s.read(v.extensionOptions(s))
 	s.readInstances(v, inet)
@@ -244,13 +244,14 @@ func (s *section) checkIdentityConflicts(v *Supvisors, inet []InetServer) {
 	for _, key := range manualClusterOptions {
 		if value, given := s.lookup(key); given {
 			s.failAt(value.Pos, key,
-				"with cluster_identity the nodes know each other by their certificates: leave one of both out")
+				"cluster_identity authenticates nodes by their certificates, so it conflicts with this option: "+
+					"remove one of the two")
 		}
 	}
 	for _, i := range inet {
 		if i.CertFile != "" {
-			s.failAt(i.Pos, "", "with cluster_identity the port has the certificate of the node: leave certfile in ["+
-				i.Section+"] or cluster_identity out")
+			s.failAt(i.Pos, "", "with cluster_identity the port uses the certificate of the node: "+
+				"remove either certfile in ["+i.Section+"] or cluster_identity")
 		}
 	}
 }
@@ -276,7 +277,7 @@ func (l *loader) readSecret(path string) (secret.String, error) {
 		return "", fmt.Errorf("read the secret: %w", err)
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxSecret {
-		return "", fmt.Errorf("read the secret: %s is no file of at most %d bytes", path, maxSecret)
+		return "", fmt.Errorf("read the secret: %s is not a regular file of at most %d bytes", path, maxSecret)
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {

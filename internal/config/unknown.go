@@ -23,7 +23,7 @@ func (l *loader) warnAboutUnknown() {
 				Pos:     l.doc.Header(name),
 				Section: name,
 				Kind:    ini.KindUnknownExtension,
-				Text:    "this extension is not known and ignored",
+				Text:    "this extension is unknown, so it is ignored",
 			})
 			continue
 		case (name == "device" || name == "agent") && !known:

@@ -66,7 +66,7 @@ var accountName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompi
 // CheckAccount returns an error if name is not a valid name for a user or a token.
 func CheckAccount(name string) error {
 	if !accountName().MatchString(name) {
-		return fmt.Errorf("%q is no name: 1 to 64 letters, digits and . _ - @ make one", name)
+		return fmt.Errorf("%q is not a valid name: use 1 to 64 letters, digits and . _ - @", name)
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ var (
 // IsBcrypt reports whether a password has the prefix of a bcrypt hash.
 func IsBcrypt(password string) bool { return bcryptHash().MatchString(password) }
 
-const noPassword = "there is no password: supervisorctl passwd makes the line"
+const noPassword = "there is no password: add the line that supervisorctl passwd prints"
 
 // parsePassword refuses a hash that is cut off or has another format, because no password could match it.
 func parsePassword(s string) (secret.String, error) {
@@ -89,7 +89,8 @@ func parsePassword(s string) (secret.String, error) {
 	case s == "":
 		return "", errors.New(noPassword)
 	case (IsBcrypt(s) || strings.HasPrefix(s, "{SHA}")) && !completeHash().MatchString(s):
-		return "", errors.New("no password fits this hash, which is not whole: supervisorctl passwd makes the line")
+		return "", errors.New("the password hash is incomplete: " +
+			"replace it with the line that supervisorctl passwd prints")
 	}
 	return secret.String(s), nil
 }
@@ -98,7 +99,7 @@ func parsePassword(s string) (secret.String, error) {
 func parseNonEmptyNames(s string) ([]string, error) {
 	names, err := parseNames(s)
 	if err == nil && names == nil {
-		err = errors.New("it names nothing: without the option, all are meant")
+		err = errors.New("the list is empty: add a name, or remove the option to allow all")
 	}
 	return names, err
 }
@@ -144,7 +145,8 @@ func (l *loader) readUsers(c *Config) (all []User) {
 			s.fail(noPassword)
 		}
 		if u.Role == "admin" && u.Programs != nil {
-			s.failAt(s.optionPos("programs"), "programs", "an admin has all of them")
+			s.failAt(s.optionPos("programs"), "programs", "an admin always has access to all programs: "+
+				"remove this option, or choose another role")
 		}
 		// An unknown option is an error here, because a typo must not grant more access than intended.
 		for _, key := range l.doc.Keys(section) {

@@ -34,7 +34,7 @@ func validateApply(in *invocation) *usageError {
 	case !in.isSet("follow"):
 		return in.validateRolloutFlags()
 	case len(in.names) > 0:
-		return in.usageErrorf("takes a folder, or --back, or --follow")
+		return in.usageErrorf("requires exactly one of a folder, --back and --follow")
 	}
 	return in.rejectWithFollow("back", "plan", "wait")
 }
@@ -107,7 +107,7 @@ func (c *control) awaitRollouts(ctx context.Context) error {
 // error.
 func (c *control) readSet(words []string) (rpc.Map, error) {
 	if len(words) == 0 {
-		return nil, errors.New("takes a folder, or --back, or --follow")
+		return nil, errors.New("requires exactly one of a folder, --back and --follow")
 	}
 	entries, err := os.ReadDir(words[0])
 	if err != nil {

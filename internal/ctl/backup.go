@@ -39,7 +39,7 @@ func (c *control) reportBackupError(err error) error {
 		return err
 	}
 	if errors.As(err, &status) && (status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
-		err = errors.New("this server does not know it")
+		err = errors.New("this daemon does not support backups")
 	}
 	c.failOnStderr(exitGeneric, "backup: ERROR (%s)", err)
 	return nil

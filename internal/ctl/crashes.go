@@ -48,7 +48,8 @@ func showCrash(ctx context.Context, c *control, in *invocation) error {
 		var err error
 		number, err = strconv.Atoi(in.names[1])
 		if err != nil || number < 1 {
-			c.failOnStderr(exitInvalidArgs, "crash: %q is no number from 1 on", in.names[1])
+			c.failOnStderr(exitInvalidArgs, "crash: %q is not the number of a crash: use 1 for the newest, "+
+				"2 for the one before", in.names[1])
 			return nil
 		}
 	}
@@ -133,7 +134,7 @@ func (c *control) printCrash(r record, utc bool) {
 		console.Sanitize(r.text("node")),
 		r.float("cpu"), r.float("memory")/(1<<20))
 	if core := r.text("core"); core != "" {
-		c.printf("its memory is in %s", console.Sanitize(core))
+		c.printf("its core dump is in %s", console.Sanitize(core))
 	}
 	if lines, _ := r.value("output").([]any); len(lines) > 0 {
 		c.printf("its last lines:")

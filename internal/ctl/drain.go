@@ -68,7 +68,7 @@ func (c *control) namedNodes(in *invocation) (nodes string, ok bool) {
 		names = append(names, more)
 	}
 	if len(names) == 0 {
-		c.failOnStderr(exitInvalidArgs, "%s: takes the nicks of nodes", in.name)
+		c.failOnStderr(exitInvalidArgs, "%s: requires the names of one or more nodes", in.name)
 	}
 	return strings.Join(names, ","), len(names) > 0
 }
@@ -107,7 +107,7 @@ func (c *control) reportNodeRejection(name string, err error) error {
 	if isFault(err, rpc.BadName) {
 		c.fail(exitGeneric, "%s: ERROR (%s)", name, console.Sanitize(errorReason(err)))
 		if name == "undrain" {
-			c.advisef("to take back a node that was removed, run this command on that node")
+			c.advisef("to add a removed node to the cluster again, run this command on that node")
 		}
 		return nil
 	}

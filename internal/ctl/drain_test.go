@@ -45,10 +45,10 @@ func TestDrainCommands(t *testing.T) {
 			result{"n3 db: ERROR (stays: no other node can take it)\nn3: drained, but 1 of its programs stay\n", "", 1},
 		},
 		{[]string{"drain", "n9"}, result{"drain: ERROR (no node has the name n9; did you mean n1?)\n", "", 1}},
-		{[]string{"drain"}, result{"", "drain: takes the nicks of nodes\n", 2}},
+		{[]string{"drain"}, result{"", "drain: requires the names of one or more nodes\n", 2}},
 		{[]string{"undrain", "n1", "n2"}, result{"n1: serving\n", "", 0}},
 		{[]string{"undrain", "n9"}, result{"undrain: ERROR (no node has the name n9)\n",
-			"to take back a node that was removed, run this command on that node\n", 1}},
+			"to add a removed node to the cluster again, run this command on that node\n", 1}},
 		{[]string{"remove-node", "n2"}, result{"n2: removed; it is in supvisors_list\n", "", 0}},
 		{[]string{"remove-node", "n4"}, result{"n4: ERROR (it is in supvisors_list)\n", "", 1}},
 	} {

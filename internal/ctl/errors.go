@@ -36,7 +36,7 @@ func (cmd *command) formatError(err error) string {
 	case cmd.family != familyNative:
 		return formatException(err)
 	case isFault(err, rpc.UnknownMethod):
-		return "the daemon does not offer " + cmd.name + " (UNKNOWN_METHOD); check its version and configuration"
+		return "the daemon does not support " + cmd.name + " (UNKNOWN_METHOD); check its version and configuration"
 	}
 	return console.Sanitize(plainError(err))
 }

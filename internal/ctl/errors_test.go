@@ -246,7 +246,7 @@ func TestUpdateBesideMistakes(t *testing.T) {
 		out, warning string
 	}{
 		{"update good good", 0, "good: stopped\ngood: updated process group\n",
-			"warning: another group has a mistake: CANT_REREAD: no command\n"},
+			"warning: another group has a configuration error: CANT_REREAD: no command\n"},
 		{"update bad good", 1, "ERROR: bad: CANT_REREAD: no command\ngood: stopped\ngood: updated process group\n", ""},
 		{"update bad", 1, "ERROR: bad: CANT_REREAD: no command\n", ""},
 	} {

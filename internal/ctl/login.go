@@ -247,7 +247,7 @@ func removeContext(_ context.Context, c *control, in *invocation, store contexts
 	case err != nil:
 		return err
 	case name == "":
-		return errors.New("there is no current context: name one of those that supervisorctl context lists")
+		return errors.New("there is no current context: name a context; supervisorctl context lists them")
 	}
 	token := "NAME"
 	if saved, err := store.Load(name); err == nil { // A damaged context can be removed too.

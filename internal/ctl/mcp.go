@@ -201,8 +201,8 @@ func (c *control) callTool(ctx context.Context, cmd *command, arguments map[stri
 		toolControl.fail(exitGeneric, "error: %s", plainError(err))
 	}
 	if toolControl.failed && toolControl.isUnreachable {
-		toolControl.printf("The daemon does not answer. " +
-			"Ask the user to start it, or to check the address in the configuration of this server.")
+		toolControl.printf("The daemon does not respond. Ask the user to start it, " +
+			"or to check the address in the configuration of this server.")
 	} else if toolControl.sawUnknownName {
 		toolControl.printf("Without arguments, status lists the names that this login can use.")
 	}

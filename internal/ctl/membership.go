@@ -59,7 +59,8 @@ func (c *control) nickOf(ctx context.Context, name string) string {
 func (c *control) warnOfTokens(ctx context.Context, node string) {
 	tokens, err := c.callRecords(ctx, "ops.token_list")
 	if err != nil {
-		fmt.Fprintln(c.errOut, console.Sanitize("warning: check with token list which tokens "+node+" made: "+
+		fmt.Fprintln(c.errOut, console.Sanitize("warning: run token list to see which tokens "+node+" created, "+
+			"because the automatic check failed: "+
 			err.Error()))
 		return
 	}
@@ -74,7 +75,7 @@ func (c *control) warnOfTokens(ctx context.Context, node string) {
 	}
 	warn := func(names []string, origin string) {
 		if len(names) > 0 {
-			text := fmt.Sprintf("warning: these tokens %s, and stay valid until token revoke: %s",
+			text := fmt.Sprintf("warning: these tokens %s, and stay valid until you run token revoke: %s",
 				origin, strings.Join(names, ", "))
 			fmt.Fprintln(c.errOut, console.Sanitize(text))
 		}

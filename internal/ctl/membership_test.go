@@ -50,10 +50,10 @@ func TestFleetCommands(t *testing.T) {
 		{[]string{"revoke"}, result{"", "revoke: takes one node\n", 2}, ""},
 		{
 			[]string{"token", "create", "x", "--programs", ","},
-			result{"", "token create: --programs: it is empty\n", 2},
+			result{"", "token create: --programs: the value is empty\n", 2},
 			"",
 		},
-		{[]string{"token", "create", "x", "--expires="}, result{"", "token create: --expires: it is empty\n", 2}, ""},
+		{[]string{"token", "create", "x", "--expires="}, result{"", "token create: --expires: the value is empty\n", 2}, ""},
 		{
 			[]string{"rotate-secret"},
 			result{"rotate-secret: ERROR (this cluster is configured by hand)\n", "", 1},
@@ -84,8 +84,8 @@ func TestRevokeNamesTokens(t *testing.T) {
 	want := "warning: b:9001" + keptSecrets +
 		"warning: b:9001 had the only key of the authority, ca.key, so no certificate is renewed and no host can join: " +
 		"run supervisorctl rotate-authority now\n" +
-		"warning: these tokens were made on n2, and stay valid until token revoke: b\n" +
-		"warning: these tokens may have been made on n2, and stay valid until token revoke: c\n"
+		"warning: these tokens were made on n2, and stay valid until you run token revoke: b\n" +
+		"warning: these tokens may have been made on n2, and stay valid until you run token revoke: c\n"
 	if got := runWith(t, "", "-s", server.url, "revoke", "b:9001"); got.errOut != want || got.exit != 0 {
 		t.Errorf("got %+v, want status 0 and the warnings %q", got, want)
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // errLocalOnly is the error for an operation that the server cannot forward to another node.
-var errLocalOnly = errors.New("this works on the node itself only")
+var errLocalOnly = errors.New("this command cannot be forwarded to another node: run it on the node itself")
 
 // runOnSelectedNodes runs a command in parallel on the nodes that --nodes selects, and prefixes each output
 // line with its node. With --rolling, the nodes take turns, and the first failure ends the command.

@@ -27,7 +27,8 @@ func (c *control) reportUnapplied(ctx context.Context) {
 			c.fail(exitGeneric, "ERROR: %s", console.Sanitize(s.text("name")+" is not applied: "+problem))
 		}
 		if s.text("action") == reloadAction {
-			c.advisef("%s %s is not applied yet: it holds after supervisorctl reload", s.text("name"), s.joined("options"))
+			c.advisef("%s %s is not applied yet: it takes effect after supervisorctl reload",
+				s.text("name"), s.joined("options"))
 			if slices.Contains(s.strings("options"), "core_identifiers") {
 				c.advisef("the voters of QUORUM need no reload: they follow core_identifiers " +
 					"once every node has run reread")

@@ -76,7 +76,7 @@ func (c *control) reloadGroups(
 		all.removed = append(all.removed, found.removed...)
 	}
 	if len(valid) == len(names) {
-		c.advise("warning: another group has a mistake: " + configErr.Text + "\n")
+		c.advise("warning: another group has a configuration error: " + configErr.Text + "\n")
 	}
 	return valid, all, nil
 }

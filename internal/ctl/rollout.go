@@ -169,7 +169,7 @@ func (c *control) reportOpsFault(in *invocation, err error) error {
 	case !fault || isFault(err, rpc.Forbidden):
 		return err
 	case isFault(err, rpc.UnknownMethod):
-		c.failOnStderr(exitGeneric, "%s: this server does not know it", in.name)
+		c.failOnStderr(exitGeneric, "%s: this daemon does not support the command", in.name)
 	case isFault(err, rpc.IncorrectParameters):
 		c.failOnStderr(exitInvalidArgs, "%s: %s", in.name, errorReason(err))
 	default:

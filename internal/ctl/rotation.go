@@ -20,7 +20,7 @@ var leaveOutAbsentFlag = flag{
 // rotateAuthority makes two calls, so that the client trusts the new authority before any node uses it.
 func rotateAuthority(ctx context.Context, c *control, in *invocation) error {
 	const method = "ops.rotate_authority"
-	confirmed, err := c.confirm(ctx, "Really replace the authority, which ends all other logins y/N? ")
+	confirmed, err := c.confirm(ctx, "Really replace the certificate authority, which invalidates all other logins y/N? ")
 	if err != nil || !confirmed {
 		return err
 	}
@@ -59,7 +59,8 @@ func (c *control) expectAuthority(rotation ops.Rotation) error {
 	}
 	c.cluster().ExpectAuthority(rotation.Authority)
 	if c.target.context == "" {
-		c.notef("warning: the login in %s ends with this command: create the next one on a node", loginVariable)
+		c.notef("warning: the login in %s stops working after this command: "+
+			"run token create NAME --login on a node for a new login", loginVariable)
 		return nil
 	}
 	store, err := contexts.UserStore()

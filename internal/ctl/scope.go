@@ -134,7 +134,7 @@ func (c *control) dispatchToCluster(ctx context.Context, in *invocation) error {
 	case s == scopeProcess:
 		c.requireNodes(in, "all means the processes of one node", nodeNames(nodes))
 	default:
-		c.requireNodes(in, "this command concerns one daemon", nodeNames(nodes))
+		c.requireNodes(in, "this command acts on one node", nodeNames(nodes))
 	}
 	return nil
 }

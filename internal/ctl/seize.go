@@ -8,7 +8,7 @@ import (
 
 func seize(ctx context.Context, c *control, in *invocation) error {
 	name := console.Sanitize(in.names[0])
-	confirmed, err := c.requireConfirmation(ctx, in, name+" may still run on a node that is out of reach. "+
+	confirmed, err := c.requireConfirmation(ctx, in, name+" may still run on an unreachable node. "+
 		"Then it runs twice, which can destroy data or devices.\nSeize it y/N? ")
 	if err != nil || !confirmed {
 		return err

@@ -51,7 +51,7 @@ func (c *control) readNewPassword(ctx context.Context) (string, error) {
 	}
 	again, err := c.console.ReadPassword(ctx, "Again: ")
 	if err == nil && again != password {
-		err = errors.New("the two are not the same")
+		err = errors.New("the passwords do not match")
 	}
 	return password, err
 }
@@ -66,7 +66,7 @@ func tokenVerbs() commandTable {
 				example:         "ci --role operate --expires 30d",
 				minArgs:         1,
 				maxArgs:         1,
-				argCountMessage: "takes one name",
+				argCountMessage: "requires exactly one name",
 				run:             createToken,
 				flags: []flag{
 					{long: "role", kind: rpc.String, placeholder: "ROLE", description: "the role of the token: read, operate or admin"},
@@ -96,7 +96,7 @@ func tokenVerbs() commandTable {
 				example:         "ci",
 				minArgs:         1,
 				maxArgs:         1,
-				argCountMessage: "takes one name",
+				argCountMessage: "requires exactly one name",
 				check:           checkSupervisor,
 				run:             revokeToken,
 			},
@@ -119,7 +119,7 @@ func token(ctx context.Context, c *control, in *invocation) error {
 		verb = findTokenVerb(in.names[0])
 	}
 	if verb == nil {
-		c.failOnStderr(exitInvalidArgs, "token: takes create, list or revoke")
+		c.failOnStderr(exitInvalidArgs, "token: requires the subcommand create, list or revoke")
 		return nil
 	}
 	err := c.runCommand(ctx, verb, in.names[1:])
@@ -140,7 +140,7 @@ func createToken(ctx context.Context, c *control, in *invocation) error {
 	// Empty values are rejected, so that an unset variable in a script cannot create an unrestricted token.
 	for _, m := range in.rpcOptions {
 		if text, isText := m.Value.(string); isText && strings.Trim(text, ", ") == "" {
-			c.failOnStderr(exitInvalidArgs, "%s: --%s: it is empty", in.name, m.Name)
+			c.failOnStderr(exitInvalidArgs, "%s: --%s: the value is empty", in.name, m.Name)
 			return nil
 		}
 	}

@@ -7,7 +7,8 @@ import (
 
 func undeploy(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
-	question := "This stops " + name + ", and removes its versions, counts, stops and secrets on all nodes.\nUndeploy y/N? "
+	question := "This stops " + name + ", and removes its versions, replica counts, " +
+		"stopped states and secrets on all nodes.\nUndeploy y/N? "
 	if confirmed, err := c.requireConfirmation(ctx, in, question); err != nil || !confirmed {
 		return err
 	}

@@ -72,7 +72,7 @@ func (c *control) upgradeTo(ctx context.Context, path string) (string, error) {
 	end := time.Now().Add(upgradeTimeout)
 	for err == nil && after.Upgrades == before.Upgrades && after.LastError == "" {
 		if time.Now().After(end) {
-			err = errors.New("the new image does not answer")
+			err = errors.New("timed out waiting for the upgraded daemon to respond: check its log")
 			break
 		}
 		pause(ctx)

@@ -32,7 +32,7 @@ func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 		case running && (all || named):
 			nodes = append(nodes, info)
 		case named, all && !isRevokedNode(info):
-			c.failOnStderr(exitGeneric, "%s is %s and stays as it is", nick, info.text("statename"))
+			c.failOnStderr(exitGeneric, "%s is %s and is not upgraded", nick, info.text("statename"))
 		}
 	}
 	if len(wanted) > 0 {
@@ -116,13 +116,14 @@ func (s snapshot) compare(now snapshot) error {
 		was, is := s.processes[name], now.processes[name]
 		if was.text("statename") == "RUNNING" && is.text("statename") != "EXITED" &&
 			was.number("pid") != is.number("pid") {
-			return fmt.Errorf("%s is %s with pid %d, and was RUNNING with pid %d", name, is.text("statename"),
+			return fmt.Errorf("%s is %s with pid %d, but was RUNNING with pid %d before the upgrade",
+				name, is.text("statename"),
 				is.number("pid"), was.number("pid"))
 		}
 	}
 	for i := range s.clusters {
 		if s.clusters[i] != now.clusters[i] {
-			return fmt.Errorf("the cluster is in %s, and was in %s", now.clusters[i], s.clusters[i])
+			return fmt.Errorf("the cluster is in %s, but was in %s before the upgrade", now.clusters[i], s.clusters[i])
 		}
 	}
 	return nil

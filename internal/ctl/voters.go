@@ -9,8 +9,8 @@ import (
 
 func confirmVoters(ctx context.Context, c *control, in *invocation) error {
 	confirmed, err := c.requireConfirmation(ctx, in,
-		"If earlier voters still run out of reach, processes under QUORUM will run twice.\n"+
-			"Confirm the voters of the configuration y/N? ")
+		"If earlier voters are unreachable but still running, "+
+			"processes under QUORUM will run twice.\nConfirm the voters of the configuration y/N? ")
 	if err != nil || !confirmed {
 		return err
 	}

@@ -92,7 +92,7 @@ func Touch(path string, t time.Time) error {
 	return pathError("chtimes", path, err)
 }
 
-var errNotOurSocket = errors.New("the socket was replaced by another file, or has a second name: remove it")
+var errNotOurSocket = errors.New("the socket was replaced by another file, or has a hard link: remove it")
 
 // ChownSocket changes the owner of a Unix socket's file. A uid or gid of -1 leaves that ID unchanged.
 func ChownSocket(path string, uid, gid int) error {

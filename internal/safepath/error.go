@@ -24,8 +24,8 @@ func (e *RefusedError) Reason() string {
 		return fmt.Sprintf("the hard link %s is refused, because users who may not open the file can write its folder",
 			e.Link)
 	}
-	return fmt.Sprintf("the symbolic link %s is refused, because it belongs to user %s, who has no such access to "+
-		"its target", e.Link, e.User)
+	return fmt.Sprintf("the symbolic link %s is refused, because it belongs to user %s, "+
+		"who lacks the required access to its target", e.Link, e.User)
 }
 
 // Hint returns the part of the error message that explains how to fix the problem.

@@ -88,7 +88,7 @@ func (e *DamagedError) Unwrap() []error { return []error{e.Err, fs.ErrNotExist} 
 
 var (
 	// ErrUntrusted means that another user owns a directory or can write to it, so its files must not be used.
-	ErrUntrusted = errors.New("nothing in it can be trusted")
+	ErrUntrusted = errors.New("its files cannot be trusted")
 
 	errNewerVersion = errors.New("this release cannot read it")
 )
@@ -146,7 +146,8 @@ func (f *Folder) prepare(create bool) error {
 		f.warnIfTmpfs()
 	case !errors.Is(err, fs.ErrNotExist) && f.loggedErr != err.Error():
 		f.loggedErr = err.Error()
-		f.logger.Error("state directory cannot be used: nothing is kept; [supervisord] state_dir= names another one",
+		f.logger.Error("state directory cannot be used: no state is saved; "+
+			"set state_dir in [supervisord] to another directory",
 			"error", err)
 	}
 	return err
@@ -199,7 +200,8 @@ func (f *Folder) warnIfTmpfs() {
 	}
 	// Type is converted because it is signed and, on some architectures, too small for RAMFS_MAGIC.
 	if kind := uint32(s.Type); kind == unix.TMPFS_MAGIC || kind == unix.RAMFS_MAGIC {
-		f.logger.Warn("state directory is in memory: what is kept there is lost when the host restarts; set state_dir in [supervisord] to one on disk",
+		f.logger.Warn("state directory is in memory: its files are lost when the host restarts; "+
+			"set state_dir in [supervisord] to a directory on disk",
 			"directory", f.dir)
 	}
 }
@@ -244,11 +246,11 @@ func CheckPrivate(dir string) error {
 		return fmt.Errorf("%s is %w", dir, syscall.ENOTDIR)
 	}
 	if mode := info.Mode().Perm(); mode&0o022 != 0 {
-		return fmt.Errorf("%s may be written by others (mode %04o), %w: take that away with chmod 700", dir, mode,
+		return fmt.Errorf("%s is writable by other users (mode %04o), so %w: run chmod 700 on it", dir, mode,
 			ErrUntrusted)
 	}
 	if owner, ok := info.Sys().(*syscall.Stat_t); ok && int(owner.Uid) != os.Geteuid() {
-		return fmt.Errorf("%s belongs to user %d, not to user %d of the daemon, %w: change that with chown", dir,
+		return fmt.Errorf("%s belongs to user %d, not to the daemon's user %d, so %w: change the owner with chown", dir,
 			owner.Uid, os.Geteuid(), ErrUntrusted)
 	}
 	return nil
@@ -318,7 +320,7 @@ func (f *Folder) Ping(ctx context.Context) error {
 	case <-done:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("the disk of the state directory %s does not answer", f.dir)
+		return fmt.Errorf("the disk of the state directory %s does not respond", f.dir)
 	}
 }
 
@@ -440,14 +442,14 @@ func parseObject(data []byte) (object map[string]json.RawMessage, err error) {
 	}
 	// The file contains the JSON value null.
 	if object == nil {
-		return nil, errors.New("it holds no object")
+		return nil, errors.New("it does not contain a JSON object")
 	}
 	var version int
 	if err := json.Unmarshal(object["version"], &version); err != nil {
-		return nil, errors.New("it has no version")
+		return nil, errors.New("it has no format version")
 	}
 	if version > FormatVersion {
-		return nil, fmt.Errorf("it is of version %d, and %w: it reads up to version %d", version, errNewerVersion,
+		return nil, fmt.Errorf("it has format version %d, and %w: it reads up to version %d", version, errNewerVersion,
 			FormatVersion)
 	}
 	return object, nil

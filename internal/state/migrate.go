@@ -69,7 +69,8 @@ func (f *Folder) migrate() {
 	from := f.config.migrationSource()
 	if from == "" {
 		if old := f.config.findFormerDir(); old != "" {
-			f.logger.Warn("state in a former place is not used, as there are files in the new one: remove one of them",
+			f.logger.Warn("the former state directory is ignored, because the new one already has files: "+
+				"remove one of them",
 				"former", old, "new", f.dir)
 		}
 		return
@@ -83,7 +84,8 @@ func (f *Folder) migrate() {
 		err = f.copyFrom(from)
 	}
 	if err != nil {
-		f.logger.Warn("state stays where it is", "directory", from, "wanted", f.dir, "error", err)
+		f.logger.Warn("cannot move the state to the new directory, so the former directory stays in use",
+			"directory", from, "wanted", f.dir, "error", err)
 		// Without the lock, another daemon may be filling the directory, so it must not be cleaned up.
 		if f.lock != nil {
 			f.removePartialCopy()
@@ -139,11 +141,12 @@ func (f *Folder) finishMigration() {
 		err = os.RemoveAll(from)
 	}
 	if err != nil {
-		f.logger.Warn("state was taken along, but is still in its former place: remove it", "from", from, "to", f.dir,
+		f.logger.Warn("state was copied to the new directory, but the former directory could not be deleted: remove it",
+			"from", from, "to", f.dir,
 			"error", err)
 		return
 	}
-	f.logger.Info("state was taken along", "from", from, "to", f.dir)
+	f.logger.Info("state was moved to the new directory", "from", from, "to", f.dir)
 }
 
 // checkNotInUse returns an error if a daemon has locked dir. Earlier releases lock their database files

@@ -70,12 +70,12 @@ func TestTakenAlong(t *testing.T) {
 			before: map[string]string{migrationMarker: "x", "keys.json": "ke", "half/of/it": "x"},
 			taken:  true,
 		},
-		{name: "a newer one", before: map[string]string{"keys.json": "newer"}, says: "in a former place is not used"},
+		{name: "a newer one", before: map[string]string{"keys.json": "newer"}, says: "directory is ignored"},
 		{
 			name:  "no place",
 			harm:  func(t *testing.T, dir string) { put(t, filepath.Join(dir, "new"), "") },
 			stays: true,
-			says:  "state stays where it is",
+			says:  "cannot move the state to the new directory, so the former directory stays in use",
 		},
 		{name: "in use", harm: func(t *testing.T, dir string) {
 			file, err := os.Open(filepath.Join(dir, "old/events.db"))
@@ -91,7 +91,7 @@ func TestTakenAlong(t *testing.T) {
 			if err := os.Chmod(filepath.Join(dir, "old"), 0o777); err != nil {
 				t.Fatal(err)
 			}
-		}, says: "may be written by others"},
+		}, says: "is writable by other users"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir, log := t.TempDir(), &logCapture{}

@@ -62,7 +62,7 @@ func (f *Folder) read(name string, check func([]byte) error) ([]byte, error) {
 	}
 	if errors.Is(err, errNewerVersion) || isInaccessible(name, err) || dirErr != nil && !filepath.IsAbs(name) {
 		f.ignored[name] = err
-		f.logger.Error("state file is left alone and not used", "file", path, "error", err)
+		f.logger.Error("state file cannot be read, so it is ignored and left unchanged", "file", path, "error", err)
 		return nil, fmt.Errorf("%s: %w (%w)", path, err, fs.ErrNotExist)
 	}
 	return f.restore(name, check, err)
@@ -115,11 +115,11 @@ func (f *Folder) restore(name string, check func([]byte) error, cause error) ([]
 		err = check(data)
 	}
 	if err != nil {
-		f.logger.Error("state file was damaged: what it held is lost", "file", path, "kept", movedTo, "error",
+		f.logger.Error("state file was damaged: its contents are lost", "file", path, "kept", movedTo, "error",
 			damaged.Err)
 		return nil, damaged
 	}
-	f.logger.Error("state file was damaged: its copy is used", "file", path, "kept", movedTo, "error", damaged.Err)
+	f.logger.Error("state file was damaged: its backup copy is used", "file", path, "kept", movedTo, "error", damaged.Err)
 	// Restore the file from its copy. It is safe to ignore an error here: either write logs the error, or the
 	// next write fails in the same way and reports it.
 	f.write(name, data, false)
@@ -144,7 +144,7 @@ func (f *Folder) handleWriteError(name string, data []byte, keep bool, cause err
 		return cause
 	}
 	if _, known := f.unwritten[name]; !known && f.loggedErr == "" {
-		f.logger.Warn("state is not on disk: it is kept in memory until the disk takes it", "file", f.Path(name),
+		f.logger.Warn("state is not on disk: it is kept in memory until a write succeeds", "file", f.Path(name),
 			"error", cause)
 	}
 	f.unwritten[name] = data

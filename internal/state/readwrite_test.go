@@ -49,7 +49,7 @@ func TestDamageIsMended(t *testing.T) {
 		if err := f.Load("node.json", &r); err != nil || r.State != "last" {
 			t.Fatalf("%q: %+v, %v", harm, r, err)
 		}
-		if log.count("level=ERROR") != 1 || log.count("its copy is used") != 1 || log.count("node.json.damaged-") != 1 {
+		if log.count("level=ERROR") != 1 || log.count("its backup copy is used") != 1 || log.count("node.json.damaged-") != 1 {
 			t.Errorf("told: %s", log.all.String())
 		}
 		if now, _ := os.ReadFile(f.Path("node.json")); string(now) != string(sound) {
@@ -62,7 +62,7 @@ func TestDamageIsMended(t *testing.T) {
 	put(t, f.copyPath("node.json"), "")
 	f, log := starting(t, dir)
 	if err := f.Load("node.json", &registration{}); !errors.Is(err, fs.ErrNotExist) ||
-		log.count("what it held is lost") != 1 {
+		log.count("its contents are lost") != 1 {
 		t.Errorf("got %v, told: %s", err, log.all.String())
 	}
 }
@@ -97,7 +97,7 @@ func TestHeld(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if f.Failed() == nil || log.count("level=") != 1 || log.count("nothing is kept") != 1 {
+	if f.Failed() == nil || log.count("level=") != 1 || log.count("no state is saved") != 1 {
 		t.Errorf("failed: %v, told: %s", f.Failed(), log.all.String())
 	}
 	var r registration
@@ -188,7 +188,7 @@ func TestDirectoryOfTheUser(t *testing.T) {
 	dir := t.TempDir()
 	put(t, filepath.Join(dir, "passwd"), "root")
 	if _, err := f.Read(dir, func([]byte) error { return nil }); !errors.Is(err, fs.ErrNotExist) ||
-		log.count("left alone") != 1 {
+		log.count("left unchanged") != 1 {
 		t.Errorf("got %v, told: %s", err, log.all.String())
 	}
 	f.Started()

@@ -50,8 +50,8 @@ func Parse(text string, now time.Time) (time.Time, error) {
 		return t, nil
 	}
 	return time.Time{},
-		fmt.Errorf("%q is no time: write how long ago it was (90s, 1h30m, 2d), 2026-12-18 10:32, 2026-12-18, "+
-			"10:32 or RFC 3339", text)
+		fmt.Errorf("%q is not a valid time: write how long ago it was (90s, 1h30m, 2d), 2026-12-18 10:32, "+
+			"2026-12-18, 10:32 or RFC 3339", text)
 }
 
 // parseTimeOfDay parses HH:MM or HH:MM:SS, and returns that time on the given day.
@@ -87,7 +87,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	before, err := Parse(text, now)
 	// Parse also accepts dates and times of day, which contain "-" or ":".
 	if err != nil || !before.Before(now) || strings.ContainsAny(text, "-:") {
-		return 0, fmt.Errorf("%q is no time such as 90s, 12h or 30d", text)
+		return 0, fmt.Errorf("%q is not a duration such as 90s, 12h or 30d", text)
 	}
 	return now.Sub(before), nil
 }

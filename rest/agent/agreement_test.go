@@ -197,7 +197,7 @@ func TestEvents(t *testing.T) {
 		{"DELETE /eventlog?severity=info", "", 200, "json", `"2"`, "DeleteEvents severity=info"},
 		{"DELETE /eventlog?a;b", "", 400, "json", httpError("the query cannot be read", "selection"), ""},
 		{"DELETE /eventlog/prune", "", 200, "json", `"2"`, "PruneEvents"},
-		{"DELETE /eventlog/all", "", 405, "json", `{"error":"the path does not take this verb"}`, ""},
+		{"DELETE /eventlog/all", "", 405, "json", `{"error":"the path does not support this HTTP method"}`, ""},
 	})
 	s.eventsError = errors.New("damaged")
 	s.try([]example{{"GET /eventlog", "", 500, "text", "damaged", "Events  false"}})

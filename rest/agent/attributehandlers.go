@@ -78,7 +78,7 @@ func postAttribute(c *call) error {
 
 // postWithID rejects POST /attribute/{id}, which has no meaning in Open Horizon either.
 func postWithID(*call) error {
-	return &WrongState{"an attribute is created without an id in the path"}
+	return &WrongState{"to create an attribute, send POST without an id in the path"}
 }
 
 func putAttribute(c *call) error {
@@ -106,7 +106,7 @@ func patchAttribute(c *call) error {
 		return err
 	}
 	if !attributeTypes[part.Type].patchable {
-		return &BadInput{Input: "type", Text: part.Type.String() + " can only be replaced"}
+		return &BadInput{Input: "type", Text: part.Type.String() + " cannot be patched: replace it with PUT"}
 	}
 	return c.editAttribute(func(s *Settings, i int) (merged Attribute, err error) {
 		merged, err = c.mergeAttribute(s.Attributes[i], part)

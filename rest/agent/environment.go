@@ -90,13 +90,13 @@ func (c *call) checkInputs(m Mappings) error {
 		if refused && !slices.Contains(c.cfg.InputNames, key) {
 			return &BadInput{
 				Input: mappingPath(key),
-				Text:  "this variable is not for users; input_names in [agent] may allow it",
+				Text:  "clients cannot set this variable unless input_names in [agent] lists it",
 			}
 		}
 		if _, ok := inputText(m[key]); !ok {
 			return &BadInput{
 				Input: mappingPath(key),
-				Text:  "the value must be true, false, a text, a number or a list of texts",
+				Text:  "the value must be true, false, a string, a number or a list of strings",
 			}
 		}
 	}

@@ -44,7 +44,7 @@ func (c *call) sendEvents(all bool) error {
 	streaming, separator := false, ""
 	for event, err := range selected {
 		if err != nil && streaming {
-			c.cfg.Log.Warn("events cannot be read to their end", "error", err)
+			c.cfg.Log.Warn("cannot read all events, so the response is aborted", "error", err)
 			panic(http.ErrAbortHandler) // The client must not mistake a partial list for a complete list.
 		}
 		if err != nil {

@@ -66,7 +66,7 @@ func (c *call) decode(objectName string, into any) error {
 		return &BadInput{Input: objectName, Text: "the body is not JSON: " + err.Error()}
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return &BadInput{Input: objectName, Text: "the body is not JSON: something follows the " + form}
+		return &BadInput{Input: objectName, Text: "the body is not JSON: unexpected data after the " + form}
 	}
 	return nil
 }

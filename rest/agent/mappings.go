@@ -61,7 +61,7 @@ var attributeTypes = [...]typeSpec{
 				name:     "location_accuracy_km",
 				required: false,
 				isValid:  isWithin(0, math.MaxFloat64),
-				expected: "a number from 0 on",
+				expected: "a number of 0 or more",
 			},
 			{name: "use_gps", required: false, isValid: isBool, expected: "true or false"},
 		},
@@ -69,13 +69,13 @@ var attributeTypes = [...]typeSpec{
 	Compute: {
 		name: "ComputeAttributes",
 		fields: []field{
-			{name: "cpus", required: true, isValid: isCount, expected: "a whole number from 0 on"},
-			{name: "ram", required: true, isValid: isCount, expected: "a whole number from 0 on"},
+			{name: "cpus", required: true, isValid: isCount, expected: "a whole number of 0 or more"},
+			{name: "ram", required: true, isValid: isCount, expected: "a whole number of 0 or more"},
 		},
 	},
 	HA: {
 		name:   "HAAttributes",
-		fields: []field{{name: "partnerID", required: true, isValid: isStringList, expected: "a list of texts"}},
+		fields: []field{{name: "partnerID", required: true, isValid: isStringList, expected: "a list of strings"}},
 	},
 	Property: {name: "PropertyAttributes", freeForm: true},
 	CounterPartyProperty: {
@@ -85,9 +85,9 @@ var attributeTypes = [...]typeSpec{
 	Metering: {
 		name: "MeteringAttributes",
 		fields: []field{
-			{name: "tokens", required: false, isValid: isCount, expected: "a whole number from 0 on"},
+			{name: "tokens", required: false, isValid: isCount, expected: "a whole number of 0 or more"},
 			{name: "perTimeUnit", required: false, isValid: isString, expected: "a text"},
-			{name: "notificationInterval", required: false, isValid: isCount, expected: "a whole number from 0 on"},
+			{name: "notificationInterval", required: false, isValid: isCount, expected: "a whole number of 0 or more"},
 		},
 	},
 	AgreementProtocol: {
@@ -96,7 +96,7 @@ var attributeTypes = [...]typeSpec{
 			name:     "protocols",
 			required: true,
 			isValid:  isProtocols,
-			expected: "a list of protocols, of which there is only Basic",
+			expected: "a list of protocols, of which only Basic is supported",
 		}},
 	},
 	HTTPSBasicAuth: {
@@ -118,7 +118,7 @@ var attributeTypes = [...]typeSpec{
 				name:     "auths",
 				required: true,
 				isValid:  isAuths,
-				expected: "a list of objects with registry, token and perhaps username",
+				expected: "a list of objects with registry, token and optionally username",
 			},
 		},
 	},
@@ -159,7 +159,7 @@ func (c *call) checkMappings(a *Attribute) error {
 		}
 		value := a.Mappings[key]
 		if isMasked(t, key, value) {
-			return &BadInput{Input: mappingPath(key), Text: "the value is masked; the true one is needed"}
+			return &BadInput{Input: mappingPath(key), Text: "the value is masked; send the real value"}
 		}
 		if t.freeForm {
 			continue

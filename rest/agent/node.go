@@ -282,7 +282,7 @@ func setState(c *call) error {
 	case wanted == n.State:
 		return c.writeJSON(http.StatusCreated, n.stateBody())
 	case wanted == Configuring:
-		return &BadInput{Input: "configstate.state", Text: "a node that is configured cannot be configuring again"}
+		return &BadInput{Input: "configstate.state", Text: "a configured node cannot return to the state configuring"}
 	}
 	if err := c.agent.SetState(c.r.Context(), wanted); err != nil {
 		return err

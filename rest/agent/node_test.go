@@ -46,7 +46,7 @@ func TestNode(t *testing.T) {
 		{"PUT /node/configstate", `{"state":"configured"}`, 201, "json",
 			`{"state":"configured","last_update_time":1000}`, ""},
 		{"PUT /node/configstate", `{"state":"configuring"}`, 400, "json",
-			httpError("a node that is configured cannot be configuring again", "configstate.state"), ""},
+			httpError("a configured node cannot return to the state configuring", "configstate.state"), ""},
 		{"PUT /node/configstate", `{"state":"unconfigured"}`, 400, "json",
 			httpError("Supported state values are configuring and configured", "configstate.state"), ""},
 		{"DELETE /node?block=maybe", "", 400, "json", httpError("block must be true or false", "url.block"), ""},

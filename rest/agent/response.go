@@ -21,14 +21,16 @@ func (e *httpError) Error() string { return e.text }
 var (
 	errReadOnly = &httpError{
 		status: http.StatusUnauthorized,
-		text: "Unauthorized: this key may only look; " +
-			"the file global.key in the state directory has one that may do all",
+		text: "Unauthorized: this key is read-only; " +
+			"the file global.key in the state directory has a key with full access",
 	}
-	errOrigin      = &httpError{status: http.StatusForbidden, text: "a page of another site must not do this"}
-	errNoPath      = &httpError{status: http.StatusNotFound, text: "there is no such path", input: "url"}
-	errNoVerb      = &httpError{status: http.StatusMethodNotAllowed, text: "the path does not take this verb"}
-	errTooLarge    = &httpError{status: http.StatusRequestEntityTooLarge, text: "the body is too large", input: "body"}
-	errTooSlow     = &httpError{status: http.StatusRequestTimeout, text: "the body takes too long", input: "body"}
+	errOrigin = &httpError{status: http.StatusForbidden, text: "requests from a page of another site are " +
+		"not allowed"}
+	errNoPath   = &httpError{status: http.StatusNotFound, text: "there is no such path", input: "url"}
+	errNoVerb   = &httpError{status: http.StatusMethodNotAllowed, text: "the path does not support this HTTP method"}
+	errTooLarge = &httpError{status: http.StatusRequestEntityTooLarge, text: "the body is too large", input: "body"}
+	errTooSlow  = &httpError{status: http.StatusRequestTimeout, text: "timed out reading the request body",
+		input: "body"}
 	errDuplicate   = &httpError{status: http.StatusConflict}
 	errNoAttribute = &httpError{status: http.StatusNotFound}
 )

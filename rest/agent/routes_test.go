@@ -80,7 +80,7 @@ func TestVerbs(t *testing.T) {
 					}
 				case !slices.Contains(allow, verb):
 					if got.StatusCode != 405 ||
-						got.Text != `{"error":"the path does not take this verb"}` && verb != "HEAD" ||
+						got.Text != `{"error":"the path does not support this HTTP method"}` && verb != "HEAD" ||
 						got.Header.Get("Allow") != strings.Join(allow, ", ") {
 						t.Error(what, got.Header)
 					}
@@ -297,7 +297,7 @@ func TestSlowBodies(t *testing.T) {
 	data, err := io.ReadAll(slow) // ReadAll returns when the server closes the connection.
 	if got := string(data); err != nil || !strings.HasPrefix(got, "HTTP/1.1 408 ") ||
 		!strings.Contains(got, "Connection: close") ||
-		!strings.HasSuffix(got, httpError("the body takes too long", "body")) {
+		!strings.HasSuffix(got, httpError("timed out reading the request body", "body")) {
 		t.Errorf("%q %v", got, err)
 	}
 	for _, key := range []string{"", "?apikey=read"} {
@@ -377,7 +377,7 @@ func TestCallers(t *testing.T) {
 // TestOrigins checks that pages from untrusted origins can read but cannot change state.
 func TestOrigins(t *testing.T) {
 	s := newFull(t, func(c *agent.Config) { c.Origins = []string{"https://ops.example.com"} })
-	refused := `{"error":"a page of another site must not do this"}`
+	refused := `{"error":"requests from a page of another site are not allowed"}`
 	for _, tt := range []struct {
 		verb, origin string
 		status       int

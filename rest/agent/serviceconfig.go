@@ -169,7 +169,8 @@ func (c *call) validateService(in *serviceInput) (*Application, error) {
 		in.VersionRange = anyVersion
 	}
 	if !isVersionRange(in.VersionRange) {
-		return nil, &BadInput{Input: "service.versionRange", Text: "a range is like [1.0,2) or [1.0.0,INFINITY)"}
+		return nil, &BadInput{Input: "service.versionRange", Text: "expected a version range such as [1.0,2) or " +
+			"[1.0.0,INFINITY)"}
 	}
 	if in.Name == "" {
 		in.Name = apps[i].Name

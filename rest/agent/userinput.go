@@ -97,7 +97,7 @@ func (c *call) readInputs() (all []ServiceInput, err error) {
 		case in.VersionRange != "" && !isVersionRange(in.VersionRange):
 			return nil, &BadInput{
 				Input: "userinput.serviceVersionRange",
-				Text:  "a range is like [1.0,2) or [1.0.0,INFINITY)",
+				Text:  "expected a version range such as [1.0,2) or [1.0.0,INFINITY)",
 			}
 		}
 		a := in.toAttribute()

@@ -33,11 +33,11 @@ func TestNodeInputs(t *testing.T) {
 		{"POST /node/userinput", `[{"serviceUrl":"web","serviceArch":"s390x"}]`, 400, "json",
 			httpError("this is not the architecture of the node", "userinput.serviceArch"), ""},
 		{"POST /node/userinput", `[{"serviceUrl":"web","serviceVersionRange":"new"}]`, 400, "json",
-			httpError("a range is like [1.0,2) or [1.0.0,INFINITY)", "userinput.serviceVersionRange"), ""},
+			httpError("expected a version range such as [1.0,2) or [1.0.0,INFINITY)", "userinput.serviceVersionRange"), ""},
 		{"POST /node/userinput", `[{"serviceUrl":"web","inputs":[{"name":"PATH","value":"/"}]}]`, 400, "json",
-			httpError("this variable is not for users; input_names in [agent] may allow it", "mappings.PATH"), ""},
+			httpError("clients cannot set this variable unless input_names in [agent] lists it", "mappings.PATH"), ""},
 		{"POST /node/userinput", `[{"serviceUrl":"web","inputs":[{"name":"A","value":null}]}]`, 400, "json",
-			httpError("the value must be true, false, a text, a number or a list of texts", "mappings.A"), ""},
+			httpError("the value must be true, false, a string, a number or a list of strings", "mappings.A"), ""},
 	})
 	data, err := json.Marshal(s.settings) // The settings are persisted as JSON.
 	if err != nil {

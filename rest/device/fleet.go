@@ -235,11 +235,11 @@ func (c *call) forwardTo(node Node, request Request) (response Answer, err error
 	case errors.Is(ctx.Err(), context.DeadlineExceeded) &&
 		(err != nil || response.Status >= http.StatusInternalServerError):
 		return response, &Unreachable{
-			Text:    fmt.Sprintf("%s has not answered within %s", node.Identifier, forwardTimeout),
+			Text:    fmt.Sprintf("%s did not respond within %s", node.Identifier, forwardTimeout),
 			Timeout: true,
 		}
 	case err == nil && (response.Status < http.StatusOK || response.Status >= 600):
-		return response, &Unreachable{Text: fmt.Sprintf("%s has answered with status %d", node.Identifier,
+		return response, &Unreachable{Text: fmt.Sprintf("%s responded with status %d", node.Identifier,
 			response.Status)}
 	}
 	return response, err

@@ -220,9 +220,9 @@ func TestFleetFailures(t *testing.T) {
 		{device.Answer{}, &device.Unreachable{Text: "n2 is ISOLATED"}, 503, "n2 is ISOLATED"},
 		{device.Answer{}, &device.Unreachable{Text: "n2 is slow", Timeout: true}, 504, "n2 is slow"},
 		{device.Answer{}, errors.New("odd"), 503, "odd"},
-		{device.Answer{}, nil, 503, "n2 has answered with status 0"},
-		{device.Answer{Status: 101}, nil, 503, "n2 has answered with status 101"},
-		{device.Answer{Status: 1000}, nil, 503, "n2 has answered with status 1000"},
+		{device.Answer{}, nil, 503, "n2 responded with status 0"},
+		{device.Answer{Status: 101}, nil, 503, "n2 responded with status 101"},
+		{device.Answer{Status: 1000}, nil, 503, "n2 responded with status 1000"},
 	} {
 		s.forward = func(context.Context, device.Node, device.Scope, device.Request) (device.Answer, error) {
 			return tt.answer, tt.err
@@ -361,7 +361,7 @@ func TestFleetLimits(t *testing.T) {
 			t.Errorf("%d, %d at once, %s: %s", w.Code, most, d, w.Body)
 		}
 		if !strings.Contains(w.Body.String(),
-			`"status":504,"body":{"Data":"","Error":"n3 has not answered within 1m0s"}`) {
+			`"status":504,"body":{"Data":"","Error":"n3 did not respond within 1m0s"}`) {
 			t.Error(w.Body)
 		}
 	})
@@ -379,7 +379,7 @@ func TestFleetLocalLimit(t *testing.T) {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest("POST", "/supervisor/v1/restart?apikey=global",
 			strings.NewReader(`{"uuid":"u1","data":{"appId":"web"}}`)))
-		if w.Code != 504 || w.Body.String() != `{"Data":"","Error":"n1 has not answered within 1m0s"}` {
+		if w.Code != 504 || w.Body.String() != `{"Data":"","Error":"n1 did not respond within 1m0s"}` {
 			t.Errorf("%d %s", w.Code, w.Body)
 		}
 	})

@@ -59,7 +59,7 @@ func Owns(path string) bool {
 // ServeHTTP implements [http.Handler].
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if h.authenticator.Refuses(r) {
-		writeMessage(w, statusFormat, http.StatusForbidden, "a page of another site must not do this")
+		writeMessage(w, statusFormat, http.StatusForbidden, "requests from a page of another site are not allowed")
 		return
 	}
 	h.serve(w, r, h.authenticate, false)

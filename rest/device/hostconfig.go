@@ -125,7 +125,7 @@ func (c *call) mergeProxy(ctx context.Context, given fields) (*Proxy, error) {
 		value, present := given[name]
 		text, ok := value.(string)
 		if present && value != nil && !ok {
-			return nil, &BadRequest{Text: name + " of the proxy must be a text"}
+			return nil, &BadRequest{Text: name + " of the proxy must be a string"}
 		}
 		if present {
 			*field = text
@@ -143,7 +143,7 @@ func (c *call) mergeProxy(ctx context.Context, given fields) (*Proxy, error) {
 	if _, present := given["password"]; !present && c.scope.App != "" && p.Password != "" &&
 		(p.IP != current.Proxy.IP || p.Port != current.Proxy.Port) {
 		return nil, &BadRequest{Text: "password of the proxy must be given again for another ip or port: " +
-			"only the global key takes it along"}
+			"only the global key can reuse the stored password"}
 	}
 	return p, p.Check()
 }
@@ -164,7 +164,7 @@ func (p *Proxy) Check() error {
 		if host == "" || strings.ContainsFunc(host, func(r rune) bool {
 			return unicode.IsSpace(r) || isUnsafeRune(r)
 		}) {
-			return &BadRequest{Text: "noProxy must have addresses, networks and names"}
+			return &BadRequest{Text: "noProxy must contain only addresses, networks and names"}
 		}
 	}
 	if !slices.Contains(proxyTypes, p.Type) {

@@ -47,7 +47,7 @@ func parseFields(kind string, data []byte) (fields, error) {
 			return nil, &BadRequest{Text: "the body is not JSON: " + err.Error()}
 		}
 		if _, err := d.Token(); err != io.EOF {
-			return nil, &BadRequest{Text: "the body is not JSON: something follows the object"}
+			return nil, &BadRequest{Text: "the body is not JSON: unexpected data after the object"}
 		}
 		return f, nil
 	}

@@ -59,7 +59,7 @@ func TestBodies(t *testing.T) {
 		{jsonKind, `{"appId":["web"]}`, "400 appId must be a number or a name"},
 		{jsonKind, `{"appId":{"id":1}}`, "400 appId must be a number or a name"},
 		{jsonKind, `{"appId":"web"`, "400 the body is not JSON: "},
-		{jsonKind, `{"appId":"web"} {}`, "400 the body is not JSON: something follows the object"},
+		{jsonKind, `{"appId":"web"} {}`, "400 the body is not JSON: unexpected data after the object"},
 		{jsonKind, `{"appId":"web",}`, "400 the body is not JSON: "},
 		{jsonKind, `{"a":` + strings.Repeat("[", 20000), "400 the body is not JSON: "},
 		{jsonKind, `["web"]`, "400 the body is neither a JSON object nor a form"},

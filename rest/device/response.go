@@ -117,11 +117,12 @@ func (e *authError) Error() string { return "Unauthorized: " + e.reason }
 
 var (
 	errWrongScope = &authError{
-		reason:     "this key opens another application or may only look; the global key opens all",
+		reason:     "this key is read-only or belongs to another application; the global key has full access",
 		wrongScope: true,
 	}
 	errKeyless = &authError{
-		reason: "this call has no key to replace. The file global.key in the state directory has one",
+		reason: "the request has no key to replace. Send one, " +
+			"such as the key in the file global.key in the state directory",
 	}
 )
 

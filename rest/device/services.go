@@ -43,7 +43,7 @@ func serviceHandler(do func(s Services, ctx context.Context, app, service string
 		return c.runOnApp(func(app string, f fields) error {
 			services, ok := c.h.cfg.Device.(Services)
 			if !ok {
-				return &NotPossible{Text: "the services of this node are started and stopped together"}
+				return &NotPossible{Text: "the services of this node can only be started and stopped together"}
 			}
 			name, err := c.resolveService(app, f)
 			if err != nil {

@@ -75,7 +75,7 @@ func TestWhoCalls(t *testing.T) {
 		if got := ask(stranger, "/v1/device", "-H", "Authorization: Bearer "+key); !strings.HasPrefix(got, "200 {") {
 			t.Errorf("a stranger with a key by %q: %s", way, got)
 		}
-		why := fmt.Sprintf("only root and the user of the daemon can do without one, and user %d has called", stranger)
+		why := fmt.Sprintf("only root and the user of the daemon need no key, but the request came from user %d", stranger)
 		if got := ask(stranger, "/v1/blink", "-d", "", "-i"); !strings.HasPrefix(got, "401 ") || !strings.Contains(got, "send a key as ") || !strings.Contains(got, why) {
 			t.Errorf("a stranger by %q: %s", way, got)
 		}

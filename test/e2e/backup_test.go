@@ -59,7 +59,7 @@ func TestSaveAndRestore(t *testing.T) {
 		t.Errorf("the history begins with %+v, not with %+v", again, begun)
 	}
 	d.Stop()
-	has(t, "second restore", other.MustRun("restore", h.Path("saved"), "-c", other.Path("conf")), "what was there is in "+other.Path("state.before-restore-"))
+	has(t, "second restore", other.MustRun("restore", h.Path("saved"), "-c", other.Path("conf")), "the previous state was moved to "+other.Path("state.before-restore-"))
 }
 
 // TestBackupIsForAdmins: it holds keys.

@@ -78,9 +78,9 @@ func TestCheckOfNames(t *testing.T) {
 	if code != 1 {
 		t.Errorf("exit status %d", code)
 	}
-	const unknown = " is no alias, and no node or stereotype that is known here"
+	const unknown = " is not a known alias, node or stereotype"
 	wantLines(t, lines, []string{
-		"warning: conf:14: [rpcinterface:supvisors] core_identifiers: two is no node or stereotype that is known here",
+		"warning: conf:14: [rpcinterface:supvisors] core_identifiers: two is not a known node or stereotype",
 		`warning: rules.xml:2:1: /root/alias[@name="all"]: blue` + unknown,
 		`warning: rules.xml:8:72: /root/application[@name="shop"]/identifiers: three` + unknown,
 		`warning: rules.xml:8:1: /root/application[@name="app"]/programs/program[@name="wbe"]: no process of the group is called wbe here`,
@@ -99,7 +99,7 @@ func TestCheckBesideOthers(t *testing.T) {
 	wantLines(t, lines, []string{
 		"note: conf:17: [program:prg]" + startsTwice,
 		"note: conf:21: [program:web]" + startsTwice,
-		`note: rules.xml:2:1: /root/alias[@name="all"]: blue is no alias, and no node or stereotype that is known here`,
+		`note: rules.xml:2:1: /root/alias[@name="all"]: blue is not a known alias, node or stereotype`,
 		`note: rules.xml:8:1: /root/application[@name="app"]/programs/program[@name="wbe"]: no process of the group is called wbe here`})
 }
 
@@ -113,7 +113,7 @@ func TestCheckOfQuorum(t *testing.T) {
 		{"core_identifiers=two,127.0.0.1:@PORT@,one\n", "", "warning: " + section + "the number of voters is even .one, two."},
 		{"join=192.0.2.1\n", "", "error: " + section + "the partition_policy QUORUM needs voters"},
 		{three, "stopwaitsecs=2\n", ""},
-		{three, "stopwaitsecs=3\n", "warning: conf:[0-9]+: .program:web. stopwaitsecs: 3 s do not fit .* has 2 s"},
+		{three, "stopwaitsecs=3\n", "warning: conf:[0-9]+: .program:web. stopwaitsecs: 3 s is longer than .* has 2 s"},
 		{three, "pre_stop=/bin/sleep 2\n", "warning: conf:[0-9]+: .program:web. pre_stop: .* killed after 1 s"},
 		{three, "pre_stop=/bin/true\nhook_timeout=1\n", ""},
 		{three + "ownership_lease=10\n", "stopwaitsecs=4\n", ""},
@@ -130,7 +130,7 @@ func TestCheckOfQuorum(t *testing.T) {
 		h.Write("conf", string(conf)+test.web)
 		_, lines := runCheck(h)
 		lines = slices.DeleteFunc(lines, func(line string) bool {
-			return strings.Contains(line, "is no node") || strings.Contains(line, "synchro_options") ||
+			return strings.Contains(line, "is not a known node") || strings.Contains(line, "synchro_options") ||
 				strings.Contains(line, "get no cgroup") // That warning depends on the host.
 		})
 		if got := strings.Join(lines, "\n"); len(lines) != min(1, len(test.want)) || !regexp.MustCompile(test.want).MatchString(got) {
@@ -224,7 +224,7 @@ func TestCheckUsage(t *testing.T) {
 	}
 	for _, args := range [][]string{{"--rule"}, {"--rule="}, {"--rule", "app:*"}, {"--rule=app:"}, {"--rule", ":web"}} {
 		code, lines := runCheck(h, args...)
-		if want := []string{"Error: --rule wants a process, as group:process"}; code != 2 || !slices.Equal(lines, want) {
+		if want := []string{"Error: --rule requires a process, as group:process"}; code != 2 || !slices.Equal(lines, want) {
 			t.Errorf("%q: %d, %q", args, code, lines)
 		}
 	}
@@ -274,7 +274,7 @@ func TestCheckGivesAdvice(t *testing.T) {
 		want       []string
 	}{
 		{"command", "[program:a]\ncommand=cd / && true\n", 1,
-			[]string{`warning: conf:11: [program:a] command: cd is a command of shells, and no shell reads this one: write /bin/sh -c "..." around the whole`}},
+			[]string{`warning: conf:11: [program:a] command: cd is a shell builtin, but no shell reads the command: wrap the command in /bin/sh -c "..."`}},
 		{"included", "[include]\nfiles=more.ini\n", 1, []string{"warning: more.ini:3: [program:more] directory: /none is not on this machine, " +
 			"and the program cannot run without it: create it, or correct the path"}},
 		{"options of the daemon", "[program:a]\ncommand=true\nlogfile_maxbytes=1MB\nloglevel=info\n", 1, []string{

@@ -162,7 +162,7 @@ func TestStateOfAnEarlierRelease(t *testing.T) {
 			if term := n.Read(c.now + "/supervisord.state/term"); term != "4\n" || n.Read("run/supervisord.term") != "" {
 				t.Errorf("the term is %q: 2, and one for each start", term)
 			}
-			if log := n.Read("log"); strings.Contains(log, " ERRO ") || strings.Count(log, "state was taken along") != strings.Count(before, "/run\n") {
+			if log := n.Read("log"); strings.Contains(log, " ERRO ") || strings.Count(log, "state was moved to the new directory") != strings.Count(before, "/run\n") {
 				t.Error("that is not what is to be logged")
 			}
 		})
@@ -222,7 +222,7 @@ func TestStateThatIsWithheld(t *testing.T) {
 		before string // see up
 		says   string
 	}{
-		{name: "others may write", says: "may be written by others", harm: func(_ *testing.T, dir string) error { return os.Chmod(dir, 0o777) }},
+		{name: "others may write", says: "is writable by other users", harm: func(_ *testing.T, dir string) error { return os.Chmod(dir, 0o777) }},
 		{name: "of somebody else", says: "belongs to user 1", harm: func(_ *testing.T, dir string) error { return os.Chown(dir, 1, 1) }},
 		{name: "a file", says: "is not a directory", harm: func(_ *testing.T, dir string) error {
 			return errors.Join(os.Rename(dir, dir+".old"), os.WriteFile(dir, nil, 0o600))
@@ -236,7 +236,7 @@ func TestStateThatIsWithheld(t *testing.T) {
 			before: "mount --bind @DIR@/run/supervisord.state @DIR@/run/supervisord.state\nmount -o remount,ro,bind @DIR@/run/supervisord.state"},
 		{name: "nobody may read", says: "keys.json: permission denied", user: "65534",
 			harm: func(_ *testing.T, dir string) error { return os.Chmod(dir+"/keys.json", 0) }},
-		{name: "a later release", says: "it is of version 99, and this release cannot read it", harm: func(_ *testing.T, dir string) error {
+		{name: "a later release", says: "it has format version 99, and this release cannot read it", harm: func(_ *testing.T, dir string) error {
 			return os.WriteFile(dir+"/keys.json", []byte(`{"version": 99, "secret": {"of": "another kind"}}`), 0o600)
 		}},
 	} {
@@ -274,7 +274,7 @@ func TestStateOnAVolume(t *testing.T) {
 	t.Parallel()
 	n := newKeeper(t, "/run")
 	n.up(n.asHost() + "\nmount -t tmpfs -o mode=700 none /run/supervisord.state").Stop()
-	has(t, "log", n.Read("log"), "WARN state directory is in memory: what is kept there is lost when the host restarts")
+	has(t, "log", n.Read("log"), "WARN state directory is in memory: its files are lost when the host restarts")
 	if made, err := os.ReadDir(n.Path("lib")); len(made) > 0 || err != nil {
 		t.Errorf("/var/lib has %v, %v", made, err)
 	}

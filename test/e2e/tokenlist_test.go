@@ -72,5 +72,5 @@ func TestRevokeNamesTokensOfNode(t *testing.T) {
 		return string(out)
 	}
 	has(t, "token list", run("token", "list"), " NODE\n", " one\n", " two\n")
-	has(t, "revoke", run("revoke", "two"), "were made on two, and stay valid until token revoke: b\n")
+	has(t, "revoke", run("revoke", "two"), "were made on two, and stay valid until you run token revoke: b\n")
 }

@@ -49,7 +49,7 @@ func TestTokens(t *testing.T) {
 			if user != "" {
 				tb.as("otto")
 				tb.visit(h.site + "ui/tokens")
-				tb.until("who is no admin is told so", `T.find('main .empty', 'takes the role admin') && !T.find('main form') && !T.find('#nav a', 'Tokens')`)
+				tb.until("who is no admin is told so", `T.find('main .empty', 'requires the role admin') && !T.find('main form') && !T.find('#nav a', 'Tokens')`)
 				tb.as(user)
 			}
 			tb.visit(h.site + "ui/")

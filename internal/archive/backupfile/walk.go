@@ -20,8 +20,8 @@ const (
 
 // These errors explain why an archive cannot be restored.
 var (
-	ErrNotBackup = errors.New("it is no backup of supervisorctl backup")
-	ErrTruncated = errors.New("it is damaged or was cut: use another backup")
+	ErrNotBackup = errors.New("the file was not created by supervisorctl backup")
+	ErrTruncated = errors.New("the backup is damaged or truncated: use another backup")
 )
 
 // Walk reads an archive to its end, and calls visit for each file except the list of checksums. The contents are
@@ -45,7 +45,7 @@ func Walk(from io.Reader, visit func(name string, content io.Reader) error) erro
 		case err != nil:
 			return ErrTruncated
 		case header.Typeflag != tar.TypeReg || !filepath.IsLocal(header.Name):
-			return fmt.Errorf("%w: it has %q, which is no file of a state folder", ErrNotBackup, header.Name)
+			return fmt.Errorf("%w: it has %q, which does not belong in a state folder", ErrNotBackup, header.Name)
 		case header.Name == SumsName:
 			return verifyTrailer(archive, packed, sums.String())
 		}

@@ -80,7 +80,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 
 // parse returns the command line, which has either one folder or flags, and the value of --rule.
 func parse(args []string) (line config.CommandLine, rule string, err error) {
-	errRule := errors.New("--rule wants a process, as group:process")
+	errRule := errors.New("--rule requires a process, as group:process")
 	line, err = config.ParseCommandLine(args, subcommand.Check.Flags)
 	hasFlags := len(line.Own) > 0 || line.Daemon.Configuration != "" || len(line.Daemon.Values) > 0
 	switch {

@@ -21,15 +21,17 @@ func (p *checker) checkCertificates(cfg *config.Config) {
 		text := ""
 		switch remaining := time.Until(end); {
 		case errors.Is(err, fs.ErrNotExist):
-			text = fmt.Sprintf("there is no %s in %s, and the node takes no part in its cluster: supvisors join gets a certificate", name, dir)
+			text = fmt.Sprintf("there is no %s in %s, so the node cannot take part in its cluster: "+
+				"run supvisors join to get a certificate", name, dir)
 		case err != nil:
 			text = err.Error()
 		case remaining <= 0:
-			text = fmt.Sprintf("%s in %s ended on %s: it is renewed when a node with %s is in reach", name, dir,
+			text = fmt.Sprintf("%s in %s expired on %s: it is renewed when a node with %s is reachable", name, dir,
 				end.Format(time.DateTime), certs.AuthorityKey)
 		// Certificates are normally renewed when a third of their lifetime remains.
 		case remaining < end.Sub(begin)/4:
-			text = fmt.Sprintf("%s in %s ends on %s, and was not renewed: bring a node with %s in reach", name, dir,
+			text = fmt.Sprintf("%s in %s expires on %s, and was not renewed: "+
+				"make sure that a node with %s is reachable", name, dir,
 				end.Format(time.DateTime), certs.AuthorityKey)
 		}
 		if text != "" {

@@ -22,8 +22,8 @@ func (p *checker) checkLeaseCoverage(cfg *config.Config, set *rules.Set) {
 		return slices.ContainsFunc(g.SpecsToCheck(), needsLease)
 	})
 	if err := cgroup.Check(daemonOrSelf(cfg)); err != nil && hasLeases {
-		p.report(slog.LevelWarn, "programs under QUORUM get no cgroup here, so a descendant that hides from the "+
-			"daemon can outlive the lease: "+err.Error())
+		p.report(slog.LevelWarn, "programs under QUORUM get no cgroup here, "+
+			"so a child process that the daemon cannot track can outlive the lease: "+err.Error())
 	}
 }
 

@@ -16,11 +16,13 @@ func (p *checker) checkVoters(cfg *config.Config, options cluster.Config) {
 	hasStereotype := nicks == nil && len(cfg.Supvisors.CoreIdentifiers) > 0
 	if hasStereotype && len(cfg.Supvisors.Instances) == 0 {
 		p.report(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
-			"a stereotype names the voters of QUORUM only with supvisors_list. Name three nodes instead.").String())
+			"a stereotype can select the voters of QUORUM only if supvisors_list is set. "+
+				"Name three nodes instead.").String())
 	}
 	if nicks == nil && !hasStereotype && !cfg.Supvisors.Identity {
 		p.report(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
-			"the partition_policy QUORUM needs voters, and join or multicast_group names none. Name three nodes in core_identifiers.").String())
+			"the partition_policy QUORUM needs voters, which join and multicast_group do not define. "+
+				"Name three nodes in core_identifiers.").String())
 	}
 	if text := clusternode.VotersWarning(nicks); text != "" {
 		p.report(slog.LevelWarn, cfg.SupvisorsProblem("core_identifiers", text).String())

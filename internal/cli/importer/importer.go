@@ -53,13 +53,13 @@ func parseRequest(args []string) (r request, err error) {
 	r.paths = paths
 	for _, f := range given {
 		if f.Long == "output" && f.Arg != "json" {
-			return r, fmt.Errorf("%s takes json, not %q", f.Name, f.Arg)
+			return r, fmt.Errorf("%s accepts only json, not %q", f.Name, f.Arg)
 		}
 		r.json = r.json || f.Long == "output" || f.Long == "json"
 		r.report = r.report || r.json || f.Long == "report"
 	}
 	if r.paths == nil {
-		return r, errors.New("a file or a folder is needed")
+		return r, errors.New("name a file or a folder to import")
 	}
 	return r, nil
 }

@@ -54,7 +54,7 @@ func TestErrors(t *testing.T) {
 		"ecosystem.config.json": {"{\n\"apps\": [,]}", "ecosystem.config.json:2: the file is not valid JSON"},
 		"ecosystem.config.js":   {"module.exports = {}", "node -e "},
 		"a.conf":                {"[program:a]\nnonsense\n", "a.conf:2: "},
-		"notes":                 {"Call Eve\n", "notes:1: not recognised"},
+		"notes":                 {"Call Eve\n", "notes:1: the format is not recognised"},
 	} {
 		out, stderr, status := importertest.Run(t, importertest.Files{name: c.text}, name)
 		if status != 2 || out != "" || !strings.Contains(stderr, c.want) {

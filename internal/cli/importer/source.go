@@ -18,7 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/systemd"
 )
 
-var errUnrecognised = errors.New("not recognised. supvisors import --help lists the formats")
+var errUnrecognised = errors.New("the format is not recognised. supvisors import --help lists the formats")
 
 // reader detects the format of each file, and passes the file to the package for that format.
 type reader struct {

@@ -88,7 +88,7 @@ func TestRefusalsChangeNothing(t *testing.T) {
 	}
 	defer busy.Close()
 	for _, c := range []struct{ own, flags, want string }{
-		{own: port, flags: "--port *:9002", want: "main.conf:7 says port = 127.0.0.1:9001, which contradicts --port"},
+		{own: port, flags: "--port *:9002", want: "main.conf:7 sets port = 127.0.0.1:9001, which contradicts --port"},
 		{own: "[supervisord]\nidentifier=a\n", flags: "--name b", want: "contradicts --name b"},
 		{own: "[supervisord]\nfleet=true\n", flags: "--no-fleet", want: "contradicts --no-fleet"},
 		{own: port + "tokens_only=false\n", want: "leaves the port without a login"},

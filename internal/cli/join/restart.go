@@ -52,7 +52,7 @@ func call(ctx context.Context, cfg *config.Config, method string, out any, args 
 	case len(cfg.Inet) > 0:
 		server.URL, login = "http://"+localAddress(cfg.Inet[0]), cfg.Inet[0].Login
 	default:
-		return errors.New("it has neither a socket nor a port")
+		return errors.New("the daemon has neither a socket nor a port")
 	}
 	server.User, server.Password = login.Username, login.Password.Reveal()
 	isHash := strings.HasPrefix(server.Password, "{SHA}") || config.IsBcrypt(server.Password)
@@ -99,8 +99,8 @@ func (h *host) checkRestart() error {
 	}
 	// A reload keeps the daemon's binary, and an earlier release would ignore tokens_only.
 	if running.Version != build.Version || running.Commit != build.Commit() {
-		return errors.New("the daemon runs another build than this command: " +
-			"run supervisorctl upgrade first, or leave --restart out")
+		return errors.New("the daemon runs a different build than this command: run supervisorctl upgrade first, " +
+			"or leave --restart out")
 	}
 	return nil
 }

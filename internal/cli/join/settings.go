@@ -30,7 +30,7 @@ func hasIdentity(cfg *config.Config) bool { return cfg.Supvisors != nil && cfg.S
 // conflictError reports that an option of the user stands in the way.
 func conflictError(cfg *config.Config, section, key, consequence string) error {
 	value, _ := cfg.Document().Lookup(section, key)
-	return fmt.Errorf("%s says %s = %s, which %s: change or remove that line first",
+	return fmt.Errorf("%s sets %s = %s, which %s: change or remove that line first",
 		value.Pos, key, value.Text, consequence)
 }
 

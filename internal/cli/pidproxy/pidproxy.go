@@ -94,7 +94,7 @@ func readPID(path string) (int, error) {
 	}
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err == nil && pid <= 0 {
-		err = errors.New("no process has that number")
+		err = errors.New("the pid is not a positive number")
 	}
 	return pid, err
 }

@@ -96,7 +96,7 @@ func restore(name string, flags config.Flags, in io.Reader, out io.Writer) error
 	}
 	fmt.Fprintf(out, "%s has the state of %s from %s\n", dir, m.Node, m.Time.Local().Format("2006-01-02 15:04:05"))
 	if kept != "" {
-		fmt.Fprintf(out, "what was there is in %s\n", kept)
+		fmt.Fprintf(out, "the previous state was moved to %s\n", kept)
 	}
 	for _, state := range earlier {
 		// An earlier copy may have been inside the folder that this restore has just renamed.

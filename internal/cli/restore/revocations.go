@@ -41,7 +41,7 @@ func (r *revocations) carryOver(staged string) error {
 	steps := []func(staged string) error{r.keepNewerAuthority, r.keepTokensRevoked, r.keepNodesRevoked, r.dropUsedJoinTokens}
 	for _, step := range steps {
 		if err := step(staged); err != nil {
-			return fmt.Errorf("keep what was revoked: %w", err)
+			return fmt.Errorf("preserve the revocations made after the backup: %w", err)
 		}
 	}
 	r.reportRevivedKeys(staged)
@@ -94,7 +94,7 @@ func (r *revocations) keepTokensRevoked(staged string) error {
 	if len(revived) > 0 {
 		r.reportf("warning: these tokens are valid again, even if they were revoked after the backup: %s",
 			strings.Join(revived, ", "))
-		r.reportf("end those that you do not want with supervisorctl token revoke NAME")
+		r.reportf("revoke the tokens that you do not want with supervisorctl token revoke NAME")
 	}
 	if !changed {
 		return nil

@@ -6,11 +6,12 @@ import (
 )
 
 const (
-	textChangedValue = "earlier releases read this line differently, because they knew no comments after a value, " +
-		"escapes or values of several lines: if the program needs the text as it is written, put it in single quotes"
+	textChangedValue = "earlier releases read this line differently, because they did not support comments after a " +
+		"value, escapes or values of several lines: if the program needs the text as it is written, " +
+		"put it in single quotes"
 	textChangedName = "earlier releases made a variable of this line, although it has no valid name: " +
 		"correct the name if the program needs the variable"
-	textChangedLineEnds = "earlier releases did not take CR for a line end, and missed the variables after it: " +
+	textChangedLineEnds = "earlier releases did not treat CR as a line end, and missed the variables after it: " +
 		"check that the program should get them"
 )
 

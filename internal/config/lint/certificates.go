@@ -44,12 +44,13 @@ func (s *section) checkCertificate() bool {
 	cert, err := parseLeaf(certPEM)
 	if err != nil {
 		return s.fail("certfile",
-			"the daemon does not start, as %s has no certificate in PEM form: "+
-				"write the file that begins with BEGIN CERTIFICATE", certFile)
+			"the daemon cannot start, because %s has no certificate in PEM form: "+
+				"specify the file that begins with BEGIN CERTIFICATE", certFile)
 	}
 	if _, err := tls.X509KeyPair(certPEM, keyPEM); err != nil {
 		return s.fail("keyfile",
-			"the daemon does not start, as %s is not the key of %s: write the key with which the certificate was made",
+			"the daemon cannot start, because %s is not the key of %s: "+
+				"specify the key with which the certificate was made",
 			keyFile, certFile)
 	}
 	switch left := time.Until(cert.NotAfter); {

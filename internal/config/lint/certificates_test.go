@@ -52,11 +52,11 @@ func TestCertificates(t *testing.T) {
 		{"for servers, without a cluster", conf, web, webKey, nil},
 		{"expired", conf, old, oldKey, []string{"the certificate expired on "}},
 		{"other key", conf, both, webKey,
-			[]string{"ERROR 4: [inet_http_server] keyfile: the daemon does not start, as /etc/key.pem is not the key of /etc/cert.pem"}},
+			[]string{"ERROR 4: [inet_http_server] keyfile: the daemon cannot start, because /etc/key.pem is not the key of /etc/cert.pem"}},
 		{"ends soon", conf, soon, soonKey, []string{"WARN 3: [inet_http_server] certfile: the certificate expires on " +
 			time.Now().Add(24*time.Hour).Format(time.DateOnly) + ": renew it"}},
 		{"no certificate", conf, webKey, webKey,
-			[]string{"ERROR 3: [inet_http_server] certfile: the daemon does not start, as /etc/cert.pem has no certificate"}},
+			[]string{"ERROR 3: [inet_http_server] certfile: the daemon cannot start, because /etc/cert.pem has no certificate"}},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

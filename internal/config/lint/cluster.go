@@ -52,8 +52,8 @@ func checkCluster(ctx context.Context, s *source) {
 		}
 		if isLoopback(e.host) && other != "" {
 			e.warn("port",
-				"only this machine reaches it, but the cluster has other hosts, such as %s: write port=*:%d, "+
-					"or the address of this host",
+				"only this machine can reach this port, but the cluster has other hosts, such as %s: "+
+					"write port=*:%d, or the address of this host",
 				other, e.port)
 		}
 		break // The cluster only uses the first TCP server.

@@ -27,7 +27,7 @@ func checkCommand(p *program) {
 	}
 	if len(p.words) == 0 {
 		if _, ok := p.option(p.key); ok {
-			p.warn(p.key, "the command is empty: write what is to be run")
+			p.warn(p.key, "the command is empty: specify the program to run")
 		}
 		return
 	}
@@ -52,17 +52,16 @@ func checkCommand(p *program) {
 func (p *program) warnUnsplittable(err error) bool {
 	if errors.Is(err, process.ErrNoEscapedCharacter) {
 		return p.warn(p.key,
-			"the command cannot start, it ends with a backslash that escapes nothing: leave it out, "+
-				"an indented line continues the command")
+			"the command cannot start, because it ends with a backslash that escapes nothing: remove the backslash, "+
+				"and indent the next line to continue the command")
 	}
 	if sign := p.unclosedBy(p.key); sign != "" {
 		return p.warn(p.key,
-			"the command cannot start, its quote is not closed: a %s after a blank begins a comment, "+
-				"between quotes too, "+
-				"so leave out the blank before it", sign)
+			"the command cannot start, because its quote is not closed: a %s after a space begins a comment, "+
+				"even inside quotes, so remove the space before it", sign)
 	}
 	return p.warn(p.key,
-		"the command cannot start, a quote is not closed: close it, "+
+		"the command cannot start, because a quote is not closed: close it, "+
 			"or write a backslash before a quote that is part of the text")
 }
 
@@ -73,16 +72,16 @@ func (p *program) checkTypography() bool {
 		first, _ := utf8.DecodeRuneInString(w.bare)
 		switch {
 		case strings.ContainsAny(w.bare, "“”„‘’"):
-			return p.warn(p.key, "the command has typographic quotes, which group nothing: write plain ones")
+			return p.warn(p.key, "the command has typographic quotes, which do not work as quotes: "+
+				"use plain ASCII quotes")
 		case strings.ContainsRune(w.bare, '\u00a0'):
-			return p.warn(p.key, "the command has a no-break space, which separates nothing: write a plain blank")
+			return p.warn(p.key, "the command has a no-break space, which does not separate arguments: use a plain space")
 		case first == '–' || first == '—':
-			return p.warn(p.key, "%s begins with a long dash, which is no option: write - or --", w.text)
+			return p.warn(p.key, "%s begins with a long dash, so it is not read as an option: write - or --", w.text)
 		case strings.HasPrefix(w.text, "\n") && !w.quoted() && !p.usesShell():
 			return p.warn(p.key,
-				"a backslash at the end of a line gives the program a line end as part of the next argument: "+
-					"leave it out, "+
-					"an indented line continues the command")
+				"a backslash at the end of a line adds a newline to the next argument: remove the backslash, "+
+					"because indentation alone continues the command")
 		}
 	}
 	return false
@@ -115,12 +114,13 @@ func (p *program) checkShellBuiltin() bool {
 	first := p.words[0]
 	if name, _, ok := strings.Cut(first.bare, "="); ok && isName(name) {
 		if p.app != nil { // The value may be a secret, and all users who follow a deploy see the warning.
-			return p.warn(p.key, "%s=... is taken for the program, as no shell reads the command: %s", name,
+			return p.warn(p.key, "%s=... is treated as the program name, as no shell reads the command: %s", name,
 				p.orShell("set environment instead"))
 		}
 		_, value, _ := strings.Cut(first.text, "=")
 		return p.warn(p.key,
-			`%s is taken for the program, as no shell reads the command: set environment=%s="%s" instead, or write env before it`,
+			`%s is treated as the program name, as no shell reads the command: set environment=%s="%s" instead, `+
+				`or write env before it`,
 			first.text, name, value)
 	}
 	hint, ok := shellBuiltins[first.bare]
@@ -132,7 +132,7 @@ func (p *program) checkShellBuiltin() bool {
 	} else {
 		hint = p.orShell(hint)
 	}
-	return p.warn(p.key, "%s is a command of shells, and no shell reads this one: %s", first.text, hint)
+	return p.warn(p.key, "%s is a shell builtin, but no shell reads the command: %s", first.text, hint)
 }
 
 // isName reports whether s is a valid shell variable name.
@@ -163,13 +163,14 @@ func (p *program) checkShellSyntax() bool {
 		case i == script:
 		case op != "" && script >= 0 && i > script:
 			return p.warn(p.key,
-				`the shell reads only the first word after -c, and %s is not in it: write quotes around all that follows -c`, op)
+				`the shell reads only the first word after -c, and %s is not in it: `+
+					`put quotes around everything after -c`, op)
 		case op == ";" && path.Base(p.words[0].text) == "nginx":
 			return p.warn(p.key, `nginx takes only the first word after -g for its directive: write -g "daemon off;"`)
 		case op == "&" && (p.app == nil || i == len(p.words)-1):
 			return p.warn(p.key,
-				"& is given to the program as an argument, as no shell reads the command: leave it out, "+
-					"the program has to stay in the foreground")
+				"& is given to the program as an argument, as no shell reads the command: remove it, "+
+					"because the program must stay in the foreground")
 		case op == ">" || op == "<":
 			return p.warn(p.key,
 				"%s redirects nothing, as no shell reads the command: "+
@@ -236,7 +237,7 @@ func (p *program) checkUnquotedScript() bool {
 		return false
 	}
 	return p.warn(p.key,
-		`the shell reads only the first word after -c, which is %s: write quotes around all that follows -c`,
+		`the shell reads only the first word after -c, which is %s: put quotes around everything after -c`,
 		p.words[i].text)
 }
 

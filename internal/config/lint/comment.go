@@ -93,7 +93,7 @@ func (p *program) checkTruncatedByComment() bool {
 		if c.sign == ";" && (echo || furtherCommand().MatchString(c.text)) ||
 			c.sign == "#" && (address || fragment().MatchString(c.text)) {
 			return p.warn(p.key,
-				"the command ends before %s, as a %s after a blank begins a comment: leave out the blank, "+
+				"the command ends before %s, as a %s after a space begins a comment: leave out the space, "+
 					"or put the line into a script",
 				strings.TrimSpace(c.sign+c.text), c.sign)
 		}

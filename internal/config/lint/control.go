@@ -104,8 +104,8 @@ func (s *section) checkCredentials(e *server) bool {
 		return false
 	case !given:
 		return s.note("username",
-			"supervisorctl asks for the password, as [%s] has one: write username and password here, "+
-				"where scripts use it",
+			"supervisorctl asks for the password, because [%s] requires a login: "+
+				"set username and password here if scripts run supervisorctl",
 			e.name)
 	}
 	for _, prefix := range []string{"", "read_only_"} {
@@ -116,10 +116,11 @@ func (s *section) checkCredentials(e *server) bool {
 		case passwordMatches(password.Text, secret.Text):
 			return false
 		default:
-			return s.warn("password", "[%s] has another password for %s: write the same", e.name, user.Text)
+			return s.warn("password", "[%s] has a different password for %s: use the same password in both sections",
+				e.name, user.Text)
 		}
 	}
-	return s.warn("username", "[%s] has another user: write username=%s, with the same password", e.name, wanted.Text)
+	return s.warn("username", "[%s] has a different user: write username=%s, with the same password", e.name, wanted.Text)
 }
 
 // passwordMatches reports whether the given password matches the server's password, which may be a {SHA} hash.

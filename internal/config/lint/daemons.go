@@ -28,7 +28,7 @@ var (
 	redis   = daemon{forkArgs: "--daemonize=yes", hint: "write --daemonize no", line: `^\s*daemonize\s+yes\b`}
 	service = daemon{
 		forkArgs: "start restart",
-		hint:     "write the program of the service itself, with the option that keeps it in the foreground",
+		hint:     "run the service's executable directly, with the option that keeps it in the foreground",
 	}
 	samba = daemon{
 		foregroundArgs: "-F --foreground -i --interactive -b -V",
@@ -74,7 +74,7 @@ var daemons = map[string]daemon{
 	"named":   {foregroundArgs: "-f -g -v -V -C", hint: "add -f"},
 	"nmbd":    samba,
 	"openvpn": {forkArgs: "--daemon", hint: "leave it out"},
-	"pg_ctl":  {forkArgs: "start restart", hint: "write postgres itself"},
+	"pg_ctl":  {forkArgs: "start restart", hint: "run postgres directly"},
 	"php-fpm": {
 		foregroundArgs: "-F --nodaemonize -t --test -v --version -i -m -h --help",
 		hint:           "add -F",

@@ -24,13 +24,14 @@ func (p *program) checkExecutable() {
 	case info == nil && !p.isMissing(name):
 		// The file may exist in a directory that the linter cannot read.
 	case info == nil && !filepath.IsAbs(name) && p.isFile(beside):
-		p.warn(p.key, "%s is looked for where the daemon was started, not in directory: write %s", name, beside)
+		p.warn(p.key, "%s is relative to the daemon's working directory, not to the option directory: write %s",
+			name, beside)
 	case info == nil && isQuoted(name):
 		p.warn(p.key, "there is no program %s: leave out the inner quotes", name)
 	case info == nil && !filepath.IsAbs(name):
 		p.warn(p.key,
-			"there is no %s where the check was started, and a relative path counts from where the daemon is: "+
-				"write the path in full", name)
+			"there is no %s in the current directory, "+
+				"and the daemon resolves a relative path from its own working directory: use an absolute path", name)
 	case info == nil:
 		p.warn(p.key, "%s is not on this machine: install the program, or correct the path", name)
 	case info.IsDir():

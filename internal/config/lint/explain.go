@@ -75,12 +75,12 @@ func (s *source) findHint(p config.Problem) string {
 	case p.Kind == ini.KindUnknownVariable:
 		return ""
 	case p.Kind == ini.KindUnclosedQuote && sec.unclosedBy(p.Key) != "":
-		return "a " + sec.unclosedBy(p.Key) +
-			" after a blank begins a comment, between quotes too, so leave out the blank before it"
+		return "a " + sec.unclosedBy(p.Key) + " after a space begins a comment, even inside quotes, " +
+			"so remove the space before it"
 	case plain && isQuoted(v.Text):
-		return "leave out the quotes, they are taken for a part of the value"
+		return "remove the quotes, because they are read as part of the value"
 	case plain && sign != "":
-		return "a comment begins after a blank, so write " + name + " " + sign
+		return "a comment begins only after a space, so write " + name + " " + sign
 	case plain && findVariable(v.Text) != "":
 		return "$" + findVariable(v.Text) + " is not expanded, write %(ENV_" + findVariable(v.Text) + ")s"
 	}

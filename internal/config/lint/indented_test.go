@@ -21,14 +21,14 @@ func TestMistypedLines(t *testing.T) {
 		{name: "arguments", text: program + "  --user=bob\n  USER=bob\n  if=/dev/zero\n"},
 		{name: "script", text: "[program:p]\ncommand=sh -c '\n  user=bob\n  cat'\n"},
 		{name: "variables", text: program + "environment=\n  user=bob,\n  priority=1\n"},
-		{name: "login of a check", text: program + "alive_check=" + misread, want: "taken for the host: write %%2F"},
-		{name: "login of a webhook", text: "[notify:n]\nurl=" + misread, want: "taken for the host"},
+		{name: "login of a check", text: program + "alive_check=" + misread, want: "read as the host: write %%2F"},
+		{name: "login of a webhook", text: "[notify:n]\nurl=" + misread, want: "read as the host"},
 		{name: "escaped login", text: program + "alive_check=http://mon:2024%%2Fx@peer.test/\n"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			got := slices.DeleteFunc(found(t, machine(nil), test.text), func(line string) bool {
-				return !strings.Contains(line, "remove the indentation") && !strings.Contains(line, "for the host")
+				return !strings.Contains(line, "remove the indentation") && !strings.Contains(line, "read as the host")
 			})
 			if test.want == "" {
 				wantEach(t, got)

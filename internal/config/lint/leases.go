@@ -76,17 +76,17 @@ func (c *leaseChecker) checkGroup(group config.Group) {
 func (c *leaseChecker) checkStop(spec *process.Spec) {
 	limit := c.cfg.Supvisors.LeaseStopTime()
 	if _, isSet := c.locate(spec, "stopwaitsecs"); isSet && process.Seconds(spec.StopWaitSecs) > limit {
-		c.warn(spec, "stopwaitsecs", "%d s do not fit into the lease. If the node cannot renew it, the program has "+
-			"%g s to stop. Lower stopwaitsecs, or raise ownership_lease.", spec.StopWaitSecs, limit.Seconds())
+		c.warn(spec, "stopwaitsecs", "%d s is longer than the lease allows. If the node cannot renew it, the "+
+			"program has %g s to stop. Lower stopwaitsecs, or raise ownership_lease.", spec.StopWaitSecs, limit.Seconds())
 	}
 	if share := spec.PreStopTimeWithin(limit); spec.Hooks[process.PreStop] != "" && spec.HookTimeout > share {
-		c.warn(spec, "pre_stop", "its hook_timeout of %g s does not fit into the lease. If the node cannot renew it, "+
-			"the command is killed after %g s. Lower hook_timeout, or raise ownership_lease.",
+		c.warn(spec, "pre_stop", "its hook_timeout of %g s is longer than the lease allows. If the node cannot "+
+			"renew it, the command is killed after %g s. Lower hook_timeout, or raise ownership_lease.",
 			spec.HookTimeout.Seconds(), share.Seconds())
 	}
 	if match := delegatingCommand().FindStringSubmatch(spec.Command); match != nil {
-		c.warn(spec, "command", "what %s starts is no descendant of the program, so it can outlive the lease and "+
-			"run twice. Run the program directly, or have it check its lease.", match[1])
+		c.warn(spec, "command", "the process that %s starts is not a descendant of the program, so it can outlive "+
+			"the lease and run twice. Run the program directly, or have it check its lease.", match[1])
 	}
 }
 

@@ -27,9 +27,9 @@ func checkLeftovers(p *program) {
 	for _, key := range []string{"memory_max", "memory_high", "cpu_max", "pids_max"} {
 		if _, ok := p.option(key); ok {
 			p.warn(key,
-				"leftovers=keep does not go with %s under systemd %d: after a crash, "+
-					"systemd cannot start the daemon while this program runs. "+
-					"Leave out one of them, or use systemd %d or later", key, version, delegatesSubgroup)
+				"leftovers=keep is incompatible with %s under systemd %d: after a crash, systemd cannot start the "+
+					"daemon while this program runs. Leave out one of them, or use systemd %d or later",
+				key, version, delegatesSubgroup)
 			return
 		}
 	}

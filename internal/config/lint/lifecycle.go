@@ -106,6 +106,6 @@ func checkAddress(p *program) {
 // checkDefaults notes that Supervisor ignores a [program-default] section.
 func checkDefaults(_ context.Context, s *source) {
 	if s.doc.Has(config.ProgramDefault) {
-		s.section(config.ProgramDefault).note("", "Supervisor passes over this section")
+		s.section(config.ProgramDefault).note("", "Supervisor ignores this section")
 	}
 }

@@ -142,7 +142,7 @@ func TestCommands(t *testing.T) {
 		`lostenv`:              "needs the interpreter ruby",
 		`sh dos.sh`:            "Windows line ends",
 		`python3 /srv/gone.py`: "/srv/gone.py is not on this machine: install the script",
-		`./own`:                "not in directory: write /srv/app/own",
+		`./own`:                "not to the option directory: write /srv/app/own",
 		`echo "open`:           "a quote is not closed: close it",
 		`echo a\`:              "ends with a backslash",
 		`"'/bin/cat'"`:         "leave out the inner quotes",
@@ -150,14 +150,14 @@ func TestCommands(t *testing.T) {
 		`tool “a b”`:           "typographic quotes",
 		`tool –v`:              "long dash",
 		// These commands contain comment characters.
-		`sh -c "cat ; exit 1"`:  "a ; after a blank begins a comment",
+		`sh -c "cat ; exit 1"`:  "a ; after a space begins a comment",
 		`cd /srv ; ./own`:       "the command ends before ; ./own",
 		`echo a ; echo b`:       "ends before ; echo b",
 		`tool ; python3 app.py`: "ends before ;",
 		`tool ; cat x 2>&1`:     "ends before ;",
 		`tool http://a/ #/path`: "the command ends before #/path",
 		// These commands fork into the background.
-		`tool &`:                            "leave it out, the program has to stay in the foreground",
+		`tool &`:                            "remove it, because the program must stay in the foreground",
 		`sh -c "tool &"`:                    "leave out the & at the end",
 		`nginx`:                             `add -g "daemon off;"`,
 		`/usr/bin/nginx -c /etc/nginx.conf`: "daemon off",
@@ -169,7 +169,7 @@ func TestCommands(t *testing.T) {
 		`sshd`:                              "add -D",
 		`docker run -d image`:               "docker run -d",
 		`tool --daemon`:                     "tool --daemon puts",
-		`service cron start`:                "write the program of the service itself",
+		`service cron start`:                "run the service's executable directly",
 		`sudo nginx`:                        "daemon off",
 		`sh -c "cd /srv && sshd"`:           "add -D",
 		`supervisord`:                       "add -n",
@@ -182,14 +182,14 @@ func TestCommands(t *testing.T) {
 		`tool $PORT`:           "PORT is not set here",
 		`tool $HOME/x`:         "write %(ENV_HOME)s",
 		"tool `date`":          "is not replaced by its output",
-		`cd /srv; tool`:        `write /bin/sh -c "..."`,
-		`cd /srv && tool`:      `write /bin/sh -c "..."`,
+		`cd /srv; tool`:        `wrap the command in /bin/sh -c "..."`,
+		`cd /srv && tool`:      `wrap the command in /bin/sh -c "..."`,
 		`A=1 tool`:             `set environment=A="1"`,
 		`sh -c tool --x`:       "only the first word after -c",
 		`tool ~/x`:             "~ is not expanded",
 		`nginx -g daemon off;`: `-g "daemon off;"`,
 		`cat /srv/*.log`:       "*.log is not expanded",
-		`exec tool`:            "exec is a command of shells",
+		`exec tool`:            "exec is a shell builtin",
 	}
 	for command, want := range tests {
 		t.Run(command, func(t *testing.T) {
@@ -218,7 +218,7 @@ func TestOptions(t *testing.T) {
 		{"directory in quotes", "[program:a]\ncommand=cat\ndirectory=\"/srv/app\"", []string{"leave them out"}},
 		{"directory of a variable", "[program:a]\ncommand=cat\ndirectory=$DISK/app", []string{"write %(ENV_DISK)s"}},
 		{"directory with a comment", "[program:a]\ncommand=cat\ndirectory=/srv/app;here",
-			[]string{";here is taken for a part of the path, as a comment begins after a blank: write /srv/app ;"}},
+			[]string{";here is read as part of the path, because a comment begins only after a space: write /srv/app ;"}},
 		{"directory that is a file", "[program:a]\ncommand=cat\ndirectory=/srv/app/own", []string{"is a file"}},
 		{"directory of each process",
 			"[program:a]\ncommand=cat\nnumprocs=3\nnumprocs_start=1\ndirectory=%(ENV_DISK)s/%(process_num)s",
@@ -246,7 +246,7 @@ func TestOptions(t *testing.T) {
 				"WARN 3: [program:a] pre_start: && is given", "WARN 5: [program:a] post_stop: there is no program gone",
 				"WARN 7: [program:a] alive_check: /srv/app/dos.sh has Windows line ends"}},
 		{"variable of a command around it", "[program:a]\ncommand=cat\nstop_command=cat $SUPERVISOR_PID",
-			[]string{`$SUPERVISOR_PID is not expanded, as no shell reads the command: write /bin/sh -c "..."`}},
+			[]string{`$SUPERVISOR_PID is not expanded, as no shell reads the command: wrap the command in /bin/sh -c "..."`}},
 		{"checks without a command", "[program:a]\ncommand=cat\nready_check=log:a && b\nalive_check=http://gone/", nil},
 		{"files of variables",
 			"[program:a]\ncommand=cat\nenv_files=/srv/gone, -/srv/lost, here, /var/log/existing\nsecret_env=A:/srv/key",
@@ -261,10 +261,10 @@ func TestOptions(t *testing.T) {
 		{"defaults",
 			"[program-default]\ndirectory=/srv/none\nenvironment=PATH=/srv/app,A=1\n[program:a]\ncommand=own\nenvironment=A=2\n[program:b]\ncommand=own", []string{
 				"WARN 2: [program-default] directory: /srv/none is not",
-				"INFO 1: [program-default]: Supervisor passes over this section"}},
+				"INFO 1: [program-default]: Supervisor ignores this section"}},
 		{"Python that keeps its output",
 			"[program:a]\ncommand=python3 /srv/print.py\n[program:b]\ncommand=/srv/run.py\n[program:c]\ncommand=python3 print.py\ndirectory=/srv",
-			[]string{"INFO 2: [program:a] command: Python writes to a log only when 8 KB are full",
+			[]string{"INFO 2: [program:a] command: Python buffers 8 KB of output before it reaches the log",
 				"INFO 4: [program:b] command: Python", "INFO 6: [program:c] command: Python"}},
 		{"Python that does not",
 			"[program:a]\ncommand=python3 -u /srv/print.py\n[program:b]\ncommand=python3 /srv/flush.py\n[program:c]\ncommand=python3 /srv/print.py\nenvironment=PYTHONUNBUFFERED=1\n" +
@@ -305,7 +305,7 @@ func TestInheritedVariables(t *testing.T) {
 	const print, listen, user = "[program:a]\ncommand=python3 /srv/print.py\n", "[eventlistener:a]\nevents=TICK_5\ncommand=python3 /srv/listen.py\n", "[program:a]\ncommand=cat\nuser=nobody\n"
 	for _, c := range []struct{ conf, want string }{
 		{print, ""},
-		{print + `environment=PYTHONUNBUFFERED=""`, "Python writes to a log only when 8 KB are full"},
+		{print + `environment=PYTHONUNBUFFERED=""`, "Python buffers 8 KB of output before it reaches the log"},
 		{listen, ""},
 		{listen + `environment=PYTHONPATH="/srv/app"`, "the Python module supervisor, which is not on this machine"},
 		{user, "the program keeps HOME=/root of the daemon"},
@@ -350,7 +350,7 @@ func TestKept(t *testing.T) {
 	} {
 		lines := found(t, machine(map[string]string{c.library: ""}), fmt.Sprintf(conf, c.leftovers, c.option))
 		lines = slices.DeleteFunc(lines, func(line string) bool {
-			return !strings.Contains(line, "leftovers=keep does not go with ")
+			return !strings.Contains(line, "leftovers=keep is incompatible with ")
 		})
 		if len(lines) != c.want {
 			t.Errorf("%+v: %q", c, lines)
@@ -385,16 +385,16 @@ func TestControl(t *testing.T) {
 			[]string{"INFO 2: [supervisorctl] serverurl: supervisorctl cannot reach the daemon"}},
 		{"login", port + login + "[supervisorctl]\nusername=joe\npassword=test", nil},
 		{"other user", port + login + "[supervisorctl]\nusername=jim\npassword=test",
-			[]string{"WARN 6: [supervisorctl] username: [inet_http_server] has another user: write username=joe"}},
+			[]string{"WARN 6: [supervisorctl] username: [inet_http_server] has a different user: write username=joe"}},
 		{"other password", port + login + "[supervisorctl]\nusername=joe\npassword=tset",
-			[]string{"WARN 7: [supervisorctl] password: [inet_http_server] has another password"}},
+			[]string{"WARN 7: [supervisorctl] password: [inet_http_server] has a different password"}},
 		{"no login", port + login + "[supervisorctl]\n",
 			[]string{"INFO 5: [supervisorctl]: supervisorctl asks for the password"}},
 		{"socket without a directory", "[unix_http_server]\nfile=/run/none/sock\n",
 			[]string{"ERROR 2: [unix_http_server] file: /run/none is not on this machine"}},
 		{"socket in quotes", "[unix_http_server]\nfile=\"/run/sock\"\n",
 			[]string{"ERROR 2: [unix_http_server] file: the quotes"}},
-		{"socket that is a file", "[unix_http_server]\nfile=/etc/quiet.conf\n", []string{"is there and no socket"}},
+		{"socket that is a file", "[unix_http_server]\nfile=/etc/quiet.conf\n", []string{"exists and is not a socket"}},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) { wantEach(t, found(t, machine(nil), test.conf+"\n"), test.want...) })
@@ -403,7 +403,7 @@ func TestControl(t *testing.T) {
 
 func TestCluster(t *testing.T) {
 	const loopback = "[inet_http_server]\nport=127.0.0.1:9001\n[rpcinterface:supvisors]\n"
-	unreached := "WARN 2: [inet_http_server] port: only this machine reaches it, but the cluster has other hosts, such as "
+	unreached := "WARN 2: [inet_http_server] port: only this machine can reach this port, but the cluster has other hosts, such as "
 	tests := []struct {
 		name, conf string
 		want       []string

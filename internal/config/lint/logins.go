@@ -25,7 +25,8 @@ func checkLogins(_ context.Context, s *source) {
 		sec := s.section(name)
 		if v, ok := sec.option("password"); ok && v.Text != "" && !strings.HasPrefix(v.Text, "$2") {
 			sec.note("password",
-				"the password of %s can be read here: write the line that supervisorctl passwd makes of it", user)
+				"the password of %s is not securely hashed: replace it with the line that supervisorctl passwd prints",
+				user)
 		}
 	}
 	for _, e := range s.servers() {
@@ -58,8 +59,8 @@ func checkLogins(_ context.Context, s *source) {
 // checkProxyLogin warns about a [proxy_login] section that trusts an address alone.
 func (s *section) checkProxyLogin() {
 	if _, given := s.option("secret_file"); !given {
-		s.warn("trusted", "every process at a trusted address can claim any name: "+
-			"set secret_file, and let the proxy send its content as Proxy-Secret")
+		s.warn("trusted", "every process at a trusted address can claim any user name: set secret_file, "+
+			"and let the proxy send its content as Proxy-Secret")
 	}
 }
 

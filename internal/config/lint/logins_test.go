@@ -21,7 +21,7 @@ func TestLogins(t *testing.T) {
 			[]string{"WARN 2: [supervisord] edit_programs: editing stays off"}},
 		{"a socket", "[unix_http_server]\nfile=/run/sup.sock", nil},
 		{"a password as it is", "[user:a]\npassword=geheim",
-			[]string{"INFO 2: [user:a] password: the password of a can be read here: write the line that supervisorctl passwd makes"}},
+			[]string{"INFO 2: [user:a] password: the password of a is not securely hashed: replace it with the line that supervisorctl passwd prints"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) { wantEach(t, foundAll(t, machine(nil), tt.conf), tt.want...) })
 	}

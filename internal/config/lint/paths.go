@@ -28,14 +28,14 @@ func checkDirectory(p *program) {
 			p.user.name, part)
 	case p.isDir(dir.Text):
 	case isQuoted(dir.Text):
-		p.warn("directory", "the quotes are taken for a part of the path: leave them out")
+		p.warn("directory", "the quotes are read as part of the path: leave them out")
 	case strings.HasPrefix(dir.Text, "~"):
 		p.warn("directory", "~ is not expanded here: write %s", suggestFullPath(dir.Text))
 	case findVariable(dir.Text) != "":
 		p.warn("directory", "$%s is not expanded here: write %%(ENV_%s)s", findVariable(dir.Text),
 			findVariable(dir.Text))
 	case sign != "":
-		p.warn("directory", "%s is taken for a part of the path, as a comment begins after a blank: write %s %s",
+		p.warn("directory", "%s is read as part of the path, because a comment begins only after a space: write %s %s",
 			dir.Text[len(path):], path, sign)
 	case p.isMissing(dir.Text) && p.is("autostart", false):
 		p.note("directory", "%s is not on this machine: create it before the program starts", dir.Text)
@@ -96,10 +96,10 @@ func (s *section) checkLogPath(key, written string) {
 		s.warn(key, "%s is a directory: write the name of a file in it", written)
 	case !s.isDir(filepath.Dir(path)) || s.isFile(path):
 	case sign != "":
-		s.warn(key, "%s is taken for a part of the name, as a comment begins after a blank: write %s %s",
+		s.warn(key, "%s is read as part of the name, because a comment begins only after a space: write %s %s",
 			written[len(text):], text, sign)
 	case isQuoted(written):
-		s.warn(key, "the quotes are taken for a part of the name: leave them out")
+		s.warn(key, "the quotes are read as part of the name: leave them out")
 	}
 }
 
@@ -116,13 +116,13 @@ func checkSockets(_ context.Context, s *source) {
 		info, err := s.stat(e.path)
 		switch dir := filepath.Dir(e.path); {
 		case isQuoted(v.Text):
-			e.fail("file", "the quotes are taken for a part of the path: leave them out")
+			e.fail("file", "the quotes are read as part of the path: leave them out")
 		case s.isMissing(dir):
 			e.fail("file",
 				"%s is not on this machine, and the daemon does not start without it: create it, or correct the path",
 				dir)
 		case err == nil && info.Mode()&fs.ModeSocket == 0:
-			e.fail("file", "%s is there and no socket, so the daemon does not start: remove it, or correct the path",
+			e.fail("file", "%s exists and is not a socket, so the daemon does not start: remove it, or correct the path",
 				e.path)
 		}
 	}

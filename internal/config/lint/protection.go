@@ -43,8 +43,8 @@ func checkGrants(p *program) {
 			_, err := p.stat(path)
 			isAbsent := err != nil && (p.app == nil || p.isMissing(path))
 			if isAbsent && !p.makesFolder(path) || p.hasPrivateTmp() && sandbox.IsInTmp(path) {
-				p.warn(option, "the program will not find %s, so it cannot start: "+
-					"make it outside a private /tmp, or write -%[1]s", path)
+				p.warn(option, "the program will not find %s, so it cannot start: create it outside a private /tmp, "+
+					"or write -%[1]s to make it optional", path)
 			}
 		}
 	}

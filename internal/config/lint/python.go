@@ -104,7 +104,8 @@ func checkPython(p *program) {
 	}):
 	case prints().MatchString(text) && !flushes().MatchString(text):
 		p.note("command",
-			`Python writes to a log only when 8 KB are full: set environment=PYTHONUNBUFFERED="1", or run python3 -u`)
+			`Python buffers 8 KB of output before it reaches the log: set environment=PYTHONUNBUFFERED="1", `+
+				`or run python3 -u`)
 	}
 }
 

@@ -21,7 +21,7 @@ func (p *program) usesShell() bool {
 func (p *program) shellAdvice() string {
 	switch {
 	case p.app == nil:
-		return `write /bin/sh -c "..." around the whole`
+		return `wrap the command in /bin/sh -c "..."`
 	case isProgram(config.SectionKind(p.name)):
 		return "set shell=true"
 	}

@@ -139,7 +139,7 @@ func (s *section) report(level slog.Level, key, format string, args ...any) bool
 	text := strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ") // Join the lines of a multi-line value.
 	if level == slog.LevelWarn && s.awaitsRelease(key) {
 		level = slog.LevelInfo
-		text = "it is in a release that was not deployed yet"
+		text = "the path is in a release that has not been deployed yet"
 	}
 	f := Finding{Problem: config.Problem{Pos: v.Pos, Section: in, Key: key, Text: text}, Level: level}
 	if !slices.Contains(s.found, f) { // All processes of a program produce the same findings.

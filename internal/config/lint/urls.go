@@ -24,7 +24,7 @@ func (s *section) checkLogin(key string) {
 	login, _, _ := strings.Cut(rest, "/")
 	hasPassword := strings.Contains(login, ":")
 	if (scheme == "http" || scheme == "https") && hasPassword && secret.URL(v.Text).HasMisreadLogin() {
-		s.warn(key, "the address has a /, ? or # before its @, so its beginning is taken for the host: %s",
+		s.warn(key, "the address has a /, ? or # before its @, so its beginning is read as the host: %s",
 			"write %%2F, %%3F or %%23 in a password, and %%40 for an @ in a path")
 	}
 }

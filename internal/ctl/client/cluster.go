@@ -160,7 +160,7 @@ func (c *Cluster) chooseAddress(ctx context.Context, failed failures) (string, e
 			return "", ctx.Err()
 		}
 		if err == nil && excluded != "" && nodes[0].Name == excluded {
-			err = fmt.Errorf("this command needs another node than %s", excluded)
+			err = fmt.Errorf("this command needs a node other than %s", excluded)
 		}
 		if err != nil {
 			failed[address] = err

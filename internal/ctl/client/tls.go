@@ -77,18 +77,20 @@ func (e Endpoint) ExplainError(err error) string {
 	case errors.As(err, &authority):
 		return authority.Error()
 	case errors.As(err, &unknown) && e.CACerts != "":
-		return fmt.Sprintf("the certificate of %s is not signed by an authority in %s. Name the right one with %s",
+		return fmt.Sprintf("the certificate of %s is not signed by an authority in %s. "+
+			"Specify the right CA certificate with %s",
 			server, e.CACerts, authorityAdvice)
 	case errors.As(err, &unknown):
-		return fmt.Sprintf("the certificate of %s is signed by an unknown authority. Name it with %s", server,
+		return fmt.Sprintf("the certificate of %s is signed by an unknown authority. "+
+			"Specify the CA certificate with %s", server,
 			authorityAdvice)
 	case errors.As(err, &invalid):
 		return fmt.Sprintf("the certificate of %s is not accepted: %v", server, invalid.Err)
 	case errors.As(err, &statusErr) && statusErr.Code == http.StatusRequestEntityTooLarge && statusErr.Message == "":
-		return fmt.Sprintf("%s answers %s. If a proxy is in front of the node, "+
+		return fmt.Sprintf("%s responded with %s. If a proxy is in front of the node, "+
 			"raise its limit for the size of a request: client_max_body_size in nginx", server, statusErr.Status)
 	case errors.As(err, &statusErr) && statusErr.Code == http.StatusForbidden && statusErr.Message != "":
-		text := fmt.Sprintf("%s answers %s: %s", server, statusErr.Status, statusErr.Message)
+		text := fmt.Sprintf("%s responded with %s: %s", server, statusErr.Status, statusErr.Message)
 		if server.Scheme == "http" {
 			text += fmt.Sprintf(". For TLS, write -s https://%s and %s", server.Host, authorityAdvice)
 		}

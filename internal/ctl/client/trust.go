@@ -63,8 +63,8 @@ func (c *Cluster) verifyChain(host string, isReverseProxy bool, chain []*x509.Ce
 		return fmt.Errorf("its certificate is not accepted (%w): check the URL, or log in with --cacert", err)
 	}
 	if err != nil && options.DNSName != "" {
-		return fmt.Errorf("its certificate is not the one of the login (%w): "+
-			"create a new login, or log in again with --address or --cacert", err)
+		return fmt.Errorf("its certificate does not match the saved login (%w): create a new login, "+
+			"or log in again with --address or --cacert", err)
 	}
 	return err
 }

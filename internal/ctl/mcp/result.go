@@ -35,7 +35,7 @@ func FormatResult(output string, newestLast bool) string {
 		}
 		room -= utf8.RuneCountInString(line) + 1
 		if room < 0 {
-			lines = append(lines[:i], fmt.Sprintf("[%d lines left out; narrow the question to see them]", len(lines)-i))
+			lines = append(lines[:i], fmt.Sprintf("[%d lines left out; narrow the request to see them]", len(lines)-i))
 			break
 		}
 		lines[i] = line

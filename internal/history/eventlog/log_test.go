@@ -439,7 +439,7 @@ func TestWithheld(t *testing.T) {
 			if err := os.Chmod(filepath.Dir(path), 0o777); err != nil {
 				t.Fatal(err)
 			}
-		}, "may be written by others", 0},
+		}, "is writable by other users", 0},
 		{"the mark cannot be written", func(t *testing.T, path string) {
 			if err := errors.Join(os.Remove(markPath(path)),
 				os.MkdirAll(markPath(path)+".tmp/in the way", 0o700)); err != nil {

@@ -32,8 +32,8 @@ func TestLintOnNodeChecksLeases(t *testing.T) {
 		"command=./docker run db\nexclusive=true\nreplicas=2": ":4: [program:db] command: what docker run starts",
 		"command=./docker run db":                             "",
 		"command=./db\nexclusive=true":                        "",
-		"command=./db\nexclusive=true\nstopwaitsecs=600":      "600 s do not fit into the lease",
-		"command=./db\nexclusive=true\npre_stop=./db":         "does not fit into the lease",
+		"command=./db\nexclusive=true\nstopwaitsecs=600":      "600 s is longer than the lease",
+		"command=./db\nexclusive=true\npre_stop=./db":         "is longer than the lease",
 		"command=./db\ntakeover_check=./db":                   "it is ignored",
 	} {
 		dir := t.TempDir()

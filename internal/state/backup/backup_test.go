@@ -180,20 +180,20 @@ func TestRefused(t *testing.T) {
 		data []byte
 		want string
 	}{
-		"empty":           {nil, "no backup"},
-		"text":            {[]byte("no archive"), "no backup"},
-		"another archive": {pack(t, [2]string{"etc/passwd", "x"}), "no backup"},
+		"empty":           {nil, "not created by supervisorctl backup"},
+		"text":            {[]byte("no archive"), "not created by supervisorctl backup"},
+		"another archive": {pack(t, [2]string{"etc/passwd", "x"}), "not created by supervisorctl backup"},
 		"a later format": {pack(t, [2]string{backupfile.ManifestName, `{"format": 2, "version": "9.0"}`}),
 			"later release (9.0)"},
-		"a path upwards":     {pack(t, about, [2]string{"../evil", "x"}), "no file of a state folder"},
-		"hidden in the name": {pack(t, about, [2]string{"state/../../evil", "x"}), "no file of a state folder"},
+		"a path upwards":     {pack(t, about, [2]string{"../evil", "x"}), "does not belong in a state folder"},
+		"hidden in the name": {pack(t, about, [2]string{"state/../../evil", "x"}), "does not belong in a state folder"},
 		"beside the state":   {pack(t, about, [2]string{"state/../evil", "x"}), "leads out"},
-		"an absolute path":   {pack(t, about, [2]string{"/evil", "x"}), "no file of a state folder"},
+		"an absolute path":   {pack(t, about, [2]string{"/evil", "x"}), "does not belong in a state folder"},
 		"a link": {pack(t, about, [2]string{"state/a", "->/etc"}, [2]string{"state/a/evil", "x"}),
-			"no file of a state folder"},
-		"no checksums":    {pack(t, about, [2]string{"state/a", "x"}), "was cut"},
-		"wrong checksums": {pack(t, about, [2]string{"state/a", "x"}, [2]string{backupfile.SumsName, "x"}), "was cut"},
-		"more behind it":  {append(bytes.Clone(good), "more"...), "was cut"},
+			"does not belong in a state folder"},
+		"no checksums":    {pack(t, about, [2]string{"state/a", "x"}), "damaged or truncated"},
+		"wrong checksums": {pack(t, about, [2]string{"state/a", "x"}, [2]string{backupfile.SumsName, "x"}), "damaged or truncated"},
+		"more behind it":  {append(bytes.Clone(good), "more"...), "damaged or truncated"},
 	}
 	for n := 1; n < len(good); n += 7 {
 		damaged := bytes.Clone(good)

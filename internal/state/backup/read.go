@@ -42,7 +42,8 @@ func readManifest(from io.Reader) (m Manifest, err error) {
 		return m, backupfile.ErrNotBackup
 	case m.Format > format:
 		return m,
-			fmt.Errorf("its format %d is of a later release (%s), and this one reads up to %d: restore it with that release", m.Format, m.Version, format)
+			fmt.Errorf("its format %d comes from a later release (%s), and this release reads up to %d: "+
+				"restore it with that release", m.Format, m.Version, format)
 	}
 	return m, nil
 }

@@ -127,7 +127,7 @@ func stageOutside(staged string, uid int, outside map[string]string) (commitOuts
 }
 
 // errDaemonRunning means that the state folder cannot be restored because a daemon is using it.
-var errDaemonRunning = errors.New("a daemon uses it: stop that first, with supervisorctl shutdown")
+var errDaemonRunning = errors.New("a daemon is using the state folder: stop it first with supervisorctl shutdown")
 
 // lock takes the same flock on the state folder that a daemon takes, so that no daemon can use it during the
 // restore.
@@ -216,7 +216,7 @@ func exchangeContents(dir, staged, stamp string) (kept string, err error) {
 		kept = ""
 	}
 	if err != nil {
-		return "", fmt.Errorf("put the state in its place: %w", err)
+		return "", fmt.Errorf("move the restored state into place: %w", err)
 	}
 	return kept, disk.SyncDir(dir)
 }

@@ -76,7 +76,7 @@ func Caller[S any](
 	if key != "" {
 		permissions, known := lookupKey(key)
 		if !known {
-			err = errors.New("this key opens nothing here; " + keyHint)
+			err = errors.New("this key is not valid for this API; " + keyHint)
 		}
 		return permissions, err
 	}
@@ -94,7 +94,7 @@ func Caller[S any](
 
 // keyHint is the part of an error message that explains how to send an API key.
 const keyHint = "send a key as ?apikey=KEY or Authorization: Bearer KEY; " +
-	"the files global.key and read.key in the state directory have one"
+	"the files global.key and read.key in the state directory each contain a key"
 
 // untrustedReason returns "" if a request may proceed without credentials. That requires a connection from root
 // or the daemon's user, over a Unix socket or, with TrustLoopback, over loopback. Otherwise it returns the text
@@ -107,20 +107,21 @@ func (a *Authenticator) untrustedReason(r *http.Request) string {
 			!remote.Addr().Unmap().IsLoopback():
 			return "."
 		case !isTrustedHost(r.Host, a.policy.Hosts):
-			return ". Without one, the host must be called by its address, localhost or one of allowed_hosts."
+			return ". Without a key, the URL must name the host by its address, localhost or one of allowed_hosts."
 		}
 	}
 	if Forwarded(r) {
-		return ". Calls through a proxy need one."
+		return ". Requests through a proxy need a key."
 	}
 	uid, err := peercred.User(r)
 	switch {
 	case err != nil:
 		a.warnings.Warn(a.log, "caller is not trusted", "error", err)
-		return ". It is not certain which user has called without one."
+		return ". A key is required, because the daemon cannot identify the local user who sent the request."
 	case uid != 0 && uid != os.Geteuid():
 		return fmt.Sprintf(
-			". On this machine, only root and the user of the daemon can do without one, and user %d has called.", uid)
+			". On this machine, only root and the user of the daemon need no key, but the request came from user %d.",
+			uid)
 	}
 	return ""
 }

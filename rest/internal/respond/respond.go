@@ -50,7 +50,7 @@ func (in *Reader) Refuses(r *http.Request) bool {
 	if in.guard.Check(r) == nil {
 		return false
 	}
-	in.warnings.Warn(in.log, "request of another site refused",
+	in.warnings.Warn(in.log, "cross-site request refused",
 		"remote", r.RemoteAddr, "origin", r.Header.Get("Origin"), "path", r.URL.Path)
 	return true
 }

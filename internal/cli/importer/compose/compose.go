@@ -35,9 +35,10 @@ var composeVerdicts = []draft.Verdict{
 	{
 		Names:  "is_elevated",
 		Result: draft.LeftOut,
-		Text:   "the program has the user of the daemon. Run the daemon as root for this one",
+		Text:   "the program runs as the daemon's user. Run the daemon as root if the program needs root",
 	},
-	{Names: "env_cmds", Result: draft.LeftOut, Text: "the daemon runs no commands for variables. Set them in command"},
+	{Names: "env_cmds", Result: draft.LeftOut, Text: "the daemon does not set variables from the output of " +
+		"commands. Set them in command"},
 	{
 		Names:  "extends",
 		Result: draft.LeftOut,
@@ -89,8 +90,7 @@ func Translate(t *draft.Translation, f draft.Source) error {
 		if c.Last("command").Or("") == "" && c.Last("entrypoint").Items() == nil {
 			t.Settings = append(t.Settings, entry)
 			append(c.Settings, entry).Judge(draft.LeftOut,
-				"the process has no command here, so it becomes no program. "+
-					"Add one")
+				"the process has no command here, so no program is created. Add one")
 			continue
 		}
 		c.p = t.NewProgram(entry.Name, f.Path, c.Settings)

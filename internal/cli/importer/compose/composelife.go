@@ -106,7 +106,7 @@ func (c *composeProcess) setProbes() {
 	}
 	for _, s := range c.Named("readiness_probe.success_threshold", "liveness_probe.success_threshold") {
 		if s.Number(1) <= 1 {
-			s.Keep("one success counts")
+			s.Keep("the check passes at its first success")
 		}
 	}
 }

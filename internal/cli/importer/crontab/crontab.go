@@ -79,7 +79,8 @@ func translate(t *draft.Translation, f draft.Source, h host) error {
 			return err
 		}
 	}
-	all.JudgeRest([]draft.Verdict{{Names: "*", Result: draft.Same, Text: "no job follows it"}})
+	all.JudgeRest([]draft.Verdict{{Names: "*", Result: draft.Same, Text: "the variable has no effect, " +
+		"because no job follows it"}})
 	return nil
 }
 

@@ -88,7 +88,7 @@ func (p *Program) Copy(key string, s *Setting) {
 // Extend adds an item to an option that is a list.
 func (p *Program) Extend(key, item string, from *Setting) {
 	if strings.Contains(item, ",") {
-		from.LeaveOut("%s cannot take %s, because commas separate its items. Use another name", key, item)
+		from.LeaveOut("%s cannot contain %s, because commas separate its items. Use another name", key, item)
 		return
 	}
 	switch o := p.Option(key); {
@@ -171,7 +171,7 @@ func (p *Program) SetWholeSeconds(key string, d time.Duration, from *Setting) {
 	whole := int(math.Ceil(d.Seconds()))
 	p.Set(key, strconv.Itoa(whole), from)
 	if d%time.Second != 0 {
-		from.Differ("%s takes whole seconds, so it is %d", key, whole)
+		from.Differ("%s takes whole seconds, so the value is rounded to %d", key, whole)
 	}
 }
 
@@ -198,4 +198,4 @@ func ByteSize(text string) string {
 }
 
 // NoRandomDelay is the note for a setting that starts a job at a random time.
-const NoRandomDelay = "jobs start on time. Give each host its own minute"
+const NoRandomDelay = "jobs start without a random delay. To spread the load, schedule a different minute on each host"

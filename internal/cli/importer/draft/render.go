@@ -148,8 +148,8 @@ func (p *Program) neutralizeOption(key, reason string) bool {
 	case o == nil || key == "command" || key == "user" && o.Value == "nobody":
 		return false
 	case key == "user":
-		o.From.Judge(LeftOut, "this host has no user %s, so the program has the user nobody and does not start by "+
-			"itself. Create the user, and import again", o.Value)
+		o.From.Judge(LeftOut, "this host has no user %s, so the program runs as the user nobody and does not start "+
+			"by itself. Create the user, and import again", o.Value)
 		o.Value = "nobody"
 		p.Set("autostart", "false")
 		p.Remove("schedule", "the job has no schedule until its user exists")

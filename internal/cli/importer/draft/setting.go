@@ -180,7 +180,7 @@ func (all Settings) List(names ...string) (kept Settings) {
 			continue
 		}
 		kept.ReplacedBy(s)
-		s.Keep("it empties the list")
+		s.Keep("the empty value resets the list")
 		kept = nil
 	}
 	return kept

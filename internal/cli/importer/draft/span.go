@@ -47,7 +47,7 @@ func ParseSpan(text string) (time.Duration, error) {
 		}
 		total += n * float64(length)
 		if err != nil || length == 0 || total >= 1<<62 {
-			return 0, errors.New("the value is no time span such as 1min 30s")
+			return 0, errors.New("the value is not a time span such as 1min 30s")
 		}
 		if rest == "" {
 			return time.Duration(total).Round(time.Microsecond), nil

@@ -181,7 +181,7 @@ func (s *Setting) Words() (words []string) {
 func (s *Setting) Number(fallback int) int {
 	n, err := strconv.Atoi(s.Or(strconv.Itoa(fallback)))
 	if err != nil {
-		s.LeaveOut("the value is no whole number, so %d counts. Write a number", fallback)
+		s.LeaveOut("the value is not a whole number, so %d is used. Write a number", fallback)
 		return fallback
 	}
 	return n

@@ -83,7 +83,7 @@ var listeners = []struct {
 	{
 		names:   "supervisor_cpu_check supervisor_xmlrpc_check supervisor_file_check supervisor_complex_check",
 		flags:   "",
-		replace: func(*listener) error { return errors.New("no option makes this check") },
+		replace: func(*listener) error { return errors.New("no built-in option performs this check") },
 		instead: "a command as alive_check",
 	},
 }
@@ -186,7 +186,7 @@ func (l *listener) noteMail() {
 func (l *listener) dependentStartup() error {
 	for _, section := range l.conf.all.Sections() {
 		if _, waits := l.conf.all.Lookup(section, "dependent_startup"); waits && !l.conf.own.Has(section) {
-			return fmt.Errorf("[%s] in %s needs it until you have imported that file", section,
+			return fmt.Errorf("[%s] in %s needs the listener until you have imported that file", section,
 				l.conf.all.Header(section).File)
 		}
 	}
@@ -212,7 +212,7 @@ func (l *listener) memmon() error {
 		}
 		bytes, err := ini.ByteSize(size)
 		if err != nil || bytes <= 0 {
-			return fmt.Errorf("%s is no size", size)
+			return fmt.Errorf("%s is not a size", size)
 		}
 		limits = append(limits, limit{pattern: pattern, size: size, bytes: bytes})
 	}
@@ -236,7 +236,7 @@ func (l *listener) planMemory(pattern, size string) error {
 func (l *listener) memoryCheck() error {
 	kilobytes := l.flags.Last("max-rss", "msx-rss").Or("")
 	if !draft.ConsistsOf(kilobytes, draft.Digits) {
-		return errors.New("the limit is no number")
+		return errors.New("the limit is not a number")
 	}
 	return l.planMemory(l.checkedPrograms(), draft.ByteSize(kilobytes+"K"))
 }
@@ -260,7 +260,7 @@ func (l *listener) httpok() error {
 		patterns = draft.Settings{{Value: "*"}}
 	}
 	if len(l.args) != 1 || len(patterns) == 0 {
-		return errors.New("it needs a program and one address")
+		return errors.New("the command must name a program and exactly one URL")
 	}
 	if slices.ContainsFunc(l.flags.Named("code"),
 		func(f *draft.Setting) bool { return !draft.Among(f.Value, "2* 3*") }) {
@@ -279,7 +279,7 @@ func (l *listener) httpok() error {
 func (l *listener) portCheck() error {
 	port := l.flags.Last("port").Or("")
 	if !draft.ConsistsOf(port, draft.Digits) {
-		return errors.New("the port is no number")
+		return errors.New("the port is not a number")
 	}
 	url := "tcp://127.0.0.1:" + port
 	if path := l.flags.Last("url"); path != nil {
@@ -309,7 +309,7 @@ func (l *listener) mailBatch() error {
 	}
 	minutes, err := strconv.ParseFloat(l.flags.Last("interval").Or("1"), 64)
 	if err != nil {
-		return errors.New("the interval is no number")
+		return errors.New("the interval is not a number")
 	}
 	when := "fatal"
 	if l.Name == "crashmailbatch" {
@@ -321,11 +321,11 @@ func (l *listener) mailBatch() error {
 
 func (l *listener) planMail(when, subject, recipients, more string) error {
 	if recipients == "" {
-		return errors.New("it names no recipient")
+		return errors.New("the command names no recipient")
 	}
 	_, name, _ := strings.Cut(l.section, ":")
 	command := draft.JoinWords(append([]string{"mail", "-s", subject}, ini.List(recipients)...)...)
 	l.notify = fmt.Sprintf("[notify:%s]\nwhen=%s\ncommand=%s\n%s", name, when, command, more)
-	l.Differ("the command mail sends the message, with its own sender and another text")
+	l.Differ("the mail command sends the message, with its own sender and a different text")
 	return nil
 }

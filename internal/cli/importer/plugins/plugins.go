@@ -37,7 +37,7 @@ func Translate(t *draft.Translation, f draft.Source) (err error) {
 	c.own, err = ini.Parse(f.Path, f.Text())
 	if err != nil {
 		if syntax, ok := errors.AsType[*ini.SyntaxError](err); ok {
-			return fmt.Errorf("%s:%d: the line is no option of a section. Correct it", f.Path, syntax.Lines[0].Line)
+			return fmt.Errorf("%s:%d: the line is not an option in a section. Correct it", f.Path, syntax.Lines[0].Line)
 		}
 		return err
 	}
@@ -147,7 +147,7 @@ func (c *supervisorConf) render() string {
 func (c *supervisorConf) translateStartup(section string) {
 	enabled := c.takeOption(section, "dependent_startup")
 	wait := c.takeOption(section, "dependent_startup_wait_for")
-	c.takeOption(section, "dependent_startup_inherit_priority").Keep("dependencies come before priority")
+	c.takeOption(section, "dependent_startup_inherit_priority").Keep("dependencies take precedence over priority")
 	if !enabled.IsTrue() {
 		draft.Settings{enabled, wait}.Judge(draft.Same, "the plugin does not start this program")
 		return

@@ -32,7 +32,7 @@ func (a app) setCommand() string {
 	if !a.isDump && strings.Contains(script.Value, " ") {
 		a.p.Set("command", draft.ServerCommand("bash", "", script.Value), script)
 		if len(splitArguments(args)) > 0 {
-			args.LeaveOut("PM2 ignores args if the script has a blank. If the program needs them, add them to command")
+			args.LeaveOut("PM2 ignores args if the script has a space. If the program needs them, add them to command")
 		}
 		if given.Or("") == "none" {
 			given.Keep("command")
@@ -60,7 +60,7 @@ func (a app) setCommand() string {
 	}
 	a.p.Set("command", draft.JoinWords(append(words, splitArguments(args)...)...), script, given, flags, args)
 	if script.Value == "serve" || strings.HasSuffix(path, "/pm2/lib/API/Serve.js") {
-		script.Differ("this is the web server within PM2. Write another one into command")
+		script.Differ("the app uses PM2's built-in web server. Set command to another web server")
 	}
 	return words[0]
 }

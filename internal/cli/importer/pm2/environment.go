@@ -57,7 +57,7 @@ func (a app) setEnvironment(firstInstance int, command string) {
 		switch {
 		case a.isDump && (v.Value == draft.Nested || isTransient(v.Name)):
 		case v.Value == draft.Nested:
-			env.LeaveOut("%s is not a text. Add it to environment as one", v.Name)
+			env.LeaveOut("%s is not a string. Add it to environment as a string", v.Name)
 		default:
 			a.p.SetEnv(v.Name, v.Value, env)
 		}

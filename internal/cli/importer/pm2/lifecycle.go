@@ -46,7 +46,7 @@ func (a app) setRestart() {
 		a.p.Set("exitcodes", strings.Join(stopCodes, ","), codes)
 		a.p.Set("startsecs", "0", uptime) // The daemon retries an exit within startsecs whatever its code.
 		if slices.Contains(stopCodes, "0") {
-			codes.Differ("the daemon restarts the program if a signal kills it, which PM2 takes for the code 0")
+			codes.Differ("the daemon restarts the program if a signal kills it, which PM2 treats as exit code 0")
 		}
 	} else {
 		a.p.Set("autorestart", "true", restart)
@@ -61,7 +61,7 @@ func (a app) setRestartDelay(delay, backoff *draft.Setting) time.Duration {
 	if first := duration(backoff, 0); first > 0 {
 		a.p.Set("restart_delay", draft.Seconds(first), backoff)
 		a.p.Set("restart_delay_max", draft.Seconds(max(first, maxBackoff)))
-		backoff.Differ("the delay doubles, while PM2 adds a half")
+		backoff.Differ("the restart delay doubles each time, while PM2 multiplies it by 1.5")
 		return first
 	}
 	if fixed := duration(delay, 0); fixed > 0 {
@@ -159,7 +159,7 @@ func (a app) setWatch() {
 	case s == nil || s.IsFalse() || s.Value == draft.Nested && s.Children == nil:
 		a.Named("watch", "ignore_watch", "watch_delay", "watch_options").Judge(draft.Same, "no file is watched")
 	case s.IsTrue():
-		s.LeaveOut("the daemon watches no whole trees. List files and folders in restart_on_change")
+		s.LeaveOut("the daemon does not watch folders recursively. List files and folders in restart_on_change")
 	default:
 		for _, path := range s.Words() {
 			path = draft.Within(a.directory, path)
@@ -169,7 +169,7 @@ func (a app) setWatch() {
 			}
 			a.p.Extend("restart_on_change", path, s)
 		}
-		s.Differ("the daemon does not watch the folders below these")
+		s.Differ("the daemon does not watch subfolders")
 	}
 }
 

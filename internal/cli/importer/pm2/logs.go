@@ -81,10 +81,10 @@ func (a app) setLogFormat() {
 		s.Keep("log_format")
 		if s.Value == "json" {
 			a.p.Set("log_format", "json", s)
-			s.Differ("the objects have other keys")
+			s.Differ("the JSON log lines have different keys than under PM2")
 		} else if s.Value != "" && !s.IsFalse() && !a.p.Has("log_format") {
 			a.p.Set("log_format", "time", s)
-			s.Differ("the time has the format of the daemon")
+			s.Differ("timestamps use the daemon's format")
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 func javaScriptHint(path string) string {
 	script := fmt.Sprintf(`import(%q).then(m => console.log(JSON.stringify(m.default ?? m, null, 2)))`,
 		draft.Absolute(path))
-	return fmt.Sprintf("supvisors runs no JavaScript. Make JSON of the file, and import that: node -e %s > %s",
+	return fmt.Sprintf("supvisors does not run JavaScript. Convert the file to JSON, and import that: node -e %s > %s",
 		draft.Quote(script), draft.Quote(filepath.Join(filepath.Dir(path), "ecosystem.config.json")))
 }
 

@@ -13,14 +13,14 @@ const stateKeys = `pm_* axm_* PM2_* _pm2_version _tree_pids created_at restart_t
 	exit_code unique_id version versioning node_version vizion_running km_link instance_id NODE_APP_INSTANCE`
 
 var verdicts = []draft.Verdict{
-	{Names: stateKeys + " $schema", Result: draft.Same, Text: "PM2 needs it for itself"},
+	{Names: stateKeys + " $schema", Result: draft.Same, Text: "this setting is internal to PM2"},
 	{
 		Names:  "vizion pmx automation windowsHide kill_retry_time namespace force",
 		Result: draft.Same,
 		Text:   "it does not change how the program runs",
 	},
 	{Names: "username", Result: draft.Same, Text: "PM2 replaces it with the user who calls it"},
-	{Names: "merge_logs combine_logs", Result: draft.Same, Text: "it names the logs"},
+	{Names: "merge_logs combine_logs", Result: draft.Same, Text: "it only affects the names of the log files"},
 	{
 		Names:  "env_*",
 		Result: draft.LeftOut,
@@ -40,7 +40,7 @@ var verdicts = []draft.Verdict{
 	{
 		Names:  "shutdown_with_message",
 		Result: draft.LeftOut,
-		Text:   "the daemon has no channel for messages. Let the program handle SIGINT",
+		Text:   "the daemon cannot send a shutdown message. Let the program handle SIGINT",
 	},
 	{Names: "deploy", Result: draft.LeftOut, Text: "use supervisorctl deploy with a [release:x] section"},
 }

@@ -116,7 +116,7 @@ func TestDefaultInterpreter(t *testing.T) {
 		{Name: "nvm", Files: withApp(`"script": "a.js", "interpreter": "node@20.1.0"`),
 			Want: "; differs: interpreter="},
 		{Name: "the web server of PM2", Files: withApp(`"script": "serve", "interpreter": "none"`),
-			Want: "; differs: script=serve: this is the web server"},
+			Want: "; differs: script=serve: the app uses PM2's built-in web server"},
 	})
 	setPath(t, files{"python": ""})
 	importertest.Check(t, []importertest.Case{

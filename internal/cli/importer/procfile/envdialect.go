@@ -10,7 +10,7 @@ import (
 // envDialect is how foreman reads .env.
 var envDialect = draft.EnvDialect{
 	Agrees: foremanAgrees,
-	Differences: "foreman ignores a line with export or with a blank before =, keeps comments and blanks in a value, " +
+	Differences: "foreman ignores a line with export or with a space before =, keeps comments and spaces in a value, " +
 		`reads one line for each value, and knows only the escapes \n, \" and \\`,
 }
 

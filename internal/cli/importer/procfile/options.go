@@ -91,7 +91,7 @@ func parseFormation(s *draft.Setting) map[string]int {
 		}
 		counts[name] = count
 	}
-	s.Keep("a program for each process")
+	s.Keep("each process becomes a separate program")
 	return counts
 }
 

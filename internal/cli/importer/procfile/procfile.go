@@ -64,7 +64,7 @@ func Translate(t *draft.Translation, f draft.Source) error {
 	last := lines.LastByName()
 	for _, line := range lines {
 		if strings.Contains(line.Name, ".") || !strings.HasPrefix(f.Lines[line.Line-1], line.Name+":") {
-			line.Differ("foreman ignores a line with a dot in the name, or with a blank before or after the name, " +
+			line.Differ("foreman ignores a line with a dot in the name, or with a space before or after the name, " +
 				"and gives it no port. Remove the line if it must not run")
 		}
 		if later := last[line.Name]; later != line {

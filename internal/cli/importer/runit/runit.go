@@ -25,7 +25,7 @@ var serviceVerdicts = []draft.Verdict{
 	{
 		Names:  "control",
 		Result: draft.LeftOut,
-		Text:   "the daemon sends signals itself. Write the script for a stop as stop_command",
+		Text:   "the daemon sends signals itself. To run a script that stops the program, set stop_command",
 	},
 	{
 		Names:  "dependencies dependencies.d",
@@ -38,7 +38,7 @@ var serviceVerdicts = []draft.Verdict{
 		Text:   "the daemon logs the output itself. Set stdout_logfile",
 	},
 	{Names: "type", Result: draft.Same, Text: "a long-running program"},
-	{Names: "max-death-tally", Result: draft.Same, Text: "the history of the daemon records all ends"},
+	{Names: "max-death-tally", Result: draft.Same, Text: "the daemon's history records every exit"},
 }
 
 // readServiceFolder returns a setting for each file in serviceFiles. For a small file, the value is its
@@ -111,7 +111,7 @@ func Translate(t *draft.Translation, folder string) error {
 	}
 	for _, s := range all.Named("run", "finish", "check") {
 		if info, err := os.Stat(s.File); err == nil && info.Mode()&0o111 == 0 {
-			s.Differ("the file is not executable, so it cannot start. Call chmod +x")
+			s.Differ("the file is not executable, so it cannot start. Run chmod +x")
 		}
 	}
 	all.JudgeRest(serviceVerdicts)

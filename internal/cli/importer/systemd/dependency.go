@@ -13,15 +13,15 @@ const bootUnits = "network.target basic.target sysinit.target local-fs.target sy
 
 func (t *Units) addDependencies(u *unit) {
 	for _, s := range u.section("Unit").Named("Requires", "Requisite", "BindsTo", "PartOf", "Wants", "After") {
-		s.Keep("it is up before the program starts")
+		s.Keep("the dependency is up before the program starts")
 		for _, name := range u.words(s) {
 			other := t.findUnit(u, name)
 			isOwnPart := other != nil && (other.kind() != ".service" || other.stem() == u.stem())
 			switch {
 			case isOwnPart || draft.Among(name, bootUnits):
 			case UnitOf(name) == "":
-				s.LeaveOut("the daemon knows no unit of the kind %s. To wait for %s, add it to Wants and After in "+
-					"the unit of the daemon", filepath.Ext(name), name)
+				s.LeaveOut("the daemon does not support units of the type %s. To wait for %s, "+
+					"add it to Wants and After in the unit of the daemon", filepath.Ext(name), name)
 			case other == nil || other.program == nil || u.program == nil:
 				s.LeaveOut("%s is not among the imported programs. Import it too, or name it in the unit of the "+
 					"daemon", name)
@@ -49,7 +49,7 @@ func (v *service) addDependency(s *draft.Setting, other *service) {
 		return
 	case "After":
 		if v.listsService(other, "Requires", "Requisite", "BindsTo", "PartOf") {
-			s.Keep("the dependency gives the order")
+			s.Keep("depends_on already sets the start order")
 			return
 		}
 		if !startsWithDaemon(target) {

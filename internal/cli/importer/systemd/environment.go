@@ -84,7 +84,7 @@ func noteManagerVariables(s *draft.Setting) {
 		part = strings.TrimPrefix(part, "{")
 		name := strings.TrimSuffix(part, strings.TrimLeft(part, draft.Letters+draft.Digits+"_"))
 		if draft.Among(name, managerVariables) {
-			s.Differ("the daemon does not set %s. Change the command so that it works without", name)
+			s.Differ("the daemon does not set %s. Change the command so that it does not need the variable", name)
 		}
 	}
 }

@@ -26,7 +26,7 @@ type service struct {
 func (t *Units) translateService(u *unit) {
 	v := &service{unit: u, Settings: u.section("Service"), units: t, fromFiles: map[string]string{}}
 	if !v.hasCommand() {
-		t.leaveOutUnit(u, "the unit has no ExecStart, so it becomes no program. Remove it from the import")
+		t.leaveOutUnit(u, "the unit has no ExecStart, so no program is created. Remove it from the import")
 		return
 	}
 	v.p = t.NewProgram(u.stem(), u.path, u.settings)
@@ -57,8 +57,8 @@ func (v *service) setAccount() {
 	if dynamic.IsTrue() && draft.LookupUser(name) == nil {
 		name = "nobody"
 		draft.Settings{s, dynamic}.Judge(draft.Differs,
-			"the daemon creates no users, so the program has the user nobody, without "+
-				"the protections that DynamicUser implies. Create a user for it, and add protect=true")
+			"the daemon creates no users, so the program runs as the user nobody, "+
+				"without the protections that DynamicUser implies. Create a user for it, and add protect=true")
 		v.p.Set("user", name, dynamic)
 	}
 	directory, account := "/", draft.LookupUser(name)

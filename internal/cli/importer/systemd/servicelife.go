@@ -153,7 +153,7 @@ func (v *service) setTimeouts() {
 		v.p.Set("ready_timeout", draft.Seconds(timeout(start, unitTimeout)), start)
 	}
 	v.setHookTimeout()
-	start.Keep("the start waits for nothing else")
+	start.Keep("the start has no step to which this timeout applies")
 	limit := v.Last("RuntimeMaxSec")
 	limit.Keep("no limit")
 	if v.p.OneShot {
@@ -186,7 +186,8 @@ func (v *service) setStop() {
 	}
 	// With RemainAfterExit, the processes that the command has started must keep running.
 	if v.Last("RemainAfterExit").IsTrue() {
-		v.p.Remove("kill_tree", "the daemon cannot stop what a program leaves behind. Keep that in the foreground")
+		v.p.Remove("kill_tree", "the daemon cannot stop background processes that remain after the command exits. "+
+			"Run them in the foreground")
 	}
 	if s := v.Last("SendSIGKILL"); s.IsTrue() {
 		s.Keep("the default")

@@ -50,7 +50,7 @@ func (v *service) setCgroupLimit(key string, s *draft.Setting, convert func(stri
 	case value == "infinity":
 		s.Keep("no limit")
 	case strings.HasSuffix(value, "%"):
-		s.LeaveOut("%s takes no share of the host. Add it with an absolute value", key)
+		s.LeaveOut("%s does not accept a percentage. Add it with an absolute value", key)
 	default:
 		v.p.Set(key, convert(value), s)
 	}
@@ -64,8 +64,8 @@ func (v *service) setProtection() {
 	v.extendWithWords("state_directory", v.List("StateDirectory"))
 	v.extendWithWords("runtime_directory", v.List("RuntimeDirectory"))
 	if v.isPersonal() {
-		v.Named("StateDirectory", "RuntimeDirectory").Judge(draft.Differs, "the daemon makes another folder than "+
-			"systemctl --user does. Move the files, and use STATE_DIRECTORY or RUNTIME_DIRECTORY to find them")
+		v.Named("StateDirectory", "RuntimeDirectory").Judge(draft.Differs, "the daemon creates a different folder "+
+			"than systemctl --user does. Move the files, and use STATE_DIRECTORY or RUNTIME_DIRECTORY to find them")
 	}
 	// Without root, private_tmp fails every start. Only a unit with a user proves that the daemon will have root.
 	if s := v.Last("PrivateTmp"); s.Or("") != "" && !s.IsFalse() {
@@ -85,7 +85,7 @@ func (v *service) extendWithWords(key string, all draft.Settings) {
 			name, link, _ := strings.Cut(word, ":")
 			v.p.Extend(key, strings.TrimSuffix(name, "/"), s)
 			if link != "" {
-				s.Differ("the daemon makes no link %s. Make it in pre_start", link)
+				s.Differ("the daemon does not create the link %s. Create it in pre_start", link)
 			}
 		}
 	}
@@ -171,7 +171,7 @@ func (v *service) setWritable() {
 			s.LeaveOut(onlyGrants)
 		}
 		paths.Judge(draft.LeftOut,
-			"without ProtectSystem=strict, the program can write more than these. To allow no more, "+
+			"without ProtectSystem=strict, the program can write to other paths too. To allow only these paths, "+
 				"list them in writable")
 		return
 	}

@@ -35,7 +35,7 @@ func (t *Units) Translate() error {
 	for _, u := range t.units {
 		switch {
 		case u.settings == nil:
-			t.leaveOutUnit(u, "the unit is empty or masked, so it becomes no program. Remove it from the import")
+			t.leaveOutUnit(u, "the unit is empty or masked, so no program is created. Remove it from the import")
 		case u.isTemplate() && len(u.graph.startedInstances(u.name)) > 0:
 			u.settings.Judge(draft.Same, "the instances of the template use it")
 		case u.isTemplate():
@@ -80,9 +80,10 @@ func (t *Units) translateTrigger(u *unit) {
 	name := u.triggered()
 	switch target := t.findUnit(u, name); {
 	case u.section("Socket").Last("Accept").IsTrue():
-		t.leaveOutUnit(u, "the daemon starts no process for each connection. Keep this socket under systemd")
+		t.leaveOutUnit(u, "the daemon does not start a process for each connection. Keep this socket under systemd")
 	case target == nil || target.program == nil:
-		t.leaveOutUnit(u, fmt.Sprintf("its service %s is no program. Put that unit beside it, or remove this one",
+		t.leaveOutUnit(u, fmt.Sprintf("its service %s was not imported as a program. "+
+			"Put the service file in the same folder, or remove this unit",
 			name))
 	case u.kind() == ".timer":
 		addTimer(target.program, u)

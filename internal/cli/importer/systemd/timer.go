@@ -28,11 +28,11 @@ func addTimer(p *draft.Program, u *unit) {
 			p.Set("autostart", "true", s)
 			s.Differ("the job runs at each start of the daemon, without a delay")
 		case p.Has("schedule"):
-			s.LeaveOut("a program has one schedule. Copy the section for this time")
+			s.LeaveOut("a program can have only one schedule. Copy the section, and give the copy this schedule")
 		case s.Name == "OnCalendar":
 			plan, zone, err := parseCalendar(u.expand(s.Value, s))
 			if err != nil {
-				s.LeaveOut("%v. Write a schedule that is close, or the job runs only when a user starts it", err)
+				s.LeaveOut("%v. Write a similar schedule, or the job runs only when a user starts it", err)
 			} else if p.Set("schedule", plan, s); zone != "" {
 				p.Set("schedule_timezone", zone, s)
 			}
@@ -72,7 +72,7 @@ var calendarWords = [][2]string{
 	{"quarterly", "01,04,07,10-01"}, {"semiannually", "01,07-01"}, {"yearly", "01-01"}, {"annually", "01-01"},
 }
 
-var errCalendar = errors.New("schedule has no form for this time")
+var errCalendar = errors.New("schedule cannot express this time")
 
 // parseCalendar rewrites a calendar event of systemd.time(7), "WEEKDAYS DATE TIME ZONE", in the fields of cron.
 func parseCalendar(text string) (plan, zone string, err error) {

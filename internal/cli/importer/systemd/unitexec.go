@@ -35,11 +35,11 @@ func (v *service) step(s *draft.Setting, words []string) step {
 	args := words[1:]
 	c := step{words: []string{draft.Quote(findCommand(path))}, mayFail: strings.Contains(prefixes, "-")}
 	if strings.Contains(prefixes, "@") && len(args) > 0 {
-		s.Differ("the program gets its path as its name, not %s", args[0])
+		s.Differ("the program gets its path as argv[0], not %s", args[0])
 		args = args[1:]
 	}
 	if strings.ContainsAny(prefixes, "+!") {
-		s.Differ("the command has the user and the limits of the program, not full rights")
+		s.Differ("the command runs with the user and the limits of the program, not with full privileges")
 	}
 	if strings.Contains(prefixes, "|") {
 		c.words = []string{"/bin/sh", "-c", draft.Quote(path + " " + strings.Join(args, " "))}
@@ -160,14 +160,15 @@ func (v *service) setCommands() {
 	if last := &v.start[len(v.start)-1]; last.mayFail && !v.p.OneShot {
 		// Ignoring the failure would require a shell between the daemon and the main process.
 		last.mayFail = false
-		start.Judge(draft.Differs, "a failure counts as one. List harmless exit statuses in exitcodes")
+		start.Judge(draft.Differs, "the daemon does not ignore a failure of the command. "+
+			"List harmless exit statuses in exitcodes")
 	}
 	v.p.Set("command", chain(v.start), start...)
 
 	conditions := v.List("ExecCondition")
 	stop := v.List("ExecStop")
 	stopped := v.List("ExecStopPost")
-	conditions.Judge(draft.Differs, "if the condition does not hold, the start has failed")
+	conditions.Judge(draft.Differs, "if the condition is not met, the start fails")
 	if remains := v.Last("RemainAfterExit"); remains.IsTrue() {
 		remains.Differ("the program is EXITED after its command has ended")
 		append(stop, stopped...).Judge(draft.LeftOut,
@@ -184,7 +185,7 @@ func (v *service) setCommands() {
 	v.setHook("pre_stop", stop)
 	v.setHook("post_stop", stopped)
 	if s := v.Last("PermissionsStartOnly"); s.IsTrue() {
-		s.LeaveOut("all commands have the user of the program. For folders, use runtime_directory")
+		s.LeaveOut("all commands run as the program's user. To create folders, use runtime_directory")
 	}
 }
 

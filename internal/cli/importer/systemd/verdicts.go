@@ -2,7 +2,8 @@ package systemd
 
 import "github.com/supvisors/supvisors/internal/cli/importer/draft"
 
-const onlyGrants = "the daemon can only grant paths. List those that the program needs in writable or readable"
+const onlyGrants = "the daemon can only allow paths, not deny them. " +
+	"List those that the program needs in writable or readable"
 
 // sandboxing lists systemd's sandboxing settings that have no equivalent in the daemon.
 const sandboxing = `Protect* Private* Restrict* SystemCall* LockPersonality MemoryDenyWriteExecute RemoveIPC
@@ -28,7 +29,7 @@ var unitVerdicts = []draft.Verdict{
 		Result: draft.LeftOut,
 		Text:   "the daemon removes the folder after each run. Use state_directory to keep it",
 	},
-	{Names: "NotifyAccess", Result: draft.Same, Text: "every process of the program can notify"},
+	{Names: "NotifyAccess", Result: draft.Same, Text: "every process of the program can send sd_notify messages"},
 	{Names: "SyslogIdentifier", Result: draft.Same, Text: "the log has the name of the program"},
 	{
 		Names:  "Alias Also DefaultInstance",
@@ -45,11 +46,12 @@ var unitVerdicts = []draft.Verdict{
 		Result: draft.LeftOut,
 		Text:   "the daemon knows the pid of its child. Keep the program in the foreground",
 	},
-	{Names: "Before", Result: draft.LeftOut, Text: "the later program names the order. Add depends_on there"},
+	{Names: "Before", Result: draft.LeftOut, Text: "the program that starts later defines the order. " +
+		"Add depends_on to that program"},
 	{
 		Names:  "Conflicts",
 		Result: draft.LeftOut,
-		Text:   "the daemon does not keep programs apart. Give one of them autostart=false",
+		Text:   "the daemon cannot prevent two programs from running at the same time. Give one of them autostart=false",
 	},
 	{
 		Names:  "OnFailure OnSuccess FailureAction SuccessAction StartLimitAction",
@@ -64,7 +66,7 @@ var unitVerdicts = []draft.Verdict{
 	{
 		Names:  "LoadCredential* SetCredential* ImportCredential",
 		Result: draft.LeftOut,
-		Text:   "the daemon has no credentials. Use secret_env",
+		Text:   "the daemon does not support systemd credentials. Use secret_env",
 	},
 	{
 		Names:  "LogsDirectory CacheDirectory ConfigurationDirectory",
