@@ -156,9 +156,9 @@ func TestEditRefusals(t *testing.T) {
 		if s := e.section(user, "cat"); s.Version != "" || s.Parts[0].Text != "[program:cat]\ncommand=/bin/cat ; grün\nenvironment=***\n    ***\n;environment=***\n" {
 			t.Errorf("%s sees %+v", user, s)
 		}
-		e.refuses(user, "admin role", "write", "cat", version, good)
+		e.refuses(user, "role admin", "write", "cat", version, good)
 	}
-	e.refuses("sam", "has no cat", "section", "cat")
+	e.refuses("sam", "has no access to cat", "section", "cat")
 	e.refuses("sam", "only some programs", "files")
 	for text, reason := range map[string]string{
 		good + "[user:eve]\npassword=x\n": "no other section", "user=x\n" + good: "must begin", "[supervisord]\n": "must begin", "[program:dog]\n": "must begin",
