@@ -150,7 +150,7 @@ func TestProblems(t *testing.T) {
 		{"registration", agent + "auto_configure=maybe",
 			"5: [agent] auto_configure: not a valid boolean value: 'maybe'"},
 		{"status of a node", agent + "node_gone_404=404", "5: [agent] node_gone_404: not a valid boolean value: '404'"},
-		{"time to drain", agent + "quiesce_timeout=0", "5: [agent] quiesce_timeout: '0' must be at least 1 second"},
+		{"time to drain", agent + "quiesce_timeout=0", "5: [agent] quiesce_timeout: '0' is too small: the minimum is 1 second"},
 		{"time to drain with an unknown unit", agent + "quiesce_timeout=5w",
 			`5: [agent] quiesce_timeout: invalid value for seconds: "5w". integer expected in (0, 31536000)`},
 		{"variables", agent + "input_names=PATH, A=B",

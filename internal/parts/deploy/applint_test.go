@@ -29,7 +29,7 @@ func TestLintOnNodeChecksLeases(t *testing.T) {
 		user = "user=0"
 	}
 	for options, want := range map[string]string{
-		"command=./docker run db\nexclusive=true\nreplicas=2": ":4: [program:db] command: what docker run starts",
+		"command=./docker run db\nexclusive=true\nreplicas=2": ":4: [program:db] command: the process that docker run starts",
 		"command=./docker run db":                             "",
 		"command=./db\nexclusive=true":                        "",
 		"command=./db\nexclusive=true\nstopwaitsecs=600":      "600 s is longer than the lease",
