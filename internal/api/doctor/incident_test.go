@@ -257,6 +257,19 @@ func TestSuspects(t *testing.T) {
 	}
 }
 
+func TestRollbackAfterFailedDeployNamesVersion(t *testing.T) {
+	s := newStage(t)
+	r := &s.Rollouts[0]
+	r.From, r.Phase = r.To, rollout.RolledBack
+	r.From.Since = time.UnixMicro(r.Clock).Unix()
+	r.To.Number++
+	s.enter(1, "n2", process.Backoff)
+	s.enter(1, "n2", process.Fatal)
+	if got, want := s.list(2)[0].Command, "supervisorctl rollback shop 1"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestMissingAndHungReplicasBlameNoDeploy(t *testing.T) {
 	s := newStage(t)
 	s.enter(1, "n2", process.Starting)

@@ -128,6 +128,9 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 		s.Summary = fmt.Sprintf("%s was rolled back to version %d%s", in.name.Group, version.Number, byUser(r.By.User))
 	case version.Replaces != 0 && r.Phase.Ended(): // During a roll-out, the command would cancel it instead.
 		s.command = "supervisorctl rollback " + in.name.Group
+		if r.IsWithdrawn() { // After a failed deploy, the command needs the number.
+			s.command += fmt.Sprintf(" %d", version.Replaces)
+		}
 		s.hint = fmt.Sprintf("this began with %s: %s returns to version %d", r.Subject.Title(version), s.command,
 			version.Replaces)
 	}

@@ -104,10 +104,6 @@ func (p *Part) startRollback(ctx context.Context, name string, o rollbackOrder) 
 	if last := rolloutFor(c.rollouts, subject); err == nil && o.number == 0 && wasRolledBack(last) {
 		warning := fmt.Sprintf("warning: no node has used %s, so this rollback replaces %s", subject.Title(last.To),
 			subject.Title(last.Complete()))
-		if last.StartedNodes > 0 {
-			warning = fmt.Sprintf("warning: %s was already rolled back, so this rollback replaces %s",
-				subject.Title(last.To), subject.Title(last.Complete()))
-		}
 		display.Lines = slices.Insert(display.Lines, 0, warning)
 	}
 	return display, err
@@ -139,8 +135,8 @@ func (p *Part) draftRollback(
 	if last.Phase != 0 && !last.Phase.Ended() {
 		return beginRequest{Order: rollout.Request{Subject: subject, By: caller.From(ctx)}, Abort: true}, nil
 	}
-	if o.number == 0 && !o.isCommand && wasRolledBack(last) && last.StartedNodes > 0 {
-		return beginRequest{}, refuseSecondRollback(last)
+	if o.number == 0 && wasRolledBack(last) && (o.isCommand || last.StartedNodes > 0) {
+		return beginRequest{}, o.refuseSecondRollback(last)
 	}
 	v, err := c.earlierVersion(subject, o.number)
 	// Rolling back the first release needs no retained version: it restores the symlink that existed before.
@@ -162,15 +158,19 @@ func (p *Part) draftRollback(
 
 // refuseSecondRollback returns the error for a rollback without a number that follows an automatic one. A pipeline
 // that rolls back after each failure would otherwise replace a good release by an older one.
-func refuseSecondRollback(last rollout.Rollout) error {
+func (o rollbackOrder) refuseSecondRollback(last rollout.Rollout) error {
 	subject, used := last.Subject, last.Complete()
 	text := fmt.Sprintf("%s was already rolled back, and the nodes have returned to %s", subject.Title(last.To),
 		subject.Title(used))
+	command := "--back"
+	if o.isCommand {
+		command = "rollback " + subject.Name()
+	}
 	switch {
 	case used.Number == 0:
-		return failedFault("%s; there is no release before this one", text)
+		return failedFault("%s; there is no %s before this one", text, subject.Noun())
 	case used.Replaces == 0:
-		return failedFault("%s, which is the first; --back %d puts it in use again", text, used.Number)
+		return failedFault("%s, which is the first; %s %d puts it in use again", text, command, used.Number)
 	}
-	return failedFault("%s; to go further back, name the release: --back %d", text, used.Replaces)
+	return failedFault("%s; to go further back, name the %s: %s %d", text, subject.Noun(), command, used.Replaces)
 }

@@ -109,7 +109,9 @@ async function rollBack(shown, to) {
     if (latest.serial !== d.rollout.serial || latest.state !== d.rollout.state) {
       throw new Error('Nothing was done, because a roll-out has begun or ended meanwhile. Check the version in use.');
     }
-    return awaitRollout(await post('ops/rollback', [d.name, { number: to?.number || 0, force: answer.force === 'yes' }]));
+    // After a failed deploy, the daemon goes further back only to a version that is named.
+    const target = to || (latest.withdrawn ? previousVersion(d) : undefined);
+    return awaitRollout(await post('ops/rollback', [d.name, { number: target?.number || 0, force: answer.force === 'yes' }]));
   });
 }
 
