@@ -67,7 +67,8 @@ type program struct {
 	orders map[copyID]sentOrder
 	// refusals holds the last failure of an order on each node.
 	refusals map[*node]refusal
-	// moving holds the history of the replicas that the Master has taken from their nodes, by replica number.
+	// moving holds the history of the replicas that the Master has taken from their nodes, by replica number. On
+	// the other nodes, it also covers the replicas that are due to move.
 	moving map[int]ReplicaHistory
 	// behindSince holds, for each node that has to catch up, when the local node noticed that.
 	behindSince map[*node]time.Time
@@ -404,6 +405,8 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	s.recordSpareFailure(p.layout)
 	if s.master == s.self && !s.settings.lacksSettingsOf(p.name.Group) {
 		s.scheduleProgram(p.layout)
+	} else {
+		s.anticipateMoves(p.layout)
 	}
 	s.setView(p, s.buildProgramView(p.layout))
 }

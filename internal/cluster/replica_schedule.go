@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
@@ -13,7 +12,7 @@ func (s *replicaScheduler) scheduleProgram(l *layout) {
 	if s.maintainSettings(l) {
 		return // The program is reviewed again with the new settings.
 	}
-	maps.DeleteFunc(l.moving, func(index int, _ ReplicaHistory) bool { return l.byIndex[index] == nil })
+	l.forgetObsoleteMoves()
 	s.removeSurplus(l)
 	for _, r := range l.replicas {
 		switch {
@@ -116,9 +115,7 @@ func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 	case h.info == nil || h.isReplacing || r.isStopped:
 	case r.hasEnded() && !s.canLeaveSickNode(l, r):
 		if s.mayRetryElsewhere(l, r) {
-			history := h.info.Replica.ReplicaHistory
-			history.FailedOn = process.NewNameList(h.failedNodes()...)
-			l.moving[r.index] = history
+			l.moving[r.index] = h.historyAfterFailure()
 			s.removeCopy(l, h, Cause{Kind: ByFailure})
 		}
 	case !h.awaitsStart():
