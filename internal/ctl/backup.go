@@ -3,7 +3,6 @@ package ctl
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -85,7 +84,8 @@ func rewind(f *os.File) error {
 	return err
 }
 
-// copyBackup downloads a backup, and verifies its checksums on the way.
+// copyBackup downloads a backup, and verifies its checksums on the way. A backup that lacks a file is still worth
+// saving, so it causes no error, but a failing exit status.
 func (c *control) copyBackup(ctx context.Context, to io.Writer) (int64, error) {
 	response, err := c.endpoint().Open(ctx, http.MethodPost, "/ops/backup", nil)
 	if err != nil {
@@ -102,7 +102,7 @@ func (c *control) copyBackup(ctx context.Context, to io.Writer) (int64, error) {
 	}
 	for _, encoded := range response.Header.Values("Supvisors-Missing") {
 		if file, err := url.QueryUnescape(encoded); err == nil {
-			fmt.Fprintln(c.errOut, "warning: the backup lacks", console.Sanitize(file))
+			c.failOnStderr(exitGeneric, "warning: the backup lacks %s", console.Sanitize(file))
 		}
 	}
 	return download.size, nil

@@ -108,9 +108,7 @@ func TestBackupHasPresentFiles(t *testing.T) {
 
 	out, err := exec.Command(control, "-s", h.URL(), "-u", "ada", "-p", "pw",
 		"backup", h.Path("saved")).CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	has(t, "the result of an incomplete backup", fmt.Sprint(err), "exit status 1")
 	has(t, "the output", string(out), "warning: the backup lacks "+h.Path("conf.d/gone.conf"))
 	names, err := exec.Command("tar", "tzf", h.Path("saved")).Output()
 	if err != nil {
