@@ -9,7 +9,7 @@ import (
 )
 
 // The limits for an app keep its environment well below the 2 MiB that execve takes by default. Those for a cluster
-// keep the Report of a node below the 16 MiB that its peers read. The names include removed secrets, whose records stay.
+// keep the Report of a node below the 16 MiB that its peers read.
 const (
 	maxSecretNameBytes    = 128
 	maxSecretBytes        = 64 << 10
@@ -17,6 +17,13 @@ const (
 	maxAppSecretBytes     = 512 << 10
 	maxClusterSecretNames = 5000
 	maxClusterSecretBytes = 4 << 20
+)
+
+// The record of a removed secret stays until its app is undeployed, because an absent node would otherwise bring the
+// secret back. These limits include such records, which are part of the Report too.
+const (
+	maxAppSecretRecords     = 2500
+	maxClusterSecretRecords = 10000
 )
 
 // CheckSecret returns an error if the name or the value of a secret is invalid. The error quotes neither, because a
@@ -46,6 +53,9 @@ func (s Set) CheckSecretFits(added ...Record) error {
 		old, isKnown := s.byApplication[r.Application][r.Key]
 		change := secretUsage{bytes: len(r.Secret) - len(old.Secret)}
 		if !isKnown {
+			change.records = 1
+		}
+		if !old.HasSecret() {
 			change.names = 1
 		}
 		growth[r.Application] = growth[r.Application].plus(change)
@@ -69,16 +79,19 @@ func (s Set) CheckSecretFits(added ...Record) error {
 	return nil
 }
 
-// secretUsage is the number and the total size of some secrets.
-type secretUsage struct{ names, bytes int }
+// secretUsage is the number and the total size of some secrets. Only records includes the removed ones.
+type secretUsage struct{ names, records, bytes int }
 
 func (u secretUsage) plus(other secretUsage) secretUsage {
-	return secretUsage{names: u.names + other.names, bytes: u.bytes + other.bytes}
+	return secretUsage{names: u.names + other.names, records: u.records + other.records, bytes: u.bytes + other.bytes}
 }
 
 func (s Set) measureSecrets(app string) (usage secretUsage) {
 	for key, r := range s.byApplication[app] {
 		if key.Kind == Secret {
+			usage.records++
+		}
+		if r.HasSecret() {
 			usage = usage.plus(secretUsage{names: 1, bytes: len(r.Secret)})
 		}
 	}
@@ -94,11 +107,15 @@ func checkSecretUsage(app string, growth, own, cluster secretUsage) error {
 	case growth.bytes > 0 && cluster.bytes > maxClusterSecretBytes:
 		return fmt.Errorf("the secrets of all apps would exceed %d MiB: remove some", maxClusterSecretBytes>>20)
 	case growth.names > 0 && own.names > MaxAppSecretNames:
-		return fmt.Errorf("%s would use more than %d names for secrets, including removed ones: reuse a name",
-			app, MaxAppSecretNames)
+		return fmt.Errorf("%s would use more than %d names for secrets: remove some", app, MaxAppSecretNames)
 	case growth.names > 0 && cluster.names > maxClusterSecretNames:
+		return fmt.Errorf("all apps together would use more than %d names for secrets: remove some", maxClusterSecretNames)
+	case growth.records > 0 && own.records > maxAppSecretRecords:
+		return fmt.Errorf("%s would use more than %d names for secrets, including removed ones: reuse a name",
+			app, maxAppSecretRecords)
+	case growth.records > 0 && cluster.records > maxClusterSecretRecords:
 		return fmt.Errorf("all apps together would use more than %d names for secrets, including removed ones: "+
-			"reuse a name, or undeploy an app", maxClusterSecretNames)
+			"reuse a name, or undeploy an app", maxClusterSecretRecords)
 	}
 	return nil
 }

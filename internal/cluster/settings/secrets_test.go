@@ -63,3 +63,28 @@ func TestCheckSecretFits(t *testing.T) {
 		}
 	}
 }
+
+func TestRemovedSecretsMakeRoom(t *testing.T) {
+	for _, tt := range []struct {
+		apps, removed, present int
+		name                   string
+		fits                   bool
+	}{
+		{apps: 1, removed: 1, present: 499, name: "NEW", fits: true},
+		{apps: 20, removed: 1, present: 4999, name: "NEW", fits: true},
+		{apps: 1, removed: 1, present: 500, name: "K0"},
+		{apps: 1, removed: maxAppSecretRecords, name: "K0", fits: true},
+		{apps: 1, removed: maxAppSecretRecords, name: "NEW"},
+		{apps: 20, removed: maxClusterSecretRecords, name: "NEW"},
+	} {
+		var all []Record
+		for i := range tt.removed + tt.present {
+			r := newSecret(fmt.Sprint("app", i%tt.apps), fmt.Sprint("K", i), "")
+			r.IsRemoved = i < tt.removed
+			all = append(all, r)
+		}
+		if err := NewSet(all).CheckSecretFits(newSecret("app0", tt.name, "a")); (err == nil) != tt.fits {
+			t.Errorf("%+v: got the error %v", tt, err)
+		}
+	}
+}
