@@ -15,8 +15,8 @@ const DegradedDelay = 30 * time.Second
 // DegradedPrograms returns an error for each program that has lacked replicas for DegradedDelay, outside a roll-out.
 func DegradedPrograms(v *cluster.View, now time.Time) (found []Problem) {
 	for _, p := range v.Programs {
-		if due := degradedErrorTime(p); !due.IsZero() && !due.After(now) {
-			found = append(found, degradedProblem(p, Error))
+		if due := DegradedErrorTime(p); !due.IsZero() && !due.After(now) {
+			found = append(found, DegradedProblem(p, Error))
 		}
 	}
 	return found
@@ -26,7 +26,7 @@ func DegradedPrograms(v *cluster.View, now time.Time) (found []Problem) {
 // the zero time.
 func NextDegraded(v *cluster.View, now time.Time) (next time.Time) {
 	for _, p := range v.Programs {
-		if due := degradedErrorTime(p); due.After(now) && (next.IsZero() || due.Before(next)) {
+		if due := DegradedErrorTime(p); due.After(now) && (next.IsZero() || due.Before(next)) {
 			next = due
 		}
 	}
@@ -37,15 +37,15 @@ func NextDegraded(v *cluster.View, now time.Time) (next time.Time) {
 // or a replica fails to start.
 func degradedWarnings(v *cluster.View, now time.Time) (found []Problem) {
 	for _, p := range v.Programs {
-		if degradedErrorTime(p).After(now) && findTroubledReplica(p) >= 0 {
-			found = append(found, degradedProblem(p, Warning))
+		if DegradedErrorTime(p).After(now) && findTroubledReplica(p) >= 0 {
+			found = append(found, DegradedProblem(p, Warning))
 		}
 	}
 	return found
 }
 
-// degradedErrorTime returns when the missing replicas of a program become an error, or the zero time.
-func degradedErrorTime(p *cluster.ProgramView) time.Time {
+// DegradedErrorTime returns when the missing replicas of a program become an error, or the zero time.
+func DegradedErrorTime(p *cluster.ProgramView) time.Time {
 	if !p.IsDegraded() || p.IsRollingOut {
 		return time.Time{}
 	}
@@ -70,8 +70,8 @@ func findTroubledReplica(p *cluster.ProgramView) int {
 	return slices.IndexFunc(p.Replicas, isFailingToStart)
 }
 
-// degradedProblem describes a degraded program by one of its missing replicas, preferably one that is in trouble.
-func degradedProblem(p *cluster.ProgramView, severity Severity) Problem {
+// DegradedProblem describes a degraded program by one of its missing replicas, preferably one that is in trouble.
+func DegradedProblem(p *cluster.ProgramView, severity Severity) Problem {
 	i := findTroubledReplica(p)
 	if i < 0 {
 		i = slices.IndexFunc(p.Replicas, IsMissing)

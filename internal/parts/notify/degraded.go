@@ -57,20 +57,32 @@ func (p *Part) watchDegraded(ctx context.Context) {
 // observeDegraded passes the degraded programs to t. It returns those that this node must report now, and the time at
 // which it must be called again even if the view is the same. That time is zero if nothing is due.
 func observeDegraded(t *tracker, view *cluster.View, now time.Time) (report []doctor.Problem, next time.Time) {
-	isReporter := len(view.Programs) > 0 && speaksForCluster(view)
-	var lag time.Duration
-	if !isReporter {
-		lag = masterReportTime
+	isSpeaker := len(view.Programs) > 0 && speaksForCluster(view)
+	reportsApp := func(app string) bool { return isSpeaker || view.StandsInForMaster(app) }
+	var problems []doctor.Problem
+	var deadlines []time.Time
+	for _, program := range view.Programs {
+		due := doctor.DegradedErrorTime(program)
+		if due.IsZero() {
+			continue
+		}
+		if !reportsApp(program.Name.Group) {
+			due = due.Add(masterReportTime)
+		}
+		if due.After(now) {
+			deadlines = append(deadlines, due)
+		} else {
+			problems = append(problems, doctor.DegradedProblem(program, doctor.Error))
+		}
 	}
-	report = t.observe(doctor.DegradedPrograms(view, now.Add(-lag)), now)
+	report = slices.DeleteFunc(t.observe(problems, now), func(p doctor.Problem) bool {
+		return !reportsApp(process.ParseNamespec(p.Name).Group)
+	})
 	next = t.nextDeadline()
-	if due := doctor.NextDegraded(view, now.Add(-lag)); !due.IsZero() && (next.IsZero() || due.Add(lag).Before(next)) {
-		next = due.Add(lag)
-	}
-	if !isReporter {
-		report = slices.DeleteFunc(report, func(p doctor.Problem) bool {
-			return !view.StandsInForMaster(process.ParseNamespec(p.Name).Group)
-		})
+	for _, due := range deadlines {
+		if next.IsZero() || due.Before(next) {
+			next = due
+		}
 	}
 	return report, next
 }

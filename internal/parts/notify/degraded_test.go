@@ -24,12 +24,14 @@ func TestDegradedIsReportedOnce(t *testing.T) {
 		since  int
 	}
 	for _, tt := range []struct {
-		name    string
-		changes map[int]state // by second
-		want    []int         // the seconds of the reports
+		name        string
+		hasAppAlone bool
+		changes     map[int]state // by second
+		want        []int         // the seconds of the reports
 	}{
 		{name: "Master", changes: map[int]state{1: {master: "n1", since: 1}}, want: []int{31}},
 		{name: "follower", changes: map[int]state{1: {master: "n2", since: 1}}},
+		{name: "Master lacks the app", hasAppAlone: true, changes: map[int]state{1: {master: "n2", since: 1}}, want: []int{31}},
 		{name: "repaired in time", changes: map[int]state{1: {master: "n1", since: 1}, 30: {master: "n1"}}},
 		{
 			name:    "degraded again",
@@ -51,6 +53,10 @@ func TestDegradedIsReportedOnce(t *testing.T) {
 			program := &cluster.ProgramView{
 				Name:     process.Namespec{Group: "shop", Process: "web"},
 				Replicas: []cluster.ReplicaView{{Progress: cluster.ReplicaStuck}},
+			}
+			if tt.hasAppAlone {
+				self.State = cluster.InstanceRunning
+				program.Offers = []cluster.Offer{{Identifier: "n1", ReplicatedProgram: &process.ReplicatedProgram{Version: 1}}}
 			}
 			view := &cluster.View{
 				Self:      self,
