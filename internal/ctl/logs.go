@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -32,8 +33,13 @@ type logLine struct {
 
 // followOnNodes implements "tail -f" for other nodes by running the command logs. prefix is "node-prefix" or
 // "no-prefix", and selects the text before each line. Without it, each line names its node and its process.
+// If nodes is empty, logs chooses them.
 func (c *control) followOnNodes(ctx context.Context, nodes, name, channel, prefix string) error {
-	logs, err := c.commands.find("logs").parse([]string{"-f", "-n", "10", "--nodes", nodes, "--" + channel, "--", name})
+	args := []string{"-f", "-n", "10", "--" + channel}
+	if nodes != "" {
+		args = append(args, "--nodes", nodes)
+	}
+	logs, err := c.commands.find("logs").parse(append(args, "--", name))
 	if err != nil {
 		return err
 	}
@@ -77,7 +83,8 @@ func (c *control) selectLogNodes(ctx context.Context, in *invocation) (selection
 	selection = in.text("nodes")
 	if selection == "" {
 		c.noteUnplacedReplicas(in.names)
-		if c.serverNode != "" { // With a context, no result may depend on the server.
+		// With a context, no result may depend on the server. A managed process may move while it is followed.
+		if c.serverNode != "" || in.isSet("follow") && c.selectsManaged(in.names) {
 			responding, err = c.respondingNodes(ctx)
 		} else {
 			responding, err = c.nodesWithPast(ctx, in, in.names)
@@ -93,6 +100,15 @@ func (c *control) selectLogNodes(ctx context.Context, in *invocation) (selection
 	}
 	responding, err = c.reachableNodes(ctx, selection)
 	return selection, responding, err
+}
+
+// selectsManaged reports whether words select a managed process.
+func (c *control) selectsManaged(words []string) bool {
+	managed := slices.Sorted(maps.Keys(c.locations))
+	return len(words) > 0 && slices.ContainsFunc(operation.SelectNames(managed, words), func(name string) bool {
+		_, isManaged := c.locations.Find(name)
+		return isManaged
+	})
 }
 
 // noteUnplacedReplicas prints the reason for each selected replica that has no node.

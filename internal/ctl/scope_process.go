@@ -43,6 +43,9 @@ func (c *control) runWhereProcessesAre(ctx context.Context, in *invocation) erro
 	defer func() { c.node = "" }()
 	for _, step := range c.planSteps(in, words, known, byName) {
 		if step.node != "" && in.modifier == "-f" {
+			if c.selectsManaged(step.names) {
+				step.node = "" // The process may move to any node.
+			}
 			return c.followOnNodes(ctx, step.node, step.names[0], tailChannel(in), "no-prefix")
 		}
 		if step.node != "" && in.name == "pid" { // A process ID means something else on this host.

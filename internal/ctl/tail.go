@@ -83,7 +83,7 @@ func tail(ctx context.Context, c *control, in *invocation) error {
 	if nodes := l.LogNodes(); c.node == "" && len(nodes) > 0 && !slices.Contains(nodes, l.Server) {
 		c.advisef("the log of %s is on %s", name, nodes[0])
 		if in.modifier == "-f" {
-			return c.followOnNodes(ctx, nodes[0], name, channel, "no-prefix")
+			return c.followOnNodes(ctx, "", name, channel, "no-prefix")
 		}
 		c.node = nodes[0]
 		defer func() { c.node = "" }()

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 
@@ -137,6 +138,44 @@ func TestShellActsWhereProcessRuns(t *testing.T) {
 		t.Errorf("shop:db runs with pid %d after the stop", pid)
 	}
 	here.says("start shop:db", 0, "shop:db: started")
+	for _, node := range c.Nodes {
+		node.Stop()
+	}
+}
+
+func TestFollowedProcessMoves(t *testing.T) {
+	t.Parallel()
+	c := newShopCluster(t)
+	here := shell{Host: c.Nodes[1].Host, control: buildControl(t)}
+	here.Write("conf", strings.Replace(here.Read("conf"), "db is up", "db has moved", 1))
+	c.Start(0)
+	c.Start(1)
+	c.Until("the shop runs", func() bool { return pidOf(here.Host, "shop:web") != 0 })
+	c.AwaitAgreement(0, 1)
+	commands := []string{"tail", "logs"}
+	for _, command := range commands {
+		output, err := os.Create(here.Path(command + ".out"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer output.Close()
+		follow := here.command(command, "-f", "shop:db")
+		follow.Stdout = output
+		if err := follow.Start(); err != nil {
+			t.Fatal(err)
+		}
+		defer follow.Wait()
+		defer follow.Process.Kill()
+	}
+	awaitLine := func(line string) {
+		for _, command := range commands {
+			c.Until(command+" shows "+line, func() bool { return strings.Contains(here.Read(command+".out"), line) })
+		}
+	}
+	awaitLine("db is up")
+	here.says("stop shop:db", 0, "shop:db: stopped")
+	here.MustCall(nil, "supervisor.startProcess", "shop:db")
+	awaitLine("db has moved")
 	for _, node := range c.Nodes {
 		node.Stop()
 	}
