@@ -29,11 +29,11 @@ func (cmd *command) defaultScope() scope {
 		"mcp", "token", "secret": // These three dispatch further commands.
 		return scopeClient
 	case "status", "logs", "history", "crashes", "crash", "doctor", "plan", "avail", "version", "local_status",
-		"stats_status":
+		"stats_status", "maintail":
 		return scopeAllNodes
 	case "start", "stop", "restart", "signal", "pid", "tail", "clear", "fg":
 		return scopeProcess
-	case "shutdown", "reload", "upgrade", "update", "reread", "add", "remove", "backup", "audit", "maintail",
+	case "shutdown", "reload", "upgrade", "update", "reread", "add", "remove", "backup", "audit",
 		"notify-test", "start_args", "enable", "disable", "update_numprocs", "lazy_update_numprocs", "loglevel",
 		"enable_stats", "disable_stats", "stats_period":
 		return scopeDaemon
@@ -48,6 +48,8 @@ func (in *invocation) scope() scope {
 	case in.name == "audit" && len(in.names) > 1: // The file says which node it is from.
 		return scopeCluster
 	case in.name == "pid" && len(in.names) == 0, in.strategies != nil && in.names[0] == "LOCAL":
+		return scopeDaemon
+	case in.name == "maintail" && in.modifier == "-f": // No node forwards this stream for another node.
 		return scopeDaemon
 	}
 	return in.defaultScope()

@@ -162,3 +162,42 @@ func TestHintNamesProcessOnce(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestMaintailReadsAllNodes(t *testing.T) {
+	text, _ := startFakeCluster(t, &fake{replies: map[string]any{
+		"ops.on": []any{nodeReply("n1", true), nodeReply("n2", true)},
+		`ops.on ["n1", "supervisor.getVersion", []]`:     []any{nodeReply("n1", apiVersion)},
+		`ops.on ["n2", "supervisor.getVersion", []]`:     []any{nodeReply("n2", apiVersion)},
+		`ops.on ["n1", "supervisor.readLog", [-1600 0]]`: []any{nodeReply("n1", "one")},
+		`ops.on ["n2", "supervisor.readLog", [-1600 0]]`: []any{nodeReply("n2", "two")},
+	}})
+	t.Setenv(loginVariable, text)
+	if got := runWithoutFile(t, "maintail"); got.exit != exitSuccess || got.out != "n1 one\nn2 two\n" {
+		t.Errorf("got %+v, want the logs of both nodes", got)
+	}
+	if got := runWithoutFile(t, "maintail", "-f"); got.exit != exitInvalidArgs {
+		t.Errorf("-f: got %+v, want a request for --nodes", got)
+	}
+}
+
+func TestStatusHasOneRowForSingleJob(t *testing.T) {
+	type object = map[string]any
+	for isOnAllNodes, want := range map[bool]int{false: 1, true: 2} {
+		text, _ := startFakeCluster(t, &fake{replies: object{
+			"ops.on":     []any{nodeReply("n1", true), nodeReply("n2", true)},
+			"ops.locate": []any{},
+			"ops.replicas": []any{
+				object{"group": "shop", "name": "mail", "job": true, "all": isOnAllNodes, "replicas": []any{object{"name": "mail"}}},
+			},
+			"ops.status": []any{
+				object{"group": "shop", "name": "mail", "node": "n1", "start": 1},
+				object{"group": "shop", "name": "mail", "node": "n2", "start": 2},
+			},
+		}})
+		t.Setenv(loginVariable, text)
+		got := runWithoutFile(t, "status")
+		if strings.Count(got.out, "shop:mail") != want || !strings.Contains(got.out, "n2") {
+			t.Errorf("on all nodes = %t: got %+v, want %d rows, including the last run on n2", isOnAllNodes, got, want)
+		}
+	}
+}

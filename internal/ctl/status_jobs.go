@@ -35,3 +35,10 @@ func (r statusRow) isIdleJob(programs operation.Programs) bool {
 		return job.Program.IsJob && isSameProcess && job.Reason == ""
 	})
 }
+
+// isSingleJob reports whether a process is a job with replicas=1. Each eligible node has a copy of such a job, but only
+// one of them does each run.
+func isSingleJob(programs operation.Programs, name string) bool {
+	replicas, _ := programs.Find(name)
+	return len(replicas) > 0 && replicas[0].Program.IsJob && !replicas[0].Program.IsOnAllNodes
+}

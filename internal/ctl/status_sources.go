@@ -96,11 +96,12 @@ func (s *statusReport) fetchCluster(ctx context.Context, nodes []string, isCompl
 	return rows, nil
 }
 
-// mergeClusterRows drops the idle copies of managed processes, adds the replicas without a process, and sorts the rows.
+// mergeClusterRows drops the idle copies of managed processes and of jobs, adds the replicas without a process, and
+// sorts the rows.
 func mergeClusterRows(all []statusRow, managed operation.Locations, programs operation.Programs) (rows []statusRow) {
 	byName := groupByName(all)
 	for name, copies := range byName {
-		if _, isManaged := managed[name]; isManaged {
+		if _, isManaged := managed[name]; isManaged || isSingleJob(programs, name) {
 			copies = currentCopies(copies)
 		}
 		rows = append(rows, copies...)
