@@ -118,6 +118,8 @@ func TestChartsOfYoungProcess(t *testing.T) {
 	h.comes("young", "RUNNING")
 	h.Kill()
 	h.lived(phase{Seconds: 7 * 3600, Load: map[string]float64{"old": 0.1}, States: map[string]string{"old": "RUNNING"}},
+		phase{Seconds: 60, Load: map[string]float64{"old": 0.8}},
+		phase{Seconds: 600, Load: map[string]float64{"old": 0.1}},
 		phase{Seconds: 600, Load: map[string]float64{"young": 0.1}, States: map[string]string{"young": "RUNNING"}},
 		phase{Seconds: 180, Load: map[string]float64{"young": 0.9}},
 		phase{Seconds: 600, Load: map[string]float64{"young": 0.1}})
@@ -127,6 +129,6 @@ func TestChartsOfYoungProcess(t *testing.T) {
 	tb.until("a short peak is not averaged away", `T.find('.chart', 'max 90') && T.find('.legend', 'charts show 1 hour')`)
 	tb.pictures("young")
 	tb.visit(h.site + "ui/processes/old/old?tab=stats&time=86400")
-	tb.until("a mean is not called a maximum", `T.find('.chart', 'highest 10-minute mean 100')`)
+	tb.until("a long chart keeps a short peak", `T.find('.chart', '10-minute peaks') && T.find('.chart', 'max 80')`)
 	tb.calm()
 }

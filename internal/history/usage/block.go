@@ -18,6 +18,9 @@ type slot struct {
 	memory uint32 // memory is the memory use in KiB.
 	up     uint32 // up is the uptime in milliseconds.
 	missed uint32 // missed is the unplanned downtime in milliseconds.
+	// cpuExcess and memoryExcess say how far the highest measurement of the step lies above cpu and memory, which are
+	// means. They are 0 in a step of one minute, and in the data of earlier releases.
+	cpuExcess, memoryExcess uint32
 }
 
 // add merges o, which covers the same time step, into s. The argument step is the length of the step in
@@ -31,9 +34,10 @@ func (s *slot) add(o slot, step uint32) {
 	}
 }
 
-// aggregate combines several steps into one slot. It sums the times and averages the CPU and memory values.
+// aggregate combines several steps into one slot. It sums the times, and keeps the mean and the peak of CPU and memory.
 func aggregate(steps []slot) (all slot) {
 	var cpu, memory, measured uint64
+	var peakCPU, peakMemory uint32
 	for _, s := range steps {
 		all.up += s.up
 		all.missed += s.missed
@@ -41,11 +45,15 @@ func aggregate(steps []slot) (all slot) {
 			measured++
 			cpu += uint64(s.cpu)
 			memory += uint64(s.memory)
+			peakCPU = max(peakCPU, s.cpu)
+			peakMemory = max(peakMemory, s.memory)
 		}
 	}
 	if measured > 0 {
 		all.cpu = uint32(cpu / measured)
 		all.memory = uint32(memory / measured)
+		all.cpuExcess = peakCPU - all.cpu
+		all.memoryExcess = peakMemory - all.memory
 	}
 	return all
 }
@@ -76,7 +84,12 @@ var columns = [...]func(*slot) *uint32{
 	func(s *slot) *uint32 { return &s.memory },
 	func(s *slot) *uint32 { return &s.up },
 	func(s *slot) *uint32 { return &s.missed },
+	func(s *slot) *uint32 { return &s.cpuExcess },
+	func(s *slot) *uint32 { return &s.memoryExcess },
 }
+
+// requiredColumns is the number of columns that earlier releases write. They ignore any further ones.
+const requiredColumns = 4
 
 // encode serializes and compresses a block. Each program contributes its name and its columns, both prefixed
 // with their length.
@@ -138,7 +151,10 @@ func decode(packed []byte, wanted func(name string) bool) (block, error) {
 			continue
 		}
 		steps := b.stepsFor(string(name))
-		for _, column := range columns {
+		for n, column := range columns {
+			if n == requiredColumns && len(values) == 0 {
+				break
+			}
 			last := int64(0)
 			for i := range steps {
 				v, size := binary.Varint(values)

@@ -29,6 +29,9 @@ type Series struct {
 	CPU []float64 `json:"cpu"`
 	// Memory is the memory use in MB, or -1 if it was not measured.
 	Memory []float64 `json:"memory"`
+	// PeakCPU and PeakMemory hold the highest measurement of each step, whereas CPU and Memory hold the mean.
+	PeakCPU    []float64 `json:"peak_cpu"`
+	PeakMemory []float64 `json:"peak_memory"`
 	// Up is the uptime in seconds.
 	Up []float64 `json:"up"`
 	// Missed is the unplanned downtime in seconds.
@@ -76,12 +79,14 @@ func (r *Recorder) Read(ctx context.Context, names []string, during time.Duratio
 		}
 		s := Series{}
 		for _, v := range steps {
-			cpu, memory := decodePercent(v.cpu), -1.0
+			memory, peakMemory := -1.0, -1.0
 			if v.cpu > 0 {
-				memory = math.Round(float64(v.memory)/102.4) / 10
+				memory, peakMemory = megabytes(v.memory), megabytes(v.memory+v.memoryExcess)
 			}
-			s.CPU = append(s.CPU, cpu)
+			s.CPU = append(s.CPU, decodePercent(v.cpu))
 			s.Memory = append(s.Memory, memory)
+			s.PeakCPU = append(s.PeakCPU, decodePercent(v.cpu+v.cpuExcess))
+			s.PeakMemory = append(s.PeakMemory, peakMemory)
 			s.Up = append(s.Up, float64(v.up)/1000)
 			s.Missed = append(s.Missed, float64(v.missed)/1000)
 		}
@@ -89,6 +94,9 @@ func (r *Recorder) Read(ctx context.Context, names []string, during time.Duratio
 	}
 	return h, nil
 }
+
+// megabytes converts KiB to MB with one decimal place.
+func megabytes(kib uint32) float64 { return math.Round(float64(kib)/102.4) / 10 }
 
 // selectSeries returns a function that accepts the series of the daemon, the host and the named processes, programs
 // and groups.

@@ -22,8 +22,13 @@ type HostSeries struct {
 	CPU []float64 `json:"cpu"`
 	// Memory is the share of memory in use, excluding caches.
 	Memory []float64 `json:"memory"`
+	// PeakCPU and PeakMemory hold the highest measurement of each step, whereas CPU and Memory hold the mean.
+	PeakCPU    []float64 `json:"peak_cpu"`
+	PeakMemory []float64 `json:"peak_memory"`
 	// Disks is the share of used space, by mount point.
 	Disks map[string][]float64 `json:"disks"`
+	// PeakDisks holds the highest share of each step.
+	PeakDisks map[string][]float64 `json:"peak_disks"`
 }
 
 func isHostSeries(name string) bool { return strings.HasPrefix(name, hostPrefix) }
@@ -43,20 +48,23 @@ func hostSlots(use stats.HostUsage) map[string]slot {
 
 // newHostSeries extracts the host's values from series, in which each entry has stepCount steps.
 func newHostSeries(series map[string][]slot, stepCount int) HostSeries {
-	percentages := func(name string) []float64 {
-		values := make([]float64, stepCount)
-		for i := range values {
-			values[i] = -1
+	percentages := func(name string) (means, peaks []float64) {
+		means, peaks = make([]float64, stepCount), make([]float64, stepCount)
+		for i := range stepCount {
+			means[i], peaks[i] = -1, -1
 			if steps := series[name]; steps != nil {
-				values[i] = decodePercent(steps[i].cpu)
+				means[i] = decodePercent(steps[i].cpu)
+				peaks[i] = decodePercent(steps[i].cpu + steps[i].cpuExcess)
 			}
 		}
-		return values
+		return means, peaks
 	}
-	h := HostSeries{CPU: percentages(hostCPU), Memory: percentages(hostMemory), Disks: map[string][]float64{}}
+	h := HostSeries{Disks: map[string][]float64{}, PeakDisks: map[string][]float64{}}
+	h.CPU, h.PeakCPU = percentages(hostCPU)
+	h.Memory, h.PeakMemory = percentages(hostMemory)
 	for name := range series {
 		if point, isDisk := strings.CutPrefix(name, hostDiskPrefix); isDisk {
-			h.Disks[point] = percentages(name)
+			h.Disks[point], h.PeakDisks[point] = percentages(name)
 		}
 	}
 	return h

@@ -76,6 +76,7 @@ func (d *Dashboard) scaleUsage(h usage.History) Usage {
 		for i, cpu := range s.CPU {
 			if cpu > 0 {
 				s.CPU[i] = cpu / float64(cores)
+				s.PeakCPU[i] /= float64(cores)
 			}
 		}
 	}

@@ -18,8 +18,8 @@ interface Stats { node: string; time: number; cpu: number[]; memory: number; pro
 interface LogChunk { node: string; process: string; channel: string; file: string; from: number; to: number; text: string; lines: number[]; older: boolean; newer: boolean; rotated: boolean; time: number; error: string; }
 interface FoundLine { file: string; offset: number; time: number; text: string; }
 interface Found { lines: FoundLine[]; file: string; offset: number; time: number; end: boolean; by_files: boolean; error: string; }
-interface Series { cpu: number[]; memory: number[]; up: number[]; missed: number[]; }
-interface HostSeries { cpu: number[]; memory: number[]; disks: Record<string, number[]>; }
+interface Series { cpu: number[]; memory: number[]; peak_cpu: number[]; peak_memory: number[]; up: number[]; missed: number[]; }
+interface HostSeries { cpu: number[]; memory: number[]; peak_cpu: number[]; peak_memory: number[]; disks: Record<string, number[]>; peak_disks: Record<string, number[]>; }
 interface Usage { step: number; from: number; known: number[]; programs: Record<string, Series>; host: HostSeries; cores: number; }
 interface LogWatch { node: string; process: string; channel: string; offset: number; file: string; time: number; }
 interface Watching { stats: string[]; logs: LogWatch[]; }
@@ -48,10 +48,10 @@ interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; }
 interface Domain { url: string; expires: number; problem: string; port: number; }
 interface Traffic { seconds: number; requests: number; failed: number; median: number; p95: number; unknown: string[]; summary: string; }
-interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; unhealthy: number; domains: Domain[]; traffic: Traffic; }
+interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; unhealthy: number; health: string; problem: string; next_run: number; domains: Domain[]; traffic: Traffic; }
 interface Suspect { kind: string; time: number; summary: string; }
-interface Problem { severity: string; node: string; name: string; check: string; problem: string; cure: string; app: string; processes: string[]; impact: string; evidence: string[]; command: string; key: string; since: number; change: Suspect; cluster_wide: boolean; }
-interface App { name: string; version: number; commit: Commit; state: string; programs: AppProgram[]; problems: Problem[]; unknown: string[]; }
+interface Problem { severity: string; node: string; name: string; check: string; problem: string; cure: string; app: string; processes: string[]; impact: string; evidence: string[]; cause: string; failures: number; command: string; key: string; since: number; change: Suspect; cluster_wide: boolean; }
+interface App { name: string; version: number; commit: Commit; deployed: number; state: string; programs: AppProgram[]; problems: Problem[]; unknown: string[]; }
 interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; description: string; }
 interface ReplicatedProgram { group: string; name: string; job: boolean; all: boolean; uneven: boolean; bare_name: boolean; server: string; nodes: string[]; replicas: ReplicaInfo[]; }
 interface Release { name: string; number: number; file: string; sum: string; since: number; user: string; nodes: string[]; former_number: number; commit: Commit; }

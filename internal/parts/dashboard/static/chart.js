@@ -142,9 +142,9 @@ export const cpuUnit = (cores) => (cores > 1 ? `% of ${cores} cores` : '% of a c
 
 // Chart draws data, which holds the times followed by one series for each name. The first series is emphasized
 // unless equal is set. marks become vertical lines, and limits horizontal ones. For recorded data, step is the
-// number of seconds that each value covers.
-export function Chart({ title, names, data, unit, max, equal = false, marks: allMarks = [], limits = [], step = 0 }) {
-  const peakName = step > 60 ? `highest ${step / 60}-minute mean` : 'max';
+// number of seconds that each value covers, data has the peak of each step, and means has its mean.
+export function Chart({ title, names, data, means = data, unit, max, equal = false, marks: allMarks = [], limits = [],
+  step = 0 }) {
   const marks = allMarks.filter((m) => m.time >= data[0][0]);
   useStore('cursor');
   const box = useRef();
@@ -168,17 +168,17 @@ export function Chart({ title, names, data, unit, max, equal = false, marks: all
   const latest = step > 0 ? Math.max(measured, times.length - 3, 0) : times.length - 1;
   const at = cursor == null ? latest : nearestIndex(times, cursor);
   const facts = names.map((name, i) => {
-    const v = data[i + 1].filter((x) => x != null);
-    return [name, formatValue(data[i + 1][at]), ...(v.length ? [v.reduce((a, b) => a + b, 0) / v.length, Math.max(...v)]
+    const [v, m] = [data, means].map((all) => all[i + 1].filter((x) => x != null));
+    return [name, formatValue(data[i + 1][at]), ...(v.length ? [m.reduce((a, b) => a + b, 0) / m.length, Math.max(...v)]
       : [null, null]).map(formatValue)];
   });
-  return html`<figure class="chart"><figcaption><b>${title}</b> ${unit}
+  return html`<figure class="chart"><figcaption><b>${title}</b> ${unit}${step > 60 && `, ${step / 60}-minute peaks`}
     ${cursor != null && html` <span class="muted n">at ${formatTime(times[at])}</span>`}</figcaption>
     <div ref=${box} class="plot" role="img" aria-label=${`${title}, ${unit}`} onPointerMove=${move}
       onPointerLeave=${() => { cursor = null; notify('cursor'); }}><canvas /></div>
     <ul class="keys">${facts.map(([name, value, mean, most], i) => html`<li><${Key} ...${lineStyle(i, equal)} />
       ${name} <b class="n">${value}</b>
-      <span class="muted n"> mean ${mean}, ${peakName} ${most}</span></li>`)}
+      <span class="muted n"> mean ${mean}, max ${most}</span></li>`)}
       ${[...Map.groupBy(marks, (m) => m.kind)].map(([kind, same]) =>
         html`<li><${Key} ...${markStyles[kind]} />${plural(same.length, kind)}</li>`)}
       ${limits.map((l) => html`<li><${Key} ...${markStyles.limit} />${l.option} ${formatValue(l.value)}</li>`)}</ul></figure>`;

@@ -14,7 +14,8 @@ export const periods = [['3600', '1 hour'], ['21600', '6 hours'], ['86400', '1 d
 /**
  * A Step describes a program during one interval. cpu and memory (in MB) are null if they were not measured.
  * up, missed and known are the seconds of uptime, of downtime, and for which any data exists.
- * @typedef {{ cpu: number | null, memory: number | null, up: number, missed: number, known: number }} Step
+ * @typedef {{ cpu: number | null, memory: number | null, peakCPU: number | null, peakMemory: number | null,
+ *   up: number, missed: number, known: number }} Step
  * @typedef {{ times: number[], step: number, cores: number, programs: { name: string, steps: Step[] }[] }} Past
  */
 
@@ -33,10 +34,11 @@ function covers(name, recorded) {
 }
 
 /**
- * addSteps returns the total of several processes during one interval.
+ * addSteps returns the total of several processes during one interval. Their peaks count as simultaneous.
  * @type {(steps: Step[]) => Step}
  */
 const addSteps = (steps) => ({ cpu: sum(steps.map((s) => s.cpu)), memory: sum(steps.map((s) => s.memory)),
+  peakCPU: sum(steps.map((s) => s.peakCPU)), peakMemory: sum(steps.map((s) => s.peakMemory)),
   up: add(steps.map((s) => s.up)), missed: add(steps.map((s) => s.missed)), known: Math.max(...steps.map((s) => s.known)) });
 
 /**
@@ -55,10 +57,13 @@ function mergeUsage(nodes, names) {
   const stepsOf = (name) => {
     const homes = fixedNodes(name)?.map((id) => nodes.get(id)) || all.filter((u) => u.programs[name]);
     return steps.map((t) => {
-      const column = (/** @type {keyof Doc.Series} */ k) => homes.map((u) => u?.programs[name]?.[k][at(u, t)]);
+      // A node with an earlier release sends no peaks, so its means are the fallback.
+      const column = (/** @type {keyof Doc.Series} */ k, fallback = k) =>
+        homes.map((u) => (u?.programs[name]?.[k] ?? u?.programs[name]?.[fallback])?.[at(u, t)]);
       const up = Math.min(step, sum(column('up')) || 0);
       // A time counts as known only if all nodes have data, since the program may have run on any of them.
       return { cpu: sum(column('cpu')), memory: sum(column('memory')), up,
+        peakCPU: sum(column('peak_cpu', 'cpu')), peakMemory: sum(column('peak_memory', 'memory')),
         missed: Math.min(step - up, sum(column('missed')) || 0),
         known: homes.length && Math.max(up, Math.min(...homes.map((u) => u?.known[at(u, t)] || 0))) };
     });
@@ -178,7 +183,7 @@ export function UsageHistory({ names, query, drop = undefined, children }) {
   const charted = useUsage(zoom ? names : [], Number(zoom || 0)).past || past;
   const marks = useMarks(names, Number(seconds));
   const limits = useLimits(names.length === 1 ? names[0] : '', past?.cores);
-  const data = (/** @type {'cpu' | 'memory'} */ k) =>
+  const data = (/** @type {keyof Step} */ k) =>
     [charted.times, ...charted.programs.map((p) => p.steps.map((s) => s[k]))];
   return html`<div class="acts">${children}<${Choice} label="Time" value=${seconds} options=${periods} onChange=${(v) =>
     updateQuery({ time: v })} /></div>
@@ -197,10 +202,10 @@ export function UsageHistory({ names, query, drop = undefined, children }) {
       A full bar means up, half a bar downtime, and a line a stopped process. Hatched periods have no data.
       ${zoom && charted !== past && ` The charts show ${zoomName}, because nothing was measured earlier.`}</p>
     ${past.programs.some((p) => p.steps.some((s) => s.cpu != null)) ? html`<div class="charts"><${Chart} equal
-      title="CPU" unit=${cpuUnit(past.cores)} names=${names} data=${data('cpu')} marks=${marks}
+      title="CPU" unit=${cpuUnit(past.cores)} names=${names} data=${data('peakCPU')} means=${data('cpu')} marks=${marks}
         limits=${limits.cpu} step=${charted.step} />
-      <${Chart} equal title="Memory" unit="MB" names=${names} data=${data('memory')} marks=${marks}
-        limits=${limits.memory} step=${charted.step} /></div>
+      <${Chart} equal title="Memory" unit="MB" names=${names} data=${data('peakMemory')} means=${data('memory')}
+        marks=${marks} limits=${limits.memory} step=${charted.step} /></div>
       <${UsageTable} past=${past} />`
     : html`<${Empty}>
       There are no measurements in this period. The daemon measures running processes once a minute.<//>`}`}`;
@@ -236,9 +241,10 @@ function HostCharts({ usage: { host, from, step }, marks }) {
     ...series.map((values) => values.map((v) => (v < 0 ? null : v)))];
   const disks = Object.keys(host.disks).sort();
   return html`<div class="charts"><${Chart} title="CPU usage" unit="% of the host" max=${100} names=${['average']}
-    data=${data(host.cpu)} marks=${marks} step=${step} />
-    <${Chart} title="Memory in use" unit="% of the host" max=${100} names=${['used']} data=${data(host.memory)}
-      marks=${marks} step=${step} />
+    data=${data(host.peak_cpu ?? host.cpu)} means=${data(host.cpu)} marks=${marks} step=${step} />
+    <${Chart} title="Memory in use" unit="% of the host" max=${100} names=${['used']} means=${data(host.memory)}
+      data=${data(host.peak_memory ?? host.memory)} marks=${marks} step=${step} />
     ${disks.length > 0 && html`<${Chart} equal title="Disk space in use" unit="%" max=${100} names=${disks}
-      data=${data(...disks.map((k) => host.disks[k]))} step=${step} />`}</div>`;
+      data=${data(...disks.map((k) => (host.peak_disks ?? host.disks)[k]))}
+      means=${data(...disks.map((k) => host.disks[k]))} step=${step} />`}</div>`;
 }
