@@ -23,9 +23,9 @@ must '0|1' sv 1 rollback shop
 wait $deploy
 read -r crashing spared <<<"$(field 1 web)"
 now "the return has not left two replicas serving" test -n "$spared"
-now "apps does not explain $spared" told 1 "any(r['name'] == '$spared' and 'missed' in r['reason'] for r in web['replicas'])"
+now "apps does not explain $spared" told 1 "any(r['name'] == '$spared' and 'outage' in r['reason'] for r in web['replicas'])"
 must '1|2' sv 1 doctor
-now "doctor does not name $spared" grep -q "$spared.*missed" <<<"$said"
+now "doctor does not name $spared" grep -q "$spared.*outage" <<<"$said"
 ! grep -q "supervisorctl update" <<<"$said" || wrong "doctor advises an update, which would stop all replicas"
 
 mark
