@@ -88,6 +88,7 @@
 //	replica_programs.go  the replicated programs, and when they are reviewed
 //	replica_layout.go    which replicas a program should have, and which it has
 //	replica_schedule.go  the Master's decisions: start, failover, drain and removal
+//	replica_moves.go     what the other nodes remember, so that a new Master can continue a move
 //	replica_placement.go choice of a node
 //	replica_ports.go     port=auto, and overlapping ports
 //	replica_orders.go    orders in flight
