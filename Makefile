@@ -31,8 +31,8 @@ demo: build
 	bin/demo
 
 # SLOW matches the packages that test whole daemons. Of these, make test runs only the demo.
-SLOW = ^github.com/supvisors/supvisors/(bench|examples|test/(compat|e2e|faults|importpeers|platforms|upgrade))
-DEMO = examples/quickstart
+SLOW = ^github.com/supvisors/supvisors/(bench|test/(compat|e2e|examples|faults|importpeers|manual|platforms|rules|upgrade))
+DEMO = test/examples/quickstart
 # SHORTENED lists the packages whose tests do less with -short.
 SHORTENED = $(sort $(dir $(shell grep -rl --include=*_test.go -e 'testing.Short()' -e storytest.ParseFlags ./internal ./rest ./rpc ./rules)))
 # RUN_TESTS ends with the commands for failed and skipped tests. With SKIPPED=FILE, it appends the skipped tests to a file.
@@ -92,7 +92,7 @@ fuzz:
 
 # real daemons on loopback, and what happens to real hosts: kills, freezes, cut networks, full disks. Some of it is for root only
 e2e: build
-	$(GO) test -count=1 -v ./examples/...
+	$(GO) test -count=1 -v ./test/examples/... ./test/manual ./test/rules/...
 	E2E=1 $(GO) test -count=1 -timeout 60m -parallel 2 -v ./test/faults
 	E2E=1 $(GO) test -count=1 -v -run AmidUpgrade ./test/e2e
 

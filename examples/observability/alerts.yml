@@ -1,4 +1,4 @@
-# Alerts for Supvisors. docs/metrics.md explains the series; alerts_test.yml shows when each alert fires.
+# Alerts for Supvisors. docs/reference/api/metrics.md explains the series; alerts_test.yml shows when each alert fires.
 groups:
   - name: processes
     rules:
@@ -144,7 +144,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} is not in OPERATION'
-          description: 'Its state is {{ $value }}; docs/metrics.md lists the codes.'
+          description: 'Its state is {{ $value }}; docs/reference/api/metrics.md lists the codes.'
 
       - alert: SupvisorsConflict
         expr: max by (job) (supvisors_conflicts) > 0

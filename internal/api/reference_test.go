@@ -30,7 +30,7 @@ func TestReferenceIsComplete(t *testing.T) {
 
 func TestReferencePage(t *testing.T) {
 	const (
-		path    = "../../docs/api.md"
+		path    = "../../docs/reference/api/xml-rpc.md"
 		command = "go test ./internal/api -run TestReferencePage -update"
 		marker  = "<!-- The rest of this page is generated: " + command + " -->\n"
 	)

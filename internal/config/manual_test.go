@@ -12,18 +12,18 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write docs/options.md anew")
+var update = flag.Bool("update", false, "write docs/reference/options/README.md anew")
 
 const manualHead = `# Options
 
-This page lists every option with its default. For explanations and examples, see [apps](apps.md), [programs](programs.md),
-[cluster and port](configuration.md), [users](security.md#users), [notifications](operations.md#notifications), [REST](rest.md), the
-[device API](device-api.md) and the [agent API](agent-api.md). [Concepts](concepts.md) defines the terms.
+This page lists every option with its default. For explanations and examples, see [apps](../../apps/app-file.md), [programs](../../programs/dependencies.md),
+[cluster and port](../configuration.md), [users](../../access/roles.md#users), [notifications](../../operate/alerts.md#notifications), [REST](../api/rest.md), the
+[device API](../api/device.md) and the [agent API](../api/agent.md). [Concepts](../../start/concepts.md) defines the terms.
 
 An option in seconds also accepts the units ms, s, m, h and d, as in time_limit=2h or 1h30m. An option that counts whole seconds, such as
 startsecs, rejects a fraction like 1500ms.
 
-The column "operators" applies to [apps](apps.md#permissions). It says how a user with the role operate may change an option, compared with
+The column "operators" applies to [apps](../../apps/app-file.md#permissions). It says how a user with the role operate may change an option, compared with
 the last version that an admin deployed. For example, "remove" allows only removing the option, and "narrow" only restricting it further.
 
 - If the cell is empty, the option must not change. Neither may the variables, the port and the program name that its placeholders use.
@@ -70,9 +70,9 @@ func manual() string {
 
 const docs = "../../docs"
 
-// TestManual checks that docs/options.md matches the option tables.
+// TestManual checks that docs/reference/options/README.md matches the option tables.
 func TestManual(t *testing.T) {
-	path := filepath.Join(docs, "options.md")
+	path := filepath.Join(docs, "reference/options/README.md")
 	if *update {
 		if err := os.WriteFile(path, []byte(manual()), 0o644); err != nil {
 			t.Fatal(err)

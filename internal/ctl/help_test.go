@@ -31,7 +31,7 @@ func TestTopicsInManual(t *testing.T) {
 	}
 	const manPage = "../../tools/package/man/supervisorctl.1"
 	for _, section := range []doctest.Section{
-		{File: "../../docs/commands.md", After: "explains the flags.\n\n", Text: strings.TrimSuffix(page.String(), "\n")},
+		{File: "../../docs/reference/commands/README.md", After: "explains the flags.\n\n", Text: strings.TrimSuffix(page.String(), "\n")},
 		{File: manPage, After: ".SH OPTIONS\n", Text: cmdline.FormatMan(ctlFlags), Before: ".PP\n"},
 		{File: manPage, After: ".SH ACTIONS\n", Text: man.String(), Before: ".SH EXIT STATUS\n"},
 	} {

@@ -257,7 +257,7 @@ func TestBodies(t *testing.T) {
 
 // TestDocument checks that the API document lists exactly the routes that exist.
 func TestDocument(t *testing.T) {
-	data, err := os.ReadFile("../../docs/agent-api.md")
+	data, err := os.ReadFile("../../docs/reference/api/agent.md")
 	if err != nil {
 		t.Fatal(err)
 	}

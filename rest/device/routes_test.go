@@ -272,7 +272,7 @@ func TestOwns(t *testing.T) {
 
 // TestDocument checks that the API document lists exactly the routes that exist.
 func TestDocument(t *testing.T) {
-	text, err := os.ReadFile("../../docs/device-api.md")
+	text, err := os.ReadFile("../../docs/reference/api/device.md")
 	if err != nil {
 		t.Fatal(err)
 	}

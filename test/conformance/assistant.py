@@ -1,4 +1,4 @@
-"""For the tests of docs/assistants.md: an assistant that speaks the Model Context Protocol with `supervisorctl mcp`."""
+"""For the tests of docs/reference/api/mcp.md: an assistant that speaks the Model Context Protocol with `supervisorctl mcp`."""
 
 import json
 import queue

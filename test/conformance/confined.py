@@ -1,4 +1,4 @@
-"""For the tests of docs/protection.md: weak systems, and programs that try what they may touch.
+"""For the tests of docs/programs/sandbox.md: weak systems, and programs that try what they may touch.
 
 Most cases need root and Landlock, and are skipped without them. To run them all, take a host or a VM with Linux 6.2
 or newer and landlock in /sys/kernel/security/lsm, and start test/run there as root. Weaker systems are imitated: a

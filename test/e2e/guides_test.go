@@ -14,8 +14,8 @@ import (
 )
 
 // guides lists the guides for clients. Each uses the demo up to securedHeading, and then the cluster of
-// docs/three-hosts.md.
-var guides = []string{"python.md", "curl.md", "prometheus.md"}
+// docs/start/three-hosts.md.
+var guides = []string{"start/python.md", "start/curl.md", "operate/monitoring.md"}
 
 const securedHeading = "\n## A secured cluster\n"
 
@@ -34,7 +34,7 @@ func splitPage(t *testing.T, name, heading string) (before, after string) {
 }
 
 // playGuide runs the code blocks of a text. A block "text" is the whole output of the block before it, and a block
-// "yaml" is the configuration of Prometheus. A block "sh look" changes nothing, and is repeated until its output
+// "yaml" is the configuration of Prometheus. A block "shell" changes nothing, and is repeated until its output
 // matches. A block "sh background" runs until the test ends.
 func (m machine) playGuide(text string) {
 	m.T.Helper()
@@ -53,7 +53,7 @@ func (m machine) playGuide(text string) {
 			problem = m.compareOutput("python3 example.py", output)
 		case "sh":
 			problem = m.compareOutput(body, output)
-		case "sh look":
+		case "shell":
 			wait.UntilNoProblem(m.T, m.Timeout, body, func() string { return m.compareOutput(body, output) })
 		case "sh background":
 			m.background(body)
@@ -100,7 +100,7 @@ func TestGuidesWithDemo(t *testing.T) {
 	}
 }
 
-// TestGuidesWithSecuredCluster plays the rest of each guide on the laptop of docs/three-hosts.md.
+// TestGuidesWithSecuredCluster plays the rest of each guide on the laptop of docs/start/three-hosts.md.
 func TestGuidesWithSecuredCluster(t *testing.T) {
 	t.Parallel()
 	needRoot(t, "unshare", "nsenter", "ip", "curl", "jq", "socat", "/usr/bin/prometheus", "/usr/bin/promtool")
@@ -109,7 +109,7 @@ func TestGuidesWithSecuredCluster(t *testing.T) {
 	}
 	machines := newTutorialMachines(t)
 	laptop, host1 := machines["laptop"], machines["host1"]
-	setup, _ := splitPage(t, "three-hosts.md", "\n## Try it\n")
+	setup, _ := splitPage(t, "start/three-hosts.md", "\n## Try it\n")
 	// The app gets a metric of its own, which shows that Prometheus reaches the addresses that it discovers.
 	playTutorial(t, strings.Replace(setup, "mkdir public", "mkdir public && echo orders 7 >public/metrics", 1), machines)
 	host1.await("supervisorctl sstatus | grep -c RUNNING | grep -x 3")

@@ -62,7 +62,7 @@ func newJoinToken(h *daemontest.Host, uses int) string {
 	return token
 }
 
-// TestHostsJoin runs "Create a cluster" of docs/cluster.md with more hosts. They share one token and copy no file.
+// TestHostsJoin runs "Create a cluster" of docs/cluster/nodes.md with more hosts. They share one token and copy no file.
 func TestHostsJoin(t *testing.T) {
 	t.Parallel()
 	first := fleetNode(t, "host0")

@@ -120,16 +120,16 @@ func (v visitor) ask(t *testing.T, verb, url, kind, body string) (status int, te
 	return resp.StatusCode, string(data)
 }
 
-// configurationsIn returns the configurations of the daemon and of nginx in a part of docs/proxy.md.
+// configurationsIn returns the configurations of the daemon and of nginx in a part of docs/access/single-sign-on.md.
 func configurationsIn(text string) []string {
 	return regexp.MustCompile("(?m)^```ini\n(?:.+\n)+|(?:(?:^    .*\n)+\n?)+").FindAllString(text, -1)
 }
 
-// The configurations of docs/proxy.md do what it says.
+// The configurations of docs/access/single-sign-on.md do what it says.
 func TestProxyAsPrinted(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)
-	page, err := os.ReadFile("../../docs/proxy.md")
+	page, err := os.ReadFile("../../docs/access/single-sign-on.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,11 +22,11 @@ const (
 	proxiedApp     = "[app:shop]\npath=@DIR@/shop\nuser=root\n[program:web]\ncommand=cat\nreplicas=0\n"
 )
 
-// TestClientThroughRecipes runs every kind of command through each configuration of docs/proxy.md.
+// TestClientThroughRecipes runs every kind of command through each configuration of docs/access/single-sign-on.md.
 func TestClientThroughRecipes(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)
-	page, err := os.ReadFile("../../docs/proxy.md")
+	page, err := os.ReadFile("../../docs/access/single-sign-on.md")
 	if err != nil {
 		t.Fatal(err)
 	}

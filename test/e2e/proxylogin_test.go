@@ -32,11 +32,11 @@ func serveIdentity(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// TestSingleSignOnAsPrinted runs both recipes of docs/proxy.md, on a daemon that gets the section by reread.
+// TestSingleSignOnAsPrinted runs both recipes of docs/access/single-sign-on.md, on a daemon that gets the section by reread.
 func TestSingleSignOnAsPrinted(t *testing.T) {
 	t.Parallel()
 	needRoot(t, nginx)
-	page, err := os.ReadFile("../../docs/proxy.md")
+	page, err := os.ReadFile("../../docs/access/single-sign-on.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -132,7 +132,7 @@ func playTutorial(t *testing.T, text string, machines map[string]machine) (comma
 
 var tutorialHosts = []string{"host1", "host2", "host3"}
 
-// newTutorialMachines returns the laptop and the empty hosts of docs/three-hosts.md, which share a network.
+// newTutorialMachines returns the laptop and the empty hosts of docs/start/three-hosts.md, which share a network.
 func newTutorialMachines(t *testing.T) map[string]machine {
 	t.Helper()
 	binaries := daemontest.NewHost(t).Dir
@@ -149,7 +149,7 @@ func newTutorialMachines(t *testing.T) map[string]machine {
 	return machines
 }
 
-// TestThreeHosts plays docs/three-hosts.md on three empty hosts and a laptop. It also deploys examples/app there,
+// TestThreeHosts plays docs/start/three-hosts.md on three empty hosts and a laptop. It also deploys examples/app there,
 // without an edit, first with its domain and then with nginx.
 func TestThreeHosts(t *testing.T) {
 	t.Parallel()
@@ -157,7 +157,7 @@ func TestThreeHosts(t *testing.T) {
 	machines := newTutorialMachines(t)
 	laptop := machines["laptop"]
 
-	setup, trial := splitPage(t, "three-hosts.md", "\n## Try it\n")
+	setup, trial := splitPage(t, "start/three-hosts.md", "\n## Try it\n")
 	if commands := playTutorial(t, setup, machines); commands != 8 {
 		t.Errorf("the first deploy takes %d commands, and the page promises eight", commands)
 	}

@@ -102,8 +102,7 @@ func in(pkg, folder string) bool { return pkg == folder || strings.HasPrefix(pkg
 
 // forTests reports whether a package is used only by tests. Such a package may import anything.
 func forTests(pkg string) bool {
-	return in(pkg, "internal/testutil") || in(pkg, "examples/internal") || in(pkg, "bench") ||
-		in(pkg, "test") || strings.HasSuffix(pkg, "test")
+	return in(pkg, "internal/testutil") || in(pkg, "bench") || in(pkg, "test") || strings.HasSuffix(pkg, "test")
 }
 
 // TestImports fails for each import, outside of test files, that the table does not allow.

@@ -29,7 +29,7 @@ from probes import WEB, app, crash, events, flag, live, runs
 from waiting import PATIENCE, SLOW
 
 JOB_PERIOD = 4
-FLAPPING_PERIOD = 600  # docs/diagnostics.md promises that doctor reports repeated restarts for so long.
+FLAPPING_PERIOD = 600  # docs/reference/doctor-checks.md promises that doctor reports repeated restarts for so long.
 # A hotfix lacks the exclusive program, which cannot pass its trial on a host without a majority.
 HOTFIX_PROGRAMS = f"""{WEB}[program:worker]
 command=./probe

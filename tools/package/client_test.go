@@ -12,7 +12,7 @@ import (
 // TestClientArchives packs a text file in place of the client, because compiling for three systems takes minutes.
 func TestClientArchives(t *testing.T) {
 	tree, out := t.TempDir(), t.TempDir()
-	for _, name := range []string{"LICENSE", "docs/commands.md", "man/man1/supervisorctl.1",
+	for _, name := range []string{"LICENSE", "docs/reference/commands/README.md", "man/man1/supervisorctl.1",
 		"completion/supervisorctl.bash", "completion/_supervisorctl", "completion/supervisorctl.fish"} {
 		if err := writeFile(filepath.Join(tree, name), nil); err != nil {
 			t.Fatal(err)

@@ -254,7 +254,7 @@ func enterCopy(t *testing.T, dir string) {
 	}
 	must(copyFile(os.Getenv("OURS"), filepath.Join(upper, ours)))
 	must(copyFile(os.Getenv("DEBIANS"), filepath.Join(upper, debians)))
-	must(copyFile("../../docs/getting-started.md", filepath.Join(upper, "tutorial/docs/getting-started.md")))
+	must(copyFile("../../docs/start/one-program.md", filepath.Join(upper, "tutorial/docs/start/one-program.md")))
 	must(copyFile(os.Getenv("PLAYER"), filepath.Join(upper, "tutorial/player")))
 	must(syscall.Mount("overlay", root, "overlay", 0, "lowerdir=/,upperdir="+upper+",workdir="+work))
 	must(syscall.Mount("/dev", filepath.Join(root, "dev"), "", syscall.MS_BIND|syscall.MS_REC, ""))

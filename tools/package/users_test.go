@@ -45,18 +45,18 @@ func buildPlayer(t *testing.T, dir string) string {
 	t.Helper()
 	clone := filepath.Dir(filepath.Dir(mustMake(t)[0]))
 	player := filepath.Join(dir, "player")
-	if _, err := goTool(clone, nil, "test", "-trimpath", "-c", "-o", player, "./examples"); err != nil {
+	if _, err := goTool(clone, nil, "test", "-trimpath", "-c", "-o", player, "./test/manual"); err != nil {
 		t.Fatal(err)
 	}
 	return player
 }
 
-// playFirstTutorial plays docs/getting-started.md below root as an unprivileged user, with the programs in bin.
+// playFirstTutorial plays docs/start/one-program.md below root as an unprivileged user, with the programs in bin.
 func playFirstTutorial(t *testing.T, player, root, bin string) {
 	t.Helper()
 	home := userDir(t)
 	play := exec.Command(player, "-test.v", "-test.run=^TestGettingStarted$")
-	play.Dir = filepath.Join(root, "docs") // The player looks for the page in ../docs.
+	play.Dir = filepath.Join(root, "docs", "start") // The player looks for the page below ../../docs.
 	play.Env = append(os.Environ(), "PROGRAMS="+bin, "HOME="+home, "TMPDIR="+filepath.Join(home, "tmp"))
 	if os.Getuid() == 0 {
 		play.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: userID, Gid: userID}}
@@ -133,10 +133,10 @@ func goInstall(t *testing.T, clone, dir string) string {
 	return bin
 }
 
-// readPage returns the text of docs/install.md.
+// readPage returns the text of docs/start/install.md.
 func readPage(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/install.md")
+	page, err := os.ReadFile("../../docs/start/install.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -215,11 +215,11 @@ func printClients(bin string, n *demoNode) {
 	fmt.Printf(`
 With supervisorctl:
   %[1]s/supervisorctl -c %[2]s sstatus
-With XML-RPC (docs/python.md):
+With XML-RPC (docs/start/python.md):
   python3 -c 'import xmlrpc.client as x; print(x.ServerProxy("%[3]s").supvisors.get_application_info("shop"))'
-With REST (docs/curl.md):
+With REST (docs/start/curl.md):
   curl -sS %[3]s/supvisors/application_info/shop
-As Prometheus sees it (docs/prometheus.md):
+As Prometheus sees it (docs/operate/monitoring.md):
   curl -sS %[3]s/metrics | grep ^supvisors_replicas_running
 `, bin, n.configFile, strings.Replace(n.url, "//", "//demo:demo@", 1))
 }

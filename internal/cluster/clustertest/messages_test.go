@@ -57,7 +57,7 @@ func TestMessagesPerPair(t *testing.T) {
 	}
 }
 
-// BenchmarkMessages reports the counts in docs/development/performance.md.
+// BenchmarkMessages reports the counts in docs/development/benchmarks.md.
 func BenchmarkMessages(b *testing.B) {
 	for _, size := range []int{10, 30, 100} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {

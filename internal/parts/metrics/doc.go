@@ -1,4 +1,4 @@
-// Package metrics exposes the Prometheus metrics listed in docs/metrics.md, using a private registry. Start
+// Package metrics exposes the Prometheus metrics listed in docs/reference/api/metrics.md, using a private registry. Start
 // reading at table.go, which defines the metrics, and collector.go.
 //
 // A scrape reads only state that the process manager and the cluster have already published, so it neither

@@ -12,10 +12,10 @@ import (
 // family is what the document says about a metric family, and what is exposed.
 type family struct{ kind, labels string }
 
-// documented returns the families of docs/metrics.md.
+// documented returns the families of docs/reference/api/metrics.md.
 func documented(t *testing.T) map[string]family {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/metrics.md")
+	text, err := os.ReadFile("../../../docs/reference/api/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import "github.com/prometheus/client_golang/prometheus"
 // series is a metric family of the daemon.
 type series int
 
-// The families, in the order of docs/metrics.md.
+// The families, in the order of docs/reference/api/metrics.md.
 const (
 	buildInfo series = iota
 	daemonState
@@ -122,7 +122,7 @@ type definition struct {
 	help   string
 }
 
-// table defines each metric family. A test checks that it matches docs/metrics.md.
+// table defines each metric family. A test checks that it matches docs/reference/api/metrics.md.
 var table = [families]definition{
 	buildInfo: {
 		name:   "supvisors_build_info",

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# Open Horizon, GET /agreement: "all the active agreements"; docs/agent-api.md: "an application runs on this node, one
+# Open Horizon, GET /agreement: "all the active agreements"; docs/reference/api/agent.md: "an application runs on this node, one
 # per application and node". Restarting it is no end of the placement.
 import json
 import time

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # 001: "Commands sent through the proxy can specify an appId to send the request to all devices in an application", here
-# POST /v1/apps/:appId/start. docs/device-api.md: "start leaves alone what runs on another node". An application of one
+# POST /v1/apps/:appId/start. docs/reference/api/device.md: "start leaves alone what runs on another node". An application of one
 # process must run once afterwards.
 import json
 import time

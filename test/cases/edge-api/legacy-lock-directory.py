@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# docs/device-api.md: legacy_locks=true makes /tmp/balena/updates.lock lock the node. Programs for devices create the
+# docs/reference/api/device.md: legacy_locks=true makes /tmp/balena/updates.lock lock the node. Programs for devices create the
 # file, not its directory, which is always there on a device.
 import os
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# docs/device-api.md, Update locks: (set -o noclobber; > "$SUPVISORS_UPDATE_LOCK") && work; rm -f
+# docs/reference/api/device.md, Update locks: (set -o noclobber; > "$SUPVISORS_UPDATE_LOCK") && work; rm -f
 # "$SUPVISORS_UPDATE_LOCK" A program that begins with this line must do its work after each start, and must not remove
 # the lock that the daemon holds meanwhile.
 import json

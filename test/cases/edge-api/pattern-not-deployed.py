@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# Open Horizon, POST /node: "pattern: the pattern that will be deployed on the node"; docs/agent-api.md: "pattern: a
+# Open Horizon, POST /node: "pattern: the pattern that will be deployed on the node"; docs/reference/api/agent.md: "pattern: a
 # stereotype of the node, as the rules mention it".
 import json
 import os

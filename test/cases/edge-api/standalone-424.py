@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# docs/agent-api.md begins with [rest:agent] and [agent]; a single host has no cluster. Services, their environment and
+# docs/reference/api/agent.md begins with [rest:agent] and [agent]; a single host has no cluster. Services, their environment and
 # their suspension are then refused.
 from _helpers import call, end, node, until
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# docs/agent-api.md: "The token is the secret of the cluster; with another one the answer is 500 and nothing has
+# docs/reference/api/agent.md: "The token is the secret of the cluster; with another one the answer is 500 and nothing has
 # changed."
 import json
 

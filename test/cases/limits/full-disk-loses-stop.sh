@@ -1,6 +1,6 @@
 #!/bin/bash
 # The disk of the state folder is full while a user stops web (restore_state=true). Later there is room again, and the
-# daemon ends in order. web should stay stopped at the next start. docs/reliability.md promises it.
+# daemon ends in order. web should stay stopped at the next start. docs/cluster/failures.md promises it.
 # needs: root
 . "$(dirname "$0")/../lib.bash"
 [ "$CASE_MOUNTED" ] || {

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The checks of a program see its private /tmp (docs/protection.md). So does a check of a Unix socket there, also after
+# The checks of a program see its private /tmp (docs/programs/sandbox.md). So does a check of a Unix socket there, also after
 # an upgrade in place.
 # needs: root
 . "$(dirname "$0")/../lib.bash"

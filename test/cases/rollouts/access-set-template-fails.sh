@@ -1,5 +1,5 @@
 #!/bin/bash
-# A set has a template with a misspelt field. docs/fleet.md: one node tries each change before the others get it. apply must not end with status 0
+# A set has a template with a misspelt field. docs/advanced/sets.md: one node tries each change before the others get it. apply must not end with status 0
 # while the target stays as it was. CONTROL=1 leaves the mistake out.
 . "$(dirname "$0")/../lib.bash"
 conf fleet=true </dev/null

@@ -1,4 +1,4 @@
-"""An assistant looks at a node, and acts on it if it may. See docs/assistants.md."""
+"""An assistant looks at a node, and acts on it if it may. See docs/reference/api/mcp.md."""
 
 import re
 import unicodedata

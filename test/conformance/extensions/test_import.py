@@ -1,4 +1,4 @@
-"""`supvisors import` reads files of other tools, and the daemon runs its output. See docs/import.md."""
+"""`supvisors import` reads files of other tools, and the daemon runs its output. See docs/migrate/import.md."""
 
 import configparser
 import json

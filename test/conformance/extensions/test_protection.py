@@ -1,4 +1,4 @@
-"""What a program may touch. See docs/protection.md. Where a case is skipped, confined.py says how to run it."""
+"""What a program may touch. See docs/programs/sandbox.md. Where a case is skipped, confined.py says how to run it."""
 
 import grp
 import json

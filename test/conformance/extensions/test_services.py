@@ -1,4 +1,4 @@
-"""Finding a program on one node: `service`, all ways to ask, and templates. See docs/services.md."""
+"""Finding a program on one node: `service`, all ways to ask, and templates. See docs/cluster/discovery.md."""
 
 import json
 import os

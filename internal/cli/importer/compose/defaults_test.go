@@ -19,7 +19,7 @@ func project(processes string, more ...string) importertest.Files {
 	return files
 }
 
-// TestDefaults has cases for each row of the table in docs/import-defaults.md.
+// TestDefaults has cases for each row of the table in internal/cli/importer/defaults.md.
 func TestDefaults(t *testing.T) {
 	t.Setenv("SUDO_UID", "")
 	t.Setenv("COMPOSE_SHELL", "")

@@ -49,7 +49,7 @@ func importOnHost(t *testing.T, files map[string]string, path, text string, mode
 	return strings.ReplaceAll(translation.Render(), root, "ROOT")
 }
 
-// TestDefaults has cases for each row of the table in docs/import-defaults.md.
+// TestDefaults has cases for each row of the table in internal/cli/importer/defaults.md.
 func TestDefaults(t *testing.T) {
 	type files = map[string]string
 	const job, systemJob = "@daily /srv/a\n", "@daily nobody /srv/a\n"

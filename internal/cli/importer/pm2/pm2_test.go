@@ -43,7 +43,7 @@ func setPath(t *testing.T, commands files) string {
 	return folder
 }
 
-// The tests whose names begin with TestDefault cover the rows of the table in docs/import-defaults.md.
+// The tests whose names begin with TestDefault cover the rows of the table in internal/cli/importer/defaults.md.
 
 func TestDefaultStart(t *testing.T) {
 	const cron = `"cron_restart": "0 8 * * *"`

@@ -1,3 +1,3 @@
-// Package procfile imports a Procfile as foreman would run it. docs/import-defaults.md lists the default behaviour of
+// Package procfile imports a Procfile as foreman would run it. internal/cli/importer/defaults.md lists the default behaviour of
 // foreman that the import reproduces. Start reading at [Translate].
 package procfile

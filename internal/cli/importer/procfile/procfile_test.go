@@ -12,7 +12,7 @@ import (
 
 type files = importertest.Files
 
-// TestDefaults has a case for each row of the table in docs/import-defaults.md. TestUser covers the user.
+// TestDefaults has a case for each row of the table in internal/cli/importer/defaults.md. TestUser covers the user.
 func TestDefaults(t *testing.T) {
 	tools := t.TempDir()
 	if err := os.WriteFile(filepath.Join(tools, "bundle"), nil, 0o755); err != nil {

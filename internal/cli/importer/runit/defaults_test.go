@@ -11,7 +11,7 @@ import (
 
 type files = importertest.Files
 
-// TestDefaults has a case for each row in docs/import-defaults.md, except those that need links or other owners.
+// TestDefaults has a case for each row in internal/cli/importer/defaults.md, except those that need links or other owners.
 func TestDefaults(t *testing.T) {
 	plain := files{"a/run": ""}
 	const s6Script = "#!/usr/bin/execlineb\n"

@@ -8,7 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cli/importer/importertest"
 )
 
-// TestDefaults has a case for each row in docs/import-defaults.md, except those about the start and the user.
+// TestDefaults has a case for each row in internal/cli/importer/defaults.md, except those about the start and the user.
 func TestDefaults(t *testing.T) {
 	const always = "Restart=always\n"
 	importertest.Check(t, []testCase{
