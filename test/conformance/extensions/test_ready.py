@@ -1,4 +1,4 @@
-"""Readiness and liveness: ready_check, alive_check, watchdog. See docs/programs/dependencies.md."""
+"""Readiness and liveness: ready_check, alive_check, watchdog. See docs/reference/programs.md."""
 
 import http.server
 import os
