@@ -1,5 +1,5 @@
 #!/bin/bash
-# The first example of docs/apps/app-file.md, on three nodes that have nothing but fleet=true. Only the user and the port are others, and gunicorn is a probe.
+# The complete file of docs/apps/app-file.md, on three nodes that have nothing but fleet=true. Only the user and the port are others, and gunicorn is a probe.
 # needs: curl
 # weight: 3
 . "$(dirname "$0")/../lib.bash"
