@@ -23,7 +23,7 @@ func documented(t *testing.T) map[string]family {
 	for line := range strings.Lines(string(text)) {
 		cells := strings.Split(strings.Trim(line, "|\n"), "|")
 		name := strings.Trim(strings.TrimSpace(cells[0]), "`")
-		if len(cells) != 5 || !strings.HasPrefix(name, "supvisors_") {
+		if len(cells) != 4 || !strings.HasPrefix(name, "supvisors_") {
 			continue
 		}
 		if _, twice := all[name]; twice {
