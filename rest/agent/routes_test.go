@@ -262,12 +262,9 @@ func TestDocument(t *testing.T) {
 		t.Fatal(err)
 	}
 	var told, known []string
-	for _, row := range regexp.MustCompile(
-		"(?m)^\\| `([A-Z]+ /[^`]*)` \\|.* \\| `\\$C .*\\$A(/[a-z/]+).*` \\|$").FindAllStringSubmatch(string(data), -1) {
-		told = append(told, row[1])
-		if path := strings.TrimRight(strings.TrimRight(row[1], "ABCDEFGHIJKLMNOPQRSTUVWXYZ"),
-			"/"); !strings.HasPrefix(row[2], path[strings.Index(path, "/"):]) {
-			t.Errorf("%s is shown with %s", row[1], row[2])
+	for _, row := range regexp.MustCompile("(?m)^\\| `([A-Z, ]+) (/[^`]*)` \\|").FindAllStringSubmatch(string(data), -1) {
+		for verb := range strings.SplitSeq(row[1], ", ") {
+			told = append(told, verb+" "+row[2])
 		}
 	}
 	for _, p := range paths {

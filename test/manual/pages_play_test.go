@@ -1,9 +1,11 @@
 package manual
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,7 +28,7 @@ func TestDeviceAPI(t *testing.T) {
 	}
 	s := story.OpenPage(t, "../../docs/reference/api/device.md")
 	s.Play(t, "Try it")
-	runInOneShell(t, s, routeCommands(t, s, "device.md", 33))
+	runInOneShell(t, s, routeCommands(t, s, "device", 33))
 	s.Await(t, "web runs again after the dry runs", func() bool {
 		_, err := s.Run("supervisorctl status web")
 		return err == nil
@@ -37,12 +39,20 @@ func TestDeviceAPI(t *testing.T) {
 	s.End(t)
 }
 
+// agentLookups defines shell functions that print the IDs of the newest attribute and of an active agreement.
+const agentLookups = `
+attribute() { $C $A/attribute | grep -o '"id":"[^"]*' | tail -n 1 | cut -d '"' -f 4; }
+agreement() { $C $A/agreement | grep -o 'agreement_id":"[^"]*' | head -n 1 | cut -d '"' -f 3; }
+`
+
 func TestAgentAPI(t *testing.T) {
 	s := story.OpenPage(t, "../../docs/reference/api/agent.md")
 	s.Play(t, "Try it")
-	s.Play(t, "Routes")
-	for _, command := range routeCommands(t, s, "agent.md", 42) {
-		runUntilSuccess(t, s, command)
+	if out, err := s.Run("openssl genpkey -algorithm ed25519 | openssl pkey -pubout -out pub.pem"); err != nil {
+		t.Fatalf("cannot create a key for /trust: %v\n%s", err, out)
+	}
+	for _, command := range routeCommands(t, s, "agent", 42) {
+		runUntilSuccess(t, s, agentLookups+command)
 	}
 	s.Play(t, "Signed files")
 	s.Await(t, "the signed rules are read", func() bool {
@@ -76,15 +86,34 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// routeCommands returns the example commands from a page's table of routes.
-func routeCommands(t *testing.T, s *story.Story, page string, want int) (commands []string) {
+// routeCommands returns the commands of testdata/API-routes.txt, whose lines have the form "ROUTE: COMMAND". It
+// checks that the file has one command for each route in the page of the API.
+func routeCommands(t *testing.T, s *story.Story, api string, want int) (commands []string) {
 	t.Helper()
-	for _, row := range regexp.MustCompile("(?m)^\\| `[A-Z]+ /.* \\| `(.*)` \\|$").FindAllStringSubmatch(s.Read(page),
-		-1) {
-		commands = append(commands, row[1])
+	var documented, tried []string
+	routeRow := regexp.MustCompile("(?m)^\\| `([A-Z, ]+) (/[^`]*)` \\|")
+	for _, row := range routeRow.FindAllStringSubmatch(s.Read(api+".md"), -1) {
+		for verb := range strings.SplitSeq(row[1], ", ") {
+			documented = append(documented, verb+" "+row[2])
+		}
 	}
-	if len(commands) != want {
-		t.Fatalf("%d commands are in the table, not %d", len(commands), want)
+	text, err := os.ReadFile("testdata/" + api + "-routes.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	fixedPath := regexp.MustCompile(`/[^A-Z]*`) // The match ends before a placeholder such as ID.
+	for line := range strings.Lines(string(text)) {
+		route, command, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		if !strings.Contains(command, fixedPath.FindString(route)) {
+			t.Errorf("%s is tried with another path: %s", route, command)
+		}
+		tried = append(tried, route)
+		commands = append(commands, command)
+	}
+	slices.Sort(documented)
+	slices.Sort(tried)
+	if len(tried) != want || !slices.Equal(documented, tried) {
+		t.Fatalf("want the same %d routes:\ndocumented %q\ntried      %q", want, documented, tried)
 	}
 	return commands
 }
