@@ -9,11 +9,13 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -74,12 +76,22 @@ func flagReplies(t *testing.T) map[string]any {
 func TestEveryFlagHasAnEffect(t *testing.T) {
 	folder := t.TempDir()
 	write(t, filepath.Join(folder, "web.conf"), "[program:web]\ncommand=cat\n")
+	project := t.TempDir()
+	write(t, filepath.Join(project, "Procfile"), "web: ./server --port $PORT\n")
+	// The command init never overwrites its file, so a second run would differ even without a flag.
+	observeAfresh := func(t *testing.T, replies map[string]any, words []string) observation {
+		if err := os.RemoveAll(filepath.Join(project, config.AppFile)); err != nil {
+			t.Fatal(err)
+		}
+		return observe(t, replies, words)
+	}
 	// For these commands, or pairs of a command and a flag, the default command line would hide the flag's
 	// effect.
 	lines := map[string]string{
 		"audit":             "audit export",
 		"apply":             "apply " + folder,
 		"deploy":            "deploy web " + folder,
+		"init":              "init " + project,
 		"logs --utc":        "logs -t",
 		"context":           "context",
 		"drain":             "drain n1",
@@ -102,7 +114,9 @@ func TestEveryFlagHasAnEffect(t *testing.T) {
 		"pid --output":        "a pid is JSON as it is",
 		"mcp --allow-actions": "the tests of mcp compare the lists of tools",
 	}
-	values := map[string]string{"nodes": "n2", "output": "json", "since": "1h", "until": "1h", "wait": "1h"}
+	values := map[string]string{
+		"nodes": "n2", "output": "json", "since": "1h", "until": "1h", "wait": "1h", "domain": "shop.example.com",
+	}
 	common := flagReplies(t)
 	for cmd, line := range validLines() {
 		for _, f := range cmd.flags {
@@ -125,7 +139,7 @@ func TestEveryFlagHasAnEffect(t *testing.T) {
 				with := withFlag(cmd, without, word)
 				replies := maps.Clone(common)
 				maps.Copy(replies, extraReplies[name])
-				if got := observe(t, replies, with); got == observe(t, replies, without) {
+				if got := observeAfresh(t, replies, with); got == observeAfresh(t, replies, without) {
 					t.Errorf("%q does the same as %q: %+v", with, without, got)
 				}
 			})
