@@ -3,11 +3,11 @@ package api
 import (
 	"flag"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api/reference"
+	"github.com/supvisors/supvisors/internal/testutil/doctest"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -28,27 +28,28 @@ func TestReferenceIsComplete(t *testing.T) {
 	}
 }
 
+const xmlRPCIntroduction = `# XML-RPC methods
+
+This page lists the namespaces [supervisor](#supervisor), [supvisors](#supvisors) and [system](#system).
+The [ops methods](ops.md) have their own page. [Calling methods](calling-methods.md) explains the notation.
+`
+
+const opsIntroduction = `# The ops methods
+
+These methods manage apps, replicas, roll-outs, nodes and tokens, and diagnose problems. They are served over XML-RPC
+and [REST](rest.md), like the [other methods](xml-rpc.md). [Calling methods](calling-methods.md) explains the notation.
+`
+
 func TestReferencePage(t *testing.T) {
-	const (
-		path    = "../../docs/reference/api/xml-rpc.md"
-		command = "go test ./internal/api -run TestReferencePage -update"
-		marker  = "<!-- The rest of this page is generated: " + command + " -->\n"
-	)
-	page, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	introduction, got, hasMarker := strings.Cut(string(page), marker)
-	switch want := reference.Page(newCompleteTable(t)); {
-	case !hasMarker:
-		t.Errorf("%s lacks the line %s", path, marker)
-	case *updateReference:
-		if err := os.WriteFile(path, []byte(introduction+marker+want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	case got != want:
-		t.Errorf("%s is outdated; run %s", path, command)
-	}
+	table := newCompleteTable(t)
+	doctest.Folder{
+		Path:    "../../docs/reference/api",
+		Command: "go test ./internal/api -run TestReferencePage -update",
+		Pages: map[string]string{
+			"xml-rpc.md": xmlRPCIntroduction + reference.Page(table, "supervisor", "supvisors", "system"),
+			"ops.md":     opsIntroduction + reference.Page(table, "ops"),
+		},
+	}.Check(t, *updateReference)
 }
 
 func TestMethodHelpHasReference(t *testing.T) {

@@ -11,27 +11,23 @@ import (
 	"github.com/supvisors/supvisors/internal/testutil/doctest"
 )
 
-// TestTopicsInManual checks that the manual and the man page contain the overview from the command table.
-func TestTopicsInManual(t *testing.T) {
-	var page, man strings.Builder
+// TestManPage checks that the man page has the flags and the commands of the command table.
+func TestManPage(t *testing.T) {
+	var man strings.Builder
 	for _, topic := range commands {
-		fmt.Fprintf(&page, "### %s\n\n| command | does |\n|---|---|\n", topic.title)
 		fmt.Fprintf(&man, ".SS %s\n", topic.title)
 		for _, line := range topic.commands {
 			if line.summary == "" {
 				continue
 			}
-			fmt.Fprintf(&page, "| `%s` | %s |\n", line.name, line.summary)
 			man.WriteString(manEntry(&line))
 			for _, verb := range line.verbs {
 				man.WriteString(manEntry(line.findVerb(verb)))
 			}
 		}
-		page.WriteString("\n")
 	}
 	const manPage = "../../tools/package/man/supervisorctl.1"
 	for _, section := range []doctest.Section{
-		{File: "../../docs/reference/commands/README.md", After: "explains the flags.\n\n", Text: strings.TrimSuffix(page.String(), "\n")},
 		{File: manPage, After: ".SH OPTIONS\n", Text: cmdline.FormatMan(ctlFlags), Before: ".PP\n"},
 		{File: manPage, After: ".SH ACTIONS\n", Text: man.String(), Before: ".SH EXIT STATUS\n"},
 	} {
@@ -45,7 +41,15 @@ func manEntry(cmd *command) string {
 }
 
 func TestExamplesAreValid(t *testing.T) {
-	for cmd := range validLines() {
+	var all []*command
+	for _, name := range commands.names(func(*command) bool { return true }) {
+		cmd := commands.find(name)
+		all = append(all, cmd)
+		for _, verb := range cmd.verbs {
+			all = append(all, cmd.findVerb(verb))
+		}
+	}
+	for _, cmd := range all {
 		words, err := process.SplitCommand(cmd.exampleLine())
 		if err != nil {
 			t.Fatal(err)

@@ -54,17 +54,17 @@ func TestIndexes(t *testing.T) {
 }
 
 // TestCommandsOfManual checks that docs/reference/commands/README.md lists every subcommand of supvisors, and that no page names
-// a subcommand that does not exist. A test in supervisorctl checks the rest of that page.
+// a subcommand that does not exist. A test in internal/ctl generates that page.
 func TestCommandsOfManual(t *testing.T) {
 	pages := manual(t)
 	names := map[string][]string{}
 	for _, c := range subcommand.All {
 		names["supvisors"] = append(names["supvisors"], c.Name)
-		if !regexp.MustCompile("(?m)^\\| `supvisors " + c.Name + "\\b").MatchString(pages["../../docs/reference/commands/README.md"]) {
+		if !regexp.MustCompile("(?m)^\\| \\[`supvisors " + c.Name + "\\b").MatchString(pages["../../docs/reference/commands/README.md"]) {
 			t.Errorf("docs/reference/commands/README.md lacks supvisors %s", c.Name)
 		}
 	}
-	for _, row := range regexp.MustCompile("(?m)^\\| `([a-z_-]+)` \\|").FindAllStringSubmatch(
+	for _, row := range regexp.MustCompile("(?m)^\\| \\[`([a-z_-]+)`\\]").FindAllStringSubmatch(
 		pages["../../docs/reference/commands/README.md"], -1) {
 		names["supervisorctl"] = append(names["supervisorctl"], row[1])
 	}

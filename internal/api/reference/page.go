@@ -10,13 +10,17 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Page returns the generated part of the manual's API reference, in Markdown.
-func Page(table *rpc.Table) string {
+// Page returns the manual's reference of the given namespaces in Markdown: their methods, and the structs that those
+// return.
+func Page(table *rpc.Table, shown ...string) string {
 	var b strings.Builder
 	b.WriteString("\n## Faults of every method\n\n")
 	writeFaults(&b, commonFaults())
-	methods := listMethods(table)
-	for _, namespace := range namespaces {
+	methods := slices.DeleteFunc(listMethods(table), func(m *rpc.Method) bool {
+		namespace, _, _ := strings.Cut(m.Name, ".")
+		return !slices.Contains(shown, namespace)
+	})
+	for _, namespace := range shown {
 		writeNamespace(&b, namespace, methods)
 	}
 	b.WriteString("\n## Structs\n")
@@ -31,7 +35,7 @@ func Page(table *rpc.Table) string {
 	return b.String()
 }
 
-// namespaces lists the RPC namespaces in the order in which the page shows them.
+// namespaces lists the RPC namespaces that the manual shows.
 var namespaces = []string{"supervisor", "supvisors", "ops", "system"}
 
 func listMethods(table *rpc.Table) (methods []*rpc.Method) {

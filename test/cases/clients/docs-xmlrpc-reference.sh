@@ -8,7 +8,7 @@ bare
 methods=$(get port+1 /system/listMethods | grep -oE '[a-z]+\.\w+')
 [ -n "$methods" ] || untried "the node lists no methods"
 for method in $methods; do
-	grep -qxF "### $method" "$root/docs/reference/api/xml-rpc.md" || wrong "the reference lacks $method"
+	grep -qxF "### $method" "$root"/docs/reference/api/{xml-rpc,ops}.md || wrong "the reference lacks $method"
 done
 for word in XML-RPC REST Prometheus; do
 	grep -qw "$word" "$root/README.md" || wrong "the README lacks $word"
