@@ -31,8 +31,8 @@ func (h host) do(t *testing.T, commands string) string {
 	return out
 }
 
-// TestCluster runs "Create a cluster" of docs/cluster/nodes.md on three hosts, and then simulates the loss of the first
-// host.
+// TestCluster runs "Create a cluster" of docs/cluster/nodes.md and the example of docs/advanced/xml-rules.md on three
+// hosts, and then simulates the loss of the first host.
 func TestCluster(t *testing.T) {
 	s := story.OpenPage(t, "../../docs/cluster/nodes.md")
 	defer s.KillAll()
@@ -40,7 +40,9 @@ func TestCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := blocks(s.Read("nodes.md"), "sh")
+	_, creation, _ := strings.Cut(s.Read("nodes.md"), "\n## Create a cluster\n")
+	steps := blocks(creation, "sh")
+	ruleSteps := blocks(manual(t)["../../docs/advanced/xml-rules.md"], "sh")
 	var hosts []host
 	for i, port := range porttest.Free(t, 3) {
 		h := host{s, fmt.Sprint("host", i+1), port}
@@ -56,10 +58,10 @@ func TestCluster(t *testing.T) {
 		h.do(t, strings.Replace(steps[1], "svj_…", token, 1))
 	}
 	for _, h := range hosts {
-		h.do(t, steps[2]+steps[3])
+		h.do(t, ruleSteps[0])
 	}
 	for _, h := range hosts {
-		h.do(t, steps[4])
+		h.do(t, ruleSteps[1])
 	}
 	last := hosts[2]
 	s.Await(t, "web runs on the first host, as the page shows", func() bool {

@@ -1,5 +1,5 @@
 #!/bin/bash
-# docs/access/roles.md: after ten wrong passwords for one name from one address, this name gets status 429 for a minute.
+# docs/reference/security.md: after ten wrong passwords for one name from one address, this name gets status 429 for a minute.
 # That should also hold for username and password of [inet_http_server].
 # needs: curl
 . "$(dirname "$0")/../lib.bash"

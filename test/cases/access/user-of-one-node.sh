@@ -1,5 +1,5 @@
 #!/bin/bash
-# [user:alice] has nodes=n1. docs/access/roles.md: the section applies only there. So alice must not stop a program of n2
+# [user:alice] has nodes=n1. docs/reference/security.md: the section applies only there. So alice must not stop a program of n2
 # through n1.
 # CONTROL=1 uses a wrong password.
 . "$(dirname "$0")/../lib.bash"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A node of a cluster has [user:ann], but no username on its port and no cluster_secret. docs/access/roles.md: each TCP port
+# A node of a cluster has [user:ann], but no username on its port and no cluster_secret. docs/reference/security.md: each TCP port
 # then asks for a login. Another daemon, which knows no password, joins it. That daemon must not stop a program there,
 # or at least check must warn of the missing secret.
 # CONTROL=1 gives the node a secret.
