@@ -35,7 +35,7 @@ func splitPage(t *testing.T, name, heading string) (before, after string) {
 
 // playGuide runs the code blocks of a text. A block "text" is the whole output of the block before it, and a block
 // "yaml" is the configuration of Prometheus. A block "shell" changes nothing, and is repeated until its output
-// matches. A block "sh background" runs until the test ends.
+// matches. A command that ends with "&" runs until the test ends.
 func (m machine) playGuide(text string) {
 	m.T.Helper()
 	blocks := regexp.MustCompile("(?ms)^```(.*?)\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?").FindAllStringSubmatch(text, -1)
@@ -52,11 +52,13 @@ func (m machine) playGuide(text string) {
 			m.Write("example.py", body)
 			problem = m.compareOutput("python3 example.py", output)
 		case "sh":
+			if command, ok := strings.CutSuffix(body, " &\n"); ok {
+				m.background(command)
+				continue
+			}
 			problem = m.compareOutput(body, output)
 		case "shell":
 			wait.UntilNoProblem(m.T, m.Timeout, body, func() string { return m.compareOutput(body, output) })
-		case "sh background":
-			m.background(body)
 		default:
 			problem = fmt.Sprintf("a block of the kind %q is not expected here", kind)
 		}
@@ -103,15 +105,17 @@ func TestGuidesWithDemo(t *testing.T) {
 // TestGuidesWithSecuredCluster plays the rest of each guide on the laptop of docs/start/three-hosts.md.
 func TestGuidesWithSecuredCluster(t *testing.T) {
 	t.Parallel()
-	needRoot(t, "unshare", "nsenter", "ip", "curl", "jq", "socat", "/usr/bin/prometheus", "/usr/bin/promtool")
+	needRoot(t, "unshare", "nsenter", "ip", "curl", "jq", "openssl", "socat",
+		"/usr/bin/prometheus", "/usr/bin/promtool")
 	if exec.Command("/usr/bin/python3", "-c", "import supervisor.supervisorctl").Run() != nil {
 		t.Skip("needs Supervisor: sudo apt-get install supervisor")
 	}
 	machines := newTutorialMachines(t)
 	laptop, host1 := machines["laptop"], machines["host1"]
-	setup, _ := splitPage(t, "start/three-hosts.md", "\n## Try it\n")
+	playFirstApp(t, machines)
 	// The app gets a metric of its own, which shows that Prometheus reaches the addresses that it discovers.
-	playTutorial(t, strings.Replace(setup, "mkdir public", "mkdir public && echo orders 7 >public/metrics", 1), machines)
+	laptop.Write("shop/public/metrics", "orders 7\n")
+	playThreeHosts(t, machines)
 	host1.await("supervisorctl sstatus | grep -c RUNNING | grep -x 3")
 	for _, name := range guides {
 		_, text := splitPage(t, name, securedHeading)

@@ -26,6 +26,7 @@ mkdir -p etc/supervisor
 rm -f etc/hosts
 echo "127.0.0.1 localhost $0" >etc/hosts
 for n in 1 2 3; do [ "$0" != laptop ] || echo "192.0.2.$n host$n" >>etc/hosts; done
+[ "$0" != laptop ] || echo "192.0.2.1 shop.example.com" >>etc/hosts
 mount --bind etc /etc
 for dir in /etc/supervisor /run /srv /var/lib /var/log /sys/fs/cgroup; do mount -t tmpfs -o mode=755 none $dir; done
 echo ready
@@ -80,7 +81,7 @@ func (m machine) background(command string) {
 }
 
 // installPackage stands in for apt: it installs the package's configuration and starts the daemon. The tests of
-// tools/package install the real package.
+// tools/package install the real package. The daemon orders no certificates.
 func (m machine) installPackage() {
 	m.T.Helper()
 	packaged, err := os.ReadFile("../../tools/package/supervisord.conf")
@@ -89,45 +90,81 @@ func (m machine) installPackage() {
 	}
 	m.Write("packaged", string(packaged))
 	m.sh("mkdir /etc/supervisor/conf.d /var/log/supervisor; cp packaged /etc/supervisor/supervisord.conf")
+	m.sh(`printf '[ingress]\nacme=none\n' >/etc/supervisor/conf.d/ingress.conf`)
 	m.background("supvisors -n -c /etc/supervisor/supervisord.conf")
 	m.await("supervisorctl pid")
 }
 
-// playTutorial runs the code blocks of a text, and returns the number of commands. A block "sh" names its machines
-// after the language. A block "text" is the end of the previous output, and a block "ini" is the app's file.
-func playTutorial(t *testing.T, text string, machines map[string]machine) (commands int) {
+var (
+	// tutorialStep matches a block of commands, with the prose before it and the output after it.
+	tutorialStep = regexp.MustCompile("(?ms)(.*?)^```(sh|shell)\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?")
+	// tutorialPlace matches the start of a sentence such as "On host2 and host3, install the package".
+	tutorialPlace = regexp.MustCompile(`(?m)^On (?:your )?(laptop|host\d(?: and host\d)*),`)
+	// terminalOnly matches the lines that deploy prints only on a terminal.
+	terminalOnly = regexp.MustCompile(`(?m)^(  host\d  healthy|Done in) .*\n`)
+)
+
+// playTutorial runs each block of commands in the folder shop of the machines that the prose has named last. A block
+// "shell" is repeated until its output matches. A block "text" is the output on the last of these machines.
+func playTutorial(t *testing.T, text string, machines map[string]machine) {
 	t.Helper()
-	var transcript string
-	// pasteToken replaces a placeholder such as svj_… by the token that an earlier command has printed.
+	var names []string
+	var output string
+	// pasteToken replaces a placeholder such as svj_… by the token that the previous block has printed.
 	pasteToken := func(placeholder string) string {
-		return regexp.MustCompile(strings.TrimSuffix(placeholder, "…") + `\S+`).FindString(transcript)
+		return regexp.MustCompile(strings.TrimSuffix(placeholder, "…") + `\S+`).FindString(output)
 	}
-	for _, block := range regexp.MustCompile("(?ms)^```(\\w+)(.*?)\n(.*?)^```").FindAllStringSubmatch(text, -1) {
-		language, names, body := block[1], strings.Fields(block[2]), block[3]
-		switch {
-		case language == "ini":
-			machines["laptop"].Write("work/supvisors.conf", body)
-		case language == "text":
-			if !strings.HasSuffix(transcript, body) {
-				t.Fatalf("the output does not end with %q:\n%s", body, transcript)
-			}
-		case len(names) == 0:
-			t.Fatalf("this block names no machine:\n%s", body)
+	adapt := strings.NewReplacer("sudo ", "", "supervisorctl deploy", "supervisorctl deploy --soak 1")
+	for _, step := range tutorialStep.FindAllStringSubmatch(text, -1) {
+		prose, kind, commands, shown := step[1], step[2], step[3], terminalOnly.ReplaceAllString(step[4], "")
+		if place := tutorialPlace.FindStringSubmatch(prose); place != nil {
+			names = strings.Split(place[1], " and ")
 		}
-		script := regexp.MustCompile(`sv[jc]_…`).ReplaceAllStringFunc(strings.TrimPrefix(body, "sudo "), pasteToken)
-		if strings.Contains(body, "…") && !strings.Contains(transcript, script) {
-			t.Fatalf("no command has printed %q:\n%s", script, transcript)
+		if names == nil {
+			t.Fatalf("no sentence names the machine of this block:\n%s", commands)
 		}
+		script, installs := strings.CutPrefix(adapt.Replace(commands), "apt install ./supvisors_*.deb\n")
+		script = "mkdir -p shop; cd shop; " + regexp.MustCompile(`sv[jc]_…`).ReplaceAllStringFunc(script, pasteToken)
 		for _, name := range names {
-			commands += strings.Count(script, "\n")
-			if strings.HasPrefix(script, "apt install ") {
-				machines[name].installPackage()
-				continue
+			m := machines[name]
+			if installs {
+				m.installPackage()
 			}
-			transcript += machines[name].sh("mkdir -p work; cd work; %s", script)
+			if kind == "shell" {
+				wait.UntilNoProblem(t, m.Timeout, commands, func() string { return m.compareOutput(script, shown) })
+			} else {
+				output = m.sh("%s", script)
+			}
+		}
+		if kind == "sh" && !matchesShown(output, shown) {
+			t.Fatalf("%sprinted\n%swant\n%s", commands, output, shown)
 		}
 	}
-	return commands
+}
+
+// matchesShown reports whether output is what a page shows. An ellipsis stands for any text.
+func matchesShown(output, shown string) bool {
+	return regexp.MustCompile("(?s)^" + strings.ReplaceAll(regexp.QuoteMeta(shown), "…", ".*") + "$").MatchString(output)
+}
+
+// playFirstApp plays docs/start/first-app.md. A self-signed certificate stands in for the public authority.
+func playFirstApp(t *testing.T, machines map[string]machine) {
+	t.Helper()
+	setup, deploy := splitPage(t, "start/first-app.md", "\n## Deploy\n")
+	playTutorial(t, setup, machines)
+	laptop := machines["laptop"]
+	laptop.sh(`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout shop.key -out shop.crt \
+			-subj /CN=shop.example.com -addext subjectAltName=DNS:shop.example.com
+		cat shop.key shop.crt | supervisorctl secret set shop SUPVISORS_CERTIFICATE`)
+	laptop.Env = append(laptop.Env, "CURL_CA_BUNDLE="+laptop.Path("shop.crt"))
+	playTutorial(t, deploy, machines)
+}
+
+// playThreeHosts plays docs/start/three-hosts.md after playFirstApp, up to the loss of a host.
+func playThreeHosts(t *testing.T, machines map[string]machine) {
+	t.Helper()
+	text, _ := splitPage(t, "start/three-hosts.md", "\n## Lose a host\n")
+	playTutorial(t, text, machines)
 }
 
 var tutorialHosts = []string{"host1", "host2", "host3"}
@@ -149,22 +186,58 @@ func newTutorialMachines(t *testing.T) map[string]machine {
 	return machines
 }
 
-// TestThreeHosts plays docs/start/three-hosts.md on three empty hosts and a laptop. It also deploys examples/app there,
-// without an edit, first with its domain and then with nginx.
+// TestThreeHosts follows the tutorials from an empty server to an app that survives the loss of that server.
 func TestThreeHosts(t *testing.T) {
+	t.Parallel()
+	needRoot(t, "unshare", "nsenter", "ip", "curl", "openssl", "/usr/bin/python3")
+	machines := newTutorialMachines(t)
+	laptop := machines["laptop"]
+	playFirstApp(t, machines)
+	playThreeHosts(t, machines)
+	if files := laptop.sh("ls -A shop"); files != "Procfile\npublic\nsupvisors.conf\n" {
+		t.Errorf("the tutorials leave extra files, which deploy uploads:\n%s", files)
+	}
+
+	// To the other machines, a host without a link looks like a host that was switched off.
+	machines["host1"].sh("ip link set eth0 down")
+	laptop.await("supervisorctl services shop | grep -c 'host[23]' | grep -x 3")
+	for _, name := range []string{"host2", "host3"} {
+		laptop.sh("curl -sS --fail --connect-to ::%s: https://shop.example.com", name)
+	}
+}
+
+// TestReadmeApp deploys the README's app file to the server of the first tutorial, and rolls it back.
+func TestReadmeApp(t *testing.T) {
+	t.Parallel()
+	needRoot(t, "unshare", "nsenter", "ip", "curl", "openssl", "/usr/bin/gunicorn")
+	_, text := splitPage(t, "../README.md", "\n## Deploy an app\n")
+	found := regexp.MustCompile("```ini\n([^`]+)```\n\n    (.+)#.*\n    (.+)").FindStringSubmatch(text)
+	if found == nil {
+		t.Fatal("the README lacks an app file with two commands after it")
+	}
+	appFile, deploy, rollback := found[1], found[2], found[3]
+	machines := newTutorialMachines(t)
+	laptop := machines["laptop"]
+	playFirstApp(t, machines)
+
+	laptop.Write("shop/supvisors.conf", appFile)
+	laptop.Write("shop/app.py", "def app(_, respond):\n    respond('200 OK', [])\n    return [b'gunicorn']\n")
+	laptop.sh("cd shop; %s --soak 1", deploy)
+	laptop.await("curl -sS https://shop.example.com | grep -x gunicorn")
+	laptop.sh("%s", rollback)
+	laptop.await("curl -sS https://shop.example.com | grep -x Hello")
+}
+
+// TestExampleOnThreeHosts deploys examples/app to the cluster of the tutorials, without an edit, first with its domain
+// and then with nginx.
+func TestExampleOnThreeHosts(t *testing.T) {
 	t.Parallel()
 	needRoot(t, "unshare", "nsenter", "ip", "curl", "/usr/bin/gunicorn", nginx)
 	machines := newTutorialMachines(t)
 	laptop := machines["laptop"]
-
-	setup, trial := splitPage(t, "start/three-hosts.md", "\n## Try it\n")
-	if commands := playTutorial(t, setup, machines); commands != 8 {
-		t.Errorf("the first deploy takes %d commands, and the page promises eight", commands)
-	}
-	playTutorial(t, trial, machines)
-	if files := laptop.sh("ls -A work"); files != "supvisors.conf\n" {
-		t.Errorf("the tutorial leaves extra files, which deploy uploads:\n%s", files)
-	}
+	create, _ := splitPage(t, "start/first-app.md", "\n## Deploy\n")
+	join, _ := splitPage(t, "start/three-hosts.md", "\n## Run three replicas\n")
+	playTutorial(t, create+join, machines)
 
 	for _, folder := range []string{"shop", "nginx"} {
 		if err := os.CopyFS(laptop.Path(folder), os.DirFS("../../examples/app/"+folder)); err != nil {
@@ -184,9 +257,4 @@ func TestThreeHosts(t *testing.T) {
 			t.Errorf("%s responds with %s to a client without a login", name, status)
 		}
 	}
-
-	// To the other machines, a host without a link looks like a host that was switched off.
-	machines["host1"].sh("ip link set eth0 down")
-	laptop.await("supervisorctl services hello | grep -c 'host[23]' | grep -x 3")
-	laptop.sh("curl -sS --fail http://host2/ && curl -sS --fail http://host3/")
 }

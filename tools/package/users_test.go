@@ -133,14 +133,18 @@ func goInstall(t *testing.T, clone, dir string) string {
 	return bin
 }
 
-// readPage returns the text of docs/start/install.md.
+// readPage returns the installation page, followed by the reference of the packages.
 func readPage(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/start/install.md")
-	if err != nil {
-		t.Fatal(err)
+	var text []byte
+	for _, name := range []string{"start/install.md", "reference/packages.md"} {
+		page, err := os.ReadFile("../../docs/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text = append(text, page...)
 	}
-	return string(page)
+	return string(text)
 }
 
 // sectionCommands returns the shell commands in one section of a page.

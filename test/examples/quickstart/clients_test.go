@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -52,9 +53,10 @@ func checkClients(t *testing.T, d *demo, url string) {
 	})
 }
 
-// checkPrintedClients runs the command that the demo prints for each kind of client.
+// checkPrintedClients runs the commands that the demo prints and the README shows for each kind of client.
 func checkPrintedClients(t *testing.T, d *demo) {
-	for _, client := range []struct{ name, needs, want string }{
+	readmeCommands := readClientCommands(t, d)
+	for i, client := range []struct{ name, needs, want string }{
 		{name: "supervisorctl", needs: "sh", want: `(?s)(.*RUNNING){6}`},
 		{name: "XML-RPC", needs: "python3", want: `'statename': 'RUNNING'`},
 		{name: "REST", needs: "curl", want: `"statename": "RUNNING"`},
@@ -62,11 +64,27 @@ func checkPrintedClients(t *testing.T, d *demo) {
 	} {
 		d.readUntil(t, client.name+`.*:$`)
 		command := d.readUntil(t, `^  (.+)`)[1]
-		t.Run("the printed command for "+client.name, func(t *testing.T) {
+		t.Run("the commands for "+client.name, func(t *testing.T) {
 			findOrSkip(t, client.needs)
 			awaitOutput(t, client.want, "env", "no_proxy=*", "sh", "-c", command)
+			awaitOutput(t, client.want, "env", "no_proxy=*", "sh", "-c", `cd "$0" && `+readmeCommands[i], d.root)
 		})
 	}
+}
+
+// readClientCommands returns the README's four commands for clients, with the port that node2 has in this test.
+func readClientCommands(t *testing.T, d *demo) []string {
+	t.Helper()
+	readme, err := os.ReadFile("../../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	block := regexp.MustCompile(`(?m)(^    .+\n){4}`).Find(readme)
+	if block == nil {
+		t.Fatal("the README lacks a block of four commands")
+	}
+	address := strings.TrimPrefix(d.urls[1], "http://")
+	return strings.Split(strings.ReplaceAll(string(block), "127.0.0.1:61002", address), "\n")
 }
 
 // awaitShop waits until url serves the page of the shop.
