@@ -196,7 +196,7 @@ func TestUsersChange(t *testing.T) {
 	d.Stop()
 }
 
-// TestTokenCost logs how long a login takes with a token or a hashed password, compared with a plaintext password.
+// TestTokenCost checks that a login with a token or a hashed password takes about as long as with a plaintext password.
 func TestTokenCost(t *testing.T) {
 	h := daemontest.NewHost(t)
 	h.Write("conf", clustered+"[user:bea]\nrole=admin\npassword=$2b$10$kQ9vTzLr3nW8yXc5Jd2Mhe9WigQYUhmwtEOdi4DYjfKjahadgckDW\n[user:ada]\nrole=admin\npassword=pw\n"+idle)
