@@ -5,9 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/ctl/scaffold"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -55,9 +59,27 @@ func importSecrets(ctx context.Context, c *control, in *invocation) error {
 	if result.boolean("deployed") {
 		c.printf("to apply the change to running programs, run: %s restart --rolling %s", program, app)
 	} else {
-		c.printf("no app of this name is deployed yet; to start it with its secrets, run: %s deploy", program)
+		c.printf("no app of this name is deployed yet; %s", console.Sanitize(adviseFirstDeploy(program, app, c.target.context)))
 	}
 	return nil
+}
+
+// adviseFirstDeploy says how to deploy an app to a context. A plain deploy is right only for the app of supvisors.conf.
+func adviseFirstDeploy(program, app, contextName string) string {
+	files := slices.DeleteFunc(findProjectFiles(), func(f projectFile) bool { return f.app != app })
+	inContext := slices.DeleteFunc(slices.Clone(files), func(f projectFile) bool { return f.context.Text != contextName })
+	if len(inContext) > 0 {
+		files = inContext
+	}
+	switch mainApp, _ := readAppContext(config.AppFile); {
+	case len(files) != 1 || mainApp == "":
+	case files[0].path == config.AppFile:
+		return fmt.Sprintf("to start it with its secrets, run: %s deploy", program)
+	case filepath.Base(files[0].path) != config.AppFile:
+		return fmt.Sprintf("if %s is its overlay, run: %s deploy -f %s -f %[1]s",
+			scaffold.QuoteWord(files[0].path), program, config.AppFile)
+	}
+	return fmt.Sprintf("to start it, give %s deploy the folder or the -f files that define [app:%s]", program, app)
 }
 
 // readSecretFile returns the text of a dotenv file in UTF-8. The path "-" is the standard input.

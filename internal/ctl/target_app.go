@@ -2,8 +2,6 @@ package ctl
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -82,7 +80,7 @@ func (in *invocation) namedApps() (apps []string) {
 	return apps
 }
 
-// findFolderContext returns the context that the app files and overlays in the current folder name for some apps, or
+// findFolderContext returns the context that the app files and overlays of the current project name for some apps, or
 // the zero Value. It returns an error if the context depends on the files with which the user deploys.
 func findFolderContext(apps []string, current string) (found ini.Value, err error) {
 	mainApp, mainContext := readAppContext(config.AppFile)
@@ -90,12 +88,11 @@ func findFolderContext(apps []string, current string) (found ini.Value, err erro
 		return found, nil
 	}
 	fileWithoutContext := ""
-	paths, _ := filepath.Glob("*.conf") // The pattern is valid.
-	for _, path := range paths {
-		switch app, context := readAppContext(path); {
-		case app == "" || !slices.Contains(apps, app):
+	for _, file := range findProjectFiles() {
+		switch context := file.context; {
+		case !slices.Contains(apps, file.app):
 		case context.Text == "":
-			fileWithoutContext = path
+			fileWithoutContext = file.path
 		case found.Text != "" && found.Text != context.Text:
 			return found, fmt.Errorf("%s names the context %s, but %s names %s: choose one with supervisorctl --context NAME",
 				found.Pos, found.Text, context.Pos, context.Text)
@@ -109,16 +106,4 @@ func findFolderContext(apps []string, current string) (found ini.Value, err erro
 			"set context in %[1]s, or use supervisorctl --context NAME", fileWithoutContext, mainContext.Pos, mainContext.Text)
 	}
 	return found, nil
-}
-
-// readAppContext returns empty values if the path is not a readable app file.
-func readAppContext(path string) (app string, context ini.Value) {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // Opening a named pipe would block.
-		return "", context
-	}
-	layer, _, err := readAppLayer(path)
-	if err != nil {
-		return "", context
-	}
-	return config.ReadAppContext(layer)
 }

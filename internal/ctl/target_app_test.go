@@ -22,11 +22,16 @@ func TestContextOfApp(t *testing.T) {
 		"lost.conf":      "[app:lost]\ncontext=gone\n",
 		"a.conf":         "[app:twice]\ncontext=prod\n",
 		"b.conf":         "[app:twice]\ncontext=test\n",
+
+		"deploy/eu/beta.conf": "[app:beta]\ncontext=test\n",
+		"vendor/shop.conf":    "[app:shop]\ncontext=test\n",
+		"a/b/c/d/deep.conf":   "[app:shop]\ncontext=test\n",
 	})
 	const missing = "lost.conf:2: there is no context gone"
 	for line, want := range map[string]string{
 		"secret list shop":                      "on_prod",
 		"secret list staging":                   "on_test",
+		"secret list beta":                      "on_test",
 		"secret list blog":                      "on_last",
 		"secret list demo":                      "--context",
 		"secret list twice":                     "--context",
@@ -59,4 +64,18 @@ func TestDeployArchiveWithContext(t *testing.T) {
 	enterFolder(t, map[string]string{"supvisors.conf": "[app:shop]\ncontext=gone\n", "web": "code"})
 	_, _, body := captureUpload(t, zipFolder(t), "-")
 	checkPacked(t, body, map[string]string{"supvisors.conf": "[app:shop]\n; context=gone\n", "web": "code"})
+}
+
+func TestOverlayInSubfolderIsAmbiguous(t *testing.T) {
+	enterFolder(t, map[string]string{
+		"chat/supvisors.conf":      "[app:chat]\ncontext=prod\n",
+		"chat/deploy/staging.conf": "[app:chat]\ncontext=staging\n",
+	})
+	if found, err := findFolderContext([]string{"chat"}, "staging"); found.Text != "" || err != nil {
+		t.Errorf("outside the project: got %q, %v, want no context", found.Text, err)
+	}
+	t.Chdir("chat")
+	if found, err := findFolderContext([]string{"chat"}, "staging"); err == nil {
+		t.Errorf("got the context %q, want an error", found.Text)
+	}
 }
