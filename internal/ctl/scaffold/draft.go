@@ -114,7 +114,8 @@ func (d *draft) completePrograms() {
 			d.assume("The program %s starts with: %s", p.name, p.command)
 		}
 	}
-	switch hasWeb := indexOf(d.programs, webProgram) >= 0; {
+	hasWeb := indexOf(d.programs, webProgram) >= 0
+	switch {
 	case hasWeb && len(d.domains) > 0:
 		d.assume("The program web serves HTTP on 127.0.0.1, at the port in $PORT.")
 	case hasWeb:
@@ -122,6 +123,10 @@ func (d *draft) completePrograms() {
 	case len(d.domains) > 0:
 		d.addTask("Add domain=%s to the program that serves HTTP. --domain had no effect, "+
 			"because the Procfile has no process named web.", d.formatDomains())
+	}
+	if hasWeb {
+		d.assume("A deploy checks only that the port of web is open. To catch a site that answers 400 or 500, " +
+			"set ready_check=http://127.0.0.1:%%(port)d/")
 	}
 }
 

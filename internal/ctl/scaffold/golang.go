@@ -17,6 +17,9 @@ func configureGo(d *draft) {
 	if p.mentions(`mattn/go-sqlite3`, "go.mod") { // Without cgo, this driver compiles but cannot open a database.
 		build = "CGO_ENABLED=1 GOOS=linux go build"
 	}
+	if p.mentions(`gin-gonic/gin\s`, "go.mod") {
+		d.environment = append(d.environment, `GIN_MODE="release"`)
+	}
 	source, name := findMainPackage(p)
 	binary := findGoBinary(p, name)
 	if d.hasProcfilePrograms() {

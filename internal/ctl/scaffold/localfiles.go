@@ -64,7 +64,8 @@ func (d *draft) shareData(databases []string) {
 	if len(databases) > 0 {
 		d.assume("The hosts start with empty databases. Local database files are not uploaded.")
 	}
-	d.addTask("In a cluster, add nodes=HOST to [app:%s], because each host has its own copy of the data.", d.report.App)
+	d.addTask("In a cluster, add nodes=HOST to [app:%s], because each host has its own copy of the data. "+
+		"The DNS records of the app's domain must then point at that host.", d.report.App)
 }
 
 // isDataFolder reports whether a folder is meant for data, and has no code. Later deploys do not update a shared folder.

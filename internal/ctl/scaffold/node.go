@@ -69,7 +69,6 @@ func configureNode(d *draft) {
 	manifest := readNodePackage(p)
 	manager, _ := chooseNodeManager(p)
 	main, _ := manifest.Main.(string)
-	d.environment = append(d.environment, `NODE_ENV="production"`)
 	d.startScript = cmp.Or(manifest.Scripts.Production, manifest.Scripts.Start)
 	switch file := p.find("server.js", path.Clean(main), "app.js", "index.js"); {
 	case manifest.Scripts.Production != "":

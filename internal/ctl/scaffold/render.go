@@ -46,7 +46,7 @@ func (d *draft) render() []byte {
 	f.addOption("prepare", escapeCommand(strings.Join(d.prepare, " && ")), "Each host runs this before a version starts.")
 	f.addOption("prepare_once", escapeCommand(d.prepareOnce), "One host runs this in each deploy.")
 	f.addOption("shared", escapePercent(strings.Join(d.shared, ",")),
-		"These paths outlive deploys. Each host has its own copy, so in a cluster add nodes=HOST.")
+		"These paths outlive deploys. Each host has its own copy, so in a cluster add nodes=HOST, and point DNS at it.")
 	for _, p := range d.programs {
 		f.addLine("\n[program:%s]", p.name)
 		f.addOption("command", escapeCommand(p.command), "")

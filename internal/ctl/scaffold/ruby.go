@@ -26,7 +26,6 @@ func configureRuby(d *draft) {
 	d.requireTools("ruby")
 	d.requireExecutableOf(server)
 	d.proposeProgram(webProgram, server)
-	d.environment = append(d.environment, `RACK_ENV="production"`)
 	buildAssets(d)
 	if p.has("bin/rails") || usesGem(p, "rails|railties") {
 		configureRails(d)

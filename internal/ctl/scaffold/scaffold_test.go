@@ -166,6 +166,23 @@ var projects = map[string]struct {
 		uploaded: files{"go.mod": "module feed\nrequire github.com/mattn/go-sqlite3 v1.14.7"},
 		says:     "CGO_ENABLED=1",
 	},
+	"Sinatra without config.ru": {
+		uploaded: files{"Gemfile": "gem 'sinatra'", "Procfile": "web: bundle exec ruby app.rb"},
+		has:      []string{`APP_ENV="production"`, `RACK_ENV="production"`},
+		lacks:    []string{"NODE_ENV"},
+		says:     "400 or 500, set ready_check=http://127.0.0.1:%(port)d/",
+	},
+	"Ruby and Node without manifests": {
+		uploaded: files{"Procfile": "web: ruby app.rb\nrender: node render.js"},
+		has:      []string{`APP_ENV="production"`, `NODE_ENV="production"`},
+	},
+	"Gin with a database": {
+		uploaded: files{"go.mod": "module feed\nrequire github.com/gin-gonic/gin v1.10.0"},
+		local:    files{"feed.db": ""},
+		has:      []string{`GIN_MODE="release"`},
+		says:     "DNS",
+		shared:   []string{"feed.db"},
+	},
 	"Rails": {
 		uploaded: files{
 			"config.ru": "", "Gemfile": "gem 'rails'\ngem 'puma'\ngem 'propshaft'\n# gem 'sidekiq'", "app/assets/a": "",

@@ -1,6 +1,9 @@
 package scaffold
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // stack describes a language or a framework.
 type stack struct {
@@ -11,6 +14,8 @@ type stack struct {
 	manifests []string
 	// commands is a regular expression for the words of a Procfile that need those dependencies.
 	commands string
+	// modeVariables lists the variables that must be "production", because the stack defaults to development mode.
+	modeVariables []string
 	// install adds the steps that install the dependencies. It is nil if there are no manifests.
 	install func(*draft)
 	// configure adds the programs, the further steps and the data of an app.
@@ -28,12 +33,13 @@ var stacks = []stack{
 		configure: configureDjango,
 	},
 	{
-		name:      "Ruby",
-		markers:   []string{"config.ru"},
-		manifests: []string{"Gemfile"},
-		commands:  "ruby|bundle|rails|rake",
-		install:   installGems,
-		configure: configureRuby,
+		name:          "Ruby",
+		markers:       []string{"config.ru"},
+		manifests:     []string{"Gemfile"},
+		commands:      "ruby|bundle|rails|rake|rackup|puma|unicorn|sidekiq",
+		modeVariables: []string{"APP_ENV", "RACK_ENV"},
+		install:       installGems,
+		configure:     configureRuby,
 	},
 	{
 		name:      "PHP",
@@ -45,26 +51,40 @@ var stacks = []stack{
 	},
 	{name: "Go", markers: []string{"go.mod"}, configure: configureGo},
 	{
-		name:      "Node",
-		markers:   []string{"package.json"},
-		manifests: []string{"package.json"},
-		commands:  nodeCommands,
-		install:   installNodePackages,
-		configure: configureNode,
+		name:          "Node",
+		markers:       []string{"package.json"},
+		manifests:     []string{"package.json"},
+		commands:      nodeCommands,
+		modeVariables: []string{"NODE_ENV"},
+		install:       installNodePackages,
+		configure:     configureNode,
 	},
 }
 
 // addStacks configures the first stack that matches. It also installs the dependencies of other stacks that the
-// Procfile uses, or of all stacks if none matches.
+// Procfile uses, or of all stacks if none matches, and selects the production mode of each.
 func (d *draft) addStacks() {
 	chosen := slices.IndexFunc(stacks, func(s stack) bool { return d.project.has(s.markers...) })
+	var modeVariables []string
 	for i, s := range stacks {
-		if d.project.has(s.manifests...) && (chosen < 0 || i == chosen || d.procfileMentions(s.commands)) {
+		hasManifest := d.project.has(s.manifests...)
+		isUsed := i == chosen || chosen < 0 && hasManifest || s.commands != "" && d.procfileMentions(s.commands)
+		if !isUsed {
+			continue
+		}
+		modeVariables = append(modeVariables, s.modeVariables...)
+		if hasManifest {
 			s.install(d)
 		}
 	}
 	if chosen >= 0 {
 		d.report.Sources = append(d.report.Sources, stacks[chosen].name)
 		stacks[chosen].configure(d)
+	}
+	for _, name := range modeVariables {
+		// Symfony has its own value for APP_ENV.
+		if !slices.ContainsFunc(d.environment, func(entry string) bool { return strings.HasPrefix(entry, name+"=") }) {
+			d.environment = append(d.environment, name+`="production"`)
+		}
 	}
 }
