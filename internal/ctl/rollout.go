@@ -182,8 +182,15 @@ func (c *control) reportOpsFault(in *invocation, err error) error {
 
 // printRolloutState prints a line about a roll-out that is still running or has not succeeded.
 func (c *control) printRolloutState(r record) {
-	if state := r.text("state"); state != "" && state != "done" {
-		c.printLines("roll-out " + r.text("number") + " of " + r.text("name") + ": " + state + ": " + r.text("text"))
+	state := r.text("state")
+	if state == "" || state == "done" {
+		return
+	}
+	text := "roll-out " + r.text("number") + " of " + r.text("name") + ": " + state + ": " + r.text("text")
+	if page, isTerminal := c.terminalPage(); isTerminal {
+		page.Paragraphs(text)
+	} else {
+		c.printLines(text)
 	}
 }
 

@@ -25,7 +25,7 @@ func (c *control) terminalPage() (page view.Page, ok bool) {
 	if !isFile || c.printsJSON || !console.IsTerminal(file) {
 		return view.Page{}, false
 	}
-	page = view.Page{Out: file, Width: 80, Now: time.Now()}
+	page = view.Page{Out: file, Width: 80, Now: time.Now(), Source: c.target.context}
 	if columns, _, err := term.GetSize(file.Fd()); err == nil && columns > 0 {
 		page.Width = columns
 	}

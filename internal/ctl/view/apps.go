@@ -50,7 +50,12 @@ type Replica struct {
 // Apps writes a summary of each app, with a line for each problem and the next command.
 func (p Page) Apps(apps []App) {
 	if len(apps) == 0 {
-		p.Text("", "No apps are deployed yet. To deploy one, run in the folder of its code:")
+		place := ""
+		if p.Source != "" {
+			place = " in the context " + p.Source
+		}
+		p.Text("", "No apps are deployed yet"+place+".")
+		p.Text("", "To deploy one, run in the folder of its code:")
 		p.Text(gap, client+"init")
 		p.command(" ", client+"deploy")
 		p.Text("", "The command status lists the programs that have no replicas.")
@@ -93,7 +98,7 @@ func (p Page) appSummary(app App) {
 			p.Text(gap, line)
 		}
 		if program.Traffic.Summary != "" {
-			p.Text(gap+gap, program.Traffic.Summary)
+			p.clauses(gap+gap, program.Traffic.Summary)
 		}
 	}
 	if len(app.Unknown) > 0 {

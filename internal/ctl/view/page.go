@@ -27,10 +27,25 @@ type Page struct {
 	Now time.Time
 	// Context is the saved login that suggested commands must name to reach the same cluster, or "".
 	Context string
+	// Source is the saved login from which the data comes, even if it is the current one, or "".
+	Source string
 }
 
 // Text writes a paragraph after a prefix. Further lines are indented deeper than the first.
 func (p Page) Text(prefix, text string) { p.wrap(prefix, prefix+gap, text) }
+
+// clauses writes a paragraph like Text, but prefers to break it after a comma, so that a number keeps its unit.
+func (p Page) clauses(prefix, text string) {
+	line, indent := "", prefix
+	for clause := range strings.SplitAfterSeq(text, ", ") {
+		if line != "" && width(indent+line+strings.TrimSpace(clause)) > p.Width {
+			p.Text(indent, strings.TrimSpace(line))
+			line, indent = "", prefix+gap
+		}
+		line += clause
+	}
+	p.Text(indent, line)
+}
 
 // wrap writes a text with the prefix first on its first line, and rest on the others. Unlike ansi.Wrap, it does not
 // break at hyphens, so that names and flags can be copied. It splits only a word that is longer than a line.

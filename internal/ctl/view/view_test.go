@@ -48,6 +48,17 @@ func TestLayouts(t *testing.T) {
 		Name: "web", Text: "web is STOPPED\n\n10:22:00 ops stopped web",
 		Causes: []Record{{Kind: "refused", Text: "refused"}, {Time: "2026-12-18T10:22:00Z", Text: "ops stopped web"}},
 	}
+	moved := Explanation{Summary: []string{"py:web is RUNNING"}, Causes: []Record{
+		{Kind: "config", Node: "n2", Text: "group py was removed"}, {Text: "version 2 of py is in use"},
+	}}
+	busy := App{Name: "py", State: "ok", Programs: []Program{{Name: "web", Traffic: ops.Traffic{
+		Summary: "4010 requests in the last 59 s, 1 failed (0.2%), median 2 ms, 95% within 17 ms",
+	}}}}
+	releases := []Release{
+		{Name: "shop", Number: 2, User: "root", Deployed: now.Unix(), Commit: troubledShop().Commit,
+			Usage: "in use on frankfurt1, frankfurt2, frankfurt3, frankfurt4"},
+		{Name: "shop", Number: 1, File: "shop.zip", Checksum: "c96b75c7", Deployed: now.Unix() - 60},
+	}
 	for _, c := range []struct {
 		write func(Page)
 		want  string
@@ -76,6 +87,36 @@ error (disk): on n2, /var is full
 web is STOPPED
 Last change (10 min ago): ops stopped web
 Next: supervisorctl history web
+`},
+		{write: func(p Page) { p.Why("py", moved, &App{Name: "py", State: "ok"}) }, want: `
+py: ok
+Last change: version 2 of py is in use
+Next: supervisorctl history py
+`},
+		{write: func(p Page) { p.Why("py:web", moved, nil) }, want: `
+py:web is RUNNING
+Last change: on n2, group py was removed
+Next: supervisorctl history py:web
+`},
+		{write: func(p Page) { p.Apps([]App{busy}) }, want: `
+py: ok
+  web  0/0
+    4010 requests in the last 59 s, 1 failed (0.2%), median 2 ms,
+      95% within 17 ms
+`},
+		{write: func(p Page) { p.Source = "staging"; p.Apps(nil) }, want: `
+No apps are deployed yet in the context staging.
+To deploy one, run in the folder of its code:
+  supervisorctl init
+  supervisorctl deploy
+The command status lists the programs that have no replicas.
+`},
+		{write: func(p Page) { p.Releases(releases) }, want: `
+NAME  VERSION  DEPLOYED  BY    DETAILS
+shop  2        10:32     root  a1b2c3d "Add currency"
+                               in use on frankfurt1, frankfurt2, frankfurt3,
+                               frankfurt4
+shop  1        10:31     -     shop.zip c96b75c7
 `},
 	} {
 		if got := "\n" + render(80, c.write); got != c.want {

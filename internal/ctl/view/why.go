@@ -23,7 +23,13 @@ type Explanation struct {
 type Record struct {
 	Time string `xmlrpc:"time"`
 	Kind string `xmlrpc:"kind"`
+	Node string `xmlrpc:"node"`
 	Text string `xmlrpc:"text"`
+}
+
+// isRemoval reports whether the record says that one node has dropped a group or a process.
+func (r Record) isRemoval() bool {
+	return r.Kind == "config" && strings.Contains(r.Text, " was removed")
 }
 
 // Why writes the state of a subject, the cause, the last change and the next command. name is the subject as the
@@ -34,10 +40,10 @@ func (p Page) Why(name string, e Explanation, app *App) {
 	case app != nil:
 		p.appSummary(*app)
 	case e.Summary != nil:
-		p.paragraphs(strings.Join(e.Summary, "\n"))
+		p.Paragraphs(strings.Join(e.Summary, "\n"))
 	default: // The text has the problems already, and the records after an empty line.
 		summary, _, _ := strings.Cut(e.Text, "\n\n")
-		p.paragraphs(summary)
+		p.Paragraphs(summary)
 		problems = nil
 	}
 	for _, problem := range problems {
@@ -47,7 +53,7 @@ func (p Page) Why(name string, e Explanation, app *App) {
 	if len(problems) > 0 {
 		p.line("")
 	}
-	p.lastChange(e)
+	p.lastChange(e, app != nil)
 	for _, problem := range e.Problems {
 		if c := problem.Command; c != "" && c != whyCommand(name) && c != whyCommand(e.Name) {
 			p.command(nextLabel(problem), c)
@@ -62,9 +68,12 @@ func (p Page) Why(name string, e Explanation, app *App) {
 // whyCommand returns the command with which the daemon refers a problem to an explanation; see doctor.WhyCommand.
 func whyCommand(name string) string { return client + "why " + name }
 
-// lastChange writes the newest record of a change, unless a problem has named its own suspect.
-func (p Page) lastChange(e Explanation) {
-	i := slices.IndexFunc(e.Causes, func(r Record) bool { return r.Kind != "problem" && r.Kind != "refused" })
+// lastChange writes the newest record of a change, unless a problem has named its own suspect. For an app that is
+// still deployed, a removal only means that it has left a node, so the change is an earlier record.
+func (p Page) lastChange(e Explanation, isDeployed bool) {
+	i := slices.IndexFunc(e.Causes, func(r Record) bool {
+		return r.Kind != "problem" && r.Kind != "refused" && (!isDeployed || !r.isRemoval())
+	})
 	if i < 0 || slices.ContainsFunc(e.Problems, func(problem ops.Problem) bool { return problem.Change != nil }) {
 		return
 	}
@@ -72,10 +81,15 @@ func (p Page) lastChange(e Explanation) {
 	if at, err := time.Parse(time.RFC3339Nano, e.Causes[i].Time); err == nil {
 		label += " (" + p.age(at.Unix()) + ")"
 	}
-	p.paragraphs(label + ": " + e.Causes[i].Text)
+	text := e.Causes[i].Text
+	if r := e.Causes[i]; r.isRemoval() && r.Node != "" {
+		text = "on " + r.Node + ", " + text
+	}
+	p.Paragraphs(label + ": " + text)
 }
 
-func (p Page) paragraphs(text string) {
+// Paragraphs writes each line of a text as a paragraph.
+func (p Page) Paragraphs(text string) {
 	for line := range strings.SplitSeq(text, "\n") {
 		p.Text("", line)
 	}
