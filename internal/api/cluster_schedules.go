@@ -101,7 +101,7 @@ func (s *supvisors) endSchedules(ctx context.Context, list []nodeSchedule, wait 
 		case stopErr == nil:
 			hasEnded = true
 		case !errors.Is(stopErr, process.ErrNotRunning) && rpc.AsFault(stopErr).Code != rpc.NotRunning:
-			stopErr = fmt.Errorf("end the schedule of %s on %s: %w", schedule.job, schedule.node.Nick, stopErr)
+			stopErr = fmt.Errorf("cannot end the schedule of %s on %s: %w", schedule.job, schedule.node.Nick, stopErr)
 			err = errors.Join(err, stopErr)
 		}
 	}

@@ -122,11 +122,14 @@ func (s *controlService) parseRequest(a rpc.Args) (r ops.Request, err error) {
 	}
 	switch {
 	case len(r.Names) == 0:
-		return r, rpc.NewFault(rpc.IncorrectParameters, "the option names is required, such as shop:web")
+		return r, rpc.NewFault(rpc.IncorrectParameters, "the option names is required: give a list of processes, "+
+			"such as shop:web")
 	case max(len(r.Names), len(r.Typed)) > maxControlNames:
-		return r, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("more than %d names; use a pattern", maxControlNames))
+		return r, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("the request has more than %d "+
+			"names; use a pattern", maxControlNames))
 	case r.ID != "" && len(r.ID) < minOperationID:
-		return r, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("id needs at least %d random characters", minOperationID))
+		return r, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("the operation's id needs at least %d "+
+			"random characters", minOperationID))
 	case len(r.Nodes) == 0:
 		return r, nil
 	}

@@ -105,7 +105,8 @@ func (o *operations) findCrashReport(ctx context.Context, name string, n int) (c
 	case n < 1:
 		return crash.Report{}, rpc.NewFault(rpc.IncorrectParameters, "n must be at least 1")
 	case n > len(found):
-		return crash.Report{}, rpc.NewFault(rpc.NoFile, fmt.Sprintf("%s has %d crash reports", name, len(found)))
+		return crash.Report{}, rpc.NewFault(rpc.NoFile, fmt.Sprintf("the requested crash report does not exist: %s "+
+			"has %d crash reports", name, len(found)))
 	}
 	found = found[n-1 : n]
 	o.addCrashContext(ctx, found)

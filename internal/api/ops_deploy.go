@@ -62,7 +62,7 @@ func deployMethods(r Rollouts) []rpc.Method {
 				}
 				version := optionValue[int](a[1:], number.Name)
 				if version < 0 {
-					return nil, rpc.NewFault(rpc.IncorrectParameters, "number cannot be negative")
+					return nil, rpc.NewFault(rpc.IncorrectParameters, "the version number cannot be negative")
 				}
 				o.IsForced = optionValue[bool](a[1:], force.Name)
 				return r.RollBack(ctx, a.String(0), version, o)

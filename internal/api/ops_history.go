@@ -180,7 +180,8 @@ func (o *operations) queryHistory(ctx context.Context, a rpc.Args) ([]history.Re
 		},
 	}
 	if q.Limit < 0 {
-		return nil, rpc.NewFault(rpc.IncorrectParameters, "n must not be negative")
+		return nil, rpc.NewFault(rpc.IncorrectParameters, "n must not be negative: it is the number of history "+
+			"records to return")
 	}
 	if q.Limit == 0 && q.After == 0 && since.IsZero() && until.IsZero() {
 		q.Limit = defaultRecords

@@ -74,7 +74,7 @@ func (o *operations) prepareLogin(insecure bool) (login.Login, error) {
 	case server.CertFile != "":
 		pair, err := tls.LoadX509KeyPair(server.CertFile, server.KeyFile)
 		if err != nil {
-			return l, fmt.Errorf("read certfile of [%s]: %w", server.Section, err)
+			return l, fmt.Errorf("cannot read certfile or keyfile of [%s]: %w", server.Section, err)
 		}
 		l.Trust.Certificate = login.Fingerprint(pair.Certificate[0])
 	default:

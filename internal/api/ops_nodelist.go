@@ -50,7 +50,7 @@ func (o *operations) listNodes(ctx context.Context) []ops.Node {
 	view := o.view()
 	replicas := countReplicasByNick(replicaView(o.scheduler), caller.From(ctx))
 	targets, _ := o.resolveTargets([]any{"all"}) // The name "all" is always valid.
-	// The capacity keeps the elements in place while the surveys fill them.
+	// The slice is preallocated, so that append does not move elements that goroutines are writing to.
 	nodes := make([]ops.Node, 0, len(targets))
 	var surveys sync.WaitGroup
 	for _, t := range targets {

@@ -92,7 +92,8 @@ func ownerMethods(owners Owners) []rpc.Method {
 			Result: rpc.Result{Kind: rpc.Array, Doc: "the nicks of the voters", Type: []string(nil)},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				if owners == nil {
-					return nil, rpc.NewFault(rpc.NotApplicable, "only a cluster has voters")
+					return nil, rpc.NewFault(rpc.NotApplicable, "only a cluster has voters, and this daemon is "+
+						"not in a cluster")
 				}
 				return owners.ConfirmVoters()
 			},

@@ -164,7 +164,8 @@ func permittedReplicaNames(view *cluster.View, client caller.Caller, a rpc.Args)
 		}
 	}
 	if names == nil {
-		return nil, rpc.NewFault(rpc.IncorrectParameters, "the option names is required, such as shop:web")
+		return nil, rpc.NewFault(rpc.IncorrectParameters, "the option names is required: give a list of replicas "+
+			"or programs, such as shop:web")
 	}
 	return names, nil
 }

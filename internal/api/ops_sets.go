@@ -157,7 +157,8 @@ func parseSetRequest(a rpc.Args) (q SetRequest, err error) {
 			text, plain := file.Value.(string)
 			q.Files[file.Name] = append(data, text...)
 			if !binary && !plain || q.RollbackTo >= 0 {
-				return q, rpc.NewFault(rpc.IncorrectParameters, "give either back, or files that are strings or base64")
+				return q, rpc.NewFault(rpc.IncorrectParameters, "give either the option back (to roll back) or "+
+					"files, not both; the content of each file must be a string or base64")
 			}
 		}
 		err = config.CheckSet(q.Files)

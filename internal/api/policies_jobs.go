@@ -71,7 +71,7 @@ func (o *operations) refuseClusterJobs(c call, p policy) context.Context {
 		if err := o.authorizeOnNodes(c.ctx, c.actionsOn(c.nodesSharing(name))); err != nil {
 			// Supervisor's client accepts only Supervisor's own codes in the results for a group.
 			refusals[name] = rpc.NewFault(rpc.Failed,
-				"the schedule of "+name.String()+" belongs to the whole cluster: "+rpc.AsFault(err).Text)
+				"the schedule of "+name.String()+" requires access to all of its nodes: "+rpc.AsFault(err).Text)
 		}
 	}
 	return supervisor.WithRefusals(c.ctx, refusals)

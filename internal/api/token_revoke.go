@@ -127,8 +127,8 @@ func (d descendants) report(unconfirmed []string) ops.Revocation {
 	warn("these tokens were created through the revoked token, and stay valid until you run token revoke", d.tokens)
 	warn("these nodes have joined through the revoked token, and stay members until you run revoke NODE", d.nodes)
 	warn("these join tokens have no known creator, and stay valid until you run token revoke", d.uncertain)
-	warn("the node that issued these join tokens is absent or runs an earlier release, and refuses them only once it "+
-		"is upgraded and reaches another node", joinTokenNames(unconfirmed))
+	warn("the node that issued these join tokens is absent or runs an earlier release; that node accepts the "+
+		"tokens until it runs the current release and reaches another node", joinTokenNames(unconfirmed))
 	return report
 }
 

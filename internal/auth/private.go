@@ -17,6 +17,6 @@ func RequirePrivateConnection(ctx context.Context) error {
 	if address == caller.Unix || ip.IsLoopback() || ctx.Value(tlsKey{}) != nil {
 		return nil
 	}
-	return forbiddenFault("a secret needs TLS, loopback or the Unix socket. " +
+	return forbiddenFault("a secret must be sent over TLS, loopback or the Unix socket. " +
 		"This value has crossed the network unencrypted, so replace it")
 }

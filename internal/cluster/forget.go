@@ -23,7 +23,7 @@ func (c *Core) requestForget(identifier string) error {
 	case len(nodes) == 0:
 		return fault(BadName, "identifier=%s is unknown to Supvisors", identifier)
 	case len(nodes) > 1:
-		return fault(BadParameters, "%s names several instances", identifier)
+		return fault(BadParameters, "%s names several instances: give the identifier of one instance", identifier)
 	case !nodes[0].isDiscovered:
 		return fault(NotApplicable, "%s is in supvisors_list", identifier)
 	case nodes[0].isRevoked:

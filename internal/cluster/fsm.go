@@ -29,7 +29,8 @@ func (c *Core) runStateMachine() {
 		}
 		to, ok := nextTransition(c.state(), want)
 		if !ok {
-			c.log(Critical, "no transition from state %s to %s", c.state(), want)
+			c.log(Critical, "internal error: the cluster's state machine has no transition "+
+				"from state %s to %s", c.state(), want)
 			return
 		}
 		c.enterState(to)

@@ -138,7 +138,7 @@ func (c *Core) handlePeerDelta(ev PeerDelta) {
 		return
 	}
 	if ev.Seq != n.seq+1 {
-		c.log(Warn, "instance %s: state update %d is missing", n, n.seq+1)
+		c.log(Warn, "instance %s: state update %d is missing; requesting its state again", n, n.seq+1)
 		n.localTick = c.self.tick // The peer is still sending, so it must not time out.
 		c.emit(Resync{Identifier: ev.Identifier})
 		return

@@ -37,7 +37,7 @@ func (c *Core) dropApplication(app *application) {
 
 // forgetNode removes all references to a discovered node that is permanently gone.
 func (c *Core) forgetNode(n *node) {
-	c.log(Info, "instance %s is forgotten", n)
+	c.log(Info, "instance %s is forgotten: it was removed from the member list", n)
 	c.recordFact(Fact{Kind: NodeForgotten, Node: n.id})
 	for _, app := range slices.Clone(c.apps) {
 		for _, p := range slices.Clone(app.procs) {

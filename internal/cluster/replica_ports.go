@@ -155,7 +155,7 @@ func (s *replicaScheduler) checkPorts(l *layout, counts map[*program]int) error 
 	}
 	own := portsAfter(l)
 	if own.end > maxPort+1 {
-		return fault(BadParameters, "%s would need the %s: lower its port or the count", l.name, own)
+		return fault(BadParameters, "%s would need the %s: lower its port option or its replica count", l.name, own)
 	}
 	for _, p := range s.programs {
 		if p == l.program || p.layout == nil || !own.overlaps(portsAfter(p.layout)) {

@@ -329,7 +329,8 @@ func (p *changePlanner) checkPorts(drafts []*changeDraft) (errs []error) {
 		own := uses[d.Program]
 		isChecked[d.Program] = true
 		if own.ports.end > maxPort+1 {
-			errs = append(errs, fmt.Errorf("%s would need the %s: lower its port or the count", d.Program, own.ports))
+			errs = append(errs, fmt.Errorf("%s would need the %s: lower its port option or "+
+				"its replica count", d.Program, own.ports))
 		}
 		freed := before[d.Program]
 		if first := freed.ports.first; first != 0 && d.shrinksWithDomain() && len(d.Excluded) == 0 {

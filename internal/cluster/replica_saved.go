@@ -71,7 +71,7 @@ func (s *replicaScheduler) restore(saved *savedReplicas) {
 	}
 	records, err := settings.DecodeSecrets(saved.Settings, settings.Plaintext{})
 	if err != nil {
-		s.core.log(Error, "a secret was lost in the upgrade: %s", err)
+		s.core.log(Error, "a secret was lost in the upgrade: %s; set it again with supervisorctl secret set", err)
 	}
 	s.settings.current = settings.NewSet(records)
 	s.settings.cfg.Clock.Observe(s.settings.current.Clock())

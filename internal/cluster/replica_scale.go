@@ -105,7 +105,8 @@ func (s *replicaScheduler) advanceScale(outcomes []ScaleOutcome) requestState {
 			continue
 		}
 		if l == nil || l.options.Count != o.Count {
-			state.err = fault(Failed, "another change has replaced the count of %s", o.Program)
+			state.err = fault(Failed, "another change has replaced the count of %s while this command waited: "+
+				"check the replica count with supervisorctl apps", o.Program)
 			continue
 		}
 		o.Running = l.view.Running

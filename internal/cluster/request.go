@@ -70,7 +70,8 @@ func (c *Core) abortRequests() {
 		_, err := p.result()
 		// The job did not finish, so an apparent success may only reflect the state from before the request.
 		if err == nil {
-			err = fault(AbnormalTermination, "interrupted by the state %s", c.state())
+			err = fault(AbnormalTermination, "the request was interrupted because the cluster "+
+				"entered the state %s", c.state())
 		}
 		c.emit(Reply{ID: p.id, Err: err})
 	}

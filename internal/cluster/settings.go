@@ -163,7 +163,8 @@ func (s *settingsStore) checkWritable() error {
 	master := s.masterNode()
 	switch {
 	case s.refusesSettings():
-		return fault(Failed, "%s cannot share the change, because %s", s.self.id.Nick, distrustReason)
+		return fault(Failed, "%s cannot share the change with the other "+
+			"nodes, because %s", s.self.id.Nick, distrustReason)
 	case master != nil && !master.settings.isSupported:
 		return fault(NotApplicable, "%s", oldMasterReason(master))
 	case s.state().isClosing():

@@ -248,7 +248,8 @@ func (c *Core) endWait(j *job, cmd *command, missing string) {
 	case isStopped:
 		c.applyStartingFailure(j, p)
 	default:
-		c.log(Warn, "application %s: start aborted, %s is required; it continues when that is ready", j.app.name, p.ns)
+		c.log(Warn, "application %s: start aborted, %s is required and is not ready; the start continues when that "+
+			"process is ready", j.app.name, p.ns)
 		c.deferRest(j)
 	}
 }
@@ -260,10 +261,10 @@ func (c *Core) applyStartingFailure(j *job, p *proc) {
 	}
 	switch p.rules.StartingFailure {
 	case rules.StartingFailureAbort:
-		c.log(Warn, "application %s: start aborted, %s is required", j.app.name, p.ns)
+		c.log(Warn, "application %s: start aborted, %s is required and did not start", j.app.name, p.ns)
 		j.planned = map[int][]*command{}
 	case rules.StartingFailureStop:
-		c.log(Warn, "application %s: stop requested, %s is required", j.app.name, p.ns)
+		c.log(Warn, "application %s: stop requested, %s is required and did not start", j.app.name, p.ns)
 		j.planned = map[int][]*command{}
 		j.stopAfter = true
 	}

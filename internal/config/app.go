@@ -132,7 +132,8 @@ func parseShared(text string) (paths []string, err error) {
 		case !filepath.IsLocal(item) || name == ".":
 			return nil, fmt.Errorf("%s is not inside the version's folder: use a relative path such as log/", ini.Repr(item))
 		case name == AppFile:
-			return nil, fmt.Errorf("%s belongs to each version and cannot be shared: remove it", AppFile)
+			return nil, fmt.Errorf("%s belongs to each version and cannot be shared: remove it from "+
+				"the shared paths", AppFile)
 		}
 		for _, other := range paths {
 			if pathsOverlap(name, path.Clean(other)) {

@@ -47,7 +47,7 @@ func (a AppAccount) Exists() (bool, error) {
 	case isUnknown || errors.Is(err, fs.ErrNotExist):
 		return false, nil
 	case err != nil:
-		return false, fmt.Errorf("look up the account %s: %w", a.Name, err)
+		return false, fmt.Errorf("cannot look up the account %s: %w", a.Name, err)
 	case found.Name != a.Comment || found.Uid == "0":
 		return false, fmt.Errorf("the account %s exists, but was not created for this app: "+
 			"rename the app or that account, or set user", a.Name)

@@ -21,7 +21,8 @@ type AppLayer struct {
 // MergedApp is the app file that a client sends to the daemon.
 type MergedApp struct {
 	AppHeader
-	// Text has the option context only as a comment, because older daemons refuse an unknown option from an operator.
+	// Text is the merged file. The option "context" is commented out, because older daemons refuse an unknown
+	// option from an operator.
 	Text []byte
 	// Context is the option context, or the zero Value.
 	Context ini.Value
@@ -130,13 +131,13 @@ func ReadAppContext(layer AppLayer) (app string, context ini.Value) {
 	return app, context
 }
 
-// layerSection is one header with its options. Unlike an ini.Document, it keeps what a file repeats, so that the
-// checks of the merged file still find that.
+// layerSection is one header with its options. Unlike an ini.Document, it keeps duplicates, so that the
+// validation of the merged file can still report them.
 type layerSection struct {
 	name    string
 	pos     ini.Position
 	options []*layerOption
-	// isInherited is true if only layers with another name of the app have the section.
+	// isInherited is true if the section appears only in layers before the layer that renamed the app.
 	isInherited bool
 }
 
@@ -146,7 +147,7 @@ type layerOption struct {
 	// lines holds the option as it is written, without indentation. The comments stay, because the lexer may end a
 	// value at another place without them.
 	lines []string
-	// isInherited is true if the option comes from a layer with another name of the app.
+	// isInherited is true if the option comes from a layer before the layer that renamed the app.
 	isInherited bool
 }
 
@@ -168,7 +169,7 @@ func splitLayer(layer AppLayer) (sections []*layerSection, problems []Problem) {
 	if err != nil {
 		return nil, fileProblems(layer.Path, err)
 	}
-	if len(file.Sections) == 0 { // If the command that writes an overlay has failed, production must not be deployed.
+	if len(file.Sections) == 0 { // A failed script may leave an empty overlay, which would deploy to production.
 		const text = "the file has no section: add the options to override, or leave the file out"
 		return nil, []Problem{{Pos: ini.Position{File: layer.Path}, Text: text}}
 	}

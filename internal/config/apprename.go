@@ -92,7 +92,7 @@ func (f *formerApps) record(section string, o *layerOption) {
 	case "target", "env_files", "secret_env", "sockets", "service":
 		f.hasServices = f.hasServices || o.key == "service"
 		for _, item := range splitItems(o.value) {
-			// The path or the port follows any name, scheme, host, or mark of an optional file.
+			// To get the path or port, strip any name, scheme or host, and the "-" that marks an optional file.
 			last := path.Clean(strings.TrimPrefix(item[strings.LastIndex(item, ":")+1:], "-"))
 			if strings.Trim(last, "0123456789") == "" {
 				f.ports = append(f.ports, last)
@@ -176,8 +176,8 @@ func (m *appMerger) keepAutomaticPort(s *layerSection) {
 	}
 }
 
-// findFormerResource returns a path or a port of a former app that a command names, or "". It accepts those that the
-// user has also given to the renamed app, as for another cluster.
+// findFormerResource returns a path or a port of a former app that a command names, or "". It ignores paths and
+// ports that the user has also given to the renamed app, for example because that app runs on another cluster.
 func (m *appMerger) findFormerResource(o *layerOption) string {
 	if !slices.Contains(commandOptions, o.key) {
 		return ""
@@ -211,7 +211,7 @@ func (m *appMerger) describeSharing(o *layerOption) string {
 	case o.key == "user" && o.value != "":
 		return "user with " + former + ", and so can open that app's files"
 	case o.key == "source" && m.former.hasServices:
-		return "template with " + former + ", so it may lead to that app's services"
+		return "template with " + former + ", so the generated file may point to that app's services"
 	case slices.Contains(commandOptions, o.key) && slices.ContainsFunc(strings.Fields(o.value), isFixedURL):
 		return "URL with " + former + ", so both apps reach the same server"
 	}

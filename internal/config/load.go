@@ -57,7 +57,7 @@ func newLoader(path string, flags Flags) (*loader, error) {
 	}
 	host, err := os.Hostname()
 	if err != nil {
-		return nil, fmt.Errorf("find the name of the host: %w", err)
+		return nil, fmt.Errorf("cannot find the name of the host: %w", err)
 	}
 	l := &loader{path: path, here: here, host: host, environ: ini.EnvVars(os.Environ()), flags: flags}
 	l.reset()

@@ -16,7 +16,8 @@ import (
 func CheckOperatorChange(admin, proposed AppManifest) error {
 	before, err := parseVersion(admin)
 	if err != nil {
-		return fmt.Errorf("read the last version that an admin deployed: %w", err)
+		return fmt.Errorf("cannot check whether an operator may deploy this change: cannot read the last version "+
+			"that an admin deployed: %w", err)
 	}
 	after, err := parseVersion(proposed)
 	if err != nil {

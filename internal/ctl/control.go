@@ -372,7 +372,8 @@ func (c *control) requireConfirmation(ctx context.Context, in *invocation, quest
 		return true, nil
 	}
 	if !c.console.InputIsTerminal() {
-		c.failOnStderr(exitInvalidArgs, "%s: there is no terminal to ask on; add --yes", in.name)
+		c.failOnStderr(exitInvalidArgs, "%s: the command needs confirmation, but there is no terminal to ask "+
+			"on; add --yes", in.name)
 		return false, nil
 	}
 	if before, prompt, two := strings.Cut(question, "\n"); two {

@@ -45,7 +45,7 @@ func validateDeploy(in *invocation) *usageError {
 		return in.usageErrorf("--wait: %v", waitErr)
 	case slices.Contains(in.texts("file"), ""), len(in.names) > 0 && in.names[len(in.names)-1] == "":
 		// An unset variable of a script must not select the current folder or its app file.
-		return in.usageErrorf("a name is empty")
+		return in.usageErrorf("a name is empty: check the last argument and -f for an unset shell variable")
 	case in.text("output") != "" && !in.isSet("plan"):
 		return in.usageErrorf("-o json needs --plan")
 	case hasName && in.texts("file") != nil:

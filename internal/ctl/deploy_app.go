@@ -31,7 +31,7 @@ func (u *upload) prepareApp(ctx context.Context, app *appFile) (size archive.Siz
 		return size, err
 	}
 	if size.Bytes > header.MaxBytes {
-		return size, fmt.Errorf("the files of %s have %s, but maxbytes allows %s: leave some out (in a folder, with "+
+		return size, fmt.Errorf("the files of %s total %s, but maxbytes allows %s: leave some out (in a folder, with "+
 			"exclude), or raise maxbytes in [app:%s]",
 			u.name, formatSize(float64(size.Bytes)), formatSize(float64(header.MaxBytes)), header.Name)
 	}

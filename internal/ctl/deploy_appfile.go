@@ -65,7 +65,7 @@ func readAppLayer(path string) (layer config.AppLayer, info fs.FileInfo, err err
 	if err != nil {
 		return layer, nil, err
 	}
-	// MergeAppLayers refuses a text that has the extra byte.
+	// Read one byte past the limit, so that MergeAppLayers can detect and refuse an oversized file.
 	text, err := io.ReadAll(io.LimitReader(f, config.MaxAppFileBytes+1))
 	return config.AppLayer{Path: path, Text: text}, info, err
 }
@@ -97,8 +97,8 @@ func readDeployInput(ctx context.Context, c *control, in *invocation) (ok bool, 
 	case isUpload && len(in.names) == 1:
 		in.input.upload, err = c.openUpload(path)
 		if errors.Is(err, fs.ErrNotExist) {
-			return false, c.failDeploy(exitInvalidArgs, fmt.Errorf("there is no folder or archive %s; the name of a "+
-				"release takes an archive or a folder, or --back, or --follow", path))
+			return false, c.failDeploy(exitInvalidArgs, fmt.Errorf("there is no folder or archive %s; if this is "+
+				"the name of a release, add an archive, a folder, --back or --follow", path))
 		}
 		if err == nil {
 			in.input.app, err = in.input.upload.readAppFile(ctx, in.texts("file"))

@@ -57,7 +57,8 @@ func (c *control) sendDeltaOrWhole(ctx context.Context, u *upload, options rpc.M
 	base := c.fetchUploadBase(ctx, u)
 	r, err := c.sendUploadOnce(ctx, u, base, options)
 	if base.signature != nil && isFault(err, rpc.NoFile) {
-		c.notef("the node cannot use its kept version; sending all of %s", u.name)
+		c.notef("cannot upload only the changes, because the node cannot use its kept version; "+
+			"sending all of %s", u.name)
 		base.signature = nil
 		r, err = c.sendUploadOnce(ctx, u, base, options)
 	}

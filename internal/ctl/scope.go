@@ -134,7 +134,7 @@ func (c *control) dispatchToCluster(ctx context.Context, in *invocation) error {
 	case s == scopeProcess && !slices.Contains(in.names, "all"):
 		return c.runWhereProcessesAre(ctx, in)
 	case s == scopeProcess:
-		c.requireNodes(in, "all means the processes of one node", nodeNames(nodes))
+		c.requireNodes(in, "the name all means the processes of one node", nodeNames(nodes))
 	default:
 		c.requireNodes(in, "this command acts on one node", nodeNames(nodes))
 	}

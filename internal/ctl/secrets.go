@@ -164,7 +164,7 @@ func readUpTo(ctx context.Context, r io.Reader, limit int64) (string, error) {
 	select {
 	case err := <-done:
 		if err != nil {
-			return "", fmt.Errorf("read the input: %w", err)
+			return "", fmt.Errorf("cannot read the input: %w", err)
 		}
 		return string(input), nil
 	case <-ctx.Done():

@@ -37,7 +37,8 @@ func decodeStatusRows(list []record, err error) ([]statusRow, error) {
 	for i, members := range list {
 		rows[i].members = members
 		if err := rpc.Assign(&rows[i].ProcessStatus, rpc.Map(members)); err != nil {
-			return nil, fmt.Errorf("read the status of %s: %w", members.namespec(), err)
+			return nil, fmt.Errorf("cannot read the status of %s in the daemon's "+
+				"response: %w", members.namespec(), err)
 		}
 	}
 	return rows, nil

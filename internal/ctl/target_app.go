@@ -9,8 +9,9 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 )
 
-// enterAppContext makes the context of an app file the target until leaveAppContext, unless the user has named a
-// target. All commands that name the app follow the file, so that a secret or a rollback goes where the deploy went.
+// enterAppContext switches to the context that an app file names, until leaveAppContext is called. A target that the
+// user has named takes precedence. The switch applies to all commands that name the app, so that secrets and
+// rollbacks go to the same cluster as the deploy.
 func (c *control) enterAppContext(in *invocation) {
 	if !c.target.isDefault || c.isMCPCall {
 		return
@@ -100,7 +101,8 @@ func findFolderContext(apps []string, current string) (found ini.Value, err erro
 			found = context
 		}
 	}
-	// As an overlay, such a file inherits the context. Alone, it is deployed to the current one.
+	// A file without a context is ambiguous. As an overlay, it inherits the main file's context. Deployed alone,
+	// it uses the current context.
 	if found.Text == "" && fileWithoutContext != "" && mainContext.Text != "" && mainContext.Text != current {
 		return found, fmt.Errorf("%s names no context, and %s names %s, which is not the current one: "+
 			"set context in %[1]s, or use supervisorctl --context NAME", fileWithoutContext, mainContext.Pos, mainContext.Text)

@@ -45,7 +45,8 @@ func (c *control) describeApps(ctx context.Context, list []record, programs oper
 	for i, members := range list {
 		app := &apps[i]
 		if err := rpc.Assign(app, rpc.Map(members)); err != nil {
-			return nil, fmt.Errorf("read the state of %s: %w", members.text("name"), err)
+			return nil, fmt.Errorf("cannot read the state of %s in the daemon's "+
+				"response: %w", members.text("name"), err)
 		}
 		for j := range app.Programs {
 			p := &app.Programs[j]

@@ -127,7 +127,7 @@ func takeState() (*savedState, error) {
 	defer file.Close()
 	var s savedState
 	if err := json.NewDecoder(file).Decode(&s); err != nil {
-		return nil, fmt.Errorf("read the state saved before the upgrade: %w", err)
+		return nil, fmt.Errorf("cannot read the state saved before the upgrade: %w", err)
 	}
 	if s.Former > 0 {
 		unix.CloseOnExec(s.Former)
@@ -171,7 +171,8 @@ func checkBinary(path string) error {
 	}
 	own, known := debug.ReadBuildInfo()
 	if !known {
-		return errors.New("this daemon has no build information")
+		return errors.New("this daemon has no build information, so it cannot verify that the new file is a " +
+			"supvisors binary: restart the daemon with the new binary instead")
 	}
 	if !isBuiltFrom(path, own.Path) {
 		return fmt.Errorf("%s is not a supvisors binary, according to its build information", path)

@@ -29,7 +29,8 @@ func Main(stderr io.Writer) int {
 	conn, _ := net.FileConn(os.Stdin) // An error fails the type assertion.
 	first, isUnix := conn.(*net.UnixConn)
 	if !isUnix {
-		fmt.Fprintf(stderr, "Error: %s is not a command for users\n", control.Command)
+		fmt.Fprintf(stderr, "Error: %s is not a command for users: the daemon runs it when an app "+
+			"has a domain\n", control.Command)
 		return 2
 	}
 	os.Stdin.Close()
@@ -120,7 +121,8 @@ func (p *process) handle(
 			err = ctx.Err()
 		}
 	default:
-		err = fmt.Errorf("the request %q is unknown or incomplete", req.Op)
+		err = fmt.Errorf("the ingress cannot handle a control request from the daemon: the request %q is unknown "+
+			"or incomplete", req.Op)
 	}
 	return response, returned, err
 }

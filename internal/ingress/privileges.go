@@ -19,7 +19,7 @@ func dropPrivileges(uid, gid int) error {
 	leaveTerminal()
 	if os.Geteuid() == 0 {
 		if err := switchUser(uid, gid); err != nil {
-			return fmt.Errorf("switch to the user %d: %w. Set user in [ingress] to another account", uid, err)
+			return fmt.Errorf("cannot switch to the user %d: %w. Set user in [ingress] to another account", uid, err)
 		}
 	}
 	// A change of the user resets this flag, so it is set afterwards.
@@ -27,10 +27,10 @@ func dropPrivileges(uid, gid int) error {
 		return fmt.Errorf("forbid tracing: %w", err)
 	}
 	if err := dropCapabilities(); err != nil {
-		return fmt.Errorf("drop the capabilities: %w", err)
+		return fmt.Errorf("cannot drop the capabilities of the ingress process: %w", err)
 	}
 	if _, _, errno := psx.Syscall6(unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0, 0); errno != 0 {
-		return fmt.Errorf("forbid new privileges: %w", errno)
+		return fmt.Errorf("cannot forbid new privileges (no_new_privs) for the ingress process: %w", errno)
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ func (s *Sockets) Freeze() (map[string]int, error) {
 				unix.Close(fd)
 			}
 			s.frozen = false
-			return nil, fmt.Errorf("keep the socket %s: %w", address, err)
+			return nil, fmt.Errorf("cannot keep the socket %s open for the upgraded daemon: %w", address, err)
 		}
 		saved[address] = fd
 	}

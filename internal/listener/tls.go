@@ -56,7 +56,7 @@ func (f TLSFiles) load() (tls.Certificate, *x509.CertPool, error) {
 	}
 	cert, err := tls.LoadX509KeyPair(f.Cert, f.Key)
 	if err != nil {
-		return cert, nil, fmt.Errorf("load certificate %s with key %s: %w", f.Cert, f.Key, err)
+		return cert, nil, fmt.Errorf("cannot load certificate %s with key %s: %w", f.Cert, f.Key, err)
 	}
 	if f.CA == "" {
 		return cert, nil, nil

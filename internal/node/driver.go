@@ -184,7 +184,8 @@ func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 		n.deliverReply(e)
 	case cluster.SaveTerm:
 		if err := n.cfg.SaveTerm(e.Term); err != nil {
-			n.cfg.Logger.Error("cannot save the election term", "term", e.Term, "error", err)
+			n.cfg.Logger.Error("cannot save the election term (the counter of Master "+
+				"elections) to disk", "term", e.Term, "error", err)
 		}
 	case cluster.SaveFrozen:
 		if n.cfg.SaveFrozen != nil {
@@ -224,7 +225,8 @@ func (n *Node) publishDelta(e cluster.Share) {
 	}
 	// On an error, the peers will notice the gap in the entry numbers and request a snapshot.
 	if err != nil {
-		n.cfg.Logger.Error("cannot publish a change to the peers", "seq", e.Seq, "error", err)
+		n.cfg.Logger.Error("cannot publish a change to the peers: they will request this node's full "+
+			"state instead", "seq", e.Seq, "error", err)
 	}
 }
 

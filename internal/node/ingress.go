@@ -48,7 +48,8 @@ func (n *Node) openIngressKey(peer string, report *cluster.IngressReport) {
 	}
 	key, err := n.cfg.Gossip.Keyring.Open(sealed, ingressKeyLabel(peer))
 	if err != nil {
-		n.cfg.Logger.Error("ingress key from a peer cannot be read", "peer", peer, "error", err)
+		n.cfg.Logger.Error("ingress key from a peer cannot be read, because decryption failed: check that both "+
+			"nodes have the same cluster secret", "peer", peer, "error", err)
 		return
 	}
 	report.PublicKey = key

@@ -17,9 +17,10 @@ import (
 var (
 	ErrMember           = errors.New("the node is a member of its cluster already")
 	ErrNoMember         = errors.New("the node is not a member of a cluster")
-	ErrSecret           = errors.New("the cluster has another secret")
+	ErrSecret           = errors.New("the cluster has another secret than this node: use the same secret on all nodes")
 	ErrNotConfigured    = errors.New("the node is not configured in the cluster")
-	ErrSecretUnverified = errors.New("no member of the cluster with the same secret responds")
+	ErrSecretUnverified = errors.New("cannot verify the cluster secret: no member of the cluster with the same " +
+		"secret responds")
 )
 
 // JoinOptions holds the parameters of [Node.Join].
@@ -115,7 +116,7 @@ func (n *Node) Refuse(reason string) { n.inbox.put(cluster.LocalRefused{Reason: 
 // of ctx if no peer joined in time.
 func (n *Node) Join(ctx context.Context, j JoinOptions) error {
 	if j.Availability < cluster.Serving || j.Availability >= cluster.Withdrawn {
-		return fmt.Errorf("join as %s: not a valid availability for a member", j.Availability)
+		return fmt.Errorf("cannot join as %s: not a valid availability for a member", j.Availability)
 	}
 	release, err := n.lockMembership(ctx)
 	if err != nil {
@@ -143,7 +144,7 @@ func (n *Node) Join(ctx context.Context, j JoinOptions) error {
 	case <-s.ctx.Done():
 		return ErrShuttingDown
 	case <-ctx.Done():
-		err := fmt.Errorf("join: no peer joined: %w", ctx.Err())
+		err := fmt.Errorf("cannot join the cluster: no peer joined in time: %w", ctx.Err())
 		return errors.Join(err, n.leaveCluster(context.WithoutCancel(ctx), cluster.Withdrawn))
 	}
 }
@@ -311,7 +312,7 @@ func (n *Node) shutDownMembership(s *membership) {
 	s.orders.Wait()
 	n.pool.RetireAll()
 	if err := s.members.Shutdown(); err != nil {
-		n.cfg.Logger.Debug("gossip did not shut down", "error", err)
+		n.cfg.Logger.Debug("cluster membership gossip did not shut down cleanly", "error", err)
 	}
 }
 

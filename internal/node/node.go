@@ -376,7 +376,8 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 			return
 		}
 		if report.Identity.Identifier != ev.Name {
-			n.cfg.Logger.Error("report of a peer names a different node", "peer", ev.Name, "about",
+			n.cfg.Logger.Error("the state report of a peer names a different node than its sender, so the "+
+				"report is ignored", "peer", ev.Name, "about",
 				report.Identity.Identifier)
 			return
 		}

@@ -135,7 +135,7 @@ func (n *Node) FollowSamples(ctx context.Context, handle func(header string, bod
 func (n *Node) followSamples(ctx context.Context, identifier string, handle func(string, []byte)) {
 	for ctx.Err() == nil {
 		err := n.readSamples(ctx, identifier, handle)
-		n.cfg.Logger.Debug("statistics of a peer ended", "peer", identifier, "error", err)
+		n.cfg.Logger.Debug("the stream of statistics of a peer ended", "peer", identifier, "error", err)
 		select {
 		case <-time.After(samplePause/2 + rand.N(samplePause)):
 		case <-ctx.Done():

@@ -57,7 +57,7 @@ func (n *Node) Freeze(ctx context.Context) (saved Saved, err error) {
 				}
 			}
 			if err := s.members.Shutdown(); err != nil {
-				n.cfg.Logger.Debug("gossip did not shut down", "error", err)
+				n.cfg.Logger.Debug("cluster membership gossip did not shut down cleanly", "error", err)
 			}
 			defer time.AfterFunc(freezeDeliveryTimeout, s.stop).Stop()
 		}

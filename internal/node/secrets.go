@@ -37,6 +37,7 @@ func (n *Node) openSecrets(peer string, report *cluster.ReplicaReport) {
 	var err error
 	report.Settings, err = settings.DecodeSecrets(report.Settings, n.cfg.Gossip.Keyring)
 	if err != nil {
-		n.cfg.Logger.Error("secret from a peer cannot be read", "peer", peer, "error", err)
+		n.cfg.Logger.Error("a secret from a peer cannot be read: check that both nodes have the same "+
+			"cluster secret", "peer", peer, "error", err)
 	}
 }

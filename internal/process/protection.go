@@ -105,7 +105,7 @@ func ParsePaths(text string) ([]string, error) {
 		}
 	}
 	if paths == nil { // A nil list would mean no restriction at all.
-		return nil, fmt.Errorf("%q names no path: name /dev/null to allow none", text)
+		return nil, fmt.Errorf("%q names no path: list at least one, or only /dev/null to allow no other path", text)
 	}
 	return paths, nil
 }

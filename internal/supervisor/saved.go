@@ -208,13 +208,14 @@ func (s *Supervisor) restore(saved *Saved) error {
 	var fresh []*group
 	for _, one := range saved.Groups {
 		if len(one.Processes) != len(one.Config.Specs) {
-			return fmt.Errorf("take over group %s: %d of %d processes were saved", one.Config.Name, len(one.Processes),
+			return fmt.Errorf("cannot take over group %s after the upgrade: "+
+				"%d of %d processes were saved", one.Config.Name, len(one.Processes),
 				len(one.Config.Specs))
 		}
 		one.restoreAppDefaults()
 		g, err := s.buildGroup(one.Config, &one)
 		if err != nil {
-			return fmt.Errorf("take over group %s: %w", one.Config.Name, err)
+			return fmt.Errorf("cannot take over group %s: %w", one.Config.Name, err)
 		}
 		s.restoreSparing(g, one.Processes)
 		if g.pool != nil && one.Pool != nil {

@@ -318,7 +318,7 @@ func (u *update) exchange(ctx context.Context, old []*proc, names []string) (fre
 		err = u.followReplicas()
 	}
 	if err == nil && slices.ContainsFunc(old, func(m *proc) bool { return !u.current.Load().has(m) }) {
-		err = errors.New("another request has changed it meanwhile")
+		err = errors.New("another request has changed it meanwhile: run the update again")
 	}
 	if err == nil {
 		err = holdStopped(ctx, old)

@@ -167,7 +167,8 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 	}
 	if isAll && !a.startsProcess && !hasReplicas {
 		if !a.precedesStart {
-			o.advisef("all means the processes of this node; managed processes on other nodes are left alone")
+			o.advisef("the name 'all' means the processes of this node; managed processes on other " +
+				"nodes are left alone")
 		}
 		return nil, nil
 	}

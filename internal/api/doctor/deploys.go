@@ -62,7 +62,7 @@ func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
 		p.Evidence = append(p.Evidence, shorten(r.RollbackErrors))
 	case r.From.Number == 0:
 		p.Impact = "no version is in use"
-		p.Hint += ", and so does supervisorctl undeploy " + p.Name
+		p.Hint += ", as does removing the app with supervisorctl undeploy " + p.Name
 	}
 	if r.Clock != 0 { // Earlier releases store no time.
 		p.Since = time.UnixMicro(r.Clock)

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// healthByCheck has the health of a program whose most severe problem has the given check.
+// healthByCheck maps the check that found a program's most severe problem to the program's health.
 var healthByCheck = map[Check]string{
 	Fatal:     "failed",
 	Exited:    "failed",

@@ -37,7 +37,7 @@ func KernelFeatures(ctx context.Context, system *child.System, inCluster bool) (
 	if err := fork.Unsupported(); err != nil {
 		warn("starting a program from an unresponsive disk blocks supervisord, "+
 			"and supervisord has the same limit on open files as its programs", err,
-			"run it without an emulator; or keep programs on local disks, and raise minfds for many programs")
+			"run supervisord without an emulator; or keep programs on local disks, and raise minfds for many programs")
 	}
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		warn("statistics, leases, followed logs and the search for leftover processes do not work", err, "mount /proc")

@@ -23,7 +23,7 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 	case cluster.MissingBlocked:
 		hint = "get the required process running first; if this one does not follow, " + hint
 	case cluster.MissingFrozen:
-		hint = "bring that node back; if it is gone for good, " + hint
+		hint = "bring the lost node back; if it is gone for good, " + hint
 	case cluster.MissingFailedEverywhere:
 		hint = "remove the cause on one of these nodes; then " + hint
 	case cluster.MissingWaiting:
@@ -70,7 +70,7 @@ func ParallelRuns(spec *process.Spec, isUnderQuorum bool) []Problem {
 		Severity: Warning,
 		Name:     spec.Namespec().String(),
 		Check:    Rules,
-		Problem:  "overlap=allow does not work under QUORUM, so runs that overlap are skipped",
+		Problem:  "overlap=allow does not work with the partition_policy QUORUM, so runs that overlap are skipped",
 		Hint:     "use overlap=wait or skip, or remove the partition_policy QUORUM",
 	}}
 }

@@ -105,7 +105,7 @@ func differingDefinitions(v *cluster.View) (found []Problem) {
 				formatReplicaOptions(p.Definition.ReplicaOptions), nick(v, p.Definition.Identifier),
 				strings.Join(others, ", ")),
 			Hint: "give all nodes the same section, and run supervisorctl update on each; " +
-				"the node that reads its files last decides",
+				"the cluster uses the section from the node that read its files most recently",
 		})
 	}
 	return found

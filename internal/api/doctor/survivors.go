@@ -17,7 +17,8 @@ func Survivors(all []leftover.Orphan) (found []Problem) {
 			Name:     process.Namespec{Group: o.Group, Process: o.Name}.String(),
 			Check:    Outlived,
 			Problem:  fmt.Sprintf("process %d (%s) has outlived its program", o.PID, secret.RedactCommand(o.Command)),
-			Hint: "end it; then let the command run in the foreground, begin the last line of a script with exec, " +
+			Hint: "kill the leftover process; to prevent this, let the command run in the foreground, begin the " +
+				"last line of a script with exec, " +
 				"or set stopasgroup=true or kill_tree=true",
 			App:      o.Group,
 			Instance: fmt.Sprint(o.PID),

@@ -17,7 +17,8 @@ func SoleAnswer(node string, result any) (any, error) {
 		return nil, err
 	}
 	if len(answers) != 1 {
-		return nil, fmt.Errorf("received %d responses from %s instead of one", len(answers), node)
+		return nil, fmt.Errorf("the forwarded call has received %d responses from "+
+			"%s instead of one", len(answers), node)
 	}
 	a := answers[0]
 	switch {

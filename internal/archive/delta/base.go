@@ -15,7 +15,7 @@ type Base struct {
 	offsets []int64
 }
 
-var errTooManyChunks = errors.New("the base has too many chunks")
+var errTooManyChunks = errors.New("the stored version has too many chunks to be the base of an incremental transfer")
 
 // ReadBase reads a file once to find its chunks. The file must stay open while the Base is in use.
 func ReadBase(ctx context.Context, file io.ReaderAt) (*Base, error) {

@@ -181,7 +181,7 @@ func (k *Keys) writeKeyFile(s Scope) error {
 		return nil // Skipping the write lets the daemon start on a full disk.
 	}
 	if err := disk.Replace(path, []byte(text), 0o600); err != nil {
-		return fmt.Errorf("write the %s key: %w", s, err)
+		return fmt.Errorf("cannot write the %s key: %w", s, err)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ func (p *checker) checkVoters(cfg *config.Config, options cluster.Config) {
 	}
 	if nicks == nil && !hasStereotype && !cfg.Supvisors.Identity {
 		p.report(slog.LevelError, cfg.SupvisorsProblem("core_identifiers",
-			"the partition_policy QUORUM needs voters, which join and multicast_group do not define. "+
+			"the partition_policy QUORUM needs voters, which the options join and multicast_group do not define. "+
 				"Name three nodes in core_identifiers.").String())
 	}
 	if text := clusternode.VotersWarning(nicks); text != "" {

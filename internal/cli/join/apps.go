@@ -25,7 +25,8 @@ func readStoredApps(stateDir string) (apps enroll.StoredApps, failure error) {
 		case err == nil:
 			return enroll.StoredApps{Cluster: saved.Identity.ID, Names: saved.DeployedApps(), Ports: fixedPorts(saved)}, nil
 		case failure == nil && !errors.Is(err, fs.ErrNotExist):
-			failure = fmt.Errorf("read the apps of this host from %s: %w; repair the file or move it away", path, err)
+			failure = fmt.Errorf("cannot read the apps of this host from %s: %w; repair the file "+
+				"or move it away", path, err)
 		}
 	}
 	return apps, failure

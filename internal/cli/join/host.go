@@ -44,7 +44,8 @@ func (c *command) examineHost() (*host, error) {
 		return nil, err
 	}
 	if section, key := cfg.ManualClusterOption(); key != "" {
-		return nil, fmt.Errorf("%s is for a cluster that is configured by hand: it has %s in [%s]", path, key, section)
+		return nil, fmt.Errorf("%s is for a cluster that is configured by hand: it has %s in [%s]. Remove that "+
+			"option to use this command", path, key, section)
 	}
 	if err := c.checkConflicts(cfg); err != nil {
 		return nil, err

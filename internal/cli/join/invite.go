@@ -16,7 +16,7 @@ func (c *command) printInvitations(h *host) error {
 	ctx := context.Background()
 	var joinToken, login string
 	if err := call(ctx, h.next, "ops.join_token", &joinToken, map[string]any{"uses": 10, "expires": "1h"}); err != nil {
-		return fmt.Errorf("create a join token: %w", err)
+		return fmt.Errorf("cannot create a join token: %w", err)
 	}
 	name, err := h.unusedTokenName(ctx)
 	if err != nil {
@@ -24,7 +24,7 @@ func (c *command) printInvitations(h *host) error {
 	}
 	options := map[string]any{"role": "admin", "expires": "90d"}
 	if err := call(ctx, h.next, "ops.login_create", &login, name, options); err != nil {
-		return fmt.Errorf("create a login: %w", err)
+		return fmt.Errorf("cannot create a login for the admin: %w", err)
 	}
 	_, err = fmt.Fprintf(c.out, `
 Run this on up to ten other hosts, within one hour:
@@ -45,7 +45,7 @@ func (h *host) unusedTokenName(ctx context.Context) (string, error) {
 	}
 	var tokens []token
 	if err := call(ctx, h.next, "ops.token_list", &tokens); err != nil {
-		return "", fmt.Errorf("list the tokens: %w", err)
+		return "", fmt.Errorf("cannot list the tokens to choose a name for the new login: %w", err)
 	}
 	name := "admin"
 	for n := 2; slices.Contains(tokens, token{Name: name}); n++ {

@@ -52,7 +52,8 @@ func call(ctx context.Context, cfg *config.Config, method string, out any, args 
 	case len(cfg.Inet) > 0:
 		server.URL, login = "http://"+localAddress(cfg.Inet[0]), cfg.Inet[0].Login
 	default:
-		return errors.New("the daemon has neither a socket nor a port")
+		return errors.New("the daemon has neither a socket nor a port: its configuration needs [unix_http_server] " +
+			"or [inet_http_server]")
 	}
 	server.User, server.Password = login.Username, login.Password.Reveal()
 	isHash := strings.HasPrefix(server.Password, "{SHA}") || config.IsBcrypt(server.Password)
@@ -112,7 +113,7 @@ func (c *command) restartAndWait(h *host, minNodes int) error {
 	defer cancel()
 	if h.edit != nil || !h.servesCertificate(ctx) {
 		if err := call(ctx, h.cfg, "supervisor.restart", nil); err != nil {
-			return fmt.Errorf("reload the daemon: %w", err)
+			return fmt.Errorf("cannot reload the daemon: %w", err)
 		}
 	}
 	fmt.Fprintf(c.out, "Waiting until %s is in the cluster.\n", h.newcomer.Nick)
@@ -174,7 +175,7 @@ func (h *host) checkInCluster(ctx context.Context, minNodes int) error {
 	}
 	nodes = slices.DeleteFunc(nodes, func(n node) bool { return n.State != "RUNNING" })
 	if len(nodes) < minNodes {
-		return fmt.Errorf("it sees no other node; all nodes must reach each other's ports, here %d. "+
+		return fmt.Errorf("it sees no other node; all nodes must reach each other's ports (this node uses port %d). "+
 			"If this node was removed, run supervisorctl undrain %s here", h.newcomer.Port, h.newcomer.Nick)
 	}
 	// With other synchro_options, the election may wait for hosts that can only join after this command.

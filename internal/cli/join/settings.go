@@ -74,7 +74,7 @@ func (c *command) missingSettings(cfg *config.Config, hasCertificate bool) ([]se
 	isNew := !hasCertificate || !hasIdentity(cfg)
 	hostname, err := os.Hostname()
 	if err != nil {
-		return nil, fmt.Errorf("find the name of this host: %w", err)
+		return nil, fmt.Errorf("cannot find the name of this host: %w", err)
 	}
 	nick := cfg.Supervisord.Identifier
 	if !isSet(cfg, daemonSection, "identifier") && (isNew || c.name != "") {

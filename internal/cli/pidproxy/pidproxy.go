@@ -76,7 +76,7 @@ func Main(name string, args []string, stdout, stderr io.Writer) int {
 				continue
 			}
 			if err := syscall.Kill(pid, sig.(syscall.Signal)); err != nil {
-				fmt.Fprintf(stderr, "pidproxy: signal %d: %v\n", pid, err)
+				fmt.Fprintf(stderr, "pidproxy: cannot forward the signal to pid %d: %v\n", pid, err)
 				return 1
 			}
 			if sig == syscall.SIGTERM || sig == syscall.SIGINT || sig == syscall.SIGQUIT {

@@ -56,7 +56,8 @@ func Main(args []string, in io.Reader, out, errOut io.Writer) int {
 func restore(name string, flags config.Flags, in io.Reader, out io.Writer) error {
 	path, err := config.Find(flags)
 	if err != nil {
-		return fmt.Errorf("%w\nThe backup has the configuration files of its node: tar xzf %s config", err, name)
+		return fmt.Errorf("%w\nThe backup has the configuration files of its node. Extract them with: "+
+			"tar xzf %s config", err, name)
 	}
 	cfg, err := configfiles.Load(config.LoadPartly, path, flags)
 	if err != nil {

@@ -41,7 +41,7 @@ func (r *revocations) carryOver(staged string) error {
 	steps := []func(staged string) error{r.keepNewerAuthority, r.keepTokensRevoked, r.keepNodesRevoked, r.dropUsedJoinTokens}
 	for _, step := range steps {
 		if err := step(staged); err != nil {
-			return fmt.Errorf("preserve the revocations made after the backup: %w", err)
+			return fmt.Errorf("cannot preserve the revocations made after the backup: %w", err)
 		}
 	}
 	r.reportRevivedKeys(staged)

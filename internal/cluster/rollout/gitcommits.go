@@ -11,7 +11,7 @@ func (v Version) WithCommitFrom(others ...Version) Version {
 	return v
 }
 
-// restoreGitCommits completes the versions of r from another state of the subject, and from the retained versions.
+// restoreGitCommits fills in missing Git commits in r.To and r.From from the same versions in other or retained.
 func (r *Rollout) restoreGitCommits(other *Rollout, retained []Version) (hasChanged bool) {
 	for _, v := range []*Version{&r.To, &r.From} {
 		restored := v.WithCommitFrom(other.To, other.From).WithCommitFrom(retained...)

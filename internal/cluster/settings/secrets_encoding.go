@@ -45,7 +45,7 @@ func DecodeSecrets(records []Record, cipher Cipher) (decoded []Record, failure e
 				value, err = cipher.Open(value, r.associatedData())
 			}
 			if err != nil {
-				failure = fmt.Errorf("decode the secret %q of %q: %w", r.Name, r.Application, err)
+				failure = fmt.Errorf("cannot decode the secret %q of %q: %w", r.Name, r.Application, err)
 				continue
 			}
 			r.Value = ""

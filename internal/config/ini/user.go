@@ -72,17 +72,17 @@ func GroupsOf(uid int) ([]int, error) {
 	case errors.As(err, &unknown), errors.Is(err, fs.ErrNotExist):
 		return []int{uid}, nil
 	case err != nil:
-		return nil, fmt.Errorf("find user %d: %w", uid, err)
+		return nil, fmt.Errorf("cannot find user %d: %w", uid, err)
 	}
 	ids, err := u.GroupIds()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("find groups of user %d: %w", uid, err)
+		return nil, fmt.Errorf("cannot find the groups of user %d: %w", uid, err)
 	}
 	var groups []int
 	for _, id := range append([]string{u.Gid}, ids...) {
 		gid, err := strconv.Atoi(id)
 		if err != nil {
-			return nil, fmt.Errorf("group %s of user %d: %w", id, uid, err)
+			return nil, fmt.Errorf("the ID of group %s of user %d is not a number: %w", id, uid, err)
 		}
 		if !slices.Contains(groups, gid) {
 			groups = append(groups, gid)

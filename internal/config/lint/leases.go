@@ -94,10 +94,12 @@ func (c *leaseChecker) checkOverlap(spec *process.Spec) {
 	switch {
 	case spec.Overlap != process.OverlapAllow:
 	case spec.Replica != nil:
-		c.warn(spec, "overlap", "allow does not work under the lease of %s, so runs that overlap are skipped: "+
+		c.warn(spec, "overlap", "overlap=allow does not work under the lease of %s, so runs that overlap "+
+			"are skipped: "+
 			"use overlap=wait or skip", spec.Namespec())
 	default:
-		c.warn(spec, "overlap", "allow does not work under the partition_policy QUORUM of %s, so runs that overlap "+
+		c.warn(spec, "overlap", "overlap=allow does not work under the partition_policy QUORUM of %s, so runs "+
+			"that overlap "+
 			"are skipped: use overlap=wait or skip, or remove the rule", spec.Namespec())
 	}
 }

@@ -225,7 +225,7 @@ func (c *Cluster) probe(ctx context.Context, address string) ([]login.Node, erro
 	case state != nil && isRevoked(next.Trust, state.PeerCertificates[0]):
 		return nil, errRevoked
 	case !next.IsValid():
-		return nil, errors.New("its list of nodes is invalid")
+		return nil, errors.New("the node responded, but its list of nodes is invalid")
 	case c.onlyNode != "" && next.Nodes[0].Name != c.onlyNode:
 		return nil, fmt.Errorf("it is not the node %s", c.onlyNode)
 	}
@@ -273,7 +273,9 @@ func (c *Cluster) sendTo(address string, r *http.Request, isRead bool) (*http.Re
 		return nil, err
 	}
 	if !to.isPrivate() && !c.Context().Login.Trust.Insecure {
-		return nil, errors.New("the login has no TLS and was created without --insecure, so it works only for loopback")
+		return nil, errors.New("the login has no TLS and was created without --insecure, so it works only for " +
+			"loopback addresses: turn on TLS and create a new login, or create one with token create NAME " +
+			"--login --insecure")
 	}
 	if r.Host != "" && c.isProxied(address) {
 		// A proxy routes by the Host header, and the node compares the browser's host with its Origin header.

@@ -50,7 +50,8 @@ func UserStore() (Store, error) {
 		var err error
 		dir, err = os.UserConfigDir()
 		if err != nil {
-			return Store{}, fmt.Errorf("find the folder for contexts: %w", err)
+			return Store{}, fmt.Errorf("cannot find the folder for contexts (saved logins): %w; set XDG_CONFIG_HOME "+
+				"to an absolute path", err)
 		}
 	}
 	return Store{dir: filepath.Join(dir, "supvisors")}, nil

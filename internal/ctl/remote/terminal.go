@@ -53,7 +53,7 @@ func (t *terminal) makeRaw() (restore func(), err error) {
 	}
 	state, err := term.MakeRaw(t.in.Fd())
 	if err != nil {
-		return nil, fmt.Errorf("set the terminal to raw mode: %w", err)
+		return nil, fmt.Errorf("cannot set the terminal to raw mode: %w", err)
 	}
 	return func() {
 		_ = term.Restore(t.in.Fd(), state) // The terminal may have been closed.

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// This file reads the progress lines. Earlier releases have fixed their wording: scripts read them, and the nodes of
+// This file parses the progress lines. Their wording must match earlier releases: scripts read them, and the nodes of
 // a mixed cluster exchange their notes as plain text. A line that is not recognized here is printed unchanged.
 
 // noteKind classifies the text that follows "NODE: " in a progress line.

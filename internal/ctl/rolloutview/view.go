@@ -38,8 +38,8 @@ type row struct {
 	Node
 	// processes lists what the node has started.
 	processes string
-	// wait is the latest wait of the node. Nodes report only the beginning of a wait, so earlierWait keeps a failed
-	// health check visible that may still last while the node reports on another process.
+	// wait is the node's latest "waiting for" note. earlierWait keeps an earlier failed health check visible while
+	// the node reports on another process. That check may still be failing: nodes do not report when a wait ends.
 	wait, earlierWait string
 }
 

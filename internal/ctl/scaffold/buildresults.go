@@ -62,7 +62,8 @@ func (d *draft) restoreAssets() {
 	}
 }
 
-// restoreIfBuilt decides about one word of a command, which may or may not be a path.
+// restoreIfBuilt includes name in the upload if it is a build result that Git ignores and the hosts need.
+// name is one word of a command, and need not be a path.
 func (d *draft) restoreIfBuilt(name string, isExecuted bool) {
 	p := d.project
 	top, _, isNested := strings.Cut(name, "/")

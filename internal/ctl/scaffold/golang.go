@@ -34,7 +34,7 @@ func configureGo(d *draft) {
 	}
 	d.proposeProgram(webProgram, QuoteWord("./"+binary))
 	if !p.mentions(`"PORT\b`, "*.go", "*/*.go", "*/*/*.go") {
-		d.addTask("Add the flag that makes %s listen on $PORT to command. Its code does not seem to read PORT.", name)
+		d.addTask("%s does not seem to read PORT. In the option command, add a flag to listen on $PORT.", name)
 	}
 	d.restored = append(d.restored, makePattern(binary))
 	d.addTask("Build the binary before each deploy, with GOARCH if the hosts have another processor: %s -o %s %s",

@@ -53,7 +53,7 @@ func (d *draft) shareData(databases []string) {
 		d.share(name)
 	}
 	if len(d.shared) > maxSharedPaths {
-		d.project.fail(fmt.Errorf("the project has more than %d databases, which shared cannot list: "+
+		d.project.fail(fmt.Errorf("the project has more than %d databases, the limit of the option shared: "+
 			"move them into the folder data/, and run init again", maxSharedPaths))
 	}
 	if len(d.shared) == 0 {

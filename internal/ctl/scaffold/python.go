@@ -19,8 +19,8 @@ func installPythonPackages(d *draft) {
 	p := d.project
 	createVenv, pip := "python3 -m venv .venv", venvTools+"/pip install"
 	if len(d.procfile) == 0 {
-		// The host's packages save a compiler for database drivers. A Procfile cannot use them, because pip would
-		// not put their commands into the virtual environment.
+		// Reusing the host's packages avoids compiling database drivers. A Procfile cannot use those packages,
+		// because pip would not put their commands into the virtual environment.
 		createVenv += " --system-site-packages"
 	}
 	tool, manifest := "python3-venv", "pyproject.toml"

@@ -40,7 +40,7 @@ func (d *draft) render() []byte {
 	var f fileText
 	f.addLine("[app:%s]", d.report.App)
 	f.addOption("shell", "true", "Commands run in /bin/sh. Write %% for a percent sign.")
-	f.addOption("gitignore", "true", "A deploy leaves out what Git ignores, and these patterns. A ! brings files back.")
+	f.addOption("gitignore", "true", "Deploys skip files that Git ignores or exclude lists. !PATTERN includes them.")
 	f.addOption("exclude", escapePercent(strings.Join(exclude, ",")), "")
 	f.addOption("environment", strings.Join(d.environment, ","), "A staging file that renames the app must repeat this.")
 	f.addOption("prepare", escapeCommand(strings.Join(d.prepare, " && ")), "Each host runs this before a version starts.")

@@ -8,7 +8,7 @@ import (
 // stack describes a language or a framework.
 type stack struct {
 	name string
-	// markers lists the files of which one identifies an app of this stack.
+	// markers lists the files that identify an app of this stack. One match is enough.
 	markers []string
 	// manifests lists the files that declare dependencies.
 	manifests []string

@@ -79,7 +79,7 @@ const defaultIdentifier = "supervisor"
 func unlistedIdentity(nick string, port int) (cluster.Identity, error) {
 	host, err := os.Hostname()
 	if err != nil {
-		return cluster.Identity{}, fmt.Errorf("name of this host: %w", err)
+		return cluster.Identity{}, fmt.Errorf("cannot find the name of this host: %w", err)
 	}
 	id := net.JoinHostPort(host, strconv.Itoa(port))
 	if nick == "" || nick == defaultIdentifier {

@@ -55,7 +55,7 @@ func parseBlock(block *pem.Block) (k key, err error) {
 	case "RSA PUBLIC KEY":
 		k.public, err = x509.ParsePKCS1PublicKey(block.Bytes)
 	default:
-		err = fmt.Errorf("a %q is neither a certificate nor a public key", block.Type)
+		err = fmt.Errorf("a PEM block of type %q is neither a certificate nor a public key", block.Type)
 	}
 	return k, err
 }

@@ -27,7 +27,7 @@ const (
 var (
 	errTimeout = fmt.Errorf("it did not finish within %v: shorten its loops", Timeout)
 	errCalls   = fmt.Errorf("templates call each other more than %d levels deep: end the recursion", maxCalls)
-	errStrings = fmt.Errorf("it builds more than %d MiB of strings: print the pieces directly", maxStrings>>20)
+	errStrings = fmt.Errorf("the template builds over %d MiB of strings: print values separately", maxStrings>>20)
 )
 
 // A limiter ends one run of a template when it reaches a limit. Package text/template has no way to cancel a run, so

@@ -38,7 +38,7 @@ func OpenKey(path string) (*Key, error) {
 	}
 	block, _ := pem.Decode(data)
 	if block == nil {
-		return nil, fmt.Errorf("%s has no key in PEM", path)
+		return nil, fmt.Errorf("cannot load the signing key of the audit trail: %s has no key in PEM format", path)
 	}
 	var private any
 	if block.Type == "EC PRIVATE KEY" {
@@ -48,7 +48,7 @@ func OpenKey(path string) (*Key, error) {
 	}
 	signer, ok := private.(crypto.Signer)
 	if err != nil || !ok {
-		return nil, fmt.Errorf("%s has no key that can sign: %w", path, err)
+		return nil, fmt.Errorf("%s has no key that can sign the audit trail: %w", path, err)
 	}
 	public, err := x509.MarshalPKIXPublicKey(signer.Public())
 	if err != nil {

@@ -291,7 +291,8 @@ func (t *Log) seal() error {
 	}
 	r := auditchain.NewSeal(t.last+1, history.FormatTime(time.Now()), t.options.Node)
 	if err := t.append(&r); err != nil {
-		t.options.Log.Error("audit trail cannot be sealed", "error", err)
+		t.options.Log.Error("audit trail cannot be sealed with a signature, so its newest records are "+
+			"not signed yet", "error", err)
 		return err
 	}
 	if t.rotated {

@@ -203,13 +203,14 @@ func (o *legacyDB) importInto(to *lines.File, convert func(bucket string, key, v
 func (o *legacyDB) remove(logger *slog.Logger) {
 	if o.damaged != nil {
 		movedTo, err := state.MoveAside(o.path)
-		logger.Error("file of an earlier release was damaged: only its readable records are used",
+		logger.Error("the event log file of an earlier release was damaged: only its readable records are used",
 			"file", o.path, "kept",
 			movedTo, "error", errors.Join(o.damaged, err))
 		return
 	}
 	if err := disk.Remove(o.path); err != nil {
-		logger.Warn("file of an earlier release is not needed any more, but cannot be removed", "file", o.path, "error",
+		logger.Warn("the event log file of an earlier release is not needed any more, but "+
+			"cannot be removed", "file", o.path, "error",
 			err)
 	}
 }

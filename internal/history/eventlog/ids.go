@@ -47,7 +47,8 @@ func readMark(log string) (uint64, error) {
 		return 0, fmt.Errorf("%s: %w", markPath(log), err)
 	}
 	if m.Reserved == 0 {
-		return 0, fmt.Errorf("%s: the file contains no reserved ID", markPath(log))
+		return 0, fmt.Errorf("%s: the file contains no reserved ID from which the event log can continue "+
+			"numbering its records", markPath(log))
 	}
 	return m.Reserved, nil
 }

@@ -35,7 +35,7 @@ const (
 // These errors are returned by the methods of Log.
 var (
 	ErrClosed   = errors.New("the event log is closed")
-	ErrOverflow = errors.New("too many events wait for the disk")
+	ErrOverflow = errors.New("the write queue of the event log is full: too many events wait for the disk")
 )
 
 // Log is the persisted event log of a node.

@@ -108,7 +108,7 @@ func (r Record) encode() (body []byte, flapKey string, err error) {
 	}
 	source, err := json.Marshal(r.Source)
 	if err != nil {
-		return nil, "", fmt.Errorf("encode the source of %s: %w", r.Code, err)
+		return nil, "", fmt.Errorf("cannot encode the source of the event %s: %w", r.Code, err)
 	}
 	body, err = json.Marshal(stored{
 		Time: r.Time.UnixNano(), Severity: r.Severity.String(), Code: r.Code, Message: truncate(r.Message, maxMessage),

@@ -72,7 +72,8 @@ func (l *Log) commit(b *batch, reserve uint64) error {
 			err = writeMark(l.path, reserve)
 		}
 		if err != nil && !w.reserveFailed {
-			l.logger.Error("event log cannot reserve record IDs", "error", err)
+			l.logger.Error("event log cannot reserve record IDs, because it cannot write the file that tracks them: "+
+				"check the disk", "error", err)
 		}
 		w.reserveFailed = err != nil
 		if w.reserveFailed {
@@ -88,7 +89,7 @@ func (l *Log) commit(b *batch, reserve uint64) error {
 		return nil
 	}
 	if err := l.file.Write(b.lines...); err != nil {
-		return fmt.Errorf("write the event log: %w", err)
+		return fmt.Errorf("cannot write the event log: %w", err)
 	}
 	w.count += len(b.lines)
 	if now := time.Now(); now.Sub(w.pruned) >= pruneEvery || w.count > l.limits.Count+l.limits.Count/pruneShare {

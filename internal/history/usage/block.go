@@ -123,7 +123,7 @@ func (b block) encode() ([]byte, error) {
 // maxBlock bounds the decompressed size of a block in bytes.
 const maxBlock = 64 << 20
 
-var errDamaged = errors.New("a block cannot be read")
+var errDamaged = errors.New("the stored resource usage is damaged: a block cannot be read")
 
 // decode decompresses a block and returns the programs whose names wanted accepts.
 func decode(packed []byte, wanted func(name string) bool) (block, error) {

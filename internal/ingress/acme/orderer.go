@@ -139,7 +139,8 @@ func (o *Orderer) start(ctx context.Context, key string, job func() error) {
 	o.jobs[key] = true
 	o.running.Go(func() {
 		if err := job(); err != nil {
-			o.log.Debug("work on certificates is postponed", "job", key, "error", err)
+			o.log.Debug("work on certificates is postponed, because its progress could not be saved "+
+				"in the cluster", "job", key, "error", err)
 			pause(ctx, storeRetry)
 		}
 		o.ended <- key
@@ -154,7 +155,8 @@ func pause(ctx context.Context, d time.Duration) {
 }
 
 // errOverwritten means that another node has written the same record at the same time, and has won.
-var errOverwritten = errors.New("another node has replaced the record")
+var errOverwritten = errors.New("this node's change to the cluster's certificate data was not saved, because " +
+	"another node has replaced the record at the same time")
 
 func (o *Orderer) store(ctx context.Context, records ...record) error {
 	return o.change(ctx, o.cluster.State().Records.place(records...))
@@ -187,7 +189,8 @@ func (o *Orderer) inquire(ctx context.Context, s State) error {
 			return nil
 		}
 		if err != nil {
-			o.log.Warn("renewal information is not available", "domain", current.Name, "reason", describeFailure(err))
+			o.log.Warn("renewal information is not available from the certificate authority, so the planned renewal "+
+				"time stays unchanged", "domain", current.Name, "reason", describeFailure(err))
 			continue
 		}
 		at = later(at, current.Time)

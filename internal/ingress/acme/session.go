@@ -116,7 +116,7 @@ func (s *session) register(ctx context.Context) (record, error) {
 }
 
 // errDamagedAccount means that the stored key of an account cannot be read.
-var errDamagedAccount = errors.New("the key of the account is damaged")
+var errDamagedAccount = errors.New("cannot log in to the certificate authority: the key of the account is damaged")
 
 // needsNewAccount reports whether an order has failed because its account is of no use any more.
 func needsNewAccount(err error) bool {

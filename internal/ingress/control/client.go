@@ -80,7 +80,8 @@ func (c *Client) GetPorts(ctx context.Context) (map[Scheme]Socket, error) {
 	}
 	CloseSockets(r.sockets...)
 	if err == nil {
-		err = errors.New("the sockets do not match their schemes")
+		err = errors.New("the ingress sent an invalid list of its ports: the sockets do not match their schemes " +
+			"(http or https)")
 	}
 	return nil, err
 }

@@ -104,7 +104,7 @@ const (
 // maxPendingHops limits the connections that the daemon holds for an ingress that is slow or is being replaced.
 const maxPendingHops = 1024
 
-var errClosed = errors.New("the daemon has released the ingress")
+var errClosed = errors.New("the daemon has released the ingress, and no longer controls it")
 
 // Open returns a Manager, which takes over the ingress of the previous daemon if there is one.
 func Open(cfg Config) *Manager {

@@ -89,7 +89,7 @@ func newPort(socket control.Socket) (*port, error) {
 	}
 	if !p.isListening() || !p.bound.IsValid() {
 		control.CloseSockets(socket)
-		return nil, errors.New("the descriptor is not a listening TCP socket")
+		return nil, errors.New("cannot use a port for the ingress: the descriptor is not a listening TCP socket")
 	}
 	return p, nil
 }

@@ -13,8 +13,9 @@ import (
 )
 
 var (
-	errUnknownKey = errors.New("the key of the other ingress is unknown")
-	errNoKey      = errors.New("this ingress has no key")
+	errUnknownKey = errors.New("cannot authenticate the ingress of another node: the key of the other " +
+		"ingress is unknown")
+	errNoKey = errors.New("this ingress has no key with which to authenticate itself to other nodes")
 )
 
 // credentials are the parsed keys and certificates of a table. They are immutable.
@@ -38,7 +39,8 @@ func newCredentials(table route.Table, previous *credentials) (*credentials, err
 		if certificate == nil {
 			parsed, err := tls.X509KeyPair([]byte(item.PEM), []byte(item.PEM))
 			if err != nil {
-				errs = append(errs, fmt.Errorf("load the certificate of %s: %w", strings.Join(item.Names, ", "), err))
+				errs = append(errs, fmt.Errorf("cannot load the "+
+					"certificate of %s: %w", strings.Join(item.Names, ", "), err))
 				continue
 			}
 			certificate = &parsed
@@ -65,12 +67,13 @@ func newCredentials(table route.Table, previous *credentials) (*credentials, err
 // clocks matter.
 func newIdentity(key ed25519.PrivateKey) (*tls.Certificate, error) {
 	if len(key) != ed25519.PrivateKeySize {
-		return nil, fmt.Errorf("the key of the ingress has %d bytes, not %d", len(key), ed25519.PrivateKeySize)
+		return nil, fmt.Errorf("cannot set up TLS between nodes: the key of the ingress has %d "+
+			"bytes, not %d", len(key), ed25519.PrivateKeySize)
 	}
 	template := &x509.Certificate{}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return nil, fmt.Errorf("sign the key of the ingress: %w", err)
+		return nil, fmt.Errorf("cannot sign the key of the ingress for TLS between nodes: %w", err)
 	}
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, nil
 }

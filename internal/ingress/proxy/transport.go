@@ -72,7 +72,7 @@ func (p *Proxy) dialPeer(ctx context.Context, peer *route.Peer) (net.Conn, error
 	}
 	if err != nil {
 		c.Close()
-		return nil, fmt.Errorf("connect to the ingress at %s: %w", peer.Address, err)
+		return nil, fmt.Errorf("cannot connect to the ingress at %s: %w", peer.Address, err)
 	}
 	return secured, nil
 }

@@ -49,7 +49,7 @@ type address struct {
 	user func() (int, error)
 }
 
-var errUnknown = errors.New("the server cannot identify the user at the other end")
+var errUnknown = errors.New("the server cannot identify the user at the other end of the connection")
 
 // User returns the UID of the user who opened the request's connection. Without [Listener], it works only for
 // TCP.
@@ -92,7 +92,7 @@ func lookUpUser(c net.Conn) (int, error) {
 	}
 	cred, err := peerCredentials(u)
 	if err != nil {
-		return 0, fmt.Errorf("user of a connection: %w", err)
+		return 0, fmt.Errorf("cannot identify the user of a connection: %w", err)
 	}
 	return validateUID(cred.Uid)
 }
@@ -122,7 +122,7 @@ func lookUpTCPOwner(remote, local netip.AddrPort) (int, error) {
 		var other error
 		uid, other = readProc(remote, local)
 		if other != nil {
-			return 0, fmt.Errorf("user of the connection from %s: %w; %w", remote, err, other)
+			return 0, fmt.Errorf("cannot identify the user of the connection from %s: %w; %w", remote, err, other)
 		}
 	}
 	return validateUID(uid)

@@ -32,7 +32,7 @@ const (
 )
 
 // ErrNoAuthority means that this node cannot sign certificates, because it does not have the CA key.
-var ErrNoAuthority = errors.New("the key of the authority, ca.key, is not on this node")
+var ErrNoAuthority = errors.New("cannot sign certificates: the key of the authority, ca.key, is not on this node")
 
 // Authority is the cluster's certificate authority (CA). It signs the certificates of the nodes.
 type Authority struct {
@@ -59,7 +59,7 @@ func newAuthority(subject pkix.Name) (a *Authority, cert, key []byte, err error)
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, signer.Public(), signer)
 	if err != nil {
-		return nil, nil, nil, fmt.Errorf("create the certificate authority: %w", err)
+		return nil, nil, nil, fmt.Errorf("cannot create the certificate authority: %w", err)
 	}
 	parsed, err := x509.ParseCertificate(der)
 	return &Authority{cert: parsed, key: signer}, encodeCert(der), key, err
@@ -171,10 +171,10 @@ func parseRequest(request []byte) (*x509.CertificateRequest, error) {
 		return nil, fmt.Errorf("request for a certificate: %w", err)
 	}
 	if _, ok := r.PublicKey.(*ecdsa.PublicKey); !ok {
-		return nil, errors.New("request for a certificate: the key is not an ECDSA key")
+		return nil, errors.New("invalid request for a certificate: the key is not an ECDSA key")
 	}
 	if name := r.Subject.CommonName; name == "" || len(name) > maxName {
-		return nil, fmt.Errorf("request for a certificate: the name must have 1 to %d bytes", maxName)
+		return nil, fmt.Errorf("invalid request for a certificate: the name must have 1 to %d bytes", maxName)
 	}
 	return r, nil
 }
@@ -211,7 +211,7 @@ func newKey() (crypto.Signer, []byte, error) {
 // CheckPEM returns an error if data contains no PEM block.
 func CheckPEM(data []byte) error {
 	if block, _ := pem.Decode(data); block == nil {
-		return errors.New("it contains no PEM data")
+		return errors.New("it contains no PEM data (a block that begins with -----BEGIN)")
 	}
 	return nil
 }
@@ -219,7 +219,7 @@ func CheckPEM(data []byte) error {
 func parseKey(data []byte) (crypto.Signer, error) {
 	block, _ := pem.Decode(data)
 	if block == nil {
-		return nil, errors.New("it holds no key in PEM")
+		return nil, errors.New("it holds no key in PEM format")
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
@@ -227,7 +227,7 @@ func parseKey(data []byte) (crypto.Signer, error) {
 	}
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return nil, errors.New("its key cannot sign")
+		return nil, errors.New("its key cannot sign certificates, because the key is of the wrong type")
 	}
 	return signer, nil
 }
@@ -251,7 +251,7 @@ func readCert(path string) (*x509.Certificate, error) {
 func parseCert(data []byte) (*x509.Certificate, error) {
 	block, _ := pem.Decode(data)
 	if block == nil || block.Type != "CERTIFICATE" {
-		return nil, errors.New("it holds no certificate in PEM")
+		return nil, errors.New("it holds no certificate in PEM format")
 	}
 	return x509.ParseCertificate(block.Bytes)
 }

@@ -45,7 +45,7 @@ func CheckAuthorityKey(ca, key []byte) error {
 		return err
 	}
 	if public, ok := signer.Public().(*ecdsa.PublicKey); !ok || !public.Equal(cert.PublicKey) {
-		return errors.New("the key belongs to another authority")
+		return errors.New("the key belongs to another authority: it does not match the CA certificate")
 	}
 	return nil
 }

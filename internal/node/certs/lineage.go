@@ -54,7 +54,7 @@ func ParseBundle(data []byte) (Bundle, error) {
 		b = append(b, ca)
 	}
 	if len(b) == 0 {
-		return nil, errors.New("it holds no certificate in PEM")
+		return nil, errors.New("it holds no certificate in PEM format")
 	}
 	slices.SortFunc(b, compareAuthorities)
 	return b, nil

@@ -245,7 +245,7 @@ func (t Token) ClientTLS() *tls.Config {
 			ca := c.PeerCertificates[len(c.PeerCertificates)-1]
 			if fingerprint(ca.Raw) != t.CA {
 				return fmt.Errorf("%s belongs to another cluster than the join token: "+
-					"its authority has another fingerprint. After rotate-authority, create a new token",
+					"their certificate authorities differ. If you ran rotate-authority, create a new token",
 					t.Address)
 			}
 			pool := x509.NewCertPool()

@@ -49,7 +49,8 @@ func ParseToken(text string) (t Token, err error) {
 
 // These errors explain why a join token is rejected.
 var (
-	ErrToken        = errors.New("the join token is not known here, or it was used already")
+	ErrToken = errors.New("the join token is not known here, or it was used already: " +
+		"supervisorctl join-token creates a new one")
 	ErrTokenExpired = errors.New("the join token has expired: supervisorctl join-token creates a new one")
 	ErrTokenRevoked = errors.New("the join token was revoked: supervisorctl join-token makes a new one")
 )

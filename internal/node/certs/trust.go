@@ -8,7 +8,8 @@ import (
 )
 
 // ErrSuperseded means that a change would take a node back to an older authority.
-var ErrSuperseded = errors.New("another rotation has installed a newer authority")
+var ErrSuperseded = errors.New("another rotation has installed a newer authority: " +
+	"rotate-authority was run again in the meantime")
 
 // trust is an immutable snapshot of the authorities of a [Node].
 type trust struct {
@@ -37,7 +38,8 @@ func (t *trust) rootsFor(leaf *x509.Certificate) *x509.CertPool {
 // refuseRetired keeps a new connection from using a certificate that only open connections may still have.
 func (n *Node) refuseRetired(c tls.ConnectionState) error {
 	if len(c.PeerCertificates) > 0 && n.trust.Load().isRetired(c.PeerCertificates[0]) {
-		return errors.New("the authority of the caller's certificate was replaced")
+		return errors.New("the authority of the caller's certificate was replaced by rotate-authority: " +
+			"run supvisors join on the calling node with a new token")
 	}
 	return nil
 }
@@ -55,7 +57,7 @@ func (n *Node) AddAuthority(next Bundle) error {
 	t := *n.trust.Load()
 	switch {
 	case next.Origin() != t.bundle.Origin():
-		return errors.New("the authority belongs to another cluster")
+		return errors.New("the new certificate authority is refused: the authority belongs to another cluster")
 	case !t.bundle.Precedes(next):
 		return ErrSuperseded
 	}
@@ -71,7 +73,8 @@ func (n *Node) DropOldAuthorities(renewed []string) error {
 	defer n.mu.Unlock()
 	t := n.trust.Load()
 	if t.issuer != t.bundle.newest() {
-		return errors.New("the node has no certificate of the new authority")
+		return errors.New("cannot drop the old certificate authority, " +
+			"because the node has no certificate of the new authority yet")
 	}
 	n.trust.Store(&trust{
 		bundle:  Bundle{t.issuer},

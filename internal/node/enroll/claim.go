@@ -21,7 +21,7 @@ const claimTimeout = 15 * time.Second
 func (k *Manager) runClaims(ctx context.Context) {
 	for {
 		if err := k.claimIdentity(ctx); err != nil {
-			k.log.Debug("cannot claim the identity of this node", "error", err)
+			k.log.Debug("cannot claim the identity of this node (its name and address) in the cluster", "error", err)
 		}
 		select {
 		case <-k.claimWanted:

@@ -49,7 +49,7 @@ func (k *Manager) markAsCopy(original certs.Member) error {
 	k.log.Error("this node does not participate in its cluster: " + err.Error())
 	record := copyRecord{Key: k.Node.Key(), Identifier: k.self().Identifier, Of: original}
 	if err := k.folder.Save(copyFile, record); err != nil {
-		k.log.Error("cannot save that this host is a copy", "error", err)
+		k.log.Error("cannot save that this host is a copy of another node: check the state folder", "error", err)
 	}
 	k.mu.Lock()
 	k.changed(k.Shared())

@@ -263,7 +263,7 @@ func (k *Manager) CheckCertificate(c *tls.ConnectionState, identifier string) er
 		// The node may have been renamed. Synchronizing with the peers fetches its new name.
 		k.announce()
 	}
-	return fmt.Errorf("the certificate belongs to %s", m.Identifier)
+	return fmt.Errorf("the certificate belongs to %s, and not to the node that the caller claims to be", m.Identifier)
 }
 
 // Others returns all members of the cluster except this node.

@@ -19,8 +19,10 @@ import (
 )
 
 var (
-	errEarlierRelease = errors.New("its release cannot hand over or receive the key")
-	errRemovedSigner  = errors.New("this node was removed from its cluster, and enrolls no hosts: ask a member")
+	errEarlierRelease = errors.New("its release of supvisors cannot hand over or receive the key of the " +
+		"certificate authority")
+	errRemovedSigner = errors.New("this node was removed from its cluster, and enrolls no hosts: " +
+		"ask a member of the cluster for a join token")
 )
 
 // holderRequest asks a node which members have the CA key.

@@ -61,7 +61,8 @@ func (k *Manager) renewLocally() bool {
 		err = k.installCertificate(cert)
 	}
 	if err != nil && !errors.Is(err, certs.ErrNoAuthority) {
-		k.log.Error("certificate of this node is not renewed", "error", err)
+		k.log.Error("certificate of this node is not renewed, "+
+			"because requesting or installing the new one failed", "error", err)
 	}
 	return err == nil
 }

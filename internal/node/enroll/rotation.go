@@ -23,7 +23,7 @@ import (
 // one fails. Nodes recognize each other by their listed keys, so neither the old CA key nor an unexpired certificate
 // is needed.
 
-var errCannotRotate = errors.New("its release cannot replace the authority")
+var errCannotRotate = errors.New("its release of supvisors is too old to replace the certificate authority")
 
 // Rotation describes a replacement of the authority. The lists have sorted nicks.
 type Rotation struct {
@@ -169,7 +169,7 @@ func (k *Manager) runStep(ctx context.Context, plan *rotationPlan, name string) 
 		status, err := k.sendStep(ctx, *p, step)
 		for _, key := range status.Members {
 			if m, isListed := plan.listed[key]; (!isListed || m.Removed) && !k.Node.Revoked(key) {
-				return errors.New("it knows a member that has joined in the meantime")
+				return errors.New("it knows a member that has joined in the meantime and is not part of this rotation")
 			}
 		}
 		return err

@@ -97,7 +97,8 @@ func (k *Manager) changeAuthority(step rotationStep) error {
 		err = k.Node.DropOldAuthorities(step.Renewed)
 		k.Conns.CloseDistrusted()
 	default:
-		err = fmt.Errorf("a rotation has no step %q", step.Name)
+		err = fmt.Errorf("a rotation has no step %q in this release of supvisors: "+
+			"run the same release on all nodes", step.Name)
 	}
 	if err != nil {
 		return err

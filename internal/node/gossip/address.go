@@ -73,11 +73,11 @@ func resolveAdvertise(ctx context.Context, name string, bound net.Addr, ifs []ne
 	lookup func(context.Context, string) ([]netip.Addr, error)) (netip.AddrPort, error) {
 	host, port, err := net.SplitHostPort(name)
 	if err != nil {
-		return netip.AddrPort{}, fmt.Errorf("address of node: %w", err)
+		return netip.AddrPort{}, fmt.Errorf("the address of this node is not a valid HOST:PORT: %w", err)
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil || n == 0 {
-		return netip.AddrPort{}, fmt.Errorf("address of node %s: not a port: %q", name, port)
+		return netip.AddrPort{}, fmt.Errorf("invalid address of node %s: not a port: %q", name, port)
 	}
 	if tcp, ok := bound.(*net.TCPAddr); ok && len(tcp.IP) > 0 && !tcp.IP.IsUnspecified() {
 		return netip.AddrPortFrom(tcp.AddrPort().Addr().Unmap(), uint16(n)), nil
@@ -93,7 +93,7 @@ func resolveAdvertise(ctx context.Context, name string, bound net.Addr, ifs []ne
 		}
 	}
 	if !best.IsValid() {
-		return netip.AddrPort{}, fmt.Errorf("address of node %s: %w", name, err)
+		return netip.AddrPort{}, fmt.Errorf("cannot resolve the address of node %s: %w", name, err)
 	}
 	return netip.AddrPortFrom(best, uint16(n)), nil
 }

@@ -137,7 +137,7 @@ func (c *Config) validateAndSetDefaults() error {
 	case c.Name == "":
 		return errors.New("the node has no name")
 	case !c.Advertise.IsValid() || c.Advertise.Addr().IsUnspecified() || c.Advertise.Port() == 0:
-		return fmt.Errorf("advertise %s: not an address that others can reach", c.Advertise)
+		return fmt.Errorf("cannot advertise %s: not an address that others can reach", c.Advertise)
 	case c.Keyring == nil || c.Log == nil || c.Streams == nil || c.Packets == nil || c.Notify == nil || c.Logger == nil:
 		return errors.New("the configuration is incomplete")
 	case c.Meta.Epoch != c.Log.Epoch:

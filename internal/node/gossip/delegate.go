@@ -128,7 +128,8 @@ func (d guardDelegate) NotifyAlive(n *memberlist.Node) error {
 		return nil
 	}
 	if !d.isRevoked(n.Name) && d.once.isFirst("stranger", n.Name) {
-		d.log.Warn("node refused: it is not configured and there is no discovery",
+		d.log.Warn("node refused: it is not configured and there is no discovery; if it belongs to the cluster, "+
+			"add it to supvisors_list",
 			"node", n.Name, "address", n.Address())
 	}
 	return unknownNodeError(n.Name)

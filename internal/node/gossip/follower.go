@@ -32,7 +32,7 @@ const (
 
 var (
 	errBye     = errors.New("the peer is shutting down")
-	errGap     = errors.New("an entry is missing")
+	errGap     = errors.New("an entry is missing from the peer's event stream")
 	errSilence = errors.New("no data was received for too long")
 )
 

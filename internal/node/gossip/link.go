@@ -19,7 +19,7 @@ const (
 )
 
 // ErrNoLink means that the peer responded, but does not accept a link at the requested path.
-var ErrNoLink = errors.New("the node does not accept a link")
+var ErrNoLink = errors.New("the node does not accept a link (a persistent connection for messages between nodes)")
 
 // Link is a one-way message channel between two nodes. A message that resembles an earlier message takes about
 // 30 bytes.

@@ -78,7 +78,7 @@ func (a *announcer) repeat(ctx context.Context, out *net.UDPConn) {
 	for n := 0; ctx.Err() == nil; n++ {
 		wait(ctx, a.cfg.Timings.pause(n))
 		if err := a.announce(out); err != nil {
-			a.warnOnce("node cannot be announced", err)
+			a.warnOnce("this node cannot be announced by multicast, so other nodes may not discover it", err)
 		}
 	}
 }

@@ -47,7 +47,7 @@ var (
 	ErrUnsigned       = errors.New("the request is not signed")
 	ErrSignature      = errors.New("the signature is wrong")
 	ErrClock          = errors.New("the timestamp of the request is too far off: synchronize the clocks of the nodes")
-	ErrReplay         = errors.New("the request was seen before")
+	ErrReplay         = errors.New("the request was seen before, and is refused as a replay")
 	ErrWrongRecipient = errors.New("the request is for another node")
 	ErrCert           = errors.New("the request comes without a certificate")
 )

@@ -45,7 +45,7 @@ func (a *Part) Open() error {
 	deps := a.deps
 	var stored tokenList
 	if err := deps.State.Load(tokensFile, &stored); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		deps.Log.Warn("tokens cannot be read: " + base.OneLine(err.Error()))
+		deps.Log.Warn("the saved API tokens cannot be read: " + base.OneLine(err.Error()))
 	}
 	deps.gate = auth.NewGate(deps.Actions.RecordAction)
 	deps.gate.ProgramOf = a.programOf

@@ -73,7 +73,7 @@ func (p *Part) Open() error {
 		return nil
 	}
 	if err := p.openTrail(); err != nil {
-		deps.Log.Error("no audit trail is kept", "error", err)
+		deps.Log.Error("no audit trail is kept, because it cannot be opened", "error", err)
 		return nil
 	}
 	deps.Actions.Subscribe(func(r history.Record, args []byte) { p.trail.Add(auditlog.New(r, args)) })

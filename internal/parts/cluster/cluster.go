@@ -46,7 +46,8 @@ func (c *SavedCluster) readRules(path string) ([]byte, error) {
 	if text, read := c.Rules[path]; read {
 		return text, nil
 	}
-	return nil, errors.New("the file could not be read before the upgrade")
+	return nil, errors.New("the file could not be read before the upgrade: check it, " +
+		"then run supervisorctl reread_rules")
 }
 
 // Open implements base.Part.

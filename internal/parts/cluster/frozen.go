@@ -18,7 +18,8 @@ type frozenRecords struct {
 func (c *NodePart) loadFrozen() []cluster.Frozen {
 	var records frozenRecords
 	if err := c.deps.State.Load(frozenFile, &records); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		c.deps.Cluster.Log.Warn("it is not known which lost nodes may run the processes under FREEZE", "error", err)
+		c.deps.Cluster.Log.Warn("cannot read a state file, "+
+			"so it is not known which lost nodes may run the processes under FREEZE", "error", err)
 	}
 	return records.Frozen
 }

@@ -144,7 +144,8 @@ func (j *jobs) start(by context.Context, request JobRequest, work func(context.C
 		if j.ctx == nil || j.ctx.Err() != nil {
 			return Job{}, errors.New("the daemon is starting or stopping, and accepts no actions")
 		}
-		return Job{}, fmt.Errorf("%d jobs are running already", maxRunning)
+		return Job{}, fmt.Errorf("%d jobs are running already, which is the limit for dashboard actions: "+
+			"try again when one has ended", maxRunning)
 	}
 	j.last++
 	j.running++

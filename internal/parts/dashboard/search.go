@@ -60,7 +60,7 @@ func newSearch(q url.Values) (s *search, err error) {
 			s.before.Offset, err = strconv.ParseInt(q.Get("before"), 10, 64)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("file and before do not name a place in a log: %w", err)
+			return nil, fmt.Errorf("the parameters file and before do not name a place in a log: %w", err)
 		}
 	}
 	return s, nil

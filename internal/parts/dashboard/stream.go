@@ -340,7 +340,8 @@ func (d *Dashboard) serveWatching(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if len(want.Logs) > maxLogs {
-		writeError(w, http.StatusBadRequest, fmt.Sprintf("a page can follow %d logs", maxLogs))
+		writeError(w, http.StatusBadRequest, fmt.Sprintf("a page can follow %d logs at most: "+
+			"close one first", maxLogs))
 		return
 	}
 	if !scopeOf(r).allowsLogs(want.Logs) {

@@ -141,7 +141,7 @@ func closeToOthers(root *os.Root, name string, owner int, readers []int) error {
 		err = file.Chmod(mode)
 	}
 	if err != nil && !errors.Is(err, fs.ErrPermission) { // The daemon may not change an admin's volume.
-		return fmt.Errorf("restrict access to %s: %w", name, err)
+		return fmt.Errorf("cannot restrict access to %s: %w", name, err)
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func (d releaseDir) transferFrom(uid, gid int, includesVersions bool) error {
 		err = errors.Join(err, change.apply(top, ".", 0))
 	}
 	if err != nil {
-		return fmt.Errorf("give %s to the user %s: %w; change the owner by hand", d.Path, d.User, err)
+		return fmt.Errorf("cannot give %s to the user %s: %w; change the owner by hand", d.Path, d.User, err)
 	}
 	return nil
 }

@@ -51,7 +51,8 @@ func (m dataMove) check(dir releaseDir) error {
 		return err
 	}
 	if found := dir.companionsOf(m.To); len(found) > 0 {
-		return m.explain(dir, fmt.Errorf("%s%s belongs to another database", m.To, found[0]))
+		return m.explain(dir, fmt.Errorf("%s%s already exists at the destination, "+
+			"and belongs to another database", m.To, found[0]))
 	}
 	return nil
 }
@@ -113,7 +114,7 @@ func (a *apps) finishInterruptedMove(name string) error {
 		err = json.Unmarshal(data, &m)
 	}
 	if err != nil {
-		return fmt.Errorf("read %s: %w; check the app's shared files, and remove that file", journal, err)
+		return fmt.Errorf("cannot read %s: %w; check the app's shared files, and remove that file", journal, err)
 	}
 	return a.inRecordedPath(name, func(dir releaseDir) error {
 		if app, isHere := a.deps.Config.App(name); isHere {

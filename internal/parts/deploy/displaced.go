@@ -59,7 +59,7 @@ func (s displacedStore) keep(k subjectKind, r *rollout.Rollout) error {
 				content.Close()
 			}
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return fmt.Errorf("keep a copy of %s: %w", r.Subject.Title(d.Original), err)
+				return fmt.Errorf("cannot keep a copy of %s: %w", r.Subject.Title(d.Original), err)
 			}
 		}
 	}

@@ -80,7 +80,8 @@ func (r *versionStore) buildFolder(ctx context.Context, dir releaseDir, t rollou
 		return errors.Join(err, r.discardFolder(dir, t, movedTo))
 	}
 	if strings.Contains(movedTo, foundInfix) {
-		r.deps.Log.Warn(fmt.Sprintf("%s/%s was unknown to this node and is now %s: remove it if you do not need it",
+		r.deps.Log.Warn(fmt.Sprintf("%s/%s was unknown to this node and was moved to %s: "+
+			"remove it if you do not need it",
 			dir.Path, folderOf(v.Number), movedTo))
 	}
 	return disk.Remove(marker)

@@ -37,7 +37,7 @@ func (p *Part) FollowOutput(
 ) (api.RolloutOutput, error) {
 	var cursor outputCursor
 	if cursorText != "" && json.Unmarshal([]byte(cursorText), &cursor) != nil {
-		return api.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor is not from a response")
+		return api.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor must come from an earlier response")
 	}
 	subject := p.snapshot().subjectToFollow(name)
 	if serial == 0 {

@@ -149,7 +149,8 @@ func (p *Part) openDisk(saved rollout.Saved) {
 	}
 	for subject := range saved.Inventories {
 		if subject.Kind() == rollout.App {
-			p.recordFailure(p.ctx, "the data of "+subject.Name()+" is half moved", p.apps.finishInterruptedMove(subject.Name()))
+			p.recordFailure(p.ctx, "the data of "+subject.Name()+" is half moved: an interrupted move of its "+
+				"shared files cannot be finished", p.apps.finishInterruptedMove(subject.Name()))
 		}
 		for _, store := range []*versionStore{&p.releases.versionStore, &p.apps.versionStore} {
 			if subject.Kind() == store.kind {

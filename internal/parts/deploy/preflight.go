@@ -192,7 +192,8 @@ func (d *driver) preflightCluster(
 	case len(t.Nodes) == 0:
 		return nil, failedFault("no node takes part in the roll-out; %s", strings.Join(t.skipReasons.lines(), "; "))
 	case o.First != "" && first < 0:
-		return nil, failedFault("%s cannot be the first: the nodes that take part are %s", o.First,
+		return nil, failedFault("%s cannot be the first node of the roll-out (--first): "+
+			"the nodes that take part are %s", o.First,
 			strings.Join(t.Nodes, ", "))
 	case first > 0:
 		t.Nodes = slices.Insert(slices.Delete(t.Nodes, first, first+1), 0, o.First)

@@ -12,7 +12,7 @@ import (
 
 // An archive from curl or an older client has no chunks in common with one that package archive has packed, even if the
 // files are the same. The base of such a delta is therefore a temporary, repacked copy of the kept archive. If two
-// builds compress a file differently, that file travels.
+// builds compress a file differently, the delta includes that file.
 
 // repackTimeout limits the time that the repacking of a base may add to a transfer.
 const repackTimeout = 30 * time.Second

@@ -58,7 +58,7 @@ func (s asideApps) setAside(a *apps, name string, d rollout.Displacement) error 
 		err = os.Rename(from, to)
 	}
 	if err != nil {
-		return fmt.Errorf("set aside the node's own app %s: %w", name, err)
+		return fmt.Errorf("cannot set aside the node's own app %s: %w", name, err)
 	}
 	a.holders.Delete(name)
 	return errors.Join(disk.SyncDir(s.Dir(name)), disk.SyncDir(filepath.Dir(from)))
@@ -160,7 +160,8 @@ func (s asideApps) problems() (found []doctor.Problem) {
 			contents = append(contents, noun+" "+key.Name)
 		}
 		if len(keys) > 0 || len(steps) == 0 {
-			steps = append(steps, "set the values of settings-*.json again, where secrets are in base64")
+			steps = append(steps, "set the values of settings-*.json again (the secrets in those files are "+
+				"base64-encoded)")
 		}
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning,

@@ -48,7 +48,8 @@ func (d releaseDir) seed(own, shared string) error {
 	}
 	err = d.Rename(own, shared)
 	if errors.Is(err, unix.EXDEV) {
-		return fmt.Errorf("%s/%s is on another file system, and cannot be seeded: create it by hand", d.Path, shared)
+		return fmt.Errorf("%s/%s is on another file system, and cannot be seeded with the files of the release: "+
+			"create it by hand", d.Path, shared)
 	}
 	return err
 }

@@ -48,7 +48,8 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	displaced := d.displacedStore(r.Subject)
 	if slices.Contains([]rollout.Action{rollout.Prepare, rollout.Try, rollout.Adopt, rollout.Prune}, t.Action) {
 		if err := displaced.keep(k, r); err != nil {
-			d.recordFailure(ctx, "the node cannot replace a version that was rolled out while the cluster was split",
+			d.recordFailure(ctx, "the node cannot replace a version that was rolled out while the cluster was "+
+				"split, because it cannot save a copy of that version first",
 				err)
 			return rollout.Outcome{Err: err, Retained: t.Inventory.Retained}
 		}

@@ -114,4 +114,4 @@ func (d *driver) tryTransfer(ctx context.Context, t transfer) error {
 	return fmt.Errorf("%w; %s: %w", rollout.ErrNoSource, example, failures[example])
 }
 
-var errWrongSum = errors.New("the content does not have the right SHA-256")
+var errWrongSum = errors.New("the content does not have the right SHA-256 checksum, so it is damaged or incomplete")

@@ -31,7 +31,8 @@ func (d *driver) handleUpdate(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	case from == nil || from.Nick != update.From || from.NickOwner != "":
-		http.Error(w, "the sender is not known under this nick", http.StatusConflict)
+		http.Error(w, "the sender is not known under this nick: "+
+			"check that each node has a unique name", http.StatusConflict)
 	case !d.dispatch(func(c *rollout.Core) { isAccepted = c.Receive(update) }):
 		http.Error(w, "the daemon is shutting down", http.StatusServiceUnavailable)
 	case !isAccepted:

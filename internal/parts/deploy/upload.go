@@ -74,7 +74,8 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	case isApp:
 		started, err = p.deployApp(r.Context(), name, q, body)
 	case q.isPlan:
-		err = rpc.NewFault(rpc.IncorrectParameters, "only the deploy of an app has a plan")
+		err = rpc.NewFault(rpc.IncorrectParameters, "only the deploy of an app has a plan: "+
+			"remove the parameter plan to deploy a release")
 	case q.repackedFrom != "":
 		err = rpc.NewFault(rpc.IncorrectParameters, ops.RepackedParameter+" is only for apps")
 	default:

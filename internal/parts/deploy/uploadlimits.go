@@ -36,7 +36,7 @@ func (s *uploadSlots) reserve(name string, by caller.Caller) (free func(), err e
 // byte now and then would otherwise keep the slot of its release for ever.
 const minUploadProgress = 64 << 10
 
-var errUploadTooSlow = fmt.Errorf("less than %d KiB came in %v: use a faster connection",
+var errUploadTooSlow = fmt.Errorf("the upload is too slow: less than %d KiB came in %v: use a faster connection",
 	minUploadProgress>>10, stallTimeout)
 
 // uploadBody reads the body of a request. It fails if the client is too slow, or if the daemon is upgraded.

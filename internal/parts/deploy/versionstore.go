@@ -86,7 +86,8 @@ func (r *versionStore) prepareFolder(ctx context.Context, dir releaseDir, t roll
 	case t.Action == rollout.Adopt:
 	case v.Number == t.Inventory.Committed.Number ||
 		dir.has(v.Number) && !slices.Contains(r.ownedNumbers(name, t.Inventory), v.Number):
-		return fmt.Errorf("%s/%s has other files: deploy the archive again, which gives it a new number", dir.Path,
+		return fmt.Errorf("the folder %s/%s has other files than this version: deploy the archive again, "+
+			"which gives it a new number", dir.Path,
 			folderOf(v.Number))
 	}
 	return r.buildFolder(ctx, dir, t)

@@ -90,7 +90,7 @@ func (d *WebSocket) trackConn(conn net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
 		if !d.conns.add(conn, maxClients+maxRefused) {
-			d.warnings.warn("too many websocket connections, one is closed", "client", conn.RemoteAddr())
+			d.warnings.warn("too many websocket connections: closing the new connection", "client", conn.RemoteAddr())
 			conn.Close()
 		}
 	case http.StateClosed:

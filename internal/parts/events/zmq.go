@@ -60,7 +60,7 @@ func (d *ZMQ) accept(open context.Context, ln net.Listener) error {
 		case err == nil && d.conns.add(conn, maxClients):
 			go d.serveClient(open, conn)
 		case err == nil:
-			d.warnings.warn("too many zmq clients, one is closed", "client", conn.RemoteAddr())
+			d.warnings.warn("too many zmq clients, so the new connection is closed", "client", conn.RemoteAddr())
 			conn.Close()
 		case errors.As(err, &errno) && errno.Temporary():
 			d.warnings.warn("cannot accept zmq clients for now", "error", err)

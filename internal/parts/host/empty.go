@@ -53,7 +53,7 @@ func openPath(dir string) (int, error) {
 // removeEntries recursively removes the contents of the open directory fd.
 func removeEntries(ctx context.Context, fd int, path string, device uint64, depth int) error {
 	if depth > maxDepth {
-		return fmt.Errorf("empty %s: too many levels of directories", path)
+		return fmt.Errorf("cannot empty %s: too many levels of directories", path)
 	}
 	names, err := namesIn(fd)
 	if err != nil {

@@ -24,7 +24,7 @@ type storedKey struct {
 // Check lets the state folder recognize a damaged file.
 func (k *storedKey) Check() error {
 	if len(k.Seed) != ed25519.SeedSize {
-		return errors.New("the seed of the key has the wrong length")
+		return errors.New("the saved key of the ingress is damaged: the seed of the key has the wrong length")
 	}
 	return nil
 }

@@ -34,7 +34,8 @@ type historyStore struct {
 func openHistoryStore(deps *Deps) *historyStore {
 	var saved savedHistories
 	if err := deps.State.Load(historyFile, &saved); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		deps.Cluster.Log.Warn("the last owners and runs under QUORUM are not known until other nodes send them",
+		deps.Cluster.Log.Warn("cannot read the saved lease history, "+
+			"so the last owners and runs under QUORUM are not known until other nodes send them",
 			"error", err)
 	}
 	return &historyStore{deps: deps, changed: make(chan struct{}, 1), histories: saved.Processes, isSaved: true}

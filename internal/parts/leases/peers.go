@@ -60,7 +60,8 @@ func (p *Part) receiveBatch(w http.ResponseWriter, r *http.Request) {
 	}
 	if from := p.nickOf(r); from == "" || slices.ContainsFunc(messages,
 		func(m lease.Message) bool { return m.From != from }) {
-		http.Error(w, "the sender is not known under this nick", http.StatusConflict)
+		http.Error(w, "the sender is not known under this nick: "+
+			"check that each node has a unique name", http.StatusConflict)
 		return
 	}
 	for _, m := range messages {

@@ -26,7 +26,7 @@ func (p *Part) authority() string {
 func (p *Part) loadSaved() (saved lease.Saved) {
 	err := p.deps.State.Load(stateFile, &saved)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		p.deps.Cluster.Log.Warn("the voters and the last fencing token are not known", "error", err)
+		p.deps.Cluster.Log.Warn("cannot load the saved lease state (voters and last fencing token)", "error", err)
 	}
 	if current := p.authority(); saved.Authority != "" && current != "" && saved.Authority != current {
 		saved.Voters = lease.VoterSet{}

@@ -127,5 +127,5 @@ type errorLog struct{ log *slog.Logger }
 
 // Println implements promhttp.Logger.
 func (l errorLog) Println(v ...any) {
-	l.log.Error("metrics are not complete", "error", fmt.Sprint(v...))
+	l.log.Error("metrics are not complete, because some could not be collected or sent", "error", fmt.Sprint(v...))
 }

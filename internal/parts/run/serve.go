@@ -122,7 +122,7 @@ func (s *stream) readRequest(ctx context.Context) error {
 	defer cancel()
 	frame, err := s.Receive(ctx)
 	if err != nil {
-		return fmt.Errorf("read the request: %w", err)
+		return fmt.Errorf("cannot read the request: %w", err)
 	}
 	err = json.Unmarshal(frame.Data, &s.request)
 	if err != nil || frame.Kind != runstream.Start {

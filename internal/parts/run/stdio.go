@@ -29,7 +29,7 @@ func openStdio(terminal *runstream.Terminal, uid int) (*stdio, error) {
 	if s.isTerminal {
 		master, slave, err := openTerminal()
 		if err != nil {
-			return nil, fmt.Errorf("open a terminal: %w. Mount /dev/pts on the node, or redirect stdin", err)
+			return nil, fmt.Errorf("cannot open a terminal: %w. Mount /dev/pts on the node, or redirect stdin", err)
 		}
 		s.daemon = [3]*os.File{child.Stdin: master, child.Stdout: master}
 		s.child = [3]*os.File{child.Stdin: slave, child.Stdout: slave}

@@ -216,7 +216,7 @@ func exchangeContents(dir, staged, stamp string) (kept string, err error) {
 		kept = ""
 	}
 	if err != nil {
-		return "", fmt.Errorf("move the restored state into place: %w", err)
+		return "", fmt.Errorf("cannot move the restored state into place: %w", err)
 	}
 	return kept, disk.SyncDir(dir)
 }

@@ -158,7 +158,7 @@ func explainScript(path string, line []byte, err error, depth int) string {
 	line, _, _ = bytes.Cut(line, []byte("\n"))
 	words := strings.FieldsFunc(string(line), func(r rune) bool { return r == ' ' || r == '\t' })
 	if len(words) == 0 {
-		return fmt.Sprintf("the first line of %s names no interpreter: #!/bin/sh", ini.Repr(path))
+		return fmt.Sprintf("the first line of %s names no interpreter: write one, such as #!/bin/sh", ini.Repr(path))
 	}
 	interpreter := words[0]
 	switch _, missing := os.Stat(interpreter); {

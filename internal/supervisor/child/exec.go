@@ -213,7 +213,7 @@ func readShim(args []string) (job shim, err error) {
 		return job, fmt.Errorf("%s is not a command for users", ShimCommand)
 	}
 	if err = json.Unmarshal([]byte(args[0]), &job); err != nil {
-		err = fmt.Errorf("couldn't read job: %w", err)
+		err = fmt.Errorf("couldn't read the start settings that the daemon passed: %w", err)
 	}
 	return job, err
 }
@@ -229,7 +229,7 @@ func (job *shim) run(path string, argv []string) error {
 	}
 	if job.Guard != nil {
 		if err := job.Guard.Register(os.Getpid()); err != nil {
-			return &setupError{"couldn't come under its lease: " + err.Error()}
+			return &setupError{"couldn't register the process with the watchdog of its lease: " + err.Error()}
 		}
 		// The error is ignored, because descendants can also be found without the marker.
 		_ = leftover.Mark(job.Guard.Folder.Marker())

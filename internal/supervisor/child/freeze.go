@@ -180,7 +180,7 @@ func KeepOpen(all []Saved) error {
 	for _, saved := range all {
 		for _, fd := range saved.descriptors() {
 			if _, err := unix.FcntlInt(uintptr(fd), unix.F_SETFD, 0); err != nil {
-				failed = append(failed, fmt.Errorf("keep descriptor %d open: %w", fd, err))
+				failed = append(failed, fmt.Errorf("cannot keep file descriptor %d open for the upgrade: %w", fd, err))
 			}
 		}
 	}

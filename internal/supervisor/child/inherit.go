@@ -19,7 +19,7 @@ func SetCloseOnExec() error {
 	}
 	fds, err := openDescriptors()
 	if err != nil {
-		return fmt.Errorf("keep inherited descriptors from children: %w", err)
+		return fmt.Errorf("cannot prevent child processes from inheriting the daemon's file descriptors: %w", err)
 	}
 	for _, fd := range fds {
 		if fd > 2 {

@@ -101,7 +101,7 @@ func (c *composeProcess) setProbes() {
 	}
 	for _, s := range timeouts {
 		if s.Number(1) != longest {
-			s.Differ("both checks have the longer timeout")
+			s.Differ("ready_check and alive_check share one timeout, so both use the longer of the two")
 		}
 	}
 	for _, s := range c.Named("readiness_probe.success_threshold", "liveness_probe.success_threshold") {

@@ -305,7 +305,7 @@ func (l *listener) crashmail() error {
 
 func (l *listener) mailBatch() error {
 	if !draft.Among(l.flags.Last("smtpHost").Or("localhost"), "localhost 127.0.0.1") {
-		return errors.New("the daemon sends no mail to another host itself")
+		return errors.New("the daemon cannot send mail directly to a remote SMTP server")
 	}
 	minutes, err := strconv.ParseFloat(l.flags.Last("interval").Or("1"), 64)
 	if err != nil {

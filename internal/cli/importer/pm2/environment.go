@@ -90,7 +90,8 @@ func (a app) setInstanceVariables(first int) {
 	counter := a.Last("increment_var")
 	if a.p.Has("numprocs") {
 		a.p.SetEnv(instanceVariable(a.Settings), draft.ProcessNumber, name)
-		counter.LeaveOut("environment cannot add numbers. End the value with %%(process_num)d")
+		counter.LeaveOut("the option environment cannot increment a variable for each instance. End the value with " +
+			"%%(process_num)d")
 		return
 	}
 	a.p.SetEnv(instanceVariable(a.Settings), strconv.Itoa(first), name)

@@ -97,7 +97,8 @@ func findSupervisorUser(p *draft.Program, folder string) (draft.Owner, bool) {
 		return draft.Among(filepath.Base(word), "chpst setuidgid s6-setuidgid s6-applyuidgid su runuser gosu")
 	})
 	if changesUser && owner.Account.Uid != "0" && owner.Doubt == "" {
-		owner.Doubt = "the program runs as the owner of the file, although run may need root to change the user"
+		owner.Doubt = "the program runs as the owner of the file, although the run script may need root to " +
+			"change the user"
 	}
 	return owner, true
 }

@@ -39,7 +39,8 @@ func (t *Units) Translate() error {
 		case u.isTemplate() && len(u.graph.startedInstances(u.name)) > 0:
 			u.settings.Judge(draft.Same, "the instances of the template use it")
 		case u.isTemplate():
-			t.leaveOutUnit(u, fmt.Sprintf("a template needs an instance. Import %sNAME%s, which need not exist",
+			t.leaveOutUnit(u, fmt.Sprintf("a template unit needs an instance name. Import %sNAME%s with that name "+
+				"as NAME; the file need not exist",
 				u.stem(), u.kind()))
 		case u.kind() == ".service":
 			t.translateService(u)

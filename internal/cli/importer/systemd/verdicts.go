@@ -34,7 +34,8 @@ var unitVerdicts = []draft.Verdict{
 	{
 		Names:  "Alias Also DefaultInstance",
 		Result: draft.LeftOut,
-		Text:   "a program has one name. Use that one, and import the other units too",
+		Text: "a program cannot have aliases. Use its own name, and also import any other units that " +
+			"this setting names",
 	},
 	{
 		Names:  "ExecReload ReloadSignal",
