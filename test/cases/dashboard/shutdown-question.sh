@@ -1,6 +1,6 @@
 #!/bin/bash
 # The dashboard asks before "Shut down" of a node, and lists what becomes of each process. shop:db will start on the
-# other node, so the list should say that. docs/operate/dashboard.md promises it.
+# other node, so the list should say that.
 # needs: curl
 . "$(dirname "$0")/../lib.bash"
 port=41539 nodes=2
