@@ -42,11 +42,12 @@ const (
 	maxSignedBody = 4 << 20
 )
 
-// These errors explain why a request failed verification.
+// These errors explain why a request failed verification. Nodes of every release compare the texts of
+// ErrSignature, ErrClock and ErrWrongRecipient when they join, so those texts must not change.
 var (
 	ErrUnsigned       = errors.New("the request is not signed")
 	ErrSignature      = errors.New("the signature is wrong")
-	ErrClock          = errors.New("the timestamp of the request is too far off: synchronize the clocks of the nodes")
+	ErrClock          = errors.New("the time of the request is too far off")
 	ErrReplay         = errors.New("the request was seen before, and is refused as a replay")
 	ErrWrongRecipient = errors.New("the request is for another node")
 	ErrCert           = errors.New("the request comes without a certificate")

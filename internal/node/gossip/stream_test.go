@@ -446,7 +446,7 @@ func TestRefusedStreams(t *testing.T) {
 		keyring := s.trust()
 		keyring.skews[testName(1)] = time.Hour // The local clock is an hour ahead.
 		s.follow(keyring, "", 0)
-		s.expect(`down: answer "401 Unauthorized": "the timestamp of the request is too far off: synchronize the clocks of the nodes\n"`, "up A", "snapshot A 0")
+		s.expect(`down: answer "401 Unauthorized": "the time of the request is too far off\n"`, "up A", "snapshot A 0")
 	})
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
 		w := httptest.NewRecorder()
