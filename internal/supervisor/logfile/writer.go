@@ -234,6 +234,9 @@ func (w *Writer) open() error {
 		w.file.Close()
 	}
 	w.file, w.isStream = f, inherited || !info.Mode().IsRegular()
+	if inherited && info.Mode().IsRegular() {
+		enableAppend(fd)
+	}
 	w.id, w.size, w.limit, w.disk = ID(f), info.Size(), w.maxBytes, w.disks.diskForFile(w.path, info)
 	w.recreateErr = nil
 	return w.writeHeld()
@@ -262,6 +265,14 @@ func descriptor(path string) (fd int, ok bool) {
 		}
 	}
 	return 0, false
+}
+
+// enableAppend makes writes to an inherited descriptor go to the end of its file. After a redirection with ">", the
+// daemon's own messages would otherwise overwrite the output that a Writer has appended.
+func enableAppend(fd int) {
+	if flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0); err == nil {
+		_, _ = unix.FcntlInt(uintptr(fd), unix.F_SETFL, flags|unix.O_APPEND) // The log is usable even if this fails.
+	}
 }
 
 func duplicate(fd int, name string) (*os.File, error) {
