@@ -232,7 +232,7 @@ func (c *control) reportUnreadNode(in *invocation, node, reason string) {
 
 // writeLine prints a log line, prefixed with the time, node and process as the flags request.
 func (c *control) writeLine(out *bufio.Writer, in *invocation, l *logLine) {
-	colours := c.console.IsFullTerminal()
+	colours := c.console.HasColours()
 	if in.isSet("time") {
 		at := "-" // The dash stands for an unknown time.
 		if t, err := time.Parse(time.RFC3339Nano, l.Time); err == nil && in.isSet("utc") {

@@ -59,6 +59,9 @@ func (c *Console) Input() io.Reader { return c.in }
 // IsFullTerminal reports whether both the input and the output are a terminal that the line editor supports.
 func (c *Console) IsFullTerminal() bool { return c.terminal }
 
+// HasColours reports whether the console is a full terminal whose user has not set NO_COLOR.
+func (c *Console) HasColours() bool { return c.terminal && os.Getenv("NO_COLOR") == "" }
+
 // SetCompleter sets the function for tab completion. It has no effect once the line editor has been opened.
 func (c *Console) SetCompleter(completer liner.WordCompleter) { c.completer = completer }
 
