@@ -13,7 +13,7 @@ func TestStopAllOfLimitedUserSparesClusterJob(t *testing.T) {
 	defer pair.Stop()
 	c := newReplicaClient(t, pair.Nodes[0].Host)
 	asNora := "-s " + c.URL() + " -u nora -p pw "
-	const refusal = `shop:report_0 belongs to the whole cluster.*no access to the node node2`
+	const refusal = `shop:report_0 requires access to all of its nodes.*no access to the node node2`
 
 	c.want(asNora+"stop all", 1, `shop:plain: stopped.*`+refusal)
 	for method, name := range map[string]string{"supervisor.stopProcessGroup": "shop", "supervisor.stopProcess": "shop:*"} {

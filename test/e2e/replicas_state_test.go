@@ -127,7 +127,7 @@ func TestNodeThatRanAloneDropsItsSettings(t *testing.T) {
 	c.Nodes[0].Stop()
 
 	c.startAll(web)
-	c.Nodes[0].AwaitLog("this node sets aside 2 counts", 1)
+	c.Nodes[0].AwaitLog("this node sets aside 2 replica counts", 1)
 	c.awaitRunning("web_0@1 web_1@2")
 	c.Stop()
 }
