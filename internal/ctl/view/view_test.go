@@ -49,7 +49,8 @@ func TestLayouts(t *testing.T) {
 		Causes: []Record{{Kind: "refused", Text: "refused"}, {Time: "2026-12-18T10:22:00Z", Text: "ops stopped web"}},
 	}
 	moved := Explanation{Summary: []string{"py:web is RUNNING"}, Causes: []Record{
-		{Kind: "config", Node: "n2", Text: "group py was removed"}, {Text: "version 2 of py is in use"},
+		{Kind: "config", Event: "other", Node: "n2", Text: "group py was removed"},
+		{Kind: "config", Event: "rollout_ended", Text: "version 2 of py is in use"},
 	}}
 	busy := App{Name: "py", State: "ok", Programs: []Program{{Name: "web", Traffic: ops.Traffic{
 		Summary: "4010 requests in the last 59 s, 1 failed (0.2%), median 2 ms, 95% within 17 ms",

@@ -21,16 +21,16 @@ type Explanation struct {
 
 // A Record is an entry of the history.
 type Record struct {
-	Time string `xmlrpc:"time"`
-	Kind string `xmlrpc:"kind"`
-	Node string `xmlrpc:"node"`
-	Text string `xmlrpc:"text"`
+	Time  string `xmlrpc:"time"`
+	Kind  string `xmlrpc:"kind"`
+	Event string `xmlrpc:"event"`
+	Node  string `xmlrpc:"node"`
+	Text  string `xmlrpc:"text"`
 }
 
-// isRemoval reports whether the record says that one node has dropped a group or a process.
-func (r Record) isRemoval() bool {
-	return r.Kind == "config" && strings.Contains(r.Text, " was removed")
-}
+// isLocalChange reports whether the record is a change of one node's configuration, such as a removed group, and not
+// the result of a whole roll-out.
+func (r Record) isLocalChange() bool { return r.Kind == "config" && r.Event != "rollout_ended" }
 
 // Why writes the state of a subject, the cause, the last change and the next command. name is the subject as the
 // user has named it. app is nil unless the subject is a whole app.
@@ -68,11 +68,11 @@ func (p Page) Why(name string, e Explanation, app *App) {
 // whyCommand returns the command with which the daemon refers a problem to an explanation; see doctor.WhyCommand.
 func whyCommand(name string) string { return client + "why " + name }
 
-// lastChange writes the newest record of a change, unless a problem has named its own suspect. For an app that is
-// still deployed, a removal only means that it has left a node, so the change is an earlier record.
+// lastChange writes the newest record of a change, unless a problem already names the change that may have caused it.
+// For a deployed app, it skips the changes of single nodes, which only follow from a roll-out.
 func (p Page) lastChange(e Explanation, isDeployed bool) {
 	i := slices.IndexFunc(e.Causes, func(r Record) bool {
-		return r.Kind != "problem" && r.Kind != "refused" && (!isDeployed || !r.isRemoval())
+		return r.Kind != "problem" && r.Kind != "refused" && (!isDeployed || !r.isLocalChange())
 	})
 	if i < 0 || slices.ContainsFunc(e.Problems, func(problem ops.Problem) bool { return problem.Change != nil }) {
 		return
@@ -82,7 +82,7 @@ func (p Page) lastChange(e Explanation, isDeployed bool) {
 		label += " (" + p.age(at.Unix()) + ")"
 	}
 	text := e.Causes[i].Text
-	if r := e.Causes[i]; r.isRemoval() && r.Node != "" {
+	if r := e.Causes[i]; r.isLocalChange() && r.Node != "" {
 		text = "on " + r.Node + ", " + text
 	}
 	p.Paragraphs(label + ": " + text)
