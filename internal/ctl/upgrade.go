@@ -46,11 +46,14 @@ func upgrade(ctx context.Context, c *control, in *invocation) (err error) {
 	return nil
 }
 
+// versionChange holds the versions of a daemon before and after its upgrade.
+type versionChange struct{ from, to string }
+
 // printUpgradeResult prints the result of the upgrade of one node. prefix is the node's name and a space, or
 // empty.
-func (c *control) printUpgradeResult(prefix, versions string, err error) {
+func (c *control) printUpgradeResult(prefix string, versions versionChange, err error) {
 	if err == nil {
-		c.printf("%supgraded: %s", prefix, versions)
+		c.printf("%supgraded: %s -> %s", prefix, versions.from, versions.to)
 		return
 	}
 	status := exitGeneric
@@ -62,7 +65,7 @@ func (c *control) printUpgradeResult(prefix, versions string, err error) {
 
 // upgradeTo makes the daemon replace its binary, and waits until the new binary responds. It returns a text
 // with the old and the new version.
-func (c *control) upgradeTo(ctx context.Context, path string) (string, error) {
+func (c *control) upgradeTo(ctx context.Context, path string) (versionChange, error) {
 	var before, after daemonInfo
 	err := c.call(ctx, "ops.info", &before)
 	if err == nil {
@@ -84,7 +87,7 @@ func (c *control) upgradeTo(ctx context.Context, path string) (string, error) {
 	if err == nil && after.LastError != "" {
 		err = errors.New(after.LastError)
 	}
-	return before.Version + " -> " + after.Version, err
+	return versionChange{from: before.Version, to: after.Version}, err
 }
 
 func pause(ctx context.Context) {

@@ -42,14 +42,32 @@ func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 	slices.SortFunc(nodes, func(a, b record) int {
 		return strings.Compare(a.text("nick_identifier"), b.text("nick_identifier"))
 	})
+	nodesByVersion := map[string][]string{}
 	for _, info := range nodes {
 		versions, err := c.reachNode(ctx, info).upgradeAndCompare(ctx, c, path)
 		c.printUpgradeResult(info.text("nick_identifier")+" ", versions, err)
 		if err != nil {
 			return nil
 		}
+		nodesByVersion[versions.to] = append(nodesByVersion[versions.to], info.text("nick_identifier"))
+	}
+	if warning := describeMixedVersions(nodesByVersion); warning != "" {
+		c.notef("warning: %s", warning)
 	}
 	return nil
+}
+
+// describeMixedVersions returns a warning if the upgraded nodes run different versions, and otherwise "".
+func describeMixedVersions(nodesByVersion map[string][]string) string {
+	if len(nodesByVersion) < 2 {
+		return ""
+	}
+	var versions []string
+	for _, version := range slices.Sorted(maps.Keys(nodesByVersion)) {
+		versions = append(versions, version+" on "+strings.Join(nodesByVersion[version], ", "))
+	}
+	return "the nodes run different versions (" + strings.Join(versions, "; ") +
+		"): install the same binary on each host, and run upgrade again"
 }
 
 // reachNode returns a control for another node. It connects to the node's own port if it can. Otherwise the calls go
@@ -65,14 +83,14 @@ func (c *control) reachNode(ctx context.Context, info record) *control {
 
 // upgradeAndCompare upgrades one node. It also returns an error if, within upgradeTimeout, the node's processes
 // and the state of the cluster do not return to their state before the upgrade.
-func (c *control) upgradeAndCompare(ctx context.Context, server *control, path string) (string, error) {
+func (c *control) upgradeAndCompare(ctx context.Context, server *control, path string) (versionChange, error) {
 	before, err := c.takeSnapshot(ctx, server)
 	if err != nil {
-		return "", err
+		return versionChange{}, err
 	}
 	versions, err := c.upgradeTo(ctx, path)
 	if err != nil {
-		return "", err
+		return versionChange{}, err
 	}
 	for end := time.Now().Add(upgradeTimeout); ; pause(ctx) {
 		after, err := c.takeSnapshot(ctx, server)
