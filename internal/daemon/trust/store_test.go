@@ -185,7 +185,7 @@ func TestContents(t *testing.T) {
 	}{
 		"nothing":       {nil, "neither a certificate nor a public key"},
 		"text":          {[]byte("host\n"), "neither a certificate nor a public key"},
-		"private key":   {slices.Concat(both, block("PRIVATE KEY", []byte{1})), `a "PRIVATE KEY" is neither`},
+		"private key":   {slices.Concat(both, block("PRIVATE KEY", []byte{1})), `a PEM block of type "PRIVATE KEY" is neither`},
 		"a broken key":  {slices.Concat(both, block("PUBLIC KEY", []byte{1})), "asn1:"},
 		"a broken cert": {block("CERTIFICATE", nil), "x509:"},
 		"a broken rsa":  {block("RSA PUBLIC KEY", []byte{1}), "asn1:"},
