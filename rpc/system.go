@@ -119,7 +119,7 @@ func (t *Table) multicall(ctx context.Context, calls []any) (any, error) {
 func (t *Table) callOne(ctx context.Context, call any, wanted bool) (any, error) {
 	members, ok := call.(Map)
 	if !ok {
-		return nil, NewFault(IncorrectParameters, "each call must be a struct")
+		return nil, NewFault(IncorrectParameters, "a call is a struct")
 	}
 	name, _ := members.Get("methodName")
 	if name == nil {

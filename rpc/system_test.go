@@ -130,7 +130,7 @@ func TestMulticall(t *testing.T) {
 		{"empty name", []any{call("")}, []any{fault(1, "UNKNOWN_METHOD")}},
 		{"name no string", []any{call(5)}, []any{fault(2, "INCORRECT_PARAMETERS: methodName is not of type string")}},
 		{"no struct", []any{"x", nil}, []any{
-			fault(2, "INCORRECT_PARAMETERS: each call must be a struct"), fault(2, "INCORRECT_PARAMETERS: each call must be a struct"),
+			fault(2, "INCORRECT_PARAMETERS: a call is a struct"), fault(2, "INCORRECT_PARAMETERS: a call is a struct"),
 		}},
 		{"params no array", []any{Map{{"methodName", "supervisor.getState"}, {"params", "x"}}}, []any{
 			fault(2, "INCORRECT_PARAMETERS: params is not of type array"),
