@@ -46,7 +46,7 @@ func TestMixedClusterTellsTheTruth(t *testing.T) {
 	apply(0, 1, 0)
 
 	c.ctl(ctl, 1, "upgrade", daemon)
-	c.expect(ctl, 1, []string{"doctor"}, 1, "(commit 6b3611c or earlier) on node1, node3")
+	c.expect(ctl, 1, []string{"doctor"}, 1, "0.1.0 on node1, node3")
 	apply(1, 2, 1, "upgrade the Master", "pool:member_1 does not run")
 
 	c.ctl(ctl, 0, "upgrade", daemon)
