@@ -37,7 +37,7 @@ assert.match((await api.getOpsLogs({ names: ['shop:*', 'missing'] })).data, /BAD
 assert.ok((await ok(api.postOpsBackup())).size > 0);
 
 // Every operation refuses a name that the document does not have, in the query and in a body.
-async function assertRefused(operation, change) {
+async function assertRefused(operation, change, reason = /colour/) {
   let response;
   const send = async (target, request) => {
     response = await fetch(...change(target, request));
@@ -46,7 +46,7 @@ async function assertRefused(operation, change) {
   api.defaults.fetch = send;
   await api[operation](...Array(api[operation].length).fill(undefined));
   assert.equal(response.status, 400, operation);
-  assert.match(await response.text(), /colour/, operation);
+  assert.match(await response.text(), reason, operation);
 }
 
 const operations = Object.keys(api).filter((name) => /^(get|post|put)Ops/.test(name));
@@ -56,6 +56,8 @@ for (const operation of operations) {
   const valid = (target) => target.replace(/(config_check\/\w+)\/\w+/, '$1/write');
   await assertRefused(operation, (target, request) => [`${valid(target)}?colour=red`, request]);
   if (operation.startsWith('post') && operation !== 'postOpsSecretSet') {
-    await assertRefused(operation, (target, request) => [valid(target), { ...request, body: '{"colour": "red"}' }]);
+    // The body of an import is a dotenv file, so its refusal names the line and never quotes it.
+    const reason = operation === 'postOpsSecretImport' ? /:1: the line is not NAME=value/ : /colour/;
+    await assertRefused(operation, (target, request) => [valid(target), { ...request, body: '{"colour": "red"}' }], reason);
   }
 }
