@@ -17,6 +17,9 @@ func testAppVersions(t *testing.T, w *world, dir string, open func(t *testing.T,
 	if out, err := h.adminCommand(t, "deploy", dir).CombinedOutput(); err == nil {
 		t.Fatalf("the broken version was deployed:\n%s", out)
 	}
+	if *screens != "" {
+		commitAll(t, dir, "Add a proxy") // The manual's picture shows an ordinary subject.
+	}
 	good := strings.Replace(storeApp, "installed", "installed\nenvironment=KEY=hunter2", 1) +
 		"[program:proxy]\ncommand=cat\nreplicas=all\nstartsecs=0\n"
 	w.must(os.WriteFile(file, []byte(good), 0o644))
@@ -55,11 +58,13 @@ func testAppVersions(t *testing.T, w *world, dir string, open func(t *testing.T,
 	}
 }
 
-// commitAll makes dir a Git repository with one commit.
+// commitAll makes dir a Git repository, and commits all its files.
 func commitAll(t *testing.T, dir, subject string) {
 	t.Helper()
 	for _, args := range [][]string{
-		{"init"}, {"add", "."}, {"-c", "user.name=Ann", "-c", "user.email=ann@example.test", "commit", "-m", subject},
+		{"init"},
+		{"add", "."},
+		{"-c", "user.name=Ann", "-c", "user.email=ann@example.test", "commit", "--allow-empty", "-m", subject},
 	} {
 		cmd := exec.Command("git", args...)
 		cmd.Dir = dir
