@@ -3,12 +3,9 @@ package ctl
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/charmbracelet/x/term"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -21,14 +18,12 @@ import (
 
 // terminalPage returns a page for standard output. ok is false if a program may read that output.
 func (c *control) terminalPage() (page view.Page, ok bool) {
-	file, isFile := c.out.(*os.File)
-	if !isFile || c.printsJSON || !console.IsTerminal(file) {
+	screen := console.ScreenOf(c.out)
+	if screen == nil || c.printsJSON {
 		return view.Page{}, false
 	}
-	page = view.Page{Out: file, Width: 80, Now: time.Now(), Source: c.target.context}
-	if columns, _, err := term.GetSize(file.Fd()); err == nil && columns > 0 {
-		page.Width = columns
-	}
+	columns, _ := screen.Size()
+	page = view.Page{Out: c.out, Width: columns, Now: time.Now(), Source: c.target.context}
 	// A suggested rollback for staging must not go to the current context, which may be production.
 	if current, _ := currentContext(); current != c.target.context {
 		page.Context = c.target.context
