@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
@@ -161,16 +162,17 @@ func formatCount(o *process.ReplicaOptions) string {
 	return strconv.Itoa(o.Count)
 }
 
-// DescribePending returns a line that names the replicas which stay pending, or "" if there are none.
-func (c *ReplicaChange) DescribePending() string {
+// ListPending returns the names of the replicas that stay pending, or "" if there are none.
+func (c *ReplicaChange) ListPending() string {
 	if len(c.Pending) == 0 || c.After == nil {
 		return ""
 	}
 	const maxNames = 10
-	text := "already pending, and not judged:"
+	var names []string
 	for _, index := range c.Pending[:min(len(c.Pending), maxNames)] {
-		text += " " + c.replicaName(index).String()
+		names = append(names, c.replicaName(index).String())
 	}
+	text := strings.Join(names, " ")
 	if len(c.Pending) > maxNames {
 		text += fmt.Sprintf(" and %d more", len(c.Pending)-maxNames)
 	}

@@ -40,7 +40,7 @@ func TestPlanReplicas(t *testing.T) {
 		{name: "a new count replaces a scale", web: options{Count: 3}, want: "web=3 map[]"},
 		{name: "a rollback lowers no scale", web: options{Count: 3}, isRollback: true, want: "web=4 "},
 		{name: "a rollback may raise the count", web: options{Count: 5}, isRollback: true, want: "web=5 map[3:n1 4:n2]"},
-		{name: "a pending replica is named", web: options{Count: 2, MaxPerNode: 1}, want: "not judged: shop:web_3"},
+		{name: "a pending replica is named", web: options{Count: 2, MaxPerNode: 1}, want: "pending: shop:web_3"},
 		{
 			name: "a new replica needs a node", web: options{Count: 5, MaxPerNode: 1},
 			want: "no node can take shop:web_4; n1: it has reached max_per_node=1",
@@ -80,8 +80,8 @@ func TestPlanReplicas(t *testing.T) {
 		changes, err := v.PlanReplicas(proposal)
 		got := ""
 		for _, c := range changes {
-			got += fmt.Sprintf("%s=%d %v frees=%t %s\n", c.Program, c.After.Count, c.Added, c.FreesPorts,
-				c.DescribePending())
+			got += fmt.Sprintf("%s=%d %v frees=%t pending: %s\n", c.Program, c.After.Count, c.Added, c.FreesPorts,
+				c.ListPending())
 		}
 		if err != nil {
 			got = err.Error()

@@ -33,6 +33,7 @@ var imports = []subsystem{
 	{"internal/cmdline", nil},
 	{"internal/git", nil},
 	{"internal/hostport", nil},
+	{"internal/cluster/rollout/progress", nil},
 	{"internal/ingress/domain", nil},
 	{"internal/ingress/route", nil},
 	{"internal/ingress/proxy", nil},
@@ -80,7 +81,7 @@ var imports = []subsystem{
 var leaves = []string{
 	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk",
 	"internal/cmdline", "internal/timespec", "internal/hostport", "internal/login", "internal/posix",
-	"internal/ingress/domain", "internal/ingress/route", "internal/git",
+	"internal/ingress/domain", "internal/ingress/route", "internal/git", "internal/cluster/rollout/progress",
 }
 
 // shared lists the helper packages in internal/parts. Apart from these, a part never imports another part.

@@ -3,6 +3,8 @@ package rollout
 import (
 	"cmp"
 	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
 // This file leads the commands that run once in the cluster: prepare_once and after.
@@ -52,7 +54,7 @@ func (c *Core) awaitAfterCommand(r *Rollout) {
 		failure = "the node was lost"
 	}
 	if failure != "" {
-		r.addReport(r.AfterNode, Report{Notes: []string{"warning: the after command has failed: " + failure}})
+		r.addNotes(r.AfterNode, progress.Message("warning: the after command has failed: "+failure))
 	}
 	r.Phase = Done
 	r.Stage = InTurn

@@ -17,5 +17,5 @@
 //   - node.go selects the tasks of each node, including its local rollback. prune.go requests disk cleanup.
 //   - replicas.go derives the plans for the scheduler of replicas from a Rollout.
 //   - identity.go prevents nodes from merging the roll-outs of different clusters.
-//   - progress.go formats the progress of a roll-out for users.
+//   - progress.go formats the progress of a roll-out for users, and notes.go collects the notes of the nodes.
 package rollout

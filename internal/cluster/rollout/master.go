@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
 // ErrNoMaster means that this node is not the Master, or has not yet received an update from every live node.
@@ -195,9 +197,7 @@ func (c *Core) advance(r *Rollout) {
 // existing slices, because snapshots share them.
 func (r *Rollout) addReport(node string, report Report) {
 	r.Checked += report.Checked
-	for _, text := range report.Notes {
-		r.Notes = append(slices.Clip(r.Notes), Note{Node: node, Stage: r.Stage, Text: text})
-	}
+	r.addNotes(node, report.notes()...)
 	if r.IsFinal && report.Error != "" {
 		report.Failing = append(slices.Clip(report.Failing), node+": "+report.Error)
 	}
@@ -311,11 +311,11 @@ func (c *Core) awaitConfirmations(r *Rollout) {
 		} else if !c.isUp(node) {
 			const warning = "warning: the node was lost after it passed its health checks; if only its daemon ended, " +
 				"its programs still run"
-			r.addReport(node, Report{Notes: []string{warning}})
+			r.addNotes(node, progress.Message(warning))
 		} else if r.Round == 0 {
 			const warning = "warning: the node runs an earlier version of supvisors, " +
 				"which did not repeat the health checks at the end of the roll-out; upgrade it"
-			r.addReport(node, Report{Notes: []string{warning}})
+			r.addNotes(node, progress.Message(warning))
 		}
 	}
 	if c.needsAnotherRound(r) {

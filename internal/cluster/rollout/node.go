@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
 // Inventory describes which versions of a subject a node has. Its slices and its Trial are never modified in
@@ -57,9 +59,9 @@ type Report struct {
 	Error   string `json:"error,omitempty"`
 	Stage   Stage  `json:"stage,omitempty"`
 	Round   int    `json:"round,omitempty"`
-	// The Master adds Checked, Notes and Failing to the Rollout fields of the same names.
-	Checked int      `json:"judged,omitempty"`
-	Notes   []string `json:"notes,omitempty"`
+	// The Master adds Checked, the notes and Failing to the Rollout fields of the same names.
+	Checked int `json:"judged,omitempty"`
+	NoteList
 	Failing []string `json:"failing,omitempty"`
 	// IsSick is true if Error is the fault of the node, and not of the version.
 	IsSick bool `json:"sick,omitempty"`
@@ -143,8 +145,9 @@ type Outcome struct {
 	// Time is the Unix time at which the task ended.
 	Time int64
 	// Notes, Failing and Checked are copied into the node's Report.
-	Notes, Failing []string
-	Checked        int
+	Notes   []progress.Note
+	Failing []string
+	Checked int
 }
 
 // ErrNoSource is wrapped by the error of a task that failed because no node could send the version's content.
@@ -366,13 +369,13 @@ func (h *Inventory) commit(v Version) {
 // report stores this node's result for the current stage, and schedules an update to the Master.
 func (c *Core) report(r *Rollout, h Inventory, o Outcome) {
 	h.Report = Report{
-		Rollout: r.ID,
-		Phase:   r.Phase,
-		Round:   r.Round,
-		Stage:   r.Stage,
-		Notes:   o.Notes,
-		Failing: o.Failing,
-		Checked: o.Checked,
+		Rollout:  r.ID,
+		Phase:    r.Phase,
+		Round:    r.Round,
+		Stage:    r.Stage,
+		NoteList: NoteList{}.with(o.Notes...),
+		Failing:  o.Failing,
+		Checked:  o.Checked,
 	}
 	if o.Err != nil {
 		h.Report.Error = o.Err.Error()

@@ -4,79 +4,104 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
 const noScopeWarning = "warning: an earlier version of supvisors has led this roll-out, and does not start new or " +
 	"failed processes of running applications; upgrade the Master and the other nodes, then roll out again"
 
-// ProgressLines describes the progress of the roll-out for users. Every line is unique, so a client that polls
-// can print just the lines that it has not printed yet.
-func (r *Rollout) ProgressLines() []string {
+// ProgressLines returns the lines of ProgressNotes. Every line is unique, so a client that polls can print just the
+// lines that it has not printed yet.
+func (r *Rollout) ProgressLines() []string { return progress.Lines(r.ProgressNotes()) }
+
+// ProgressNotes describes the progress of the roll-out for users.
+func (r *Rollout) ProgressNotes() []progress.Note {
 	if r.IsRemoval() {
-		return r.removalLines()
+		return progress.Messages(r.removalLines()...)
 	}
-	title := r.Subject.Title(r.To)
-	lines := []string{title + " goes to " + strings.Join(r.Nodes, ", ")}
-	counts, warnings := r.DescribeReplicas()
-	for _, line := range counts {
-		lines = append(lines, "replicas of "+line)
-	}
-	for _, line := range warnings {
-		lines = append(lines, "warning: "+line)
-	}
-	lines = append(lines, r.warningLines()...)
-	for i, node := range r.Nodes[:r.StartedNodes] {
-		if r.takesPart(node) {
-			lines = append(lines, node+": changing")
-		}
-		for _, note := range r.Notes {
-			if note.Node == node && note.Stage == InTurn {
-				lines = append(lines, node+": "+note.Text)
-			}
-		}
-		if i < r.HealthyNodes && r.takesPart(node) && !r.IsFinal {
-			lines = append(lines, node+": good")
-		}
-	}
+	notes := slices.Concat(r.openingNotes(), r.turnNotes())
 	for _, note := range r.Notes {
-		if line := note.Node + ": " + note.Text; !slices.Contains(lines, line) {
-			lines = append(lines, line)
+		if !slices.ContainsFunc(notes, func(n progress.Note) bool { return n.Node == note.Node && n.Text == note.Text }) {
+			notes = append(notes, note.Note)
 		}
 	}
 	if r.Reason != "" {
-		lines = append(lines, r.Cause())
+		notes = append(notes, progress.Message(r.Reason).On(r.FailedNode))
 	}
 	for _, node := range slices.Backward(r.Nodes[:r.StartedNodes]) {
 		if r.Phase < Committing && r.takesPart(node) && r.isRollbackDue(node) {
-			lines = append(lines, node+": going back")
+			notes = append(notes, progress.New(progress.KindState, "going back").DisplayedAs("rolling back").On(node))
 		}
 	}
 	switch r.Phase {
 	case Done:
-		if !r.HasScope {
-			lines = append(lines, noScopeWarning)
-		}
-		if r.Confirmed && r.Checked == 0 && !r.IsFinal {
-			lines = append(lines, "warning: no node has restarted or checked a process, so "+title+
-				" is untested")
-		}
-		lines = append(lines, title+" is in use")
-		if len(r.Failing) > 0 {
-			lines[len(lines)-1] += ", but some processes that should run do not:\n" + strings.Join(r.Failing, "\n")
-		}
-	case RolledBack:
-		lines = append(lines, title+" is withdrawn")
-		if r.From.Number > 0 {
-			lines[len(lines)-1] += "; " + r.Subject.Title(r.From) + " is in use"
-		}
-	case RollbackFailed:
-		lines = append(lines, title+" is withdrawn, but not all nodes could roll back:\n"+r.RollbackErrors)
+		notes = append(notes, progress.Messages(r.successLines()...)...)
+	case RolledBack, RollbackFailed:
+		notes = append(notes, r.withdrawalNote())
 	}
-	if r.IsRollback && r.IsWithdrawn() && r.Phase.Ended() {
-		lines[len(lines)-1] += fmt.Sprintf("\nthe rollback has failed; rollback %s --force puts %s in use even if that "+
+	return notes
+}
+
+// openingNotes announces what the roll-out will do.
+func (r *Rollout) openingNotes() []progress.Note {
+	notes := progress.Messages(r.Subject.Title(r.To) + " goes to " + strings.Join(r.Nodes, ", "))
+	counts, _ := r.DescribeReplicas()
+	for _, line := range counts {
+		notes = append(notes, progress.Message("replicas of "+line))
+	}
+	return slices.Concat(notes, r.replicaWarnings("warning: "), progress.Messages(r.warningLines()...))
+}
+
+// turnNotes describes the turn of each node that has begun to change.
+func (r *Rollout) turnNotes() (notes []progress.Note) {
+	for i, node := range r.Nodes[:r.StartedNodes] {
+		if r.takesPart(node) {
+			notes = append(notes, progress.New(progress.KindState, "changing").DisplayedAs("updating").On(node))
+		}
+		for _, note := range r.Notes {
+			if note.Node == node && note.Stage == InTurn {
+				notes = append(notes, note.Note)
+			}
+		}
+		if i < r.HealthyNodes && r.takesPart(node) && !r.IsFinal {
+			notes = append(notes, progress.New(progress.KindState, "good").DisplayedAs("healthy").On(node))
+		}
+	}
+	return notes
+}
+
+// successLines describes the end of a roll-out in the phase Done.
+func (r *Rollout) successLines() (lines []string) {
+	title := r.Subject.Title(r.To)
+	if !r.HasScope {
+		lines = append(lines, noScopeWarning)
+	}
+	if r.Confirmed && r.Checked == 0 && !r.IsFinal {
+		lines = append(lines, "warning: no node has restarted or checked a process, so "+title+" is untested")
+	}
+	result := title + " is in use"
+	if len(r.Failing) > 0 {
+		result += ", but some processes that should run do not:\n" + strings.Join(r.Failing, "\n")
+	}
+	return append(lines, result)
+}
+
+// withdrawalNote describes the end of a roll-out in the phase RolledBack or RollbackFailed.
+func (r *Rollout) withdrawalNote() progress.Note {
+	title := r.Subject.Title(r.To)
+	outcome, details := " was rolled back", ""
+	switch {
+	case r.Phase == RollbackFailed:
+		outcome, details = " was canceled", ", but not all nodes could roll back:\n"+r.RollbackErrors
+	case r.From.Number > 0:
+		details = "; " + r.Subject.Title(r.From) + " is in use"
+	}
+	if r.IsRollback {
+		details += fmt.Sprintf("\nthe rollback has failed; rollback %s --force puts %s in use even if that "+
 			"stops all processes that serve", r.rollbackArguments(), title)
 	}
-	return lines
+	return progress.Message(title + " is withdrawn" + details).DisplayedAs(title + outcome + details)
 }
 
 // rollbackArguments returns the arguments of the rollback command that asks for the version To.

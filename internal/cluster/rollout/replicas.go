@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -93,17 +94,24 @@ func (o *Request) DescribeReplicas() (counts, warnings []string) {
 		if line := change.DescribeCount(); line != "" {
 			counts = append(counts, line)
 		}
-		if line := change.DescribePending(); line != "" {
-			warnings = append(warnings, line)
+	}
+	return counts, progress.Lines(o.replicaWarnings(""))
+}
+
+// replicaWarnings returns notes about pending or unprotected replicas. Each text begins with prefix.
+func (o *Request) replicaWarnings(prefix string) (warnings []progress.Note) {
+	for _, change := range o.Replicas {
+		if names := change.ListPending(); names != "" {
+			note := progress.Message(prefix + "already pending, and not judged: " + names)
+			warnings = append(warnings, note.DisplayedAs(prefix+"already pending, and not checked: "+names))
 		}
-		if line := change.DescribeEarlyStops(); line != "" {
-			warnings = append(warnings, line)
-		}
-		if line := change.DescribeNoSpare(); line != "" {
-			warnings = append(warnings, line)
+		for _, line := range []string{change.DescribeEarlyStops(), change.DescribeNoSpare()} {
+			if line != "" {
+				warnings = append(warnings, progress.Message(prefix+line))
+			}
 		}
 	}
-	return counts, warnings
+	return warnings
 }
 
 // needsLaunch reports whether the Master has work to do in the phase Launching.

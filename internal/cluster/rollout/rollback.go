@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
 // startRollback switches the roll-out to the phase RollingBack. Every rollback starts here. failedNode is the
@@ -61,13 +62,13 @@ func (c *Core) advanceRollback(r *Rollout) {
 	}
 	r.RolledBackNodes++
 	if report.isCurrent(r) {
-		r.addReport(node, Report{Notes: report.Notes})
+		r.addNotes(node, report.notes()...)
 	}
 	switch {
 	case !report.isCurrent(r):
 		warning := "warning: the node is lost, and rolls back when it returns; if only its daemon ended, its programs " +
 			"may still run " + r.Subject.Title(r.To)
-		r.addReport(node, Report{Notes: []string{warning}})
+		r.addNotes(node, progress.Message(warning))
 	case report.Error != "":
 		r.addRollbackError(node, report.Error)
 	}

@@ -185,13 +185,6 @@ const (
 	Finishing Stage = 3
 )
 
-// A Note is a line of output about the work of one node.
-type Note struct {
-	Node  string `json:"node"`
-	Stage Stage  `json:"stage,omitempty"`
-	Text  string `json:"text"`
-}
-
 // Request describes the roll-out that a user asks for. Nodes are named by their nicknames.
 type Request struct {
 	Subject Subject `json:"subject"`

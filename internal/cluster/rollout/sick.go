@@ -1,6 +1,10 @@
 package rollout
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+)
 
 // A node is sick if its disk cannot take a version, or if it is drained and has no replicas. Its failure says nothing
 // about the version, so the roll-out continues without it.
@@ -22,7 +26,7 @@ func (c *Core) leaveOutSick(r *Rollout, nodes []string) {
 		}
 		r.LeftOut = append(slices.Clip(r.LeftOut), node)
 		r.Sick = append(slices.Clip(r.Sick), node)
-		r.addReport(node, Report{Notes: []string{"warning: " + DescribeSick(report.Error)}})
+		r.addNotes(node, progress.Message("warning: "+DescribeSick(report.Error)))
 		if r.Phase == Preparing && r.Migrator == node {
 			r.replaceSickMigrator()
 		}

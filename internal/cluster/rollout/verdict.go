@@ -3,6 +3,7 @@ package rollout
 import (
 	"fmt"
 
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -63,11 +64,15 @@ func (t RequestTally) String() string {
 
 // Notes describes a tally that has passed. It warns about timeouts, because a client that hangs sends few requests, so
 // that their share understates the harm.
-func (t RequestTally) Notes() []string {
-	notes := []string{t.String()}
+func (t RequestTally) Notes() []progress.Note {
+	notes := progress.Messages(t.String())
+	if t.Ended == 0 && !t.IsUndecided() {
+		notes[0].Display = t.Program.String() + " received no requests from visitors while it was checked"
+	}
 	if t.Timeouts > 0 {
-		notes = append(notes, fmt.Sprintf("warning: %s: %d of the requests timed out, too few to fail the deploy; "+
-			"if the version hangs, use rollback %s", t.Program, t.Timeouts, t.Program.Group))
+		warning := fmt.Sprintf("warning: %s: %d of the requests timed out, too few to fail the deploy; "+
+			"if the version hangs, use rollback %s", t.Program, t.Timeouts, t.Program.Group)
+		notes = append(notes, progress.Message(warning))
 	}
 	return notes
 }

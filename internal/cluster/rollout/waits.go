@@ -3,6 +3,8 @@ package rollout
 import (
 	"maps"
 	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
 // maxWaits is how many notes about waits one node may add to a roll-out. All nodes store and send them.
@@ -11,22 +13,22 @@ const maxWaits = 30
 // Waits holds the notes in which a node says what its tasks of one roll-out wait for. Unlike the notes of a Report,
 // they reach the Master while the task runs. They decide nothing, so the node does not save them.
 type Waits struct {
-	Rollout ID       `json:"rollout"`
-	Notes   []string `json:"notes"`
+	Rollout ID `json:"rollout"`
+	NoteList
 }
 
-// NoteWait reports what the subject's running task is waiting for. Users who follow the roll-out see the text. NoteWait
+// NoteWait reports what the subject's running task is waiting for. Users who follow the roll-out see the note. NoteWait
 // ignores a text that this node has already reported.
-func (c *Core) NoteWait(subject Subject, text string) {
+func (c *Core) NoteWait(subject Subject, note progress.Note) {
 	task, runs := c.tasks[subject]
 	waits := c.waits[subject]
 	if waits.Rollout != task.Rollout.ID {
 		waits = Waits{Rollout: task.Rollout.ID}
 	}
-	if !runs || len(waits.Notes) >= maxWaits || slices.Contains(waits.Notes, text) {
+	if !runs || len(waits.Texts) >= maxWaits || slices.Contains(waits.Texts, note.Text) {
 		return
 	}
-	waits.Notes = append(slices.Clip(waits.Notes), text)
+	waits.NoteList = waits.with(note)
 	c.waits[subject] = waits
 	c.notify(c.master)
 }
@@ -54,9 +56,9 @@ func (r *Rollout) addWaits(node string, waits Waits) {
 	if waits.Rollout != r.ID {
 		return
 	}
-	for _, text := range waits.Notes[:min(len(waits.Notes), maxWaits)] {
-		if !slices.ContainsFunc(r.Notes, func(n Note) bool { return n.Node == node && n.Text == text }) {
-			r.Notes = append(slices.Clip(r.Notes), Note{Node: node, Stage: r.Stage, Text: text})
+	for _, note := range waits.notes()[:min(len(waits.Texts), maxWaits)] {
+		if !slices.ContainsFunc(r.Notes, func(n Note) bool { return n.Node == node && n.Text == note.Text }) {
+			r.addNotes(node, note)
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
 func TestWaitsAreUniqueAndBounded(t *testing.T) {
@@ -12,7 +14,7 @@ func TestWaitsAreUniqueAndBounded(t *testing.T) {
 		s.until("n2:1")
 		n2 := s.host("n2")
 		for i := range 4 * maxWaits {
-			n2.core.NoteWait(shopApp, fmt.Sprint("waiting for web_", i/2))
+			n2.core.NoteWait(shopApp, progress.New(progress.KindWait, fmt.Sprint("waiting for web_", i/2)))
 		}
 		s.applyEffects(n2)
 		r := s.want("n3", "done", "n1:1 n2:1 n3:1")

@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -18,34 +19,29 @@ const maxListed = 10
 // describeTrial returns the progress notes that list the processes which this node restarted and checked for a
 // new version.
 func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result supervisor.TrialResult,
-	templates []string) []string {
-	var parts []string
-	add := func(verb string, processes []process.Namespec) {
-		if len(processes) > 0 {
-			parts = append(parts, verb+" "+listProcesses(processes))
-		}
+	templates []string) []progress.Note {
+	summary := progress.Summarize(
+		newAction(progress.Wrote, templates),
+		newAction(progress.Restarted, processNames(result.Restarted)),
+		newAction(progress.Started, processNames(result.Started)),
+		newAction(progress.Checked, processNames(result.Checked)),
+	)
+	if len(summary.Actions) == 0 && subject.Kind() == rollout.Release && len(d.affectedSpecs(k, subject)) == 0 {
+		summary = progress.Message(fmt.Sprintf("warning: no process belongs to the release, so nothing was restarted "+
+			"or checked: check programs in [release:%s]", subject.Name()))
 	}
-	if len(templates) > 0 {
-		parts = append(parts, "wrote "+listNames(templates))
-	}
-	add("restarted", result.Restarted)
-	add("started", result.Started)
-	add("judged", result.Checked)
-	notes := []string{strings.Join(parts, "; ")}
-	switch {
-	case len(parts) > 0:
-	case subject.Kind() == rollout.Release && len(d.affectedSpecs(k, subject)) == 0:
-		notes[0] = fmt.Sprintf("warning: no process belongs to the release, so nothing was restarted or checked: "+
-			"check programs in [release:%s]", subject.Name())
-	default:
-		notes[0] = "no process was restarted or judged"
-	}
-	notes = append(notes, limitLines(result.Notes)...)
 	var skipped []string
 	for _, l := range result.Left {
 		skipped = append(skipped, describeSkipped(l, d.view()))
 	}
-	return append(notes, limitLines(skipped)...)
+	lines := slices.Concat(limitLines(result.Notes), limitLines(skipped))
+	return append([]progress.Note{summary}, progress.Messages(lines...)...)
+}
+
+// newAction returns an action that has the first maxListed names, and counts the others.
+func newAction(verb progress.Verb, names []string) progress.Action {
+	listed := min(len(names), maxListed)
+	return progress.Action{Verb: verb, Names: slices.Clone(names[:listed]), Omitted: len(names) - listed}
 }
 
 // describeUnmatched returns a warning for each entry in the programs of a release that matches no process of any node.
@@ -59,16 +55,17 @@ func (r *releases) describeUnmatched(name string) (warnings []string) {
 }
 
 // describeRuns returns the notes about the running jobs that a trial has met.
-func describeRuns(result supervisor.TrialResult) (notes []string) {
+func describeRuns(result supervisor.TrialResult) []progress.Note {
+	var lines []string
 	for _, l := range result.Left {
 		switch l.Reason {
 		case supervisor.LeftRunningJob:
-			notes = append(notes, l.Namespec.String()+" is a running job, and gets the restored version at its next run")
+			lines = append(lines, l.Namespec.String()+" is a running job, and gets the restored version at its next run")
 		case supervisor.LeftRetiredJob, supervisor.LeftEndedRun:
-			notes = append(notes, l.String())
+			lines = append(lines, l.String())
 		}
 	}
-	return limitLines(notes)
+	return limitNotes(progress.Messages(lines...))
 }
 
 // describeSkipped explains why a roll-out did not restart a process. The supervisor cannot distinguish a user's
@@ -125,12 +122,14 @@ func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result 
 	return limitLines(lines)
 }
 
-func listProcesses(processes []process.Namespec) string {
+func listProcesses(processes []process.Namespec) string { return listNames(processNames(processes)) }
+
+func processNames(processes []process.Namespec) []string {
 	names := make([]string, len(processes))
 	for i, ns := range processes {
 		names[i] = ns.String()
 	}
-	return listNames(names)
+	return names
 }
 
 // listNames joins the first maxListed names, and counts the others.
@@ -139,6 +138,14 @@ func listNames(names []string) string {
 		return strings.Join(names, ", ")
 	}
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)
+}
+
+// limitNotes keeps the first maxListed notes, and counts the others in a last note.
+func limitNotes(notes []progress.Note) []progress.Note {
+	if len(notes) <= maxListed {
+		return notes
+	}
+	return append(slices.Clip(notes[:maxListed]), progress.Message(fmt.Sprintf("and %d more", len(notes)-maxListed)))
 }
 
 // limitLines keeps the first maxListed lines, and counts the others in a last line.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -112,7 +113,7 @@ func (j requestJudge) conclude(ctx context.Context, failed <-chan struct{}) erro
 
 // describe returns notes about the programs whose requests have failed since the previous call. After a soak, it also
 // describes the other programs that have a replica of the new version on this node.
-func (j requestJudge) describe(ctx context.Context, hasSoaked bool) (notes []string) {
+func (j requestJudge) describe(ctx context.Context, hasSoaked bool) (notes []progress.Note) {
 	for _, program := range j.programs {
 		tally := j.source.countRequests(ctx, program)
 		if _, isHere := j.source.findTimeout(program); !(hasSoaked && isHere) && tally.Failed == j.reported[program] {
@@ -124,7 +125,7 @@ func (j requestJudge) describe(ctx context.Context, hasSoaked bool) (notes []str
 		}
 		notes = append(notes, tally.Notes()...)
 	}
-	return limitLines(notes)
+	return limitNotes(notes)
 }
 
 // soakWithRequests is like Soak, but also fails as soon as the requests do. It calls onSoak when the soak time begins.

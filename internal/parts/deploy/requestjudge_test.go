@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -82,7 +83,7 @@ func TestLateTimeoutsAreReportedOnce(t *testing.T) {
 		{tally: rollout.RequestTally{Program: web, Ended: 300, Failed: 3, Timeouts: 3}},
 	} {
 		judge.source = scriptedRequests{later: step.tally}
-		if got := strings.Join(judge.describe(t.Context(), i == 0), "\n"); got != step.want {
+		if got := strings.Join(progress.Lines(judge.describe(t.Context(), i == 0)), "\n"); got != step.want {
 			t.Errorf("got %q, want %q", got, step.want)
 		}
 	}

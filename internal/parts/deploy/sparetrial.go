@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -75,7 +76,7 @@ func (s *spareTrial) prove(ctx context.Context, trial *openTrial, changes ...clu
 	return trial.soakWithRequests(ctx, r.Soak, func() {
 		d.deps.AwaitResult(ctx) // The soak time begins when every ingress sends requests to the spares.
 		if r.Soak > noticeableWait {
-			d.noteWait(r.Subject, fmt.Sprintf("the spare %s to soak for %v", listProcesses(names), r.Soak))
+			d.noteWait(r.Subject, newWait(fmt.Sprintf("the spare %s to soak for %v", listProcesses(names), r.Soak)))
 		}
 	})
 }
@@ -98,7 +99,7 @@ func (s *spareTrial) drop(ctx context.Context, change cluster.ReplicaChange, rea
 	d, subject, name := s.driver, s.rollout.Subject, change.SpareName()
 	warning := fmt.Sprintf("warning: the roll-out continues without the spare %s: %s", name, escapeControls(reason))
 	d.dispatch(func(c *rollout.Core) {
-		c.NoteWait(subject, warning)
+		c.NoteWait(subject, progress.Message(warning))
 		c.DropSpare(subject, name.String())
 	})
 	// If the spare stays, the Master's Launch task reports that.

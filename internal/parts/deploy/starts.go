@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -72,7 +73,7 @@ func (d *driver) startManaged(ctx context.Context, r *rollout.Rollout) rollout.O
 	response := d.handleStart(ctx, q)
 	var outcome rollout.Outcome
 	if len(response.Started) > 0 {
-		outcome.Notes = []string{"as the Master, started " + listNames(response.Started)}
+		outcome.Notes = progress.Messages("as the Master, started " + listNames(response.Started))
 	}
 	var failures []string
 	if response.Error != "" {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
@@ -109,7 +110,7 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	}
 	// The Master ignores the notes of a failed task, so the rollback reports its forced stops.
 	if t.Action == rollout.Rollback || (t.Action == rollout.Try || t.Action == rollout.Confirm) && o.Err == nil {
-		o.Notes = append(o.Notes, d.takeForcedStops(r.Subject)...)
+		o.Notes = append(o.Notes, progress.Messages(d.takeForcedStops(r.Subject)...)...)
 	}
 	return o
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -153,7 +154,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 		return rollout.Outcome{Err: spares.explain(err)}
 	}
 	result := trial.Result()
-	warnings := d.warnAboutChecks(ctx, result.Checked)
+	warnings := progress.Messages(d.warnAboutChecks(ctx, result.Checked)...)
 	d.keepWatching(r, trial)
 	templates := k.writtenTargets(r.Subject.Name())
 	requests := trial.requests.describe(ctx, true)
@@ -235,8 +236,9 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	})
 	outcome.Notes = trial.requests.describe(ctx, len(checked) > 0)
 	if len(checked) > 0 {
-		judged := []string{"judged " + listProcesses(checked)}
-		outcome.Notes = slices.Concat(judged, outcome.Notes, d.warnAboutChecks(ctx, checked))
+		summary := progress.Summarize(newAction(progress.Checked, processNames(checked)))
+		warnings := progress.Messages(d.warnAboutChecks(ctx, checked)...)
+		outcome.Notes = slices.Concat([]progress.Note{summary}, outcome.Notes, warnings)
 		outcome.Checked = len(checked)
 	}
 	return outcome

@@ -29,7 +29,7 @@ func (w *lockWaiter) awaitUnlocked(ctx context.Context, application string) {
 	}
 	const limit = configfiles.UpdateLockTimeout
 	deps.Log.Info("the roll-out waits for the update lock of " + application)
-	w.driver.noteWait(w.subject, application+" to release its update lock, for at most "+limit.String())
+	w.driver.noteWait(w.subject, newWait(application+" to release its update lock, for at most "+limit.String()))
 	views := deps.Scheduler.Watch(clusternode.ViewQueue)
 	defer views.Close()
 	for timeout := time.After(limit); isLocked(); {

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -30,8 +32,8 @@ func (d *driver) reportWaits(ctx context.Context, t rollout.Task) (stop func()) 
 	reporter.Go(func() {
 		filter := waitFilter{}
 		for ticks := time.Tick(waitInterval); ctx.Err() == nil; {
-			for _, text := range filter.selectNews(time.Now(), d.describeWaits(t)) {
-				d.noteWait(t.Rollout.Subject, text)
+			for _, note := range filter.selectNews(time.Now(), d.describeWaits(t)) {
+				d.noteWait(t.Rollout.Subject, note)
 			}
 			select {
 			case <-ticks:
@@ -48,33 +50,44 @@ func (d *driver) reportWaits(ctx context.Context, t rollout.Task) (stop func()) 
 // reportSoak tells users that a node begins the soak of an app.
 func (d *driver) reportSoak(r *rollout.Rollout) {
 	if r.Subject.Kind() == rollout.App && r.Soak > noticeableWait {
-		d.noteWait(r.Subject, "the soak of "+r.Soak.String()+" to end")
+		note := newWait("the soak of " + r.Soak.String() + " to end")
+		note.Display = "waiting for the observation period (--soak) of " + r.Soak.String() + " to end"
+		d.noteWait(r.Subject, note)
 	}
 }
 
-func (d *driver) noteWait(subject rollout.Subject, text string) {
-	text = "waiting for " + escapeControls(text) // The text can contain the answer of a program.
-	d.dispatch(func(c *rollout.Core) { c.NoteWait(subject, text) })
+func (d *driver) noteWait(subject rollout.Subject, note progress.Note) {
+	d.dispatch(func(c *rollout.Core) { c.NoteWait(subject, note) })
 }
 
-// describeWaits returns phrases that complete "waiting for". Each has a key that stays the same while its wait lasts.
-func (d *driver) describeWaits(t rollout.Task) map[string]string {
-	waits := map[string]string{}
+// newWait returns the note for a phrase that completes "waiting for". The phrase may quote the response of a program.
+func newWait(phrase string) progress.Note {
+	return progress.New(progress.KindWait, "waiting for "+escapeControls(phrase))
+}
+
+// describeWaits returns the current waits of a task. Each has a key that stays the same while the wait lasts.
+func (d *driver) describeWaits(t rollout.Task) map[string]progress.Note {
+	waits := map[string]progress.Note{}
 	switch t.Action {
 	case rollout.Prepare:
-		waits["task"] = "the version to be unpacked and prepared"
+		waits["task"] = newWait("the version to be unpacked and prepared")
 	case rollout.Migrate:
-		waits["task"] = "the prepare_once command"
+		waits["task"] = newWait("the prepare_once command")
 	case rollout.RunAfter:
-		waits["task"] = "the after command"
+		waits["task"] = newWait("the after command")
 	case rollout.Launch:
 		for _, text := range findUnsettled(d.deps.Scheduler.View(), &t.Rollout).changing {
-			waits[text] = "a replica: " + text
+			waits[text] = newWait("a replica: " + text)
 		}
 	case rollout.Try, rollout.Confirm, rollout.Rollback, rollout.Commit:
 		isInApp := func(spec *process.Spec) bool { return spec.App.Name == t.Rollout.Subject.Name() }
-		for name, text := range d.deps.Supervisor.DescribeWaits(isInApp) {
-			waits[name.String()] = name.String() + " " + text
+		for name, wait := range d.deps.Supervisor.DescribeWaits(isInApp) {
+			note := newWait(name.String() + " " + wait.Phrase)
+			note.Process = name.String()
+			if wait.HasFailedCheck {
+				note.Kind = progress.KindFailedCheck
+			}
+			waits[note.Process] = note
 		}
 	}
 	return waits
@@ -88,20 +101,20 @@ type observedWait struct {
 	noted []string
 }
 
-// selectNews returns the texts of the noticeable waits, except those that it has returned before.
-func (f waitFilter) selectNews(now time.Time, current map[string]string) (news []string) {
-	maps.DeleteFunc(f, func(key string, _ *observedWait) bool { return current[key] == "" })
-	for key, text := range current {
+// selectNews returns the noticeable waits, except those that it has returned before.
+func (f waitFilter) selectNews(now time.Time, current map[string]progress.Note) (news []progress.Note) {
+	maps.DeleteFunc(f, func(key string, _ *observedWait) bool { return current[key].Text == "" })
+	for key, note := range current {
 		if f[key] == nil {
 			f[key] = &observedWait{since: now}
 		}
 		w := f[key]
 		isNoticeable := now.Sub(w.since).Round(waitInterval) >= noticeableWait
-		if isNoticeable && len(w.noted) < maxNotesPerWait && !slices.Contains(w.noted, text) {
-			w.noted = append(w.noted, text)
-			news = append(news, text)
+		if isNoticeable && len(w.noted) < maxNotesPerWait && !slices.Contains(w.noted, note.Text) {
+			w.noted = append(w.noted, note.Text)
+			news = append(news, note)
 		}
 	}
-	slices.Sort(news)
+	slices.SortFunc(news, func(a, b progress.Note) int { return cmp.Compare(a.Text, b.Text) })
 	return news
 }
