@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -111,7 +111,7 @@ func findMaster(b *testing.B, nodes []clusterNode) (master clusterNode, follower
 
 // countReplicas returns the number of RUNNING replicas that a node sees, and the number of nodes that hold them.
 func countReplicas(b *testing.B, node clusterNode) (running, holders int) {
-	var apps []api.App
+	var apps []ops.App
 	if err := node.client.Call(b.Context(), "ops.apps", &apps); err != nil {
 		b.Fatal(err)
 	}

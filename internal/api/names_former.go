@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 	"github.com/supvisors/supvisors/rpc"
@@ -62,7 +63,7 @@ func (o *operations) isFormerName(ctx context.Context, name string, nodes []any)
 	// A request for no lines reads no file, and fails if the node does not know the name.
 	options := rpc.Map{{Name: namesMember.Name, Value: []any{name}}, {Name: "n", Value: 0}}
 	return slices.ContainsFunc(o.callNodes(ctx, targets, "ops.logs", options),
-		func(response NodeAnswer) bool { return response.Error == "" })
+		func(response ops.NodeAnswer) bool { return response.Error == "" })
 }
 
 // formerPatterns returns the patterns for all processes that the name of an app, a program or a replica has stood for.

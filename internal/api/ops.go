@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -36,19 +37,6 @@ type Binary struct {
 	LastError string
 	// Rules is a fingerprint of the rules files in use, or "" if there are none.
 	Rules string
-}
-
-// ImageInfo is the result of ops.info. It describes the executable that the daemon is running.
-type ImageInfo struct {
-	Version string `xmlrpc:"version"`
-	Commit  string `xmlrpc:"commit"`
-	Path    string `xmlrpc:"path"`
-	// Since is the Unix time at which the daemon began to run this executable.
-	Since     float64 `xmlrpc:"since"`
-	Upgrades  int     `xmlrpc:"upgrades"`
-	LastError string  `xmlrpc:"last_error"`
-	// Rules is a fingerprint that is equal on nodes with the same rules files.
-	Rules string `xmlrpc:"rules"`
 }
 
 // UpgradeError explains why the daemon rejects an in-place upgrade to another binary.
@@ -90,14 +78,14 @@ func opsMethods(deps Deps) []rpc.Method {
 				Kind: rpc.Struct,
 				Doc: "version, commit, path, since, upgrades, last_error, and rules, " +
 					"which is equal on nodes with the same rules files",
-				Type: ImageInfo{},
+				Type: ops.ImageInfo{},
 			},
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) {
 				i := deps.Binary()
 				if i.LastError != "" && caller.From(ctx).Programs != "" { // The reason may name other programs.
 					i.LastError = "the last upgrade failed; ask an admin for the reason"
 				}
-				return ImageInfo{
+				return ops.ImageInfo{
 					Version:   i.Version,
 					Commit:    i.Commit,
 					Path:      i.Path,
@@ -217,7 +205,7 @@ func (o *operations) methods() []rpc.Method {
 			Result: rpc.Result{
 				Kind: rpc.Array,
 				Doc:  "the result from each node, or its fault code and message",
-				Type: []NodeAnswer(nil),
+				Type: []ops.NodeAnswer(nil),
 			},
 			Fn: o.forwardCall,
 		})
@@ -259,13 +247,13 @@ func updateMethods(deps Deps) []rpc.Method {
 			Result: rpc.Result{
 				Kind: rpc.Array,
 				Doc:  "with rolling, the result for each started process; the last one may have failed",
-				Type: []ProcessResult(nil),
+				Type: []ops.ProcessResult(nil),
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				// The update must survive a client disconnect, so that the processes it stops are started
 				// again.
 				if name := a.String(0); !a.Bool(1) {
-					return []ProcessResult{}, withSubject(name,
+					return []ops.ProcessResult{}, withSubject(name,
 						deps.Supervisor.UpdateGroup(rpc.Whole(ctx), name, func() {}))
 				}
 				list, err := deps.Supervisor.RollGroup(ctx, rpc.Whole(ctx), a.String(0))

@@ -12,60 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-// App is an application with replicas in the result of ops.apps.
-type App struct {
-	Name string `xmlrpc:"name"`
-	// Version is 0 for an application that was not deployed as an app.
-	Version int `xmlrpc:"version"`
-	// Commit is the Git commit of the version, or nil if it is unknown.
-	Commit *git.Commit `xmlrpc:"commit,omitempty"`
-	// Deployed is the Unix time of the first roll-out of the version, or 0 if it is unknown.
-	Deployed int64 `xmlrpc:"deployed,omitempty"`
-	// State is the first that applies of deploying, degraded, stopped and ok.
-	State    string       `xmlrpc:"state"`
-	Programs []AppProgram `xmlrpc:"programs"`
-	// Problems has the open problems of the application, the most severe first.
-	Problems []Problem `xmlrpc:"problems,omitempty"`
-	// Unknown has the nicks of the nodes whose own findings are not known.
-	Unknown []string `xmlrpc:"unknown,omitempty"`
-}
-
-// AppProgram is a program of an App. Stopped replicas and jobs count neither as desired nor as running.
-type AppProgram struct {
-	Name     string       `xmlrpc:"name"`
-	Desired  int          `xmlrpc:"desired"`
-	Running  int          `xmlrpc:"running"`
-	Replicas []AppReplica `xmlrpc:"replicas"`
-	// Unhealthy counts the running replicas that fail a health check.
-	Unhealthy int `xmlrpc:"unhealthy"`
-	// Health and Problem are the results of [doctor.List.Health].
-	Health  string `xmlrpc:"health"`
-	Problem string `xmlrpc:"problem,omitempty"`
-	// NextRun is the Unix time of a job's next run, or 0.
-	NextRun int64 `xmlrpc:"next_run,omitempty"`
-	// Domains and Traffic are nil for a program without a domain.
-	Domains []ops.Domain `xmlrpc:"domains,omitempty"`
-	Traffic *ops.Traffic `xmlrpc:"traffic,omitempty"`
-}
-
-// AppReplica is a replica of an AppProgram.
-type AppReplica struct {
-	Name string `xmlrpc:"name"`
-	// Node is the nick of the node that holds the replica, or "" while the replica is pending.
-	Node    string `xmlrpc:"node"`
-	State   string `xmlrpc:"state"`
-	PID     int    `xmlrpc:"pid"`
-	Port    int    `xmlrpc:"port"`
-	Version int    `xmlrpc:"version"`
-	// Reason says why the replica does not run, is unhealthy or is outdated, or how the last run of a job has failed.
-	Reason string `xmlrpc:"reason"`
-	// IsSpare marks the extra replica of a deploy, a restart or a drain, which is neither desired nor counted as running.
-	IsSpare bool `xmlrpc:"spare,omitempty"`
-}
 
 const appsMethod = "ops.apps"
 
@@ -86,7 +34,7 @@ func (o *operations) appsMethod() rpc.Method {
 		Doc:    "List the applications that have replicas, with their desired and actual state in the cluster.",
 		Access: rpc.Read,
 		Params: optionsParam(applicationsMember),
-		Result: rpc.Result{Kind: rpc.Array, Doc: "the applications, sorted by name", Type: []App(nil)},
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the applications, sorted by name", Type: []ops.App(nil)},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			view, err := o.awaitReplicaView(ctx)
 			if err != nil {
@@ -103,7 +51,7 @@ func (o *operations) appsMethod() rpc.Method {
 	}
 }
 
-func (o *operations) describeVersions(apps []App) {
+func (o *operations) describeVersions(apps []ops.App) {
 	if o.rollouts == nil {
 		return
 	}
@@ -142,19 +90,19 @@ func (o *operations) awaitReplicaView(ctx context.Context) (*cluster.View, error
 }
 
 // listApps describes the named applications, or all that the caller may see if names is empty.
-func listApps(view *cluster.View, list doctor.List, client caller.Caller, names []string) ([]App, error) {
+func listApps(view *cluster.View, list doctor.List, client caller.Caller, names []string) ([]ops.App, error) {
 	isNamed := len(names) > 0
 	if !isNamed {
 		names = replicatedApplications(view)
 	}
-	apps := []App{}
+	apps := []ops.App{}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		switch app := newApp(name, view.ProgramsOf(name), list, client); {
 		case len(app.Programs) > 0:
 			apps = append(apps, app)
 		case !isNamed:
 		case list.HasFailedDeploy(name): // Its first version was withdrawn, so nothing serves.
-			app.State, app.Programs = "degraded", []AppProgram{}
+			app.State, app.Programs = "degraded", []ops.AppProgram{}
 			apps = append(apps, app)
 		case !client.MayAccessAll(name):
 			return nil, outOfScopeFault(name)
@@ -174,15 +122,15 @@ func replicatedApplications(view *cluster.View) (names []string) {
 }
 
 // newApp describes an application by those of its programs that the caller may see.
-func newApp(name string, programs []*cluster.ProgramView, list doctor.List, client caller.Caller) App {
-	app := App{Name: name, Unknown: list.Unknown}
+func newApp(name string, programs []*cluster.ProgramView, list doctor.List, client caller.Caller) ops.App {
+	app := ops.App{Name: name, Unknown: list.Unknown}
 	var visible []*cluster.ProgramView
 	for _, p := range programs {
 		replicas, isVisible := visibleReplicas(client, p)
 		if !isVisible {
 			continue
 		}
-		program := AppProgram{Name: p.Name.Process, Desired: p.Desired, Running: p.Running, Replicas: []AppReplica{}}
+		program := ops.AppProgram{Name: p.Name.Process, Desired: p.Desired, Running: p.Running, Replicas: []ops.AppReplica{}}
 		program.Unhealthy = p.Unhealthy
 		for _, r := range replicas {
 			program.Replicas = append(program.Replicas, newAppReplica(p, r))
@@ -213,8 +161,8 @@ func nextRun(replicas []cluster.ReplicaView) (next int64) {
 	return next
 }
 
-func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) AppReplica {
-	replica := AppReplica{
+func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) ops.AppReplica {
+	replica := ops.AppReplica{
 		Name:    r.Name.Process,
 		Node:    r.Nick,
 		State:   replicaState(r),

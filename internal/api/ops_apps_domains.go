@@ -22,14 +22,14 @@ type domainSources struct {
 }
 
 // addTo sets the domains and the traffic of the programs. It asks the other nodes only if a program has a domain.
-func (s domainSources) addTo(ctx context.Context, apps []App, view *cluster.View) {
+func (s domainSources) addTo(ctx context.Context, apps []ops.App, view *cluster.View) {
 	if s.certificates == nil || s.traffic == nil {
 		return
 	}
-	withDomain := map[process.Namespec]*AppProgram{}
+	withDomain := map[process.Namespec]*ops.AppProgram{}
 	for _, app := range apps {
 		for _, p := range view.ProgramsOf(app.Name) {
-			i := slices.IndexFunc(app.Programs, func(listed AppProgram) bool { return listed.Name == p.Name.Process })
+			i := slices.IndexFunc(app.Programs, func(listed ops.AppProgram) bool { return listed.Name == p.Name.Process })
 			if domains := s.certificates.DomainsOf(p); i >= 0 && len(domains) > 0 {
 				app.Programs[i].Domains = domains
 				withDomain[p.Name] = &app.Programs[i]

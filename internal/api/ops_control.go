@@ -160,7 +160,7 @@ func (s *controlService) call(ctx context.Context, nick, method string, args []a
 // FirstFailure returns the first failure in the result of a method that acts on many processes, or nil. A process that
 // was in the wanted state already is no failure.
 func FirstFailure(result any) error {
-	list, _ := result.([]ProcessResult)
+	list, _ := result.([]ops.ProcessResult)
 	replicas, _ := result.([]ReplicaResult)
 	for _, r := range replicas {
 		list = append(list, r.ProcessResult)

@@ -3,36 +3,9 @@ package api
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-// AppPlan describes what the deploy of an archive would change. It is the response to PUT /ops/apps/NAME?plan=true.
-// A version that the nodes refuse gets a fault instead, as in a deploy.
-type AppPlan struct {
-	Name string `xmlrpc:"name"`
-	// Version is the number of the version in use, or 0 if the app is new.
-	Version int `xmlrpc:"version"`
-	// HasChanges is true if the deploy would change anything.
-	HasChanges bool `xmlrpc:"changes"`
-	// HasNewCode is true if files other than supvisors.conf differ. File times and the archive's format do not count.
-	HasNewCode bool `xmlrpc:"code"`
-	// Files compares the archive with the version in use. It is empty if the app is new.
-	Files FileChanges `xmlrpc:"files"`
-	// Nodes lists the changes of the configuration on each node that takes part.
-	Nodes []NodePlan `xmlrpc:"nodes"`
-	// Replicas has a line for each count that changes.
-	Replicas []string `xmlrpc:"replicas"`
-	Warnings []string `xmlrpc:"warnings"`
-}
-
-// FileChanges names the files, links and folders that a deploy would add, change and remove.
-type FileChanges struct {
-	Added   []string `xmlrpc:"added"`
-	Changed []string `xmlrpc:"changed"`
-	Removed []string `xmlrpc:"removed"`
-	// Total also counts the files that long lists leave out.
-	Total int `xmlrpc:"total"`
-}
 
 func deployMethods(r Rollouts) []rpc.Method {
 	number := rpc.Param{
@@ -45,7 +18,7 @@ func deployMethods(r Rollouts) []rpc.Method {
 		Kind: rpc.Boolean,
 		Doc:  "activate the version even if it fails, and ignore max_unavailable; this can stop all replicas",
 	}
-	result := rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout", Type: Rollout{}}
+	result := rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout", Type: ops.Rollout{}}
 	return []rpc.Method{
 		{
 			Name: "ops.rollback",

@@ -12,11 +12,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Problem is an element of the result of ops.doctor. The OpenAPI document has a schema of this name.
-type Problem ops.Problem
-
-func newProblem(p doctor.Problem) Problem {
-	entry := Problem{
+func newProblem(p doctor.Problem) ops.Problem {
+	entry := ops.Problem{
 		Severity:      string(p.Severity),
 		Node:          p.Node,
 		Name:          p.Name,
@@ -43,11 +40,13 @@ func newProblem(p doctor.Problem) Problem {
 }
 
 // concernsCluster reports whether any node could have found p. Older releases send only the check.
-func (p Problem) concernsCluster() bool {
+func concernsCluster(p ops.Problem) bool {
 	return p.IsClusterWide || doctor.IsClusterWide(doctor.Check(p.Check))
 }
 
-func (p Problem) rank() int { return doctor.Rank(doctor.Severity(p.Severity), doctor.Check(p.Check)) }
+func problemRank(p ops.Problem) int {
+	return doctor.Rank(doctor.Severity(p.Severity), doctor.Check(p.Check))
+}
 
 var mergedMember = rpc.Param{
 	Name: "merged",
@@ -61,7 +60,7 @@ func (o *operations) doctorMethod() rpc.Method {
 		Doc:    "List current and imminent problems, and how to fix them.",
 		Access: rpc.Read,
 		Params: optionsParam(nodesMember, mergedMember),
-		Result: rpc.Result{Kind: rpc.Array, Doc: "the problems, errors first", Type: []Problem(nil)},
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the problems, errors first", Type: []ops.Problem(nil)},
 		Fn:     o.listProblems,
 	}
 }
@@ -82,7 +81,7 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 		}
 	}
 	list := o.examine(ctx)
-	unlisted := make([][]Problem, len(targets))
+	unlisted := make([][]ops.Problem, len(targets))
 	errs := make([]error, len(targets))
 	var all sync.WaitGroup
 	for i, t := range targets {
@@ -99,27 +98,27 @@ func (o *operations) listProblems(ctx context.Context, a rpc.Args) (_ any, err e
 	for i, t := range targets {
 		isSelected[t.name] = errs[i] == nil
 	}
-	found := []Problem{}
+	found := []ops.Problem{}
 	for _, p := range list.Problems {
 		if p.ConcernsCluster() || isSelected[p.Node] {
 			found = append(found, newProblem(p))
 		}
 	}
 	for _, problems := range unlisted {
-		found = append(found, slices.DeleteFunc(problems, func(p Problem) bool { return p.repeats(found) })...)
+		found = append(found, slices.DeleteFunc(problems, func(p ops.Problem) bool { return repeatsProblem(p, found) })...)
 	}
 	for i, p := range found {
-		if isMerged && p.Node != self && !p.concernsCluster() {
+		if isMerged && p.Node != self && !concernsCluster(p) {
 			found[i].Problem = "on " + p.Node + ", " + p.Problem
 		}
 	}
-	slices.SortStableFunc(found, func(a, b Problem) int { return cmp.Compare(a.rank(), b.rank()) })
+	slices.SortStableFunc(found, func(a, b ops.Problem) int { return cmp.Compare(problemRank(a), problemRank(b)) })
 	return found, ctx.Err()
 }
 
 // unlistedProblems returns the problems of a node that the list may lack, for example because the node runs an older
 // release. It fails if the node does not admit the caller, on whose behalf the list was not collected.
-func (o *operations) unlistedProblems(ctx context.Context, t target, list doctor.List) (found []Problem, err error) {
+func (o *operations) unlistedProblems(ctx context.Context, t target, list doctor.List) (found []ops.Problem, err error) {
 	isUnknown := slices.Contains(list.Unknown, t.name)
 	switch {
 	case t.name == o.history.Node():
@@ -138,14 +137,14 @@ func (o *operations) unlistedProblems(ctx context.Context, t target, list doctor
 	return found, err
 }
 
-// repeats reports whether p, which another node has sent, is one of the known problems. Older releases send no key.
-func (p Problem) repeats(known []Problem) bool {
-	return slices.ContainsFunc(known, func(other Problem) bool {
+// repeatsProblem reports whether p, which another node has sent, is one of the known problems. Older releases send no key.
+func repeatsProblem(p ops.Problem, known []ops.Problem) bool {
+	return slices.ContainsFunc(known, func(other ops.Problem) bool {
 		if p.Key != "" {
 			return p.Key == other.Key
 		}
 		isSame := p.Check == other.Check && p.Name == other.Name && p.Severity == other.Severity
-		isCovered := other.concernsCluster() && slices.Contains(other.Processes, p.Name)
-		return p.concernsCluster() && (isSame || isCovered)
+		isCovered := concernsCluster(other) && slices.Contains(other.Processes, p.Name)
+		return concernsCluster(p) && (isSame || isCovered)
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
@@ -36,29 +37,6 @@ type Membership interface {
 	Watch() (views <-chan *cluster.View, end func())
 }
 
-// NodeChange is the outcome for one node in the results of ops.drain, ops.undrain and ops.remove_node.
-type NodeChange struct {
-	Node string `xmlrpc:"node"`
-	// State is DRAINING, DRAINED, SERVING or REMOVED. It is "" if an error prevented any change.
-	State     string          `xmlrpc:"state"`
-	Processes []ProcessChange `xmlrpc:"processes"`
-	Error     string          `xmlrpc:"error"`
-	// Note describes any step that the operator still has to perform by hand.
-	Note string `xmlrpc:"note"`
-	// Warnings says what a removed node keeps on its disk, and what became of the key of the authority.
-	Warnings []string `xmlrpc:"warnings,omitempty"`
-}
-
-// ProcessChange says on which node a process of a drained node runs or will run.
-type ProcessChange struct {
-	Name string `xmlrpc:"name"`
-	// Node is the nickname of that node, or "" if the process runs nowhere.
-	Node string `xmlrpc:"node"`
-	// Reason explains why the process cannot move or is not running. It is "" if the process has moved or will
-	// move.
-	Reason string `xmlrpc:"reason"`
-}
-
 // These are the values of NodeChange.State.
 const (
 	nodeDraining = "DRAINING"
@@ -75,7 +53,7 @@ func (o *operations) drainMethods() []rpc.Method {
 	result := rpc.Result{
 		Kind: rpc.Array,
 		Doc:  "for each node, its state and the locations of its processes, or an error",
-		Type: []NodeChange(nil),
+		Type: []ops.NodeChange(nil),
 	}
 	return []rpc.Method{
 		{
@@ -96,7 +74,7 @@ func (o *operations) drainMethods() []rpc.Method {
 			Params: []rpc.Param{nodes},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				return o.eachNode(a.String(0), func(t target) NodeChange { return o.undrain(ctx, t) })
+				return o.eachNode(a.String(0), func(t target) ops.NodeChange { return o.undrain(ctx, t) })
 			},
 		},
 		{
@@ -107,19 +85,19 @@ func (o *operations) drainMethods() []rpc.Method {
 			Params: []rpc.Param{nodes},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				return o.eachNode(a.String(0), func(t target) NodeChange { return o.removeNode(ctx, t) })
+				return o.eachNode(a.String(0), func(t target) ops.NodeChange { return o.removeNode(ctx, t) })
 			},
 		},
 	}
 }
 
 // eachNode calls do for each selected node in turn and collects the outcomes.
-func (o *operations) eachNode(selection string, do func(target) NodeChange) (any, error) {
+func (o *operations) eachNode(selection string, do func(target) ops.NodeChange) (any, error) {
 	nodes, err := o.selectNodes(selection)
 	if err != nil {
 		return nil, err
 	}
-	changes := []NodeChange{}
+	changes := []ops.NodeChange{}
 	for _, t := range nodes {
 		changes = append(changes, do(t))
 	}
@@ -133,7 +111,7 @@ func (o *operations) drain(ctx context.Context, selection string, wait, isForced
 	if err != nil {
 		return nil, err
 	}
-	changes := make([]NodeChange, len(nodes))
+	changes := make([]ops.NodeChange, len(nodes))
 	names := make([][]string, len(nodes))
 	for i, t := range nodes {
 		names[i], err = o.beginDrain(ctx, t, isForced)
@@ -149,18 +127,18 @@ func (o *operations) drain(ctx context.Context, selection string, wait, isForced
 			changes[i] = o.awaitDrain(ctx, t, names[i])
 		} else {
 			processes := append(o.locateMoved(ctx, t, names[i]), o.locateReplicas(ctx, t, names[i], false)...)
-			changes[i] = NodeChange{Node: t.name, State: nodeDraining, Processes: processes}
+			changes[i] = ops.NodeChange{Node: t.name, State: nodeDraining, Processes: processes}
 		}
 	}
 	return changes, ctx.Err()
 }
 
-func failedChange(t target, err error) NodeChange {
+func failedChange(t target, err error) ops.NodeChange {
 	text := err.Error()
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
 		text = strings.TrimPrefix(fault.Text, rpc.FaultName(fault.Code)+": ")
 	}
-	return NodeChange{Node: t.name, Processes: []ProcessChange{}, Error: text}
+	return ops.NodeChange{Node: t.name, Processes: []ops.ProcessChange{}, Error: text}
 }
 
 // beginDrain starts to drain a node and returns the names of the processes that must move.
@@ -189,9 +167,9 @@ func (o *operations) markDrained(ctx context.Context, t target, isForced bool) (
 }
 
 // changeRemoteNode calls a method such as ops.drain on another node, with that node as the method's target.
-func (o *operations) changeRemoteNode(ctx context.Context, t target, method string, args ...any) (NodeChange, error) {
+func (o *operations) changeRemoteNode(ctx context.Context, t target, method string, args ...any) (ops.NodeChange, error) {
 	if n := o.cluster.View().Instance(t.identifier); n == nil || n.State != cluster.InstanceRunning {
-		return NodeChange{},
+		return ops.NodeChange{},
 			errors.New("it does not respond: start supervisord there, " +
 				"or call this command on the node itself if it has left the cluster")
 	}
@@ -199,17 +177,17 @@ func (o *operations) changeRemoteNode(ctx context.Context, t target, method stri
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok && fault.Code == rpc.UnknownMethod {
 		err = errors.New("its release of supvisors does not support this command; upgrade it first")
 	}
-	var changes []NodeChange
+	var changes []ops.NodeChange
 	if err == nil {
 		err = rpc.Assign(&changes, value)
 	}
 	switch {
 	case err != nil:
-		return NodeChange{}, err
+		return ops.NodeChange{}, err
 	case len(changes) != 1:
-		return NodeChange{}, fmt.Errorf("%d answers", len(changes))
+		return ops.NodeChange{}, fmt.Errorf("%d answers", len(changes))
 	case changes[0].Error != "":
-		return NodeChange{}, errors.New(changes[0].Error)
+		return ops.NodeChange{}, errors.New(changes[0].Error)
 	}
 	return changes[0], nil
 }
@@ -218,10 +196,10 @@ func (o *operations) changeRemoteNode(ctx context.Context, t target, method stri
 const notMovedReason = "the Master has not moved it yet"
 
 // awaitDrain waits until all processes that can move have left the node, and returns the outcome.
-func (o *operations) awaitDrain(ctx context.Context, t target, names []string) NodeChange {
+func (o *operations) awaitDrain(ctx context.Context, t target, names []string) ops.NodeChange {
 	views, end := o.membership.Watch()
 	defer end()
-	change := NodeChange{Node: t.name, State: nodeDrained}
+	change := ops.NodeChange{Node: t.name, State: nodeDrained}
 	if err := node.WaitDrain(ctx, views, t.identifier); err != nil {
 		change.State, change.Error = nodeDraining, err.Error()
 	}
@@ -235,7 +213,7 @@ func (o *operations) awaitDrain(ctx context.Context, t target, names []string) N
 	}
 	change.Processes = append(change.Processes, o.locateReplicas(ctx, t, names, true)...)
 	if change.State == nodeDrained && slices.ContainsFunc(change.Processes,
-		func(p ProcessChange) bool { return p.Node == t.name }) {
+		func(p ops.ProcessChange) bool { return p.Node == t.name }) {
 		change.State = nodeDraining
 	}
 	return change
@@ -243,8 +221,8 @@ func (o *operations) awaitDrain(ctx context.Context, t target, names []string) N
 
 // locateMoved reports where each named process of the drained node t is running or is expected to run. It omits
 // replicas.
-func (o *operations) locateMoved(ctx context.Context, t target, names []string) []ProcessChange {
-	view, list := o.cluster.View(), []ProcessChange{}
+func (o *operations) locateMoved(ctx context.Context, t target, names []string) []ops.ProcessChange {
+	view, list := o.cluster.View(), []ops.ProcessChange{}
 	nick := func(identifier string) string {
 		if n := view.Instance(identifier); n != nil {
 			return n.Nick
@@ -256,7 +234,7 @@ func (o *operations) locateMoved(ctx context.Context, t target, names []string) 
 		if p == nil || p.IsReplica {
 			continue
 		}
-		change := ProcessChange{Name: name}
+		change := ops.ProcessChange{Name: name}
 		there := slices.DeleteFunc(slices.Clone(p.Running), func(id string) bool { return id == t.identifier })
 		switch {
 		case len(there) > 0:
@@ -322,7 +300,7 @@ func drainedText(n *cluster.InstanceView) string {
 	return "it is drained: the cluster starts nothing there until supervisorctl undrain " + n.Nick
 }
 
-func (o *operations) undrain(ctx context.Context, t target) NodeChange {
+func (o *operations) undrain(ctx context.Context, t target) ops.NodeChange {
 	var err error
 	if t.identifier == o.cluster.View().Self.Identifier {
 		err = o.membership.Undrain(ctx)
@@ -332,16 +310,16 @@ func (o *operations) undrain(ctx context.Context, t target) NodeChange {
 	if err != nil {
 		return failedChange(t, err)
 	}
-	return NodeChange{Node: t.name, State: nodeServing, Processes: []ProcessChange{}}
+	return ops.NodeChange{Node: t.name, State: nodeServing, Processes: []ops.ProcessChange{}}
 }
 
 // removeNode removes a node from the cluster. A running node is drained first and then leaves. A node that is
 // down is deleted from the member lists of the other nodes.
-func (o *operations) removeNode(ctx context.Context, t target) NodeChange {
+func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 	view := o.cluster.View()
 	n := view.Instance(t.identifier)
 	if n == nil {
-		return NodeChange{Node: t.name, State: nodeRemoved, Processes: []ProcessChange{}}
+		return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}}
 	}
 	listed := slices.ContainsFunc(o.configured, func(id cluster.Identity) bool { return id.Identifier == t.identifier })
 	wasHolder := slices.Contains(o.nodeDirectory().Holders, n.Nick)
@@ -356,7 +334,7 @@ func (o *operations) removeNode(ctx context.Context, t target) NodeChange {
 			return failedChange(t, err)
 		}
 		warnings := o.membership.RemovalWarnings(n.Nick, wasHolder)
-		return NodeChange{Node: t.name, State: nodeRemoved, Processes: []ProcessChange{}, Warnings: warnings}
+		return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}, Warnings: warnings}
 	}
 	if err := o.membership.HandOverAuthority(ctx, t.identifier); err != nil {
 		return failedChange(t, fmt.Errorf("it is not removed, because %w", err))
@@ -381,7 +359,7 @@ func (o *operations) removeNode(ctx context.Context, t target) NodeChange {
 	if n == view.Self {
 		err = o.leaveCluster(ctx, n.Nick)
 	} else {
-		var remote NodeChange
+		var remote ops.NodeChange
 		remote, err = o.changeRemoteNode(ctx, t, "ops.remove_node")
 		change.Warnings = remote.Warnings
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
@@ -15,7 +16,7 @@ import (
 // hasWaited is true, the moves should be over, and the result also has all other replicas that are still on the node.
 func (o *operations) locateReplicas(
 	ctx context.Context, t target, names []string, hasWaited bool,
-) (list []ProcessChange) {
+) (list []ops.ProcessChange) {
 	if len(o.cluster.View().Programs) == 0 {
 		return nil
 	}
@@ -35,7 +36,7 @@ func (o *operations) locateReplicas(
 			}
 			move := predicted[r.Name]
 			to := view.Instance(move.To)
-			change := ProcessChange{Name: r.Name.String()}
+			change := ops.ProcessChange{Name: r.Name.String()}
 			isHere := r.Identifier == t.identifier
 			isOnItsWay := !hasWaited && r.Progress == cluster.ReplicaChanging
 			switch {
@@ -90,12 +91,12 @@ func (o *operations) awaitNextAttempt(ctx context.Context, before *cluster.Insta
 }
 
 // remainingSurplus returns the processes of a program that should end with the drain of t, but are still up there.
-func remainingSurplus(p *cluster.ProgramView, t target) (list []ProcessChange) {
+func remainingSurplus(p *cluster.ProgramView, t target) (list []ops.ProcessChange) {
 	for _, r := range p.Surplus {
 		if r.Identifier != t.identifier || r.Info.State.IsStopped() {
 			continue
 		}
-		change := ProcessChange{Name: r.Name.String(), Node: t.name, Reason: r.Reason}
+		change := ops.ProcessChange{Name: r.Name.String(), Node: t.name, Reason: r.Reason}
 		if p.Options.IsJob {
 			change.Reason = "its run has not ended"
 		} else if p.Options.IsOnAllNodes {

@@ -6,30 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-// ProcessLocation says where a managed process runs. It is an element of the result of ops.locate.
-type ProcessLocation struct {
-	Group string `xmlrpc:"group"`
-	Name  string `xmlrpc:"name"`
-	// Node is the nickname of the node that produced this result.
-	Node string `xmlrpc:"node"`
-	// Running lists the nicknames of the nodes on which the process is running.
-	Running []string `xmlrpc:"running"`
-	// Last is the nickname of the reachable node that started the process most recently, or "".
-	Last          string `xmlrpc:"last"`
-	StartSequence int    `xmlrpc:"start_sequence"`
-	// Doubt explains why the process may also be running on a node that is not in Running. It is "" if Running
-	// is complete.
-	Doubt string `xmlrpc:"doubt"`
-}
-
-func (l ProcessLocation) namespec() process.Namespec {
-	return process.Namespec{Group: l.Group, Process: l.Name}
-}
 
 // locateMethod returns the RPC method ops.locate. Unlike the supvisors.* methods, it works in every cluster
 // state, and also for a user who may access only some programs of an application.
@@ -38,9 +18,9 @@ func (o *operations) locateMethod() rpc.Method {
 		Name:   "ops.locate",
 		Doc:    "Return the nodes on which the managed processes run.",
 		Access: rpc.Read,
-		Result: rpc.Result{Kind: rpc.Array, Doc: "the location of each managed process", Type: []ProcessLocation(nil)},
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the location of each managed process", Type: []ops.ProcessLocation(nil)},
 		Fn: func(context.Context, rpc.Args) (any, error) {
-			locations := []ProcessLocation{}
+			locations := []ops.ProcessLocation{}
 			view := o.view()
 			for _, app := range view.Applications {
 				if !app.Rules.Managed {
@@ -57,8 +37,8 @@ func (o *operations) locateMethod() rpc.Method {
 	}
 }
 
-func (o *operations) locateProcess(view *cluster.View, p *cluster.ProcessView) ProcessLocation {
-	location := ProcessLocation{
+func (o *operations) locateProcess(view *cluster.View, p *cluster.ProcessView) ops.ProcessLocation {
+	location := ops.ProcessLocation{
 		Group:         p.Namespec.Group,
 		Name:          p.Namespec.Process,
 		Node:          cmp.Or(view.Self.Nick, view.Self.Identifier),

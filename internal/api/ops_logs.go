@@ -69,7 +69,7 @@ func (o *operations) logsMethod() rpc.Method {
 
 // mergeLines sorts the log lines of several nodes by time, and applies the option n. It adds a notice for each node that
 // could not be read.
-func mergeLines(list []rpc.Map, failures []NodeAnswer, a rpc.Args) []rpc.Map {
+func mergeLines(list []rpc.Map, failures []ops.NodeAnswer, a rpc.Args) []rpc.Map {
 	sortByTime(list)
 	if limit, given, _ := parseLineLimit(a); given && limit < len(list) {
 		notes := slices.DeleteFunc(slices.Clone(list[:len(list)-limit]), func(m rpc.Map) bool {

@@ -8,21 +8,12 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-// NodeAnswer is the response of one node to a call that ops.on forwarded.
-type NodeAnswer struct {
-	Node  string `xmlrpc:"node"`
-	Value any    `xmlrpc:"value,omitempty"`
-	// Code is the RPC fault code, or 0 if the node returned no fault.
-	Code int `xmlrpc:"code"`
-	// Error explains why the call failed. It is "" if the call succeeded.
-	Error string `xmlrpc:"error"`
-}
 
 // target is a node to which a call is sent.
 type target struct {
@@ -41,13 +32,13 @@ func asText(v any) string {
 }
 
 // callNodes calls a method on several nodes concurrently. The responses are in the same order as targets.
-func (o *operations) callNodes(ctx context.Context, targets []target, method string, args ...any) []NodeAnswer {
-	responses := make([]NodeAnswer, len(targets))
+func (o *operations) callNodes(ctx context.Context, targets []target, method string, args ...any) []ops.NodeAnswer {
+	responses := make([]ops.NodeAnswer, len(targets))
 	var all sync.WaitGroup
 	for i, t := range targets {
 		all.Go(func() {
 			value, err := o.callOn(ctx, t, method, args)
-			responses[i] = NodeAnswer{Node: t.name, Value: value}
+			responses[i] = ops.NodeAnswer{Node: t.name, Value: value}
 			if fault, ok := errors.AsType[*rpc.Fault](err); ok {
 				responses[i].Code = fault.Code
 				responses[i].Error = fault.Text
@@ -102,12 +93,12 @@ func (o *operations) forwardCall(ctx context.Context, a rpc.Args) (any, error) {
 // withNodesOption adds the option nodes to a method that returns a list. With that option, the method is called
 // on each selected node, and merge combines the lists. Nodes that fail are skipped, unless all of them fail.
 func (o *operations) withNodesOption(m rpc.Method, merge func(list []rpc.Map, a rpc.Args) []rpc.Map) rpc.Method {
-	return o.withNodeResponses(m, func(list []rpc.Map, _ []NodeAnswer, a rpc.Args) []rpc.Map { return merge(list, a) })
+	return o.withNodeResponses(m, func(list []rpc.Map, _ []ops.NodeAnswer, a rpc.Args) []rpc.Map { return merge(list, a) })
 }
 
 // withNodeResponses is like withNodesOption, but merge also receives the responses of the nodes that have failed.
 func (o *operations) withNodeResponses(
-	m rpc.Method, merge func(list []rpc.Map, failures []NodeAnswer, a rpc.Args) []rpc.Map,
+	m rpc.Method, merge func(list []rpc.Map, failures []ops.NodeAnswer, a rpc.Args) []rpc.Map,
 ) rpc.Method {
 	m.Params = slices.Clone(m.Params)
 	m.Params[0].Members = append(slices.Clone(m.Params[0].Members), nodesMember)
@@ -130,7 +121,7 @@ func (o *operations) withNodeResponses(
 		}
 		list, hasResponse := []rpc.Map{}, false
 		var failed error
-		var failures []NodeAnswer
+		var failures []ops.NodeAnswer
 		for _, response := range o.callNodes(ctx, targets, m.Name, options) {
 			values, ok := response.Value.([]any)
 			if !ok {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -12,7 +13,7 @@ import (
 // Owners gives access to the leases of processes with the partition policy QUORUM. Such a process runs only on
 // the node that holds its lease, which a majority of the voting nodes grants.
 type Owners interface {
-	List() []Owner
+	List() []ops.Owner
 	Voters() []string
 	// ConfirmVoters activates the configured list of voting nodes without approval from a majority of the
 	// stored list. It returns the new list.
@@ -31,25 +32,6 @@ type Owners interface {
 	ResumeJobs([]process.Namespec)
 }
 
-// Owner describes the lease of a process, and the node that holds it, in the result of ops.owners.
-type Owner struct {
-	Name  string `xmlrpc:"name"`
-	Node  string `xmlrpc:"node"`
-	Token int64  `xmlrpc:"token"`
-	// Until is the number of seconds until the lease expires, unless it is renewed.
-	Until float64 `xmlrpc:"until"`
-}
-
-func (o Owner) namespec() process.Namespec { return process.ParseNamespec(o.Name) }
-
-// Voting is the result of ops.voters. It lists the nodes that vote on leases.
-type Voting struct {
-	Voters []string `xmlrpc:"voters"`
-	// Problem says that this node cannot reach a majority. It is "" if the node can, or if no process needs a
-	// lease.
-	Problem string `xmlrpc:"problem"`
-}
-
 // ownerMethods returns the RPC methods for leases and voting nodes. owners is nil for a standalone daemon.
 func ownerMethods(owners Owners) []rpc.Method {
 	return []rpc.Method{
@@ -60,11 +42,11 @@ func ownerMethods(owners Owners) []rpc.Method {
 			Result: rpc.Result{
 				Kind: rpc.Array,
 				Doc:  "name, node, fencing token, and the seconds until the lease ends",
-				Type: []Owner(nil),
+				Type: []ops.Owner(nil),
 			},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				if owners == nil {
-					return []Owner{}, nil
+					return []ops.Owner{}, nil
 				}
 				return owners.List(), nil
 			},
@@ -76,13 +58,13 @@ func ownerMethods(owners Owners) []rpc.Method {
 			Result: rpc.Result{
 				Kind: rpc.Struct,
 				Doc:  "voters, and problem, which is empty with a majority",
-				Type: Voting{},
+				Type: ops.Voting{},
 			},
 			Fn: func(context.Context, rpc.Args) (any, error) {
 				if owners == nil {
-					return Voting{}, nil
+					return ops.Voting{}, nil
 				}
-				return Voting{Voters: owners.Voters(), Problem: owners.NoMajority()}, nil
+				return ops.Voting{Voters: owners.Voters(), Problem: owners.NoMajority()}, nil
 			},
 		},
 		{

@@ -6,37 +6,17 @@ import (
 	"errors"
 	"path/filepath"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// PlanStep describes the change that a configuration update would make to one process.
-type PlanStep struct {
-	Node string `json:"Node" xmlrpc:"node"`
-	// Name is the name of a process, or the name of another configuration section in brackets.
-	Name string `json:"Name" xmlrpc:"name"`
-	// Action is add, change, restart or remove. It is reload for a section of the daemon, whose options apply
-	// after a restart of the daemon.
-	Action string `json:"Action" xmlrpc:"action"`
-	// Running is true if the process is running, so that the update would stop it.
-	Running bool `json:"Running" xmlrpc:"running"`
-	// Options lists the names of the options whose values change.
-	Options []string `json:"Options" xmlrpc:"options"`
-	// StaysStopped is true if the process is stopped and the roll-out will not start it. Only ops.plan_set sets
-	// it.
-	StaysStopped bool `json:"stays_stopped,omitempty" xmlrpc:"stays_stopped,omitempty"`
-	// Values lists changes such as "startsecs: 1 -> 5", with secrets masked. Only ops.plan_set sets it.
-	Values []string `json:"values,omitempty" xmlrpc:"values,omitempty"`
-	// Problem says why the daemon has not applied a section that it has already read. Only ops.plan sets it.
-	Problem string `json:"-" xmlrpc:"problem,omitempty"`
-}
-
 // PlanSteps converts the update plan of a node to the form that RPC clients receive.
-func PlanSteps(node string, planned []supervisor.Planned) []PlanStep {
-	steps := make([]PlanStep, len(planned))
+func PlanSteps(node string, planned []supervisor.Planned) []ops.PlanStep {
+	steps := make([]ops.PlanStep, len(planned))
 	for i, p := range planned {
-		steps[i] = PlanStep{
+		steps[i] = ops.PlanStep{
 			Node: node, Name: p.Namespec.String(), Action: string(p.Action), Running: p.Running, Options: p.Options,
 		}
 	}
@@ -61,7 +41,7 @@ func (o *operations) planMethod() rpc.Method {
 		Result: rpc.Result{
 			Kind: rpc.Array,
 			Doc:  "the processes that an update would affect, in the order of the update",
-			Type: []PlanStep(nil),
+			Type: []ops.PlanStep(nil),
 		},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			if optionValue[bool](a, "loaded") {
@@ -73,7 +53,7 @@ func (o *operations) planMethod() rpc.Method {
 		func(list []rpc.Map, _ rpc.Args) []rpc.Map { return list })
 }
 
-func (o *operations) planFromFile(ctx context.Context, file string) ([]PlanStep, error) {
+func (o *operations) planFromFile(ctx context.Context, file string) ([]ops.PlanStep, error) {
 	if file != "" {
 		// Only admins may name a file, because parse errors could reveal the content of any file on the host.
 		if fault := rpc.Permit(ctx, rpc.Admin); fault != nil {
@@ -90,7 +70,7 @@ func (o *operations) planFromFile(ctx context.Context, file string) ([]PlanStep,
 	return o.plan(ctx, cfg)
 }
 
-func (o *operations) plan(ctx context.Context, cfg *config.Config) ([]PlanStep, error) {
+func (o *operations) plan(ctx context.Context, cfg *config.Config) ([]ops.PlanStep, error) {
 	planned, err := o.sup.Plan(cfg)
 	if err != nil {
 		return nil, detailedConfigFault(ctx, err)
@@ -100,7 +80,7 @@ func (o *operations) plan(ctx context.Context, cfg *config.Config) ([]PlanStep, 
 		for _, p := range config.PendingRestart(o.running, cfg) {
 			name := "[" + p.Section + "]"
 			if len(steps) == 0 || steps[len(steps)-1].Name != name {
-				steps = append(steps, PlanStep{Node: o.history.Node(), Name: name, Action: reloadAction})
+				steps = append(steps, ops.PlanStep{Node: o.history.Node(), Name: name, Action: reloadAction})
 			}
 			last := &steps[len(steps)-1]
 			last.Options = append(last.Options, p.Key)
@@ -110,7 +90,7 @@ func (o *operations) plan(ctx context.Context, cfg *config.Config) ([]PlanStep, 
 }
 
 // planIngress returns a step if an [ingress] section differs from the one in force.
-func (o *operations) planIngress(next config.Ingress) []PlanStep {
+func (o *operations) planIngress(next config.Ingress) []ops.PlanStep {
 	if o.appliedIngress == nil {
 		return nil
 	}
@@ -119,11 +99,13 @@ func (o *operations) planIngress(next config.Ingress) []PlanStep {
 	if len(changed) == 0 {
 		return nil
 	}
-	step := PlanStep{Node: o.history.Node(), Name: "[ingress]", Action: string(supervisor.ChangeAction), Options: changed}
+	step := ops.PlanStep{
+		Node: o.history.Node(), Name: "[ingress]", Action: string(supervisor.ChangeAction), Options: changed,
+	}
 	if len(next.ChangedOptions(o.sup.Loaded().Ingress)) == 0 {
 		step.Problem = cmp.Or(obstacle, "the new ingress has not started yet")
 	}
-	return []PlanStep{step}
+	return []ops.PlanStep{step}
 }
 
 // reloadAction is the PlanStep action for options that an update does not apply, and that take effect only

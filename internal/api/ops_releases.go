@@ -3,44 +3,9 @@ package api
 import (
 	"context"
 
-	"github.com/supvisors/supvisors/internal/git"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-// ReleaseStatus is the result of ops.releases.
-type ReleaseStatus struct {
-	// Releases is sorted by name, and within each name newest first.
-	Releases []Release `xmlrpc:"releases"`
-	// Rollouts has the latest roll-out for each release name.
-	Rollouts []Rollout `xmlrpc:"rollouts"`
-
-	Differences []ReleaseDifference `xmlrpc:"differences"`
-}
-
-// ReleaseDifference explains why a node is not confirmed to run the expected version of a release.
-type ReleaseDifference struct {
-	// Name is the name of the release.
-	Name string `xmlrpc:"name"`
-	Node string `xmlrpc:"node"`
-	Text string `xmlrpc:"text"`
-}
-
-// Release is a deployed version of a program that is stored on the disk of a node.
-type Release struct {
-	Name   string `xmlrpc:"name"`
-	Number int    `xmlrpc:"number"`
-	File   string `xmlrpc:"file"`
-	Sum    string `xmlrpc:"sum"`
-	// Since is the Unix time of the first roll-out of this version.
-	Since float64 `xmlrpc:"since"`
-	User  string  `xmlrpc:"user"`
-	// Nodes lists the nodes that use this version.
-	Nodes []string `xmlrpc:"nodes"`
-	// FormerNumber is the number that the version had before it lost at the end of a network partition, or else 0.
-	FormerNumber int `xmlrpc:"former_number"`
-	// Commit is the Git commit of the version, or nil if it is unknown.
-	Commit *git.Commit `xmlrpc:"commit,omitempty"`
-}
 
 func releaseMethods(r Rollouts) []rpc.Method {
 	back := rpc.Param{
@@ -62,7 +27,7 @@ func releaseMethods(r Rollouts) []rpc.Method {
 			Result: rpc.Result{
 				Kind: rpc.Struct,
 				Doc:  "the releases (newest first), their roll-outs, and the differences between nodes",
-				Type: ReleaseStatus{},
+				Type: ops.ReleaseStatus{},
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				var names []string
@@ -82,7 +47,7 @@ func releaseMethods(r Rollouts) []rpc.Method {
 				Kind: rpc.String,
 				Doc:  "the name of a section [release:NAME]",
 			}}, optionsParam(append(rolloutMembers(0), back)...)...),
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout", Type: Rollout{}},
+			Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, for ops.rollout", Type: ops.Rollout{}},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				o, err := parseRolloutOptions(a[1:], 0)
 				if err != nil {

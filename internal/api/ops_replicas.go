@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node"
@@ -41,14 +42,14 @@ type ReplicatedProgram struct {
 
 // ReplicaInfo is a replica of a ReplicatedProgram.
 type ReplicaInfo struct {
-	AppReplica
+	ops.AppReplica
 	// Description is the text that status shows for the process, or the reason why there is no process.
 	Description string `xmlrpc:"description"`
 }
 
 // ReplicaResult is the outcome of a start, stop or restart for one replica.
 type ReplicaResult struct {
-	ProcessResult
+	ops.ProcessResult
 	// Node is the nick of the node that holds the replica, or "" if the replica is pending.
 	Node string `xmlrpc:"node"`
 }

@@ -3,24 +3,10 @@ package api
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-// RolloutOutput is the result of ops.rollout_output.
-type RolloutOutput struct {
-	Rollout Rollout `xmlrpc:"rollout"`
-	// Output has the lines that were written after the cursor in the request.
-	Output []OutputLine `xmlrpc:"output"`
-	// Cursor is the value that the client passes in its next request to get only newer output.
-	Cursor string `xmlrpc:"cursor"`
-}
-
-// OutputLine is a line of output from a release's prepare or prepare_once command on one node.
-type OutputLine struct {
-	Node string `xmlrpc:"node"`
-	Text string `xmlrpc:"text"`
-}
 
 func rolloutOutputMethod(r Rollouts) rpc.Method {
 	return rpc.Method{
@@ -42,7 +28,7 @@ func rolloutOutputMethod(r Rollouts) rpc.Method {
 				Doc:  "the cursor from the previous result; if omitted, all output is returned",
 			},
 		),
-		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, new output, and a cursor", Type: RolloutOutput{}},
+		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out, new output, and a cursor", Type: ops.RolloutOutput{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			name := optionValue[string](a, "release")
 			if caller.From(ctx).Programs != "" {

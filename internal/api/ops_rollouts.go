@@ -8,7 +8,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -16,34 +15,34 @@ import (
 // Rollouts distributes configuration sets (versioned groups of configuration files) and program releases to the
 // nodes. Its errors are RPC faults.
 type Rollouts interface {
-	PlanSet(context.Context, SetRequest) (SetPlan, error)
+	PlanSet(context.Context, SetRequest) (ops.SetPlan, error)
 	// ApplySet starts the roll-out of a configuration set and returns without waiting for the end. It returns
 	// the zero Rollout if all nodes already have the set.
-	ApplySet(context.Context, SetRequest) (Rollout, error)
-	Fleet(context.Context) FleetStatus
+	ApplySet(context.Context, SetRequest) (ops.Rollout, error)
+	Fleet(context.Context) ops.FleetStatus
 	// RollBackRelease starts the roll-out of a retained version of a release, or aborts the roll-out in
 	// progress. The number 0 selects the previous version.
-	RollBackRelease(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
+	RollBackRelease(ctx context.Context, name string, number int, o RolloutOptions) (ops.Rollout, error)
 	// RollBack is like RollBackRelease for an app or a release, but it continues without lost nodes.
-	RollBack(ctx context.Context, name string, number int, o RolloutOptions) (Rollout, error)
+	RollBack(ctx context.Context, name string, number int, o RolloutOptions) (ops.Rollout, error)
 	// Undeploy starts the roll-out that removes an app from all nodes.
-	Undeploy(ctx context.Context, name string) (Rollout, error)
+	Undeploy(ctx context.Context, name string) (ops.Rollout, error)
 	// HasDisplacedSecret reports whether a node that is up has set aside a secret when it joined the cluster.
 	HasDisplacedSecret(ctx context.Context, app, name string) bool
 	// CheckOwnCertificate returns a fault if a node that is up is too old to serve an app's certificate.
 	CheckOwnCertificate(ctx context.Context) error
 	// Releases returns the status of the named releases. Without names, it returns all releases that the caller
 	// may access.
-	Releases(ctx context.Context, names []string) (ReleaseStatus, error)
+	Releases(ctx context.Context, names []string) (ops.ReleaseStatus, error)
 	// Watch calls changed with the latest roll-out of each configuration set and release, and again after each
 	// step, until ctx is canceled. It sends no requests to other nodes.
-	Watch(ctx context.Context, changed func(Rollout))
+	Watch(ctx context.Context, changed func(ops.Rollout))
 	// Follow waits until a roll-out has ended or has more than seen progress lines, or until a timeout of some
 	// seconds. If serial is 0, it returns the latest roll-out immediately.
-	Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (Rollout, error)
+	Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (ops.Rollout, error)
 	// FollowOutput is like Follow for a release, but it also returns when a command of the release has written
 	// output beyond the cursor.
-	FollowOutput(ctx context.Context, name string, serial, seen int, cursor string) (RolloutOutput, error)
+	FollowOutput(ctx context.Context, name string, serial, seen int, cursor string) (ops.RolloutOutput, error)
 	// HandOverVersions waits until other nodes have copied the versions that only this node keeps. After an error, the
 	// node must not leave its cluster.
 	HandOverVersions(context.Context) error
@@ -70,51 +69,12 @@ type LocalVersion struct {
 	OldestSince int64
 }
 
-// Rollout describes a roll-out to RPC clients. All fields are empty if there has been no roll-out.
-type Rollout struct {
-	// Name is the name of the configuration set or the release.
-	Name string `xmlrpc:"name"`
-	// Number is the number of the version that is rolled out.
-	Number int `xmlrpc:"number"`
-	// Commit is the Git commit of the version, or nil if it is unknown.
-	Commit *git.Commit `xmlrpc:"commit,omitempty"`
-	// Set equals Number for a configuration set, and is 0 for a release.
-	Set int `xmlrpc:"set"`
-	// Serial is the sequence number of this roll-out among those with the same name.
-	Serial int    `xmlrpc:"serial"`
-	User   string `xmlrpc:"user"`
-	// Node is the node that is being updated, or the node on which the roll-out failed.
-	Node string `xmlrpc:"node"`
-	// Text is the reason for a rollback, or otherwise the last progress line.
-	Text  string `xmlrpc:"text"`
-	State string `xmlrpc:"state"`
-	// Withdrawn is true if the nodes are rolling back or have rolled back.
-	Withdrawn bool     `xmlrpc:"withdrawn"`
-	Lines     []string `xmlrpc:"lines"`
-	// Failing lists the processes that should be running but are not, each with the reason.
-	Failing []string `xmlrpc:"failing"`
-	// Cause says why the roll-out has failed. It is empty if nothing has failed.
-	Cause string `xmlrpc:"cause"`
-	// Progress lists the nodes in the order in which they change.
-	Progress []NodeProgress `xmlrpc:"progress"`
-	// RollbackTo is the number of the version that a rollback without a number would restore, or 0 if there is none.
-	RollbackTo int `xmlrpc:"rollback_to"`
-	// Phase is empty once the roll-out has ended.
-	Phase ops.RolloutPhase `xmlrpc:"phase"`
-}
-
-// NodeProgress is the state of one node in a roll-out.
-type NodeProgress struct {
-	Node  string            `xmlrpc:"node"`
-	State rollout.NodeState `xmlrpc:"state"`
-}
-
 // RolloutOf converts the internal state of a roll-out to the form that RPC clients receive.
-func RolloutOf(r rollout.Rollout) Rollout {
+func RolloutOf(r rollout.Rollout) ops.Rollout {
 	if r.Phase == 0 {
-		return Rollout{}
+		return ops.Rollout{}
 	}
-	result := Rollout{
+	result := ops.Rollout{
 		Name:       r.Subject.Name(),
 		Number:     r.To.Number,
 		Commit:     r.To.Commit.OrNil(),
@@ -134,7 +94,7 @@ func RolloutOf(r rollout.Rollout) Rollout {
 		result.RollbackTo = r.Complete().Replaces
 	}
 	for i, node := range r.Nodes {
-		result.Progress = append(result.Progress, NodeProgress{Node: node, State: r.NodeState(i)})
+		result.Progress = append(result.Progress, ops.NodeProgress{Node: node, State: string(r.NodeState(i))})
 	}
 	if r.Subject.Kind() == rollout.Set {
 		result.Set = r.To.Number
@@ -255,7 +215,7 @@ func rolloutMethods(r Rollouts) []rpc.Method {
 				Doc:  "the serial number of the roll-out; if omitted, the latest roll-out is returned immediately",
 			},
 			rpc.Param{Name: "seen", Kind: rpc.Int, Doc: "how many progress lines the client has already received"}),
-		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its progress lines so far", Type: Rollout{}},
+		Result: rpc.Result{Kind: rpc.Struct, Doc: "the roll-out with all its progress lines so far", Type: ops.Rollout{}},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			subject := rollout.NewSubject(rollout.Set, optionValue[string](a, "set"))
 			release := optionValue[string](a, "release")

@@ -49,7 +49,7 @@ func TestRolloutOfReportsProgress(t *testing.T) {
 			got := RolloutOf(tt.rollout)
 			var states []string
 			for _, node := range got.Progress {
-				states = append(states, string(node.State))
+				states = append(states, node.State)
 			}
 			if strings.Join(states, " ") != tt.states || got.RollbackTo != tt.rollbackTo {
 				t.Errorf("got %v and a rollback to %d, want [%s] and %d", states, got.RollbackTo, tt.states, tt.rollbackTo)

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
@@ -17,21 +18,6 @@ const (
 	scaleMethod     = "ops.scale"
 	rebalanceMethod = "ops.rebalance"
 )
-
-// ScaledProgram is an element of the result of ops.scale.
-type ScaledProgram struct {
-	Name string `xmlrpc:"name"`
-	// Before and Count are the number of replicas before and after the call.
-	Before int `xmlrpc:"before"`
-	Count  int `xmlrpc:"count"`
-}
-
-// ReplicaMove is an element of the result of ops.rebalance. From and To are nicks of nodes.
-type ReplicaMove struct {
-	Name string `xmlrpc:"name"`
-	From string `xmlrpc:"from"`
-	To   string `xmlrpc:"to"`
-}
 
 var countsMember = rpc.Param{
 	Name: "counts",
@@ -46,12 +32,12 @@ func (o *operations) scaleMethod() rpc.Method {
 			"The new count is kept even if replicas fail.",
 		Access: rpc.Act,
 		Params: optionsParam(countsMember),
-		Result: rpc.Result{Kind: rpc.Array, Doc: "the old and new count of each program", Type: []ScaledProgram(nil)},
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the old and new count of each program", Type: []ops.ScaledProgram(nil)},
 		Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.scale(ctx, a) },
 	}
 }
 
-func (o *operations) scale(ctx context.Context, a rpc.Args) ([]ScaledProgram, error) {
+func (o *operations) scale(ctx context.Context, a rpc.Args) ([]ops.ScaledProgram, error) {
 	counts, err := parseCounts(a)
 	if err != nil {
 		return nil, err
@@ -65,11 +51,11 @@ func (o *operations) scale(ctx context.Context, a rpc.Args) ([]ScaledProgram, er
 	if err != nil {
 		return nil, err
 	}
-	var scaled []ScaledProgram
+	var scaled []ops.ScaledProgram
 	var failures []string
 	for _, outcome := range result.([]cluster.ScaleOutcome) {
 		name := outcome.Program.String()
-		scaled = append(scaled, ScaledProgram{Name: name, Before: outcome.Before, Count: outcome.Count})
+		scaled = append(scaled, ops.ScaledProgram{Name: name, Before: outcome.Before, Count: outcome.Count})
 		if len(outcome.Failures) > 0 {
 			failures = append(failures, fmt.Sprintf("%s has %d of %d replicas RUNNING (%s)",
 				name, outcome.Running, outcome.Count, summarizeReasons(outcome.Failures)))
@@ -122,17 +108,17 @@ func (o *operations) rebalanceMethod() rpc.Method {
 		Doc:    "Move replicas, one at a time, until their counts on the nodes differ by at most one.",
 		Access: rpc.Act,
 		Params: optionsParam(applicationsMember),
-		Result: rpc.Result{Kind: rpc.Array, Doc: "the replicas that have moved", Type: []ReplicaMove(nil)},
+		Result: rpc.Result{Kind: rpc.Array, Doc: "the replicas that have moved", Type: []ops.ReplicaMove(nil)},
 		Fn:     func(ctx context.Context, a rpc.Args) (any, error) { return o.rebalance(ctx, a) },
 	}
 }
 
-func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ReplicaMove, error) {
+func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ops.ReplicaMove, error) {
 	view, err := o.awaitReplicaView(ctx)
 	if err != nil {
 		return nil, err
 	}
-	moves := []ReplicaMove{}
+	moves := []ops.ReplicaMove{}
 	names, err := applicationsToRebalance(view, caller.From(ctx), a)
 	if err != nil || len(names) == 0 {
 		return moves, err
@@ -140,7 +126,7 @@ func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ReplicaMove, 
 	result, err := o.scheduler.Ask(ctx, cluster.Rebalance{Applications: names})
 	done, _ := result.([]cluster.ReplicaMove)
 	for _, move := range done {
-		moves = append(moves, ReplicaMove{Name: move.Name.String(), From: move.From, To: move.To})
+		moves = append(moves, ops.ReplicaMove{Name: move.Name.String(), From: move.From, To: move.To})
 	}
 	if err != nil && len(moves) > 0 {
 		fault := rpc.AsFault(asFault(err))

@@ -25,26 +25,10 @@ const (
 	secretRemoveMethod = "ops.secret_remove"
 )
 
-// SecretInfo is an element of the result of ops.secret_list.
-type SecretInfo struct {
-	Name string `xmlrpc:"name"`
-	// Changed is the time of the last change in the format of RFC 3339, and By is its user.
-	Changed string `xmlrpc:"changed"`
-	By      string `xmlrpc:"by"`
-}
-
-// SecretChange is the result of ops.secret_set and ops.secret_remove.
-type SecretChange struct {
-	// IsDeployed is false if the cluster has no app of that name yet.
-	IsDeployed bool `xmlrpc:"deployed"`
-	// Covered lists the names that the nodes serve with a new SUPVISORS_CERTIFICATE.
-	Covered []string `xmlrpc:"covered,omitempty"`
-}
-
 func (o *operations) secretMethods() []rpc.Method {
 	variable := rpc.Param{Name: "variable", Kind: rpc.String, Doc: "name of the secret"}
 	value := rpc.Param{Name: "value", Kind: rpc.String, Secret: true, Doc: "up to 64 KiB, without a NUL byte"}
-	change := rpc.Result{Kind: rpc.Struct, Doc: "whether the app is deployed", Type: SecretChange{}}
+	change := rpc.Result{Kind: rpc.Struct, Doc: "whether the app is deployed", Type: ops.SecretChange{}}
 	return []rpc.Method{
 		{
 			Name:   secretSetMethod,
@@ -63,7 +47,7 @@ func (o *operations) secretMethods() []rpc.Method {
 				{Name: "text", Kind: rpc.String, Secret: true, Doc: "the content of the file"},
 				{Name: "path", Kind: rpc.String, Optional: true, Default: ".env", Doc: "name of the file in messages"},
 			},
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "the names that were set", Type: SecretImport{}},
+			Result: rpc.Result{Kind: rpc.Struct, Doc: "the names that were set", Type: ops.SecretImport{}},
 			Fn:     o.importSecrets,
 		},
 		{
@@ -71,7 +55,7 @@ func (o *operations) secretMethods() []rpc.Method {
 			Doc:    "List the secrets of an app, without their values.",
 			Access: rpc.Read,
 			Params: []rpc.Param{applicationParam},
-			Result: rpc.Result{Kind: rpc.Array, Doc: "the secrets, sorted by name", Type: []SecretInfo(nil)},
+			Result: rpc.Result{Kind: rpc.Array, Doc: "the secrets, sorted by name", Type: []ops.SecretInfo(nil)},
 			Fn:     o.listSecrets,
 		},
 		{
@@ -90,10 +74,10 @@ func (o *operations) listSecrets(ctx context.Context, a rpc.Args) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := []SecretInfo{}
+	list := []ops.SecretInfo{}
 	for _, r := range view.Settings.List(a.String(0), settings.Secret) {
 		changed := time.UnixMicro(r.Clock).UTC().Format(time.RFC3339)
-		list = append(list, SecretInfo{Name: r.Name, Changed: changed, By: r.By.String()})
+		list = append(list, ops.SecretInfo{Name: r.Name, Changed: changed, By: r.By.String()})
 	}
 	return list, nil
 }
@@ -142,7 +126,7 @@ func (o *operations) changeSecret(ctx context.Context, r settings.Record) (any, 
 	if err != nil {
 		return nil, err
 	}
-	return SecretChange{IsDeployed: isDeployed, Covered: covered}, nil
+	return ops.SecretChange{IsDeployed: isDeployed, Covered: covered}, nil
 }
 
 // admitSecretChange returns an error unless the caller may change the secrets of an app.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/config/envfile"
@@ -16,13 +17,6 @@ import (
 
 // maxImportMessages limits the errors, the warnings and the recorded names of one import.
 const maxImportMessages = 20
-
-// SecretImport is the result of ops.secret_import.
-type SecretImport struct {
-	IsDeployed bool     `xmlrpc:"deployed"`
-	Names      []string `xmlrpc:"names"`
-	Warnings   []string `xmlrpc:"warnings,omitempty"`
-}
 
 func (o *operations) importSecrets(ctx context.Context, a rpc.Args) (any, error) {
 	if err := auth.RequirePrivateConnection(ctx); err != nil {
@@ -40,7 +34,7 @@ func (o *operations) importSecrets(ctx context.Context, a rpc.Args) (any, error)
 	if _, err := o.storeSecrets(ctx, records...); err != nil {
 		return nil, err
 	}
-	return SecretImport{IsDeployed: isDeployed, Names: namesOfSecrets(records), Warnings: warnings}, nil
+	return ops.SecretImport{IsDeployed: isDeployed, Names: namesOfSecrets(records), Warnings: warnings}, nil
 }
 
 // parseSecretFile returns the secrets in a dotenv file, sorted by name. Its messages name lines but never quote them,

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/rpc"
@@ -19,50 +20,6 @@ type SetRequest struct {
 	RollbackTo int
 	// Plan is the ID of the plan that the user has reviewed, or "" if there is none.
 	Plan string
-}
-
-// SetPlan describes the changes that applying a configuration set would make.
-type SetPlan struct {
-	ID    string `xmlrpc:"id"`
-	Epoch int    `xmlrpc:"-"`
-	Sum   string `xmlrpc:"sum"`
-	// New is true if at least one node does not have these files yet.
-	New bool `xmlrpc:"new"`
-	// Ends is set if the request is a rollback that would abort a roll-out in progress, and describes that
-	// roll-out. The other fields of the SetPlan are then empty.
-	Ends  string     `xmlrpc:"ends"`
-	Nodes []NodePlan `xmlrpc:"nodes"`
-	// Rules has one line for each application whose rules change.
-	Rules    []string `xmlrpc:"rules"`
-	Errors   []string `xmlrpc:"errors"`
-	Warnings []string `xmlrpc:"warnings"`
-	// Replicas has one line for each program whose count of replicas changes.
-	Replicas []string `xmlrpc:"replicas,omitempty"`
-}
-
-// NodePlan describes the changes that applying a configuration set would make on one node.
-type NodePlan struct {
-	Node  string     `xmlrpc:"node"`
-	Steps []PlanStep `xmlrpc:"steps"`
-}
-
-// FleetStatus is the result of ops.fleet. It shows which configuration sets the nodes use.
-type FleetStatus struct {
-	Nodes []NodeSet `xmlrpc:"nodes"`
-	// Rollout is the roll-out in progress, or otherwise the most recent roll-out.
-	Rollout Rollout `xmlrpc:"rollout"`
-}
-
-// NodeSet describes the version of a configuration set that one node uses.
-type NodeSet struct {
-	Node string `xmlrpc:"node"`
-	Name string `xmlrpc:"name"`
-	// Set is the version number. It is 0 if the node has no version or does not respond.
-	Set     int     `xmlrpc:"set"`
-	Sum     string  `xmlrpc:"sum"`
-	Since   float64 `xmlrpc:"since"` // Since is in Unix time.
-	User    string  `xmlrpc:"user"`
-	Differs string  `xmlrpc:"differs"`
 }
 
 func setMethods(r Rollouts) []rpc.Method {
@@ -95,7 +52,7 @@ func setMethods(r Rollouts) []rpc.Method {
 			Result: rpc.Result{
 				Kind: rpc.Struct,
 				Doc:  "the steps of each node, the changes of rules, errors and warnings",
-				Type: SetPlan{},
+				Type: ops.SetPlan{},
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				q, err := parseSetRequest(a)
@@ -113,7 +70,7 @@ func setMethods(r Rollouts) []rpc.Method {
 			Result: rpc.Result{
 				Kind: rpc.Struct,
 				Doc:  "the roll-out, for ops.rollout; its serial is 0 if all nodes have the set already",
-				Type: Rollout{},
+				Type: ops.Rollout{},
 			},
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				q, err := parseSetRequest(a)
@@ -130,7 +87,7 @@ func setMethods(r Rollouts) []rpc.Method {
 			Result: rpc.Result{
 				Kind: rpc.Struct,
 				Doc:  "nodes (one row for each node and set) and rollout (the last roll-out)",
-				Type: FleetStatus{},
+				Type: ops.FleetStatus{},
 			},
 			Fn: func(ctx context.Context, _ rpc.Args) (any, error) { return r.Fleet(ctx), nil },
 		},

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
@@ -104,7 +105,7 @@ func TestHistoryOfNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var responses []NodeAnswer
+	var responses []ops.NodeAnswer
 	if err := rpc.Assign(&responses, value); err != nil || len(responses) != 2 ||
 		responses[0].Error != "it is STOPPED" ||
 		responses[1].Code != rpc.BadName {

@@ -19,22 +19,6 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// TokenInfo describes a token in the result of ops.token_list. Fields that do not apply are empty.
-type TokenInfo struct {
-	Name     string `xmlrpc:"name"`
-	Role     string `xmlrpc:"role"`
-	Programs string `xmlrpc:"programs"`
-	Expires  string `xmlrpc:"expires"`
-	Created  string `xmlrpc:"created"`
-	By       string `xmlrpc:"by"`
-	// Node is the node on which the token was created.
-	Node string `xmlrpc:"node"`
-	// Unmatched has the patterns of Programs that match no process.
-	Unmatched string `xmlrpc:"unmatched"`
-	// Uses is the number of hosts that a join token still admits.
-	Uses int `xmlrpc:"uses"`
-}
-
 var tokenNameParam = rpc.Param{Name: "name", Kind: rpc.String, Doc: "name of the token"}
 
 // newTokenParams returns the parameters that createToken reads, with further options.
@@ -62,7 +46,7 @@ func (o *operations) tokenMethods() []rpc.Method {
 			Doc:    "List the API tokens.",
 			Access: rpc.Admin,
 			Params: optionsParam(rpc.Param{Name: "join_tokens", Kind: rpc.Boolean, Doc: "also list the join tokens"}),
-			Result: rpc.Result{Kind: rpc.Array, Doc: "each token, by name", Type: []TokenInfo(nil)},
+			Result: rpc.Result{Kind: rpc.Array, Doc: "each token, by name", Type: []ops.TokenInfo(nil)},
 			Fn: func(_ context.Context, a rpc.Args) (any, error) {
 				if optionValue[bool](a, "join_tokens") {
 					return append(o.listTokens(), o.listJoinTokens()...), nil
@@ -88,14 +72,14 @@ func (o *operations) tokenMethods() []rpc.Method {
 	}
 }
 
-func (o *operations) listTokens() []TokenInfo {
-	all, known := []TokenInfo{}, o.knownProcesses()
+func (o *operations) listTokens() []ops.TokenInfo {
+	all, known := []ops.TokenInfo{}, o.knownProcesses()
 	for _, t := range o.tokens.List() {
 		requested := t.Requested
 		if requested == nil {
 			requested = t.Programs
 		}
-		i := TokenInfo{
+		i := ops.TokenInfo{
 			Name:      t.Name,
 			Role:      t.Role,
 			Programs:  strings.Join(requested, ","),
@@ -112,14 +96,14 @@ func (o *operations) listTokens() []TokenInfo {
 	return all
 }
 
-func (o *operations) listJoinTokens() (all []TokenInfo) {
+func (o *operations) listJoinTokens() (all []ops.TokenInfo) {
 	records := o.sharedState().JoinTokens
 	for _, id := range slices.Sorted(maps.Keys(records)) {
 		r := records[id]
 		if !r.IsValid(time.Now()) {
 			continue
 		}
-		i := TokenInfo{
+		i := ops.TokenInfo{
 			Name:    certs.JoinTokenName(id),
 			Role:    "join",
 			Expires: history.FormatTime(time.UnixMilli(r.Until)),

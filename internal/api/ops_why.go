@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history"
@@ -25,7 +26,7 @@ type Why struct {
 	Text   string           `xmlrpc:"text"`
 	Causes []history.Record `xmlrpc:"causes"`
 	// Problems has the open problems of the subject. A query of one node has none.
-	Problems []Problem `xmlrpc:"problems,omitempty"`
+	Problems []ops.Problem `xmlrpc:"problems,omitempty"`
 	// Summary describes the state like Text, but without the problems and the causes. A query of one node has none.
 	Summary []string `xmlrpc:"summary,omitempty"`
 }

@@ -34,7 +34,7 @@ func (o *operations) listCallerProblems(ctx context.Context) (list doctor.List) 
 	return list
 }
 
-func newProblems(found []doctor.Problem) (problems []Problem) {
+func newProblems(found []doctor.Problem) (problems []ops.Problem) {
 	for _, p := range found {
 		problems = append(problems, newProblem(p))
 	}
@@ -47,7 +47,7 @@ func insertProblems(text string, n int, problems []doctor.Problem, unknown []str
 	old := strings.Split(text, "\n")
 	lines := slices.Clone(old[:n])
 	for _, p := range problems {
-		lines = append(lines, ops.Problem(newProblem(p)).LinesWithNode()...)
+		lines = append(lines, newProblem(p).LinesWithNode()...)
 	}
 	for _, line := range old[n:] {
 		if line == "" || !slices.ContainsFunc(problems, func(p doctor.Problem) bool { return coversLine(p, line) }) {

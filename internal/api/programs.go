@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"weak"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
@@ -37,7 +38,7 @@ func newPrograms(deps Deps) *programs {
 // These results and parameters are shared by several RPC methods.
 var (
 	alwaysTrue  = rpc.Result{Kind: rpc.Boolean, Doc: "always true unless error", Type: false}
-	results     = rpc.Result{Kind: rpc.Array, Doc: "the outcome for each process", Type: []ProcessResult(nil)}
+	results     = rpc.Result{Kind: rpc.Array, Doc: "the outcome for each process", Type: []ops.ProcessResult(nil)}
 	differences = rpc.Result{
 		Kind: rpc.Array,
 		Doc:  "one array of the names of added, changed and removed groups",
@@ -209,17 +210,8 @@ func (p *programs) finishReread(c config.Changes, err error) (any, error) {
 	return [][][]string{{c.Added, c.Changed, c.Removed}}, nil
 }
 
-// ProcessResult is the outcome for one process of a call that acts on many. Status is a fault code, or 80 for
-// success.
-type ProcessResult struct {
-	Name        string `xmlrpc:"name"`
-	Group       string `xmlrpc:"group"`
-	Status      int    `xmlrpc:"status"`
-	Description string `xmlrpc:"description"`
-}
-
-func newProcessResult(group, name string, err error) ProcessResult {
-	r := ProcessResult{Name: name, Group: group, Status: rpc.Success, Description: "OK"}
+func newProcessResult(group, name string, err error) ops.ProcessResult {
+	r := ops.ProcessResult{Name: name, Group: group, Status: rpc.Success, Description: "OK"}
 	if err != nil {
 		fault := rpc.AsFault(asFault(err))
 		r.Status = fault.Code
@@ -234,7 +226,7 @@ func (p *programs) convertResults(name string, list []supervisor.Result, err err
 	if err != nil {
 		return nil, withSubject(name, err)
 	}
-	all := make([]ProcessResult, len(list))
+	all := make([]ops.ProcessResult, len(list))
 	for i, r := range list {
 		ns := process.Namespec{Group: r.Group, Process: r.Name}
 		all[i] = newProcessResult(r.Group, r.Name, p.withLocation(ns.String(), r.Err))
@@ -274,7 +266,7 @@ var oneOrMany = rpc.Result{
 	Kind: rpc.Boolean,
 	Doc:  "always true unless error; for a group, the outcome for each process",
 	Type: false,
-	Or:   []ProcessResult(nil),
+	Or:   []ops.ProcessResult(nil),
 }
 
 // startMethods returns the RPC methods that start and stop local processes.
@@ -470,8 +462,8 @@ func (p *programs) signalAll(ctx context.Context, a rpc.Args) (any, error) {
 
 // badSignalResults builds the result of a call that sends an invalid signal to many processes. As in
 // Supervisor, the error is reported for each process that would have received the signal.
-func badSignalResults(list []supervisor.Process, err error) []ProcessResult {
-	all := []ProcessResult{}
+func badSignalResults(list []supervisor.Process, err error) []ops.ProcessResult {
+	all := []ops.ProcessResult{}
 	for _, proc := range list {
 		if proc.Info.State.IsSignallable() {
 			all = append(all, newProcessResult(proc.Info.Group, proc.Info.Name, err))

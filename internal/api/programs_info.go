@@ -16,13 +16,10 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// ProcessInfo is the result of supervisor.getProcessInfo.
-type ProcessInfo = ops.ProcessInfo
-
-func newProcessInfo(i *process.Info, now time.Time) ProcessInfo {
+func newProcessInfo(i *process.Info, now time.Time) ops.ProcessInfo {
 	stdout := secret.RedactIndented(i.StdoutLog)
 	stderr := secret.RedactIndented(i.StderrLog)
-	return ProcessInfo{
+	return ops.ProcessInfo{
 		Name: i.Name, Group: i.Group, Start: epoch(i.Start), Stop: epoch(i.Stop), Now: epoch(now),
 		State: int(i.State), StateName: i.State.String(), SpawnErr: i.SpawnErr, ExitStatus: i.ExitStatus,
 		LogFile: stdout, StdoutLogFile: stdout, StderrLogFile: stderr, PID: i.PID,
@@ -32,7 +29,7 @@ func newProcessInfo(i *process.Info, now time.Time) ProcessInfo {
 
 // withCatchUp appends to the description of a never-started process that the node is still catching up with a
 // missed roll-out, if that is the case.
-func withCatchUp(i ProcessInfo, catchUp func() string) ProcessInfo {
+func withCatchUp(i ops.ProcessInfo, catchUp func() string) ops.ProcessInfo {
 	if catchUp == nil || i.Start != 0 || i.State != int(process.Stopped) {
 		return i
 	}
@@ -163,7 +160,7 @@ func (p *programs) infoMethods() []rpc.Method {
 			Doc:    "Get information about a process.",
 			Access: rpc.Read,
 			Params: []rpc.Param{nameParam},
-			Result: rpc.Result{Kind: rpc.Struct, Doc: "information about it", Type: ProcessInfo{}},
+			Result: rpc.Result{Kind: rpc.Struct, Doc: "information about it", Type: ops.ProcessInfo{}},
 			Fn:     p.getProcessInfo,
 		},
 		{
@@ -171,7 +168,7 @@ func (p *programs) infoMethods() []rpc.Method {
 			Doc:    "Get information about all processes, sorted by group and name.",
 			Access: rpc.Read,
 			Bulk:   true,
-			Result: rpc.Result{Kind: rpc.Array, Doc: "information about each", Type: []ProcessInfo(nil)},
+			Result: rpc.Result{Kind: rpc.Array, Doc: "information about each", Type: []ops.ProcessInfo(nil)},
 			Fn:     p.getAllProcessInfo,
 		},
 		{
@@ -199,7 +196,7 @@ type cachedInfos struct {
 	second   int
 	revision supervisor.Revision
 	standby  standbyJobs
-	list     []ProcessInfo
+	list     []ops.ProcessInfo
 }
 
 func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
@@ -212,10 +209,10 @@ func (p *programs) getAllProcessInfo(context.Context, rpc.Args) (any, error) {
 		slices.Equal(last.standby, all.standby) {
 		return last.list, nil
 	}
-	all.list = supervisor.Infos(p.sup, func(i *process.Info) ProcessInfo {
+	all.list = supervisor.Infos(p.sup, func(i *process.Info) ops.ProcessInfo {
 		return withCatchUp(newProcessInfo(i, now), p.deps.CatchUp)
 	})
-	all.list = slices.DeleteFunc(all.list, func(i ProcessInfo) bool {
+	all.list = slices.DeleteFunc(all.list, func(i ops.ProcessInfo) bool {
 		return all.standby.hides(i.Namespec(), process.State(i.State))
 	})
 	p.mu.Lock()

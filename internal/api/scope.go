@@ -24,9 +24,6 @@ type processScoped interface{ namespec() process.Namespec }
 func (i ConfigInfo) namespec() process.Namespec {
 	return process.Namespec{Group: i.Group, Process: i.Name}
 }
-func (r ProcessResult) namespec() process.Namespec {
-	return process.Namespec{Group: r.Group, Process: r.Name}
-}
 func (i LocalProcessInfo) namespec() process.Namespec {
 	return process.Namespec{Group: i.Group, Process: i.Name}
 }
@@ -50,9 +47,7 @@ func subjectName(item any) (name string, ok bool) {
 	switch item := item.(type) {
 	case processScoped:
 		return item.namespec().String(), true
-	case ops.ProcessInfo:
-		return item.Namespec().String(), true
-	case ops.ProcessStatus:
+	case interface{ Namespec() process.Namespec }: // The types of package ops have this method.
 		return item.Namespec().String(), true
 	case history.Record:
 		return item.Name, true
@@ -60,9 +55,9 @@ func subjectName(item any) (name string, ok bool) {
 		return item.Name, true
 	case crash.Report:
 		return item.Name, true
-	case Problem:
+	case ops.Problem:
 		return item.Name, true
-	case PlanStep:
+	case ops.PlanStep:
 		return item.Name, true
 	}
 	return "", false

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -87,7 +88,7 @@ func TestSomeOfAGroup(t *testing.T) {
 		if err != nil {
 			got = rpc.AsFault(err).Text
 		}
-		if results, ok := value.([]ProcessResult); ok {
+		if results, ok := value.([]ops.ProcessResult); ok {
 			for _, r := range results {
 				got += r.Name
 			}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -38,7 +38,7 @@ func TestImportSecrets(t *testing.T) {
 			t.Errorf("got status %d and %q, want status 1 and %q without the value", status, output, want)
 		}
 	}
-	var stored []api.SecretInfo
+	var stored []ops.SecretInfo
 	h.MustCall(&stored, "ops.secret_list", "shop")
 	if len(stored) > 0 {
 		t.Errorf("refused files have set %v", stored)

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -95,7 +95,7 @@ func TestAppSecretsInCluster(t *testing.T) {
 	ctl.want("history", 0, "ops.secret_set shop by")
 	two.MustCall(nil, "ops.upgrade")
 	two.Until("the daemon is upgraded", func() bool {
-		var info api.ImageInfo
+		var info ops.ImageInfo
 		return two.Call(&info, "ops.info") == nil && info.Upgrades == 1
 	})
 	ctl.want("restart shop:web", 0, "started")
@@ -164,11 +164,11 @@ func TestAppSecretsBeforeFirstDeploy(t *testing.T) {
 	h := daemontest.NewHost(t)
 	h.Write("conf", basics)
 	d := h.Start()
-	change := api.SecretChange{IsDeployed: true}
+	change := ops.SecretChange{IsDeployed: true}
 	h.MustCall(&change, "ops.secret_set", "shop", "KEY", "tiger")
 	d.Stop()
 	d = h.Start()
-	var list []api.SecretInfo
+	var list []ops.SecretInfo
 	h.MustCall(&list, "ops.secret_list", "shop")
 	if change.IsDeployed || len(list) != 1 || list[0].Name != "KEY" {
 		t.Errorf("the result is %+v, and the secrets after a restart are %+v", change, list)

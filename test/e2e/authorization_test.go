@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/node/gossip"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
@@ -129,7 +130,7 @@ func viaProxy(t *testing.T, site string) string {
 
 // callOn calls a method on another node, and returns the code of the fault from either node, or 0.
 func callOn(ctx context.Context, client *rpc.Client, node, method string, args []any) int {
-	var answers []api.NodeAnswer
+	var answers []ops.NodeAnswer
 	if err := client.Call(ctx, "ops.on", &answers, node, method, args); err != nil {
 		return codeOf(err)
 	}

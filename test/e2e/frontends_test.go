@@ -12,7 +12,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/ptytest"
@@ -117,7 +116,7 @@ func TestFrontEnds(t *testing.T) {
 			for _, verb := range []string{"restart", "stop", "start"} {
 				step, before := fmt.Sprintf("%s of a %s by %s", verb, kind, label), pidOf(d.Host, name)
 				isDone := func() bool {
-					var info api.ProcessInfo
+					var info ops.ProcessInfo
 					d.MustCall(&info, "supervisor.getProcessInfo", name)
 					if verb == "stop" {
 						return info.StateName == "STOPPED"

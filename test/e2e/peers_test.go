@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -104,7 +104,7 @@ func TestClusterWithUsersAndNoSecret(t *testing.T) {
 		}
 	}
 	postAsPeer(second.Host, "", "/cluster/tokens", map[string][]auth.Token{"tokens": {{Name: "planted", Sum: "00", Role: "admin"}}})
-	var tokens []api.TokenInfo
+	var tokens []ops.TokenInfo
 	if err := second.Call(&tokens, "ops.token_list"); err != nil || len(tokens) > 0 {
 		t.Errorf("tokens = %v, %v; want none", tokens, err)
 	}
@@ -273,7 +273,7 @@ func TestReturningNodeChecksAuthor(t *testing.T) {
 
 	c.Nodes[1].Stop()
 	c.AwaitAgreement(0)
-	var rollout api.Rollout
+	var rollout ops.Rollout
 	if status, answer := putRelease(first.Host, "nora", "1", "soak=0&without_missing=true"); json.Unmarshal(answer, &rollout) != nil || status != http.StatusOK {
 		t.Fatalf("a deploy while node2 is down: got %d %s, want 200", status, answer)
 	}

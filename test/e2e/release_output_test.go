@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -27,12 +27,12 @@ func TestOutputOfCommands(t *testing.T) {
 		makeDir(node.Host, "srv")
 	}
 	h := c.Nodes[1-master].Host
-	progress := api.RolloutOutput{Rollout: deployRelease(h, "1", "soak=0&first=node1")}
+	progress := ops.RolloutOutput{Rollout: deployRelease(h, "1", "soak=0&first=node1")}
 	options := map[string]any{"release": "web", "serial": progress.Rollout.Serial}
 	got := map[string][]string{}
 	poll := func() {
 		options["seen"], options["cursor"] = len(progress.Rollout.Lines), progress.Cursor
-		progress = api.RolloutOutput{}
+		progress = ops.RolloutOutput{}
 		h.MustCall(&progress, "ops.rollout_output", options)
 		for _, line := range progress.Output {
 			got[line.Node] = append(got[line.Node], line.Text)
@@ -56,7 +56,7 @@ func TestOutputOfCommands(t *testing.T) {
 	has(t, "the failure", progress.Rollout.Text, c.Nodes[0].Path(log))
 	has(t, "the log", c.Nodes[0].Read(log), "the cause\n")
 
-	var forReader api.RolloutOutput
+	var forReader ops.RolloutOutput
 	url := strings.Replace(h.URL(), "//", "//eve:p@", 1)
 	if err := h.CallAt(url, &forReader, "ops.rollout_output", map[string]any{"release": "web"}); err != nil {
 		t.Fatal(err)
@@ -80,7 +80,7 @@ func TestProgramsGetReleaseNumber(t *testing.T) {
 	defer h.Start().Stop()
 	awaitRollout(h, deployRelease(h, "1", "soak=0"), "done")
 	awaitRollout(h, deployRelease(h, "2", "soak=0"), "done")
-	var back api.Rollout
+	var back ops.Rollout
 	h.MustCall(&back, "ops.deploy", "web", map[string]any{"back": 0})
 	awaitRollout(h, back, "done")
 	awaitVersions(h, "web", "1 2 1")

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -54,7 +54,7 @@ func putRelease(h *daemontest.Host, user, version, query string) (status int, an
 	return resp.StatusCode, answer
 }
 
-func deployRelease(h *daemontest.Host, version, query string) (r api.Rollout) {
+func deployRelease(h *daemontest.Host, version, query string) (r ops.Rollout) {
 	h.T.Helper()
 	if status, answer := putRelease(h, "u", version, query); status != http.StatusOK || json.Unmarshal(answer, &r) != nil {
 		h.T.Fatalf("%d: %s", status, answer)
@@ -108,7 +108,7 @@ func TestOlderLink(t *testing.T) {
 	defer h.Start().Stop()
 	awaitRunning(h, "web")
 	has(t, "the first release", awaitRollout(h, deployRelease(h, "1", "soak=0"), "done"), "release 1 of web is in use")
-	var r api.Rollout
+	var r ops.Rollout
 	h.MustCall(&r, "ops.deploy", "web", map[string]any{"back": 0})
 	awaitRollout(h, r, "done")
 	awaitVersions(h, "web", "old 1 old")

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
@@ -192,7 +192,7 @@ func TestReplicaCommandsOnOtherNode(t *testing.T) {
 	shell{Host: c.Host, control: c.binary}.advises("start shop:web_2", 7, "shop:web_2: ", "max_per_node")
 	c.want("pid shop:web_2", 7, `^0\n`)
 	c.Until("both nodes list the same apps", func() bool {
-		var here, there []api.App
+		var here, there []ops.App
 		c.MustCall(&here, "ops.apps")
 		holder.MustCall(&there, "ops.apps")
 		return reflect.DeepEqual(here, there)

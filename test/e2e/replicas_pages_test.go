@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/parts/dashboard"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
@@ -74,7 +74,7 @@ func forEachReplicaSetup(t *testing.T, test func(t *testing.T, nodes []*daemonte
 func awaitRunningCount(d *daemontest.Daemon, want int) {
 	d.T.Helper()
 	d.Until(fmt.Sprint(want, " replicas run"), func() bool {
-		var apps []api.App
+		var apps []ops.App
 		d.MustCall(&apps, "ops.apps")
 		desired, running := 0, 0
 		for _, app := range apps {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -61,7 +62,7 @@ func deployVersions(h *daemontest.Host, versions ...string) {
 
 func rollBack(h *daemontest.Host, number int) {
 	h.T.Helper()
-	var r api.Rollout
+	var r ops.Rollout
 	h.MustCall(&r, "ops.deploy", "web", map[string]any{"back": number})
 	awaitRollout(h, r, "done")
 }
@@ -78,7 +79,7 @@ func mustSucceed(t *testing.T, errs ...error) {
 // listReleases returns the numbers in use with their nodes, and then the differences.
 func listReleases(h *daemontest.Host) string {
 	h.T.Helper()
-	var list api.ReleaseStatus
+	var list ops.ReleaseStatus
 	h.MustCall(&list, "ops.releases")
 	var lines []string
 	for _, r := range list.Releases {
@@ -232,7 +233,7 @@ func TestCatchUpIsShownAndRetried(t *testing.T) {
 	c.Start(other)
 	awaitSteps(late, "prepare", "begin end begin")
 	const reason = "the node first catches up with release 2 of web"
-	var info api.ProcessInfo
+	var info ops.ProcessInfo
 	var why api.Why
 	late.MustCall(&info, "supervisor.getProcessInfo", "web")
 	late.MustCall(&why, "ops.why", "web", true)

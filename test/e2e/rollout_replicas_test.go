@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 	"github.com/supvisors/supvisors/rpc"
@@ -86,7 +86,7 @@ func TestSetRollsOutReplicas(t *testing.T) {
 
 	removeFile(b, "broken.4")
 	b.MustCall(nil, "ops.scale", map[string]any{"counts": []any{"web=4"}})
-	var back api.Rollout
+	var back ops.Rollout
 	b.MustCall(&back, "ops.apply", map[string]any{"back": 0, "soak": 0})
 	awaitRollout(b, back, "done")
 	applySet(b, replicatedVersion("web", 5, "replicas=2"))

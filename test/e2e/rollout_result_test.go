@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -18,7 +18,7 @@ func TestSecondBackGoesFurther(t *testing.T) {
 		applySet(h, versioned("web", version))
 	}
 	for range 2 {
-		var back api.Rollout
+		var back ops.Rollout
 		h.MustCall(&back, "ops.apply", map[string]any{"back": 0, "soak": 0})
 		awaitRollout(h, back, "done")
 	}

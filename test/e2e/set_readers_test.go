@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -87,7 +87,7 @@ func TestSignalledReaderIsJudged(t *testing.T) {
 		t.Errorf("the reader has the pid %d, want %d as before", got, pid)
 	}
 
-	var r api.Rollout
+	var r ops.Rollout
 	h.MustCall(&r, "ops.apply", map[string]any{"soak": 600}, map[string]any{"a.conf": conf, "proxy.tmpl": "valid fatal"})
 	awaitRollout(h, r, "back")
 	wantStarts(h, "a", "1 2 fatal 2")

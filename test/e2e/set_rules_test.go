@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -31,7 +31,7 @@ func TestRulesOfSetComeFirst(t *testing.T) {
 	t.Parallel()
 	c, _ := newFleet(t, 2, "")
 	first, second := c.Nodes[0].Host, c.Nodes[1].Host
-	apply := func(soak int, conf, rules string) (r api.Rollout) {
+	apply := func(soak int, conf, rules string) (r ops.Rollout) {
 		files := map[string]any{"a.conf": first.Expand(conf), "a.xml": rules}
 		first.MustCall(&r, "ops.apply", map[string]any{"soak": soak}, files)
 		return r

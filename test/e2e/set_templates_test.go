@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
@@ -23,12 +23,12 @@ check=/bin/sh -c "grep -q valid %%(here)s/%[1]s && ! grep -q broken %%(here)s/%[
 
 func applyFiles(h *daemontest.Host, files map[string]any, state string) string {
 	h.T.Helper()
-	var r api.Rollout
+	var r ops.Rollout
 	h.MustCall(&r, "ops.apply", map[string]any{"soak": 0}, files)
 	return awaitRollout(h, r, state)
 }
 
-func planFiles(h *daemontest.Host, files map[string]any) (plan api.SetPlan) {
+func planFiles(h *daemontest.Host, files map[string]any) (plan ops.SetPlan) {
 	h.T.Helper()
 	h.MustCall(&plan, "ops.plan_set", map[string]any{}, files)
 	return plan

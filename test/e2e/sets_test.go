@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/porttest"
 	"github.com/supvisors/supvisors/internal/testutil/ptytest"
@@ -47,7 +47,7 @@ func removeFile(h *daemontest.Host, name string) {
 }
 
 // beginRollout begins the roll-out of a set with one file. Without an option soak, there is none.
-func beginRollout(h *daemontest.Host, conf string, options ...rpc.Member) (r api.Rollout) {
+func beginRollout(h *daemontest.Host, conf string, options ...rpc.Member) (r ops.Rollout) {
 	h.T.Helper()
 	if !slices.ContainsFunc(options, func(m rpc.Member) bool { return m.Name == "soak" }) {
 		options = append(options, rpc.Member{Name: "soak", Value: 0})
@@ -57,7 +57,7 @@ func beginRollout(h *daemontest.Host, conf string, options ...rpc.Member) (r api
 }
 
 // awaitRollout waits until a roll-out has ended in a state, and returns its lines.
-func awaitRollout(h *daemontest.Host, r api.Rollout, state string) string {
+func awaitRollout(h *daemontest.Host, r ops.Rollout, state string) string {
 	h.T.Helper()
 	options := map[string]any{"set": r.Name, "serial": r.Serial}
 	if r.Set == 0 {
@@ -80,8 +80,8 @@ func applySet(h *daemontest.Host, conf string, options ...rpc.Member) {
 func awaitSetNumbers(h *daemontest.Host, numbers ...int) {
 	h.T.Helper()
 	h.Until(fmt.Sprint("the nodes use the sets ", numbers), func() bool {
-		var f api.FleetStatus
-		return h.Call(&f, "ops.fleet") == nil && slices.EqualFunc(f.Nodes, numbers, func(n api.NodeSet, want int) bool { return n.Set == want && n.Differs == "" })
+		var f ops.FleetStatus
+		return h.Call(&f, "ops.fleet") == nil && slices.EqualFunc(f.Nodes, numbers, func(n ops.NodeSet, want int) bool { return n.Set == want && n.Differs == "" })
 	})
 }
 
@@ -111,7 +111,7 @@ func TestNamedSets(t *testing.T) {
 	err := h.Call(nil, "ops.apply", rpc.Map{shop}, map[string]any{"b.conf": h.Expand("\n" + versioned("web", 2))})
 	has(t, "a section of another set", fmt.Sprint(err), "b.conf:2", "sets/main/1/a.conf:1 has this section too")
 
-	var back api.Rollout
+	var back ops.Rollout
 	h.MustCall(&back, "ops.apply", map[string]any{"set": "shop", "back": 0, "soak": 0})
 	has(t, "back", awaitRollout(h, back, "done"), "set 3 of shop is in use")
 	awaitVersions(h, "cart", "1 2 1")
@@ -127,7 +127,7 @@ func TestPlanIsOvertaken(t *testing.T) {
 	h := daemontest.NewHost(t)
 	h.Write("conf", takesSets)
 	defer h.Start().Stop()
-	var plan api.SetPlan
+	var plan ops.SetPlan
 	files := map[string]any{"a.conf": h.Expand(versioned("web", 1))}
 	h.MustCall(&plan, "ops.plan_set", map[string]any{}, files)
 	applySet(h, versioned("web", 2))
@@ -311,7 +311,7 @@ func TestTemplatesAndRecipientsOfSet(t *testing.T) {
 	h.Write("conf", takesSets+"[program:fails]\ncommand=/bin/false\nautostart=false\nstartretries=0\nstartsecs=60\n")
 	defer h.Start().Stop()
 	for _, name := range []string{"first", "second"} {
-		var r api.Rollout
+		var r ops.Rollout
 		h.MustCall(&r, "ops.apply", map[string]any{}, map[string]any{"peers.tmpl": name, "a.conf": "[template:peers]\nsource=peers.tmpl\ntarget=%(here)s/peers\n" +
 			"[notify:ops]\nwhen=fatal\ngather=0\ncommand=/bin/sh -c \"cat >> %(here)s/" + name + "\"\n"})
 		awaitRollout(h, r, "done")

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
@@ -18,9 +18,9 @@ import (
 func awaitTokens(h *daemontest.Host, names ...string) {
 	h.T.Helper()
 	h.Until(fmt.Sprint("the tokens are ", names), func() bool {
-		var tokens []api.TokenInfo
+		var tokens []ops.TokenInfo
 		return h.Call(&tokens, "ops.token_list") == nil &&
-			slices.EqualFunc(tokens, names, func(t api.TokenInfo, name string) bool { return t.Name == name })
+			slices.EqualFunc(tokens, names, func(t ops.TokenInfo, name string) bool { return t.Name == name })
 	})
 }
 

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -125,7 +125,7 @@ func TestSingleFileAfterRefusedUploads(t *testing.T) {
 	if got := h.Read("srv/current/app.jar"); got != jar.String() {
 		t.Errorf("got the file %q, want %q", got, jar.String())
 	}
-	var list api.ReleaseStatus
+	var list ops.ReleaseStatus
 	h.MustCall(&list, "ops.releases")
 	if got, want := list.Releases[0].Sum, fmt.Sprintf("%x", sha256.Sum256(jar.Bytes())); got != want {
 		t.Errorf("got the sum %s, want %s", got, want)

@@ -29,3 +29,13 @@ func SoleAnswer(node string, result any) (any, error) {
 	}
 	return a.Value, nil
 }
+
+// NodeAnswer is the response of one node to a call that ops.on forwarded.
+type NodeAnswer struct {
+	Node  string `xmlrpc:"node"`
+	Value any    `xmlrpc:"value,omitempty"`
+	// Code is the RPC fault code, or 0 if the node returned no fault.
+	Code int `xmlrpc:"code"`
+	// Error explains why the call failed. It is "" if the call succeeded.
+	Error string `xmlrpc:"error"`
+}

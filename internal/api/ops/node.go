@@ -47,3 +47,16 @@ func (n *Node) Survey(ctx context.Context, fetch func(context.Context) error) {
 		}
 	}
 }
+
+// ImageInfo is the result of ops.info. It describes the executable that the daemon is running.
+type ImageInfo struct {
+	Version string `xmlrpc:"version"`
+	Commit  string `xmlrpc:"commit"`
+	Path    string `xmlrpc:"path"`
+	// Since is the Unix time at which the daemon began to run this executable.
+	Since     float64 `xmlrpc:"since"`
+	Upgrades  int     `xmlrpc:"upgrades"`
+	LastError string  `xmlrpc:"last_error"`
+	// Rules is a fingerprint that is equal on nodes with the same rules files.
+	Rules string `xmlrpc:"rules"`
+}

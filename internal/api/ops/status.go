@@ -47,3 +47,38 @@ type ProcessStatus struct {
 	// Job is true if the process has a schedule.
 	Job bool `xmlrpc:"job"`
 }
+
+// ProcessLocation says where a managed process runs. It is an element of the result of ops.locate.
+type ProcessLocation struct {
+	Group string `xmlrpc:"group"`
+	Name  string `xmlrpc:"name"`
+	// Node is the nickname of the node that produced this result.
+	Node string `xmlrpc:"node"`
+	// Running lists the nicknames of the nodes on which the process is running.
+	Running []string `xmlrpc:"running"`
+	// Last is the nickname of the reachable node that started the process most recently, or "".
+	Last          string `xmlrpc:"last"`
+	StartSequence int    `xmlrpc:"start_sequence"`
+	// Doubt explains why the process may also be running on a node that is not in Running. It is "" if Running
+	// is complete.
+	Doubt string `xmlrpc:"doubt"`
+}
+
+// Namespec returns the full name of the process.
+func (l ProcessLocation) Namespec() process.Namespec {
+	return process.Namespec{Group: l.Group, Process: l.Name}
+}
+
+// ProcessResult is the outcome for one process of a call that acts on many. Status is a fault code, or 80 for
+// success.
+type ProcessResult struct {
+	Name        string `xmlrpc:"name"`
+	Group       string `xmlrpc:"group"`
+	Status      int    `xmlrpc:"status"`
+	Description string `xmlrpc:"description"`
+}
+
+// Namespec returns the full name of the process.
+func (r ProcessResult) Namespec() process.Namespec {
+	return process.Namespec{Group: r.Group, Process: r.Name}
+}

@@ -20,7 +20,7 @@ func structName(t reflect.Type) string {
 	case "api", "ops", "cluster":
 		return t.Name()
 	case "output":
-		return "Log" + t.Name() // OutputLine is a type of package api.
+		return "Log" + t.Name() // OutputLine is a type of package ops.
 	default:
 		return strings.ToUpper(pkg[:1]) + pkg[1:] + t.Name()
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/discovery"
 )
 
@@ -91,14 +92,14 @@ func documents() string {
 		ReleaseSection{},
 		FileLine{},
 		api.FailedVersion{},
-		api.FleetStatus{},
-		api.App{},
+		ops.FleetStatus{},
+		ops.App{},
 		api.ReplicatedProgram{},
-		api.ReleaseStatus{},
-		api.RolloutOutput{},
-		api.SecretInfo{},
-		api.Owner{},
-		api.Voting{},
+		ops.ReleaseStatus{},
+		ops.RolloutOutput{},
+		ops.SecretInfo{},
+		ops.Owner{},
+		ops.Voting{},
 		discovery.Endpoint{},
 	} {
 		declare(reflect.TypeOf(document))

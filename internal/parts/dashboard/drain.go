@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
@@ -104,14 +104,14 @@ func (d *Dashboard) undrain(ctx context.Context, r task) error {
 }
 
 // changeNode calls an RPC method that returns exactly one NodeChange.
-func (d *Dashboard) changeNode(ctx context.Context, method string, args ...any) (api.NodeChange, error) {
-	var changes []api.NodeChange
+func (d *Dashboard) changeNode(ctx context.Context, method string, args ...any) (ops.NodeChange, error) {
+	var changes []ops.NodeChange
 	err := d.callInto(ctx, &changes, "", method, args...)
 	switch {
 	case err != nil:
-		return api.NodeChange{}, err
+		return ops.NodeChange{}, err
 	case len(changes) != 1:
-		return api.NodeChange{}, errors.New("the node has left the cluster")
+		return ops.NodeChange{}, errors.New("the node has left the cluster")
 	case changes[0].Error != "":
 		return changes[0], errors.New(changes[0].Error)
 	}

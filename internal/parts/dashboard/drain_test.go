@@ -3,7 +3,7 @@ package dashboard
 import (
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
@@ -26,13 +26,13 @@ func TestDrainedBy(t *testing.T) {
 // A drain fails if it leaves a process down, but not if a process stays.
 func TestDrainOutcome(t *testing.T) {
 	l := newLab(t, "", "loose")
-	for process, want := range map[api.ProcessChange]string{
+	for process, want := range map[ops.ProcessChange]string{
 		{Name: "a", Node: "the-n1"}:                    "the-n2 is drained: a runs on the-n1",
 		{Name: "a", Node: "the-n2", Reason: "no room"}: "the-n2 is drained: a stays, no room",
 		{Name: "a", Reason: "it is FATAL"}:             "failed: the-n2 is drained: a is down, it is FATAL",
 	} {
 		l.cfg.Table = rows(func(string, []any) (any, error) {
-			return []api.NodeChange{{Node: "the-n2", Processes: []api.ProcessChange{process}}}, nil
+			return []ops.NodeChange{{Node: "the-n2", Processes: []ops.ProcessChange{process}}}, nil
 		})
 		r := task{JobRequest: JobRequest{Node: "n2"}, messages: map[string]string{}}
 		if err := l.drain(t.Context(), r); err != nil {

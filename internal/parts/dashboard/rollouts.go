@@ -3,7 +3,7 @@ package dashboard
 import (
 	"context"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -12,7 +12,7 @@ import (
 // every update, until ctx is done.
 func (d *Dashboard) followRollouts(ctx context.Context, user scope, to chan<- message) {
 	announced := map[string]int{} // the serial of the last roll-out for which announceOutput ran, by name
-	d.cfg.Rollouts.Watch(ctx, func(r api.Rollout) {
+	d.cfg.Rollouts.Watch(ctx, func(r ops.Rollout) {
 		if !user.isUnrestricted() && (r.Set != 0 || !d.hasRelease(ctx, r.Name)) {
 			return
 		}
@@ -31,12 +31,12 @@ func (d *Dashboard) followRollouts(ctx context.Context, user scope, to chan<- me
 	})
 }
 
-func isRunning(r api.Rollout) bool { return r.State == rollout.Changing.State() }
+func isRunning(r ops.Rollout) bool { return r.State == rollout.Changing.State() }
 
 // announceOutput notifies a client whenever the commands of a roll-out have written output that its user may read,
 // until the roll-out ends. A page that shows the output then fetches it.
-func (d *Dashboard) announceOutput(ctx context.Context, r api.Rollout, to chan<- message) {
-	last := api.RolloutOutput{Rollout: r}
+func (d *Dashboard) announceOutput(ctx context.Context, r ops.Rollout, to chan<- message) {
+	last := ops.RolloutOutput{Rollout: r}
 	for isRunning(last.Rollout) {
 		var err error
 		last, err = d.cfg.Rollouts.FollowOutput(ctx, r.Name, r.Serial, len(last.Rollout.Lines), last.Cursor)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -18,7 +19,7 @@ import (
 
 // setPlan is the plan for applying a configuration set, after all nodes have checked the set.
 type setPlan struct {
-	api.SetPlan
+	ops.SetPlan
 	order    rollout.Request
 	proposal cluster.ReplicaProposal
 	// endOffer stops serving the set's files to other nodes.
@@ -26,14 +27,14 @@ type setPlan struct {
 }
 
 // PlanSet implements api.Rollouts.
-func (p *Part) PlanSet(ctx context.Context, q api.SetRequest) (api.SetPlan, error) {
+func (p *Part) PlanSet(ctx context.Context, q api.SetRequest) (ops.SetPlan, error) {
 	plan, err := p.planSet(ctx, q)
 	plan.endOffer()
 	return plan.SetPlan, err
 }
 
 // ApplySet implements api.Rollouts.
-func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (api.Rollout, error) {
+func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (ops.Rollout, error) {
 	plan, err := p.planSet(ctx, q)
 	switch {
 	case err != nil:
@@ -56,7 +57,7 @@ func (p *Part) ApplySet(ctx context.Context, q api.SetRequest) (api.Rollout, err
 		}
 	}
 	plan.endOffer()
-	return api.Rollout{}, err
+	return ops.Rollout{}, err
 }
 
 // planSet checks a set on all nodes and returns what applying it would change. A request without files is a
@@ -103,7 +104,7 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 	var limits []config.NodeSelector
 	for _, node := range slices.Sorted(maps.Keys(t.preflights)) {
 		s, has := t.preflights[node], c.nodes[node]
-		plan.Nodes = append(plan.Nodes, api.NodePlan{Node: node, Steps: s.Steps})
+		plan.Nodes = append(plan.Nodes, ops.NodePlan{Node: node, Steps: s.Steps})
 		plan.New = plan.New || has.Inventories[subject].InUse().Sum != plan.Sum || has.Differs[subject] != "" ||
 			len(s.Steps)+len(s.Rules) > 0
 		rules = append(rules, s.Rules...)
@@ -129,7 +130,7 @@ func (p *Part) planSet(ctx context.Context, q api.SetRequest) (plan setPlan, err
 }
 
 // Fleet implements api.Rollouts.
-func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
+func (p *Part) Fleet(ctx context.Context) (f ops.FleetStatus) {
 	c := p.collectStatus(ctx)
 	subjects := []rollout.Subject{rollout.NewSubject(rollout.Set, rollout.MainSet)}
 	newest := rollout.Rollout{}
@@ -151,7 +152,7 @@ func (p *Part) Fleet(ctx context.Context) (f api.FleetStatus) {
 		for _, node := range nodes {
 			h := c.nodes[node].Inventories[subject]
 			v := h.InUse()
-			f.Nodes = append(f.Nodes, api.NodeSet{
+			f.Nodes = append(f.Nodes, ops.NodeSet{
 				Node:    node,
 				Name:    subject.Name(),
 				Set:     v.Number,

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
@@ -108,8 +108,8 @@ func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Co
 }
 
 // planAppSection compares the options of [app:x] that do not show in the steps of the programs.
-func planAppSection(node string, old, app config.App) api.PlanStep {
-	step := api.PlanStep{Node: node, Name: "[app:" + app.Name + "]", Action: string(supervisor.ChangeAction)}
+func planAppSection(node string, old, app config.App) ops.PlanStep {
+	step := ops.PlanStep{Node: node, Name: "[app:" + app.Name + "]", Action: string(supervisor.ChangeAction)}
 	show := func(value any) string { return cmp.Or(secret.RedactCommand(fmt.Sprint(value)), "(none)") }
 	compare := func(option string, before, after any) {
 		if before != after {

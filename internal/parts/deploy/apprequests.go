@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -26,39 +27,39 @@ type appDraft struct {
 	status clusterStatus
 	upload *upload
 	// fileChanges is set only for a plan.
-	fileChanges api.FileChanges
+	fileChanges ops.FileChanges
 	// endOffer stops serving the manifest to other nodes.
 	endOffer func()
 }
 
 // deployApp receives an archive and starts its roll-out.
-func (p *Part) deployApp(ctx context.Context, name string, q uploadQuery, body *uploadBody) (api.Rollout, error) {
+func (p *Part) deployApp(ctx context.Context, name string, q uploadQuery, body *uploadBody) (ops.Rollout, error) {
 	draft, err := p.receiveApp(ctx, name, q, body)
 	if err != nil {
-		return api.Rollout{}, err
+		return ops.Rollout{}, err
 	}
 	draft.To.Commit = draft.upload.chooseCommit(ctx, q.commit)
 	r, err := p.apps.submitUpload(ctx, draft.beginRequest(draft.status), draft.upload)
 	if err != nil {
 		draft.endOffer()
-		return api.Rollout{}, err
+		return ops.Rollout{}, err
 	}
 	p.holdUntilPrepared(r, draft.endOffer)
 	return api.RolloutOf(r), nil
 }
 
 // planApp receives an archive and returns what its roll-out would change.
-func (p *Part) planApp(ctx context.Context, name string, q uploadQuery, body *uploadBody) (api.AppPlan, error) {
+func (p *Part) planApp(ctx context.Context, name string, q uploadQuery, body *uploadBody) (ops.AppPlan, error) {
 	draft, err := p.receiveApp(ctx, name, q, body)
 	if err != nil {
-		return api.AppPlan{}, err
+		return ops.AppPlan{}, err
 	}
 	draft.endOffer()
 	draft.upload.file.Close()
 	last := rolloutFor(draft.status.rollouts, draft.Subject)
 	used := last.Complete()
 	counts, pending := draft.DescribeReplicas()
-	plan := api.AppPlan{
+	plan := ops.AppPlan{
 		Name:       name,
 		Version:    used.Number,
 		HasNewCode: used.App.CodeSum != draft.To.App.CodeSum || changesCode(draft.fileChanges),
@@ -69,7 +70,7 @@ func (p *Part) planApp(ctx context.Context, name string, q uploadQuery, body *up
 	plan.HasChanges = plan.HasNewCode || len(counts) > 0
 	for _, node := range draft.Nodes {
 		steps := draft.preflights[node].Steps
-		plan.Nodes = append(plan.Nodes, api.NodePlan{Node: node, Steps: steps})
+		plan.Nodes = append(plan.Nodes, ops.NodePlan{Node: node, Steps: steps})
 		difference := draft.status.nodes[node].Differs[draft.Subject]
 		if difference != "" {
 			plan.Warnings = append(plan.Warnings, node+" differs from the version in use: "+difference)
@@ -87,10 +88,10 @@ func (p *Part) planApp(ctx context.Context, name string, q uploadQuery, body *up
 }
 
 // Undeploy implements api.Rollouts.
-func (p *Part) Undeploy(ctx context.Context, name string) (api.Rollout, error) {
+func (p *Part) Undeploy(ctx context.Context, name string) (ops.Rollout, error) {
 	c, err := p.admitAppRequest(ctx, name)
 	if err != nil {
-		return api.Rollout{}, err
+		return ops.Rollout{}, err
 	}
 	// Secrets may exist before the first version. The settings of another application of that name must stay.
 	view := p.deps.Scheduler.View()
@@ -98,12 +99,12 @@ func (p *Part) Undeploy(ctx context.Context, name string) (api.Rollout, error) {
 	last := rolloutFor(c.rollouts, p.apps.subject(name))
 	hasRemains := c.isApp(name) || c.hasSetAside(name) || len(view.Settings.SecretValues(name)) > 0
 	if last.Complete().Number == 0 && (!hasRemains || slices.ContainsFunc(view.ProgramsOf(name), isOther)) {
-		return api.Rollout{}, rpc.NewFault(rpc.BadName, name+" is not a deployed app; supervisorctl releases lists them")
+		return ops.Rollout{}, rpc.NewFault(rpc.BadName, name+" is not a deployed app; supervisorctl releases lists them")
 	}
 	q := preflightRequest{Subject: p.apps.subject(name), ReusesVersion: true}
 	t, err := p.draftApp(ctx, c, q, api.RolloutOptions{Parallel: 1})
 	if err != nil {
-		return api.Rollout{}, err
+		return ops.Rollout{}, err
 	}
 	t.IsFinal = true
 	t.IsAllAtOnce = true

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/rpc"
@@ -106,7 +107,7 @@ func (t *draftOrder) requireArchive() {
 }
 
 // Releases implements api.Rollouts.
-func (p *Part) Releases(ctx context.Context, names []string) (list api.ReleaseStatus, err error) {
+func (p *Part) Releases(ctx context.Context, names []string) (list ops.ReleaseStatus, err error) {
 	only := ""
 	if len(names) == 1 {
 		only = names[0]
@@ -140,7 +141,7 @@ func (p *Part) Releases(ctx context.Context, names []string) (list api.ReleaseSt
 }
 
 // listReleases returns the releases that any node uses or retains, newest first.
-func (c clusterStatus) listReleases(subject rollout.Subject) (rows []api.Release) {
+func (c clusterStatus) listReleases(subject rollout.Subject) (rows []ops.Release) {
 	displaced := c.withDisplaced(subject).Displaced
 	var listed []rollout.Version // A row does not identify its version, because a client may have supplied its sum.
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
@@ -160,7 +161,7 @@ func (c clusterStatus) listReleases(subject rollout.Subject) (rows []api.Release
 			if at < 0 {
 				at = len(rows)
 				listed = append(listed, v)
-				rows = append(rows, api.Release{
+				rows = append(rows, ops.Release{
 					Name:         subject.Name(),
 					Number:       v.Number,
 					File:         v.File,
@@ -176,7 +177,7 @@ func (c clusterStatus) listReleases(subject rollout.Subject) (rows []api.Release
 			}
 		}
 	}
-	slices.SortStableFunc(rows, func(a, b api.Release) int { return cmp.Compare(b.Number, a.Number) })
+	slices.SortStableFunc(rows, func(a, b ops.Release) int { return cmp.Compare(b.Number, a.Number) })
 	return rows
 }
 
@@ -195,7 +196,7 @@ func (s nodeStatus) releaseInUse(subject rollout.Subject) rollout.Version {
 }
 
 // releaseDifferences returns the nodes that do not use the current release, and the nodes that do not respond.
-func (c clusterStatus) releaseDifferences(subject rollout.Subject) (all []api.ReleaseDifference) {
+func (c clusterStatus) releaseDifferences(subject rollout.Subject) (all []ops.ReleaseDifference) {
 	r := rolloutFor(c.rollouts, subject)
 	nodes := slices.AppendSeq(slices.Collect(maps.Keys(c.nodes)), maps.Keys(c.unreachable))
 	for _, node := range slices.Sorted(slices.Values(nodes)) {
@@ -215,7 +216,7 @@ func (c clusterStatus) releaseDifferences(subject rollout.Subject) (all []api.Re
 			text = strings.TrimSuffix("it is behind "+subject.Title(r.Complete())+": "+text, ": ")
 		}
 		if text != "" {
-			all = append(all, api.ReleaseDifference{Name: subject.Name(), Node: node, Text: text})
+			all = append(all, ops.ReleaseDifference{Name: subject.Name(), Node: node, Text: text})
 		}
 	}
 	return all

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
@@ -43,7 +44,7 @@ func (d *driver) awaitFollowable(ctx context.Context, subject rollout.Subject) {
 }
 
 // Follow implements api.Rollouts.
-func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (api.Rollout, error) {
+func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, seen int) (ops.Rollout, error) {
 	if subject.Kind() == rollout.Release {
 		subject = d.snapshot().subjectToFollow(subject.Name())
 	}
@@ -60,25 +61,25 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 	}
 	switch {
 	case err != nil && (ctx.Err() != nil || timeout.Err() == nil):
-		return api.Rollout{}, err
+		return ops.Rollout{}, err
 	case now.wasOvertaken(subject, serial):
 		const text = "a roll-out from the other side of a network split has taken its place: try again"
-		return api.Rollout{Serial: serial, State: rollout.RolledBack.State(), Text: text, Lines: []string{text}}, nil
+		return ops.Rollout{Serial: serial, State: rollout.RolledBack.State(), Text: text, Lines: []string{text}}, nil
 	case r.ID.Serial == serial || serial == 0:
 		return api.RolloutOf(d.withMissingProcesses(ctx, r)), nil
 	case r.ID.Serial < serial: // This node has not learned of the roll-out yet.
-		return api.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
+		return ops.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
 	case now.replaced[subject].ID.Serial == serial && now.replaced[subject].Phase.Ended():
 		return api.RolloutOf(now.replaced[subject]), nil
 	case r.FromID.Serial == serial:
-		return api.Rollout{
+		return ops.Rollout{
 			Serial: serial,
 			State:  rollout.Done.State(),
 			Lines:  []string{subject.Title(r.From) + " is in use"},
 		}, nil
 	default:
 		const text = "a later roll-out has taken its place"
-		return api.Rollout{Serial: serial, State: rollout.RolledBack.State(), Text: text, Lines: []string{text}}, nil
+		return ops.Rollout{Serial: serial, State: rollout.RolledBack.State(), Text: text, Lines: []string{text}}, nil
 	}
 }
 
@@ -107,7 +108,7 @@ func (s *snapshot) replacedBy(next []rollout.Rollout) map[rollout.Subject]rollou
 }
 
 // Watch implements api.Rollouts.
-func (d *driver) Watch(ctx context.Context, changed func(api.Rollout)) {
+func (d *driver) Watch(ctx context.Context, changed func(ops.Rollout)) {
 	var known []rollout.Rollout
 	_, _ = d.await(ctx, func(now *snapshot) bool { // The wait ends only when ctx or the daemon ends.
 		for _, r := range now.Rollouts {

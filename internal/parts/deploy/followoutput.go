@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -34,10 +35,10 @@ type outputCursor struct {
 // FollowOutput implements api.Rollouts.
 func (p *Part) FollowOutput(
 	ctx context.Context, name string, serial, seen int, cursorText string,
-) (api.RolloutOutput, error) {
+) (ops.RolloutOutput, error) {
 	var cursor outputCursor
 	if cursorText != "" && json.Unmarshal([]byte(cursorText), &cursor) != nil {
-		return api.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor must come from an earlier response")
+		return ops.RolloutOutput{}, rpc.NewFault(rpc.IncorrectParameters, "cursor must come from an earlier response")
 	}
 	subject := p.snapshot().subjectToFollow(name)
 	if serial == 0 {
@@ -49,19 +50,19 @@ func (p *Part) FollowOutput(
 	}
 	p.awaitProgress(ctx, subject, serial, seen, cursor)
 	if err := ctx.Err(); err != nil {
-		return api.RolloutOutput{}, err
+		return ops.RolloutOutput{}, err
 	}
 
 	// The state is read before the output, so that the response includes all output that was written before
 	// that state.
-	var result api.RolloutOutput
+	var result ops.RolloutOutput
 	now := p.snapshot()
 	r, wasOvertaken := rolloutFor(now.Rollouts, subject), now.wasOvertaken(subject, serial)
 	switch {
 	case p.ctx.Err() != nil && !r.Phase.Ended():
 		return result, supervisor.ErrShuttingDown
 	case r.ID.Serial < serial && !wasOvertaken: // This node has not learned of the roll-out yet.
-		result.Rollout = api.Rollout{Serial: serial, State: rollout.Preparing.State()}
+		result.Rollout = ops.Rollout{Serial: serial, State: rollout.Preparing.State()}
 	case r.ID.Serial > serial, wasOvertaken:
 		var err error
 		result.Rollout, err = p.Follow(ctx, subject, serial, seen)
@@ -121,7 +122,7 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 // collectOutput fetches the output beyond a cursor from all nodes of a roll-out, and returns it with the next cursor.
 func (p *Part) collectOutput(
 	ctx context.Context, r rollout.Rollout, cursor outputCursor,
-) ([]api.OutputLine, outputCursor) {
+) ([]ops.OutputLine, outputCursor) {
 	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
 	defer cancel()
 	nodes := p.outputNodes(r, cursor)
@@ -136,7 +137,7 @@ func (p *Part) collectOutput(
 	}
 	requests.Wait()
 
-	var output []api.OutputLine
+	var output []ops.OutputLine
 	hasEnded := r.Phase.Ended() || !r.ReusesVersion && r.Phase > rollout.Migrating && len(r.AfterNodes) == 0
 	next := outputCursor{Nodes: map[string]outputPosition{}, Ended: cursor.Ended || hasEnded}
 	for _, node := range r.Nodes {
@@ -153,7 +154,7 @@ func (p *Part) collectOutput(
 			lines = nil // The next request tries again.
 		}
 		for _, line := range lines {
-			output = append(output, api.OutputLine{Node: node, Text: line})
+			output = append(output, ops.OutputLine{Node: node, Text: line})
 		}
 	}
 	return output, next

@@ -13,6 +13,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/config/lint"
@@ -143,7 +144,7 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 }
 
 // stepsWithValues returns the steps of an update with their old and new values.
-func stepsWithValues(node string, planned []supervisor.Planned) []api.PlanStep {
+func stepsWithValues(node string, planned []supervisor.Planned) []ops.PlanStep {
 	steps := api.PlanSteps(node, planned)
 	for i, step := range planned {
 		steps[i].Values = step.Values

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
@@ -16,26 +16,26 @@ import (
 const maxPlannedFiles = 1000
 
 // compareFiles returns how an upload differs from the archive of the version in use. It lists nothing for a new app.
-func (a *apps) compareFiles(ctx context.Context, app appArchive, used rollout.Version) (api.FileChanges, error) {
+func (a *apps) compareFiles(ctx context.Context, app appArchive, used rollout.Version) (ops.FileChanges, error) {
 	if used.Number == 0 || app.sum == used.Sum {
-		return api.FileChanges{}, nil
+		return ops.FileChanges{}, nil
 	}
 	kept, err := a.fetchTemporaryCopy(ctx, app.Name, used)
 	if err != nil {
-		return api.FileChanges{}, err
+		return ops.FileChanges{}, err
 	}
 	defer kept.file.Close()
 	older, err := archive.Open(ctx, kept.file, math.MaxInt64/2) // The size was checked at the upload.
 	if err != nil {
-		return api.FileChanges{}, err
+		return ops.FileChanges{}, err
 	}
 	difference, err := app.contents.Compare(ctx, older, maxPlannedFiles)
-	return api.FileChanges(difference), err
+	return ops.FileChanges(difference), err
 }
 
 // changesCode reports whether anything but the app file differs. That includes the modes and folders which the stored
 // CodeSum of a version does not cover.
-func changesCode(changes api.FileChanges) bool {
+func changesCode(changes ops.FileChanges) bool {
 	return changes.Total > 1 || changes.Total == 1 && !slices.Contains(changes.Changed, config.AppFile)
 }
 

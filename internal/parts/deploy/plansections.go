@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/discovery/render"
@@ -37,12 +37,12 @@ func valuesOf(cfg *config.Config, templates []render.Template) sectionValues {
 }
 
 // sectionSteps returns a step for each section that is new, changed or removed.
-func sectionSteps(node string, before, after sectionValues) (steps []api.PlanStep) {
+func sectionSteps(node string, before, after sectionValues) (steps []ops.PlanStep) {
 	sections := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
 	slices.Sort(sections)
 	for _, section := range slices.Compact(sections) {
 		was, is := before[section], after[section]
-		step := api.PlanStep{Node: node, Name: "[" + section + "]", Options: []string{}}
+		step := ops.PlanStep{Node: node, Name: "[" + section + "]", Options: []string{}}
 		switch {
 		case was == nil:
 			step.Action = string(supervisor.AddAction)
@@ -64,10 +64,10 @@ func sectionSteps(node string, before, after sectionValues) (steps []api.PlanSte
 // set retries the template.
 func planRewrite(node, section string, reason error, found *preflightResult) {
 	found.Warnings = append(found.Warnings, section+" is not applied: "+base.OneLine(reason.Error()))
-	step := api.PlanStep{
+	step := ops.PlanStep{
 		Node: node, Name: "[" + section + "]", Action: string(supervisor.ChangeAction), Options: []string{"target"},
 	}
-	if !slices.ContainsFunc(found.Steps, func(other api.PlanStep) bool { return other.Name == step.Name }) {
+	if !slices.ContainsFunc(found.Steps, func(other ops.PlanStep) bool { return other.Name == step.Name }) {
 		found.Steps = append(found.Steps, step)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -50,7 +51,7 @@ type preflightResult struct {
 	Warnings   []string `json:"warnings,omitempty"`
 	// MinNumber is the lowest version number above all those that exist on the node.
 	MinNumber int                   `json:"least,omitempty"`
-	Steps     []api.PlanStep        `json:"steps,omitempty"`
+	Steps     []ops.PlanStep        `json:"steps,omitempty"`
 	Limits    []config.NodeSelector `json:"limits,omitempty"`
 	Rules     []ruleChange          `json:"rules,omitempty"`
 	Scope     processScope          `json:"scope,omitzero"`

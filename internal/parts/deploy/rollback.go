@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
@@ -62,14 +63,14 @@ func (e unchangedError) Unwrap() []error { return []error{e.error, rollout.ErrUn
 // previous release if number is 0. Each node then carries it out as a roll-out of that earlier version.
 func (p *Part) RollBackRelease(
 	ctx context.Context, name string, number int, o api.RolloutOptions,
-) (api.Rollout, error) {
+) (ops.Rollout, error) {
 	return p.startRollback(ctx, name, rollbackOrder{RolloutOptions: o, number: number})
 }
 
 // RollBack implements api.Rollouts.
-func (p *Part) RollBack(ctx context.Context, name string, number int, o api.RolloutOptions) (api.Rollout, error) {
+func (p *Part) RollBack(ctx context.Context, name string, number int, o api.RolloutOptions) (ops.Rollout, error) {
 	if err := requireLogin(ctx); err != nil {
-		return api.Rollout{}, err
+		return ops.Rollout{}, err
 	}
 	o.WithoutMissing = true
 	return p.startRollback(ctx, name, rollbackOrder{RolloutOptions: o, number: number, isCommand: true})
@@ -83,18 +84,19 @@ type rollbackOrder struct {
 	isCommand bool
 }
 
-func (p *Part) startRollback(ctx context.Context, name string, o rollbackOrder) (api.Rollout, error) {
+func (p *Part) startRollback(ctx context.Context, name string, o rollbackOrder) (ops.Rollout, error) {
 	c := p.collectStatusFor(ctx, name)
 	if o.isCommand && c.hasOldMaster() {
-		return api.Rollout{}, failedFault("the Master %s is too old for rollback: upgrade it, or use deploy --back", c.master)
+		return ops.Rollout{}, failedFault("the Master %s is too old for rollback: upgrade it, or use deploy --back",
+			c.master)
 	}
 	subject, err := c.authorizeRollback(ctx, name)
 	if err != nil {
-		return api.Rollout{}, err
+		return ops.Rollout{}, err
 	}
 	q, err := p.draftRollback(ctx, c, subject, o)
 	if err != nil {
-		return api.Rollout{}, err
+		return ops.Rollout{}, err
 	}
 	q.Order.IsRollback = o.isCommand || subject.Kind() == rollout.App
 	q.Order.IsForced = o.IsForced

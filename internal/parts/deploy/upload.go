@@ -65,8 +65,8 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	if fault := rpc.Permit(r.Context(), rpc.Act); fault != nil {
 		err = fault
 	}
-	var started api.Rollout
-	var plan api.AppPlan
+	var started ops.Rollout
+	var plan ops.AppPlan
 	switch body := (&uploadBody{w: w, r: r}); {
 	case err != nil:
 	case isApp && q.isPlan:
@@ -142,9 +142,9 @@ func writeJSON(w http.ResponseWriter, value any) {
 
 // streamLines writes the lines of a roll-out and the output of its commands as they come. It returns why the roll-out
 // has not succeeded, "" if it has.
-func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, started api.Rollout) string {
+func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, started ops.Rollout) string {
 	written := map[string]bool{}
-	progress := api.RolloutOutput{Rollout: started}
+	progress := ops.RolloutOutput{Rollout: started}
 	for {
 		r := progress.Rollout
 		var text strings.Builder
@@ -268,7 +268,7 @@ func parseSum(text string) (string, error) {
 }
 
 // deploy receives an archive and starts its roll-out. It runs all possible checks before it reads the archive.
-func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none api.Rollout, err error) {
+func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *uploadBody) (none ops.Rollout, err error) {
 	subject := rollout.NewSubject(rollout.Release, name)
 	c := p.collectStatusFor(ctx, name)
 	if c.isApp(name) {

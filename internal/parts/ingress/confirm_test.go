@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -26,7 +26,7 @@ func (s *fixedScheduler) SetIngress(cluster.IngressReport) {}
 type noRollouts struct{}
 
 func (noRollouts) LastRollouts() []rollout.Rollout          { return nil }
-func (noRollouts) Watch(context.Context, func(api.Rollout)) {}
+func (noRollouts) Watch(context.Context, func(ops.Rollout)) {}
 
 // syncCounter is an ingress that counts how often it is awaited.
 type syncCounter struct {

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/ingress/route"
@@ -17,7 +17,7 @@ import (
 type Rollouts interface {
 	LastRollouts() []rollout.Rollout
 	// Watch calls changed for each change of a roll-out, until ctx is done.
-	Watch(ctx context.Context, changed func(api.Rollout))
+	Watch(ctx context.Context, changed func(ops.Rollout))
 }
 
 // tableReceiver is the part of launch.Manager that the router uses.
@@ -76,7 +76,7 @@ func newRouter(deps *Deps, ingress tableReceiver, isInherited bool) *router {
 func (r *router) run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
-	work.Go(func() { r.rollouts.Watch(ctx, func(api.Rollout) { r.refresh() }) })
+	work.Go(func() { r.rollouts.Watch(ctx, func(ops.Rollout) { r.refresh() }) })
 	work.Go(func() { r.publisher.saveNewKey(ctx) })
 	if !r.isInCharge() {
 		awaitCompleteView(ctx, r.deps)

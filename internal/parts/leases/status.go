@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/process"
@@ -56,7 +56,7 @@ func (p *Part) Refusal(ns process.Namespec) string {
 }
 
 // List implements api.Owners.
-func (p *Part) List() (all []api.Owner) {
+func (p *Part) List() (all []ops.Owner) {
 	v, now := p.view.Load(), fence.Now()
 	if v == nil {
 		return nil
@@ -67,7 +67,7 @@ func (p *Part) List() (all []api.Owner) {
 			o.Until = held.Until
 		}
 		if o.Node != "" && o.Until > now {
-			all = append(all, api.Owner{
+			all = append(all, ops.Owner{
 				Name:  name,
 				Node:  o.Node,
 				Token: o.Token,

@@ -1,0 +1,69 @@
+package ops
+
+import "github.com/supvisors/supvisors/internal/git"
+
+// App is an application with replicas in the result of ops.apps.
+type App struct {
+	Name string `xmlrpc:"name"`
+	// Version is 0 for an application that was not deployed as an app.
+	Version int `xmlrpc:"version"`
+	// Commit is the Git commit of the version, or nil if it is unknown.
+	Commit *git.Commit `xmlrpc:"commit,omitempty"`
+	// Deployed is the Unix time of the first roll-out of the version, or 0 if it is unknown.
+	Deployed int64 `xmlrpc:"deployed,omitempty"`
+	// State is the first that applies of deploying, degraded, stopped and ok.
+	State    string       `xmlrpc:"state"`
+	Programs []AppProgram `xmlrpc:"programs"`
+	// Problems has the open problems of the application, the most severe first.
+	Problems []Problem `xmlrpc:"problems,omitempty"`
+	// Unknown has the nicks of the nodes whose own findings are not known.
+	Unknown []string `xmlrpc:"unknown,omitempty"`
+}
+
+// AppProgram is a program of an App. Stopped replicas and jobs count neither as desired nor as running.
+type AppProgram struct {
+	Name     string       `xmlrpc:"name"`
+	Desired  int          `xmlrpc:"desired"`
+	Running  int          `xmlrpc:"running"`
+	Replicas []AppReplica `xmlrpc:"replicas"`
+	// Unhealthy counts the running replicas that fail a health check.
+	Unhealthy int `xmlrpc:"unhealthy"`
+	// Health and Problem are the results of doctor.List.Health.
+	Health  string `xmlrpc:"health"`
+	Problem string `xmlrpc:"problem,omitempty"`
+	// NextRun is the Unix time of a job's next run, or 0.
+	NextRun int64 `xmlrpc:"next_run,omitempty"`
+	// Domains and Traffic are nil for a program without a domain.
+	Domains []Domain `xmlrpc:"domains,omitempty"`
+	Traffic *Traffic `xmlrpc:"traffic,omitempty"`
+}
+
+// AppReplica is a replica of an AppProgram.
+type AppReplica struct {
+	Name string `xmlrpc:"name"`
+	// Node is the nick of the node that holds the replica, or "" while the replica is pending.
+	Node    string `xmlrpc:"node"`
+	State   string `xmlrpc:"state"`
+	PID     int    `xmlrpc:"pid"`
+	Port    int    `xmlrpc:"port"`
+	Version int    `xmlrpc:"version"`
+	// Reason says why the replica does not run, is unhealthy or is outdated, or how the last run of a job has failed.
+	Reason string `xmlrpc:"reason"`
+	// IsSpare marks the extra replica of a deploy, a restart or a drain, which is neither desired nor counted as running.
+	IsSpare bool `xmlrpc:"spare,omitempty"`
+}
+
+// ScaledProgram is an element of the result of ops.scale.
+type ScaledProgram struct {
+	Name string `xmlrpc:"name"`
+	// Before and Count are the number of replicas before and after the call.
+	Before int `xmlrpc:"before"`
+	Count  int `xmlrpc:"count"`
+}
+
+// ReplicaMove is an element of the result of ops.rebalance. From and To are nicks of nodes.
+type ReplicaMove struct {
+	Name string `xmlrpc:"name"`
+	From string `xmlrpc:"from"`
+	To   string `xmlrpc:"to"`
+}

@@ -1,0 +1,24 @@
+package ops
+
+// NodeChange is the outcome for one node in the results of ops.drain, ops.undrain and ops.remove_node.
+type NodeChange struct {
+	Node string `xmlrpc:"node"`
+	// State is DRAINING, DRAINED, SERVING or REMOVED. It is "" if an error prevented any change.
+	State     string          `xmlrpc:"state"`
+	Processes []ProcessChange `xmlrpc:"processes"`
+	Error     string          `xmlrpc:"error"`
+	// Note describes any step that the operator still has to perform by hand.
+	Note string `xmlrpc:"note"`
+	// Warnings says what a removed node keeps on its disk, and what became of the key of the authority.
+	Warnings []string `xmlrpc:"warnings,omitempty"`
+}
+
+// ProcessChange says on which node a process of a drained node runs or will run.
+type ProcessChange struct {
+	Name string `xmlrpc:"name"`
+	// Node is the nickname of that node, or "" if the process runs nowhere.
+	Node string `xmlrpc:"node"`
+	// Reason explains why the process cannot move or is not running. It is "" if the process has moved or will
+	// move.
+	Reason string `xmlrpc:"reason"`
+}
