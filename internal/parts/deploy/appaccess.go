@@ -54,15 +54,15 @@ func isAdmin(client caller.Caller) bool {
 }
 
 // isAdminHere is like isAdmin for this node, whose own user sections may be stricter.
-func (d *driver) isAdminHere(client caller.Caller) bool {
-	client, err := d.deps.Gate.Admit(client)
+func (l *localNode) isAdminHere(client caller.Caller) bool {
+	client, err := l.Gate.Admit(client)
 	return err == nil && isAdmin(client)
 }
 
 // checkLimits returns an error unless the client is an admin, or a manifest stays within that of an admin.
 func (a *apps) checkLimits(ctx context.Context, client caller.Caller, name, adminSum string, manifest files) error {
 	switch {
-	case a.isAdminHere(client):
+	case a.local.isAdminHere(client):
 		return nil
 	case adminSum == "":
 		return errors.New(errFirstNeedsAdmin.Text)
@@ -93,19 +93,19 @@ func (a *apps) authorizeVersion(ctx context.Context, t rollout.Task) error {
 
 // operatorsOf returns the sorted names of the non-admin users, tokens and proxy logins that may deploy an app.
 func (a *apps) operatorsOf(name string) (operators []string) {
-	cfg := a.deps.Supervisor.Loaded()
+	cfg := a.local.Supervisor.Loaded()
 	if cfg.ProxyLogin != nil && len(cfg.ProxyLogin.Operate) > 0 {
 		operators = append(operators, "[proxy_login]")
 	}
 	users := slices.Clone(cfg.Users)
-	if tokens := a.deps.Gate.Tokens; tokens != nil {
+	if tokens := a.local.Gate.Tokens; tokens != nil {
 		for _, token := range tokens.List() {
 			users = append(users, config.User{Name: "token:" + token.Name, Role: token.Role, Programs: token.Programs})
 		}
 	}
 	for _, u := range users {
 		client := caller.Caller{Programs: strings.Join(u.Programs, ",")}
-		if rpc.AccessOf(u.Role) == rpc.Act && u.AppliesTo(a.deps.NodeName) && client.MayAccessAll(name) {
+		if rpc.AccessOf(u.Role) == rpc.Act && u.AppliesTo(a.local.NodeName) && client.MayAccessAll(name) {
 			operators = append(operators, u.Name)
 		}
 	}
@@ -116,7 +116,7 @@ func (a *apps) operatorsOf(name string) (operators []string) {
 // sharedUsers reports, for the doctor command, each system user that apps with different operators share.
 // unprotectedHost covers the daemon's own user.
 func (a *apps) sharedUsers() (problems []doctor.Problem) {
-	all := a.deps.Supervisor.Loaded().Apps
+	all := a.local.Supervisor.Loaded().Apps
 	isChecked := map[int]bool{}
 	for _, app := range all {
 		if isChecked[app.UID] {
@@ -148,7 +148,7 @@ func (a *apps) sharedUsers() (problems []doctor.Problem) {
 // unprotectedHost reports, for the doctor command, the apps whose operators can act with the rights of the daemon.
 func (a *apps) unprotectedHost() []doctor.Problem {
 	var names []string
-	for _, app := range a.deps.Supervisor.Loaded().Apps {
+	for _, app := range a.local.Supervisor.Loaded().Apps {
 		if app.UID <= 0 && len(a.operatorsOf(app.Name)) > 0 {
 			names = append(names, app.Name)
 		}

@@ -8,11 +8,13 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
@@ -26,9 +28,17 @@ type accountCommands struct {
 	addGroup, removeGroup []string
 }
 
+// accountCreator creates the system accounts of apps.
+type accountCreator struct {
+	children *child.System
+	log      *supervisor.ActivityLog
+	// mu keeps the tools that create accounts from competing for the user database.
+	mu sync.Mutex
+}
+
 // findTool returns the path of an administrator's program, or "".
-func (a *apps) findTool(name string) string {
-	path, err := a.deps.Children.Lookup(name, append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin", "/sbin"))
+func (c *accountCreator) findTool(name string) string {
+	path, err := c.children.Lookup(name, append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin", "/sbin"))
 	if err != nil || !filepath.IsAbs(path) {
 		return ""
 	}
@@ -36,13 +46,13 @@ func (a *apps) findTool(name string) string {
 }
 
 // planAccount returns the commands that would create a missing account, or the reason why they cannot succeed.
-func (a *apps) planAccount(account config.AppAccount) (accountCommands, error) {
+func (c *accountCreator) planAccount(account config.AppAccount) (accountCommands, error) {
 	const home = "/nonexistent" // The daemon provides a HOME in the app's path.
-	name, shell := account.Name, a.findTool("nologin")
+	name, shell := account.Name, c.findTool("nologin")
 	if shell == "" {
 		shell = "/bin/false"
 	}
-	useradd, adduser, addgroup := a.findTool("useradd"), a.findTool("adduser"), a.findTool("addgroup")
+	useradd, adduser, addgroup := c.findTool("useradd"), c.findTool("adduser"), c.findTool("addgroup")
 	_, groupErr := user.LookupGroup(name)
 	switch {
 	case groupErr == nil:
@@ -87,15 +97,15 @@ func lockAccounts() (unlock func()) {
 }
 
 // createAccount creates the account of an app, unless it exists. Nothing removes it, because files keep its user ID.
-func (a *apps) createAccount(app string) error {
-	a.creatingAccount.Lock()
-	defer a.creatingAccount.Unlock()
+func (c *accountCreator) createAccount(app string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	unlock := lockAccounts()
 	defer unlock()
 	account := config.AccountOf(app)
-	commands, err := a.planAccount(account)
+	commands, err := c.planAccount(account)
 	if err == nil {
-		err = a.runAccountCommands(account, commands)
+		err = c.runAccountCommands(account, commands)
 	}
 	// After a failure, the account exists if another daemon of this host has created it meanwhile.
 	exists, lookupErr := account.Exists()
@@ -108,7 +118,7 @@ func (a *apps) createAccount(app string) error {
 	return errors.Join(err, lookupErr)
 }
 
-func (a *apps) runAccountCommands(account config.AppAccount, commands accountCommands) error {
+func (c *accountCreator) runAccountCommands(account config.AppAccount, commands accountCommands) error {
 	run := func(args []string) error {
 		if args == nil {
 			return nil
@@ -117,7 +127,7 @@ func (a *apps) runAccountCommands(account config.AppAccount, commands accountCom
 		ctx, cancel := context.WithTimeout(context.Background(), accountToolTimeout)
 		defer cancel()
 		command := child.Command{Path: args[0], Args: args, Env: os.Environ(), UID: -1, Umask: -1}
-		if output, err := child.Output(ctx, a.deps.Children, command); err != nil {
+		if output, err := child.Output(ctx, c.children, command); err != nil {
 			return accountError(account, fmt.Sprintf("%s: %v: %s", args[0], err, bytes.TrimSpace(output)))
 		}
 		return nil
@@ -129,6 +139,6 @@ func (a *apps) runAccountCommands(account config.AppAccount, commands accountCom
 		_ = run(commands.removeGroup) // The next attempt reports a group that remains.
 		return err
 	}
-	a.deps.Log.Info("created the account of an app", "account", account.Name)
+	c.log.Info("created the account of an app", "account", account.Name)
 	return nil
 }

@@ -29,7 +29,7 @@ func (a *apps) readClusterResources(name, sum string) ([]resource, error) {
 	if err != nil {
 		return nil, err
 	}
-	dir, err := os.MkdirTemp(a.deps.State.Path(""), "plan-*.tmp")
+	dir, err := os.MkdirTemp(a.local.State.Path(""), "plan-*.tmp")
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func (a *apps) readClusterResources(name, sum string) ([]resource, error) {
 	if err := manifest.write(dir); err != nil {
 		return nil, err
 	}
-	variants, err := config.LoadFolder(dir, a.deps.Supervisor.Loaded().Credentials...)
+	variants, err := config.LoadFolder(dir, a.local.Supervisor.Loaded().Credentials...)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func (a *apps) readClusterResources(name, sum string) ([]resource, error) {
 // deployed versions are ignored.
 func (a *apps) findClashes(cfg *config.Config, replaced string) []clash {
 	c := findClaims(cfg)
-	for _, r := range a.snapshot().Rollouts {
+	for _, r := range a.rollouts.snapshot().Rollouts {
 		name, v := r.Subject.Name(), r.Complete()
 		if r.Phase <= rollout.Changing {
 			v = r.To
@@ -80,7 +80,7 @@ func (a *apps) warnAboutClashes(cfg *config.Config, name string) (warnings []str
 
 // clashProblems reports the clashes between deployed apps for the doctor command.
 func (a *apps) clashProblems() (found []doctor.Problem) {
-	for _, c := range a.findClashes(a.deps.Supervisor.Loaded(), "") {
+	for _, c := range a.findClashes(a.local.Supervisor.Loaded(), "") {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning,
 			Check:    doctor.Clash,
@@ -89,5 +89,5 @@ func (a *apps) clashProblems() (found []doctor.Problem) {
 			Instance: c.resource.String(),
 		})
 	}
-	return append(found, findLostDomains(a.snapshot().Rollouts)...)
+	return append(found, findLostDomains(a.rollouts.snapshot().Rollouts)...)
 }

@@ -15,14 +15,14 @@ func (a *apps) mayUseCredentials(t rollout.Task) bool {
 	case sum == t.Inventory.Committed.App.ManifestSum:
 		return true
 	case isAdmin(author):
-		return a.isAdminHere(author)
+		return a.local.isAdminHere(author)
 	}
 	return sum == t.Version.App.AdminSum
 }
 
 // exposedCredentials reports each credential of the node that an installed app still gets through a placeholder.
 func (a *apps) exposedCredentials() (problems []doctor.Problem) {
-	for _, app := range a.deps.Supervisor.Loaded().Apps {
+	for _, app := range a.local.Supervisor.Loaded().Apps {
 		for _, name := range app.Credentials {
 			problems = append(problems, doctor.Problem{
 				Severity: doctor.Warning,

@@ -50,7 +50,7 @@ func (a *apps) checkNodesKnowDomains(ctx context.Context, c clusterStatus, q pre
 func (a *apps) planDomains(
 	ctx context.Context, q preflightRequest, manifest files, cfg *config.Config, found *preflightResult,
 ) error {
-	last := rolloutFor(a.snapshot().Rollouts, q.Subject)
+	last := rolloutFor(a.rollouts.snapshot().Rollouts, q.Subject)
 	hadDomains := len(last.CompleteClaims()) > 0
 	app, _ := cfg.App(q.Subject.Name())
 	found.DomainNames = domain.Names(app.Domains())
@@ -59,12 +59,12 @@ func (a *apps) planDomains(
 		return errDomainsWouldEnd
 	case len(found.DomainNames) == 0:
 		return nil
-	case !a.keepsSecrets():
+	case !a.peers.keepsSecrets():
 		return errDomainNeedsSecrets
 	case hadDomains: // One closed port must not block a fix. The replicas of this node serve through the others.
 		return nil
 	}
-	return a.deps.TryIngressPorts(ctx)
+	return a.tryIngressPorts(ctx)
 }
 
 // claimDomains adds the names that the nodes have found to the request. The Master repeats the check, because another

@@ -12,7 +12,7 @@ import (
 
 // checkReadable returns a BAD_NAME fault unless name is an app whose versions the caller may see.
 func (a *apps) checkReadable(ctx context.Context, name string) error {
-	if checkAppScope(ctx, name) != nil || rolloutFor(a.snapshot().Rollouts, a.subject(name)).To.Number == 0 {
+	if checkAppScope(ctx, name) != nil || rolloutFor(a.rollouts.snapshot().Rollouts, a.subject(name)).To.Number == 0 {
 		return rpc.NewFault(rpc.BadName, "this user has no access to the app "+name)
 	}
 	return nil
@@ -20,17 +20,17 @@ func (a *apps) checkReadable(ctx context.Context, name string) error {
 
 // manifestSums maps the numbers of an app's versions to their manifests. If the sides of a partition have used a number
 // twice, a kept version takes precedence over a failed one.
-func (a *apps) manifestSums(ctx context.Context, name string) map[int]string {
+func (p *Part) manifestSums(ctx context.Context, name string) map[int]string {
 	sums := map[int]string{}
-	for _, v := range a.collectFailed(ctx, name) {
+	for _, v := range p.apps.collectFailed(ctx, name) {
 		sums[v.Number] = v.ManifestSum
 	}
-	c := a.collectStatusFor(ctx, name)
+	c := p.collectStatusFor(ctx, name)
 	var versions []rollout.Version
 	for _, node := range slices.Sorted(maps.Keys(c.nodes)) {
-		versions = append(versions, c.keptVersions(node, a.subject(name))...)
+		versions = append(versions, c.keptVersions(node, p.apps.subject(name))...)
 	}
-	r := rolloutFor(c.rollouts, a.subject(name))
+	r := rolloutFor(c.rollouts, p.apps.subject(name))
 	for _, v := range append(versions, r.To, r.Complete()) {
 		sums[v.Number] = v.App.ManifestSum
 	}
@@ -42,7 +42,7 @@ func (p *Part) AppFiles(ctx context.Context, name string, numbers []int) (texts 
 	if err := p.apps.checkReadable(ctx, name); err != nil {
 		return nil, err
 	}
-	sums := p.apps.manifestSums(ctx, name)
+	sums := p.manifestSums(ctx, name)
 	for _, number := range numbers {
 		if sums[number] == "" {
 			return nil, failedFault("no node keeps version %d of %s", number, name)

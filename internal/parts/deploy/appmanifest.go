@@ -88,7 +88,7 @@ func (a *apps) openContent(name, sum string) (io.ReadCloser, error) {
 
 // fetchManifest gets a manifest from any node that has it.
 func (a *apps) fetchManifest(ctx context.Context, name, sum, source string) (manifest files, err error) {
-	err = a.fetch(ctx, a.subject(name), sum, source, func(r io.Reader) (err error) {
+	err = a.fetcher.fetch(ctx, a.subject(name), sum, source, func(r io.Reader) (err error) {
 		manifest, err = decodeManifest(r, sum)
 		return err
 	})
@@ -109,7 +109,7 @@ func (a *apps) storeManifest(ctx context.Context, name, sum, source string) erro
 	}
 	data, err := json.Marshal(manifest)
 	if err == nil {
-		err = statedir.Claim(a.deps.Config, a.deps.State)
+		err = statedir.Claim(a.local.Config, a.local.State)
 	}
 	if err == nil {
 		err = os.MkdirAll(a.path(name, ""), 0o700)
@@ -211,11 +211,11 @@ func (d appDraftSite) Apps(head *config.Config) []config.AppSource {
 // withDraft calls f with the configuration that the node would have with a manifest as the version that draft names.
 // It fills in the folders of draft. The sources of the app's templates exist only during the call.
 func (a *apps) withDraft(draft config.AppSource, manifest files, f func(*config.Config) error) error {
-	deps, name := a.deps, draft.Name
-	if err := statedir.Claim(deps.Config, deps.State); err != nil {
+	node, name := a.local, draft.Name
+	if err := statedir.Claim(node.Config, node.State); err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp(deps.State.Path(""), "plan-*.tmp")
+	dir, err := os.MkdirTemp(node.State.Path(""), "plan-*.tmp")
 	if err == nil {
 		defer os.RemoveAll(dir)
 		err = manifest.write(dir)
@@ -227,15 +227,15 @@ func (a *apps) withDraft(draft config.AppSource, manifest files, f func(*config.
 		return err
 	}
 	draft.Dir = dir
-	draft.DefaultPath = configfiles.DefaultAppPath(deps.Config, name)
+	draft.DefaultPath = configfiles.DefaultAppPath(node.Config, name)
 	draft.IsDraft = true
-	site := appDraftSite{Site: deps.Loader.Flags().Site, app: draft}
-	cfg, err := deps.Loader.ReadAt(site, deps.Path, config.LoadPartly)
+	site := appDraftSite{Site: node.Loader.Flags().Site, app: draft}
+	cfg, err := node.Loader.ReadAt(site, node.Path, config.LoadPartly)
 	switch {
 	case err != nil:
 		return err
 	case !cfg.Supervisord.Fleet:
-		return errors.New("fleet=true was removed from " + deps.Path)
+		return errors.New("fleet=true was removed from " + node.Path)
 	case cfg.AppError(name) != nil:
 		return errors.New(strings.ReplaceAll(cfg.AppError(name).Error(), dir, name))
 	}
@@ -245,7 +245,7 @@ func (a *apps) withDraft(draft config.AppSource, manifest files, f func(*config.
 // findUnpacked returns the numbered folder of a kept version that has the manifest, or "".
 func (a *apps) findUnpacked(name string, manifest files) string {
 	sum := manifest.sum()
-	for _, v := range a.snapshot().Inventories[a.subject(name)].Retained {
+	for _, v := range a.rollouts.snapshot().Inventories[a.subject(name)].Retained {
 		if v.App.ManifestSum == sum && a.isInstalled(name, v) {
 			return a.path(name, strconv.Itoa(v.Number))
 		}
@@ -267,7 +267,7 @@ func (a *apps) readSection(t rollout.Task) (app config.App, isHere bool, err err
 		err = a.withDraft(draft, manifest, read)
 	}
 	if err == nil && app.NeedsAccount {
-		if err = a.createAccount(name); err == nil {
+		if err = a.accounts.createAccount(name); err == nil {
 			err = a.withDraft(draft, manifest, read)
 		}
 	}

@@ -1,40 +1,15 @@
 package deploy
 
 import (
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/state"
 )
-
-func TestOnlyMarkedPathsGetSafeModes(t *testing.T) {
-	for isNew, want := range map[bool]fs.FileMode{false: 0o644, true: 0o640} {
-		dir, err := openAppDir(config.Release{Path: t.TempDir(), UID: -1, GID: -1})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { dir.Close() })
-		dir.app = new(config.App)
-		const file = sharedFolder + "/.env"
-		err = errors.Join(dir.makeFolder(sharedFolder), dir.WriteFile(file, nil, 0o644), dir.Chmod(file, 0o644))
-		if isNew {
-			err = errors.Join(err, dir.enableSafeModes())
-		}
-		err = errors.Join(err, dir.admitUsers())
-		info, statErr := dir.Stat(file)
-		if err := errors.Join(err, statErr); err != nil {
-			t.Fatal(err)
-		}
-		if info.Mode() != want {
-			t.Errorf("new path: %t: got the mode %v, want %v", isNew, info.Mode(), want)
-		}
-	}
-}
 
 func TestPathWithoutVersionsGetsTheModesOfTheApp(t *testing.T) {
 	for _, hasSafeModes := range []bool{false, true} {
@@ -43,9 +18,7 @@ func TestPathWithoutVersionsGetsTheModesOfTheApp(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { folder.Close() })
-		var p Part
-		p.deps = &Deps{State: folder}
-		p.connectKinds()
+		p := NewPart(Deps{Env: new(base.Env), State: folder})
 		if err := os.MkdirAll(p.apps.path("shop", ""), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +31,7 @@ func TestPathWithoutVersionsGetsTheModesOfTheApp(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { dir.Close() })
-		if got := dir.hasSafeModes(); got != hasSafeModes {
+		if got := dir.HasSafeModes(); got != hasSafeModes {
 			t.Errorf("the path has safe modes: got %t, want %t", got, hasSafeModes)
 		}
 	}

@@ -3,7 +3,6 @@ package deploy
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -78,7 +77,7 @@ func findLocalData(cfg *config.Config, name string) (places []string) {
 // hasWrittenData reports whether the programs of an app have lasting files on this node that were not uploaded.
 // nextShared is the shared option of the coming version.
 func (a *apps) hasWrittenData(name string, nextShared []string) bool {
-	cfg := a.deps.Supervisor.Loaded()
+	cfg := a.local.Supervisor.Loaded()
 	used, isHere := cfg.App(name)
 	group, hasPrograms := cfg.Group(name)
 	if !isHere || !hasPrograms {
@@ -89,26 +88,23 @@ func (a *apps) hasWrittenData(name string, nextShared []string) bool {
 			return true
 		}
 	}
-	dir, err := openAppDir(used.Release)
+	dir, err := a.openDir(used.Release)
 	if err != nil {
 		return false
 	}
 	defer dir.Close()
-	items := slices.Concat(used.Shared, nextShared)
-	data, current := a.newLiveData(dir, items), a.folderInUse(dir)
-	return current != "" && slices.ContainsFunc(items, func(item string) bool {
-		return data.isLive(current, path.Clean(item)) || data.differs(sharedFolder, path.Clean(item), current)
-	})
+	current := a.findUsage(dir).Folder
+	return current != "" && dir.HasLiveData(a.local.ctx, current, slices.Concat(used.Shared, nextShared))
 }
 
 // hasStateIn reports whether a state_directory exists and is not empty.
 func (a *apps) hasStateIn(folder string) bool {
-	parent, err := openAppDir(config.Release{Path: sandbox.StateParent(a.deps.State.Path(""))})
+	parent, err := a.openDir(config.Release{Path: sandbox.StateParent(a.local.State.Path(""))})
 	if err != nil {
 		return false
 	}
 	defer parent.Close()
-	return parent.hasContent(folder)
+	return parent.HasContent(folder)
 }
 
 // warnAboutLocalData returns a warning for local data that several nodes can have, or that replicas leave behind.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
@@ -17,14 +18,6 @@ import (
 // to remove them when no configuration names the path any more.
 const pathFile = "path"
 
-func openAppDir(section config.Release) (releaseDir, error) {
-	root, err := safepath.OpenRoot(section.Path)
-	if err != nil {
-		err = fmt.Errorf("path of [app:%s]: %w", section.Name, err)
-	}
-	return releaseDir{Root: root, Release: section}, err
-}
-
 // recordedPath returns the content of pathFile, or "" if the node has never had the code of the app.
 func (a *apps) recordedPath(name string) string {
 	path, _ := os.ReadFile(a.path(name, pathFile))
@@ -32,12 +25,12 @@ func (a *apps) recordedPath(name string) string {
 }
 
 // inRecordedPath calls f with the folder that pathFile names. It does nothing if there is no such folder.
-func (a *apps) inRecordedPath(name string, f func(releaseDir) error) error {
+func (a *apps) inRecordedPath(name string, f func(appdir.Dir) error) error {
 	path := a.recordedPath(name)
 	if path == "" {
 		return nil
 	}
-	dir, err := openAppDir(config.Release{Name: name, Path: path, UID: -1, GID: -1})
+	dir, err := a.openDir(config.Release{Name: name, Path: path, UID: -1, GID: -1})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -49,37 +42,34 @@ func (a *apps) inRecordedPath(name string, f func(releaseDir) error) error {
 }
 
 // createPath opens the path of an app for a new version, and creates it and its folder for logs if necessary.
-func (a *apps) createPath(app *config.App, t rollout.Task) (releaseDir, error) {
+func (a *apps) createPath(app *config.App, t rollout.Task) (appdir.Dir, error) {
 	if err := a.recordPath(app, t); err != nil {
-		return releaseDir{}, err
+		return appdir.Dir{}, err
 	}
 	_, err := os.Lstat(app.Path)
 	isNew := errors.Is(err, fs.ErrNotExist)
 	if err := safepath.MkdirAll(app.Path, 0o755); err != nil {
-		return releaseDir{}, fmt.Errorf("path of [app:%s]: %w; name a folder that the daemon can create", app.Name, err)
+		return appdir.Dir{}, fmt.Errorf("path of [app:%s]: %w; name a folder that the daemon can create", app.Name, err)
 	}
-	dir, err := openAppDir(app.Release)
+	dir, err := a.openDir(app.Release)
 	if err != nil {
-		return releaseDir{}, err
+		return appdir.Dir{}, err
 	}
-	dir.app = app
-	if isNew {
-		err = dir.giveToUser(".")
-	}
-	err = errors.Join(err, dir.makeFolder(config.AppLogsFolder), dir.makeFolder(sharedFolder))
+	dir.App = app
+	err = dir.CreateLayout(isNew)
 	if err == nil {
 		err = a.takeOverPath(dir, t)
 	}
 	// A path without versions is new, or has only data that was restored or left by an undeployed app.
-	if err == nil && t.Version.App.HasSafeModes && !dir.hasContent(releasesFolder) && !dir.hasSafeModes() {
-		err = dir.enableSafeModes()
+	if err == nil && t.Version.App.HasSafeModes && !dir.HasContent(appdir.VersionsFolder) && !dir.HasSafeModes() {
+		err = dir.EnableSafeModes()
 	}
 	if err == nil {
-		err = dir.admitUsers()
+		err = dir.AdmitUsers()
 	}
 	if err != nil {
 		dir.Close()
-		return releaseDir{}, fmt.Errorf("path of [app:%s]: %s: %w", app.Name, app.Path, err)
+		return appdir.Dir{}, fmt.Errorf("path of [app:%s]: %s: %w", app.Name, app.Path, err)
 	}
 	return dir, nil
 }
@@ -92,10 +82,10 @@ func (a *apps) recordPath(app *config.App, t rollout.Task) error {
 		return nil
 	}
 	if used := t.Inventory.Committed; used.Number > 0 && used.App.FirstNumber != t.Version.App.FirstNumber {
-		err := a.inRecordedPath(name, func(dir releaseDir) error {
-			err := dir.setLink(a.originalLink(name))
+		err := a.inRecordedPath(name, func(dir appdir.Dir) error {
+			err := dir.SetLink(a.records(name).OriginalLink())
 			for _, number := range a.ownedNumbers(name, t.Inventory) {
-				err = errors.Join(err, a.remove(dir, number))
+				err = errors.Join(err, dir.RemoveVersion(a.local.ctx, appdir.FolderOf(number)))
 			}
 			return err
 		})
@@ -103,7 +93,7 @@ func (a *apps) recordPath(app *config.App, t rollout.Task) error {
 			return err
 		}
 	}
-	return errors.Join(disk.Remove(a.path(name, originalLinkFile)),
+	return errors.Join(a.records(name).ForgetOriginalLink(),
 		disk.Replace(a.path(name, pathFile), []byte(app.Path), 0o600))
 }
 
@@ -111,17 +101,17 @@ func (a *apps) recordPath(app *config.App, t rollout.Task) error {
 // the app any more, updateLink restores the symlink that it found.
 func (a *apps) updateLink(t rollout.Task) error {
 	name := t.Rollout.Subject.Name()
-	app, isHere := a.deps.Supervisor.Loaded().App(name)
+	app, isHere := a.local.Supervisor.Loaded().App(name)
 	if !isHere {
-		return a.inRecordedPath(name, func(dir releaseDir) error {
-			target, err := dir.current()
-			if err != nil || !slices.Contains(a.ownedNumbers(name, t.Inventory), numberOfFolder(dir.resolve(target))) {
+		return a.inRecordedPath(name, func(dir appdir.Dir) error {
+			target, err := dir.Current()
+			if err != nil || !slices.Contains(a.ownedNumbers(name, t.Inventory), appdir.NumberOf(dir.Resolve(target))) {
 				return nil // The symlink is not the daemon's.
 			}
-			return a.switchLink(dir, target, a.originalLink(name))
+			return a.switchLink(dir, target, a.records(name).OriginalLink())
 		})
 	}
-	dir, err := openAppDir(app.Release)
+	dir, err := a.openDir(app.Release)
 	if err != nil {
 		return err
 	}
@@ -135,5 +125,5 @@ func (a *apps) prunePath(t rollout.Task, retained []rollout.Version) error {
 	name := t.Rollout.Subject.Name()
 	// If the path cannot be opened, a remaining delay flag would make every tick request this task again.
 	a.saveHolders(name, withoutDelays(a.recordedHolders(name)))
-	return a.inRecordedPath(name, func(dir releaseDir) error { return a.pruneFolders(dir, t, retained) })
+	return a.inRecordedPath(name, func(dir appdir.Dir) error { return a.pruneFolders(dir, t, retained) })
 }

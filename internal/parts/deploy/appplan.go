@@ -33,24 +33,24 @@ func (a *apps) preflight(ctx context.Context, q preflightRequest) (found preflig
 func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightResult) error {
 	name := q.Subject.Name()
 	if q.isRemoval() {
-		if !a.isAdminHere(caller.From(ctx)) {
+		if !a.local.isAdminHere(caller.From(ctx)) {
 			return errors.New(errUndeployNeedsAdmin.Text)
 		}
-		found.Replicas = a.preflightReplicas(nil, a.affects(name))
+		found.Replicas = a.local.preflightReplicas(nil, a.affects(name))
 		return nil
 	}
 	manifest, err := a.fetchManifest(ctx, name, q.Version.App.ManifestSum, q.Source)
 	if err != nil {
 		return err
 	}
-	last := rolloutFor(a.snapshot().Rollouts, q.Subject)
+	last := rolloutFor(a.rollouts.snapshot().Rollouts, q.Subject)
 	used := last.Complete()
 	if err := a.checkLimits(ctx, caller.From(ctx), name, used.App.AdminSum, manifest); err != nil {
 		return err
 	}
 	// With the number in use, the plan does not show the new folder and SUPERVISOR_RELEASE as changes.
 	draft := config.AppSource{Name: name, Version: max(1, a.readPointer(name))}
-	draft.MayUseCredentials = q.ReusesVersion && a.isAdminHere(caller.From(ctx))
+	draft.MayUseCredentials = q.ReusesVersion && a.local.isAdminHere(caller.From(ctx))
 	return a.withDraft(draft, manifest, func(cfg *config.Config) error {
 		found.Warnings = append(found.Warnings, lintOnNode(ctx, name, manifest, cfg)...)
 		err := errors.Join(a.planPath(q, used, cfg, found), a.planGroups(ctx, name, cfg, found),
@@ -63,7 +63,7 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 
 // planPath checks the [app:x] section of cfg against the version in use and against the disk.
 func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Config, found *preflightResult) error {
-	name, h := q.Subject.Name(), a.snapshot().Inventories[q.Subject]
+	name, h := q.Subject.Name(), a.rollouts.snapshot().Inventories[q.Subject]
 	found.LacksArchive = q.ReusesVersion && !a.hasArchive(name, q.Version)
 	app, isHere := cfg.App(name)
 	found.HasWrittenData = new(a.hasWrittenData(name, app.Shared))
@@ -71,7 +71,7 @@ func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Co
 		return nil
 	}
 	if app.NeedsAccount {
-		if _, err := a.planAccount(config.AccountOf(name)); err != nil {
+		if _, err := a.accounts.planAccount(config.AccountOf(name)); err != nil {
 			return err
 		}
 	}
@@ -82,15 +82,15 @@ func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Co
 	found.Migrates = new(app.PrepareOnce != "")
 	found.HasAfter = app.After != ""
 	found.LacksFolder = q.ReusesVersion
-	old, wasHere := a.deps.Supervisor.Loaded().App(name)
+	old, wasHere := a.local.Supervisor.Loaded().App(name)
 	if wasHere && old.Path != app.Path && h.Committed.App.FirstNumber == used.App.FirstNumber {
 		return fmt.Errorf("[app:%s] path: a later version cannot change it from %s to %s: keep it, or undeploy the app first",
 			name, old.Path, app.Path)
 	}
-	if step := planAppSection(a.deps.NodeName, old, app); wasHere && len(step.Options) > 0 {
+	if step := planAppSection(a.local.NodeName, old, app); wasHere && len(step.Options) > 0 {
 		found.Steps = append(found.Steps, step)
 	}
-	dir, err := openAppDir(app.Release)
+	dir, err := a.openDir(app.Release)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -101,9 +101,9 @@ func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Co
 	if q.ReusesVersion {
 		found.LacksFolder = !a.isPrepared(dir, h, q.Version)
 	} else {
-		found.MinNumber = dir.highestNumber() + 1
+		found.MinNumber = dir.HighestNumber() + 1
 	}
-	_, err = dir.current()
+	_, err = dir.Current()
 	return errors.Join(err, a.planShared(dir, q.Version.Number, found))
 }
 
@@ -141,19 +141,19 @@ func (a *apps) planGroups(ctx context.Context, name string, cfg *config.Config, 
 		}
 	}
 	for _, b := range cfg.Broken {
-		if b.App != "" && a.configuration().AppError(b.App) == nil {
+		if b.App != "" && a.local.configuration().AppError(b.App) == nil {
 			return fmt.Errorf("this version would break the app %s: %w", b.App, cfg.AppError(b.App))
 		}
 	}
 	movesFiles := found.Replicas.MovesFiles // planShared has set it.
-	found.Replicas = a.preflightReplicas(cfg.Groups, a.affects(name))
+	found.Replicas = a.local.preflightReplicas(cfg.Groups, a.affects(name))
 	found.Replicas.MovesFiles = movesFiles
-	planned, err := a.deps.Supervisor.PlanGroups(cfg, a.groupsOf(name, cfg))
+	planned, err := a.local.Supervisor.PlanGroups(cfg, a.groupsOf(name, cfg))
 	if err != nil {
 		return err
 	}
-	found.Steps = append(found.Steps, stepsWithValues(a.deps.NodeName, planned)...)
-	before, after := a.ownSections(name, a.deps.Supervisor.Loaded()), a.ownSections(name, cfg)
+	found.Steps = append(found.Steps, stepsWithValues(a.local.NodeName, planned)...)
+	before, after := a.ownSections(name, a.local.Supervisor.Loaded()), a.ownSections(name, cfg)
 	return a.planSections(ctx, before, after, func(*render.Template) bool { return true }, found)
 }
 

@@ -39,7 +39,7 @@ func (p *Part) deployApp(ctx context.Context, name string, q uploadQuery, body *
 		return ops.Rollout{}, err
 	}
 	draft.To.Commit = draft.upload.chooseCommit(ctx, q.commit)
-	r, err := p.apps.submitUpload(ctx, draft.beginRequest(draft.status), draft.upload)
+	r, err := p.submitUpload(ctx, &p.apps.versionStore, draft.beginRequest(draft.status), draft.upload)
 	if err != nil {
 		draft.endOffer()
 		return ops.Rollout{}, err

@@ -19,9 +19,13 @@ import (
 // apps implements subjectKind for apps, which have the code of a release and the configuration of a set. Every node
 // with fleet=true keeps the manifests. Only those that the app's nodes option admits also keep the code.
 type apps struct {
-	*driver
 	versionStore
 	templateWriter
+	local    *localNode
+	accounts accountCreator
+	// stopCommands and tryIngressPorts are the functions of Deps with these names.
+	stopCommands    func(app string)
+	tryIngressPorts func(context.Context) error
 	// offeredManifests holds the manifests of uploads, as *files keys with their checksums.
 	offeredManifests sync.Map
 	// seeds maps the name of an app to the shared paths that its latest activation has seeded, as a []string.
@@ -30,31 +34,40 @@ type apps struct {
 	resources sync.Map
 	// rereading names the app for which reread is running, or is nil.
 	rereading atomic.Pointer[string]
-	// creatingAccount keeps the tools that create accounts from competing for the user database.
-	creatingAccount sync.Mutex
 }
 
 func isTemplateOfApp(name string, t config.Template) bool { return t.App.Name == name }
 
-func (a *apps) skipReason(name string) string { return fleetSkipReason(a.deps.Config, "apps", name) }
+func (a *apps) skipReason(name string) string { return fleetSkipReason(a.local.Config, "apps", name) }
 
 func (a *apps) affects(name string) func(*process.Spec) bool {
 	return func(spec *process.Spec) bool { return spec.App.Name == name }
 }
 
+func (a *apps) codePath(name string) string {
+	app, _ := a.local.Supervisor.Loaded().App(name)
+	return app.Path
+}
+
+func (a *apps) recoverDisk(name string) {
+	failure := "the data of " + name + " is half moved: an interrupted move of its shared files cannot be finished"
+	a.local.recordFailure(a.local.ctx, failure, a.finishInterruptedMove(name))
+	a.versionStore.recoverDisk(name)
+}
+
 // groupsOf returns a predicate for the groups that an app has now, or has in cfg.
 func (a *apps) groupsOf(name string, cfg *config.Config) func(group string) bool {
-	active := config.Config{Groups: a.deps.Supervisor.Active()}
+	active := config.Config{Groups: a.local.Supervisor.Active()}
 	groups := append(active.AppGroups(name), cfg.AppGroups(name)...)
 	return func(group string) bool { return slices.Contains(groups, group) }
 }
 
 func (a *apps) addStatus(_ caller.Caller, s *nodeStatus) {
-	s.SetAside = a.deps.asideApps().secretNames()
+	s.SetAside = a.local.asideApps().secretNames()
 	s.KnowsApps = true
 	s.KnowsPace = true
 	for subject := range s.Inventories {
-		if _, isHere := a.deps.Supervisor.Loaded().App(subject.Name()); subject.Kind() == rollout.App && !isHere {
+		if _, isHere := a.local.Supervisor.Loaded().App(subject.Name()); subject.Kind() == rollout.App && !isHere {
 			s.Links[subject] = "" // The node uses no version.
 		}
 	}
@@ -64,19 +77,19 @@ func (a *apps) inspect(name string, v rollout.Version) diskDifference {
 	if !a.isInstalled(name, v) || a.readPointer(name) != v.Number {
 		return diskDifference{missing: "its configuration in " + a.path(name, "") + " is missing or was changed"}
 	}
-	if a.deps.Supervisor.Loaded().LacksAccount(name) {
+	if a.local.Supervisor.Loaded().LacksAccount(name) {
 		return diskDifference{missing: "its account " + config.AccountOf(name).Name + " is missing"}
 	}
-	app, isHere := a.deps.Supervisor.Loaded().App(name)
+	app, isHere := a.local.Supervisor.Loaded().App(name)
 	if !isHere {
 		return diskDifference{}
 	}
-	dir, err := openAppDir(app.Release)
+	dir, err := a.openDir(app.Release)
 	if err != nil {
 		return diskDifference{missing: err.Error()}
 	}
 	defer dir.Close()
-	if _, err := dir.Lstat(config.AppLogsFolder); err != nil {
+	if !dir.Exists(config.AppLogsFolder) {
 		return diskDifference{missing: dir.Path + "/" + config.AppLogsFolder + " is missing"}
 	}
 	return a.inspectFolder(dir, v)
@@ -84,7 +97,7 @@ func (a *apps) inspect(name string, v rollout.Version) diskDifference {
 
 // loadProblems reports the installed apps whose files have errors on this node. inspect reports a missing account.
 func (a *apps) loadProblems() (found []doctor.Problem) {
-	cfg := a.deps.Supervisor.Loaded()
+	cfg := a.local.Supervisor.Loaded()
 	for _, b := range cfg.Broken {
 		if b.App == "" || cfg.LacksAccount(b.App) {
 			continue
@@ -132,8 +145,8 @@ func (a *apps) migrate(ctx context.Context, t rollout.Task) error {
 	if err != nil {
 		return err
 	}
-	command := versionCommand{section: app.Release, app: &app, option: migrationOption, line: app.PrepareOnce}
-	return a.runMigration(ctx, command, t)
+	command := a.newCommand(app.Release, &app, migrationOption, app.PrepareOnce)
+	return a.commands.runMigration(ctx, command, t)
 }
 
 func (a *apps) runAfter(ctx context.Context, t rollout.Task) error {
@@ -141,13 +154,13 @@ func (a *apps) runAfter(ctx context.Context, t rollout.Task) error {
 	if err != nil {
 		return err
 	}
-	command := versionCommand{section: app.Release, app: &app, option: afterOption, line: app.After}
-	return a.runCommand(ctx, command, t.Version)
+	command := a.newCommand(app.Release, &app, afterOption, app.After)
+	return a.commands.runCommand(ctx, command, t.Version)
 }
 
 func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 	name := t.Rollout.Subject.Name()
-	before := a.deps.Supervisor.Loaded()
+	before := a.local.Supervisor.Loaded()
 	a.recordTargetSums(t)
 	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
 	readers := trial.PauseReaders()
@@ -157,7 +170,7 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 	defer resume()
 	err = errors.Join(err, watchErr)
 	if err != nil && t.Action == rollout.Rollback { // The failed version must not stay in use.
-		a.deps.Log.Warn("cannot link the shared files of an app's previous version", "app", name, "error", err)
+		a.local.Log.Warn("cannot link the shared files of an app's previous version", "app", name, "error", err)
 		err = nil
 	}
 	if err == nil {
@@ -168,7 +181,7 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 		return err
 	}
 	if t.Version.Number == 0 {
-		a.deps.StopCommands(name)
+		a.stopCommands(name)
 		trial.EndRuns()
 	}
 	if err := a.transferPath(name, before); err != nil {
@@ -176,14 +189,14 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 			return err
 		}
 		// No rollback follows this task, so the node starts the programs despite the error.
-		a.deps.Log.Warn("cannot change the owner of an app's files", "app", name, "error", err)
+		a.local.Log.Warn("cannot change the owner of an app's files", "app", name, "error", err)
 	}
-	err = a.applyLoaded(t, readers, before, a.groupsOf(name, a.deps.Supervisor.Loaded()))
+	err = a.applyLoaded(t, readers, before, a.groupsOf(name, a.local.Supervisor.Loaded()))
 	if err == nil {
 		collectSharedFiles()
 	}
 	if err == nil && t.Inventory.IsDisplaced() {
-		return a.deps.asideApps().setAside(a, name, t.Inventory.Displacement)
+		return a.local.asideApps().setAside(a, name, t.Inventory.Displacement)
 	}
 	// After a repair or a partition, a folder may have new files under its old number, which no spec shows.
 	if err == nil && t.Action == rollout.Adopt && t.Version.Number == t.Inventory.Committed.Number {
@@ -194,8 +207,8 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 
 // switchTo makes the daemon read the version of a task. After an error, the daemon reads the committed version.
 func (a *apps) switchTo(t rollout.Task, before *config.Config) error {
-	a.switching.Lock()
-	defer a.switching.Unlock()
+	a.local.switching.Lock()
+	defer a.local.switching.Unlock()
 	name := t.Rollout.Subject.Name()
 	err := a.install(name, t.Version)
 	if err == nil && t.Action == rollout.Try && !t.Rollout.IsFinal {
@@ -218,10 +231,10 @@ func (a *apps) switchTo(t rollout.Task, before *config.Config) error {
 func (a *apps) reread(name string) error {
 	a.rereading.Store(&name)
 	defer a.rereading.Store(nil)
-	if _, err := a.deps.Supervisor.StageGroup(name); err != nil {
+	if _, err := a.local.Supervisor.StageGroup(name); err != nil {
 		return err
 	}
-	return a.deps.Supervisor.Loaded().AppError(name)
+	return a.local.Supervisor.Loaded().AppError(name)
 }
 
 func (a *apps) commit(t rollout.Task) error {
@@ -249,7 +262,7 @@ func (a *apps) prune(t rollout.Task) ([]rollout.Version, error) {
 		a.formerSums.Delete(name)
 		a.resources.Delete(name)
 		a.outcomes.Delete(name)
-		return nil, errors.Join(os.RemoveAll(a.path(name, "")), a.deps.asideApps().removeVersions(&t.Rollout))
+		return nil, errors.Join(os.RemoveAll(a.path(name, "")), a.local.asideApps().removeVersions(&t.Rollout))
 	}
 	err := a.pruneManifests(name, append([]rollout.Version{used}, retained...), a.recordFailed(&t.Rollout))
 	return retained, errors.Join(err, os.RemoveAll(a.backupFolder(name)))

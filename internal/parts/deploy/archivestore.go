@@ -17,14 +17,14 @@ func (r *versionStore) storeArchive(
 	ctx context.Context, name string, v rollout.Version, source, relay string,
 ) (*os.File, error) {
 	path := r.archivePath(name, v.Number)
-	if err := errors.Join(r.deps.State.Claim(), os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
+	if err := errors.Join(r.local.State.Claim(), os.MkdirAll(filepath.Dir(path), 0o700)); err != nil {
 		return nil, err
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), partialArchives)
 	if err != nil {
 		return nil, err
 	}
-	d := newDownload(r.contentClient(), contentID{subject: r.subject(name), sum: v.Sum}, v.Size, file)
+	d := newDownload(r.peers.contentClient(), contentID{subject: r.subject(name), sum: v.Sum}, v.Size, file)
 	if base := r.openNearestArchive(name, v.Number); base != nil {
 		defer base.Close()
 		defer d.dropBase()
@@ -34,7 +34,7 @@ func (r *versionStore) storeArchive(
 		}
 	}
 	t := transfer{contentID: d.id, source: source, relay: relay, store: d.storeWhole, fetchFrom: d.fetchFrom}
-	err = d.repeatWhileGrowing(func() error { return r.runTransfer(ctx, t) })
+	err = d.repeatWhileGrowing(func() error { return r.fetcher.runTransfer(ctx, t) })
 	if err == nil {
 		err = file.Sync()
 	}

@@ -17,22 +17,31 @@ func (d *driver) authorize(client caller.Caller, subject rollout.Subject) error 
 	if err != nil {
 		return err
 	}
-	if subject.Kind() == rollout.App {
-		return authorizeApp(ctx, subject.Name())
+	k, isKnown := d.kinds[subject.Kind()]
+	if !isKnown {
+		return requireAdmin(ctx)
 	}
-	need := rpc.Admin
-	if subject.Kind() == rollout.Release {
-		need = rpc.Act
-	}
-	if fault := rpc.Permit(ctx, need); fault != nil {
+	return k.authorize(ctx, subject.Name())
+}
+
+func requireAdmin(ctx context.Context) error {
+	if fault := rpc.Permit(ctx, rpc.Admin); fault != nil {
 		return fault
 	}
-	if subject.Kind() != rollout.Release {
-		return nil
+	return nil
+}
+
+func (s *sets) authorize(ctx context.Context, _ string) error { return requireAdmin(ctx) }
+
+func (a *apps) authorize(ctx context.Context, name string) error { return authorizeApp(ctx, name) }
+
+func (r *releases) authorize(ctx context.Context, name string) error {
+	if fault := rpc.Permit(ctx, rpc.Act); fault != nil {
+		return fault
 	}
 	var local nodeStatus
-	d.kinds[rollout.Release].addStatus(caller.From(ctx), &local)
-	return local.Releases[subject.Name()].authorize(ctx, subject.Name())
+	r.addStatus(caller.From(ctx), &local)
+	return local.Releases[name].authorize(ctx, name)
 }
 
 // authorize returns a FORBIDDEN fault unless the caller in ctx may deploy the named release.

@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
@@ -24,33 +27,59 @@ type versionCommand struct {
 	section      config.Release
 	app          *config.App // app is nil for a release.
 	option, line string
+	subject      rollout.Subject
+	// logsPath is the folder for the command's output.
+	logsPath string
+}
+
+// newCommand returns the command of an option. app is nil for a release.
+func (r *versionStore) newCommand(section config.Release, app *config.App, option, line string) versionCommand {
+	return versionCommand{
+		section:  section,
+		app:      app,
+		option:   option,
+		line:     line,
+		subject:  r.subject(section.Name),
+		logsPath: r.path(section.Name, logsFolder),
+	}
+}
+
+// commandRunner runs the commands of versions, and keeps their output for the clients that follow a roll-out.
+type commandRunner struct {
+	local     *localNode
+	peers     peerClient
+	scheduler clusternode.Scheduler
+	children  *child.System
+	output    liveOutput
+	// migrations is held for reading while prepare_once runs.
+	migrations sync.RWMutex
 }
 
 // awaitSettings returns the cluster's settings. A node that has just started may learn of a version before it has the
 // secrets for it, so it waits up to peerStartupWait to join the cluster.
-func (d *driver) awaitSettings(ctx context.Context) settings.Set {
+func (r *commandRunner) awaitSettings(ctx context.Context) settings.Set {
 	ctx, cancel := context.WithTimeout(ctx, peerStartupWait)
 	defer cancel()
-	if !d.isStandalone() {
-		d.waitWhile(ctx, func(v *cluster.View) bool { return v.CheckFromDistribution() != nil })
+	if !r.peers.isStandalone() {
+		r.peers.waitWhile(ctx, func(v *cluster.View) bool { return v.CheckFromDistribution() != nil })
 	}
-	return d.deps.Scheduler.View().Settings
+	return r.scheduler.View().Settings
 }
 
 // describeCommand returns the user, the folder, the environment and the limits with which a command runs.
-func (r *versionStore) describeCommand(ctx context.Context, c versionCommand, number int) (o child.Once, err error) {
+func (r *commandRunner) describeCommand(ctx context.Context, c versionCommand, number int) (o child.Once, err error) {
 	o = child.Once{
-		Section: r.kind + ":" + c.section.Name,
+		Section: c.subject.Kind() + ":" + c.section.Name,
 		Option:  c.option,
 		Line:    c.line,
 		User:    c.section.User,
-		Dir:     filepath.Join(c.section.Path, folderOf(number)),
+		Dir:     filepath.Join(c.section.Path, appdir.FolderOf(number)),
 		Limit:   time.Duration(c.section.PrepareTimeout) * time.Second,
 	}
 	if c.option == migrationOption {
 		o.Grace = rollout.MigrationGrace
 	}
-	cfg := r.deps.Supervisor.Loaded()
+	cfg := r.local.Supervisor.Loaded()
 	inherited := cfg.Supervisord.Environment
 	if app := c.app; app != nil {
 		inherited = cfg.EnvironmentForApps()
@@ -71,29 +100,29 @@ func (r *versionStore) describeCommand(ctx context.Context, c versionCommand, nu
 
 // runCommand runs a command in the folder of a version. The output goes to a log file and to the clients that follow
 // the roll-out.
-func (r *versionStore) runCommand(ctx context.Context, c versionCommand, v rollout.Version) error {
+func (r *commandRunner) runCommand(ctx context.Context, c versionCommand, v rollout.Version) error {
 	if c.line == "" {
 		return nil
 	}
-	section, option := c.section, c.option
+	option := c.option
 	once, err := r.describeCommand(ctx, c, v.Number)
 	if err != nil {
 		return fmt.Errorf("%s: %w", option, err)
 	}
-	log := &outputLog{path: r.path(section.Name, filepath.Join(logsFolder, fmt.Sprintf("%d.%s.log", v.Number, option)))}
+	log := &outputLog{path: filepath.Join(c.logsPath, fmt.Sprintf("%d.%s.log", v.Number, option))}
 	output := &lineSplitter{emit: func(lines []string) {
-		r.output.add(r.subject(section.Name), v, lines)
+		r.output.add(c.subject, v, lines)
 		log.add(lines)
 	}}
 	once.Output = output.write
-	err = r.deps.Children.RunOnce(ctx, once)
+	err = r.children.RunOnce(ctx, once)
 	output.flush()
 	if failure, ok := errors.AsType[*child.OutputError](err); ok {
-		err = fmt.Errorf("%w%s", err, describeMissingTool(r.deps.NodeName, failure.Output))
+		err = fmt.Errorf("%w%s", err, describeMissingTool(r.local.NodeName, failure.Output))
 	}
 	logErr := log.close()
 	if logErr != nil {
-		r.deps.Log.Warn("the output of "+option+" cannot be kept", "error", logErr)
+		r.local.Log.Warn("the output of "+option+" cannot be kept", "error", logErr)
 	}
 	switch {
 	case err == nil:

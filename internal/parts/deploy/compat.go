@@ -18,7 +18,7 @@ func (d *driver) completeOrder(ctx context.Context, o *rollout.Request) {
 	ctx, cancel := context.WithTimeout(ctx, masterWait/2)
 	defer cancel()
 	q := preflightRequest{Subject: o.Subject, Version: o.To, Source: o.Source, ReusesVersion: o.ReusesVersion}
-	preflights, failures := callNodes(ctx, d, o.Nodes, preflightPath, d.localPreflight, q)
+	preflights, failures := callNodes(ctx, d.peerClient, o.Nodes, preflightPath, d.localPreflight, q)
 	isComplete := len(failures) == 0
 	for _, s := range preflights {
 		isComplete = isComplete && len(s.Errors) == 0
@@ -36,7 +36,7 @@ func (d *driver) withMissingProcesses(ctx context.Context, r rollout.Rollout) ro
 		return r
 	}
 	specs := d.affectedSpecs(d.kinds[r.Subject.Kind()], r.Subject)
-	local := preflightResult{Scope: d.scopeOf(specs, d.rulesInForce())}
+	local := preflightResult{Scope: d.scopeOf(d.topology, specs, d.rulesInForce())}
 	order := rollout.Request{Subject: r.Subject}
 	setScope(&order, map[string]preflightResult{d.deps.NodeName: local}, d.view())
 	d.awaitProcessesKnown(ctx, r.Nodes, order.Scope)

@@ -25,7 +25,7 @@ type contentClient struct {
 	request func(ctx context.Context, method, node, path string, body []byte) (io.ReadCloser, error)
 }
 
-func (d *driver) contentClient() contentClient { return contentClient{request: d.requestPeer} }
+func (c peerClient) contentClient() contentClient { return contentClient{request: c.requestPeer} }
 
 func (c contentClient) getWhole(ctx context.Context, node string, id contentID, read func(io.Reader) error) error {
 	return c.stream(ctx, http.MethodGet, node, id.url(contentPath), nil, read)

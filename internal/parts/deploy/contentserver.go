@@ -37,7 +37,7 @@ func (d *driver) contentServer() contentServer {
 		}
 		return d.openAnyContent(id.subject, id.sum)
 	}
-	return contentServer{ctx: d.ctx, open: open, arrivals: &d.arrivals}
+	return contentServer{ctx: d.ctx, open: open, arrivals: &d.fetcher.arrivals}
 }
 
 func requestedContent(r *http.Request) contentID {

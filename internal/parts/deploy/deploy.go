@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -27,10 +28,10 @@ type releaseTerms struct {
 
 func (r *releases) addStatus(client caller.Caller, s *nodeStatus) {
 	s.Releases = map[string]releaseTerms{}
-	for _, section := range r.deps.Supervisor.Loaded().Releases {
+	for _, section := range r.local.Supervisor.Loaded().Releases {
 		t := releaseTerms{MaxBytes: section.MaxBytes, AsRoot: section.User == "" && os.Geteuid() == 0}
 		restarts := false
-		for _, spec := range r.affectedSpecs(r, rollout.NewSubject(rollout.Release, section.Name)) {
+		for _, spec := range r.local.affectedSpecs(r, rollout.NewSubject(rollout.Release, section.Name)) {
 			restarts = true
 			t.IsOutOfScope = t.IsOutOfScope || !client.MayAccess(spec.Namespec().String())
 		}
@@ -189,7 +190,8 @@ func (s nodeStatus) releaseInUse(subject rollout.Subject) rollout.Version {
 	if !isRedirected && (!h.Repair || h.Trial != nil) {
 		return h.InUse()
 	}
-	if i := slices.IndexFunc(h.Retained, func(v rollout.Version) bool { return folderOf(v.Number) == target }); i >= 0 {
+	isTarget := func(v rollout.Version) bool { return appdir.FolderOf(v.Number) == target }
+	if i := slices.IndexFunc(h.Retained, isTarget); i >= 0 {
 		return h.Retained[i]
 	}
 	return rollout.Version{}

@@ -43,10 +43,9 @@ type Deps struct {
 
 	// startGate is the result of CaughtUp. It is set by Open.
 	startGate <-chan struct{}
-	// table, directory and templates are set by Connect.
-	table     *rpc.Table
+	// table and directory are set by Connect.
 	directory *discovery.Directory
-	templates Templates
+	table     *rpc.Table
 }
 
 // Templates lets a roll-out write the target files of [template:x] sections at the right moment, and roll them back.
@@ -64,7 +63,14 @@ type Templates interface {
 
 // NewPart returns a part that is ready to be opened.
 func NewPart(deps Deps) *Part {
-	return &Part{driver: driver{topology: newTopology(deps), deps: &deps}}
+	ctx, stop := context.WithCancel(context.Background())
+	local := newLocalNode(ctx, &deps)
+	peers := peerClient{topology: newTopology(deps), self: deps.NodeName, cluster: deps.Cluster}
+	p := &Part{driver: driver{localNode: local, peerClient: peers, deps: &deps, stop: stop}}
+	p.fetcher = fetcher{peers: peers, snapshot: p.snapshot, openLocal: p.openAnyContent}
+	p.commands = commandRunner{local: local, peers: peers, scheduler: deps.Scheduler, children: deps.Children}
+	p.kinds = p.connectKinds()
+	return p
 }
 
 // Connect supplies the results of the parts that open later because they depend on this part. It must be called
@@ -72,7 +78,8 @@ func NewPart(deps Deps) *Part {
 func (p *Part) Connect(table *rpc.Table, directory *discovery.Directory, templates Templates) {
 	p.deps.table = table
 	p.deps.directory = directory
-	p.deps.templates = templates
+	p.sets.directory, p.sets.templates = directory, templates
+	p.apps.directory, p.apps.templates = directory, templates
 }
 
 // CaughtUp returns a channel that is closed when the node has fetched the sets and releases that it missed. Neither

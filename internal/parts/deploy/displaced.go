@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
@@ -26,13 +27,13 @@ const displacedFolder = "displaced"
 // fetches it from there, and installs it under its new number.
 type displacedStore struct{ dir string }
 
-func (d *driver) displacedStore(subject rollout.Subject) displacedStore {
+func (l *localNode) displacedStore(subject rollout.Subject) displacedStore {
 	folder := filepath.Base(subject.Kind() + "-" + subject.Name())
-	return displacedStore{dir: d.deps.State.Path(filepath.Join(displacedFolder, folder))}
+	return displacedStore{dir: l.State.Path(filepath.Join(displacedFolder, folder))}
 }
 
 func (s displacedStore) path(sum string) string {
-	return filepath.Join(s.dir, filepath.Base(sum+archiveSuffix))
+	return filepath.Join(s.dir, filepath.Base(sum+appdir.ArchiveSuffix))
 }
 
 func (s displacedStore) has(sum string) bool {

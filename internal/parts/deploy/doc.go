@@ -9,7 +9,7 @@
 //   - A version is committed once all nodes have passed their trials. A failed trial causes a rollback.
 //   - A node that missed a roll-out catches up by adopting the committed version.
 //
-// Start reading at part.go, driver.go and tasks.go. The other files are grouped as follows:
+// Start reading at part.go, driver.go, kinds.go and tasks.go. The other files are grouped as follows:
 //
 //   - Requests: apply.go, deploy.go, upload.go, receive.go, preflight.go, authorize.go and status.go.
 //   - Tasks: trials.go, rollback.go, migration.go, starts.go and catchup.go.
@@ -17,7 +17,8 @@
 //   - Sets: sets.go, setfiles.go, proposedrules.go and plan*.go.
 //   - Releases: releases.go.
 //   - Apps: apps.go, apprequests.go, appplan.go, appmanifest.go, apppath.go and appaccess.go.
-//   - The code of releases and apps: versionstore.go, releasedir.go, folders.go, shared.go, holders.go and command.go.
+//   - The code of releases and apps: versionstore.go, folders.go, holders.go and command.go. Package appdir has
+//     all access to their paths.
 //   - The templates of sets and apps: templates.go.
 //   - Communication between nodes: peers.go, transfer.go, content*.go, download.go and relay.go.
 //   - The differences between a cluster and a standalone daemon: topology.go.

@@ -3,15 +3,15 @@ package deploy
 import (
 	"context"
 	"crypto/rand"
-	"io"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -20,56 +20,17 @@ import (
 // peerStartupWait is how long a starting node waits for the other nodes to report the roll-outs that it missed.
 const peerStartupWait = cluster.StartupWait
 
-// subjectKind is the behavior that differs between the kinds of deployable things: configuration sets, releases
-// and apps.
-type subjectKind interface {
-	keptContent
-	// skipReason returns why this node accepts no versions of the named set or release, or "" if it accepts
-	// them.
-	skipReason(name string) string
-	// addStatus adds this kind's details to the node's status, evaluated for the given client.
-	addStatus(client caller.Caller, s *nodeStatus)
-	// preflight reports what a new version would change on this node, without applying it.
-	preflight(ctx context.Context, q preflightRequest) preflightResult
-	// inspect compares the files on disk with the version that the node has committed.
-	inspect(name string, v rollout.Version) diskDifference
-	// affects returns a function that reports whether a process belongs to the set or the release of that name.
-	affects(name string) func(*process.Spec) bool
-	// targets returns the paths of the files that the templates of the active version generate.
-	targets(name string) []string
-	// writtenTargets returns the paths of the files that the last call of activate generated from templates.
-	writtenTargets(name string) []string
-	// checkTemplates renders the templates of the active version again, and returns an error if any of them
-	// fails.
-	checkTemplates(ctx context.Context, name string) error
-	// openContent opens the archive or the encoded files with the given SHA-256, for transfer between nodes.
-	openContent(name, sum string) (io.ReadCloser, error)
-	// prepare makes a version ready on this node. It changes no process.
-	prepare(ctx context.Context, t rollout.Task) error
-	// migrate runs the prepare_once command, which a single node runs for the whole cluster.
-	migrate(ctx context.Context, t rollout.Task) error
-	// runAfter runs the after command, which a single node runs for the whole cluster.
-	runAfter(ctx context.Context, t rollout.Task) error
-	// activate switches the node to the task's version and restarts the affected processes through trial. After
-	// an error, the previous version is still in use.
-	activate(t rollout.Task, trial *supervisor.Trial) error
-	// commit makes the task's version permanent on this node, including the Supvisors rules of a set.
-	commit(t rollout.Task) error
-	// prune removes the old versions that the node need not retain, and returns the remaining versions.
-	prune(t rollout.Task) ([]rollout.Version, error)
-}
-
 // driver feeds events to the rollout.Core state machine and carries out the resulting effects: it saves state,
 // sends updates to other nodes and runs tasks in goroutines.
 //
 // mu serializes all access to the core and guards the maps below it. Readers that only need the state use the
 // immutable snapshot in latest, without the lock.
 type driver struct {
-	topology
+	*localNode
+	peerClient
 	deps  *Deps
 	kinds map[string]subjectKind
-	ctx   context.Context // ctx is canceled when the daemon stops.
-	stop  context.CancelFunc
+	stop  context.CancelFunc // stop cancels localNode.ctx.
 	work  sync.WaitGroup
 	// awake is closed by wake when the node first needs to track the cluster's membership.
 	awake    chan struct{}
@@ -80,12 +41,8 @@ type driver struct {
 	latest   atomic.Pointer[snapshot]
 	// handedOver is the state that the previous binary passed on in an in-place upgrade, or nil.
 	handedOver *handover
-	output     liveOutput
-	arrivals   arrivals
-	// migrations is held for reading while prepare_once runs.
-	migrations sync.RWMutex
-	// switching is held from the change of a pointer file until the configuration has been read again.
-	switching sync.Mutex
+	fetcher    fetcher
+	commands   commandRunner
 
 	mu      sync.Mutex
 	core    *rollout.Core
@@ -118,12 +75,10 @@ type snapshot struct {
 	replaced map[rollout.Subject]rollout.Rollout
 }
 
-func (d *driver) open(deps *Deps, saved rollout.Saved, kinds map[string]subjectKind) {
-	d.deps = deps
-	d.kinds = kinds
+func (d *driver) open(saved rollout.Saved) {
+	deps := d.deps
 	d.awake = make(chan struct{})
 	d.caughtUp = make(chan struct{})
-	d.ctx, d.stop = context.WithCancel(context.Background())
 	d.trials = map[rollout.Subject]*openTrial{}
 	d.verified = make(chan struct{}, 1)
 	d.wake = sync.OnceFunc(func() { close(d.awake) })
@@ -267,37 +222,18 @@ func (d *driver) followCluster() {
 	}
 }
 
-// members lists the nodes of the cluster by nickname.
-type members struct {
-	master   string   // master is "" if the cluster has no Master.
-	up, down []string // Neither list includes this node.
-	names    []string // names holds the nicknames and stereotypes of all nodes.
-}
-
-// isStandalone reports whether the node is outside any cluster, or its cluster can have no other node.
-func (d *driver) isStandalone() bool {
-	v := d.view()
-	return v == nil || v.Self.Availability >= cluster.Withdrawn ||
-		len(v.Instances) == 1 && !d.discoversPeers()
-}
-
-func (d *driver) members(v *cluster.View) (m members) {
-	self := d.deps.NodeName
-	if v == nil || v.Self.Availability >= cluster.Withdrawn {
-		return members{master: self, names: []string{self}}
-	}
-	if master := v.Master(); master != nil {
-		m.master = master.Nick
-	}
-	for _, i := range v.Instances {
-		m.names = append(append(m.names, i.Nick), i.Stereotypes...)
-		switch {
-		case i == v.Self, i.Availability == cluster.Gone, i.DownReason.Kind == cluster.WasRevoked, i.NickOwner != "":
-		case i.State == cluster.InstanceRunning || i.State == cluster.InstanceChecked:
-			m.up = append(m.up, i.Nick)
-		default:
-			m.down = append(m.down, i.Nick)
-		}
-	}
-	return m
+func (d *driver) servePeers() {
+	deps := d.deps
+	deps.Handle(updatePath, base.Peer, http.HandlerFunc(d.handleUpdate))
+	deps.Handle(partialPath, base.Peer, http.HandlerFunc(d.handleUpdate))
+	deps.Handle(statusPath, base.Peer, jsonHandler(d.localStatus))
+	deps.Handle(preflightPath, base.Peer, jsonHandler(d.localPreflight))
+	deps.Handle(beginPath, base.Peer, jsonHandler(d.handleBegin))
+	deps.Handle(startPath, base.Peer, jsonHandler(d.handleStart))
+	deps.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
+	content := d.contentServer()
+	deps.Handle(contentPath, base.Peer, http.HandlerFunc(content.sendWhole))
+	deps.Handle(deltaPath, base.Peer, http.HandlerFunc(content.sendDelta))
+	deps.Handle(presencePath, base.Peer, http.HandlerFunc(content.sendPresence))
+	deps.Handle(packedPath, base.Peer, http.HandlerFunc(content.sendIsPacked))
 }

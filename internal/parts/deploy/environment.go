@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -12,7 +13,7 @@ import (
 // from the "current" symlink, because that decides which files the process gets, even in the middle of a
 // roll-out.
 func (r *releases) environment(ns process.Namespec) []string {
-	loaded := r.deps.Supervisor.Loaded()
+	loaded := r.local.Supervisor.Loaded()
 	if len(loaded.Releases) == 0 {
 		return nil
 	}
@@ -48,14 +49,14 @@ func findSpec(c *config.Config, ns process.Namespec) *process.Spec {
 // currentNumber returns the number of the release that the "current" symlink points to, or 0 if it points to
 // none.
 func currentNumber(section config.Release) int {
-	dir, err := openReleaseDir(section)
+	dir, err := appdir.Open(section, "")
 	if err != nil {
 		return 0
 	}
 	defer dir.Close()
-	target, _ := dir.current() // If the symlink is unreadable, Atoi fails below.
-	number, err := strconv.Atoi(strings.TrimPrefix(target, releasesFolder+"/"))
-	if err != nil || number >= maxNumber {
+	target, _ := dir.Current() // If the symlink is unreadable, Atoi fails below.
+	number, err := strconv.Atoi(strings.TrimPrefix(target, appdir.VersionsFolder+"/"))
+	if err != nil || number >= appdir.MaxNumber {
 		return 0
 	}
 	return number

@@ -99,7 +99,7 @@ func (a *apps) recordFailed(r *rollout.Rollout) []failedVersion {
 		err = disk.Replace(a.path(name, failedFile), data, 0o600)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // Without the folder, the node has never had the app.
-		a.deps.Log.Warn("cannot record a failed version", "app", name, "error", err)
+		a.local.Log.Warn("cannot record a failed version", "app", name, "error", err)
 	}
 	return all
 }
@@ -108,10 +108,10 @@ func (a *apps) recordFailed(r *rollout.Rollout) []failedVersion {
 func (a *apps) collectFailed(ctx context.Context, name string) []failedVersion {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	now := a.snapshot()
-	nodes := slices.DeleteFunc(append([]string{a.deps.NodeName}, a.members(a.view()).up...),
+	now := a.rollouts.snapshot()
+	nodes := slices.DeleteFunc(append([]string{a.local.NodeName}, a.peers.members(a.peers.view()).up...),
 		func(node string) bool { return slices.Contains(now.foreignNodes, node) })
-	lists, _ := callNodes(ctx, a.driver, nodes, failedPath, a.serveFailed, name)
+	lists, _ := callNodes(ctx, a.peers, nodes, failedPath, a.serveFailed, name)
 	r := rolloutFor(now.Rollouts, a.subject(name))
 	return mergeFailed(slices.Concat(slices.Collect(maps.Values(lists))...), &r)
 }

@@ -20,7 +20,7 @@ func TestFollowOvertakenRollout(t *testing.T) {
 			Request: request,
 			Phase:   rollout.Done,
 		}}
-		d := &driver{ctx: t.Context(), deps: &Deps{Hooks: new(base.Hooks)}}
+		d := &driver{localNode: &localNode{ctx: t.Context()}, deps: &Deps{Hooks: new(base.Hooks)}}
 		d.latest.Store(&snapshot{Saved: rollout.Saved{Rollouts: winner}, replaced: before.replacedBy(winner)})
 		got, err := d.Follow(t.Context(), request.Subject, own.ID.Serial, 0)
 		if err != nil || got.State != rollout.RolledBack.State() {

@@ -105,7 +105,7 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 		watchers.Go(func() {
 			q := cursor.request(r, node)
 			q.Wait = true
-			response, err := callNode(ctx, &p.driver, node, outputPath, p.releases.serveOutput, q)
+			response, err := callNode(ctx, p.peerClient, node, outputPath, p.serveOutput, q)
 			if err != nil || response.Next == q.After {
 				return
 			}
@@ -132,7 +132,7 @@ func (p *Part) collectOutput(
 	for i, node := range nodes {
 		requests.Go(func() {
 			q := cursor.request(r, node)
-			responses[i], errs[i] = callNode(ctx, &p.driver, node, outputPath, p.releases.serveOutput, q)
+			responses[i], errs[i] = callNode(ctx, p.peerClient, node, outputPath, p.serveOutput, q)
 		})
 	}
 	requests.Wait()

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
@@ -71,16 +72,16 @@ func (r *versionStore) saveHolders(name string, list []holder) {
 		err = disk.Replace(r.path(name, holdersFile), data, 0o600)
 	}
 	if err != nil {
-		r.deps.Log.Warn("cannot store which processes run from earlier releases of "+name, "error", err)
+		r.local.Log.Warn("cannot store which processes run from earlier releases of "+name, "error", err)
 	}
 }
 
 // withNewHolders returns the recorded holders that are still alive, plus the processes that were started from
 // folder. It is called just before the "current" symlink moves away from that folder.
-func (r *versionStore) withNewHolders(dir releaseDir, folder string) []holder {
-	list := slices.DeleteFunc(r.recordedHolders(dir.Release.Name), holder.hasEnded)
-	for _, p := range r.deps.Supervisor.Processes() {
-		usesPath := strings.Contains(p.Spec.Command+" "+p.Spec.Directory, dir.Path+"/"+currentLink)
+func (r *versionStore) withNewHolders(dir appdir.Dir, folder string) []holder {
+	list := slices.DeleteFunc(r.recordedHolders(dir.Name), holder.hasEnded)
+	for _, p := range r.local.Supervisor.Processes() {
+		usesPath := strings.Contains(p.Spec.Command+" "+p.Spec.Directory, dir.Path+"/"+appdir.CurrentLink)
 		if p.Info.PID == 0 || !usesPath && !dir.Restarts(p.Spec) {
 			continue
 		}
@@ -105,17 +106,17 @@ func (r *versionStore) renameHeldFolder(name, from, to string) {
 
 // findHolders returns the live processes that use each release folder. Besides the recorded processes, it finds
 // the daemon's descendants whose working directory or executable is in a folder, such as the orphan of a job.
-func (r *versionStore) findHolders(dir releaseDir) map[string][]holder {
+func (r *versionStore) findHolders(dir appdir.Dir) map[string][]holder {
 	all := map[string][]holder{}
 	add := func(h holder) {
 		if !slices.ContainsFunc(all[h.Folder], h.isSameProcess) {
 			all[h.Folder] = append(all[h.Folder], h)
 		}
 	}
-	for _, h := range slices.DeleteFunc(r.recordedHolders(dir.Release.Name), holder.hasEnded) {
+	for _, h := range slices.DeleteFunc(r.recordedHolders(dir.Name), holder.hasEnded) {
 		add(h)
 	}
-	parent, err := filepath.EvalSymlinks(filepath.Join(dir.Path, releasesFolder))
+	parent, err := filepath.EvalSymlinks(filepath.Join(dir.Path, appdir.VersionsFolder))
 	if err != nil {
 		return all
 	}
@@ -124,16 +125,15 @@ func (r *versionStore) findHolders(dir releaseDir) map[string][]holder {
 			target, _ := os.Readlink(fmt.Sprintf("/proc/%d/%s", p.PID, link)) // The process may have ended.
 			if rest, isBelow := strings.CutPrefix(target, parent+"/"); isBelow {
 				base, _, _ := strings.Cut(rest, "/")
-				add(holder{Folder: releasesFolder + "/" + base, PID: p.PID, Started: p.Started})
+				add(holder{Folder: appdir.VersionsFolder + "/" + base, PID: p.PID, Started: p.Started})
 			}
 		}
 	}
 	return all
 }
 
-// pruneReleasedFolders requests the removal of each old release folder whose last process has exited. It runs
-// on the daemon's periodic tick, because no event announces the exit of an orphan.
-func (r *versionStore) pruneReleasedFolders() {
+// findReleased returns the subjects that have an old folder whose last process has exited.
+func (r *versionStore) findReleased() (subjects []rollout.Subject) {
 	for key := range r.holders.Range {
 		name, isHeld := key.(string), map[string]bool{}
 		for _, h := range r.recordedHolders(name) {
@@ -142,22 +142,23 @@ func (r *versionStore) pruneReleasedFolders() {
 			}
 		}
 		subject := r.subject(name)
-		if slices.Contains(slices.Collect(maps.Values(isHeld)), false) && r.driver.subjectSkipReason(subject) == "" {
-			r.dispatch(func(c *rollout.Core) { c.RequestPrune(subject) })
+		if slices.Contains(slices.Collect(maps.Values(isHeld)), false) && r.rollouts.subjectSkipReason(subject) == "" {
+			subjects = append(subjects, subject)
 		}
 	}
+	return subjects
 }
 
 // addRuns adds the processes of an app to the holders of their folders, whatever their working directories are. The
 // oldest of several parallel runs also holds the later versions, on which the others may have begun.
 func (r *versionStore) addRuns(holders map[string][]holder, app string, folders []string) {
-	for _, p := range r.deps.Supervisor.Processes() {
+	for _, p := range r.local.Supervisor.Processes() {
 		if !p.Spec.IsInApp() || p.Spec.App.Name != app || p.Info.PID == 0 {
 			continue
 		}
 		run, _, isAlive := leftover.Lookup(p.Info.PID)
 		for _, folder := range folders {
-			number := numberOfFolder(folder)
+			number := appdir.NumberOf(folder)
 			isUsed := number == p.Info.Version || number > p.Info.Version && p.Info.Runs > 1
 			h := holder{Folder: folder, PID: run.PID, Started: run.Started}
 			if isAlive && isUsed && !slices.ContainsFunc(holders[folder], h.isSameProcess) {

@@ -10,8 +10,6 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[[]holder](t, "holders")
 	formattest.Check[[]failedVersion](t, "failed-versions")
 	formattest.Check[handover](t, "handover")
-	formattest.Check[dataMove](t, "move")
-	formattest.Check[[]string](t, "shared-later")
 	formattest.Check[keptOffer](t, "kept-offer")
 	formattest.Check[keptReceipt](t, "kept-receipt")
 	formattest.Check[files](t, "set")

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 )
 
 // keptContent stores what a rollback needs of the earlier versions of one kind of subject.
@@ -35,7 +36,7 @@ func (r *releases) selectKept(name string, h rollout.Inventory, offered []rollou
 		return nil
 	}
 	defer dir.Close()
-	return dir.selectKept(h, offered)
+	return selectKeptIn(dir, h, offered)
 }
 
 func (r *releases) hasKept(name string, v rollout.Version) bool { return r.hasArchive(name, v) }
@@ -49,16 +50,16 @@ func (r *versionStore) fetchKept(ctx context.Context, name string, v rollout.Ver
 }
 
 func (a *apps) selectKept(name string, h rollout.Inventory, offered []rollout.Version) []rollout.Version {
-	app, isHere := a.deps.Supervisor.Loaded().App(name)
+	app, isHere := a.local.Supervisor.Loaded().App(name)
 	if !isHere {
 		return nil
 	}
-	dir, err := openAppDir(app.Release)
+	dir, err := a.openDir(app.Release)
 	if err != nil {
 		return nil
 	}
 	defer dir.Close()
-	return dir.selectKept(h, offered)
+	return selectKeptIn(dir, h, offered)
 }
 
 func (a *apps) hasKept(name string, v rollout.Version) bool {
@@ -75,9 +76,9 @@ func (a *apps) fetchKept(ctx context.Context, name string, v rollout.Version) er
 	return a.versionStore.fetchKept(ctx, name, v)
 }
 
-// selectKept applies the keep option. It declines an offered version if a folder has its number, because the node would
-// take that folder's unknown files for the version.
-func (d releaseDir) selectKept(h rollout.Inventory, offered []rollout.Version) []rollout.Version {
-	offered = slices.DeleteFunc(slices.Clone(offered), func(v rollout.Version) bool { return d.has(v.Number) })
-	return retainedVersions(h.WithRetained(offered), d.Keep)
+// selectKeptIn applies the keep option. It declines an offered version if a folder has its number, because the node
+// would take that folder's unknown files for the version.
+func selectKeptIn(dir appdir.Dir, h rollout.Inventory, offered []rollout.Version) []rollout.Version {
+	offered = slices.DeleteFunc(slices.Clone(offered), func(v rollout.Version) bool { return dir.Has(v.Number) })
+	return retainedVersions(h.WithRetained(offered), dir.Keep)
 }

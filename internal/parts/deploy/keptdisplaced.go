@@ -26,7 +26,7 @@ func (k *keptCopier) copyDisplaced(r rollout.Rollout) error {
 	var errs []error
 	for _, v := range r.Displaced {
 		for _, sum := range store.missingSums(v) {
-			err := d.fetch(d.ctx, r.Subject, sum, "", func(from io.Reader) error {
+			err := d.fetcher.fetch(d.ctx, r.Subject, sum, "", func(from io.Reader) error {
 				if r.Subject.Kind() == rollout.Set || sum != v.Original.Sum {
 					return store.addFiles(sum, from)
 				}

@@ -88,7 +88,7 @@ func (k *keptCopier) sendOffer(ctx context.Context, offer keptOffer) error {
 	peers := slices.DeleteFunc(d.members(d.view()).up, func(node string) bool {
 		return slices.Contains(d.snapshot().foreignNodes, node)
 	})
-	receipts, failures := callNodes(ctx, d, peers, keptPath, k.receiveOffer, offer)
+	receipts, failures := callNodes(ctx, d.peerClient, peers, keptPath, k.receiveOffer, offer)
 	for node, err := range failures {
 		if !errors.Is(err, errPeerTooOld) { // An older daemon copies nothing, so a wait would be in vain.
 			receipts[node] = keptReceipt{Pending: versionNumbers(offer.Versions), Reason: err.Error()}

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 )
 
 // unusedSetAge is how long a configuration set must have been empty before the doctor command reports its old
@@ -23,7 +24,7 @@ func (s *sets) removeEmptyFolders() {
 		return
 	}
 	defer s.folders.Unlock()
-	entries, _ := os.ReadDir(s.deps.State.Path(configfiles.SetsFolder)) // Without the folder there is nothing to remove.
+	entries, _ := os.ReadDir(s.local.State.Path(configfiles.SetsFolder)) // The folder may not exist.
 	for _, entry := range entries {
 		if entry.IsDir() {
 			_ = os.Remove(s.path(entry.Name())) // Remove fails for a non-empty folder, which must stay.
@@ -36,18 +37,11 @@ func (s *sets) removeEmptyFolders() {
 func (p *Part) unusedVersions() (found []doctor.Problem) {
 	now := p.snapshot()
 	for _, r := range now.Rollouts {
-		var paths []string
-		name := r.Subject.Name()
-		holding := now.Inventories[r.Subject]
-		state := ""
-		switch r.Subject.Kind() {
-		case rollout.Set:
-			paths = p.sets.unusedFolders(name, holding)
-			state = "has been empty for over 30 days"
-		case rollout.Release:
-			paths = p.releases.unusedArchives(name)
-			state = "has no section any more"
+		name, k := r.Subject.Name(), p.kinds[r.Subject.Kind()]
+		if k == nil {
+			continue
 		}
+		paths, state := k.findUnused(name, now.Inventories[r.Subject])
 		if len(paths) == 0 {
 			continue
 		}
@@ -62,6 +56,17 @@ func (p *Part) unusedVersions() (found []doctor.Problem) {
 	}
 	return found
 }
+
+func (s *sets) findUnused(name string, h rollout.Inventory) (paths []string, reason string) {
+	return s.unusedFolders(name, h), "has been empty for over 30 days"
+}
+
+func (r *releases) findUnused(name string, _ rollout.Inventory) (paths []string, reason string) {
+	return r.unusedArchives(name), "has no section any more"
+}
+
+// findUnused returns nothing, because undeploy removes the versions of an app.
+func (a *apps) findUnused(string, rollout.Inventory) (paths []string, reason string) { return nil, "" }
 
 // unusedFolders returns the folders of the earlier versions of a set that has been empty for unusedSetAge.
 func (s *sets) unusedFolders(name string, h rollout.Inventory) (dirs []string) {
@@ -101,7 +106,7 @@ func (r *releases) unusedArchives(name string) (paths []string) {
 	}
 	entries, _ := os.ReadDir(r.path(name, "")) // The folder is missing if the node never had this release.
 	for _, entry := range entries {
-		if filepath.Ext(entry.Name()) == archiveSuffix {
+		if filepath.Ext(entry.Name()) == appdir.ArchiveSuffix {
 			paths = append(paths, r.path(name, entry.Name()))
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -37,7 +36,7 @@ func (t *draftOrder) chooseMigrator(master string) (string, error) {
 
 // runMigration runs prepare_once. Only a shutdown and prepare_timeout cut the command short, because nothing repairs a
 // database that is half migrated.
-func (r *versionStore) runMigration(ctx context.Context, c versionCommand, t rollout.Task) error {
+func (r *commandRunner) runMigration(ctx context.Context, c versionCommand, t rollout.Task) error {
 	r.migrations.RLock()
 	defer r.migrations.RUnlock()
 	if err := ctx.Err(); err != nil {
@@ -54,16 +53,16 @@ func (r *versionStore) runMigration(ctx context.Context, c versionCommand, t rol
 		text := fmt.Sprintf(
 			"the shutdown has interrupted prepare_once of %s: check what the migration has left half done",
 			t.Rollout.Subject.Title(t.Version))
-		r.deps.Log.Error(text)
-		r.deps.History.Add(actionlog.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Text: text}))
+		r.local.Log.Error(text)
+		r.local.History.Add(actionlog.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Text: text}))
 	}
 	return err
 }
 
 // awaitShutdown returns when the daemon shuts down or ctx ends. The daemon is already ending, but a reload can still
 // turn into a shutdown, and no event announces that.
-func (r *versionStore) awaitShutdown(ctx context.Context) {
-	for r.deps.Supervisor.State() != supervisor.Shutdown {
+func (r *commandRunner) awaitShutdown(ctx context.Context) {
+	for r.local.Supervisor.State() != supervisor.Shutdown {
 		select {
 		case <-time.After(time.Second):
 		case <-ctx.Done():
@@ -73,19 +72,7 @@ func (r *versionStore) awaitShutdown(ctx context.Context) {
 }
 
 // awaitMigrations returns when no migration runs. prepare_timeout and rollout.MigrationGrace bound the wait.
-func (d *driver) awaitMigrations() {
-	d.migrations.Lock()
-	defer d.migrations.Unlock()
-}
-
-// checkReload refuses a reload during a migration. The programs would be down until the migration ends.
-func (r *releases) checkReload(context.Context, *config.Config) error {
-	for _, t := range r.runningTasks() {
-		section, _ := r.section(t.Rollout.Subject.Name())
-		hasCommand := t.Rollout.Migrator != "" || t.Rollout.Subject.Kind() == rollout.Release && section.PrepareOnce != ""
-		if t.Action == rollout.Migrate && hasCommand {
-			return fmt.Errorf("%s: reload when it has ended", describeTask(t))
-		}
-	}
-	return nil
+func (r *commandRunner) awaitMigrations() {
+	r.migrations.Lock()
+	defer r.migrations.Unlock()
 }

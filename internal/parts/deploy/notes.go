@@ -46,9 +46,9 @@ func newAction(verb progress.Verb, names []string) progress.Action {
 
 // describeUnmatched returns a warning for each entry in the programs of a release that matches no process of any node.
 func (r *releases) describeUnmatched(name string) (warnings []string) {
-	cfg := r.deps.Supervisor.Loaded()
+	cfg := r.local.Supervisor.Loaded()
 	section, _ := r.section(name)
-	for _, p := range cfg.UnmatchedInRelease(section, doctor.KnownNames(cfg, r.deps.Scheduler.View())) {
+	for _, p := range cfg.UnmatchedInRelease(section, doctor.KnownNames(cfg, r.scheduler.View())) {
 		warnings = append(warnings, p.String())
 	}
 	return warnings

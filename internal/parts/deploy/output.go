@@ -107,14 +107,14 @@ func (o *liveOutput) read(q outputRequest) (outputResponse, <-chan struct{}) {
 
 // serveOutput responds to a request for command output. A caller that may not deploy the release on this node
 // gets no lines, because the output can contain secrets.
-func (r *releases) serveOutput(ctx context.Context, q outputRequest) outputResponse {
-	if r.authorize(caller.From(ctx), q.Subject) != nil {
+func (d *driver) serveOutput(ctx context.Context, q outputRequest) outputResponse {
+	if d.authorize(caller.From(ctx), q.Subject) != nil {
 		return outputResponse{Next: q.After}
 	}
 	ctx, cancel := context.WithTimeout(ctx, outputWait)
 	defer cancel()
 	for {
-		response, grown := r.output.read(q)
+		response, grown := d.commands.output.read(q)
 		if !q.Wait || response.Next != q.After {
 			return response
 		}
@@ -122,7 +122,7 @@ func (r *releases) serveOutput(ctx context.Context, q outputRequest) outputRespo
 		case <-grown:
 		case <-ctx.Done():
 			return response
-		case <-r.ctx.Done():
+		case <-d.ctx.Done():
 			return response
 		}
 	}

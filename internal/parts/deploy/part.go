@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -38,7 +39,7 @@ func (p *Part) Open() error {
 	if err != nil {
 		deps.Log.Warn("cannot read the saved state of earlier roll-outs", "error", err)
 	}
-	p.open(deps, saved, p.connectKinds())
+	p.open(saved)
 	p.signatureReaders = make(chan struct{}, maxSignatureReaders)
 	p.copier = newKeptCopier(&p.driver)
 	p.sets.withdrawLeftoverRules(saved)
@@ -53,11 +54,13 @@ func (p *Part) Open() error {
 		deps.Log.Info("apps do not inherit the variables that hold the node's credentials: " + listNames(cfg.Credentials))
 	}
 	deps.OnTick(func(bool) {
-		p.releases.pruneReleasedFolders()
-		p.apps.pruneReleasedFolders()
+		// No event announces the exit of an orphan that has held an old folder.
+		for _, subject := range append(p.releases.findReleased(), p.apps.findReleased()...) {
+			p.dispatch(func(c *rollout.Core) { c.RequestPrune(subject) })
+		}
 		p.retrySpared()
 	})
-	deps.OnRestart(p.releases.checkReload)
+	deps.OnRestart(p.checkReload)
 	deps.Handle(uploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))
 	deps.Handle(appUploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))
 	deps.AddProblems(p.problems)
@@ -69,7 +72,7 @@ func (p *Part) Open() error {
 	deps.AddProblems(p.displacedProblems)
 	deps.AddProblems(p.unusedVersions)
 	deps.AddProblems(p.identityProblems)
-	deps.AddProblems(deps.asideApps().problems)
+	deps.AddProblems(p.asideApps().problems)
 	deps.AddEnvironment(p.releases.environment)
 	deps.OnReread(p.verifyAfterReread)
 	if deps.Enrollment != nil {
@@ -79,7 +82,7 @@ func (p *Part) Open() error {
 		p.servePeers()
 		deps.Handle(keptPath, base.Peer, jsonHandler(p.copier.receiveOffer))
 		deps.Handle(failedPath, base.Peer, jsonHandler(p.apps.serveFailed))
-		deps.Handle(outputPath, base.Peer, jsonHandler(p.releases.serveOutput))
+		deps.Handle(outputPath, base.Peer, jsonHandler(p.serveOutput))
 	}
 	return nil
 }
@@ -100,14 +103,41 @@ func (p *Part) verifyAfterReread(*config.Config) {
 	}()
 }
 
-// connectKinds initializes the three kinds of subjects, and returns them by name.
+// connectKinds gives the three kinds of subjects their dependencies, and returns the kinds by name.
 func (p *Part) connectKinds() map[string]subjectKind {
-	d := &p.driver
-	p.sets.templateWriter = templateWriter{driver: d, parent: configfiles.SetsFolder, owns: p.sets.ownsTemplate}
-	p.releases.versionStore = versionStore{driver: d, kind: rollout.Release, folder: releasesFolder}
-	p.apps.driver = d
-	p.apps.templateWriter = templateWriter{driver: d, parent: configfiles.AppsFolder, owns: isTemplateOfApp}
-	p.apps.versionStore = versionStore{driver: d, kind: rollout.App, folder: configfiles.AppsFolder}
+	newStore := func(kind, folder string, owner codeOwner) versionStore {
+		return versionStore{
+			local:         p.localNode,
+			peers:         p.peerClient,
+			rollouts:      &p.driver,
+			fetcher:       &p.fetcher,
+			commands:      &p.commands,
+			owner:         owner,
+			authorizeTask: p.authorizeTask,
+			kind:          kind,
+			folder:        folder,
+		}
+	}
+	p.sets = sets{
+		templateWriter: templateWriter{local: p.localNode, parent: configfiles.SetsFolder, owns: p.sets.ownsTemplate},
+		peers:          p.topology,
+		scheduler:      p.deps.Scheduler,
+		rollouts:       &p.driver,
+		fetcher:        &p.fetcher,
+	}
+	p.releases = releases{
+		versionStore:           newStore(rollout.Release, releasesFolder, &p.releases),
+		scheduler:              p.deps.Scheduler,
+		restartedBeforeUpgrade: p.restartedBeforeUpgrade,
+	}
+	p.apps = apps{
+		versionStore:    newStore(rollout.App, configfiles.AppsFolder, &p.apps),
+		templateWriter:  templateWriter{local: p.localNode, parent: configfiles.AppsFolder, owns: isTemplateOfApp},
+		local:           p.localNode,
+		accounts:        accountCreator{children: p.deps.Children, log: p.deps.Log},
+		stopCommands:    p.deps.StopCommands,
+		tryIngressPorts: p.deps.TryIngressPorts,
+	}
 	return map[string]subjectKind{rollout.Set: &p.sets, rollout.Release: &p.releases, rollout.App: &p.apps}
 }
 
@@ -128,7 +158,7 @@ func (p *Part) Run(ctx context.Context) {
 // Yield implements base.Yielder.
 func (p *Part) Yield(context.Context) {
 	p.stop()
-	p.awaitMigrations()
+	p.commands.awaitMigrations()
 	err := statedir.AwaitDisk(p.deps.State, func() {
 		// Once the lock has been acquired, spawn and dispatch see the canceled context and start no more
 		// goroutines.
@@ -148,15 +178,8 @@ func (p *Part) openDisk(saved rollout.Saved) {
 		return
 	}
 	for subject := range saved.Inventories {
-		if subject.Kind() == rollout.App {
-			p.recordFailure(p.ctx, "the data of "+subject.Name()+" is half moved: an interrupted move of its "+
-				"shared files cannot be finished", p.apps.finishInterruptedMove(subject.Name()))
-		}
-		for _, store := range []*versionStore{&p.releases.versionStore, &p.apps.versionStore} {
-			if subject.Kind() == store.kind {
-				store.removePartialArchives(subject.Name())
-				store.loadHolders(subject.Name())
-			}
+		if k, isKnown := p.kinds[subject.Kind()]; isKnown {
+			k.recoverDisk(subject.Name())
 		}
 	}
 	p.verifyDiskAtStart()
@@ -173,4 +196,17 @@ func (p *Part) runRetries() {
 		p.retryCatchUps()
 	case <-p.ctx.Done():
 	}
+}
+
+// checkReload refuses a reload during a migration. The programs would be down until the migration ends.
+func (p *Part) checkReload(context.Context, *config.Config) error {
+	for _, t := range p.runningTasks() {
+		section, _ := p.releases.section(t.Rollout.Subject.Name())
+		hasCommand := t.Rollout.Migrator != "" ||
+			t.Rollout.Subject.Kind() == rollout.Release && section.PrepareOnce != ""
+		if t.Action == rollout.Migrate && hasCommand {
+			return fmt.Errorf("%s: reload when it has ended", describeTask(t))
+		}
+	}
+	return nil
 }

@@ -10,7 +10,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/node"
 )
 
@@ -42,26 +44,52 @@ const (
 
 var errPeerTooOld = errors.New("its release of supvisors does not support roll-outs: upgrade it")
 
-func (d *driver) servePeers() {
-	deps := d.deps
-	deps.Handle(updatePath, base.Peer, http.HandlerFunc(d.handleUpdate))
-	deps.Handle(partialPath, base.Peer, http.HandlerFunc(d.handleUpdate))
-	deps.Handle(statusPath, base.Peer, jsonHandler(d.localStatus))
-	deps.Handle(preflightPath, base.Peer, jsonHandler(d.localPreflight))
-	deps.Handle(beginPath, base.Peer, jsonHandler(d.handleBegin))
-	deps.Handle(startPath, base.Peer, jsonHandler(d.handleStart))
-	deps.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
-	content := d.contentServer()
-	deps.Handle(contentPath, base.Peer, http.HandlerFunc(content.sendWhole))
-	deps.Handle(deltaPath, base.Peer, http.HandlerFunc(content.sendDelta))
-	deps.Handle(presencePath, base.Peer, http.HandlerFunc(content.sendPresence))
-	deps.Handle(packedPath, base.Peer, http.HandlerFunc(content.sendIsPacked))
+// peerClient knows the other nodes, and sends requests to them.
+type peerClient struct {
+	topology
+	self    string
+	cluster *clusternode.Cluster // cluster is nil for a standalone daemon.
+}
+
+// members lists the nodes of the cluster by nickname.
+type members struct {
+	master   string   // master is "" if the cluster has no Master.
+	up, down []string // Neither list includes this node.
+	names    []string // names holds the nicknames and stereotypes of all nodes.
+}
+
+// isStandalone reports whether the node is outside any cluster, or its cluster can have no other node.
+func (c peerClient) isStandalone() bool {
+	v := c.view()
+	return v == nil || v.Self.Availability >= cluster.Withdrawn ||
+		len(v.Instances) == 1 && !c.discoversPeers()
+}
+
+func (c peerClient) members(v *cluster.View) (m members) {
+	self := c.self
+	if v == nil || v.Self.Availability >= cluster.Withdrawn {
+		return members{master: self, names: []string{self}}
+	}
+	if master := v.Master(); master != nil {
+		m.master = master.Nick
+	}
+	for _, i := range v.Instances {
+		m.names = append(append(m.names, i.Nick), i.Stereotypes...)
+		switch {
+		case i == v.Self, i.Availability == cluster.Gone, i.DownReason.Kind == cluster.WasRevoked, i.NickOwner != "":
+		case i.State == cluster.InstanceRunning || i.State == cluster.InstanceChecked:
+			m.up = append(m.up, i.Nick)
+		default:
+			m.down = append(m.down, i.Nick)
+		}
+	}
+	return m
 }
 
 // identifier returns the Supvisors identifier (the address) of the node with a nickname, or "" if the node is
 // unknown.
-func (d *driver) identifier(nick string) string {
-	for _, i := range d.view().Instances {
+func (c peerClient) identifier(nick string) string {
+	for _, i := range c.view().Instances {
 		if i.Nick == nick && i.NickOwner == "" {
 			return i.Identifier
 		}
@@ -90,16 +118,16 @@ func jsonHandler[Q, A any](f func(context.Context, Q) A) http.Handler {
 // callNode sends q to an endpoint of a node and decodes the response. For the local node, it calls here
 // directly.
 func callNode[Q, A any](
-	ctx context.Context, d *driver, node, path string, here func(context.Context, Q) A, q Q,
+	ctx context.Context, c peerClient, node, path string, here func(context.Context, Q) A, q Q,
 ) (response A, err error) {
-	if node == d.deps.NodeName {
+	if node == c.self {
 		return here(ctx, q), nil
 	}
 	body, err := json.Marshal(q)
 	if err != nil {
 		return response, err
 	}
-	resp, err := d.requestPeer(ctx, http.MethodPost, node, path, body)
+	resp, err := c.requestPeer(ctx, http.MethodPost, node, path, body)
 	if err != nil {
 		return response, err
 	}
@@ -109,7 +137,7 @@ func callNode[Q, A any](
 
 // callNodes calls several nodes concurrently. Each node appears either in the responses or in the errors.
 func callNodes[Q, A any](
-	ctx context.Context, d *driver, nodes []string, path string, here func(context.Context, Q) A, q Q,
+	ctx context.Context, c peerClient, nodes []string, path string, here func(context.Context, Q) A, q Q,
 ) (map[string]A, map[string]error) {
 	responses := map[string]A{}
 	failures := map[string]error{}
@@ -117,7 +145,7 @@ func callNodes[Q, A any](
 	var all sync.WaitGroup
 	for _, node := range nodes {
 		all.Go(func() {
-			response, err := callNode(ctx, d, node, path, here, q)
+			response, err := callNode(ctx, c, node, path, here, q)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -131,8 +159,8 @@ func callNodes[Q, A any](
 	return responses, failures
 }
 
-func (d *driver) requestPeer(ctx context.Context, method, nick, path string, body []byte) (io.ReadCloser, error) {
-	resp, err := d.deps.Cluster.Request(ctx, method, d.identifier(nick), path, body)
+func (c peerClient) requestPeer(ctx context.Context, method, nick, path string, body []byte) (io.ReadCloser, error) {
+	resp, err := c.cluster.Request(ctx, method, c.identifier(nick), path, body)
 	switch {
 	case err != nil:
 		return nil, err

@@ -30,7 +30,7 @@ func (s *sets) preflight(ctx context.Context, q preflightRequest) (found preflig
 	set := config.Set{Name: q.Subject.Name()}
 	f, err := s.fetchFiles(ctx, q.Subject, q.Version.Sum, q.Source)
 	if err == nil {
-		err = statedir.Claim(s.deps.Config, s.deps.State)
+		err = statedir.Claim(s.local.Config, s.local.State)
 	}
 	if err == nil {
 		set.Dir, err = s.makePlanFolder(set.Name)
@@ -84,11 +84,11 @@ func (d draftSite) Sets(head *config.Config) []config.Set {
 }
 
 func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult) error {
-	deps, machine := s.deps, lint.ThisMachine()
+	node, machine := s.local, lint.ThisMachine()
 	inSet := func(p config.Problem) bool { return filepath.Dir(p.Pos.File) == set.Dir }
-	cfg, err := deps.Loader.ReadAt(draftSite{Site: deps.Loader.Flags().Site, set: set}, deps.Path, config.LoadWith)
+	cfg, err := node.Loader.ReadAt(draftSite{Site: node.Loader.Flags().Site, set: set}, node.Path, config.LoadWith)
 	if bad, ok := errors.AsType[*config.Error](err); ok && bad.Document != nil {
-		bad.Problems, _ = lint.Explain(bad.Document, deps.Config.Here, machine, bad.Problems, bad.Warnings)
+		bad.Problems, _ = lint.Explain(bad.Document, node.Config.Here, machine, bad.Problems, bad.Warnings)
 	}
 	seesSecrets := api.MaySeeSecrets(ctx)
 	if bad, ok := errors.AsType[*config.Error](err); ok && seesSecrets {
@@ -98,17 +98,17 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 		return err
 	}
 	if !cfg.Supervisord.Fleet {
-		return errors.New("fleet=true was removed from " + deps.Path)
+		return errors.New("fleet=true was removed from " + node.Path)
 	}
 	for _, app := range cfg.Apps { // A set must not take the name or a port of an app.
-		if err := cfg.AppError(app.Name); err != nil && deps.Supervisor.Loaded().AppError(app.Name) == nil {
+		if err := cfg.AppError(app.Name); err != nil && node.Supervisor.Loaded().AppError(app.Name) == nil {
 			return err
 		}
 	}
 	doc := cfg.Document()
 	_, warnings := lint.Explain(doc, cfg.Here, machine, nil, cfg.Warnings)
 	if len(cfg.Limits) == 0 { // Otherwise a name may be that of a new program on other nodes.
-		warnings = slices.Concat(warnings, cfg.UnmatchedInNotify(doc, "", doctor.KnownNames(cfg, deps.Scheduler.View())))
+		warnings = slices.Concat(warnings, cfg.UnmatchedInNotify(doc, "", doctor.KnownNames(cfg, s.scheduler.View())))
 	}
 	for _, p := range slices.Concat(warnings, lint.Passwords(doc, set)) {
 		if seesSecrets {
@@ -131,14 +131,16 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 			found.Limits = append(found.Limits, limit)
 		}
 	}
-	before := s.configuration()
+	before := s.local.configuration()
 	isAffected := s.groupsOf(set.Name, before, cfg)
-	found.Replicas = s.preflightReplicas(cfg.Groups, func(spec *process.Spec) bool { return isAffected(spec.Group) })
+	found.Replicas = s.local.preflightReplicas(cfg.Groups, func(spec *process.Spec) bool {
+		return isAffected(spec.Group)
+	})
 	found.Replicas.Limits = limitsOfReplicas(set, found.Limits)
-	planned, err := deps.Supervisor.PlanGroups(cfg, isAffected)
-	found.Steps = stepsWithValues(deps.NodeName, planned)
+	planned, err := node.Supervisor.PlanGroups(cfg, isAffected)
+	found.Steps = stepsWithValues(node.NodeName, planned)
 	isOwn := func(t *render.Template) bool { return filepath.Dir(t.Pos.File) == set.Dir }
-	err = errors.Join(err, s.topology.planRules(s, set, cfg, found), s.planSections(ctx, before, cfg, isOwn, found))
+	err = errors.Join(err, s.peers.planRules(s, set, cfg, found), s.planSections(ctx, before, cfg, isOwn, found))
 	s.markStopped(planned, found)
 	return err
 }
@@ -180,13 +182,13 @@ func (standalone) planRules(s *sets, set config.Set, cfg *config.Config, found *
 		found.Warnings = append(found.Warnings,
 			path+": rules have no effect on a node without [rpcinterface:supvisors]")
 	}
-	found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), nil)
+	found.Scope = s.local.scopeOf(s.peers, s.plannedSpecs(set.Name, cfg), nil)
 	return err
 }
 
 // planRules loads the rules as they would be with the set, and compares them with the rules in force.
 func (c clustered) planRules(s *sets, set config.Set, cfg *config.Config, found *preflightResult) error {
-	deps := s.deps
+	deps := s.local
 	paths := configfiles.RulesPaths(deps.Config.FindRulesFiles(),
 		configfiles.WithSet(configfiles.InstalledSets(deps.Config, configfiles.SettledFile), set))
 	next, problems := configfiles.LoadRules(deps.Config.Supvisors, paths, nil, slog.New(slog.DiscardHandler), "")
@@ -203,7 +205,7 @@ func (c clustered) planRules(s *sets, set config.Set, cfg *config.Config, found 
 	if found.Errors == nil {
 		found.Rules = changedRules(c.node, next, cfg)
 		found.Autostarted = findAutostarted(set, cfg, next)
-		found.Scope = s.scopeOf(s.plannedSpecs(set.Name, cfg), next)
+		found.Scope = s.local.scopeOf(s.peers, s.plannedSpecs(set.Name, cfg), next)
 	}
 	return nil
 }

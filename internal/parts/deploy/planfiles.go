@@ -41,7 +41,7 @@ func changesCode(changes ops.FileChanges) bool {
 
 // fetchTemporaryCopy gets an intact archive of a version from any node. The caller must close its file.
 func (r *versionStore) fetchTemporaryCopy(ctx context.Context, name string, v rollout.Version) (u *upload, err error) {
-	err = r.fetch(ctx, r.subject(name), v.Sum, "", func(from io.Reader) (err error) {
+	err = r.fetcher.fetch(ctx, r.subject(name), v.Sum, "", func(from io.Reader) (err error) {
 		u, err = r.writeUpload(func(to io.Writer) error {
 			_, err := io.Copy(to, io.LimitReader(from, v.Size))
 			return err

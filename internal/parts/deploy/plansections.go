@@ -81,9 +81,9 @@ func (s *templateWriter) planSections(
 		return err
 	}
 	former, _ := render.Load(before) // If a former source cannot be read any more, the templates count as new.
-	node := s.deps.NodeName
+	node := s.local.NodeName
 	found.Steps = append(found.Steps, sectionSteps(node, valuesOf(before, former), valuesOf(after, templates))...)
-	unapplied := s.deps.templates.Unapplied()
+	unapplied := s.templates.Unapplied()
 	for i := range templates {
 		t := &templates[i]
 		if !isOwn(t) {
@@ -92,7 +92,7 @@ func (s *templateWriter) planSections(
 		if err := unapplied[t.Name]; err != nil {
 			planRewrite(node, "template:"+t.Name, err, found)
 		}
-		if err := t.Probe(ctx, node, s.deps.directory.Services()); err != nil {
+		if err := t.Probe(ctx, node, s.directory.Services()); err != nil {
 			problem := config.Problem{Pos: t.Pos, Section: "template:" + t.Name, Key: "source", Text: err.Error()}
 			found.Errors = append(found.Errors, problem.String())
 		}

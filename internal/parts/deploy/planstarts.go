@@ -59,7 +59,7 @@ func autostartWarnings(preflights map[string]preflightResult) (warnings []string
 // same order as the first entries of found.Steps.
 func (s *sets) markStopped(planned []supervisor.Planned, found *preflightResult) {
 	present := map[process.Namespec]supervisor.Process{}
-	for _, p := range s.deps.Supervisor.Processes() {
+	for _, p := range s.local.Supervisor.Processes() {
 		present[p.Info.Namespec()] = p
 	}
 	for i, step := range planned {
@@ -78,9 +78,9 @@ func (s *sets) clusterMayStart(ns process.Namespec, changes []ruleChange) bool {
 	if slices.ContainsFunc(changes, func(c ruleChange) bool { return c.Application == ns.Group }) {
 		return true
 	}
-	if !s.isManagedBy(s.rulesInForce(), ns.Group) {
+	if !s.peers.isManagedBy(s.peers.rulesInForce(), ns.Group) {
 		return false
 	}
-	p := s.view().Process(ns)
+	p := s.peers.view().Process(ns)
 	return p != nil && p.State != process.Stopped
 }

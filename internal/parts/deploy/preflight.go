@@ -112,7 +112,7 @@ func (d *driver) localPreflight(ctx context.Context, q preflightRequest) preflig
 	// planning.
 	if !q.Subject.HasConfiguration() {
 		found.Replicas = d.preflightReplicas(d.deps.Supervisor.Active(), k.affects(q.Subject.Name()))
-		found.Scope = d.scopeOf(d.affectedSpecs(k, q.Subject), d.rulesInForce())
+		found.Scope = d.scopeOf(d.topology, d.affectedSpecs(k, q.Subject), d.rulesInForce())
 	}
 	return found
 }
@@ -139,7 +139,8 @@ func (d *driver) preflightCluster(
 	defer cancel()
 	q.ChecksFeatures = true
 	lacking := d.findMissingFeatures(ctx, c, q)
-	preflights, missing := callNodes(ctx, d, slices.Collect(maps.Keys(c.nodes)), preflightPath, d.localPreflight, q)
+	nodes := slices.Collect(maps.Keys(c.nodes))
+	preflights, missing := callNodes(ctx, d.peerClient, nodes, preflightPath, d.localPreflight, q)
 	maps.Copy(missing, c.unreachable)
 	t := &draftOrder{
 		preflights: preflights,
@@ -262,7 +263,7 @@ func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Ro
 	defer cancel()
 	clock := d.deps.Scheduler.CommandClock()
 	q.Clock = clock.Next(time.Now().UnixMicro())
-	v, err := callNode(response, d, master, beginPath, d.handleBegin, q)
+	v, err := callNode(response, d.peerClient, master, beginPath, d.handleBegin, q)
 	switch {
 	case err != nil:
 		return v.Rollout, failedFault("the Master %s does not respond: %v; the roll-out may have begun", master, err)

@@ -19,7 +19,7 @@ func (s *sets) proposeRules(ctx context.Context, name string, v rollout.Version)
 	}
 	paths, err := config.Set{Dir: s.dir(name, v)}.Files(config.RulesEnding)
 	if err == nil && len(paths) > 0 {
-		err = s.reloadRules(ctx)
+		err = s.peers.reloadRules(ctx)
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("its rules cannot be applied: %w", err), s.withdrawRules(name))
@@ -30,7 +30,7 @@ func (s *sets) proposeRules(ctx context.Context, name string, v rollout.Version)
 // withdrawRules unloads the rules that proposeRules loaded, unless the set has been committed since.
 func (s *sets) withdrawRules(name string) error {
 	err := s.removePointer(name, configfiles.ProposedFile)
-	s.unloadProposedRules(err == nil)
+	s.peers.unloadProposedRules(err == nil)
 	return err
 }
 
@@ -51,13 +51,13 @@ func (s *sets) withdrawStaleRules(r rollout.Rollout) error {
 // withdrawLeftoverRules runs when the daemon starts. It withdraws proposed rules that no task will withdraw, because
 // their roll-out has ended or the node has lost its record.
 func (s *sets) withdrawLeftoverRules(saved rollout.Saved) {
-	for _, set := range configfiles.InstalledSets(s.deps.Config, configfiles.ProposedFile) {
+	for _, set := range configfiles.InstalledSets(s.local.Config, configfiles.ProposedFile) {
 		subject := rollout.NewSubject(rollout.Set, set.Name)
 		if saved.Inventories[subject].NeedsPrune && s.isProposedBy(rolloutFor(saved.Rollouts, subject)) {
 			continue
 		}
 		if err := s.withdrawRules(set.Name); err != nil {
-			s.deps.Log.Warn("the rules of an unfinished roll-out cannot be removed", "set", set.Name, "error", err)
+			s.local.Log.Warn("the rules of an unfinished roll-out cannot be removed", "set", set.Name, "error", err)
 		}
 	}
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/archive/delta"
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
 // upload is an archive received from a client. Its file is already unlinked, so nothing remains if the daemon
@@ -105,10 +104,10 @@ func (r *versionStore) makeArchive(ctx context.Context, sent *upload, name strin
 
 // writeUpload returns a new upload with the content that write produces.
 func (r *versionStore) writeUpload(write func(io.Writer) error) (*upload, error) {
-	if err := r.deps.State.Claim(); err != nil {
+	if err := r.local.State.Claim(); err != nil {
 		return nil, err
 	}
-	to, err := newSpool(r.deps.State.Path(""))
+	to, err := newSpool(r.local.State.Path(""))
 	if err != nil {
 		return nil, err
 	}
@@ -118,24 +117,4 @@ func (r *versionStore) writeUpload(write func(io.Writer) error) (*upload, error)
 		return nil, err
 	}
 	return &upload{file: to.file, size: to.size, sum: hex.EncodeToString(sum.Sum(nil))}, nil
-}
-
-// submitUpload starts the roll-out of an upload, and offers it until all nodes have fetched it. It takes over the file.
-func (r *versionStore) submitUpload(ctx context.Context, order beginRequest, u *upload) (rollout.Rollout, error) {
-	r.offered.Store(u, nil)
-	endOffer := func() {
-		r.offered.Delete(u)
-		u.file.Close()
-	}
-	to := &order.Order.To
-	to.Sum = u.sum
-	to.Size = u.size
-	to.FileSum = u.fileSum
-	started, err := r.submitToMaster(ctx, order)
-	if err != nil {
-		endOffer()
-		return rollout.Rollout{}, err
-	}
-	r.holdUntilPrepared(started, endOffer)
-	return started, nil
 }

@@ -52,14 +52,14 @@ func (all *arrivals) begin(subject rollout.Subject, v rollout.Version) (end func
 // storeAndRelay stores the archive of a task's version, makes it available to other nodes, and returns the open file.
 func (r *versionStore) storeAndRelay(ctx context.Context, t rollout.Task) (*os.File, error) {
 	id := contentID{subject: t.Rollout.Subject, sum: t.Version.Sum}
-	end := r.arrivals.begin(id.subject, t.Version)
+	end := r.fetcher.arrivals.begin(id.subject, t.Version)
 	source, relay := t.Rollout.Source, ""
-	up := r.members(r.view()).up
+	up := r.peers.members(r.peers.view()).up
 	switch {
 	case t.Version.Size < minRelayedBytes:
 	case t.Action == rollout.Prepare:
-		parent := chooseRelay(t.Rollout.Request, r.deps.NodeName)
-		if slices.Contains(up, parent) && r.contentClient().awaitRelay(ctx, parent, id) {
+		parent := chooseRelay(t.Rollout.Request, r.local.NodeName)
+		if slices.Contains(up, parent) && r.peers.contentClient().awaitRelay(ctx, parent, id) {
 			relay = parent
 		}
 	case slices.Contains(up, source):

@@ -2,19 +2,31 @@ package deploy
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
+// releasesFolder is the folder in the state folder that has a subfolder for each release.
+const releasesFolder = "releases"
+
 // releases implements subjectKind for the program releases that the deploy command rolls out.
-type releases struct{ versionStore }
+type releases struct {
+	versionStore
+	scheduler clusternode.Scheduler
+	// restartedBeforeUpgrade returns the processes that the previous binary has restarted for a trial.
+	restartedBeforeUpgrade func(rollout.Task) map[process.Namespec]bool
+}
 
 func (r *releases) section(name string) (config.Release, bool) {
-	all := r.deps.Supervisor.Loaded().Releases
+	all := r.local.Supervisor.Loaded().Releases
 	if i := slices.IndexFunc(all, func(one config.Release) bool { return one.Name == name }); i >= 0 {
 		return all[i], true
 	}
@@ -28,9 +40,21 @@ func (r *releases) skipReason(name string) string {
 	return ""
 }
 
-func (r *releases) open(name string) (releaseDir, error) {
+func (r *releases) codePath(name string) string {
 	section, _ := r.section(name)
-	return openReleaseDir(section)
+	return section.Path
+}
+
+// findUsage returns the zero value, because a release moves no data between its versions.
+func (r *releases) findUsage(appdir.Dir) appdir.Usage { return appdir.Usage{} }
+
+func (r *releases) open(name string) (appdir.Dir, error) {
+	section, _ := r.section(name)
+	dir, err := r.openDir(section)
+	if err != nil && safepath.AsRefused(err) == nil {
+		err = fmt.Errorf("%w; create the folder", err)
+	}
+	return dir, err
 }
 
 func (r *releases) preflight(_ context.Context, q preflightRequest) (found preflightResult) {
@@ -38,7 +62,7 @@ func (r *releases) preflight(_ context.Context, q preflightRequest) (found prefl
 	dir, err := r.open(name)
 	if err == nil {
 		defer dir.Close()
-		_, err = dir.current()
+		_, err = dir.Current()
 	}
 	found.Warnings = r.describeUnmatched(name)
 	found.HasAfter = dir.After != ""
@@ -48,11 +72,11 @@ func (r *releases) preflight(_ context.Context, q preflightRequest) (found prefl
 	case err != nil:
 		found.Errors = []string{err.Error()}
 	case !q.ReusesVersion:
-		found.MinNumber = dir.highestNumber() + 1
-	case q.Version.Number == 0 && r.originalLink(name) == "":
+		found.MinNumber = dir.HighestNumber() + 1
+	case q.Version.Number == 0 && r.records(name).OriginalLink() == "":
 		found.Errors = []string{"there is no release before this one"}
 	case q.Version.Number > 0:
-		found.LacksFolder = !r.isPrepared(dir, r.snapshot().Inventories[q.Subject], q.Version)
+		found.LacksFolder = !r.isPrepared(dir, r.rollouts.snapshot().Inventories[q.Subject], q.Version)
 		found.LacksArchive = !r.hasArchive(name, q.Version)
 	}
 	return found
@@ -78,8 +102,8 @@ func (r *releases) activate(t rollout.Task, trial *supervisor.Trial) error {
 	first := isFirstVersion(t)
 	// changed holds the processes that the previous binary already restarted before an in-place upgrade.
 	var changed map[process.Namespec]bool
-	if origin, isResumed := r.interruptedOrigin(t); isResumed && !hasMoved {
-		changed = r.changedSince(origin)
+	if !hasMoved {
+		changed = r.restartedBeforeUpgrade(t)
 	}
 	// A rollback needs no restart if the trial failed before it switched the symlink.
 	needsRestart := hasMoved || t.Action != rollout.Rollback || t.Inventory.Unsure
@@ -91,12 +115,12 @@ func (r *releases) activate(t rollout.Task, trial *supervisor.Trial) error {
 
 func (r *releases) migrate(ctx context.Context, t rollout.Task) error {
 	section, _ := r.section(t.Rollout.Subject.Name())
-	return r.runMigration(ctx, versionCommand{section: section, option: migrationOption, line: section.PrepareOnce}, t)
+	return r.commands.runMigration(ctx, r.newCommand(section, nil, migrationOption, section.PrepareOnce), t)
 }
 
 func (r *releases) runAfter(ctx context.Context, t rollout.Task) error {
 	section, _ := r.section(t.Rollout.Subject.Name())
-	return r.runCommand(ctx, versionCommand{section: section, option: afterOption, line: section.After}, t.Version)
+	return r.commands.runCommand(ctx, r.newCommand(section, nil, afterOption, section.After), t.Version)
 }
 
 func (r *releases) commit(rollout.Task) error { return nil }

@@ -26,7 +26,7 @@ func isPackedFile(file io.ReaderAt) bool {
 func (r *versionStore) repackBase(ctx context.Context, kept *os.File) (*os.File, error) {
 	ctx, cancel := context.WithTimeout(ctx, repackTimeout)
 	defer cancel()
-	folder := r.deps.State.Path("")
+	folder := r.local.State.Path("")
 	file, err := createUnlinked(folder)
 	if err != nil {
 		return nil, err

@@ -23,8 +23,8 @@ type replicaPreflight struct {
 }
 
 // preflightReplicas compares the affected programs among the groups of a version with the active ones.
-func (d *driver) preflightReplicas(groups []config.Group, affects func(*process.Spec) bool) replicaPreflight {
-	found := replicaPreflight{NodeProposal: cluster.NodeProposal{Nick: d.deps.NodeName}}
+func (l *localNode) preflightReplicas(groups []config.Group, affects func(*process.Spec) bool) replicaPreflight {
+	found := replicaPreflight{NodeProposal: cluster.NodeProposal{Nick: l.NodeName}}
 	for _, g := range groups {
 		for _, spec := range g.Specs {
 			if !affects(spec) {
@@ -49,7 +49,7 @@ func (d *driver) preflightReplicas(groups []config.Group, affects func(*process.
 			Version:        t.Version,
 		})
 	}
-	for _, t := range affectedTemplates(d.deps.Supervisor.Active(), affects) {
+	for _, t := range affectedTemplates(l.Supervisor.Active(), affects) {
 		if next := kept[t.Name()]; next == nil {
 			found.Removed = append(found.Removed, t.Name())
 		} else if sum := t.First.App.SectionSum; sum != "" && sum == next.First.App.SectionSum {

@@ -27,7 +27,7 @@ type targetSums struct {
 // recordTargetSums notes the content of the generated files at the start of a Try task with a spare.
 func (s *templateWriter) recordTargetSums(t rollout.Task) {
 	isResumed := t.Inventory.Trial != nil // The files may already have the new content.
-	if t.Action != rollout.Try || isResumed || len(t.Rollout.SparesOn(s.deps.NodeName)) == 0 {
+	if t.Action != rollout.Try || isResumed || len(t.Rollout.SparesOn(s.local.NodeName)) == 0 {
 		return
 	}
 	name := t.Rollout.Subject.Name()

@@ -94,6 +94,15 @@ func (d *driver) changedSince(origin trialOrigin) map[process.Namespec]bool {
 	})
 }
 
+// restartedBeforeUpgrade returns the result of changedSince if t continues an interrupted trial, and otherwise nil.
+func (d *driver) restartedBeforeUpgrade(t rollout.Task) map[process.Namespec]bool {
+	origin, isResumed := d.interruptedOrigin(t)
+	if !isResumed {
+		return nil
+	}
+	return d.changedSince(origin)
+}
+
 // beginTrial runs before a trial activates the new version. After an in-place upgrade, it repeats the soak for
 // the processes that already run the new version, so that a broken version reaches no further process.
 func (d *driver) beginTrial(ctx context.Context, k subjectKind, t rollout.Task, trial *openTrial) error {

@@ -43,10 +43,10 @@ type processScope struct {
 
 // scopeOf classifies the processes that a version affects on this node. next holds the rules that apply with
 // that version, and is nil without a cluster.
-func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
+func (l *localNode) scopeOf(peers topology, specs []*process.Spec, next *rules.Set) processScope {
 	states := map[process.Namespec]process.State{}
 	isUnhealthy := map[process.Namespec]bool{}
-	for _, p := range d.deps.Supervisor.Processes() {
+	for _, p := range l.Supervisor.Processes() {
 		states[p.Info.Namespec()] = p.Info.State
 		isUnhealthy[p.Info.Namespec()] = p.Info.Unhealthy.Reason != ""
 	}
@@ -54,7 +54,7 @@ func (d *driver) scopeOf(specs []*process.Spec, next *rules.Set) processScope {
 	isManaged := map[string]bool{}
 	for _, spec := range specs {
 		if _, isKnown := isManaged[spec.Group]; !isKnown {
-			isManaged[spec.Group] = d.isManagedBy(next, spec.Group)
+			isManaged[spec.Group] = peers.isManagedBy(next, spec.Group)
 		}
 		state, exists := states[spec.Namespec()]
 		scope.HasFailed = scope.HasFailed || isUnhealthy[spec.Namespec()]
@@ -138,15 +138,15 @@ func (t *draftOrder) hasProcessesToStart(v *cluster.View) bool {
 
 // affectedSpecs returns the processes of this node that belong to a set or a release. It adds the first replica of
 // each replicated program, because the node may hold none at the moment.
-func (d *driver) affectedSpecs(k subjectKind, subject rollout.Subject) []*process.Spec {
+func (l *localNode) affectedSpecs(k subjectKind, subject rollout.Subject) []*process.Spec {
 	var specs []*process.Spec
 	affects := k.affects(subject.Name())
-	for _, p := range d.deps.Supervisor.Processes() {
+	for _, p := range l.Supervisor.Processes() {
 		if affects(p.Spec) {
 			specs = append(specs, p.Spec)
 		}
 	}
-	for _, t := range affectedTemplates(d.deps.Supervisor.Active(), affects) {
+	for _, t := range affectedTemplates(l.Supervisor.Active(), affects) {
 		specs = append(specs, t.First)
 	}
 	return specs
@@ -158,7 +158,7 @@ func (r *releases) affects(name string) func(*process.Spec) bool {
 }
 
 func (s *sets) affects(name string) func(*process.Spec) bool {
-	loaded := s.deps.Supervisor.Loaded()
+	loaded := s.local.Supervisor.Loaded()
 	isInSet := s.groupsOf(name, loaded, loaded)
 	return func(spec *process.Spec) bool { return isInSet(spec.Group) }
 }
@@ -166,7 +166,7 @@ func (s *sets) affects(name string) func(*process.Spec) bool {
 // plannedSpecs returns the processes that a set defines or changes in the configuration that is being planned.
 func (s *sets) plannedSpecs(name string, planned *config.Config) []*process.Spec {
 	var specs []*process.Spec
-	isAffected := s.groupsOf(name, s.configuration(), planned)
+	isAffected := s.groupsOf(name, s.local.configuration(), planned)
 	for _, g := range planned.Groups {
 		if isAffected(g.Name) {
 			specs = append(specs, g.Specs...)

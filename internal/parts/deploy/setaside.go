@@ -12,11 +12,11 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/setaside"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
@@ -34,8 +34,8 @@ var errNotSetAside = errors.New("the node has not yet set aside its own app of t
 // asideApps manages the files of the apps that lost their names when the node joined its cluster.
 type asideApps struct{ setaside.Store }
 
-func (deps *Deps) asideApps() asideApps {
-	return asideApps{Store: setaside.Store{State: deps.State}}
+func (l *localNode) asideApps() asideApps {
+	return asideApps{Store: setaside.Store{State: l.State}}
 }
 
 // setAside moves the files of an app that has stopped. It is safe to repeat, because the state folder moves last.
@@ -52,7 +52,9 @@ func (s asideApps) setAside(a *apps, name string, d rollout.Displacement) error 
 		err = errors.Join(s.MakeDir(name), disk.Replace(filepath.Join(from, displacementFile), data, 0o600))
 	}
 	if err == nil {
-		err = a.inRecordedPath(name, func(dir releaseDir) error { return displaceFolders(dir, d) })
+		err = a.inRecordedPath(name, func(dir appdir.Dir) error {
+			return dir.Displace(displacedDataPrefix+d.Move, d.KeepsData)
+		})
 	}
 	if err == nil {
 		err = os.Rename(from, to)
@@ -62,23 +64,6 @@ func (s asideApps) setAside(a *apps, name string, d rollout.Displacement) error 
 	}
 	a.holders.Delete(name)
 	return errors.Join(disk.SyncDir(s.Dir(name)), disk.SyncDir(filepath.Dir(from)))
-}
-
-func displaceFolders(dir releaseDir, d rollout.Displacement) error {
-	target := displacedDataPrefix + d.Move
-	if err := dir.MkdirAll(target, 0o700); err != nil {
-		return err
-	}
-	folders := []string{releasesFolder}
-	if !d.KeepsData {
-		folders = append(folders, sharedFolder)
-	}
-	for _, folder := range folders {
-		if err := dir.Rename(folder, target+"/"+folder); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	return disk.SyncDir(dir.Path)
 }
 
 // readDisplacement describes a folder with displaced versions. appPath is "" if the node never had the app's code.
@@ -113,16 +98,12 @@ func (s asideApps) removeVersions(undeploy *rollout.Rollout) error {
 }
 
 func removeDisplacedCode(section config.Release, folder string) error {
-	dir, err := openAppDir(section)
+	dir, err := appdir.Open(section, "")
 	if err != nil {
 		return err
 	}
 	defer dir.Close()
-	err = archive.Remove(dir.Root, folder+"/"+releasesFolder)
-	// Remove fails for a folder that has data, which must stay.
-	_ = dir.Remove(folder + "/" + sharedFolder)
-	_ = dir.Remove(folder)
-	return err
+	return dir.RemoveDisplaced(folder)
 }
 
 // secretNames returns an entry for each application with displaced state, with the names of its displaced secrets.

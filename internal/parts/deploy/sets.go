@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/state/disk"
@@ -30,6 +31,10 @@ const maxRetainedSets = 10
 // sets implements subjectKind for the configuration sets that the apply command rolls out.
 type sets struct {
 	templateWriter
+	peers     topology
+	rollouts  rolloutState
+	scheduler clusternode.Scheduler
+	fetcher   *fetcher
 	// changing serializes activate, because a node that catches up may install several sets at once.
 	changing sync.Mutex
 	// offered holds the clients' sets, as *files keys with their checksums, until all nodes have fetched them.
@@ -44,7 +49,7 @@ func (s *sets) ownsTemplate(name string, t config.Template) bool {
 	return strings.HasPrefix(t.Pos.File, s.path(name)+"/")
 }
 
-func (s *sets) skipReason(name string) string { return fleetSkipReason(s.deps.Config, "sets", name) }
+func (s *sets) skipReason(name string) string { return fleetSkipReason(s.local.Config, "sets", name) }
 
 // fleetSkipReason returns the reason why this node refuses the named set or app, or "" if the node accepts it.
 // pluralKind is the word that the message uses: "sets" or "apps".
@@ -62,7 +67,7 @@ func fleetSkipReason(cfg *config.Config, pluralKind, name string) string {
 
 // path returns a path below the state folder of the named set.
 func (s *sets) path(name string, more ...string) string {
-	return s.deps.State.Path(filepath.Join(append([]string{configfiles.SetsFolder, name}, more...)...))
+	return s.local.State.Path(filepath.Join(append([]string{configfiles.SetsFolder, name}, more...)...))
 }
 
 // replacedSuffix marks the folder of a set version whose number was reused for other files. That can happen
@@ -84,7 +89,7 @@ func (s *sets) isIntact(name string, v rollout.Version) bool {
 }
 
 func (s *sets) addStatus(_ caller.Caller, of *nodeStatus) {
-	of.NoSets = s.driver.subjectSkipReason(rollout.NewSubject(rollout.Set, rollout.MainSet))
+	of.NoSets = s.rollouts.subjectSkipReason(rollout.NewSubject(rollout.Set, rollout.MainSet))
 	for subject, h := range of.Inventories {
 		if v := h.InUse(); subject.Kind() == rollout.Set && v.Number > 0 && !s.isIntact(subject.Name(), v) {
 			of.Differs[subject] = "its kept files were changed by hand"
@@ -105,7 +110,7 @@ func (s *sets) openContent(name, sum string) (io.ReadCloser, error) {
 			found = *offered.(*files)
 		}
 	}
-	h := s.snapshot().Inventories[rollout.NewSubject(rollout.Set, name)]
+	h := s.rollouts.snapshot().Inventories[rollout.NewSubject(rollout.Set, name)]
 	for _, v := range append([]rollout.Version{h.InUse()}, h.Retained...) {
 		if found == nil && v.Sum == sum && s.isIntact(name, v) {
 			found, _ = readFiles(s.dir(name, v)) // The receiver detects a read error by the checksum.
@@ -120,7 +125,7 @@ func (s *sets) openContent(name, sum string) (io.ReadCloser, error) {
 
 // fetchFiles gets a set from any node that has it.
 func (s *sets) fetchFiles(ctx context.Context, subject rollout.Subject, sum, source string) (f files, err error) {
-	err = s.fetch(ctx, subject, sum, source, func(r io.Reader) error {
+	err = s.fetcher.fetch(ctx, subject, sum, source, func(r io.Reader) error {
 		f = nil
 		if err := json.NewDecoder(io.LimitReader(r, 2*config.MaxSetBytes)).Decode(&f); err != nil || f.sum() != sum {
 			return errors.Join(errWrongSum, err)
@@ -150,7 +155,7 @@ func (s *sets) download(ctx context.Context, t rollout.Task) error {
 	}
 	f, err := s.fetchFiles(ctx, subject, t.Version.Sum, t.Rollout.Source)
 	if err == nil {
-		err = statedir.Claim(s.deps.Config, s.deps.State)
+		err = statedir.Claim(s.local.Config, s.local.State)
 	}
 	if err == nil {
 		err = s.vacateFolder(subject.Name(), strconv.Itoa(t.Version.Number))
@@ -187,6 +192,10 @@ func (s *sets) vacateFolder(name, folder string) error {
 	return nil
 }
 
+func (s *sets) recoverDisk(string) {}
+
+func (s *sets) codePath(string) string { return "" }
+
 func (s *sets) migrate(context.Context, rollout.Task) error { return nil }
 
 func (s *sets) runAfter(context.Context, rollout.Task) error { return nil }
@@ -209,8 +218,8 @@ func (s *sets) activate(t rollout.Task, trial *supervisor.Trial) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
 	name := t.Rollout.Subject.Name()
-	sup := s.deps.Supervisor
-	before := s.configuration()
+	sup := s.local.Supervisor
+	before := s.local.configuration()
 	former := cmp.Or(s.readPointer(name, configfiles.InUseFile), "0")
 	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
 	readers := trial.PauseReaders()
@@ -234,8 +243,8 @@ func (s *sets) restorePointer(t rollout.Task, former string) error {
 
 // switchTo makes the daemon read the set of a task.
 func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
-	s.switching.Lock()
-	defer s.switching.Unlock()
+	s.local.switching.Lock()
+	defer s.local.switching.Unlock()
 	name := t.Rollout.Subject.Name()
 	if err := s.pointToVersion(name, configfiles.InUseFile, t.Version); err != nil {
 		return err
@@ -245,7 +254,7 @@ func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
 			return err
 		}
 	}
-	_, err := s.deps.Supervisor.Stage()
+	_, err := s.local.Supervisor.Stage()
 	return err
 }
 
@@ -258,7 +267,7 @@ func (s *sets) groupsOf(name string, before, after *config.Config) func(group st
 		wanted[group] = true
 	}
 	folder := s.path(name) + "/"
-	for _, g := range slices.Concat(s.deps.Supervisor.Active(), after.Groups) {
+	for _, g := range slices.Concat(s.local.Supervisor.Active(), after.Groups) {
 		wanted[g.Name] = wanted[g.Name] || strings.HasPrefix(g.Pos.File, folder)
 	}
 	return func(group string) bool { return wanted[group] }
@@ -287,7 +296,7 @@ func (s *sets) commitRules(t rollout.Task) error {
 			return err
 		}
 	}
-	return s.reloadRules(s.ctx)
+	return s.peers.reloadRules(s.local.ctx)
 }
 
 func (s *sets) prune(t rollout.Task) ([]rollout.Version, error) {

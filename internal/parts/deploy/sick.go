@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -23,14 +24,8 @@ const recoveryInterval = 2 * time.Second
 // foldersOf returns the folders in which this node stores the versions of a subject.
 func (d *driver) foldersOf(subject rollout.Subject) []string {
 	folders := []string{d.deps.State.Path("")}
-	cfg := d.deps.Supervisor.Loaded()
-	if app, isHere := cfg.App(subject.Name()); isHere && subject.Kind() == rollout.App {
-		folders = append(folders, filepath.Join(app.Path, releasesFolder))
-	}
-	for _, release := range cfg.Releases {
-		if subject == rollout.NewSubject(rollout.Release, release.Name) {
-			folders = append(folders, filepath.Join(release.Path, releasesFolder))
-		}
+	if k, isKnown := d.kinds[subject.Kind()]; isKnown && k.codePath(subject.Name()) != "" {
+		folders = append(folders, filepath.Join(k.codePath(subject.Name()), appdir.VersionsFolder))
 	}
 	return folders
 }

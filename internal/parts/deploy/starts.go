@@ -130,7 +130,7 @@ func (d *driver) askMasterToStart(ctx context.Context, q startRequest) {
 		return
 	}
 	q.Changed = []string{d.deps.NodeName}
-	response, err := callNode(ctx, d, master, startPath, d.handleStart, q)
+	response, err := callNode(ctx, d.peerClient, master, startPath, d.handleStart, q)
 	if errors.Is(err, errPeerTooOld) {
 		response = d.handleStart(ctx, q)
 		err = nil
@@ -187,7 +187,7 @@ func (d *driver) awaitProcessesKnown(ctx context.Context, nodes, scope []string)
 	defer cancel()
 	down := d.members(d.view()).down
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(down, node) })
-	actual, _ := callNodes(ctx, d, nodes, processesPath, d.localProcesses, scope)
+	actual, _ := callNodes(ctx, d.peerClient, nodes, processesPath, d.localProcesses, scope)
 	watch := d.deps.Cluster.Watch(clusternode.ViewQueue)
 	defer watch.Close()
 	for node, processes := range actual {

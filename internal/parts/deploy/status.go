@@ -103,7 +103,7 @@ func (d *driver) collectStatusFor(ctx context.Context, name string) clusterStatu
 	defer cancel()
 	c := clusterStatus{members: d.members(d.view())}
 	self := d.deps.NodeName
-	c.nodes, c.unreachable = callNodes(ctx, d, append([]string{self}, c.up...), statusPath, d.localStatus, q)
+	c.nodes, c.unreachable = callNodes(ctx, d.peerClient, append([]string{self}, c.up...), statusPath, d.localStatus, q)
 	for _, node := range c.down {
 		c.unreachable[node] = errors.New("it is down")
 	}

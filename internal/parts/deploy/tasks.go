@@ -9,10 +9,6 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
-	"github.com/supvisors/supvisors/internal/daemon/actionlog"
-	"github.com/supvisors/supvisors/internal/daemon/base"
-	"github.com/supvisors/supvisors/internal/history"
-	"github.com/supvisors/supvisors/internal/history/crash"
 )
 
 // runTask carries out a task of the roll-out core on behalf of the user who requested the roll-out.
@@ -60,7 +56,7 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	// A rollback to an earlier release has no Prepare phase, but a node that joined later must still fetch that
 	// release.
 	if t.Action == rollout.Try && r.ReusesVersion && t.Version.Number > 0 {
-		d.output.discard(r.Subject)
+		d.commands.output.discard(r.Subject)
 		if err := k.prepare(ctx, t); err != nil {
 			d.recordResult(ctx, "", "the node cannot prepare "+title, err)
 			return rollout.Outcome{Err: err}
@@ -113,28 +109,6 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 		o.Notes = append(o.Notes, progress.Messages(d.takeForcedStops(r.Subject)...)...)
 	}
 	return o
-}
-
-// recordFailure puts an error into the log and the history. It ignores nil, and the errors of a cancelled task.
-func (d *driver) recordFailure(ctx context.Context, text string, err error) {
-	if err != nil && ctx.Err() == nil {
-		d.recordResult(ctx, "", text, err)
-	}
-}
-
-// recordResult writes the result of a task to the log and the history. It writes text if err is nil, and
-// otherwise failure followed by the error.
-func (d *driver) recordResult(ctx context.Context, text, failure string, err error) {
-	if d.ctx.Err() != nil {
-		return
-	}
-	if err != nil {
-		text = base.OneLine(failure + ": " + crash.RemoveQuotes(err.Error()))
-		d.deps.Log.Error(text)
-	} else {
-		d.deps.Log.Info(text)
-	}
-	d.deps.History.Add(actionlog.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Text: text}))
 }
 
 // causeOf names the version that a task puts in use, as the history of a process shows it.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
@@ -19,7 +20,10 @@ const formerTargets = "former-targets"
 
 // templateWriter writes the templates of sets, or of apps, during their roll-outs.
 type templateWriter struct {
-	*driver
+	local *localNode
+	// templates and directory are set by Part.Connect.
+	templates Templates
+	directory *discovery.Directory
 	// parent is the folder in the state folder that has a subfolder for each name.
 	parent string
 	// owns reports whether a template belongs to the named set or app.
@@ -31,7 +35,7 @@ type templateWriter struct {
 }
 
 func (s *templateWriter) backupFolder(name string) string {
-	return s.deps.State.Path(filepath.Join(s.parent, name, formerTargets))
+	return s.local.State.Path(filepath.Join(s.parent, name, formerTargets))
 }
 
 // templatesOf returns the templates of cfg that are defined in the named set or app.
@@ -53,7 +57,7 @@ func targetsOnlyOf(templates []config.Template, other *config.Config) (targets [
 }
 
 func (s *templateWriter) targets(name string) (targets []string) {
-	for _, t := range s.templatesOf(name, s.deps.Supervisor.Loaded()) {
+	for _, t := range s.templatesOf(name, s.local.Supervisor.Loaded()) {
 		targets = append(targets, t.Target)
 	}
 	return targets
@@ -62,8 +66,8 @@ func (s *templateWriter) targets(name string) (targets []string) {
 // saveTargets backs up the files that the new set's templates are about to overwrite for the first time. A
 // rollback needs the backups, because no previous template can regenerate these files.
 func (s *templateWriter) saveTargets(name string, before *config.Config) error {
-	for _, target := range targetsOnlyOf(s.templatesOf(name, s.configuration()), before) {
-		if err := s.deps.templates.SaveTarget(target, s.backupFolder(name)); err != nil {
+	for _, target := range targetsOnlyOf(s.templatesOf(name, s.local.configuration()), before) {
+		if err := s.templates.SaveTarget(target, s.backupFolder(name)); err != nil {
 			return fmt.Errorf("the target %s cannot be saved for a rollback: %w", target, err)
 		}
 	}
@@ -95,7 +99,7 @@ func (s *templateWriter) writeTemplates(t rollout.Task, before, after *config.Co
 				return !slices.Contains(changed, t.Target)
 			})
 		}
-		outcome = s.writeAndCheck(s.ctx, name, checked, restore)
+		outcome = s.writeAndCheck(s.local.ctx, name, checked, restore)
 	}
 	s.outcomes.Store(name, outcome)
 	return outcome.err
@@ -104,7 +108,7 @@ func (s *templateWriter) writeTemplates(t rollout.Task, before, after *config.Co
 // writeAndCheck renders all templates of the node, and returns the outcome for those in checked.
 func (s *templateWriter) writeAndCheck(ctx context.Context, name string, checked []config.Template,
 	restore []string) templateOutcome {
-	failed, err := s.deps.templates.Write(ctx, restore, s.backupFolder(name))
+	failed, err := s.templates.Write(ctx, restore, s.backupFolder(name))
 	outcome := templateOutcome{err: err}
 	if err != nil {
 		return outcome
@@ -133,7 +137,7 @@ func (s *templateWriter) writtenTargets(name string) []string { return s.lastTem
 // checkTemplates renders the templates of a set again with the current service endpoints, and returns their
 // errors.
 func (s *templateWriter) checkTemplates(ctx context.Context, name string) error {
-	checked := s.templatesOf(name, s.deps.Supervisor.Loaded())
+	checked := s.templatesOf(name, s.local.Supervisor.Loaded())
 	if len(checked) == 0 {
 		return nil
 	}
@@ -146,7 +150,7 @@ func (s *templateWriter) applyLoaded(
 	t rollout.Task, readers *supervisor.Readers, before *config.Config, isAffected func(group string) bool,
 ) error {
 	name := t.Rollout.Subject.Name()
-	after := s.deps.Supervisor.Loaded()
+	after := s.local.Supervisor.Loaded()
 	err := s.writeTemplates(t, before, after)
 	targets := s.targets(name)
 	if t.Action == rollout.Rollback {
@@ -162,12 +166,4 @@ func (s *templateWriter) applyLoaded(
 	readers.Update(targets, isAffected)
 	// In a rollback or a catch-up, the version is in use even if its templates fail. commit reports their errors.
 	return nil
-}
-
-// configuration reads the configuration files again. If that fails, it returns the last loaded configuration.
-func (d *driver) configuration() *config.Config {
-	if cfg, err := d.deps.Loader.RereadPartly(); err == nil {
-		return cfg
-	}
-	return d.deps.Supervisor.Loaded()
 }

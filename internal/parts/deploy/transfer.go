@@ -50,24 +50,32 @@ type transfer struct {
 	fetchFrom func(ctx context.Context, node string) error
 }
 
+// fetcher gets the content of versions from this node or from others.
+type fetcher struct {
+	peers     peerClient
+	snapshot  func() *snapshot
+	openLocal func(subject rollout.Subject, sum string) (io.ReadCloser, error)
+	arrivals  arrivals
+}
+
 // fetch finds the content of a version on any node and passes it to store, which must verify the checksum.
-func (d *driver) fetch(
+func (f *fetcher) fetch(
 	ctx context.Context, subject rollout.Subject, sum, source string, store func(io.Reader) error,
 ) error {
 	id := contentID{subject: subject, sum: sum}
 	fetchFrom := func(ctx context.Context, node string) error {
-		return d.contentClient().getWhole(ctx, node, id, store)
+		return f.peers.contentClient().getWhole(ctx, node, id, store)
 	}
-	return d.runTransfer(ctx, transfer{contentID: id, source: source, store: store, fetchFrom: fetchFrom})
+	return f.runTransfer(ctx, transfer{contentID: id, source: source, store: store, fetchFrom: fetchFrom})
 }
 
 // runTransfer tries all nodes, and does so repeatedly while the source of a new version is up.
-func (d *driver) runTransfer(ctx context.Context, t transfer) error {
+func (f *fetcher) runTransfer(ctx context.Context, t transfer) error {
 	for attempt := 0; ; attempt++ {
-		err := d.tryTransfer(ctx, t)
-		r := rolloutFor(d.snapshot().Rollouts, t.subject)
+		err := f.tryTransfer(ctx, t)
+		r := rolloutFor(f.snapshot().Rollouts, t.subject)
 		isOffered := r.Phase == rollout.Preparing && slices.Contains(contentSums(r.To), t.sum) &&
-			slices.Contains(d.members(d.view()).up, t.source)
+			slices.Contains(f.peers.members(f.peers.view()).up, t.source)
 		if !errors.Is(err, rollout.ErrNoSource) || !isOffered || attempt == sourceRetries {
 			return err
 		}
@@ -80,17 +88,17 @@ func (d *driver) runTransfer(ctx context.Context, t transfer) error {
 }
 
 // tryTransfer tries this node, the relay, the source, and then the other running nodes in random order.
-func (d *driver) tryTransfer(ctx context.Context, t transfer) error {
-	if local, err := d.openAnyContent(t.subject, t.sum); err == nil {
+func (f *fetcher) tryTransfer(ctx context.Context, t transfer) error {
+	if local, err := f.openLocal(t.subject, t.sum); err == nil {
 		defer local.Close()
 		if err = t.store(local); !errors.Is(err, errWrongSum) {
 			return err
 		}
 	}
-	nodes := slices.Clone(d.members(d.view()).up)
+	nodes := slices.Clone(f.peers.members(f.peers.view()).up)
 	rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	for _, first := range []string{t.source, t.relay} {
-		if d.canBePeer(first) {
+		if f.peers.canBePeer(first) {
 			nodes = append([]string{first}, slices.DeleteFunc(nodes, func(node string) bool { return node == first })...)
 		}
 	}

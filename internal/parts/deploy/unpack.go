@@ -4,14 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 )
 
 // unpack fetches the archive into the state folder, and makes the folder of the release.
-func (r *versionStore) unpack(ctx context.Context, dir releaseDir, t rollout.Task) error {
+func (r *versionStore) unpack(ctx context.Context, dir appdir.Dir, t rollout.Task) error {
 	v := t.Version
 	if v.Size > dir.MaxBytes {
 		return tooLarge(v.File, dir.MaxBytes)
@@ -21,15 +21,7 @@ func (r *versionStore) unpack(ctx context.Context, dir releaseDir, t rollout.Tas
 		return fmt.Errorf("%s: %w", v.File, err)
 	}
 	defer file.Close()
-	folders, err := dir.openReleasesFolder()
-	if err == nil {
-		defer folders.Close()
-		options := archive.Options{MaxBytes: dir.MaxBytes, UID: dir.UID, GID: dir.GID, Finish: dir.closePrivateFiles}
-		if dir.hasSafeModes() {
-			options.Umask = 0o022
-		}
-		err = archive.Unpack(ctx, file, folders, strconv.Itoa(v.Number), options)
-	}
+	err = dir.Unpack(ctx, file, v.Number)
 	if errors.Is(err, archive.ErrTooLarge) {
 		return tooLarge(v.File+", unpacked,", dir.MaxBytes)
 	} else if err != nil {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 )
 
 // offersFolder is the state subfolder in which an in-place upgrade saves the content that other nodes are still
@@ -87,8 +88,8 @@ func describeTask(t rollout.Task) string {
 
 // offerPath returns the path at which an upgrade saves the content with a SHA-256. The suffix keeps the file
 // out of backups.
-func (d *driver) offerPath(sum string) string {
-	return d.deps.State.Path(filepath.Join(offersFolder, filepath.Base("/"+sum+archiveSuffix)))
+func (l *localNode) offerPath(sum string) string {
+	return l.State.Path(filepath.Join(offersFolder, filepath.Base("/"+sum+appdir.ArchiveSuffix)))
 }
 
 // openAnyContent opens the content of a version for transfer. It also finds content that was saved before an
@@ -171,7 +172,7 @@ func (d *driver) resumeOffers() {
 	offered := d.offeredRollouts()
 	for _, entry := range entries {
 		path := d.deps.State.Path(filepath.Join(offersFolder, entry.Name()))
-		sum := strings.TrimSuffix(entry.Name(), archiveSuffix)
+		sum := strings.TrimSuffix(entry.Name(), appdir.ArchiveSuffix)
 		i := slices.IndexFunc(offered, func(r rollout.Rollout) bool { return slices.Contains(contentSums(r.To), sum) })
 		if i >= 0 {
 			d.removeOfferLater(offered[i], path)

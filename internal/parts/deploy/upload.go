@@ -304,6 +304,28 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 	}
 	order.Order.To.File = q.file
 	order.Order.To.Commit = u.chooseCommit(ctx, q.commit)
-	r, err := p.releases.submitUpload(ctx, order, u)
+	r, err := p.submitUpload(ctx, &p.releases.versionStore, order, u)
 	return api.RolloutOf(r), err
+}
+
+// submitUpload starts the roll-out of an upload, and offers it until all nodes have fetched it. It takes over the file.
+func (d *driver) submitUpload(
+	ctx context.Context, store *versionStore, order beginRequest, u *upload,
+) (rollout.Rollout, error) {
+	store.offered.Store(u, nil)
+	endOffer := func() {
+		store.offered.Delete(u)
+		u.file.Close()
+	}
+	to := &order.Order.To
+	to.Sum = u.sum
+	to.Size = u.size
+	to.FileSum = u.fileSum
+	started, err := d.submitToMaster(ctx, order)
+	if err != nil {
+		endOffer()
+		return rollout.Rollout{}, err
+	}
+	d.holdUntilPrepared(started, endOffer)
+	return started, nil
 }

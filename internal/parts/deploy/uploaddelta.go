@@ -71,7 +71,7 @@ func (p *Part) authorizeSignature(ctx context.Context, kind, name string) error 
 // listUploadBases returns the versions to which a client's delta may refer, newest first. Unlike openAnyContent, it
 // never finds an archive of another app or release, whose files the client could then copy.
 func (r *versionStore) listUploadBases(name string) []rollout.Version {
-	h := r.snapshot().Inventories[r.subject(name)]
+	h := r.rollouts.snapshot().Inventories[r.subject(name)]
 	versions := append([]rollout.Version{h.InUse()}, h.Retained...)
 	slices.SortFunc(versions, func(a, b rollout.Version) int { return b.Number - a.Number })
 	return slices.DeleteFunc(versions, func(v rollout.Version) bool { return v.Number == 0 })

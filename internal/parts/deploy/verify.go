@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 )
 
 // A diskDifference describes how the files on disk differ from the version that the node has recorded. The zero
@@ -39,22 +39,22 @@ func (r *releases) inspect(name string, v rollout.Version) diskDifference {
 	return r.inspectFolder(dir, v)
 }
 
-func (r *versionStore) inspectFolder(dir releaseDir, v rollout.Version) diskDifference {
-	name := dir.Release.Name
-	link := dir.Path + "/" + currentLink
-	folder := folderOf(v.Number)
+func (r *versionStore) inspectFolder(dir appdir.Dir, v rollout.Version) diskDifference {
+	name := dir.Name
+	link := dir.Path + "/" + appdir.CurrentLink
+	folder := appdir.FolderOf(v.Number)
 	hint := fmt.Sprintf(
 		"restore the link, or run supervisorctl deploy %s --back N for the release N that all nodes should use", name)
-	target, err := dir.current()
+	target, err := dir.Current()
 	if err != nil {
 		return diskDifference{
 			changed: link + " is not a link",
 			hint:    "replace it with a link to " + folder,
-			link:    currentLink,
+			link:    appdir.CurrentLink,
 		}
 	}
 	_, err = os.Stat(link)
-	target = dir.resolve(target)
+	target = dir.Resolve(target)
 	switch {
 	case target != folder && !errors.Is(err, fs.ErrNotExist):
 		return diskDifference{
@@ -62,7 +62,7 @@ func (r *versionStore) inspectFolder(dir releaseDir, v rollout.Version) diskDiff
 			hint:    hint,
 			link:    target,
 		}
-	case !r.hasFolder(dir, v.Number):
+	case !dir.IsComplete(v.Number):
 		return diskDifference{missing: dir.Path + "/" + folder + " is missing"}
 	case target != folder:
 		return diskDifference{missing: link + " is missing or leads nowhere"}
@@ -159,10 +159,10 @@ func (d *driver) requestRepair(c *rollout.Core, subject rollout.Subject, f diskD
 // restoreArchives fetches the archives of the releases in use that the node lacks, as after a restored backup. Programs
 // do not need them, but later nodes and repairs do. It reports whether it should be called again.
 func (r *versionStore) restoreArchives() (isIncomplete bool) {
-	if !r.canHavePeers() {
+	if !r.peers.canHavePeers() {
 		return false
 	}
-	for subject, h := range r.snapshot().Inventories {
+	for subject, h := range r.rollouts.snapshot().Inventories {
 		name, v := subject.Name(), h.Committed
 		if subject.Kind() != r.kind {
 			continue
@@ -172,21 +172,21 @@ func (r *versionStore) restoreArchives() (isIncomplete bool) {
 			continue
 		}
 		isIncomplete = true
-		now := r.snapshot()
+		now := r.rollouts.snapshot()
 		rolledOut := rolloutFor(now.Rollouts, subject)
 		if !now.isReady || h.Repair || !rolledOut.Complete().Is(v) {
 			continue // The Adopt task will fetch the archive.
 		}
-		file, err := r.storeArchive(r.ctx, name, v, "", "")
+		file, err := r.storeArchive(r.local.ctx, name, v, "", "")
 		if err != nil {
-			if before, _ := r.unavailable.Swap(name, v.Sum); before != v.Sum && r.ctx.Err() == nil {
-				r.deps.Log.Info("the node cannot restore the archive of "+subject.Title(v), "error", err)
+			if before, _ := r.unavailable.Swap(name, v.Sum); before != v.Sum && r.local.ctx.Err() == nil {
+				r.local.Log.Info("the node cannot restore the archive of "+subject.Title(v), "error", err)
 			}
 			continue
 		}
 		file.Close()
 		r.unavailable.Delete(name)
-		r.deps.Log.Info("the node has restored the archive of " + subject.Title(v))
+		r.local.Log.Info("the node has restored the archive of " + subject.Title(v))
 	}
 	return isIncomplete
 }
@@ -194,10 +194,10 @@ func (r *versionStore) restoreArchives() (isIncomplete bool) {
 // lacksCurrentArchive reports whether this node should keep the archive of its committed version, but has no file of
 // the right size.
 func (r *versionStore) lacksCurrentArchive(name string, h rollout.Inventory) bool {
-	if _, isHere := r.deps.Supervisor.Loaded().App(name); r.kind == rollout.App && !isHere {
+	if r.owner.codePath(name) == "" {
 		return false
 	}
-	return r.subjectSkipReason(r.subject(name)) == "" && slices.ContainsFunc(h.Retained, h.Committed.Is) &&
+	return r.rollouts.subjectSkipReason(r.subject(name)) == "" && slices.ContainsFunc(h.Retained, h.Committed.Is) &&
 		!r.hasArchive(name, h.Committed)
 }
 
@@ -209,15 +209,5 @@ func (r *versionStore) hasLostArchive(last rollout.Rollout, h rollout.Inventory)
 	}
 	name := last.Subject.Name()
 	sum, _ := r.unavailable.Load(name)
-	return (sum == h.Committed.Sum || !r.canHavePeers()) && r.lacksCurrentArchive(name, h)
-}
-
-// numberOfFolder returns the release number in a folder name of the form "releases/NUMBER", or 0 for any other
-// name.
-func numberOfFolder(folder string) int {
-	number, err := strconv.Atoi(filepath.Base(folder))
-	if err != nil || folder != folderOf(number) {
-		return 0
-	}
-	return number
+	return (sum == h.Committed.Sum || !r.peers.canHavePeers()) && r.lacksCurrentArchive(name, h)
 }

@@ -9,23 +9,29 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 
-	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 )
 
-// The state folder stores the archive of each release as releases/NAME/NUMBER.archive, for nodes that catch up
-// later. That file also marks the release folder with this number as created by the daemon. originalLinkFile
-// stores the target that the "current" symlink had before the first release.
-const archiveSuffix, originalLinkFile = ".archive", "older-link"
+// codeOwner is the kind of subject whose code a versionStore keeps.
+type codeOwner interface {
+	codePath(name string) string
+	findUsage(appdir.Dir) appdir.Usage
+}
 
 // versionStore manages the archives, folders and commands of the versions of releases, or of apps.
 type versionStore struct {
-	*driver
+	local    *localNode
+	peers    peerClient
+	rollouts rolloutState
+	fetcher  *fetcher
+	commands *commandRunner
+	owner    codeOwner
+	// authorizeTask returns an error unless the author of a task's version may install it on this node.
+	authorizeTask func(rollout.Task) error
 	// kind is rollout.Release or rollout.App, and folder is the store's place in the state folder.
 	kind, folder string
 	// offered holds the clients' uploads, as *upload keys, until all nodes have fetched them.
@@ -40,17 +46,28 @@ func (r *versionStore) subject(name string) rollout.Subject { return rollout.New
 
 // path returns the path of a file in the state folder of the named release.
 func (r *versionStore) path(name, file string) string {
-	return r.deps.State.Path(filepath.Join(r.folder, name, file))
+	return r.local.State.Path(filepath.Join(r.folder, name, file))
 }
+
+func (r *versionStore) records(name string) appdir.Records { return appdir.Records(r.path(name, "")) }
 
 func (r *versionStore) archivePath(name string, number int) string {
-	return r.path(name, strconv.Itoa(number)+archiveSuffix)
+	return r.records(name).ArchivePath(number)
 }
 
-func (r *versionStore) originalLink(name string) string {
-	// A missing file means that no symlink existed before the first release.
-	target, _ := os.ReadFile(r.path(name, originalLinkFile))
-	return string(target)
+// openDir opens the path of a release or an app. Moves of data in it go to the history.
+func (r *versionStore) openDir(section config.Release) (appdir.Dir, error) {
+	dir, err := appdir.Open(section, r.records(section.Name))
+	if err != nil {
+		err = fmt.Errorf("path of [%s:%s]: %w", r.kind, section.Name, err)
+	}
+	dir.Report = func(text string) { r.local.recordResult(r.local.ctx, section.Name+": "+text, "", nil) }
+	return dir, err
+}
+
+func (r *versionStore) recoverDisk(name string) {
+	r.removePartialArchives(name)
+	r.loadHolders(name)
 }
 
 func (r *versionStore) openContent(name, sum string) (io.ReadCloser, error) {
@@ -59,20 +76,20 @@ func (r *versionStore) openContent(name, sum string) (io.ReadCloser, error) {
 			return io.NopCloser(io.NewSectionReader(u.file, 0, u.size)), nil
 		}
 	}
-	h := r.snapshot().Inventories[r.subject(name)]
+	h := r.rollouts.snapshot().Inventories[r.subject(name)]
 	for _, v := range append([]rollout.Version{h.InUse()}, h.Retained...) {
 		if v.Sum == sum {
 			return os.Open(r.archivePath(name, v.Number))
 		}
 	}
-	if a, isKnown := r.arrivals.find(contentID{subject: r.subject(name), sum: sum}); isKnown && a.isComplete {
+	if a, isKnown := r.fetcher.arrivals.find(contentID{subject: r.subject(name), sum: sum}); isKnown && a.isComplete {
 		return os.Open(r.archivePath(name, a.number))
 	}
 	return nil, fs.ErrNotExist
 }
 
 // prepareFolder builds the folder of a task's version, unless it is ready.
-func (r *versionStore) prepareFolder(ctx context.Context, dir releaseDir, t rollout.Task) error {
+func (r *versionStore) prepareFolder(ctx context.Context, dir appdir.Dir, t rollout.Task) error {
 	name, v := t.Rollout.Subject.Name(), t.Version
 	switch {
 	case r.isPrepared(dir, t.Inventory, v):
@@ -85,10 +102,10 @@ func (r *versionStore) prepareFolder(ctx context.Context, dir releaseDir, t roll
 		}
 	case t.Action == rollout.Adopt:
 	case v.Number == t.Inventory.Committed.Number ||
-		dir.has(v.Number) && !slices.Contains(r.ownedNumbers(name, t.Inventory), v.Number):
+		dir.Has(v.Number) && !slices.Contains(r.ownedNumbers(name, t.Inventory), v.Number):
 		return fmt.Errorf("the folder %s/%s has other files than this version: deploy the archive again, "+
 			"which gives it a new number", dir.Path,
-			folderOf(v.Number))
+			appdir.FolderOf(v.Number))
 	}
 	return r.buildFolder(ctx, dir, t)
 }
@@ -99,21 +116,21 @@ func isFirstVersion(t rollout.Task) bool {
 }
 
 // linkVersion points the "current" symlink to the version of a task, and reports whether it pointed elsewhere.
-func (r *versionStore) linkVersion(dir releaseDir, t rollout.Task) (hasMoved bool, err error) {
-	name := dir.Release.Name
-	before, err := dir.current()
+func (r *versionStore) linkVersion(dir appdir.Dir, t rollout.Task) (hasMoved bool, err error) {
+	name := dir.Name
+	before, err := dir.Current()
 	if err != nil {
 		return false, err
 	}
-	target := folderOf(t.Version.Number)
+	target := appdir.FolderOf(t.Version.Number)
 	switch {
 	case t.Version.Number == 0:
-		target = r.originalLink(name)
-	case !r.hasFolder(dir, t.Version.Number):
+		target = r.records(name).OriginalLink()
+	case !dir.IsComplete(t.Version.Number):
 		return false, fmt.Errorf("%s/%s is missing", dir.Path, target)
 	// If the trial is repeated, the symlink already points to target and must not be saved as the original.
 	case isFirstVersion(t) && before != target:
-		err = disk.Replace(r.path(name, originalLinkFile), []byte(before), 0o600)
+		err = dir.Records.SaveOriginalLink(before)
 	}
 	if err == nil {
 		err = r.switchLink(dir, before, target)
@@ -123,13 +140,13 @@ func (r *versionStore) linkVersion(dir releaseDir, t rollout.Task) (hasMoved boo
 
 // switchLink points the "current" symlink to a new target, and records which processes still run from the old
 // target.
-func (r *versionStore) switchLink(dir releaseDir, before, target string) error {
+func (r *versionStore) switchLink(dir appdir.Dir, before, target string) error {
 	if before == "" || before == target {
-		return dir.setLink(target)
+		return dir.SetLink(target)
 	}
-	holders := r.withNewHolders(dir, dir.resolve(before))
-	defer r.saveHolders(dir.Release.Name, holders)
-	return dir.setLink(target)
+	holders := r.withNewHolders(dir, dir.Resolve(before))
+	defer r.saveHolders(dir.Name, holders)
+	return dir.SetLink(target)
 }
 
 // ownedNumbers returns the numbers of the release folders that this daemon created.
@@ -137,25 +154,7 @@ func (r *versionStore) ownedNumbers(name string, h rollout.Inventory) (numbers [
 	for _, v := range h.Retained {
 		numbers = append(numbers, v.Number)
 	}
-	entries, _ := os.ReadDir(r.path(name, "")) // The folder may not exist yet.
-	for _, e := range entries {
-		stem := strings.TrimSuffix(strings.TrimSuffix(e.Name(), archiveSuffix), incompleteSuffix)
-		if number, err := strconv.Atoi(stem); err == nil {
-			numbers = append(numbers, number)
-		}
-	}
-	return numbers
-}
-
-func (r *versionStore) remove(dir releaseDir, number int) error {
-	if err := r.rescueLateWrites(dir, number); err != nil {
-		return err
-	}
-	if err := dir.remove(number); err != nil {
-		return err
-	}
-	name := dir.Release.Name
-	return errors.Join(disk.Remove(r.archivePath(name, number)), disk.Remove(r.incompletePath(name, number)))
+	return append(numbers, r.records(name).Numbers()...)
 }
 
 // retainedVersions returns the version in use, the one that it replaced, and the keep most recent others.
@@ -178,20 +177,20 @@ func retainedVersions(h rollout.Inventory, keep int) (retained []rollout.Version
 }
 
 // pruneFolders removes the folders and archives of the versions that are neither retained nor in use.
-func (r *versionStore) pruneFolders(dir releaseDir, t rollout.Task, retained []rollout.Version) error {
-	name, used := dir.Release.Name, t.Inventory.Committed
-	unwanted := dir.replacedFolders()
+func (r *versionStore) pruneFolders(dir appdir.Dir, t rollout.Task, retained []rollout.Version) error {
+	name, used := dir.Name, t.Inventory.Committed
+	unwanted := dir.ReplacedFolders()
 	for _, number := range r.ownedNumbers(name, t.Inventory) {
 		if !slices.ContainsFunc(retained, func(v rollout.Version) bool { return v.Number == number }) &&
 			number != used.Number {
-			unwanted = append(unwanted, folderOf(number))
+			unwanted = append(unwanted, appdir.FolderOf(number))
 		}
 	}
 	found := r.findHolders(dir)
 	if isRolledBack := !t.Rollout.ReusesVersion && !t.Rollout.Complete().Is(t.Rollout.To); isRolledBack {
 		// Orphans of a rolled-back release may never exit, so only the recorded processes may keep its folder
 		// from being removed.
-		folder := folderOf(t.Rollout.To.Number)
+		folder := appdir.FolderOf(t.Rollout.To.Number)
 		recorded := r.recordedHolders(name)
 		found[folder] = slices.DeleteFunc(found[folder], func(h holder) bool {
 			return !slices.ContainsFunc(recorded, h.isSameProcess)
@@ -203,22 +202,20 @@ func (r *versionStore) pruneFolders(dir releaseDir, t rollout.Task, retained []r
 
 // removeUnused removes each of the folders unless the current or the original symlink refers to it, or found
 // lists a process that uses it.
-func (r *versionStore) removeUnused(dir releaseDir, folders []string, found map[string][]holder) (err error) {
-	name := dir.Release.Name
+func (r *versionStore) removeUnused(dir appdir.Dir, folders []string, found map[string][]holder) (err error) {
+	name := dir.Name
 	holders := withoutDelays(slices.DeleteFunc(r.recordedHolders(name), holder.hasEnded))
 	for _, folder := range slices.Compact(slices.Sorted(slices.Values(folders))) {
-		switch number := numberOfFolder(folder); {
-		case r.isLinked(dir, folder):
+		switch {
+		case dir.IsLinked(folder):
 		case len(found[folder]) > 0:
 			holders = slices.DeleteFunc(holders, func(h holder) bool { return h.Folder == folder })
 			for _, h := range found[folder] {
 				h.DelaysRemoval = true
 				holders = append(holders, h)
 			}
-		case number > 0:
-			err = errors.Join(err, r.remove(dir, number))
 		default:
-			err = errors.Join(err, archive.Remove(dir.Root, folder))
+			err = errors.Join(err, dir.RemoveVersion(r.local.ctx, folder))
 		}
 	}
 	r.saveHolders(name, holders)

@@ -1,4 +1,4 @@
-package deploy
+package appdir
 
 import (
 	"testing"
@@ -28,7 +28,7 @@ func TestNewestCopyOfSharedFileWins(t *testing.T) {
 	}} {
 		t.Run(tt.name, func(t *testing.T) {
 			links := replacedLinks{liveData: newTestData(t, tt.before), names: []string{"db"}}
-			if err := links.dir.Chtimes(tt.newest, time.Time{}, time.Now().Add(time.Hour)); err != nil {
+			if err := links.dir.root.Chtimes(tt.newest, time.Time{}, time.Now().Add(time.Hour)); err != nil {
 				t.Fatal(err)
 			}
 			if err := links.restore("releases/2", links.names); err != nil {

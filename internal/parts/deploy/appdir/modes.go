@@ -1,4 +1,4 @@
-package deploy
+package appdir
 
 import (
 	"errors"
@@ -24,15 +24,15 @@ var webServerUsers = []string{"www-data", "nginx", "apache", "caddy", "haproxy",
 // privatePatterns match the files that are private even if no option names them.
 var privatePatterns = []string{".env", ".env.*", ".git"}
 
-// hasSafeModes reports whether the directory has process.SafeModesFile.
-func (d releaseDir) hasSafeModes() bool { return d.hasOwn(process.SafeModesFile) }
+// HasSafeModes reports whether the directory has process.SafeModesFile.
+func (d Dir) HasSafeModes() bool { return d.hasOwn(process.SafeModesFile) }
 
-// enableSafeModes restricts access to the sharedFolder of a new app, and marks the directory.
-func (d releaseDir) enableSafeModes() error {
+// EnableSafeModes restricts access to the sharedFolder of a new app, and marks the directory.
+func (d Dir) EnableSafeModes() error {
 	if err := d.closeDataFolder(sharedFolder); err != nil {
 		return err
 	}
-	marker, err := d.OpenFile(process.SafeModesFile, os.O_CREATE|os.O_EXCL, 0o600)
+	marker, err := d.root.OpenFile(process.SafeModesFile, os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
@@ -40,9 +40,9 @@ func (d releaseDir) enableSafeModes() error {
 }
 
 // dataReaders returns the users that may enter the folders with the app's data.
-func (d releaseDir) dataReaders() (uids []int) {
-	if d.app != nil {
-		uids = slices.Clone(d.app.Users)
+func (d Dir) dataReaders() (uids []int) {
+	if d.App != nil {
+		uids = slices.Clone(d.App.Users)
 	}
 	for _, name := range webServerUsers {
 		if uid, err := ini.UID(name); err == nil {
@@ -53,45 +53,45 @@ func (d releaseDir) dataReaders() (uids []int) {
 }
 
 // closeDataFolder restricts access to sharedFolder or unsharedFolder.
-func (d releaseDir) closeDataFolder(name string) error {
-	owner, _ := ownerOf(d.Root, sharedFolder)
-	return closeToOthers(d.Root, name, owner, d.dataReaders())
+func (d Dir) closeDataFolder(name string) error {
+	owner, _ := ownerOf(d.root, sharedFolder)
+	return closeToOthers(d.root, name, owner, d.dataReaders())
 }
 
 // closeUnshared gives a new unsharedFolder the owner and the protection of sharedFolder.
-func (d releaseDir) closeUnshared() error {
-	d.UID, d.GID = ownerOf(d.Root, sharedFolder)
+func (d Dir) closeUnshared() error {
+	d.UID, d.GID = ownerOf(d.root, sharedFolder)
 	return errors.Join(d.giveToUser(unsharedFolder), d.closeDataFolder(unsharedFolder))
 }
 
-// admitUsers lets the users of the version read the app's data. A folder that an admin has opened stays open.
-func (d releaseDir) admitUsers() (err error) {
-	if !d.hasSafeModes() || !d.hasOwn(sharedFolder) {
+// AdmitUsers lets the users of the version read the app's data. A folder that an admin has opened stays open.
+func (d Dir) AdmitUsers() (err error) {
+	if !d.HasSafeModes() || !d.hasOwn(sharedFolder) {
 		return nil
 	}
 	for _, name := range []string{sharedFolder, unsharedFolder} {
-		if info, statErr := d.Lstat(name); statErr == nil && info.Mode()&0o007 == 0 {
+		if info, statErr := d.root.Lstat(name); statErr == nil && info.Mode()&0o007 == 0 {
 			err = errors.Join(err, d.closeDataFolder(name))
 		}
 	}
-	return errors.Join(err, d.closePrivateFiles(d.Root, sharedFolder))
+	return errors.Join(err, d.closePrivateFiles(d.root, sharedFolder))
 }
 
 // closePrivateFiles restricts access to the app's file and variable files in a folder of root, which is either
 // sharedFolder or holds a version. It does nothing for a release, or in a directory without safe modes.
-func (d releaseDir) closePrivateFiles(root *os.Root, folder string) (err error) {
-	if d.app == nil || !d.hasSafeModes() {
+func (d Dir) closePrivateFiles(root *os.Root, folder string) (err error) {
+	if d.App == nil || !d.HasSafeModes() {
 		return nil
 	}
 	var names []string
-	for _, file := range d.app.PrivateFiles {
-		for _, parent := range []string{d.app.Folder, path.Join(d.Path, sharedFolder)} {
+	for _, file := range d.App.PrivateFiles {
+		for _, parent := range []string{d.App.Folder, path.Join(d.Path, sharedFolder)} {
 			if name, isInside := strings.CutPrefix(file, parent+"/"); isInside {
 				names = append(names, name)
 			}
 		}
 	}
-	for _, entry := range (releaseDir{Root: root}).entriesOf(folder) {
+	for _, entry := range (Dir{root: root}).entriesOf(folder) {
 		for _, pattern := range privatePatterns {
 			if matches, _ := path.Match(pattern, entry.Name()); matches {
 				names = append(names, entry.Name())
@@ -100,7 +100,7 @@ func (d releaseDir) closePrivateFiles(root *os.Root, folder string) (err error) 
 	}
 	owner, _ := ownerOf(root, folder)
 	for _, name := range names {
-		err = errors.Join(err, closeToOthers(root, path.Join(folder, name), owner, d.app.Users))
+		err = errors.Join(err, closeToOthers(root, path.Join(folder, name), owner, d.App.Users))
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-package deploy
+package appdir
 
 import (
 	"errors"
@@ -6,7 +6,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 )
 
 // A program that saves a shared file by renaming another file over it replaces the link in its version's folder. The
@@ -20,26 +19,11 @@ type replacedLinks struct {
 }
 
 // sharedFiles returns the items of a shared option that are not folders.
-func (d releaseDir) sharedFiles(items []string) []string {
+func (d Dir) sharedFiles(items []string) []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(items)), func(item string) bool {
-		info, err := d.Stat(path.Join(sharedFolder, item))
+		info, err := d.root.Stat(path.Join(sharedFolder, item))
 		return strings.HasSuffix(item, "/") || err == nil && info.IsDir()
 	})
-}
-
-// hasOwnFile reports whether name is a regular file, and is reached without a symbolic link.
-func (d releaseDir) hasOwnFile(name string) bool {
-	info, err := d.Lstat(name)
-	return err == nil && info.Mode().IsRegular() && !d.crossesLink(name)
-}
-
-// modTime returns the time of a file's last change, or the zero time if the file is missing.
-func (d releaseDir) modTime(name string) time.Time {
-	info, err := d.Stat(name)
-	if err != nil {
-		return time.Time{}
-	}
-	return info.ModTime()
 }
 
 // findCopies returns the paths at which the running versions have their own copy of a shared file.
@@ -87,8 +71,8 @@ func (r replacedLinks) restore(next string, nextShared []string) error {
 			return err
 		}
 		// The prepare command may have reached the newest copy through a link into the old version.
-		target, _ := r.dir.Readlink(own)
-		if staysShared && strings.HasPrefix(target, path.Join(r.dir.Path, releasesFolder)+"/") {
+		target, _ := r.dir.root.Readlink(own)
+		if staysShared && strings.HasPrefix(target, path.Join(r.dir.Path, VersionsFolder)+"/") {
 			if err := r.dir.replaceByLink(own, path.Join(r.dir.Path, shared)); err != nil {
 				return err
 			}
@@ -123,7 +107,7 @@ func (r replacedLinks) supersede(m dataMove) error {
 		return err
 	}
 	text := fmt.Sprintf("moved %s to %s", m.From, m.To)
-	if r.dir.hasContent(m.To) {
+	if r.dir.HasContent(m.To) {
 		stale, err := r.planSetAside(m.To)
 		if err == nil {
 			err = errors.Join(stale.check(r.dir), r.dir.makeFolder(path.Dir(stale.To)))
@@ -136,10 +120,10 @@ func (r replacedLinks) supersede(m dataMove) error {
 		}
 		text += "; the older copy is kept as " + stale.To
 	}
-	if err := m.run(r.dir, r.journal); err != nil {
+	if err := m.run(r.dir); err != nil {
 		return err
 	}
-	r.report(text)
+	r.dir.report(text)
 	return nil
 }
 
@@ -147,7 +131,7 @@ func (r replacedLinks) supersede(m dataMove) error {
 func (r replacedLinks) setCopiesAside() (err error) {
 	for _, name := range r.names {
 		for _, own := range r.findCopies(name) {
-			r.report("warning: " + describeReplacedLink(own, "the new version has started without that data"))
+			r.dir.report("warning: " + describeReplacedLink(own, "the new version has started without that data"))
 			err = errors.Join(err, r.setAside(own))
 		}
 	}

@@ -1,4 +1,4 @@
-package deploy
+package appdir
 
 import (
 	"archive/tar"
@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/config"
 )
 
@@ -27,7 +26,7 @@ func newTestData(t *testing.T, tree fileTree) *liveData {
 			t.Fatal(err)
 		}
 	}
-	dir, err := openAppDir(config.Release{Name: "shop", Path: t.TempDir(), UID: -1, GID: -1})
+	dir, err := Open(config.Release{Name: "shop", Path: t.TempDir(), UID: -1, GID: -1}, Records(t.TempDir()))
 	check(err)
 	t.Cleanup(func() { dir.Close() })
 	check(dir.makeFolder(sharedFolder))
@@ -35,7 +34,7 @@ func newTestData(t *testing.T, tree fileTree) *liveData {
 		if target, isLink := strings.CutPrefix(text, "->"); isLink {
 			check(dir.linkIfMissing(name, target))
 		} else {
-			check(errors.Join(dir.makeFolder(path.Dir(name)), dir.WriteFile(name, []byte(text), 0o644)))
+			check(errors.Join(dir.makeFolder(path.Dir(name)), dir.root.WriteFile(name, []byte(text), 0o644)))
 		}
 	}
 	var packed bytes.Buffer
@@ -46,26 +45,19 @@ func newTestData(t *testing.T, tree fileTree) *liveData {
 		check(err)
 	}
 	check(w.Close())
-	state := t.TempDir()
-	check(os.WriteFile(state+"/archive", packed.Bytes(), 0o600))
-	index, err := readIndex(t.Context(), state+"/archive", []string{"db", "data/"})
-	check(err)
-	return &liveData{
-		dir:     dir,
-		sources: []string{"releases/1"},
-		shipped: func(string) archive.Index { return index },
-		journal: path.Join(state, moveFile),
-		report:  func(string) {},
+	for _, number := range []int{1, 2} {
+		check(os.WriteFile(dir.Records.ArchivePath(number), packed.Bytes(), 0o600))
 	}
+	return newLiveData(t.Context(), dir, []string{"db", "data/"}, "releases/1")
 }
 
-func checkTree(t *testing.T, dir releaseDir, want fileTree) {
+func checkTree(t *testing.T, dir Dir, want fileTree) {
 	t.Helper()
 	got := fileTree{}
-	err := fs.WalkDir(dir.FS(), ".", func(name string, _ fs.DirEntry, err error) error {
-		if target, err := dir.Readlink(name); err == nil {
+	err := fs.WalkDir(dir.root.FS(), ".", func(name string, _ fs.DirEntry, err error) error {
+		if target, err := dir.root.Readlink(name); err == nil {
 			got[name] = "->" + strings.TrimPrefix(target, dir.Path+"/")
-		} else if text, err := dir.ReadFile(name); err == nil {
+		} else if text, err := dir.root.ReadFile(name); err == nil {
 			got[name] = string(text)
 		}
 		return err
@@ -137,7 +129,7 @@ func TestMoveFinishesAfterCrashAtEachStep(t *testing.T) {
 		done,
 	} {
 		data := newTestData(t, tree)
-		if err := (dataMove{From: "releases/1/db", To: "shared/db"}).finish(data.dir, data.journal); err != nil {
+		if err := (dataMove{From: "releases/1/db", To: "shared/db"}).finish(data.dir); err != nil {
 			t.Error(err)
 		}
 		checkTree(t, data.dir, done)
@@ -155,7 +147,7 @@ func TestMoveRefusesJournalOfAnotherDatabase(t *testing.T) {
 
 func TestMoveRefusesAnotherFileSystem(t *testing.T) {
 	// The check only reads, and /proc is a separate mount that needs no privileges.
-	dir, err := openAppDir(config.Release{Path: "/"})
+	dir, err := Open(config.Release{Path: "/"}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,8 +1,11 @@
-package deploy
+package appdir
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"math"
+	"os"
 	"path"
 	"slices"
 	"strconv"
@@ -18,15 +21,33 @@ const unsharedFolder = "unshared"
 // liveData finds and moves live data: the files in the folder of a version that differ from that version's archive.
 // In its methods, an item is an element of the shared option, and a name is an item without the final slash.
 type liveData struct {
-	dir releaseDir
+	dir Dir
 	// sources lists the folders from which the app runs, beginning with that of the version in use.
 	sources []string
 	// shipped describes the archive from which a folder was unpacked.
 	shipped func(folder string) archive.Index
-	// journal is the path of moveFile.
-	journal string
-	// report receives a line for users about each move.
-	report func(text string)
+}
+
+// newLiveData returns a liveData that can examine the given items.
+func newLiveData(ctx context.Context, dir Dir, items []string, sources ...string) *liveData {
+	indexes := map[string]archive.Index{}
+	shipped := func(folder string) archive.Index {
+		if _, isRead := indexes[folder]; !isRead {
+			// Without the archive, all files count as live, which loses nothing.
+			indexes[folder], _ = readIndex(ctx, dir.Records.ArchivePath(NumberOf(folder)), items)
+		}
+		return indexes[folder]
+	}
+	return &liveData{dir: dir, sources: sources, shipped: shipped}
+}
+
+// HasLiveData reports whether any of the items differs from the archive of the version in folder, there or in its
+// shared place.
+func (d Dir) HasLiveData(ctx context.Context, folder string, items []string) bool {
+	data := newLiveData(ctx, d, items)
+	return slices.ContainsFunc(items, func(item string) bool {
+		return data.isLive(folder, path.Clean(item)) || data.differs(sharedFolder, path.Clean(item), folder)
+	})
 }
 
 // isLive reports whether a name in the folder of a version was created or changed after the unpacking.
@@ -35,11 +56,11 @@ func (l *liveData) isLive(folder, name string) bool { return l.differs(folder, n
 // differs reports whether folder/name has content other than that in the archive of versionFolder.
 func (l *liveData) differs(folder, name, versionFolder string) bool {
 	own := path.Join(folder, name)
-	if !l.dir.hasOwn(own) || !l.dir.hasContent(own) {
+	if !l.dir.hasOwn(own) || !l.dir.HasContent(own) {
 		return false
 	}
 	return slices.ContainsFunc(append(l.dir.companionsOf(own), ""), func(suffix string) bool {
-		return !l.shipped(versionFolder).Matches(l.dir.Root, folder, name+suffix)
+		return !l.shipped(versionFolder).Matches(l.dir.root, folder, name+suffix)
 	})
 }
 
@@ -77,14 +98,14 @@ func (l *liveData) stage(folder, item string) error {
 	own, shared := path.Join(folder, item), path.Join(sharedFolder, item)
 	for _, source := range l.sources {
 		for _, name := range l.findLive(source, path.Clean(item)) {
-			if !l.dir.hasContent(path.Join(sharedFolder, name)) {
+			if !l.dir.HasContent(path.Join(sharedFolder, name)) {
 				return l.dir.replaceByLink(own, path.Join(l.dir.Path, source, item))
 			}
 		}
 	}
 	isLinked := func(folder string) bool { return l.dir.crossesLink(path.Join(folder, item)) }
 	switch {
-	case l.dir.hasContent(shared), l.dir.mountOf(own) != l.dir.mountOf(shared), isLinked(folder), isLinked(l.sources[0]):
+	case l.dir.HasContent(shared), l.dir.mountOf(own) != l.dir.mountOf(shared), isLinked(folder), isLinked(l.sources[0]):
 		return l.dir.linkShared(folder, item)
 	case strings.HasSuffix(item, "/"):
 		return errors.Join(l.dir.makeFolder(own), l.dir.makeFolder(shared))
@@ -97,15 +118,15 @@ func (l *liveData) moveToShared(item string) error {
 	for _, m := range l.plan(item) {
 		switch {
 		case !l.dir.hasOwn(m.From): // The file has moved with its database.
-		case l.dir.hasContent(m.To):
+		case l.dir.HasContent(m.To):
 			if err := l.setAside(m.From); err != nil {
 				return err
 			}
 		default:
-			if err := m.run(l.dir, l.journal); err != nil {
+			if err := m.run(l.dir); err != nil {
 				return err
 			}
-			l.report(fmt.Sprintf("moved %s to %s", m.From, m.To))
+			l.dir.report(fmt.Sprintf("moved %s to %s", m.From, m.To))
 		}
 	}
 	return nil
@@ -115,11 +136,11 @@ func (l *liveData) moveToShared(item string) error {
 // own copy has seeded that place.
 func (l *liveData) link(folder, item string) (hasSeeded bool, err error) {
 	own, shared := path.Join(folder, item), path.Join(sharedFolder, item)
-	switch target, _ := l.dir.Readlink(own); {
+	switch target, _ := l.dir.root.Readlink(own); {
 	case target == path.Join(l.dir.Path, shared):
 		return false, nil
-	case l.dir.hasOwn(own) && l.dir.hasContent(own) && !l.dir.hasContent(shared):
-		return true, dataMove{From: own, To: shared}.run(l.dir, l.journal)
+	case l.dir.hasOwn(own) && l.dir.HasContent(own) && !l.dir.HasContent(shared):
+		return true, dataMove{From: own, To: shared}.run(l.dir)
 	case l.isLive(folder, path.Clean(item)):
 		if err := l.setAside(own); err != nil {
 			return false, err
@@ -130,12 +151,12 @@ func (l *liveData) link(folder, item string) (hasSeeded bool, err error) {
 
 // planSetAside returns the move of a path to a free place in unsharedFolder.
 func (l *liveData) planSetAside(own string) (dataMove, error) {
-	place := path.Join(unsharedFolder, strings.TrimPrefix(own, releasesFolder+"/"))
+	place := path.Join(unsharedFolder, strings.TrimPrefix(own, VersionsFolder+"/"))
 	m := dataMove{From: own, To: place}
 	for n := 2; l.dir.hasOwn(m.To); n++ {
 		m.To = place + "." + strconv.Itoa(n)
 	}
-	if l.dir.hasContent(m.To) {
+	if l.dir.HasContent(m.To) {
 		return m, m.explain(l.dir, errors.New("a link or a file is in the way"))
 	}
 	return m, nil
@@ -147,10 +168,25 @@ func (l *liveData) setAside(own string) error {
 	if err != nil {
 		return err
 	}
-	if err := m.run(l.dir, l.journal); err != nil {
+	if err := m.run(l.dir); err != nil {
 		return err
 	}
-	l.report(fmt.Sprintf("warning: %s is not the copy in %s/, which the app uses; it is kept as %s/%s", own,
+	l.dir.report(fmt.Sprintf("warning: %s is not the copy in %s/, which the app uses; it is kept as %s/%s", own,
 		sharedFolder, l.dir.Path, m.To))
 	return nil
+}
+
+func readIndex(ctx context.Context, archivePath string, items []string) (archive.Index, error) {
+	file, err := os.Open(archivePath)
+	if err != nil {
+		return archive.Index{}, err
+	}
+	defer file.Close()
+	contents, err := archive.Open(ctx, file, math.MaxInt64/2) // The size was checked before the unpacking.
+	if err != nil {
+		return archive.Index{}, err
+	}
+	return contents.Index(ctx, func(name string) bool {
+		return slices.ContainsFunc(items, func(item string) bool { return strings.HasPrefix(name, path.Clean(item)) })
+	})
 }

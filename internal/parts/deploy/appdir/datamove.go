@@ -1,11 +1,9 @@
-package deploy
+package appdir
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"slices"
 
@@ -27,26 +25,22 @@ type dataMove struct {
 	To   string `json:"to"`
 }
 
-// run carries out the move, and records it in the file journal meanwhile.
-func (m dataMove) run(dir releaseDir, journal string) error {
+// run carries out the move, and records it in moveFile meanwhile.
+func (m dataMove) run(dir Dir) error {
 	if err := m.check(dir); err != nil {
 		return err
 	}
 	if err := dir.makeFolder(path.Dir(m.To)); err != nil {
 		return err
 	}
-	data, err := json.Marshal(m)
-	if err == nil {
-		err = disk.Replace(journal, data, 0o600)
-	}
-	if err != nil {
+	if err := dir.changed(dir.Records.write(moveFile, m)); err != nil {
 		return err
 	}
-	return m.finish(dir, journal)
+	return m.finish(dir)
 }
 
 // check returns an error if the move is bound to fail, or would join the files of two databases.
-func (m dataMove) check(dir releaseDir) error {
+func (m dataMove) check(dir Dir) error {
 	if err := m.checkMounts(dir); err != nil {
 		return err
 	}
@@ -57,25 +51,25 @@ func (m dataMove) check(dir releaseDir) error {
 	return nil
 }
 
-func (m dataMove) checkMounts(dir releaseDir) error {
+func (m dataMove) checkMounts(dir Dir) error {
 	if dir.mountOf(m.From) != dir.mountOf(m.To) {
 		return m.explain(dir, errors.New("they are on different file systems"))
 	}
 	return nil
 }
 
-func (m dataMove) explain(dir releaseDir, err error) error {
+func (m dataMove) explain(dir Dir, err error) error {
 	return fmt.Errorf("shared: cannot move %s/%s to %s: %w; stop the app, move the data by hand, and deploy again",
 		dir.Path, m.From, m.To, err)
 }
 
 // finish carries out the steps that are still missing. If the data cannot move, it stays whole in its old place.
-func (m dataMove) finish(dir releaseDir, journal string) error {
-	if dir.hasOwn(m.From) && !dir.hasContent(m.To) {
+func (m dataMove) finish(dir Dir) error {
+	if dir.hasOwn(m.From) && !dir.HasContent(m.To) {
 		if err := m.rename(dir); err != nil {
 			undoErr := dir.renameCompanions(m.To, m.From)
 			if undoErr == nil {
-				undoErr = disk.Remove(journal)
+				undoErr = disk.Remove(dir.Records.path(moveFile))
 			}
 			return m.explain(dir, errors.Join(err, undoErr))
 		}
@@ -86,55 +80,46 @@ func (m dataMove) finish(dir releaseDir, journal string) error {
 	if err := dir.sync(unix.Syncfs); err != nil {
 		return err
 	}
-	return disk.Remove(journal)
+	return disk.Remove(dir.Records.path(moveFile))
 }
 
-func (m dataMove) rename(dir releaseDir) error {
+func (m dataMove) rename(dir Dir) error {
 	if dir.isEmpty(m.To) {
-		if err := dir.Remove(m.To); err != nil {
+		if err := dir.changed(dir.root.Remove(m.To)); err != nil {
 			return err
 		}
 	}
 	if err := dir.renameCompanions(m.From, m.To); err != nil {
 		return err
 	}
-	return dir.Rename(m.From, m.To)
+	return dir.rename(m.From, m.To)
 }
 
-// finishInterruptedMove completes the move that a crash has interrupted, if there is one. It must precede the start of
-// the app, which would otherwise find its data missing.
-func (a *apps) finishInterruptedMove(name string) error {
-	journal := a.path(name, moveFile)
-	data, err := os.ReadFile(journal)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
+// FinishMove completes the move that a crash has interrupted, if there is one. It must precede the start of the app,
+// which would otherwise find its data missing.
+func (d Dir) FinishMove() error {
 	var m dataMove
-	if err == nil {
-		err = json.Unmarshal(data, &m)
+	switch err := d.Records.read(moveFile, &m); {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return fmt.Errorf("cannot read %s: %w; check the app's shared files, and remove that file",
+			d.Records.path(moveFile), err)
 	}
-	if err != nil {
-		return fmt.Errorf("cannot read %s: %w; check the app's shared files, and remove that file", journal, err)
-	}
-	return a.inRecordedPath(name, func(dir releaseDir) error {
-		if app, isHere := a.deps.Config.App(name); isHere {
-			dir.UID, dir.GID = app.UID, app.GID
-		}
-		return m.finish(dir, journal)
-	})
+	return m.finish(d)
 }
 
 // companionsOf returns each suffix in companionSuffixes for which the file name+suffix exists.
-func (d releaseDir) companionsOf(name string) []string {
+func (d Dir) companionsOf(name string) []string {
 	return slices.DeleteFunc(slices.Clone(companionSuffixes), func(suffix string) bool {
-		info, err := d.Lstat(name + suffix)
+		info, err := d.root.Lstat(name + suffix)
 		return err != nil || !info.Mode().IsRegular()
 	})
 }
 
-func (d releaseDir) renameCompanions(from, to string) error {
+func (d Dir) renameCompanions(from, to string) error {
 	for _, suffix := range d.companionsOf(from) {
-		if err := d.Rename(from+suffix, to+suffix); err != nil {
+		if err := d.rename(from+suffix, to+suffix); err != nil {
 			return err
 		}
 	}

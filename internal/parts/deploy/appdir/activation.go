@@ -1,0 +1,126 @@
+package appdir
+
+import (
+	"context"
+	"errors"
+	"path"
+	"slices"
+
+	"golang.org/x/sys/unix"
+)
+
+// An Activation is the part of a Switch that moves the data, just before the node runs the other version.
+type Activation struct {
+	Switch
+	// ReusesVersion is true if the version that takes over has been deployed before.
+	ReusesVersion bool
+	// UndoesFailure is true if the version in use has failed, and its predecessor returns.
+	UndoesFailure bool
+	// HasSpare is true if an extra replica of the new version starts before the old one stops.
+	HasSpare bool
+	// WhileStopped stops the app unless it has done so before, and calls change.
+	WhileStopped func(change func() error) error
+	// Seeds lists the shared paths that the previous activation has filled from its archive. Run replaces the list.
+	Seeds []string
+}
+
+// Run gives the app's data to the version that takes over.
+func (a *Activation) Run(ctx context.Context) error {
+	links := a.findReplacedLinks(ctx)
+	change := func() error {
+		if err := links.restore(a.next(), a.Dir.Shared); err != nil {
+			return err
+		}
+		if err := a.shareWithEarlier(ctx); err != nil {
+			return err
+		}
+		return a.shareAdded(ctx)
+	}
+	if a.mustStopFor(links) {
+		return a.WhileStopped(change)
+	}
+	return change()
+}
+
+// shareAdded handles the paths that only the coming version shares.
+func (a *Activation) shareAdded(ctx context.Context) error {
+	added, data := a.findAdded(ctx)
+	if len(added) == 0 || a.UndoesFailure {
+		return nil
+	}
+	if err := a.Dir.Records.addSharedLater(data.sources, added); err != nil {
+		return err
+	}
+	// A single process without a spare must stop before the new version starts anyway, and might write its data only
+	// when it stops.
+	stopsFirst := a.From.RestartsSingleProcess && !a.HasSpare
+	if !stopsFirst && len(data.plan(added...)) == 0 {
+		return a.linkAdded(data, added)
+	}
+	return a.WhileStopped(func() error {
+		for _, item := range added {
+			if err := data.moveToShared(item); err != nil {
+				return err
+			}
+		}
+		return a.linkAdded(data, added)
+	})
+}
+
+// linkAdded links the added items in the folder of the coming version, and in the running versions that lack them.
+func (a *Activation) linkAdded(data *liveData, added []string) error {
+	for _, item := range added {
+		hasSeeded, err := data.link(a.next(), item)
+		if err != nil {
+			return err
+		}
+		if hasSeeded {
+			a.Seeds = append(a.Seeds, path.Clean(item))
+			continue // The seed is part of the version on trial, which must not affect the others.
+		}
+		for _, folder := range data.sources {
+			if err := a.Dir.linkIfMissing(path.Join(folder, item), path.Join(sharedFolder, item)); err != nil {
+				return err
+			}
+		}
+	}
+	return a.Dir.sync(unix.Syncfs)
+}
+
+// shareWithEarlier keeps shared data available after a rollback to a version that did not share the data yet. If a
+// shared path still has the content that the version in use shipped, the earlier version keeps its own copy.
+func (a *Activation) shareWithEarlier(ctx context.Context) error {
+	dir, seeds, current, next := a.Dir, a.Seeds, a.From.Folder, a.next()
+	a.Seeds = nil
+	if current == "" || !a.ReusesVersion && a.To >= NumberOf(current) {
+		return nil
+	}
+	names := dir.findSharedLinks(current, ".")
+	data := newLiveData(ctx, dir, names)
+	for _, name := range names {
+		var err error
+		switch isDeclared := slices.Contains(dir.Shared, name) || slices.Contains(dir.Shared, name+"/"); {
+		case isDeclared || dir.crossesLink(path.Join(next, name)):
+		case a.UndoesFailure && data.isLive(next, name): // Some replicas may still be using it.
+		case data.differs(sharedFolder, name, current):
+			_, err = data.link(next, name)
+		case a.UndoesFailure && slices.Contains(seeds, name):
+			err = dir.withdrawSeed(current, name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withdrawSeed moves the untouched seed of a failed version back into its folder. The seed would otherwise block the
+// shared place for the data that the app writes later.
+func (d Dir) withdrawSeed(folder, name string) error {
+	own, shared := path.Join(folder, name), path.Join(sharedFolder, name)
+	if err := d.changed(d.root.Remove(own)); err != nil {
+		return err
+	}
+	return errors.Join(d.renameCompanions(shared, own), d.rename(shared, own),
+		d.Records.addSharedLater([]string{folder}, []string{name}))
+}

@@ -1,0 +1,90 @@
+package appdir
+
+import (
+	"errors"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// interruptAfter calls operation, and ends it like a crash after a number of changes to the directory. It reports
+// whether the operation has made that many changes.
+func interruptAfter(changes int, dir Dir, operation func(Dir)) (wasInterrupted bool) {
+	dir.afterChange = func() {
+		changes--
+		if changes == 0 {
+			wasInterrupted = true
+			runtime.Goexit()
+		}
+	}
+	var done sync.WaitGroup
+	done.Go(func() { operation(dir) })
+	done.Wait()
+	return wasInterrupted
+}
+
+func TestActivationSurvivesInterruptionAfterEachChange(t *testing.T) {
+	for _, tt := range []struct {
+		name, item   string
+		sharedBefore []string
+		before, want fileTree
+	}{{
+		name: "database", item: "db",
+		before: fileTree{"releases/1/db": "live", "releases/1/db-wal": "rows", "releases/1/db-shm": "index"},
+		want:   fileTree{"shared/db": "live", "shared/db-wal": "rows", "shared/db-shm": "index"},
+	}, {
+		name: "folder", item: "data/",
+		before: fileTree{"releases/1/data/a/b": "live", "releases/2/data/seed": "shipped"},
+		want:   fileTree{"shared/data/a/b": "live"},
+	}, {
+		name: "replaced link", item: "db", sharedBefore: []string{"db"},
+		before: fileTree{"releases/1/db": "live"},
+		want:   fileTree{"shared/db": "live"},
+	}} {
+		t.Run(tt.name, func(t *testing.T) {
+			name := path.Clean(tt.item)
+			tt.want["releases/1/"+name] = "->shared/" + name
+			tt.want["releases/2/"+name] = "->shared/" + name
+			activate := func(dir Dir) {
+				a := Activation{
+					Switch:       Switch{Dir: dir, From: Usage{Folder: "releases/1", Shared: tt.sharedBefore}, To: 2},
+					WhileStopped: func(change func() error) error { return change() },
+				}
+				if err := errors.Join(a.Stage(t.Context()), a.Run(t.Context())); err != nil {
+					t.Error(err)
+				}
+			}
+			for changes, wasInterrupted := 1, true; wasInterrupted; changes++ {
+				dir := newTestData(t, tt.before).dir
+				dir.Shared = []string{tt.item}
+				wasInterrupted = interruptAfter(changes, dir, activate)
+				if err := dir.FinishMove(); err != nil {
+					t.Fatalf("after change %d: %v", changes, err)
+				}
+				checkOldVersionHasData(t, dir, tt.before)
+				activate(dir)
+				checkTree(t, dir, tt.want)
+			}
+		})
+	}
+}
+
+// checkOldVersionHasData reads the files of version 1 as the app would: through links, and like SQLite, which looks for
+// its other files beside the real database.
+func checkOldVersionHasData(t *testing.T, dir Dir, tree fileTree) {
+	t.Helper()
+	for name, want := range tree {
+		if !strings.HasPrefix(name, "releases/1/") {
+			continue
+		}
+		database, _, _ := strings.Cut(name, "-")
+		resolved, _ := filepath.EvalSymlinks(filepath.Join(dir.Path, database))
+		if got, err := os.ReadFile(resolved + name[len(database):]); string(got) != want {
+			t.Errorf("%s: got %q, %v; want %q", name, got, err, want)
+		}
+	}
+}

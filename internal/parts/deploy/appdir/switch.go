@@ -1,0 +1,138 @@
+package appdir
+
+import (
+	"context"
+	"fmt"
+	"slices"
+)
+
+// Usage describes how an app runs on the node. The zero value stands for a release, or for an app without a version.
+type Usage struct {
+	// Folder is the folder of the version in use, and Shared is the shared option of that version.
+	Folder string
+	Shared []string
+	// Running lists the folders from which processes run. A program with restart_on_deploy=false may still run from
+	// the folder of an older version.
+	Running []string
+	// RestartsSingleProcess is true if the app runs one process besides its jobs, which each deploy restarts.
+	RestartsSingleProcess bool
+}
+
+// A Switch hands the shared data from the version in use to another version.
+type Switch struct {
+	// Dir has the options of the version that takes over.
+	Dir  Dir
+	From Usage
+	// To is the number of the version that takes over. It is 0 if there is none, or if it has no number yet.
+	To int
+}
+
+func (s Switch) next() string { return FolderOf(s.To) }
+
+// sources returns the folders that hand their data over, beginning with that of the version in use.
+func (s Switch) sources() []string {
+	if s.From.Folder == "" || s.From.Folder == s.next() {
+		return nil
+	}
+	folders := []string{s.From.Folder}
+	for _, folder := range s.From.Running {
+		if folder != s.next() && !slices.Contains(folders, folder) {
+			folders = append(folders, folder)
+		}
+	}
+	return folders
+}
+
+// findAdded returns the shared items that the version in use lacks, and the means to move their data.
+func (s Switch) findAdded(ctx context.Context) (added []string, data *liveData) {
+	if len(s.sources()) > 0 {
+		// The order puts a database before its companions.
+		added = slices.DeleteFunc(slices.Sorted(slices.Values(s.Dir.Shared)), func(item string) bool {
+			return slices.Contains(s.From.Shared, item)
+		})
+	}
+	return added, newLiveData(ctx, s.Dir, added, s.sources()...)
+}
+
+// findReplacedLinks examines the shared files of the version in use.
+func (s Switch) findReplacedLinks(ctx context.Context) replacedLinks {
+	links := replacedLinks{liveData: newLiveData(ctx, s.Dir, s.From.Shared, s.sources()...)}
+	if len(links.sources) > 0 {
+		links.names = s.Dir.sharedFiles(s.From.Shared)
+	}
+	return links
+}
+
+// mustStopFor reports whether the app has to stop while the links of its shared files are restored.
+func (s Switch) mustStopFor(links replacedLinks) bool {
+	// If the app's data had to be set aside earlier, the app might save its data only when it stops.
+	maySaveAtStop := len(links.names) > 0 && s.Dir.hasOwn(unsharedFolder) && s.From.RestartsSingleProcess
+	return links.hasCopies() || maySaveAtStop
+}
+
+// A Forecast describes what a Switch would do.
+type Forecast struct {
+	Warnings []string
+	// StopsApp is true if data has to move while the app is stopped.
+	StopsApp bool
+}
+
+// Plan warns about the live data that would move, and fails if that data cannot move. It changes nothing.
+func (s Switch) Plan(ctx context.Context) (Forecast, error) {
+	links := s.findReplacedLinks(ctx)
+	f := Forecast{StopsApp: s.mustStopFor(links)}
+	warnings, err := links.warn()
+	if err != nil {
+		return f, err
+	}
+	f.Warnings = warnings
+	added, data := s.findAdded(ctx)
+	for _, m := range data.plan(added...) {
+		f.StopsApp = true
+		text := fmt.Sprintf("shared: the app has written %s, so it stops on this node while the data moves to %s",
+			m.From, m.To)
+		if s.Dir.HasContent(m.To) {
+			text = fmt.Sprintf("shared: the app has written %s, but will use %s, which exists already; "+
+				"it stops on this node while its own copy moves to %s/%s", m.From, m.To, s.Dir.Path, unsharedFolder)
+		} else if err := m.check(s.Dir); err != nil {
+			return f, err
+		}
+		f.Warnings = append(f.Warnings, text)
+	}
+	return f, nil
+}
+
+// Stage readies the shared paths in the new folder of the coming version for prepare and prepare_once.
+func (s Switch) Stage(ctx context.Context) error {
+	added, data := s.findAdded(ctx)
+	links := s.findReplacedLinks(ctx)
+	for _, item := range s.Dir.Shared {
+		stage := s.Dir.linkShared
+		if slices.Contains(added, item) {
+			stage = data.stage
+		} else if slices.Contains(links.names, item) {
+			stage = links.linkNewest
+		}
+		if err := stage(s.next(), item); err != nil {
+			return fmt.Errorf("shared: %s: %w", item, err)
+		}
+	}
+	return nil
+}
+
+// Watch protects the shared files that the running versions save while they are being replaced, or later. kept lists
+// the folders of the other versions, in which an older daemon may have left copies.
+func (s Switch) Watch(ctx context.Context, kept []string) error {
+	links := s.findReplacedLinks(ctx)
+	return s.Dir.Records.addSharedLater(slices.Concat(links.sources, kept), links.names)
+}
+
+// Collect keeps the shared files that the replaced version has saved after Run. They go to their shared places only if
+// no other version has started with the older content.
+func (s Switch) Collect(ctx context.Context, hasSuccessor bool) error {
+	links := s.findReplacedLinks(ctx)
+	if hasSuccessor {
+		return links.setCopiesAside()
+	}
+	return links.restore("", nil)
+}
