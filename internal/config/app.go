@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -19,8 +20,8 @@ const (
 	AppLogsFolder     = "logs"
 )
 
-// maxSharedPaths and maxExcludePatterns limit the options shared and exclude.
-const maxSharedPaths, maxExcludePatterns = 100, 1000
+// maxSharedPaths and maxPatterns limit the options shared, exclude and disposable.
+const maxSharedPaths, maxPatterns = 100, 1000
 
 // AppSource locates one version of an app on a node.
 type AppSource struct {
@@ -54,6 +55,8 @@ type App struct {
 	Soak        time.Duration
 	Exclude     []string
 	Gitignore   GitignoreMode
+	// Disposable has valid patterns, in the syntax of Exclude, of the written files that may be lost.
+	Disposable []string
 	// Context names a saved login. The daemon never uses it; see MergedApp.
 	Context string
 	// NeedsAccount is true for a draft whose AppAccount does not exist yet. UID and GID are then placeholders.
@@ -88,10 +91,13 @@ func (a *App) options(*section) []option {
 			&a.Soak, process.ParseSeconds).open(),
 		newOption("exclude", "*.pyc,tmp/",
 			"up to 1000 patterns, in .gitignore syntax, of files that deploy does not upload",
-			&a.Exclude, parseExclude).withoutDefault().open(),
+			&a.Exclude, parsePatterns).withoutDefault().open(),
 		newOption("gitignore", "true",
 			"whether deploy leaves out the files that Git ignores; if not set, deploy uploads and names them",
 			&a.Gitignore, parseGitignoreMode).withoutDefault().open(),
+		newOption("disposable", "var/,*.bak",
+			"up to 1000 patterns, as in exclude, of files that the app writes outside shared and that may be lost",
+			&a.Disposable, parseValidPatterns).withoutDefault().open(),
 		manualOption(contextKey, "production",
 			"the saved login that supervisorctl uses for the app, unless a flag or SUPVISORS_LOGIN names a server",
 			&a.Context).withoutDefault().open(),
@@ -112,12 +118,21 @@ func splitItems(text string) []string {
 	return slices.DeleteFunc(items, func(item string) bool { return item == "" })
 }
 
-func parseExclude(text string) ([]string, error) {
+func parsePatterns(text string) ([]string, error) {
 	patterns := splitItems(text)
-	if len(patterns) > maxExcludePatterns {
-		return nil, fmt.Errorf("there are more than %d patterns: exclude whole folders", maxExcludePatterns)
+	if len(patterns) > maxPatterns {
+		return nil, fmt.Errorf("there are more than %d patterns: name whole folders", maxPatterns)
 	}
 	return patterns, nil
+}
+
+// parseValidPatterns parses patterns that the daemon matches. Those of exclude matter only to the client.
+func parseValidPatterns(text string) ([]string, error) {
+	patterns, err := parsePatterns(text)
+	if err == nil {
+		_, err = gitignore.Parse(patterns)
+	}
+	return patterns, err
 }
 
 // parseShared parses the shared option. The paths are clean, and those of folders end with a slash.

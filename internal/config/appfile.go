@@ -88,7 +88,7 @@ func (l *loader) parseAppFile(text []byte) AppHeader {
 	var app App
 	s.vars = nil
 	s.read(slices.DeleteFunc(app.options(s), func(o option) bool {
-		return !slices.Contains([]string{"exclude", "gitignore", "soak", "maxbytes"}, o.name)
+		return !slices.Contains([]string{"exclude", "disposable", "gitignore", "soak", "maxbytes"}, o.name)
 	}))
 	_, hasSoak := s.lookup("soak")
 	return AppHeader{

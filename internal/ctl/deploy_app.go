@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/ctl/gitignore"
 )
 
 // prepareApp makes the upload a version of an app, and checks its limits.

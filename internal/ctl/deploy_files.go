@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/ctl/gitignore"
 )
 
 func (u *upload) warnf(format string, args ...any) {

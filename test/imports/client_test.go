@@ -17,6 +17,7 @@ var clientDependencies = []string{
 	"internal/archive",
 	"internal/archive/backupfile",
 	"internal/archive/delta",
+	"internal/archive/gitignore",
 	"internal/build",
 	"internal/caller",
 	"internal/cmdline",

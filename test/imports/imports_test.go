@@ -51,7 +51,7 @@ var imports = []subsystem{
 	{"internal/listener", nil},
 	{"rest", []string{"internal/listener", "rpc"}},
 	{"internal/config/lint", []string{"internal/config", "internal/listener", "internal/process", "internal/supervisor", "rules"}},
-	{"internal/config", []string{"internal/process", "rules"}},
+	{"internal/config", []string{"internal/archive/gitignore", "internal/process", "rules"}},
 	{"internal/cluster", []string{"internal/legacy", "internal/process", "rules"}},
 	{"internal/auth", []string{"internal/config", "internal/listener", "internal/process", "rest", "rpc"}},
 	{"internal/supervisor", []string{"internal/config", "internal/heartbeat", "internal/listener", "internal/process"}},

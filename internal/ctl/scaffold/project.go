@@ -11,7 +11,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/ctl/gitignore"
+	"github.com/supvisors/supvisors/internal/archive/gitignore"
 )
 
 // maxFileBytes limits how much of a file is read.

@@ -13,9 +13,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/archive"
+	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/ctl/gitignore"
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 )
 

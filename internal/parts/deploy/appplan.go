@@ -118,6 +118,7 @@ func planAppSection(node string, old, app config.App) ops.PlanStep {
 		}
 	}
 	compare(afterOption, old.After, app.After)
+	compare("disposable", strings.Join(old.Disposable, ","), strings.Join(app.Disposable, ","))
 	compare("exclude", strings.Join(old.Exclude, ","), strings.Join(app.Exclude, ","))
 	compare("gitignore", old.Gitignore, app.Gitignore)
 	compare("keep", old.Keep, app.Keep)
