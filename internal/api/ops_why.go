@@ -19,17 +19,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// Why is the result of ops.why. It explains the state of a process or a node.
-type Why struct {
-	Name   string           `xmlrpc:"name"`
-	State  string           `xmlrpc:"state"`
-	Text   string           `xmlrpc:"text"`
-	Causes []history.Record `xmlrpc:"causes"`
-	// Problems has the open problems of the subject. A query of one node has none.
-	Problems []ops.Problem `xmlrpc:"problems,omitempty"`
-	// Summary describes the state like Text, but without the problems and the causes. A query of one node has none.
-	Summary []string `xmlrpc:"summary,omitempty"`
-}
+// Why is the result of ops.why. The OpenAPI document has a schema of this name.
+type Why ops.Why[history.Record]
 
 const (
 	maxCauses = 20
@@ -43,18 +34,35 @@ const (
 // explain implements ops.why, which explains the state of a process or a node. If localOnly is true, it does
 // not query other nodes.
 func (o *operations) explain(ctx context.Context, name string, localOnly bool) (Why, error) {
-	if !localOnly {
-		return o.explainWithProblems(ctx, name)
+	if localOnly {
+		e, _ := o.describeLocally(ctx, process.ParseNamespec(name))
+		return e.render(name, time.Now()), nil
 	}
-	now := time.Now()
-	w, lines, _ := o.describeLocally(ctx, process.ParseNamespec(name), now)
-	w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, false)...), "\n")
-	return w, nil
+	e, err := o.explainWithProblems(ctx, name)
+	if err != nil {
+		return Why{}, err
+	}
+	return e.render(name, time.Now()), nil
+}
+
+// A ProcessExplainer returns the state of a process of this node, and the lines with which ops.why describes that
+// state. Both are empty if the process does not exist. It does not authorize its caller.
+type ProcessExplainer func(context.Context, process.Namespec) (state string, summary []string)
+
+// NewProcessExplainer returns the ProcessExplainer of a daemon.
+func NewProcessExplainer(deps Deps) ProcessExplainer { return newOperations(deps).explainProcess }
+
+func (o *operations) explainProcess(ctx context.Context, ns process.Namespec) (state string, summary []string) {
+	p, err := o.sup.Process(ns)
+	if err != nil {
+		return "", nil
+	}
+	return p.Info.State.String(), o.summarize(ctx, &p, time.Now())
 }
 
 // explainWithProblems begins the explanation of an app or a program with its open problems. For a process or a node,
 // the problems follow the first line, in which scripts expect the state.
-func (o *operations) explainWithProblems(ctx context.Context, name string) (w Why, err error) {
+func (o *operations) explainWithProblems(ctx context.Context, name string) (e explanation, err error) {
 	// A node that hangs delays both the list and the explanation, so both are requested concurrently.
 	listed := make(chan doctor.List, 1)
 	go func() { listed <- o.listCallerProblems(ctx) }()
@@ -63,77 +71,63 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (w Wh
 	isApp := view.NamesApp(name)
 	switch {
 	case isApp:
-		w = o.explainApp(ctx, name, view.ProgramsOf(name))
+		e = o.explainApp(ctx, name, view.ProgramsOf(name))
 	case program != nil:
-		w, err = o.explainReplicas(ctx, ns, program)
+		e, err = o.explainReplicas(ctx, ns, program)
 	default:
-		w, err = o.topology.explainEverywhere(ctx, o, name)
+		e, err = o.topology.explainEverywhere(ctx, o, name)
 	}
 	list := <-listed
 	if err != nil {
 		if !list.HasFailedDeploy(name) {
-			return Why{}, err
+			return explanation{}, err
 		}
-		w, isApp = o.explainApp(ctx, name, nil), true
+		e, isApp = o.explainApp(ctx, name, nil), true
 	}
-	problems, position := list.OfProcess(w.Name), 1
 	switch {
 	case isApp:
-		problems, position = list.OfApp(name), 0
+		e.problems, e.leadsWithProblems = list.OfApp(name), true
 	case program != nil && ns == program.Name:
-		problems = list.OfProgram(program)
-		if w.Name == ns.String() {
-			position = 0
-		}
+		e.problems, e.leadsWithProblems = list.OfProgram(program), e.name == ns.String()
 	case o.view().Process(ns) == nil && len(o.view().Resolve(name)) == 1:
-		problems = list.OfNode(w.Name)
+		e.problems = list.OfNode(e.name)
+	default:
+		e.problems = list.OfProcess(e.name)
 	}
-	w.Problems = newProblems(problems)
-	for i, p := range problems {
-		if p.Command == doctor.WhyCommand(name) { // The user has just run that command.
-			problems[i].Command = ""
-		}
-	}
-	w.Summary = summaryLines(w.Text, problems, list.Unknown)
+	e.addUnknown(list.Unknown)
 	if program != nil {
 		if next := nextRun(program.Replicas); next != 0 {
-			w.Summary = append(w.Summary, "its next run is scheduled for "+formatTime(time.Unix(next, 0), time.Now()))
+			e.add(whyNextRun, "its next run is scheduled for "+formatTime(time.Unix(next, 0), time.Now()))
 		}
 	}
-	w.Text = insertProblems(w.Text, position, problems, list.Unknown)
-	return w, nil
+	return e, nil
 }
 
-// describeLocally returns what this node knows about a process: a Why without its text, and the lines of the summary.
-// The history can have causes even if the process does not exist on this node.
-func (o *operations) describeLocally(
-	ctx context.Context, ns process.Namespec, now time.Time,
-) (w Why, lines []string, exists bool) {
-	w = Why{Name: ns.String(), Causes: o.findCauses(ctx, ns.String())}
-	p, err := o.sup.Process(ns)
-	if err != nil {
-		return w, nil, false
-	}
-	w.State = p.Info.State.String()
-	return w, o.summarize(ctx, &p, now), true
+// describeLocally returns what this node knows about a process. The history can have causes even if the process does
+// not exist on this node.
+func (o *operations) describeLocally(ctx context.Context, ns process.Namespec) (e explanation, exists bool) {
+	e = explanation{name: ns.String(), causes: o.findCauses(ctx, ns.String())}
+	state, summary := o.explainProcess(ctx, ns)
+	e.setState(state, summary...)
+	return e, state != ""
 }
 
 // explainEverywhere explains a process of this daemon, which is the only node.
-func (standalone) explainEverywhere(ctx context.Context, o *operations, name string) (Why, error) {
-	ns, now := process.ParseNamespec(name), time.Now()
-	w, lines, exists := o.describeLocally(ctx, ns, now)
+func (standalone) explainEverywhere(ctx context.Context, o *operations, name string) (explanation, error) {
+	ns := process.ParseNamespec(name)
+	e, exists := o.describeLocally(ctx, ns)
 	if !exists {
-		return Why{}, rpc.NewFault(rpc.BadName, name)
+		return explanation{}, rpc.NewFault(rpc.BadName, name)
 	}
-	lines = append(lines, o.explainStoppedSchedule(ns)...)
-	w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, false)...), "\n")
-	return w, nil
+	e.add(whyDetail, o.explainStoppedSchedule(ns)...)
+	return e, nil
 }
 
 // explainEverywhere merges what all nodes know about a process. If no node has the process, name refers to a node.
-func (c clustered) explainEverywhere(ctx context.Context, o *operations, name string) (Why, error) {
+func (c clustered) explainEverywhere(ctx context.Context, o *operations, name string) (explanation, error) {
 	ns, now := process.ParseNamespec(name), time.Now()
-	w, lines, exists := o.describeLocally(ctx, ns, now)
+	e, exists := o.describeLocally(ctx, ns)
+	e.namesNodes = true
 	view := c.view()
 	clusterProcess := view.Process(ns)
 	if clusterProcess == nil && !exists {
@@ -142,58 +136,52 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 	// The name "all" is always valid, so the error can be ignored.
 	others, _ := o.resolveTargets([]any{"all"})
 	others = slices.DeleteFunc(others, func(t target) bool { return t.identifier == "" })
-	latest := newestChange(w.Causes)
+	latest := newestChange(e.causes)
 	var running []string
-	if w.State == process.Running.String() {
+	if e.state == process.Running.String() {
 		running = append(running, o.history.Node())
 	}
 	var responders []target
 	for i, response := range o.callNodes(ctx, others, "ops.why", name, true) {
-		var other Why
+		var other ops.Why[history.Record]
 		if response.Error != "" || rpc.Assign(&other, response.Value) != nil {
 			// Nodes that do not respond are skipped.
 			continue
 		}
 		responders = append(responders, others[i])
 		history.FillLegacyEvents(other.Causes)
-		w.Causes = append(w.Causes, other.Causes...)
+		e.causes = append(e.causes, other.Causes...)
 		if other.State == process.Running.String() {
 			running = append(running, response.Node)
 		}
-		if at := newestChange(other.Causes); at > latest || w.State == "" {
-			latest, w.State, lines = at, other.State, strings.Split(cutSummary(other.Text), "\n")
+		if at := newestChange(other.Causes); at > latest || e.state == "" {
+			latest = at
+			e.setState(other.State, other.SummaryLines()...)
 		}
 	}
-	if absent := findAbsentCopy(view, clusterProcess, responders, w.State != ""); absent != nil {
+	if absent := findAbsentCopy(view, clusterProcess, responders, e.state != ""); absent != nil {
 		loss := o.findLoss(ctx, absent.node, responders)
-		w.Causes = append(w.Causes, loss...)
-		w.State, lines = clusterProcess.Shown.String(), []string{absent.headline(clusterProcess, loss, now)}
+		e.causes = append(e.causes, loss...)
+		e.setState(clusterProcess.Shown.String(), absent.headline(clusterProcess, loss, now))
 	}
 	if clusterProcess != nil && clusterProcess.Explanation() != "" {
-		w.State = clusterProcess.Shown.String()
+		state := clusterProcess.Shown.String()
 		since := fromEpoch(clusterProcess.Forced)
-		lines = []string{fmt.Sprintf("%s is %s since %s: %s", w.Name, w.State, formatTime(since, now),
-			clusterProcess.Explanation())}
+		e.setState(state, fmt.Sprintf("%s is %s since %s: %s", e.name, state, formatTime(since, now),
+			clusterProcess.Explanation()))
 	}
-	if len(running) > 0 && w.State != process.Running.String() {
+	if len(running) > 0 && e.state != process.Running.String() {
 		slices.Sort(running)
-		lines = append(lines, "it is RUNNING on "+strings.Join(running, ", "))
+		e.add(whyDetail, "it is RUNNING on "+strings.Join(running, ", "))
 	}
-	lines = append(lines, describeLease(o.owners, ns)...)
-	lines = append(lines, o.explainStoppedSchedule(ns)...)
-	slices.SortStableFunc(w.Causes, func(a, b history.Record) int { return cmp.Compare(b.Time, a.Time) })
-	if len(w.Causes) > maxCauses {
-		rest := w.Causes[maxCauses-1:]
-		w.Causes = append(w.Causes[:maxCauses-1:maxCauses-1], rest[max(0, slices.IndexFunc(rest, isInitialStart))])
+	e.add(whyDetail, describeLease(o.owners, ns)...)
+	e.add(whyDetail, o.explainStoppedSchedule(ns)...)
+	slices.SortStableFunc(e.causes, func(a, b history.Record) int { return cmp.Compare(b.Time, a.Time) })
+	if len(e.causes) > maxCauses {
+		rest := e.causes[maxCauses-1:]
+		e.causes = append(e.causes[:maxCauses-1:maxCauses-1], rest[max(0, slices.IndexFunc(rest, isInitialStart))])
 	}
-	w.Text = strings.Join(append(lines, formatCauses(w.Causes, now, true)...), "\n")
-	return w, nil
-}
-
-// cutSummary returns the part of a peer's ops.why text that precedes the list of causes.
-func cutSummary(text string) string {
-	head, _, _ := strings.Cut(text, "\n\n")
-	return head
+	return e, nil
 }
 
 func newestChange(causes []history.Record) string {
@@ -266,22 +254,6 @@ func dropUnrelatedRollouts(records []history.Record, name string) (kept []histor
 // automatic restart.
 func isInitialStart(r history.Record) bool {
 	return r.Kind == history.Process && r.State == process.Starting.String() && r.Event != history.EventRestart
-}
-
-// formatCauses formats one line for each history record, after an empty line. If nodes is true, each line names
-// its node.
-func formatCauses(causes []history.Record, now time.Time, nodes bool) (lines []string) {
-	if len(causes) > 0 {
-		lines = append(lines, "")
-	}
-	for _, r := range causes {
-		where := ""
-		if nodes {
-			where = " " + r.Node
-		}
-		lines = append(lines, formatTime(r.When(), now)+where+" "+r.Text)
-	}
-	return lines
 }
 
 // stateSince returns the stop time of a process that is down, and the start time of any other process. A start that
@@ -367,14 +339,16 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 }
 
 // explainNode implements ops.why for the name of a node.
-func (o *operations) explainNode(ctx context.Context, view *cluster.View, name string, now time.Time) (Why, error) {
+func (o *operations) explainNode(
+	ctx context.Context, view *cluster.View, name string, now time.Time,
+) (explanation, error) {
 	found := view.Resolve(name)
 	if len(found) != 1 {
-		return Why{}, rpc.NewFault(rpc.BadName, name)
+		return explanation{}, rpc.NewFault(rpc.BadName, name)
 	}
 	i := found[0]
-	w := Why{Name: i.Nick, State: i.State.String(), Causes: o.findCauses(ctx, i.Nick)}
-	line := strings.Join(append([]string{i.Nick + " is " + w.State}, i.Reasons()...), ", ")
+	e := explanation{name: i.Nick, state: i.State.String(), causes: o.findCauses(ctx, i.Nick), namesNodes: true}
+	line := strings.Join(append([]string{i.Nick + " is " + e.state}, i.Reasons()...), ", ")
 	if i.State == cluster.InstanceStopped || i.State == cluster.InstanceFailed {
 		switch {
 		case i.TickAt.IsZero():
@@ -385,8 +359,8 @@ func (o *operations) explainNode(ctx context.Context, view *cluster.View, name s
 			line += ": there has been no contact since " + formatTime(i.TickAt, now)
 		}
 	}
-	w.Text = strings.Join(append([]string{line}, formatCauses(w.Causes, now, true)...), "\n")
-	return w, nil
+	e.add(whyHeadline, line)
+	return e, nil
 }
 
 // formatTime formats t in local time. It omits the date if t is on the same day as now.

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -14,7 +12,9 @@ import (
 )
 
 // explainReplicas implements ops.why for the name of a replica or of a replicated program.
-func (o *operations) explainReplicas(ctx context.Context, name process.Namespec, p *cluster.ProgramView) (Why, error) {
+func (o *operations) explainReplicas(
+	ctx context.Context, name process.Namespec, p *cluster.ProgramView,
+) (explanation, error) {
 	var replicas []cluster.ReplicaView
 	for _, r := range listedReplicas(p) {
 		if name == p.Name || name == r.Name {
@@ -23,28 +23,27 @@ func (o *operations) explainReplicas(ctx context.Context, name process.Namespec,
 	}
 	state, lines := summarizeReplicas(p, replicas)
 	if len(replicas) == 0 || replicas[0].Info == nil || len(replicas) > 1 && !p.Options.IsOnAllNodes {
-		causes := o.findCauses(ctx, name.String())
-		text := strings.Join(append(lines, formatCauses(causes, time.Now(), false)...), "\n")
-		return Why{Name: name.String(), State: state, Text: text, Causes: causes}, nil
+		e := explanation{name: name.String(), causes: o.findCauses(ctx, name.String())}
+		e.setState(state, lines...)
+		return e, nil
 	}
 	// The name stands for one process name, about which the nodes know more than the scheduler does.
-	w, err := o.topology.explainEverywhere(ctx, o, replicas[0].Name.String())
+	e, err := o.topology.explainEverywhere(ctx, o, replicas[0].Name.String())
 	if len(replicas) == 1 {
 		lines = []string{"its node is " + replicas[0].Nick}
 		if reason := replicas[0].Reason; reason != "" {
 			lines = append(lines, reason)
 		}
 	}
-	summary := cutSummary(w.Text)
-	w.Text = summary + "\n" + strings.Join(lines, "\n") + w.Text[len(summary):]
-	return w, err
+	e.add(whyDetail, lines...)
+	return e, err
 }
 
 // explainApp implements ops.why for the name of an app. Its state is that of the first replica that is not RUNNING, if
 // any. Jobs and programs without replicas do not count for the state.
-func (o *operations) explainApp(ctx context.Context, name string, programs []*cluster.ProgramView) Why {
+func (o *operations) explainApp(ctx context.Context, name string, programs []*cluster.ProgramView) explanation {
 	client := caller.From(ctx)
-	w := Why{Name: name, Causes: []history.Record{}}
+	e := explanation{name: name, causes: []history.Record{}}
 	var lines []string
 	if len(programs) == 0 {
 		lines = []string{name + " has no version in use"}
@@ -56,16 +55,15 @@ func (o *operations) explainApp(ctx context.Context, name string, programs []*cl
 		}
 		state, summary := summarizeReplicas(p, replicas)
 		lines = append(lines, summary...)
-		if !p.Options.IsJob && len(replicas) > 0 && (w.State == "" || w.State == process.Running.String()) {
-			w.State = state
+		if !p.Options.IsJob && len(replicas) > 0 && (e.state == "" || e.state == process.Running.String()) {
+			e.state = state
 		}
 	}
 	if client.MayAccessAll(name) {
-		w.Causes = o.findCauses(ctx, name)
+		e.causes = o.findCauses(ctx, name)
 	}
-	w.State = cmp.Or(w.State, process.Stopped.String())
-	w.Text = strings.Join(append(lines, formatCauses(w.Causes, time.Now(), false)...), "\n")
-	return w
+	e.setState(cmp.Or(e.state, process.Stopped.String()), lines...)
+	return e
 }
 
 // summarizeReplicas returns a line for each replica, and the state of the first one that is not RUNNING, if any.

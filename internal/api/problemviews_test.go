@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
@@ -40,8 +41,19 @@ func TestWhyLeadsWithProblems(t *testing.T) {
 		Severity: doctor.Error, Check: doctor.Log, Node: "n2", Name: "web", Problem: "its output is lost",
 		Hint: "make room", Impact: "no log", Evidence: []string{"no space"}, Command: "df",
 	}
-	got := insertProblems("web is RUNNING\nits output is lost\n\nrecord", 1, []doctor.Problem{problem}, []string{"n3"})
-	const want = `web is RUNNING
+	now := time.Now()
+	record := history.Record{Time: history.FormatTime(now), Text: "record"}
+	e := explanation{problems: []doctor.Problem{problem}, causes: []history.Record{record}}
+	e.setState("RUNNING", "web is RUNNING", "its output is lost")
+	e.addUnknown([]string{"n3"})
+	e.add(whyNextRun, "its next run is soon")
+	why := e.render("web", now)
+	summary := []string{"web is RUNNING", "unknown: there may be further problems on n3", "its next run is soon"}
+	if !slices.Equal(why.Summary, summary) {
+		t.Errorf("got the summary %q, want %q", why.Summary, summary)
+	}
+	got := why.Text
+	want := `web is RUNNING
 error (log) n2 web: its output is lost
     make room
     impact: no log
@@ -49,7 +61,7 @@ error (log) n2 web: its output is lost
     next: df
 unknown: there may be further problems on n3
 
-record`
+` + formatTime(now, now) + " record"
 	if got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}

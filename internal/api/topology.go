@@ -26,7 +26,7 @@ type topology interface {
 	// nodes. It returns a BAD_NAME fault if any entry matches no node.
 	selectNodes(selection string) ([]target, error)
 	// explainEverywhere answers ops.why with the knowledge of all nodes. The implementations are in ops_why.go.
-	explainEverywhere(ctx context.Context, o *operations, name string) (Why, error)
+	explainEverywhere(ctx context.Context, o *operations, name string) (explanation, error)
 }
 
 func newTopology(deps Deps) topology {

@@ -382,7 +382,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	if err := w.opener.Open(discovery); err != nil {
 		return err
 	}
-	rollouts.Connect(methods.Table(), methods.Directory(), discovery.Templates())
+	rollouts.Connect(methods.ProcessExplainer(), methods.Directory(), discovery.Templates())
 
 	// The metrics part includes only the collectors of the parts that opened before it.
 	metricsPart := metrics.NewPart(metrics.Deps{

@@ -12,11 +12,6 @@ import (
 // causeTimeout limits the wait for the problems of a replica, which all nodes contribute to.
 const causeTimeout = 5 * time.Second
 
-// diagnosis is the part of the result of ops.why that names the cause of a failure.
-type diagnosis struct {
-	Problems []ops.Problem `xmlrpc:"problems"`
-}
-
 // findFailing returns a replica of a restart that has failed to start, on its current node or on the one it has left.
 func findFailing(before, now []Replica) (Replica, bool) {
 	for _, r := range now {
@@ -36,11 +31,11 @@ func findFailing(before, now []Replica) (Replica, bool) {
 func (o *operation) quoteCause(ctx context.Context, r Replica) bool {
 	ctx, cancel := context.WithTimeout(ctx, causeTimeout)
 	defer cancel()
-	var d diagnosis
-	if err := o.runner.Call(ctx, o.node, "ops.why", &d, r.Namespec()); err != nil {
+	var why ops.Why[any]
+	if err := o.runner.Call(ctx, o.node, "ops.why", &why, r.Namespec()); err != nil {
 		return false
 	}
-	for _, p := range d.Problems {
+	for _, p := range why.Problems {
 		if len(p.Evidence) == 0 {
 			continue
 		}

@@ -291,14 +291,13 @@ func (o *operation) explainStart(ctx context.Context, r Replica) string {
 	if r.IsLocal() {
 		node = o.node
 	}
-	var why struct {
-		Text string `xmlrpc:"text"`
-	}
-	if err := o.runner.Call(ctx, node, "ops.why", &why, r.Namespec(), true); err != nil || why.Text == "" {
+	var why ops.Why[any]
+	err := o.runner.Call(ctx, node, "ops.why", &why, r.Namespec(), true)
+	summary := why.SummaryLines()
+	if err != nil || len(summary) == 0 {
 		return ""
 	}
-	headline, _, _ := strings.Cut(why.Text, "\n")
-	return "on " + r.Node + ", " + headline
+	return "on " + r.Node + ", " + summary[0]
 }
 
 // describeTurns says how many replicas have restarted, and why one does not serve.

@@ -9,15 +9,7 @@ import (
 )
 
 // An Explanation is the result of ops.why.
-type Explanation struct {
-	Name string `xmlrpc:"name"`
-	Text string `xmlrpc:"text"`
-	// Summary is nil from an older daemon.
-	Summary  []string      `xmlrpc:"summary"`
-	Problems []ops.Problem `xmlrpc:"problems"`
-	// Causes is sorted with the newest record first.
-	Causes []Record `xmlrpc:"causes"`
-}
+type Explanation = ops.Why[Record]
 
 // A Record is an entry of the history.
 type Record struct {
@@ -41,9 +33,8 @@ func (p Page) Why(name string, e Explanation, app *App) {
 		p.appSummary(*app)
 	case e.Summary != nil:
 		p.Paragraphs(strings.Join(e.Summary, "\n"))
-	default: // The text has the problems already, and the records after an empty line.
-		summary, _, _ := strings.Cut(e.Text, "\n\n")
-		p.Paragraphs(summary)
+	default: // The summary of an older daemon has the problems already.
+		p.Paragraphs(strings.Join(e.SummaryLines(), "\n"))
 		problems = nil
 	}
 	for _, problem := range problems {

@@ -49,6 +49,11 @@ func (p *Part) Table() *rpc.Table { return p.table }
 // Service returns the complete dependencies of the RPC methods.
 func (p *Part) Service() api.Deps { return p.deps.Service }
 
+// ProcessExplainer returns the function that explains the state of a process of this node.
+func (p *Part) ProcessExplainer() api.ProcessExplainer {
+	return api.NewProcessExplainer(p.deps.Service)
+}
+
 // Directory returns the directory for service discovery.
 func (p *Part) Directory() *discovery.Directory { return p.deps.Service.Directory }
 

@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -15,7 +16,6 @@ import (
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 // Deps holds the dependencies of the part.
@@ -43,9 +43,9 @@ type Deps struct {
 
 	// startGate is the result of CaughtUp. It is set by Open.
 	startGate <-chan struct{}
-	// table and directory are set by Connect.
-	directory *discovery.Directory
-	table     *rpc.Table
+	// explainProcess and directory are set by Connect.
+	explainProcess api.ProcessExplainer
+	directory      *discovery.Directory
 }
 
 // Templates lets a roll-out write the target files of [template:x] sections at the right moment, and roll them back.
@@ -75,8 +75,8 @@ func NewPart(deps Deps) *Part {
 
 // Connect supplies the results of the parts that open later because they depend on this part. It must be called
 // before the daemon serves requests.
-func (p *Part) Connect(table *rpc.Table, directory *discovery.Directory, templates Templates) {
-	p.deps.table = table
+func (p *Part) Connect(explain api.ProcessExplainer, directory *discovery.Directory, templates Templates) {
+	p.deps.explainProcess = explain
 	p.deps.directory = directory
 	p.sets.directory, p.sets.templates = directory, templates
 	p.apps.directory, p.apps.templates = directory, templates

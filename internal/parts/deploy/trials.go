@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -330,12 +329,11 @@ func (d *driver) explainFailure(err error) error {
 	if bad.Reason != "" {
 		return errors.New(err.Error() + quoted)
 	}
-	value, err := d.deps.table.Call(d.ctx, "ops.why", []any{bad.Info.Namespec().String(), true})
-	reason, _ := value.(api.Why)
-	text, _, _ := strings.Cut(reason.Text, "\n\n")
+	state, summary := d.deps.explainProcess(d.ctx, bad.Info.Namespec())
+	text := strings.Join(summary, "\n")
 	exit := doctor.DescribeExit(&bad.Info)
 	// If the process has been started again, the diagnosis may not mention the original failure.
-	if err != nil || reason.State != bad.Info.State.String() && !strings.Contains(text, exit) {
+	if state != bad.Info.State.String() && !strings.Contains(text, exit) {
 		text = strings.TrimSuffix(bad.Error()+": "+exit, ": ") + "\n" + text
 	}
 	return errors.New(strings.TrimSpace(text) + quoted)
