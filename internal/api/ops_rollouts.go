@@ -85,11 +85,11 @@ func RolloutOf(r rollout.Rollout) ops.Rollout {
 		State:      r.State(),
 		Failing:    r.Failing,
 		Withdrawn:  r.IsWithdrawn(),
-		Lines:      r.ProgressLines(),
 		Cause:      r.Cause(),
 		RollbackTo: r.From.Number,
 		Phase:      PhaseOf(r),
 	}
+	result.SetNotes(r.ProgressNotes())
 	if r.Phase.Ended() {
 		result.RollbackTo = r.Complete().Replaces
 	}

@@ -20,6 +20,7 @@ var clientDependencies = []string{
 	"internal/archive/gitignore",
 	"internal/build",
 	"internal/caller",
+	"internal/cluster/rollout/progress",
 	"internal/cmdline",
 	"internal/cmdline/completion",
 	"internal/config",

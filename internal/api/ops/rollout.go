@@ -1,6 +1,9 @@
 package ops
 
-import "github.com/supvisors/supvisors/internal/git"
+import (
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/git"
+)
 
 // Rollout describes a roll-out to RPC clients. All fields are empty if there has been no roll-out.
 type Rollout struct {
@@ -33,7 +36,12 @@ type Rollout struct {
 	RollbackTo int `xmlrpc:"rollback_to"`
 	// Phase is empty once the roll-out has ended.
 	Phase RolloutPhase `xmlrpc:"phase"`
+	// Notes has the typed form of each element of Lines. An older daemon omits it.
+	Notes []progress.Note `xmlrpc:"notes,omitempty"`
 }
+
+// SetNotes sets Notes, and derives Lines from them.
+func (r *Rollout) SetNotes(notes []progress.Note) { r.Notes, r.Lines = notes, progress.Lines(notes) }
 
 // NodeProgress is the state of one node in a roll-out.
 type NodeProgress struct {

@@ -4,21 +4,12 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
-// This file parses the progress lines. Their wording must match earlier releases: scripts read them, and the nodes of
-// a mixed cluster exchange their notes as plain text. A line that is not recognized here is printed unchanged.
-
-// noteKind classifies the text that follows "NODE: " in a progress line.
-type noteKind int
-
-const (
-	noteOther       noteKind = iota
-	noteState                // The note repeats the state of the node.
-	noteProcesses            // The note lists the processes that the node has started and checked.
-	noteWait                 // The note says what the node is waiting for.
-	noteFailedCheck          // The note is a wait that quotes the response to a failed health check.
-)
+// This file derives the facts of the notes that an older daemon has written or forwarded. Its strings are frozen
+// copies of that daemon's wording. A line that is not recognized here is printed unchanged.
 
 const waitPrefix = "waiting for "
 
@@ -27,18 +18,35 @@ var processList = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^((wrote|restarted|started|judged) \S+(, \S+)*( and \d+ more)?(; |$))+$`)
 })
 
-func classifyNote(note string) noteKind {
+// parseLine returns the note for a progress line. cause is the line that says why the roll-out has failed, or "".
+func parseLine(line, cause string) progress.Note {
+	node, text, _ := strings.Cut(line, ": ")
+	note := progress.New(classifyNote(text), text).On(node)
+	switch {
+	case note.Kind == progress.KindMessage, line == cause:
+		return progress.Message(line).DisplayedAs(reword(line))
+	case note.Kind == progress.KindState:
+		return note.DisplayedAs(rewordState(text))
+	case note.Kind == progress.KindActions:
+		return note.DisplayedAs(shortenProcessList(text))
+	}
+	note.Process = awaitedProcess(text)
+	return note.DisplayedAs(reword(text))
+}
+
+// classifyNote returns the kind of the text that follows "NODE: " in a progress line.
+func classifyNote(note string) progress.Kind {
 	switch {
 	case note == "changing", note == "good", note == "going back":
-		return noteState
+		return progress.KindState
 	case note == "no process was restarted or judged", processList().MatchString(note):
-		return noteProcesses
+		return progress.KindActions
 	case !strings.HasPrefix(note, waitPrefix):
-		return noteOther
+		return progress.KindMessage
 	case strings.Contains(note, " (last answer: "), strings.Contains(note, " (last response: "):
-		return noteFailedCheck
+		return progress.KindFailedCheck
 	}
-	return noteWait
+	return progress.KindWait
 }
 
 // awaitedProcess returns the process that a wait concerns, or "" if the wait concerns the whole node.
@@ -50,7 +58,7 @@ func awaitedProcess(wait string) string {
 	return name
 }
 
-// shortenProcessList omits the checked processes from a note of the kind noteProcesses, unless it lists nothing else.
+// shortenProcessList omits the checked processes from a note of KindActions, unless it lists nothing else.
 func shortenProcessList(note string) string {
 	note, _, _ = strings.Cut(note, "; judged ")
 	if names, ok := strings.CutPrefix(note, "judged "); ok {
@@ -82,7 +90,7 @@ func reword(text string) string {
 	return ordinaryWords().Replace(first) + rest
 }
 
-// rewordState translates a note of the kind noteState, for a daemon that does not report the states of its nodes.
+// rewordState translates a note of KindState.
 func rewordState(note string) string {
 	return map[string]string{"changing": "updating", "good": "healthy", "going back": "rolling back"}[note]
 }

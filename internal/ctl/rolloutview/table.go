@@ -90,7 +90,7 @@ func (v *View) Status(columns, rows int) []string {
 			e.label = label{text: "preparing", urgency: busy}
 		case r.State == "changing" && v.phase == ops.PhaseRemoving:
 			e.text = "removing"
-		case r.wait == "", r.State == "left_out", e.urgency == idle && hasBegun: // No wait is current.
+		case r.wait.Text == "", r.State == "left_out", e.urgency == idle && hasBegun: // No wait is current.
 		default:
 			e = r.describeWait(v.phase)
 		}
@@ -110,8 +110,8 @@ func (v *View) Summary(columns, rows int) []string {
 
 func (r *row) describe() entry {
 	e := entry{name: console.Sanitize(r.Name), label: cmp.Or(labels[r.State], label{text: console.Sanitize(r.State)})}
-	if e.urgency == succeeded && r.processes != "" {
-		e.details = []string{r.processes}
+	if e.urgency == succeeded && len(r.actions) > 0 {
+		e.details = []string{strings.Join(r.actions, "; ")}
 	}
 	return e
 }
@@ -126,9 +126,9 @@ func (r *row) describeWait(phase ops.RolloutPhase) entry {
 	case e.urgency == succeeded:
 		e.label = label{text: "checking", urgency: busy}
 	}
-	e.details = []string{reword(r.wait)}
-	if r.earlierWait != "" {
-		e.details = append(e.details, "earlier: "+r.earlierWait)
+	e.details = []string{r.wait.DisplayText()}
+	if r.earlierWait.Text != "" {
+		e.details = append(e.details, "earlier: "+r.earlierWait.DisplayText())
 	}
 	return e
 }

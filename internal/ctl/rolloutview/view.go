@@ -1,10 +1,12 @@
 package rolloutview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
 // Progress is one state of a roll-out, as the daemon reports it.
@@ -14,6 +16,8 @@ type Progress struct {
 	Nodes []Node
 	// NewLines holds the progress lines that no earlier Progress has had.
 	NewLines []string
+	// Notes holds the typed form of all progress lines so far. An older daemon sends none.
+	Notes []progress.Note
 	// Cause is the line that says why the roll-out has failed, or "".
 	Cause string
 }
@@ -36,11 +40,11 @@ type View struct {
 // row holds what the table shows about one node.
 type row struct {
 	Node
-	// processes lists what the node has started.
-	processes string
+	// actions lists what the node has started.
+	actions []string
 	// wait is the node's latest "waiting for" note. earlierWait keeps an earlier failed health check visible while
 	// the node reports on another process. That check may still be failing: nodes do not report when a wait ends.
-	wait, earlierWait string
+	wait, earlierWait progress.Note
 }
 
 // Update records a new state, and returns the texts that must stay on the screen. A text may have several lines, and
@@ -50,26 +54,35 @@ func (v *View) Update(p Progress) (texts []string) {
 	if len(p.Nodes) > 0 {
 		v.updateRows(p)
 	}
+	notes := map[string]progress.Note{}
+	for _, note := range p.Notes {
+		notes[note.Line()] = note
+	}
 	for _, line := range p.NewLines {
-		name, note, _ := strings.Cut(line, ": ")
-		kind := classifyNote(note)
-		r := v.findRow(name)
-		if r != nil {
-			r.addNote(kind, note)
+		note := notes[line]
+		if note.Kind == "" {
+			note = parseLine(line, p.Cause)
 		}
-		switch {
-		case kind == noteOther, line == p.Cause:
-			texts = append(texts, reword(line))
-		case r != nil && v.CanRedraw: // The table shows the note.
-		case kind == noteState:
-			texts = append(texts, name+": "+rewordState(note))
-		case kind == noteProcesses:
-			texts = append(texts, name+": "+shortenProcessList(note))
-		default:
-			texts = append(texts, reword(line))
+		r := v.findRow(note.Node)
+		isInTable := r != nil && r.addNote(note)
+		if !isInTable || !v.CanRedraw {
+			note.Text = describeNote(note)
+			texts = append(texts, note.Line())
 		}
 	}
 	return texts
+}
+
+// describeNote returns the text of a note for a terminal. It omits the checked processes, unless the node has done
+// nothing else.
+func describeNote(note progress.Note) string {
+	var parts []string
+	for _, action := range note.Actions {
+		if action.Verb != progress.Checked || len(note.Actions) == 1 {
+			parts = append(parts, action.String())
+		}
+	}
+	return cmp.Or(strings.Join(parts, "; "), note.DisplayText())
 }
 
 func (v *View) updateRows(p Progress) {
@@ -99,23 +112,26 @@ func (v *View) findRow(name string) *row {
 	return nil
 }
 
-func (r *row) addNote(kind noteKind, note string) {
-	switch kind {
-	case noteState:
+// addNote records a note, and reports whether the table shows notes of its kind.
+func (r *row) addNote(note progress.Note) bool {
+	switch note.Kind {
+	case progress.KindState:
 		r.endWaits()
-	case noteProcesses:
+	case progress.KindActions:
 		r.endWaits()
-		r.processes = strings.TrimPrefix(r.processes+"; "+shortenProcessList(note), "; ")
-	case noteWait, noteFailedCheck:
-		name := awaitedProcess(note)
-		if classifyNote(r.wait) == noteFailedCheck && name != awaitedProcess(r.wait) {
+		r.actions = append(r.actions, describeNote(note))
+	case progress.KindWait, progress.KindFailedCheck:
+		if r.wait.Kind == progress.KindFailedCheck && note.Process != r.wait.Process {
 			r.earlierWait = r.wait
 		}
-		if name == "" || name == awaitedProcess(r.earlierWait) {
-			r.earlierWait = ""
+		if note.Process == "" || note.Process == r.earlierWait.Process {
+			r.earlierWait = progress.Note{}
 		}
 		r.wait = note
+	default:
+		return false
 	}
+	return true
 }
 
-func (r *row) endWaits() { r.wait, r.earlierWait = "", "" }
+func (r *row) endWaits() { r.wait, r.earlierWait = progress.Note{}, progress.Note{} }

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
 // followTimeout is how long Follow waits for a new progress line before it responds with the unchanged state.
@@ -64,7 +65,7 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 		return ops.Rollout{}, err
 	case now.wasOvertaken(subject, serial):
 		const text = "a roll-out from the other side of a network split has taken its place: try again"
-		return ops.Rollout{Serial: serial, State: rollout.RolledBack.State(), Text: text, Lines: []string{text}}, nil
+		return describeReplaced(serial, text), nil
 	case r.ID.Serial == serial || serial == 0:
 		return api.RolloutOf(d.withMissingProcesses(ctx, r)), nil
 	case r.ID.Serial < serial: // This node has not learned of the roll-out yet.
@@ -72,15 +73,20 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 	case now.replaced[subject].ID.Serial == serial && now.replaced[subject].Phase.Ended():
 		return api.RolloutOf(now.replaced[subject]), nil
 	case r.FromID.Serial == serial:
-		return ops.Rollout{
-			Serial: serial,
-			State:  rollout.Done.State(),
-			Lines:  []string{subject.Title(r.From) + " is in use"},
-		}, nil
+		result := ops.Rollout{Serial: serial, State: rollout.Done.State()}
+		result.SetNotes(progress.Messages(subject.Title(r.From) + " is in use"))
+		return result, nil
 	default:
 		const text = "a later roll-out has taken its place"
-		return ops.Rollout{Serial: serial, State: rollout.RolledBack.State(), Text: text, Lines: []string{text}}, nil
+		return describeReplaced(serial, text), nil
 	}
+}
+
+// describeReplaced returns the final state of a roll-out whose place another one has taken.
+func describeReplaced(serial int, text string) ops.Rollout {
+	result := ops.Rollout{Serial: serial, State: rollout.RolledBack.State(), Text: text}
+	result.SetNotes(progress.Messages(text))
+	return result
 }
 
 // wasOvertaken reports whether the roll-out with a serial was running when one from the other side of a partition

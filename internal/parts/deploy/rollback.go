@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -106,7 +107,7 @@ func (p *Part) startRollback(ctx context.Context, name string, o rollbackOrder) 
 	if last := rolloutFor(c.rollouts, subject); err == nil && o.number == 0 && wasRolledBack(last) {
 		warning := fmt.Sprintf("warning: no node has used %s, so this rollback replaces %s", subject.Title(last.To),
 			subject.Title(last.Complete()))
-		display.Lines = slices.Insert(display.Lines, 0, warning)
+		display.SetNotes(slices.Insert(display.Notes, 0, progress.Message(warning)))
 	}
 	return display, err
 }
