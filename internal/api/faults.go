@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
@@ -120,19 +121,19 @@ func asFault(err error) error {
 	case errors.As(err, &spawn):
 		return rpc.NewFault(rpc.SpawnError, spawn.Explain(name))
 	case errors.As(err, &refused):
-		return rpc.NewFault(rpc.SpawnError, name+"; "+refused.Reason)
+		return rpc.NewFault(rpc.SpawnError, ops.WithHint(name, refused.Reason))
 	case errors.As(err, &upgrade):
 		return rpc.NewFault(upgradeFaults[upgrade.Kind], upgrade.Text)
 	case errors.As(err, &waits):
 		return rpc.NewFault(rpc.AbnormalTermination, name+": "+waits.Error())
 	case errors.Is(err, child.ErrUnresponsive) && errors.Is(err, supervisor.ErrAbnormalTermination):
 		return rpc.NewFault(rpc.AbnormalTermination,
-			name+"; it does not respond: one of its files may be on an unresponsive disk")
+			ops.WithHint(name, "it does not respond: one of its files may be on an unresponsive disk"))
 	case errors.Is(err, child.ErrNullStdin):
-		return rpc.NewFault(rpc.NoFile, name+"; "+child.ErrNullStdin.Error())
+		return rpc.NewFault(rpc.NoFile, ops.WithHint(name, child.ErrNullStdin.Error()))
 	case errors.Is(err, process.ErrUnknownState):
 		return rpc.NewFault(rpc.AbnormalTermination,
-			name+"; the daemon may not signal it, and does not know whether it runs")
+			ops.WithHint(name, "the daemon may not signal it, and does not know whether it runs"))
 	}
 	for _, f := range subjectFaults {
 		if errors.Is(err, f.err) {

@@ -51,7 +51,7 @@ func memberNames(view *cluster.View, client caller.Caller, name string) (names [
 
 // ambiguousNameFault is the fault for a name that stands for several processes where only one is possible.
 func ambiguousNameFault(name string, members []string) *rpc.Fault {
-	return rpc.NewFault(rpc.BadName, name+"; it has more than one process: "+strings.Join(members, ", "))
+	return rpc.NewFault(rpc.BadName, ops.WithHint(name, "it has more than one process: "+strings.Join(members, ", ")))
 }
 
 // withMemberNames wraps the handler of a method that knows only the names of processes. The wrapper replaces the name

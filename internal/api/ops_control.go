@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/control"
@@ -167,8 +166,8 @@ func FirstFailure(result any) error {
 	}
 	for _, r := range list {
 		if r.Status != rpc.Success && r.Status != rpc.AlreadyStarted && r.Status != rpc.NotRunning {
-			// What follows a semicolon may quote the output of the program.
-			text, _, _ := strings.Cut(r.Description, "; ")
+			// The hint may quote the output of the program.
+			text, _ := ops.CutHint(r.Description)
 			return &rpc.Fault{Code: r.Status, Text: text}
 		}
 	}

@@ -231,7 +231,7 @@ func (p *programs) convertResults(name string, list []supervisor.Result, err err
 		ns := process.Namespec{Group: r.Group, Process: r.Name}
 		all[i] = newProcessResult(r.Group, r.Name, p.withLocation(ns.String(), r.Err))
 		if r.Resumed != nil {
-			all[i].Description += "; " + describeResumed(r.Resumed)
+			all[i].Description = ops.WithHint(all[i].Description, describeResumed(r.Resumed))
 		}
 	}
 	return all, nil
@@ -255,7 +255,7 @@ func (p *programs) withLocation(name string, err error) error {
 		}
 	}
 	if len(nodes) > 0 {
-		name += "; it runs on " + strings.Join(nodes, ", ") + ": add --nodes " + strings.Join(nodes, ",")
+		name = ops.WithHint(name, "it runs on "+strings.Join(nodes, ", ")+": add --nodes "+strings.Join(nodes, ","))
 	}
 	return withSubject(name, err)
 }

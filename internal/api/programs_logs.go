@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -135,11 +136,11 @@ func (p *programs) readLog(c event.Channel) handlerFunc {
 		ns := process.ParseNamespec(a.String(0))
 		part, err := p.sup.ReadLog(ns, c, a.Int64(1), a.Int64(2))
 		if refused := safepath.AsRefused(err); refused != nil {
-			return nil, rpc.NewFault(rpc.Failed, a.String(0)+"; "+refused.Error())
+			return nil, rpc.NewFault(rpc.Failed, ops.WithHint(a.String(0), refused.Error()))
 		}
 		if errors.Is(err, logfile.ErrFailed) {
 			if path, err := p.sup.LogPath(ns, c); err == nil && !logfile.IsPersistent(path) {
-				return nil, rpc.NewFault(rpc.Failed, a.String(0)+"; "+describeUnreadableLog(path))
+				return nil, rpc.NewFault(rpc.Failed, ops.WithHint(a.String(0), describeUnreadableLog(path)))
 			}
 		}
 		return part, withSubject(a.String(0), err)
@@ -159,7 +160,7 @@ func (p *programs) tailLog(c event.Channel) handlerFunc {
 	return func(_ context.Context, a rpc.Args) (any, error) {
 		part, next, overflow, err := p.sup.TailLog(process.ParseNamespec(a.String(0)), c, a.Int64(1), a.Int64(2))
 		if refused := safepath.AsRefused(err); refused != nil {
-			return nil, rpc.NewFault(rpc.Failed, a.String(0)+"; "+refused.Error())
+			return nil, rpc.NewFault(rpc.Failed, ops.WithHint(a.String(0), refused.Error()))
 		}
 		end := []any{"", rpc.Integer(next), overflow}
 		if part != nil {

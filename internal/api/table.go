@@ -243,5 +243,5 @@ func (o *operations) addGroupHint(ctx context.Context, err error) error {
 	if _, none := o.sup.Group(name); none != nil {
 		return err
 	}
-	return &rpc.Fault{Code: fault.Code, Text: fault.Text + "; it is a group: " + name + ":*"}
+	return &rpc.Fault{Code: fault.Code, Text: ops.WithHint(fault.Text, "it is a group: "+name+":*")}
 }

@@ -131,7 +131,7 @@ func newReplicaResult(outcome processResult, selected []Replica) replicaResult {
 	_, reason, _ := strings.Cut(result.text, result.Namespec()+": ")
 	switch result.code {
 	case rpc.AbnormalTermination:
-		result.text = rpc.NewFault(result.code, result.Namespec()).Text + "; " + reason
+		result.text = ops.WithHint(rpc.NewFault(result.code, result.Namespec()).Text, reason)
 	case rpc.StillRunning:
 		result.code = ops.StatusIncomplete
 		result.text = reason

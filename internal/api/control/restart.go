@@ -171,7 +171,7 @@ func (o *operation) restartInTurn(ctx context.Context, words ...string) error {
 			services = append(services, r)
 		case !IsSelection(first):
 			hasSkipped = true
-			o.report(stopAction, r.Label(), rpc.NotRunning, "; "+r.Reason)
+			o.report(stopAction, r.Label(), rpc.NotRunning, ops.WithHint("", r.Reason))
 		}
 	}
 	if err := o.restartEach(ctx, first, jobs); err != nil || len(services) == 0 || o.request.IsRolling && o.hasFailed {
@@ -346,7 +346,7 @@ func (o *operation) restartEach(ctx context.Context, word string, replicas []Rep
 		isFailedService := !r.Program.IsJob && r.State == process.Fatal.String()
 		if !isUp && !isFailedService && !o.isUnnamedJob(r.Namespec()) {
 			if !IsSelection(word) {
-				o.report(stopAction, r.Label(), rpc.NotRunning, "; "+r.Reason)
+				o.report(stopAction, r.Label(), rpc.NotRunning, ops.WithHint("", r.Reason))
 			}
 			continue
 		}
