@@ -43,7 +43,9 @@ interface Commit { hash: string; subject: string; dirty: boolean; }
 interface FailedVersion { number: number; file: string; sum: string; since: number; user: string; cause: string; cancelled: boolean; commit: Commit; }
 interface NodeSet { node: string; name: string; set: number; sum: string; since: number; user: string; differs: string; }
 interface NodeProgress { node: string; state: string; }
-interface Rollout { name: string; number: number; commit: Commit; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; phase: string; }
+interface Action { verb: string; names: string[]; omitted: number; }
+interface Note { node: string; text: string; kind: string; process: string; actions: Action[]; display: string; }
+interface Rollout { name: string; number: number; commit: Commit; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; phase: string; notes: Note[]; }
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; }
 interface Domain { url: string; expires: number; problem: string; port: number; }
