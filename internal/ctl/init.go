@@ -45,12 +45,12 @@ func initApp(_ context.Context, c *control, in *invocation) error {
 	}
 	var next []string
 	if report.EnvFile != "" {
-		next = append(next, "supervisorctl secret import "+report.App+" "+scaffold.QuoteWord(report.EnvFile))
+		next = append(next, "supervisorctl secret import "+report.App+" "+console.QuoteWord(report.EnvFile))
 	}
 	if folder == "." {
 		next = append(next, "supervisorctl deploy")
 	} else {
-		next = append(next, "supervisorctl deploy "+scaffold.QuoteWord(folder))
+		next = append(next, "supervisorctl deploy "+console.QuoteWord(folder))
 	}
 	c.printf("Wrote %s for the app %s (%s).", console.Sanitize(report.Path), report.App,
 		cmp.Or(strings.Join(report.Sources, ", "), "a skeleton"))

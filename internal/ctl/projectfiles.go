@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/ctl/scaffold"
 )
 
 // These limits keep the search for overlays fast in a large project.
@@ -18,10 +19,8 @@ const (
 	maxFolderEntries   = 5000
 )
 
-// unsearchedFolders lists the names of folders that hold dependencies and caches.
-var unsearchedFolders = []string{
-	".bundle", ".cache", ".git", ".hg", ".next", ".tox", ".venv", ".yarn", "__pycache__", "node_modules", "vendor", "venv",
-}
+// toolFolders lists the names of folders in which tools keep their state and caches.
+var toolFolders = []string{".bundle", ".cache", ".git", ".hg", ".next", ".tox", ".yarn", "__pycache__"}
 
 // A projectFile is an app file or an overlay.
 type projectFile struct {
@@ -54,7 +53,8 @@ func findProjectFiles() (files []projectFile) {
 // mayHoldOverlays reports whether the search enters a path. It follows links, because the depth limit ends a cycle.
 func mayHoldOverlays(path string, entry fs.DirEntry) bool {
 	depth := strings.Count(path, string(filepath.Separator)) + 1
-	if entry.Type().IsRegular() || depth > maxOverlayDepth || slices.Contains(unsearchedFolders, entry.Name()) {
+	isForeign := slices.Contains(toolFolders, entry.Name()) || slices.Contains(scaffold.DependencyFolders, entry.Name())
+	if entry.Type().IsRegular() || depth > maxOverlayDepth || isForeign {
 		return false
 	}
 	info, err := os.Stat(path)

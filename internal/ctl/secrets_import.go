@@ -10,13 +10,10 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/config/envfile"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/ctl/scaffold"
 	"github.com/supvisors/supvisors/rpc"
 )
-
-// maxSecretFileBytes is the daemon's limit for a dotenv file.
-const maxSecretFileBytes = 2 << 20
 
 func importSecrets(ctx context.Context, c *control, in *invocation) error {
 	app, path := in.names[0], in.names[1]
@@ -77,7 +74,7 @@ func adviseFirstDeploy(program, app, contextName string) string {
 		return fmt.Sprintf("to start it with its secrets, run: %s deploy", program)
 	case filepath.Base(files[0].path) != config.AppFile:
 		return fmt.Sprintf("if %s is its overlay, run: %s deploy -f %s -f %[1]s",
-			scaffold.QuoteWord(files[0].path), program, config.AppFile)
+			console.QuoteWord(files[0].path), program, config.AppFile)
 	}
 	return fmt.Sprintf("to start it, give %s deploy the folder or the -f files that define [app:%s]", program, app)
 }
@@ -98,12 +95,12 @@ func (c *control) readSecretFile(ctx context.Context, path string) (string, erro
 	} else if c.interactive || c.console.InputIsTerminal() {
 		return "", errors.New("- reads the standard input: pipe a dotenv file into the command, or name the file")
 	}
-	text, err := readUpTo(ctx, input, maxSecretFileBytes+1)
+	text, err := readUpTo(ctx, input, envfile.MaxSize+1)
 	if err != nil {
 		return "", err
 	}
-	if len(text) > maxSecretFileBytes {
-		return "", fmt.Errorf("the file is larger than %d MiB: name a dotenv file", maxSecretFileBytes>>20)
+	if len(text) > envfile.MaxSize {
+		return "", fmt.Errorf("the file is larger than %d MiB: name a dotenv file", envfile.MaxSize>>20)
 	}
 	text, _, err = decodeSecret(text)
 	if err != nil {

@@ -24,6 +24,7 @@ var clientDependencies = []string{
 	"internal/cmdline",
 	"internal/cmdline/completion",
 	"internal/config",
+	"internal/config/envfile",
 	"internal/config/ini",
 	"internal/git",
 	"internal/history/auditchain",

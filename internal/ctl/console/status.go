@@ -88,20 +88,3 @@ func (s *Screen) drawStatus(render func(columns, rows int) []string) {
 func ReplaceLine(terminal io.Writer, text string) {
 	fmt.Fprint(terminal, eraseLine+wrapOff+text+wrapOn)
 }
-
-// WrapAfter returns the prefix and the text in lines of the given width. The further lines are indented as far as the
-// prefix is wide. Lines break only at spaces, so a long word such as a URL may exceed the width.
-func WrapAfter(prefix, text string, width int) []string {
-	lines := []string{prefix}
-	for i, word := range strings.Fields(text) {
-		switch last := &lines[len(lines)-1]; {
-		case i == 0:
-			*last += word
-		case ansi.StringWidth(*last+" "+word) <= width:
-			*last += " " + word
-		default:
-			lines = append(lines, strings.Repeat(" ", ansi.StringWidth(prefix))+word)
-		}
-	}
-	return lines
-}

@@ -11,8 +11,8 @@ import (
 var (
 	// buildFolders lists the usual names of folders with build results.
 	buildFolders = []string{"bin", "build", "dist", "lib", "out", "public", "target", "_site", ".next", ".output"}
-	// dependencyFolders lists the folders with code of other projects.
-	dependencyFolders = []string{"node_modules", "vendor", "venv", ".venv"}
+	// DependencyFolders lists the folders with code of other projects.
+	DependencyFolders = []string{"node_modules", "vendor", "venv", ".venv"}
 )
 
 // restoreBuildResults brings back the files that the commands run, and that Git ignores. Other ignored files that a
@@ -67,7 +67,7 @@ func (d *draft) restoreAssets() {
 func (d *draft) restoreIfBuilt(name string, isExecuted bool) {
 	p := d.project
 	top, _, isNested := strings.Cut(name, "/")
-	if !fs.ValidPath(name) || name == "." || slices.Contains(dependencyFolders, top) ||
+	if !fs.ValidPath(name) || name == "." || slices.Contains(DependencyFolders, top) ||
 		slices.Contains(d.restored, makePattern(name)) {
 		return
 	}

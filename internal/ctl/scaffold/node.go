@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 const nodeCommands = "node|npm|npx|yarn|pnpm|bun"
@@ -80,7 +82,7 @@ func configureNode(d *draft) {
 	case manifest.Dependencies["nuxt"] != nil:
 		d.proposeProgram(webProgram, "node .output/server/index.mjs")
 	case file != "":
-		d.proposeProgram(webProgram, "node "+QuoteWord(file))
+		d.proposeProgram(webProgram, "node "+console.QuoteWord(file))
 	}
 	if manifest.Dependencies["next"] != nil && d.buildsOnHosts {
 		d.exclude("/.next/")

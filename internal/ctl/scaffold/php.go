@@ -4,6 +4,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 var phpIndexFiles = []string{"public/index.php", "web/index.php", "webroot/index.php", "index.php"}
@@ -44,7 +46,7 @@ func choosePHPServer(d *draft) string {
 			d.requireTools(slices.DeleteFunc([]string{"nginx", "caddy", "apache2"}, func(server string) bool {
 				return !strings.Contains(text, server)
 			})...)
-			return "bash " + QuoteWord(script)
+			return "bash " + console.QuoteWord(script)
 		}
 	}
 	d.requireTools("php")

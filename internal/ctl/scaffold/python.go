@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 const venvTools = ".venv/bin"
@@ -30,7 +32,7 @@ func installPythonPackages(d *draft) {
 		d.prepare = append(d.prepare, "uv sync --frozen --no-dev")
 	case p.has(requirementsFiles...):
 		manifest = p.find(requirementsFiles...)
-		d.prepare = append(d.prepare, createVenv, pip+" -r "+QuoteWord(manifest))
+		d.prepare = append(d.prepare, createVenv, pip+" -r "+console.QuoteWord(manifest))
 	case p.has("Pipfile"):
 		tool, manifest = "pipenv", "Pipfile"
 		d.prepare = append(d.prepare, "PIPENV_VENV_IN_PROJECT=1 pipenv install")
@@ -100,5 +102,5 @@ func configureDjango(d *draft) {
 
 // formatModule returns the name of the Python module in a file, as a word for the shell.
 func formatModule(file string) string {
-	return QuoteWord(strings.ReplaceAll(strings.TrimSuffix(file, ".py"), "/", "."))
+	return console.QuoteWord(strings.ReplaceAll(strings.TrimSuffix(file, ".py"), "/", "."))
 }

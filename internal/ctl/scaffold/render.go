@@ -94,11 +94,3 @@ func escapeCommand(line string) string {
 	}
 	return escaped.String() + line[copied:]
 }
-
-// QuoteWord quotes a file name for the shell, if that is necessary.
-func QuoteWord(word string) string {
-	if regexp.MustCompile(`^[\w./-]+$`).MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}

@@ -51,7 +51,7 @@ func surveyFiles(p *project) *survey {
 		case p.isFile(name + "/pyvenv.cfg"):
 			s.virtualEnvs = append(s.virtualEnvs, name)
 			return fs.SkipDir
-		case entry.Name() == ".git" || slices.Contains(dependencyFolders, entry.Name()) ||
+		case entry.Name() == ".git" || slices.Contains(DependencyFolders, entry.Name()) ||
 			strings.HasPrefix(entry.Name(), ".") && strings.HasSuffix(entry.Name(), "cache"):
 			return fs.SkipDir
 		}

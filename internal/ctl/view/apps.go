@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -199,7 +200,7 @@ func (app App) programOf(problem ops.Problem) string {
 // nextCommand returns the arguments of the command that follows up on the summary, or "" if none is needed.
 func (app App) nextCommand() string {
 	why := func(program string) string {
-		return "why " + quote(process.Namespec{Group: app.Name, Process: program}.String())
+		return "why " + console.QuoteWord(process.Namespec{Group: app.Name, Process: program}.String())
 	}
 	short := slices.IndexFunc(app.Programs, func(p Program) bool { return p.Running < p.Desired })
 	switch {
@@ -209,7 +210,7 @@ func (app App) nextCommand() string {
 			return why(program)
 		}
 		if first.Command == whyCommand(first.Name) {
-			return "why " + quote(first.Name)
+			return "why " + console.QuoteWord(first.Name)
 		}
 		return "doctor"
 	case short >= 0:
@@ -217,7 +218,7 @@ func (app App) nextCommand() string {
 	case len(app.Unknown) > 0:
 		return "nodes"
 	case slices.ContainsFunc(app.Programs, func(p Program) bool { return p.IsUneven }):
-		return "rebalance " + quote(app.Name)
+		return "rebalance " + console.QuoteWord(app.Name)
 	}
 	return ""
 }

@@ -47,22 +47,17 @@ func (p Page) clauses(prefix, text string) {
 	p.Text(indent, line)
 }
 
-// wrap writes a text with the prefix first on its first line, and rest on the others. Unlike ansi.Wrap, it does not
-// break at hyphens, so that names and flags can be copied. It splits only a word that is longer than a line.
+// wrap writes a text with the prefix first on its first line, and rest on the others. It splits only a word that is
+// longer than a line.
 func (p Page) wrap(first, rest, text string) {
-	line, separator := first, ""
+	var words []string
+	room := max(p.Width-width(rest), 2)
 	for word := range strings.SplitSeq(printable(text), " ") {
-		room := max(p.Width-width(rest), 2)
-		for part := range strings.SplitSeq(ansi.Hardwrap(word, room, true), "\n") {
-			if separator != "" && width(line+separator+part) > p.Width {
-				p.line(line)
-				line, separator = rest, ""
-			}
-			line += separator + part
-			separator = " "
-		}
+		words = append(words, strings.Split(ansi.Hardwrap(word, room, true), "\n")...)
 	}
-	p.line(line)
+	for _, line := range console.WrapWords(first, rest, words, p.Width) {
+		p.line(line)
+	}
 }
 
 func (p Page) line(text string) { fmt.Fprintln(p.Out, strings.TrimRight(text, " ")) }
@@ -107,7 +102,7 @@ func (p Page) Table(indent string, rows [][]string) {
 // command writes a label and a command that can be pasted into a shell. A long command continues after a backslash.
 func (p Page) command(label, command string) {
 	if arguments, ok := strings.CutPrefix(command, client); ok && p.Context != "" {
-		command = client + "--context " + quote(p.Context) + " " + arguments
+		command = client + "--context " + console.QuoteWord(p.Context) + " " + arguments
 	}
 	line := printable(label + " " + command)
 	// A backslash does not continue a line within quotes, so the terminal must wrap such a command.
@@ -124,14 +119,6 @@ func (p Page) command(label, command string) {
 
 // client begins each suggested command of supervisorctl.
 const client = "supervisorctl "
-
-// quote returns a name as one word for a shell.
-func quote(name string) string {
-	if !strings.ContainsAny(name, " !\"#$&'()*;<>?[\\]`{|}~") {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
-}
 
 func printable(text string) string { return strings.ReplaceAll(console.Sanitize(text), "\t", " ") }
 

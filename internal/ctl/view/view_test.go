@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/git"
 )
 
@@ -154,7 +155,7 @@ func TestLongCommandCanBePasted(t *testing.T) {
 	for _, name := range []string{"shop", "it's;", strings.Repeat("x", 70), strings.Repeat("界", 90)} {
 		script := render(80, func(p Page) {
 			p.Context = "staging"
-			p.command("echo", client+"rollback "+quote(name))
+			p.command("echo", client+"rollback "+console.QuoteWord(name))
 		})
 		got, err := exec.Command("sh", "-c", script).Output()
 		if want := "supervisorctl --context staging rollback " + name + "\n"; err != nil || string(got) != want {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 // An Explanation is the result of ops.why.
@@ -52,7 +53,7 @@ func (p Page) Why(name string, e Explanation, app *App) {
 		}
 	}
 	if len(e.Causes) > 0 || app != nil {
-		p.command("Next:", client+"history "+quote(name))
+		p.command("Next:", client+"history "+console.QuoteWord(name))
 	}
 }
 
