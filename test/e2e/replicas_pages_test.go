@@ -125,6 +125,7 @@ func TestButtonsOfReplicas(t *testing.T) {
 		}{
 			{action: "restart", target: "app:web_1", running: all},
 			{action: "stop", target: "app:web_1", running: all - 1},
+			{action: "restart_group", target: "app", running: all - 1},
 			{action: "start", target: "app:web_1", running: all},
 			{action: "restart", target: "app:agent", running: all},
 			{action: "stop", target: "app:agent", running: 2},

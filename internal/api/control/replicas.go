@@ -29,6 +29,7 @@ func (o *operation) actWithReplicas(ctx context.Context, a action, words []strin
 		for _, word := range words {
 			selected = append(selected, o.requireReplicas(a, word)...)
 		}
+		selected = slices.DeleteFunc(selected, func(r Replica) bool { return o.isLeftOut(a, r.Namespec()) })
 		request.Go(func() { results, replicasErr = o.actOnReplicas(ctx, a, o.node, words, selected) })
 	}
 	// Replicas and other processes start side by side, because either may wait for the other.

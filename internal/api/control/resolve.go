@@ -35,7 +35,7 @@ func (o *operation) resolve(ctx context.Context, verb ops.Verb) (names []string,
 	o.namedApps = slices.DeleteFunc(slices.Clone(o.request.Typed), func(word string) bool { return !o.replicas.isApp(word) })
 	names = o.replicas.ExpandApps(o.request.Names)
 	// The methods for a group and for all processes leave out jobs themselves.
-	isOneByOne := len(o.locations) > 0 || len(o.replicas) > 0 || o.request.IsRolling
+	isOneByOne := len(o.locations) > 0 || len(o.replicas) > 0 || o.request.IsRolling || o.runner.MayStart != nil
 	mayCoverJobs := slices.ContainsFunc(o.request.Typed, IsPattern) || len(o.namedApps) > 0 ||
 		isOneByOne && slices.ContainsFunc(o.request.Typed, IsSelection)
 	if mayCoverJobs && (verb == ops.Start || verb == ops.Restart) {

@@ -21,6 +21,10 @@ func (o *operation) restart(ctx context.Context, names []string) error {
 		defer done()
 	}
 	stopping, starting := restartActions()
+	if o.runner.ExtraArgs != "" {
+		starting.processMethod = "supvisors.start_args"
+		starting.args = []any{o.runner.ExtraArgs, true}
+	}
 	for i := range names {
 		if err := o.perform(ctx, stopping, names[i:i+1]); err != nil {
 			// What has been stopped must not stay down.
@@ -43,6 +47,14 @@ func (o *operation) restart(ctx context.Context, names []string) error {
 		}
 	}
 	return o.perform(ctx, starting, append(stopped, inTurn...))
+}
+
+// isLimited reports whether Runner.MayStart applies to an action.
+func (o *operation) isLimited(a action) bool { return a.followsStop && o.runner.MayStart != nil }
+
+// isLeftOut reports whether Runner.MayStart excludes a process from an action.
+func (o *operation) isLeftOut(a action, name string) bool {
+	return o.isLimited(a) && !o.runner.MayStart(name)
 }
 
 // selectsIdleCopy reports whether the names select a managed process that does not run on the server. Its stop must be

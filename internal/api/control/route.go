@@ -162,7 +162,7 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 		}
 	}
 	hasReplicas := o.replicas.Has(word)
-	if len(special) == 0 && !hasReplicas {
+	if len(special) == 0 && !hasReplicas && !o.isLimited(a) {
 		return nil, nil
 	}
 	if isAll && !a.startsProcess && !hasReplicas {
@@ -189,6 +189,7 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 			routes = append(routes, r)
 		}
 	}
+	routes = slices.DeleteFunc(routes, func(r route) bool { return o.isLeftOut(a, r.name) })
 	slices.SortStableFunc(routes, func(x, y route) int { return cmp.Compare(o.sequenceOf(x), o.sequenceOf(y)) })
 	return routes, nil
 }

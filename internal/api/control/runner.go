@@ -20,6 +20,11 @@ type Runner struct {
 	BeginRestart func(context.Context) (_ context.Context, done func())
 	// Observe receives the events, one at a time. If it returns an error, the operation skips the remaining names.
 	Observe func(ops.Event) error
+	// MayStart reports whether the restart of a group on one node starts a process again. It serves a front end whose
+	// user has confirmed a list of processes. If it is nil, the whole group starts.
+	MayStart func(namespec string) bool
+	// ExtraArgs has the extra arguments with which a restart starts a named process. They need a cluster.
+	ExtraArgs string
 }
 
 // Complete is like Run, but continues if the client disconnects, and collects the events. It returns an error only if

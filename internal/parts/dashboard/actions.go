@@ -12,7 +12,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -174,8 +173,8 @@ func (d *Dashboard) restart(ctx context.Context, r task) error {
 		return d.callChecked(ctx, "", "supvisors.restart_process", d.strategy(r.JobRequest), r.Target, r.Args, true)
 	case len(r.Stops) == 0:
 		return d.start(ctx, r)
-	case r.Args != "":
-		return d.restartWithArgs(ctx, r)
+	case r.Args != "" && program != nil: // The start explains that a replica takes no extra arguments.
+		return d.start(ctx, r)
 	}
 	// If a process has conflicting copies, the Forecast keeps only the first copy.
 	if err := d.stopPlaces(ctx, r.Stops[len(r.Starts):]); err != nil {
@@ -185,17 +184,11 @@ func (d *Dashboard) restart(ctx context.Context, r task) error {
 	for _, p := range r.Starts {
 		nodes = append(nodes, p.Node)
 	}
-	return d.operate(ctx, ops.Restart, name, nodes...)
-}
-
-// restartWithArgs replaces a process on one node by one with extra arguments.
-func (d *Dashboard) restartWithArgs(ctx context.Context, r task) error {
-	ctx, done := supervisor.ForRestart(ctx)
-	defer done()
-	if err := d.stopPlaces(ctx, r.Stops); err != nil {
-		return err
+	o := d.newOperation(name, nodes...)
+	if d.fixed.Clustered {
+		o.runner.ExtraArgs = r.Args
 	}
-	return d.start(ctx, r)
+	return o.run(ctx, ops.Restart)
 }
 
 // targetNodes returns the nodes that a request about a process applies to. If the request names no node, these

@@ -41,8 +41,12 @@ func (d *Dashboard) stopApplication(ctx context.Context, r task) error {
 }
 
 // restartApplication stops an application and starts its start_sequence and all other processes that were
-// running.
+// running. In a cluster it calls Supvisors' methods, as the command restart_application does, because only those apply
+// the stop_sequence and the starting strategy.
 func (d *Dashboard) restartApplication(ctx context.Context, r task) error {
+	if !d.fixed.Clustered {
+		return d.restartGroup(ctx, r)
+	}
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()
 	if !r.usesSequence {
@@ -69,15 +73,15 @@ func (d *Dashboard) stopGroup(ctx context.Context, r task) error {
 	return d.operate(ctx, ops.Stop, r.Target+":*", r.Node)
 }
 
+// restartGroup restarts a group on one node. Processes that the Forecast does not list stay stopped.
 func (d *Dashboard) restartGroup(ctx context.Context, r task) error {
-	ctx, done := supervisor.ForRestart(ctx)
-	defer done()
-	stops, err := d.call(ctx, r.Node, "supervisor.stopProcessGroup", r.Target, true)
-	if err != nil {
-		return err
+	listed := map[string]bool{}
+	for _, p := range slices.Concat(r.Starts, r.resumes) {
+		listed[p.Process] = true
 	}
-	// A process whose stop was refused must not keep the others stopped.
-	return errors.Join(resultsError(stops), d.startPlaces(ctx, r, r.Starts))
+	o := d.newOperation(r.Target+":*", r.Node)
+	o.runner.MayStart = func(namespec string) bool { return listed[namespec] }
+	return o.run(ctx, ops.Restart)
 }
 
 func (d *Dashboard) startNode(ctx context.Context, r task) error {

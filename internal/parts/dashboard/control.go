@@ -16,6 +16,17 @@ import (
 // operate runs a start, stop or restart through package control, and returns its failures. It acts only on the nodes
 // with the given identifiers, of which "" is this node. Without any, it follows the process to its nodes.
 func (d *Dashboard) operate(ctx context.Context, verb ops.Verb, name string, identifiers ...string) error {
+	return d.newOperation(name, identifiers...).run(ctx, verb)
+}
+
+// An operation is a request for one name, with the runner that carries it out.
+type operation struct {
+	runner  control.Runner
+	request ops.Request
+}
+
+// newOperation takes the same name and identifiers as operate.
+func (d *Dashboard) newOperation(name string, identifiers ...string) operation {
 	request := ops.Request{Names: []string{name}, IsLocal: len(identifiers) > 0}
 	byNick := map[string]string{}
 	for _, identifier := range identifiers {
@@ -34,21 +45,26 @@ func (d *Dashboard) operate(ctx context.Context, verb ops.Verb, name string, ide
 		}
 		return d.call(ctx, identifier, method, args...)
 	})
+	return operation{runner: runner, request: request}
+}
+
+// run carries out the operation, and combines its failures.
+func (o operation) run(ctx context.Context, verb ops.Verb) error {
 	var failures []string
 	var fault error // fault is the first failure of the name as a whole.
-	runner.Observe = func(e ops.Event) error {
+	o.runner.Observe = func(e ops.Event) error {
 		switch {
 		case e.Status == rpc.Success, verb == ops.Restart && !e.IsFailure():
 		case e.Kind == ops.EventNoGroup:
 			fault = rpc.NewFault(rpc.BadName, e.Name)
-		case control.IsSelection(name):
+		case control.IsSelection(o.request.Names[0]):
 			failures = append(failures, process.ParseNamespec(e.Name).Process+": "+e.Text)
 		case fault == nil:
 			fault = e.Fault()
 		}
 		return nil
 	}
-	if err := runner.Run(ctx, verb, request); err != nil || len(failures) == 0 {
+	if err := o.runner.Run(ctx, verb, o.request); err != nil || len(failures) == 0 {
 		return cmp.Or(err, fault)
 	}
 	return errors.New(strings.Join(failures, "; "))

@@ -164,11 +164,14 @@ func (s scenario) stopApplication() Forecast {
 // restartApplication runs the start_sequence again. Running processes outside of the sequence restart on their
 // current nodes.
 func (s scenario) restartApplication() Forecast {
+	if s.isStandalone {
+		return s.restartGroup()
+	}
 	f := s.stopApplication()
-	f.usesSequence = !s.isStandalone && hasStartSequence(s.app)
+	f.usesSequence = hasStartSequence(s.app)
 	for _, p := range s.app.Processes {
 		// In a cluster, the stop ends the schedule of a job on all nodes, even between two runs.
-		isClusterWide := !s.isStandalone && (p.IsReplica || !f.usesSequence && p.RunsOnSchedule())
+		isClusterWide := p.IsReplica || !f.usesSequence && p.RunsOnSchedule()
 		if isClusterWide || f.usesSequence && p.Rules.StartSequence > 0 {
 			f.Starts = append(f.Starts, Place{Process: p.Namespec.String()})
 		} else {

@@ -61,7 +61,7 @@ func TestActions(t *testing.T) {
 		`"stop","target":"app:one","node":"n2"`:                           "n2 supervisor.stopProcess [app:one]",
 		`"restart","target":"app:one","args":"-x"`:                        "n1 supvisors.restart_process [CONFIG app:one -x true]",
 		`"restart","target":"app:one","node":"n2"`:                        "n2 supervisor.stopProcess [app:one]; n2 supervisor.startProcess [app:one]",
-		`"restart","target":"app:one","node":"n2","args":"-x"`:            "n2 supervisor.stopProcess [app:one true]; n2 supvisors.start_args [app:one -x true]",
+		`"restart","target":"app:one","node":"n2","args":"-x"`:            "n2 supervisor.stopProcess [app:one]; n2 supvisors.start_args [app:one -x true]",
 		`"signal","target":"app:one","signal":"HUP"`:                      "n1 supervisor.signalProcess [app:one HUP]; n2 supervisor.signalProcess [app:one HUP]",
 		`"signal","target":"app:one","signal":"HUP","node":"n2"`:          "n2 supervisor.signalProcess [app:one HUP]",
 		`"signal","target":"app:bad","signal":"HUP"`:                      "n1 supervisor.signalProcess [app:bad HUP]", // whose answer says that it is not up
@@ -73,7 +73,7 @@ func TestActions(t *testing.T) {
 		`"restart_application","target":"app","strategy":"LOCAL"`:         "n1 supvisors.stop_application [app true]; n1 supervisor.startProcess [app:one true]", // once
 		`"start_group","target":"app"`:                                    "n1 supervisor.startProcessGroup [app]",
 		`"stop_group","target":"app","node":"n2"`:                         "n2 supervisor.stopProcessGroup [app]",
-		`"restart_group","target":"app","node":"n2"`:                      "n2 supervisor.stopProcessGroup [app true]; n2 supervisor.startProcess [app:one true]",
+		`"restart_group","target":"app","node":"n2"`:                      "n2 supervisor.stopProcessGroup [app]; n2 supervisor.startProcess [app:one]",
 		`"start_all","node":"n2"`:                                         "n2 supervisor.startAllProcesses []",
 		`"stop_all"`:                                                      "n1 supervisor.stopAllProcesses []",
 		`"restart_node","node":"n2"`:                                      "n2 supervisor.restart []",

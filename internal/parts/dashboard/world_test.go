@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -78,7 +79,10 @@ func (l *local) EnableAutorestart(process.Namespec) {}
 
 // Call implements Table.
 func (d *desk) Call(ctx context.Context, name string, params []any) (any, error) {
-	if !d.fake.Load() || name == "ops.locate" || name == "ops.replicas" {
+	isLookup := slices.Contains([]string{
+		"ops.locate", "ops.replicas", "ops.getJobs", "supervisor.getAllProcessInfo", "supervisor.getAllConfigInfo",
+	}, name)
+	if !d.fake.Load() || isLookup {
 		return d.table.Call(ctx, name, params)
 	}
 	if err := d.notes.Record("%s %s %v", d.nick, name, params); err != nil {
