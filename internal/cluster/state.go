@@ -27,9 +27,6 @@ var stateNames = []string{"OFF", "SYNCHRONIZATION", "ELECTION", "DISTRIBUTION", 
 // String returns Supvisors' name of the state.
 func (s State) String() string { return enumName(stateNames, int(s)) }
 
-// ParseState returns the state of that name.
-func ParseState(name string) (State, error) { return parseEnum[State]("state", stateNames, name) }
-
 // transitions lists the states that may directly follow each state, as in Supvisors 0.19.
 var transitions = [...][]State{
 	Off:             {Synchronization},
@@ -96,11 +93,6 @@ var availabilityNames = []string{"SERVING", "RESERVED", "DRAINING", "WITHDRAWN",
 
 // String returns the upper-case name of the availability.
 func (s Availability) String() string { return enumName(availabilityNames, int(s)) }
-
-// ParseAvailability returns the Availability with the given name.
-func ParseAvailability(name string) (Availability, error) {
-	return parseEnum[Availability]("standing", availabilityNames, name)
-}
 
 // isMember reports whether a node with this availability belongs to the cluster.
 func (s Availability) isMember() bool { return s < Withdrawn }

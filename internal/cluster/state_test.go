@@ -62,8 +62,8 @@ func walk(from, to State) (path []State, reached bool) {
 
 func TestNames(t *testing.T) {
 	for i, name := range stateNames {
-		if s, err := ParseState(name); err != nil || s != State(i) || s.String() != name {
-			t.Errorf("state %s: %v, %v", name, s, err)
+		if got := State(i).String(); got != name {
+			t.Errorf("state %d is %s, want %s", i, got, name)
 		}
 	}
 	for i, name := range instanceStateNames {
@@ -71,14 +71,9 @@ func TestNames(t *testing.T) {
 			t.Errorf("instance state %s: %v, %v", name, s, err)
 		}
 	}
-	for _, parse := range []func(string) error{
-		func(s string) error { _, err := ParseState(s); return err },
-		func(s string) error { _, err := ParseInstanceState(s); return err },
-	} {
-		for _, name := range []string{"", "strict", "unknown(9)"} {
-			if parse(name) == nil {
-				t.Errorf("%q is accepted", name)
-			}
+	for _, name := range []string{"", "strict", "unknown(9)"} {
+		if _, err := ParseInstanceState(name); err == nil {
+			t.Errorf("%q is accepted", name)
 		}
 	}
 	if got := State(99).String(); got != "unknown(99)" {

@@ -34,7 +34,7 @@ func loadApps(t *testing.T, version int, own string, apps map[string]string) *Co
 	for name, text := range apps {
 		files["apps/"+name+"/"+AppFile] = "[app:" + name + "]\nuser=1234\n" + text
 	}
-	c, err := Load(filepath.Join(folder(t, files), conf), Flags{Site: appSite{version: version}})
+	c, err := Load(filepath.Join(folder(t, files), conf), Flags{Site: appSite{version: version}}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ func BenchmarkLoad(b *testing.B) {
 		b.Fatal(err)
 	}
 	costtest.Guard(b, costtest.Budget{Allocs: 110_000, Calls: 10}, func() {
-		if _, err := Load(path, Flags{}); err != nil {
+		if _, err := Load(path, Flags{}, nil); err != nil {
 			b.Fatal(err)
 		}
 	})
@@ -50,7 +50,7 @@ func BenchmarkInclude(b *testing.B) {
 		path := included(b, n)
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			for b.Loop() {
-				if _, err := Load(path, Flags{}); err != nil {
+				if _, err := Load(path, Flags{}, nil); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -63,7 +63,7 @@ func TestIncludeIsLinear(t *testing.T) {
 	work := func(n int) float64 {
 		path := included(t, n)
 		return testing.AllocsPerRun(1, func() {
-			if _, err := Load(path, Flags{}); err != nil {
+			if _, err := Load(path, Flags{}, nil); err != nil {
 				t.Fatal(err)
 			}
 		})

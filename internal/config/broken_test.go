@@ -49,7 +49,7 @@ func TestLoadPartly(t *testing.T) {
 			got := []string{strings.Join(groups, " "), strings.Join(broken, ", "),
 				fmt.Sprint("added ", changes.Added, " changed ", changes.Changed, " removed ", changes.Removed)}
 			same(t, c.text, got, []string{c.groups, c.broken, c.changes})
-			_, strict := Load(path, Flags{})
+			_, strict := Load(path, Flags{}, nil)
 			if fmt.Sprint(strict) != fmt.Sprint(cfg.BrokenError()) {
 				t.Errorf("Load says\n%v\nMistakes\n%v", strict, cfg.BrokenError())
 			}

@@ -32,7 +32,7 @@ const conf = "supervisord.conf"
 func loadText(t *testing.T, text string, flags Flags) (*Config, string, error) {
 	t.Helper()
 	dir := folder(t, map[string]string{conf: text})
-	c, err := Load(filepath.Join(dir, conf), flags)
+	c, err := Load(filepath.Join(dir, conf), flags, nil)
 	if bad, ok := errors.AsType[*Error](err); ok {
 		err = bad.Reveal() // The tests compare the texts that admins get.
 	}

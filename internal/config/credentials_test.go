@@ -42,7 +42,7 @@ func TestCredentialsAreWithheldFromApps(t *testing.T) {
 		if err := c.AppError("shop"); err != nil || (strings.Join(shop.Credentials, " ") == "A") != isWithheld {
 			t.Errorf("%q: an installed app with a placeholder for A gets %q, and the error %v", test.own, shop.Credentials, err)
 		}
-		drafts, err := Load(filepath.Join(c.Here, conf), Flags{Site: draftSite{appSite{version: 2}}})
+		drafts, err := Load(filepath.Join(c.Here, conf), Flags{Site: draftSite{appSite{version: 2}}}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

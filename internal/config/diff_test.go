@@ -169,7 +169,7 @@ func TestChangedFiles(t *testing.T) {
 	}
 	t.Chdir(filepath.Dir(dir))
 	read := func(dir string) *Config {
-		cfg, err := Load(filepath.Join(dir, "s.conf"), Flags{})
+		cfg, err := Load(filepath.Join(dir, "s.conf"), Flags{}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -279,7 +279,7 @@ func TestFileProblems(t *testing.T) {
 
 func TestMissingFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "absent.conf")
-	_, err := Load(path, Flags{})
+	_, err := Load(path, Flags{}, nil)
 	var bad *Error
 	if !errors.As(err, &bad) || bad.Text() != "could not find config file "+path {
 		t.Errorf("got %v", err)
@@ -292,7 +292,7 @@ func TestProblemsOfIncludedFiles(t *testing.T) {
 		"d/1.conf": "\n[program:p]\ncommand=x\nautostart=y\n",
 		"d/2.conf": "[program:q]\nbad=1\n",
 	})
-	_, err := Load(filepath.Join(dir, conf), Flags{})
+	_, err := Load(filepath.Join(dir, conf), Flags{}, nil)
 	var bad *Error
 	if !errors.As(err, &bad) {
 		t.Fatalf("got %v", err)
@@ -330,7 +330,7 @@ func TestOtherReader(t *testing.T) {
 			return os.ReadFile(path)
 		}
 	}
-	c, err := LoadWith(path, Flags{}, reject("none"))
+	c, err := Load(path, Flags{}, reject("none"))
 	if err != nil || len(c.Groups) != 2 || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0].String(), "d/sub") {
 		t.Errorf("got %+v, %v", c, err)
 	}
@@ -339,12 +339,12 @@ func TestOtherReader(t *testing.T) {
 		conf:       path + ": " + path + ": not signed",
 		"d/2.conf": path + ":3: [include]: " + dir + "/d/2.conf: not signed",
 	} {
-		if c, err := LoadWith(path, Flags{}, reject(which)); c != nil || err == nil || err.Error() != want {
+		if c, err := Load(path, Flags{}, reject(which)); c != nil || err == nil || err.Error() != want {
 			t.Errorf("%s is refused: got %v\nwant %s", which, err, want)
 		}
 	}
 	absent := func(string) ([]byte, error) { return nil, &fs.PathError{Op: "open", Path: path, Err: fs.ErrNotExist} }
-	if _, err := LoadWith(path, Flags{}, absent); err == nil ||
+	if _, err := Load(path, Flags{}, absent); err == nil ||
 		err.Error() != path+": could not find config file "+path {
 		t.Errorf("got %v", err)
 	}

@@ -11,7 +11,7 @@ import (
 // running process only if the stored fingerprint matches, so a changed value makes an upgrade restart that process.
 // Never regenerate the golden file: change the code until the values match again.
 func TestFingerprintIsStable(t *testing.T) {
-	cfg, err := Load("testdata/every_option.conf", Flags{})
+	cfg, err := Load("testdata/every_option.conf", Flags{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 // TestHashGroupIsStable pins the hashes that commit 6b3611c computes. The agent API stores them in definitions.json,
 // and gives a group a new record_id if its hash differs. Never regenerate the golden file.
 func TestHashGroupIsStable(t *testing.T) {
-	cfg, err := Load("testdata/every_option.conf", Flags{})
+	cfg, err := Load("testdata/every_option.conf", Flags{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

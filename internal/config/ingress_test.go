@@ -38,7 +38,7 @@ func TestIngressErrors(t *testing.T) {
 		"acme=http://ca.test/dir", "acme=staging", "user=root", "user=0", "user=no-such-user",
 	} {
 		key, _, _ := strings.Cut(line, "=")
-		_, err := Load(filepath.Join(folder(t, map[string]string{conf: "[supervisord]\n[ingress]\n" + line}), conf), Flags{})
+		_, err := Load(filepath.Join(folder(t, map[string]string{conf: "[supervisord]\n[ingress]\n" + line}), conf), Flags{}, nil)
 		if err == nil || !strings.Contains(err.Error(), ":3: [ingress] "+key+": ") {
 			t.Errorf("%s: %v", line, err)
 		}

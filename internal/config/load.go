@@ -14,16 +14,14 @@ import (
 
 // Load reads the configuration file and the files that it includes. The flags override the files. If the
 // configuration is invalid, the error is an *Error that lists every problem.
-func Load(path string, flags Flags) (*Config, error) { return LoadWith(path, flags, nil) }
-
-// LoadWith is like Load, but reads files with the read function unless it is nil. Callers use this to verify
-// signatures. If read returns an *fs.PathError for an included file, that file is skipped with a warning. Any
-// other error fails the load.
-func LoadWith(path string, flags Flags, read func(path string) ([]byte, error)) (*Config, error) {
+//
+// Load reads files with the read function unless it is nil. Callers use this to verify signatures. If read returns an
+// *fs.PathError for an included file, that file is skipped with a warning. Any other error fails the load.
+func Load(path string, flags Flags, read func(path string) ([]byte, error)) (*Config, error) {
 	return load(path, flags, ini.Loader{Read: read}, false)
 }
 
-// LoadPartly is like LoadWith, but tolerates errors in programs and groups: such a group appears in
+// LoadPartly is like Load, but tolerates errors in programs and groups: such a group appears in
 // Config.Broken instead of Config.Groups. Any other error fails the load.
 func LoadPartly(path string, flags Flags, read func(path string) ([]byte, error)) (*Config, error) {
 	return load(path, flags, ini.Loader{Read: read}, true)

@@ -377,7 +377,7 @@ func TestCtl(t *testing.T) {
 		Prompt:      "mine",
 		HistoryFile: dir + "/.h",
 	}
-	c, err := Load(filepath.Join(dir, conf), Flags{})
+	c, err := Load(filepath.Join(dir, conf), Flags{}, nil)
 	if err != nil || !reflect.DeepEqual(c.Ctl, want) {
 		t.Errorf("got %+v, %v", c, err)
 	}

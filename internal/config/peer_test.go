@@ -142,7 +142,7 @@ func readOptions(t *testing.T, text string) reading {
 	clean := func(p Problem) string {
 		return strings.TrimPrefix(strings.ReplaceAll(p.Text, dir, "@DIR@"), supvisorsFailure)
 	}
-	c, err := Load(filepath.Join(dir, conf), Flags{})
+	c, err := Load(filepath.Join(dir, conf), Flags{}, nil)
 	r := reading{Text: text}
 	if err != nil {
 		bad, ok := err.(*Error)

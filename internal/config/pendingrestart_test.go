@@ -52,7 +52,7 @@ func TestGivenTwice(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	cfg, err := Load(filepath.Join(dir, "main.conf"), Flags{})
+	cfg, err := Load(filepath.Join(dir, "main.conf"), Flags{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

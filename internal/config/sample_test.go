@@ -42,7 +42,7 @@ func loadSample(t *testing.T, dir, text string) *Config {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c, err := Load(path, Flags{})
+	c, err := Load(path, Flags{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ func TestSave(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	read, err := Load(path, Flags{})
+	read, err := Load(path, Flags{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,7 +45,7 @@ func TestErrorsWithholdSecrets(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			_, err := LoadWith("/s.conf", Flags{}, func(string) ([]byte, error) { return []byte(test.text), nil })
+			_, err := Load("/s.conf", Flags{}, func(string) ([]byte, error) { return []byte(test.text), nil })
 			bad, ok := errors.AsType[*Error](err)
 			if !ok {
 				t.Fatalf("got %v, want an *Error", err)

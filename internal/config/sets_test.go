@@ -30,7 +30,7 @@ func (folderSite) Sets(head *Config) (sets []Set) {
 func loadAt(t *testing.T, nick string, files map[string]string) (c *Config, remarks []string) {
 	t.Helper()
 	dir := folder(t, files)
-	c, err := Load(filepath.Join(dir, conf), Flags{Site: folderSite{nick}})
+	c, err := Load(filepath.Join(dir, conf), Flags{Site: folderSite{nick}}, nil)
 	var found []Problem
 	if bad, ok := errors.AsType[*Error](err); ok {
 		found = bad.Problems

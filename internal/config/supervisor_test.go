@@ -283,7 +283,7 @@ func TestConfigIsSupervisors(t *testing.T) {
 	}
 	for i, want := range askPeer(t, paths) {
 		got := map[string]any{}
-		c, err := Load(paths[i], Flags{})
+		c, err := Load(paths[i], Flags{}, nil)
 		var bad *Error
 		if errors.As(err, &bad) {
 			got["error"] = bad.Problems[0].Text

@@ -86,7 +86,7 @@ strict_consistency = false
 strict_rules = off
 wait_exit_limit = 90
 `, "r1.xml": "", "r2.xml": "", "sub/a.xml": "", "icons/a.png": "", "x.css": "", "secret": " s3cret\n"})
-	c, err := Load(filepath.Join(dir, conf), Flags{})
+	c, err := Load(filepath.Join(dir, conf), Flags{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -351,7 +351,7 @@ func TestFilesInTheWorkingDirectory(t *testing.T) {
 	cwd := folder(t, map[string]string{"r.xml": "", "both.xml": ""})
 	dir := folder(t, map[string]string{conf: node + alone + "rules_files=r.xml both.xml\n", "both.xml": ""})
 	t.Chdir(cwd)
-	c, err := Load(filepath.Join(dir, conf), Flags{})
+	c, err := Load(filepath.Join(dir, conf), Flags{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -149,7 +149,7 @@ type daemonProcess struct {
 
 // loadConfig reads the configuration. The error may quote secrets, so it must go only to the daemon's stderr.
 func (p *daemonProcess) loadConfig() (*config.Config, error) {
-	cfg, err := configfiles.Load(config.LoadWith, p.path, p.flags)
+	cfg, err := configfiles.Load(config.Load, p.path, p.flags)
 	if bad, ok := errors.AsType[*config.Error](err); ok {
 		return nil, startError(bad.Reveal())
 	}

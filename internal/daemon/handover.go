@@ -274,7 +274,7 @@ func CheckUpgrade(args []string, in io.Reader, out io.Writer) int {
 		p.path, err = config.Find(flags)
 	}
 	if err == nil {
-		_, err = configfiles.Load(config.LoadWith, p.path, flags)
+		_, err = configfiles.Load(config.Load, p.path, flags)
 	}
 	if err == nil {
 		_, err = config.Restore(s.Config, p.path, flags)

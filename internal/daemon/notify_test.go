@@ -33,7 +33,7 @@ func managedSession(t *testing.T, dir string) (*net.UnixConn, *session) {
 	if err := os.WriteFile(conf, []byte("[supervisord]\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cfg, err := config.Load(conf, config.Flags{})
+	cfg, err := config.Load(conf, config.Flags{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

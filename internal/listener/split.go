@@ -51,14 +51,9 @@ type Split struct {
 }
 
 // NewSplit takes ownership of ln and starts accepting connections. A connection that sends nothing within
-// firstByteTimeout is closed; see [FirstByteTimeout].
-func NewSplit(ln net.Listener, firstByteTimeout time.Duration, logger *slog.Logger) *Split {
-	return NewSecureSplit(ln, nil, firstByteTimeout, logger)
-}
-
-// NewSecureSplit is like NewSplit, but also serves TLS to clients that begin a handshake, and requires TLS for
-// gossip. If secure is nil, it is the same as NewSplit.
-func NewSecureSplit(ln net.Listener, secure *TLSOptions, firstByteTimeout time.Duration, logger *slog.Logger) *Split {
+// firstByteTimeout is closed; see [FirstByteTimeout]. Unless secure is nil, the Split also serves TLS to clients that
+// begin a handshake, and requires TLS for gossip.
+func NewSplit(ln net.Listener, secure *TLSOptions, firstByteTimeout time.Duration, logger *slog.Logger) *Split {
 	s := &Split{
 		ln:               ln,
 		secure:           secure,

@@ -25,7 +25,7 @@ func start(t *testing.T, firstByteTimeout time.Duration) (*Split, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := NewSplit(ln, firstByteTimeout, discard())
+	s := NewSplit(ln, nil, firstByteTimeout, discard())
 	srv := NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "hello") }),
 		discard())
 	go srv.Serve(s.HTTP)
@@ -118,7 +118,7 @@ const waitTimeout = 10 * time.Second
 func TestSilentConnectionIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ln := newPipeListener()
-		s := NewSplit(ln, FirstByteTimeout, discard())
+		s := NewSplit(ln, nil, FirstByteTimeout, discard())
 		defer s.Close()
 		began := time.Now()
 		near, far := net.Pipe()
@@ -171,7 +171,7 @@ func (l *pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
 func TestCloseLeavesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ln := newPipeListener()
-		s := NewSplit(ln, FirstByteTimeout, discard())
+		s := NewSplit(ln, nil, FirstByteTimeout, discard())
 		var ends []net.Conn
 		// One connection stays silent, and the other three are never accepted from their outlets.
 		for _, first := range []string{"", "\xfe", "\xfd", "G"} {
@@ -202,7 +202,7 @@ func TestCloseLeavesNothing(t *testing.T) {
 func TestClosedOutletRefusesItsKindOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ln := newPipeListener()
-		s := NewSplit(ln, FirstByteTimeout, discard())
+		s := NewSplit(ln, nil, FirstByteTimeout, discard())
 		defer s.Close()
 		s.HTTP.Close()
 		near, far := net.Pipe()
@@ -288,7 +288,7 @@ func TestAcceptErrors(t *testing.T) {
 		near, far := net.Pipe()
 		ln.results <- far
 		began := time.Now()
-		s := NewSplit(ln, FirstByteTimeout, discard())
+		s := NewSplit(ln, nil, FirstByteTimeout, discard())
 		defer s.Close()
 		near.Write([]byte{PacketByte})
 		c, err := s.Packets.Accept()

@@ -29,7 +29,7 @@ func TestSecureSplit(t *testing.T) {
 		}
 		return refuse
 	}
-	s := NewSecureSplit(ln, &TLSOptions{TLS: &tls.Config{
+	s := NewSplit(ln, &TLSOptions{TLS: &tls.Config{
 		Certificates: []tls.Certificate{cert},
 		NextProtos:   []string{"h2", "http/1.1", "s", "p"},
 	},

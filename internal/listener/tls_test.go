@@ -94,7 +94,7 @@ func TestTLSOnTheSplitPort(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := NewSplit(ln, FirstByteTimeout, discard())
+	s := NewSplit(ln, nil, FirstByteTimeout, discard())
 	srv := NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := "nobody"
 		if len(r.TLS.VerifiedChains) > 0 {

@@ -122,7 +122,7 @@ func newClusterOf(t *testing.T, size int, secret func(i int) string, edit func(i
 	members := make([]*member, size)
 	for i := range size {
 		logger := slog.New(slog.NewTextHandler(testWriter{t, ids[i].Nick}, nil))
-		m := &member{port: listener.NewSplit(ports[i], listener.FirstByteTimeout, logger), ended: make(chan struct{})}
+		m := &member{port: listener.NewSplit(ports[i], nil, listener.FirstByteTimeout, logger), ended: make(chan struct{})}
 		m.local = &fakeLocal{}
 		for _, name := range []string{"one", "two"} {
 			m.local.procs = append(m.local.procs, LocalProcess{

@@ -27,7 +27,7 @@ func withAppJob(t *testing.T, options string, f func(t *testing.T, w *jobWorld))
 	dir := t.TempDir()
 	site := &oneAppSite{app: config.AppSource{Name: "g", Dir: dir, DefaultPath: dir}}
 	useSite := func(cfg *config.Config, d *Deps) {
-		d.Reload = func() (*config.Config, error) { return config.Load(cfg.Path, config.Flags{Site: site}) }
+		d.Reload = func() (*config.Config, error) { return config.Load(cfg.Path, config.Flags{Site: site}, nil) }
 	}
 	withReplicas(t, "", useSite, func(t *testing.T, replicas *replicaWorld) {
 		w := &jobWorld{replicaWorld: replicas, site: site, began: time.Now()}

@@ -28,7 +28,7 @@ func inWorldOfFile(t *testing.T, programs string, f func(t *testing.T, w *world,
 			t.Fatal(err)
 		}
 	}
-	load := func() (*config.Config, error) { return config.Load(path, config.Flags{}) }
+	load := func() (*config.Config, error) { return config.Load(path, config.Flags{}, nil) }
 	configure(programs)
 	cfg, err := load()
 	if err != nil {

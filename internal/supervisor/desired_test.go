@@ -115,7 +115,7 @@ func TestWishes(t *testing.T) {
 				if err := os.WriteFile(path, []byte("[supervisord]\n"+programs), 0o600); err != nil {
 					t.Fatal(err)
 				}
-				cfg, err := config.Load(path, config.Flags{})
+				cfg, err := config.Load(path, config.Flags{}, nil)
 				if err != nil {
 					t.Fatal(err)
 				}

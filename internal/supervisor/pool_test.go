@@ -257,7 +257,10 @@ func TestUnknownEventType(t *testing.T) {
 // TestConfigAllowsTheEventTypesThereAre checks that package config, which has its own list of names, accepts
 // every event type.
 func TestConfigAllowsTheEventTypesThereAre(t *testing.T) {
-	for _, typ := range event.Types() {
+	for typ := event.TypeEvent; ; typ++ {
+		if _, err := event.ParseType(typ.String()); err != nil {
+			break // The previous type was the last.
+		}
 		conf := fmt.Sprintf("[eventlistener:x]\ncommand=listen\nstdout_logfile=NONE\nstderr_logfile=NONE\nevents=%s\n",
 			typ)
 		inWorldOfFile(t, conf, func(t *testing.T, w *world, _ func(string)) {

@@ -36,7 +36,7 @@ type replicaWorld struct {
 func withReplicas(t *testing.T, programs string, change func(*config.Config, *Deps), f func(*testing.T, *replicaWorld)) {
 	t.Helper()
 	w := &replicaWorld{path: filepath.Join(t.TempDir(), "supervisord.conf")}
-	load := func() (*config.Config, error) { return config.Load(w.path, config.Flags{}) }
+	load := func() (*config.Config, error) { return config.Load(w.path, config.Flags{}, nil) }
 	w.write(t, programs)
 	cfg, err := load()
 	if err != nil {

@@ -30,7 +30,7 @@ func TestRestartOnDeploy(t *testing.T) {
 	site := &oneAppSite{app: config.AppSource{Name: "g", Dir: dir, DefaultPath: dir}}
 	useSite := func(cfg *config.Config, d *Deps) {
 		cfg.Supervisord.Leftovers = config.KeepLeftovers
-		d.Reload = func() (*config.Config, error) { return config.Load(cfg.Path, config.Flags{Site: site}) }
+		d.Reload = func() (*config.Config, error) { return config.Load(cfg.Path, config.Flags{Site: site}, nil) }
 	}
 	withReplicas(t, "", useSite, func(t *testing.T, w *replicaWorld) {
 		ctx := t.Context()

@@ -202,7 +202,7 @@ func TestNumprocsAfterKill(t *testing.T) {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cfg, err := config.Load(path, config.Flags{})
+	cfg, err := config.Load(path, config.Flags{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

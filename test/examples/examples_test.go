@@ -16,7 +16,7 @@ func TestConfigurations(t *testing.T) {
 	}
 	loaded := 0
 	for _, file := range files {
-		cfg, err := config.Load(file, config.Flags{})
+		cfg, err := config.Load(file, config.Flags{}, nil)
 		if err != nil {
 			t.Errorf("%s: %v", file, err)
 			continue

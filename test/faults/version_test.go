@@ -147,7 +147,7 @@ func newOtherVersion(w *world, place *host) *otherVersion {
 	ln, err := net.Listen("tcp", place.identifier)
 	w.must(err)
 	quiet := slog.New(slog.DiscardHandler)
-	o.split = listener.NewSplit(ln, listener.FirstByteTimeout, quiet)
+	o.split = listener.NewSplit(ln, nil, listener.FirstByteTimeout, quiet)
 	var peers []gossip.Peer
 	for _, h := range w.nodes {
 		peers = append(peers, gossip.Peer{Name: h.identifier, Addr: h.identifier})

@@ -74,7 +74,7 @@ func TestBlocks(t *testing.T) {
 			write(t, secret, "secret\n")
 			file := filepath.Join(dir, "supervisord.conf")
 			write(t, file, strings.ReplaceAll(text, "/etc/supervisor/proxy.secret", secret))
-			cfg, err := config.Load(file, config.Flags{})
+			cfg, err := config.Load(file, config.Flags{}, nil)
 			if err != nil {
 				t.Errorf("%s: %v in\n%s", page, err, text)
 				continue

@@ -125,7 +125,7 @@ func (p *checker) report(level slog.Level, problem string) {
 
 // load reads the configuration and prints its problems. It returns nil if the daemon could not start with it.
 func (p *checker) load(path string, flags config.Flags) *config.Config {
-	cfg, err := configfiles.Load(config.LoadWith, path, flags)
+	cfg, err := configfiles.Load(config.Load, path, flags)
 	bad := &config.Error{}
 	switch {
 	case err == nil:

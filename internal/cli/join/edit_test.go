@@ -73,7 +73,7 @@ func TestEdit(t *testing.T) {
 			if info, err := os.Stat(filepath.Join(dir, "real.conf")); err != nil || info.Mode().Perm() != 0o640 {
 				t.Errorf("the mode has changed: %v, %v", info, err)
 			}
-			cfg, err := config.Load(filepath.Join(dir, "main.conf"), config.Flags{})
+			cfg, err := config.Load(filepath.Join(dir, "main.conf"), config.Flags{}, nil)
 			if err != nil || !cfg.Supvisors.Identity {
 				t.Errorf("the daemon reads something else: %v", err)
 			}

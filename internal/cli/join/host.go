@@ -39,7 +39,7 @@ func (c *command) examineHost() (*host, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg, err := configfiles.Load(config.LoadWith, path, c.flags)
+	cfg, err := configfiles.Load(config.Load, path, c.flags)
 	if err != nil {
 		return nil, err
 	}

@@ -71,9 +71,13 @@ var actionCommands = map[string]func(w *World, args []string) error{
 		return nil
 	},
 	"take": func(w *World, args []string) error {
-		s, err := cluster.ParseAvailability(args[1])
-		w.Node(args[0]).SetAvailability(s)
-		return err
+		for s := cluster.Serving; s <= cluster.Gone; s++ {
+			if s.String() == args[1] {
+				w.Node(args[0]).SetAvailability(s)
+				return nil
+			}
+		}
+		return fmt.Errorf("unknown availability %q", args[1])
 	},
 	"revoke": func(w *World, args []string) error {
 		w.Revoke(args)

@@ -18,7 +18,7 @@ func explained(t *testing.T, text string) (lines []string) {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cfg, err := config.Load(path, config.Flags{})
+	cfg, err := config.Load(path, config.Flags{}, nil)
 	var bad *config.Error
 	if !errors.As(err, &bad) {
 		bad = &config.Error{Warnings: cfg.Warnings}

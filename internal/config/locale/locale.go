@@ -16,16 +16,15 @@ func Coerce() {
 	if os.Getenv("PYTHONCOERCECLOCALE") == "0" || os.Getenv("LC_ALL") != "" {
 		return
 	}
-	files := locales{root: "/", path: os.Getenv("LOCPATH")}
 	name := cmp.Or(os.Getenv("LC_CTYPE"), os.Getenv("LANG"))
 	if name == "" {
-		name = files.defaultLocale()
+		name = systemLocales().defaultLocale()
 	}
-	if name != "C" && name != "POSIX" && files.has(name) {
+	if name != "C" && name != "POSIX" && Installed(name) {
 		return
 	}
 	for _, name := range []string{"C.UTF-8", "C.utf8", "UTF-8"} {
-		if files.has(name) {
+		if Installed(name) {
 			os.Setenv("LC_CTYPE", name)
 			return
 		}
@@ -33,7 +32,9 @@ func Coerce() {
 }
 
 // Installed reports whether the C library of this system knows a locale.
-func Installed(name string) bool { return locales{root: "/"}.has(name) }
+func Installed(name string) bool { return systemLocales().has(name) }
+
+func systemLocales() locales { return locales{root: "/", path: os.Getenv("LOCPATH")} }
 
 // locales looks up the locales that are installed for the system's C library.
 type locales struct {

@@ -40,12 +40,9 @@ type inputLine struct {
 
 // NewStandard returns a Console for the standard input and output of the process.
 func NewStandard() *Console {
-	return &Console{
-		in:       os.Stdin,
-		out:      os.Stdout,
-		errOut:   os.Stderr,
-		terminal: IsTerminal(os.Stdin) && IsTerminal(os.Stdout) && liner.TerminalSupported(),
-	}
+	c := New(os.Stdin, os.Stdout, os.Stderr)
+	c.terminal = IsTerminal(os.Stdin) && IsTerminal(os.Stdout) && liner.TerminalSupported()
+	return c
 }
 
 // New returns a Console that reads plain lines from in, without the line editor.

@@ -17,7 +17,7 @@ import (
 // signature check.
 type ReadFunc func(path string) ([]byte, error)
 
-// A ParseFunc is config.LoadWith or config.LoadPartly.
+// A ParseFunc is config.Load or config.LoadPartly.
 type ParseFunc func(path string, flags config.Flags, read func(path string) ([]byte, error)) (*config.Config, error)
 
 // Load reads the configuration at path, checks its signatures if it requires them, and checks its programs with
@@ -67,7 +67,7 @@ func NewLoader(env *base.Env, hooks *base.Hooks, nodeName string) *Loader {
 func (l *Loader) Flags() config.Flags { return l.flags }
 
 // Reread reads the daemon's configuration file, and fails on any error in it, as the daemon does at startup.
-func (l *Loader) Reread() (*config.Config, error) { return l.Read(l.env.Path, config.LoadWith) }
+func (l *Loader) Reread() (*config.Config, error) { return l.Read(l.env.Path, config.Load) }
 
 // RereadPartly reads the daemon's configuration file as the update command does: an error in a program's section
 // affects only that program.

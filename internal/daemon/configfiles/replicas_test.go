@@ -48,7 +48,7 @@ func openRules(t *testing.T, text string) *RulesFiles {
 	dir := t.TempDir()
 	writeFile(t, dir, "s.conf", text)
 	writeFile(t, dir, "rules.xml", webRule(`name="web_admin"`))
-	cfg, err := Load(config.LoadWith, filepath.Join(dir, "s.conf"), config.Flags{})
+	cfg, err := Load(config.Load, filepath.Join(dir, "s.conf"), config.Flags{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func TestProgramRuleConflictsWithReplicas(t *testing.T) {
 		files := openRules(t, webReplicas+clusterNode)
 		before := files.Set()
 		writeFile(t, files.Config.Here, "rules.xml", webRule(selector))
-		_, startErr := Load(config.LoadWith, files.Config.Path, config.Flags{})
+		_, startErr := Load(config.Load, files.Config.Path, config.Flags{})
 		partial, err := files.Loader.RereadPartly()
 		if err == nil {
 			partial, err = partial.WithNumprocs("other", 1)

@@ -27,7 +27,7 @@ func (l *Loader) CheckRestart() error {
 	defer cancel()
 	flags := l.flags
 	flags.Site = nil // The node may have another nick after the restart.
-	next, err := Load(config.LoadWith, l.env.Path, flags)
+	next, err := Load(config.Load, l.env.Path, flags)
 	if err == nil {
 		err = l.hooks.RunRestartChecks(ctx, next)
 	}

@@ -16,7 +16,7 @@ import (
 func connect(t *testing.T, from, to *host) (client, server net.Conn) {
 	t.Helper()
 	options := &listener.TLSOptions{TLS: to.Node.Server(), Peers: to.Conns}
-	port := listener.NewSecureSplit(listen(t), options, time.Minute, slog.New(slog.DiscardHandler))
+	port := listener.NewSplit(listen(t), options, time.Minute, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() { port.Close() })
 	dial := from.Conns.Dialer(new(net.Dialer).DialContext, from.Node.Client(), time.Minute)
 	client, err := dial(t.Context(), "tcp", port.Addr().String())

@@ -206,7 +206,7 @@ func (c *testCluster) build(i int, epoch string) *testNode {
 	logger := slog.New(slog.NewTextHandler(c.logs, nil)).With("node", i)
 	n := &testNode{name: testName(i), state: &testState{}, events: &recorder{began: time.Now()}}
 	n.log = NewLog(epoch, 0, n.state.snapshot)
-	n.split = listener.NewSplit(c.net.listen(testAddr(i)), listener.FirstByteTimeout, logger)
+	n.split = listener.NewSplit(c.net.listen(testAddr(i)), nil, listener.FirstByteTimeout, logger)
 	cfg := Config{
 		Name: n.name, Advertise: testAddr(i), Meta: Meta{Version: "1", HTTPPort: 9001, Epoch: epoch},
 		Keyring: NewKeyring("secret", n.name), Log: n.log, Streams: n.split.Streams, Packets: n.split.Packets,

@@ -36,7 +36,7 @@ func realNodes(t *testing.T, n int) []*realNode {
 		}
 		addr := netip.MustParseAddrPort(ln.Addr().String())
 		nodes[i] = &realNode{&testNode{name: addr.String(), state: &testState{}, events: &recorder{began: time.Now()},
-			split: listener.NewSplit(ln, listener.FirstByteTimeout, discard())}, addr}
+			split: listener.NewSplit(ln, nil, listener.FirstByteTimeout, discard())}, addr}
 		peers = append(peers, Peer{addr.String(), addr.String()})
 	}
 	// The timings are generous because the test machine may be slow, and these tests do not depend on

@@ -23,7 +23,7 @@ type testTransport struct {
 }
 
 func newTestTransport(n *memNet, i int, peers ...Peer) *testTransport {
-	split := listener.NewSplit(n.listen(testAddr(i)), listener.FirstByteTimeout, discard())
+	split := listener.NewSplit(n.listen(testAddr(i)), nil, listener.FirstByteTimeout, discard())
 	t, err := newTransport(&Config{
 		Advertise: testAddr(i),
 		Peers:     peers,

@@ -13,7 +13,7 @@ import (
 // to detect a new configuration, so an unchanged file must keep its value in every release.
 // Never regenerate the golden file: change the code until the values match again.
 func TestCommitIsStable(t *testing.T) {
-	cfg, err := config.Load("../../config/testdata/every_option.conf", config.Flags{})
+	cfg, err := config.Load("../../config/testdata/every_option.conf", config.Flags{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

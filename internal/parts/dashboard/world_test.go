@@ -204,7 +204,7 @@ func newNodes(t *testing.T, programs string, more ...string) [2]*desk {
 			Conciliation: rules.ConciliationUser,
 		}
 		core.Sync[rules.SyncStrict] = true
-		split := listener.NewSplit(ports[i], listener.FirstByteTimeout, logger)
+		split := listener.NewSplit(ports[i], nil, listener.FirstByteTimeout, logger)
 		n, err := node.New(node.Config{
 			Core:     core,
 			Local:    d.local,

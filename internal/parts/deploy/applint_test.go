@@ -43,7 +43,7 @@ func TestLintOnNodeChecksLeases(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		cfg, err := config.Load(filepath.Join(dir, "node.conf"), config.Flags{Site: shopSite{}})
+		cfg, err := config.Load(filepath.Join(dir, "node.conf"), config.Flags{Site: shopSite{}}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -44,7 +44,7 @@ func TestClashesBetweenApps(t *testing.T) {
 			if err := os.WriteFile(dir+"/conf", []byte("[supervisord]\nfleet=true\n"), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			cfg, err := config.Load(dir+"/conf", config.Flags{Site: site})
+			cfg, err := config.Load(dir+"/conf", config.Flags{Site: site}, nil)
 			if err == nil {
 				err = errors.Join(cfg.AppError("a"), cfg.AppError("b"))
 			}

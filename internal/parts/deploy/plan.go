@@ -86,7 +86,7 @@ func (d draftSite) Sets(head *config.Config) []config.Set {
 func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult) error {
 	node, machine := s.local, lint.ThisMachine()
 	inSet := func(p config.Problem) bool { return filepath.Dir(p.Pos.File) == set.Dir }
-	cfg, err := node.Loader.ReadAt(draftSite{Site: node.Loader.Flags().Site, set: set}, node.Path, config.LoadWith)
+	cfg, err := node.Loader.ReadAt(draftSite{Site: node.Loader.Flags().Site, set: set}, node.Path, config.Load)
 	if bad, ok := errors.AsType[*config.Error](err); ok && bad.Document != nil {
 		bad.Problems, _ = lint.Explain(bad.Document, node.Config.Here, machine, bad.Problems, bad.Warnings)
 	}

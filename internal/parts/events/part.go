@@ -133,7 +133,7 @@ func (p *Part) open(ctx context.Context) error {
 	} else if p.deps.TLS != nil {
 		// The server counts a connection only after its first byte or its TLS handshake.
 		limited := netutil.LimitListener(ln, maxClients+2*maxRefused)
-		ln = listener.NewSecureSplit(limited, p.deps.TLS, handshakeTimeout, p.log).HTTPListener()
+		ln = listener.NewSplit(limited, p.deps.TLS, handshakeTimeout, p.log).HTTPListener()
 	}
 	err = serve(ctx, ln)
 	if ctx.Err() == nil { // serve will retry

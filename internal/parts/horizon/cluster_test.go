@@ -121,7 +121,7 @@ func (w *world) realNodes() (nodes [2]*node.Node) {
 	t.Cleanup(stop)
 	for i, local := range []node.Local{supLocal{w}, easy} {
 		logger := slog.New(slog.DiscardHandler)
-		port := listener.NewSplit(ports[i], listener.FirstByteTimeout, logger)
+		port := listener.NewSplit(ports[i], nil, listener.FirstByteTimeout, logger)
 		core := cluster.Config{
 			Self:        ids[i].Identifier,
 			Instances:   ids,

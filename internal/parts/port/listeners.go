@@ -288,7 +288,7 @@ func (l *listeners) openRest(r *config.Rest) (net.Listener, error) {
 	if l.clientTLS == nil {
 		return ln, nil
 	}
-	split := listener.NewSecureSplit(ln, l.clientTLS, listener.FirstByteTimeout, l.Log.Logger)
+	split := listener.NewSplit(ln, l.clientTLS, listener.FirstByteTimeout, l.Log.Logger)
 	l.ports = append(l.ports, split)
 	return split.HTTPListener(), nil
 }
@@ -309,7 +309,7 @@ func (l *listeners) openPort(i config.InetServer) (net.Listener, error) {
 	if offered == nil && secure == nil && !hasGossip {
 		offered = l.clientTLS
 	}
-	split := listener.NewSecureSplit(ln, offered, listener.FirstByteTimeout, l.Log.Logger)
+	split := listener.NewSplit(ln, offered, listener.FirstByteTimeout, l.Log.Logger)
 	l.ports = append(l.ports, split)
 	if l.split == nil {
 		l.split = split

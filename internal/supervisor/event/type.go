@@ -109,15 +109,6 @@ func (t Type) Is(ancestor Type) bool {
 	return true
 }
 
-// Types returns all event types, ancestors before their descendants.
-func Types() []Type {
-	all := make([]Type, len(types))
-	for t := range all {
-		all[t] = Type(t)
-	}
-	return all
-}
-
 // typeSet is a bit set of event types. There are fewer than 64 types.
 type typeSet uint64
 

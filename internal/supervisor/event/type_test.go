@@ -5,7 +5,7 @@ import (
 )
 
 func TestTypeNamesParseBack(t *testing.T) {
-	for _, typ := range Types() {
+	for typ := range Type(len(types)) {
 		got, err := ParseType(typ.String())
 		if err != nil || got != typ {
 			t.Errorf("ParseType(%q) = %v, %v", typ, got, err)
@@ -53,7 +53,7 @@ func TestTypeTree(t *testing.T) {
 }
 
 func TestAncestorsComeFirst(t *testing.T) {
-	for _, typ := range Types()[1:] {
+	for typ := Type(1); int(typ) < len(types); typ++ {
 		if types[typ].parent >= typ {
 			t.Errorf("%s is listed before its parent %s", typ, types[typ].parent)
 		}
@@ -62,7 +62,7 @@ func TestAncestorsComeFirst(t *testing.T) {
 
 func TestSetHoldsDescendantsOnly(t *testing.T) {
 	s := setOf([]Type{TypeTick, TypeProcessStateFatal})
-	for _, typ := range Types() {
+	for typ := range Type(len(types)) {
 		want := typ.Is(TypeTick) || typ == TypeProcessStateFatal
 		if s.has(typ) != want {
 			t.Errorf("set of TICK and PROCESS_STATE_FATAL has %s: %v", typ, !want)

@@ -17,15 +17,6 @@ import (
 // Truncated is the notice that Follow emits when the file has shrunk. Supervisor documents the same text.
 const Truncated = "==> File truncated <==\n"
 
-// Follow opens a log and follows it; see Open and Follower.Follow.
-func Follow(ctx context.Context, path string, back int64, emit func([]byte) error) error {
-	f, err := Open(path, back)
-	if err != nil {
-		return err
-	}
-	return f.Follow(ctx, emit)
-}
-
 // A Follower streams the data that is appended to a log. Each Follower uses one inotify instance, and the
 // system limits their number.
 type Follower struct {

@@ -22,12 +22,20 @@ type following struct {
 	cancel context.CancelFunc
 }
 
+func openAndFollow(ctx context.Context, path string, back int64, emit func([]byte) error) error {
+	f, err := Open(path, back)
+	if err != nil {
+		return err
+	}
+	return f.Follow(ctx, emit)
+}
+
 func follow(t *testing.T, path string, back int64) *following {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	f := &following{t: t, chunks: make(chan string), result: make(chan error, 1), cancel: cancel}
 	go func() {
-		f.result <- Follow(ctx, path, back, func(data []byte) error {
+		f.result <- openAndFollow(ctx, path, back, func(data []byte) error {
 			select {
 			case f.chunks <- string(data):
 				return nil
@@ -288,19 +296,19 @@ func TestFollowLink(t *testing.T) {
 
 func TestFollowErrors(t *testing.T) {
 	path := logWith(t, text)
-	if err := Follow(t.Context(), path+".gone", 0, nil); !errors.Is(err, fs.ErrNotExist) {
+	if err := openAndFollow(t.Context(), path+".gone", 0, nil); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("no file: %v", err)
 	}
-	if err := Follow(t.Context(), filepath.Dir(path), 0, nil); err == nil {
+	if err := openAndFollow(t.Context(), filepath.Dir(path), 0, nil); err == nil {
 		t.Error("a folder is followed")
 	}
 	wrong := errors.New("the client is gone")
-	if err := Follow(t.Context(), path, 10, func([]byte) error { return wrong }); err != wrong {
+	if err := openAndFollow(t.Context(), path, 10, func([]byte) error { return wrong }); err != wrong {
 		t.Errorf("error of emit: %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := Follow(ctx, path, 10, func([]byte) error { t.Error("emits"); return nil }); !errors.Is(err,
+	if err := openAndFollow(ctx, path, 10, func([]byte) error { t.Error("emits"); return nil }); !errors.Is(err,
 		context.Canceled) {
 		t.Errorf("context that has ended: %v", err)
 	}

@@ -92,7 +92,7 @@ func (s *Supervisor) Configure(programs string) {
 
 // Load reads the configuration file.
 func (s *Supervisor) Load() (*config.Config, error) {
-	return config.Load(s.Path("supervisord.conf"), config.Flags{})
+	return config.Load(s.Path("supervisord.conf"), config.Flags{}, nil)
 }
 
 // Path returns the path of the named file in the test's directory.

@@ -123,7 +123,7 @@ func (t *Translation) removeRefused() error {
 	}
 	for {
 		text := "[supervisord]\nlogfile=/dev/null\npidfile=/dev/null\n" + strings.Join(t.sections(), "")
-		_, err := config.LoadWith(path, config.Flags{}, func(string) ([]byte, error) { return []byte(text), nil })
+		_, err := config.Load(path, config.Flags{}, func(string) ([]byte, error) { return []byte(text), nil })
 		refusal, ok := errors.AsType[*config.Error](err)
 		if !ok {
 			return err
