@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/cryptotest"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 // runScenarios runs a scenario with many random seeds. Each run starts when node n2 runs the process "radar".
@@ -139,7 +141,7 @@ func TestRunOnce(t *testing.T) {
 
 // TestOwnerIsLostEarly loses the lease owner while the Raft group may still be adding its members.
 func TestOwnerIsLostEarly(t *testing.T) {
-	for seed := range uint64(400) {
+	for seed := range uint64(storytest.Count(400)) {
 		cryptotest.SetGlobalRandom(t, seed)
 		w := newWorld(seed, 3, 3, 5*time.Second)
 		n2, n3 := w.hosts[1], w.hosts[2]

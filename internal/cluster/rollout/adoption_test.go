@@ -3,6 +3,8 @@ package rollout
 import (
 	"slices"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 var blogApp = NewSubject(App, "blog")
@@ -27,7 +29,7 @@ func TestNewcomerBringsItsApps(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			for seed := range uint64(50) {
+			for seed := range uint64(storytest.Count(50)) {
 				s := &scenario{world: newWorld(seed, tt.size), t: t}
 				// n1 becomes the Master.
 				newcomer, founder := s.nodes[seed%2], s.nodes[1-seed%2]

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/testutil/storytest"
 )
 
 var mainSet = NewSubject(Set, MainSet)
@@ -22,9 +23,9 @@ type scenario struct {
 	changes []string
 }
 
-// runScenarios runs a scenario with 50 different random seeds.
+// runScenarios runs a scenario with many random seeds.
 func runScenarios(t *testing.T, size int, play func(*scenario)) {
-	for seed := range uint64(50) {
+	for seed := range uint64(storytest.Count(50)) {
 		s := &scenario{world: newWorld(seed, size), t: t}
 		s.run()
 		s.begin("n1", 1, "")

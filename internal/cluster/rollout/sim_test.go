@@ -3,6 +3,7 @@ package rollout
 import (
 	"cmp"
 	"flag"
+	"runtime/debug"
 	"testing"
 	"time"
 
@@ -16,7 +17,9 @@ var (
 	first = flag.Uint64("first", 1, "the seed of the first story")
 )
 
+// TestMain makes garbage collection less frequent, because the simulations allocate a lot but retain little.
 func TestMain(m *testing.M) {
+	debug.SetGCPercent(800)
 	storytest.ParseFlags(seeds)
 	m.Run()
 }
