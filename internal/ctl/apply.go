@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
@@ -72,31 +73,31 @@ func applySet(ctx context.Context, c *control, in *invocation) error {
 // followSet prints the roll-out of the configuration set that --set names, or else the latest roll-out of any
 // set.
 func (c *control) followSet(ctx context.Context, in *invocation) error {
-	fleet, err := c.callRecord(ctx, "ops.fleet")
-	r := fleet.nested("rollout")
-	if name := in.text("set"); err == nil && name != "" && name != r.text("name") {
-		r, err = c.callRecord(ctx, "ops.rollout", rpc.Map{{Name: "set", Value: name}})
+	fleet, err := fetch[ops.FleetStatus](ctx, c, "ops.fleet")
+	r := fleet.Rollout
+	if name := in.text("set"); err == nil && name != "" && name != r.Name {
+		r, err = fetch[ops.Rollout](ctx, c, "ops.rollout", rpc.Map{{Name: "set", Value: name}})
 	}
 	if err != nil {
 		return c.reportOpsFault(in, err)
 	}
-	return c.showRollout(ctx, r, showOptions{subject: rpc.Member{Name: "set", Value: r.text("name")}})
+	return c.showRollout(ctx, r, showOptions{subject: rpc.Member{Name: "set", Value: r.Name}})
 }
 
 // awaitRollouts waits until the running roll-outs of configuration sets and releases have ended.
 func (c *control) awaitRollouts(ctx context.Context) error {
-	fleet, err := c.callRecord(ctx, "ops.fleet")
+	fleet, err := fetch[ops.FleetStatus](ctx, c, "ops.fleet")
 	if err != nil {
 		return err
 	}
-	releases, err := c.callRecord(ctx, "ops.releases")
-	for kind, rollouts := range map[string][]record{
-		"set":     {fleet.nested("rollout")},
-		"release": releases.structs("rollouts"),
+	releases, err := fetch[ops.ReleaseStatus](ctx, c, "ops.releases")
+	for kind, rollouts := range map[string][]ops.Rollout{
+		"set":     {fleet.Rollout},
+		"release": releases.Rollouts,
 	} {
 		for _, r := range rollouts {
 			if err == nil {
-				err = c.awaitRollout(ctx, rpc.Member{Name: kind, Value: r.text("name")}, r)
+				err = c.awaitRollout(ctx, rpc.Member{Name: kind, Value: r.Name}, r)
 			}
 		}
 	}
@@ -152,17 +153,17 @@ func (c *control) readSet(words []string) (rpc.Map, error) {
 
 // applyOnce prints the plan for a configuration set, asks for confirmation, starts the roll-out and follows it.
 func (c *control) applyOnce(ctx context.Context, in *invocation, options, files rpc.Map) error {
-	plan, err := c.callRecord(ctx, "ops.plan_set", options, files)
+	plan, raw, err := fetchRaw[ops.SetPlan](ctx, c, "ops.plan_set", options, files)
 	if err != nil {
 		return err
 	}
-	changes, err := c.showSetPlan(plan)
+	changes, err := c.showSetPlan(plan, raw)
 	if err != nil {
 		return err
 	}
-	ends := plan.text("ends") != ""
+	ends := plan.Ends != ""
 	switch {
-	case len(plan.strings("errors")) > 0:
+	case len(plan.Errors) > 0:
 		c.exitStatus = exitGeneric
 		return nil
 	case in.isSet("plan"):
@@ -170,20 +171,20 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 			c.exitStatus = exitChanges
 		}
 		return nil
-	case !plan.boolean("new") && !ends:
+	case !plan.New && !ends:
 		c.printf("all nodes have these files already")
 		return nil
 	}
 	if confirmed, err := c.requireConfirmation(ctx, in, "Apply y/N? "); err != nil || !confirmed {
 		return err
 	}
-	r, err := c.callRecord(ctx, "ops.apply", append(slices.Clip(options),
-		rpc.Member{Name: "plan", Value: plan.text("id")}),
+	r, err := fetch[ops.Rollout](ctx, c, "ops.apply", append(slices.Clip(options),
+		rpc.Member{Name: "plan", Value: plan.ID}),
 		files)
-	if err != nil || r.number("serial") == 0 {
+	if err != nil || r.Serial == 0 {
 		return err
 	}
-	subject := rpc.Member{Name: "set", Value: r.text("name")}
+	subject := rpc.Member{Name: "set", Value: r.Name}
 	if !ends {
 		return c.showRollout(ctx, r, showOptions{subject: subject, began: time.Now(), shown: replicaCountLines(plan)})
 	}
@@ -196,7 +197,7 @@ func (c *control) applyOnce(ctx context.Context, in *invocation, options, files 
 }
 
 // showSetPlan prints a plan as text or as JSON, and reports whether anything would change.
-func (c *control) showSetPlan(plan record) (changes bool, err error) {
+func (c *control) showSetPlan(plan ops.SetPlan, raw any) (changes bool, err error) {
 	if !c.printsJSON {
 		return c.printSetPlan(plan), nil
 	}
@@ -204,26 +205,28 @@ func (c *control) showSetPlan(plan record) (changes bool, err error) {
 	silent := *c
 	silent.out = io.Discard
 	changes = silent.printSetPlan(plan)
-	plan = slices.DeleteFunc(plan, func(m rpc.Member) bool { return m.Name == "changes" })
-	return changes, c.printJSON(append(plan, rpc.Member{Name: "changes", Value: changes}))
+	members, _ := raw.(rpc.Map)
+	members = slices.DeleteFunc(members, func(m rpc.Member) bool { return m.Name == "changes" })
+	return changes, c.printJSON(append(members, rpc.Member{Name: "changes", Value: changes}))
 }
 
 // printSetPlan prints the plan for a configuration set, and reports whether anything would change.
-func (c *control) printSetPlan(plan record) (changes bool) {
-	c.printPlanProblems(plan)
-	if ends := plan.text("ends"); ends != "" {
+func (c *control) printSetPlan(plan ops.SetPlan) (changes bool) {
+	c.printPlanProblems("warning", plan.Warnings)
+	c.printPlanProblems("error", plan.Errors)
+	if ends := plan.Ends; ends != "" {
 		c.printf("%s, and would be rolled back", console.Sanitize(ends))
 		return true
 	}
-	if len(plan.strings("errors")) > 0 {
+	if len(plan.Errors) > 0 {
 		return false
 	}
-	changes = c.printNodePlans(plan)
+	changes = c.printNodePlans(plan.Nodes)
 	for _, line := range replicaCountLines(plan) {
 		c.printf("%s", console.Sanitize(line))
 		changes = true
 	}
-	for _, line := range plan.strings("rules") {
+	for _, line := range plan.Rules {
 		c.printf("rules: %s", console.Sanitize(line))
 		changes = true
 	}
@@ -231,30 +234,28 @@ func (c *control) printSetPlan(plan record) (changes bool) {
 }
 
 // replicaCountLines returns a line for each count that a plan changes, in the words of the roll-out's progress.
-func replicaCountLines(plan record) (lines []string) {
-	for _, change := range plan.strings("replicas") {
+func replicaCountLines(plan ops.SetPlan) (lines []string) {
+	for _, change := range plan.Replicas {
 		lines = append(lines, "replicas of "+change)
 	}
 	return lines
 }
 
-func (c *control) printPlanProblems(plan record) {
-	for _, kind := range []string{"warning", "error"} {
-		for _, line := range plan.strings(kind + "s") {
-			fmt.Fprintf(c.errOut, "%s: %s\n", kind, console.Sanitize(line))
-		}
+func (c *control) printPlanProblems(severity string, lines []string) {
+	for _, line := range lines {
+		fmt.Fprintf(c.errOut, "%s: %s\n", severity, console.Sanitize(line))
 	}
 }
 
 // printNodePlans prints the steps of a plan, and groups the nodes that have the same steps. It reports whether there
 // are any steps.
-func (c *control) printNodePlans(plan record) (changes bool) {
+func (c *control) printNodePlans(nodes []ops.NodePlan) (changes bool) {
 	var texts []string
 	// alike groups the nodes by the text of their steps.
-	alike := map[string][]record{}
-	for _, node := range plan.structs("nodes") {
+	alike := map[string][]ops.NodePlan{}
+	for _, node := range nodes {
 		var text strings.Builder
-		for _, step := range node.structs("steps") {
+		for _, step := range node.Steps {
 			text.WriteString(formatStep(step) + "\n")
 		}
 		if alike[text.String()] == nil {
@@ -271,12 +272,12 @@ func (c *control) printNodePlans(plan record) (changes bool) {
 
 // printSteps prints the plan of nodes that have the same steps. Below each step, it lists the old and new
 // option values of the first node. If a value differs on another node, the line names the first node.
-func (c *control) printSteps(nodes []record) {
+func (c *control) printSteps(nodes []ops.NodePlan) {
 	var names []string
-	var steps [][]record
+	var steps [][]ops.PlanStep
 	for _, node := range nodes {
-		names = append(names, console.Sanitize(node.text("node")))
-		steps = append(steps, node.structs("steps"))
+		names = append(names, console.Sanitize(node.Node))
+		steps = append(steps, node.Steps)
 	}
 	if len(steps[0]) == 0 {
 		c.printf("%s: no change", strings.Join(names, ", "))
@@ -285,8 +286,8 @@ func (c *control) printSteps(nodes []record) {
 	c.printf("%s", strings.Join(names, ", "))
 	for i, step := range steps[0] {
 		c.printf("  %s", formatStep(step))
-		for _, value := range step.strings("values") {
-			lacksValue := func(other []record) bool { return !slices.Contains(other[i].strings("values"), value) }
+		for _, value := range step.Values {
+			lacksValue := func(other []ops.PlanStep) bool { return !slices.Contains(other[i].Values, value) }
 			if slices.ContainsFunc(steps[1:], lacksValue) {
 				c.printf("      %s (on %s)", console.Sanitize(value), names[0])
 			} else {
@@ -297,21 +298,21 @@ func (c *control) printSteps(nodes []record) {
 }
 
 // formatStep returns the line that describes one step of a plan.
-func formatStep(s record) string {
+func formatStep(s ops.PlanStep) string {
 	sign := "~"
-	what := s.text("action") + ": " + s.joined("options")
-	switch action := s.text("action"); {
+	what := s.Action + ": " + strings.Join(s.Options, ", ")
+	switch action := s.Action; {
 	case action == "add":
 		sign = "+"
 		what = "new"
-	case action == "remove" && s.boolean("running"):
+	case action == "remove" && s.Running:
 		sign = "-"
 		what = "stop and remove"
 	case action == "remove":
 		sign = "-"
 		what = "remove"
-	case s.boolean("stays_stopped"):
+	case s.StaysStopped:
 		what = strings.TrimSuffix(what, ": ") + "; stays stopped"
 	}
-	return fmt.Sprintf("%s %s %s", sign, pad(console.Sanitize(s.text("name")), 18), strings.TrimSuffix(what, ": "))
+	return fmt.Sprintf("%s %s %s", sign, pad(console.Sanitize(s.Name), 18), strings.TrimSuffix(what, ": "))
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
 	"strings"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
@@ -16,17 +17,17 @@ import (
 
 // showApps prints the applications with replicas. The exit status is 1 if one of them is degraded.
 func showApps(ctx context.Context, c *control, in *invocation) error {
-	apps, err := c.callRecords(ctx, "ops.apps", listOption("names", in.names))
+	apps, raw, err := fetchRaw[[]ops.App](ctx, c, "ops.apps", listOption("names", in.names))
 	if err != nil {
 		return c.reportPlainly(in, err)
 	}
 	for _, app := range apps {
-		if app.text("state") == "degraded" {
+		if app.State == "degraded" {
 			c.exitStatus = exitGeneric
 		}
 	}
 	if c.printsJSON {
-		return c.printJSON(apps)
+		return c.printJSON(raw)
 	}
 	programs, err := c.fetchReplicas(ctx, in.names)
 	if err != nil {
@@ -54,101 +55,101 @@ func showApps(ctx context.Context, c *control, in *invocation) error {
 }
 
 // printApp prints an element of the result of ops.apps. details has the programs by their names.
-func (c *control) printApp(app record, details map[string]operation.Program) {
-	name := app.text("name")
-	title := name + ": " + app.text("state")
-	if version := app.number("version"); version != 0 {
-		title += fmt.Sprintf(", version %d", version) + commitOf(app).Suffix()
+func (c *control) printApp(app ops.App, details map[string]operation.Program) {
+	name := app.Name
+	title := name + ": " + app.State
+	if version := app.Version; version != 0 {
+		title += fmt.Sprintf(", version %d", version) + printableCommit(app.Commit).Suffix()
 	}
 	c.printf("%s", console.Sanitize(title))
-	for _, program := range app.structs("programs") {
-		summary := fmt.Sprintf("%d of %d running", program.number("running"), program.number("desired"))
-		if unhealthy := program.number("unhealthy"); unhealthy > 0 {
+	for _, program := range app.Programs {
+		summary := fmt.Sprintf("%d of %d running", program.Running, program.Desired)
+		if unhealthy := program.Unhealthy; unhealthy > 0 {
 			summary += fmt.Sprintf(", %d unhealthy", unhealthy)
 		}
-		switch p := details[shortName(name, program.text("name"))]; {
+		switch p := details[shortName(name, program.Name)]; {
 		case p.IsJob:
 			summary = "job"
 		case p.IsUneven:
 			summary += "; the spread is uneven: run supervisorctl rebalance " + name
 		}
-		c.printf("  %s", console.Sanitize(program.text("name")+": "+summary))
+		c.printf("  %s", console.Sanitize(program.Name+": "+summary))
 		c.printTraffic(program)
 		var rows [][]string
-		for _, r := range program.structs("replicas") {
-			rows = append(rows, replicaCells(r, app.number("version")))
+		for _, r := range program.Replicas {
+			rows = append(rows, replicaCells(r, app.Version))
 		}
 		c.printColumns(rows)
 	}
-	for _, p := range app.structs("problems") {
-		c.printProblem("  ", decodeProblem(p).LinesWithNode())
+	for _, p := range app.Problems {
+		c.printProblem("  ", p.LinesWithNode())
 	}
-	if unknown := app.strings("unknown"); len(unknown) > 0 {
+	if unknown := app.Unknown; len(unknown) > 0 {
 		c.printf("  %s", console.Sanitize(ops.UnknownLine(unknown)))
 	}
 }
 
 // printTraffic prints the URLs of a program and its recent requests, if it has a domain.
-func (c *control) printTraffic(program record) {
-	domains := program.structs("domains")
-	for _, d := range domains {
-		line := d.text("url")
-		if problem := d.text("problem"); problem != "" {
+func (c *control) printTraffic(program ops.AppProgram) {
+	for _, d := range program.Domains {
+		line := d.URL
+		if problem := d.Problem; problem != "" {
 			line += " (" + problem + ")"
 		}
 		c.printf("    %s", console.Sanitize(line))
 	}
-	if len(domains) > 0 {
-		c.printf("    %s", console.Sanitize(program.nested("traffic").text("summary")))
+	if len(program.Domains) > 0 && program.Traffic != nil {
+		c.printf("    %s", console.Sanitize(program.Traffic.Summary))
 	}
 }
 
-func replicaCells(r record, appVersion int) []string {
+func replicaCells(r ops.AppReplica, appVersion int) []string {
 	var facts []string
-	if r.boolean("spare") {
+	if r.IsSpare {
 		facts = append(facts, "spare")
 	}
-	for _, key := range []string{"pid", "port"} {
-		if r.number(key) != 0 {
-			facts = append(facts, key+" "+r.text(key))
-		}
+	if r.PID != 0 {
+		facts = append(facts, "pid "+strconv.Itoa(r.PID))
 	}
-	if r.number("version") != appVersion {
-		facts = append(facts, "version "+r.text("version"))
+	if r.Port != 0 {
+		facts = append(facts, "port "+strconv.Itoa(r.Port))
 	}
-	if reason := r.text("reason"); reason != "" {
+	if r.Version != appVersion {
+		facts = append(facts, "version "+strconv.Itoa(r.Version))
+	}
+	if reason := r.Reason; reason != "" {
 		facts = append(facts, reason)
 	}
-	return []string{"    " + r.text("name"), cmp.Or(r.text("node"), "-"), r.text("state"), strings.Join(facts, ", ")}
+	return []string{"    " + r.Name, cmp.Or(r.Node, "-"), r.State, strings.Join(facts, ", ")}
 }
 
 func scale(ctx context.Context, c *control, in *invocation) error {
-	programs, err := c.callRecords(ctx, "ops.scale", listOption("counts", in.names))
+	programs, raw, err := fetchRaw[[]ops.ScaledProgram](ctx, c, "ops.scale", listOption("counts", in.names))
 	if err != nil {
 		return c.reportPlainly(in, err)
 	}
 	if c.printsJSON {
-		return c.printJSON(programs)
+		return c.printJSON(raw)
 	}
 	for _, p := range programs {
-		c.printf("%s: scaled from %d to %d", console.Sanitize(p.text("name")), p.number("before"), p.number("count"))
+		c.printf("%s: scaled from %d to %d", console.Sanitize(p.Name), p.Before, p.Count)
 	}
 	return nil
 }
 
 func rebalance(ctx context.Context, c *control, in *invocation) error {
-	moves, err := c.callRecords(ctx, "ops.rebalance", listOption("names", in.names))
+	moves, raw, err := fetchRaw[[]ops.ReplicaMove](ctx, c, "ops.rebalance", listOption("names", in.names))
 	if err != nil {
 		return c.reportPlainly(in, err)
 	}
 	if c.printsJSON {
-		return c.printJSON(moves)
+		return c.printJSON(raw)
 	}
 	if len(moves) == 0 {
 		c.printf("No replica needs to move.")
 	}
 	for _, move := range moves {
-		c.printf("%s", console.Sanitize(move.text("name")+": moved from "+move.text("from")+" to "+move.text("to")))
+		c.printf("%s", console.Sanitize(move.Name+": moved from "+move.From+" to "+move.To))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -140,11 +141,11 @@ func (s *processStarter) startMissing(ctx context.Context, group string, rejecti
 // findJobs returns the names of the processes of group:* that have a schedule on any node.
 func (s *processStarter) findJobs(ctx context.Context, group string) (map[string]bool, error) {
 	options := rpc.Map{{Name: "names", Value: []any{group}}, {Name: "nodes", Value: "all"}}
-	infos, err := s.callRecords(ctx, "ops.status", options)
+	infos, err := fetch[[]ops.ProcessStatus](ctx, s.control, "ops.status", options)
 	jobs := map[string]bool{}
 	for _, info := range infos {
-		if info.boolean("job") {
-			jobs[info.namespec()] = true
+		if info.Job {
+			jobs[info.Namespec().String()] = true
 		}
 	}
 	return jobs, err

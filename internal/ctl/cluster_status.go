@@ -3,8 +3,10 @@ package ctl
 import (
 	"context"
 	"slices"
+	"strconv"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -38,8 +40,8 @@ func sstate(ctx context.Context, c *control, in *invocation) error {
 		c.printf("%s: %s", r.text("nick_identifier"), r.text("reason"))
 	}
 	// The original Supvisors lacks ops.voters too, so an error is ignored.
-	if voting, err := c.callRecord(ctx, "ops.voters"); err == nil && voting.text("problem") != "" {
-		c.printf("%s", voting.text("problem"))
+	if voting, err := fetch[ops.Voting](ctx, c, "ops.voters"); err == nil && voting.Problem != "" {
+		c.printf("%s", voting.Problem)
 	}
 	return nil
 }
@@ -201,9 +203,9 @@ func sstatus(ctx context.Context, c *control, in *invocation) error {
 // fetchLeases returns the owner node and the fencing token of each process that has a lease.
 func (c *control) fetchLeases(ctx context.Context) map[string][]string {
 	leases := map[string][]string{}
-	owners, _ := c.callRecords(ctx, "ops.owners") // The original Supvisors has no leases, so an error is ignored.
+	owners, _ := fetch[[]ops.Owner](ctx, c, "ops.owners") // The original Supvisors has no leases.
 	for _, o := range owners {
-		leases[o.text("name")] = o.texts("node", "token")
+		leases[o.Name] = []string{o.Node, strconv.FormatInt(o.Token, 10)}
 	}
 	return leases
 }

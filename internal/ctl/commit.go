@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
 	"github.com/supvisors/supvisors/internal/git"
@@ -13,10 +14,12 @@ import (
 // gitTimeout is how long Git may delay a deploy.
 const gitTimeout = 10 * time.Second
 
-// commitOf returns the Git commit of an app, a release or a roll-out. It is safe to print on a terminal.
-func commitOf(r record) git.Commit {
-	commit := r.nested("commit")
-	return git.NewCommit(commit.text("hash"), commit.text("subject"), commit.boolean("dirty"))
+// printableCommit makes a commit from a result safe to print on a terminal. It returns the zero value for nil.
+func printableCommit(commit *git.Commit) git.Commit {
+	if commit == nil {
+		return git.Commit{}
+	}
+	return git.NewCommit(commit.Hash, commit.Subject, commit.IsDirty)
 }
 
 // findCommit returns the Git commit of an upload. A failure is only a warning, because a deploy needs no commit.
@@ -38,8 +41,8 @@ func (c *control) findCommit(ctx context.Context, u *upload) git.Commit {
 }
 
 // reportDroppedCommit explains why the roll-out of an upload lacks the commit that was sent.
-func (c *control) reportDroppedCommit(sent git.Commit, started record) {
-	if !sent.IsZero() && started.number("serial") > 0 && commitOf(started).IsZero() {
+func (c *control) reportDroppedCommit(sent git.Commit, started ops.Rollout) {
+	if !sent.IsZero() && started.Serial > 0 && printableCommit(started.Commit).IsZero() {
 		c.advisef("the version does not record its Git commit, because this node or the Master is too old: upgrade them")
 	}
 }

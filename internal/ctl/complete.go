@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
 )
 
 // completionTimeout is how long a completion may wait for the server.
@@ -44,9 +46,9 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 		case argApplication, argCount:
 			all = c.completeReplicas(ctx, cmd.completes, nil)
 		case argRelease:
-			list, _ := c.callRecord(ctx, "ops.releases") // If the server does not respond, completion offers nothing.
-			for _, version := range list.structs("releases") {
-				all = append(all, version.text("name"))
+			list, _ := fetch[ops.ReleaseStatus](ctx, c, "ops.releases") // After an error, completion offers nothing.
+			for _, version := range list.Releases {
+				all = append(all, version.Name)
 			}
 			all = slices.Compact(all)
 		case argNode:

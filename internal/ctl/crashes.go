@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
@@ -23,18 +24,16 @@ func showCrashes(ctx context.Context, c *control, in *invocation) error {
 	if len(nodes) > 0 {
 		members = append(listOption("nodes", nodes), members...)
 	}
-	reports, err := c.callRecords(ctx, "ops.crashes",
+	reports, raw, err := fetchRaw[[]ops.CrashReport](ctx, c, "ops.crashes",
 		append(rpc.Map{{Name: "names", Value: toAnySlice(in.names)}}, members...))
 	if err != nil {
 		return c.reportBadArgument(err)
 	}
 	if c.printsJSON {
-		return c.printJSON(reports)
+		return c.printJSON(raw)
 	}
 	for _, r := range reports {
-		if err := c.printEvent(in, r); err != nil {
-			return err
-		}
+		c.printEvent(in, r.Time, r.Node, r.Text)
 	}
 	return nil
 }
@@ -83,11 +82,13 @@ func (c *control) showCrashInContext(ctx context.Context, in *invocation, number
 		return err
 	}
 	name := in.names[0]
-	reports, err := c.callRecords(ctx, "ops.crashes", append(listOption("names", in.names[:1]), listOption("nodes", nodes)...))
+	reports, err := fetch[[]ops.CrashReport](ctx, c, "ops.crashes",
+		append(listOption("names", in.names[:1]), listOption("nodes", nodes)...))
 	isOfReplicas := c.replicas.Has(c.replicas.ExpandApps(in.names)[0])
 	if err == nil && len(reports) > 0 {
-		nodes = nodesOf(reports) // A node without a report would print an error.
-		isOfReplicas = isOfReplicas || reports[0].text("name") != process.ParseNamespec(name).String()
+		// A node without a report would print an error.
+		nodes = nodesOf(reports, func(r ops.CrashReport) string { return r.Node })
+		isOfReplicas = isOfReplicas || reports[0].Name != process.ParseNamespec(name).String()
 	}
 	if isOfReplicas && !operation.IsPattern(name) {
 		return c.showReplicaCrash(ctx, in, nodes, number)
@@ -99,13 +100,13 @@ func (c *control) showCrashInContext(ctx context.Context, in *invocation, number
 // showReplicaCrash prints one crash of a replica, a program or an app. It counts the crashes on all the given nodes.
 func (c *control) showReplicaCrash(ctx context.Context, in *invocation, nodes []string, number int) error {
 	options := append(listOption("names", in.names[:1]), listOption("nodes", nodes)...)
-	switch reports, err := c.callRecords(ctx, "ops.crashes", options); {
+	switch reports, raw, err := fetchRaw[[]ops.CrashReport](ctx, c, "ops.crashes", options); {
 	case err != nil:
 		return c.reportBadArgument(err)
 	case number > len(reports):
 		c.failUnknownName(exitGeneric, "%s: ERROR (no such crash report)", in.names[0])
 	case c.printsJSON:
-		return c.printJSON(reports[number-1])
+		return c.printJSON(rawItems(raw)[number-1])
 	default:
 		c.printCrash(reports[number-1], in.isSet("utc"))
 	}
@@ -113,7 +114,7 @@ func (c *control) showReplicaCrash(ctx context.Context, in *invocation, nodes []
 }
 
 func (c *control) fetchAndPrintCrash(ctx context.Context, name string, number int, utc bool) error {
-	r, err := c.callRecord(ctx, "ops.crash", name, number)
+	r, raw, err := fetchRaw[ops.CrashReport](ctx, c, "ops.crash", name, number)
 	if isFault(err, rpc.NoFile) {
 		c.failUnknownName(exitGeneric, "%s: ERROR (no such crash report)", name)
 		return nil
@@ -122,34 +123,34 @@ func (c *control) fetchAndPrintCrash(ctx context.Context, name string, number in
 		return c.reportBadArgument(err)
 	}
 	if c.printsJSON {
-		return c.printJSON(r)
+		return c.printJSON(raw)
 	}
 	c.printCrash(r, utc)
 	return nil
 }
 
-func (c *control) printCrash(r record, utc bool) {
-	c.printf("%s %s", formatTime(r.text("time"), utc), console.Sanitize(r.text("text")))
-	c.printf("pid %d on %s, %.2f s of CPU, at most %.1f MB of memory", r.number("pid"),
-		console.Sanitize(r.text("node")),
-		r.float("cpu"), r.float("memory")/(1<<20))
-	if core := r.text("core"); core != "" {
+func (c *control) printCrash(r ops.CrashReport, utc bool) {
+	c.printf("%s %s", formatTime(r.Time, utc), console.Sanitize(r.Text))
+	c.printf("pid %d on %s, %.2f s of CPU, at most %.1f MB of memory", r.PID,
+		console.Sanitize(r.Node),
+		r.CPU, r.Memory/(1<<20))
+	if core := r.Core; core != "" {
 		c.printf("its core dump is in %s", console.Sanitize(core))
 	}
-	if lines, _ := r.value("output").([]any); len(lines) > 0 {
+	if len(r.Output) > 0 {
 		c.printf("its last lines:")
 		margin := "    "
 		if c.isMCPCall {
 			margin = "  | "
 		}
-		for _, line := range lines {
-			c.printf("%s%s", margin, console.Sanitize(pyStr(line)))
+		for _, line := range r.Output {
+			c.printf("%s%s", margin, console.Sanitize(line))
 		}
 	}
-	if around := r.structs("around"); len(around) > 0 {
+	if around := r.Around; len(around) > 0 {
 		c.printf("what happened in the minute before and after:")
 		for _, event := range around {
-			c.printf("    %s %s", formatTime(event.text("time"), utc), console.Sanitize(event.text("text")))
+			c.printf("    %s %s", formatTime(event.Time, utc), console.Sanitize(event.Text))
 		}
 	}
 }

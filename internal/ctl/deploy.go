@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/timespec"
@@ -97,15 +98,15 @@ func deploy(ctx context.Context, c *control, in *invocation) error {
 		name = in.input.app.Name
 	}
 	if in.isSet("back") {
-		return c.runRollback(ctx, in, name, func() (record, error) {
-			return c.callRecord(ctx, "ops.deploy", name, options)
+		return c.runRollback(ctx, in, name, func() (ops.Rollout, error) {
+			return fetch[ops.Rollout](ctx, c, "ops.deploy", name, options)
 		})
 	}
 	r, err := c.latestRollout(ctx, name)
 	if err != nil {
 		return c.reportOpsFault(in, err)
 	}
-	if r == nil {
+	if r.State == "" {
 		return c.failDeploy(exitGeneric, fmt.Errorf("there was no roll-out of %s yet", name))
 	}
 	isTerminal := console.ScreenOf(c.out) != nil
@@ -154,8 +155,7 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	}
 
 	u.commit = c.findCommit(ctx, u)
-	r, err := c.sendWhenFree(ctx, u, options, wait)
-	c.reportDroppedCommit(u.commit, r)
+	raw, err := c.sendWhenFree(ctx, u, options, wait)
 	local, isLocal := errors.AsType[*packError](err)
 	switch {
 	case isLocal:
@@ -165,14 +165,19 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	case err != nil:
 		return c.reportOpsFault(in, err)
 	case in.isSet("plan"):
-		return c.showAppPlan(r)
+		return c.showAppPlan(raw)
 	}
+	r, err := decodeResult[ops.Rollout]("the upload", raw)
+	if err != nil {
+		return err
+	}
+	c.reportDroppedCommit(u.commit, r)
 	c.printSentSize(u)
 	return c.showRollout(ctx, r, showOptions{subject: releaseSubject(u.subject), began: began, printsAddresses: isApp})
 }
 
 // sendWhenFree sends an upload. While another roll-out or upload is in the way, it waits for up to the given time.
-func (c *control) sendWhenFree(ctx context.Context, u *upload, options rpc.Map, wait time.Duration) (record, error) {
+func (c *control) sendWhenFree(ctx context.Context, u *upload, options rpc.Map, wait time.Duration) (any, error) {
 	const firstDelay, maxDelay = 250 * time.Millisecond, 10 * time.Second
 	waitCtx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
@@ -202,12 +207,12 @@ func (c *control) sendWhenFree(ctx context.Context, u *upload, options rpc.Map, 
 func (c *control) awaitBlockingRollout(ctx context.Context, name string) bool {
 	subject := releaseSubject(name)
 	r, _ := c.latestRollout(ctx, name)
-	if r.text("state") != "running" {
-		fleet, _ := c.callRecord(ctx, "ops.fleet")
-		r = fleet.nested("rollout")
-		subject = rpc.Member{Name: "set", Value: r.text("name")}
+	if r.State != "running" {
+		fleet, _ := fetch[ops.FleetStatus](ctx, c, "ops.fleet")
+		r = fleet.Rollout
+		subject = rpc.Member{Name: "set", Value: r.Name}
 	}
-	if r.text("state") != "running" {
+	if r.State != "running" {
 		return false
 	}
 	return c.awaitRollout(ctx, subject, r) == nil

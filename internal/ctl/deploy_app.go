@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/config"
@@ -115,43 +116,48 @@ func (c *control) printDeployHeading(ctx context.Context, u *upload, size archiv
 }
 
 // showAppPlan prints what a deploy would change, and sets the exit status.
-func (c *control) showAppPlan(plan record) error {
-	if plan.boolean("changes") {
+func (c *control) showAppPlan(raw any) error {
+	plan, err := decodeResult[ops.AppPlan]("the upload", raw)
+	if err != nil {
+		return err
+	}
+	if plan.HasChanges {
 		c.exitStatus = exitChanges
 	}
 	if c.printsJSON {
-		return c.printJSON(plan)
+		return c.printJSON(raw)
 	}
-	switch version := plan.number("version"); {
+	switch version := plan.Version; {
 	case version == 0:
 		c.printf("code:    the first version")
-	case plan.boolean("code"):
+	case plan.HasNewCode:
 		c.printf("code:    differs from version %d", version)
 	default:
 		c.printf("code:    the same as in version %d", version)
 	}
-	c.printFileChanges(plan.nested("files"))
-	if plan.value("files") == nil && plan.boolean("code") && plan.number("version") > 0 {
+	c.printFileChanges(plan.Files)
+	// A daemon that compares the files sends all three lists, even if they are empty.
+	if plan.Files.Added == nil && plan.HasNewCode && plan.Version > 0 {
 		c.advisef("this node is too old to list the files that differ: upgrade it, or connect to another node")
 	}
-	for _, line := range plan.strings("replicas") {
+	for _, line := range plan.Replicas {
 		c.printf("replicas of %s", console.Sanitize(line))
 	}
-	hasSteps := func(node record) bool { return len(node.structs("steps")) > 0 }
-	c.printPlanProblems(plan)
-	if slices.ContainsFunc(plan.structs("nodes"), hasSteps) {
-		c.printNodePlans(plan)
+	hasSteps := func(node ops.NodePlan) bool { return len(node.Steps) > 0 }
+	c.printPlanProblems("warning", plan.Warnings)
+	if slices.ContainsFunc(plan.Nodes, hasSteps) {
+		c.printNodePlans(plan.Nodes)
 	}
-	if !plan.boolean("changes") {
+	if !plan.HasChanges {
 		c.printf("nothing would change")
 	}
 	return nil
 }
 
-func (c *control) printFileChanges(files record) {
-	unlisted := files.number("total")
-	for _, change := range []string{"added", "changed", "removed"} {
-		for _, name := range files.strings(change) {
+func (c *control) printFileChanges(files ops.FileChanges) {
+	unlisted := files.Total
+	list := func(change string, names []string) {
+		for _, name := range names {
 			if quoted := strconv.Quote(name); quoted != `"`+name+`"` {
 				name = quoted // The name may have line ends or other control characters.
 			}
@@ -159,6 +165,9 @@ func (c *control) printFileChanges(files record) {
 			unlisted--
 		}
 	}
+	list("added", files.Added)
+	list("changed", files.Changed)
+	list("removed", files.Removed)
 	if unlisted > 0 {
 		c.printf("  and %d more", unlisted)
 	}

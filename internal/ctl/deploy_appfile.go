@@ -114,15 +114,14 @@ func readDeployInput(ctx context.Context, c *control, in *invocation) (ok bool, 
 
 // relocateResponse replaces the positions in a merged file, which the user has never seen, with those in its sources.
 // The receiver may be nil.
-func (a *appFile) relocateResponse(r record, err error) (record, error) {
+func (a *appFile) relocateResponse(r any, err error) (any, error) {
 	if a == nil || a.Origins == nil {
 		return r, err
 	}
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
 		fault.Text = a.relocateText(fault.Text)
 	}
-	a.relocateValue(rpc.Map(r))
-	return r, err
+	return a.relocateValue(r), err
 }
 
 // relocateValue changes structs and arrays in place.

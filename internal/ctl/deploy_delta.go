@@ -53,7 +53,7 @@ func (c *control) requestSignature(ctx context.Context, u *upload) (*http.Respon
 }
 
 // sendDeltaOrWhole sends what the node lacks of an upload, and the whole upload if the node cannot use that.
-func (c *control) sendDeltaOrWhole(ctx context.Context, u *upload, options rpc.Map) (record, error) {
+func (c *control) sendDeltaOrWhole(ctx context.Context, u *upload, options rpc.Map) (any, error) {
 	base := c.fetchUploadBase(ctx, u)
 	r, err := c.sendUploadOnce(ctx, u, base, options)
 	if base.signature != nil && isFault(err, rpc.NoFile) {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/url"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -49,27 +50,27 @@ func (c *control) awaitAddresses(ctx context.Context, app string, began time.Tim
 // describePorts returns the host and port of the first running replicas of each program of an app.
 func (c *control) describePorts(ctx context.Context, app string) (lines []string) {
 	const maxListed = 3
-	apps, err := c.callRecords(ctx, "ops.apps", listOption("names", []string{app}))
+	apps, err := fetch[[]ops.App](ctx, c, "ops.apps", listOption("names", []string{app}))
 	if err != nil || len(apps) == 0 { // The name may belong to a [release:x].
 		return nil
 	}
 	// The call fails on a standalone daemon, and for a user who may not see the nodes.
 	nodes, err := c.callRecords(ctx, "supvisors.get_all_instances_info")
 	isStandalone := isFault(err, rpc.UnknownMethod)
-	for _, program := range apps[0].structs("programs") {
-		replicas := slices.DeleteFunc(program.structs("replicas"), func(r record) bool {
-			return r.number("port") == 0 || r.text("state") != "RUNNING" || r.boolean("spare")
+	for _, program := range apps[0].Programs {
+		replicas := slices.DeleteFunc(program.Replicas, func(r ops.AppReplica) bool {
+			return r.Port == 0 || r.State != "RUNNING" || r.IsSpare
 		})
 		for _, r := range replicas[:min(len(replicas), maxListed)] {
-			host := findNodeHost(nodes, r.text("node"))
+			host := findNodeHost(nodes, r.Node)
 			if isStandalone {
 				host = cmp.Or(c.serverHost(), host)
 			}
-			address := net.JoinHostPort(host, r.text("port"))
-			if program.text("name") == "web" { // As in a Procfile, only this name implies the protocol.
+			address := net.JoinHostPort(host, strconv.Itoa(r.Port))
+			if program.Name == "web" { // As in a Procfile, only this name implies the protocol.
 				address = "http://" + address
 			}
-			lines = append(lines, fmt.Sprintf("%s (%s on %s)", address, r.text("name"), r.text("node")))
+			lines = append(lines, fmt.Sprintf("%s (%s on %s)", address, r.Name, r.Node))
 		}
 		if more := len(replicas) - maxListed; more > 0 {
 			lines[len(lines)-1] += fmt.Sprintf(", and %d more", more)

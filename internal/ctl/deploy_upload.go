@@ -140,7 +140,7 @@ func (u *upload) prepareRelease(ctx context.Context, name string, mayRepeat bool
 
 // sendUpload sends a version to the daemon, and returns the roll-out that has begun, or the plan. With a context, it
 // begins again if the node fails before it has the whole upload.
-func (c *control) sendUpload(ctx context.Context, u *upload, options rpc.Map) (record, error) {
+func (c *control) sendUpload(ctx context.Context, u *upload, options rpc.Map) (any, error) {
 	const maxAttempts = 3
 	c.announceTarget()
 	if c.cluster() != nil {
@@ -157,7 +157,7 @@ func (c *control) sendUpload(ctx context.Context, u *upload, options rpc.Map) (r
 	}
 }
 
-func (c *control) sendUploadOnce(ctx context.Context, u *upload, base uploadBase, options rpc.Map) (record, error) {
+func (c *control) sendUploadOnce(ctx context.Context, u *upload, base uploadBase, options rpc.Map) (any, error) {
 	query := url.Values{"file": {u.name}, "follow": {"false"}}
 	encode, err := u.chooseEncoder(ctx, base, query)
 	if err != nil {
@@ -212,8 +212,8 @@ func (c *control) printSentSize(u *upload) {
 	c.printf("sent:    %s (%s)", formatSize(float64(u.sentBytes)), content)
 }
 
-// put makes a PUT request whose response is a JSON object.
-func (c *control) put(ctx context.Context, path string, header http.Header, body io.Reader) (record, error) {
+// put makes a PUT request, and returns the raw result; see decodeResult.
+func (c *control) put(ctx context.Context, path string, header http.Header, body io.Reader) (any, error) {
 	response, err := c.endpoint().Put(ctx, path, header, body)
 	if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
 		(status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
@@ -227,7 +227,5 @@ func (c *control) put(ctx context.Context, path string, header http.Header, body
 	if err != nil {
 		return nil, err
 	}
-	value, err := rpc.ParseJSON(data)
-	r, _ := value.(rpc.Map)
-	return record(r), err
+	return rpc.ParseJSON(data)
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -24,16 +25,16 @@ func drain(ctx context.Context, c *control, in *invocation) error {
 	if in.isSet("no-wait") || c.printsJSON {
 		return c.changeNodes(ctx, in, args(!in.isSet("no-wait"))...)
 	}
-	changes, err := c.callRecords(ctx, "ops.drain", args(false)...)
+	changes, err := fetch[[]ops.NodeChange](ctx, c, "ops.drain", args(false)...)
 	if err != nil {
 		return c.reportNodeRejection(in.name, err)
 	}
 	// This loop prints only the planned moves. The second call, which waits, reports the failures.
 	for _, change := range changes {
-		for _, p := range change.structs("processes") {
-			if p.text("reason") == "" {
-				c.printf("%s %s: moves to %s", console.Sanitize(change.text("node")), console.Sanitize(p.text("name")),
-					console.Sanitize(p.text("node")))
+		for _, p := range change.Processes {
+			if p.Reason == "" {
+				c.printf("%s %s: moves to %s", console.Sanitize(change.Node), console.Sanitize(p.Name),
+					console.Sanitize(p.Node))
 			}
 		}
 	}
@@ -76,7 +77,7 @@ func (c *control) namedNodes(in *invocation) (nodes string, ok bool) {
 // changeNodes calls the RPC method of drain, undrain or remove-node, and prints the result for each node.
 func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) error {
 	method := "ops." + strings.ReplaceAll(in.name, "-", "_")
-	changes, err := c.callRecords(ctx, method, args...)
+	changes, raw, err := fetchRaw[[]ops.NodeChange](ctx, c, method, args...)
 	if err != nil {
 		return c.reportNodeRejection(in.name, err)
 	}
@@ -90,11 +91,11 @@ func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) 
 		}
 	}
 	if c.printsJSON {
-		return c.printJSON(changes)
+		return c.printJSON(raw)
 	}
 	_, err = io.WriteString(c.out, text.String())
 	for _, change := range changes {
-		for _, warning := range change.strings("warnings") {
+		for _, warning := range change.Warnings {
 			fmt.Fprintln(c.errOut, "warning:", console.Sanitize(warning))
 		}
 	}
@@ -127,16 +128,16 @@ func (c *control) printDrainedNodes(ctx context.Context) {
 
 // formatNodeChange returns a line for each process that a drain affects, and a last line with the state of the
 // node. moved is true if the command has waited for the moves. ok is false if any line reports an error.
-func formatNodeChange(change record, moved bool) (text string, ok bool) {
+func formatNodeChange(change ops.NodeChange, moved bool) (text string, ok bool) {
 	var b strings.Builder
-	node := console.Sanitize(change.text("node"))
-	state := change.text("state")
+	node := console.Sanitize(change.Node)
+	state := change.State
 	stay := 0
-	ok = change.text("error") == ""
-	for _, p := range change.structs("processes") {
-		name := console.Sanitize(p.text("name"))
-		there := console.Sanitize(p.text("node"))
-		reason := console.Sanitize(p.text("reason"))
+	ok = change.Error == ""
+	for _, p := range change.Processes {
+		name := console.Sanitize(p.Name)
+		there := console.Sanitize(p.Node)
+		reason := console.Sanitize(p.Reason)
 		switch {
 		case there == node:
 			stay++
@@ -151,9 +152,9 @@ func formatNodeChange(change record, moved bool) (text string, ok bool) {
 			fmt.Fprintf(&b, "%s %s: moves to %s\n", node, name, there)
 		}
 	}
-	switch note := console.Sanitize(change.text("note")); {
-	case change.text("error") != "":
-		fmt.Fprintf(&b, "%s: ERROR (%s)\n", node, console.Sanitize(change.text("error")))
+	switch note := console.Sanitize(change.Note); {
+	case change.Error != "":
+		fmt.Fprintf(&b, "%s: ERROR (%s)\n", node, console.Sanitize(change.Error))
 	case note != "":
 		fmt.Fprintf(&b, "%s: %s; %s\n", node, strings.ToLower(state), note)
 	case stay > 0 && moved:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -44,7 +45,7 @@ func (c *control) knownNames(ctx context.Context) ([]string, error) {
 // respondingNodes returns the nodes that respond, and warns of each other node.
 func (c *control) respondingNodes(ctx context.Context) ([]string, error) {
 	responses, _, err := c.callAllNodes(ctx, "supervisor.getState")
-	return nodesOf(responses), err
+	return answeringNodes(responses), err
 }
 
 // nodesWithPast returns all nodes that respond if the user has named no node and the processes may have moved.
@@ -64,7 +65,8 @@ func (c *control) widenHistory(ctx context.Context, in *invocation) error {
 	if in.text("nodes") != "" || len(in.names) == 0 {
 		return nil
 	}
-	newest, err := c.callRecords(ctx, "ops.history", append(listOption("names", in.names), rpc.Member{Name: "n", Value: 1}))
+	newest, err := fetch[[]ops.HistoryRecord](ctx, c, "ops.history",
+		append(listOption("names", in.names), rpc.Member{Name: "n", Value: 1}))
 	if len(newest) > 0 || err != nil && !isFault(err, rpc.BadName) {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/view"
 	"github.com/supvisors/supvisors/rpc"
@@ -31,7 +32,7 @@ func showHistory(ctx context.Context, c *control, in *invocation) error {
 	known := rpc.Map{{Name: "names", Value: toAnySlice(in.names)}, {Name: "nodes", Value: nodes}, {Name: "n", Value: 1}}
 	// This call checks the names against all selected nodes at once, because a single node may know only some
 	// of them.
-	if _, err := c.callRecords(ctx, "ops.history", known); err != nil {
+	if _, err := fetch[[]ops.HistoryRecord](ctx, c, "ops.history", known); err != nil {
 		return c.reportBadArgument(err)
 	}
 	members := slices.DeleteFunc(slices.Clone(in.rpcOptions), func(m rpc.Member) bool { return m.Name == "nodes" })
@@ -46,12 +47,12 @@ func (c *control) printHistory(ctx context.Context, in *invocation, members rpc.
 	params := append(rpc.Map{{Name: "names", Value: toAnySlice(in.names)}}, members...)
 	last := 0
 	if in.isSet("follow") {
-		newest, err := c.callRecords(ctx, "ops.history", rpc.Map{{Name: "n", Value: 1}})
+		newest, err := fetch[[]ops.HistoryRecord](ctx, c, "ops.history", rpc.Map{{Name: "n", Value: 1}})
 		if err != nil {
 			return err
 		}
 		for _, r := range newest {
-			last = r.number("id")
+			last = r.ID
 		}
 	}
 	for first := true; first || in.isSet("follow"); first = false {
@@ -62,11 +63,11 @@ func (c *control) printHistory(ctx context.Context, in *invocation, members rpc.
 			request = append(request, rpc.Member{Name: "after", Value: last},
 				rpc.Member{Name: "wait", Value: followWait})
 		}
-		records, err := c.callRecords(ctx, "ops.history", request)
+		records, raw, err := fetchRaw[[]ops.HistoryRecord](ctx, c, "ops.history", request)
 		// After a connection error, the request is retried once, because the daemon may be restarting.
 		if _, refused := asFault(err); err != nil && !refused && !first && ctx.Err() == nil {
 			pause(ctx)
-			records, err = c.callRecords(ctx, "ops.history", request)
+			records, raw, err = fetchRaw[[]ops.HistoryRecord](ctx, c, "ops.history", request)
 		}
 		if c.node != "" && isFault(err, rpc.BadName) {
 			return nil
@@ -78,9 +79,11 @@ func (c *control) printHistory(ctx context.Context, in *invocation, members rpc.
 		if first && in.flagValues["n"] == 0 {
 			continue
 		}
-		for _, r := range records {
-			last = max(last, r.number("id"))
-			if err := c.printEvent(in, r); err != nil {
+		for i, r := range records {
+			last = max(last, r.ID)
+			if !c.printsJSON {
+				c.printEvent(in, r.Time, r.Node, r.Text)
+			} else if err := c.printJSON(rawItems(raw)[i]); err != nil {
 				return err
 			}
 		}
@@ -88,21 +91,17 @@ func (c *control) printHistory(ctx context.Context, in *invocation, members rpc.
 	return nil
 }
 
-// printEvent prints one record of the history.
-func (c *control) printEvent(in *invocation, r record) error {
-	if c.printsJSON {
-		return c.printJSON(r)
-	}
-	c.printf("%s %s%s", formatTime(r.text("time"), in.isSet("utc")), in.nodePrefix(r), console.Sanitize(r.text("text")))
-	return nil
+// printEvent prints the line for a record of the history or for a crash.
+func (c *control) printEvent(in *invocation, at, node, text string) {
+	c.printf("%s %s%s", formatTime(at, in.isSet("utc")), in.nodePrefix(node), console.Sanitize(text))
 }
 
-// nodePrefix returns the node of a record followed by a space if --nodes was given, and otherwise "".
-func (in *invocation) nodePrefix(r record) string {
+// nodePrefix returns the node followed by a space if --nodes was given, and otherwise "".
+func (in *invocation) nodePrefix(node string) string {
 	if in.text("nodes") == "" {
 		return ""
 	}
-	return console.Sanitize(r.text("node")) + " "
+	return console.Sanitize(node) + " "
 }
 
 // showWhy implements the command why. It covers all nodes, unless --nodes selects some.
@@ -114,7 +113,7 @@ func showWhy(ctx context.Context, c *control, in *invocation) error {
 		return nil
 	}
 	if explanation := c.explainTroubledApp(ctx, in.names); explanation != nil {
-		c.printExplanation(explanation)
+		c.printExplanation(*explanation)
 		return nil
 	}
 	names, err := c.expandPatterns(ctx, familyNative, in.names)
@@ -142,37 +141,33 @@ func (c *control) printWhy(ctx context.Context, name string) error {
 	if c.node != "" {
 		params = append(params, true)
 	}
-	explanation, err := c.callRecord(ctx, "ops.why", params...)
-	if err == nil && explanation.text("state") == "" {
+	explanation, raw, err := fetchRaw[view.Explanation](ctx, c, "ops.why", params...)
+	if err == nil && explanation.State == "" {
 		err = rpc.NewFault(rpc.BadName, name)
 	}
 	if err != nil {
 		return c.reportBadArgument(err)
 	}
 	if c.printsJSON {
-		return c.printJSON(explanation)
+		return c.printJSON(raw)
 	}
 	if page, isTerminal := c.terminalPage(); isTerminal {
-		var decoded view.Explanation
-		if err := rpc.Assign(&decoded, rpc.Map(explanation)); err != nil {
-			return err
-		}
-		page.Why(name, decoded, nil)
+		page.Why(name, explanation, nil)
 		return nil
 	}
 	c.printExplanation(explanation)
 	return nil
 }
 
-func (c *control) printExplanation(explanation record) {
-	for line := range strings.SplitSeq(explanation.text("text"), "\n") {
+func (c *control) printExplanation(explanation view.Explanation) {
+	for line := range strings.SplitSeq(explanation.Text, "\n") {
 		c.printf("%s", console.Sanitize(line))
 	}
 }
 
 // explainTroubledApp returns the explanation of a whole app if words select one that has problems. Otherwise, and for
 // JSON, it returns nil, and the command "why" explains each process.
-func (c *control) explainTroubledApp(ctx context.Context, words []string) record {
+func (c *control) explainTroubledApp(ctx context.Context, words []string) *view.Explanation {
 	if len(words) != 1 || c.node != "" || c.printsJSON {
 		return nil
 	}
@@ -180,11 +175,11 @@ func (c *control) explainTroubledApp(ctx context.Context, words []string) record
 	if slices.Contains(c.replicas.ExpandApps([]string{app}), app) {
 		return nil
 	}
-	explanation, err := c.callRecord(ctx, "ops.why", app)
-	if err != nil || len(explanation.structs("problems")) == 0 { // The calls for the processes report any error.
+	explanation, err := fetch[view.Explanation](ctx, c, "ops.why", app)
+	if err != nil || len(explanation.Problems) == 0 { // The calls for the processes report any error.
 		return nil
 	}
-	return explanation
+	return &explanation
 }
 
 // reportBadArgument prints the RPC faults for an unknown node, an unknown process and invalid parameters, and

@@ -23,14 +23,6 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// logLine is one JSON line of the daemon's log stream.
-type logLine struct {
-	Time string `json:"time"`
-	Node string `json:"node"`
-	Name string `json:"name"`
-	Text string `json:"text"`
-}
-
 // followOnNodes implements "tail -f" for other nodes by running the command logs. prefix is "node-prefix" or
 // "no-prefix", and selects the text before each line. Without it, each line names its node and its process.
 // If nodes is empty, logs chooses them.
@@ -165,16 +157,11 @@ func (c *control) listLines(ctx context.Context, in *invocation, members rpc.Map
 	if in.flagValues["n"] == nil && in.text("since")+in.text("until")+in.text("grep") != "" {
 		members = append(members, rpc.Member{Name: "n", Value: maxToolLines})
 	}
-	lines, err := c.callRecords(ctx, "ops.logs",
+	lines, err := fetch[[]ops.LogLine](ctx, c, "ops.logs",
 		append(rpc.Map{{Name: "names", Value: toAnySlice(in.names)}}, members...))
 	out := bufio.NewWriter(c.out)
 	for _, l := range lines {
-		c.writeLine(out, in, &logLine{
-			Time: l.text("time"),
-			Node: l.text("node"),
-			Name: l.text("name"),
-			Text: l.text("text"),
-		})
+		c.writeLine(out, in, &l)
 	}
 	return cmp.Or(c.reportBadArgument(err), out.Flush())
 }
@@ -199,7 +186,7 @@ func (c *control) copyLines(ctx context.Context, query url.Values, in *invocatio
 		if err != nil {
 			return cmp.Or(ctx.Err(), err)
 		}
-		var line logLine
+		var line ops.LogLine
 		if err := json.Unmarshal(data, &line); err != nil {
 			return err
 		}
@@ -231,7 +218,7 @@ func (c *control) reportUnreadNode(in *invocation, node, reason string) {
 }
 
 // writeLine prints a log line, prefixed with the time, node and process as the flags request.
-func (c *control) writeLine(out *bufio.Writer, in *invocation, l *logLine) {
+func (c *control) writeLine(out *bufio.Writer, in *invocation, l *ops.LogLine) {
 	colours := c.console.HasColours()
 	if in.isSet("time") {
 		at := "-" // The dash stands for an unknown time.

@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
 )
 
 // logCursor records how far "logs -f" has printed, so that a new request repeats no line. Each node has its own
@@ -15,7 +17,7 @@ type logCursor struct {
 	oldest    time.Time
 	positions map[string]*logPosition
 	// duplicates counts the printed lines that the current response is going to send again.
-	duplicates map[logLine]int
+	duplicates map[ops.LogLine]int
 }
 
 // logPosition is the place at which the log of one node continues.
@@ -23,7 +25,7 @@ type logPosition struct {
 	since time.Time
 	// printed has the printed lines whose time is exactly since. Many lines can share a time, and a connection can
 	// break between two of them.
-	printed []logLine
+	printed []ops.LogLine
 }
 
 // begin records the start of the first response, and ignores later responses. header is the value of the header
@@ -48,7 +50,7 @@ func (c *logCursor) end(trailer string) {
 }
 
 // add records a received line, and reports whether the line still has to be printed.
-func (c *logCursor) add(line logLine) (isNew bool) {
+func (c *logCursor) add(line ops.LogLine) (isNew bool) {
 	if c.duplicates[line] > 0 {
 		c.duplicates[line]--
 		return false
@@ -90,7 +92,7 @@ func (c *logCursor) resume(query url.Values) {
 			times.Set(node, oldest)
 		}
 	}
-	c.duplicates = map[logLine]int{}
+	c.duplicates = map[ops.LogLine]int{}
 	for node, position := range c.positions {
 		times.Set(node, position.since.Format(time.RFC3339Nano))
 		for _, line := range position.printed {

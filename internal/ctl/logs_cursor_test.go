@@ -10,12 +10,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 func TestFollowedLogsContinueAfterFailover(t *testing.T) {
 	at := func(second int64) string { return time.Unix(second, 0).Format(time.RFC3339Nano) }
-	log := []logLine{
+	log := []ops.LogLine{
 		{Node: "n1", Time: at(5), Text: "cut-off"}, // The first response omits this line, as with -n.
 		{Node: "n1", Time: at(5), Text: "old"},
 		{Node: "n2", Time: at(20), Text: "same"},

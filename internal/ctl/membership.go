@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -57,7 +58,7 @@ func (c *control) nickOf(ctx context.Context, name string) string {
 // warnOfTokens lists the API tokens that a revoked node has created, or may have created, because those tokens
 // stay valid.
 func (c *control) warnOfTokens(ctx context.Context, node string) {
-	tokens, err := c.callRecords(ctx, "ops.token_list")
+	tokens, err := fetch[[]ops.TokenInfo](ctx, c, "ops.token_list")
 	if err != nil {
 		fmt.Fprintln(c.errOut, console.Sanitize("warning: run token list to see which tokens "+node+" created, "+
 			"because the automatic check failed: "+
@@ -70,8 +71,8 @@ func (c *control) warnOfTokens(ctx context.Context, node string) {
 	nick := c.nickOf(ctx, node)
 	byNode := map[string][]string{}
 	for _, token := range tokens {
-		maker := nodeOfToken(token)
-		byNode[maker] = append(byNode[maker], token.text("name"))
+		// The tokens of earlier releases name no node.
+		byNode[token.Node] = append(byNode[token.Node], token.Name)
 	}
 	warn := func(names []string, origin string) {
 		if len(names) > 0 {

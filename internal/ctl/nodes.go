@@ -118,13 +118,13 @@ func (c *control) narrowToReachable(ctx context.Context, members rpc.Map) (narro
 
 // reachableNodes returns the nicks of the selected nodes that respond, and prints an error for each other node.
 func (c *control) reachableNodes(ctx context.Context, nodes string) (reachable []string, err error) {
-	responses, err := c.callRecords(ctx, "ops.on", nodes, "supervisor.getState")
+	responses, err := fetch[[]ops.NodeAnswer](ctx, c, "ops.on", nodes, "supervisor.getState")
 	for _, a := range responses {
-		if text := a.text("error"); text != "" {
-			c.failOnStderr(exitGeneric, "%s: ERROR (%s)", a.text("node"), text)
+		if text := a.Error; text != "" {
+			c.failOnStderr(exitGeneric, "%s: ERROR (%s)", a.Node, text)
 			continue
 		}
-		reachable = append(reachable, a.text("node"))
+		reachable = append(reachable, a.Node)
 	}
 	return reachable, c.reportBadArgument(err)
 }

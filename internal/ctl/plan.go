@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -18,18 +19,18 @@ const reloadAction = "reload"
 // reportUnapplied lists the changed options that the daemon has read, but that take effect only after a reload. It
 // fails for a section that the daemon could not apply. It prints nothing for the original Supervisor.
 func (c *control) reportUnapplied(ctx context.Context) {
-	steps, err := c.callRecords(ctx, "ops.plan", rpc.Map{{Name: "loaded", Value: true}})
+	steps, err := fetch[[]ops.PlanStep](ctx, c, "ops.plan", rpc.Map{{Name: "loaded", Value: true}})
 	if err != nil {
 		return
 	}
 	for _, s := range steps {
-		if problem, _ := s.value("problem").(string); problem != "" {
-			c.fail(exitGeneric, "ERROR: %s", console.Sanitize(s.text("name")+" is not applied: "+problem))
+		if s.Problem != "" {
+			c.fail(exitGeneric, "ERROR: %s", console.Sanitize(s.Name+" is not applied: "+s.Problem))
 		}
-		if s.text("action") == reloadAction {
+		if s.Action == reloadAction {
 			c.advisef("%s %s is not applied yet: it takes effect after supervisorctl reload",
-				s.text("name"), s.joined("options"))
-			if slices.Contains(s.strings("options"), "core_identifiers") {
+				s.Name, strings.Join(s.Options, ", "))
+			if slices.Contains(s.Options, "core_identifiers") {
 				c.advisef("the voters of QUORUM need no reload: they follow core_identifiers " +
 					"once every node has run reread")
 			}
@@ -48,31 +49,35 @@ func showPlan(ctx context.Context, c *control, in *invocation) error {
 		}
 		options = rpc.Map{{Name: "file", Value: path}}
 	}
-	steps, err := c.fetchPlan(ctx, in.text("nodes"), options)
+	raw, err := c.fetchPlan(ctx, in.text("nodes"), options)
+	if err != nil {
+		return err
+	}
+	steps, err := decodeResult[[]ops.PlanStep]("ops.plan", raw)
 	if err != nil {
 		return err
 	}
 	for _, s := range steps {
-		if s.boolean("running") && c.exitStatus == exitSuccess {
+		if s.Running && c.exitStatus == exitSuccess {
 			c.exitStatus = exitInvalidArgs
 		}
 	}
 	if c.printsJSON {
-		return c.printJSON(steps)
+		return c.printJSON(raw)
 	}
 	if len(steps) == 0 && c.exitStatus == exitSuccess {
 		c.printf("nothing would change")
 	}
 	for _, s := range steps {
-		line := s.text("action") + " " + s.text("name")
-		if s.text("action") == reloadAction {
+		line := s.Action + " " + s.Name
+		if s.Action == reloadAction {
 			line = "after a " + line
 		}
-		line = in.nodePrefix(s) + line
-		if s.boolean("running") {
+		line = in.nodePrefix(s.Node) + line
+		if s.Running {
 			line += ", which runs"
 		}
-		if options := s.joined("options"); options != "" {
+		if options := strings.Join(s.Options, ", "); options != "" {
 			line += ": " + options
 		}
 		c.printf("%s", console.Sanitize(line))
@@ -80,9 +85,9 @@ func showPlan(ctx context.Context, c *control, in *invocation) error {
 	return nil
 }
 
-// fetchPlan returns the planned steps of the server, or of the given nodes. It prints an error for each node
+// fetchPlan returns the raw steps of the server, or of the given nodes. It prints an error for each node
 // that cannot make a plan, for example because its configuration is invalid.
-func (c *control) fetchPlan(ctx context.Context, nodes string, options rpc.Map) (steps []record, err error) {
+func (c *control) fetchPlan(ctx context.Context, nodes string, options rpc.Map) (steps []any, err error) {
 	refuse := func(where, text string) {
 		c.exitStatus = exitGeneric
 		c.failed = true
@@ -91,23 +96,23 @@ func (c *control) fetchPlan(ctx context.Context, nodes string, options rpc.Map) 
 		}
 	}
 	if nodes == "" {
-		steps, err = c.callRecords(ctx, "ops.plan", options)
+		err = c.call(ctx, "ops.plan", &steps, options)
 		if fault, ok := asFault(err); ok {
 			refuse("", fault.Text)
 			err = nil
 		}
 		return steps, err
 	}
-	responses, err := c.callRecords(ctx, "ops.on", nodes, "ops.plan", []any{options})
+	responses, err := fetch[[]ops.NodeAnswer](ctx, c, "ops.on", nodes, "ops.plan", []any{options})
 	if err != nil {
 		return nil, c.reportBadArgument(err)
 	}
 	for _, a := range responses {
-		if text := a.text("error"); text != "" {
-			refuse(a.text("node")+" ", text)
+		if text := a.Error; text != "" {
+			refuse(a.Node+" ", text)
 			continue
 		}
-		steps = append(steps, a.structs("value")...)
+		steps = append(steps, rawItems(a.Value)...)
 	}
 	return steps, nil
 }

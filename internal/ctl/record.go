@@ -3,14 +3,13 @@ package ctl
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// record is a struct from an RPC response. Commands read only the fields that they need, so servers may add
-// further fields.
+// record is a struct from a response of the APIs of Supervisor and Supvisors, whose commands print members as Python
+// does. The results of ops methods have types; see fetch.
 type record rpc.Map
 
 // value returns a field, or nil if the field is missing.
@@ -56,17 +55,6 @@ func (r record) boolean(key string) bool {
 	return b
 }
 
-// structs returns a field that is an array of structs.
-func (r record) structs(key string) (list []record) {
-	values, _ := r.value(key).([]any)
-	for _, value := range values {
-		if m, ok := value.(rpc.Map); ok {
-			list = append(list, record(m))
-		}
-	}
-	return list
-}
-
 // namespec returns the short name of the process that a record from Supervisor's API describes.
 func (r record) namespec() string { return shortName(r.text("group"), r.text("name")) }
 
@@ -90,7 +78,7 @@ func (c *control) callRecord(ctx context.Context, method string, args ...any) (r
 	if !ok {
 		return nil, fmt.Errorf("unexpected result of %s: %s", method, pyRepr(v))
 	}
-	return c.sentApp.relocateResponse(record(m), nil)
+	return record(m), nil
 }
 
 // callRecords calls an RPC method that returns an array of structs.
@@ -112,12 +100,6 @@ func (c *control) callRecords(ctx context.Context, method string, args ...any) (
 	return list, nil
 }
 
-// nested returns a field that is a struct, or nil if the field is missing or has another type.
-func (r record) nested(key string) record {
-	m, _ := r.value(key).(rpc.Map)
-	return record(m)
-}
-
 // strings returns the elements of an array field as strings.
 func (r record) strings(key string) (texts []string) {
 	values, _ := r.value(key).([]any)
@@ -126,6 +108,3 @@ func (r record) strings(key string) (texts []string) {
 	}
 	return texts
 }
-
-// joined returns the elements of an array field, separated by commas.
-func (r record) joined(key string) string { return strings.Join(r.strings(key), ", ") }

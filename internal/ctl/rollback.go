@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -29,20 +30,22 @@ func rollback(ctx context.Context, c *control, in *invocation) error {
 		return err
 	}
 	options = append(options, rpc.Member{Name: "number", Value: number})
-	return c.runRollback(ctx, in, name, func() (record, error) {
-		return c.callRecord(ctx, "ops.rollback", name, options)
+	return c.runRollback(ctx, in, name, func() (ops.Rollout, error) {
+		return fetch[ops.Rollout](ctx, c, "ops.rollback", name, options)
 	})
 }
 
 // runRollback starts a rollback with begin, and follows it. The command's second argument, if any, is the version.
-func (c *control) runRollback(ctx context.Context, in *invocation, name string, begin func() (record, error)) error {
+func (c *control) runRollback(
+	ctx context.Context, in *invocation, name string, begin func() (ops.Rollout, error),
+) error {
 	for {
 		began := time.Now()
 		r, err := begin()
 		if err != nil {
 			return c.reportOpsFault(in, err)
 		}
-		if !r.boolean("withdrawn") {
+		if !r.Withdrawn {
 			return c.showRollout(ctx, r, showOptions{subject: releaseSubject(name), began: began, printsAddresses: true})
 		}
 		// The call only withdrew an unfinished roll-out. The rollback to a given version is still to do.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -114,7 +115,7 @@ type showOptions struct {
 }
 
 // showRollout follows a roll-out to its end, and sets the exit status.
-func (c *control) showRollout(ctx context.Context, r record, o showOptions) error {
+func (c *control) showRollout(ctx context.Context, r ops.Rollout, o showOptions) error {
 	name, isRelease := fmt.Sprint(o.subject.Value), o.subject.Name == "release"
 	command, wanted := "apply", "done"
 	if isRelease {
@@ -128,7 +129,7 @@ func (c *control) showRollout(ctx context.Context, r record, o showOptions) erro
 		control:     c,
 		subject:     o.subject,
 		display:     c.newRolloutDisplay(timerStart),
-		wantsOutput: isRelease && r.number("serial") > 0,
+		wantsOutput: isRelease && r.Serial > 0,
 	}
 	var addresses []string
 	state, err := f.follow(ctx, r, o.shown)
@@ -181,12 +182,12 @@ func (c *control) reportOpsFault(in *invocation, err error) error {
 }
 
 // printRolloutState prints a line about a roll-out that is still running or has not succeeded.
-func (c *control) printRolloutState(r record) {
-	state := r.text("state")
+func (c *control) printRolloutState(r ops.Rollout) {
+	state := r.State
 	if state == "" || state == "done" {
 		return
 	}
-	text := "roll-out " + r.text("number") + " of " + r.text("name") + ": " + state + ": " + r.text("text")
+	text := "roll-out " + strconv.Itoa(r.Number) + " of " + r.Name + ": " + state + ": " + r.Text
 	if page, isTerminal := c.terminalPage(); isTerminal {
 		page.Paragraphs(text)
 	} else {
@@ -196,7 +197,6 @@ func (c *control) printRolloutState(r record) {
 
 // originCells returns the table cells with the checksum, the time and the user of a configuration set or a
 // release.
-func originCells(r record) []string {
-	return []string{fmt.Sprintf("%.8s", r.text("sum")), time.Unix(int64(r.float("since")), 0).Format(time.DateTime),
-		cmp.Or(r.text("user"), "-")}
+func originCells(sum string, since float64, user string) []string {
+	return []string{fmt.Sprintf("%.8s", sum), time.Unix(int64(since), 0).Format(time.DateTime), cmp.Or(user, "-")}
 }

@@ -12,7 +12,7 @@ import (
 // A rolloutDisplay presents the progress of one roll-out.
 type rolloutDisplay interface {
 	// update receives a state of the roll-out, and its new progress lines. isLast is true for the final call.
-	update(r record, lines []string, isLast bool)
+	update(r ops.Rollout, lines []string, isLast bool)
 	// showStatus displays temporary text while the client waits for the daemon; see console.Screen.ShowStatus.
 	showStatus() (hide func())
 }
@@ -29,7 +29,7 @@ func (c *control) newRolloutDisplay(began time.Time) rolloutDisplay {
 // scriptDisplay prints the daemon's progress lines unchanged.
 type scriptDisplay struct{ *control }
 
-func (d scriptDisplay) update(_ record, lines []string, _ bool) {
+func (d scriptDisplay) update(_ ops.Rollout, lines []string, _ bool) {
 	for _, line := range lines {
 		d.printLines(line)
 	}
@@ -45,11 +45,10 @@ type terminalDisplay struct {
 	began  time.Time
 }
 
-func (d *terminalDisplay) update(r record, lines []string, isLast bool) {
-	phase, _ := r.value("phase").(string)
-	progress := rolloutview.Progress{Phase: ops.RolloutPhase(phase), NewLines: lines, Cause: r.text("cause")}
-	for _, node := range r.structs("progress") {
-		progress.Nodes = append(progress.Nodes, rolloutview.Node{Name: node.text("node"), State: node.text("state")})
+func (d *terminalDisplay) update(r ops.Rollout, lines []string, isLast bool) {
+	progress := rolloutview.Progress{Phase: r.Phase, NewLines: lines, Notes: r.Notes, Cause: r.Cause}
+	for _, node := range r.Progress {
+		progress.Nodes = append(progress.Nodes, rolloutview.Node{Name: node.Node, State: node.State})
 	}
 	texts := d.view.Update(progress)
 	for i, text := range texts {
@@ -77,7 +76,7 @@ type blockerDisplay struct {
 	began time.Time
 }
 
-func (blockerDisplay) update(record, []string, bool) {}
+func (blockerDisplay) update(ops.Rollout, []string, bool) {}
 
 func (d blockerDisplay) showStatus() (hide func()) {
 	return d.showActivity("Waiting for another roll-out to end", d.began)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
@@ -36,21 +37,21 @@ type follower struct {
 }
 
 // awaitRollout waits for the end of a roll-out that another command has started.
-func (c *control) awaitRollout(ctx context.Context, subject rpc.Member, r record) error {
+func (c *control) awaitRollout(ctx context.Context, subject rpc.Member, r ops.Rollout) error {
 	f := follower{control: c, subject: subject, display: blockerDisplay{control: c, began: time.Now()}}
 	_, err := f.follow(ctx, r, nil)
 	return err
 }
 
 // follow displays a roll-out until it ends, and returns its final state. It omits the progress lines in shown.
-func (f *follower) follow(ctx context.Context, r record, shown []string) (state string, err error) {
-	f.serial = r.number("serial")
+func (f *follower) follow(ctx context.Context, r ops.Rollout, shown []string) (state string, err error) {
+	f.serial = r.Serial
 	f.shown = map[string]bool{}
 	for _, line := range shown {
 		f.shown[line] = true
 	}
-	lines := r.strings("lines")
-	state = r.text("state")
+	lines := r.Lines
+	state = r.State
 	// Command output must follow the first progress line, so the loop below polls even if the roll-out has
 	// ended.
 	if f.wantsOutput {
@@ -64,10 +65,10 @@ func (f *follower) follow(ctx context.Context, r record, shown []string) (state 
 			return "", err
 		}
 		for _, line := range output {
-			f.printf("%s | %s", console.Sanitize(line.text("node")), console.Sanitize(line.text("text")))
+			f.printf("%s | %s", console.Sanitize(line.Node), console.Sanitize(line.Text))
 		}
-		state = r.text("state")
-		f.display.update(r, f.takeNewLines(r.strings("lines")), state != "running")
+		state = r.State
+		f.display.update(r, f.takeNewLines(r.Lines), state != "running")
 	}
 	return state, nil
 }
@@ -85,7 +86,7 @@ func (f *follower) takeNewLines(lines []string) (news []string) {
 }
 
 // next waits for the next state of the roll-out. It retries while the node is being upgraded or reloaded.
-func (f *follower) next(ctx context.Context) (r record, output []record, err error) {
+func (f *follower) next(ctx context.Context) (r ops.Rollout, output []ops.OutputLine, err error) {
 	hide := f.display.showStatus()
 	r, output, err = f.poll(ctx)
 	hide()
@@ -98,7 +99,7 @@ func (f *follower) next(ctx context.Context) (r record, output []record, err err
 	deadline := time.Now().Add(reconnectTimeout)
 	for isRestarting(err) && ctx.Err() == nil {
 		if time.Now().After(deadline) {
-			return nil, nil, errNodeGone
+			return ops.Rollout{}, nil, errNodeGone
 		}
 		pause(ctx)
 		r, output, err = f.poll(ctx)
@@ -109,25 +110,26 @@ func (f *follower) next(ctx context.Context) (r record, output []record, err err
 var errNodeGone = fmt.Errorf("the node has not responded for %v, so the result of the roll-out is not known",
 	reconnectTimeout)
 
-func (f *follower) poll(ctx context.Context) (r record, output []record, err error) {
+func (f *follower) poll(ctx context.Context) (r ops.Rollout, output []ops.OutputLine, err error) {
 	// A healthy node responds to this long poll within 20 seconds.
 	ctx, cancel := context.WithTimeout(ctx, reconnectTimeout)
 	defer cancel()
 	options := rpc.Map{f.subject, {Name: "serial", Value: f.serial}, {Name: "seen", Value: f.seen}}
 	if f.wantsOutput {
-		r, err = f.callRecord(ctx, "ops.rollout_output", append(options, rpc.Member{Name: "cursor", Value: f.cursor}))
+		withCursor := append(options, rpc.Member{Name: "cursor", Value: f.cursor})
+		result, err := fetch[ops.RolloutOutput](ctx, f.control, "ops.rollout_output", withCursor)
 		if err == nil {
-			f.cursor = r.text("cursor")
-			return r.nested("rollout"), r.structs("output"), nil
+			f.cursor = result.Cursor
+			return result.Rollout, result.Output, nil
 		}
 		// An earlier release lacks ops.rollout_output. It responds with Forbidden if the user may access only
 		// some programs.
 		if !isFault(err, rpc.UnknownMethod) && !isFault(err, rpc.Forbidden) {
-			return nil, nil, err
+			return ops.Rollout{}, nil, err
 		}
 		f.wantsOutput = false
 	}
-	r, err = f.callRecord(ctx, "ops.rollout", options)
+	r, err = fetch[ops.Rollout](ctx, f.control, "ops.rollout", options)
 	return r, nil, err
 }
 

@@ -72,13 +72,13 @@ func (c *control) expectAuthority(rotation ops.Rotation) error {
 
 // describeLogins names the tokens that may be part of a login string.
 func (c *control) describeLogins(ctx context.Context) string {
-	tokens, err := c.callRecords(ctx, "ops.token_list")
+	tokens, err := fetch[[]ops.TokenInfo](ctx, c, "ops.token_list")
 	if err != nil {
 		return "see token list"
 	}
 	var names []string
 	for _, token := range tokens {
-		names = append(names, token.text("name"))
+		names = append(names, token.Name)
 	}
 	if len(names) == 0 {
 		return "there are none"

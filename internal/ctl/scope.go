@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 )
 
@@ -196,7 +197,7 @@ func (c *control) readFromAllNodes(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	nodes := nodesOf(responses)
+	nodes := answeringNodes(responses)
 	if in.name == "status" {
 		return clusterStatus(ctx, c, in, nodes, isComplete)
 	}
@@ -205,11 +206,13 @@ func (c *control) readFromAllNodes(ctx context.Context, in *invocation) error {
 }
 
 // callAllNodes calls a method on every node, and returns the responses with a value. It warns of each other node.
-func (c *control) callAllNodes(ctx context.Context, method string) (responses []record, isComplete bool, err error) {
-	all, err := c.callRecords(ctx, "ops.on", "all", method)
+func (c *control) callAllNodes(
+	ctx context.Context, method string,
+) (responses []ops.NodeAnswer, isComplete bool, err error) {
+	all, err := fetch[[]ops.NodeAnswer](ctx, c, "ops.on", "all", method)
 	for _, response := range all {
-		if text := response.text("error"); text != "" {
-			c.notef("warning: %s is left out: %s", response.text("node"), text)
+		if text := response.Error; text != "" {
+			c.notef("warning: %s is left out: %s", response.Node, text)
 		} else {
 			responses = append(responses, response)
 		}
@@ -217,11 +220,15 @@ func (c *control) callAllNodes(ctx context.Context, method string) (responses []
 	return responses, len(responses) == len(all), err
 }
 
-// nodesOf returns the sorted values of the member "node", without duplicates.
-func nodesOf(list []record) []string {
+func answeringNodes(responses []ops.NodeAnswer) []string {
+	return nodesOf(responses, func(a ops.NodeAnswer) string { return a.Node })
+}
+
+// nodesOf returns the sorted nodes of the elements of a list, without duplicates.
+func nodesOf[T any](list []T, node func(T) string) []string {
 	var nodes []string
 	for _, r := range list {
-		nodes = append(nodes, r.text("node"))
+		nodes = append(nodes, node(r))
 	}
 	slices.Sort(nodes)
 	return slices.Compact(nodes)

@@ -117,8 +117,12 @@ func (c *control) loadClusterProcesses(
 func (c *control) fetchClusterProcesses(ctx context.Context) (all []record, isComplete bool, err error) {
 	responses, isComplete, err := c.callAllNodes(ctx, "supervisor.getAllProcessInfo")
 	for _, response := range responses {
-		for _, info := range response.structs("value") {
-			all = append(all, append(info, rpc.Member{Name: "node", Value: response.text("node")}))
+		infos, err := decodeResult[[]rpc.Map]("supervisor.getAllProcessInfo", response.Value)
+		if err != nil {
+			return nil, false, err
+		}
+		for _, info := range infos {
+			all = append(all, append(record(info), rpc.Member{Name: "node", Value: response.Node}))
 		}
 	}
 	return all, isComplete, err
@@ -168,5 +172,5 @@ func (c *control) candidateNodes(in *invocation, name string, copies []record) [
 			return nil
 		}
 	}
-	return nodesOf(copies)
+	return nodesOf(copies, func(info record) string { return info.text("node") })
 }

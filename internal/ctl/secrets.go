@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
@@ -102,10 +103,7 @@ func setSecret(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return c.reportPlainly(in, err)
 	}
-	var change struct {
-		IsDeployed bool     `xmlrpc:"deployed"`
-		Covered    []string `xmlrpc:"covered"`
-	}
+	var change ops.SecretChange
 	if err := c.call(ctx, "ops.secret_set", &change, app, name, []byte(value)); err != nil {
 		return c.reportPlainly(in, err)
 	}
@@ -173,15 +171,19 @@ func readUpTo(ctx context.Context, r io.Reader, limit int64) (string, error) {
 }
 
 func listSecrets(ctx context.Context, c *control, in *invocation) error {
-	list, err := c.callRecords(ctx, "ops.secret_list", in.names[0])
+	list, raw, err := fetchRaw[[]ops.SecretInfo](ctx, c, "ops.secret_list", in.names[0])
 	if err != nil {
 		return c.reportPlainly(in, err)
 	}
-	columns := []column{{title: "NAME"}, {title: "CHANGED"}, {title: "BY", width: ragged}}
-	return c.showRecords(list, nil, columns, func(r record) []string {
-		changed := formatTime(r.text("changed"), false)
-		return []string{console.Sanitize(r.text("name")), changed, console.Sanitize(r.text("by"))}
-	})
+	if c.printsJSON {
+		return c.printJSON(raw)
+	}
+	rows := make([]row, len(list))
+	for i, s := range list {
+		rows[i].cells = []string{console.Sanitize(s.Name), formatTime(s.Changed, false), console.Sanitize(s.By)}
+	}
+	c.printTable([]column{{title: "NAME"}, {title: "CHANGED"}, {title: "BY", width: ragged}}, rows)
+	return nil
 }
 
 func removeSecret(ctx context.Context, c *control, in *invocation) error {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/envfile"
 	"github.com/supvisors/supvisors/internal/ctl/console"
@@ -27,7 +28,7 @@ func importSecrets(ctx context.Context, c *control, in *invocation) error {
 	if path == "-" {
 		path = "stdin"
 	}
-	result, err := c.callRecord(ctx, "ops.secret_import", app, []byte(text), path)
+	result, err := fetch[ops.SecretImport](ctx, c, "ops.secret_import", app, []byte(text), path)
 	switch {
 	case isFault(err, rpc.UnknownMethod): // A call of ops.secret_set for each value could stop halfway.
 		c.failOnStderr(exitUnimplemented, "%s: the daemon is too old to set several secrets at once, so no secret "+
@@ -41,10 +42,10 @@ func importSecrets(ctx context.Context, c *control, in *invocation) error {
 	case err != nil:
 		return c.reportPlainly(in, err)
 	}
-	for _, warning := range result.strings("warnings") {
+	for _, warning := range result.Warnings {
 		c.notef("warning: %s", warning)
 	}
-	names, noun := result.strings("names"), "secrets"
+	names, noun := result.Names, "secrets"
 	if len(names) == 1 {
 		noun = "secret"
 	}
@@ -53,7 +54,7 @@ func importSecrets(ctx context.Context, c *control, in *invocation) error {
 	if c.target.context != "" && c.target.context == c.target.flags["context"] {
 		program += " --context " + c.target.context
 	}
-	if result.boolean("deployed") {
+	if result.IsDeployed {
 		c.printf("to apply the change to running programs, run: %s restart --rolling %s", program, app)
 	} else {
 		c.printf("no app of this name is deployed yet; %s", console.Sanitize(adviseFirstDeploy(program, app, c.target.context)))

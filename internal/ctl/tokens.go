@@ -173,9 +173,9 @@ func (c *control) warnOfUnmatchedPatterns(ctx context.Context, in *invocation) {
 	if _, isLimited := in.rpcOptions.Get("programs"); !isLimited {
 		return
 	}
-	list, _ := c.callRecords(ctx, "ops.token_list") // An error only means that there is no warning.
+	list, _ := fetch[[]ops.TokenInfo](ctx, c, "ops.token_list") // An error only means that there is no warning.
 	for _, t := range list {
-		if t.text("name") != in.names[0] {
+		if t.Name != in.names[0] {
 			continue
 		}
 		for _, p := range unmatchedPatterns(t) {
@@ -188,21 +188,20 @@ func (c *control) warnOfUnmatchedPatterns(ctx context.Context, in *invocation) {
 	}
 }
 
-func unmatchedPatterns(token record) []string {
-	list, _ := token.value("unmatched").(string) // Earlier releases lack the member.
-	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' })
+func unmatchedPatterns(token ops.TokenInfo) []string {
+	return strings.FieldsFunc(token.Unmatched, func(r rune) bool { return r == ',' })
 }
 
 // listAllTokens returns the tokens and the join tokens. Earlier releases fail with INCORRECT_PARAMETERS.
-func (c *control) listAllTokens(ctx context.Context) ([]record, error) {
-	return c.callRecords(ctx, "ops.token_list", rpc.Map{{Name: "join_tokens", Value: true}})
+func (c *control) listAllTokens(ctx context.Context) (list []ops.TokenInfo, raw any, err error) {
+	return fetchRaw[[]ops.TokenInfo](ctx, c, "ops.token_list", rpc.Map{{Name: "join_tokens", Value: true}})
 }
 
 func revokeToken(ctx context.Context, c *control, in *invocation) error {
 	given := in.names[0]
 	if secret.HasCredential(given) {
 		// An earlier release would write the credential into its history.
-		if _, err := c.listAllTokens(ctx); isFault(err, rpc.IncorrectParameters) {
+		if _, _, err := c.listAllTokens(ctx); isFault(err, rpc.IncorrectParameters) {
 			c.failOnStderr(exitGeneric, "ERROR: this daemon revokes tokens only by name: see token list")
 			return nil
 		} else if err != nil {
@@ -223,20 +222,16 @@ func revokeToken(ctx context.Context, c *control, in *invocation) error {
 	return err
 }
 
-// nodeOfToken returns the node that created a token. It returns "" for tokens from earlier releases, which lack
-// this field.
-func nodeOfToken(token record) string {
-	node, _ := token.value("node").(string)
-	return node
-}
-
 func listTokens(ctx context.Context, c *control, _ *invocation) error {
-	list, err := c.listAllTokens(ctx)
+	list, raw, err := c.listAllTokens(ctx)
 	if isFault(err, rpc.IncorrectParameters) {
-		list, err = c.callRecords(ctx, "ops.token_list")
+		list, raw, err = fetchRaw[[]ops.TokenInfo](ctx, c, "ops.token_list")
 	}
 	if err != nil {
 		return err
+	}
+	if c.printsJSON {
+		return c.printJSON(raw)
 	}
 	columns := []column{
 		{title: "NAME"},
@@ -247,20 +242,19 @@ func listTokens(ctx context.Context, c *control, _ *invocation) error {
 		{title: "BY"},
 		{title: "NODE", width: ragged},
 	}
-	err = c.showRecords(list, nil, columns, func(t record) []string {
-		cells := []string{t.text("name"), t.text("role"), t.text("programs"), formatTime(t.text("expires"), false),
-			formatTime(t.text("created"), false), t.text("by"), nodeOfToken(t)}
+	var rows []row
+	for _, t := range list {
+		cells := []string{t.Name, t.Role, t.Programs, formatTime(t.Expires, false),
+			formatTime(t.Created, false), t.By, t.Node}
 		for i, cell := range cells {
 			cells[i] = cmp.Or(console.Sanitize(cell), "-")
 		}
-		return cells
-	})
-	if err != nil || c.printsJSON {
-		return err
+		rows = append(rows, row{cells: cells})
 	}
+	c.printTable(columns, rows)
 	for _, t := range list {
 		for _, p := range unmatchedPatterns(t) {
-			c.notef(unmatchedWarning, t.text("name"), p)
+			c.notef(unmatchedWarning, t.Name, p)
 		}
 	}
 	return nil

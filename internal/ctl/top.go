@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/top"
+	"github.com/supvisors/supvisors/internal/ctl/view"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -122,11 +123,11 @@ func (b topBackend) act(verb ops.Verb, p top.Process) (lines []string) {
 
 // Explain implements top.Backend.
 func (b topBackend) Explain(p top.Process) []string {
-	explanation, err := b.control.forNode(p.Node).callRecord(b.ctx, "ops.why", p.Name)
+	explanation, err := fetch[view.Explanation](b.ctx, b.control.forNode(p.Node), "ops.why", p.Name)
 	if err != nil {
 		return errorLines(err)
 	}
-	return strings.Split(explanation.text("text"), "\n")
+	return strings.Split(explanation.Text, "\n")
 }
 
 // errorLines returns the lines that the top view shows for err, or nil if err is nil.

@@ -3,6 +3,8 @@ package ctl
 import (
 	"context"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
 )
 
 func undeploy(ctx context.Context, c *control, in *invocation) error {
@@ -12,7 +14,7 @@ func undeploy(ctx context.Context, c *control, in *invocation) error {
 	if confirmed, err := c.requireConfirmation(ctx, in, question); err != nil || !confirmed {
 		return err
 	}
-	r, err := c.callRecord(ctx, "ops.undeploy", name)
+	r, err := fetch[ops.Rollout](ctx, c, "ops.undeploy", name)
 	if err != nil {
 		return c.reportOpsFault(in, err)
 	}

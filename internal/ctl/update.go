@@ -184,14 +184,15 @@ func (c *control) recreateGroup(ctx context.Context, name string) error {
 // updateRolling updates the processes of a group one at a time. If a process fails, it prints the failure and
 // returns false.
 func (c *control) updateRolling(ctx context.Context, group string) (done bool, err error) {
-	results, err := c.callRecords(ctx, "ops.updateGroup", group, true)
+	results, err := fetch[[]ops.ProcessResult](ctx, c, "ops.updateGroup", group, true)
 	if isFault(err, rpc.UnknownMethod) {
 		c.fail(exitUnimplemented, "ERROR: this server updates whole groups only: leave out --rolling")
 		return false, nil
 	}
 	for _, r := range results {
-		if code := r.number("status"); code != rpc.Success {
-			return false, printResult(c, ops.Event{Verb: ops.Start, Name: r.namespec(), Status: code, Text: r.text("description")})
+		if r.Status != rpc.Success {
+			failure := ops.Event{Verb: ops.Start, Name: r.Namespec().String(), Status: r.Status, Text: r.Description}
+			return false, printResult(c, failure)
 		}
 	}
 	return err == nil, err

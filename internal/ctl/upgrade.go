@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -22,13 +23,6 @@ const (
 	// a migration.
 	exitTryLater = 75
 )
-
-// daemonInfo is the result of ops.info.
-type daemonInfo struct {
-	Version   string `xmlrpc:"version"`
-	Upgrades  int    `xmlrpc:"upgrades"`
-	LastError string `xmlrpc:"last_error"`
-}
 
 func upgrade(ctx context.Context, c *control, in *invocation) (err error) {
 	path := strings.Join(in.names, "")
@@ -66,7 +60,7 @@ func (c *control) printUpgradeResult(prefix string, versions versionChange, err 
 // upgradeTo makes the daemon replace its binary, and waits until the new binary responds. It returns a text
 // with the old and the new version.
 func (c *control) upgradeTo(ctx context.Context, path string) (versionChange, error) {
-	var before, after daemonInfo
+	var before, after ops.ImageInfo
 	err := c.call(ctx, "ops.info", &before)
 	if err == nil {
 		err = c.call(ctx, "ops.upgrade", nil, path)

@@ -2,7 +2,6 @@ package ctl
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/view"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 // This file fetches the data that package view lays out on a terminal.
@@ -31,27 +29,21 @@ func (c *control) terminalPage() (page view.Page, ok bool) {
 	return page, true
 }
 
-// describeApps converts the result of ops.apps, and adds the kinds of the programs and the usage of the replicas.
-func (c *control) describeApps(ctx context.Context, list []record, programs operation.Programs) ([]view.App, error) {
-	type place struct{ namespec, node string }
-	replicas := map[place]*view.Replica{}
+// describeApps adds the kinds of the programs and the usage of the replicas to the result of ops.apps.
+func (c *control) describeApps(ctx context.Context, list []ops.App, programs operation.Programs) ([]view.App, error) {
 	var nodes []string
 	apps := make([]view.App, len(list))
-	for i, members := range list {
-		app := &apps[i]
-		if err := rpc.Assign(app, rpc.Map(members)); err != nil {
-			return nil, fmt.Errorf("cannot read the state of %s in the daemon's "+
-				"response: %w", members.text("name"), err)
-		}
-		for j := range app.Programs {
-			p := &app.Programs[j]
-			for _, known := range programs {
-				if known.Group == app.Name && known.Name == p.Name {
-					p.IsJob, p.IsUneven = known.IsJob, known.IsUneven
-				}
+	usage := map[string]map[view.Place]ops.ProcessStatus{}
+	for i, app := range list {
+		usage[app.Name] = map[view.Place]ops.ProcessStatus{}
+		apps[i] = view.App{App: app, IsJob: map[string]bool{}, IsUneven: map[string]bool{}, Usage: usage[app.Name]}
+		for _, p := range programs {
+			if p.Group == app.Name {
+				apps[i].IsJob[p.Name], apps[i].IsUneven[p.Name] = p.IsJob, p.IsUneven
 			}
-			for k, r := range p.Replicas {
-				replicas[place{namespec: shortName(app.Name, r.Name), node: r.Node}] = &p.Replicas[k]
+		}
+		for _, p := range app.Programs {
+			for _, r := range p.Replicas {
 				if r.PID != 0 && !slices.Contains(nodes, r.Node) && !slices.Contains(app.Unknown, r.Node) {
 					nodes = append(nodes, r.Node)
 				}
@@ -65,8 +57,8 @@ func (c *control) describeApps(ctx context.Context, list []record, programs oper
 	defer cancel()
 	rows, _ := fetchStatusRows(limited, c, listOption("nodes", nodes)) // The page shows missing usage as unknown.
 	for _, row := range rows {
-		if r := replicas[place{namespec: row.namespec(), node: row.Node}]; r != nil {
-			r.Status = &row.ProcessStatus
+		if ofApp := usage[row.Group]; ofApp != nil {
+			ofApp[view.Place{Name: row.Name, Node: row.Node}] = row.ProcessStatus
 		}
 	}
 	return apps, ctx.Err()
@@ -83,7 +75,7 @@ func (c *control) showWholeApp(ctx context.Context, page view.Page, word string)
 	if err := c.call(ctx, "ops.why", &explanation, name); err != nil {
 		return false
 	}
-	list, _ := c.callRecords(ctx, "ops.apps", listOption("names", []string{name})) // It fails without a Master.
+	list, _ := fetch[[]ops.App](ctx, c, "ops.apps", listOption("names", []string{name})) // It fails without a Master.
 	var app *view.App
 	if apps, err := c.describeApps(ctx, list, c.replicas); err == nil && len(apps) == 1 {
 		app = &apps[0]

@@ -8,11 +8,7 @@ import (
 
 // SoleAnswer returns the value or the error in the result of a call of ops.on for one node.
 func SoleAnswer(node string, result any) (any, error) {
-	var answers []struct {
-		Value any    `xmlrpc:"value"`
-		Code  int    `xmlrpc:"code"`
-		Error string `xmlrpc:"error"`
-	}
+	var answers []NodeAnswer
 	if err := rpc.Assign(&answers, result); err != nil {
 		return nil, err
 	}

@@ -82,9 +82,7 @@ func listMembers(ctx context.Context, call control.CallFunc) (nodes []ops.Node, 
 }
 
 func listStandalone(ctx context.Context, call control.CallFunc) (nodes []ops.Node, err error) {
-	var responses []struct {
-		Node string `xmlrpc:"node"`
-	}
+	var responses []ops.NodeAnswer
 	err = call(ctx, "", "ops.on", &responses, "all", "supervisor.getState")
 	for _, r := range responses {
 		nodes = append(nodes, ops.Node{Name: r.Node, State: nodeRunning})

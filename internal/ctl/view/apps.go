@@ -7,46 +7,21 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// An App is an element of the result of ops.apps. The members that an older daemon lacks are zero, and are not shown.
+// An App is an element of the result of ops.apps, with what other methods report about it. The members that an older
+// daemon lacks are zero, and are not shown.
 type App struct {
-	Name     string        `xmlrpc:"name"`
-	Version  int           `xmlrpc:"version"`
-	Commit   git.Commit    `xmlrpc:"commit"`
-	Deployed int64         `xmlrpc:"deployed"`
-	State    string        `xmlrpc:"state"`
-	Programs []Program     `xmlrpc:"programs"`
-	Problems []ops.Problem `xmlrpc:"problems"`
-	Unknown  []string      `xmlrpc:"unknown"`
+	ops.App
+	// IsJob and IsUneven are indexed by the names of the programs.
+	IsJob, IsUneven map[string]bool
+	// Usage lacks the replicas whose nodes have not reported.
+	Usage map[Place]ops.ProcessStatus
 }
 
-// A Program is a program of an App.
-type Program struct {
-	Name       string       `xmlrpc:"name"`
-	Desired    int          `xmlrpc:"desired"`
-	Running    int          `xmlrpc:"running"`
-	Health     string       `xmlrpc:"health"`
-	ProblemKey string       `xmlrpc:"problem"`
-	NextRun    int64        `xmlrpc:"next_run"`
-	Replicas   []Replica    `xmlrpc:"replicas"`
-	Domains    []ops.Domain `xmlrpc:"domains"`
-	Traffic    ops.Traffic  `xmlrpc:"traffic"`
-	IsJob      bool         `xmlrpc:"-"`
-	IsUneven   bool         `xmlrpc:"-"`
-}
-
-// A Replica is a replica of a Program.
-type Replica struct {
-	Name   string `xmlrpc:"name"`
-	Node   string `xmlrpc:"node"`
-	PID    int    `xmlrpc:"pid"`
-	Reason string `xmlrpc:"reason"`
-	// Status is nil if the node of the replica has not reported its usage.
-	Status *ops.ProcessStatus `xmlrpc:"-"`
-}
+// A Place identifies the process of a replica within its app.
+type Place struct{ Name, Node string }
 
 // Apps writes a summary of each app, with a line for each problem and the next command.
 func (p Page) Apps(apps []App) {
@@ -82,7 +57,7 @@ func (p Page) appSummary(app App) {
 	var services, jobs [][]string
 	for _, program := range app.Programs {
 		details := p.details(app, program)
-		if program.IsJob {
+		if app.IsJob[program.Name] {
 			jobs = append(jobs, []string{program.Name, "job", program.Health, details})
 		} else {
 			ratio := fmt.Sprintf("%d/%d", program.Running, program.Desired)
@@ -98,7 +73,7 @@ func (p Page) appSummary(app App) {
 			}
 			p.Text(gap, line)
 		}
-		if program.Traffic.Summary != "" {
+		if program.Traffic != nil && program.Traffic.Summary != "" {
 			p.clauses(gap+gap, program.Traffic.Summary)
 		}
 	}
@@ -115,7 +90,7 @@ func (p Page) headline(app App) string {
 	if app.Deployed != 0 {
 		tail = ", deployed " + p.age(app.Deployed) + tail
 	}
-	if app.Commit.Hash == "" {
+	if app.Commit == nil || app.Commit.IsZero() {
 		return head + tail
 	}
 	// The subject is shortened until the headline fits. Below minSubject characters, the headline wraps instead.
@@ -142,14 +117,14 @@ func (app App) verdict() string {
 }
 
 // details returns the last cell of a program's row, which has the facts that best explain its health.
-func (p Page) details(app App, program Program) string {
+func (p Page) details(app App, program ops.AppProgram) string {
 	var problem ops.Problem
 	for _, other := range app.Problems {
 		if app.programOf(other) == program.Name {
 			problem = other
 		}
 	}
-	explained := slices.IndexFunc(program.Replicas, func(r Replica) bool { return r.Reason != "" })
+	explained := slices.IndexFunc(program.Replicas, func(r ops.AppReplica) bool { return r.Reason != "" })
 	switch {
 	case problem.Failures > 1:
 		return count(problem.Failures, "failure") + " since " + p.clock(problem.Since)
@@ -159,23 +134,23 @@ func (p Page) details(app App, program Program) string {
 		return program.Replicas[explained].Name + ": " + program.Replicas[explained].Reason
 	case program.NextRun != 0:
 		return "next run " + p.clock(program.NextRun)
-	case program.IsUneven:
-		return program.usage() + ", spread unevenly"
+	case app.IsUneven[program.Name]:
+		return app.usage(program) + ", spread unevenly"
 	}
-	return program.usage()
+	return app.usage(program)
 }
 
 // usage returns the memory and the automatic restarts of all replicas that have a process.
-func (program Program) usage() string {
+func (app App) usage(program ops.AppProgram) string {
 	memory, restarts := 0.0, 0
 	for _, r := range program.Replicas {
-		switch {
+		switch status := app.Usage[Place{Name: r.Name, Node: r.Node}]; {
 		case r.PID == 0:
-		case r.Status == nil || r.Status.Memory == 0:
+		case status.Memory == 0:
 			return "memory unknown"
 		default:
-			memory += r.Status.Memory
-			restarts += r.Status.Restarts
+			memory += status.Memory
+			restarts += status.Restarts
 		}
 	}
 	switch {
@@ -190,7 +165,7 @@ func (program Program) usage() string {
 // programOf returns the name of the first program whose health a problem determines, or "".
 func (app App) programOf(problem ops.Problem) string {
 	for _, program := range app.Programs {
-		if problem.Key != "" && problem.Key == program.ProblemKey {
+		if problem.Key != "" && problem.Key == program.Problem {
 			return program.Name
 		}
 	}
@@ -202,7 +177,7 @@ func (app App) nextCommand() string {
 	why := func(program string) string {
 		return "why " + console.QuoteWord(process.Namespec{Group: app.Name, Process: program}.String())
 	}
-	short := slices.IndexFunc(app.Programs, func(p Program) bool { return p.Running < p.Desired })
+	short := slices.IndexFunc(app.Programs, func(p ops.AppProgram) bool { return p.Running < p.Desired })
 	switch {
 	case len(app.Problems) > 0:
 		first := app.Problems[0]
@@ -217,7 +192,7 @@ func (app App) nextCommand() string {
 		return why(app.Programs[short].Name)
 	case len(app.Unknown) > 0:
 		return "nodes"
-	case slices.ContainsFunc(app.Programs, func(p Program) bool { return p.IsUneven }):
+	case slices.ContainsFunc(app.Programs, func(p ops.AppProgram) bool { return app.IsUneven[p.Name] }):
 		return "rebalance " + console.QuoteWord(app.Name)
 	}
 	return ""

@@ -20,27 +20,29 @@ func render(columns int, write func(Page)) string {
 }
 
 func troubledShop() App {
-	return App{
+	shop := ops.App{
 		Name: "shop", Version: 6, State: "degraded", Deployed: now.Unix() - 240,
-		Commit: git.Commit{Hash: "a1b2c3d" + strings.Repeat("0", 33), Subject: "Add currency"},
-		Programs: []Program{
-			{Name: "report", IsJob: true, Health: "scheduled", NextRun: now.Unix() + 60},
+		Commit: &git.Commit{Hash: "a1b2c3d" + strings.Repeat("0", 33), Subject: "Add currency"},
+		Programs: []ops.AppProgram{
+			{Name: "report", Health: "scheduled", NextRun: now.Unix() + 60},
 			{Name: "web", Desired: 1, Running: 1, Health: "healthy",
-				Replicas: []Replica{{PID: 7, Status: &ops.ProcessStatus{Memory: 162 << 20}}}},
-			{Name: "worker", Desired: 2, Running: 2, Health: "crashing", ProblemKey: "key"},
+				Replicas: []ops.AppReplica{{Name: "web_0", PID: 7}}},
+			{Name: "worker", Desired: 2, Running: 2, Health: "crashing", Problem: "key"},
 		},
 		Problems: []ops.Problem{{
 			Key: "key", Name: "shop:worker", Node: "n1", IsClusterWide: true, Since: now.Unix() - 180, Failures: 4,
 			Cause: "ValueError: order 4812 has no address",
 		}},
 	}
+	usage := map[Place]ops.ProcessStatus{{Name: "web_0"}: {Memory: 162 << 20}}
+	return App{App: shop, IsJob: map[string]bool{"report": true}, Usage: usage}
 }
 
 func TestLayouts(t *testing.T) {
-	silent := App{Name: "shop", State: "ok", Unknown: []string{"n2"}, Programs: []Program{{
+	silent := App{App: ops.App{Name: "shop", State: "ok", Unknown: []string{"n2"}, Programs: []ops.AppProgram{{
 		Name: "web", Desired: 2, Running: 2, Health: "unknown",
-		Replicas: []Replica{{PID: 7, Status: &ops.ProcessStatus{Memory: 1 << 20}}, {PID: 8}},
-	}}}
+		Replicas: []ops.AppReplica{{Name: "web_0", PID: 7}, {Name: "web_1", PID: 8}},
+	}}}, Usage: map[Place]ops.ProcessStatus{{Name: "web_0"}: {Memory: 1 << 20}}}
 	problems := []ops.Problem{
 		{Severity: "error", Check: "behind", Node: "n4", IsClusterWide: true, Problem: "n7 cannot take version 2"},
 		{Severity: "error", Check: "disk", Node: "n2", Problem: "on n2, /var is full", Command: "df -h '/var'"},
@@ -53,11 +55,11 @@ func TestLayouts(t *testing.T) {
 		{Kind: "config", Event: "other", Node: "n2", Text: "group py was removed"},
 		{Kind: "config", Event: "rollout_ended", Text: "version 2 of py is in use"},
 	}}
-	busy := App{Name: "py", State: "ok", Programs: []Program{{Name: "web", Traffic: ops.Traffic{
+	busy := ops.App{Name: "py", State: "ok", Programs: []ops.AppProgram{{Name: "web", Traffic: &ops.Traffic{
 		Summary: "4010 requests in the last 59 s, 1 failed (0.2%), median 2 ms, 95% within 17 ms",
 	}}}}
 	releases := []Release{
-		{Name: "shop", Number: 2, User: "root", Deployed: now.Unix(), Commit: troubledShop().Commit,
+		{Name: "shop", Number: 2, User: "root", Deployed: now.Unix(), Commit: *troubledShop().Commit,
 			Usage: "in use on frankfurt1, frankfurt2, frankfurt3, frankfurt4"},
 		{Name: "shop", Number: 1, File: "shop.zip", Checksum: "c96b75c7", Deployed: now.Unix() - 60},
 	}
@@ -90,7 +92,7 @@ web is STOPPED
 Last change (10 min ago): ops stopped web
 Next: supervisorctl history web
 `},
-		{write: func(p Page) { p.Why("py", moved, &App{Name: "py", State: "ok"}) }, want: `
+		{write: func(p Page) { p.Why("py", moved, &App{App: ops.App{Name: "py", State: "ok"}}) }, want: `
 py: ok
 Last change: version 2 of py is in use
 Next: supervisorctl history py
@@ -100,7 +102,7 @@ py:web is RUNNING
 Last change: on n2, group py was removed
 Next: supervisorctl history py:web
 `},
-		{write: func(p Page) { p.Apps([]App{busy}) }, want: `
+		{write: func(p Page) { p.Apps([]App{{App: busy}}) }, want: `
 py: ok
   web  0/0
     4010 requests in the last 59 s, 1 failed (0.2%), median 2 ms,
