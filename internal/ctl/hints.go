@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
@@ -63,7 +64,7 @@ func (c *control) printHint(name, hint string) {
 
 // faultHint returns the explanation that the daemon appends to Supervisor's text of a fault, or "".
 func faultHint(text string) string {
-	_, hint, _ := strings.Cut(text, "; ")
+	_, hint := ops.CutHint(text)
 	return hint
 }
 

@@ -197,7 +197,7 @@ func (c *control) reportBadArgument(err error) error {
 		c.failOnStderr(exitGeneric, "%s: ERROR (no such node)", node)
 	case fault.Code == rpc.BadName:
 		// If the name is a group, the daemon appends a hint after a semicolon.
-		name, _, _ := strings.Cut(text, "; ")
+		name, _ := ops.CutHint(text)
 		c.failUnknownName(exitGeneric, "%s: ERROR (no such process)%s", name, strings.TrimPrefix(text, name))
 	case fault.Code == rpc.IncorrectParameters:
 		c.failOnStderr(exitInvalidArgs, "%s", fault.Text)

@@ -71,7 +71,7 @@ func printEvent(ctx context.Context, c *control, e ops.Event) error {
 		return printResult(c, e)
 	case ops.EventNoProcess:
 		if faultHint(e.Text) == "" {
-			e.Text += "; " + nameHint(c.knownProcesses(ctx), e.Name)
+			e.Text = ops.WithHint(e.Text, nameHint(c.knownProcesses(ctx), e.Name))
 		}
 		return printResult(c, e)
 	case ops.EventAdvice:
@@ -88,7 +88,7 @@ func printResult(c *control, e ops.Event) error {
 	words, expected := w.faults[code]
 	switch {
 	case code == rpc.Success:
-		_, instead, _ := strings.Cut(text, "; ") // The daemon may have done something else, such as resume a job.
+		instead := faultHint(text) // The daemon may have done something else, such as resume a job.
 		c.printf("%s: %s", name, cmp.Or(instead, w.successText))
 	case expected:
 		c.sawUnknownName = c.sawUnknownName || code == rpc.BadName
