@@ -13,7 +13,7 @@ import (
 const maxSharedPaths = 100
 
 // dataFolders lists the folders in which apps usually write their data.
-var dataFolders = []string{"data", "storage", "uploads", "public/uploads"}
+var dataFolders = []string{"data", "instance", "storage", "uploads", "public/uploads"}
 
 // protectLocalFiles keeps passwords and databases out of the upload, and keeps the hosts' data across deploys. The
 // patterns do not depend on .gitignore, and also cover files that the user creates later.
@@ -45,7 +45,9 @@ func (d *draft) protectLocalFiles() {
 
 func (d *draft) shareData(databases []string) {
 	for _, folder := range dataFolders {
-		if isDataFolder(d.project, folder, databases) {
+		// Python's usual .gitignore lists Flask's instance/, which Django never uses.
+		isUnused := folder == "instance" && !d.project.isFolder(folder) && d.project.mentions("DJANGO", "manage.py")
+		if !isUnused && isDataFolder(d.project, folder, databases) {
 			d.share(folder + "/")
 		}
 	}
@@ -57,10 +59,12 @@ func (d *draft) shareData(databases []string) {
 			"move them into the folder data/, and run init again", maxSharedPaths))
 	}
 	if len(d.shared) == 0 {
-		d.assume("The app keeps no data in its folder. List such paths in shared, or the next deploy loses them.")
+		d.assume("No data was found. If the app writes any in its folder, " +
+			"list the paths in shared, so that they outlive deploys.")
 		return
 	}
-	d.assume("The app writes its data only to these shared paths, which outlive deploys: %s", strings.Join(d.shared, ", "))
+	d.assume("These shared paths outlive deploys. Add any others in which the app keeps data: %s",
+		strings.Join(d.shared, ", "))
 	if len(databases) > 0 {
 		d.assume("The hosts start with empty databases. Local database files are not uploaded.")
 	}
@@ -77,15 +81,14 @@ func isDataFolder(p *project, folder string, databases []string) bool {
 	for _, entry := range entries {
 		name := folder + "/" + entry.Name()
 		isDatabase := slices.ContainsFunc(databases, func(db string) bool { return strings.HasPrefix(name+"-", db+"-") })
-		if !isDatabase && !strings.HasPrefix(entry.Name(), ".") && p.git.FindIgnored(name, entry.IsDir()) == "" {
+		// Files such as .gitkeep, .htaccess and web.config only keep the folder in Git, or close it to visitors.
+		isPlaceholder := strings.HasPrefix(entry.Name(), ".") || entry.Name() == "web.config"
+		if !isDatabase && !isPlaceholder && p.git.FindIgnored(name, entry.IsDir()) == "" {
 			return false
 		}
 	}
-	// A database that the code names without a folder may lie here too.
-	mayHaveDatabase := slices.ContainsFunc(databases, func(db string) bool {
-		return path.Dir(db) == folder || !p.isFile(db) && p.isFolder(folder)
-	})
-	return mayHaveDatabase || p.git.FindIgnored(folder+"/any", false) != ""
+	hasDatabase := slices.ContainsFunc(databases, func(db string) bool { return path.Dir(db) == folder })
+	return hasDatabase || p.isFolder(folder) || p.git.FindIgnored(folder+"/any", false) != ""
 }
 
 // share adds a file, or a folder with a final slash, to the option shared, unless a shared folder contains it.

@@ -55,7 +55,7 @@ func choosePHPServer(d *draft) string {
 		return skeletonCommand
 	}
 	root := path.Dir(index)
-	if root == "." && (p.has(".htaccess", "*/.htaccess") || len(surveyFiles(p).listDatabases()) > 0) {
+	if root == "." && (p.has(".htaccess", "*/.htaccess") || surveyFiles(p).mayHaveDatabase()) {
 		d.addTask("Use php-fpm behind nginx, as in examples/apps/php. Without a public/ folder, " +
 			"PHP's built-in server would let visitors download the app's private files.")
 		return skeletonCommand

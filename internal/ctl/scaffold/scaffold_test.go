@@ -206,7 +206,23 @@ var projects = map[string]struct {
 	"PHP that would publish its database": {
 		uploaded: files{"index.php": "new PDO('sqlite:notes.db')"},
 		lacks:    []string{"php -S"},
-		shared:   []string{"notes.db"},
+	},
+	"Flask with an ignored instance folder": {
+		uploaded: files{"app.py": "join(app.instance_path, 'flaskr.sqlite')", ".gitignore": "instance/\ndb.sqlite3\n"},
+		says:     "Add any others",
+		shared:   []string{"instance/"},
+	},
+	"PHP with an empty data folder": {
+		uploaded: files{"index.php": "DATA_DIR.'db.sqlite'", "data/.htaccess": "", "data/web.config": ""},
+		shared:   []string{"data/"},
+	},
+	"Rails with a database for each environment": {
+		uploaded: files{"config/database.yml": "test:\n  database: db/test.db\n\nproduction:\n  database: db/live.db\n"},
+		shared:   []string{"db/live.db"},
+	},
+	"Prisma": {
+		uploaded: files{prismaSchema: "datasource db {\n  url = \"file:./dev.db\"\n}"},
+		shared:   []string{"prisma/dev.db"},
 	},
 	"Go": {
 		uploaded: files{

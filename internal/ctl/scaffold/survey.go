@@ -9,23 +9,24 @@ import (
 	"sync"
 )
 
+const prismaSchema = "prisma/schema.prisma"
+
 const sqliteMagic = "SQLite format 3\x00"
 
 var (
 	envFilePatterns    = []string{".env", ".env.*", ".envrc", "*.env"}
 	databaseExtensions = []string{".db", ".sqlite", ".sqlite3"}
-	codeExtensions     = []string{".py", ".js", ".mjs", ".cjs", ".ts", ".rb", ".ru", ".php", ".go", ".prisma", ".toml"}
 )
 
 // databasePath is a regular expression for the relative path of a database, which may be written as a URL.
 const databasePath = `(?:sqlite3?:/{0,3}|file:)?((?:\./)?\w[\w./-]*\.(?:db|sqlite3?))`
 
 var (
-	databaseInCode = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`["']` + databasePath + `["'?]`)
-	})
 	databaseInSettings = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?m)^(?:/|[^#\n]*[ ="'])?` + databasePath + `(?:["'?* \r]|$)`)
+	})
+	sqliteInPHP = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`["']sqlite:|\.(db|sqlite3?)["'?]`)
 	})
 	// testPath matches the paths of tests and their data.
 	testPath = sync.OnceValue(func() *regexp.Regexp {
@@ -36,8 +37,10 @@ var (
 // survey lists the files of a project that belong only on the user's machine.
 type survey struct {
 	envFiles, virtualEnvs, databases []string
-	// namedDatabases holds the paths that the code or the settings name. A fresh checkout lacks those files.
+	// namedDatabases holds the paths that the settings give in full. A fresh checkout lacks those files.
 	namedDatabases []string
+	// hasSQLiteInPHP is true if PHP code seems to open a database, wherever that may lie.
+	hasSQLiteInPHP bool
 }
 
 func surveyFiles(p *project) *survey {
@@ -64,35 +67,42 @@ func (s *survey) addFile(p *project, name string) {
 	switch {
 	case isEnvFile(name):
 		s.envFiles = append(s.envFiles, name)
-		s.addNamedDatabases(p, name, databaseInSettings())
-	case slices.Contains([]string{procfileName, ".gitignore", "config/database.yml"}, name):
-		s.addNamedDatabases(p, name, databaseInSettings())
-	case slices.Contains(codeExtensions, path.Ext(name)):
-		if !testPath().MatchString(name) && p.git.FindIgnored(name, false) == "" {
-			s.addNamedDatabases(p, name, databaseInCode())
+		s.addNamedDatabases(p, name)
+	case slices.Contains([]string{procfileName, ".gitignore", "config/database.yml", prismaSchema}, name):
+		s.addNamedDatabases(p, name)
+	case path.Ext(name) == ".php":
+		if !s.hasSQLiteInPHP && !testPath().MatchString(name) {
+			text, _ := p.readHead(name, maxFileBytes) // An unreadable file gives no hints.
+			s.hasSQLiteInPHP = sqliteInPHP().MatchString(text)
 		}
 	case isDatabaseName(name) || p.startsWith(name, sqliteMagic):
 		s.databases = append(s.databases, name)
 	}
 }
 
-func (s *survey) addNamedDatabases(p *project, file string, expression *regexp.Regexp) {
+// addNamedDatabases reads a file with settings. Source code is of no use, because it often joins a folder and a name.
+func (s *survey) addNamedDatabases(p *project, file string) {
 	text, _ := p.readHead(file, maxFileBytes) // An unreadable file gives no hints.
-	if !strings.Contains(text, ".db") && !strings.Contains(text, ".sqlite") {
-		return
+	if file == "config/database.yml" {        // The hosts do not use Rails' other environments.
+		text = regexp.MustCompile(`(?m)^(development|test):.*(\n([ #\r].*)?)*`).ReplaceAllString(text, "")
 	}
-	for _, match := range expression.FindAllStringSubmatch(text, -1) {
+	for _, match := range databaseInSettings().FindAllStringSubmatch(text, -1) {
 		name := path.Clean(match[1])
 		isModule := strings.HasPrefix(name, "django.") || p.has(name+".[jt]s", strings.ReplaceAll(name, ".", "/")+".py")
-		if isModule || !fs.ValidPath(name) || !isDatabaseName(name) || p.isFolder(name) {
+		isInAnyFolder := file == ".gitignore" && !strings.Contains(match[0], "/")
+		if isModule || isInAnyFolder || !fs.ValidPath(name) || !isDatabaseName(name) || p.isFolder(name) {
 			continue
 		}
-		s.namedDatabases = appendNew(s.namedDatabases, name)
-		if p.has("prisma/schema.prisma") { // Before version 7, Prisma's paths are relative to its schema.
-			s.namedDatabases = appendNew(s.namedDatabases, "prisma/"+name)
+		// Before version 7, Prisma's schema has the URL, whose path is relative to the schema.
+		if strings.Contains(match[0], "file:") && p.mentions(`^\s*url\s*=`, prismaSchema) {
+			name = path.Join(path.Dir(prismaSchema), name)
 		}
+		s.namedDatabases = appendNew(s.namedDatabases, name)
 	}
 }
+
+// mayHaveDatabase reports whether there is any sign of a database in the project's folder.
+func (s *survey) mayHaveDatabase() bool { return s.hasSQLiteInPHP || len(s.listDatabases()) > 0 }
 
 // listDatabases returns the databases that the app may write on the hosts.
 func (s *survey) listDatabases() []string {
@@ -101,7 +111,7 @@ func (s *survey) listDatabases() []string {
 	})
 	all := slices.Clone(found)
 	for _, name := range s.namedDatabases {
-		// Code often joins a folder and a name, so an existing file shows the whole path.
+		// A setting may be relative to another folder, so an existing file takes precedence.
 		if !slices.ContainsFunc(found, func(file string) bool { return strings.HasSuffix("/"+file, "/"+name) }) {
 			all = append(all, name)
 		}
