@@ -18,6 +18,9 @@ import (
 // it exists, the source directory holds the valid state.
 const migrationMarker = "taken-from"
 
+// programDataFolder holds each state_directory if the daemon is not root. It equals sandbox.StateFolder.
+const programDataFolder = "lib"
+
 // CurrentDir returns the directory that currently holds the valid state. It does not change anything on disk.
 func (c FolderConfig) CurrentDir() string {
 	if from := c.migrationSource(); from != "" {
@@ -138,7 +141,7 @@ func (f *Folder) finishMigration() {
 		err = disk.SyncDir(f.dir)
 	}
 	if err == nil && slices.Contains(f.config.FormerDirs, from) {
-		err = os.RemoveAll(from)
+		err = f.removeFormerDir(from)
 	}
 	if err != nil {
 		f.logger.Warn("state was copied to the new directory, but the former directory could not be deleted: remove it",
@@ -147,6 +150,24 @@ func (f *Folder) finishMigration() {
 		return
 	}
 	f.logger.Info("state was moved to the new directory", "from", from, "to", f.dir)
+}
+
+// removeFormerDir removes a directory whose state has been copied, but sets the data of programs aside. A program that
+// has outlived the previous daemon may have written there since the copy was made.
+func (f *Folder) removeFormerDir(from string) error {
+	data := filepath.Join(from, programDataFolder)
+	if _, err := os.Lstat(data); !errors.Is(err, fs.ErrNotExist) {
+		kept, err := os.MkdirTemp(filepath.Dir(from), filepath.Base(from)+".before-move-")
+		if err != nil {
+			return err
+		}
+		if err := os.Rename(data, filepath.Join(kept, programDataFolder)); err != nil {
+			return errors.Join(err, os.Remove(kept))
+		}
+		f.logger.Warn("each state_directory was copied, and its original is kept: "+
+			"remove the originals unless a program ran during the move", "originals", kept)
+	}
+	return os.RemoveAll(from)
 }
 
 // checkNotInUse returns an error if a daemon has locked dir. Earlier releases lock their database files

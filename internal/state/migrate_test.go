@@ -173,3 +173,21 @@ func TestPlacesWithinEachOther(t *testing.T) {
 		}
 	}
 }
+
+func TestMigrationKeepsLateWritesOfPrograms(t *testing.T) {
+	dir := t.TempDir()
+	former := filepath.Join(dir, "old")
+	layout(t, former, map[string]string{"keys.json": "keys", "lib/shop/db": "early"})
+	f := NewFolder(FolderConfig{
+		Dir:        filepath.Join(dir, "new"),
+		FormerDirs: []string{former},
+		Logger:     slog.New(slog.DiscardHandler),
+	})
+	defer f.Close()
+	layout(t, former, map[string]string{"lib/shop/db": "late"})
+	f.Started()
+	kept, _ := filepath.Glob(former + "*")
+	if len(kept) != 1 || kept[0] == former || contentsOf(t, kept[0])["lib/shop/db"] != "late" {
+		t.Errorf("the late write was not set aside: %v", contentsOf(t, dir))
+	}
+}

@@ -250,3 +250,16 @@ func TestInUse(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestRestoreLeavesDataOfProgramsInPlace(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "state")
+	write(t, dir, state)
+	saved := archive(t, dir, nil)
+	write(t, dir, map[string]string{"lib/shop/db": "orders"})
+	if _, _, err := Restore(bytes.NewReader(saved), Target{Dir: dir, UID: os.Getuid()}); err != nil {
+		t.Fatal(err)
+	}
+	if got := read(t, dir); got["lib/shop/db"] != "orders" {
+		t.Errorf("the restored folder lacks the program's data: %v", got)
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // replacedMark is part of the name of each directory that holds the state from before a restore.
@@ -52,7 +53,7 @@ type Target struct {
 }
 
 // Restore replaces a state folder by the state in an archive. The former state is moved to the folder kept, which is ""
-// if there was none. After an error, nothing has changed.
+// if there was none. The data of programs stays. After an error, nothing has changed unless kept is set.
 func Restore(from io.Reader, to Target) (m Manifest, kept string, err error) {
 	dir, uid := to.Dir, to.UID
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
@@ -95,7 +96,19 @@ func Restore(from io.Reader, to Target) (m Manifest, kept string, err error) {
 	if err != nil {
 		return m, "", err
 	}
-	return m, kept, commitOutside()
+	return m, kept, errors.Join(commitOutside(), takeBackProgramData(kept, dir))
+}
+
+// takeBackProgramData moves each state_directory from the replaced state to the restored one, because no backup has it.
+func takeBackProgramData(kept, dir string) error {
+	if kept == "" {
+		return nil
+	}
+	err := os.Rename(filepath.Join(kept, sandbox.StateFolder), filepath.Join(dir, sandbox.StateFolder))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("the state is restored, but the data of programs must be moved by hand: %w", err)
+	}
+	return disk.SyncDir(dir)
 }
 
 // stageOutside writes a temporary file next to each state file that is stored outside the state folder. The
