@@ -20,6 +20,9 @@ const (
 	AppLogsFolder     = "logs"
 )
 
+// SharedPlaceholder is the name of the placeholder for the absolute path of an app's AppSharedFolder.
+const SharedPlaceholder = "shared"
+
 // maxSharedPaths and maxPatterns limit the options shared, exclude and disposable.
 const maxSharedPaths, maxPatterns = 100, 1000
 
@@ -102,6 +105,24 @@ func (a *App) options(*section) []option {
 			"the saved login that supervisorctl uses for the app, unless a flag or SUPVISORS_LOGIN names a server",
 			&a.Context).withoutDefault().open(),
 	}, a.versionOptions())
+}
+
+// GitignoreMode is the value of an app's option gitignore. It says what deploy does with the files that Git ignores.
+type GitignoreMode string
+
+// These are the values of the option gitignore.
+const (
+	WarnOfIgnored GitignoreMode = ""
+	SkipIgnored   GitignoreMode = "true"
+	UploadIgnored GitignoreMode = "false"
+)
+
+func parseGitignoreMode(text string) (GitignoreMode, error) {
+	skips, err := ini.Bool(text)
+	if skips {
+		return SkipIgnored, err
+	}
+	return UploadIgnored, err
 }
 
 func parseAppPath(text string) (string, error) {

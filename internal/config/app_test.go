@@ -207,3 +207,19 @@ target=run/up.conf
 		}
 	}
 }
+
+func TestSharedPlaceholder(t *testing.T) {
+	const app = "path=/opt/shop\nenvironment=DB=%(shared)s/db\n[program:web]\ncommand=web %(shared)s %(ENV_DB)s\n"
+	c := loadApps(t, 7, "", map[string]string{"shop": app})
+	if err := c.BrokenError(); err != nil {
+		t.Fatal(err)
+	}
+	g, _ := c.Group("shop")
+	added, err := g.Replicated[0].Spec(3, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := "web /opt/shop/shared /opt/shop/shared/db"; g.Specs[0].Command != want || added.Command != want {
+		t.Errorf("got the commands %q and %q, want %q", g.Specs[0].Command, added.Command, want)
+	}
+}

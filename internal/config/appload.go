@@ -195,7 +195,7 @@ func (a *appLoader) readAppSection(node *Config) App {
 	}
 	s := a.section(a.appSection())
 	s.ignoresEmpty = true
-	// The path is read first, because %(here)s depends on it.
+	// The path is read first, because %(here)s and %(shared)s depend on it.
 	delete(s.vars, "here")
 	s.readGiven([]option{newOption("path", "", "", &app.Path, parseAppPath)})
 	app.Folder = filepath.Join(app.Path, AppVersionsFolder, strconv.Itoa(app.Version))
@@ -204,6 +204,7 @@ func (a *appLoader) readAppSection(node *Config) App {
 	}
 	a.here = app.Folder
 	s.vars["here"] = app.Folder
+	a.env[SharedPlaceholder] = filepath.Join(app.Path, AppSharedFolder)
 	s.read(app.options(s))
 	app.Environment, _ = s.readEnvironment(s.expandOnce) // An error is recorded as a problem.
 	for i, file := range app.EnvFiles {

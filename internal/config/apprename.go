@@ -53,7 +53,7 @@ func isHostPath(file string) bool {
 	if strings.Contains(file, "%(group_name)") || slices.Contains([]string{"/dev", "/dev/fd"}, path.Dir(file)) {
 		return false
 	}
-	file = path.Clean(strings.Replace(file, "%(here)s", ".", 1))
+	file = path.Clean(strings.NewReplacer("%(here)s", ".", "%(shared)s", "../../"+AppSharedFolder).Replace(file))
 	// The folder of a version is two levels below the path of its app.
 	return slices.ContainsFunc([]string{"/", "~", "%(ENV_", "../../../"}, func(prefix string) bool {
 		return strings.HasPrefix(file, prefix)
@@ -96,7 +96,7 @@ func (f *formerApps) record(section string, o *layerOption) {
 			last := path.Clean(strings.TrimPrefix(item[strings.LastIndex(item, ":")+1:], "-"))
 			if strings.Trim(last, "0123456789") == "" {
 				f.ports = append(f.ports, last)
-			} else if isHostPath(last) && !strings.Contains(last, "%(here)") {
+			} else if isHostPath(last) && !strings.Contains(last, "%(here)") && !strings.Contains(last, "%(shared)") {
 				f.paths = append(f.paths, last)
 			}
 		}

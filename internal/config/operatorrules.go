@@ -118,7 +118,8 @@ func narrowed(widened ...string) operatorRule {
 			}
 			old, new := splitItems(c.old), splitItems(c.new)
 			return len(new) > 0 && !slices.ContainsFunc(new, func(item string) bool {
-				return !slices.Contains(old, item) || strings.Contains(strings.TrimPrefix(item, "%(here)s"), "%")
+				rest := strings.TrimPrefix(strings.TrimPrefix(item, "%(here)s"), "%(shared)s")
+				return !slices.Contains(old, item) || strings.Contains(rest, "%")
 			})
 		},
 	}
@@ -174,7 +175,7 @@ func noUnixSocket() operatorRule {
 		text:       "any but a Unix socket",
 		permission: "not check a Unix socket, or begin the check with a placeholder",
 		allows: func(c optionChange) bool {
-			text := strings.ReplaceAll(strings.ToLower(c.new), "%(here)s", "/")
+			text := strings.NewReplacer("%(here)s", "/", "%(shared)s", "/").Replace(strings.ToLower(c.new))
 			if end := strings.IndexAny(text, ":/ "); end >= 0 {
 				text = text[:end]
 			}

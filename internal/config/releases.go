@@ -123,6 +123,9 @@ func (l *loader) readReleases(c *Config) (all []Release) {
 			s.warnAt(s.optionPos("programs"), "programs",
 				"no process matches "+cmp.Or(strings.Join(r.Programs, ","), r.Name+":*")+", so deploy restarts nothing")
 		}
+		for _, p := range findPathMistakes(l.doc, section, "shared", sharedList) {
+			l.warn(p)
+		}
 		owners[r.Path] = section
 		all = append(all, r)
 	}

@@ -38,7 +38,7 @@ type ReplicaSource struct {
 	DefaultEnvironment string `json:"default_environment,omitempty"`
 	// Environment holds the variables from [supervisord] environment.
 	Environment []process.EnvVar `json:"environment,omitempty"`
-	// Placeholders holds the values of the %(ENV_X)s placeholders that the options need.
+	// Placeholders holds the values of the %(ENV_X)s and %(shared)s placeholders that the options need.
 	Placeholders []process.EnvVar `json:"placeholders,omitempty"`
 	// Here and Host are the values of %(here)s and %(host_node_name)s.
 	Here string `json:"here"`

@@ -56,6 +56,7 @@ func CheckApp(ctx context.Context, app App, m Machine) []Finding {
 	s.Files = appHostFiles{app: app.Local, mayChange: s.hasSetupCommand()}
 	s.isForApp = true
 	s.vars["ENV_"+process.ReleaseVariable] = "1"
+	s.vars[config.SharedPlaceholder] = filepath.Join(app.Folder, "..", "..", config.AppSharedFolder)
 	env := map[string]string{}
 	for _, v := range header.environment() {
 		env[v.Key] = v.Value
@@ -84,6 +85,9 @@ func CheckApp(ctx context.Context, app App, m Machine) []Finding {
 	checkIndentation(ctx, s)
 	checkWebhooks(ctx, s)
 	s.checkCode()
+	for _, p := range config.FindDoubtfulPaths(s.doc) {
+		s.section(p.Section).warn(p.Key, "%s", p.Text)
+	}
 	for i, f := range s.found {
 		s.found[i].Level = min(f.Level, slog.LevelWarn)
 		s.found[i].Text = secret.RedactURLs(f.Text) // All users who follow a deploy see the text.
