@@ -372,6 +372,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	discovery := dns.NewPart(dns.Deps{
 		Env:        w.env,
 		Hooks:      w.hooks,
+		State:      store.folder,
 		History:    store.history.Log(),
 		Cluster:    node.cluster,
 		NodeName:   node.name,

@@ -5,6 +5,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
@@ -13,6 +14,7 @@ import (
 type Deps struct {
 	*base.Env
 	*base.Hooks
+	State      *state.Folder
 	History    *history.Log
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
 	NodeName   string

@@ -43,7 +43,16 @@ func (t *Templates) SaveTarget(target, folder string) error {
 
 // restoreTarget rolls a target file back to the state that SaveTarget backed up. It does nothing if there is no
 // backup.
-func restoreTarget(target, folder string) error {
+func (t *Templates) restoreTarget(target, folder string) error {
+	if app := t.generated[target].app; app != "" {
+		file, err := findTarget(target)
+		if err == nil {
+			err = t.keepForeignContent(app, target, file)
+		}
+		if err != nil {
+			return err
+		}
+	}
 	saved := savedPath(target, folder)
 	if _, err := os.Stat(saved + missingSuffix); err == nil {
 		return disk.Remove(target)
@@ -73,7 +82,7 @@ func (t *Templates) Write(ctx context.Context, restore []string, folder string) 
 	var restoreErr error
 	write := func(work context.Context) {
 		for _, target := range restore {
-			restoreErr = errors.Join(restoreErr, restoreTarget(target, folder))
+			restoreErr = errors.Join(restoreErr, t.restoreTarget(target, folder))
 		}
 		failed = t.update(work)
 		restoreErr = errors.Join(restoreErr, work.Err())

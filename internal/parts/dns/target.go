@@ -3,6 +3,7 @@ package dns
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -26,6 +27,7 @@ func (t *Templates) write(ctx context.Context, tmpl *render.Template) (err error
 	defer func() {
 		if err == nil {
 			t.applied.record(tmpl.Name, tmpl.Target, text)
+			t.generated[tmpl.Target] = generatedText{app: tmpl.App.Name, sum: sha256.Sum256(text)}
 		}
 	}()
 	file, err := findTarget(tmpl.Target)
@@ -39,6 +41,9 @@ func (t *Templates) write(ctx context.Context, tmpl *render.Template) (err error
 	t.owned[tmpl.Target] = true
 	if isSame {
 		return nil
+	}
+	if err := t.keepForeignContent(tmpl.App.Name, tmpl.Target, file); err != nil {
+		return err
 	}
 	defer t.deps.Supervisor.HoldFiles(filepath.Dir(file.path))()
 	if tmpl.Check == "" {

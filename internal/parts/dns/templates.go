@@ -55,6 +55,8 @@ type Templates struct {
 	snapshot *discovery.Snapshot
 	// owned holds the paths of the files whose content this daemon has generated.
 	owned map[string]bool
+	// generated is keyed by the path of the target.
+	generated map[string]generatedText
 	// peerTimer fires peerTimeout after startup, and is nil from then on.
 	peerTimer <-chan time.Time
 }
@@ -67,6 +69,7 @@ func (t *Templates) open(deps *Deps) (err error) {
 	t.changed = make(chan struct{}, 1)
 	t.calls = make(chan func(context.Context))
 	t.done = make(chan struct{})
+	t.generated = map[string]generatedText{}
 	t.owned = map[string]bool{}
 	if deps.Cluster != nil {
 		t.peerTimer = time.After(peerTimeout)
