@@ -44,6 +44,13 @@ func (c *Contents) unpackedName(name string) string {
 // keyOf returns the key in the catalog for an unpacked name.
 func (c *Contents) keyOf(name string) digest { return digestOf(c.prefix + name) }
 
+// Has reports whether the archive has a file, a link or a folder with the given name.
+func (c *Contents) Has(name string) bool {
+	_, isFile := c.catalog.records[c.keyOf(name)]
+	_, isFolder := c.catalog.folders[c.keyOf(name+"/")]
+	return isFile || isFolder
+}
+
 // ReadFiles returns the named regular files, which may have maxBytes in all.
 func (c *Contents) ReadFiles(ctx context.Context, names []string, maxBytes int64) (map[string][]byte, error) {
 	files := map[string][]byte{}

@@ -25,7 +25,9 @@ func TestOlderNodeBlocksWhatItLacks(t *testing.T) {
 		c.AwaitAgreement(0, 1, 2)
 	}
 	text := c.Shared.Read("app/supvisors.conf")
-	for _, option := range []string{"shell=true", "shared=db"} {
+	c.Shared.Write("app/supvisors.conf", strings.Replace(text, "\n", "\ndisposable=var/\n", 1))
+	c.expect(ctl, 0, deploy, 0, "node3: this older release of supvisors still prunes")
+	for _, option := range []string{"shell=true", "after=ls %(shared)s", "shared=db"} {
 		c.Shared.Write("app/supvisors.conf", strings.Replace(text, "\n", "\n"+option+"\n", 1))
 		for _, index := range []int{0, 2} {
 			c.expect(ctl, index, deploy, 1, "supvisors.conf:2", "upgrade node3")

@@ -77,6 +77,7 @@ func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Co
 	}
 	found.Warnings = append(found.Warnings, a.warnAboutClashes(cfg, name)...)
 	found.LocalData = findLocalData(cfg, name)
+	found.AbsentShared = a.findAbsentShared(app.Release)
 	found.Keep = &app.Keep
 	found.PrepareTimeout = app.PrepareTimeout
 	found.Migrates = new(app.PrepareOnce != "")

@@ -210,6 +210,7 @@ func (p *Part) checkAppUpload(ctx context.Context, name string, q uploadQuery, u
 		endOffer()
 		return nil, err
 	}
+	t.Warnings = append(t.Warnings, describeAbsentShared(t.findAbsentShared(), app.contents.Has)...)
 	draft := &appDraft{draftOrder: t, status: c, upload: u, endOffer: endOffer}
 	if q.isPlan {
 		last := rolloutFor(c.rollouts, t.Subject)
@@ -288,6 +289,7 @@ func (p *Part) draftApp(
 		t.Warnings = limitLines(t.warnings.lines())
 		return t, nil
 	}
+	t.warnAboutOlderPruning(c)
 	t.IsAllAtOnce = last.Complete().Number == 0 && o.First == ""
 	if last.Complete().Number == 0 {
 		if err := checkNameIsFree(p.deps.Scheduler.View(), q.Subject.Name()); err != nil {

@@ -60,17 +60,17 @@ func (c clusterStatus) releaseTerms(name string) (all releaseTerms, err error) {
 	return all, all.authorizeReading(name)
 }
 
-// draftRelease runs the preflight check of a release on all nodes, and returns the request for the Master.
+// draftRelease runs the preflight check of a release on all nodes.
 func (p *Part) draftRelease(
 	ctx context.Context, c clusterStatus, q preflightRequest, o api.RolloutOptions,
-) (beginRequest, error) {
+) (*draftOrder, error) {
 	t, err := p.preflightCluster(ctx, c, q, o)
 	if err != nil {
-		return beginRequest{}, err
+		return nil, err
 	}
 	t.requireArchive()
 	if lines := t.errors.lines(); len(lines) > 0 {
-		return beginRequest{}, failedFault("%s", strings.Join(lines, "\n"))
+		return nil, failedFault("%s", strings.Join(lines, "\n"))
 	}
 	t.Warnings = limitLines(t.warnings.lines())
 	if !q.ReusesVersion {
@@ -79,13 +79,13 @@ func (p *Part) draftRelease(
 			err = t.admitMigration(c, o.ForcesMigration)
 		}
 		if err != nil {
-			return beginRequest{}, err
+			return nil, err
 		}
 	}
 	if len(t.AfterNodes) > 0 && c.hasOldMaster() {
-		return beginRequest{}, failedFault("the Master %s is too old for the option after: upgrade it", c.master)
+		return nil, failedFault("the Master %s is too old for the option after: upgrade it", c.master)
 	}
-	return t.beginRequest(c), nil
+	return t, nil
 }
 
 // beginRequest returns the request that makes the Master start the roll-out.

@@ -16,17 +16,23 @@ import (
 
 // This file refuses a version that an older daemon would accept, and then run wrongly.
 
-// These are the features that older daemons lack. Nodes exchange the names, each of which is the option concerned.
+// These are the features that older daemons lack. Nodes exchange the names, each of which is the option or the
+// placeholder concerned.
 const (
 	shellFeature        = "shell"
 	checkHeadersFeature = "check_headers"
 	domainFeature       = "domain"
 	// addedSharedFeature is the move of an app's data when its path becomes shared.
 	addedSharedFeature = "shared"
+	sharedPathFeature  = "%(shared)s"
+	// writtenFilesFeature is the protection of the files that an app writes outside its shared paths.
+	writtenFilesFeature = "disposable"
 )
 
 // ownFeatures lists the features of this daemon.
-var ownFeatures = []string{shellFeature, checkHeadersFeature, addedSharedFeature, domainFeature}
+var ownFeatures = []string{
+	shellFeature, checkHeadersFeature, addedSharedFeature, domainFeature, sharedPathFeature, writtenFilesFeature,
+}
 
 // A featureUse is a line of a configuration that needs a feature.
 type featureUse struct {
@@ -72,6 +78,9 @@ func (d *driver) findMissingFeatures(ctx context.Context, c clusterStatus, q pre
 		}
 		doc := parseForNode(next, d.namesOf(node))
 		uses := findFeatureUses(doc)
+		if isApp {
+			uses = append(uses, findSharedPathUses(doc)...)
+		}
 		if isApp && d.holdsReplica(node, q.Subject.Name()) {
 			// Without the files in use, all paths count as added.
 			used, _ := reader.fetchConfig(ctx, q.Subject, s.Inventories[q.Subject].InUse(), node)
@@ -88,11 +97,25 @@ func (d *driver) findMissingFeatures(ctx context.Context, c clusterStatus, q pre
 
 func (u featureUse) describeLack(node string) string {
 	consequence := "would ignore this option"
-	if u.feature == addedSharedFeature {
+	switch u.feature {
+	case sharedPathFeature:
+		consequence = "does not know this placeholder"
+	case addedSharedFeature:
 		consequence = "would lose what the app has written to an added path"
 	}
 	return fmt.Sprintf("%s:%d: %s: the release of supvisors on %s %s: upgrade %[4]s",
 		path.Base(u.pos.File), u.pos.Line, u.feature, node, consequence)
+}
+
+// warnAboutOlderPruning names the nodes of an app that delete written files together with their version.
+func (t *draftOrder) warnAboutOlderPruning(c clusterStatus) {
+	for _, node := range t.Nodes {
+		hasCode := t.preflights[node].Keep != nil
+		if hasCode && !slices.Contains(c.nodes[node].Features, writtenFilesFeature) {
+			t.warnings.add(node, "this older release of supvisors still prunes the files that the app has written "+
+				"outside its shared paths: upgrade the node")
+		}
+	}
 }
 
 // namesOf returns the names of a node that a nodes option can match.
@@ -152,6 +175,19 @@ func findFeatureUses(doc *ini.Document) (uses []featureUse) {
 			use := featureUse{feature: option, pos: value.Pos}
 			if !isOff && section != config.ProgramDefault && !slices.Contains(uses, use) {
 				uses = append(uses, use)
+			}
+		}
+	}
+	return uses
+}
+
+// findSharedPathUses returns the options of an app that have the placeholder %(shared)s.
+func findSharedPathUses(doc *ini.Document) (uses []featureUse) {
+	for _, section := range doc.Sections() {
+		for _, key := range doc.Keys(section) {
+			value, _ := doc.Lookup(section, key)
+			if strings.Contains(strings.ReplaceAll(value.Text, "%%", ""), "%("+config.SharedPlaceholder+")") {
+				uses = append(uses, featureUse{feature: sharedPathFeature, pos: value.Pos})
 			}
 		}
 	}

@@ -19,10 +19,13 @@ func TestFeaturesThatANodeNeeds(t *testing.T) {
 		"[program-default]\nshell=1\n[program:p]\nshell=0": nil,
 		"[app:a]\nshared=./db, data/a":                     nil,
 		"[app:a]\nshared=db,db2":                           {addedSharedFeature},
+		"[app:a]\nprepare=ls %(shared)s":                   {sharedPathFeature},
+		"[app:a]\nprepare=ls %%(shared)s\ndisposable=a":    nil,
+		"[app:a]\nnodes=n1\nprepare=ls %(shared)s":         nil,
 	} {
 		doc := parseForNode(parse(text), names)
 		var got []string
-		for _, use := range append(findFeatureUses(doc), findAddedSharedUse(used, doc, "a")...) {
+		for _, use := range slices.Concat(findFeatureUses(doc), findSharedPathUses(doc), findAddedSharedUse(used, doc, "a")) {
 			got = append(got, use.feature)
 		}
 		if !slices.Equal(got, want) {

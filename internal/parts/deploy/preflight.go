@@ -82,6 +82,8 @@ type preflightResult struct {
 	LocalData []string `json:"local_data,omitempty"`
 	// HasWrittenData reports whether the app has written such files on the node. It is nil from older daemons.
 	HasWrittenData *bool `json:"has_written_data,omitempty"`
+	// AbsentShared lists the shared paths without a final slash that the node should have, but lacks.
+	AbsentShared []string `json:"absent_shared,omitempty"`
 
 	// DiskError says why a disk of the node cannot take the version, or is "".
 	DiskError string `json:"disk_error,omitempty"`

@@ -64,7 +64,8 @@ func (r *releases) preflight(_ context.Context, q preflightRequest) (found prefl
 		defer dir.Close()
 		_, err = dir.Current()
 	}
-	found.Warnings = r.describeUnmatched(name)
+	found.Warnings = append(r.describeUnmatched(name), r.describeDoubtfulShared(name)...)
+	found.AbsentShared = r.findAbsentShared(dir.Release)
 	found.HasAfter = dir.After != ""
 	found.PrepareTimeout = dir.PrepareTimeout
 	found.Migrates = new(dir.PrepareOnce != "")

@@ -150,7 +150,11 @@ func (p *Part) draftRollback(
 	}
 	q := preflightRequest{Subject: subject, Version: v, ReusesVersion: true}
 	if subject.Kind() == rollout.Release {
-		return p.draftRelease(ctx, c, q, o.RolloutOptions)
+		t, err := p.draftRelease(ctx, c, q, o.RolloutOptions)
+		if err != nil {
+			return beginRequest{}, err
+		}
+		return t.beginRequest(c), nil
 	}
 	t, err := p.draftApp(ctx, c, q, o.RolloutOptions)
 	if err != nil {

@@ -293,7 +293,7 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 		return none, err
 	}
 	defer free() // Once the roll-out has begun, rollout.CheckBusy refuses further uploads.
-	order, err := p.draftRelease(ctx, c, preflightRequest{Subject: subject, Source: p.deps.NodeName},
+	draft, err := p.draftRelease(ctx, c, preflightRequest{Subject: subject, Source: p.deps.NodeName},
 		q.RolloutOptions)
 	if err != nil {
 		return none, err
@@ -302,6 +302,8 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 	if err != nil {
 		return none, err
 	}
+	draft.warnAboutAbsentShared(ctx, u, terms.MaxBytes)
+	order := draft.beginRequest(c)
 	order.Order.To.File = q.file
 	order.Order.To.Commit = u.chooseCommit(ctx, q.commit)
 	r, err := p.submitUpload(ctx, &p.releases.versionStore, order, u)
