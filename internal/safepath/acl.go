@@ -15,13 +15,17 @@ import (
 // little-endian byte order. See linux/posix_acl_xattr.h.
 const aclAttribute, aclHeader = "system.posix_acl_access", "\x02\x00\x00\x00"
 
+// defaultACLAttribute holds the list that the new files of a folder inherit.
+const defaultACLAttribute = "system.posix_acl_default"
+
 // These are the tags of entries, in the order that the kernel requires.
 const (
-	aclOwner  = 0x01
-	aclUser   = 0x02
-	aclGroup  = 0x04
-	aclMask   = 0x10
-	aclOthers = 0x20
+	aclOwner      = 0x01
+	aclUser       = 0x02
+	aclGroup      = 0x04
+	aclNamedGroup = 0x08
+	aclMask       = 0x10
+	aclOthers     = 0x20
 )
 
 type aclEntry struct {
@@ -30,10 +34,10 @@ type aclEntry struct {
 }
 
 // readACL returns the entries of an open file, or nil if it has no readable ACL. fd may have O_PATH.
-func readACL(fd int) []aclEntry {
+func readACL(fd int, attribute string) []aclEntry {
 	const maxAttributeBytes = 64 << 10
 	data := make([]byte, maxAttributeBytes)
-	size, err := unix.Getxattr("/proc/self/fd/"+strconv.Itoa(fd), aclAttribute, data)
+	size, err := unix.Getxattr("/proc/self/fd/"+strconv.Itoa(fd), attribute, data)
 	if err != nil || size <= len(aclHeader) {
 		return nil
 	}
@@ -51,7 +55,10 @@ func (a account) isNamedInACL(access Access, file *unix.Stat_t, path string) boo
 	}
 	defer unix.Close(fd)
 	var opened unix.Stat_t
-	return fstat(fd, &opened) == nil && sameFile(&opened, file) && slices.ContainsFunc(readACL(fd), func(e aclEntry) bool {
+	if fstat(fd, &opened) != nil || !sameFile(&opened, file) {
+		return false
+	}
+	return slices.ContainsFunc(readACL(fd, aclAttribute), func(e aclEntry) bool {
 		return e.Tag == aclUser && e.ID == a.uid && Access(e.Perm)&access == access
 	})
 }
@@ -66,14 +73,9 @@ func AddReaders(f *os.File, uids []int) error {
 		return err
 	}
 	mode := uint16(file.Mode)
-	before := readACL(fd)
+	before := readACL(fd, aclAttribute)
 	if before == nil {
-		before = []aclEntry{
-			{Tag: aclOwner, Perm: mode >> 6 & 7},
-			{Tag: aclGroup, Perm: mode >> 3 & 7},
-			{Tag: aclMask, Perm: mode >> 3 & 7},
-			{Tag: aclOthers, Perm: mode & 7},
-		}
+		before = aclOfMode(mode)
 	}
 	entries := slices.Clone(before)
 	for _, uid := range uids {
@@ -82,12 +84,33 @@ func AddReaders(f *os.File, uids []int) error {
 		}
 	}
 	entries = slices.DeleteFunc(entries, func(e aclEntry) bool { return e.Tag == aclUser && e.ID == file.Uid })
-	slices.SortFunc(entries, func(a, b aclEntry) int { return cmp.Or(cmp.Compare(a.Tag, b.Tag), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(entries, compareACLEntries)
 	if slices.Equal(entries, before) {
 		return nil
 	}
+	return writeACL(fd, aclAttribute, entries)
+}
+
+func aclOfMode(mode uint16) []aclEntry {
+	return []aclEntry{
+		{Tag: aclOwner, Perm: mode >> 6 & 7},
+		{Tag: aclGroup, Perm: mode >> 3 & 7},
+		{Tag: aclMask, Perm: mode >> 3 & 7},
+		{Tag: aclOthers, Perm: mode & 7},
+	}
+}
+
+func compareACLEntries(a, b aclEntry) int {
+	return cmp.Or(cmp.Compare(a.Tag, b.Tag), cmp.Compare(a.ID, b.ID))
+}
+
+// writeACL replaces a list by sorted entries, or removes it if there are none. fd may have O_PATH.
+func writeACL(fd int, attribute string, entries []aclEntry) error {
 	data, _ := binary.Append([]byte(aclHeader), binary.LittleEndian, entries) // The entries have a fixed size.
-	err := unix.Fsetxattr(fd, aclAttribute, data, 0)
+	err := unix.Fsetxattr(fd, attribute, data, 0)
+	if errors.Is(err, unix.EBADF) {
+		err = unix.Setxattr("/proc/self/fd/"+strconv.Itoa(fd), attribute, data, 0)
+	}
 	if errors.Is(err, unix.EINVAL) { // A user namespace does not map one of the users.
 		return errors.ErrUnsupported
 	}

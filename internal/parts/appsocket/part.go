@@ -2,19 +2,19 @@ package appsocket
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/hostport"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/internal/supervisor/userpath"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -59,7 +59,11 @@ func (p *Part) Open() (err error) {
 	// Listeners are already running after an upgrade in place.
 	for _, proc := range p.deps.Supervisor.Processes() {
 		if proc.Info.PID != 0 && needsSocket(proc.Spec) {
-			p.openSocket(proc.Spec)
+			p.openSocket(proc.Spec, addressOf(proc.Spec))
+			numbered := numberedAddressOf(proc.Spec)
+			if _, err := os.Lstat(numbered.Path); err == nil {
+				p.openSocket(proc.Spec, numbered)
+			}
 		}
 	}
 	return nil
@@ -104,13 +108,13 @@ func (p *Part) environment(ns process.Namespec) []string {
 	if err != nil || !needsSocket(proc.Spec) {
 		return nil
 	}
-	p.openSocket(proc.Spec)
-	return []string{serverURLVariable + "=unix://" + addressOf(proc.Spec).Path}
+	address := addressOf(proc.Spec)
+	p.openSocket(proc.Spec, address)
+	return []string{serverURLVariable + "=unix://" + address.Path}
 }
 
 // openSocket logs a failure instead of returning it, because many listeners never call the daemon.
-func (p *Part) openSocket(spec *process.Spec) {
-	address := addressOf(spec)
+func (p *Part) openSocket(spec *process.Spec, address listener.Unix) {
 	p.mu.Lock()
 	s := p.sockets[address]
 	if s == nil {
@@ -126,7 +130,7 @@ func (p *Part) openSocket(spec *process.Spec) {
 
 func (p *Part) isNeeded(address listener.Unix) bool {
 	return slices.ContainsFunc(p.deps.Supervisor.Processes(), func(proc supervisor.Process) bool {
-		return needsSocket(proc.Spec) && addressOf(proc.Spec) == address
+		return needsSocket(proc.Spec) && (addressOf(proc.Spec) == address || numberedAddressOf(proc.Spec) == address)
 	})
 }
 
@@ -138,20 +142,16 @@ func needsSocket(spec *process.Spec) bool {
 
 // addressOf returns the socket of a listener. An app has one for each user, which only that user can open.
 func addressOf(spec *process.Spec) listener.Unix {
-	uid := effectiveUID(spec.UID)
-	name := fmt.Sprintf("rpc-%d.sock", uid)
-	path := filepath.Join(spec.App.Path(), name)
-	if owner := effectiveUID(spec.App.UID); owner != uid && owner != 0 {
-		// The app's user could replace a socket in the app's folder, and so pose as the daemon to another user.
-		path = spec.App.Path() + "." + name
+	address := numberedAddressOf(spec)
+	if path := userpath.Of(spec.App, spec.UID).Socket(); len(path) <= hostport.MaxUnixPath {
+		address.Path = path
 	}
-	return listener.Unix{Path: path, Mode: 0o600, UID: uid, GID: -1, SkipsMaintenance: true}
+	return address
 }
 
-// effectiveUID replaces -1 with the daemon's user.
-func effectiveUID(uid int) int {
-	if uid < 0 {
-		return os.Geteuid()
-	}
-	return uid
+// numberedAddressOf returns the socket of a listener that an earlier release has started, or whose user's name would
+// make the path too long.
+func numberedAddressOf(spec *process.Spec) listener.Unix {
+	paths := userpath.Of(spec.App, spec.UID)
+	return listener.Unix{Path: paths.NumberedSocket(), Mode: 0o600, UID: paths.UID, GID: -1, SkipsMaintenance: true}
 }

@@ -58,7 +58,7 @@ func (a *apps) createPath(app *config.App, t rollout.Task) (appdir.Dir, error) {
 	dir.App = app
 	err = dir.CreateLayout(isNew)
 	if err == nil {
-		err = a.takeOverPath(dir, t)
+		err = a.claimPath(dir, t)
 	}
 	// A path without versions is new, or has only data that was restored or left by an undeployed app.
 	if err == nil && t.Version.App.HasSafeModes && !dir.HasContent(appdir.VersionsFolder) && !dir.HasSafeModes() {

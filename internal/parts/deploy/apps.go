@@ -52,6 +52,7 @@ func (a *apps) codePath(name string) string {
 func (a *apps) recoverDisk(name string) {
 	failure := "the data of " + name + " is half moved: an interrupted move of its shared files cannot be finished"
 	a.local.recordFailure(a.local.ctx, failure, a.finishInterruptedMove(name))
+	a.repairOwners(name)
 	a.versionStore.recoverDisk(name)
 }
 
@@ -143,6 +144,9 @@ func (a *apps) prepare(ctx context.Context, t rollout.Task) error {
 func (a *apps) migrate(ctx context.Context, t rollout.Task) error {
 	app, _, err := a.readSection(t)
 	if err != nil {
+		return err
+	}
+	if err := a.admitNewUser(&app, app.PrepareOnce); err != nil {
 		return err
 	}
 	command := a.newCommand(app.Release, &app, migrationOption, app.PrepareOnce)
@@ -256,6 +260,7 @@ func (a *apps) prune(t rollout.Task) ([]rollout.Version, error) {
 		return retained, err
 	}
 	isHeld := slices.ContainsFunc(a.recordedHolders(name), func(h holder) bool { return h.DelaysRemoval })
+	a.settleOwners(t, isHeld)
 	if t.Rollout.IsRemoval() && used.Number == 0 && !isHeld {
 		a.holders.Delete(name)
 		a.seeds.Delete(name)

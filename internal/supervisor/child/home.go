@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"os/user"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/supervisor/userpath"
 )
 
 const homePrefix = "HOME="
@@ -41,7 +41,7 @@ func (c *Command) provideHome(app process.App, isProtected bool) error {
 			return nil
 		}
 	}
-	home := homeInApp(app, uid)
+	home := userpath.Of(app, uid).Home()
 	if err := makeHome(home, uid); err != nil {
 		return fmt.Errorf("cannot use %s as HOME: %w; repair that folder, or set HOME in environment", home, err)
 	}
@@ -62,17 +62,6 @@ func effectiveUID(uid int) int {
 		return os.Geteuid()
 	}
 	return uid
-}
-
-// homeInApp returns the home folder that an app has for a user. Each user has its own, because the versions of two
-// users run side by side during a deploy.
-func homeInApp(app process.App, uid int) string {
-	name := "home-" + strconv.Itoa(uid)
-	if owner := effectiveUID(app.UID); owner != uid && owner != 0 {
-		// The app's user can replace any folder in the path, and many programs run code that they find in HOME.
-		return app.Path() + "." + name
-	}
-	return filepath.Join(app.Path(), name)
 }
 
 // makeHome creates a private folder for a user, unless the folder exists. The user may replace the folder with another

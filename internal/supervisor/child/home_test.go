@@ -8,12 +8,13 @@ import (
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
+	"github.com/supvisors/supvisors/internal/supervisor/userpath"
 )
 
 func TestHomeStaysUnlessProtectForbidsIt(t *testing.T) {
 	app := process.App{Name: "shop", Folder: filepath.Join(t.TempDir(), "releases", "1"), UID: -1}
 	inherited := t.TempDir()
-	for isProtected, want := range map[bool]string{false: inherited, true: homeInApp(app, os.Geteuid())} {
+	for isProtected, want := range map[bool]string{false: inherited, true: userpath.Of(app, -1).Home()} {
 		cmd := Command{UID: -1, Env: []string{"HOME=" + inherited}}
 		if isProtected {
 			cmd.Box = &sandbox.Box{Files: new(sandbox.Files)}

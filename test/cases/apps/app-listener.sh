@@ -62,7 +62,7 @@ for call in 'stopProcess("blog:page_0")' 'readProcessStdoutLog("blog:page_0", 0,
 done
 expect 'rpc.system.multicall([{"methodName": "supervisor.shutdown", "params": []}])' FORBIDDEN
 expect 'rpc.ops.rollback("shop")' UNKNOWN_METHOD
-socket=$d/shop/rpc-$(id -u "$me").sock
+socket=$d/shop/rpc-$me.sock
 status=$(curl -s --noproxy '*' -o /dev/null -w '%{http_code}' --unix-socket "$socket" -d '' http://localhost/RPC2)
 [ "$status" = 403 ] || wrong "a process that is no listener gets the status $status"
 

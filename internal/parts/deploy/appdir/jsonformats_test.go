@@ -7,6 +7,8 @@ import (
 )
 
 func TestJSONFormats(t *testing.T) {
+	formattest.Check[userChange](t, "user-change")
+	formattest.Check[[]string](t, "state-folders")
 	formattest.Check[dataMove](t, "move")
 	formattest.Check[[]string](t, "shared-later")
 }

@@ -3,39 +3,109 @@ package appdir
 import (
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/userpath"
 )
 
-// maxSharedDepth is the number of folder levels in sharedFolder whose owner can change. Each level needs open files.
-const maxSharedDepth = 128
+// An Owner is a user with a group.
+type Owner struct {
+	UID int `json:"uid"`
+	GID int `json:"gid"`
+}
 
-// TransferFrom gives the data and the logs of a former user to the directory's user, and optionally also the versions.
-func (d Dir) TransferFrom(uid, gid int, includesVersions bool) error {
-	top, err := d.root.Open(".")
-	if err != nil {
-		return err
+// Homes returns the app's home folders, in and beside its path.
+func (d Dir) Homes() []userpath.Home { return userpath.Homes(d.Path) }
+
+// homesInside returns the names of the home folders in the directory.
+func (d Dir) homesInside(onlyNumbered bool) (names []string) {
+	for _, home := range d.Homes() {
+		if filepath.Dir(home.Path) == d.Path && (home.IsNumbered || !onlyNumbered) {
+			names = append(names, filepath.Base(home.Path))
+		}
 	}
-	defer top.Close()
-	change := ownerChange{from: uid, uid: d.UID, gid: d.GID}
-	if includesVersions {
-		change.includesSymlinks = true
-		err = errors.Join(change.apply(top, VersionsFolder, maxSharedDepth), change.apply(top, CurrentLink, 0))
+	return names
+}
+
+// FormerOwner returns the owner of the app's files, if that is neither the app's user nor root. Usually it is the owner
+// of the top folder. But a user who has none of the app's folders has only provided the path, and keeps it.
+func (d Dir) FormerOwner() (former Owner, isFound bool) {
+	top, _ := ownerOf(d.root, ".")
+	// The data may have been restored without the folder around it.
+	dataDecides := top == 0 || d.App.HasOwnAccount() && d.HasSafeModes()
+	for _, name := range append([]string{VersionsFolder, config.AppLogsFolder, sharedFolder}, d.homesInside(false)...) {
+		uid, gid := ownerOf(d.root, name)
+		decides := uid == top || name == VersionsFolder || name == sharedFolder && dataDecides
+		if decides && uid > 0 && d.UID >= 0 && uid != d.UID && d.hasOwn(name) {
+			return Owner{UID: uid, GID: gid}, true
+		}
 	}
-	err = errors.Join(err, change.apply(top, sharedFolder, maxSharedDepth),
-		change.apply(top, unsharedFolder, maxSharedDepth),
-		change.apply(top, config.AppLogsFolder, 0), change.apply(top, VersionsFolder, 0))
+	return Owner{}, false
+}
+
+// RepairOwners gives the app's files to its accounts, whose IDs may have been others on the host that the files come
+// from. It takes nothing from root. After an interruption, the next call does the rest.
+func (d Dir) RepairOwners() error {
+	// The ID of root is the same on every host.
+	if former, isFound := d.FormerOwner(); isFound && d.UID > 0 {
+		if err := d.transfer(former, true); err != nil {
+			return err
+		}
+		if err := d.AdmitUsers(); err != nil {
+			return err
+		}
+	}
+	return d.repairVersionAndHomes()
+}
+
+// repairVersionAndHomes compares the folders that stay with an account when the app gets another user.
+func (d Dir) repairVersionAndHomes() (err error) {
+	if d.Records.has(recordOf(d.App.Version, ArchiveSuffix)) {
+		err = Folder{Base: d.Path, Name: FolderOf(d.App.Version)}.giveTo(d.UID, true)
+	}
+	app := process.App{Folder: d.App.Folder, UID: d.UID}
+	for _, uid := range d.App.Users {
+		err = errors.Join(err, folderAt(userpath.Of(app, uid).Home()).giveTo(uid, false))
+	}
+	return err
+}
+
+// TransferFrom gives the data and the logs of another account to the directory's user.
+func (d Dir) TransferFrom(former Owner) error { return d.transfer(former, false) }
+
+// transfer gives the data and the logs of a former ID to the directory's user. If both are the same account, the
+// versions, links and numbered home folders follow.
+func (d Dir) transfer(former Owner, isSameAccount bool) (err error) {
+	// An undeployed app has left no versions, and may have had another account.
+	change := changeOwner(former.UID, d.UID, d.GID, isSameAccount && !d.isEmpty(VersionsFolder))
+	names := []string{config.AppLogsFolder, unsharedFolder, sharedFolder}
+	if former.UID == 0 { // The logs are the daemon's.
+		names = names[1:]
+	}
+	versionsDepth := 0
+	if isSameAccount {
+		names = slices.Concat(d.homesInside(true), []string{CurrentLink}, names)
+		versionsDepth = maxOwnerDepth
+	}
 	if d.HasSafeModes() {
-		logs := ownerChange{from: os.Geteuid(), onlyGroup: &gid, uid: -1, gid: d.GID}
-		err = errors.Join(err, logs.apply(top, config.AppLogsFolder, 1))
+		err = d.changeGroupOfLogs(former.GID)
 	}
-	if uid != 0 { // A folder of root may have existed before the app.
-		err = errors.Join(err, change.apply(top, ".", 0))
+	if err == nil {
+		err = change.applyIn(d, maxOwnerDepth, names...)
+	}
+	if err == nil && former.UID == 0 { // A top folder of root may have existed before the app.
+		err = change.applyIn(d, 0, config.AppLogsFolder)
+	} else if err == nil {
+		err = change.applyIn(d, 0, ".")
+	}
+	if err == nil { // This comes last, because FormerOwner finds an unfinished transfer by it.
+		err = change.applyIn(d, versionsDepth, VersionsFolder)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot give %s to the user %s: %w; change the owner by hand", d.Path, d.User, err)
@@ -43,69 +113,13 @@ func (d Dir) TransferFrom(uid, gid int, includesVersions bool) error {
 	return nil
 }
 
-// An ownerChange gives the files of the user from to another user and group.
-type ownerChange struct {
-	from, uid, gid int
-	// onlyGroup, if not nil, limits the change to the files of that group.
-	onlyGroup *int
-	// includesSymlinks is for an account whose ID has changed, and which thus gains no rights through its links.
-	includesSymlinks bool
-}
-
-// apply changes an entry of a folder, and depth levels below it. The former user may rename files meanwhile, so apply
-// checks and changes each file through one descriptor. It skips hard links, which may have a name outside the app, and
-// symbolic links, whose owner decides whether the daemon follows them.
-func (c ownerChange) apply(parent *os.File, name string, depth int) (err error) {
-	defer func() {
-		if errors.Is(err, fs.ErrNotExist) {
-			err = nil
-		} else if err != nil {
-			err = fmt.Errorf("%s: %w", name, err)
-		}
-	}()
-	fd, err := unix.Openat(int(parent.Fd()), name, unix.O_PATH|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return err
-	}
-	defer unix.Close(fd)
-	var info unix.Stat_t
-	if err := unix.Fstat(fd, &info); err != nil {
-		return err
-	}
-	isFolder := info.Mode&unix.S_IFMT == unix.S_IFDIR
-	isLink := info.Mode&unix.S_IFMT == unix.S_IFLNK && !c.includesSymlinks || !isFolder && info.Nlink > 1
-	if int(info.Uid) == c.from && !isLink && (c.onlyGroup == nil || int(info.Gid) == *c.onlyGroup) {
-		err = unix.Fchownat(fd, "", c.uid, c.gid, unix.AT_EMPTY_PATH)
-	}
-	if err != nil || !isFolder || depth == 0 {
-		return err
-	}
-	return c.applyToEntries(fd, depth-1)
-}
-
-// applyToEntries calls apply for each entry of the folder that pathFD refers to.
-func (c ownerChange) applyToEntries(pathFD, depth int) error {
-	fd, err := unix.Openat(pathFD, ".", unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return err
-	}
-	folder := os.NewFile(uintptr(fd), ".")
-	defer folder.Close()
-	for {
-		names, err := folder.Readdirnames(1000)
-		if err == io.EOF {
+// changeGroupOfLogs lets the directory's group read the logs that the daemon has written for a former group.
+func (d Dir) changeGroupOfLogs(former int) error {
+	change := changeOwner(os.Geteuid(), -1, d.GID, false)
+	return fileChange(func(fd int, info *unix.Stat_t) error {
+		if int(info.Gid) != former {
 			return nil
 		}
-		if err != nil {
-			return err
-		}
-		for _, name := range names {
-			if err := c.apply(folder, name, depth); err != nil {
-				return err
-			}
-		}
-	}
+		return change(fd, info)
+	}).applyIn(d, 1, config.AppLogsFolder)
 }
-
-// DataOwner returns the user and the group of the shared folder, or -1 for both if it is missing.
-func (d Dir) DataOwner() (uid, gid int) { return ownerOf(d.root, sharedFolder) }
