@@ -61,7 +61,7 @@ func applySet(ctx context.Context, c *control, in *invocation) error {
 	for {
 		err := c.applyOnce(ctx, in, options, files)
 		if !isFault(err, rpc.StillRunning) || waitCtx.Err() != nil {
-			return c.reportOpsFault(in, err)
+			return err
 		}
 		c.printDiagnostic("waiting: %s", console.Sanitize(errorReason(err)))
 		if err := c.awaitRollouts(waitCtx); err != nil && (ctx.Err() != nil || waitCtx.Err() == nil) {
@@ -79,7 +79,7 @@ func (c *control) followSet(ctx context.Context, in *invocation) error {
 		r, err = fetch[ops.Rollout](ctx, c, "ops.rollout", rpc.Map{{Name: "set", Value: name}})
 	}
 	if err != nil {
-		return c.reportOpsFault(in, err)
+		return err
 	}
 	return c.showRollout(ctx, r, showOptions{subject: rpc.Member{Name: "set", Value: r.Name}})
 }

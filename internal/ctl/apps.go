@@ -3,9 +3,7 @@ package ctl
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"net"
 	"strconv"
 	"strings"
 
@@ -19,7 +17,7 @@ import (
 func showApps(ctx context.Context, c *control, in *invocation) error {
 	apps, raw, err := fetchRaw[[]ops.App](ctx, c, "ops.apps", listOption("names", in.names))
 	if err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	for _, app := range apps {
 		if app.State == "degraded" {
@@ -31,7 +29,7 @@ func showApps(ctx context.Context, c *control, in *invocation) error {
 	}
 	programs, err := c.fetchReplicas(ctx, in.names)
 	if err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	if page, isTerminal := c.terminalPage(); isTerminal {
 		described, err := c.describeApps(ctx, apps, programs)
@@ -126,7 +124,7 @@ func replicaCells(r ops.AppReplica, appVersion int) []string {
 func scale(ctx context.Context, c *control, in *invocation) error {
 	programs, raw, err := fetchRaw[[]ops.ScaledProgram](ctx, c, "ops.scale", listOption("counts", in.names))
 	if err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	if c.printsJSON {
 		return c.printJSON(raw)
@@ -140,7 +138,7 @@ func scale(ctx context.Context, c *control, in *invocation) error {
 func rebalance(ctx context.Context, c *control, in *invocation) error {
 	moves, raw, err := fetchRaw[[]ops.ReplicaMove](ctx, c, "ops.rebalance", listOption("names", in.names))
 	if err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	if c.printsJSON {
 		return c.printJSON(raw)
@@ -157,31 +155,4 @@ func rebalance(ctx context.Context, c *control, in *invocation) error {
 // listOption returns the options of an ops method with one member, which is an array.
 func listOption(name string, values []string) rpc.Map {
 	return rpc.Map{{Name: name, Value: toAnySlice(values)}}
-}
-
-// reportPlainly prints the error of a command on standard error, without Python's exception format. It returns the
-// errors that the shell must handle: a missing login and Ctrl-C.
-func (c *control) reportPlainly(in *invocation, err error) error {
-	status, text := exitGeneric, errorReason(err)
-	if failoverStatus, failoverText := explainFailover(err); failoverText != "" {
-		status, text = failoverStatus, failoverText
-	}
-	network, isNetwork := errors.AsType[*net.OpError](err)
-	switch explained := c.endpoint().ExplainError(err); {
-	case isUnauthorized(err), errors.Is(err, context.Canceled):
-		return err
-	case isFault(err, rpc.UnknownMethod):
-		status = exitUnimplemented
-		text = "the daemon does not have this command: upgrade it"
-	case isFault(err, rpc.IncorrectParameters):
-		status = exitInvalidArgs
-	case explained != "":
-		text = explained
-	case isNetwork && network.Op == "dial":
-		c.isUnreachable = true
-		status = exitStatusUnknown
-		text = fmt.Sprintf("cannot reach the daemon at %s: %s", c.redactedServer(), network.Err)
-	}
-	c.failOnStderr(status, "%s: %s", in.name, text)
-	return nil
 }

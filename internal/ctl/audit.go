@@ -21,25 +21,20 @@ func validateAudit(in *invocation) *usageError {
 }
 
 func runAudit(ctx context.Context, c *control, in *invocation) error {
-	var err error
 	if in.names[0] == "verify" {
-		err = c.verifyAuditLog(ctx, strings.Join(in.names[1:], ""))
-	} else {
-		query := url.Values{}
-		for _, m := range in.rpcOptions {
-			query.Set(m.Name, fmt.Sprint(m.Value))
-		}
-		var lines io.ReadCloser
-		lines, err = c.endpoint().Fetch(ctx, http.MethodGet, "/ops/audit?"+query.Encode(), nil)
-		if err == nil {
-			defer lines.Close()
-			_, err = io.Copy(c.out, lines)
-		}
+		return routeError(c.verifyAuditLog(ctx, strings.Join(in.names[1:], "")))
 	}
+	query := url.Values{}
+	for _, m := range in.rpcOptions {
+		query.Set(m.Name, fmt.Sprint(m.Value))
+	}
+	lines, err := c.endpoint().Fetch(ctx, http.MethodGet, "/ops/audit?"+query.Encode(), nil)
 	if err != nil {
-		c.failOnStderr(exitGeneric, "audit: %s", err)
+		return routeError(err)
 	}
-	return nil
+	defer lines.Close()
+	_, err = io.Copy(c.out, lines)
+	return err
 }
 
 // readAuditLogNode returns the node that wrote an exported audit log. It returns "" if the file cannot be read;

@@ -13,34 +13,19 @@ import (
 	"github.com/supvisors/supvisors/internal/archive/backupfile"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 func saveBackup(ctx context.Context, c *control, in *invocation) error {
 	path := in.names[0]
 	if path == "-" {
 		_, err := c.copyBackup(ctx, c.out)
-		return c.reportBackupError(err)
+		return err
 	}
 	size, err := c.writeBackup(ctx, path)
 	if err != nil {
-		return c.reportBackupError(err)
-	}
-	c.printf("%s: saved, %s; it holds keys of the node", console.Sanitize(path), client.FormatMegabytes(size))
-	return nil
-}
-
-// reportBackupError prints why the backup failed. It returns RPC faults and login errors unprinted, because
-// runLine handles them for all commands.
-func (c *control) reportBackupError(err error) error {
-	var status *rpc.StatusError
-	if _, fault := asFault(err); err == nil || fault || isUnauthorized(err) {
 		return err
 	}
-	if errors.As(err, &status) && (status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
-		err = errors.New("this daemon does not support backups")
-	}
-	c.failOnStderr(exitGeneric, "backup: ERROR (%s)", err)
+	c.printf("%s: saved, %s; it holds keys of the node", console.Sanitize(path), client.FormatMegabytes(size))
 	return nil
 }
 
@@ -89,7 +74,7 @@ func rewind(f *os.File) error {
 func (c *control) copyBackup(ctx context.Context, to io.Writer) (int64, error) {
 	response, err := c.endpoint().Open(ctx, http.MethodPost, "/ops/backup", nil)
 	if err != nil {
-		return 0, err
+		return 0, routeError(err)
 	}
 	defer response.Body.Close()
 	download := &countingReader{from: io.TeeReader(response.Body, to)}

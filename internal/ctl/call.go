@@ -100,8 +100,7 @@ func (c *control) callOnce(ctx context.Context, method string, out any, args ...
 		return c.endpoint().CallXML(ctx, method, out, args...)
 	}
 	err := c.endpoint().CallJSON(ctx, method, out, args...)
-	status, ok := errors.AsType[*rpc.StatusError](err)
-	if ok && status.Code == http.StatusNotFound { // The server may be Supervisor, which has only XML-RPC.
+	if isMissingRoute(err) { // The server may be Supervisor, which has only XML-RPC.
 		return c.endpoint().CallXML(ctx, method, out, args...)
 	}
 	return err

@@ -32,6 +32,16 @@ func checkForStatus(ctx context.Context, c *control) (bool, error) {
 	return ok, err
 }
 
+// checkDaemon is the check of native commands. It returns the error of a failed connection, for reportNative.
+func checkDaemon(ctx context.Context, c *control) (bool, error) {
+	var version string
+	err := c.call(ctx, "supervisor.getVersion", &version)
+	if isFault(err, rpc.UnknownMethod) || err == nil && version != apiVersion {
+		return checkForStatus(ctx, c) // It explains a server with another API.
+	}
+	return err == nil, err
+}
+
 // checkSupvisors reports whether the server responds with the expected version of the Supvisors API.
 func checkSupvisors(ctx context.Context, c *control) (bool, error) {
 	return c.checkServer(ctx, "supvisors.get_api_version", supvisorsVersion, "ERROR: ",

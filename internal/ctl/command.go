@@ -111,7 +111,9 @@ type command struct {
 	// method is the RPC method that the command calls, and resultPrefix is printed before its result. If run is
 	// nil, the method is called once: with the strategy, or else with the first minArgs arguments.
 	method, resultPrefix string
-	// run executes the command. A returned error is printed with formatError.
+	// wording has the messages for the errors that the run function of a native command returns. It may be nil.
+	wording errorWording
+	// run executes the command.
 	run func(ctx context.Context, c *control, in *invocation) error
 }
 

@@ -34,6 +34,7 @@ var remoteTopic = topic{
 			maxArgs:         1,
 			argCountMessage: "takes one login string",
 			validate:        validateLogin,
+			wording:         plainWording,
 			run:             logIn,
 		},
 		{
@@ -43,9 +44,22 @@ var remoteTopic = topic{
 			flags:    []flag{outputFlag},
 			maxArgs:  2,
 			validate: validateContext,
+			wording:  plainWording,
 			run:      manageContexts,
 		},
-		{name: "logout", summary: "remove a saved login", example: "production", maxArgs: 1, run: logOut},
-		{name: "dashboard", summary: "serve the cluster's dashboard to a browser on this machine", run: serveDashboard},
+		{
+			name:    "logout",
+			summary: "remove a saved login",
+			example: "production",
+			maxArgs: 1,
+			wording: plainWording,
+			run:     logOut,
+		},
+		{
+			name:    "dashboard",
+			summary: "serve the cluster's dashboard to a browser on this machine",
+			wording: plainWording,
+			run:     serveDashboard,
+		},
 	},
 }

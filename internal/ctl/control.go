@@ -72,7 +72,7 @@ type control struct {
 	failed bool
 	// sawUnknownName is set if an error was about a name that the daemon does not know.
 	sawUnknownName bool
-	// isUnreachable is set if the version check could not connect to the daemon.
+	// isUnreachable is set if the command could not connect to the daemon.
 	isUnreachable bool
 	// isOneOfMany is set if the same command also runs on other nodes.
 	isOneOfMany bool
@@ -214,11 +214,19 @@ func (c *control) reportError(cmd *command, err error) {
 		c.fail(exitGeneric, "error: %s", console.Sanitize(text))
 		return
 	}
-	hint := ""
-	if errors.Is(err, syscall.EACCES) && c.isOnSocket() {
-		hint = "use sudo, or let this user in with chown= or chmod= of [unix_http_server]"
+	text := formatException(err)
+	if cmd.family == familyNative { // Only scripts for the other commands expect the names of Python's classes.
+		text = console.Sanitize(plainError(err))
 	}
-	c.failWithHint(exitGeneric, "error: "+cmd.formatError(err), c.serverURL, hint)
+	c.failWithHint(exitGeneric, "error: "+text, c.serverURL, c.accessHint(err))
+}
+
+// accessHint returns a hint if the user may not open the daemon's socket, and otherwise "".
+func (c *control) accessHint(err error) string {
+	if errors.Is(err, syscall.EACCES) && c.isOnSocket() {
+		return "use sudo, or let this user in with chown= or chmod= of [unix_http_server]"
+	}
+	return ""
 }
 
 // runCommand parses the arguments of a command, and then runs the command or prints its help.
@@ -258,7 +266,11 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	if usageErr != nil {
 		return c.reportUsageError(ctx, cmd, usageErr)
 	}
-	return c.dispatchToTarget(ctx, in)
+	err := c.dispatchToTarget(ctx, in)
+	if cmd.family == familyNative { // The calls that precede the run function may have failed.
+		return c.reportNative(cmd.name, nil, err)
+	}
+	return err
 }
 
 // dispatchToNodes runs a command on the server or on the nodes that --nodes selects.
@@ -315,7 +327,11 @@ func (c *control) execute(ctx context.Context, in invocation) error {
 	if in.run == nil {
 		return c.callMethod(ctx, &in)
 	}
-	return in.run(ctx, c, &in)
+	err := in.run(ctx, c, &in)
+	if in.family == familyNative {
+		return c.reportNative(in.name, in.wording, err)
+	}
+	return err
 }
 
 // checkServerFor reports whether the server can run a command. It prints the reason if the server cannot.

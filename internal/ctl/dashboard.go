@@ -17,7 +17,7 @@ func serveDashboard(ctx context.Context, c *control, in *invocation) error {
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	proxy := webproxy.New(listener.Addr().String(), c.cluster())
 	server := &http.Server{Handler: proxy, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute}
@@ -28,5 +28,5 @@ func serveDashboard(ctx context.Context, c *control, in *invocation) error {
 	if ctx.Err() != nil {
 		return nil
 	}
-	return c.reportPlainly(in, err)
+	return err
 }

@@ -104,7 +104,7 @@ func deploy(ctx context.Context, c *control, in *invocation) error {
 	}
 	r, err := c.latestRollout(ctx, name)
 	if err != nil {
-		return c.reportOpsFault(in, err)
+		return err
 	}
 	if r.State == "" {
 		return c.failDeploy(exitGeneric, fmt.Errorf("there was no roll-out of %s yet", name))
@@ -160,10 +160,8 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	switch {
 	case isLocal:
 		return c.failDeploy(exitGeneric, local)
-	case isApp && isFault(err, rpc.UnknownMethod):
-		return c.failDeploy(exitGeneric, errors.New("this server does not know apps: upgrade it"))
 	case err != nil:
-		return c.reportOpsFault(in, err)
+		return err
 	case in.isSet("plan"):
 		return c.showAppPlan(raw)
 	}

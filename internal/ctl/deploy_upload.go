@@ -215,12 +215,8 @@ func (c *control) printSentSize(u *upload) {
 // put makes a PUT request, and returns the raw result; see decodeResult.
 func (c *control) put(ctx context.Context, path string, header http.Header, body io.Reader) (any, error) {
 	response, err := c.endpoint().Put(ctx, path, header, body)
-	if status, ok := errors.AsType[*rpc.StatusError](err); ok &&
-		(status.Code == http.StatusNotFound || status.Code == http.StatusNotImplemented) {
-		err = rpc.NewFault(rpc.UnknownMethod)
-	}
 	if err != nil {
-		return nil, err
+		return nil, routeError(err)
 	}
 	defer response.Close()
 	data, err := io.ReadAll(response)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 func drain(ctx context.Context, c *control, in *invocation) error {
@@ -27,7 +26,7 @@ func drain(ctx context.Context, c *control, in *invocation) error {
 	}
 	changes, err := fetch[[]ops.NodeChange](ctx, c, "ops.drain", args(false)...)
 	if err != nil {
-		return c.reportNodeRejection(in.name, err)
+		return err
 	}
 	// This loop prints only the planned moves. The second call, which waits, reports the failures.
 	for _, change := range changes {
@@ -79,7 +78,7 @@ func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) 
 	method := "ops." + strings.ReplaceAll(in.name, "-", "_")
 	changes, raw, err := fetchRaw[[]ops.NodeChange](ctx, c, method, args...)
 	if err != nil {
-		return c.reportNodeRejection(in.name, err)
+		return err
 	}
 	var text strings.Builder
 	waits := len(args) < 2 || args[1] == true
@@ -100,19 +99,6 @@ func (c *control) changeNodes(ctx context.Context, in *invocation, args ...any) 
 		}
 	}
 	return err
-}
-
-// reportNodeRejection is like reportRejection, but prints the daemon's own text for an unknown node, because
-// that text lists the valid names.
-func (c *control) reportNodeRejection(name string, err error) error {
-	if isFault(err, rpc.BadName) {
-		c.fail(exitGeneric, "%s: ERROR (%s)", name, console.Sanitize(errorReason(err)))
-		if name == "undrain" {
-			c.advisef("to add a removed node to the cluster again, run this command on that node")
-		}
-		return nil
-	}
-	return c.reportRejection(name, err)
 }
 
 // printDrainedNodes lists the drained nodes as advice beside the output of status. It prints nothing for a server

@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
+	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
-	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -27,18 +28,6 @@ var errnoClasses = map[syscall.Errno]string{
 	syscall.EACCES:       "PermissionError",
 	syscall.EPERM:        "PermissionError",
 	syscall.ETIMEDOUT:    "TimeoutError",
-}
-
-// formatError returns the text for an error of the command. Only scripts for the commands of Supervisor and Supvisors
-// expect the names of Python's classes.
-func (cmd *command) formatError(err error) string {
-	switch {
-	case cmd.family != familyNative:
-		return formatException(err)
-	case isFault(err, rpc.UnknownMethod):
-		return "the daemon does not support " + cmd.name + " (UNKNOWN_METHOD); check its version and configuration"
-	}
-	return console.Sanitize(plainError(err))
 }
 
 // formatException formats an error as Supervisor's client prints the corresponding Python exception.
@@ -112,4 +101,27 @@ func errorReason(err error) string {
 func isUnauthorized(err error) bool {
 	var refused *rpc.StatusError
 	return errors.As(err, &refused) && refused.Code == 401
+}
+
+// dialError returns why the client could not connect to the server, or nil for any other error.
+func dialError(err error) error {
+	if network, ok := errors.AsType[*net.OpError](err); ok && network.Op == "dial" {
+		return network.Err
+	}
+	return nil
+}
+
+// isMissingRoute reports whether the server lacks the route of a request other than an XML-RPC call. Supervisor
+// responds to an unknown POST or PUT with status 400. Our daemon explains that status, so its error is a fault.
+func isMissingRoute(err error) bool {
+	status, ok := errors.AsType[*rpc.StatusError](err)
+	return ok && slices.Contains([]int{http.StatusBadRequest, http.StatusNotFound, http.StatusNotImplemented}, status.Code)
+}
+
+// routeError converts the error for a missing route to the fault for a missing method. It returns others as they are.
+func routeError(err error) error {
+	if isMissingRoute(err) {
+		return rpc.NewFault(rpc.UnknownMethod)
+	}
+	return err
 }

@@ -122,9 +122,9 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		return
 	}
-	// Like Supervisor, the fake has only XML-RPC and no JSON route.
-	if strings.HasPrefix(r.URL.Path, "/rpc/") {
-		http.NotFound(w, r)
+	// Like Supervisor, the fake has only XML-RPC, and responds to a POST or PUT for our routes with status 400.
+	if strings.HasPrefix(r.URL.Path, "/rpc/") || strings.HasPrefix(r.URL.Path, "/ops/") {
+		http.Error(w, "Bad Request", http.StatusBadRequest)
 		return
 	}
 	body, _ := io.ReadAll(r.Body)

@@ -13,7 +13,7 @@ import (
 func showFleet(ctx context.Context, c *control, in *invocation) error {
 	fleet, raw, err := fetchRaw[ops.FleetStatus](ctx, c, "ops.fleet")
 	if err != nil {
-		return c.reportOpsFault(in, err)
+		return err
 	}
 	var rows [][]string
 	for _, n := range fleet.Nodes {

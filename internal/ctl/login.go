@@ -23,13 +23,10 @@ type storeCommand func(ctx context.Context, c *control, in *invocation, store co
 
 func (c *control) runWithStore(ctx context.Context, in *invocation, run storeCommand) error {
 	store, err := contexts.UserStore()
-	if err == nil {
-		err = run(ctx, c, in, store)
-	}
 	if err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
-	return nil
+	return run(ctx, c, in, store)
 }
 
 func logIn(ctx context.Context, c *control, in *invocation) error {

@@ -170,7 +170,7 @@ func (c *control) listLines(ctx context.Context, in *invocation, members rpc.Map
 func (c *control) copyLines(ctx context.Context, query url.Values, in *invocation, cursor *logCursor) error {
 	response, err := c.endpoint().Open(ctx, http.MethodGet, "/ops/logs?"+query.Encode(), nil)
 	if err != nil {
-		return err
+		return routeError(err)
 	}
 	defer response.Body.Close()
 	cursor.begin(response.Header.Get(rpc.ResumeTrailer))

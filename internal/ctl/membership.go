@@ -7,13 +7,12 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
-	"github.com/supvisors/supvisors/rpc"
 )
 
 func joinToken(ctx context.Context, c *control, in *invocation) error {
 	var token string
 	if err := c.call(ctx, "ops.join_token", &token, in.rpcOptions); err != nil {
-		return c.reportRejection(in.name, err)
+		return err
 	}
 	c.printf("%s", token)
 	return nil
@@ -30,7 +29,7 @@ func revoke(ctx context.Context, c *control, in *invocation) error {
 		defer c.cluster().Exclude("")
 	}
 	if err := c.call(ctx, "ops.revoke", nil, node); err != nil {
-		return c.reportRejection(in.name, err)
+		return err
 	}
 	c.printf("%s: revoked", console.Sanitize(node))
 	if c.cluster() != nil {
@@ -87,24 +86,8 @@ func (c *control) warnOfTokens(ctx context.Context, node string) {
 
 func rotateSecret(ctx context.Context, c *control, in *invocation) error {
 	if err := c.call(ctx, "ops.rotate_secret", nil); err != nil {
-		return c.reportRejection(in.name, err)
+		return err
 	}
 	c.printf("rotated")
-	return nil
-}
-
-// reportRejection prints the RPC fault with which the daemon rejected the named command. It returns any other
-// error unprinted.
-func (c *control) reportRejection(name string, err error) error {
-	switch _, fault := asFault(err); {
-	case !fault:
-		return err
-	case isFault(err, rpc.IncorrectParameters):
-		return c.reportBadArgument(err)
-	case isFault(err, rpc.BadName):
-		c.failUnknownName(exitGeneric, "%s: ERROR (no such node)", console.Sanitize(errorReason(err)))
-	default:
-		c.fail(exitGeneric, "%s: ERROR (%s)", name, console.Sanitize(errorReason(err)))
-	}
 	return nil
 }

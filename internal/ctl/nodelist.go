@@ -27,7 +27,7 @@ func listNodes(ctx context.Context, c *control, in *invocation) error {
 		}
 	}
 	if err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	slices.SortStableFunc(nodes, func(a, b ops.Node) int { return cmp.Compare(a.Name, b.Name) })
 	if c.printsJSON {

@@ -11,7 +11,7 @@ import (
 func notifyTest(ctx context.Context, c *control, in *invocation) error {
 	name := in.names[0]
 	if err := c.call(ctx, "ops.notify_test", nil, name); err != nil {
-		return c.reportOpsFault(in, err)
+		return err
 	}
 	c.printf("%s: accepted the test message", console.Sanitize(name))
 	return nil

@@ -15,7 +15,7 @@ func TestNotifyTest(t *testing.T) {
 	for name, want := range map[string]result{
 		"good":       {out: "good: accepted the test message\n"},
 		"bad":        {errOut: "error: it answers 404 Not Found\n", exit: 1},
-		"old-daemon": {errOut: "notify-test: this daemon does not support the command\n", exit: 1},
+		"old-daemon": {errOut: "notify-test" + lacksCommand, exit: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := runWith(t, "", "-s", server.url, "notify-test", name); got != want {

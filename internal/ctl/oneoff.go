@@ -1,7 +1,6 @@
 package ctl
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -59,7 +58,9 @@ func runOneOff(ctx context.Context, c *control, in *invocation) error {
 	case isUnauthorized(err):
 		c.failOnStderr(runstream.StatusFailed, "run: the server requires a valid login: use -u and -p, or --token-file")
 	case err != nil:
-		c.failOnStderr(runstream.StatusFailed, "run: %s", cmp.Or(cmd.Server.ExplainError(err), err.Error()))
+		err = c.reportNative(in.name, plainWording, err)
+		c.exitStatus = runstream.StatusFailed // Any other status could be that of the remote command.
+		return err
 	case result.Error != "":
 		c.failOnStderr(result.Status, "run: %s", result.Error)
 	default:

@@ -97,7 +97,7 @@ func (c *control) fetchPlan(ctx context.Context, nodes string, options rpc.Map) 
 	}
 	if nodes == "" {
 		err = c.call(ctx, "ops.plan", &steps, options)
-		if fault, ok := asFault(err); ok {
+		if fault, ok := asFault(err); ok && fault.Code != rpc.UnknownMethod {
 			refuse("", fault.Text)
 			err = nil
 		}

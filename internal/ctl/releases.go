@@ -15,7 +15,7 @@ import (
 func showReleases(ctx context.Context, c *control, in *invocation) error {
 	list, raw, err := fetchRaw[ops.ReleaseStatus](ctx, c, "ops.releases", listOption("names", in.names))
 	if err != nil {
-		return c.reportOpsFault(in, err)
+		return err
 	}
 	differences := list.Differences
 	if len(differences) > 0 {

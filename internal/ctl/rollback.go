@@ -43,7 +43,7 @@ func (c *control) runRollback(
 		began := time.Now()
 		r, err := begin()
 		if err != nil {
-			return c.reportOpsFault(in, err)
+			return err
 		}
 		if !r.Withdrawn {
 			return c.showRollout(ctx, r, showOptions{subject: releaseSubject(name), began: began, printsAddresses: true})

@@ -163,24 +163,6 @@ func (c *control) printLines(text string) {
 	}
 }
 
-// reportOpsFault prints the daemon's text for an RPC fault of an ops method. It returns the fault Forbidden and
-// all other errors unprinted.
-func (c *control) reportOpsFault(in *invocation, err error) error {
-	switch _, fault := asFault(err); {
-	case !fault || isFault(err, rpc.Forbidden):
-		return err
-	case isFault(err, rpc.UnknownMethod):
-		c.failOnStderr(exitGeneric, "%s: this daemon does not support the command", in.name)
-	case isFault(err, rpc.IncorrectParameters):
-		c.failOnStderr(exitInvalidArgs, "%s: %s", in.name, errorReason(err))
-	default:
-		for line := range strings.SplitSeq(errorReason(err), "\n") {
-			c.failOnStderr(exitGeneric, "error: %s", line)
-		}
-	}
-	return nil
-}
-
 // printRolloutState prints a line about a roll-out that is still running or has not succeeded.
 func (c *control) printRolloutState(r ops.Rollout) {
 	state := r.State

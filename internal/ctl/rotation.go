@@ -2,7 +2,6 @@ package ctl
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -27,17 +26,18 @@ func rotateAuthority(ctx context.Context, c *control, in *invocation) error {
 	var rotation ops.Rotation
 	options := rpc.Map{{Name: "prepare", Value: true}, {Name: "force", Value: in.isSet("force")}}
 	if err := c.call(ctx, method, &rotation, options); err != nil {
-		return c.reportRejection(in.name, err)
+		return err
 	}
 	logins := c.describeLogins(ctx) // A client with --cacert cannot ask later.
 	if err := c.expectAuthority(rotation); err != nil {
-		return c.reportPlainly(in, fmt.Errorf("nothing was changed, because the context cannot be saved: %w", err))
+		c.failOnStderr(exitGeneric, "%s: nothing was changed, because the context cannot be saved: %s", in.name, err)
+		return nil
 	}
 	if err := c.call(ctx, method, nil, rpc.Map{{Name: "authority", Value: rotation.Authority}}); err != nil {
 		if _, isFault := asFault(err); !isFault {
 			c.notef("the rotation may be unfinished: run rotate-authority again to resume it")
 		}
-		return c.reportRejection(in.name, err)
+		return err
 	}
 	if c.cluster() != nil {
 		c.cluster().SettleAuthority(rotation.Authority)

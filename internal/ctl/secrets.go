@@ -55,6 +55,7 @@ func findSecretVerb(word string) *command {
 	}}}.find(word)
 	if verb != nil {
 		verb.name = "secret " + verb.name
+		verb.wording = plainWording
 	}
 	return verb
 }
@@ -72,7 +73,8 @@ func manageSecrets(ctx context.Context, c *control, in *invocation) error {
 // ownCertificateSecret is the secret that the ingress gets in place of the programs.
 const ownCertificateSecret = "SUPVISORS_CERTIFICATE"
 
-// checkSecretConnection reports whether a command may read and send values. It prints the reason if not.
+// checkSecretConnection reports whether a command may read and send values. If not, it prints or
+// returns the reason.
 func (c *control) checkSecretConnection(ctx context.Context, in *invocation) (bool, error) {
 	if !c.endpoint().IsPrivate() {
 		c.failOnStderr(exitGeneric, "%s: the value would cross the network unencrypted: "+
@@ -80,10 +82,8 @@ func (c *control) checkSecretConnection(ctx context.Context, in *invocation) (bo
 		return false, nil
 	}
 	// The input can be read only once, so a prompt for a login must come first.
-	if err := c.call(ctx, "ops.secret_list", nil, in.names[0]); err != nil {
-		return false, c.reportPlainly(in, err)
-	}
-	return true, nil
+	err := c.call(ctx, "ops.secret_list", nil, in.names[0])
+	return err == nil, err
 }
 
 func setSecret(ctx context.Context, c *control, in *invocation) error {
@@ -97,15 +97,15 @@ func setSecret(ctx context.Context, c *control, in *invocation) error {
 	}
 	input, err := c.readSecret(ctx, name)
 	if err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	value, notes, err := parseSecret(input)
 	if err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	var change ops.SecretChange
 	if err := c.call(ctx, "ops.secret_set", &change, app, name, []byte(value)); err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	outcome, effect := "set", "programs get it at their next start"
 	if len(value) == 0 {
@@ -173,7 +173,7 @@ func readUpTo(ctx context.Context, r io.Reader, limit int64) (string, error) {
 func listSecrets(ctx context.Context, c *control, in *invocation) error {
 	list, raw, err := fetchRaw[[]ops.SecretInfo](ctx, c, "ops.secret_list", in.names[0])
 	if err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	if c.printsJSON {
 		return c.printJSON(raw)
@@ -189,7 +189,7 @@ func listSecrets(ctx context.Context, c *control, in *invocation) error {
 func removeSecret(ctx context.Context, c *control, in *invocation) error {
 	app, name := in.names[0], in.names[1]
 	if err := c.call(ctx, "ops.secret_remove", nil, app, name); err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	effect := "running programs keep it until their next start"
 	if name == ownCertificateSecret {

@@ -23,7 +23,7 @@ func importSecrets(ctx context.Context, c *control, in *invocation) error {
 	}
 	text, err := c.readSecretFile(ctx, path)
 	if err != nil {
-		return c.reportPlainly(in, err)
+		return err
 	}
 	if path == "-" {
 		path = "stdin"
@@ -40,7 +40,7 @@ func importSecrets(ctx context.Context, c *control, in *invocation) error {
 		}
 		return nil
 	case err != nil:
-		return c.reportPlainly(in, err)
+		return err
 	}
 	for _, warning := range result.Warnings {
 		c.notef("warning: %s", warning)

@@ -14,7 +14,7 @@ func seize(ctx context.Context, c *control, in *invocation) error {
 		return err
 	}
 	if err := c.call(ctx, "ops.seize", nil, in.names[0]); err != nil {
-		return c.reportOpsFault(in, err)
+		return err
 	}
 	c.printf("%s: seized; it runs without a token", name)
 	return nil

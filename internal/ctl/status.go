@@ -9,6 +9,7 @@ import (
 	operation "github.com/supvisors/supvisors/internal/api/control"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // statusReport is one run of the command status. It fetches rows from a source in status_sources.go, selects those
@@ -38,9 +39,11 @@ func status(ctx context.Context, c *control, in *invocation) error {
 	if !ok {
 		return err
 	}
-	return c.reportBadArgument(s.show(ctx, func(ctx context.Context) ([]statusRow, error) {
-		return s.fetchMeasured(ctx, options)
-	}))
+	err = s.show(ctx, func(ctx context.Context) ([]statusRow, error) { return s.fetchMeasured(ctx, options) })
+	if isFault(err, rpc.UnknownMethod) { // Supervisor's client has no -o.
+		return c.reportNative("status -o", nil, err)
+	}
+	return c.reportBadArgument(err)
 }
 
 // clusterStatus shows the processes of all nodes of a context. isComplete is false if a node does not respond.

@@ -86,7 +86,7 @@ func tokenVerbs() commandTable {
 				summary:         "list the tokens and join tokens with their makers",
 				example:         "--json",
 				argCountMessage: "takes no name",
-				check:           checkSupervisor,
+				check:           checkDaemon,
 				run:             listTokens,
 				flags:           []flag{outputFlag},
 			},
@@ -97,7 +97,7 @@ func tokenVerbs() commandTable {
 				minArgs:         1,
 				maxArgs:         1,
 				argCountMessage: "requires exactly one name",
-				check:           checkSupervisor,
+				check:           checkDaemon,
 				run:             revokeToken,
 			},
 		},
@@ -109,6 +109,7 @@ func findTokenVerb(word string) *command {
 	verb := tokenVerbs().find(word)
 	if verb != nil {
 		verb.name = "token " + verb.name
+		verb.wording = tokenWording
 	}
 	return verb
 }
@@ -122,18 +123,7 @@ func token(ctx context.Context, c *control, in *invocation) error {
 		c.failOnStderr(exitInvalidArgs, "token: requires the subcommand create, list or revoke")
 		return nil
 	}
-	err := c.runCommand(ctx, verb, in.names[1:])
-	switch {
-	case isFault(err, rpc.BadName):
-		c.failOnStderr(exitGeneric, "ERROR: there is no token %s", errorReason(err))
-	case isFault(err, rpc.AlreadyAdded):
-		c.failOnStderr(exitGeneric, "ERROR: there is a token %s already", errorReason(err))
-	case isFault(err, rpc.IncorrectParameters):
-		c.failOnStderr(exitInvalidArgs, "%s: %s", verb.name, errorReason(err))
-	default:
-		return err
-	}
-	return nil
+	return c.runCommand(ctx, verb, in.names[1:])
 }
 
 func createToken(ctx context.Context, c *control, in *invocation) error {
@@ -151,13 +141,13 @@ func createToken(ctx context.Context, c *control, in *invocation) error {
 		c.failOnStderr(exitInvalidArgs, "%s: --insecure needs --login", in.name)
 		return nil
 	}
-	if ok, err := checkSupervisor(ctx, c); err != nil || !ok {
+	if ok, err := checkDaemon(ctx, c); err != nil || !ok {
 		return err
 	}
 	var credential string
 	err := c.call(ctx, method, &credential, in.names[0], in.rpcOptions)
 	if in.isSet("login") && (isFault(err, rpc.Failed) || isFault(err, rpc.UnknownMethod)) {
-		return c.reportPlainly(in, err)
+		return c.reportNative(in.name, plainWording, err)
 	}
 	if err == nil {
 		c.printf("%s", credential)

@@ -16,7 +16,7 @@ func undeploy(ctx context.Context, c *control, in *invocation) error {
 	}
 	r, err := fetch[ops.Rollout](ctx, c, "ops.undeploy", name)
 	if err != nil {
-		return c.reportOpsFault(in, err)
+		return err
 	}
 	return c.showRollout(ctx, r, showOptions{subject: releaseSubject(name), began: time.Now()})
 }

@@ -36,6 +36,9 @@ func upgrade(ctx context.Context, c *control, in *invocation) (err error) {
 		return c.upgradeNodes(ctx, nodes, path)
 	}
 	versions, err := c.upgradeTo(ctx, path)
+	if dialError(err) != nil || isFault(err, rpc.UnknownMethod) {
+		return err
+	}
 	c.printUpgradeResult("", versions, err)
 	return nil
 }

@@ -7,12 +7,17 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // upgradeNodes upgrades nodes of the cluster one at a time. It stops at the first node whose upgrade fails or
 // changes the state of its processes or of the cluster.
 func (c *control) upgradeNodes(ctx context.Context, names, path string) error {
 	infos, err := c.callRecords(ctx, "supvisors.get_all_instances_info")
+	if isFault(err, rpc.UnknownMethod) {
+		return err
+	}
 	if err := c.reportFault("", err); err != nil {
 		return err
 	}

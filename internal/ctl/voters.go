@@ -16,7 +16,7 @@ func confirmVoters(ctx context.Context, c *control, in *invocation) error {
 	}
 	var voters []string
 	if err := c.call(ctx, "ops.confirm_voters", &voters); err != nil {
-		return c.reportOpsFault(in, err)
+		return err
 	}
 	c.printf("the voters are %s; they grant leases once a majority of them is up",
 		console.Sanitize(strings.Join(voters, ", ")))

@@ -15,6 +15,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/runstream"
+	"github.com/supvisors/supvisors/rpc"
 )
 
 // A Command is a command to run on a node.
@@ -44,7 +45,12 @@ func (c Command) Run(ctx context.Context) (runstream.Result, error) {
 		return runstream.Result{}, err
 	}
 	socket, _, err := runstream.Dial(ctx, func(ctx context.Context, header http.Header) (*http.Response, error) {
-		return c.Server.RequestUpgrade(ctx, runstream.Path+url.PathEscape(c.App), header)
+		response, err := c.Server.RequestUpgrade(ctx, runstream.Path+url.PathEscape(c.App), header)
+		if err == nil && response.StatusCode == http.StatusNotFound {
+			response.Body.Close()
+			return nil, rpc.NewFault(rpc.UnknownMethod)
+		}
+		return response, err
 	})
 	if err != nil {
 		return runstream.Result{}, err
