@@ -5,6 +5,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/archive"
@@ -56,4 +57,30 @@ func (w *boundedWriter) Write(p []byte) (int, error) {
 		return 0, archive.ErrTooLarge
 	}
 	return w.to.Write(p)
+}
+
+// repackedBaseLifetime is how long a repacked copy waits for the upload that follows the request for its signature.
+const repackedBaseLifetime = time.Minute
+
+// repackedBases holds repacked copies by their IDs, so that one upload needs only one. It is safe for concurrent use.
+type repackedBases struct{ files sync.Map }
+
+// keep takes over a file, and closes it unless take is called within repackedBaseLifetime.
+func (b *repackedBases) keep(id string, file *os.File) {
+	if _, isKept := b.files.LoadOrStore(id, file); isKept {
+		file.Close()
+		return
+	}
+	time.AfterFunc(repackedBaseLifetime, func() {
+		if b.files.CompareAndDelete(id, file) {
+			file.Close()
+		}
+	})
+}
+
+// take returns a kept file, which the caller must close, or nil.
+func (b *repackedBases) take(id string) *os.File {
+	value, _ := b.files.LoadAndDelete(id)
+	file, _ := value.(*os.File)
+	return file
 }

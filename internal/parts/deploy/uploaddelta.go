@@ -95,7 +95,10 @@ func (r *versionStore) openUploadBase(ctx context.Context, name, id string) (*de
 		}
 		if id != v.Sum {
 			kept := file
-			file, err = r.repackBase(ctx, kept)
+			file = r.repacked.take(id)
+			if file == nil {
+				file, err = r.repackBase(ctx, kept)
+			}
 			kept.Close()
 			if err != nil {
 				break
@@ -117,10 +120,16 @@ func (r *versionStore) readNewestSignature(ctx context.Context, name string, isU
 			ids = []string{repackedBaseID(v), v.Sum}
 		}
 		for _, id := range ids {
-			if base, file, err := r.openUploadBase(ctx, name, id); err == nil {
+			base, file, err := r.openUploadBase(ctx, name, id)
+			switch {
+			case err != nil:
+				continue
+			case id == v.Sum:
 				file.Close()
-				return id, base.Signature()
+			default:
+				r.repacked.keep(id, file)
 			}
+			return id, base.Signature()
 		}
 	}
 	return ops.NoBase, nil

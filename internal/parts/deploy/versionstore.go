@@ -35,7 +35,8 @@ type versionStore struct {
 	// kind is rollout.Release or rollout.App, and folder is the store's place in the state folder.
 	kind, folder string
 	// offered holds the clients' uploads, as *upload keys, until all nodes have fetched them.
-	offered sync.Map
+	offered  sync.Map
+	repacked repackedBases
 	// holders maps the name of a release or an app to a []holder. A stored slice is never modified.
 	holders sync.Map
 	// unavailable maps the name of a release or an app to the sum of the archive that restoreArchives has failed to fetch.
