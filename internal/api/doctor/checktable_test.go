@@ -121,6 +121,11 @@ var checkTable = []struct {
 			Remedy:  "Give each app its own, and deploy again.",
 		},
 		{
+			Check:   Data,
+			Meaning: "An app has a database outside its shared paths, or data of it was set aside.",
+			Remedy:  "Follow the hint. See [local data](../apps/local-data.md).",
+		},
+		{
 			Check:   Requests,
 			Meaning: "A program runs, but its requests keep failing with a status of 500 or more.",
 			Remedy:  "Read `logs NAME`. Roll back if a deploy was the cause.",

@@ -173,6 +173,7 @@ const (
 	Clash       Check = "clash"
 	Ingress     Check = "ingress"
 	Requests    Check = "requests"
+	Data        Check = "data"
 )
 
 // IsClusterWide reports whether a check concerns the whole cluster, so that several nodes may report the same

@@ -23,6 +23,7 @@ type Hooks struct {
 	environment []func(process.Namespec) []string
 	health      []func() []health.Check
 	problems    []func() []doctor.Problem
+	searches    []func(context.Context) []doctor.Problem
 	credentials []func() []doctor.Credential
 	metrics     []prometheus.Collector
 	subscribers []Subscriber
@@ -70,6 +71,19 @@ func (h *Hooks) Health() (all []health.Check) {
 
 // AddProblems registers a source of problems for the doctor command. The function must not block.
 func (h *Hooks) AddProblems(f func() []doctor.Problem) { h.problems = append(h.problems, f) }
+
+// AddDiskSearch is like AddProblems for a function that reads many files, and therefore runs rarely.
+func (h *Hooks) AddDiskSearch(f func(context.Context) []doctor.Problem) {
+	h.searches = append(h.searches, f)
+}
+
+// SearchDisks returns the problems that the functions of AddDiskSearch find.
+func (h *Hooks) SearchDisks(ctx context.Context) (all []doctor.Problem) {
+	for _, f := range h.searches {
+		all = append(all, f(ctx)...)
+	}
+	return all
+}
 
 // Problems returns the problems that all parts currently report.
 func (h *Hooks) Problems() (all []doctor.Problem) {

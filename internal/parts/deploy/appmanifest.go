@@ -256,10 +256,17 @@ func (a *apps) findUnpacked(name string, manifest files) string {
 // readSection returns the [app:x] section of a task's version, and whether its nodes option admits this node.
 // It creates the app's account if the version needs it.
 func (a *apps) readSection(t rollout.Task) (app config.App, isHere bool, err error) {
+	app, _, isHere, err = a.readSectionAndTargets(t)
+	return app, isHere, err
+}
+
+// readSectionAndTargets is like readSection, and also returns the targets of the version's templates.
+func (a *apps) readSectionAndTargets(t rollout.Task) (app config.App, targets []string, isHere bool, err error) {
 	name, v := t.Rollout.Subject.Name(), t.Version
 	draft := config.AppSource{Name: name, Version: v.Number, MayUseCredentials: a.mayUseCredentials(t)}
 	read := func(cfg *config.Config) error {
 		app, isHere = cfg.App(name)
+		targets = a.targetsIn(name, cfg)
 		return nil
 	}
 	manifest, err := a.readManifest(name, v.App.ManifestSum)
@@ -271,5 +278,5 @@ func (a *apps) readSection(t rollout.Task) (app config.App, isHere bool, err err
 			err = a.withDraft(draft, manifest, read)
 		}
 	}
-	return app, isHere, err
+	return app, targets, isHere, err
 }

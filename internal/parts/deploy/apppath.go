@@ -125,5 +125,10 @@ func (a *apps) prunePath(t rollout.Task, retained []rollout.Version) error {
 	name := t.Rollout.Subject.Name()
 	// If the path cannot be opened, a remaining delay flag would make every tick request this task again.
 	a.saveHolders(name, withoutDelays(a.recordedHolders(name)))
-	return a.inRecordedPath(name, func(dir appdir.Dir) error { return a.pruneFolders(dir, t, retained) })
+	return a.inRecordedPath(name, func(dir appdir.Dir) error {
+		if app, isHere := a.local.Supervisor.Loaded().App(name); isHere {
+			dir.App = &app
+		}
+		return a.pruneFolders(dir, t, retained)
+	})
 }

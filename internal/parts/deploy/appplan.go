@@ -37,6 +37,7 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 			return errors.New(errUndeployNeedsAdmin.Text)
 		}
 		found.Replicas = a.local.preflightReplicas(nil, a.affects(name))
+		a.planDeparture(ctx, name, found)
 		return nil
 	}
 	manifest, err := a.fetchManifest(ctx, name, q.Version.App.ManifestSum, q.Source)
@@ -53,7 +54,7 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 	draft.MayUseCredentials = q.ReusesVersion && a.local.isAdminHere(caller.From(ctx))
 	return a.withDraft(draft, manifest, func(cfg *config.Config) error {
 		found.Warnings = append(found.Warnings, lintOnNode(ctx, name, manifest, cfg)...)
-		err := errors.Join(a.planPath(q, used, cfg, found), a.planGroups(ctx, name, cfg, found),
+		err := errors.Join(a.planPath(ctx, q, used, cfg, found), a.planGroups(ctx, name, cfg, found),
 			a.planDomains(ctx, q, manifest, cfg, found))
 		former, _ := a.readManifest(name, used.App.ManifestSum) // Without it, all limits count as new.
 		found.Replicas.Limits = newLimits(found.Limits, former, manifest)
@@ -62,12 +63,15 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 }
 
 // planPath checks the [app:x] section of cfg against the version in use and against the disk.
-func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Config, found *preflightResult) error {
+func (a *apps) planPath(
+	ctx context.Context, q preflightRequest, used rollout.Version, cfg *config.Config, found *preflightResult,
+) error {
 	name, h := q.Subject.Name(), a.rollouts.snapshot().Inventories[q.Subject]
 	found.LacksArchive = q.ReusesVersion && !a.hasArchive(name, q.Version)
 	app, isHere := cfg.App(name)
 	found.HasWrittenData = new(a.hasWrittenData(name, app.Shared))
 	if !isHere {
+		a.planDeparture(ctx, name, found)
 		return nil
 	}
 	if app.NeedsAccount {
@@ -105,7 +109,8 @@ func (a *apps) planPath(q preflightRequest, used rollout.Version, cfg *config.Co
 		found.MinNumber = dir.HighestNumber() + 1
 	}
 	_, err = dir.Current()
-	return errors.Join(err, a.planShared(dir, q.Version.Number, found))
+	dir.App = &app
+	return errors.Join(err, a.planShared(dir, q.Version.Number, found), a.planWritten(ctx, dir, q, found))
 }
 
 // planAppSection compares the options of [app:x] that do not show in the steps of the programs.

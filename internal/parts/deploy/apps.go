@@ -129,7 +129,7 @@ func (a *apps) prepare(ctx context.Context, t rollout.Task) error {
 	if err := os.RemoveAll(a.backupFolder(name)); err != nil {
 		return err
 	}
-	app, isHere, err := a.readSection(t)
+	app, targets, isHere, err := a.readSectionAndTargets(t)
 	if err != nil || !isHere {
 		return err
 	}
@@ -138,6 +138,7 @@ func (a *apps) prepare(ctx context.Context, t rollout.Task) error {
 		return err
 	}
 	defer dir.Close()
+	dir.TemplateTargets = targets
 	return a.prepareFolder(ctx, dir, t)
 }
 
@@ -267,7 +268,8 @@ func (a *apps) prune(t rollout.Task) ([]rollout.Version, error) {
 		a.formerSums.Delete(name)
 		a.resources.Delete(name)
 		a.outcomes.Delete(name)
-		return nil, errors.Join(os.RemoveAll(a.path(name, "")), a.local.asideApps().removeVersions(&t.Rollout))
+		err := a.local.asideApps().removeVersions(a.local.ctx, &t.Rollout)
+		return nil, errors.Join(os.RemoveAll(a.path(name, "")), err)
 	}
 	err := a.pruneManifests(name, append([]rollout.Version{used}, retained...), a.recordFailed(&t.Rollout))
 	return retained, errors.Join(err, os.RemoveAll(a.backupFolder(name)))

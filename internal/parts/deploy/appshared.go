@@ -78,6 +78,10 @@ func (a *apps) switchShared(t rollout.Task, trial *supervisor.Trial) (resume fun
 		return resume, nil // The switch reports that.
 	}
 	dir.Report = a.reportTo(trial, name)
+	dir.App = &app
+	if err := a.checkWritten(dir, t); err != nil {
+		return resume, err
+	}
 	isStopped := false
 	activation := appdir.Activation{
 		Switch:        a.newSwitch(dir, t.Version.Number),

@@ -40,7 +40,7 @@ func (r *versionStore) buildFolder(ctx context.Context, dir appdir.Dir, t rollou
 		err = r.commands.runCommand(ctx, r.newCommand(dir.Release, dir.App, "prepare", dir.Prepare), v)
 	}
 	if err == nil {
-		err = dir.Seal(v.Number)
+		err = dir.Seal(ctx, v.Number)
 	}
 	if err != nil {
 		if !isDiskError(err) { // The status of a command does not say that the disk is full, and the cleanup makes room.
@@ -60,17 +60,17 @@ func (r *versionStore) buildFolder(ctx context.Context, dir appdir.Dir, t rollou
 // attempt.
 func (r *versionStore) discardFolder(dir appdir.Dir, t rollout.Task, movedTo string) error {
 	name, v := dir.Name, t.Version
-	err := dir.RemoveFolder(v.Number)
+	err := dir.RemoveFolder(r.local.ctx, appdir.FolderOf(v.Number))
 	if err == nil && !slices.ContainsFunc(t.Inventory.Retained, v.Is) {
 		err = disk.Remove(r.archivePath(name, v.Number))
 	}
-	if err == nil && movedTo != "" {
-		err = r.renameFolder(dir, movedTo, appdir.FolderOf(v.Number))
+	if err == nil { // The marker must not apply to the folder that returns, which may have written files.
+		err = dir.Records.ClearIncomplete(v.Number)
 	}
-	if err != nil {
+	if err != nil || movedTo == "" {
 		return err
 	}
-	return dir.Records.ClearIncomplete(v.Number)
+	return r.renameFolder(dir, movedTo, appdir.FolderOf(v.Number))
 }
 
 // freeNumber removes or renames the existing folder with a release number, and returns the new name if it
@@ -78,12 +78,13 @@ func (r *versionStore) discardFolder(dir appdir.Dir, t rollout.Task, movedTo str
 // a backup was restored or the node changed clusters.
 func (r *versionStore) freeNumber(dir appdir.Dir, h rollout.Inventory, number int) (movedTo string, err error) {
 	name, folder := dir.Name, appdir.FolderOf(number)
+	dir.App = nil // The disposable option of a version that may still fail must not delete anything.
 	if !dir.IsComplete(number) {
-		return "", dir.RemoveFolder(number)
+		return "", dir.RemoveFolder(r.local.ctx, folder)
 	}
 	isOwn := slices.Contains(r.ownedNumbers(name, h), number)
 	if isOwn && !dir.IsLinked(folder) && len(r.findHolders(dir)[folder]) == 0 {
-		return "", dir.RemoveFolder(number)
+		return "", dir.RemoveFolder(r.local.ctx, folder)
 	}
 	movedTo = appdir.VacatedName(number, isOwn)
 	return movedTo, r.renameFolder(dir, folder, movedTo)

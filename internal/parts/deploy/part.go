@@ -69,6 +69,7 @@ func (p *Part) Open() error {
 	deps.AddProblems(p.apps.exposedCredentials)
 	deps.AddProblems(p.apps.loadProblems)
 	deps.AddProblems(p.apps.clashProblems)
+	deps.AddDiskSearch(p.apps.writtenProblems)
 	deps.AddProblems(p.displacedProblems)
 	deps.AddProblems(p.unusedVersions)
 	deps.AddProblems(p.identityProblems)

@@ -77,7 +77,7 @@ func readDisplacement(folder string) (d rollout.Displacement, appPath string, er
 }
 
 // removeVersions deletes the versions that were set aside before an undeploy. Shared data stays, as for any app.
-func (s asideApps) removeVersions(undeploy *rollout.Rollout) error {
+func (s asideApps) removeVersions(ctx context.Context, undeploy *rollout.Rollout) error {
 	name := undeploy.Subject.Name()
 	for _, folder := range s.Paths(name, displacedVersionsPrefix) {
 		d, path, err := readDisplacement(folder)
@@ -85,7 +85,7 @@ func (s asideApps) removeVersions(undeploy *rollout.Rollout) error {
 			continue // If the folder is damaged, doctor keeps naming it.
 		}
 		if path != "" {
-			err = removeDisplacedCode(config.Release{Name: name, Path: path}, displacedDataPrefix+d.Move)
+			err = removeDisplacedCode(ctx, path, appdir.Records(folder), displacedDataPrefix+d.Move)
 		}
 		if err == nil || errors.Is(err, fs.ErrNotExist) {
 			err = os.RemoveAll(folder)
@@ -97,13 +97,13 @@ func (s asideApps) removeVersions(undeploy *rollout.Rollout) error {
 	return nil
 }
 
-func removeDisplacedCode(section config.Release, folder string) error {
-	dir, err := appdir.Open(section, "")
+func removeDisplacedCode(ctx context.Context, path string, records appdir.Records, folder string) error {
+	dir, err := appdir.Open(config.Release{Path: path, UID: -1, GID: -1}, records)
 	if err != nil {
 		return err
 	}
 	defer dir.Close()
-	return dir.RemoveDisplaced(folder)
+	return dir.RemoveDisplaced(ctx, folder)
 }
 
 // secretNames returns an entry for each application with displaced state, with the names of its displaced secrets.

@@ -56,8 +56,12 @@ func targetsOnlyOf(templates []config.Template, other *config.Config) (targets [
 	return targets
 }
 
-func (s *templateWriter) targets(name string) (targets []string) {
-	for _, t := range s.templatesOf(name, s.local.Supervisor.Loaded()) {
+func (s *templateWriter) targets(name string) []string {
+	return s.targetsIn(name, s.local.Supervisor.Loaded())
+}
+
+func (s *templateWriter) targetsIn(name string, cfg *config.Config) (targets []string) {
+	for _, t := range s.templatesOf(name, cfg) {
 		targets = append(targets, t.Target)
 	}
 	return targets

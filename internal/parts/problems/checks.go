@@ -25,6 +25,7 @@ func (m *Part) ownChecks() []check {
 		}},
 		{cost: costly, find: m.configurationProblems},
 		{cost: costly, find: m.runtimeProblems},
+		{cost: rare, find: m.deps.SearchDisks},
 		{cost: intrusive, find: func(ctx context.Context) []doctor.Problem { return m.probeReceivers(ctx) }},
 	}
 }

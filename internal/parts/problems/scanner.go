@@ -16,6 +16,8 @@ const (
 	scanInterval = 15 * time.Second
 	// maxAge is how long the results of costly checks and the responses of peers are used if nothing has happened.
 	maxAge = time.Minute
+	// rareInterval is how long the results of rare checks are used.
+	rareInterval = time.Hour
 )
 
 // A depth says how current a list must be. Its values are sent to peers.
@@ -50,6 +52,8 @@ type cost int
 const (
 	cheap cost = iota
 	costly
+	// rare checks walk through large folders. An event repeats one only to see whether its problems have ended.
+	rare
 	// intrusive checks connect to other servers, so they run only for the doctor command.
 	intrusive
 )
@@ -116,6 +120,10 @@ func (s *scanner) runCheck(ctx context.Context, i int, d depth) (found []doctor.
 	case d == thorough:
 	case cost == intrusive:
 		return nil, true
+	case cost == rare && d == background:
+		age, ageAfterEvent = rareInterval, maxAge
+	case cost == rare:
+		age = rareInterval
 	case cost == costly && d == background:
 		age, ageAfterEvent = maxAge, scanInterval
 	case cost == costly, d == background:
@@ -123,6 +131,10 @@ func (s *scanner) runCheck(ctx context.Context, i int, d depth) (found []doctor.
 	}
 	lastRecord := s.history.Last()
 	result, isCurrent := s.flights[i].get(ctx, age, d.checkTimeout())
+	if s.checks[i].cost == rare && len(result.problems) == 0 {
+		// A search that takes a while once an hour does not make the health of the programs unknown.
+		return nil, isCurrent || d != thorough
+	}
 	if isCurrent && result.lastRecord < lastRecord {
 		result, isCurrent = s.flights[i].get(ctx, ageAfterEvent, d.checkTimeout())
 	}

@@ -52,7 +52,7 @@ func TestActivationSurvivesInterruptionAfterEachChange(t *testing.T) {
 			activate := func(dir Dir) {
 				a := Activation{
 					Switch:       Switch{Dir: dir, From: Usage{Folder: "releases/1", Shared: tt.sharedBefore}, To: 2},
-					WhileStopped: func(change func() error) error { return change() },
+					WhileStopped: runDirectly,
 				}
 				if err := errors.Join(a.Stage(t.Context()), a.Run(t.Context())); err != nil {
 					t.Error(err)

@@ -15,10 +15,6 @@ import (
 // moveFile is the state file that holds the dataMove in progress, so that the daemon can finish it after a crash.
 const moveFile = "move.json"
 
-// companionSuffixes name the files that SQLite keeps beside a database. Without them, the database loses transactions
-// or is corrupt. SQLite resolves a link to the database before it looks for them, so they need no links of their own.
-var companionSuffixes = []string{"-wal", "-shm", "-journal"}
-
 // A dataMove renames a file or folder and leaves a link in its place. Both names are relative to the app's path.
 type dataMove struct {
 	From string `json:"from"`

@@ -23,15 +23,19 @@ const CurrentLink, VersionsFolder = "current", "releases"
 // access goes through os.Root, which does not follow symlinks out of the directory.
 type Dir struct {
 	config.Release
-	// App is nil unless the directory was opened to install a version of an app.
-	App     *config.App
-	Records Records
+	// App is the version of an app that is being installed or stays in use. It may be nil.
+	App *config.App
+	// TemplateTargets has the absolute paths of the files that the templates of App generate.
+	TemplateTargets []string
+	Records         Records
 	// Report, if not nil, receives a line for users about each move of data.
 	Report func(text string)
 
 	root *os.Root
 	// afterChange, if not nil, is called after each rename, link and removal. Tests interrupt an operation there.
 	afterChange func()
+	// skipsSync is set by tests that make thousands of changes.
+	skipsSync bool
 }
 
 // Open opens the path of a section. After an error, the result has the section but no open directory.
@@ -85,12 +89,25 @@ func (d Dir) symlink(target, name string) error {
 
 // sync calls Fsync or Syncfs for the folder.
 func (d Dir) sync(call func(fd int) error) error {
+	if d.skipsSync {
+		return nil
+	}
 	dir, err := d.root.Open(".")
 	if err != nil {
 		return err
 	}
 	defer dir.Close()
 	return call(int(dir.Fd()))
+}
+
+// syncFolder makes the entries of a folder durable.
+func (d Dir) syncFolder(name string) error {
+	folder, err := d.root.OpenFile(name, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return err
+	}
+	defer folder.Close()
+	return folder.Sync()
 }
 
 // makeFolder creates a folder and its parents for the release's user. It leaves existing ones as they are.

@@ -9,6 +9,8 @@ import (
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[userChange](t, "user-change")
 	formattest.Check[[]string](t, "state-folders")
+	formattest.Check[baseline](t, "baseline")
+	formattest.Check[map[string]save](t, "saves")
 	formattest.Check[dataMove](t, "move")
 	formattest.Check[[]string](t, "shared-later")
 }

@@ -8,15 +8,16 @@ import (
 	"os"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/archive"
 )
 
-// unsharedFolder is a folder in an app's path. Live data moves there if its shared destination already has different
-// content. The daemon never removes anything from this folder.
-const unsharedFolder = "unshared"
+// UnsharedFolder is a folder in an app's path. It gets the written files of removed versions, and live data whose
+// shared place already has different content. The daemon never removes anything from this folder.
+const UnsharedFolder = "unshared"
+
+const unsharedFolder = UnsharedFolder
 
 // liveData finds and moves live data: the files in the folder of a version that differ from that version's archive.
 // In its methods, an item is an element of the shared option, and a name is an item without the final slash.
@@ -152,10 +153,7 @@ func (l *liveData) link(folder, item string) (hasSeeded bool, err error) {
 // planSetAside returns the move of a path to a free place in unsharedFolder.
 func (l *liveData) planSetAside(own string) (dataMove, error) {
 	place := path.Join(unsharedFolder, strings.TrimPrefix(own, VersionsFolder+"/"))
-	m := dataMove{From: own, To: place}
-	for n := 2; l.dir.hasOwn(m.To); n++ {
-		m.To = place + "." + strconv.Itoa(n)
-	}
+	m := dataMove{From: own, To: l.dir.findFreeName(place)}
 	if l.dir.HasContent(m.To) {
 		return m, m.explain(l.dir, errors.New("a link or a file is in the way"))
 	}

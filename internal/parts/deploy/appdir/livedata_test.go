@@ -29,6 +29,7 @@ func newTestData(t *testing.T, tree fileTree) *liveData {
 	dir, err := Open(config.Release{Name: "shop", Path: t.TempDir(), UID: -1, GID: -1}, Records(t.TempDir()))
 	check(err)
 	t.Cleanup(func() { dir.Close() })
+	dir.skipsSync = true
 	check(dir.makeFolder(sharedFolder))
 	for name, text := range tree {
 		if target, isLink := strings.CutPrefix(text, "->"); isLink {

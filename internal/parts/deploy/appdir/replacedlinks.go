@@ -18,8 +18,8 @@ type replacedLinks struct {
 	names []string
 }
 
-// sharedFiles returns the items of a shared option that are not folders.
-func (d Dir) sharedFiles(items []string) []string {
+// SharedFiles returns the items of a shared option that are not folders.
+func (d Dir) SharedFiles(items []string) []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(items)), func(item string) bool {
 		info, err := d.root.Stat(path.Join(sharedFolder, item))
 		return strings.HasSuffix(item, "/") || err == nil && info.IsDir()
@@ -85,9 +85,12 @@ func (r replacedLinks) keepNewest(name string, copies []string) error {
 	newest, shared := r.findNewest(name, copies), path.Join(sharedFolder, name)
 	for _, own := range copies {
 		var err error
-		if own == newest {
+		switch {
+		case own == newest:
 			err = r.supersede(dataMove{From: own, To: shared})
-		} else {
+		case r.dir.isDuplicate(own, shared), r.dir.isDuplicate(own, newest):
+			err = r.dir.replaceByLink(own, path.Join(r.dir.Path, shared))
+		default:
 			err = r.setAside(own)
 			if err == nil {
 				err = r.dir.replaceByLink(own, path.Join(r.dir.Path, shared))
@@ -100,13 +103,18 @@ func (r replacedLinks) keepNewest(name string, copies []string) error {
 	return nil
 }
 
-// supersede sets the stale file at the target of a move aside, and runs the move. After a crash between these steps,
-// the app still has its own copy, which the next roll-out moves.
+// supersede clears the target of a move, and runs the move. It sets the stale file aside if that may have data of its
+// own. After a crash between these steps, the app still has its own copy, which the next roll-out moves.
 func (r replacedLinks) supersede(m dataMove) error {
 	if err := m.checkMounts(r.dir); err != nil {
 		return err
 	}
 	text := fmt.Sprintf("moved %s to %s", m.From, m.To)
+	if r.dir.isDuplicate(m.To, m.From) || r.dir.isEarlierSave(m.To) {
+		if err := r.dir.removeAll(m.To); err != nil {
+			return err
+		}
+	}
 	if r.dir.HasContent(m.To) {
 		stale, err := r.planSetAside(m.To)
 		if err == nil {
@@ -124,13 +132,17 @@ func (r replacedLinks) supersede(m dataMove) error {
 		return err
 	}
 	r.dir.report(text)
-	return nil
+	return r.dir.recordSave(m.To)
 }
 
 // setCopiesAside keeps the copies that appeared too late for the next version.
 func (r replacedLinks) setCopiesAside() (err error) {
 	for _, name := range r.names {
 		for _, own := range r.findCopies(name) {
+			if shared := path.Join(sharedFolder, name); r.dir.isDuplicate(own, shared) {
+				err = errors.Join(err, r.dir.replaceByLink(own, path.Join(r.dir.Path, shared)), r.dir.recordSave(shared))
+				continue
+			}
 			r.dir.report("warning: " + describeReplacedLink(own, "the new version has started without that data"))
 			err = errors.Join(err, r.setAside(own))
 		}

@@ -65,11 +65,19 @@ func (d Dir) moveEntries(from, to string) error {
 	return err
 }
 
+// replaceByLink deletes name, and puts a link in its place. It replaces a file or another link atomically.
 func (d Dir) replaceByLink(name, target string) error {
-	if err := errors.Join(d.makeFolder(path.Dir(name)), d.removeAll(name)); err != nil {
+	next := path.Join(path.Dir(name), ".supvisors-link.tmp")
+	_ = d.root.Remove(next) // The temporary link exists only after a crash.
+	if err := errors.Join(d.makeFolder(path.Dir(name)), d.symlink(target, next)); err != nil {
 		return err
 	}
-	return d.symlink(target, name)
+	if info, err := d.root.Lstat(name); err == nil && info.IsDir() {
+		if err := d.removeAll(name); err != nil {
+			return err
+		}
+	}
+	return d.rename(next, name)
 }
 
 // linkIfMissing creates a link to target, which is relative to the directory, unless name exists or lies behind a link.

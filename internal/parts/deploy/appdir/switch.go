@@ -58,15 +58,16 @@ func (s Switch) findAdded(ctx context.Context) (added []string, data *liveData) 
 func (s Switch) findReplacedLinks(ctx context.Context) replacedLinks {
 	links := replacedLinks{liveData: newLiveData(ctx, s.Dir, s.From.Shared, s.sources()...)}
 	if len(links.sources) > 0 {
-		links.names = s.Dir.sharedFiles(s.From.Shared)
+		links.names = s.Dir.SharedFiles(s.From.Shared)
 	}
 	return links
 }
 
 // mustStopFor reports whether the app has to stop while the links of its shared files are restored.
 func (s Switch) mustStopFor(links replacedLinks) bool {
-	// If the app's data had to be set aside earlier, the app might save its data only when it stops.
-	maySaveAtStop := len(links.names) > 0 && s.Dir.hasOwn(unsharedFolder) && s.From.RestartsSingleProcess
+	// If the app has replaced a link before, it might save its data only when it stops.
+	hasReplacedLink := s.Dir.Records.has(savesFile) || s.Dir.hasOwn(unsharedFolder)
+	maySaveAtStop := len(links.names) > 0 && hasReplacedLink && s.From.RestartsSingleProcess
 	return links.hasCopies() || maySaveAtStop
 }
 

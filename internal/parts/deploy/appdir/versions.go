@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -87,15 +88,13 @@ func (d Dir) SetLink(target string) error {
 
 // ReplacedFolders returns the folders with replacedInfix, which the daemon may remove once they are
 // unused.
-func (d Dir) ReplacedFolders() (folders []string) {
-	entries, _ := fs.ReadDir(d.root.FS(), VersionsFolder) // The folder may not exist yet.
-	for _, entry := range entries {
-		number, _, isReplaced := strings.Cut(entry.Name(), replacedInfix)
-		if _, err := strconv.Atoi(number); isReplaced && err == nil {
-			folders = append(folders, VersionsFolder+"/"+entry.Name())
-		}
-	}
-	return folders
+func (d Dir) ReplacedFolders() []string {
+	return slices.DeleteFunc(d.listFolders(), func(folder string) bool { return !isReplaced(folder) })
+}
+
+func isReplaced(folder string) bool {
+	original, _, hasInfix := strings.Cut(folder, replacedInfix)
+	return hasInfix && NumberOf(original) > 0
 }
 
 // Resolve returns "releases/NAME" for a link target that leads to such a folder, however a user has spelled it. It
@@ -148,10 +147,13 @@ func (d Dir) Unpack(ctx context.Context, file *os.File, number int) error {
 	return d.changed(archive.Unpack(ctx, file, folders, strconv.Itoa(number), options))
 }
 
-// Seal makes the folder of a version durable after its prepare command has ended.
-func (d Dir) Seal(number int) error {
+// Seal makes the folder of a version durable after its prepare command. Files that change later count as written.
+func (d Dir) Seal(ctx context.Context, number int) error {
 	// The command may have written private files.
 	err := errors.Join(d.closePrivateFiles(d.root, FolderOf(number)), d.closePrivateFiles(d.root, sharedFolder))
+	if err == nil {
+		err = d.recordBaseline(ctx, FolderOf(number))
+	}
 	if err != nil {
 		return err
 	}
@@ -179,6 +181,9 @@ func IsOfUnknownOrigin(folder string) bool { return strings.Contains(folder, fou
 // RenameFolder renames the folder of a version, and updates the link and the records that refer to it.
 func (d Dir) RenameFolder(from, to string) (err error) {
 	isCurrent, isOriginal := d.CurrentFolder() == from, d.Resolve(d.Records.OriginalLink()) == from
+	if err := d.changed(d.Records.copyBaseline(from, to)); err != nil {
+		return err
+	}
 	if err := d.rename(from, to); err != nil {
 		return err
 	}
@@ -188,5 +193,5 @@ func (d Dir) RenameFolder(from, to string) (err error) {
 	if isOriginal {
 		err = errors.Join(err, d.Records.SaveOriginalLink(to))
 	}
-	return err
+	return errors.Join(err, d.syncFolder(VersionsFolder), d.Records.removeBaseline(from))
 }

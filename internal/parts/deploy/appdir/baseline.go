@@ -1,0 +1,114 @@
+package appdir
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/state/disk"
+)
+
+// baselineSuffix follows the name of a version's folder in the name of the record that holds its baseline.
+const baselineSuffix = ".baseline"
+
+// A baseline describes the folder of a version at the end of its prepare command.
+type baseline struct {
+	// Files has the sorted stamps of all regular files.
+	Files []byte `json:"files"`
+	// Disposable is the version's own option of that name. It applies if no other version follows.
+	Disposable []string `json:"disposable,omitempty"`
+	// Generated lists the files that the daemon writes into the folder from templates.
+	Generated []string `json:"generated,omitempty"`
+	// IsOfRelease is true for a [release:x], which cannot declare disposable files. Only its databases count.
+	IsOfRelease bool `json:"of_release,omitempty"`
+}
+
+// A stamp identifies the state of a file. It begins with a SHA-256 prefix of the size, the second of the last
+// modification and the name, and ends with the nanoseconds. It has neither the inode nor the time of the last status
+// change, which a restore and a new owner would alter.
+type stamp [stampKeySize + 4]byte
+
+const stampKeySize = 8
+
+func stampOf(e entry) (s stamp) {
+	seconds, nanoseconds := e.stat.Mtim.Unix()
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %s", e.stat.Size, seconds, e.name))
+	copy(s[:], sum[:stampKeySize])
+	binary.BigEndian.PutUint32(s[stampKeySize:], uint32(nanoseconds))
+	return s
+}
+
+// has reports whether a file is unchanged.
+func (b *baseline) has(e entry) bool {
+	s := stampOf(e)
+	want := s[:]
+	if e.stat.Mtim.Nsec == 0 { // A restore with tar drops the nanoseconds.
+		want = s[:stampKeySize]
+	}
+	_, isFound := sort.Find(len(b.Files)/len(s), func(i int) int {
+		return bytes.Compare(want, b.Files[i*len(s):][:len(want)])
+	})
+	return isFound
+}
+
+func baselineFile(folder string) string { return path.Base(folder) + baselineSuffix }
+
+// recordBaseline stores the present state of a version's folder.
+func (d Dir) recordBaseline(ctx context.Context, folder string) error {
+	var stamps []stamp
+	err := d.inFolder(folder, func(top entry) error {
+		return top.forEachFile(ctx, func(file entry) { stamps = append(stamps, stampOf(file)) })
+	})
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(stamps, func(a, b stamp) int { return bytes.Compare(a[:], b[:]) })
+	b := baseline{IsOfRelease: d.App == nil}
+	for _, s := range stamps {
+		b.Files = append(b.Files, s[:]...)
+	}
+	if d.App != nil {
+		b.Disposable = d.App.Disposable
+	}
+	for _, target := range d.TemplateTargets {
+		for _, parent := range []string{folder, CurrentLink} {
+			if name, isInside := strings.CutPrefix(target, path.Join(d.Path, parent)+"/"); isInside {
+				b.Generated = append(b.Generated, name)
+			}
+		}
+	}
+	return d.changed(d.Records.write(baselineFile(folder), b))
+}
+
+// readBaseline returns nil if an older daemon has installed the version. A damaged baseline is empty, so that all files
+// count as written.
+func (r Records) readBaseline(folder string) *baseline {
+	var b baseline
+	switch err := r.read(baselineFile(folder), &b); {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return &baseline{}
+	}
+	return &b
+}
+
+func (r Records) removeBaseline(folder string) error {
+	return disk.Remove(r.path(baselineFile(folder)))
+}
+
+// copyBaseline makes the baseline of a folder available under the name that the folder is about to get.
+func (r Records) copyBaseline(from, to string) error {
+	if b := r.readBaseline(from); b != nil {
+		return r.write(baselineFile(to), b)
+	}
+	return r.removeBaseline(to)
+}

@@ -1,0 +1,86 @@
+package appdir
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// A SQLite database begins with sqliteHeader, and its size is a multiple of minSQLitePage.
+const (
+	sqliteHeader  = "SQLite format 3\x00"
+	minSQLitePage = 512
+)
+
+// indexSuffix names the companion that holds no data. SQLite writes it even for readers, and can rebuild it.
+const indexSuffix = "-shm"
+
+// companionSuffixes name the files that SQLite keeps beside a database. Without them, the database loses transactions
+// or is corrupt. SQLite resolves a link to the database before it looks for them, so they need no links of their own.
+var companionSuffixes = []string{"-wal", indexSuffix, "-journal"}
+
+// mayBeDatabase reports whether a file has the size of a database. It spares the caller from opening most files.
+func (e entry) mayBeDatabase() bool {
+	return e.isFile() && e.stat.Size > 0 && e.stat.Size%minSQLitePage == 0
+}
+
+func (e entry) isDatabase() bool {
+	if !e.isFile() || e.stat.Size < int64(len(sqliteHeader)) {
+		return false
+	}
+	fd, err := unix.Openat(e.parent, e.base, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	defer unix.Close(fd)
+	var header [len(sqliteHeader)]byte
+	_, err = unix.Pread(fd, header[:], 0)
+	return err == nil && string(header[:]) == sqliteHeader
+}
+
+// isCompanion reports whether a file belongs to a database beside it.
+func (e entry) isCompanion() bool {
+	return slices.ContainsFunc(companionSuffixes, func(suffix string) bool {
+		name, hasSuffix := strings.CutSuffix(e.name, suffix)
+		if !hasSuffix || e.base == suffix {
+			return false
+		}
+		database, err := lookUp(e.parent, name)
+		return err == nil && database.mayBeDatabase() && database.isDatabase()
+	})
+}
+
+// companions returns the files that belong to the database e.
+func (e entry) companions() (found []entry) {
+	for _, suffix := range companionSuffixes {
+		if companion, err := lookUp(e.parent, e.name+suffix); err == nil && companion.isFile() {
+			found = append(found, companion)
+		}
+	}
+	return found
+}
+
+// maxNamed limits the number of databases and folders that a search names.
+const maxNamed = 20
+
+// Contents sums up the files below a folder.
+type Contents struct {
+	Bytes int64
+	// Databases names up to maxNamed SQLite databases, relative to the folder.
+	Databases []string
+}
+
+// Measure sums up a folder. A missing folder is empty.
+func (d Dir) Measure(ctx context.Context, folder string) (c Contents, err error) {
+	err = d.inFolder(folder, func(top entry) error {
+		return top.forEachFile(ctx, func(file entry) {
+			c.Bytes += file.stat.Size
+			if len(c.Databases) < maxNamed && file.mayBeDatabase() && file.isDatabase() {
+				c.Databases = append(c.Databases, file.name)
+			}
+		})
+	})
+	return c, err
+}

@@ -1,0 +1,132 @@
+package appdir
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"path"
+	"reflect"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
+	for _, tt := range []struct {
+		name            string
+		disposable      []string
+		isOfOlderDaemon bool
+		// The app writes both trees. The removal of the version must keep only the first.
+		kept, lost fileTree
+		want       Written
+	}{{
+		name: "caches, logs and templates",
+		lost: fileTree{"a/__pycache__/x": "x", "log/x": "x", "x.log": "x", "tmp/db": database(""), "site.conf": "x"},
+	}, {
+		name: "uploads",
+		kept: fileTree{"media/2026/a": "A", "media/b": "B", "public/uploads/c": "C", "app.py": "edit"},
+		want: Written{Groups: []WrittenGroup{
+			{Count: 1, Example: "app.py", SharedItem: "app.py"},
+			{Top: "media/", Count: 2, Example: "media/2026/a", SharedItem: "media/"},
+			{Top: "public/", Count: 1, Example: "public/uploads/c", SharedItem: "public/uploads/"},
+		}},
+	}, {
+		name: "database with companions",
+		kept: fileTree{"a/store": database("A"), "a/store-wal": "rows", "a/store-shm": "index"},
+		want: Written{Databases: []string{"a/store"}},
+	}, {
+		name: "shipped database that is only read",
+		lost: fileTree{"geo-wal": "", "geo-shm": "index"},
+	}, {
+		name: "shipped database with rows in its log",
+		kept: fileTree{"geo": shippedFiles["geo"], "geo-wal": "rows"},
+		want: Written{Databases: []string{"geo"}},
+	}, {
+		name: "own patterns", disposable: []string{"/index", "!tmp/db", "!log/"},
+		kept: fileTree{"tmp/db": database("A"), "tmp/db-wal": "rows", "log/x": "x"},
+		lost: fileTree{"index": database("B"), "index-wal": "rows", "tmp/x": "x"},
+		want: Written{
+			Databases: []string{"tmp/db"},
+			Groups:    []WrittenGroup{{Top: "log/", Count: 1, Example: "log/x", SharedItem: "log/"}},
+		},
+	}, {
+		name: "version of an older daemon", isOfOlderDaemon: true,
+		kept: fileTree{"store": database("A"), "store-journal": "rows"},
+		lost: fileTree{"media/a": "A"},
+		want: Written{Databases: []string{"store"}},
+	}} {
+		t.Run(tt.name, func(t *testing.T) {
+			const folder = "releases/1"
+			l := newLab(t)
+			l.dir.TemplateTargets = []string{path.Join(l.dir.Path, folder, "site.conf")}
+			l.check(l.build(Switch{Dir: l.dir, To: 1}))
+			if tt.isOfOlderDaemon {
+				l.check(l.dir.Records.removeBaseline(folder))
+			}
+			remaining := fileTree{}
+			for name, text := range tt.kept {
+				remaining["unshared/1/"+name] = text
+				if text != shippedFiles[name] {
+					l.check(l.write(path.Join(folder, name), text))
+				}
+			}
+			for name, text := range tt.lost {
+				l.check(l.write(path.Join(folder, name), text))
+			}
+			l.dir.App.Disposable = tt.disposable
+			tt.want.Folder = folder
+			if got, err := l.dir.FindWritten(t.Context(), folder, nil); err != nil || !reflect.DeepEqual(got, tt.want) {
+				t.Errorf("got %+v, %v\nwant %+v", got, err, tt.want)
+			}
+			l.check(l.dir.RemoveVersion(t.Context(), folder))
+			checkTree(t, l.dir, remaining)
+			if len(remaining) == 0 && l.dir.Exists(UnsharedFolder) {
+				t.Errorf("%s exists without a reason", UnsharedFolder)
+			}
+		})
+	}
+}
+
+func TestStampIsStable(t *testing.T) {
+	file := entry{name: "a/b", stat: unix.Stat_t{Size: 5, Mtim: unix.Timespec{Sec: 1e9, Nsec: 7}}}
+	files, _ := hex.DecodeString("a37b543b2687c65400000007")
+	for nanoseconds, want := range map[int64]bool{7: true, 0: true, 8: false} {
+		file.stat.Mtim = unix.NsecToTimespec(1e18 + nanoseconds)
+		if got := (&baseline{Files: files}).has(file); got != want {
+			t.Errorf("with %d nanoseconds: got %t, want %t", nanoseconds, got, want)
+		}
+	}
+}
+
+func TestSavingByRenamingSetsNothingAside(t *testing.T) {
+	l := newLab(t)
+	l.dir.Shared = []string{"state"}
+	l.check(errors.Join(l.build(Switch{Dir: l.dir, To: 1}), l.write("shared/state", "A")))
+	for i, text := range []string{"A", "A", "B", "C"} {
+		from := Usage{Folder: FolderOf(i + 1), Shared: l.dir.Shared}
+		saveByRenaming := func() error {
+			return errors.Join(l.dir.root.Remove(from.Folder+"/state"), l.write(from.Folder+"/state", text))
+		}
+		a := Activation{Switch: Switch{Dir: l.dir, From: from, To: i + 2}, WhileStopped: runDirectly}
+		l.check(errors.Join(saveByRenaming(), l.build(a.Switch), a.Run(t.Context())))
+		l.check(errors.Join(saveByRenaming(), a.Collect(t.Context(), true)))
+		l.check(errors.Join(saveByRenaming(), l.dir.RemoveVersion(t.Context(), from.Folder)))
+	}
+	l.check(l.dir.RemoveVersion(t.Context(), FolderOf(5)))
+	checkTree(t, l.dir, fileTree{"shared/state": "C"})
+}
+
+// BenchmarkWrittenFiles measures what the search for written files adds to a deploy of 30,000 files.
+func BenchmarkWrittenFiles(b *testing.B) {
+	l := newLab(b)
+	for i := range 30_000 {
+		l.check(l.write(fmt.Sprintf("releases/1/lib/%d/%d.py", i/100, i), "code"))
+	}
+	for b.Loop() {
+		l.check(l.dir.recordBaseline(b.Context(), FolderOf(1)))
+		for range 2 { // A node searches in the preflight check, and before the switch.
+			_, err := l.dir.FindWritten(b.Context(), FolderOf(1), nil)
+			l.check(err)
+		}
+	}
+}
