@@ -121,7 +121,7 @@ func (d Dir) makeFolder(name string) error {
 	if err := d.root.Mkdir(name, 0o755); err != nil {
 		return err
 	}
-	if name == unsharedFolder && d.HasSafeModes() {
+	if name == UnsharedFolder && d.HasSafeModes() {
 		return d.closeUnshared()
 	}
 	return d.giveToUser(name)

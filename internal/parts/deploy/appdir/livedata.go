@@ -17,8 +17,6 @@ import (
 // shared place already has different content. The daemon never removes anything from this folder.
 const UnsharedFolder = "unshared"
 
-const unsharedFolder = UnsharedFolder
-
 // liveData finds and moves live data: the files in the folder of a version that differ from that version's archive.
 // In its methods, an item is an element of the shared option, and a name is an item without the final slash.
 type liveData struct {
@@ -150,9 +148,9 @@ func (l *liveData) link(folder, item string) (hasSeeded bool, err error) {
 	return false, l.dir.linkShared(folder, item)
 }
 
-// planSetAside returns the move of a path to a free place in unsharedFolder.
+// planSetAside returns the move of a path to a free place in UnsharedFolder.
 func (l *liveData) planSetAside(own string) (dataMove, error) {
-	place := path.Join(unsharedFolder, strings.TrimPrefix(own, VersionsFolder+"/"))
+	place := path.Join(UnsharedFolder, strings.TrimPrefix(own, VersionsFolder+"/"))
 	m := dataMove{From: own, To: l.dir.findFreeName(place)}
 	if l.dir.HasContent(m.To) {
 		return m, m.explain(l.dir, errors.New("a link or a file is in the way"))
@@ -160,7 +158,7 @@ func (l *liveData) planSetAside(own string) (dataMove, error) {
 	return m, nil
 }
 
-// setAside moves a path of a version to unsharedFolder, where it outlives that version.
+// setAside moves a path of a version to UnsharedFolder, where it outlives that version.
 func (l *liveData) setAside(own string) error {
 	m, err := l.planSetAside(own)
 	if err != nil {

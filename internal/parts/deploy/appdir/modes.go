@@ -52,16 +52,16 @@ func (d Dir) dataReaders() (uids []int) {
 	return uids
 }
 
-// closeDataFolder restricts access to sharedFolder or unsharedFolder.
+// closeDataFolder restricts access to sharedFolder or UnsharedFolder.
 func (d Dir) closeDataFolder(name string) error {
 	owner, _ := ownerOf(d.root, sharedFolder)
 	return closeToOthers(d.root, name, owner, d.dataReaders())
 }
 
-// closeUnshared gives a new unsharedFolder the owner and the protection of sharedFolder.
+// closeUnshared gives a new UnsharedFolder the owner and the protection of sharedFolder.
 func (d Dir) closeUnshared() error {
 	d.UID, d.GID = ownerOf(d.root, sharedFolder)
-	return errors.Join(d.giveToUser(unsharedFolder), d.closeDataFolder(unsharedFolder))
+	return errors.Join(d.giveToUser(UnsharedFolder), d.closeDataFolder(UnsharedFolder))
 }
 
 // AdmitUsers lets the users of the version read the app's data. A folder that an admin has opened stays open.
@@ -69,7 +69,7 @@ func (d Dir) AdmitUsers() (err error) {
 	if !d.HasSafeModes() || !d.hasOwn(sharedFolder) {
 		return nil
 	}
-	for _, name := range []string{sharedFolder, unsharedFolder} {
+	for _, name := range []string{sharedFolder, UnsharedFolder} {
 		if info, statErr := d.root.Lstat(name); statErr == nil && info.Mode()&0o007 == 0 {
 			err = errors.Join(err, d.closeDataFolder(name))
 		}

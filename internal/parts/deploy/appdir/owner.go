@@ -84,7 +84,7 @@ func (d Dir) TransferFrom(former Owner) error { return d.transfer(former, false)
 func (d Dir) transfer(former Owner, isSameAccount bool) (err error) {
 	// An undeployed app has left no versions, and may have had another account.
 	change := changeOwner(former.UID, d.UID, d.GID, isSameAccount && !d.isEmpty(VersionsFolder))
-	names := []string{config.AppLogsFolder, unsharedFolder, sharedFolder}
+	names := []string{config.AppLogsFolder, UnsharedFolder, sharedFolder}
 	if former.UID == 0 { // The logs are the daemon's.
 		names = names[1:]
 	}

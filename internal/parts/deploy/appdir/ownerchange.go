@@ -70,7 +70,7 @@ func (d Dir) EndUserChange() error {
 			}
 			return safepath.RemoveWriters(fd, c.users())
 		})
-		err = errors.Join(err, remove.applyIn(d, maxOwnerDepth, sharedFolder, unsharedFolder))
+		err = errors.Join(err, remove.applyIn(d, maxOwnerDepth, sharedFolder, UnsharedFolder))
 	}
 	if err := errors.Join(err, d.AdmitUsers(), d.sync(unix.Syncfs)); err != nil {
 		return err

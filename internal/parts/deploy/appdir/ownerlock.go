@@ -23,7 +23,7 @@ const (
 )
 
 // lastingFolders are the folders whose content outlives an app, besides its homes.
-var lastingFolders = []string{sharedFolder, unsharedFolder, config.AppLogsFolder}
+var lastingFolders = []string{sharedFolder, UnsharedFolder, config.AppLogsFolder}
 
 func isForeignEntry(entry fs.DirEntry) bool {
 	name := entry.Name()

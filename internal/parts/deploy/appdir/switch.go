@@ -66,7 +66,7 @@ func (s Switch) findReplacedLinks(ctx context.Context) replacedLinks {
 // mustStopFor reports whether the app has to stop while the links of its shared files are restored.
 func (s Switch) mustStopFor(links replacedLinks) bool {
 	// If the app has replaced a link before, it might save its data only when it stops.
-	hasReplacedLink := s.Dir.Records.has(savesFile) || s.Dir.hasOwn(unsharedFolder)
+	hasReplacedLink := s.Dir.Records.has(savesFile) || s.Dir.hasOwn(UnsharedFolder)
 	maySaveAtStop := len(links.names) > 0 && hasReplacedLink && s.From.RestartsSingleProcess
 	return links.hasCopies() || maySaveAtStop
 }
@@ -94,7 +94,7 @@ func (s Switch) Plan(ctx context.Context) (Forecast, error) {
 			m.From, m.To)
 		if s.Dir.HasContent(m.To) {
 			text = fmt.Sprintf("shared: the app has written %s, but will use %s, which exists already; "+
-				"it stops on this node while its own copy moves to %s/%s", m.From, m.To, s.Dir.Path, unsharedFolder)
+				"it stops on this node while its own copy moves to %s/%s", m.From, m.To, s.Dir.Path, UnsharedFolder)
 		} else if err := m.check(s.Dir); err != nil {
 			return f, err
 		}
