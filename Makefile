@@ -12,6 +12,8 @@ MYPY ?= mypy
 # Every go command gets the same flags, also those that tests and linters run, so each package is compiled only once.
 export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath
 export CGO_ENABLED := 0
+# With less garbage collection, the compiler and the linker need a fifth less time. Their output and the tests are not affected.
+FAST_TOOLS = -toolexec 'env GOGC=400 GOMEMLIMIT=600MiB'
 
 .PHONY: go build demo test test-all test-skipped race race-short conformance sim sim-new planted fuzz e2e nemesis
 .PHONY: upgrade-test systemd platforms webui bench apps ansible nightly
@@ -24,7 +26,7 @@ go:
 # everything goes to bin/, as static binaries
 build: go
 	@[ -d bin ] || echo 'The first build takes a few minutes.'
-	$(GO) build -o bin/ ./supvisors ./supervisorctl ./examples/shop ./examples/plant ./examples/quickstart/demo
+	$(GO) build $(FAST_TOOLS) -o bin/ ./supvisors ./supervisorctl ./examples/shop ./examples/plant ./examples/quickstart/demo
 
 # deploys an app to three nodes that run in the foreground
 demo: build
@@ -33,20 +35,28 @@ demo: build
 # SLOW matches the packages that test whole daemons. Of these, make test runs only the demo.
 SLOW = ^github.com/supvisors/supvisors/(bench|test/(compat|e2e|examples|faults|importpeers|manual|platforms|rules|upgrade))
 DEMO = test/examples/quickstart
+# make test also leaves these packages to make test-all: the importers and the further interfaces, on which the rest of the
+# daemon does not build, and the packages whose tests mostly try many inputs, large files or long stories.
+LEAVES = ./internal/cli/importer/... ./rest/agent ./rest/device \
+	$(patsubst %,./internal/parts/%/...,balena dashboard events horizon legacyui)
+BROAD = $(addprefix ./internal/,config/ini history/eventlog history/usage ingress/launch node/enroll node/gossip \
+	supervisor/address supervisor/logfile testutil/formattest)
 # SHORTENED lists the packages whose tests do less with -short.
 SHORTENED = $(sort $(dir $(shell grep -rl --include=*_test.go -e 'testing.Short()' -e storytest.ParseFlags ./internal ./rest ./rpc ./rules)))
 # RUN_TESTS ends with the commands for failed and skipped tests. With SKIPPED=FILE, it appends the skipped tests to a file.
 RUN_TESTS = PROGRAMS=$(CURDIR)/bin $(GO) -C tools run ./tests -save-skipped "$(abspath $(SKIPPED))"
 # make lint runs go vet.
-TEST_FLAGS = -vet=off -p 4 -parallel 4
+TEST_FLAGS = $(FAST_TOOLS) -vet=off -p 4 -parallel 4
 
-# the unit tests, short simulations, and the demo's failover as four kinds of client see it
+# most unit tests, short simulations, and the demo's failover as four kinds of client see it
 test: build
-	$(RUN_TESTS) -- $(TEST_FLAGS) -short ./$(DEMO) $$($(GO) list ./... | grep -Ev '$(SLOW)')
+	$(RUN_TESTS) -- $(TEST_FLAGS) -short ./$(DEMO) \
+		$$($(GO) list ./... | grep -Ev '$(SLOW)' | grep -Fxv "$$($(GO) list $(LEAVES) $(BROAD))")
 
 # the Go tests that make test leaves out or shortens
 test-all: build
-	$(RUN_TESTS) -- $(TEST_FLAGS) -timeout 20m ./test/e2e $$($(GO) list ./... | grep -E '$(SLOW)' | grep -v $(DEMO)) $(SHORTENED)
+	$(RUN_TESTS) -- $(TEST_FLAGS) -timeout 20m ./test/e2e $$($(GO) list ./... | grep -E '$(SLOW)' | grep -v $(DEMO)) \
+		$(SHORTENED) $(LEAVES) $(BROAD)
 
 # make test-skipped SKIPPED=FILE runs the tests that another user had to skip
 test-skipped: build
