@@ -48,7 +48,7 @@ func TestLayouts(t *testing.T) {
 		{Severity: "error", Check: "disk", Node: "n2", Problem: "on n2, /var is full", Command: "df -h '/var'"},
 	}
 	fromOldDaemon := Explanation{
-		Name: "web", Text: "web is STOPPED\n\n10:22:00 ops stopped web",
+		Name: "web", State: "STOPPED", Text: "web is STOPPED\n\n10:22:00 ops stopped web",
 		Causes: []Record{{Kind: "refused", Text: "refused"}, {Time: "2026-12-18T10:22:00Z", Text: "ops stopped web"}},
 	}
 	moved := Explanation{Summary: []string{"py:web is RUNNING"}, Causes: []Record{
