@@ -62,6 +62,13 @@ type App struct {
 	Disposable []string
 	// Context names a saved login. The daemon never uses it; see MergedApp.
 	Context string
+	Sticky  StickyMode
+	// CopyEvery is the period of the copies of the data on another node, or 0.
+	CopyEvery time.Duration
+	// IsSpread is true if a program has several replicas, replicas=all, or its own nodes option.
+	IsSpread bool
+	// StateDirectories lists the folders of the programs that are data, besides AppSharedFolder. None contains another.
+	StateDirectories []StateDirectory
 	// NeedsAccount is true for a draft whose AppAccount does not exist yet. UID and GID are then placeholders.
 	NeedsAccount bool
 	// Users has the IDs of the users of the app and its programs, except root and the daemon's user.
@@ -101,6 +108,11 @@ func (a *App) options(*section) []option {
 		newOption("disposable", "var/,*.bak",
 			"up to 1000 patterns, as in exclude, of files that the app writes outside shared and that may be lost",
 			&a.Disposable, parseValidPatterns).withoutDefault().open(),
+		newOption("sticky", "auto",
+			"whether the app runs only on the node that has its data; with auto, a SQLite database makes it so",
+			&a.Sticky, parseStickyMode),
+		newOption("copy_every", "1h", "how often the data of a sticky app is copied to another node; at least 10 s",
+			&a.CopyEvery, parseCopyPeriod).withoutDefault(),
 		manualOption(contextKey, "production",
 			"the saved login that supervisorctl uses for the app, unless a flag or SUPVISORS_LOGIN names a server",
 			&a.Context).withoutDefault().open(),

@@ -137,9 +137,12 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 		domains = findDomainLines(a.doc)
 	}
 	var programs, otherSections []string
+	hasPinnedProgram := false
 	for _, section := range a.doc.Sections() {
 		if SectionKind(section) == Programs.String() {
 			programs = append(programs, sectionName(section))
+			_, isLimited := a.doc.Lookup(section, ini.NodesKey)
+			hasPinnedProgram = hasPinnedProgram || isLimited
 		}
 		if nodes, isLimited := a.doc.Lookup(section, ini.NodesKey); isLimited && !admits(section, nodes) {
 			a.doc.Remove(section)
@@ -151,6 +154,7 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 	}
 	app := a.readAppSection(node)
 	app.OtherSections = otherSections
+	app.IsSpread = hasPinnedProgram
 	if a.problems == nil {
 		a.result.Apps = []App{app}
 	}
@@ -176,6 +180,7 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 	if a.result.Apps != nil {
 		a.result.Apps[0].WebPrograms = a.readWebPrograms(domains)
 		a.result.Apps[0].addProgramAccess(a.result.Groups)
+		a.result.Apps[0].addProgramData(a.result.Groups)
 	}
 	resolveServerURL(a.result.Groups, node.ServerURL)
 	a.warnAboutReplacedOptions()

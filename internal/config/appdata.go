@@ -1,0 +1,86 @@
+package config
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// StickyMode is the value of an app's option sticky. A sticky app runs only on the node that has its data.
+type StickyMode string
+
+// These are the values of the option sticky.
+const (
+	StickyAuto   StickyMode = "auto"
+	StickyAlways StickyMode = "true"
+	StickyNever  StickyMode = "false"
+)
+
+func parseStickyMode(text string) (StickyMode, error) {
+	if strings.EqualFold(text, string(StickyAuto)) {
+		return StickyAuto, nil
+	}
+	switch isSticky, err := ini.Bool(text); {
+	case err != nil:
+		return "", fmt.Errorf("%s is not a valid value: write true, false or auto", ini.Repr(text))
+	case isSticky:
+		return StickyAlways, nil
+	}
+	return StickyNever, nil
+}
+
+// minCopyPeriod is the lowest value of the option copy_every. Each copy pauses the app.
+const minCopyPeriod = 10 * time.Second
+
+func parseCopyPeriod(text string) (time.Duration, error) {
+	if text == "" || text == "0" { // An overlay turns the copies off in this way.
+		return 0, nil
+	}
+	period, err := process.ParseSeconds(text)
+	if err == nil && period < minCopyPeriod {
+		err = fmt.Errorf("%s is less than %v: write a period such as 1h", ini.Repr(text), minCopyPeriod)
+	}
+	return period, err
+}
+
+// A StateDirectory is an item of the option state_directory of an app's program.
+type StateDirectory struct {
+	Name string
+	// UID is the program's user, or -1 for the daemon's.
+	UID int
+}
+
+// addProgramData fills in StateDirectories from the app's groups, and sets IsSpread if a program has several replicas.
+func (a *App) addProgramData(groups []Group) {
+	for _, g := range groups {
+		for _, t := range g.Replicated {
+			a.IsSpread = a.IsSpread || t.Count > 1 || t.IsOnAllNodes
+			for _, name := range t.First.Protection.State {
+				a.addStateDirectory(StateDirectory{Name: name, UID: t.First.UID})
+			}
+		}
+	}
+}
+
+// addStateDirectory keeps only the outer one of two nested folders.
+func (a *App) addStateDirectory(added StateDirectory) {
+	overlaps := func(d StateDirectory) bool { return pathsOverlap(d.Name, added.Name) }
+	if i := slices.IndexFunc(a.StateDirectories, overlaps); i < 0 || len(a.StateDirectories[i].Name) > len(added.Name) {
+		a.StateDirectories = append(slices.DeleteFunc(a.StateDirectories, overlaps), added)
+	}
+}
+
+// MayBecomeSticky reports whether a SQLite database makes the app sticky, as far as its file decides that.
+func (a *App) MayBecomeSticky() bool { return a.Sticky == StickyAuto && !a.IsSpread }
+
+// SharesDatabaseName reports whether the option shared names a file with the extension of a SQLite database.
+func (a *App) SharesDatabaseName() bool {
+	return slices.ContainsFunc(a.Shared, func(item string) bool {
+		return slices.Contains([]string{".sqlite", ".sqlite3", ".db"}, path.Ext(item))
+	})
+}
