@@ -58,7 +58,7 @@ func (c *Core) isBatchable(ev Event) bool {
 // installed versions, and the acknowledgment of settings.
 func (r *ReplicaReport) isRoutine() bool {
 	return r != nil && r.Withdrawn == nil && r.Lineage == nil && r.Settings == nil && r.Budget == nil &&
-		r.Standing == nil && r.Ingress == nil
+		r.Standing == nil && r.Ingress == nil && r.DataMarks == nil
 }
 
 // isProgress reports whether info is a normal start or stop transition in a large application.

@@ -29,7 +29,6 @@ type schedulerCore interface {
 	reportedInfo(n *node, ns process.Namespec) *ProcessInfo
 	requestWithReplicas(r Request, part ControlReplicas, by caller.Caller) (*replicaRequest, error)
 	resolve(names []string) []*node
-	runningFilter(n *node) string
 	sendOrder(to *node, o Order)
 	touchApplicationNamed(name string)
 	touchNode(n *node)

@@ -339,6 +339,8 @@ func (c *Core) apply(ev Event) {
 		c.cfg.WithholdsSecrets = ev.WithholdsSecrets
 	case LocalIngress:
 		c.replicas.handleLocalIngress(ev.Report)
+	case LocalDataMark:
+		c.replicas.handleLocalDataMark(ev)
 	case LocalStanding:
 		c.settings.setStanding(ev.Standing)
 	case SettingsSaved:

@@ -90,6 +90,7 @@
 //	replica_schedule.go  the Master's decisions: start, failover, drain and removal
 //	replica_moves.go     what the other nodes remember, so that a new Master can continue a move
 //	replica_placement.go choice of a node
+//	replica_data.go      sticky apps; datamarks.go shares their marks, and view_data.go has the queries
 //	replica_ports.go     port=auto, and overlapping ports
 //	replica_orders.go    orders in flight
 //	replica_local.go     duties of the node that holds a replica

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -174,10 +175,14 @@ func (v *View) allowedInstances(p *ProcessView) []*InstanceView {
 			return strings.Compare(a.Nick, b.Nick)
 		})
 	}
+	var data sticky.Placement
+	if p.IsReplica {
+		data = v.DataPlacement(p.Namespec.Group)
+	}
 	return slices.DeleteFunc(distinct(nodes), func(n *InstanceView) bool {
 		info := p.At(n.Identifier)
 		isUp := n.State == InstanceRunning || n.State == InstanceChecked
-		return !isUp || n.Availability != Serving || info == nil || info.Disabled
+		return !isUp || n.AvailabilityFor(data) != Serving || !data.Admits(n.Nick) || info == nil || info.Disabled
 	})
 }
 

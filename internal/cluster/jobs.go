@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"time"
@@ -238,11 +239,11 @@ func (s *sequencer) eachCurrent(f func(*command)) {
 	}
 }
 
-func sortedKeys[V any](m map[int]V) []int {
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
 	if len(m) == 0 {
 		return nil
 	}
-	keys := make([]int, 0, len(m))
+	keys := make([]K, 0, len(m))
 	for k := range m {
 		keys = append(keys, k)
 	}

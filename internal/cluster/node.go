@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -93,6 +94,8 @@ type node struct {
 	settings       nodeSettings
 	// ingress is nil if the node has never had a domain.
 	ingress *IngressReport
+	// dataMarks holds the marks of sticky apps, by app. It outlasts the loss of the node.
+	dataMarks map[string]sticky.Mark
 
 	// isDiscovered is true if the node is not in supvisors_list. The nick then comes from the node's Report.
 	isDiscovered bool

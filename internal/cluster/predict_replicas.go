@@ -48,6 +48,8 @@ func (s *replicaScheduler) predictReplicaMove(l *layout, r *replica, from *node)
 		move.To = to.id.Identifier
 		l.active[to]++
 		s.unstarted[to]++
+	case l.data.IsSticky():
+		move.Reason = "its app is sticky, and moves only with data move"
 	case len(l.nodes) == 0:
 		move.Reason = "no other node has the program"
 	default:
@@ -76,7 +78,7 @@ func (c *Core) addDrainedReplicas(moves []Move, r WhatIfDrained) []Move {
 	for _, ns := range c.processesUpOn(n) {
 		p := c.find(ns)
 		switch info := p.infos[n]; {
-		case info.Job:
+		case info.Job, info.IsReplica && c.replicas.data[ns.Group].placement.IsSticky():
 		case info.IsReplica && info.isOnAllNodes() && !n.holdsUpdateLock(ns.Group):
 			last = append(last, Move{Namespec: ns, From: r.Node})
 		case p.isManaged():
@@ -96,7 +98,7 @@ func (c *Core) addDrainedReplicas(moves []Move, r WhatIfDrained) []Move {
 func (s *replicaScheduler) predictUndrainedReplicas(n *node) (moves []Move) {
 	for _, p := range s.programs {
 		l := p.layout
-		if l == nil || l.options.IsJob || l.rejectOffer(n) != "" {
+		if l == nil || l.options.IsJob || l.data.IsSticky() || l.rejectOffer(n) != "" {
 			continue
 		}
 		if l.options.IsOnAllNodes {

@@ -20,6 +20,7 @@ var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps"
 	"github.com/supvisors/supvisors/internal/legacy",
 	"github.com/supvisors/supvisors/internal/cluster/settings",
 	"github.com/supvisors/supvisors/internal/cluster/identity",
+	"github.com/supvisors/supvisors/internal/cluster/sticky",
 	// A hybrid clock is a counter that the cores of one node share. It gets the time from its caller.
 	"github.com/supvisors/supvisors/internal/cluster/hlc",
 	"github.com/supvisors/supvisors/internal/process", "github.com/supvisors/supvisors/rules"}
@@ -34,7 +35,7 @@ var allowedOfFmt = []string{"Sprintf", "Sprint", "Appendf", "Errorf", "Stringer"
 // prove that.
 func TestPurity(t *testing.T) {
 	var names []string
-	for _, pattern := range []string{"*.go", "identity/*.go", "settings/*.go"} {
+	for _, pattern := range []string{"*.go", "identity/*.go", "settings/*.go", "sticky/*.go"} {
 		found, err := filepath.Glob(pattern)
 		if len(found) == 0 {
 			t.Fatalf("no file matches %s: %v", pattern, err)

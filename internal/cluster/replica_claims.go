@@ -21,6 +21,8 @@ type BudgetReport struct {
 	Spares []SpareRequest `json:"spares,omitempty"`
 	// KnowsSpares is false if the node runs a release that would start no spare as the Master.
 	KnowsSpares bool `json:"knows_spares,omitempty"`
+	// KnowsDataMarks is false if the node runs a release without sticky apps.
+	KnowsDataMarks bool `json:"knows_data_marks,omitempty"`
 }
 
 // StopClaim is a node's request for permission to stop a replica. The replica may be on another node.
@@ -159,7 +161,7 @@ func (s *replicaScheduler) claimedReplica(l *layout, c StopClaim) *replica {
 // budgetReport returns the claims and grants of a node, or nil if its release lacks budgets.
 func (s *replicaScheduler) budgetReport(n *node) *BudgetReport {
 	if n == s.self {
-		r := &BudgetReport{Grants: append([]StopGrant(nil), s.claims.grants...), KnowsSpares: true}
+		r := &BudgetReport{Grants: append([]StopGrant(nil), s.claims.grants...), KnowsSpares: true, KnowsDataMarks: true}
 		r.Checks = append(r.Checks, s.claims.checks...)
 		for _, claim := range s.claims.own {
 			r.Claims = append(r.Claims, claim.StopClaim)
@@ -191,6 +193,9 @@ func (s *replicaScheduler) storeBudgetReport(n *node, r *BudgetReport) {
 	for _, request := range slices.Concat(before.Spares, s.claims.peers[n].Spares) {
 		s.touchProgram(request.Program)
 	}
+	if before.KnowsDataMarks != s.claims.peers[n].KnowsDataMarks {
+		s.core.touchNode(n)
+	}
 	if n == s.master && before.KnowsSpares != s.claims.peers[n].KnowsSpares {
 		s.touchAll()
 	}
@@ -202,7 +207,8 @@ func (s *replicaScheduler) storeBudgetReport(n *node, r *BudgetReport) {
 // resume continues after an upgrade in place, which has ended the operations that made the local claims. saved is nil
 // if the previous release lacked budgets.
 func (t *claimTable) resume(saved *BudgetReport) {
-	t.isUnpublished = saved == nil || !saved.KnowsSpares || len(saved.Claims)+len(saved.Checks)+len(saved.Spares) > 0
+	t.isUnpublished = saved == nil || !saved.KnowsSpares || !saved.KnowsDataMarks ||
+		len(saved.Claims)+len(saved.Checks)+len(saved.Spares) > 0
 	if saved != nil {
 		t.grants = slices.Clone(saved.Grants)
 	}

@@ -87,6 +87,8 @@ func (s *replicaScheduler) selectReplicas(r ControlReplicas) ([]selection, error
 	return mapSlice(distinct(programs), func(p *program) selection {
 		sel := selection{program: p.name, skipsStopped: r.skipsStopped}
 		switch {
+		case p.view.Options.IsOnAllNodes && p.view.Data.IsSticky() && p.view.Data.Node == s.self.id.Nick:
+			// The request is stored for the whole program, so that it still applies after a move.
 		case p.view.Options.IsOnAllNodes && r.IsLocal:
 			sel.node = s.self.id.Nick
 		case p.layout.isOnEachNode() || p.view.Definition.IsRetired || isWhole[p] && !r.IsLocal:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -28,6 +29,8 @@ type layout struct {
 	isScaled bool
 	// plan is nil unless a roll-out is changing the program.
 	plan *ReplicaPlan
+	// data says where the program's app may run.
+	data sticky.Placement
 	// nodes lists the nodes that offer the program, including lost ones.
 	nodes []*node
 	// replicas is sorted by number, or by node if the program has a process on each node.
@@ -134,6 +137,7 @@ func (l *layout) isOnEachNode() bool { return !isNumbered(l.options) }
 func (s *replicaScheduler) buildLayout(p *program) *layout {
 	l := &layout{
 		program:  p,
+		data:     s.data[p.name.Group].placement,
 		byIndex:  map[int]*replica{},
 		byID:     map[copyID]*replica{},
 		active:   map[*node]int{},
@@ -306,7 +310,8 @@ func (s *replicaScheduler) listReplicas(l *layout) {
 	}
 	if l.isOnEachNode() {
 		for _, n := range l.nodes {
-			if s.mayHoldReplicas(n) && n.availability == Serving && (l.rejectOffer(n) == "" || l.staysOnSickNode(n)) {
+			isUsable := s.mayHoldReplicas(n) && l.availabilityOf(n) == Serving && !l.isDataElsewhere(n)
+			if isUsable && (l.rejectOffer(n) == "" || l.staysOnSickNode(n)) {
 				add(0, n)
 			}
 		}
@@ -373,13 +378,17 @@ func (s *replicaScheduler) listCopies(l *layout) []*replicaCopy {
 			copyOf(id)
 		}
 	}
+	// A restore does not wait for a former data node that hangs.
+	maps.DeleteFunc(copies, func(id copyID, _ *replicaCopy) bool {
+		return l.isDataElsewhere(id.node) && !s.isConnected(id.node)
+	})
 	return slices.SortedFunc(maps.Values(copies), func(a, b *replicaCopy) int {
 		return cmp.Or(cmp.Compare(a.name, b.name), byIdentifier(a.node, b.node))
 	})
 }
 
-// compareCopies orders the copies of one replica so that the copy to keep comes first: the owner of the lease, then one
-// that has a child, then one of the version in use, then the oldest.
+// compareCopies orders the copies of one replica so that the copy to keep comes first: the one on the data node, then
+// the owner of the lease, then one that has a child, then one of the version in use, then the oldest.
 func (s *replicaScheduler) compareCopies(l *layout, a, b *replicaCopy) int {
 	hasChild := func(h *replicaCopy) bool { return h.info != nil && h.info.PID != 0 && h.info.State.IsRunning() }
 	isCurrent := func(h *replicaCopy) bool { return h.info != nil && h.info.Replica.Version == l.definition.Version }
@@ -395,6 +404,7 @@ func (s *replicaScheduler) compareCopies(l *layout, a, b *replicaCopy) int {
 		byLease = cmp.Compare(age(a), age(b))
 	}
 	return cmp.Or(
+		trueFirst(!l.isDataElsewhere(a.node), !l.isDataElsewhere(b.node)),
 		trueFirst(!a.isLeaving, !b.isLeaving),
 		byLease,
 		trueFirst(hasChild(a), hasChild(b)),

@@ -54,7 +54,10 @@ func (s *replicaScheduler) undoStopBeforeRemoval(p *program) {
 func (s *replicaScheduler) checkReplicaOrder(o Order) string {
 	info := s.core.reportedInfo(s.self, o.Namespec)
 	isReplica := info != nil && info.IsReplica
+	misplaced := rejectByData(s.data[o.Namespec.Group].placement, s.self.id.Nick)
 	switch {
+	case misplaced != "" && (o.Action == AddReplica || o.Action == StartReplica):
+		return misplaced
 	case o.Action == StartProcess && isReplica:
 		return "only the Master starts a replica"
 	case o.Action == AddReplica:

@@ -33,7 +33,9 @@ func (s *replicaScheduler) rejectNode(l *layout, n *node) string {
 		return "it is " + n.state.String()
 	case n.shutdown != nil:
 		return n.shutdown.String()
-	case n.availability != Serving:
+	case !l.data.Admits(n.id.Nick):
+		return rejectByData(l.data, n.id.Nick)
+	case l.availabilityOf(n) != Serving:
 		return "it is " + n.availability.String()
 	case s.isCatchUpOverdue(l, n):
 		return "it has not caught up with the cluster"
@@ -93,7 +95,10 @@ func (s *replicaScheduler) destination(l *layout, r *replica) *node {
 		return r.only
 	}
 	n := s.nodeByNick(nick)
-	if n == nil || s.core.runningFilter(n) != "" || l.isSick(n) ||
+	if n == nil || n.state != InstanceRunning || n.shutdown != nil || l.availabilityOf(n) != Serving {
+		return nil
+	}
+	if l.isDataElsewhere(n) || l.isSick(n) ||
 		l.offers[n] != nil && (l.offers[n].IsDisabled || s.isCatchUpOverdue(l, n)) {
 		return nil
 	}
@@ -108,6 +113,9 @@ func (s *replicaScheduler) isCatchUpOverdue(l *layout, n *node) bool {
 // candidateNodes returns the nodes among which a replica is placed.
 func (s *replicaScheduler) candidateNodes(l *layout, r *replica) []*node {
 	if n := s.destination(l, r); n != nil {
+		return []*node{n}
+	}
+	if n := s.nodeByNick(l.data.Node); l.data.IsSticky() && n != nil {
 		return []*node{n}
 	}
 	return l.nodes
@@ -175,7 +183,7 @@ func (s *replicaScheduler) explainNoNode(l *layout, r *replica) string {
 // findUnbalanced returns the replica that rebalance would move next: the RUNNING one with the highest number on the
 // fullest node. It returns nil if the nodes' counts differ by at most one, or if the replicas must not move.
 func (s *replicaScheduler) findUnbalanced(l *layout) *replica {
-	if l.isOnEachNode() || l.options.IsExclusive {
+	if l.isOnEachNode() || l.options.IsExclusive || l.data.IsSticky() {
 		return nil
 	}
 	var found *replica

@@ -49,6 +49,10 @@ type replicaScheduler struct {
 	requests []*replicaRequest
 	batches  []*batch
 	claims   claimTable
+	// data has an entry for each app for which any node has a mark. Views share it, so it is never modified.
+	data map[string]appData
+	// staleData lists the apps whose entries the next reconciliation must derive again.
+	staleData []string
 	// views caches View.Programs. It is nil if it must be rebuilt.
 	views []*ProgramView
 }
@@ -274,6 +278,9 @@ func (s *replicaScheduler) trackReplica(p *proc, n *node, old, info *ProcessInfo
 	}
 	if latest := cmp.Or(info, old); latest != nil && latest.IsReplica {
 		s.confirmOrder(s.findOrAdd(latest.programName()), copyID{node: n, name: p.ns.Process}, info)
+		if !s.data[p.ns.Group].placement.Admits(n.id.Nick) {
+			s.touchApplications([]string{p.ns.Group}) // The other programs may be waiting for this process to stop.
+		}
 	}
 }
 
@@ -301,10 +308,11 @@ func (s *replicaScheduler) reconcile() {
 
 // reviewPrograms brings the layouts and views of all programs up to date, and sends the orders that are missing.
 func (s *replicaScheduler) reviewPrograms() {
-	if len(s.programs) == 0 && s.self.settings.lineage.ID == "" {
+	if len(s.programs)+len(s.data)+len(s.staleData) == 0 && s.self.settings.lineage.ID == "" {
 		return
 	}
 	s.noticeNodeChanges()
+	s.reviewData()
 	s.noticeDrainProgress()
 	if !s.wakeAt.IsZero() && !s.wakeAt.After(s.core.currentTime()) {
 		s.wakeAt = noDeadline
@@ -336,6 +344,7 @@ func (s *replicaScheduler) noticeNodeChanges() {
 	master := s.findScheduler()
 	if s.haveNodesChanged || master != s.master {
 		s.settings.recordLineageMembers()
+		s.staleData = append(s.staleData, sortedKeys(s.data)...)
 		for _, p := range s.programs {
 			s.touch(p)
 		}
@@ -400,6 +409,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 		return
 	}
 	s.countUnstarted(p, p.layout.unstartedPerNode())
+	s.removeMisplaced(p.layout)
 	s.stopLocalCopies(p.layout)
 	s.reviewClaims(p.layout)
 	s.recordSpareFailure(p.layout)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -19,6 +20,8 @@ type ReplicaProposal struct {
 	KeepsOptions bool `json:"keeps_options,omitempty"`
 	// IsRollback is true if a user returns to an earlier version.
 	IsRollback bool `json:"rollback,omitempty"`
+	// DataNode is the nick of the data node of an app that becomes sticky with this version, or "".
+	DataNode string `json:"data_node,omitempty"`
 }
 
 // NodeProposal is the part of a ReplicaProposal that one node contributes.
@@ -98,7 +101,9 @@ type changeDraft struct {
 	ReplicaChange
 	// current is empty if the program is new.
 	current ProgramView
-	// targets lists the nodes that take part and will have the program, in the order in which they change.
+	// data says where the app may run with the new version.
+	data sticky.Placement
+	// targets lists the nodes that take part and may run the program, in the order in which they change.
 	targets []*InstanceView
 	// offered lists the identifiers of all nodes that will have the program.
 	offered []string
@@ -111,6 +116,10 @@ func (p *changePlanner) draftChange(name process.Namespec) *changeDraft {
 		ReplicaChange: ReplicaChange{Program: name, Holders: map[int]string{}, Added: map[int]string{}},
 		active:        map[string]int{},
 		stopped:       map[string]int{},
+	}
+	d.data = p.view.DataPlacement(name.Group)
+	if nick := p.proposal.DataNode; nick != "" && !d.data.IsSticky() {
+		d.data = sticky.Placement{Claim: sticky.Claim{Node: nick}, State: sticky.Ready}
 	}
 	if current := p.view.Program(name); current != nil {
 		d.recordCurrent(current)
@@ -155,7 +164,9 @@ func (p *changePlanner) collectNodes(d *changeDraft) (definition *process.Replic
 		definition = &n.Programs[at]
 		for _, i := range p.view.Instances {
 			if i.Nick == n.Nick && i.NickOwner == "" {
-				d.targets = append(d.targets, i)
+				if d.data.Admits(i.Nick) {
+					d.targets = append(d.targets, i)
+				}
 				d.offered = append(d.offered, i.Identifier)
 			}
 		}
@@ -231,7 +242,7 @@ func (p *changePlanner) keepReplicas(d *changeDraft) (unplaced []int) {
 		switch {
 		case p.isStopped(d, index):
 			d.stopped[nick]++
-		case nick == "" || slices.Contains(d.Excluded, nick) || d.isFull(nick):
+		case nick == "" || slices.Contains(d.Excluded, nick) || d.isFull(nick) || !d.data.Admits(nick):
 			unplaced = append(unplaced, index)
 		default:
 			d.active[nick]++
@@ -256,7 +267,7 @@ func (d *changeDraft) rejectNode(n *InstanceView) string {
 	switch {
 	case n.Shutdown != nil:
 		return n.Shutdown.String()
-	case n.Availability != Serving:
+	case n.AvailabilityFor(d.data) != Serving:
 		return "it is " + n.Availability.String()
 	case slices.ContainsFunc(d.current.Offers, isDisabled):
 		return "the program is disabled"
@@ -296,6 +307,10 @@ func (d *changeDraft) explainNoNode(index int) error {
 	reasons := ""
 	for _, n := range d.targets[:min(len(d.targets), maxListedNodes)] {
 		reasons += "; " + n.Nick + ": " + d.rejectNode(n)
+	}
+	if d.data.IsSticky() {
+		return fmt.Errorf("no node can take %s%s. The app is sticky, and runs only on its data node %s",
+			d.replicaName(index), reasons, d.data.Node)
 	}
 	return fmt.Errorf("no node can take %s%s. Lower the count, or provide another node", d.replicaName(index), reasons)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/identity"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -89,7 +90,9 @@ type ReplicaReport struct {
 	Installed map[string]identity.Installed `json:"installed,omitempty"`
 	// Ingress is nil in a Report if the node has never had a domain.
 	Ingress *IngressReport `json:"ingress,omitempty"`
-	// WantsRepeat, in a Delta, asks all peers to publish their whole Budget, Standing and Ingress again.
+	// DataMarks holds the marks of sticky apps, by app. In a Delta, the zero Mark removes one.
+	DataMarks map[string]sticky.Mark `json:"data_marks,omitempty"`
+	// WantsRepeat, in a Delta, asks all peers to publish their whole Budget, Standing, Ingress and DataMarks again.
 	WantsRepeat bool `json:"wants_repeat,omitempty"`
 }
 
@@ -142,6 +145,9 @@ func (a Action) ConcernsReplica() bool { return AddReplica <= a && a <= RemoveRe
 // replicaReport returns the programs and the settings state of a node, without the settings themselves.
 func (s *replicaScheduler) replicaReport(n *node) *ReplicaReport {
 	r := &ReplicaReport{Budget: s.budgetReport(n), Standing: n.settings.standing, Ingress: n.ingress}
+	if len(n.dataMarks) > 0 {
+		r.DataMarks = n.dataMarks
+	}
 	for _, p := range s.programs {
 		if offer := p.offers[n]; offer != nil {
 			r.Programs = append(r.Programs, *offer)
@@ -160,6 +166,7 @@ func (s *replicaScheduler) replaceReplicaReport(n *node, r *ReplicaReport) {
 	isListed := map[process.Namespec]bool{}
 	s.storeBudgetReport(n, nil)
 	s.storeIngressReport(n, nil)
+	s.clearDataMarks(n)
 	if r != nil {
 		s.applyReplicaReport(n, r)
 		for i := range r.Programs {
@@ -187,6 +194,7 @@ func (s *replicaScheduler) applyReplicaReport(n *node, r *ReplicaReport) {
 	if r.Ingress != nil {
 		s.applyIngressReport(n, r.Ingress)
 	}
+	s.mergeDataMarks(n, r.DataMarks)
 	s.settings.applyPeerSettings(n, r)
 }
 
@@ -201,6 +209,7 @@ func (s *replicaScheduler) applyReplicaDelta(n *node, r *ReplicaReport) {
 		s.claims.isUnpublished = true
 		s.settings.adoption.published = nil
 		s.repeatIngressReport()
+		s.repeatDataMarks()
 	}
 	if r.Installed != nil && n.settings.standing == nil || r.Ingress.isPartial() && n.ingress == nil {
 		s.askForRepeat()

@@ -93,7 +93,8 @@ func (s *replicaScheduler) restore(saved *savedReplicas) {
 	s.settings.resume()
 	if own := saved.Nodes[s.self.id.Identifier]; own != nil {
 		s.claims.resume(own.Budget)
-		if own.Budget == nil || !own.Budget.KnowsSpares { // The previous release knew no domains.
+		if own.Budget == nil || !own.Budget.KnowsSpares || !own.Budget.KnowsDataMarks {
+			// The previous release has ignored the domains or the marks of its peers.
 			s.askForRepeat()
 		}
 	}

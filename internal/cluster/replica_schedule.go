@@ -57,7 +57,7 @@ func (s *replicaScheduler) maintainSettings(l *layout) bool {
 // removeSurplus removes the copies that belong to no replica.
 func (s *replicaScheduler) removeSurplus(l *layout) {
 	for _, h := range l.surplus {
-		isDrained := l.isOnEachNode() && h.node.availability == Draining
+		isDrained := l.isOnEachNode() && l.availabilityOf(h.node) == Draining
 		switch {
 		case l.definition.IsOutdated && l.plan == nil || h.node.shutdown != nil:
 			// The real count is not known yet, or the node stops the copy by itself.
@@ -122,7 +122,7 @@ func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 	case s.mustLeave(l, r):
 		s.removeCopy(l, h, Cause{Kind: ByScale})
 		l.leaving[h.node]++
-	case l.awaitsEarlierRun(r):
+	case l.awaitsEarlierRun(r), !l.data.Admits(h.node.id.Nick), s.runsAwayFromData(l):
 	case !l.isBehind(h.node) && !s.hasUnknownNodes():
 		s.startCopy(l, r)
 	}
@@ -146,7 +146,7 @@ func (s *replicaScheduler) mustLeave(l *layout, r *replica) bool {
 		return s.hasOtherNode(l, r) || h.node.availability == Draining && !h.node.keepsUnmovable
 	case l.isOverLimit(h.node) || l.hasWrongPort(r) || l.isExcluded(h.node) || l.hasMissedVersion(h.node):
 		return true
-	case h.node.availability == Draining:
+	case l.availabilityOf(h.node) == Draining:
 		return !h.node.keepsUnmovable || s.hasOtherNode(l, r)
 	case h.info.isActive() || r.only != nil:
 		return false

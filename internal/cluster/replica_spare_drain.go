@@ -26,7 +26,7 @@ func (s *replicaScheduler) findDrainedReplica(l *layout) *replica {
 	}
 	for _, r := range matching(l.regularReplicas(), (*replica).usesBudget) {
 		n := r.holder().node
-		isLeaving := n.availability == Draining && n.shutdown == nil && !n.holdsUpdateLock(l.name.Group)
+		isLeaving := l.availabilityOf(n) == Draining && n.shutdown == nil && !n.holdsUpdateLock(l.name.Group)
 		if isLeaving && l.spareFailureOn(n) == "" && s.lacksStandIn(l, r) && s.hasRoomForTwo(l) && !s.hasMoveFailed(l) {
 			return r
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -20,6 +21,8 @@ type ProgramView struct {
 	Definition Offer
 	// Offers holds the configuration of each node that has the program and is not lost.
 	Offers []Offer
+	// Data says where the program's app may run.
+	Data sticky.Placement
 	// IsScaled is true if a user has set the count.
 	IsScaled bool
 	// IsRollingOut is true while a roll-out changes the program.
@@ -114,6 +117,7 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 		Name:         l.name,
 		Options:      l.options,
 		Definition:   Offer{Identifier: l.source.id.Identifier, ReplicatedProgram: l.definition},
+		Data:         l.data,
 		IsScaled:     l.isScaled,
 		IsRollingOut: l.plan != nil,
 		IsUneven:     s.findUnbalanced(l) != nil,
@@ -177,7 +181,7 @@ func (p *ProgramView) addSurplus(h *replicaCopy) {
 
 // isDrainedEverywhere reports whether a service with replicas=all has no process because users took its nodes away.
 func (l *layout) isDrainedEverywhere() bool {
-	return !l.options.IsJob && !slices.ContainsFunc(l.nodes, func(n *node) bool {
+	return !l.options.IsJob && !l.data.IsSticky() && !slices.ContainsFunc(l.nodes, func(n *node) bool {
 		return n.availability != Draining && !l.offers[n].IsDisabled
 	})
 }
@@ -266,6 +270,8 @@ func (s *replicaScheduler) assessReplica(l *layout, r *replica) (ReplicaProgress
 		return ReplicaStuck, "it has failed, and " + nick + " is trying it again"
 	case !h.awaitsStart():
 		return ReplicaChanging, "it is " + h.info.State.String() + " on " + nick
+	case s.runsAwayFromData(l):
+		return ReplicaChanging, "it starts when the app has stopped on the other nodes"
 	case l.awaitsEarlierRun(r):
 		return ReplicaChanging, "its schedule begins when the run of an earlier version has ended"
 	case l.isJobPaused(h.node) && s.isCatchUpOverdue(l, h.node):
@@ -290,7 +296,11 @@ func assessStopped(r *replica) (ReplicaProgress, string) {
 
 func (s *replicaScheduler) assessPending(l *layout, r *replica) (ReplicaProgress, string) {
 	switch target := s.chooseReplicaNode(l, r, nil); {
+	case l.data.State == sticky.Moving:
+		return ReplicaChanging, rejectByData(l.data, l.data.Node)
 	case s.master == nil:
+	case l.data.State == sticky.Lost:
+		return ReplicaStuck, rejectByData(l.data, l.data.Node)
 	case target == nil:
 		// A roll-out is about to bring the version, or a spare or a copy that is leaving is about to make room.
 		awaitsSpareRoom := l.spare == nil && len(l.spareHolders) > 0

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
 	"github.com/supvisors/supvisors/rules"
@@ -34,6 +35,7 @@ type View struct {
 	MembersKnown bool
 
 	rollingOut scope
+	data       map[string]appData
 	// rules and starting determine the rules of an application that has no process.
 	rules    *rules.Set
 	starting rules.StartingStrategy
@@ -75,6 +77,10 @@ type InstanceView struct {
 	SettingsError string
 	// Ingress is nil if the node has never had a domain.
 	Ingress *IngressReport
+	// DataMarks holds the marks that the node last published, by app.
+	DataMarks map[string]sticky.Mark
+	// KnowsDataMarks is false if the node runs a release without sticky apps, or has never been heard from.
+	KnowsDataMarks bool
 }
 
 // ApplicationView is one application with its processes, sorted by name.
@@ -154,12 +160,14 @@ func (c *Core) View() *View {
 		Settings:     c.settings.current,
 		MembersKnown: c.cfg.knowsMembers(),
 		rollingOut:   c.rollingOut,
+		data:         c.replicas.data,
 		rules:        c.cfg.Rules,
 		starting:     c.cfg.Starting,
 	}
 	for i, n := range c.nodes {
 		if n.view == nil {
 			n.view = n.buildView()
+			n.view.KnowsDataMarks = n == c.self || c.replicas.claims.peers[n].KnowsDataMarks
 		}
 		v.Instances[i] = n.view
 	}
@@ -198,6 +206,7 @@ func (n *node) buildView() *InstanceView {
 		ConfigMismatch: n.configMismatch,
 		Load:           n.load,
 		Ingress:        n.ingress,
+		DataMarks:      n.dataMarks,
 		SettingsError:  n.settings.storeError,
 		Failure:        n.state == InstanceRunning && n.crashes > 0,
 	}

@@ -3,10 +3,13 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -16,13 +19,14 @@ var ErrNodeDown = errors.New("the node does not respond any more")
 // WaitDrain waits until the Master has moved all movable processes away from a node that a user is draining.
 // The views may come from any node. WaitDrain does not wait for processes that no other node can run, or whose
 // application holds an update lock. It waits until each moved replica is RUNNING or has failed. The error is
-// ErrNodeDown, ErrNoMaster or the error of ctx, or names a replica that takes too long.
+// ErrNodeDown, ErrNoMaster or the error of ctx, or names a replica that takes too long, or the sticky apps that stay.
 func WaitDrain(ctx context.Context, views <-chan *cluster.View, identifier string) error {
 	seenRunning := map[process.Namespec]bool{}
 	// quietTimer runs while no process is moving. The wait covers the case that the Master has not yet learned
 	// of the drain.
 	var quietTimer <-chan time.Time
 	var stall stallTimer
+	var stickyErr error
 	for {
 		select {
 		case v := <-views:
@@ -30,6 +34,7 @@ func WaitDrain(ctx context.Context, views <-chan *cluster.View, identifier strin
 			if n == nil || n.State != cluster.InstanceRunning {
 				return ErrNodeDown
 			}
+			stickyErr = checkStickyApps(v, n.Nick)
 			remaining, moving := drainProgress(v, n, seenRunning)
 			stall.await(movingReplicas(v, n, seenRunning, remaining || hasLockedProcesses(v, n)))
 			moving = moving || len(stall.awaited) > 0
@@ -41,18 +46,32 @@ func WaitDrain(ctx context.Context, views <-chan *cluster.View, identifier strin
 			case state != cluster.Operation && state != cluster.Conciliation || v.Master() == nil:
 				return ErrNoMaster
 			case !remaining && !isClusterBusy(v):
-				return nil
+				return stickyErr
 			case quietTimer == nil:
 				quietTimer = time.After(orderTransitTime)
 			}
 		case <-quietTimer:
-			return nil
+			return stickyErr
 		case <-stall.expired:
 			return stall.err()
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
+}
+
+// checkStickyApps returns an error if a node has the data of a deployed app, even of one that is stopped.
+func checkStickyApps(v *cluster.View, nick string) error {
+	var commands []string
+	for _, app := range v.AppsWithDataMarks() {
+		if p := v.DataPlacement(app); p.Node == nick && p.State != sticky.Lost && len(v.ProgramsOf(app)) > 0 {
+			commands = append(commands, "supervisorctl data move "+app+" NODE")
+		}
+	}
+	if len(commands) == 0 {
+		return nil
+	}
+	return fmt.Errorf("sticky apps stay on it with their data: run %s, and try again", strings.Join(commands, " and "))
 }
 
 // hasLockedProcesses reports whether an update lock keeps a managed process on the node n.

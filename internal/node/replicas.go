@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -44,6 +45,12 @@ func (n *Node) SetReplicaPlans(plans []cluster.ReplicaPlan) {
 	if !n.IsDormant() {
 		n.inbox.put(cluster.LocalReplicaPlans{Plans: plans})
 	}
+}
+
+// SetDataMark publishes the mark that this node has stored for an app. The zero Mark removes it. It never blocks.
+func (n *Node) SetDataMark(app string, mark sticky.Mark) {
+	n.wake()
+	n.inbox.put(cluster.LocalDataMark{App: app, Mark: mark})
 }
 
 // localPrograms returns the replicated programs of the process manager as the node publishes them.

@@ -10,7 +10,8 @@ import (
 // peers would see any other difference, or if one of the standings is nil.
 func (s *Standing) InstalledSince(old *Standing) (changed map[string]Installed, isComplete bool) {
 	if s == nil || old == nil || s.Cluster != old.Cluster || s.KnowsChanges != old.KnowsChanges ||
-		!slices.Equal(s.Apps, old.Apps) || !reflect.DeepEqual(s.Move, old.Move) {
+		!slices.Equal(s.Apps, old.Apps) || !slices.Equal(s.ForeignData, old.ForeignData) ||
+		!reflect.DeepEqual(s.Move, old.Move) {
 		return nil, false
 	}
 	for name := range old.Installed {

@@ -40,6 +40,8 @@ type Standing struct {
 	// Apps names the apps that have a roll-out, including the undeployed ones.
 	Apps []string `json:"apps,omitempty"`
 	Move Move     `json:"move,omitzero"`
+	// ForeignData names the displaced apps whose data the node has yet to set aside. Their marks do not count.
+	ForeignData []string `json:"foreign_data,omitempty"`
 	// Installed holds, by app, the last complete version that the node has installed.
 	Installed map[string]Installed `json:"installed,omitempty"`
 	// KnowsChanges is false for an older daemon, which needs the whole standing of a peer whenever it changes.

@@ -6,6 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/hlc"
 	"github.com/supvisors/supvisors/internal/cluster/identity"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/node"
 )
 
@@ -26,6 +27,8 @@ type Scheduler interface {
 	SetStanding(identity.Standing)
 	// SetIngress publishes the key and the domains of this node's ingress. It never blocks.
 	SetIngress(cluster.IngressReport)
+	// SetDataMark publishes the mark that this node has stored for an app. The zero Mark removes it. It never blocks.
+	SetDataMark(app string, mark sticky.Mark)
 	// Locked replaces the list of the applications that hold an update lock on this node. It never blocks.
 	Locked(applications []string)
 }

@@ -1,0 +1,114 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+)
+
+// This file shares the marks of sticky apps between the nodes, and derives the placements from them.
+
+// LocalDataMark reports the mark that the local node has stored for an app. The zero Mark removes it.
+type LocalDataMark struct {
+	App  string
+	Mark sticky.Mark
+}
+
+func (LocalDataMark) event() {}
+
+// appData is what the local node knows about the data of one app.
+type appData struct {
+	placement sticky.Placement
+	// marks holds the marks of the reachable nodes, by nick.
+	marks map[string]sticky.Mark
+}
+
+func (s *replicaScheduler) handleLocalDataMark(ev LocalDataMark) {
+	if s.self.dataMarks[ev.App] == ev.Mark {
+		return
+	}
+	changed := map[string]sticky.Mark{ev.App: ev.Mark}
+	s.mergeDataMarks(s.self, changed)
+	s.core.share(Delta{Replicas: &ReplicaReport{DataMarks: changed}})
+}
+
+// mergeDataMarks applies the marks that a node has published.
+func (s *replicaScheduler) mergeDataMarks(n *node, changed map[string]sticky.Mark) {
+	if len(changed) == 0 {
+		return
+	}
+	marks := map[string]sticky.Mark{}
+	maps.Copy(marks, n.dataMarks)
+	maps.Copy(marks, changed)
+	maps.DeleteFunc(marks, func(_ string, m sticky.Mark) bool { return m == sticky.Mark{} })
+	n.dataMarks = marks
+	s.staleData = append(s.staleData, sortedKeys(changed)...)
+	s.core.touchNode(n)
+}
+
+func (s *replicaScheduler) clearDataMarks(n *node) {
+	s.staleData = append(s.staleData, sortedKeys(n.dataMarks)...)
+	n.dataMarks = nil
+	s.core.touchNode(n)
+}
+
+// repeatDataMarks publishes the local marks again, for a peer whose previous release has ignored them.
+func (s *replicaScheduler) repeatDataMarks() {
+	if len(s.self.dataMarks) > 0 {
+		s.core.share(Delta{Replicas: &ReplicaReport{DataMarks: s.self.dataMarks}})
+	}
+}
+
+// reviewData derives the placements that may have changed, and touches the programs of those that have.
+func (s *replicaScheduler) reviewData() {
+	if len(s.staleData) == 0 {
+		return
+	}
+	data := map[string]appData{}
+	maps.Copy(data, s.data)
+	slices.Sort(s.staleData)
+	for _, app := range slices.Compact(s.staleData) {
+		delete(data, app)
+		if slices.ContainsFunc(s.nodes, func(n *node) bool { return n.dataMarks[app] != sticky.Mark{} }) {
+			data[app] = s.decideData(app)
+		}
+		if data[app].placement != s.data[app].placement {
+			s.touchApplications([]string{app})
+		}
+	}
+	s.data = data
+	s.staleData = nil
+}
+
+// decideData derives the placement of an app. The last claim of a lost node still counts, because no other node may
+// have stored it yet.
+func (s *replicaScheduler) decideData(app string) appData {
+	marks := map[string]sticky.Mark{}
+	var heard sticky.Claim
+	if !s.hasForeignApp(s.self, app) {
+		heard = s.self.dataMarks[app].Known
+	}
+	for _, n := range s.nodes {
+		switch mark := n.dataMarks[app]; {
+		case s.hasForeignApp(n, app):
+		case s.isConnected(n):
+			marks[n.id.Nick] = mark
+		case mark.Known.Beats(heard):
+			heard = mark.Known
+		}
+	}
+	return appData{placement: sticky.Decide(marks, heard), marks: marks}
+}
+
+// hasForeignApp reports whether the mark of n may belong to another cluster's app of the same name, whose generations
+// cannot be compared with those of the local one.
+func (s *replicaScheduler) hasForeignApp(n *node, app string) bool {
+	if slices.Contains(standingOf(n).ForeignData, app) {
+		return true
+	}
+	theirs := standingOf(n).Cluster
+	return theirs != standingOf(s.self).Cluster && slices.ContainsFunc(s.nodes, func(m *node) bool {
+		return standingOf(m).Cluster != theirs && slices.Contains(standingOf(m).Apps, app)
+	})
+}

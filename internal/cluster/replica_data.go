@@ -1,0 +1,68 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+)
+
+// The replicas of a sticky app are scheduled like all others, but on a single node.
+
+// rejectByData returns why the node with a nick may not run an app, or "".
+func rejectByData(p sticky.Placement, nick string) string {
+	switch {
+	case p.Admits(nick):
+		return ""
+	case p.State == sticky.Moving:
+		return "the app's data is being moved or restored"
+	case p.State == sticky.Lost:
+		return "the app waits for its data node " + p.Node + ", which is unreachable or has lost the data"
+	}
+	return "the app's data is on " + p.Node
+}
+
+// isDataElsewhere reports whether the app has a data node other than n.
+func (l *layout) isDataElsewhere(n *node) bool { return l.data.IsSticky() && l.data.Node != n.id.Nick }
+
+// availabilityOf returns the availability of a node for the program. A user's drain does not apply to a sticky app.
+func (l *layout) availabilityOf(n *node) Availability {
+	if l.data.IsSticky() && n.availability == Draining && n.keepsUnmovable && n.shutdown == nil {
+		return Serving
+	}
+	return n.availability
+}
+
+// removeMisplaced removes the copies that the placement does not admit, whatever the budget. Each node does that for
+// itself, and the Master also for the others, which may run an older release. It leaves the data node alone, because it
+// can hear of a claim from a third node first.
+func (s *replicaScheduler) removeMisplaced(l *layout) {
+	if !l.data.IsSticky() {
+		return
+	}
+	copies := slices.Clone(l.surplus)
+	for _, r := range l.replicas {
+		copies = append(copies, r.copies...)
+	}
+	for _, h := range copies {
+		if h.node == s.self && !l.data.Admits(s.self.id.Nick) || s.master == s.self && l.isDataElsewhere(h.node) {
+			s.removeCopy(l, h, Cause{Kind: ByScale})
+		}
+	}
+}
+
+// runsAwayFromData reports whether any program of a sticky app has yet to stop on another reachable node.
+func (s *replicaScheduler) runsAwayFromData(l *layout) bool {
+	if !l.data.IsSticky() {
+		return false
+	}
+	for _, p := range s.ofApplication(l.name.Group) {
+		for _, q := range p.procs {
+			for n, info := range q.infos {
+				if l.isDataElsewhere(n) && s.isConnected(n) && !info.isDown() {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}

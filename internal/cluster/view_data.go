@@ -1,0 +1,50 @@
+package cluster
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+)
+
+// DataPlacement returns where an app may run.
+func (v *View) DataPlacement(app string) sticky.Placement { return v.data[app].placement }
+
+// DataMarks returns the marks of the reachable nodes for an app, by nick. The caller must not modify the map.
+func (v *View) DataMarks(app string) map[string]sticky.Mark { return v.data[app].marks }
+
+// AppsWithDataMarks returns the sorted names of the apps for which any node has a mark.
+func (v *View) AppsWithDataMarks() []string { return sortedKeys(v.data) }
+
+// CheckDataNode returns an error if the placement of an app does not admit the local node.
+func (v *View) CheckDataNode(app string) error {
+	if reason := rejectByData(v.DataPlacement(app), v.Self.Nick); reason != "" {
+		return errors.New(reason)
+	}
+	return nil
+}
+
+// ChooseDataNode returns the nick of the data node of an app. If the app has none, it chooses among the eligible
+// nicks: a node that is not drained, then the one with the fewest processes. It returns "" if it knows none of them.
+func (v *View) ChooseDataNode(app string, eligible []string) string {
+	nodes := matching(v.Instances, func(n *InstanceView) bool {
+		return n.NickOwner == "" && slices.Contains(eligible, n.Nick)
+	})
+	if p := v.DataPlacement(app); p.IsSticky() || len(nodes) == 0 {
+		return p.Node
+	}
+	processes := v.countProcesses()
+	return slices.MinFunc(nodes, func(a, b *InstanceView) int {
+		return cmp.Or(trueFirst(a.KnowsDataMarks, b.KnowsDataMarks), cmp.Compare(a.Availability, b.Availability),
+			processes[a.Identifier]-processes[b.Identifier], cmp.Compare(a.Nick, b.Nick))
+	}).Nick
+}
+
+// AvailabilityFor returns the availability of the node for an app. A user's drain does not apply to a sticky app.
+func (n *InstanceView) AvailabilityFor(p sticky.Placement) Availability {
+	if p.IsSticky() && n.Availability == Draining && n.KeepUnmovable && n.Shutdown == nil {
+		return Serving
+	}
+	return n.Availability
+}
