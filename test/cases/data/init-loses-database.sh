@@ -1,10 +1,13 @@
 #!/bin/bash
 # A fresh checkout joins a folder and a file name for its database, as Flask's tutorial and Kanboard do. After init and two
 # deploys, the data is still served; or the second deploy refuses, or at least names the file. CONTROL=1: the code has the whole path.
-. "$(dirname "$0")/lib.bash"; . "$(dirname "$0")/apps.bash"
+. "$(dirname "$0")/../lib.bash"
+. "$(dirname "$0")/../apps.bash"
 nodes=1 where='os.path.join("instance", "notes.sqlite")'
 [ -z "$CONTROL" ] || where='"instance/notes.sqlite"'
-mkdir shop; echo instance/ >shop/.gitignore; echo 'web: python3 app.py' >shop/Procfile
+mkdir shop
+echo instance/ >shop/.gitignore
+echo 'web: python3 app.py' >shop/Procfile
 cat >shop/app.py <<X
 import http.server, os, sqlite3
 os.makedirs("instance", exist_ok=True)
@@ -17,7 +20,8 @@ http.server.HTTPServer(("127.0.0.1", int(os.environ["PORT"])), Page).serve_forev
 X
 notes() { get "$(sv 1 apps -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)[0]["programs"][0]["replicas"][0]["port"])')" "$1"; }
 must 0 "$SUPERVISORCTL" init shop
-bare; must 0 ship 1 shop
+bare
+must 0 ship 1 shop
 [ "$(notes /add)" = 1 ] || untried "the app stores nothing"
 echo '# a change' >>shop/app.py
 must '0|1' ship 1 shop
