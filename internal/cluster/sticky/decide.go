@@ -60,3 +60,15 @@ func Decide(marks map[string]Mark, heard Claim) Placement {
 	}
 	return p
 }
+
+// NextClaim returns the claim for a move or a restore to a node. It also beats the staged claims in marks, because an
+// unreachable source may have decided one of them, whose data the new claim is about to replace.
+func NextClaim(p Placement, marks map[string]Mark, node, id string) Claim {
+	latest := p.Claim
+	for _, m := range marks {
+		if m.Staged.Beats(latest) {
+			latest = m.Staged
+		}
+	}
+	return latest.Next(node, id)
+}
