@@ -39,6 +39,7 @@ var clientDependencies = []string{
 	"internal/process/schedule",
 	"internal/runstream",
 	"internal/secret",
+	"internal/snapshot/datafile",
 	"internal/timespec",
 	"rpc",
 	"rules",

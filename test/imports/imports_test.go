@@ -42,6 +42,7 @@ var imports = []subsystem{
 	{"internal/login", nil},
 	{"internal/posix", nil},
 	{"internal/archive", nil},
+	{"internal/snapshot", nil},
 	{"internal/runstream", []string{"rpc"}},
 	{"internal/legacy/rpcorder", []string{"internal/cluster", "internal/process", "rpc", "rules"}},
 	{"internal/legacy", nil},
@@ -70,7 +71,7 @@ var imports = []subsystem{
 	{"internal/daemon", daemonLayers("internal/daemon")},
 	{"internal/parts", daemonLayers("internal/parts")},
 	{"internal/cli", daemonLayers("internal/parts")},
-	{"internal/ctl", []string{"internal/api/control", "internal/api/ops", "internal/archive", "internal/config", "internal/history/auditchain", "internal/process", "internal/runstream", "rpc"}},
+	{"internal/ctl", []string{"internal/api/control", "internal/api/ops", "internal/archive", "internal/config", "internal/history/auditchain", "internal/process", "internal/runstream", "internal/snapshot/datafile", "rpc"}},
 	{"supervisorctl", []string{"internal/ctl"}},
 	{"internal/entrypoint", daemonLayers("internal/entrypoint")},
 	{"supvisors", []string{"internal/entrypoint"}},
@@ -92,7 +93,7 @@ func daemonLayers(above string) []string {
 	all := []string{
 		"rpc", "rules", "rest", "internal/legacy", "internal/heartbeat", "internal/process", "internal/listener",
 		"internal/config", "internal/cluster", "internal/auth", "internal/supervisor", "internal/node",
-		"internal/state", "internal/history", "internal/discovery", "internal/api", "internal/daemon",
+		"internal/state", "internal/history", "internal/discovery", "internal/api", "internal/daemon", "internal/snapshot",
 		"internal/runstream", "internal/archive", "internal/ingress", "internal/parts", "internal/cli", "internal/entrypoint",
 	}
 	return all[:slices.Index(all, above)]
