@@ -27,7 +27,8 @@ func (m *proc) fitsTemplate(t *config.ReplicaTemplate) bool {
 
 // isPaused reports whether m is a job that must begin no run on this node.
 func (s *Supervisor) isPaused(m *proc) bool {
-	return m.spec.IsAppJob() && (m.isRetired.Load() || m.isLeaving.Load() || s.offers.get(m.programName()).IsOutdated)
+	return m.spec.IsAppJob() && (m.isRetired.Load() || m.isLeaving.Load() || s.offers.get(m.programName()).IsOutdated ||
+		s.areJobsHeld(m.spec.App.Name))
 }
 
 // sparesRun reports whether the update lets a run of m finish. The run cannot finish if another kind of process needs

@@ -21,6 +21,7 @@
 //   - operations.go, list.go, fanout.go, query.go: requests to start, stop, signal and inspect processes.
 //   - change.go, update.go, roll.go, plan.go, numprocs.go: configuration changes.
 //   - replicas*.go: the Master's orders for replicas, users' requests for them, and their replacement in place.
+//   - appcontrol.go: pausing all processes of an app, and waiting for their end.
 //   - dependencies.go: depends_on and restart_with.
 //   - desired.go, jobs.go, clusterjobs.go, resume.go: persisted user requests and schedules.
 //   - trial*.go, stops.go: health-checked changes for roll-outs.

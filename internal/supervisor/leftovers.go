@@ -173,7 +173,8 @@ func (s *Supervisor) addOrphan(saved SavedOrphan) error {
 		Syslog:    s.deps.Syslog,
 		Addresses: s.addresses,
 	}
-	a, err := child.New(child.Config{Shared: shared, Spec: saved.Spec, Saved: &saved.Actor})
+	cfg := child.Config{Shared: shared, Spec: saved.Spec, Saved: &saved.Actor, OrphanOf: appOfOrphan(saved.Spec)}
+	a, err := child.New(cfg)
 	if err != nil {
 		return err
 	}

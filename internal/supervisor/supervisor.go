@@ -70,6 +70,8 @@ type Deps struct {
 	Inject func(process.Namespec) []string
 	// AppSecrets, if not nil, returns the current secrets of an app. It is called like Inject.
 	AppSecrets func(app string) []child.AppSecret
+	// AdmitApp is child.Shared.AdmitApp. It may be nil.
+	AdmitApp func(app string) error
 	// DrainRequests is child.Shared.DrainRequests. It may be nil.
 	DrainRequests func(ctx context.Context, name process.Namespec, pid int)
 	// Syslog receives the output of programs that log to syslog. If it is nil, the system's syslog is used.
@@ -146,6 +148,8 @@ type Supervisor struct {
 
 	// predecessors maps a namespec to the *proc that a Trial is currently replacing.
 	predecessors sync.Map
+	// jobHolds has the name of an app as the value for each call of HoldJobs that is in force.
+	jobHolds sync.Map
 	// forcedStops maps a namespec to the *process.Spec that TakeForcedStops will return.
 	forcedStops sync.Map
 	// removedStops maps a namespec to the inheritedStop of a process that a Trial has removed. A rollback uses
@@ -284,6 +288,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		Env:           deps.Env,
 		Inject:        deps.Inject,
 		AppSecrets:    deps.AppSecrets,
+		AdmitApp:      deps.AdmitApp,
 		DrainRequests: deps.DrainRequests,
 		StripANSI:     s.daemon.StripANSI,
 		Syslog:        s.deps.Syslog,

@@ -74,9 +74,7 @@ func (s *Shared) StartAttached(ctx context.Context, c AttachedCommand) (*Attache
 		folders.End()
 		return nil, err
 	}
-	a := &Attached{child: spawned.(*osChild), name: spec.Namespec(), folders: folders, exited: sink.exited}
-	a.child.marker = cmd.attachment.Marker
-	return a, nil
+	return &Attached{child: spawned.(*osChild), name: spec.Namespec(), folders: folders, exited: sink.exited}, nil
 }
 
 func (s *Shared) buildAttached(ctx context.Context, c AttachedCommand, folders *sandbox.Run) (Command, error) {
@@ -90,6 +88,7 @@ func (s *Shared) buildAttached(ctx context.Context, c AttachedCommand, folders *
 		Resources:  spec.Resources,
 		Owner:      spec.Namespec().String(),
 		Await:      true,
+		admit:      s.admission(spec),
 		attachment: &attachment{HasTerminal: c.HasTerminal, files: c.Files},
 		Record: &leftover.Child{
 			Group: spec.Group,

@@ -106,6 +106,9 @@ func (a *Actor) CheckOnce(ctx context.Context) error {
 func (a *Actor) newProbeRequest(check process.Check, alive bool) probe.Request {
 	spec := a.machine.Spec()
 	q := probe.Request{Check: check, Headers: spec.HeadersOf(check), Timeout: spec.AliveTimeout}
+	if app := a.appProcesses(); app != nil {
+		q.Now = app.now
+	}
 	if check.Kind == process.CheckCommand {
 		hook := "ready_check"
 		if alive {
@@ -257,14 +260,14 @@ func (a *Actor) updateWatchdog(running bool) {
 		a.watchdog = nil
 		return
 	}
-	a.lastKeepalive = time.Now()
+	a.lastKeepalive = a.appProcesses().now()
 	var timer *time.Timer
 	timer = time.AfterFunc(timeout, func() {
 		a.mailbox.post(func() error {
 			if a.watchdog != timer {
 				return nil
 			}
-			if rest := timeout - time.Since(a.lastKeepalive); rest > 0 {
+			if rest := timeout - a.appProcesses().now().Sub(a.lastKeepalive); rest > 0 {
 				timer.Reset(rest)
 				return nil
 			}

@@ -157,6 +157,7 @@ func (s *Shared) completeCommand(
 		inherited = system.inheritedBy(spec.App, inherited)
 	}
 	cmd.Env = buildEnvironment(inherited, spec, append(files, folders...), append(secrets, extraEnv...))
+	cmd.app = spec.App.Name
 	cmd.ownsPipes = spec.IsInApp()
 	if isReal && spec.IsInApp() && !slices.ContainsFunc(buildEnvironment(nil, spec, files, secrets), isHomeVariable) {
 		waitFor("HOME")

@@ -45,6 +45,9 @@ type Shared struct {
 	Inject func(process.Namespec) []string
 	// AppSecrets returns the current secrets of an app. It may be nil.
 	AppSecrets func(app string) []AppSecret
+	// AdmitApp returns why this node must not run an app now. It is called before each fork of a replica, a job, a hook
+	// of a start and an attached command. It may be nil, and must not block.
+	AdmitApp func(app string) error
 	// DrainRequests stops routing new requests to a replica's child process, waits until the open requests have ended
 	// or ctx is done, and closes the replica's streams. DrainRequests may be nil.
 	DrainRequests func(ctx context.Context, name process.Namespec, pid int)
@@ -111,6 +114,8 @@ type Config struct {
 
 	// Saved is the state of a frozen actor to resume from, or nil.
 	Saved *Saved
+	// OrphanOf is the app of an adopted child that has no configuration.
+	OrphanOf string
 	// StartExpected makes the process show as restarting from the beginning; see Actor.ExpectStart.
 	StartExpected bool
 	// NextSpec is the result of Actor.NextSpec of the frozen actor, or nil.

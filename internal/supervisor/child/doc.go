@@ -22,6 +22,7 @@
 //   - Starting: launch.go, command.go, hook.go, parallel.go, sandbox.go, diagnose.go.
 //   - Health checks: check.go, notify.go.
 //   - Stopping descendants: group.go, tree.go.
+//   - All processes of an app: appprocesses.go, apppause.go.
 //   - Output: session.go, output.go, logs.go, target.go, filequeue.go, asyncwriter.go, tail.go.
 //   - Clustering: lease.go, leasetree.go, takeover.go, addresses.go, addresswatch.go.
 //   - Upgrades and recovery after a daemon crash: freeze.go, leftover.go, poststop.go.

@@ -186,6 +186,9 @@ func ExecShim(args []string) {
 	if len(args) == 2 && args[0] == tryFeatureArgument && featureCalls[Feature(args[1])] != nil {
 		exitWithFeature(Feature(args[1]))
 	}
+	if len(args) == 2 && args[0] == guardPauseArgument {
+		guardPause(args[1])
+	}
 	job, err := readShim(args)
 	refusalFD := firstSocket + len(job.Listen)
 	syscall.CloseOnExec(refusalFD)

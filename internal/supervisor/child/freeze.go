@@ -241,7 +241,7 @@ func (a *Actor) restore(saved *Saved) error {
 			}
 		}
 		s.restorePartialLines(saved.PartialLines)
-		child, err := a.cfg.Spawner.Adopt(*saved.Child, s)
+		child, err := a.adopt(*saved.Child, s)
 		if err != nil {
 			a.closeLogs()
 			return fmt.Errorf("take over %s: %w", spec.Name, err)
@@ -314,7 +314,7 @@ func (a *Actor) restoreAuxiliary(saved *Saved) (err error) {
 		h.session = newHookSession(a, a.cfg.Spec, a.logs, [3]bool{})
 		h.pid = s.Child.PID
 		h.restorePartialLines(s.PartialLines)
-		h.child, err = a.cfg.Spawner.Adopt(s.Child, h.session)
+		h.child, err = a.adopt(s.Child, h.session)
 		if err != nil {
 			return err
 		}

@@ -103,6 +103,9 @@ func (a *Actor) hookStarter(ctx context.Context, h *hook, run process.RunHook) f
 		}
 		cmd.Record = &record
 		cmd.Guard = guard
+		if run.Hook == process.PreStart || run.Hook == process.PostStart {
+			cmd.admit = a.cfg.admission(spec)
+		}
 		s := newHookSession(a, spec, to, cmd.Discard)
 		if run.Hook == process.PreStart {
 			h.lastOutput.Secrets = secretsIn(&cmd, spec)

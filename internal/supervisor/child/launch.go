@@ -197,6 +197,7 @@ func (l *launch) run() {
 	}
 	l.cmd.Record = &l.record
 	l.cmd.Guard = l.guard
+	l.cmd.admit = a.cfg.admission(l.spec)
 	l.cmd.freePort = portToBeFree(l.spec)
 	l.cmd.Owner = l.spec.Namespec().String()
 	if l.spec.HasNullStdin() {
@@ -256,7 +257,7 @@ func (a *Actor) installLaunch(l *launch) process.Event {
 	a.logs.close()
 	a.lineCheck = newLineCheck(l.spec.Ready)
 	a.tail = tail{}
-	a.lastKeepalive = time.Now()
+	a.lastKeepalive = a.appProcesses().now()
 	if l.session == nil {
 		l.logs.close()
 		return process.ChildNotSpawned{Reason: l.failure}

@@ -21,6 +21,7 @@ func TestMain(m *testing.M) {
 			report(args)
 			fakeprog.Idle()
 		},
+		"pause":    pauseForever,
 		"parent":   startGrandchild,
 		"upgrade":  func(args []string) { upgrade("upgrade", args[0]) },
 		"upgraded": func(args []string) { upgrade("upgraded", args[0]) },

@@ -163,7 +163,7 @@ func (a *Actor) handleNotification(line string) {
 	case name == "READY" && value == "1" && a.machine.Spec().Ready.Kind == process.CheckNotify:
 		_ = a.step(process.ReadyChecked{})
 	case name == "WATCHDOG" && value == "1":
-		a.lastKeepalive = time.Now()
+		a.lastKeepalive = a.appProcesses().now()
 		a.reportAlive(process.Watchdog)
 	case name == "WATCHDOG" && value == "trigger":
 		_ = a.reportNotAlive(process.Watchdog, "the program has reported a failure (WATCHDOG=trigger)")

@@ -280,7 +280,7 @@ func (a *Actor) restoreParallel(all []SavedParallel) (err error) {
 		run := &parallelRun{session: newSession(a, a.cfg.Spec, a.logs, [3]bool{isUnread, isUnread, isUnread})}
 		run.pid = saved.Child.PID
 		run.restorePartialLines(saved.PartialLines)
-		run.child, err = a.cfg.Spawner.Adopt(saved.Child, run.session)
+		run.child, err = a.adopt(saved.Child, run.session)
 		if err != nil {
 			return err
 		}

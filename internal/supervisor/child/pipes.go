@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -148,6 +149,9 @@ type osChild struct {
 	outputPipes [2]uint64
 	// descendants is the list that recordDescendants made before the stop.
 	descendants []leftover.Process
+	// app is nil outside an app.
+	app       *AppProcesses
+	hasExited atomic.Bool
 	// usage is set when the child has exited.
 	usage usage
 	// execAt is at most execPollInterval earlier than the exec. It is zero for an adopted child.
@@ -169,6 +173,9 @@ func (c *osChild) Kill(sig syscall.Signal, group bool) error {
 // isSuspended reports whether a signal has stopped the child. One waitid call suffices for a child of this
 // daemon, because the reaper never consumes stop notifications.
 func (c *osChild) isSuspended() bool {
+	if c.app != nil && c.app.isPaused() {
+		return false // The end of the pause continues the child.
+	}
 	if c.foreign != nil {
 		return leftover.Stopped(c.pid)
 	}
@@ -182,6 +189,7 @@ func (c *osChild) exited(status syscall.WaitStatus, rusage syscall.Rusage) {
 		cpu:    time.Duration(rusage.Utime.Nano() + rusage.Stime.Nano()),
 		memory: int64(rusage.Maxrss) << 10,
 	}
+	c.hasExited.Store(true)
 	c.sink.Exited(status)
 }
 

@@ -53,6 +53,10 @@ type Command struct {
 	Owner string
 	// Await makes Spawn wait for the child's setup and fail if the resources, Box or Guard are refused.
 	Await bool
+	// app names the app of the command, or is "".
+	app string
+	// admit, unless it is nil, returns why the command of an app must not start.
+	admit func() error
 	// freePort, unless it is 0, makes Spawn fail if another process listens on that port.
 	freePort int
 	// tracksTree makes Spawn call trackTree.

@@ -35,6 +35,8 @@ type System struct {
 	limitWarning sync.Once
 	// withheld has the names from WithholdFromApps as its keys.
 	withheld sync.Map
+	// apps maps the name of an app to its *AppProcesses.
+	apps sync.Map
 
 	// subreaperErr is set if the daemon could not become a subreaper, so that it does not inherit orphans.
 	subreaperErr error
@@ -137,6 +139,13 @@ func (s *System) Lookup(program string, path []string) (string, error) { return 
 
 // Spawn implements Spawner.
 func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, error) {
+	if cmd.app != "" {
+		return s.App(cmd.app).spawn(ctx, cmd, sink)
+	}
+	return s.spawn(ctx, cmd, sink)
+}
+
+func (s *System) spawn(ctx context.Context, cmd Command, sink Sink) (Child, error) {
 	if err := checkPortIsFree(ctx, cmd.freePort); err != nil {
 		return nil, err
 	}
@@ -156,6 +165,9 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 	if cmd.tracksTree {
 		c.marker = cmd.marker
 		c.recordOutputPipes()
+	}
+	if cmd.attachment != nil {
+		c.marker = cmd.attachment.Marker
 	}
 	if cmd.Guard != nil {
 		c.marker = cmd.Guard.Folder.Marker()
@@ -189,6 +201,9 @@ func (s *System) Spawn(ctx context.Context, cmd Command, sink Sink) (Child, erro
 		cmd.Record.Cgroup = cmd.cgroup
 	}
 	for image := range newShim(cmd).execAttempts(cmd, files) {
+		// Without a freezer, a pause uses SIGSTOP. If the daemon then dies, the kernel sends SIGHUP to the stopped
+		// process groups of the daemon's session.
+		image.LeadsSession = image.LeadsSession || cmd.app != "" && !cgroup.CanFreeze(cmd.cgroup)
 		c.pid, c.execAt, err = s.start(ctx, image, cmd.Record, c.exited)
 		if err == nil || ctx.Err() != nil {
 			break

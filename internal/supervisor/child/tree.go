@@ -125,7 +125,7 @@ func (t *tree) kill(killed []leftover.Process) {
 		return
 	}
 	if t.cgroup != "" {
-		killed = append(killed, t.listCgroup()...)
+		killed = append(killed, listCgroup(t.cgroup)...)
 		// Old kernels lack cgroup.kill. The loop below then kills the processes one by one.
 		_ = cgroup.Kill(t.cgroup)
 	}
@@ -151,7 +151,7 @@ func (t *tree) findRemaining(known ...leftover.Process) []leftover.Process {
 	kin := t.kin
 	kin.Seen = slices.Concat(kin.Seen, known)
 	all := kin.Descendants(t.system.reaper.isTracked)
-	for _, p := range t.listCgroup() {
+	for _, p := range listCgroup(t.cgroup) {
 		if !slices.Contains(all, p) {
 			all = append(all, p)
 		}
@@ -159,9 +159,9 @@ func (t *tree) findRemaining(known ...leftover.Process) []leftover.Process {
 	return all
 }
 
-func (t *tree) listCgroup() (all []leftover.Process) {
-	if t.cgroup != "" {
-		for _, pid := range cgroup.Processes(t.cgroup) {
+func listCgroup(dir string) (all []leftover.Process) {
+	if dir != "" {
+		for _, pid := range cgroup.Processes(dir) {
 			if p, _, lives := leftover.Lookup(pid); lives {
 				all = append(all, p)
 			}

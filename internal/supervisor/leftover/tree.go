@@ -14,7 +14,7 @@ import (
 // are found among the children of the subreaper.
 type Lineage struct {
 	// Group and Name are the values of SUPERVISOR_GROUP_NAME and SUPERVISOR_PROCESS_NAME in the descendants'
-	// environment. If Name is empty, the environment is ignored.
+	// environment. An empty Name matches all names. If Group is empty, the environment is ignored.
 	Group, Name string
 	// Leader is the pid of the exited child, and thus the ID of its process group.
 	Leader int
@@ -43,9 +43,22 @@ func DescendantsOf(pid int) []Process {
 // Descendants returns the child's orphaned descendants and all their descendants, skipping orphans for which
 // unrelated returns true. A process that has left the process group and hides its environment is found only
 // through Seen, Marker or Pipes.
-func (k Lineage) Descendants(unrelated func(pid int) bool) (all []Process) {
-	known, children := k.Scanner.scan()
+func (k Lineage) Descendants(unrelated func(pid int) bool) []Process {
+	return k.Scanner.Descendants([]Lineage{k}, unrelated)
+}
+
+// Descendants is like [Lineage.Descendants] for several children.
+func (s *Scanner) Descendants(lineages []Lineage, unrelated func(pid int) bool) []Process {
+	known, children := s.scan()
 	var open []int
+	for _, k := range lineages {
+		open = append(open, k.roots(known, children, unrelated)...)
+	}
+	return collectTrees(open, known, children)
+}
+
+// roots returns the descendants that can be recognized without their parents.
+func (k Lineage) roots(known map[int]procstat.Stat, children map[int][]int, unrelated func(int) bool) (open []int) {
 	for _, p := range k.Seen {
 		if known[p.PID].StartTicks == p.Started {
 			open = append(open, p.PID)
@@ -56,11 +69,11 @@ func (k Lineage) Descendants(unrelated func(pid int) bool) (all []Process) {
 			continue
 		}
 		if known[pid].Group == k.Leader || k.Marker != "" && Marker(pid) == k.Marker || k.hasPipe(pid) ||
-			k.Name != "" && k.matchesEnvironment(pid) {
+			k.Group != "" && k.matchesEnvironment(pid) {
 			open = append(open, pid)
 		}
 	}
-	return collectTrees(open, known, children)
+	return open
 }
 
 // scanProcesses returns all live processes, and the pids of each process's children.
@@ -109,7 +122,7 @@ func (k Lineage) hasPipe(pid int) bool {
 // matchesEnvironment reports whether a process has the child's group and process name in its environment.
 func (k Lineage) matchesEnvironment(pid int) bool {
 	env := append([]byte{0}, environ(pid)...)
-	return bytes.Contains(env, []byte("\x00SUPERVISOR_PROCESS_NAME="+k.Name+"\x00")) &&
+	return (k.Name == "" || bytes.Contains(env, []byte("\x00SUPERVISOR_PROCESS_NAME="+k.Name+"\x00"))) &&
 		bytes.Contains(env, []byte("\x00SUPERVISOR_GROUP_NAME="+k.Group+"\x00"))
 }
 

@@ -42,6 +42,8 @@ type Request struct {
 	Period time.Duration
 	// Timeout limits each single attempt.
 	Timeout time.Duration
+	// Now, unless it is nil, is the clock for Timeout. It stands still while the program is paused.
+	Now func() time.Time
 
 	// HostPath translates the socket path of a CheckUnix from the program's view to the daemon's. It must not
 	// block, and returns false while the path is unknown. It is nil if both see the same file.

@@ -2,7 +2,9 @@ package probe
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"time"
 )
 
 // maxWorkers is the maximum number of goroutines that run blocking checks. Further tasks wait for a free
@@ -46,11 +48,35 @@ func (t *Task) runBlockingCheck() {
 		return
 	}
 	timeout := t.request.Timeout
-	ctx, cancel := context.WithTimeout(t.ctx, timeout)
+	ctx, cancel := t.withTimeout()
 	defer cancel()
 	err := t.blockingCheck(ctx)
-	if err == context.DeadlineExceeded {
+	if err == context.DeadlineExceeded || err != nil && context.Cause(ctx) == errTimedOut {
 		err = fmt.Errorf("no response within %g s", timeout.Seconds())
 	}
 	t.handleResult(err)
+}
+
+// errTimedOut ends an attempt whose timeout has passed on the clock Request.Now.
+var errTimedOut = errors.New("the check has timed out")
+
+// withTimeout returns the context of one attempt.
+func (t *Task) withTimeout() (context.Context, context.CancelFunc) {
+	now, timeout := t.request.Now, t.request.Timeout
+	if now == nil {
+		return context.WithTimeout(t.ctx, timeout)
+	}
+	ctx, cancel := context.WithCancelCause(t.ctx)
+	deadline := now().Add(timeout)
+	go func() {
+		for rest := timeout; rest > 0; rest = deadline.Sub(now()) {
+			select {
+			case <-time.After(max(rest, minGranularity)):
+			case <-ctx.Done():
+				return
+			}
+		}
+		cancel(errTimedOut)
+	}()
+	return ctx, func() { cancel(nil) }
 }
