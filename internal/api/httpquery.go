@@ -56,23 +56,32 @@ func AcceptOnly(h http.HandlerFunc, names ...string) http.Handler {
 
 // readQueryOptions returns the query of a route that takes the given names and no body. See ParseQuery for lists.
 func readQueryOptions(w http.ResponseWriter, r *http.Request, names, lists []string) (url.Values, error) {
-	query, err := ParseQuery(r.URL.RawQuery, lists...)
+	query, err := parseQueryOptions(r.URL.RawQuery, names, lists)
 	if err != nil {
 		return nil, err
 	}
-	remedy := "this route has no options"
-	if len(names) > 0 {
-		remedy = "the options of the query are " + strings.Join(names, ", ")
-	}
-	for _, name := range slices.Sorted(maps.Keys(query)) {
-		if !slices.Contains(names, name) {
-			return nil, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("unknown option %.60q; %s", name, remedy))
-		}
-	}
 	if start, isEmpty := peekBody(w, r); !isEmpty {
-		return nil, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("unexpected body %#q; %s", start, remedy))
+		return nil, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("unexpected body %#q; %s", start, listOptions(names)))
 	}
 	return query, nil
+}
+
+// parseQueryOptions is like ParseQuery, but accepts only the given names.
+func parseQueryOptions(rawQuery string, names, lists []string) (url.Values, error) {
+	query, err := ParseQuery(rawQuery, lists...)
+	for _, name := range slices.Sorted(maps.Keys(query)) {
+		if !slices.Contains(names, name) {
+			return nil, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("unknown option %.60q; %s", name, listOptions(names)))
+		}
+	}
+	return query, err
+}
+
+func listOptions(names []string) string {
+	if len(names) == 0 {
+		return "this route has no options"
+	}
+	return "the options of the query are " + strings.Join(names, ", ")
 }
 
 // peekBody returns the start of a request's body. An empty JSON value counts as an empty body, because some clients

@@ -127,6 +127,7 @@ type operations struct {
 	cluster        Cluster // cluster is nil for a standalone daemon.
 	scheduler      Scheduler
 	rollouts       Rollouts      // rollouts may be nil.
+	appData        AppData       // appData may be nil.
 	problems       doctor.Lister // problems may be nil.
 	domains        domainSources
 	history        *history.Log
@@ -167,6 +168,7 @@ func newOperations(deps Deps) *operations {
 		cluster:         deps.Cluster,
 		scheduler:       deps.Scheduler,
 		rollouts:        deps.Rollouts,
+		appData:         deps.AppData,
 		problems:        deps.Problems,
 		domains:         domainSources{certificates: deps.Certificates, traffic: deps.Traffic},
 		history:         deps.History,

@@ -45,6 +45,7 @@ func (o *operations) appsMethod() rpc.Method {
 				return nil, err
 			}
 			o.describeVersions(apps)
+			o.describeData(ctx, apps)
 			o.domains.addTo(ctx, apps, view)
 			return apps, nil
 		},

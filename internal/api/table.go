@@ -64,6 +64,8 @@ type Deps struct {
 	// Rollouts distributes configuration sets and releases. If it is nil, the roll-out methods are not
 	// registered.
 	Rollouts Rollouts
+	// AppData manages the data of apps. If it is nil, ops.data is not registered.
+	AppData AppData
 	// Receivers tests notification receivers. If it is nil, ops.notify_test is not registered.
 	Receivers Receivers
 	// Certificates describes domains. If it is nil, ops.await_certificates is not registered.
@@ -136,6 +138,7 @@ func methodSets(deps Deps, p *programs, o *operations) []methodSet {
 		{isAvailable: deps.History != nil, methods: nodeListMethods(o, deps.StateDir)},
 		{isAvailable: deps.Editor != nil, methods: configMethods(deps.Editor)},
 		{isAvailable: deps.Rollouts != nil, methods: rolloutMethods(deps.Rollouts)},
+		{isAvailable: deps.AppData != nil, methods: o.dataMethods()},
 		{isAvailable: deps.Receivers != nil, methods: notifyMethods(deps.Receivers)},
 		{isAvailable: deps.Certificates != nil, methods: certificateMethods(deps.Certificates)},
 		{isAvailable: deps.Membership != nil, methods: o.drainMethods()},

@@ -79,6 +79,9 @@ func (c *control) printApp(app ops.App, details map[string]operation.Program) {
 		}
 		c.printColumns(rows)
 	}
+	if app.Data != "" {
+		c.printf("  %s", console.Sanitize(app.Data))
+	}
 	for _, p := range app.Problems {
 		c.printProblem("  ", p.LinesWithNode())
 	}

@@ -21,7 +21,7 @@ func saveBackup(ctx context.Context, c *control, in *invocation) error {
 		_, err := c.copyBackup(ctx, c.out)
 		return err
 	}
-	size, err := c.writeBackup(ctx, path)
+	size, err := downloadToFile(ctx, path, func(to io.Writer) (int64, error) { return c.copyBackup(ctx, to) })
 	if err != nil {
 		return err
 	}
@@ -29,17 +29,17 @@ func saveBackup(ctx context.Context, c *control, in *invocation) error {
 	return nil
 }
 
-// writeBackup downloads a backup to path. It replaces a regular file atomically, and only with a verified backup.
-func (c *control) writeBackup(ctx context.Context, path string) (size int64, err error) {
+// downloadToFile writes a download to path. It replaces a regular file atomically, and only if download succeeds.
+func downloadToFile(ctx context.Context, path string, download func(io.Writer) (int64, error)) (size int64, err error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		to, err := os.OpenFile(path, os.O_WRONLY, 0) // The target is a pipe or a device, such as a tape.
 		if err != nil {
 			return 0, err
 		}
 		defer to.Close()
-		return c.copyBackup(ctx, to)
+		return download(to)
 	}
-	// CreateTemp makes the file readable only by its owner, which protects the keys in the backup.
+	// CreateTemp makes the file readable only by its owner, which protects the keys and the data in it.
 	to, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {
 		return 0, err
@@ -47,7 +47,7 @@ func (c *control) writeBackup(ctx context.Context, path string) (size int64, err
 	// This removes the temporary file after a failure. After the rename it has no effect.
 	defer os.Remove(to.Name())
 	for end := time.Now().Add(upgradeTimeout); ; pause(ctx) {
-		size, err = c.copyBackup(ctx, to)
+		size, err = download(to)
 		wasInterrupted := errors.Is(err, io.ErrUnexpectedEOF) || isUpgrading(err)
 		if !wasInterrupted || time.Now().After(end) || ctx.Err() != nil {
 			break

@@ -67,6 +67,8 @@ type command struct {
 	verbs []string
 	// findVerb returns a subcommand, or nil for an unknown word. It is nil if the command has no subcommands.
 	findVerb func(word string) *command
+	// beginsWithApp is set if the first argument is an app. The field completes then describes the others.
+	beginsWithApp bool
 	// strategies lists the valid values of the first argument. It is nil if the command takes no strategy.
 	strategies []string
 	// firstPatternArg is the position, counted from 1, of the first argument that may be a pattern of process

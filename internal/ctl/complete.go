@@ -34,8 +34,11 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 		}
 	} else if choices := cmd.fixedChoices(args); len(choices) > 0 {
 		all = choices
+		if len(args) == 0 && cmd.completes == argApplication {
+			all = slices.Concat(all, c.completeReplicas(ctx, argApplication, all))
+		}
 	} else if cmd != nil {
-		switch cmd.completes {
+		switch kind := cmd.nextArgument(args); kind {
 		case argAction:
 			all = append(c.availableCommands(ctx), "all")
 		case argGroup:
@@ -44,7 +47,7 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 			all = processNames(c.knownProcesses(ctx), strings.Contains(prefix, ":"))
 			all = append(all, c.completeReplicas(ctx, argProcess, all)...)
 		case argApplication, argCount:
-			all = c.completeReplicas(ctx, cmd.completes, nil)
+			all = c.completeReplicas(ctx, kind, nil)
 		case argRelease:
 			list, _ := fetch[ops.ReleaseStatus](ctx, c, "ops.releases") // After an error, completion offers nothing.
 			for _, version := range list.Releases {
@@ -70,6 +73,19 @@ func (c *control) listCompletions(before []string, prefix string) []string {
 		}
 	}
 	return words
+}
+
+// nextArgument returns the kind of the word that follows args.
+func (cmd *command) nextArgument(args []string) argumentKind {
+	switch {
+	case len(args) > 0 && args[len(args)-1] == "--"+nodesFlag.long:
+		return argNode
+	case cmd.beginsWithApp:
+		if in, err := cmd.parse(args); err == nil && len(in.names) == 0 {
+			return argApplication
+		}
+	}
+	return cmd.completes
 }
 
 // fixedChoices returns the words that the command table allows after args: subcommands, or the values of a flag. cmd

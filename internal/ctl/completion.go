@@ -66,7 +66,7 @@ func completeCommandLine(program string, words []string, commands commandTable) 
 		return cmdline.Complete(ctlFlags, current), false
 	}
 	if len(rest) > 0 && !strings.HasPrefix(current, "-") {
-		if cmd := commands.find(rest[0]); cmd != nil && cmd.completes == argFile {
+		if cmd, args := commands.resolve(rest); cmd != nil && cmd.nextArgument(args) == argFile {
 			return nil, true
 		}
 	}

@@ -30,6 +30,9 @@ func TestSuggestions(t *testing.T) {
 		"-s x --history_file ":                                     "file",
 		"-s ":                                                      "",
 		"deploy ":                                                  "file",
+		"data save shop ":                                          "file",
+		"-c " + conf + " data save ":                               "",
+		"-c " + conf + " data ":                                    "save move restore",
 		"--bogus ":                                                 "",
 		"-c " + conf + " start -":                                  "--nodes -h --help",
 	} {

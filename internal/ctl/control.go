@@ -231,6 +231,9 @@ func (c *control) accessHint(err error) string {
 
 // runCommand parses the arguments of a command, and then runs the command or prints its help.
 func (c *control) runCommand(ctx context.Context, cmd *command, args []string) error {
+	if cmd.findVerb != nil && !cmd.passesArgs {
+		cmd, args = c.commands.resolve(append([]string{cmd.name}, args...))
+	}
 	in, err := c.adaptToTarget(cmd).parse(args)
 	if err != nil {
 		c.failOnStderr(cmp.Or(cmd.usageStatus, exitInvalidArgs), "%s: %s", cmd.name, err)

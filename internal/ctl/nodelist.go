@@ -9,7 +9,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/fallback"
-	"github.com/supvisors/supvisors/internal/ctl/view"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -34,7 +33,7 @@ func listNodes(ctx context.Context, c *control, in *invocation) error {
 		return c.printJSON(nodes)
 	}
 	if page, isTerminal := c.terminalPage(); isTerminal {
-		page.Table("", nodeRows(nodes, view.Size))
+		page.Table("", nodeRows(nodes, ops.FormatSize))
 	} else {
 		c.printColumns(nodeRows(nodes, formatSize)) // Each cell before the note is one word.
 	}

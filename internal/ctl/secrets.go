@@ -56,6 +56,7 @@ func findSecretVerb(word string) *command {
 	if verb != nil {
 		verb.name = "secret " + verb.name
 		verb.wording = plainWording
+		verb.beginsWithApp = true
 	}
 	return verb
 }

@@ -60,11 +60,10 @@ func (c *control) leaveAppContext() {
 // namedApps returns the parts of the arguments that may be names of apps.
 func (in *invocation) namedApps() (apps []string) {
 	words := in.names
-	parent, _, isSubcommand := strings.Cut(in.name, " ")
 	switch {
 	case in.name == "deploy" && !in.isSet("back") && !in.isSet("follow"):
 		return nil
-	case in.name == "deploy", in.name == "run", isSubcommand && parent == "secret":
+	case in.name == "deploy", in.name == "run", in.beginsWithApp:
 		words = words[:min(1, len(words))]
 	case in.defaultScope() == scopeDaemon:
 		return nil

@@ -25,7 +25,8 @@ var nativeCalls = map[int][]string{
 	},
 	exitUnimplemented: {
 		"apps", "nodes", "rebalance", "scale web=2", "secret import shop -", "secret list shop", "secret rm shop KEY",
-		"secret set shop KEY", "token create ci --login",
+		"secret set shop KEY", "token create ci --login", "data", "data save shop saved", "data move shop n1",
+		"data restore shop --yes",
 	},
 	runstream.StatusFailed: {"run shop -- true"},
 }

@@ -54,7 +54,7 @@ var methodRules = func() map[string]methodRule {
 	add(methodRule{role: rpc.Act, forLimitedUsers: true},
 		"supervisor.startAllProcesses", "supervisor.stopAllProcesses", "supervisor.signalAllProcesses",
 		"supervisor.clearAllProcessLogs", "ops.deploy", "ops.scale", "ops.rebalance", "ops.start_replicas",
-		"ops.stop_replicas", "ops.restart_replicas", "ops.rollback")
+		"ops.stop_replicas", "ops.restart_replicas", "ops.rollback", "ops.data")
 	add(methodRule{role: rpc.Act},
 		"supervisor.startProcess", "supervisor.startProcessGroup", "supervisor.stopProcess",
 		"supervisor.stopProcessGroup", "supervisor.signalProcess", "supervisor.signalProcessGroup",
@@ -116,6 +116,10 @@ var routeRules = map[string]routeRule{
 	"/ops/releases":    {request: "PUT /ops/releases/missing", role: rpc.Act, forLimitedUsers: true},
 	"/events":          {request: "GET /events", forLimitedUsers: true},
 	"/ops/run":         {request: "GET /ops/run/other", role: rpc.Act, needsLogin: true},
+	"/ops/data":        {request: "POST /ops/data/other/save", role: rpc.Act, needsLogin: true},
+	"/ops/data move":   {request: "POST /ops/data/other/move", role: rpc.Admin, needsLogin: true},
+	"/ops/data copy":   {request: "POST /ops/data/other/restore", role: rpc.Admin, needsLogin: true},
+	"/ops/data file":   {request: "PUT /ops/data/other/restore", role: rpc.Admin, needsLogin: true},
 	"/openapi.json":    {request: "GET /openapi.json", forLimitedUsers: true},
 	"/swagger.json":    {request: "GET /swagger.json", forLimitedUsers: true},
 	"/swagger":         {request: "GET /swagger/", forLimitedUsers: true},

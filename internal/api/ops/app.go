@@ -14,6 +14,8 @@ type App struct {
 	// State is the first that applies of deploying, degraded, stopped and ok.
 	State    string       `xmlrpc:"state"`
 	Programs []AppProgram `xmlrpc:"programs"`
+	// Data is the Data.Summary of a sticky app.
+	Data string `xmlrpc:"data,omitempty"`
 	// Problems has the open problems of the application, the most severe first.
 	Problems []Problem `xmlrpc:"problems,omitempty"`
 	// Unknown has the nicks of the nodes whose own findings are not known.

@@ -94,6 +94,7 @@ var traits = map[string]Traits{
 
 	// Replicas.
 	"ops.apps":             {IsReadOnly: true, Scope: ScopeHandler},
+	"ops.data":             {IsReadOnly: true, Scope: ScopeHandler},
 	"ops.replicas":         {IsReadOnly: true, UsesXML: true, Scope: ScopeHandler},
 	"ops.start_replicas":   {UsesXML: true, Scope: ScopeHandler},
 	"ops.stop_replicas":    {UsesXML: true, Scope: ScopeHandler},

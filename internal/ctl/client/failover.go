@@ -122,7 +122,7 @@ func (a *attempt) send(original *http.Request) (response *http.Response, err err
 		err = errors.New("the proxy responds with " + response.Status)
 	case response.StatusCode == http.StatusSwitchingProtocols: // The caller owns the connection.
 	case response.StatusCode == http.StatusServiceUnavailable, calledMethod(ctx) != "",
-		r.Method == http.MethodPut && response.StatusCode == http.StatusOK:
+		r.Method == http.MethodPut && response.StatusCode == http.StatusOK && mediaType(response) != "application/x-ndjson":
 		var data []byte
 		data, err = io.ReadAll(http.MaxBytesReader(nil, response.Body, rpc.DefaultMaxReply))
 		response.Body.Close()

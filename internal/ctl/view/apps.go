@@ -77,6 +77,9 @@ func (p Page) appSummary(app App) {
 			p.clauses(gap+gap, program.Traffic.Summary)
 		}
 	}
+	if app.Data != "" {
+		p.Text(gap, app.Data)
+	}
 	if len(app.Unknown) > 0 {
 		p.Text("", ops.UnknownLine(app.Unknown))
 	}
@@ -157,9 +160,9 @@ func (app App) usage(program ops.AppProgram) string {
 	case memory == 0:
 		return ""
 	case restarts == 0:
-		return Size(memory)
+		return ops.FormatSize(memory)
 	}
-	return Size(memory) + ", " + count(restarts, "restart")
+	return ops.FormatSize(memory) + ", " + count(restarts, "restart")
 }
 
 // programOf returns the name of the first program whose health a problem determines, or "".

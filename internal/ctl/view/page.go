@@ -147,19 +147,6 @@ func (p Page) clock(unix int64) string {
 	return t.Format("Jan 2 15:04")
 }
 
-// Size formats a number of bytes, such as "162 MB". As in the configuration, a MB has 1024 KB.
-func Size(bytes float64) string {
-	switch {
-	case bytes >= 1<<40:
-		return fmt.Sprintf("%.1f TB", bytes/(1<<40))
-	case bytes >= 1<<30:
-		return fmt.Sprintf("%.1f GB", bytes/(1<<30))
-	case bytes >= 1<<20:
-		return fmt.Sprintf("%.0f MB", bytes/(1<<20))
-	}
-	return fmt.Sprintf("%.0f KB", bytes/(1<<10))
-}
-
 func count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/edit"
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/discovery"
@@ -99,6 +100,9 @@ func (m *Part) Open() (err error) {
 		deps.Handle(api.PeerLogsPath, base.Peer, logs)
 	}
 	deps.Handle(backupPath, base.REST|base.Verified, api.AcceptOnly(m.serveBackup))
+	if d.AppData != nil {
+		deps.Handle(ops.DataPath+"*", base.REST|base.SelfAuthorizing, m.dataHandler())
+	}
 	deps.Handle("/logtail*", base.Login|base.SelfAuthorizing, api.LogTail(*d))
 	deps.Handle("/mainlogtail*", base.Login|base.SelfAuthorizing, api.MainLogTail(*d))
 	return nil

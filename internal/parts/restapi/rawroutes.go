@@ -29,7 +29,7 @@ func rawRoutes(table *rpc.Table) []rest.RawRoute {
 		{Name: "follow", Kind: rpc.Boolean, Optional: true, Default: true, Doc: "stream the progress as text"},
 		{Name: ops.BaseParameter, Kind: rpc.String, Doc: "if the body is a delta, the signature's header " + ops.BaseHeader},
 	}
-	return []rest.RawRoute{
+	routes := []rest.RawRoute{
 		{
 			Verb: http.MethodGet, Path: api.LogsPath, ID: "get_ops_logs",
 			Doc: "Stream the merged logs of many processes.",
@@ -88,6 +88,40 @@ func rawRoutes(table *rpc.Table) []rest.RawRoute {
 			Doc:      signatureDoc,
 			Params:   []rpc.Param{name, packed},
 			Produces: []string{"application/octet-stream"},
+		},
+	}
+	return append(routes, dataRoutes()...)
+}
+
+func dataRoutes() []rest.RawRoute {
+	name := rpc.Param{Name: "name", Kind: rpc.String, Doc: "the name of the app"}
+	target := rpc.Param{Name: "node", Kind: rpc.String, Doc: "the node that gets the data"}
+	source := rpc.Param{
+		Name: "source", Kind: rpc.String, Doc: "the copy to restore, or none; required",
+		Values: []string{ops.FromNewestCopy, ops.FromOlderCopy, ops.FromNothing},
+	}
+	events := []string{"application/x-ndjson"}
+	return []rest.RawRoute{
+		{
+			Verb: http.MethodPost, Path: ops.DataPath + "{name}/save", ID: "post_ops_data_save",
+			Doc:      "Download a snapshot of an app's data.",
+			Params:   []rpc.Param{name, {Name: "node", Kind: rpc.String, Doc: "the node, if the app runs on several"}},
+			Produces: []string{"application/gzip"},
+		},
+		{
+			Verb: http.MethodPost, Path: ops.DataPath + "{name}/move", ID: "post_ops_data_move",
+			Doc:    "Move an app with its data to another node.",
+			Params: []rpc.Param{name, target}, Produces: events, Line: ops.DataEvent{},
+		},
+		{
+			Verb: http.MethodPost, Path: ops.DataPath + "{name}/restore", ID: "post_ops_data_restore",
+			Doc:    "Replace an app's data with its copy on another node.",
+			Params: []rpc.Param{name, target, source}, Produces: events, Line: ops.DataEvent{},
+		},
+		{
+			Verb: http.MethodPut, Path: ops.DataPath + "{name}/restore", ID: "put_ops_data_restore",
+			Doc:    "Replace an app's data with a saved archive.",
+			Params: []rpc.Param{name, target}, HasUpload: true, Produces: events, Line: ops.DataEvent{},
 		},
 	}
 }

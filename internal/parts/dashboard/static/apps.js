@@ -4,7 +4,7 @@ import { get } from './router.js';
 import { useLive } from './live.js';
 
 /**
- * @typedef {Doc.AppProgram & { group: string, job: boolean, all: boolean, isInApp: boolean }} Program
+ * @typedef {Doc.AppProgram & { group: string, job: boolean, all: boolean, isInApp: boolean, data: string }} Program
  * @typedef {object} Deployment An app or a release.
  * @property {string} name
  * @property {Doc.Rollout} rollout The latest roll-out.
@@ -22,8 +22,9 @@ async function loadPrograms() {
   /** @type {Doc.App[]} */
   const apps = programs.length ? await get('ops/apps') : [];
   return programs.flatMap(({ group, name, job, all, bare_name: isInApp }) => {
-    const counts = apps.find((a) => a.name === group)?.programs.find((p) => p.name === name);
-    return counts ? [{ ...counts, group, job, all, isInApp }] : [];
+    const app = apps.find((a) => a.name === group);
+    const counts = app?.programs.find((p) => p.name === name);
+    return counts ? [{ ...counts, group, job, all, isInApp, data: app.data }] : [];
   });
 }
 

@@ -15,6 +15,7 @@ import { useDeployments, usePrograms } from '../apps.js';
 import { RollbackButton, RollingRestartButton } from '../appactions.js';
 import { AppCharts } from './appcharts.js';
 import { LatestRollout, Secrets } from './deployment.js';
+import { DataLine } from './data.js';
 import { Domains } from './domains.js';
 import { Replicas } from './replicas.js';
 import { AppFile, Versions, useVersions } from './versions.js';
@@ -37,6 +38,7 @@ export function ApplicationPage({ args: [name], query }) {
     <${Commit} commit=${d.current.commit} />`;
   const panels = html`<${OwnProblems} problems=${problemsOfApp(name)} /><${UnknownProblems} />
     ${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
+    ${programs[0]?.data && html`<${DataLine} name=${name} initial=${programs[0].data} />`}
     ${programs.some((p) => p.domains) && html`<${Domains} name=${name} programs=${programs} />`}
     ${programs.length > 0 && html`<${Replicas} programs=${programs} />`}
     ${(isApp || programs.length > 0) && html`<${AppCharts} name=${name} a=${a} versions=${versions} query=${query} />`}

@@ -1,0 +1,28 @@
+package api
+
+import (
+	"context"
+	"io"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+)
+
+// AppData manages the data of apps. Its methods work on any node, and forward to the nodes that have the data.
+//
+// The API has authorized the caller, checked that the app is deployed or sticky, and resolved nodes. The context
+// identifies the caller, and ends when the client goes away. An error's text is shown to the user. A progress function
+// is never nil, does not block, and may be called often and from any goroutine.
+type AppData interface {
+	// ListData measures the data of an app, or of all deployed apps that have any if app is "".
+	ListData(ctx context.Context, app string) ([]ops.Data, error)
+	// SummarizeData describes the data of a sticky app from what is already known, without walking any folder. It
+	// returns false at once for other apps.
+	SummarizeData(ctx context.Context, app string) (ops.Data, bool)
+	// SaveData writes a snapshot to w as a .tar.gz. node may be "" unless the app runs on several nodes.
+	SaveData(ctx context.Context, app, node string, w io.Writer) (ops.DataResult, error)
+	// RestoreData replaces the data, and waits until the app runs. archive is nil unless the source is ops.FromArchive.
+	RestoreData(ctx context.Context, request ops.DataRestore, archive io.Reader,
+		progress func(ops.DataProgress)) (ops.DataResult, error)
+	// MoveData moves the data and the app to a node, and waits until the app runs there.
+	MoveData(ctx context.Context, app, node string, progress func(ops.DataProgress)) (ops.DataResult, error)
+}

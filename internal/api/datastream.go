@@ -1,0 +1,221 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+const (
+	// dataProgressInterval is the time between two lines of progress, which also keep proxies from timing out.
+	dataProgressInterval = time.Second
+	// archiveStallTimeout is how long the upload of an archive may stall.
+	archiveStallTimeout = time.Minute
+	// maxTrailerSize keeps a trailer within the limit of Go's HTTP client.
+	maxTrailerSize = 3000
+)
+
+// DataHooks connects the routes for an app's data to the daemon.
+type DataHooks struct {
+	// RecordAction writes to the history and the audit log.
+	RecordAction func(ctx context.Context, action, app, result string, wasRefused bool)
+	// AwaitResult returns when a change has taken effect in all parts.
+	AwaitResult func(context.Context)
+}
+
+// DataHandler serves the routes below ops.DataPath. After a failure it leaves the response incomplete, so that no
+// client can take the failure for success.
+func DataHandler(deps Deps, hooks DataHooks) http.Handler {
+	o := newOperations(deps)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s := &dataStream{operations: o, hooks: hooks, w: w, r: r}
+		s.app, s.verb, _ = strings.Cut(strings.TrimPrefix(r.URL.Path, ops.DataPath), "/")
+		switch r.Method + " " + s.verb {
+		case "POST save", "POST move", "POST restore", "PUT restore":
+			s.serve()
+		default:
+			w.Header().Set("Allow", "POST, PUT")
+			http.Error(w, "POST to save, move or restore, or PUT an archive to restore", http.StatusMethodNotAllowed)
+		}
+	})
+}
+
+// A dataStream is one request to save, move or restore the data of an app.
+type dataStream struct {
+	operations *operations
+	hooks      DataHooks
+	w          http.ResponseWriter
+	r          *http.Request
+
+	app, verb, node, source string
+	// hasResponded is true once status 200 has been sent.
+	hasResponded bool
+	// isUploading holds progress back, because HTTP/1 clients stop sending when the response begins.
+	isUploading atomic.Bool
+}
+
+func (s *dataStream) serve() {
+	s.w.Header().Set("Cache-Control", "no-store")
+	s.w.Header().Set("X-Accel-Buffering", "no")
+	err := s.admit()
+	var result ops.DataResult
+	if err == nil {
+		s.record("begun", false) // Even a request that never ends may reveal or change data.
+		result, err = s.execute()
+	}
+	if err != nil {
+		s.fail(RedactedFault(asFault(err)))
+		return
+	}
+	s.record("ok", false)
+	if s.verb != "save" {
+		s.sendEvent(ops.DataEvent{Result: &result})
+		return
+	}
+	encoded, _ := rpc.AppendJSON(nil, result) // The type can always be encoded.
+	if trailer := url.QueryEscape(string(encoded)); len(trailer) <= maxTrailerSize {
+		s.w.Header().Set(ops.DataResultTrailer, trailer)
+	}
+}
+
+// admit authorizes the request, and reads its options.
+func (s *dataStream) admit() error {
+	role, names := rpc.Admin, []string{"node"}
+	if s.verb == "save" {
+		role = rpc.Act
+	}
+	var query url.Values
+	var err error
+	switch {
+	case s.r.Method == http.MethodPut:
+		query, err = parseQueryOptions(s.r.URL.RawQuery, names, nil)
+		s.source = ops.FromArchive
+	case s.verb == "restore":
+		query, err = readQueryOptions(s.w, s.r, append(names, "source"), nil)
+		s.source = query.Get("source")
+		if err == nil && !slices.Contains([]string{ops.FromNewestCopy, ops.FromOlderCopy, ops.FromNothing}, s.source) {
+			s.source = ""
+			err = rpc.NewFault(rpc.IncorrectParameters, "source must be newest, older or empty; an archive needs PUT")
+		}
+	default:
+		query, err = readQueryOptions(s.w, s.r, names, nil)
+		if err == nil && s.verb == "move" && query.Get("node") == "" {
+			err = rpc.NewFault(rpc.IncorrectParameters, "a move needs the name of a node")
+		}
+	}
+	if err != nil {
+		return cmp.Or(AuthorizeData(s.r.Context(), role, s.app), err)
+	}
+	s.node, err = s.operations.admitDataRequest(s.r.Context(), role, s.app, query.Get("node"))
+	return err
+}
+
+func (s *dataStream) execute() (ops.DataResult, error) {
+	ctx, data := s.r.Context(), s.operations.appData
+	if s.verb == "save" {
+		s.w.Header().Set("Content-Type", "application/gzip")
+		s.w.Header().Set("Trailer", ops.DataResultTrailer)
+		return data.SaveData(ctx, s.app, s.node, s)
+	}
+	var archive io.Reader
+	if s.source == ops.FromArchive {
+		archive = s
+		s.isUploading.Store(true)
+	}
+	s.w.Header().Set("Content-Type", "application/x-ndjson")
+	progress, stop := s.startProgress()
+	defer stop()
+	defer s.hooks.AwaitResult(ctx)
+	if s.verb == "move" {
+		return data.MoveData(ctx, s.app, s.node, progress)
+	}
+	return data.RestoreData(ctx, ops.DataRestore{App: s.app, Source: s.source, Node: s.node}, archive, progress)
+}
+
+// startProgress sends the latest progress at intervals. Nothing else may write the response until stop has returned.
+func (s *dataStream) startProgress() (report func(ops.DataProgress), stop func()) {
+	var latest atomic.Pointer[ops.DataProgress]
+	latest.Store(&ops.DataProgress{Step: "preparing"})
+	stopped := make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-stopped:
+				return
+			case <-time.After(dataProgressInterval):
+				if !s.isUploading.Load() {
+					s.sendEvent(ops.DataEvent{Progress: latest.Load()})
+				}
+			}
+		}
+	}()
+	return func(p ops.DataProgress) { latest.Store(&p) }, func() { stopped <- struct{}{} }
+}
+
+func (s *dataStream) sendEvent(event ops.DataEvent) {
+	line, _ := rpc.AppendJSON(nil, event) // The type can always be encoded.
+	s.hasResponded = true
+	_ = rpc.Write(s.w, append(line, '\n')) // An error means that the client has disconnected.
+}
+
+func (s *dataStream) fail(fault *rpc.Fault) {
+	s.record(fault.Text, fault.Code == rpc.Forbidden)
+	switch {
+	case !s.hasResponded:
+		writeHTTPFault(s.w, fault)
+		// The status suffices for HTTP libraries, but curl ignores it by default.
+		if s.r.Method != http.MethodPut && !strings.HasPrefix(s.r.UserAgent(), "curl/") {
+			return
+		}
+		_ = http.NewResponseController(s.w).Flush() // An error means that the client has disconnected.
+	case s.verb != "save":
+		s.sendEvent(ops.DataEvent{Message: fault.Text, Code: fault.Code})
+	}
+	AbortResponse(s.w)
+}
+
+func (s *dataStream) record(result string, wasRefused bool) {
+	action := "data " + s.verb
+	if details := strings.Fields(s.source + " " + s.node); len(details) > 0 {
+		action += " (" + strings.Join(details, ", ") + ")"
+	}
+	s.hooks.RecordAction(s.r.Context(), action, fmt.Sprintf("%.100s", s.app), result, wasRefused)
+}
+
+// Write sends a part of the saved archive.
+func (s *dataStream) Write(p []byte) (int, error) {
+	if err := s.r.Context().Err(); err != nil || len(p) == 0 {
+		return 0, err
+	}
+	s.hasResponded = true
+	if err := rpc.Write(s.w, p); err != nil {
+		return 0, fmt.Errorf("send the archive to the client: %w", err)
+	}
+	return len(p), nil
+}
+
+// Read receives a part of the archive to restore.
+func (s *dataStream) Read(p []byte) (int, error) {
+	if err := s.r.Context().Err(); err != nil {
+		return 0, err
+	}
+	conn := http.NewResponseController(s.w)
+	_ = conn.SetReadDeadline(time.Now().Add(archiveStallTimeout)) // Only in-memory writers lack deadlines.
+	n, err := s.r.Body.Read(p)
+	if err != nil && err != io.EOF {
+		return n, fmt.Errorf("receive the archive from the client: %w", err)
+	}
+	_ = conn.SetReadDeadline(time.Time{})
+	s.isUploading.Store(err == nil)
+	return n, err
+}

@@ -1,0 +1,128 @@
+package ops
+
+import "fmt"
+
+// DataPath, the name of an app, and "/save", "/move" or "/restore" form the URL path of a request about its data.
+const DataPath = "/ops/data/"
+
+// DataResultTrailer follows a saved archive. It has the DataResult in JSON, encoded as in a query. It is absent if the
+// result is long, or if a proxy drops it.
+const DataResultTrailer = "Supvisors-Result"
+
+// The values of Data.State.
+const (
+	// DataFree means that the app is not sticky: each node on which it runs has data of its own.
+	DataFree = "free"
+	// DataReady means that the app may run on its data node.
+	DataReady = "ready"
+	// DataMoving means that the app is stopped while its data is sent or installed.
+	DataMoving = "moving"
+	// DataLost means that the data node is unreachable, or has lost its data.
+	DataLost = "lost"
+)
+
+// Data describes the data of an app on one node.
+type Data struct {
+	App string `json:"app" xmlrpc:"app"`
+	// Node is the nick of the data node. An app that is not sticky has one Data for each node on which it runs.
+	Node       string `json:"node" xmlrpc:"node"`
+	State      string `json:"state" xmlrpc:"state"`
+	Generation int64  `json:"generation" xmlrpc:"generation"`
+	// Size is in bytes. It is -1 if it is unknown.
+	Size int64 `json:"size" xmlrpc:"size"`
+	// CopyEvery is the option copy_every in seconds, or 0.
+	CopyEvery int64 `json:"copy_every" xmlrpc:"copy_every"`
+	// Copies has the copies that a restore can use: first the newest, then the older one.
+	Copies []DataCopy `json:"copies" xmlrpc:"copies"`
+	// Warnings has whole sentences, for example about a database that is missing from the data.
+	Warnings []string `json:"warnings" xmlrpc:"warnings"`
+}
+
+// Summary describes the data in one line.
+func (d Data) Summary() string {
+	line := "data on " + d.Node
+	switch d.State {
+	case DataFree:
+		line += " (not sticky)"
+	case DataMoving, DataLost:
+		line += " (" + d.State + ")"
+	}
+	if d.Size < 0 {
+		line += ", size unknown"
+	} else {
+		line += ", " + FormatSize(float64(d.Size))
+	}
+	switch {
+	case len(d.Copies) > 0:
+		return line + "; " + d.Copies[0].String()
+	case d.CopyEvery > 0:
+		return line + "; no copy available"
+	}
+	return line + "; no copy"
+}
+
+// A DataCopy is a snapshot that another node keeps.
+type DataCopy struct {
+	Node string `json:"node" xmlrpc:"node"`
+	// Age is the number of seconds since the copy was last known to equal the live data.
+	Age int64 `json:"age" xmlrpc:"age"`
+}
+
+// String returns the node and the age of the copy.
+func (c DataCopy) String() string {
+	count, unit := c.Age, "s"
+	switch {
+	case c.Age >= 2*86400:
+		count, unit = c.Age/86400, "days"
+	case c.Age >= 2*3600:
+		count, unit = c.Age/3600, "hours"
+	case c.Age >= 2*60:
+		count, unit = c.Age/60, "min"
+	}
+	return fmt.Sprintf("copy on %s, %d %s old", c.Node, count, unit)
+}
+
+// The values of DataRestore.Source.
+const (
+	FromArchive    = "archive"
+	FromNewestCopy = "newest"
+	FromOlderCopy  = "older"
+	FromNothing    = "empty"
+)
+
+// A DataRestore is a request to replace the data of an app.
+type DataRestore struct {
+	App    string `json:"app" xmlrpc:"app"`
+	Source string `json:"source" xmlrpc:"source"`
+	// Node is the nick of the node that gets the data. If it is "", the data node does, or else the copy's node.
+	Node string `json:"node,omitempty" xmlrpc:"node,omitempty"`
+}
+
+// A DataResult describes a save, a restore or a move that has succeeded.
+type DataResult struct {
+	App string `json:"app" xmlrpc:"app"`
+	// Node is the nick of the node that has the data now.
+	Node string `json:"node" xmlrpc:"node"`
+	// Size is the size of the data in bytes, without compression.
+	Size int64 `json:"size" xmlrpc:"size"`
+	// Notes and Warnings have whole sentences. A note says, for example, where the replaced data is.
+	Notes    []string `json:"notes" xmlrpc:"notes"`
+	Warnings []string `json:"warnings" xmlrpc:"warnings"`
+}
+
+// DataProgress says how far a save, a restore or a move has come.
+type DataProgress struct {
+	// Step is a phrase for people, such as "copying to host2".
+	Step string `json:"step" xmlrpc:"step"`
+	// Done and Total count the bytes of the step. They are 0 if they are unknown.
+	Done  int64 `json:"done,omitempty" xmlrpc:"done,omitempty"`
+	Total int64 `json:"total,omitempty" xmlrpc:"total,omitempty"`
+}
+
+// A DataEvent is a line of the response to a move or a restore. The last line has the result, or else a fault.
+type DataEvent struct {
+	Progress *DataProgress `json:"progress,omitempty" xmlrpc:"progress,omitempty"`
+	Result   *DataResult   `json:"result,omitempty" xmlrpc:"result,omitempty"`
+	Message  string        `json:"message,omitempty" xmlrpc:"message,omitempty"`
+	Code     int           `json:"code,omitempty" xmlrpc:"code,omitempty"`
+}

@@ -1,0 +1,261 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/ctl/client"
+	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// findDataVerb returns a subcommand of data with its full name, such as "data save", or nil.
+func findDataVerb(word string) *command {
+	from, to := oneNodeFlag, oneNodeFlag
+	from.description = "save the data of this node, if the app runs on several"
+	to.description = "put the data on this node"
+	verb := commandTable{{commands: []command{
+		{
+			name:            "save",
+			completes:       argFile,
+			summary:         "write a consistent archive of an app's data while the app serves",
+			example:         "shop shop.tar.gz",
+			flags:           []flag{from},
+			minArgs:         2,
+			argCountMessage: "takes an app and a file, or - for standard output",
+			run:             saveData,
+		},
+		{
+			name:            "move",
+			completes:       argNode,
+			summary:         "move an app with its data to another node",
+			example:         "shop host2",
+			flags:           []flag{outputFlag},
+			minArgs:         2,
+			argCountMessage: "takes an app and a node",
+			run:             moveData,
+		},
+		{
+			name:      "restore",
+			completes: argFile,
+			summary:   "replace an app's data with an archive, or with the copy on another node",
+			example:   "shop shop.tar.gz",
+			flags: []flag{
+				to,
+				{long: "older", kind: rpc.Boolean, description: "use the older copy instead of the newest"},
+				{long: "empty", kind: rpc.Boolean, description: "start the app without any data"},
+				yesFlag, outputFlag,
+			},
+			minArgs:         1,
+			maxArgs:         2,
+			argCountMessage: "takes an app, and optionally a file or - for standard input",
+			run:             restoreData,
+		},
+	}}}.find(word)
+	if verb != nil {
+		verb.name = "data " + verb.name
+		verb.wording = plainWording
+		verb.validate = validateDataVerb
+		verb.beginsWithApp = true
+	}
+	return verb
+}
+
+func validateDataVerb(in *invocation) *usageError {
+	text := ""
+	switch node := in.text("nodes"); {
+	case slices.Contains(in.names, ""):
+		text = "an argument is empty"
+	case node == "all" || strings.Contains(node, ","):
+		text = "--nodes must name one node"
+	case in.isSet("older") && in.isSet("empty"), len(in.names) > 1 && (in.isSet("older") || in.isSet("empty")):
+		text = "give only one of a file, --older and --empty"
+	default:
+		return nil
+	}
+	return &usageError{status: exitInvalidArgs, text: in.name + ": " + text}
+}
+
+func appOption(app string) rpc.Map { return rpc.Map{{Name: "app", Value: app}} }
+
+func listData(ctx context.Context, c *control, in *invocation) error {
+	list, raw, err := fetchRaw[[]ops.Data](ctx, c, "ops.data", appOption(cmp.Or(in.names...)))
+	if err != nil {
+		return err
+	}
+	if c.printsJSON {
+		return c.printJSON(raw)
+	}
+	if len(list) == 0 {
+		c.notef("There is no data. An app keeps data in the paths of its option shared, and in state_directory.")
+	}
+	for _, data := range list {
+		c.printf("%s", console.Sanitize(data.App+": "+data.Summary()))
+		c.printDataWarnings(data.Warnings)
+	}
+	return nil
+}
+
+func (c *control) printDataWarnings(warnings []string) {
+	for _, warning := range warnings {
+		c.notef("warning: %s", console.Sanitize(warning))
+	}
+}
+
+// dataRoute returns the path and the query of a request about an app's data. node may be "".
+func dataRoute(app, verb, node string) string {
+	return ops.DataPath + url.PathEscape(app) + "/" + verb + "?node=" + url.QueryEscape(node)
+}
+
+func moveData(ctx context.Context, c *control, in *invocation) error {
+	c.announceTarget()
+	events, err := c.endpoint().Fetch(ctx, http.MethodPost, dataRoute(in.names[0], "move", in.names[1]), nil)
+	if err != nil {
+		return routeError(err)
+	}
+	defer events.Close()
+	return c.showDataChange(ctx, events, "the data is on")
+}
+
+func restoreData(ctx context.Context, c *control, in *invocation) error {
+	app, source := in.names[0], ops.FromNewestCopy
+	archive := io.Reader(c.console.Input())
+	switch {
+	case in.isSet("older"):
+		source = ops.FromOlderCopy
+	case in.isSet("empty"):
+		source = ops.FromNothing
+	case len(in.names) == 1:
+	case in.names[1] != "-":
+		file, err := os.Open(in.names[1])
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		source, archive = ops.FromArchive, file
+	case c.interactive || c.console.InputIsTerminal():
+		return errors.New("- reads the standard input: pipe an archive into supervisorctl data restore")
+	default:
+		source = ops.FromArchive
+	}
+	c.announceTarget()
+	if confirmed, err := c.confirmRestore(ctx, in, source); err != nil || !confirmed {
+		return err
+	}
+	var events io.ReadCloser
+	var err error
+	if route := dataRoute(app, "restore", in.text("nodes")); source == ops.FromArchive {
+		progress := client.NewProgressReader(archive, in.names[1], c.errOut)
+		events, err = c.endpoint().Put(ctx, route, nil, progress)
+		progress.Finish()
+	} else {
+		events, err = c.endpoint().Fetch(ctx, http.MethodPost, route+"&source="+source, nil)
+	}
+	if err != nil {
+		return routeError(err)
+	}
+	defer events.Close()
+	return c.showDataChange(ctx, events, "restored on")
+}
+
+// confirmRestore says what a restore would cost, even with --yes, and asks whether to continue.
+func (c *control) confirmRestore(ctx context.Context, in *invocation, source string) (bool, error) {
+	app := in.names[0]
+	list, err := fetch[[]ops.Data](ctx, c, "ops.data", appOption(app))
+	if err != nil {
+		return false, err
+	}
+	var data ops.Data
+	if len(list) > 0 {
+		data = list[0]
+	}
+	replacement := "no data"
+	switch i := slices.Index([]string{ops.FromNewestCopy, ops.FromOlderCopy}, source); {
+	case source == ops.FromArchive:
+		replacement = in.names[1]
+	case source == ops.FromNothing:
+	case len(data.Copies) == 0:
+		return false, fmt.Errorf("no running node has a copy of the data of %s: "+
+			"name an archive from data save, or use --empty to start without data", app)
+	case i >= len(data.Copies):
+		return false, fmt.Errorf("%s has only one copy: omit --older", app)
+	default:
+		replacement = "that copy"
+		c.notef("%s: using the %s", app, console.Sanitize(data.Copies[i].String()))
+	}
+	if data.State == ops.DataLost {
+		c.notef("warning: %s is lost. If it is merely cut off, it keeps serving %s, "+
+			"and those writes are set aside when it returns", console.Sanitize(data.Node), app)
+	}
+	question := "This stops " + app + ", sets its data aside, and starts it with " + replacement + ".\nRestore y/N? "
+	return c.requireConfirmation(ctx, in, question)
+}
+
+// showDataChange follows the events of a move or a restore, and prints the result. outcome precedes the node's name.
+func (c *control) showDataChange(ctx context.Context, events io.Reader, outcome string) error {
+	last, err := c.awaitLastDataEvent(events)
+	switch {
+	case err != nil:
+		c.failOnStderr(exitStatusUnknown, "data: the result is unknown, because the connection to the node has ended. "+
+			"Check with data and history before you repeat the command")
+		return ctx.Err()
+	case last.Result == nil:
+		return &rpc.Fault{Code: last.Code, Text: last.Message}
+	case c.printsJSON:
+		return c.printJSON(last.Result)
+	}
+	c.printf("%s", console.Sanitize(last.Result.App+": "+outcome+" "+last.Result.Node))
+	for _, note := range last.Result.Notes {
+		c.printf("%s", console.Sanitize(note))
+	}
+	c.printDataWarnings(last.Result.Warnings)
+	return nil
+}
+
+func (c *control) awaitLastDataEvent(events io.Reader) (ops.DataEvent, error) {
+	status := newDataStatus(c.errOut)
+	defer status.hide()
+	for decoder := json.NewDecoder(events); ; {
+		var event ops.DataEvent
+		if err := decoder.Decode(&event); err != nil || event.Result != nil || event.Code != 0 {
+			return event, err
+		}
+		status.latest.Store(event.Progress)
+	}
+}
+
+// A dataStatus shows the latest progress on a terminal until hide is called.
+type dataStatus struct {
+	latest atomic.Pointer[ops.DataProgress]
+	hide   func()
+}
+
+func newDataStatus(out io.Writer) *dataStatus {
+	s := &dataStatus{}
+	s.hide = console.ScreenOf(out).ShowStatus(func(_, _ int) []string {
+		p := s.latest.Load()
+		if p == nil {
+			return nil
+		}
+		line := console.Sanitize(p.Step)
+		if p.Done > 0 {
+			line += ": " + client.FormatMegabytes(p.Done)
+		}
+		if p.Done > 0 && p.Total > 0 {
+			line += " of " + client.FormatMegabytes(p.Total)
+		}
+		return []string{line}
+	})
+	return s
+}
