@@ -37,6 +37,7 @@ func (p *Part) runLocally(ctx context.Context, s *stream) runstream.Result {
 	p.record(ctx, s, fmt.Sprintf("pid %d started: %s", command.PID(), p.describeCommand(s)), false)
 	s.Send(runstream.Frame{Kind: runstream.Started})
 
+	go p.followData(ctx, s)
 	go s.dispatchFrames(command, files)
 	var output sync.WaitGroup
 	output.Go(func() { s.sendOutput(runstream.Stdout, files.daemon[child.Stdout]) })
@@ -52,6 +53,22 @@ func (p *Part) runLocally(ctx context.Context, s *stream) runstream.Result {
 	files.stopWaiting()
 	output.Wait()
 	return result
+}
+
+// followData interrupts a command when the data of its app leaves this node. It returns when ctx ends.
+func (p *Part) followData(ctx context.Context, s *stream) {
+	watch := p.deps.Scheduler.Watch(1)
+	defer watch.Close()
+	for {
+		select {
+		case view := <-watch.C:
+			if err := view.CheckDataNode(s.app); err != nil {
+				s.interrupt(err)
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 func (p *Part) startCommand(

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/runstream"
 )
 
@@ -34,15 +36,21 @@ func (p *Part) runOrRelay(ctx context.Context, s *stream) runstream.Result {
 	return result
 }
 
-// chooseNode returns the node that the request names. Otherwise it returns a node that has the program. It prefers
-// nodes with the cluster's version, then those with a replica, which have the app's local data, and then the local one.
-// If there is none, it returns the local node, which then explains what it lacks.
+// chooseNode returns the node that the request names, or else the data node of a sticky app. For other apps, it returns
+// a node that has the program. It prefers nodes with the cluster's version, then those with a replica, which have the
+// app's local data, and then the local one. If there is none, it returns the local node, which explains what it lacks.
 func chooseNode(view *cluster.View, client caller.Caller, s *stream) (*cluster.InstanceView, error) {
-	if name := s.request.Node; name != "" {
+	data := view.DataPlacement(s.app)
+	if data.IsSticky() && data.State != sticky.Ready {
+		return nil, view.CheckDataNode(s.app)
+	}
+	if name := cmp.Or(s.request.Node, data.Node); name != "" {
 		switch nodes := view.Resolve(name); {
 		case len(nodes) != 1:
 			return nil, fmt.Errorf(
 				"--nodes: %.100q is not the name of one node; supervisorctl instance_status lists them", name)
+		case !data.Admits(nodes[0].Nick):
+			return nil, fmt.Errorf("%s is sticky, and its data is on %s: omit --nodes", s.app, data.Node)
 		case nodes[0] != view.Self && nodes[0].State != cluster.InstanceRunning:
 			return nil, fmt.Errorf("the node %s is not running: choose another with --nodes", nodes[0].Nick)
 		default:

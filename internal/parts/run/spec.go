@@ -25,6 +25,9 @@ func (p *Part) findSpec(ctx context.Context, appName, program string) (*process.
 	if err := authorize(ctx, appName); err != nil {
 		return nil, err
 	}
+	if err := p.deps.Scheduler.View().CheckDataNode(appName); err != nil {
+		return nil, err
+	}
 	cfg := p.deps.Supervisor.Loaded()
 	if err := cfg.AppError(appName); err != nil {
 		return nil, fmt.Errorf("%s cannot load the app: %w", p.deps.NodeName, err)
