@@ -8,6 +8,8 @@ import (
 const (
 	// maxWaiting limits the requests that wait for a replica of one program.
 	maxWaiting = 1000
+	// maxMoveWait limits the time by which a move of its app prolongs the wait of a request.
+	maxMoveWait = 10 * time.Minute
 	// maxBufferedBody is the size of the largest body that is read before a replica is chosen, and maxBufferedBytes
 	// limits the sum of these bodies.
 	maxBufferedBody  = 1 << 20

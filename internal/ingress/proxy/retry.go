@@ -52,6 +52,7 @@ func (x *exchange) sendForPeer(out *http.Request) (*attempt, *failure) {
 // sendOrWait sends the request to one replica, and waits while none takes it.
 func (x *exchange) sendOrWait(out *http.Request) (*attempt, *failure) {
 	deadline := time.Now().Add(x.program.RequestTimeout)
+	moveDeadline := deadline.Add(maxMoveWait)
 	for {
 		routes := x.proxy.balancer.routes.Load()
 		location := x.locate(routes)
@@ -61,6 +62,9 @@ func (x *exchange) sendOrWait(out *http.Request) (*attempt, *failure) {
 		x.program = location.program
 		a, f := x.sendToBest(out, location.replicas, anyReplica)
 		pause := time.Until(deadline)
+		if x.program.IsMoving {
+			pause = time.Until(moveDeadline)
+		}
 		switch {
 		case f == nil || !f.isUnsent() || pause <= 0:
 			return a, f
@@ -69,8 +73,12 @@ func (x *exchange) sendOrWait(out *http.Request) (*attempt, *failure) {
 		case len(location.replicas) > 0:
 			pause = min(pause, retryInterval)
 		}
+		began := time.Now()
 		if f := x.wait(routes, pause); f != nil {
 			return nil, f
+		}
+		if x.program.IsMoving {
+			deadline = deadline.Add(time.Since(began))
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -183,4 +184,20 @@ func TestNotFoundGoesToTheOtherVersion(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRequestWaitsForMove(t *testing.T) {
+	withClock(t, func(w *world) {
+		w.shop.IsMoving = true
+		w.publish()
+		check(w, "a move without an end", w.get("shop.test"), "503")
+		answer := w.start(w.request("POST", "shop.test", strings.NewReader("order")))
+		time.Sleep(3 * w.shop.RequestTimeout)
+		w.shop.IsMoving = false
+		w.publish()
+		time.Sleep(w.shop.RequestTimeout / 2)
+		w.addReplica(w.shop, "a", nil)
+		check(w, "the response", <-answer, "a")
+		check(w, "requests at the replica", len(w.hits), 1)
+	})
 }

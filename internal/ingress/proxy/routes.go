@@ -18,6 +18,7 @@ const challengePrefix = "/.well-known/acme-challenge/"
 // routes is a [route.Table] that is arranged for lookups. It is immutable, apart from the loads.
 type routes struct {
 	isDrained  bool
+	unserved   []string // host names
 	appCount   int
 	sites      map[string][]*location // by name, with the longest path first
 	local      map[string]*replica    // by name
@@ -60,6 +61,7 @@ func idOf(p *route.Program) programID { return programID{app: p.App, name: p.Nam
 func newRoutes(table route.Table, previous *routes) *routes {
 	rs := &routes{
 		isDrained:  table.IsDrained,
+		unserved:   table.UnservedNames,
 		sites:      map[string][]*location{},
 		local:      map[string]*replica{},
 		peers:      map[string]*route.Peer{},

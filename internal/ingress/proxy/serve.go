@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 )
 
@@ -18,7 +19,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	challenge, isChallenge := routes.challenges[x.resource]
 	location := routes.find(x.resource)
 	switch {
-	case x.resource.path == upPath && routes.isDrained:
+	case x.resource.path == upPath && (routes.isDrained || slices.Contains(routes.unserved, x.resource.name)):
 		x.answerStatus(http.StatusServiceUnavailable)
 	case x.resource.path == upPath:
 		x.answerStatus(http.StatusOK)

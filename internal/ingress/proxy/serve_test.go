@@ -108,6 +108,10 @@ func TestOwnAnswers(t *testing.T) {
 	check(t, "challenge of another name", w.get("shop.test"+challengePrefix+"t"), "plain")
 	check(t, "up", w.get("safe.test"+upPath)+w.get("other"+upPath), "200 OK\n200 OK\n")
 
+	w.n1.table.UnservedNames = []string{"private.test"}
+	w.publish()
+	check(t, "up for an app of other nodes", w.get("Private.test:80"+upPath)+w.get("other"+upPath), "503200 OK\n")
+
 	w.n1.table.IsDrained = true
 	w.publish()
 	check(t, "up on a drained node", w.get("other"+upPath), "503")

@@ -17,6 +17,8 @@ type Table struct {
 	Node string `json:"node"`
 	// IsDrained makes /.well-known/supvisors/up answer with 503.
 	IsDrained bool `json:"drained,omitempty"`
+	// UnservedNames does the same for these host names, whose apps only other nodes serve.
+	UnservedNames []string `json:"unserved_names,omitempty"`
 	// Key identifies this ingress to its peers. Without it, the ingress neither makes nor accepts hops.
 	Key   ed25519.PrivateKey `json:"key,omitempty"`
 	Peers []Peer             `json:"peers,omitempty"`
@@ -46,6 +48,8 @@ type Program struct {
 	Entries []domain.Entry `json:"entries,omitempty"`
 	// IsDown is true if all replicas are FATAL or stopped by a user. Requests then do not wait for one.
 	IsDown bool `json:"down,omitempty"`
+	// IsMoving is true while the app moves with its data. That time does not count towards RequestTimeout.
+	IsMoving bool `json:"moving,omitempty"`
 	// Replicas lists the RUNNING replicas on all nodes.
 	Replicas []Replica `json:"replicas,omitempty"`
 }

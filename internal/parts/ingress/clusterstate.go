@@ -5,6 +5,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -67,15 +68,19 @@ func currentWeb(p *cluster.ProgramView) process.Web {
 }
 
 // runningReplicas returns all RUNNING processes of a program, including a spare and those that are about to be removed.
+// It omits those of a sticky app whose data is not live on their node.
 func runningReplicas(p *cluster.ProgramView) []cluster.ReplicaView {
 	return slices.DeleteFunc(slices.Concat(p.Replicas, p.Surplus), func(r cluster.ReplicaView) bool {
-		return r.Info == nil || r.Info.State != process.Running
+		return r.Info == nil || r.Info.State != process.Running || !p.Data.Admits(r.Nick)
 	})
 }
 
 // isDown reports whether it is pointless to wait for a replica. A replica that fails in a roll-out is worth the wait,
 // because the rollback brings it back.
 func (c clusterState) isDown(p *cluster.ProgramView) bool {
+	if p.Data.State == sticky.Lost {
+		return true
+	}
 	if !isMember(c.View, c.Self) { // No Master starts a replica here, and no peer accepts a request.
 		return len(runningReplicas(p)) == 0
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"reflect"
 	"sync"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -91,6 +92,7 @@ func (r *router) run(ctx context.Context) {
 		select {
 		case <-watch.C:
 		case <-r.stale:
+		case <-r.moveEnded():
 		case <-ctx.Done():
 		}
 		if ctx.Err() != nil {
@@ -98,6 +100,16 @@ func (r *router) run(ctx context.Context) {
 		}
 		r.update()
 	}
+}
+
+// moveEnded returns a channel that delivers when the visitors of a moved app have waited long enough, or nil.
+func (r *router) moveEnded() <-chan time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if end := r.builder.moves.firstEnd(); !end.IsZero() {
+		return time.After(max(time.Until(end), time.Second)) // During a shutdown, update may build no table.
+	}
+	return nil
 }
 
 func (r *router) isInCharge() bool {

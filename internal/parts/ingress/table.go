@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/ingress/route"
@@ -27,19 +29,22 @@ type tableBuilder struct {
 	// established holds, by app and location, the entries whose requests wait for a replica: those from before the
 	// app's roll-out, and those that a replica has served since. It is nil before the first table.
 	established map[string]map[string]domain.Entry
+	moves       moves
 }
 
 // build returns the routes to the apps of the local node, without peers, a key and certificates.
 func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 	table := route.Table{Node: c.Self.Nick, IsDrained: c.Self.Availability >= cluster.Draining}
 	byApp := map[string][]*cluster.ProgramView{}
-	for _, p := range c.webPrograms() {
+	webPrograms := c.webPrograms()
+	b.moves = b.moves.next(webPrograms, time.Now())
+	for _, p := range webPrograms {
 		byApp[p.Name.Group] = append(byApp[p.Name.Group], p)
 	}
 	claimants := rollout.DomainClaimants(c.rollouts)
 	established := map[string]map[string]domain.Entry{}
 	for _, name := range slices.Sorted(maps.Keys(byApp)) {
-		app := appRoutes{clusterState: c, name: name, local: local, claimants: claimants}
+		app := appRoutes{clusterState: c, name: name, local: local, claimants: claimants, moves: b.moves}
 		app.established = map[string]domain.Entry{}
 		if c.isRollingOut(name) {
 			maps.Copy(app.established, b.established[name])
@@ -52,6 +57,11 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 	}
 	b.established = established
 	table.Programs = append(table.Programs, absentPrograms(c, local, claimants)...)
+	for _, name := range slices.Sorted(maps.Keys(claimants)) {
+		if !local.hasApp(claimants[name][0]) {
+			table.UnservedNames = append(table.UnservedNames, name)
+		}
+	}
 	return table
 }
 
@@ -71,7 +81,7 @@ func absentPrograms(c clusterState, local localNode, claimants map[string][]stri
 					Name:           p.Name,
 					RequestTimeout: p.RequestTimeout,
 					Entries:        entries,
-					IsDown:         !isMember(c.View, c.Self),
+					IsDown:         !isMember(c.View, c.Self) || c.DataPlacement(app.name).State == sticky.Lost,
 				})
 			}
 		}
@@ -86,6 +96,7 @@ type appRoutes struct {
 	local       localNode
 	claimants   map[string][]string
 	established map[string]domain.Entry
+	moves       moves
 }
 
 // build returns the routes to the programs. isFirst is true if the entries from before a roll-out are unknown.
@@ -122,12 +133,14 @@ func (a *appRoutes) build(views []*cluster.ProgramView, isFirst bool) (programs 
 // entries, even one that a deploy has not restarted.
 func (a *appRoutes) buildProgram(p *cluster.ProgramView) route.Program {
 	current := currentWeb(p)
+	_, isMoving := a.moves[p.Name]
 	program := route.Program{
 		App:            a.name,
 		Name:           p.Name.Process,
 		RequestTimeout: current.RequestTimeout,
 		Entries:        a.owned(current.Domains),
-		IsDown:         a.isDown(p),
+		IsDown:         a.isDown(p) && !isMoving,
+		IsMoving:       isMoving,
 	}
 	for _, offer := range p.Offers {
 		program.RequestTimeout = cmp.Or(program.RequestTimeout, offer.RequestTimeout)

@@ -81,6 +81,9 @@ func describeRoutes(b *tableBuilder, c clusterState) string {
 		for _, r := range p.Replicas {
 			words = append(words, fmt.Sprintf("%d%v", r.Version, paths(r.Entries)))
 		}
+		if p.IsMoving {
+			words = append(words, "moving")
+		}
 		if p.IsDown {
 			words = append(words, "down")
 		}
