@@ -2,12 +2,15 @@ package node
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // TestMoved checks that a drain waits for processes that can move, but not for processes that must stay.
@@ -38,5 +41,25 @@ func TestMoved(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestDrainNamesStickyAppThatIsStopped(t *testing.T) {
+	self := cluster.Identity{Identifier: "n1", Nick: "n1"}
+	cfg := cluster.Config{Self: "n1", Instances: []cluster.Identity{self}}
+	cfg.Sync[rules.SyncStrict] = true
+	cfg.Programs = []process.ReplicatedProgram{{Group: "shop", Program: "web"}}
+	now := time.Now()
+	core := cluster.New(now, cfg)
+	core.Step(now, cluster.LocalTick{})
+	claim := sticky.Claim{}.Next("n1", "a")
+	for _, app := range []string{"shop", "undeployed"} {
+		core.Step(now, cluster.LocalDataMark{App: app, Mark: sticky.Mark{Known: claim, Live: claim}})
+	}
+	views := make(chan *cluster.View, 1)
+	views <- core.View()
+	err := WaitDrain(t.Context(), views, "n1")
+	if err == nil || !strings.Contains(err.Error(), "run supervisorctl data move shop NODE, and") {
+		t.Errorf("got %v, want the command that moves shop", err)
 	}
 }

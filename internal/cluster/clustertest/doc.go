@@ -21,5 +21,6 @@
 //   - replicas.go and the other replica*.go files test replicas and their durable settings.
 //   - apps.go and the other app*.go files test the roll-outs of apps together with their replicas.
 //   - histories.go and the history*.go files test which commands and settings survive joins, power cuts and splits.
+//   - data.go and datahost.go test the moves and restores of a sticky app.
 //   - script.go, commands.go and show.go run the handwritten scripts in testdata.
 package clustertest

@@ -48,6 +48,12 @@ type Mark struct {
 	IsHeld bool `json:"held,omitempty"`
 }
 
+// MayStage reports whether the node may store a claim as Staged. A claim that was made without knowledge of the staged
+// one must not replace it, because that one may be decided already.
+func (m Mark) MayStage(c Claim) bool {
+	return c.Generation > max(m.Known.Generation, m.Staged.Generation)
+}
+
 // A Duty is the next step that brings a node in line with a Placement.
 type Duty int
 

@@ -92,3 +92,11 @@ func TestNextClaimBeatsInterruptedMove(t *testing.T) {
 		t.Errorf("%+v loses against %+v", next, second)
 	}
 }
+
+func TestMayStage(t *testing.T) {
+	for _, m := range []Mark{{Known: first, Staged: second}, liveMark(second)} {
+		if m.MayStage(first.Next("n2", "z")) || !m.MayStage(second.Next("n2", "a")) {
+			t.Errorf("%+v must accept a higher generation, and no other", m)
+		}
+	}
+}
