@@ -48,7 +48,8 @@ func (d Data) Run() (*World, error) {
 	w.upgrades = storytest.Value(choices, "upgrades", 0, 0, 0, 211)
 	w.onSpawn = s.checkStart
 	s.addProgram(stickyApp+":web", process.ReplicaOptions{Count: 2}, Program{StartSecs: 1}, w.nodes)
-	s.addProgram(stickyApp+":db", process.ReplicaOptions{IsOnAllNodes: true}, Program{StopDuration: 2 * time.Second}, w.nodes)
+	stopsSlowly := Program{StopDuration: 2 * time.Second}
+	s.addProgram(stickyApp+":db", process.ReplicaOptions{IsOnAllNodes: true}, stopsSlowly, w.nodes)
 	claim := sticky.Claim{}.Next(s.pickNode().label, "first")
 	for _, n := range w.nodes {
 		h := &dataHost{Node: n, story: s}

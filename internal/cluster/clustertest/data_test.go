@@ -30,7 +30,8 @@ func TestPlantedInData(t *testing.T) {
 		},
 		{
 			Fault: "a data node starts the app before it has installed the data",
-			File:  "internal/cluster/sticky/decide.go", Fix: "m.Live.Is(best) && !m.IsHeld", Without: "!m.Live.IsZero() && !m.IsHeld",
+			File:  "internal/cluster/sticky/decide.go",
+			Fix:   "m.Live.Is(best) && !m.IsHeld", Without: "!m.Live.IsZero() && !m.IsHeld",
 			Test: "TestSimulationData", Violation: "on outdated data",
 		},
 		{

@@ -42,7 +42,8 @@ func TestStickyAppStaysOnDrainedNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.wantNodes(ship, "n3")
-	if n := home.core.View().NodeOfJob(l.view(job).Replicas[0].Name); n == nil || n.Nick != "n3" || l.countServing(job) != 1 {
+	n := home.core.View().NodeOfJob(l.view(job).Replicas[0].Name)
+	if n == nil || n.Nick != "n3" || l.countServing(job) != 1 {
 		t.Errorf("the job has %d schedules, and runs on %+v", l.countServing(job), n)
 	}
 
@@ -102,6 +103,22 @@ func TestRestoreDoesNotWaitForHangingNode(t *testing.T) {
 	l.w.Node("n3").Thaw()
 	l.wait()
 	l.wantNodes(send, "n2")
+}
+
+func TestBootingDataNodeWaitsForHigherGeneration(t *testing.T) {
+	l := newReplicaLab(t)
+	send := l.add("mail:send", process.ReplicaOptions{Count: 1})
+	l.boot()
+	former, mark := l.w.Node("n1"), l.claimData("n1", 1)
+	former.Kill()
+	l.claimData("n3", 2)
+
+	l.w.Partition(nil, []string{"n1"})
+	former.Start()
+	former.step(cluster.LocalDataMark{App: "mail", Mark: mark})
+	l.w.after(cluster.StartupWait/2, l.w.Heal)
+	l.wait() // A start on n1 would make the replica run twice.
+	l.wantNodes(send, "n3")
 }
 
 func TestFatalStickyReplicaIsNotTriedElsewhere(t *testing.T) {
