@@ -105,14 +105,14 @@ func MovableData(cfg *config.Config, v *cluster.View) (found []Problem) {
 				}
 			}
 		}
-		if risk != "" && !isSpread {
+		if risk != "" && !isSpread && !v.DataPlacement(app.Name).IsSticky() {
 			found = append(found, Problem{
 				Severity: Warning,
 				Name:     app.Name,
 				Check:    Replicas,
 				Problem:  risk,
-				// The replica may have moved already, so its node is no safe advice.
-				Hint: "name the node that has the data with nodes= in [app:" + app.Name + "], and deploy the app again",
+				Hint: "check that the app runs on the node that has its data, set sticky=true in [app:" + app.Name +
+					"], and deploy it again",
 			})
 		}
 	}

@@ -59,9 +59,9 @@ func (h *host) localDataWarnings() (warnings []string) {
 				applies := o.Section == "app:"+app.Name || config.ProgramOf(o.Section) == t.Program
 				return o.App() == app.Name && applies && !slices.ContainsFunc(o.Nodes, isOther)
 			})
-			if risk := doctor.LocalDataRisk(app, t); risk != "" && !isPinned {
-				warnings = append(warnings, fmt.Sprintf("%s: if the app needs one copy, set nodes=%s in [app:%s] and deploy it",
-					risk, strings.Join(own, ","), app.Name))
+			if risk := doctor.LocalDataRisk(app, t); risk != "" && !isPinned && app.Sticky != config.StickyAlways {
+				warnings = append(warnings, fmt.Sprintf("%s: if the app needs one copy, set sticky=true and deploy it; "+
+					"to keep its code off the other nodes too, set nodes=%s in [app:%s]", risk, strings.Join(own, ","), app.Name))
 				break
 			}
 		}

@@ -25,6 +25,7 @@ func (s Saved) Standing() identity.Standing {
 	standing := identity.Standing{Cluster: s.Identity.ID, Apps: appNames(s.Rollouts), Move: s.Move}
 	standing.Completed, standing.Pending = s.witnessedCommands()
 	standing.Installed = s.installedVersions()
+	standing.ForeignData = s.findForeignData()
 	standing.KnowsChanges = true
 	return standing
 }
@@ -138,7 +139,12 @@ func (c *Core) displace(subject Subject, cluster []Rollout) {
 		theirs = cluster[at]
 	}
 	h := c.inventories[subject]
-	if h.InUse().Number == 0 || h.IsDisplaced() || h.InUse().isSameDeploy(theirs.Complete()) {
+	if h.InUse().Number == 0 { // The mark of a sticky app outlives its undeploy.
+		h.HasForeignMark, h.NeedsPrune = true, true
+		c.inventories[subject] = h
+		return
+	}
+	if h.IsDisplaced() || h.InUse().isSameDeploy(theirs.Complete()) {
 		return
 	}
 	h.Displacement = Displacement{

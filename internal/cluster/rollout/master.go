@@ -143,6 +143,7 @@ func (c *Core) advanceRollouts() (moved bool) {
 		c.collectFailedSpares(&r)
 		c.suspectMigration(&r)
 		c.withdrawInMinority(&r)
+		c.withdrawWithoutData(&r)
 		c.advance(&r)
 		if r.compare(c.rollouts[subject]) > 0 {
 			c.merge(r)

@@ -21,6 +21,9 @@ type Inventory struct {
 	Since int64 `json:"since,omitempty"`
 	// Unsure is true while a Rollback or Adopt task is unfinished, so either version may be in use.
 	Unsure bool `json:"unsure,omitempty"`
+	// HasForeignMark is true if the node has undeployed an app of this name before it joined the cluster. The next Prune
+	// task sets the mark of that app's data aside.
+	HasForeignMark bool `json:"foreign_mark,omitempty"`
 	// NeedsPrune is true if the disk may hold versions that are not listed in Retained.
 	NeedsPrune bool   `json:"untidy,omitempty"`
 	Report     Report `json:"report"`
@@ -318,6 +321,7 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 	case Prune:
 		h.Retained = o.Retained
 		h.NeedsPrune = false
+		h.HasForeignMark = h.HasForeignMark && (o.Err != nil || !t.Inventory.HasForeignMark)
 	}
 	c.inventories[subject] = h
 	c.out.Save = true

@@ -46,6 +46,7 @@ func (r *Rollout) ProgressNotes() []progress.Note {
 // openingNotes announces what the roll-out will do.
 func (r *Rollout) openingNotes() []progress.Note {
 	notes := progress.Messages(r.Subject.Title(r.To) + " goes to " + strings.Join(r.Nodes, ", "))
+	notes = append(notes, progress.Messages(r.describeNewDataNode()...)...)
 	counts, _ := r.DescribeReplicas()
 	for _, line := range counts {
 		notes = append(notes, progress.Message("replicas of "+line))

@@ -238,6 +238,10 @@ type Request struct {
 	JudgedByRequests []process.Namespec `json:"judged_by_requests,omitempty"`
 	// CodeNodes lists the entries of Nodes that get the code of an app, in the order of preference for prepare_once.
 	CodeNodes []string `json:"code_nodes,omitempty"`
+	// DataNode is the node that has the data of a sticky app. The roll-out cannot succeed without it.
+	DataNode string `json:"data_node,omitempty"`
+	// DataGeneration is the generation of that data if this roll-out makes the app sticky, and otherwise 0.
+	DataGeneration int64 `json:"data_generation,omitempty"`
 	// Sick lists the nodes that are up, but left out. Each is missing from Nodes, or is in Rollout.LeftOut.
 	Sick []string `json:"sick,omitempty"`
 	// AfterNodes lists the nodes that can run the after command.

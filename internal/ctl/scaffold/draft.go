@@ -40,6 +40,7 @@ type draft struct {
 	// excluded and restored hold patterns for the option exclude; those in restored lack their "!".
 	excluded, restored []string
 	shared             []string
+	isSticky           bool
 }
 
 func (d *draft) assume(format string, args ...any) {

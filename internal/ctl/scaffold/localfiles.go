@@ -15,6 +15,11 @@ const maxSharedPaths = 100
 // dataFolders lists the folders in which apps usually write their data.
 var dataFolders = []string{"data", "instance", "storage", "uploads", "public/uploads"}
 
+// dependencyFiles lists the files that may name a driver for SQLite.
+var dependencyFiles = []string{
+	"package.json", "Gemfile", "go.mod", "composer.json", "requirements.txt", "pyproject.toml", "Pipfile",
+}
+
 // protectLocalFiles keeps passwords and databases out of the upload, and keeps the hosts' data across deploys. The
 // patterns do not depend on .gitignore, and also cover files that the user creates later.
 func (d *draft) protectLocalFiles() {
@@ -41,6 +46,10 @@ func (d *draft) protectLocalFiles() {
 		}
 	}
 	d.shareData(found.listDatabases())
+	d.isSticky = len(d.shared) > 0 || found.hasSQLiteInCode || d.project.mentions(`(?i)sqlite`, dependencyFiles...)
+	if d.isSticky {
+		d.assume("The app keeps data on its host, so it runs on one host. To spread it, set sticky=false.")
+	}
 }
 
 func (d *draft) shareData(databases []string) {
@@ -68,8 +77,6 @@ func (d *draft) shareData(databases []string) {
 	if len(databases) > 0 {
 		d.assume("The hosts start with empty databases. Local database files are not uploaded.")
 	}
-	d.addTask("In a cluster, add nodes=HOST to [app:%s], because each host has its own copy of the data. "+
-		"The DNS records of the app's domain must then point at that host.", d.report.App)
 }
 
 // isDataFolder reports whether a folder is meant for data, and has no code. Later deploys do not update a shared folder.

@@ -45,8 +45,11 @@ func (d *draft) render() []byte {
 	f.addOption("environment", strings.Join(d.environment, ","), "A staging file that renames the app must repeat this.")
 	f.addOption("prepare", escapeCommand(strings.Join(d.prepare, " && ")), "Each host runs this before a version starts.")
 	f.addOption("prepare_once", escapeCommand(d.prepareOnce), "One host runs this in each deploy.")
-	f.addOption("shared", escapePercent(strings.Join(d.shared, ",")),
-		"These paths outlive deploys. Each host has its own copy, so in a cluster add nodes=HOST, and point DNS at it.")
+	f.addOption("shared", escapePercent(strings.Join(d.shared, ",")), "These paths outlive deploys.")
+	if d.isSticky {
+		f.addOption("sticky", "true", "The app runs only on the host that has its data.")
+		f.addOption("copy_every", "1h", "In a cluster, another host keeps a copy of the data.")
+	}
 	for _, p := range d.programs {
 		f.addLine("\n[program:%s]", p.name)
 		f.addOption("command", escapeCommand(p.command), "")

@@ -180,7 +180,7 @@ var projects = map[string]struct {
 		uploaded: files{"go.mod": "module feed\nrequire github.com/gin-gonic/gin v1.10.0"},
 		local:    files{"feed.db": ""},
 		has:      []string{`GIN_MODE="release"`},
-		says:     "DNS",
+		says:     "runs on one host",
 		shared:   []string{"feed.db"},
 	},
 	"Rails": {

@@ -15,6 +15,7 @@ const sqliteMagic = "SQLite format 3\x00"
 
 var (
 	envFilePatterns    = []string{".env", ".env.*", ".envrc", "*.env"}
+	sourceExtensions   = []string{".php", ".py", ".js", ".mjs", ".ts", ".rb", ".go"}
 	databaseExtensions = []string{".db", ".sqlite", ".sqlite3"}
 )
 
@@ -25,8 +26,8 @@ var (
 	databaseInSettings = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?m)^(?:/|[^#\n]*[ ="'])?` + databasePath + `(?:["'?* \r]|$)`)
 	})
-	sqliteInPHP = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`["']sqlite:|\.(db|sqlite3?)["'?]`)
+	sqliteInCode = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`["']sqlite:|(import |:)sqlite3?\b|\.(db|sqlite3?)["'?]`)
 	})
 	// testPath matches the paths of tests and their data.
 	testPath = sync.OnceValue(func() *regexp.Regexp {
@@ -41,6 +42,8 @@ type survey struct {
 	namedDatabases []string
 	// hasSQLiteInPHP is true if PHP code seems to open a database, wherever that may lie.
 	hasSQLiteInPHP bool
+	// hasSQLiteInCode is the same for all sourceExtensions.
+	hasSQLiteInCode bool
 }
 
 func surveyFiles(p *project) *survey {
@@ -70,10 +73,13 @@ func (s *survey) addFile(p *project, name string) {
 		s.addNamedDatabases(p, name)
 	case slices.Contains([]string{procfileName, ".gitignore", "config/database.yml", prismaSchema}, name):
 		s.addNamedDatabases(p, name)
-	case path.Ext(name) == ".php":
-		if !s.hasSQLiteInPHP && !testPath().MatchString(name) {
+	case slices.Contains(sourceExtensions, path.Ext(name)):
+		isPHP := path.Ext(name) == ".php"
+		if (!s.hasSQLiteInCode || isPHP && !s.hasSQLiteInPHP) && !testPath().MatchString(name) {
 			text, _ := p.readHead(name, maxFileBytes) // An unreadable file gives no hints.
-			s.hasSQLiteInPHP = sqliteInPHP().MatchString(text)
+			if sqliteInCode().MatchString(text) {
+				s.hasSQLiteInCode, s.hasSQLiteInPHP = true, isPHP
+			}
 		}
 	case isDatabaseName(name) || p.startsWith(name, sqliteMagic):
 		s.databases = append(s.databases, name)

@@ -118,3 +118,16 @@ func (t *draftOrder) warnAboutDroppedDomains(c clusterStatus) []string {
 	return []string{"domain: this version no longer serves " + listNames(dropped) +
 		"; to rename a site, list both names until its visitors have moved"}
 }
+
+// warnAboutUnservedNodes names the nodes that serve the app's domains, if its nodes option excludes others.
+func (t *draftOrder) warnAboutUnservedNodes(c clusterStatus) []string {
+	if len(t.Claims) == 0 || len(t.CodeNodes) == len(t.Nodes) {
+		return nil
+	}
+	hosts := listNames(slices.Sorted(slices.Values(t.CodeNodes)))
+	if len(c.unreachable)+len(t.Sick) > 0 {
+		hosts = "its nodes, such as " + hosts
+	}
+	return []string{fmt.Sprintf("domain: the option nodes limits which hosts serve the app, so the DNS records or the "+
+		"load balancer of %s must name only %s", t.Claims[0].Name, hosts)}
+}

@@ -109,6 +109,9 @@ func (a *apps) hasStateIn(folder string) bool {
 
 // warnAboutLocalData returns a warning for local data that several nodes can have, or that replicas leave behind.
 func (t *draftOrder) warnAboutLocalData(c clusterStatus) (warnings []string) {
+	if t.DataNode != "" {
+		return nil
+	}
 	var places nodeMessages
 	for _, node := range t.Nodes {
 		places.add(node, t.preflights[node].LocalData...)
@@ -138,13 +141,12 @@ func (t *draftOrder) warnAboutLocalData(c clusterStatus) (warnings []string) {
 
 // adviseNode tells the user how to keep an app on one node. It names fallback if no node has written data.
 func adviseNode(app string, writers []string, fallback string) string {
-	switch len(writers) {
-	case 0:
-		return fmt.Sprintf("set nodes=%s in [app:%s]", fallback, app)
-	case 1:
-		return fmt.Sprintf("set nodes=%s in [app:%s]", writers[0], app)
+	advice := "set sticky=true in [app:" + app + "]; "
+	if len(writers) > 1 {
+		return advice + "compare the data on " + listNames(writers) + ", and choose one with data move or nodes="
 	}
-	return fmt.Sprintf("compare the data on %s, and name one of them with nodes= in [app:%s]", listNames(writers), app)
+	node := append(writers, fallback)[0]
+	return advice + "unless it runs only on " + node + ", also set nodes=" + node + " for that deploy"
 }
 
 // findWriters returns the nodes on which the app has written data. An older daemon counts if it has a replica.

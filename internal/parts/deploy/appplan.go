@@ -32,6 +32,9 @@ func (a *apps) preflight(ctx context.Context, q preflightRequest) (found preflig
 
 func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightResult) error {
 	name := q.Subject.Name()
+	if a.data.Busy(name) {
+		return errDataBusy
+	}
 	if q.isRemoval() {
 		if !a.local.isAdminHere(caller.From(ctx)) {
 			return errors.New(errUndeployNeedsAdmin.Text)
@@ -82,6 +85,7 @@ func (a *apps) planPath(
 	found.Warnings = append(found.Warnings, a.warnAboutClashes(cfg, name)...)
 	found.LocalData = findLocalData(cfg, name)
 	found.AbsentShared = a.findAbsentShared(app.Release)
+	found.Data = a.planData(ctx, app, used.Number == 0)
 	found.Keep = &app.Keep
 	found.PrepareTimeout = app.PrepareTimeout
 	found.Migrates = new(app.PrepareOnce != "")
@@ -124,6 +128,7 @@ func planAppSection(node string, old, app config.App) ops.PlanStep {
 		}
 	}
 	compare(afterOption, old.After, app.After)
+	compare("copy_every", old.CopyEvery, app.CopyEvery)
 	compare("disposable", strings.Join(old.Disposable, ","), strings.Join(app.Disposable, ","))
 	compare("exclude", strings.Join(old.Exclude, ","), strings.Join(app.Exclude, ","))
 	compare("gitignore", old.Gitignore, app.Gitignore)
@@ -135,6 +140,7 @@ func planAppSection(node string, old, app config.App) ops.PlanStep {
 	compare("shared", strings.Join(old.Shared, ","), strings.Join(app.Shared, ","))
 	compare("shell", old.Shell, app.Shell)
 	compare("soak", old.Soak.Seconds(), app.Soak.Seconds())
+	compare("sticky", old.Sticky, app.Sticky)
 	compare("user", old.User, app.User)
 	return step
 }

@@ -335,6 +335,12 @@ func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
 	if o.First == "" {
 		t.preferReplicaNodes(t.AfterNodes)
 	}
+	if t.DataNode != "" && t.Migrator != "" {
+		t.Migrator = t.DataNode
+	}
+	if t.DataNode != "" && len(t.AfterNodes) > 0 {
+		t.AfterNodes = []string{t.DataNode}
+	}
 	if len(t.CodeNodes) == 0 && len(t.Sick) > 0 {
 		return failedFault("no node can take the app; %s", strings.Join(t.skipReasons.lines(), "; "))
 	}
@@ -346,7 +352,8 @@ func (t *draftOrder) addAppNodes(c clusterStatus, o api.RolloutOptions) error {
 			t.warnings.add(node, "it is left out: its release of supvisors does not support apps")
 		}
 	}
-	warnings := slices.Concat(t.warnAboutDroppedDomains(c), t.warnAboutLocalData(c), t.warnings.lines())
+	warnings := slices.Concat(t.warnAboutDroppedDomains(c), t.warnAboutUnservedNodes(c), t.warnAboutLocalData(c),
+		t.describeDataNode(c), t.warnings.lines())
 	for _, problem := range config.UnmatchedSelectors(t.preflights[t.Nodes[0]].Limits, c.names) {
 		warnings = append(warnings, problem.String())
 	}

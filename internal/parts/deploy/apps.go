@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -21,8 +23,10 @@ import (
 type apps struct {
 	versionStore
 	templateWriter
-	local    *localNode
-	accounts accountCreator
+	local     *localNode
+	accounts  accountCreator
+	scheduler clusternode.Scheduler
+	data      DataKeeper
 	// stopCommands and tryIngressPorts are the functions of Deps with these names.
 	stopCommands    func(app string)
 	tryIngressPorts func(context.Context) error
@@ -138,6 +142,9 @@ func (a *apps) prepare(ctx context.Context, t rollout.Task) error {
 		return err
 	}
 	defer dir.Close()
+	if err := a.claimData(ctx, app, t); err != nil {
+		return err
+	}
 	dir.TemplateTargets = targets
 	return a.prepareFolder(ctx, dir, t)
 }
@@ -149,6 +156,9 @@ func (a *apps) migrate(ctx context.Context, t rollout.Task) error {
 	}
 	if err := a.admitNewUser(&app, app.PrepareOnce); err != nil {
 		return err
+	}
+	if err := a.scheduler.View().CheckDataNode(app.Name); err != nil {
+		return fmt.Errorf("%s: %w", migrationOption, err)
 	}
 	command := a.newCommand(app.Release, &app, migrationOption, app.PrepareOnce)
 	return a.commands.runMigration(ctx, command, t)
@@ -251,13 +261,13 @@ func (a *apps) commit(t rollout.Task) error {
 		_, err := a.prune(t)
 		return err
 	}
-	return nil
+	return a.releaseData(t)
 }
 
 func (a *apps) prune(t rollout.Task) ([]rollout.Version, error) {
 	name, used := t.Rollout.Subject.Name(), t.Inventory.Committed
 	retained := retainedVersions(t.Inventory, used.App.Keep)
-	if err := a.prunePath(t, retained); err != nil {
+	if err := errors.Join(a.releaseData(t), a.prunePath(t, retained)); err != nil {
 		return retained, err
 	}
 	isHeld := slices.ContainsFunc(a.recordedHolders(name), func(h holder) bool { return h.DelaysRemoval })

@@ -34,6 +34,7 @@ type Deps struct {
 	Supervisor *supervisor.Supervisor
 	Children   *child.System
 	Traffic    Traffic
+	Data       DataKeeper
 	// Enrollment admits new hosts. It is nil if the node has no certificate.
 	Enrollment *enroll.Manager
 	// StopCommands ends the one-off commands of an app, and waits for their end.

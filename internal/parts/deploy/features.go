@@ -27,11 +27,13 @@ const (
 	sharedPathFeature  = "%(shared)s"
 	// writtenFilesFeature is the protection of the files that an app writes outside its shared paths.
 	writtenFilesFeature = "disposable"
+	stickyFeature       = "sticky"
 )
 
 // ownFeatures lists the features of this daemon.
 var ownFeatures = []string{
 	shellFeature, checkHeadersFeature, addedSharedFeature, domainFeature, sharedPathFeature, writtenFilesFeature,
+	stickyFeature,
 }
 
 // A featureUse is a line of a configuration that needs a feature.

@@ -136,6 +136,8 @@ func (p *Part) connectKinds() map[string]subjectKind {
 		templateWriter:  templateWriter{local: p.localNode, parent: configfiles.AppsFolder, owns: isTemplateOfApp},
 		local:           p.localNode,
 		accounts:        accountCreator{children: p.deps.Children, log: p.deps.Log},
+		scheduler:       p.deps.Scheduler,
+		data:            p.deps.Data,
 		stopCommands:    p.deps.StopCommands,
 		tryIngressPorts: p.deps.TryIngressPorts,
 	}

@@ -85,6 +85,7 @@ type preflightResult struct {
 	// AbsentShared lists the shared paths without a final slash that the node should have, but lacks.
 	AbsentShared []string `json:"absent_shared,omitempty"`
 
+	Data dataPreflight `json:"data,omitzero"`
 	// DiskError says why a disk of the node cannot take the version, or is "".
 	DiskError string `json:"disk_error,omitempty"`
 	// KnowsSick is false in responses from older daemons, which ignore rollout.Request.Sick.
@@ -201,6 +202,9 @@ func (d *driver) preflightCluster(
 			strings.Join(t.Nodes, ", "))
 	case first > 0:
 		t.Nodes = slices.Insert(slices.Delete(t.Nodes, first, first+1), 0, o.First)
+	}
+	if err := t.planDataNode(d.deps.Scheduler.View(), c); err != nil {
+		return nil, err
 	}
 	setScope(&t.Request, preflights, d.view())
 	d.draftReplicas(t, c.master, hasMaster && !master.KnowsReplicas)

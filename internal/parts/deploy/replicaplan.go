@@ -78,6 +78,7 @@ func (d *driver) draftReplicas(t *draftOrder, master string, isMasterTooOld bool
 	proposal := cluster.ReplicaProposal{
 		KeepsOptions: !t.Subject.HasConfiguration(),
 		IsRollback:   t.ReusesVersion || t.To.Restores != 0,
+		DataNode:     t.DataNode,
 	}
 	for _, node := range t.Nodes {
 		proposal.Nodes = append(proposal.Nodes, t.preflights[node].Replicas.NodeProposal)

@@ -56,6 +56,9 @@ func (s asideApps) setAside(a *apps, name string, d rollout.Displacement) error 
 			return dir.Displace(displacedDataPrefix+d.Move, d.KeepsData)
 		})
 	}
+	if err == nil && !d.KeepsData {
+		err = a.setMarkAside(name, d.Move)
+	}
 	if err == nil {
 		err = os.Rename(from, to)
 	}

@@ -55,6 +55,9 @@ func (d *driver) isSickAfter(t rollout.Task, err error) bool {
 	if err == nil || !rollout.IsOfApp(*r) || t.Action != rollout.Prepare && t.Action != rollout.Try {
 		return false
 	}
+	if r.DataNode == d.deps.NodeName { // No other node can take over, so the version fails.
+		return false
+	}
 	if isDiskError(err) || isDrained(v, d.deps.NodeName) && !hasReplicas(v.ProgramsOf(r.Subject.Name()), d.deps.NodeName) {
 		return true
 	}
@@ -111,6 +114,9 @@ func (t *draftOrder) isIdle(v *cluster.View, programs []*cluster.ProgramView, no
 	s, takesPart := t.preflights[node]
 	hasOnlyReplicas := t.Subject.Kind() == rollout.App && !t.IsRemoval() ||
 		t.Subject.Kind() == rollout.Release && s.KnowsReplicas && !s.Replicas.HasOthers
+	if v.DataPlacement(t.Subject.Name()).Node == node {
+		return false
+	}
 	return takesPart && s.SkipReason == "" && hasOnlyReplicas && isDrained(v, node) && !hasReplicas(programs, node)
 }
 

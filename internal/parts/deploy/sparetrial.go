@@ -142,7 +142,7 @@ func findUnstartedSpare(v *cluster.View, change *cluster.ReplicaChange) (b repli
 	isDisabledHere := func(o cluster.Offer) bool { return o.Identifier == v.Self.Identifier && o.IsDisabled }
 	switch p := v.Program(change.Program); {
 	case p == nil, p.Spare() == nil, hasStartedSpare(v, change):
-	case v.Self.Availability != cluster.Serving, slices.ContainsFunc(p.Offers, isDisabledHere):
+	case v.Self.AvailabilityFor(p.Data) != cluster.Serving, slices.ContainsFunc(p.Offers, isDisabledHere):
 	default:
 		b.changing = []string{describeReplica(*p.Spare())}
 	}

@@ -37,7 +37,7 @@ func (d *driver) newTrial(
 	cfg := supervisor.TrialConfig{
 		Lenient: lenient, Ran: ran, DaemonCtx: detached, Managed: d.isManaged,
 		WaitUnlocked: locks.awaitUnlocked,
-		Drained:      v != nil && v.Self.Availability == cluster.Draining,
+		Drained:      v != nil && v.Self.AvailabilityFor(v.DataPlacement(subject.Name())) == cluster.Draining,
 		Sequenced: func(ns process.Namespec) bool {
 			return d.isManaged(ns) && d.rulesInForce().Program(ns.Group, ns.Process).StartSequence > 0
 		},

@@ -89,7 +89,7 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 		if fault.Code == rpc.IncorrectParameters && !strings.HasPrefix(r.UserAgent(), "curl/") {
 			return
 		}
-		abortRefusedUpload(w)
+		api.AbortResponse(w)
 	}
 	if q.isPlan {
 		w.Header().Set("Content-Type", "application/json")

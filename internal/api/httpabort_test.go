@@ -1,4 +1,4 @@
-package deploy
+package api
 
 import (
 	"bufio"
@@ -14,8 +14,9 @@ import (
 func TestRefusedUploadIsNotReset(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusForbidden)
-		writeJSON(w, "refused")
-		abortRefusedUpload(w)
+		io.WriteString(w, "\"refused\"\n")
+		http.NewResponseController(w).Flush()
+		AbortResponse(w)
 	}))
 	defer server.Close()
 	conn, err := net.Dial("tcp", server.Listener.Addr().String())

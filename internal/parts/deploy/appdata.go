@@ -1,0 +1,159 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
+)
+
+// This file connects roll-outs to the part that marks, saves and moves the data of apps.
+
+// DataKeeper manages the marks of the data of sticky apps on this node.
+type DataKeeper interface {
+	// Claim makes this node the data node of an app, and waits until all running nodes know that. It fails if the app has
+	// another data node.
+	Claim(ctx context.Context, app config.App) error
+	// Release ends the stickiness of an app.
+	Release(ctx context.Context, app string) error
+	// Busy reports whether the data of an app is being moved or restored.
+	Busy(app string) bool
+	// SetAside moves the mark and the copies of an app that has lost its name into a folder.
+	SetAside(app, folder string) error
+}
+
+var errDataBusy = errors.New("the app's data is being moved or restored: try again when that has ended")
+
+// claimData runs before a node prepares the folder of a version. On the data node, it makes the app sticky, or confirms
+// that the data has stayed since the preflight check.
+func (a *apps) claimData(ctx context.Context, app config.App, t rollout.Task) error {
+	r := &t.Rollout
+	switch {
+	case t.Action == rollout.Adopt:
+		return nil
+	case a.data.Busy(app.Name):
+		return errDataBusy
+	case r.DataNode == a.local.NodeName:
+		return a.data.Claim(ctx, app)
+	case r.From.Number == 0 && app.Sticky == config.StickyNever:
+		// The data node of an undeployed app may be gone for good.
+		return a.data.Release(ctx, app.Name)
+	}
+	return nil
+}
+
+// releaseData runs when a node has committed a version or has rolled it back. The data node ends the app's stickiness
+// if the version in use asks for that, or if only a failed version has made the app sticky.
+func (a *apps) releaseData(t rollout.Task) error {
+	r, name := &t.Rollout, t.Rollout.Subject.Name()
+	if t.Inventory.HasForeignMark {
+		return a.setMarkAside(name, a.rollouts.snapshot().Move.ID)
+	}
+	app, _ := a.local.Supervisor.Loaded().App(name)
+	p := a.scheduler.View().DataPlacement(name)
+	hasFailedClaim := t.Action == rollout.Prune && r.DataGeneration == p.Generation && !r.Complete().Is(r.To)
+	if p.Node != a.local.NodeName || !hasFailedClaim && app.Sticky != config.StickyNever {
+		return nil
+	}
+	return a.data.Release(a.local.ctx, name)
+}
+
+// setMarkAside keeps the mark of an app that has lost its name in a join from winning against the cluster's data.
+func (a *apps) setMarkAside(name, move string) error {
+	return a.data.SetAside(name, filepath.Join(a.local.asideApps().Dir(name), "data-"+move))
+}
+
+// measureData sums up the shared folder and the state directories of an app, as far as they can be read.
+func (a *apps) measureData(ctx context.Context, app config.App) (all appdir.Contents) {
+	add := func(parent, folder string) {
+		dir, err := appdir.Open(config.Release{Path: parent}, "")
+		if err != nil {
+			return
+		}
+		defer dir.Close()
+		c, _ := dir.Measure(ctx, folder)
+		all.Bytes += c.Bytes
+		all.Databases = append(all.Databases, c.Databases...)
+	}
+	add(app.Path, config.AppSharedFolder)
+	for _, folder := range app.StateDirectories {
+		add(sandbox.StateParent(a.local.State.Path("")), folder.Name)
+	}
+	return all
+}
+
+// DeployedApps returns the names of the apps that have a version in the cluster.
+func (p *Part) DeployedApps() (names []string) {
+	for _, r := range p.snapshot().Rollouts {
+		if rollout.IsOfApp(r) && r.Complete().Number > 0 {
+			names = append(names, r.Subject.Name())
+		}
+	}
+	return names
+}
+
+// IsRollingOut reports whether a roll-out of an app is under way, or this node has yet to catch up with one.
+func (p *Part) IsRollingOut(app string) bool {
+	now, subject := p.snapshot(), p.apps.subject(app)
+	r := rolloutFor(now.Rollouts, subject)
+	return r.Phase != 0 && (!r.Phase.Ended() || now.Inventories[subject].Unsure)
+}
+
+// HasDatabase reports whether the data of an app on this node has a SQLite database.
+func (p *Part) HasDatabase(ctx context.Context, name string) bool {
+	app, isHere := p.Supervisor.Loaded().App(name)
+	return isHere && len(p.apps.measureData(ctx, app).Databases) > 0
+}
+
+// FindMissingDatabases returns the absolute paths of the databases that an app has written outside its data: in its
+// home folders, or in the folders of the versions that run.
+func (p *Part) FindMissingDatabases(ctx context.Context, name string) (paths []string, err error) {
+	app, isHere := p.Supervisor.Loaded().App(name)
+	if !isHere {
+		return nil, nil
+	}
+	err = p.apps.inPathOf(&app, func(dir appdir.Dir) (err error) {
+		paths, err = p.apps.newSwitch(dir, 0).FindStrayDatabases(ctx)
+		return err
+	})
+	return paths, err
+}
+
+// AdoptData readies the data that a move or a restore has put in place for the version in use.
+func (p *Part) AdoptData(name string) error {
+	app, isHere := p.Supervisor.Loaded().App(name)
+	if !isHere {
+		return nil
+	}
+	return p.apps.inPathOf(&app, func(dir appdir.Dir) error {
+		return errors.Join(p.apps.newSwitch(dir, 0).AdoptShared(p.ctx), dir.AdmitUsers())
+	})
+}
+
+// CollectSaves moves the shared files that an app has saved by renaming into its shared folder, where a snapshot finds
+// them. The app must be stopped or paused.
+func (p *Part) CollectSaves(name string) error {
+	app, isHere := p.Supervisor.Loaded().App(name)
+	if !isHere || p.IsRollingOut(name) { // The roll-out moves these files itself.
+		return nil
+	}
+	return p.apps.inPathOf(&app, func(dir appdir.Dir) error {
+		dir.Report = nil
+		return p.apps.newSwitch(dir, 0).Collect(p.ctx, false)
+	})
+}
+
+// HasSaves reports whether CollectSaves would move a file.
+func (p *Part) HasSaves(name string) (found bool) {
+	if app, isHere := p.Supervisor.Loaded().App(name); isHere {
+		_ = p.apps.inPathOf(&app, func(dir appdir.Dir) error { // The snapshot reports a path that cannot be opened.
+			found = p.apps.newSwitch(dir, 0).HasReplacedLinks(p.ctx)
+			return nil
+		})
+	}
+	return found
+}

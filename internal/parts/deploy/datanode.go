@@ -1,0 +1,188 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/safepath"
+)
+
+// This file chooses and checks the data node of a sticky app before a roll-out begins.
+
+// dataPreflight describes what a version means for the data of an app on one node.
+type dataPreflight struct {
+	// Sticky is the version's option. It is "" from older daemons, and if the nodes option excludes the node.
+	Sticky config.StickyMode `json:"sticky,omitempty"`
+	// BeginsSticky is true if sticky=auto applies to a first version from the start.
+	BeginsSticky bool `json:"begins_sticky,omitempty"`
+	// LeftBytes is the size of the data that a first version finds on the node.
+	LeftBytes int64 `json:"left_bytes,omitempty"`
+	// HasCopies is true if the version sets copy_every.
+	HasCopies bool `json:"has_copies,omitempty"`
+}
+
+func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataPreflight {
+	found := dataPreflight{Sticky: app.Sticky, HasCopies: app.CopyEvery > 0}
+	isOnNetwork := func(item string) bool {
+		return safepath.IsOnNetwork(filepath.Join(app.Path, config.AppSharedFolder, item))
+	}
+	found.BeginsSticky = isFirst && app.MayBecomeSticky() && app.SharesDatabaseName() &&
+		!slices.ContainsFunc(app.Shared, isOnNetwork)
+	if isFirst && found.needsDataNode() {
+		found.LeftBytes = a.measureData(ctx, app).Bytes
+	}
+	return found
+}
+
+func (d dataPreflight) needsDataNode() bool { return d.Sticky == config.StickyAlways || d.BeginsSticky }
+
+// findEligible returns the nodes that could be the app's data node, and the version's options as the first reads them.
+func (t *draftOrder) findEligible() (nodes []string, options dataPreflight) {
+	for _, node := range t.Nodes {
+		if t.preflights[node].Data.Sticky != "" {
+			nodes = append(nodes, node)
+		}
+	}
+	if len(nodes) > 0 {
+		options = t.preflights[nodes[0]].Data
+	}
+	return nodes, options
+}
+
+// planDataNode sets the data node of the request, if the app has one or needs one.
+func (t *draftOrder) planDataNode(v *cluster.View, c clusterStatus) error {
+	if t.Subject.Kind() != rollout.App || t.IsRemoval() || len(t.errors.texts) > 0 {
+		return nil
+	}
+	last := rolloutFor(c.rollouts, t.Subject)
+	isFirst, p := last.Complete().Number == 0, v.DataPlacement(t.Subject.Name())
+	switch eligible, options := t.findEligible(); {
+	case isFirst && options.Sticky == config.StickyNever:
+		return nil
+	case p.IsSticky():
+		t.DataNode = p.Node
+	case !options.needsDataNode():
+		return nil
+	case isFirst:
+		t.DataNode, t.DataGeneration = t.chooseFirstDataNode(v, eligible), p.Generation+1
+	default:
+		node, err := t.findPresentNode(v, c, eligible)
+		if err != nil {
+			return err
+		}
+		t.DataNode, t.DataGeneration = node, p.Generation+1
+	}
+	return t.checkDataNode(p, isFirst)
+}
+
+// chooseFirstDataNode picks among the nodes with the most programs. Of those, it prefers the node with the most data,
+// which an earlier app of that name has left, or a user has copied there.
+func (t *draftOrder) chooseFirstDataNode(v *cluster.View, eligible []string) string {
+	compare := func(a, b string) int {
+		x, y := t.preflights[a], t.preflights[b]
+		return cmp.Or(len(x.Replicas.Programs)-len(y.Replicas.Programs), cmp.Compare(x.Data.LeftBytes, y.Data.LeftBytes))
+	}
+	best := slices.MaxFunc(eligible, compare)
+	equals := slices.DeleteFunc(slices.Clone(eligible), func(node string) bool { return compare(node, best) < 0 })
+	return cmp.Or(v.ChooseDataNode(t.Subject.Name(), equals), best)
+}
+
+// findPresentNode returns the node of a deployed app that becomes sticky.
+func (t *draftOrder) findPresentNode(v *cluster.View, c clusterStatus, eligible []string) (string, error) {
+	name := t.Subject.Name()
+	nodes := findServiceNodes(v.ProgramsOf(name))
+	if len(nodes) == 0 && len(c.unreachable) > 0 {
+		return "", failedFault("sticky: %s does not run, and its data may be on %s, which does not respond: "+
+			"deploy when all nodes are up", name, listNames(slices.Sorted(maps.Keys(c.unreachable))))
+	}
+	if len(nodes) == 0 {
+		nodes = t.findWriters()
+	}
+	isExcluded := func(node string) bool {
+		s, takesPart := t.preflights[node]
+		return takesPart && s.Keep == nil
+	}
+	switch chosen := slices.DeleteFunc(slices.Clone(nodes), isExcluded); {
+	case len(nodes) == 0:
+		return t.chooseFirstDataNode(v, eligible), nil
+	case len(chosen) == 1:
+		return chosen[0], nil
+	case len(eligible) == 1 && len(chosen) == 0 && slices.Contains(t.findWriters(), eligible[0]):
+		return eligible[0], nil // The user brings the app back to the data that a failover has left behind.
+	case len(nodes) == 1:
+		return nodes[0], nil
+	}
+	return "", failedFault("sticky: %s runs on %s, and each of these nodes has its own data: choose one with "+
+		"supervisorctl data move %[1]s NODE, or with nodes= in [app:%[1]s]", name, listNames(nodes))
+}
+
+// findServiceNodes returns the sorted nicks of the nodes with replicas that should run. Jobs do not count, because each
+// eligible node has their processes.
+func findServiceNodes(programs []*cluster.ProgramView) (nodes []string) {
+	for _, p := range programs {
+		for _, r := range p.Replicas {
+			if !p.Options.IsJob && !r.IsStopped && r.Nick != "" {
+				nodes = append(nodes, r.Nick)
+			}
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// checkDataNode returns a fault unless the data node can take the version.
+func (t *draftOrder) checkDataNode(p sticky.Placement, isFirst bool) error {
+	name, node := t.Subject.Name(), t.DataNode
+	refuse := func(reason, remedy, command string) error {
+		other := "run supervisorctl data " + command
+		if isFirst { // The data commands need a deployed app.
+			other = "deploy once with sticky=false to begin without that data"
+		}
+		return failedFault("the data of %s is on %s, %s: %s, or %s", name, node, reason, remedy, other)
+	}
+	move := "move " + name + " NODE"
+	switch s, takesPart := t.preflights[node]; {
+	case p.State == sticky.Moving:
+		return failedFault("%v", errDataBusy)
+	case slices.Contains(t.Sick, node):
+		return refuse("which cannot take the version ("+strings.Join(t.skipReasons.lines(), "; ")+")",
+			"free some space", move)
+	case p.State == sticky.Lost || !takesPart:
+		return refuse("which is lost", "bring that node back", "restore "+name)
+	case s.Keep == nil:
+		return refuse("which the option nodes excludes", "add that node to nodes=", move)
+	case s.Data.Sticky == "":
+		return failedFault("sticky: the release of supvisors on %s does not support sticky apps: upgrade it", node)
+	}
+	return nil
+}
+
+// describeDataNode returns the warnings about the data node and the copies of an app.
+func (t *draftOrder) describeDataNode(c clusterStatus) (warnings []string) {
+	name := t.Subject.Name()
+	if _, options := t.findEligible(); t.DataNode == "" && options.HasCopies {
+		return []string{"copy_every: only the data of a sticky app is copied: set sticky=true in [app:" + name + "]"}
+	}
+	older := slices.DeleteFunc(slices.Sorted(maps.Keys(c.nodes)), func(node string) bool {
+		return slices.Contains(c.nodes[node].Features, stickyFeature)
+	})
+	if t.DataNode != "" && len(older) > 0 {
+		warnings = append(warnings, fmt.Sprintf("sticky: as the Master, the older release of supvisors on %s would "+
+			"ignore where the data of %s is, and could start the app without it: upgrade %[1]s", listNames(older), name))
+	}
+	others := slices.DeleteFunc(t.findWriters(), func(node string) bool { return node == t.DataNode })
+	if t.DataGeneration > 0 && len(others) > 0 {
+		warnings = append(warnings, fmt.Sprintf("sticky: the app will use its data on %s; its data on %s stays there "+
+			"unused", t.DataNode, listNames(others)))
+	}
+	return warnings
+}
