@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/parts/access"
 	"github.com/supvisors/supvisors/internal/parts/api"
 	"github.com/supvisors/supvisors/internal/parts/apikeys"
+	"github.com/supvisors/supvisors/internal/parts/appdata"
 	"github.com/supvisors/supvisors/internal/parts/appsocket"
 	"github.com/supvisors/supvisors/internal/parts/audit"
 	"github.com/supvisors/supvisors/internal/parts/balena"
@@ -111,6 +112,7 @@ type nodeParts struct {
 	ports     *port.Part
 	manager   *supervisor.Part
 	scheduler clusternode.Scheduler
+	dataMarks *appdata.Marks
 	// service holds the contributions of these parts to the RPC methods.
 	service rpcapi.Deps
 
@@ -175,6 +177,7 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 		node.service.Owners = leasesPart
 	}
 
+	node.dataMarks = appdata.LoadMarks(w.env, store.folder, node.name)
 	node.manager = supervisor.NewPart(supervisor.Deps{
 		Env:          w.env,
 		Hooks:        w.hooks,
@@ -185,6 +188,7 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 		Loader:       node.loader,
 		NodeName:     node.name,
 		Leases:       node.leases,
+		AdmitApp:     node.dataMarks.AdmitApp,
 		RemoteStates: plan.RemoteStates(),
 		Replicas:     plan.Replicas(),
 		AppSecrets:   plan.AppSecrets,
@@ -225,6 +229,22 @@ func (w wiring) openNode(store *storageParts) (*nodeParts, error) {
 
 // openServices opens the ingress, the roll-outs, the APIs and the HTTP server, and then joins the cluster.
 func (w wiring) openServices(store *storageParts, node *nodeParts) error {
+	data := appdata.NewPart(appdata.Deps{
+		Env:        w.env,
+		Hooks:      w.hooks,
+		State:      store.folder,
+		History:    store.history.Log(),
+		Actions:    store.history.Actions(),
+		Marks:      node.dataMarks,
+		Cluster:    node.cluster,
+		Scheduler:  node.scheduler,
+		NodeName:   node.name,
+		Supervisor: node.manager.Supervisor(),
+	})
+	if err := w.opener.Open(data); err != nil {
+		return err
+	}
+
 	ingressPart := ingress.NewPart(ingress.Deps{
 		Env:        w.env,
 		Hooks:      w.hooks,
@@ -268,6 +288,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 
 		Enrollment:   node.enrollment,
 		StopCommands: commands.StopCommands,
+		Data:         data,
 
 		TryIngressPorts: ingressPart.TryPorts,
 		Traffic:         ingressPart.Traffic(),
@@ -276,6 +297,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		return err
 	}
 	ingressPart.Connect(rollouts)
+	data.Connect(rollouts)
 	if node.cluster != nil {
 		node.clusterNode.DelayStarts(rollouts.CaughtUp())
 	}
@@ -321,6 +343,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	service.Examine = problemList.Examine
 	service.Binary = w.env.DescribeBinary
 	service.Upgrade = w.env.Upgrade
+	service.AppData = data
 	service.Rollouts = rollouts
 	service.CatchUp = rollouts.DescribeCatchUp
 	service.Receivers = notifier
@@ -395,6 +418,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		ProblemList: problemList,
 		Rollouts:    rollouts,
 
+		CopyAges:            data.CopyAges,
 		CertificateExpiries: ingressPart.Certificates().Expiries,
 		Requests:            ingressPart.Traffic().Totals,
 	})

@@ -21,6 +21,9 @@ const migrationMarker = "taken-from"
 // programDataFolder holds each state_directory if the daemon is not root. It equals sandbox.StateFolder.
 const programDataFolder = "lib"
 
+// AppDataFolder holds the copies of apps' data, and data that was set aside.
+const AppDataFolder = "data"
+
 // CurrentDir returns the directory that currently holds the valid state. It does not change anything on disk.
 func (c FolderConfig) CurrentDir() string {
 	if from := c.migrationSource(); from != "" {

@@ -141,6 +141,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/problems":          {request: "POST /cluster/problems", isForPeers: true},
 	"/cluster/notifications":     {request: "POST /cluster/notifications", isForPeers: true},
 	"/cluster/restart":           {request: "GET /cluster/restart", isForPeers: true},
+	"/cluster/data":              {request: "GET /cluster/data", isForPeers: true},
 	"/cluster/run":               {request: "GET /cluster/run/other", isForPeers: true},
 	"/cluster/seals":             {request: "GET /cluster/seals", isForPeers: true},
 	"/cluster/statistics":        {request: "GET /cluster/statistics", isForPeers: true},

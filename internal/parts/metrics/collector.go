@@ -50,6 +50,9 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	for domain, expires := range f.certificates {
 		out.put(certificateExpiry, seconds(expires), domain)
 	}
+	for app, age := range f.copyAges {
+		out.put(dataCopyAge, age.Seconds(), app)
+	}
 	out.processes(f.processes)
 	out.pools(f.pools)
 	out.replicas(f.programs)

@@ -22,6 +22,8 @@ type Deps struct {
 	Rollouts    api.Rollouts
 	// CertificateExpiries returns, by domain, when the certificates of the ingress expire.
 	CertificateExpiries func() map[string]time.Time
+	// CopyAges returns, by app, the age of the copy of the data that is live on this node.
+	CopyAges func() map[string]time.Duration
 	// Requests returns the counts of the requests that have entered at this node.
 	Requests func() []route.ProgramCounts
 }

@@ -51,8 +51,9 @@ type Config struct {
 
 	Credentials func() []doctor.Credential // nil if nothing expires
 
-	CertificateExpiries func() map[string]time.Time  // nil without an ingress
-	Requests            func() []route.ProgramCounts // nil without an ingress
+	CopyAges            func() map[string]time.Duration // nil without apps
+	CertificateExpiries func() map[string]time.Time     // nil without an ingress
+	Requests            func() []route.ProgramCounts    // nil without an ingress
 }
 
 // Metrics collects and serves the daemon's Prometheus metrics. It is safe for concurrent use.

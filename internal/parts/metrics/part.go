@@ -35,6 +35,7 @@ func (p *Part) Open() error {
 	cfg.Versions = deps.Rollouts.LocalVersions
 	cfg.Credentials = deps.Credentials
 	cfg.CertificateExpiries = deps.CertificateExpiries
+	cfg.CopyAges = deps.CopyAges
 	cfg.Requests = deps.Requests
 	m := New(cfg)
 	deps.OnCall(m.ObserveRPC)

@@ -30,6 +30,7 @@ type snapshot struct {
 	usage     map[process.Namespec]stats.Point // only processes that have a sample
 
 	credentials []doctor.Credential
+	copyAges    map[string]time.Duration
 	// certificates holds the expiry of each domain.
 	certificates map[string]time.Time
 	requests     []route.ProgramCounts
@@ -51,6 +52,9 @@ func (c Config) read() snapshot {
 	}
 	if c.CertificateExpiries != nil {
 		f.certificates = c.CertificateExpiries()
+	}
+	if c.CopyAges != nil {
+		f.copyAges = c.CopyAges()
 	}
 	if c.Requests != nil {
 		f.requests = c.Requests()

@@ -10,6 +10,7 @@ const (
 	buildInfo series = iota
 	daemonState
 	healthCheck
+	dataCopyAge
 	certificateExpiry
 	credentialExpiry
 	credentialExpiring
@@ -135,6 +136,12 @@ var table = [families]definition{
 		kind:   gauge,
 		labels: nil,
 		help:   "State of the daemon, as in supervisor.getState: 1 RUNNING, 0 RESTARTING, -1 SHUTDOWN.",
+	},
+	dataCopyAge: {
+		name:   "supvisors_data_copy_age_seconds",
+		kind:   gauge,
+		labels: ofApplication,
+		help:   "Age of the copy of an app's data, on its data node. Before the first copy, the time for which it has been due.",
 	},
 	certificateExpiry: {
 		name:   "supvisors_ingress_certificate_expiry_timestamp_seconds",

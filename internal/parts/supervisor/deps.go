@@ -25,6 +25,8 @@ type Deps struct {
 	Loader   *configfiles.Loader
 	NodeName string
 	Leases   child.Leases // Leases is nil for a standalone daemon.
+	// AdmitApp returns an error if no process of an app may start on this node.
+	AdmitApp func(app string) error
 	// RemoteStates reports the states of processes on other nodes. It is nil for a standalone daemon.
 	RemoteStates supervisor.RemoteStates
 	Replicas     supervisor.ReplicaScheduler

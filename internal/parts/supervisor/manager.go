@@ -60,6 +60,7 @@ func (m *Part) Open() (err error) {
 	})
 	managerDeps := supervisor.Deps{
 		Leases:        deps.Leases,
+		AdmitApp:      deps.AdmitApp,
 		Sandbox:       m.sandbox,
 		Spawner:       m.children,
 		Log:           deps.Log,

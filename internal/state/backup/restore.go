@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	statefolder "github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
@@ -99,14 +100,17 @@ func Restore(from io.Reader, to Target) (m Manifest, kept string, err error) {
 	return m, kept, errors.Join(commitOutside(), takeBackProgramData(kept, dir))
 }
 
-// takeBackProgramData moves each state_directory from the replaced state to the restored one, because no backup has it.
+// takeBackProgramData moves each state_directory and the data of apps from the replaced state to the restored one,
+// because no backup has them.
 func takeBackProgramData(kept, dir string) error {
 	if kept == "" {
 		return nil
 	}
-	err := os.Rename(filepath.Join(kept, sandbox.StateFolder), filepath.Join(dir, sandbox.StateFolder))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("the state is restored, but the data of programs must be moved by hand: %w", err)
+	for _, name := range []string{sandbox.StateFolder, statefolder.AppDataFolder} {
+		err := os.Rename(filepath.Join(kept, name), filepath.Join(dir, name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("the state is restored, but the data of programs must be moved by hand: %w", err)
+		}
 	}
 	return disk.SyncDir(dir)
 }

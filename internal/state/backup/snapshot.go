@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	statefolder "github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
@@ -55,12 +56,13 @@ var errNotRegular = errors.New("not a regular file")
 const tempPrefix = ".backup-"
 
 // isExcluded reports whether a backup omits the file because it is not state or can be recreated. That covers
-// second copies, temporary and damaged files, release archives and logs, the programs' own directories, and the
-// list of running processes, which is meaningless on another host.
+// second copies, temporary and damaged files, release archives and logs, the programs' own directories, the data
+// of apps, and the list of running processes, which is meaningless on another host.
 func isExcluded(path string) bool {
 	name := filepath.Base(path)
+	isDisplacedData, _ := filepath.Match("set-aside/*/*/"+statefolder.AppDataFolder, path)
 	return path == "children" || path == "copies" || path == "taken-from" || path == sandbox.StateFolder ||
-		path == sandbox.RuntimeFolder ||
+		path == sandbox.RuntimeFolder || path == statefolder.AppDataFolder || isDisplacedData ||
 		strings.HasSuffix(name, ".archive") ||
 		(strings.HasPrefix(path, "releases/") || strings.HasPrefix(path, "apps/")) && strings.HasSuffix(name, ".log") ||
 		strings.HasPrefix(name, tempPrefix) || strings.HasPrefix(name, replacedMark) ||

@@ -1,0 +1,165 @@
+package appdata
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+	"github.com/supvisors/supvisors/internal/safepath"
+)
+
+// Claim makes this node the data node of an app, unless it is already, and waits until the other nodes know that.
+func (p *Part) Claim(ctx context.Context, app config.App) error {
+	return p.keeper(app.Name).claim(ctx, app, "its file asks for that")
+}
+
+// Release ends the stickiness of an app. Its data stays in place.
+func (p *Part) Release(ctx context.Context, app string) error {
+	if !p.local.Scheduler.View().DataPlacement(app).IsSticky() {
+		return nil
+	}
+	return p.keeper(app).release(ctx)
+}
+
+// Busy reports whether the data of an app is being moved or restored.
+func (p *Part) Busy(app string) bool {
+	k := p.findKeeper(app)
+	return k != nil && (k.turns.isChanging() || k.placement().State == sticky.Moving)
+}
+
+// SetAside drops the mark of an app that has lost its name, and moves its copies into a folder.
+func (p *Part) SetAside(app, folder string) error {
+	defer p.local.Marks.publish(app)
+	return p.local.Marks.store.Dir(app).Displace(folder)
+}
+
+func (k *keeper) claim(ctx context.Context, app config.App, reason string) error {
+	k.claimMu.Lock()
+	defer k.claimMu.Unlock()
+	best, folders := k.bestClaim(), foldersOf(app, k.State)
+	if best.Node != "" && best.Node != k.NodeName {
+		return fmt.Errorf("the data of %s is on %s: see supervisorctl data %[1]s", k.app, best.Node)
+	}
+	if best.Node != "" {
+		found, err := folders.ReadClaim()
+		if err == nil && !found.Is(best) {
+			err = fmt.Errorf("%s does not have the live data of %s: keep the app's path, or see supervisorctl data %[2]s",
+				folders[datadir.Shared], k.app)
+		}
+		return err
+	}
+	next := k.nextClaim(best, k.NodeName)
+	if err := k.dir.SetFolders(folders); err != nil {
+		return err
+	}
+	if err := k.dir.Claim(next); err != nil {
+		return err
+	}
+	k.Marks.publish(k.app)
+	k.record(ctx, "%s is sticky now, because %s: it runs only on %s, which has its data", k.app, reason, k.NodeName)
+	k.awaitSpread(ctx, k.dir.Mark().Known)
+	return nil
+}
+
+func (k *keeper) release(ctx context.Context) error {
+	k.claimMu.Lock()
+	defer k.claimMu.Unlock()
+	best := k.bestClaim()
+	if best.Node == "" {
+		return nil
+	}
+	next := k.nextClaim(best, "")
+	if err := k.dir.Learn(next); err != nil {
+		return err
+	}
+	k.Marks.publish(k.app)
+	if !best.Is(k.dir.Record().Temporary) {
+		k.record(ctx, "%s is no longer sticky: its data stays on %s", k.app, best.Node)
+	}
+	k.awaitSpread(ctx, next)
+	return nil
+}
+
+// serveClaim makes this node the data node for the move of an app that has none.
+func serveClaim(ctx context.Context, k *keeper, _ call) (r response, err error) {
+	app, end, err := k.beginChange(ctx)
+	if err != nil {
+		return r, err
+	}
+	defer end()
+	r.Result.Warnings = warnIfNeverSticky(app)
+	err = k.claim(ctx, app, "data move has chosen its node")
+	r.Status.Known = k.bestClaim()
+	return r, err
+}
+
+func warnIfNeverSticky(app config.App) []string {
+	if app.Sticky != config.StickyNever {
+		return nil
+	}
+	return []string{"the next deploy with sticky=false lets " + app.Name + " leave its data again: set sticky=true"}
+}
+
+// The time between two searches for a database grows from firstSearch to lastSearch while an app is left alone.
+const firstSearch, lastSearch = 500 * time.Millisecond, 5 * time.Minute
+
+// A claimer makes an app sticky that runs only on this node and has a database.
+type claimer struct {
+	*keeper
+	lastActivity time.Time
+	// notBefore keeps the searches of large folders to a small share of the time.
+	notBefore time.Time
+}
+
+func (c *claimer) step(ctx context.Context, isActive bool) time.Duration {
+	if isActive {
+		c.lastActivity = time.Now()
+	}
+	app, isHere := c.Supervisor.Loaded().App(c.app)
+	if !isHere || c.bestClaim().Node != "" || app.Sticky != config.StickyAlways && !app.MayBecomeSticky() {
+		return never
+	}
+	if c.rollouts.IsRollingOut(c.app) {
+		c.lastActivity = time.Now()
+		return firstSearch
+	}
+	if wait := time.Until(c.notBefore); wait > 0 {
+		return wait
+	}
+	if reason := c.findReason(ctx, app); reason != "" && c.isSoleHolder() {
+		if err := c.claim(ctx, app, reason); err != nil {
+			c.Env.Log.Error("cannot make an app sticky", "app", c.app, "error", err)
+			c.notBefore = time.Now().Add(time.Minute)
+		}
+	}
+	return min(max(time.Since(c.lastActivity)/4, firstSearch), lastSearch)
+}
+
+func (c *claimer) isSoleHolder() bool {
+	return slices.Equal(listHolders(c.Scheduler.View(), c.app), []string{c.NodeName}) && !c.turns.isChanging()
+}
+
+// findReason returns why the app has to become sticky, or "".
+func (c *claimer) findReason(ctx context.Context, app config.App) string {
+	if app.Sticky == config.StickyAlways {
+		return "its file asks for that"
+	}
+	if !c.isSoleHolder() || isOnNetwork(foldersOf(app, c.State)) {
+		return ""
+	}
+	begin := time.Now()
+	if c.rollouts.HasDatabase(ctx, c.app) {
+		return "its data has a SQLite database"
+	}
+	c.notBefore = time.Now().Add(min(20*time.Since(begin), lastSearch))
+	return ""
+}
+
+func isOnNetwork(folders datadir.Folders) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(folders)), safepath.IsOnNetwork)
+}

@@ -1,0 +1,142 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+)
+
+// An Aside is data that has been replaced. The daemon never deletes it.
+type Aside struct {
+	// Paths has one folder for each file system of the data.
+	Paths []string `json:"paths"`
+	// HasOwnWrites is true if the data has writes that its successor lacks.
+	HasOwnWrites bool `json:"own_writes,omitempty"`
+}
+
+// Exists reports whether the user has yet to remove the data.
+func (a Aside) Exists() bool {
+	return slices.ContainsFunc(a.Paths, func(path string) bool {
+		_, err := os.Lstat(path)
+		return !errors.Is(err, fs.ErrNotExist)
+	})
+}
+
+// SetAside empties the app's folders, and clears Mark.Live. The app must not run.
+func (d *Dir) SetAside(hasOwnWrites bool) error {
+	d.changeMu.Lock()
+	defer d.changeMu.Unlock()
+	r := d.Record()
+	found, err := r.Folders.ReadClaim()
+	switch {
+	case err != nil:
+		return err
+	case r.Mark.Live.Is(r.Mark.Known), r.IsInstalling:
+		return nil
+	case found.Is(r.Mark.Known): // The data node uses the same folder, over a network file system.
+		return d.update(func(r *Record) { r.Mark.Live, r.Clearing = sticky.Claim{}, "" })
+	}
+	if r.Clearing == "" && !r.Folders.isEmpty() {
+		if err := d.beginClearing(hasOwnWrites); err != nil {
+			return err
+		}
+		r = d.Record()
+	}
+	if r.Clearing != "" {
+		err = d.forEachPlace(r.Folders, func(p place) error {
+			names, err := listData(p.data)
+			return errors.Join(err, d.moveAside(p, r.Clearing, names))
+		})
+	}
+	if err != nil {
+		return err
+	}
+	r.Folders.removeClaim()
+	return d.update(func(r *Record) { r.Mark.Live, r.Clearing = sticky.Claim{}, "" })
+}
+
+func (d *Dir) beginClearing(hasOwnWrites bool) error {
+	r := d.Record()
+	name := fmt.Sprintf("set-aside-%s-%d", time.Now().UTC().Format("20060102T150405Z"), r.Mark.Known.Generation)
+	aside := Aside{HasOwnWrites: hasOwnWrites}
+	err := d.forEachPlace(r.Folders, func(p place) error {
+		if path := filepath.Join(p.work.Name(), name); !slices.Contains(aside.Paths, path) {
+			aside.Paths = append(aside.Paths, path)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	kept := slices.DeleteFunc(slices.Clone(r.Asides), func(a Aside) bool { return !a.Exists() })
+	return d.update(func(r *Record) { r.Clearing, r.Asides = name, append(kept, aside) })
+}
+
+// moveAside moves entries of a data folder into a subfolder of its work folder.
+func (d *Dir) moveAside(p place, folder string, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	aside, err := makePrivate(p.work, folder+"/"+p.name)
+	if err != nil {
+		return err
+	}
+	defer aside.Close()
+	return d.moveEntries(p.data, aside, names)
+}
+
+func (d *Dir) moveEntries(from, to *os.File, names []string) error {
+	for _, name := range names {
+		if err := moveEntry(from, to, name); err != nil {
+			return err
+		}
+		d.store.afterStep()
+	}
+	return errors.Join(to.Sync(), from.Sync())
+}
+
+// isEmpty reports whether the data certainly consists of nothing but folders.
+func (f Folders) isEmpty() bool { return !f.hasFile(func(string, time.Time) bool { return true }) }
+
+// HasWritesAfter reports whether a file may have changed after a time. SQLite's index does not count, because readers
+// write it too.
+func (f Folders) HasWritesAfter(t time.Time) bool {
+	return f.hasFile(func(name string, changed time.Time) bool {
+		return changed.After(t) && !strings.HasSuffix(name, "-shm")
+	})
+}
+
+// hasFile reports whether a file matches, or cannot be examined.
+func (f Folders) hasFile(matches func(name string, changed time.Time) bool) bool {
+	var search func(dir *os.File, err error) bool
+	search = func(dir *os.File, err error) bool {
+		if err != nil {
+			return ignoreMissing(err) != nil
+		}
+		defer dir.Close()
+		names, err := listData(dir)
+		return err != nil || slices.ContainsFunc(names, func(name string) bool {
+			var stat unix.Stat_t
+			err := unix.Fstatat(fd(dir), name, &stat, unix.AT_SYMLINK_NOFOLLOW)
+			if stat.Mode&unix.S_IFMT == unix.S_IFDIR {
+				return search(openAt(dir, name, unix.O_DIRECTORY))
+			}
+			return err != nil || matches(name, time.Unix(stat.Ctim.Unix()))
+		})
+	}
+	for _, path := range f {
+		if search(openData(path, false)) {
+			return true
+		}
+	}
+	return false
+}

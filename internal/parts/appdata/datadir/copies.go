@@ -1,0 +1,115 @@
+package datadir
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/snapshot"
+	"github.com/supvisors/supvisors/internal/state/disk"
+)
+
+const (
+	// A copy is a folder whose name is copyPrefix and a rising number. Its copyFile holds a Copy.
+	copyPrefix, copyFile = "copy-", "copy.json"
+	// copySpacing is the age at which a copy replaces the older one, which is thus 16 to 32 hours old.
+	copySpacing = 16 * time.Hour
+)
+
+// A Copy is a snapshot that the node keeps for the data node.
+type Copy struct {
+	Number int          `json:"number"`
+	Claim  sticky.Claim `json:"claim"`
+	Origin Origin       `json:"origin"`
+	// Time is when the copy last equalled the live data, by this node's clock.
+	Time time.Time `json:"time"`
+}
+
+// CopyPath returns the folder of a copy.
+func (d *Dir) CopyPath(number int) string {
+	return filepath.Join(d.home, copyPrefix+strconv.Itoa(number))
+}
+
+// IncomingCopy returns the path at which to receive a copy for AddCopy.
+func (d *Dir) IncomingCopy() string { return filepath.Join(d.home, "incoming-copy") }
+
+// Copies returns the readable copies, newest first.
+func (d *Dir) Copies() (copies []Copy) {
+	for _, number := range d.copyNumbers() {
+		var c Copy
+		data, err := os.ReadFile(filepath.Join(d.CopyPath(number), copyFile))
+		if err == nil && json.Unmarshal(data, &c) == nil {
+			copies = append(copies, c)
+		}
+	}
+	return copies
+}
+
+// copyNumbers returns the numbers of all folders of copies, highest first.
+func (d *Dir) copyNumbers() (numbers []int) {
+	entries, _ := os.ReadDir(d.home) // Most apps have no such folder.
+	for _, e := range entries {
+		if n, err := strconv.Atoi(strings.TrimPrefix(e.Name(), copyPrefix)); err == nil {
+			numbers = append(numbers, n)
+		}
+	}
+	slices.SortFunc(numbers, func(a, b int) int { return cmp.Compare(b, a) })
+	return numbers
+}
+
+// RenewCopy stores that the copy with c's number still equals the live data.
+func (d *Dir) RenewCopy(c Copy) error { return d.describeCopy(d.CopyPath(c.Number), c) }
+
+func (d *Dir) describeCopy(folder string, c Copy) error {
+	data, err := json.Marshal(c)
+	if err == nil {
+		err = disk.Replace(filepath.Join(folder, copyFile), data, 0o600)
+	}
+	d.store.afterStep()
+	return err
+}
+
+// AddCopy makes the complete IncomingCopy the newest copy, and then removes those that are no longer needed.
+func (d *Dir) AddCopy(c Copy) error {
+	numbers := d.copyNumbers()
+	c.Number = slices.Max(append(numbers, 0)) + 1
+	kept := chooseOlderCopies(d.Copies(), c.Time)
+	err := d.describeCopy(d.IncomingCopy(), c)
+	if err == nil {
+		err = errors.Join(os.Rename(d.IncomingCopy(), d.CopyPath(c.Number)), disk.SyncDir(d.home))
+	}
+	for _, number := range numbers {
+		if err == nil && !slices.Contains(kept, number) {
+			d.store.afterStep()
+			// Without its description, a half-removed folder is not taken for a copy.
+			err = disk.Remove(filepath.Join(d.CopyPath(number), copyFile))
+			d.store.afterStep()
+			err = errors.Join(err, snapshot.Remove(d.CopyPath(number)))
+		}
+	}
+	return err
+}
+
+// chooseOlderCopies returns the numbers of the copy that is about a day old, and of the one that will replace it.
+func chooseOlderCopies(copies []Copy, now time.Time) []int {
+	if len(copies) == 0 {
+		return nil
+	}
+	older := slices.IndexFunc(copies, func(c Copy) bool { return now.Sub(c.Time) >= copySpacing })
+	if older < 0 {
+		older = len(copies) - 1
+	}
+	for _, c := range slices.Backward(copies[:older]) {
+		if c.Time.Sub(copies[older].Time) >= copySpacing {
+			return []int{copies[older].Number, c.Number}
+		}
+	}
+	return []int{copies[older].Number}
+}

@@ -1,0 +1,251 @@
+package datadir
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/state"
+	"github.com/supvisors/supvisors/internal/state/disk"
+)
+
+// claimFile is the file in the folder Shared that has the claim of the data.
+const claimFile = ".supvisors-data"
+
+// ErrOvertaken means that the node has learned of another claim while it prepared one.
+var ErrOvertaken = errors.New("another move or restore has come first: see supervisorctl data")
+
+// A Dir is the data of one app on this node. It is safe for concurrent use.
+type Dir struct {
+	store *Store
+	app   string
+	// home is the app's folder in the state folder.
+	home string
+
+	// changeMu is held during each change on disk.
+	changeMu sync.Mutex
+
+	// mu guards the fields below, and is never held during I/O.
+	mu     sync.Mutex
+	record Record
+	// found is the content of claimFile, and staged is the claim whose staged data was found.
+	found, staged sticky.Claim
+}
+
+// Home returns the folder for the app's copies and temporary files. It may not exist.
+func (d *Dir) Home() string { return d.home }
+
+// Record returns what the node has stored. The caller must not modify its map and slices.
+func (d *Dir) Record() Record {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.record
+}
+
+// Mark returns the stored mark, without the claims whose data Check has not found. It never blocks.
+func (d *Dir) Mark() sticky.Mark {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	m := d.record.Mark
+	if m.Live.Is(m.Known) && !m.Live.Is(d.found) {
+		m.Live = sticky.Claim{}
+	}
+	if !m.Staged.Is(d.staged) {
+		m.Staged = sticky.Claim{}
+	}
+	return m
+}
+
+// Update durably changes the record.
+func (d *Dir) Update(change func(*Record)) error {
+	d.changeMu.Lock()
+	defer d.changeMu.Unlock()
+	return d.update(change)
+}
+
+func (d *Dir) update(change func(*Record)) error {
+	r := d.Record()
+	change(&r)
+	if err := d.store.save(d.app, r); err != nil {
+		return err
+	}
+	d.locked(func() { d.record = r })
+	return nil
+}
+
+func (d *Dir) locked(change func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	change()
+}
+
+// SetFolders says where the app's data is. It has no effect while entries are on the move.
+func (d *Dir) SetFolders(folders Folders) error {
+	d.changeMu.Lock()
+	defer d.changeMu.Unlock()
+	switch r := d.Record(); {
+	case maps.Equal(r.Folders, folders), r.Clearing != "", !r.Mark.Staged.IsZero():
+		return nil
+	case r.Mark.Known.IsZero():
+		d.locked(func() { d.record.Folders = folders })
+		return nil
+	}
+	return d.update(func(r *Record) { r.Folders = folders })
+}
+
+// Check looks whether the marked data exists. Data that returns, such as a volume that is mounted late, is live again.
+func (d *Dir) Check() error {
+	d.changeMu.Lock()
+	defer d.changeMu.Unlock()
+	r := d.Record()
+	isDataNode := r.Mark.Known.Node == d.store.node
+	if !isDataNode && r.Mark.Live.IsZero() && r.Mark.Staged.IsZero() {
+		return nil
+	}
+	found, err := r.Folders.ReadClaim()
+	if err != nil {
+		return err
+	}
+	staged := r.Mark.Staged
+	if !staged.IsZero() {
+		err = d.forEachStaged(r, func(_ place, _ *os.File) error { return nil })
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		staged = sticky.Claim{}
+	} else if err != nil {
+		return err
+	}
+	d.locked(func() { d.found, d.staged = found, staged })
+	isCurrent := isDataNode && found.Node == d.store.node && !r.Mark.Known.Beats(found)
+	if isCurrent && !found.Is(r.Mark.Live) && staged.IsZero() && r.Clearing == "" {
+		// The state folder was lost, or comes from a backup.
+		return d.update(func(r *Record) { r.Mark, r.IsInstalling = sticky.Mark{Known: found, Live: found}, false })
+	}
+	return nil
+}
+
+// Claim marks the data that is in the app's folders as live.
+func (d *Dir) Claim(c sticky.Claim) error {
+	d.changeMu.Lock()
+	defer d.changeMu.Unlock()
+	r := d.Record()
+	if r.Mark.Known.Generation >= c.Generation {
+		return ErrOvertaken
+	}
+	c.BeganEmpty = r.Folders.isEmpty()
+	if err := d.writeClaim(c); err != nil {
+		return err
+	}
+	return d.update(func(r *Record) { r.Mark.Known, r.Mark.Live, r.CopyTime = c, c, time.Time{} })
+}
+
+// Learn stores a claim as the best known one, unless the node knows a better one.
+func (d *Dir) Learn(c sticky.Claim) error {
+	return d.Update(func(r *Record) {
+		if !r.Mark.Known.Beats(c) {
+			r.Mark.Known = c
+		}
+	})
+}
+
+// HandOver decides a move from this node, unless the node has learned of another claim than previous.
+func (d *Dir) HandOver(previous, next sticky.Claim) error {
+	d.changeMu.Lock()
+	defer d.changeMu.Unlock()
+	if !d.Record().Mark.Known.Is(previous) {
+		return ErrOvertaken
+	}
+	return d.update(func(r *Record) { r.Mark.Known, r.Handover = next, next })
+}
+
+// Unmark removes the mark from the data of an app that is no longer sticky.
+func (d *Dir) Unmark() error {
+	d.changeMu.Lock()
+	defer d.changeMu.Unlock()
+	r := d.Record()
+	if r.Mark.Known.Node != "" {
+		return nil
+	}
+	r.Folders.removeClaim()
+	return d.update(func(r *Record) { r.Mark.Live = sticky.Claim{} })
+}
+
+// Displace forgets the app, and moves its copies into a folder in the state folder.
+func (d *Dir) Displace(folder string) error {
+	d.changeMu.Lock()
+	defer d.changeMu.Unlock()
+	if d.Record().Mark.Known.IsZero() {
+		return nil
+	}
+	d.Record().Folders.removeClaim()
+	err := os.MkdirAll(folder, 0o700)
+	if err == nil {
+		err = os.Rename(d.home, filepath.Join(folder, state.AppDataFolder))
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return errors.Join(disk.SyncDir(folder), d.update(func(r *Record) { *r = Record{} }))
+}
+
+// writeClaim need not be atomic, because the file counts only once the record has the same claim.
+func (d *Dir) writeClaim(c sticky.Claim) error {
+	shared, err := openData(d.Record().Folders[Shared], true)
+	if err != nil {
+		return err
+	}
+	defer shared.Close()
+	_ = unix.Unlinkat(fd(shared), claimFile, 0) // If the file stays, its creation fails.
+	file, err := openAt(shared, claimFile, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL)
+	if err != nil {
+		return err
+	}
+	// An app that packs its own folder must be able to read the file.
+	err = errors.Join(json.NewEncoder(file).Encode(c), file.Chmod(0o644), file.Sync(), file.Close(), shared.Sync())
+	if err != nil {
+		return fmt.Errorf("mark the data: %w", err)
+	}
+	d.store.afterStep()
+	d.locked(func() { d.found = c })
+	return nil
+}
+
+// ReadClaim returns the claim that the data carries. It is zero if the data or its mark is missing or damaged.
+func (f Folders) ReadClaim() (c sticky.Claim, err error) {
+	shared, err := openData(f[Shared], false)
+	if err != nil {
+		return c, ignoreMissing(err)
+	}
+	defer shared.Close()
+	file, err := openAt(shared, claimFile, unix.O_RDONLY)
+	if err != nil {
+		return c, ignoreMissing(err)
+	}
+	defer file.Close()
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
+		return c, err
+	}
+	data, err := io.ReadAll(io.LimitReader(file, 4096))
+	if json.Unmarshal(data, &c) != nil {
+		c = sticky.Claim{}
+	}
+	return c, err
+}
+
+// removeClaim ignores errors, because an outdated claim does no harm.
+func (f Folders) removeClaim() {
+	if shared, err := openData(f[Shared], false); err == nil {
+		_ = unix.Unlinkat(fd(shared), claimFile, 0)
+		shared.Close()
+	}
+}

@@ -1,0 +1,111 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/state"
+)
+
+const recordsFile = "data.json"
+
+// records is the content of recordsFile.
+type records struct {
+	Apps map[string]Record `json:"apps"`
+}
+
+// A Record is what a node stores about the data of an app.
+type Record struct {
+	Mark sticky.Mark `json:"mark"`
+	// Folders is stored because no configuration names the folders of an undeployed app.
+	Folders Folders `json:"folders,omitempty"`
+	// Handover is the claim of the last move from this node, whose data has all writes that were made here.
+	Handover sticky.Claim `json:"handover,omitzero"`
+	// Temporary is a claim that only serves to stop an app that is not sticky for a restore.
+	Temporary sticky.Claim `json:"temporary,omitzero"`
+	// Restored identifies the snapshot that the node has restored last.
+	Restored Origin `json:"restored,omitzero"`
+	// CopyNode has the last copy that this node has sent, which had all writes until CopyTime.
+	CopyNode string    `json:"copy_node,omitempty"`
+	CopyTime time.Time `json:"copy_time,omitzero"`
+	// Clearing is the name of the folders into which the data is being set aside.
+	Clearing string `json:"clearing,omitempty"`
+	// IsInstalling is true while the entries of the staged data move into place.
+	IsInstalling bool `json:"installing,omitempty"`
+	// Asides lists the data that was set aside, oldest first.
+	Asides []Aside `json:"asides,omitempty"`
+}
+
+// An Origin says where a snapshot was taken, and when by the clock of that node.
+type Origin struct {
+	Node string    `json:"node"`
+	Time time.Time `json:"time"`
+}
+
+// A Store holds the records of all apps. It is safe for concurrent use.
+type Store struct {
+	state *state.Folder
+	node  string
+	// afterStep is called after each change on disk. Tests interrupt the work there.
+	afterStep func()
+
+	// saveMu guards saved.
+	saveMu sync.Mutex
+	saved  map[string]Record
+
+	// mu guards dirs, and is never held during I/O.
+	mu   sync.Mutex
+	dirs map[string]*Dir
+}
+
+// Load reads the records of the node with a nick. The store is usable, but empty, after an error.
+func Load(folder *state.Folder, node string) (*Store, error) {
+	var file records
+	err := folder.Load(recordsFile, &file)
+	s := &Store{state: folder, node: node, afterStep: func() {}, saved: file.Apps, dirs: map[string]*Dir{}}
+	for app, r := range file.Apps {
+		s.Dir(app).record = r
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return s, err
+}
+
+// Apps returns the names for which a Dir exists.
+func (s *Store) Apps() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Sorted(maps.Keys(s.dirs))
+}
+
+// Dir returns the data of an app. It creates nothing on disk.
+func (s *Store) Dir(app string) *Dir {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.dirs[app] == nil {
+		s.dirs[app] = &Dir{store: s, app: app, home: s.state.Path(filepath.Join(state.AppDataFolder, app))}
+	}
+	return s.dirs[app]
+}
+
+func (s *Store) save(app string, r Record) error {
+	s.saveMu.Lock()
+	defer s.saveMu.Unlock()
+	next := map[string]Record{}
+	maps.Copy(next, s.saved)
+	next[app] = r
+	if err := s.state.Save(recordsFile, records{Apps: next}); err != nil {
+		return fmt.Errorf("store the mark of the data: %w", err)
+	}
+	s.saved = next
+	s.afterStep()
+	return nil
+}

@@ -1,0 +1,150 @@
+package appdata
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/actionlog"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+)
+
+// A keeper is the state that the commands and the background work share for one app on this node.
+type keeper struct {
+	*localNode
+	app   string
+	dir   *datadir.Dir
+	turns turns
+	// changes wakes the follower, and activity wakes the claimer and the copier.
+	changes, activity signal
+	// claimMu is held while the node makes or releases the first claim.
+	claimMu sync.Mutex
+
+	// mu guards findings.
+	mu       sync.Mutex
+	findings findings
+}
+
+// findings holds the results of slow work for readers that must not block.
+type findings struct {
+	// size is -1 until the data has been measured.
+	size int64
+	// dutyErr and copyErr are the errors of the last attempts.
+	dutyErr, copyErr error
+	// copyingSince is when this daemon became responsible for the copy. It is zero while it is not.
+	copyingSince time.Time
+	// missing has a sentence for each database that the last copy lacks.
+	missing []string
+	// lostHint says how to replace a lost data node. It is "" until the other nodes have been asked for their copies.
+	lostHint, lostCommand string
+	// asides has the data that was set aside with writes of its own, and still exists.
+	asides []datadir.Aside
+}
+
+func newKeeper(local *localNode, app string) *keeper {
+	return &keeper{
+		localNode: local,
+		app:       app,
+		dir:       local.Marks.store.Dir(app),
+		changes:   make(signal, 1),
+		activity:  make(signal, 1),
+		findings:  findings{size: -1},
+	}
+}
+
+func (k *keeper) note(change func(*findings)) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	change(&k.findings)
+}
+
+func (k *keeper) found() findings {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.findings
+}
+
+func (k *keeper) placement() sticky.Placement { return k.Scheduler.View().DataPlacement(k.app) }
+
+// bestClaim returns the best claim that the node knows. The view lags behind the node's own mark.
+func (k *keeper) bestClaim() sticky.Claim {
+	known, p := k.dir.Mark().Known, k.placement()
+	if known.Beats(p.Claim) {
+		return known
+	}
+	return p.Claim
+}
+
+func (k *keeper) nextClaim(previous sticky.Claim, node string) sticky.Claim {
+	return sticky.NextClaim(sticky.Placement{Claim: previous}, k.Scheduler.View().DataMarks(k.app), node, rand.Text())
+}
+
+// loadApp returns the version of the app that the node uses, and points k.dir at its folders.
+func (k *keeper) loadApp() (config.App, error) {
+	app, isHere := k.Supervisor.Loaded().App(k.app)
+	if !isHere {
+		return app, fmt.Errorf("%s has no version of %s: choose a node that the app's option nodes admits",
+			k.NodeName, k.app)
+	}
+	return app, k.dir.SetFolders(foldersOf(app, k.State))
+}
+
+// checkLive returns an error unless the folders have the data of a claim, and that is the best one.
+func (k *keeper) checkLive(c sticky.Claim) error {
+	err := k.dir.Check()
+	k.Marks.publish(k.app)
+	if err == nil && (!k.bestClaim().Is(c) || c.Node != "" && !k.dir.Mark().Live.Is(c)) {
+		return fmt.Errorf("%s does not have the live data of %s: see supervisorctl data %[2]s", k.NodeName, k.app)
+	}
+	return err
+}
+
+// beginChange takes the turn for a move or a restore. From then on, roll-outs of the app are refused.
+func (k *keeper) beginChange(ctx context.Context) (app config.App, end func(), err error) {
+	_, endTurn, err := k.turns.take(ctx, changing)
+	if err != nil {
+		return app, nil, err
+	}
+	end = sync.OnceFunc(func() {
+		k.Marks.setHeld(k.app, false)
+		endTurn()
+		k.changes.send()
+		k.activity.send()
+	})
+	app, err = k.loadApp()
+	if err == nil {
+		err = cmp.Or(k.checkNoRollout(k.app), k.dir.Record().Folders.CheckReplaceable())
+	}
+	if err != nil {
+		end()
+	}
+	return app, end, err
+}
+
+func (k *keeper) removeLeftovers() {
+	if _, end, err := k.turns.take(k.lifetime, background); err == nil {
+		defer end()
+		k.dir.RemoveLeftovers()
+	}
+}
+
+func (l *localNode) checkNoRollout(app string) error {
+	if l.rollouts.IsRollingOut(app) {
+		return fmt.Errorf("a roll-out of %s is under way: try again when it has ended", app)
+	}
+	return nil
+}
+
+// record adds a sentence to the log and the history.
+func (k *keeper) record(ctx context.Context, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	k.Env.Log.Info(text)
+	k.History.Add(actionlog.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Name: k.app + ":*", Text: text}))
+}

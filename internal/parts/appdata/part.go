@@ -1,0 +1,268 @@
+package appdata
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/daemon/actionlog"
+	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/state"
+	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/event"
+)
+
+// stopTimeout is how long a shutdown waits for work that may hang on a disk.
+const stopTimeout = 10 * time.Second
+
+// Deps holds the dependencies of the part.
+type Deps struct {
+	Env     *base.Env
+	Hooks   *base.Hooks
+	State   *state.Folder
+	History *history.Log
+	Actions *actionlog.Recorder
+	Marks   *Marks
+	// Cluster is nil for a standalone daemon, whose Scheduler knows no other node.
+	Cluster    *clusternode.Cluster
+	Scheduler  clusternode.Scheduler
+	NodeName   string
+	Supervisor *supervisor.Supervisor
+}
+
+// Rollouts knows the versions of apps and their folders on this node.
+type Rollouts interface {
+	DeployedApps() []string
+	IsRollingOut(app string) bool
+	HasDatabase(ctx context.Context, app string) bool
+	// FindMissingDatabases returns the paths of the databases that an app has written outside its data.
+	FindMissingDatabases(ctx context.Context, app string) ([]string, error)
+	// AdoptData readies replaced data for the version in use.
+	AdoptData(app string) error
+	// CollectSaves moves the shared files that a halted app has saved by renaming into its data.
+	CollectSaves(app string) error
+	HasSaves(app string) bool
+}
+
+// localNode is what the keepers of all apps share.
+type localNode struct {
+	Deps
+	rollouts Rollouts
+	peers    peers
+	// lifetime ends when the daemon stops.
+	lifetime context.Context
+}
+
+// Part implements api.AppData and deploy.DataKeeper.
+type Part struct {
+	local *localNode
+	stop  context.CancelCauseFunc
+	// work counts the goroutines and the requests that may change the disk.
+	work sync.WaitGroup
+
+	// mu guards the fields below, and additions to work.
+	mu      sync.Mutex
+	keepers map[string]*keeper
+	// pauses counts the upgrades that wait for the part.
+	pauses int
+}
+
+// NewPart returns the part, which is not open yet.
+func NewPart(deps Deps) *Part {
+	p := &Part{local: &localNode{Deps: deps}, keepers: map[string]*keeper{}}
+	p.local.lifetime, p.stop = context.WithCancelCause(context.Background())
+	p.local.peers = peers{self: deps.NodeName, cluster: deps.Cluster, scheduler: deps.Scheduler, serve: p.serve}
+	return p
+}
+
+// Connect supplies the part that opens later.
+func (p *Part) Connect(rollouts Rollouts) { p.local.rollouts = rollouts }
+
+// Open implements base.Part.
+func (p *Part) Open() error {
+	p.local.Marks.connect(p.local.Scheduler)
+	hooks := p.local.Hooks
+	if p.local.Cluster != nil {
+		hooks.Handle(peerPath, base.Peer, p.local.peers)
+	}
+	hooks.AddProblems(p.problems)
+	hooks.OnChange(func(ev event.Event) {
+		if changed, ok := ev.(event.StateChanged); ok && changed.Spec != nil && changed.Spec.App.Name != "" {
+			p.noteActivity(changed.Spec.App.Name)
+		}
+	})
+	p.local.Actions.Subscribe(func(r history.Record, _ []byte) {
+		if app, _, _ := strings.Cut(r.Name, ":"); r.Method == "run" {
+			p.noteActivity(app)
+		}
+	})
+	return nil
+}
+
+func (p *Part) noteActivity(app string) {
+	if k := p.findKeeper(app); k != nil {
+		k.activity.send()
+		k.changes.send()
+	}
+}
+
+// Run implements base.Part. It wakes the keepers of the apps whose marks or programs have changed.
+func (p *Part) Run(ctx context.Context) {
+	defer p.Close()
+	watch := p.local.Scheduler.Watch(1)
+	defer watch.Close()
+	previous := &cluster.View{}
+	var loaded *config.Config
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-p.local.Supervisor.Ending():
+			return
+		case v := <-watch.C:
+			if now := p.local.Supervisor.Loaded(); now != loaded {
+				loaded = now
+				p.followApps(loaded.Apps)
+			}
+			for _, app := range v.AppsWithDataMarks() {
+				if v.DataPlacement(app) != previous.DataPlacement(app) ||
+					!maps.Equal(v.DataMarks(app), previous.DataMarks(app)) {
+					k := p.keeper(app)
+					k.changes.send()
+					k.activity.send()
+				}
+			}
+			previous = v
+		}
+	}
+}
+
+func (p *Part) followApps(apps []config.App) {
+	for _, app := range apps {
+		if app.Sticky == config.StickyAlways || app.MayBecomeSticky() {
+			p.keeper(app.Name)
+		}
+		p.noteActivity(app.Name)
+	}
+}
+
+// Close implements base.Part.
+func (p *Part) Close() error {
+	p.mu.Lock()
+	p.stop(fmt.Errorf("the daemon on %s is stopping", p.local.NodeName))
+	p.mu.Unlock()
+	done := make(chan struct{})
+	go func() {
+		p.work.Wait()
+		close(done)
+	}()
+	select {
+	case <-done:
+	case <-time.After(stopTimeout):
+	}
+	return nil
+}
+
+// PauseForUpgrade implements base.Pauser. It waits for moves and restores.
+func (p *Part) PauseForUpgrade(ctx context.Context) (resume func(), err error) {
+	add := func(n int) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.pauses += n
+	}
+	add(1)
+	for _, k := range p.allKeepers() {
+		if k.turns.awaitNoChange(ctx) != nil {
+			add(-1)
+			return nil, fmt.Errorf("the data of %s is being moved or restored", k.app)
+		}
+	}
+	return func() { add(-1) }, nil
+}
+
+// beginRequest adds a request to p.work, unless the daemon is about to end.
+func (p *Part) beginRequest(op operation) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case p.local.lifetime.Err() != nil:
+		return context.Cause(p.local.lifetime)
+	case p.pauses > 0 && (op == opMove || op == opReceiveMove || op == opRestore):
+		return errors.New("the daemon is being upgraded: try again in a moment")
+	}
+	p.work.Add(1)
+	return nil
+}
+
+// keeper returns the keeper of an app, and starts it if it is new.
+func (p *Part) keeper(app string) *keeper {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if k := p.keepers[app]; k != nil {
+		return k
+	}
+	k := newKeeper(p.local, app)
+	p.keepers[app] = k
+	if p.local.lifetime.Err() == nil {
+		p.work.Go(func() {
+			k.removeLeftovers()
+			p.repeat(k.changes, (&follower{keeper: k}).step)
+		})
+		claims, copies := &claimer{keeper: k}, &copier{keeper: k}
+		p.work.Go(func() {
+			p.repeat(k.activity, func(ctx context.Context, isWoken bool) time.Duration {
+				return min(claims.step(ctx, isWoken), copies.step(ctx))
+			})
+		})
+	}
+	return k
+}
+
+// never is the delay of a step that only an event can make necessary again.
+const never time.Duration = 1<<63 - 1
+
+// repeat calls step after each signal, and after the delay that step has returned.
+func (p *Part) repeat(wake signal, step func(ctx context.Context, isWoken bool) time.Duration) {
+	ctx := p.local.lifetime
+	p.local.Env.AwaitOpen(ctx)
+	for isWoken := true; ctx.Err() == nil; {
+		select {
+		case <-time.After(step(ctx, isWoken)):
+			isWoken = false
+		case <-wake:
+			isWoken = true
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (p *Part) findKeeper(app string) *keeper {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.keepers[app]
+}
+
+func (p *Part) allKeepers() []*keeper {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Collect(maps.Values(p.keepers))
+}
+
+// A signal wakes one goroutine. It has a buffer of one.
+type signal chan struct{}
+
+func (s signal) send() {
+	select {
+	case s <- struct{}{}:
+	default:
+	}
+}

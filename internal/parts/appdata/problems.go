@@ -1,0 +1,153 @@
+package appdata
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+)
+
+// stalePeriods is the number of periods after which a copy is a problem.
+const stalePeriods = 3
+
+func (p *Part) problems() (all []doctor.Problem) {
+	v := p.local.Scheduler.View()
+	for _, k := range p.allKeepers() {
+		found := diskProblems(k.app, k.found())
+		if v.DataPlacement(k.app).IsSticky() && slices.Contains(p.local.rollouts.DeployedApps(), k.app) {
+			found = slices.Concat(found, placementProblems(v, k.app, k.found()), copyProblems(v, k))
+		}
+		for _, problem := range found {
+			problem.Check, problem.Name, problem.App = doctor.Data, k.app, k.app
+			all = append(all, problem)
+		}
+	}
+	return all
+}
+
+func diskProblems(app string, f findings) (found []doctor.Problem) {
+	if f.dutyErr != nil {
+		found = append(found, doctor.Problem{
+			Severity: doctor.Error,
+			Problem:  fmt.Sprintf("the data of %s cannot be marked, put in place or set aside: %v", app, f.dutyErr),
+			Hint:     "remove the cause; the node keeps trying",
+			Instance: "duty",
+		})
+	}
+	for _, a := range f.asides {
+		paths := strings.Join(a.Paths, " and ")
+		found = append(found, doctor.Problem{
+			Severity: doctor.Warning,
+			Problem:  fmt.Sprintf("data of %s that was set aside in %s has writes that the live data lacks", app, paths),
+			Hint:     "take from it what you need, and then remove or rename it",
+			Instance: "set aside " + paths,
+		})
+	}
+	return found
+}
+
+// placementProblems returns the problems of a sticky app that every node sees.
+func placementProblems(v *cluster.View, app string, f findings) (found []doctor.Problem) {
+	if p := v.DataPlacement(app); p.State == sticky.Lost && f.lostHint != "" {
+		what := "is lost"
+		if _, isReachable := v.DataMarks(app)[p.Node]; isReachable {
+			what = "has lost the data or its mark"
+		}
+		found = append(found, doctor.Problem{
+			Severity: doctor.Error,
+			Problem:  fmt.Sprintf("%s waits for its data node %s, which %s", app, p.Node, what),
+			Impact:   "the app runs nowhere, and its visitors get 503",
+			Hint:     "bring " + p.Node + " back with its data, or " + f.lostHint,
+			Command:  f.lostCommand,
+			Instance: "lost",
+			Urgent:   true,
+			Shared:   true,
+		})
+	}
+	var older []string
+	for _, n := range v.Instances {
+		if n != v.Self && n.State == cluster.InstanceRunning && !n.KnowsDataMarks {
+			older = append(older, n.Nick)
+		}
+	}
+	if nicks := strings.Join(older, ", "); nicks != "" {
+		found = append(found, doctor.Problem{
+			Severity: doctor.Warning,
+			Problem: fmt.Sprintf("as Master, the older release of supvisors on %s would ignore that %s is sticky, "+
+				"and could start it without its data", nicks, app),
+			Hint:     "upgrade " + nicks,
+			Instance: "older release",
+			Shared:   true,
+		})
+	}
+	return found
+}
+
+// adviseOnLoss says how to continue without the data node.
+func adviseOnLoss(app string, copies []keptCopy) (hint, command string) {
+	command = "supervisorctl data restore " + app
+	if len(copies) == 0 {
+		return "restore an archive with " + command + " FILE, because no running node has a copy", ""
+	}
+	return fmt.Sprintf("continue with the copy on %s, which is %v old: %s",
+		copies[0].Node, copies[0].Age.Round(time.Second), command), command
+}
+
+func copyProblems(v *cluster.View, k *keeper) (found []doctor.Problem) {
+	age, isCopying := k.copyAge(v)
+	if !isCopying {
+		return nil
+	}
+	app, _ := k.Supervisor.Loaded().App(k.app)
+	f := k.found()
+	add := func(instance, text, hint string) {
+		found = append(found, doctor.Problem{Severity: doctor.Warning, Problem: text, Hint: hint, Instance: instance})
+	}
+	if len(listCopyNodes(v, k.app)) == 0 && !k.rollouts.IsRollingOut(k.app) {
+		add("no copy node", "no other eligible node is running that could keep the copy of the data of "+k.app,
+			"start such a node, or admit one in the app's option nodes")
+	}
+	if age > stalePeriods*app.CopyEvery {
+		text := fmt.Sprintf("the data of %s has had no new copy for %v, despite copy_every=%v",
+			k.app, age.Round(time.Second), app.CopyEvery)
+		if f.copyErr != nil {
+			text += ": " + f.copyErr.Error()
+		}
+		add("stale copy", text, "remove the cause, and use supervisorctl data save meanwhile")
+	}
+	if len(f.missing) > 0 {
+		add("incomplete copy", "the copy is incomplete: "+strings.Join(f.missing, "; "), "change the app's file, and deploy it")
+	}
+	return found
+}
+
+func hasOtherMembers(v *cluster.View) bool {
+	return slices.ContainsFunc(v.Instances, func(n *cluster.InstanceView) bool {
+		return n != v.Self && n.Availability != cluster.Gone && n.DownReason.Kind != cluster.WasRevoked
+	})
+}
+
+// copyAge returns the age of the last copy that this node has sent, or else for how long it has tried to send one.
+func (k *keeper) copyAge(v *cluster.View) (age time.Duration, isCopying bool) {
+	since := k.found().copyingSince
+	isCopying = !since.IsZero() && hasOtherMembers(v)
+	if last := k.dir.Record().CopyTime; !last.IsZero() {
+		since = last
+	}
+	return time.Since(since), isCopying
+}
+
+// CopyAges returns the age of the copy of each app whose data node this is. It never blocks.
+func (p *Part) CopyAges() map[string]time.Duration {
+	ages := map[string]time.Duration{}
+	for _, k := range p.allKeepers() {
+		if age, isCopying := k.copyAge(p.local.Scheduler.View()); isCopying {
+			ages[k.app] = age
+		}
+	}
+	return ages
+}

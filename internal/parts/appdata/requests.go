@@ -1,0 +1,132 @@
+package appdata
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"github.com/supvisors/supvisors/internal/api"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// An operation is what a request asks of the keeper of an app. Its handler explains it.
+type operation string
+
+const (
+	opStatus      operation = "status"
+	opMeasure     operation = "measure"
+	opSave        operation = "save"
+	opExportCopy  operation = "export-copy"
+	opRestore     operation = "restore"
+	opClaim       operation = "claim"
+	opMove        operation = "move"
+	opReceiveMove operation = "receive-move"
+	opReceiveCopy operation = "receive-copy"
+	opConfirm     operation = "confirm"
+	opYield       operation = "yield"
+	opAbandon     operation = "abandon"
+)
+
+// A request is the first message of a call.
+type request struct {
+	Op  operation `json:"op"`
+	App string    `json:"app"`
+	// Node is the other node of a move or a copy.
+	Node  string       `json:"node,omitempty"`
+	Claim sticky.Claim `json:"claim,omitzero"`
+	// Source is that of an ops.DataRestore, and Copy is the number of a copy.
+	Source string `json:"source,omitempty"`
+	Copy   int    `json:"copy,omitempty"`
+}
+
+// A response is the last message of a call.
+type response struct {
+	Error string `json:"error,omitempty"`
+	// Fault is the code of an Error that is an rpc.Fault.
+	Fault  int            `json:"fault,omitempty"`
+	Result ops.DataResult `json:"result,omitzero"`
+	Status status         `json:"status,omitzero"`
+	// Missing has the warnings of Result that name a database outside the data.
+	Missing []string `json:"missing,omitempty"`
+}
+
+// A call is a request with its streams. Those that the operation does not use may be nil.
+type call struct {
+	request
+	in       io.Reader
+	out      io.Writer
+	progress func(ops.DataProgress)
+}
+
+func (c call) report(step string, done, total int64) {
+	if c.progress != nil {
+		c.progress(ops.DataProgress{Step: step, Done: done, Total: total})
+	}
+}
+
+// handlers has, for each operation, the role that its user needs. Nodes also ask for those with rpc.Read by themselves.
+var handlers = map[operation]struct {
+	access rpc.Access
+	serve  func(context.Context, *keeper, call) (response, error)
+}{
+	opStatus:      {access: rpc.Read, serve: serveStatus},
+	opMeasure:     {access: rpc.Act, serve: serveMeasure},
+	opSave:        {access: rpc.Act, serve: serveSave},
+	opExportCopy:  {access: rpc.Admin, serve: serveExportCopy},
+	opRestore:     {access: rpc.Admin, serve: serveRestore},
+	opClaim:       {access: rpc.Admin, serve: serveClaim},
+	opMove:        {access: rpc.Admin, serve: serveMove},
+	opReceiveMove: {access: rpc.Admin, serve: serveReceiveMove},
+	opReceiveCopy: {access: rpc.Read, serve: serveReceiveCopy},
+	opConfirm:     {access: rpc.Admin, serve: serveConfirm},
+	opYield:       {access: rpc.Read, serve: serveYield},
+	opAbandon:     {access: rpc.Admin, serve: serveAbandon},
+}
+
+// serve carries out a call on this node.
+func (p *Part) serve(ctx context.Context, c call) (response, error) {
+	h, isKnown := handlers[c.Op]
+	if !isKnown || !filepath.IsLocal(c.App) || filepath.Base(c.App) != c.App {
+		return response{}, fmt.Errorf("the node does not support the request %.50q for %.100q: upgrade it", c.Op, c.App)
+	}
+	if err := api.AuthorizeData(ctx, h.access, c.App); err != nil && h.access != rpc.Read {
+		p.local.Actions.RecordAction(ctx, "data "+string(c.Op)+" "+c.App, rpc.AsFault(err).Text, true)
+		return response{}, err
+	}
+	if err := p.beginRequest(c.Op); err != nil {
+		return response{}, err
+	}
+	defer p.work.Done()
+	ctx, cancel := p.local.bind(ctx)
+	defer cancel()
+	r, err := h.serve(ctx, p.keeper(c.App), c)
+	r.Result.App = c.App
+	return r, explainEnd(ctx, err)
+}
+
+// bind returns a context that also ends when the daemon stops.
+func (l *localNode) bind(ctx context.Context) (context.Context, func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	stop := context.AfterFunc(l.lifetime, func() { cancel(context.Cause(l.lifetime)) })
+	return ctx, func() {
+		stop()
+		cancel(nil)
+	}
+}
+
+// detach returns a context for the steps after a decision, which do not depend on the client.
+func (l *localNode) detach(ctx context.Context) (context.Context, func()) {
+	return l.bind(context.WithoutCancel(ctx))
+}
+
+// explainEnd replaces the bare error of an ended context by its cause.
+func explainEnd(ctx context.Context, err error) error {
+	if err != nil && err == ctx.Err() {
+		return context.Cause(ctx)
+	}
+	return err
+}

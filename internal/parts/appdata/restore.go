@@ -1,0 +1,259 @@
+package appdata
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+	"github.com/supvisors/supvisors/internal/snapshot"
+	"github.com/supvisors/supvisors/internal/snapshot/datafile"
+)
+
+// RestoreData implements api.AppData.
+func (p *Part) RestoreData(
+	ctx context.Context, q ops.DataRestore, archive io.Reader, progress func(ops.DataProgress),
+) (none ops.DataResult, err error) {
+	if err := checkMaster(p.local.Scheduler.View()); err != nil {
+		return none, err
+	}
+	nodes := p.local.peers.survey(ctx, q.App, fullSurvey)
+	for _, s := range nodes {
+		if s.IsChanging {
+			return none, errBusy
+		}
+	}
+	c := call{request: request{Op: opRestore, App: q.App, Source: q.Source}, progress: progress}
+	if archive != nil {
+		borrowed := &borrowedReader{reader: archive}
+		defer borrowed.giveBack()
+		c.in = borrowed
+	}
+	copies := listCopies(nodes)
+	if i := slices.Index([]string{ops.FromNewestCopy, ops.FromOlderCopy}, q.Source); i >= len(copies) {
+		return none, fmt.Errorf("no running node has such a copy of the data of %s: name an archive, or use --empty", q.App)
+	} else if i >= 0 {
+		c.Node, c.Copy = copies[i].Node, copies[i].Number
+	}
+	node, err := chooseRestoreNode(p.local.Scheduler.View(), q, c.Node)
+	if err != nil {
+		return none, err
+	}
+	r, err := p.local.peers.call(ctx, node, c)
+	return r.Result, err
+}
+
+// A borrowedReader keeps the goroutine that forwards an archive from reading it after the request has ended.
+type borrowedReader struct {
+	mu     sync.Mutex
+	reader io.Reader
+}
+
+func (b *borrowedReader) Read(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.reader.Read(p)
+}
+
+func (b *borrowedReader) giveBack() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.reader = strings.NewReader("")
+}
+
+// chooseRestoreNode returns the node that gets the data. copyNode is "" unless a copy is restored.
+func chooseRestoreNode(v *cluster.View, q ops.DataRestore, copyNode string) (string, error) {
+	switch p, nodes := v.DataPlacement(q.App), listDataNodes(v, q.App); {
+	case q.Node != "" && slices.Contains(nodes, q.Node):
+		return q.Node, nil
+	case q.Node != "":
+		return q.Node, checkEligible(v, q.App, q.Node)
+	case p.State != sticky.Lost:
+		return findDataNode(v, q.App)
+	default:
+		for _, nick := range append([]string{copyNode, p.Node, v.Self.Nick}, listKeepingNodes(v)...) {
+			if checkEligible(v, q.App, nick) == nil {
+				return nick, nil
+			}
+		}
+		return "", fmt.Errorf("no running node can run %s: start one that its option nodes admits", q.App)
+	}
+}
+
+// A restore replaces the data of an app with a snapshot, on the node that will have the data.
+type restore struct {
+	*keeper
+	call           call
+	previous, next sticky.Claim
+	// header is zero if the app starts without data.
+	header datafile.Header
+}
+
+var sourceNames = map[string]string{
+	ops.FromArchive: "an archive", ops.FromNewestCopy: "the newest copy", ops.FromOlderCopy: "the older copy",
+	ops.FromNothing: "empty folders",
+}
+
+func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
+	app, end, err := k.beginChange(ctx)
+	if err != nil {
+		return response{}, err
+	}
+	defer end()
+	r := &restore{keeper: k, call: c, previous: k.bestClaim()}
+	r.next = k.nextClaim(r.previous, k.NodeName)
+	r.next.BeganEmpty = c.Source == ops.FromNothing
+	isSpread, aside := len(listDataNodes(k.Scheduler.View(), k.app)) > 1, k.lastAside()
+	err = k.stage(ctx, app, r.next,
+		func(dir string) (bool, error) { return !r.next.BeganEmpty, r.fetch(ctx, dir) },
+		func(record *datadir.Record) error { return r.decide(ctx, record) })
+	if err != nil {
+		return response{}, fmt.Errorf("nothing was restored: %w", err)
+	}
+	ctx, cancel := k.detach(ctx)
+	defer cancel()
+	k.record(ctx, "data restore replaces the data of %s with %s, on %s", k.app, sourceNames[c.Source], k.NodeName)
+	result := ops.DataResult{Node: k.NodeName, Size: r.header.Bytes}
+	result.Warnings, err = r.restart(ctx, isSpread)
+	result.Notes = k.describeAsideSince(aside)
+	if err != nil {
+		err = errors.New(strings.Join(append([]string{err.Error()}, result.Notes...), "; "))
+	}
+	return response{Result: result}, err
+}
+
+// fetch extracts the snapshot into a new folder.
+func (r *restore) fetch(ctx context.Context, dir string) error {
+	archive := r.call.in
+	switch r.call.Source {
+	case ops.FromNothing:
+		return nil
+	case ops.FromNewestCopy, ops.FromOlderCopy:
+		r.call.report("reading the copy on "+r.call.Node, 0, 0)
+		in, out := io.Pipe()
+		defer in.Close()
+		archive = in
+		go func() {
+			export := call{request: request{Op: opExportCopy, App: r.app, Copy: r.call.Copy, Node: r.NodeName}, out: out}
+			_, err := r.peers.call(ctx, r.call.Node, export)
+			out.CloseWithError(err)
+		}()
+	}
+	return snapshot.Extract(ctx, archive, dir, doctor.DiskReserve, func(h datafile.Header) error {
+		r.header = h
+		if h.App != r.app {
+			return fmt.Errorf("the archive has the data of the app %.100q, and not of %s", h.App, r.app)
+		}
+		return nil
+	})
+}
+
+// decide makes the staged data win. The app stays stopped until restart.
+func (r *restore) decide(ctx context.Context, record *datadir.Record) error {
+	if err := cmp.Or(context.Cause(ctx), r.checkNoRollout(r.app)); err != nil {
+		return err
+	}
+	if r.bestClaim().Beats(r.previous) {
+		return datadir.ErrOvertaken
+	}
+	r.Marks.setHeld(r.app, true)
+	record.Mark.Known = r.next
+	record.Restored = datadir.Origin{Node: r.header.Node, Time: r.header.Time}
+	if r.previous.Node == "" {
+		record.Temporary = r.next
+	}
+	return nil
+}
+
+// restart waits until the app has stopped everywhere, and then until it runs on the restored data.
+func (r *restore) restart(ctx context.Context, isSpread bool) (warnings []string, err error) {
+	r.call.report("stopping "+r.app, 0, 0)
+	for _, nick := range listKeepingNodes(r.Scheduler.View()) {
+		yield := call{request: request{Op: opYield, App: r.app, Claim: r.next}}
+		if _, err := r.peers.call(caller.With(ctx, caller.Caller{}), nick, yield); err != nil {
+			warnings = append(warnings, fmt.Sprintf("%s may still run on %s: %v", r.app, nick, err))
+		}
+	}
+	err = r.awaitInstall(ctx, r.next)
+	runsOn := r.next
+	if err == nil && isSpread { // Under the claim, all replicas would start on this node.
+		err = r.release(ctx)
+		runsOn = r.bestClaim()
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.Marks.setHeld(r.app, false)
+	r.call.report("starting "+r.app, 0, 0)
+	if err := r.awaitStart(ctx, runsOn); err != nil {
+		return nil, fmt.Errorf("the data is restored, but %s does not start: %w", r.app, err)
+	}
+	if isSpread {
+		warnings = append(warnings, fmt.Sprintf("%s runs on %s, and only %s has the restored data", r.app,
+			strings.Join(listHolders(r.Scheduler.View(), r.app), ", "), r.NodeName))
+	}
+	r.awaitSpread(ctx, r.next)
+	if r.previous.Node == "" {
+		err = r.release(ctx)
+	}
+	return warnings, err
+}
+
+// serveYield waits until this node has heard of a claim, and has stopped the app.
+func serveYield(ctx context.Context, k *keeper, c call) (response, error) {
+	hasHeard := awaitView(ctx, k.Scheduler, spreadTimeout, func(v *cluster.View) bool {
+		p := v.DataPlacement(k.app)
+		return !c.Claim.Beats(p.Claim) && !p.Admits(k.NodeName)
+	})
+	if !hasHeard {
+		return response{}, errors.New("the node has not heard of the new data node")
+	}
+	return response{}, k.awaitStop(ctx)
+}
+
+// stage lets receive create a folder of package snapshot, and stages its content for a claim.
+func (k *keeper) stage(
+	ctx context.Context, app config.App, c sticky.Claim,
+	receive func(dir string) (hasData bool, err error), decide func(*datadir.Record) error,
+) error {
+	defer k.Marks.publish(k.app)
+	folders, best := foldersOf(app, k.State), k.bestClaim()
+	found, err := folders.ReadClaim()
+	if err == nil && found.Is(best) && best.Node != k.NodeName && k.placement().State == sticky.Ready {
+		err = fmt.Errorf("%s on %s has the mark of the live data on %s: give each node a folder of its own",
+			folders[datadir.Shared], k.NodeName, best.Node)
+	}
+	if err != nil {
+		return err
+	}
+	k.dir.RemoveLeftovers()
+	work, err := k.dir.OpenWorkspace()
+	if err != nil {
+		return err
+	}
+	defer work.Close()
+	var names []string
+	hasData, err := receive(work.Incoming())
+	if err == nil && hasData {
+		names, err = snapshot.Finish(ctx, work.Incoming(), accountsOf(app))
+	}
+	if err != nil {
+		return err
+	}
+	incoming := datadir.Folders{}
+	for _, name := range names {
+		incoming[name] = snapshot.FolderPath(work.Incoming(), name)
+	}
+	return k.dir.Stage(c, incoming, decide)
+}

@@ -1,0 +1,71 @@
+package appdata
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/snapshot"
+)
+
+// SaveData implements api.AppData.
+func (p *Part) SaveData(ctx context.Context, app, node string, w io.Writer) (_ ops.DataResult, err error) {
+	if node == "" {
+		node, err = findDataNode(p.local.Scheduler.View(), app)
+	}
+	if err != nil {
+		return ops.DataResult{}, err
+	}
+	r, err := p.local.peers.call(ctx, node, call{request: request{Op: opSave, App: app}, out: w})
+	return r.Result, err
+}
+
+// serveSave writes a snapshot as an archive. A slow client delays no other work on the data.
+func serveSave(ctx context.Context, k *keeper, c call) (r response, err error) {
+	var taken *snapshot.Snapshot
+	err = k.readLive(ctx, reading, func(ctx context.Context, source snapshot.Source, claim sticky.Claim) (err error) {
+		taken, err = snapshot.Take(ctx, source)
+		if err == nil && claim.Node != "" {
+			err = k.checkLive(claim)
+		}
+		return err
+	})
+	if taken != nil {
+		defer taken.Close()
+	}
+	if err != nil {
+		return r, err
+	}
+	k.record(ctx, "data save exports the data of %s on %s, after a pause of %v", k.app, k.NodeName,
+		taken.Paused.Round(time.Millisecond))
+	r.Result = ops.DataResult{Node: k.NodeName, Size: taken.Bytes, Warnings: k.describeMissing(ctx)}
+	return r, taken.WriteArchive(ctx, c.out, k.app, k.NodeName, func(int64) {})
+}
+
+// readLive takes a turn, and calls read if the node has the live data, or the app is not sticky.
+func (k *keeper) readLive(
+	ctx context.Context, kind workKind, read func(context.Context, snapshot.Source, sticky.Claim) error,
+) error {
+	ctx, end, err := k.turns.take(ctx, kind)
+	if err != nil {
+		return err
+	}
+	defer end()
+	app, err := k.loadApp()
+	claim := k.bestClaim()
+	if err := cmp.Or(err, k.checkLive(claim)); err != nil {
+		return err
+	}
+	work, err := k.dir.OpenWorkspace()
+	if err != nil {
+		return err
+	}
+	defer work.Close()
+	if err := read(ctx, k.source(app, work.Path), claim); err != nil {
+		return cmp.Or(context.Cause(ctx), err)
+	}
+	return nil
+}

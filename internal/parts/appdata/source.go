@@ -1,0 +1,112 @@
+package appdata
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+	"github.com/supvisors/supvisors/internal/snapshot"
+	"github.com/supvisors/supvisors/internal/state"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
+)
+
+// This file describes an app to package snapshot.
+
+func foldersOf(app config.App, stateFolder *state.Folder) datadir.Folders {
+	folders := datadir.Folders{datadir.Shared: filepath.Join(app.Path, config.AppSharedFolder)}
+	for _, d := range app.StateDirectories {
+		folders["state/"+d.Name] = filepath.Join(sandbox.StateParent(stateFolder.Path("")), d.Name)
+	}
+	return folders
+}
+
+// accountsOf returns the users of an app, beginning with its own.
+func accountsOf(app config.App) (accounts []snapshot.Account) {
+	if os.Geteuid() != 0 {
+		groups, _ := os.Getgroups() // Without its groups, the account can only read less.
+		return []snapshot.Account{{Name: app.Name, UID: os.Geteuid(), GID: os.Getegid(), Groups: groups}}
+	}
+	uids := append([]int{max(app.UID, 0)}, app.Users...)
+	for _, d := range app.StateDirectories {
+		uids = append(uids, max(d.UID, 0))
+	}
+	for i, uid := range uids {
+		if !slices.Contains(uids[:i], uid) {
+			accounts = append(accounts, lookUpAccount(uid, max(app.GID, 0)))
+		}
+	}
+	return accounts
+}
+
+// lookUpAccount uses gid for a user without an entry in the user database.
+func lookUpAccount(uid, gid int) snapshot.Account {
+	account := snapshot.Account{Name: strconv.Itoa(uid), UID: uid, GID: gid}
+	u, err := user.LookupId(account.Name)
+	if err != nil {
+		return account
+	}
+	account.Name = u.Username
+	account.GID, _ = strconv.Atoi(u.Gid)
+	groups, _ := u.GroupIds() // Without its groups, the account can only read less.
+	for _, group := range groups {
+		if id, err := strconv.Atoi(group); err == nil {
+			account.Groups = append(account.Groups, id)
+		}
+	}
+	return account
+}
+
+// source describes the app's data. work is a folder for temporary files.
+func (k *keeper) source(app config.App, work string) snapshot.Source {
+	folders := foldersOf(app, k.State)
+	return snapshot.Source{
+		Folders:  folders,
+		Omit:     folders.Reserved(),
+		Accounts: accountsOf(app),
+		Work:     work,
+		Reserve:  doctor.DiskReserve,
+		Pause:    k.pause,
+	}
+}
+
+func (k *keeper) pause(ctx context.Context) (pids []int, resume func() error, err error) {
+	pids, resume, err = k.Supervisor.PauseApp(ctx, k.app)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := k.rollouts.CollectSaves(k.app); err != nil {
+		return nil, nil, errors.Join(err, resume())
+	}
+	return pids, resume, nil
+}
+
+// measure returns the size of the data, and remembers it.
+func (k *keeper) measure(ctx context.Context, app config.App) (int64, error) {
+	size, err := k.source(app, "").Size(ctx)
+	if err != nil {
+		size = -1
+	}
+	k.note(func(f *findings) { f.size = size })
+	return size, err
+}
+
+// describeMissing returns a sentence for each database that the app has written outside its data.
+func (k *keeper) describeMissing(ctx context.Context) (sentences []string) {
+	paths, err := k.rollouts.FindMissingDatabases(ctx, k.app)
+	if err != nil {
+		sentences = append(sentences, fmt.Sprintf("a database may be missing from the data of %s: %v", k.app, err))
+	}
+	for _, path := range paths {
+		sentences = append(sentences, fmt.Sprintf("the database %s on %s is missing from the data of %s: "+
+			"keep it in a shared path, or list it in disposable", path, k.NodeName, k.app))
+	}
+	return sentences
+}

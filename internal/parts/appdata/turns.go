@@ -1,0 +1,94 @@
+package appdata
+
+import (
+	"context"
+	"errors"
+	"sync"
+)
+
+// A workKind says how work on the data of an app treats other work.
+type workKind int
+
+const (
+	// background work, such as a periodic copy, gives way to a change.
+	background workKind = iota
+	// reading is a save.
+	reading
+	// changing is a move or a restore. All other work is refused meanwhile.
+	changing
+)
+
+var errBusy = errors.New("the app's data is being moved or restored: try again when that has ended")
+
+// turns lets one piece of work at a time use the data of an app.
+type turns struct {
+	mu      sync.Mutex
+	current *turn
+}
+
+type turn struct {
+	kind   workKind
+	cancel context.CancelCauseFunc
+	done   chan struct{}
+}
+
+// take waits for a turn. The work must use the returned context, and call end, which may be repeated.
+func (t *turns) take(ctx context.Context, kind workKind) (_ context.Context, end func(), _ error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	own := &turn{kind: kind, cancel: cancel, done: make(chan struct{})}
+	for ctx.Err() == nil {
+		switch other := t.swap(nil, own); {
+		case other == nil:
+			return ctx, sync.OnceFunc(func() {
+				t.swap(own, nil)
+				cancel(nil)
+				close(own.done)
+			}), nil
+		case other.kind == changing:
+			cancel(errBusy)
+		default:
+			if other.kind == background && kind == changing {
+				other.cancel(errBusy)
+			}
+			other.await(ctx)
+		}
+	}
+	return nil, nil, context.Cause(ctx)
+}
+
+// swap replaces the current turn if it is old, and returns the turn that it has found.
+func (t *turns) swap(old, next *turn) *turn {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	found := t.current
+	if found == old {
+		t.current = next
+	}
+	return found
+}
+
+// change returns the turn of the move or restore that runs, or nil.
+func (t *turns) change() *turn {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.current != nil && t.current.kind == changing {
+		return t.current
+	}
+	return nil
+}
+
+func (t *turns) isChanging() bool { return t.change() != nil }
+
+func (t *turns) awaitNoChange(ctx context.Context) error {
+	if other := t.change(); other != nil {
+		other.await(ctx)
+	}
+	return ctx.Err()
+}
+
+func (t *turn) await(ctx context.Context) {
+	select {
+	case <-t.done:
+	case <-ctx.Done():
+	}
+}
