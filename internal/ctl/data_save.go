@@ -1,9 +1,6 @@
 package ctl
 
 import (
-	"archive/tar"
-	"bufio"
-	"compress/gzip"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/snapshot/datafile"
 )
 
 func saveData(ctx context.Context, c *control, in *invocation) error {
@@ -70,7 +68,7 @@ func (c *control) receiveSnapshot(ctx context.Context, route string, to io.Write
 	defer response.Body.Close()
 	received := &countingReader{from: response.Body}
 	written := &countingReader{from: io.TeeReader(received, io.MultiWriter(to, status))}
-	err = verifyTarGz(written)
+	_, err = datafile.Verify(written)
 	switch {
 	case ctx.Err() != nil:
 		err = ctx.Err()
@@ -88,19 +86,4 @@ func (c *control) receiveSnapshot(ctx context.Context, route string, to io.Write
 func (s *dataStatus) Write(p []byte) (int, error) {
 	s.latest.Store(&ops.DataProgress{Step: "receiving the archive", Done: s.latest.Load().Done + int64(len(p))})
 	return len(p), nil
-}
-
-// verifyTarGz reads an archive to the end of its stream, where gzip verifies the checksum.
-func verifyTarGz(from io.Reader) error {
-	unpacked, err := gzip.NewReader(bufio.NewReaderSize(from, 1<<16))
-	if err != nil {
-		return err
-	}
-	for entries := tar.NewReader(unpacked); err == nil; {
-		_, err = entries.Next()
-	}
-	if err == io.EOF {
-		_, err = io.Copy(io.Discard, unpacked)
-	}
-	return err
 }
