@@ -222,9 +222,6 @@ class Go(App):
     survivors = 0
     has_notes = True
 
-    def set_up(self) -> None:
-        self.edit("supvisors.conf", "nodes=host1", "nodes=n2")
-
     def build(self, folder: Path) -> None:
         subprocess.run([require(os.environ.get("GO", "go")), "build"], cwd=folder, check=True)
 

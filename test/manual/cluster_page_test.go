@@ -31,32 +31,46 @@ func (h host) do(t *testing.T, commands string) string {
 	return out
 }
 
-// TestCluster runs "Create a cluster" of docs/cluster/nodes.md and the example of docs/advanced/xml-rules.md on three
-// hosts, and then simulates the loss of the first host.
-func TestCluster(t *testing.T) {
-	s := story.OpenPage(t, "../../docs/cluster/nodes.md")
-	defer s.KillAll()
+// installHosts gives three hosts the configuration of the package.
+func installHosts(t *testing.T, s *story.Story) (hosts []host) {
+	t.Helper()
 	packaged, err := os.ReadFile("../../tools/package/supervisord.conf")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, creation, _ := strings.Cut(s.Read("nodes.md"), "\n## Create a cluster\n")
-	steps := blocks(creation, "sh")
-	ruleSteps := blocks(manual(t)["../../docs/advanced/xml-rules.md"], "sh")
-	var hosts []host
 	for i, port := range porttest.Free(t, 3) {
 		h := host{s, fmt.Sprint("host", i+1), port}
 		write(t, s.Path(h.name+"/supervisord.conf"),
 			regexp.MustCompile(`/(var/run|var/log/supervisor|etc/supervisor)`).ReplaceAllString(string(packaged),
 				s.Path(h.name)))
 		write(t, s.Path(h.name+"/conf.d/README"), "")
-		h.do(t, "supvisors")
 		hosts = append(hosts, h)
+	}
+	return hosts
+}
+
+// createCluster starts the hosts, and runs "Create a cluster" of docs/cluster/nodes.md.
+func createCluster(t *testing.T, hosts []host) {
+	t.Helper()
+	_, creation, _ := strings.Cut(manual(t)["../../docs/cluster/nodes.md"], "\n## Create a cluster\n")
+	steps := blocks(creation, "sh")
+	for _, h := range hosts {
+		h.do(t, "supvisors")
 	}
 	token := regexp.MustCompile(`svj_\w+`).FindString(hosts[0].do(t, steps[0]))
 	for _, h := range hosts[1:] {
 		h.do(t, strings.Replace(steps[1], "svj_…", token, 1))
 	}
+}
+
+// TestCluster runs "Create a cluster" of docs/cluster/nodes.md and the example of docs/advanced/xml-rules.md on three
+// hosts, and then simulates the loss of the first host.
+func TestCluster(t *testing.T) {
+	s := story.OpenPage(t, "../../docs/cluster/nodes.md")
+	defer s.KillAll()
+	hosts := installHosts(t, s)
+	createCluster(t, hosts)
+	ruleSteps := blocks(manual(t)["../../docs/advanced/xml-rules.md"], "sh")
 	for _, h := range hosts {
 		h.do(t, ruleSteps[0])
 	}
