@@ -3,17 +3,20 @@ package snapshot
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
+	"encoding/binary"
 	"errors"
+	"hash/crc32"
 	"io"
 	"slices"
 	"sync"
+
+	"github.com/cespare/xxhash/v2"
 
 	"github.com/supvisors/supvisors/internal/snapshot/datafile"
 )
 
 const (
-	hashSize = 16
+	hashSize = 12
 	pageSize = 4 << 10
 	// bufferSize is the unit of reading. It is a multiple of each block size.
 	bufferSize = 1 << 20
@@ -85,9 +88,12 @@ func (e entry) hasBlock(n int64, hash [hashSize]byte) bool {
 	return n*hashSize < int64(len(e.hashes)) && bytes.HasPrefix(e.hashes[n*hashSize:], hash[:])
 }
 
-func hashBlock(block []byte) [hashSize]byte {
-	sum := sha256.Sum256(block)
-	return [hashSize]byte(sum[:])
+// hashBlock returns the XXH64 and the CRC-32 of a block. Like rsync's hashes, they reveal changes and damage, but not
+// deliberate collisions. Visitors wait while a move hashes the database, and SHA-256 can take over a second for 200 MB.
+func hashBlock(block []byte) (hash [hashSize]byte) {
+	binary.BigEndian.PutUint64(hash[:], xxhash.Sum64(block))
+	binary.BigEndian.PutUint32(hash[8:], crc32.ChecksumIEEE(block))
+	return hash
 }
 
 func isZero(b []byte) bool { return len(b) == 0 || b[0] == 0 && bytes.Equal(b[1:], b[:len(b)-1]) }
