@@ -127,7 +127,7 @@ func (a *apps) prunePath(t rollout.Task, retained []rollout.Version) error {
 	a.saveHolders(name, withoutDelays(a.recordedHolders(name)))
 	return a.inRecordedPath(name, func(dir appdir.Dir) error {
 		if app, isHere := a.local.Supervisor.Loaded().App(name); isHere {
-			dir.App = &app
+			dir.App, dir.TemplateTargets = &app, a.targets(name)
 		}
 		return a.pruneFolders(dir, t, retained)
 	})

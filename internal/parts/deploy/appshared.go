@@ -33,6 +33,7 @@ func (a *apps) findUsage(dir appdir.Dir) appdir.Usage {
 }
 
 func (a *apps) newSwitch(dir appdir.Dir, to int) appdir.Switch {
+	dir.TemplateTargets = a.targets(dir.Name)
 	return appdir.Switch{Dir: dir, From: a.findUsage(dir), To: to}
 }
 

@@ -25,9 +25,10 @@ func (a *apps) planWritten(ctx context.Context, dir appdir.Dir, q preflightReque
 		found.Warnings = append(found.Warnings, asWarnings(abandoned, err)...)
 		return nil
 	}
-	found.Errors = append(found.Errors, abandoned.Databases...)
-	found.Warnings = slices.Concat(found.Warnings, abandoned.Others, s.FindDropped())
-	return err
+	dropped, dropErr := s.FindDropped(ctx)
+	found.Errors = slices.Concat(found.Errors, abandoned.Databases, dropped.Databases)
+	found.Warnings = slices.Concat(found.Warnings, abandoned.Others, dropped.Others)
+	return errors.Join(err, dropErr)
 }
 
 // planDeparture warns about the written files of an app that leaves this node.
@@ -74,7 +75,7 @@ func (a *apps) writtenProblems(ctx context.Context) (found []doctor.Problem) {
 		if err != nil {
 			continue // Part.problems reports a missing path.
 		}
-		dir.App = &app
+		dir.App, dir.TemplateTargets = &app, a.targets(app.Name)
 		for _, p := range slices.Concat(findWrittenDatabases(ctx, dir), findUnsharedData(ctx, dir)) {
 			p.Severity, p.Check, p.App = doctor.Warning, doctor.Data, app.Name
 			p.Instance += " of " + app.Name
@@ -92,7 +93,7 @@ func findWrittenDatabases(ctx context.Context, dir appdir.Dir) []doctor.Problem 
 		return []doctor.Problem{{
 			Problem:  fmt.Sprintf("the app %s has written %s outside its shared paths", dir.Name, written.DescribeDatabases()),
 			Impact:   "other versions do not see that data, so the next deploy is refused",
-			Hint:     dir.Advise(written.Databases) + "; then deploy",
+			Hint:     dir.Advise(written, written.Databases) + "; then deploy",
 			Instance: "written database",
 		}}
 	case err != nil:

@@ -16,7 +16,7 @@ const (
 	scanInterval = 15 * time.Second
 	// maxAge is how long the results of costly checks and the responses of peers are used if nothing has happened.
 	maxAge = time.Minute
-	// rareInterval is how long the results of rare checks are used.
+	// rareInterval is how long the results of rare checks are used while no user asks for the list.
 	rareInterval = time.Hour
 )
 
@@ -123,7 +123,7 @@ func (s *scanner) runCheck(ctx context.Context, i int, d depth) (found []doctor.
 	case cost == rare && d == background:
 		age, ageAfterEvent = rareInterval, maxAge
 	case cost == rare:
-		age = rareInterval
+		age = maxAge
 	case cost == costly && d == background:
 		age, ageAfterEvent = maxAge, scanInterval
 	case cost == costly, d == background:
@@ -132,7 +132,7 @@ func (s *scanner) runCheck(ctx context.Context, i int, d depth) (found []doctor.
 	lastRecord := s.history.Last()
 	result, isCurrent := s.flights[i].get(ctx, age, d.checkTimeout())
 	if s.checks[i].cost == rare && len(result.problems) == 0 {
-		// A search that takes a while once an hour does not make the health of the programs unknown.
+		// A search that takes a while does not make the health of the programs unknown.
 		return nil, isCurrent || d != thorough
 	}
 	if isCurrent && result.lastRecord < lastRecord {

@@ -29,27 +29,29 @@ func (s Switch) FindAbandoned(ctx context.Context) (found Abandoned, err error) 
 			return found, fmt.Errorf("cannot look for the files that the app has written: %w", err)
 		}
 		if len(w.Databases) > 0 {
-			found.Databases = append(found.Databases, s.describe(w.DescribeDatabases(), folder, w.Databases))
+			files := w.DescribeDatabases()
+			if len(w.Groups) > 0 && s.Dir.App != nil {
+				files += " and other files"
+			}
+			found.Databases = append(found.Databases, s.describe(files, w, w.Databases))
 		}
 		for _, g := range w.Groups {
-			files := printable(path.Join(folder, g.Example))
+			files := "1 file, " + printable(path.Join(folder, g.Example))
 			if g.Count > 1 {
-				files = fmt.Sprintf("%d files in %s/%s, such as %s", g.Count, folder, printable(g.Top), printable(g.Example))
-			} else {
-				files = "1 file, " + files
+				files = fmt.Sprintf("%d files in %s, such as %s", g.Count, printable(folder+"/"+g.Top), printable(g.Example))
 			}
-			found.Others = append(found.Others, s.describe(files, folder, []string{g.SharedItem}))
+			found.Others = append(found.Others, s.describe(files, w, g.SharedItems))
 		}
 	}
 	return found, nil
 }
 
-func (s Switch) describe(files, folder string, items []string) string {
+func (s Switch) describe(files string, w Written, items []string) string {
 	if s.Dir.App == nil {
 		return fmt.Sprintf("the app has written %s; when that version is removed, the data moves to %s/%s/%s",
-			files, s.Dir.Path, UnsharedFolder, path.Base(folder))
+			files, s.Dir.Path, UnsharedFolder, path.Base(w.Folder))
 	}
-	return fmt.Sprintf("the app has written %s, which other versions do not see: %s", files, s.Dir.Advise(items))
+	return fmt.Sprintf("the app has written %s, which other versions do not see: %s", files, s.Dir.Advise(w, items))
 }
 
 // DescribeDatabases names the databases in a phrase.
@@ -64,33 +66,84 @@ func (w Written) DescribeDatabases() string {
 	return "the SQLite databases " + strings.Join(names, ", ")
 }
 
-// Advise tells the user how to keep or give up some written files and folders. d.App must not be nil.
-func (d Dir) Advise(items []string) string {
-	line := func(values []string) string {
-		return printable(strings.ReplaceAll(strings.Join(values, ","), "%", "%%"))
+// Advise tells the user how to keep all written files, or to give up some items. d.App must not be nil.
+func (d Dir) Advise(w Written, items []string) string {
+	shared := slices.Clone(d.Shared)
+	for _, g := range append(slices.Clip(w.Groups), WrittenGroup{SharedItems: w.Databases}) {
+		for _, item := range g.SharedItems {
+			if findCovering(shared, path.Clean(item)) == "" {
+				shared = append(shared, item)
+			}
+		}
 	}
-	keep := fmt.Sprintf("set shared=%s in [app:%s] to keep the data", line(slices.Concat(d.Shared, items)), d.Name)
-	disposable := slices.Clone(d.App.Disposable)
+	keep := fmt.Sprintf("set shared=%s in [app:%s] to keep such data", formatOption(shared), d.Name)
 	for _, item := range items {
-		disposable = append(disposable, "/"+item)
 		if link := findCovering(d.Shared, path.Clean(item)); link != "" {
 			keep = fmt.Sprintf("a folder has replaced the link %s, so stop the app and move the data to %s/%s/%[1]s",
 				link, d.Path, sharedFolder)
 		}
 	}
-	return fmt.Sprintf("%s, or set disposable=%s if it may be lost", keep, line(disposable))
+	return fmt.Sprintf("%s, or set disposable=%s if it may be lost", keep, d.extendDisposable(items))
 }
 
-// FindDropped returns a warning for each shared item with content that the coming version does not share.
-func (s Switch) FindDropped() (warnings []string) {
-	for _, item := range s.From.Shared {
-		name := path.Clean(item)
-		if findCovering(s.Dir.Shared, name) == "" && s.Dir.HasContent(path.Join(sharedFolder, name)) {
-			warnings = append(warnings, fmt.Sprintf("shared: this version no longer lists %s, whose data stays in "+
-				"%s/%s/%[1]s: list it again if the app needs that data", item, s.Dir.Path, sharedFolder))
-		}
+func formatOption(items []string) string {
+	return printable(strings.ReplaceAll(strings.Join(items, ","), "%", "%%"))
+}
+
+// extendDisposable returns the app's disposable option with some more files and folders.
+func (d Dir) extendDisposable(items []string) string {
+	patterns := slices.Clone(d.App.Disposable)
+	for _, item := range items {
+		patterns = slices.DeleteFunc(patterns, func(p string) bool { return p == "!"+item || p == "!/"+item })
+		patterns = append(patterns, "/"+item)
 	}
-	return warnings
+	return formatOption(patterns)
+}
+
+// FindDropped describes the shared data that the version in use has, but the coming version does not list. After a
+// rollback, the version in use may have more than it lists itself. s.Dir.App must not be nil.
+func (s Switch) FindDropped(ctx context.Context) (found Abandoned, err error) {
+	items, databases, err := s.findUnlisted(ctx)
+	for _, item := range items {
+		covered := slices.DeleteFunc(slices.Clone(databases), func(name string) bool {
+			return findCovering([]string{item}, name) == ""
+		})
+		kept := slices.DeleteFunc(slices.Clone(s.Dir.Shared), func(other string) bool {
+			return findCovering([]string{item}, other) != ""
+		})
+		advice := fmt.Sprintf("which this version does not list in shared: set shared=%s in [app:%s] to keep using it",
+			formatOption(append(kept, item)), s.Dir.Name)
+		if len(covered) == 0 {
+			found.Others = append(found.Others, fmt.Sprintf("the app has data in %s/%s, %s", sharedFolder, item, advice))
+			continue
+		}
+		found.Databases = append(found.Databases, fmt.Sprintf("the app uses %s, %s, or set disposable=%s to leave it behind",
+			Written{Folder: sharedFolder, Databases: covered}.DescribeDatabases(), advice, s.Dir.extendDisposable(covered)))
+	}
+	return found, err
+}
+
+// findUnlisted returns the items with content that the version in use links to their shared places, and that
+// s.Dir.Shared does not cover. It also returns their databases.
+func (s Switch) findUnlisted(ctx context.Context) (items, databases []string, err error) {
+	if len(s.sources()) == 0 {
+		return nil, nil, nil
+	}
+	for _, item := range s.Dir.findSharedLinks(s.From.Folder, ".") {
+		if findCovering(s.Dir.Shared, item) != "" || !s.Dir.HasContent(path.Join(sharedFolder, item)) {
+			continue
+		}
+		if len(s.Dir.SharedFiles([]string{item})) == 0 {
+			item += "/"
+		}
+		items = append(items, item)
+	}
+	if len(items) > 0 {
+		databases, err = s.Dir.findDatabases(ctx, sharedFolder, s.Dir.App.Disposable, func(name string) bool {
+			return findCovering(items, name) != "" && findCovering(s.Dir.Shared, name) == ""
+		})
+	}
+	return items, databases, err
 }
 
 // printable quotes a name that could disturb a terminal or a log. A visitor may have chosen the name.

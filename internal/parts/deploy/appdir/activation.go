@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -28,6 +29,9 @@ type Activation struct {
 func (a *Activation) Run(ctx context.Context) error {
 	links := a.findReplacedLinks(ctx)
 	change := func() error {
+		if err := a.leaveUnshared(); err != nil {
+			return err
+		}
 		if err := links.restore(a.next(), a.Dir.Shared); err != nil {
 			return err
 		}
@@ -40,6 +44,44 @@ func (a *Activation) Run(ctx context.Context) error {
 		return a.WhileStopped(change)
 	}
 	return change()
+}
+
+// leaveUnshared keeps an earlier version from running on data that was set aside, which a user may delete. After a
+// failed deploy, the version gets its own data back. Otherwise it continues with the data of the version in use.
+func (a *Activation) leaveUnshared() error {
+	dir := a.Dir
+	names, _ := dir.Records.readSharedLater(a.To) // Only these paths are ever set aside before a version is removed.
+	for i := 0; i < len(names); i++ {
+		own, shared := path.Join(a.next(), names[i]), path.Join(sharedFolder, names[i])
+		target, _ := dir.root.Readlink(own)
+		var err error
+		switch aside := strings.TrimPrefix(target, dir.Path+"/"); {
+		case dir.hasOwn(own) && dir.hasOwn(shared):
+			for _, e := range dir.entriesOf(own) {
+				names = append(names, path.Join(names[i], e.Name()))
+			}
+		case !strings.HasPrefix(path.Clean(aside), UnsharedFolder+"/"):
+		case a.UndoesFailure && dir.hasOwn(aside):
+			err = dir.takeBack(aside, own)
+		default:
+			err = dir.replaceByLink(own, path.Join(dir.Path, shared))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// takeBack undoes the move that has replaced own by a link to aside.
+func (d Dir) takeBack(aside, own string) error {
+	if err := d.changed(d.root.Remove(own)); err != nil {
+		return err
+	}
+	if err := (dataMove{From: aside, To: own}).run(d); err != nil {
+		return errors.Join(err, d.linkIfMissing(own, aside))
+	}
+	return d.changed(d.root.Remove(aside)) // The move has left a link.
 }
 
 // shareAdded handles the paths that only the coming version shares.

@@ -88,3 +88,23 @@ func checkOldVersionHasData(t *testing.T, dir Dir, tree fileTree) {
 		}
 	}
 }
+
+func TestRollbackDoesNotUseDataThatWasSetAside(t *testing.T) {
+	for undoesFailure, want := range map[bool]fileTree{
+		true:  {"releases/1/db": "own"},
+		false: {"releases/1/db": "->shared/db", "unshared/1/db": "own"},
+	} {
+		dir := newTestData(t, fileTree{"releases/1/db": "own", "shared/db": "other"}).dir
+		deploy := Activation{Switch: Switch{Dir: dir, From: Usage{Folder: FolderOf(1)}, To: 2}, WhileStopped: runDirectly}
+		deploy.Dir.Shared = []string{"db"}
+		rollback := Activation{
+			Switch:        Switch{Dir: dir, From: Usage{Folder: FolderOf(2), Shared: deploy.Dir.Shared}, To: 1},
+			UndoesFailure: undoesFailure,
+		}
+		if err := errors.Join(deploy.Run(t.Context()), rollback.Run(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		want["shared/db"], want["releases/2/db"] = "other", "->shared/db"
+		checkTree(t, dir, want)
+	}
+}

@@ -71,21 +71,27 @@ func (d Dir) recordBaseline(ctx context.Context, folder string) error {
 		return err
 	}
 	slices.SortFunc(stamps, func(a, b stamp) int { return bytes.Compare(a[:], b[:]) })
-	b := baseline{IsOfRelease: d.App == nil}
+	b := baseline{IsOfRelease: d.App == nil, Generated: d.findGenerated()}
 	for _, s := range stamps {
 		b.Files = append(b.Files, s[:]...)
 	}
 	if d.App != nil {
 		b.Disposable = d.App.Disposable
 	}
+	return d.changed(d.Records.write(baselineFile(folder), b))
+}
+
+// findGenerated returns the TemplateTargets that lie in the folder of a version, relative to that folder.
+func (d Dir) findGenerated() (names []string) {
 	for _, target := range d.TemplateTargets {
-		for _, parent := range []string{folder, CurrentLink} {
-			if name, isInside := strings.CutPrefix(target, path.Join(d.Path, parent)+"/"); isInside {
-				b.Generated = append(b.Generated, name)
-			}
+		if name, isInside := strings.CutPrefix(target, path.Join(d.Path, CurrentLink)+"/"); isInside {
+			names = append(names, name)
+		} else if rest, isInside := strings.CutPrefix(target, path.Join(d.Path, VersionsFolder)+"/"); isInside {
+			_, name, _ := strings.Cut(rest, "/")
+			names = append(names, name)
 		}
 	}
-	return d.changed(d.Records.write(baselineFile(folder), b))
+	return names
 }
 
 // readBaseline returns nil if an older daemon has installed the version. A damaged baseline is empty, so that all files

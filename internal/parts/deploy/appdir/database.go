@@ -84,3 +84,22 @@ func (d Dir) Measure(ctx context.Context, folder string) (c Contents, err error)
 	})
 	return c, err
 }
+
+// findDatabases returns up to maxNamed wanted databases below a folder that are not disposable, relative to that folder.
+func (d Dir) findDatabases(
+	ctx context.Context, folder string, disposable []string, isWanted func(name string) bool,
+) (names []string, err error) {
+	c := classifier{isPrepared: func(entry) bool { return true }, isPreparedDatabase: func(entry) bool { return false }}
+	c.disposal, err = newDisposal(disposable)
+	if err != nil {
+		return nil, err
+	}
+	err = d.inFolder(folder, func(top entry) error {
+		return c.search(ctx, top, false, func(name string, kind fileKind) {
+			if kind == writtenDatabase && len(names) < maxNamed && isWanted(name) {
+				names = append(names, name)
+			}
+		})
+	})
+	return names, err
+}

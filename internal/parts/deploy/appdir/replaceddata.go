@@ -13,37 +13,28 @@ import (
 // FindStrayDatabases returns the absolute paths of the databases that are neither shared nor disposable, in the folders
 // from which the app runs and in its home folders. s.Dir.App must not be nil.
 func (s Switch) FindStrayDatabases(ctx context.Context) (paths []string, err error) {
+	add := func(folder string, names []string, searchErr error) {
+		for _, name := range names {
+			paths = append(paths, path.Join(folder, name))
+		}
+		err = errors.Join(err, searchErr)
+	}
 	for _, folder := range s.sources() {
-		w, err := s.Dir.FindWritten(ctx, folder, nil)
-		if err != nil {
-			return nil, err
-		}
-		for _, name := range w.Databases {
-			paths = append(paths, path.Join(s.Dir.Path, folder, name))
-		}
+		w, err := s.Dir.FindWritten(ctx, folder, s.Dir.SharedFiles(s.Dir.Shared))
+		add(path.Join(s.Dir.Path, folder), w.Databases, err)
 	}
-	c := classifier{isPrepared: func(entry) bool { return false }, countsOnlyDatabases: true}
-	c.disposal, err = newDisposal(s.Dir.App.Disposable)
-	if err != nil {
-		return nil, err
-	}
+	// On another node, the version would lack its links to these databases.
+	_, unlisted, searchErr := s.findUnlisted(ctx)
+	add(path.Join(s.Dir.Path, s.From.Folder), unlisted, searchErr)
 	for _, home := range s.Dir.Homes() {
 		parent, err := Open(config.Release{Path: path.Dir(home.Path)}, "")
 		if err != nil {
 			return nil, err
 		}
-		err = parent.inFolder(path.Base(home.Path), func(top entry) error {
-			return c.search(ctx, top, false, func(name string, kind fileKind) {
-				if kind == writtenDatabase && len(paths) < maxNamed {
-					paths = append(paths, path.Join(home.Path, name))
-				}
-			})
-		})
-		if err := errors.Join(err, parent.Close()); err != nil {
-			return nil, err
-		}
+		names, err := parent.findDatabases(ctx, path.Base(home.Path), s.Dir.App.Disposable, func(string) bool { return true })
+		add(home.Path, names, errors.Join(err, parent.Close()))
 	}
-	return paths, nil
+	return paths, err
 }
 
 // AdoptShared makes the version in use read new shared data. It creates the folders that this data lacks, and sets

@@ -2,6 +2,7 @@ package appdir
 
 import (
 	"context"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -17,8 +18,10 @@ import (
 type fileKind int
 
 const (
-	// replaceable files come from the archive, from prepare or from a template, or are disposable.
-	replaceable fileKind = iota
+	// A prepared file comes from the archive, from prepare or from a template.
+	prepared fileKind = iota
+	// Links, sockets and the like are disposable too.
+	disposable
 	writtenFile
 	writtenDatabase
 	// A companion shares the fate of its database.
@@ -28,9 +31,9 @@ const (
 // A classifier recognizes the written files of one version. Warnings, refusals and removals all rely on it.
 type classifier struct {
 	disposal
-	// isPrepared reports whether a file is as the version was installed.
-	isPrepared          func(entry) bool
-	countsOnlyDatabases bool
+	// isPrepared reports whether a file is as the version was installed. isPreparedDatabase does so for a database and
+	// its companions.
+	isPrepared, isPreparedDatabase func(entry) bool
 }
 
 // newClassifier returns the classifier for a version's folder, whose files are now in location. It applies the
@@ -39,17 +42,17 @@ func (d Dir) newClassifier(ctx context.Context, folder, location string) (c clas
 	var option []string
 	if b := d.Records.readBaseline(folder); b != nil {
 		option = b.Disposable
-		c.countsOnlyDatabases = b.IsOfRelease
-		c.isPrepared = func(e entry) bool { return b.has(e) || slices.Contains(b.Generated, e.name) }
+		c.isPreparedDatabase = b.has
+		c.isPrepared = func(e entry) bool { return b.IsOfRelease || b.has(e) || slices.Contains(b.Generated, e.name) }
 	} else {
-		c.countsOnlyDatabases = true
+		c.isPrepared = d.predatesUse(folder)
 		shipped := sync.OnceValue(func() archive.Index {
 			// Without the archive, all databases count as written.
 			contents, _ := d.Measure(ctx, location)
 			index, _ := readIndex(ctx, d.Records.ArchivePath(NumberOf(folder)), contents.Databases)
 			return index
 		})
-		c.isPrepared = func(e entry) bool { return shipped().Matches(d.root, location, e.name) }
+		c.isPreparedDatabase = func(e entry) bool { return shipped().Matches(d.root, location, e.name) }
 	}
 	if d.App != nil {
 		option = d.App.Disposable
@@ -58,28 +61,50 @@ func (d Dir) newClassifier(ctx context.Context, folder, location string) (c clas
 	return c, err
 }
 
+// predatesUse stands in for the baseline of a version that an older daemon has installed. That daemon has written the
+// version's configuration among the records after prepare had ended, so newer files are the app's. Without that record,
+// the function returns true for all files.
+func (d Dir) predatesUse(folder string) func(entry) bool {
+	record, err := os.Stat(d.Records.path(path.Base(folder)))
+	generated := d.findGenerated()
+	return func(e entry) bool {
+		// A file from the archive may have a modification time in the future.
+		changed := min(e.stat.Mtim.Nano(), e.stat.Ctim.Nano())
+		return err != nil || changed <= record.ModTime().UnixNano() || slices.Contains(generated, e.name)
+	}
+}
+
 // classify returns the kind of an entry that is not a folder, and the companions of a database.
 func (c classifier) classify(e entry, isParentDisposable bool) (fileKind, []entry) {
 	switch {
 	case !e.isFile():
-		return replaceable, nil
+		return disposable, nil
 	case e.isCompanion():
 		return companion, nil
 	case e.mayBeDatabase() && e.isDatabase():
 		companions := e.companions()
-		hasNewRows := func(e entry) bool {
-			return e.stat.Size > 0 && !strings.HasSuffix(e.base, indexSuffix) && !c.isPrepared(e)
-		}
-		if c.covers(e, isParentDisposable) || c.isPrepared(e) && !slices.ContainsFunc(companions, hasNewRows) {
-			return replaceable, companions
-		}
-		return writtenDatabase, companions
-	case c.countsOnlyDatabases || c.isPrepared(e) || c.covers(e, isParentDisposable):
-		return replaceable, nil
+		return c.classifyDatabase(e, companions, isParentDisposable), companions
+	case c.isPrepared(e):
+		return prepared, nil
+	case c.covers(e, isParentDisposable):
+		return disposable, nil
 	case e.isDatabase(): // The file is truncated, or is growing at this moment.
 		return writtenDatabase, nil
 	}
 	return writtenFile, nil
+}
+
+func (c classifier) classifyDatabase(e entry, companions []entry, isParentDisposable bool) fileKind {
+	hasNewRows := func(e entry) bool {
+		return e.stat.Size > 0 && !strings.HasSuffix(e.base, indexSuffix) && !c.isPreparedDatabase(e)
+	}
+	switch {
+	case c.covers(e, isParentDisposable):
+		return disposable
+	case c.isPreparedDatabase(e) && !slices.ContainsFunc(companions, hasNewRows):
+		return prepared
+	}
+	return writtenDatabase
 }
 
 // search calls found for each regular file below a folder. A folder that cannot be read counts as one written file.
@@ -118,8 +143,8 @@ type WrittenGroup struct {
 	Top     string
 	Count   int
 	Example string
-	// SharedItem is the widest item for the shared option that has Example, but none of the version's own files.
-	SharedItem string
+	// SharedItems has the widest items for the shared option that cover these files, but no prepared ones.
+	SharedItems []string
 }
 
 // FindWritten searches the folder of a version. It leaves out the files that the items of a shared option cover.
@@ -137,7 +162,7 @@ func (d Dir) FindWritten(ctx context.Context, folder string, carried []string) (
 	err = d.inFolder(folder, func(top entry) error {
 		return c.search(ctx, top, false, func(name string, kind fileKind) {
 			switch {
-			case kind == replaceable && !strings.HasPrefix(path.Base(name), "."): // .gitkeep only holds a place.
+			case kind == prepared && !strings.HasPrefix(path.Base(name), "."): // .gitkeep only holds a place.
 				unsharable.addParents(name)
 			case findCovering(carried, name) != "":
 			case kind == writtenDatabase && len(w.Databases) < maxNamed:
@@ -148,17 +173,32 @@ func (d Dir) FindWritten(ctx context.Context, folder string, carried []string) (
 		})
 	})
 	for i, g := range w.Groups {
-		w.Groups[i].SharedItem = unsharable.widestOutside(g.Example)
+		for j, name := range g.SharedItems {
+			g.SharedItems[j] = unsharable.widestOutside(name)
+		}
+		items := slices.Compact(g.SharedItems)
+		w.Groups[i].SharedItems = items[:min(len(items), maxNamed)]
 	}
 	return w, err
 }
 
+// count adds a file to its group. SharedItems collects a few files from each folder, which FindWritten then widens.
 func (w *Written) count(name string) {
+	const maxPerFolder, maxPerGroup = 5, 1000
 	top := name[:strings.IndexByte(name, '/')+1]
-	if i := slices.IndexFunc(w.Groups, func(g WrittenGroup) bool { return g.Top == top }); i >= 0 {
-		w.Groups[i].Count++
-	} else if len(w.Groups) < maxNamed {
-		w.Groups = append(w.Groups, WrittenGroup{Top: top, Count: 1, Example: name})
+	i := slices.IndexFunc(w.Groups, func(g WrittenGroup) bool { return g.Top == top })
+	if i < 0 && len(w.Groups) == maxNamed {
+		return
+	}
+	if i < 0 {
+		i = len(w.Groups)
+		w.Groups = append(w.Groups, WrittenGroup{Top: top, Example: name})
+	}
+	g := &w.Groups[i]
+	g.Count++
+	n := len(g.SharedItems)
+	if n < maxPerFolder || n < maxPerGroup && path.Dir(g.SharedItems[n-maxPerFolder]) != path.Dir(name) {
+		g.SharedItems = append(g.SharedItems, name)
 	}
 }
 

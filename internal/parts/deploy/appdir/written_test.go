@@ -1,11 +1,14 @@
 package appdir
 
 import (
+	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"os"
 	"path"
 	"reflect"
+	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -26,9 +29,9 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 		name: "uploads",
 		kept: fileTree{"media/2026/a": "A", "media/b": "B", "public/uploads/c": "C", "app.py": "edit"},
 		want: Written{Groups: []WrittenGroup{
-			{Count: 1, Example: "app.py", SharedItem: "app.py"},
-			{Top: "media/", Count: 2, Example: "media/2026/a", SharedItem: "media/"},
-			{Top: "public/", Count: 1, Example: "public/uploads/c", SharedItem: "public/uploads/"},
+			{Count: 1, Example: "app.py", SharedItems: []string{"app.py"}},
+			{Top: "media/", Count: 2, Example: "media/2026/a", SharedItems: []string{"media/"}},
+			{Top: "public/", Count: 1, Example: "public/uploads/c", SharedItems: []string{"public/uploads/"}},
 		}},
 	}, {
 		name: "database with companions",
@@ -47,7 +50,7 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 		lost: fileTree{"index": database("B"), "index-wal": "rows", "tmp/x": "x"},
 		want: Written{
 			Databases: []string{"tmp/db"},
-			Groups:    []WrittenGroup{{Top: "log/", Count: 1, Example: "log/x", SharedItem: "log/"}},
+			Groups:    []WrittenGroup{{Top: "log/", Count: 1, Example: "log/x", SharedItems: []string{"log/"}}},
 		},
 	}, {
 		name: "version of an older daemon", isOfOlderDaemon: true,
@@ -84,6 +87,34 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 				t.Errorf("%s exists without a reason", UnsharedFolder)
 			}
 		})
+	}
+}
+
+func TestUploadsOutliveVersionOfOlderDaemon(t *testing.T) {
+	l := newLab(t)
+	l.check(errors.Join(l.build(Switch{Dir: l.dir, To: 1}), l.dir.Records.removeBaseline(FolderOf(1))))
+	configuration := l.dir.Records.path("1")
+	l.check(errors.Join(os.Mkdir(configuration, 0o700), os.Chtimes(configuration, l.clock, l.clock)))
+	l.check(errors.Join(l.write("releases/1/media/a", "A"), l.dir.RemoveVersion(t.Context(), FolderOf(1))))
+	checkTree(t, l.dir, fileTree{"unshared/1/media/a": "A"})
+}
+
+func TestAdviceCoversAllData(t *testing.T) {
+	l := newLab(t)
+	l.dir.Shared = []string{"old/"}
+	l.check(l.build(Switch{Dir: l.dir, To: 1}))
+	for name, text := range (fileTree{"db": database(""), "old/db": database(""), "a": "", "b": "", "media/c": ""}) {
+		l.check(l.write("releases/1/"+name, text))
+	}
+	l.dir.Shared = nil
+	s := Switch{Dir: l.dir, From: Usage{Folder: FolderOf(1)}}
+	for want, find := range map[string]func(context.Context) (Abandoned, error){
+		"set shared=a,b,media/,db in": s.FindAbandoned,
+		"set shared=old/ in":          s.FindDropped,
+	} {
+		if got, err := find(t.Context()); err != nil || !strings.Contains(fmt.Sprint(got.Databases), want) {
+			t.Errorf("got the refusals %q, %v; want %q", got.Databases, err, want)
+		}
 	}
 }
 
