@@ -173,8 +173,10 @@ func (s *dataStream) fail(fault *rpc.Fault) {
 	switch {
 	case !s.hasResponded:
 		writeHTTPFault(s.w, fault)
-		// The status suffices for HTTP libraries, but curl ignores it by default.
-		if s.r.Method != http.MethodPut && !strings.HasPrefix(s.r.UserAgent(), "curl/") {
+		// HTTP libraries discard an incomplete body. The abort is for curl, which ignores the status by default, and for
+		// a client that may still be sending its archive.
+		mayBeSending := s.r.Method == http.MethodPut && fault.Code != rpc.IncorrectParameters
+		if !mayBeSending && !strings.HasPrefix(s.r.UserAgent(), "curl/") {
 			return
 		}
 		_ = http.NewResponseController(s.w).Flush() // An error means that the client has disconnected.

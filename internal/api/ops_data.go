@@ -10,6 +10,8 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
+const dataMethod = "ops.data"
+
 // AuthorizeData returns a FORBIDDEN fault unless the caller has a role, access to the whole app, and a login. With
 // rpc.Act, these are the rights that the command run needs.
 func AuthorizeData(ctx context.Context, role rpc.Access, apps ...string) error {
@@ -30,7 +32,7 @@ func AuthorizeData(ctx context.Context, role rpc.Access, apps ...string) error {
 
 func (o *operations) dataMethods() []rpc.Method {
 	return []rpc.Method{{
-		Name: "ops.data",
+		Name: dataMethod,
 		Doc: "List the node, the size and the copies of the data of apps. " +
 			"The REST routes below /ops/data/NAME save, move and restore it.",
 		Access: rpc.Act,

@@ -54,6 +54,8 @@ func ReplicaTarget(m *rpc.Method, args rpc.Args) string {
 		for _, count := range counts {
 			names = append(names, count.Program)
 		}
+	case dataMethod:
+		return optionValue[string](args, "app")
 	case appsMethod, rebalanceMethod, replicasMethod:
 		for _, name := range applicationNames(args) {
 			names = append(names, process.Namespec{Group: name})
