@@ -33,7 +33,8 @@ refused 'on n3, which the option nodes excludes'
 
 variant sticky=true "prepare=test ! -e $d/hold || { touch $d/flags/preparing; while test -e $d/hold; do sleep 0.1; done; }"
 touch hold
-behind ship 1 v1
+ship 1 v1 >behind 2>&1 &
+job=$!
 await "prepare does not run" test -e flags/preparing
 off 3
 rm hold
