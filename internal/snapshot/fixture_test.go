@@ -234,24 +234,23 @@ func (f *fixture) copy() Result {
 	return result
 }
 
-// sendCopy sends a stored copy to a new store, and returns that store's folder.
-func (f *fixture) sendCopy(dir string) (string, error) {
+// exportCopy returns a stored copy as an archive.
+func (f *fixture) exportCopy(dir string) ([]byte, error) {
 	stored, err := OpenCopy(dir)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	defer stored.Close()
-	s, r := f.connect("")
-	s.Cache = ""
-	_, err = s.Send(f.Context(), stored)
-	return r.Dir, err
+	var archive bytes.Buffer
+	err = stored.WriteArchive(f.Context(), &archive, "shop", "n1", nil)
+	return archive.Bytes(), err
 }
 
 func (f *fixture) restoreCopy(dir string) string {
 	f.Helper()
-	dir, err := f.sendCopy(dir)
+	archive, err := f.exportCopy(dir)
 	f.must(err)
-	return f.finish(dir)
+	return f.restore(archive)
 }
 
 func reserveAll(total uint64) uint64 { return total }

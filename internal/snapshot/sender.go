@@ -20,7 +20,7 @@ type Sender struct {
 	// Request carries a body to Receiver.Handle exactly once, and returns the result. The bodies are not encrypted.
 	Request func(ctx context.Context, body []byte) ([]byte, error)
 	// Cache is the path of a file that saves fetching the receiver's index. The file may be missing or outdated.
-	// Temporary files are created beside it. If Cache is empty, they are created in os.TempDir.
+	// Temporary files are created beside it.
 	Cache string
 	// Progress, if not nil, often receives the number of the data's bytes that are done.
 	Progress func(done int64)
@@ -28,11 +28,10 @@ type Sender struct {
 
 // A Result describes a successful transfer.
 type Result struct {
-	Time      time.Time     // The receiver has all writes that preceded Time.
-	Paused    time.Duration // Paused is how long the app was paused.
-	Bytes     int64         // Bytes is the total size of the files.
-	Sent      int64         // Sent counts the bytes of the requests and responses.
-	Unchanged bool          // Unchanged means that the receiver's Base is current, and that its Dir was not created.
+	Time      time.Time // The receiver has all writes that preceded Time.
+	Bytes     int64     // Bytes is the total size of the files.
+	Sent      int64     // Sent counts the bytes of the requests and responses.
+	Unchanged bool      // Unchanged means that the receiver's Base is current, and that its Dir was not created.
 }
 
 // Presend sends the files of a running app without pausing it, so that little is left for SendStopped.
@@ -44,11 +43,6 @@ func (s Sender) Presend(ctx context.Context, source Source) (Result, error) {
 func (s Sender) SendStopped(ctx context.Context, source Source) (Result, error) {
 	source.Pause = nil
 	return s.run(ctx, func(t *transfer) error { return source.scanPaused(ctx, t.sendScan) })
-}
-
-// Send completes a transfer with the files of a snapshot.
-func (s Sender) Send(ctx context.Context, snapshot *Snapshot) (Result, error) {
-	return s.run(ctx, func(t *transfer) error { return t.sendSnapshot(ctx, snapshot) })
 }
 
 // Copy takes a snapshot and sends it, unless the data equals the receiver's Base. Only the files that have changed
@@ -81,10 +75,7 @@ type transfer struct {
 }
 
 func (s Sender) run(ctx context.Context, send func(*transfer) error) (Result, error) {
-	t := &transfer{Sender: s, work: os.TempDir(), result: Result{Time: time.Now()}}
-	if s.Cache != "" {
-		t.work = filepath.Dir(s.Cache)
-	}
+	t := &transfer{Sender: s, work: filepath.Dir(s.Cache), result: Result{Time: time.Now()}}
 	defer t.remote.close()
 	sum, err := t.call(ctx, opQuery, 0, nil)
 	if err != nil {
@@ -103,7 +94,7 @@ func (s Sender) run(ctx context.Context, send func(*transfer) error) (Result, er
 	if err != nil {
 		return Result{}, err
 	}
-	if s.Cache != "" && t.remote.sum != cached {
+	if t.remote.sum != cached {
 		t.remote.save(s.Cache) // After a failure, the next transfer fetches the index.
 	}
 	t.result.Bytes = t.remote.Bytes
@@ -174,7 +165,7 @@ func (t *transfer) sendScan(ctx context.Context, pass *scan) error {
 }
 
 func (t *transfer) sendSnapshot(ctx context.Context, s *Snapshot) error {
-	t.result.Time, t.result.Paused = s.Time, s.Paused
+	t.result.Time = s.Time
 	return t.sendPass(ctx, opCommit, func(send entrySink) error {
 		return s.index.forEach(func(e entry) error {
 			return send(e, func(visit visitor) error { return s.content.read(ctx, e, visit) })

@@ -162,7 +162,7 @@ func TestDamagedCopyIsRefusedAndReplaced(t *testing.T) {
 		func(string) { f.overwrite(filepath.Join(f.newest, indexName), 40, "decayed") },
 	} {
 		damage(FolderPath(f.newest, "shared/db"))
-		_, err := f.sendCopy(f.newest)
+		_, err := f.exportCopy(f.newest)
 		f.wantError(err, ErrDamagedCopy)
 		f.copy()
 		f.wantLiveData(f.restoreCopy(f.newest))
