@@ -181,7 +181,7 @@ lint-scripts:
 	done
 	$(RUFF) check
 	$(RUFF) format --diff
-	$(MYPY) --strict --cache-dir bin/cache/mypy test/runner $(patsubst %,test/bench/bench_%.py,apps deploy nodes)
+	$(MYPY) --strict --cache-dir bin/cache/mypy test/runner $(patsubst %,test/bench/bench_%.py,apps data deploy nodes)
 	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS)
 	@echo shellcheck; shellcheck $(SCRIPTS)
 	@echo shfmt; $(LINTER) shfmt --diff $(SCRIPTS)
