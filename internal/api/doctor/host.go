@@ -143,8 +143,11 @@ func checkDisks(paths []string, spaceOf func(string) (space, error)) (found []Pr
 	return found, missing
 }
 
-// DiskReserve returns the free bytes below which a file system of a size is a problem.
-func DiskReserve(size uint64) uint64 { return min(uint64(lowShare*float64(size)), lowBytes) }
+// FullDiskLimit returns the free bytes below which a file system of a size is full.
+func FullDiskLimit(size uint64) uint64 { return min(LowDiskLimit(size), fullBytes) }
+
+// LowDiskLimit returns the free bytes below which a file system of a size is nearly full.
+func LowDiskLimit(size uint64) uint64 { return min(uint64(lowShare*float64(size)), lowBytes) }
 
 // shortage describes what the file system lacks. The severity is "" if it has enough room.
 func (s *space) shortage() (severity Severity, state string) {

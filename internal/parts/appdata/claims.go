@@ -15,7 +15,11 @@ import (
 
 // Claim makes this node the data node of an app, unless it is already, and waits until the other nodes know that.
 func (p *Part) Claim(ctx context.Context, app config.App) error {
-	return p.keeper(app.Name).claim(ctx, app, "its file asks for that")
+	reason := "it has sticky=true"
+	if app.Sticky != config.StickyAlways {
+		reason = "it shares a database"
+	}
+	return p.keeper(app.Name).claim(ctx, app, reason)
 }
 
 // Release ends the stickiness of an app. Its data stays in place.
@@ -147,7 +151,7 @@ func (c *claimer) isSoleHolder() bool {
 // findReason returns why the app has to become sticky, or "".
 func (c *claimer) findReason(ctx context.Context, app config.App) string {
 	if app.Sticky == config.StickyAlways {
-		return "its file asks for that"
+		return "it has sticky=true"
 	}
 	if !c.isSoleHolder() || isOnNetwork(foldersOf(app, c.State)) {
 		return ""

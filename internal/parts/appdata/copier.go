@@ -148,7 +148,7 @@ func serveReceiveCopy(ctx context.Context, k *keeper, c call) (r response, err e
 		return r, err
 	}
 	defer endTurn()
-	receiver := &snapshot.Receiver{Dir: k.dir.IncomingCopy(), Reserve: doctor.DiskReserve}
+	receiver := &snapshot.Receiver{Dir: k.dir.IncomingCopy(), Reserve: doctor.LowDiskLimit}
 	defer snapshot.Remove(receiver.Dir)
 	defer receiver.Close()
 	var newest datadir.Copy

@@ -26,7 +26,9 @@ func (f *follower) step(ctx context.Context, _ bool) time.Duration {
 		f.Env.Log.Error("cannot bring the data of an app in line with its marks", "app", f.app, "error", err)
 	}
 	r, p := f.dir.Record(), f.placement()
-	asides := slices.DeleteFunc(slices.Clone(r.Asides), func(a datadir.Aside) bool { return !a.HasOwnWrites || !a.Exists() })
+	asides := slices.DeleteFunc(slices.Clone(r.Asides), func(a datadir.Aside) bool {
+		return !a.HasOwnWrites || !a.Exists()
+	})
 	isLost := p.State == sticky.Lost
 	var hint, command string
 	if isLost {
@@ -75,6 +77,7 @@ func (f *follower) doDuties(ctx context.Context) error {
 // nextDuty is like Mark.NextDuty, but first finishes what was interrupted on disk.
 func (f *follower) nextDuty(p sticky.Placement) sticky.Duty {
 	r, m := f.dir.Record(), f.dir.Mark()
+	hasArrived := f.Scheduler.View().DataMarks(f.app)[p.Node].Live.Is(m.Known)
 	switch duty := m.NextDuty(p); {
 	case duty == sticky.Learn:
 		return duty
@@ -82,7 +85,7 @@ func (f *follower) nextDuty(p sticky.Placement) sticky.Duty {
 		return sticky.Install
 	case r.Clearing != "" && m.Live.IsZero() && m.Known.Node != "":
 		return sticky.SetAside
-	case duty == sticky.SetAside && m.Known.Is(r.Handover) && !f.Scheduler.View().DataMarks(f.app)[p.Node].Live.Is(m.Known):
+	case duty == sticky.SetAside && m.Known.Is(r.Handover) && !hasArrived:
 		return sticky.NoDuty // Until the target of a move has the data in place, this data may be all there is.
 	default:
 		return duty

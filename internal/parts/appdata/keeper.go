@@ -146,5 +146,6 @@ func (l *localNode) checkNoRollout(app string) error {
 func (k *keeper) record(ctx context.Context, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	k.Env.Log.Info(text)
-	k.History.Add(actionlog.CausedBy(caller.From(ctx), history.Record{Kind: history.Config, Name: k.app + ":*", Text: text}))
+	r := history.Record{Kind: history.Config, Name: k.app + ":*", Text: text}
+	k.History.Add(actionlog.CausedBy(caller.From(ctx), r))
 }

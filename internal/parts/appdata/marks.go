@@ -3,6 +3,7 @@ package appdata
 import (
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -46,8 +47,11 @@ func (m *Marks) connect(scheduler clusternode.Scheduler) {
 	}
 }
 
-// AdmitApp returns an error if no process of an app may start on this node. It never blocks.
+// AdmitApp returns an error if no process of an app may start on this node. It waits at most lookTimeout.
 func (m *Marks) AdmitApp(app string) error {
+	if hasVanished(m.store.Dir(app)) {
+		return errors.New("the app's data or its mark is gone from this node: see supervisorctl doctor")
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	mark := m.store.Dir(app).Mark()
@@ -60,6 +64,28 @@ func (m *Marks) AdmitApp(app string) error {
 		return errors.New("this node does not have the app's live data: see supervisorctl data " + app)
 	}
 	return nil
+}
+
+// lookTimeout is how long a start waits for a look at the data. After that, the last periodic check counts.
+const lookTimeout = 250 * time.Millisecond
+
+// hasVanished reports whether live data has gone since its last check. An app often crashes for that very reason.
+func hasVanished(dir *datadir.Dir) bool {
+	live := dir.Mark().Live
+	if live.IsZero() || !live.Is(dir.Mark().Known) {
+		return false
+	}
+	isGone := make(chan bool, 1)
+	go func() {
+		found, err := dir.Record().Folders.ReadClaim()
+		isGone <- err == nil && !found.Is(live)
+	}()
+	select {
+	case answer := <-isGone:
+		return answer && live.Is(dir.Mark().Known)
+	case <-time.After(lookTimeout):
+		return false
+	}
 }
 
 func (m *Marks) publish(app string) {

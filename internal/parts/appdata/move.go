@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -39,7 +38,8 @@ func (p *Part) MoveData(
 	if err != nil {
 		return ops.DataResult{}, err
 	}
-	r, err := p.local.peers.call(ctx, source, call{request: request{Op: opMove, App: app, Node: node}, progress: progress})
+	c := call{request: request{Op: opMove, App: app, Node: node}, progress: progress}
+	r, err := p.local.peers.call(ctx, source, c)
 	return r.Result, err
 }
 
@@ -49,58 +49,6 @@ func checkMaster(v *cluster.View) error {
 		return checkReachable(v, master.Nick)
 	}
 	return nil
-}
-
-// gather makes one of the nodes on which an app runs its data node, and stops the app on the others.
-func (p *Part) gather(ctx context.Context, app, node string, holders []string) (result ops.DataResult, err error) {
-	if !slices.Contains(holders, node) {
-		return result, fmt.Errorf("%s has separate data on %s, and none on %s: first move it to the node whose data counts",
-			app, strings.Join(holders, ", "), node)
-	}
-	others := slices.DeleteFunc(holders, func(nick string) bool { return nick == node })
-	for _, nick := range others {
-		r, err := p.local.peers.call(ctx, nick, call{request: request{Op: opMeasure, App: app}})
-		if err := cmp.Or(err, refuseMissing(r.Missing)); err != nil {
-			return result, err
-		}
-	}
-	ctx, cancel := p.local.detach(ctx)
-	defer cancel()
-	claimed, err := p.local.peers.call(ctx, node, call{request: request{Op: opClaim, App: app}})
-	if err != nil {
-		return result, err
-	}
-	result = claimed.Result
-	result.Notes = []string{"nothing was copied, because " + app + " already ran on " + node}
-	for _, nick := range others {
-		r, abandonErr := p.local.peers.call(ctx, nick, call{request: request{Op: opAbandon, App: app, Claim: claimed.Status.Known}})
-		result.Notes = append(result.Notes, r.Result.Notes...)
-		err = errors.Join(err, abandonErr)
-	}
-	r, confirmErr := p.local.peers.call(ctx, node, call{request: request{Op: opConfirm, App: app, Claim: claimed.Status.Known}})
-	result.Node, result.Size = node, r.Result.Size
-	return result, errors.Join(err, confirmErr)
-}
-
-// serveAbandon sets the unmarked data of this node aside, after another node has become the data node.
-func serveAbandon(ctx context.Context, k *keeper, c call) (r response, err error) {
-	ctx, cancel := k.detach(ctx)
-	defer cancel()
-	if _, err := serveYield(ctx, k, c); err != nil {
-		return r, err
-	}
-	app, end, err := k.beginChange(ctx)
-	if err != nil {
-		return r, err
-	}
-	defer end()
-	before := k.lastAside()
-	err = k.dir.Learn(c.Claim)
-	if err == nil && !isOnNetwork(foldersOf(app, k.State)) {
-		err = k.setAside(ctx, func(context.Context) bool { return true })
-	}
-	r.Result.Notes = k.describeAsideSince(before)
-	return r, err
 }
 
 func refuseMissing(sentences []string) error {
@@ -269,7 +217,7 @@ func serveReceiveMove(ctx context.Context, k *keeper, c call) (response, error) 
 		return response{}, datadir.ErrOvertaken
 	}
 	receive := func(dir string) (bool, error) {
-		receiver := &snapshot.Receiver{Dir: dir, Reserve: doctor.DiskReserve}
+		receiver := &snapshot.Receiver{Dir: dir, Reserve: doctor.FullDiskLimit}
 		defer receiver.Close()
 		_, err := receiveTransfer(ctx, c, receiver)
 		return true, err
@@ -307,5 +255,6 @@ func serveConfirm(ctx context.Context, k *keeper, c call) (r response, err error
 	if _, err := (move{keeper: k, call: c, isReturn: true}).run(ctx); err != nil {
 		return r, fmt.Errorf("%w, and the move back has failed: %w", startErr, err)
 	}
-	return r, fmt.Errorf("%w, so it has moved back to %s with all its data: see supervisorctl logs %s", startErr, c.Node, k.app)
+	return r, fmt.Errorf("%w, so it has moved back to %s with all its data: see supervisorctl logs %s",
+		startErr, c.Node, k.app)
 }

@@ -120,7 +120,8 @@ func copyProblems(v *cluster.View, k *keeper) (found []doctor.Problem) {
 		add("stale copy", text, "remove the cause, and use supervisorctl data save meanwhile")
 	}
 	if len(f.missing) > 0 {
-		add("incomplete copy", "the copy is incomplete: "+strings.Join(f.missing, "; "), "change the app's file, and deploy it")
+		add("incomplete copy", "the copy is incomplete: "+strings.Join(f.missing, "; "),
+			"change the app's file, and deploy it")
 	}
 	return found
 }

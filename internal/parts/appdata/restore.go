@@ -150,7 +150,7 @@ func (r *restore) fetch(ctx context.Context, dir string) error {
 			out.CloseWithError(err)
 		}()
 	}
-	return snapshot.Extract(ctx, archive, dir, doctor.DiskReserve, func(h datafile.Header) error {
+	return snapshot.Extract(ctx, archive, dir, doctor.FullDiskLimit, func(h datafile.Header) error {
 		r.header = h
 		if h.App != r.app {
 			return fmt.Errorf("the archive has the data of the app %.100q, and not of %s", h.App, r.app)

@@ -72,7 +72,7 @@ func (k *keeper) source(app config.App, work string) snapshot.Source {
 		Omit:     folders.Reserved(),
 		Accounts: accountsOf(app),
 		Work:     work,
-		Reserve:  doctor.DiskReserve,
+		Reserve:  doctor.FullDiskLimit,
 		Pause:    k.pause,
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+	"github.com/supvisors/supvisors/internal/snapshot"
 )
 
 // A node has this long to report its status: for a summary, and for a command.
@@ -52,8 +53,10 @@ func serveStatus(_ context.Context, k *keeper, _ call) (response, error) {
 
 // serveMeasure walks the data for its size, and looks for databases outside it.
 func serveMeasure(ctx context.Context, k *keeper, _ call) (r response, err error) {
-	app, err := k.loadApp()
-	if err != nil {
+	app, isHere := k.Supervisor.Loaded().App(k.app)
+	if !isHere { // The data outlives undeploy.
+		folders := k.dir.Record().Folders
+		r.Result.Size, err = snapshot.Source{Folders: folders, Omit: folders.Reserved()}.Size(ctx)
 		return r, err
 	}
 	r.Missing = k.describeMissing(ctx)

@@ -63,6 +63,7 @@ func everything() snapshot {
 		problems:     someProblems(),
 		credentials:  []doctor.Credential{{Kind: doctor.AccessToken, Name: "ci", Expires: epoch}},
 		certificates: map[string]time.Time{"shop.example.com": epoch},
+		copyAges:     map[string]time.Duration{"shop": time.Minute},
 		requests:     []route.ProgramCounts{{App: "shop", Program: "web"}},
 		versions: []api.LocalVersion{
 			{Subject: "release shop", State: "degraded", Participates: true, Number: 7, Behind: true},

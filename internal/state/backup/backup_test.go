@@ -263,3 +263,18 @@ func TestRestoreLeavesDataOfProgramsInPlace(t *testing.T) {
 		t.Errorf("the restored folder lacks the program's data: %v", got)
 	}
 }
+
+func TestCopiesOfAppsStayOutOfBackupsAndSurviveRestores(t *testing.T) {
+	const copied, displaced = "data/shop/copy-1/index", "set-aside/shop/data-1/data/copy-1/index"
+	dir, other := filepath.Join(t.TempDir(), "state"), filepath.Join(t.TempDir(), "state")
+	write(t, dir, map[string]string{"data.json": "{}", copied: "orders", displaced: "orders"})
+	saved := archive(t, dir, nil)
+	for target, want := range map[string]string{dir: "orders", other: ""} {
+		if _, _, err := Restore(bytes.NewReader(saved), Target{Dir: target, UID: os.Getuid()}); err != nil {
+			t.Fatal(err)
+		}
+		if got := read(t, target); got[copied] != want || got[displaced] != "" || got["data.json"] == "" {
+			t.Errorf("%s has %v, want the marks and the copy %q", target, got, want)
+		}
+	}
+}

@@ -146,7 +146,10 @@ func (d *Dir) Claim(c sticky.Claim) error {
 	if err := d.writeClaim(c); err != nil {
 		return err
 	}
-	return d.update(func(r *Record) { r.Mark.Known, r.Mark.Live, r.CopyTime = c, c, time.Time{} })
+	return d.update(func(r *Record) {
+		r.Mark.Known, r.Mark.Live = c, c
+		r.CopyTime, r.Clearing = time.Time{}, ""
+	})
 }
 
 // Learn stores a claim as the best known one, unless the node knows a better one.

@@ -116,9 +116,8 @@ func (d *Dir) forEachPlace(folders Folders, visit func(place) error) error {
 		if err != nil {
 			return err
 		}
-		err = visit(p)
-		p.close()
-		if err != nil {
+		defer p.close() // An app has only a few folders.
+		if err := visit(p); err != nil {
 			return err
 		}
 	}

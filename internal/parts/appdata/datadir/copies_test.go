@@ -1,0 +1,42 @@
+package datadir
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestAddCopySurvivesInterruptionAfterEachStep(t *testing.T) {
+	for steps, hasFinished := 1, false; !hasFinished; steps++ {
+		l := newLab(t)
+		add := func() {
+			writeFiles(t, l.IncomingCopy()+"/data", newFiles)
+			must(t, l.AddCopy(Copy{Claim: first, Time: time.Now()}))
+		}
+		add()
+		add()
+		hasFinished = l.interrupt(steps, add)
+		isDamaged := func(c Copy) bool { return !maps.Equal(readFiles(l.CopyPath(c.Number)+"/data"), newFiles) }
+		if copies := l.Copies(); len(copies) < 2 || slices.ContainsFunc(copies, isDamaged) {
+			t.Errorf("after %d steps, a copy is missing or damaged: %v", steps, copies)
+		}
+		add()
+		if got := l.copyNumbers(); len(got) != 2 || got[1] != 1 {
+			t.Errorf("after %d steps and another copy, the folders are %v, want the newest and the first", steps, got)
+		}
+	}
+}
+
+func TestOlderCopyStaysAboutOneDayOld(t *testing.T) {
+	var copies []Copy
+	for hour := range 200 {
+		now := time.Time{}.Add(time.Duration(hour) * time.Hour)
+		kept := chooseOlderCopies(copies, now)
+		copies = slices.DeleteFunc(copies, func(c Copy) bool { return !slices.Contains(kept, c.Number) })
+		copies = slices.Insert(copies, 0, Copy{Number: hour, Time: now})
+		if age := hour - copies[len(copies)-1].Number; len(copies) > 3 || age < min(hour, 16) || age > 32 {
+			t.Fatalf("after %d hours, there are %d copies, and the oldest is %d hours old", hour, len(copies), age)
+		}
+	}
+}

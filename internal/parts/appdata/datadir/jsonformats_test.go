@@ -1,0 +1,14 @@
+package datadir
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/testutil/formattest"
+)
+
+func TestJSONFormats(t *testing.T) {
+	formattest.Check[records](t, "records")
+	formattest.Check[Copy](t, "copy")
+	formattest.Check[sticky.Claim](t, "claim")
+}
