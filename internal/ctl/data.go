@@ -194,7 +194,7 @@ func (c *control) confirmRestore(ctx context.Context, in *invocation, source str
 		replacement = "that copy"
 		c.notef("%s: using the %s", app, console.Sanitize(data.Copies[i].String()))
 	}
-	if data.State == ops.DataLost {
+	if data.State == ops.DataLost && data.Size < 0 { // A node that reports a size is not cut off.
 		c.notef("warning: %s is lost. If it is merely cut off, it keeps serving %s, "+
 			"and those writes are set aside when it returns", console.Sanitize(data.Node), app)
 	}

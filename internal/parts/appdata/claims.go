@@ -2,6 +2,7 @@ package appdata
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -55,6 +56,10 @@ func (k *keeper) claim(ctx context.Context, app config.App, reason string) error
 			err = fmt.Errorf("%s does not have the live data of %s: keep the app's path, or see supervisorctl data %[2]s",
 				folders[datadir.Shared], k.app)
 		}
+		if err == nil && k.rollouts.IsRollingOut(k.app) {
+			defer k.changes.send()
+			return k.unwatchShared()
+		}
 		return err
 	}
 	next := k.nextClaim(best, k.NodeName)
@@ -68,6 +73,14 @@ func (k *keeper) claim(ctx context.Context, app config.App, reason string) error
 	k.record(ctx, "%s is sticky now, because %s: it runs only on %s, which has its data", k.app, reason, k.NodeName)
 	k.awaitSpread(ctx, k.dir.Mark().Known)
 	return nil
+}
+
+// unwatchShared lets the migration of a roll-out rearrange the shared folders, unless one is lost already.
+func (k *keeper) unwatchShared() error {
+	if lost := k.dir.Record().FindLostFolder(); lost != "" {
+		return errors.Join(fmt.Errorf("the data in %s is gone: see supervisorctl doctor", lost), k.dir.Check())
+	}
+	return k.dir.SetSharedItems(nil)
 }
 
 func (k *keeper) release(ctx context.Context) error {

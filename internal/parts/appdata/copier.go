@@ -40,7 +40,7 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	isDataNode := isHere && p.State == sticky.Ready && p.Node == c.NodeName
 	c.note(func(f *findings) {
 		if !isDataNode || app.CopyEvery == 0 {
-			f.copyingSince, f.copyErr, f.missing = time.Time{}, nil, nil
+			f.copyingSince, f.copyErr, f.missing, f.shrinkage = time.Time{}, nil, nil, ""
 		} else if f.copyingSince.IsZero() {
 			f.copyingSince = time.Now()
 		}
@@ -112,6 +112,10 @@ func listCopyNodes(v *cluster.View, app string) []string {
 }
 
 func (c *copier) send(ctx context.Context, node string, source snapshot.Source, claim sticky.Claim) error {
+	if err := c.checkShrinkage(); err != nil {
+		return err
+	}
+	contents := c.dir.Record().Folders.ReadContents()
 	if c.rollouts.HasSaves(c.app) { // The sender would not notice these changes, which the pause collects.
 		_, resume, err := c.pause(ctx)
 		if err != nil {
@@ -124,7 +128,8 @@ func (c *copier) send(ctx context.Context, node string, source snapshot.Source, 
 	sender := snapshot.Sender{Request: t.exchange, Cache: filepath.Join(c.dir.Home(), "copy.index")}
 	result, err := sender.Copy(ctx, source)
 	if err == nil {
-		err = c.checkLive(claim) // Data that has vanished meanwhile must not replace a good copy.
+		// Data that has vanished meanwhile must not replace a good copy.
+		err = cmp.Or(c.checkLive(claim), c.checkShrinkage())
 	}
 	if err == nil {
 		err = t.finish(result)
@@ -136,7 +141,10 @@ func (c *copier) send(ctx context.Context, node string, source snapshot.Source, 
 	if c.dir.Record().CopyNode != node {
 		c.record(ctx, "%s keeps the copy of the data of %s from now on", node, c.app)
 	}
-	return c.dir.Update(func(r *datadir.Record) { r.CopyNode, r.CopyTime = node, result.Time })
+	return c.dir.Update(func(r *datadir.Record) {
+		r.CopyNode, r.CopyTime = node, result.Time
+		r.SetCopied(contents)
+	})
 }
 
 // serveReceiveCopy keeps a copy for the data node.

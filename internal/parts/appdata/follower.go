@@ -29,6 +29,9 @@ func (f *follower) step(ctx context.Context, _ bool) time.Duration {
 	asides := slices.DeleteFunc(slices.Clone(r.Asides), func(a datadir.Aside) bool {
 		return !a.HasOwnWrites || !a.Exists()
 	})
+	if found := f.found(); !found.copyingSince.IsZero() && found.shrinkage == "" {
+		_ = f.checkShrinkage() // It becomes a problem, which the copier checks again.
+	}
 	isLost := p.State == sticky.Lost
 	var hint, command string
 	if isLost {
@@ -38,6 +41,8 @@ func (f *follower) step(ctx context.Context, _ bool) time.Duration {
 		found.dutyErr, found.asides, found.lostHint, found.lostCommand = err, asides, hint, command
 	})
 	switch {
+	case err == nil && !r.Mark.Live.IsZero() && f.rollouts.IsRollingOut(f.app):
+		return firstSearch // The shared folders are watched again as soon as the roll-out has ended.
 	case err != nil, len(asides) > 0, !r.Mark.Live.IsZero(), !r.Mark.Staged.IsZero():
 		return checkInterval
 	case isLost:
@@ -51,6 +56,9 @@ func (f *follower) doDuties(ctx context.Context) error {
 		var checkErr, err error
 		if app, isHere := f.Supervisor.Loaded().App(f.app); isHere {
 			checkErr = f.dir.SetFolders(foldersOf(app, f.State))
+			if !f.rollouts.IsRollingOut(f.app) { // See unwatchShared.
+				checkErr = errors.Join(checkErr, f.dir.SetSharedItems(app.Shared))
+			}
 		}
 		checkErr = errors.Join(checkErr, f.dir.Check())
 		f.Marks.publish(f.app)

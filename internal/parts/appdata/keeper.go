@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -40,6 +41,8 @@ type findings struct {
 	dutyErr, copyErr error
 	// copyingSince is when this daemon became responsible for the copy. It is zero while it is not.
 	copyingSince time.Time
+	// shrinkage says what the live data has lost since the last copy, or is "".
+	shrinkage string
 	// missing has a sentence for each database that the last copy lacks.
 	missing []string
 	// lostHint says how to replace a lost data node. It is "" until the other nodes have been asked for their copies.
@@ -89,6 +92,9 @@ func (k *keeper) nextClaim(previous sticky.Claim, node string) sticky.Claim {
 // loadApp returns the version of the app that the node uses, and points k.dir at its folders.
 func (k *keeper) loadApp() (config.App, error) {
 	app, isHere := k.Supervisor.Loaded().App(k.app)
+	if !isHere && !slices.Contains(k.rollouts.DeployedApps(), k.app) {
+		return app, fmt.Errorf("%s is not deployed: deploy it again to use the data that it has left", k.app)
+	}
 	if !isHere {
 		return app, fmt.Errorf("%s has no version of %s: choose a node that the app's option nodes admits",
 			k.NodeName, k.app)
@@ -104,6 +110,24 @@ func (k *keeper) checkLive(c sticky.Claim) error {
 		return fmt.Errorf("%s does not have the live data of %s: see supervisorctl data %[2]s", k.NodeName, k.app)
 	}
 	return err
+}
+
+// checkShrinkage returns an error if the live data has lost so much that it must not replace the last copy.
+func (k *keeper) checkShrinkage() error {
+	var what string
+	if app, _ := k.Supervisor.Loaded().App(k.app); app.CopyEvery > 0 {
+		what = k.dir.DescribeShrinkage()
+	}
+	k.note(func(f *findings) { f.shrinkage = what })
+	if what == "" {
+		return nil
+	}
+	return fmt.Errorf("%s has lost %s since its last copy: %s", k.app, what, k.adviseOnShrinkage())
+}
+
+func (k *keeper) adviseOnShrinkage() string {
+	return fmt.Sprintf("return to that copy with supervisorctl data restore %s, or accept the data as it is with "+
+		"supervisorctl data move %[1]s %s", k.app, k.NodeName)
 }
 
 // beginChange takes the turn for a move or a restore. From then on, roll-outs of the app are refused.

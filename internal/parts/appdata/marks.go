@@ -78,7 +78,12 @@ func hasVanished(dir *datadir.Dir) bool {
 	isGone := make(chan bool, 1)
 	go func() {
 		found, err := dir.Record().Folders.ReadClaim()
-		isGone <- err == nil && !found.Is(live)
+		if err == nil && !found.Is(live) || dir.Record().FindLostFolder() != "" {
+			isGone <- true
+			return
+		}
+		_ = dir.Check() // It notes a missing database before the app creates another. The follower reports errors.
+		isGone <- false
 	}()
 	select {
 	case answer := <-isGone:

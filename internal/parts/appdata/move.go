@@ -40,6 +40,10 @@ func (p *Part) MoveData(
 	}
 	c := call{request: request{Op: opMove, App: app, Node: node}, progress: progress}
 	r, err := p.local.peers.call(ctx, source, c)
+	if n := findRunning(v, node); n.Availability == cluster.Draining || n.Availability == cluster.Reserved {
+		r.Result.Warnings = append(r.Result.Warnings, fmt.Sprintf("%s is drained, but has the data of %s now: "+
+			"run supervisorctl undrain %[1]s, or move the app again before you stop that node", node, app))
+	}
 	return r.Result, err
 }
 
@@ -109,6 +113,11 @@ func (m move) handOver(ctx context.Context) (next sticky.Claim, warnings []strin
 	wasFree := m.bestClaim().Node == ""
 	err = m.claim(ctx, app, "data move has chosen its node")
 	previous := m.bestClaim()
+	if err == nil && m.call.Node == m.NodeName { // The user accepts the data as it is.
+		err = cmp.Or(m.dir.Update(func(r *datadir.Record) { r.SetCopied(datadir.Contents{}) }), m.checkShrinkage())
+	} else if err == nil && !m.isReturn {
+		err = m.checkShrinkage() // The target would replace the last good copy.
+	}
 	if err != nil || m.call.Node == m.NodeName {
 		return previous, warnIfNeverSticky(app), err
 	}

@@ -53,15 +53,15 @@ func diskProblems(app string, f findings) (found []doctor.Problem) {
 // placementProblems returns the problems of a sticky app that every node sees.
 func placementProblems(v *cluster.View, app string, f findings) (found []doctor.Problem) {
 	if p := v.DataPlacement(app); p.State == sticky.Lost && f.lostHint != "" {
-		what := "is lost"
+		what, remedy := "is lost", "bring "+p.Node+" back with its data"
 		if _, isReachable := v.DataMarks(app)[p.Node]; isReachable {
-			what = "has lost the data or its mark"
+			what, remedy = "has lost the data or its mark", "put back what supervisorctl data "+app+" names"
 		}
 		found = append(found, doctor.Problem{
 			Severity: doctor.Error,
 			Problem:  fmt.Sprintf("%s waits for its data node %s, which %s", app, p.Node, what),
 			Impact:   "the app runs nowhere, and its visitors get 503",
-			Hint:     "bring " + p.Node + " back with its data, or " + f.lostHint,
+			Hint:     remedy + ", or " + f.lostHint,
 			Command:  f.lostCommand,
 			Instance: "lost",
 			Urgent:   true,
@@ -91,7 +91,8 @@ func placementProblems(v *cluster.View, app string, f findings) (found []doctor.
 func adviseOnLoss(app string, copies []keptCopy) (hint, command string) {
 	command = "supervisorctl data restore " + app
 	if len(copies) == 0 {
-		return "restore an archive with " + command + " FILE, because no running node has a copy", ""
+		return "restore an archive with " + command + " FILE, because no running node has a copy; " +
+			"--empty instead of FILE starts without data", ""
 	}
 	return fmt.Sprintf("continue with the copy on %s, which is %v old: %s",
 		copies[0].Node, copies[0].Age.Round(time.Second), command), command
@@ -111,7 +112,10 @@ func copyProblems(v *cluster.View, k *keeper) (found []doctor.Problem) {
 		add("no copy node", "no other eligible node is running that could keep the copy of the data of "+k.app,
 			"start such a node, or admit one in the app's option nodes")
 	}
-	if age > stalePeriods*app.CopyEvery {
+	if f.shrinkage != "" {
+		add("shrunk", fmt.Sprintf("%s has lost %s, so the last copy is kept, and no new one is made", k.app, f.shrinkage),
+			k.adviseOnShrinkage())
+	} else if age > stalePeriods*app.CopyEvery {
 		text := fmt.Sprintf("the data of %s has had no new copy for %v, despite copy_every=%v",
 			k.app, age.Round(time.Second), app.CopyEvery)
 		if f.copyErr != nil {

@@ -98,6 +98,8 @@ type restore struct {
 	previous, next sticky.Claim
 	// header is zero if the app starts without data.
 	header datafile.Header
+	// notes says what other nodes have set aside.
+	notes []string
 }
 
 var sourceNames = map[string]string{
@@ -126,7 +128,7 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	k.record(ctx, "data restore replaces the data of %s with %s, on %s", k.app, sourceNames[c.Source], k.NodeName)
 	result := ops.DataResult{Node: k.NodeName, Size: r.header.Bytes}
 	result.Warnings, err = r.restart(ctx, isSpread)
-	result.Notes = k.describeAsideSince(aside)
+	result.Notes = append(k.describeAsideSince(aside), r.notes...)
 	if err != nil {
 		err = errors.New(strings.Join(append([]string{err.Error()}, result.Notes...), "; "))
 	}
@@ -181,7 +183,9 @@ func (r *restore) restart(ctx context.Context, isSpread bool) (warnings []string
 	r.call.report("stopping "+r.app, 0, 0)
 	for _, nick := range listKeepingNodes(r.Scheduler.View()) {
 		yield := call{request: request{Op: opYield, App: r.app, Claim: r.next}}
-		if _, err := r.peers.call(caller.With(ctx, caller.Caller{}), nick, yield); err != nil {
+		yielded, err := r.peers.call(caller.With(ctx, caller.Caller{}), nick, yield)
+		r.notes = append(r.notes, yielded.Result.Notes...)
+		if err != nil {
 			warnings = append(warnings, fmt.Sprintf("%s may still run on %s: %v", r.app, nick, err))
 		}
 	}
@@ -210,7 +214,7 @@ func (r *restore) restart(ctx context.Context, isSpread bool) (warnings []string
 	return warnings, err
 }
 
-// serveYield waits until this node has heard of a claim, and has stopped the app.
+// serveYield waits until this node has heard of a claim, has stopped the app, and has set its data aside.
 func serveYield(ctx context.Context, k *keeper, c call) (response, error) {
 	hasHeard := awaitView(ctx, k.Scheduler, spreadTimeout, func(v *cluster.View) bool {
 		p := v.DataPlacement(k.app)
@@ -219,7 +223,15 @@ func serveYield(ctx context.Context, k *keeper, c call) (response, error) {
 	if !hasHeard {
 		return response{}, errors.New("the node has not heard of the new data node")
 	}
-	return response{}, k.awaitStop(ctx)
+	if err := k.awaitStop(ctx); err != nil || c.Claim.Node == k.NodeName {
+		return response{}, err
+	}
+	k.awaitSetAside(ctx)
+	var r response
+	if asides := k.dir.Record().Asides; len(asides) > 0 && asides[len(asides)-1].Successor == c.Claim.ID {
+		r.Result.Notes = k.describeAsideSince("")
+	}
+	return r, nil
 }
 
 // stage lets receive create a folder of package snapshot, and stages its content for a claim.

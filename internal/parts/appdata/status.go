@@ -56,15 +56,26 @@ func serveMeasure(ctx context.Context, k *keeper, _ call) (r response, err error
 	app, isHere := k.Supervisor.Loaded().App(k.app)
 	if !isHere { // The data outlives undeploy.
 		folders := k.dir.Record().Folders
+		r.Result.Warnings = []string{k.app + " is not deployed on " + k.NodeName + ": its data stays for the next deploy"}
 		r.Result.Size, err = snapshot.Source{Folders: folders, Omit: folders.Reserved()}.Size(ctx)
 		return r, err
 	}
 	r.Missing = k.describeMissing(ctx)
 	warnings := slices.Clone(r.Missing)
-	if app.CopyEvery > 0 && !hasOtherMembers(k.Scheduler.View()) {
+	if k.placement().State == sticky.Lost {
+		what := cmp.Or(k.dir.LostFolder(), k.dir.Record().Folders[datadir.Shared]+" or its mark")
+		warnings = append(warnings, fmt.Sprintf("%s runs, but the data in %s is gone: put it back, or use "+
+			"supervisorctl data restore %s, which starts without data if you add --empty", k.NodeName, what, k.app))
+	} else if err := k.checkShrinkage(); err != nil {
+		warnings = append(warnings, err.Error())
+	} else if app.CopyEvery > 0 && !hasOtherMembers(k.Scheduler.View()) {
 		warnings = append(warnings, "copy_every needs a second node: on a single server, use supervisorctl data save")
+	} else if app.CopyEvery > 0 && len(listCopyNodes(k.Scheduler.View(), k.app)) == 0 {
+		warnings = append(warnings, "no other eligible node is running that could keep a copy")
 	} else if err := k.found().copyErr; err != nil {
 		warnings = append(warnings, "the last copy has failed: "+err.Error())
+	} else if app.CopyEvery > 0 && k.placement().IsSticky() && k.dir.Record().CopyTime.IsZero() {
+		warnings = append(warnings, "the first copy from "+k.NodeName+" is pending")
 	}
 	r.Result.Warnings = warnings
 	r.Result.Size, err = k.measure(ctx, app)
@@ -143,7 +154,10 @@ func (p *Part) SummarizeData(ctx context.Context, app string) (ops.Data, bool) {
 	if !p.local.Scheduler.View().DataPlacement(app).IsSticky() {
 		return ops.Data{}, false
 	}
-	return p.describe(ctx, app, quickSurvey), true
+	d := p.describe(ctx, app, quickSurvey)
+	// A summary has no room for the warning that such a copy does not outlive the disk.
+	d.Copies = slices.DeleteFunc(d.Copies, func(c ops.DataCopy) bool { return c.Node == d.Node && d.State != ops.DataLost })
+	return d, true
 }
 
 // ListData implements api.AppData.
@@ -151,7 +165,13 @@ func (p *Part) ListData(ctx context.Context, app string) (list []ops.Data, err e
 	if app != "" {
 		return p.measureApp(ctx, app), ctx.Err()
 	}
-	for _, app := range p.local.rollouts.DeployedApps() {
+	v, apps := p.local.Scheduler.View(), p.local.rollouts.DeployedApps()
+	for _, app := range v.AppsWithDataMarks() {
+		if v.DataPlacement(app).State == sticky.Ready && !slices.Contains(apps, app) { // The data outlives undeploy.
+			apps = append(apps, app)
+		}
+	}
+	for _, app := range apps {
 		if caller.From(ctx).MayAccessAll(app) {
 			list = append(list, p.measureApp(ctx, app)...)
 		}
@@ -163,7 +183,7 @@ func (p *Part) ListData(ctx context.Context, app string) (list []ops.Data, err e
 
 func (p *Part) measureApp(ctx context.Context, app string) (list []ops.Data) {
 	d := p.describe(ctx, app, fullSurvey)
-	if d.State == ops.DataLost {
+	if d.State == ops.DataLost && findRunning(p.local.Scheduler.View(), d.Node) == nil {
 		return []ops.Data{d}
 	}
 	for _, d.Node = range listDataNodes(p.local.Scheduler.View(), app) {
@@ -171,6 +191,9 @@ func (p *Part) measureApp(ctx context.Context, app string) (list []ops.Data) {
 		d.Size, d.Warnings = r.Result.Size, r.Result.Warnings
 		if err != nil {
 			d.Size, d.Warnings = -1, append(d.Warnings, "the size is unknown: "+err.Error())
+		}
+		if d.State == ops.DataReady && len(d.Copies) > 0 && d.Copies[0].Node == d.Node {
+			d.Warnings = append(d.Warnings, "the copy is on the data node itself, and would be lost with its disk")
 		}
 		list = append(list, d)
 	}

@@ -156,7 +156,9 @@ func (t *draftOrder) checkDataNode(p sticky.Placement, isFirst bool) error {
 	case slices.Contains(t.Sick, node):
 		return refuse("which cannot take the version ("+strings.Join(t.skipReasons.lines(), "; ")+")",
 			"free some space", move)
-	case p.State == sticky.Lost || !takesPart:
+	case p.State == sticky.Lost && takesPart:
+		return refuse("which runs, but has lost that data", "put the data back", "restore "+name)
+	case !takesPart:
 		return refuse("which is lost", "bring that node back", "restore "+name)
 	case s.Keep == nil:
 		return refuse("which the option nodes excludes", "add that node to nodes=", move)

@@ -19,6 +19,8 @@ import (
 type Aside struct {
 	// Paths has one folder for each file system of the data.
 	Paths []string `json:"paths"`
+	// Successor is the ID of the claim that has replaced the data.
+	Successor string `json:"successor,omitempty"`
 	// HasOwnWrites is true if the data has writes that its successor lacks.
 	HasOwnWrites bool `json:"own_writes,omitempty"`
 }
@@ -67,7 +69,7 @@ func (d *Dir) SetAside(hasOwnWrites bool) error {
 func (d *Dir) beginClearing(hasOwnWrites bool) error {
 	r := d.Record()
 	name := fmt.Sprintf("set-aside-%s-%d", time.Now().UTC().Format("20060102T150405Z"), r.Mark.Known.Generation)
-	aside := Aside{HasOwnWrites: hasOwnWrites}
+	aside := Aside{Successor: r.Mark.Known.ID, HasOwnWrites: hasOwnWrites}
 	err := d.forEachPlace(r.Folders, func(p place) error {
 		if path := filepath.Join(p.work.Name(), name); !slices.Contains(aside.Paths, path) {
 			aside.Paths = append(aside.Paths, path)
@@ -105,38 +107,14 @@ func (d *Dir) moveEntries(from, to *os.File, names []string) error {
 }
 
 // isEmpty reports whether the data certainly consists of nothing but folders.
-func (f Folders) isEmpty() bool { return !f.hasFile(func(string, time.Time) bool { return true }) }
+func (f Folders) isEmpty() bool { return !f.search(func(*os.File, string) bool { return true }) }
 
 // HasWritesAfter reports whether a file may have changed after a time. SQLite's index does not count, because readers
 // write it too.
 func (f Folders) HasWritesAfter(t time.Time) bool {
-	return f.hasFile(func(name string, changed time.Time) bool {
-		return changed.After(t) && !strings.HasSuffix(name, "-shm")
+	return f.search(func(parent *os.File, name string) bool {
+		var stat unix.Stat_t
+		err := unix.Fstatat(fd(parent), name, &stat, unix.AT_SYMLINK_NOFOLLOW)
+		return err != nil || time.Unix(stat.Ctim.Unix()).After(t) && !strings.HasSuffix(name, "-shm")
 	})
-}
-
-// hasFile reports whether a file matches, or cannot be examined.
-func (f Folders) hasFile(matches func(name string, changed time.Time) bool) bool {
-	var search func(dir *os.File, err error) bool
-	search = func(dir *os.File, err error) bool {
-		if err != nil {
-			return ignoreMissing(err) != nil
-		}
-		defer dir.Close()
-		names, err := listData(dir)
-		return err != nil || slices.ContainsFunc(names, func(name string) bool {
-			var stat unix.Stat_t
-			err := unix.Fstatat(fd(dir), name, &stat, unix.AT_SYMLINK_NOFOLLOW)
-			if stat.Mode&unix.S_IFMT == unix.S_IFDIR {
-				return search(openAt(dir, name, unix.O_DIRECTORY))
-			}
-			return err != nil || matches(name, time.Unix(stat.Ctim.Unix()))
-		})
-	}
-	for _, path := range f {
-		if search(openData(path, false)) {
-			return true
-		}
-	}
-	return false
 }

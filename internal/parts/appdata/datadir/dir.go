@@ -40,6 +40,8 @@ type Dir struct {
 	record Record
 	// found is the content of claimFile, and staged is the claim whose staged data was found.
 	found, staged sticky.Claim
+	// lostFolder is a folder that the data with the claim found lacks, or "".
+	lostFolder string
 }
 
 // Home returns the folder for the app's copies and temporary files. It may not exist.
@@ -57,7 +59,7 @@ func (d *Dir) Mark() sticky.Mark {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	m := d.record.Mark
-	if m.Live.Is(m.Known) && !m.Live.Is(d.found) {
+	if m.Live.Is(m.Known) && (!m.Live.Is(d.found) || d.lostFolder != "") {
 		m.Live = sticky.Claim{}
 	}
 	if !m.Staged.Is(d.staged) {
@@ -125,12 +127,21 @@ func (d *Dir) Check() error {
 	} else if err != nil {
 		return err
 	}
-	d.locked(func() { d.found, d.staged = found, staged })
 	isCurrent := isDataNode && found.Node == d.store.node && !r.Mark.Known.Beats(found)
 	if isCurrent && !found.Is(r.Mark.Live) && staged.IsZero() && r.Clearing == "" {
 		// The state folder was lost, or comes from a backup.
-		return d.update(func(r *Record) { r.Mark, r.IsInstalling = sticky.Mark{Known: found, Live: found}, false })
+		r.Mark, r.IsInstalling = sticky.Mark{Known: found, Live: found}, false
+		r.Inventory = r.guessInventory()
+		d.locked(func() { d.found = sticky.Claim{} }) // The data is not live before its inventory.
+		if err := d.update(func(stored *Record) { *stored = r }); err != nil {
+			return err
+		}
 	}
+	var lost string
+	if found.Is(r.Mark.Live) && found.Is(r.Mark.Known) {
+		lost = d.takeInventory()
+	}
+	d.locked(func() { d.found, d.staged, d.lostFolder = found, staged, lost })
 	return nil
 }
 
@@ -219,7 +230,7 @@ func (d *Dir) writeClaim(c sticky.Claim) error {
 		return fmt.Errorf("mark the data: %w", err)
 	}
 	d.store.afterStep()
-	d.locked(func() { d.found = c })
+	d.locked(func() { d.found, d.lostFolder = c, "" })
 	return nil
 }
 

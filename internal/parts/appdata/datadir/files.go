@@ -120,3 +120,53 @@ func copyAccess(from fs.FileInfo, to *os.File) (err error) {
 	}
 	return errors.Join(err, to.Chmod(from.Mode()))
 }
+
+// A fileID tells a file from a later one of the same name. It has no device number, which can change at a boot.
+type fileID struct {
+	Inode uint64 `json:"inode"`
+	// Birth is in Unix nanoseconds, or 0 if it is unknown. File systems reuse the numbers of inodes.
+	Birth int64 `json:"birth,omitempty"`
+}
+
+func identify(dir int, name string) (id fileID, size int64, err error) {
+	var x unix.Statx_t
+	if unix.Statx(dir, name, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS|unix.STATX_BTIME, &x) == nil {
+		return fileID{Inode: x.Ino, Birth: x.Btime.Sec*1e9 + int64(x.Btime.Nsec)}, int64(x.Size), nil
+	}
+	var stat unix.Stat_t
+	err = unix.Fstatat(dir, name, &stat, unix.AT_SYMLINK_NOFOLLOW)
+	return fileID{Inode: stat.Ino}, stat.Size, err
+}
+
+// searchFiles reports whether an entry below dir that is not a folder matches. It reads no further than necessary, and
+// visits a folder's files before its subfolders.
+func searchFiles(dir *os.File, matches func(parent *os.File, name string) bool) (isFound bool, err error) {
+	var folders []string
+	for err == nil {
+		var entries []fs.DirEntry
+		entries, err = dir.ReadDir(64)
+		for _, e := range entries {
+			switch {
+			case slices.Contains(reservedNames, e.Name()):
+			case e.IsDir():
+				folders = append(folders, e.Name())
+			case matches(dir, e.Name()):
+				return true, nil
+			}
+		}
+	}
+	if err != io.EOF {
+		return false, err
+	}
+	for _, name := range folders {
+		sub, err := openAt(dir, name, unix.O_DIRECTORY)
+		if err == nil {
+			isFound, err = searchFiles(sub, matches)
+			sub.Close()
+		}
+		if isFound || ignoreMissing(err) != nil {
+			return isFound, err
+		}
+	}
+	return false, nil
+}

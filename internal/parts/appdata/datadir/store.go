@@ -26,6 +26,9 @@ type Record struct {
 	Mark sticky.Mark `json:"mark"`
 	// Folders is stored because no configuration names the folders of an undeployed app.
 	Folders Folders `json:"folders,omitempty"`
+	// SharedItems has the items of the option shared, which a node needs before it has loaded the app.
+	SharedItems []string  `json:"shared_items,omitempty"`
+	Inventory   inventory `json:"inventory,omitzero"`
 	// Handover is the claim of the last move from this node, whose data has all writes that were made here.
 	Handover sticky.Claim `json:"handover,omitzero"`
 	// Temporary is a claim that only serves to stop an app that is not sticky for a restore.
