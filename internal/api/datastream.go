@@ -174,9 +174,11 @@ func (s *dataStream) fail(fault *rpc.Fault) {
 	case !s.hasResponded:
 		writeHTTPFault(s.w, fault)
 		// HTTP libraries discard an incomplete body. The abort is for curl, which ignores the status by default, and for
-		// a client that may still be sending its archive.
+		// a client that may still be sending its archive. An unknown name needs none, unless curl would store the
+		// message as a backup.
 		mayBeSending := s.r.Method == http.MethodPut && fault.Code != rpc.IncorrectParameters
-		if !mayBeSending && !strings.HasPrefix(s.r.UserAgent(), "curl/") {
+		isPlain := fault.Code == rpc.BadName && s.verb != "save"
+		if !mayBeSending && (isPlain || !strings.HasPrefix(s.r.UserAgent(), "curl/")) {
 			return
 		}
 		_ = http.NewResponseController(s.w).Flush() // An error means that the client has disconnected.

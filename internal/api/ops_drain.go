@@ -313,6 +313,17 @@ func (o *operations) undrain(ctx context.Context, t target) ops.NodeChange {
 	return ops.NodeChange{Node: t.name, State: nodeServing, Processes: []ops.ProcessChange{}}
 }
 
+// describeWaitingApps returns a warning for each app whose data is on a node that is down.
+func describeWaitingApps(v *cluster.View, nick string) (warnings []string) {
+	for _, app := range v.AppsWithDataMarks() {
+		if v.DataPlacement(app).Node == nick && len(v.ProgramsOf(app)) > 0 {
+			warnings = append(warnings, fmt.Sprintf("%s still waits for its data on %s, and runs nowhere: "+
+				"continue with supervisorctl data restore %[1]s", app, nick))
+		}
+	}
+	return warnings
+}
+
 // removeNode removes a node from the cluster. A running node is drained first and then leaves. A node that is
 // down is deleted from the member lists of the other nodes.
 func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
@@ -333,7 +344,7 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 		if err := o.retireVoter(ctx, n.Nick); err != nil {
 			return failedChange(t, err)
 		}
-		warnings := o.membership.RemovalWarnings(n.Nick, wasHolder)
+		warnings := append(o.membership.RemovalWarnings(n.Nick, wasHolder), describeWaitingApps(view, n.Nick)...)
 		return ops.NodeChange{Node: t.name, State: nodeRemoved, Processes: []ops.ProcessChange{}, Warnings: warnings}
 	}
 	if err := o.membership.HandOverAuthority(ctx, t.identifier); err != nil {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"sync"
 	"time"
@@ -102,7 +101,7 @@ func (s Source) scanPaused(ctx context.Context, run func(context.Context, *scan)
 		defer cancel()
 		pids, resume, pauseErr := s.Pause(limited)
 		if pauseErr != nil {
-			return fmt.Errorf("pause the app: %w", pauseErr)
+			return pauseErr
 		}
 		// The app resumes on time even if this goroutine waits for a hanging disk.
 		resume = sync.OnceValue(resume)

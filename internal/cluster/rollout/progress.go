@@ -134,7 +134,7 @@ func (r *Rollout) removalLines() []string {
 	case len(r.Failing) > 0:
 		return append(lines, name+" is not removed completely:\n"+strings.Join(r.Failing, "\n"))
 	}
-	return append(lines, name+" is removed; its folders shared and logs stay")
+	return append(lines, name+" is removed; its folders shared and logs stay, as do unshared and each state_directory")
 }
 
 // Cause returns Reason, prefixed with the name of the failed node if there is one.

@@ -62,9 +62,12 @@ func (a *apps) releaseData(t rollout.Task) error {
 	return a.data.Release(a.local.ctx, name)
 }
 
+// displacedCopiesPrefix begins the name of the folder for the copies and the former data of a displaced app.
+const displacedCopiesPrefix = "data-"
+
 // setMarkAside keeps the mark of an app that has lost its name in a join from winning against the cluster's data.
 func (a *apps) setMarkAside(name, move string) error {
-	return a.data.SetAside(name, filepath.Join(a.local.asideApps().Dir(name), "data-"+move))
+	return a.data.SetAside(name, filepath.Join(a.local.asideApps().Dir(name), displacedCopiesPrefix+move))
 }
 
 // measureData sums up the shared folder and the state directories of an app, as far as they can be read.

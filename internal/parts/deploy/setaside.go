@@ -143,6 +143,13 @@ func (s asideApps) problems() (found []doctor.Problem) {
 			}
 			contents = append(contents, noun+" "+key.Name)
 		}
+		if len(s.Paths(name, displacedCopiesPrefix)) > 0 {
+			contents = append(contents, "data")
+			steps = append(steps, "take the files that you need from "+displacedCopiesPrefix+"*, if it has any")
+		}
+		if len(contents) == 0 {
+			contents = []string{"settings"}
+		}
 		if len(keys) > 0 || len(steps) == 0 {
 			steps = append(steps, "set the values of settings-*.json again (the secrets in those files are "+
 				"base64-encoded)")

@@ -55,6 +55,7 @@ refused 'no app' save shoq laptop/saved
 refused 'no node' move shop n9
 must 18 rest restore -T short
 must 18 rest 'save?node=n9' -X POST
+expect 'a move to an unknown node' 'status 400, exit 0' rest 'move?node=n9' -X POST -w 'status %{http_code}, exit %{exitcode}'
 
 on_full_disk laptop save shop laptop/saved
 on_full_disk "$home" save shop laptop/saved
