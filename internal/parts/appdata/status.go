@@ -156,7 +156,9 @@ func (p *Part) SummarizeData(ctx context.Context, app string) (ops.Data, bool) {
 	}
 	d := p.describe(ctx, app, quickSurvey)
 	// A summary has no room for the warning that such a copy does not outlive the disk.
-	d.Copies = slices.DeleteFunc(d.Copies, func(c ops.DataCopy) bool { return c.Node == d.Node && d.State != ops.DataLost })
+	d.Copies = slices.DeleteFunc(d.Copies, func(c ops.DataCopy) bool {
+		return c.Node == d.Node && d.State != ops.DataLost
+	})
 	return d, true
 }
 

@@ -18,15 +18,16 @@ has_copy() { survives "$spare" keys && [ -z "$(find "$d/$spare" -name incoming-c
 await "there is no copy" has_copy
 
 database=$(realpath "$(seat db)")
+shared=${database%/data/shop.db}
 mark
-rm "$database"*
+rm "${database:?}"*
 await "doctor does not miss the database" doctor_names "$home" 'has lost the database'
 pid_of web | xargs kill -9
 await "the shop does not start again" seen up web
 await "the next copy is not refused" grep -rqsI 'cannot copy.*has lost the database' "$d"
 must 1 sv 1 data move shop "n$spare"
 
-rm -r "${database%/data/shop.db}"/*
+rm -r "${shared:?}"/*
 await "the shop does not wait for its data" doctor_names 1 "the copy on n$spare"
 now "data does not name the folder" says 'shared/data is gone' sv 1 data shop
 now "deploy calls the node lost" says 'runs, but has lost' ship 1 v1
