@@ -10,8 +10,10 @@ import (
 
 // HasFailedRun reports whether the last run of a replicated job has failed, and no user has stopped the job since.
 // Unless the job runs on all nodes, a later run on another node supersedes a failure.
+// A run that hangs counts as failed.
 func HasFailedRun(job *cluster.ProgramView) bool {
 	return slices.ContainsFunc(listedReplicas(job), func(r cluster.ReplicaView) bool {
-		return !r.IsStopped && doctor.OutcomeAt(r.Info).Result == process.RunFailed && r.Info.State.IsStopped()
+		o := doctor.OutcomeAt(r.Info)
+		return !r.IsStopped && (o.IsStalled || o.Result == process.RunFailed && r.Info.State.IsStopped())
 	})
 }

@@ -122,8 +122,10 @@ func (o *operations) unlistedProblems(ctx context.Context, t target, list doctor
 	isUnknown := slices.Contains(list.Unknown, t.name)
 	switch {
 	case t.name == o.history.Node():
-		if isUnknown {
-			found = append(found, newProblem(doctor.Unfinished(t.name)))
+		unfinished := doctor.Unfinished(t.name)
+		isListed := slices.ContainsFunc(list.Problems, func(p doctor.Problem) bool { return p.Key() == unfinished.Key() })
+		if isUnknown && !isListed {
+			found = append(found, newProblem(unfinished))
 		}
 		return found, nil
 	case !isUnknown:

@@ -483,7 +483,7 @@ func (c *Core) handleLocalTick(t Tick) {
 	c.lastTickAt = c.now
 	c.admitSelf()
 	c.expireSilentPeers()
-	c.expireRestartingNodes()
+	c.expireAbsences()
 	c.dropFacts()
 	c.reviewRecords()
 	c.settings.retrySave()

@@ -112,24 +112,40 @@ func (c *Core) setDownReason(n *node, a DownReason) {
 // Report. Only a planned reason, or any reason after IsUnresponsive, replaces it.
 func (c *Core) recordDeparture(n *node, a DownReason) {
 	was := n.downReason.Kind
+	if a.Kind == WasLost && was == Present && !n.keepsUnmovable {
+		n.losses = process.LatestRestarts(append(slices.Clip(n.losses), c.now))
+	}
 	if a.Kind != was && (a.IsPlanned() || was == Present || was == IsUnresponsive) {
 		c.setDownReason(n, a)
 	}
 }
 
-// restartTimeout is how long a restarting node may be down before it counts as lost.
-const restartTimeout = 60 * time.Second
+const (
+	// restartTimeout is how long a restarting node may be down before it counts as lost.
+	restartTimeout = 60 * time.Second
+	// rebootTimeout is that time for a node that a signal has stopped, as an init system does before a reboot.
+	rebootTimeout = 10 * time.Minute
+)
 
-// expireRestartingNodes marks nodes as lost if they have not returned from a restart within restartTimeout.
-func (c *Core) expireRestartingNodes() {
+// expireAbsences marks nodes as lost if they have not returned in time. A node that a user has shut down by a command,
+// or has drained before the signal, is not expected back.
+func (c *Core) expireAbsences() {
 	for _, n := range c.nodes {
-		if a := n.downReason; a.Kind == WasRestarted && c.now.Sub(n.tickAt) > restartTimeout {
-			c.setDownReason(n, DownReason{
-				Kind:       WasLost,
-				Reason:     "it has not come back since it was restarted" + callerSuffix(a.By),
-				WasRunning: a.WasRunning,
-			})
+		a, silence := n.downReason, c.now.Sub(n.tickAt)
+		var action string
+		switch {
+		case a.Kind == WasRestarted && silence > restartTimeout:
+			action = "restarted"
+		case a.Kind == WasShutDown && a.By.API == caller.Signal && !n.keepsUnmovable && silence > rebootTimeout:
+			action = "shut down"
+		default:
+			continue
 		}
+		c.setDownReason(n, DownReason{
+			Kind:       WasLost,
+			Reason:     "it has not come back since it was " + action + callerSuffix(a.By),
+			WasRunning: a.WasRunning,
+		})
 	}
 }
 

@@ -122,6 +122,8 @@ type node struct {
 	lossReason string
 	// downReason says why the node does not participate in the cluster.
 	downReason DownReason
+	// losses is as in InstanceView, which shares its elements.
+	losses []time.Time
 	// upAtShutdown lists the processes that were up on the node when it began to shut down.
 	upAtShutdown []process.Namespec
 	// problem says why the node has no vote in elections. It is empty if the node votes or is simply stopped.
@@ -339,6 +341,7 @@ func (c *Core) handlePeerLeft(ev PeerLeft) {
 		}
 	}
 	if ev.Ended && n.state != InstanceFailed && n.downReason.IsUnplanned() {
+		n.losses = n.losses[:max(0, len(n.losses)-1)]
 		c.setDownReason(n, DownReason{Kind: WasShutDown, WasRunning: n.downReason.WasRunning})
 	}
 }

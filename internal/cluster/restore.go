@@ -61,6 +61,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		restored.handshakeDeadline = at(n.CheckBy)
 		restored.downReason = n.downReason()
 		restored.shutdown = n.Ending
+		restored.losses = mapSlice(n.Losses, at)
 	}
 	c.self = c.byID[cfg.Self]
 	lookup := func(name string) *node { return c.byID[name] }

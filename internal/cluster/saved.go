@@ -84,6 +84,8 @@ type savedNode struct {
 	Fences  bool         `json:"fences,omitempty"`
 	Revoked bool         `json:"revoked,omitempty"`
 	CheckBy relativeTime `json:"check_by"`
+
+	Losses []relativeTime `json:"losses,omitempty"`
 }
 
 type savedApplication struct {
@@ -369,6 +371,7 @@ func (c *Core) Save(now time.Time) Saved {
 			Fences:    n.hasIsolatedUs,
 			Revoked:   n.isRevoked,
 			CheckBy:   since(n.handshakeDeadline),
+			Losses:    mapSlice(n.losses, since),
 		})
 	}
 	for _, app := range c.apps {

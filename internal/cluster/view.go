@@ -58,6 +58,8 @@ type InstanceView struct {
 	// was lost unexpectedly.
 	Shutdown   *NodeShutdown
 	DownReason DownReason
+	// Losses has the last few times at which the node was lost while it was not drained, oldest first.
+	Losses []time.Time
 	// KeepUnmovable is true while a user drains the node. See LocalKeepUnmovable.
 	KeepUnmovable bool
 	// Drain describes that drain. It is nil if KeepUnmovable is false or the node runs an earlier release.
@@ -202,6 +204,7 @@ func (n *node) buildView() *InstanceView {
 		KeepUnmovable:  n.keepsUnmovable,
 		Drain:          n.drain,
 		DownReason:     n.downReason,
+		Losses:         n.losses,
 		Problem:        n.problem,
 		ConfigMismatch: n.configMismatch,
 		Load:           n.load,

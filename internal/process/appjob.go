@@ -111,7 +111,7 @@ func (s *step) skipPausedRuns() {
 }
 
 // PausedReason says why a job does not run while Ownership.Paused is set.
-const PausedReason = "this node does not have the job in the app's current version"
+const PausedReason = "this node does not have the job in the app's current version, or the app's data is moving"
 
 // PlannedRun returns the time of the next run, even if the job is paused.
 func (i *Info) PlannedRun() time.Time {

@@ -119,6 +119,7 @@ type Snapshot struct {
 	PendingRun int64    `json:"pending_run,omitempty"`
 	Outcome    Outcome  `json:"outcome,omitzero"`
 	Open       OpenRuns `json:"open_runs,omitzero"`
+	Overrun    Overrun  `json:"overrun,omitzero"`
 
 	// Parallel lists the additional runs of a job with overlap=allow, oldest first.
 	Parallel []ParallelRun `json:"parallel,omitempty"`
@@ -243,6 +244,7 @@ func (m *Machine) Save(now time.Time) Snapshot {
 // through the pointers do not affect other copies of the snapshot.
 func (m *Snapshot) times() []*time.Time {
 	all := []*time.Time{&m.Start, &m.Stop, &m.RetryAt, &m.RestartAt, &m.KillAt, &m.ReportAt, &m.Extended, &m.DrainUntil}
+	all = append(all, &m.Overrun.Since)
 	for i := range m.Restarts.Latest {
 		all = append(all, &m.Restarts.Latest[i])
 	}

@@ -28,6 +28,8 @@ type Outcome struct {
 	Reason string `json:"reason,omitempty"`
 	// IsFatal is true if the run has failed without an exit from RUNNING.
 	IsFatal bool `json:"fatal,omitempty"`
+	// IsStalled is true if the run was missed because earlier runs do not finish.
+	IsStalled bool `json:"stalled,omitempty"`
 	// Node is the nick of the node that the outcome comes from. It is set only for a job under a lease.
 	Node string `json:"node,omitempty"`
 	// Time is when the run ended, or when the last missed run was due. Since is the first such time in the current
@@ -37,6 +39,8 @@ type Outcome struct {
 	// Token is the job's latest fencing token at the time, and Serial counts its outcomes.
 	Token  int64 `json:"token,omitempty"`
 	Serial int64 `json:"serial,omitempty"`
+	// RunTimes passes from each outcome to the next.
+	RunTimes RunTimes `json:"run_times,omitzero"`
 }
 
 // IsProblem reports whether the run has failed or was missed.
@@ -54,6 +58,9 @@ func (o Outcome) Following(before Outcome) Outcome {
 	o.Token = max(o.Token, before.Token)
 	o.Serial = before.Serial + 1
 	o.Since = cmp.Or(o.Since, o.Time)
+	if o.Result != "" {
+		o.RunTimes = before.RunTimes
+	}
 	if o.Result == before.Result || o.IsProblem() && before.IsProblem() {
 		o.Since = min(o.Since, before.Since)
 	}
@@ -77,6 +84,7 @@ func (s *step) setOutcome(o Outcome) {
 
 // recordRunEnd sets the outcome for a run that has reached a stopped state.
 func (s *step) recordRunEnd(run Info) {
+	s.endOverrun(run)
 	o := Outcome{Result: RunFailed, Time: s.now.Unix()}
 	switch {
 	case run.State == Exited && run.Expected:
@@ -90,6 +98,9 @@ func (s *step) recordRunEnd(run Info) {
 		return
 	}
 	s.setOutcome(o)
+	if o.Result == RunSucceeded && s.spec.RunsOnSchedule() {
+		s.m.Outcome.RunTimes.add(s.m.LastRun.Took, s.now)
+	}
 }
 
 // DescribeExit returns a text that says why a process could not be started and how its last run ended.

@@ -52,6 +52,7 @@ func (s *step) runDueSchedule() {
 		due := s.m.NextRun
 		s.m.NextRun = s.runAfter(due)
 		s.logMissedRuns(due)
+		s.checkOverrun(due)
 		if s.ownership.Leased {
 			s.runClusterJob(due)
 		} else {

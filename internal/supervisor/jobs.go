@@ -22,7 +22,7 @@ type Job struct {
 	Due time.Time `json:"due,omitzero"`
 	// Schedule is the schedule expression from which Due was computed.
 	Schedule string `json:"schedule,omitempty"`
-	// Outcome is set if the last run has failed or was missed.
+	// Outcome is set if the last run has failed or was missed. After a success, it has only the run times.
 	Outcome process.Outcome `json:"outcome,omitzero"`
 }
 
@@ -112,6 +112,8 @@ func (j *jobs) recordRuns(ctx context.Context, spec *process.Spec, info process.
 	}
 	if info.Outcome.IsProblem() {
 		job.Outcome = info.Outcome
+	} else if times := info.Outcome.RunTimes; times.Since != 0 && !next.IsZero() {
+		job.Outcome = process.Outcome{Serial: 1, RunTimes: times} // It must supersede only the zero value.
 	}
 	j.set(name, job)
 	if j.dirty && !j.saving {

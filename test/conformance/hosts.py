@@ -60,7 +60,7 @@ def _isolate() -> str:
     if folder := os.environ.pop("HOSTS_FOLDER", ""):
         sh(f"mount -n -t tmpfs -o mode=755 tmpfs {folder}; mount -n -t tmpfs tmpfs /run")
         sh(f"cp -a /etc {folder}/.etc; mount -n --bind {folder}/.etc /etc")  # Daemons create the accounts of apps.
-        names = "".join(f"{SUBNET}.{number} n{number}\n" for number in range(1, 10))
+        names = "".join(f"{SUBNET}.{number} n{number}\n" for number in range(1, 13))
         Path(folder, "names").write_text("127.0.0.1 localhost\n" + names)
         sh(f"mount -n --bind {folder}/names /etc/hosts")
         return folder

@@ -52,7 +52,7 @@ var checkTable = []struct {
 		},
 		{
 			Check:   Missed,
-			Meaning: "A job has missed a run. The problem lasts until a run succeeds.",
+			Meaning: "A job has missed a run, or its run hangs. The problem lasts until a run succeeds.",
 			Remedy:  "Remove the cause. `start NAME` runs the job at once.",
 		},
 		{
@@ -193,9 +193,10 @@ var checkTable = []struct {
 	}},
 	{Title: "The cluster", Rows: []checkDescription{
 		{
-			Check:   Lost,
-			Meaning: "A member no longer responds.",
-			Remedy:  "Start the node, or run `remove-node` if it is gone for good.",
+			Check: Lost,
+			Meaning: "A member no longer responds, or has not returned from a reboot. A warning means that a node " +
+				"was lost three times within 10 minutes.",
+			Remedy: "Start the node, or run `remove-node` if it is gone for good.",
 		},
 		{
 			Check:   Ports,
@@ -205,7 +206,7 @@ var checkTable = []struct {
 		{
 			Check: Majority,
 			Meaning: "The voters have no majority, or would lose it with one more failure. Or their number is " +
-				"unsuitable, or a change of voters is unfinished.",
+				"unsuitable, or a change of voters is unfinished. Or the cluster has had no Master for 10 minutes.",
 			Remedy: "Bring the voters back. Use three or five, and the same on all nodes.",
 		},
 		{

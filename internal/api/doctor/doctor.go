@@ -41,6 +41,9 @@ type Problem struct {
 	At string `json:"at,omitempty" xmlrpc:"-"`
 	// Until is the time at which the problem expires by itself. It is zero if the problem does not expire.
 	Until time.Time `json:"until,omitzero" xmlrpc:"-"`
+	// Grace is how long the state is excused as temporary, or 0. Meanwhile it is listed only if it has a Severity. See
+	// [EndExcuses].
+	Grace time.Duration `json:"grace,omitempty" xmlrpc:"-"`
 
 	// Urgent is true if the problem has already done harm. A notification is then sent without waiting for a
 	// recovery.
@@ -70,6 +73,8 @@ type Problem struct {
 // These constants begin the Instance of the problems that other code must distinguish within their check.
 const (
 	AbsentInstance    = "absent"    // A node does not participate in the cluster.
+	FlappingInstance  = "flapping"  // A node runs, but has been lost again and again.
+	OverdueInstance   = "overdue"   // A state that is normally brief has lasted too long.
 	DeviceInstance    = "device"    // A file system is full or nearly full.
 	DisplacedInstance = "displaced" // Another version has displaced a version.
 	SetAsideInstance  = "set aside" // State was set aside when a node joined the cluster.

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -36,6 +37,8 @@ type space struct {
 	inodes, freeInodes uint64
 	// missing is true if the queried path does not exist.
 	missing bool
+	// mountPoint is set only if the file system lacks room.
+	mountPoint string
 }
 
 // spaceQuery is a request to a file system. Its result is valid after done is closed.
@@ -124,14 +127,15 @@ func checkDisks(paths []string, spaceOf func(string) (space, error)) (found []Pr
 		}
 		if _, isKnown := problemOf[a.device]; !isKnown {
 			problemOf[a.device] = len(found)
+			mountPoint := cmp.Or(a.mountPoint, path)
 			found = append(found, Problem{
 				Severity: severity,
 				Check:    Disk,
-				Problem:  fmt.Sprintf("the file system of %s %s", path, state),
+				Problem:  fmt.Sprintf("the file system of %s %s", mountPoint, state),
 				Hint: "remove files, or keep fewer logs with stdout_logfile_maxbytes, stdout_logfile_backups, " +
 					"log_compress",
-				Command:  "df -h '" + strings.ReplaceAll(path, "'", `'\''`) + "'",
-				Instance: fmt.Sprint(DeviceInstance, " ", a.device),
+				Command:  "df -h '" + strings.ReplaceAll(mountPoint, "'", `'\''`) + "'",
+				Instance: a.instance(),
 			})
 		}
 		if severity == Error {
@@ -148,6 +152,9 @@ func FullDiskLimit(size uint64) uint64 { return min(LowDiskLimit(size), fullByte
 
 // LowDiskLimit returns the free bytes below which a file system of a size is nearly full.
 func LowDiskLimit(size uint64) uint64 { return min(uint64(lowShare*float64(size)), lowBytes) }
+
+// instance returns the Instance of a problem with the room on the file system.
+func (s *space) instance() string { return fmt.Sprint(DeviceInstance, " ", s.device) }
 
 // shortage describes what the file system lacks. The severity is "" if it has enough room.
 func (s *space) shortage() (severity Severity, state string) {
@@ -194,14 +201,33 @@ func statSpace(path string) (space, error) {
 		return space{}, err
 	}
 	block := uint64(all.Bsize)
-	return space{
+	s := space{
 		device:     uint64(stat.Dev),
 		size:       all.Blocks * block,
 		free:       all.Bavail * block,
 		inodes:     all.Files,
 		freeInodes: all.Ffree,
 		missing:    missing,
-	}, nil
+	}
+	if severity, _ := s.shortage(); severity != "" {
+		s.mountPoint = findMountPoint(path, s.device)
+	}
+	return s, nil
+}
+
+// findMountPoint returns the topmost folder of an existing path that is still on its device.
+func findMountPoint(path string, device uint64) string {
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		path = resolved
+	}
+	for {
+		var stat unix.Stat_t
+		parent := filepath.Dir(path)
+		if parent == path || unix.Stat(parent, &stat) != nil || uint64(stat.Dev) != device {
+			return path
+		}
+		path = parent
+	}
 }
 
 // OpenFiles reports a problem if the daemon is close to its limit of open files.

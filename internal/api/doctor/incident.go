@@ -128,6 +128,8 @@ func (in *incident) problems() []Problem {
 	if in.program != nil {
 		in.dropCured()
 		in.addMovedLoops()
+	} else {
+		in.addResumedLoop()
 	}
 	slices.SortStableFunc(in.symptoms, func(a, b Symptom) int { return a.First.Compare(b.First) })
 	var others []Problem

@@ -54,16 +54,17 @@ func (in *incident) dropCured() {
 // addMovedLoops adds a finding for each replica that is flapping if its failures on all nodes are counted together. The
 // new node of a replica counts from zero, but a move does not fix a crash. Crashes on a node that gave up on the
 // replica are ignored, because the failover from that node may have removed their cause.
+// A restart of the node counts as a move.
 func (in *incident) addMovedLoops() {
 	ends := map[*cluster.ReplicaView][]time.Time{}
 	hasMoved := map[*cluster.ReplicaView]bool{}
 	for _, s := range in.symptoms {
 		r := in.findReplica(s.Process, s.At)
-		if s.At == "" || r.Info != nil && slices.Contains(r.Info.Replica.FailedOn.Names(), s.At) {
+		if s.At == "" && !s.SpansRestart || r.Info != nil && slices.Contains(r.Info.Replica.FailedOn.Names(), s.At) {
 			continue
 		}
 		ends[r] = append(ends[r], s.RunEnds...)
-		if s.At != r.Identifier || r.Info == nil || r.Info.Replica.IsLeaving {
+		if s.SpansRestart || s.At != r.Identifier || r.Info == nil || r.Info.Replica.IsLeaving {
 			hasMoved[r] = true
 		}
 	}

@@ -20,6 +20,9 @@ func DescribeOutcome(o process.Outcome) string {
 	case process.RunFailed:
 		return "its last run has failed: " + o.Reason
 	case process.RunMissed:
+		if o.IsStalled {
+			return "it seems to hang, and has missed runs: " + o.Reason
+		}
 		return "its last run was missed: " + o.Reason
 	}
 	return ""
@@ -46,7 +49,16 @@ func outcomeProblem(i *process.Info) Problem {
 		p.Check = Fatal
 	}
 	suggestRollback(&p, i)
-	if o.Result == process.RunMissed {
+	switch {
+	case o.IsStalled:
+		p.Check = Missed
+		p.Hint = "find out what the run waits for; supervisorctl restart " + name +
+			" replaces it, and the option time_limit ends such runs automatically"
+		p.Evidence = []string{"no successful run is known"}
+		if o.RunTimes.Since != 0 {
+			p.Evidence[0] = fmt.Sprint("its longest recent success took ", o.RunTimes.Longest().Round(time.Millisecond))
+		}
+	case o.Result == process.RunMissed:
 		p.Check = Missed
 		p.Command = "supervisorctl start " + name
 		p.Hint = "remove the cause; then " + p.Command + " runs it at once"

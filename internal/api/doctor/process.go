@@ -168,6 +168,26 @@ func stateProblems(
 	return found
 }
 
+// NewFailure returns the problem that has begun with a change of a process on a running node, if there is one.
+func NewFailure(f cluster.Fact) (p Problem, isFailure bool) {
+	if f.Was == nil || f.Is == nil || f.State != cluster.InstanceRunning || f.Is.SpawnErrKind == process.SpawnErrNodeLost {
+		return p, false
+	}
+	before, after := Process(toProcessInfo(f.Was), f.At), Process(toProcessInfo(f.Is), f.At)
+	if len(after) == 0 || len(before) > 0 && before[0].Check == after[0].Check {
+		return p, false
+	}
+	p = after[0]
+	p.At, p.App, p.Since, p.Command = f.Node.Identifier, f.Is.Group, f.At, WhyCommand(p.Name)
+	p.Problem = "on " + f.Node.Nick + " " + p.Problem
+	if f.Is.IsReplica {
+		p.Processes = []string{p.Name}
+		p.Name = process.Namespec{Group: f.Is.Group, Process: f.Is.Program}.String()
+		p.Problem = f.Is.Name + ": " + p.Problem
+	}
+	return p, true
+}
+
 // duplicatesProblem reports a process that runs on several nodes although its policy QUORUM forbids that.
 func duplicatesProblem(v *cluster.View, p *cluster.ProcessView) Problem {
 	name := p.Namespec.String()

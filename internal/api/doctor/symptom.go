@@ -38,6 +38,8 @@ type Symptom struct {
 	WasDown bool `json:"was_down,omitempty"`
 	// RunEnds has the times of the last few failures that ended a successfully started run, oldest first.
 	RunEnds []time.Time `json:"run_ends,omitempty"`
+	// SpansRestart is true if the series began before the node's daemon started, so the process counts too few restarts.
+	SpansRestart bool `json:"spans_restart,omitempty"`
 	// Secrets lists the secrets of the app that had changed shortly before the first failure.
 	Secrets []SecretChange `json:"secrets,omitempty"`
 
@@ -52,6 +54,8 @@ type Symptom struct {
 	how string
 	// wasStopped is true if the replica was stopped on request. That is a move, unless this node starts it again.
 	wasStopped bool
+	// isRestored is true if the process has not changed its state since an earlier daemon stored the symptom.
+	isRestored bool
 }
 
 // SymptomKind says how a process has failed.
@@ -84,6 +88,7 @@ func (l SymptomLog) RecordState(i *process.Info, spec *process.Spec, current set
 		l.recordRun(i, spec, current, now)
 		return
 	}
+	isResumed := l.resumeLoops(i)
 	var s *Symptom
 	switch reason := i.Cause.Kind; {
 	case i.State == process.Backoff, i.State == process.Exited && !i.Expected:
@@ -95,7 +100,7 @@ func (l SymptomLog) RecordState(i *process.Info, spec *process.Spec, current set
 		s = l.add(SymptomMemoryLimit, i, i.Cause.Why, current, now)
 	case i.State == process.Running:
 		l.markRecovered(i.Namespec())
-	case i.Cause.By.API == caller.Repair:
+	case i.Cause.By.API == caller.Repair, reason == caller.ReasonDaemonEnds, isResumed:
 	case i.State == process.Stopping && spec.Replica != nil:
 		l.markRecovered(i.Namespec())
 		for _, s := range l[i.Namespec()] {

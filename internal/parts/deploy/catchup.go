@@ -134,6 +134,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 	if reason := p.DescribeCatchUp(); reason != "" {
 		add(doctor.Warning, "no program has started, because "+reason,
 			"wait for it; a release has to be fetched and prepared")
+		found[len(found)-1].Grace = catchUpGrace
 	}
 	findings := p.verifyDisk(statusRequest{})
 	p.mu.Lock()
@@ -154,6 +155,7 @@ func (p *Part) problems() (found []doctor.Problem) {
 		case slices.Contains(late, r.Subject):
 			add(doctor.Warning, "this node starts no replica of "+r.Subject.Name()+", because it first catches up with "+title,
 				"wait for it; the version has to be fetched and prepared")
+			found[len(found)-1].Grace = catchUpGrace
 		case f.missing != "":
 			add(doctor.Error, "this node lacks "+title+": "+f.missing, "wait until the node has repaired it")
 		case f.changed != "":
@@ -178,6 +180,9 @@ func (p *Part) problems() (found []doctor.Problem) {
 	}
 	return found
 }
+
+// catchUpGrace is how long a node may fetch and prepare the versions that it has missed before that is an error.
+const catchUpGrace = time.Hour
 
 // identifyBehind completes the problem of a node that lacks a version, so that all nodes give it the same key.
 func identifyBehind(p *doctor.Problem, subject rollout.Subject, node string) {

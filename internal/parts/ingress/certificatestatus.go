@@ -141,6 +141,7 @@ func certificateProblem(program process.Namespec, n acme.Need, status acme.Statu
 	install := "supervisorctl secret set " + program.Group + " " + settings.OwnCertificate + " <both.pem"
 	switch {
 	case status.Condition == acme.Awaited:
+		p.Grace = doctor.DefaultGrace
 		p.Hint = "wait for the authority, which is asked as soon as all nodes of the app have opened their ports"
 	case status.IsOwn:
 		p.Hint, p.Command = "install a new chain with its key", install

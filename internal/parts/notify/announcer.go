@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
 )
@@ -30,6 +29,7 @@ type announcer struct {
 
 	// lastRecord is the ID of the last history record that was read.
 	lastRecord int
+	remote     remoteFailures
 	inherited  inheritance
 	waiting    backlog
 	// failed has the notices whose delivery has failed.
@@ -43,6 +43,9 @@ func (p *Part) announce(ctx context.Context, r *receiver) {
 	a.lastRecord, _ = p.progress.position(r.Name)
 	a.inherited = p.progress.inherited[r.Name]
 	a.waiting = *p.newBacklog(ctx, r)
+	if v := p.topology.View(); v != nil {
+		v.UnreadFacts(&a.remote.lastFact) // Earlier failures do not concern a new receiver.
+	}
 	r.announcer.Store(a)
 
 	recorded := make(chan struct{}, 1)
@@ -71,13 +74,14 @@ func (a *announcer) run(ctx context.Context, recorded <-chan struct{}) {
 		if !wakeAt.IsZero() {
 			deadline = time.After(time.Until(wakeAt))
 		}
-		var viewChanged <-chan *cluster.View
-		if a.incidents.hasUnknown() { // The end of an election need not change the list.
-			viewChanged = views
-		}
 		select {
-		case <-viewChanged:
+		case <-views:
 			sleep(ctx, batchDelay)
+			a.remote.read(a.part.topology.View(), a.receiver.Notify)
+			// The end of an election need not change the list, but can show that an incident is gone.
+			if len(a.remote.pending) == 0 && !a.incidents.hasUnknown() {
+				continue
+			}
 		case <-changed:
 		case <-recorded:
 		case <-a.adopted:
@@ -124,7 +128,9 @@ func (a *announcer) observe(ctx context.Context, isDeadline bool) time.Time {
 		s = a.situation(lister.Refresh(ctx))
 	}
 	now := time.Now()
-	a.incidents.observe(s.observation(a.receiver.Notify, alarms), now)
+	o := s.observation(a.receiver.Notify, alarms)
+	a.remote.addTo(&o, s, a.receiver.Notify)
+	a.incidents.observe(o, now)
 	return now
 }
 

@@ -132,7 +132,9 @@ func (s *situation) ofProblem(p doctor.Problem) sighting {
 		s.assignToProgram(&one)
 	case nodeSubject:
 		one.stageID, one.witness = stageID{key: "node/" + p.Name}, p.Name
-		if p.Check == doctor.Lost {
+		if p.Instance == doctor.FlappingInstance {
+			one.stage = "flapping"
+		} else if p.Check == doctor.Lost {
 			one.stage = "lost"
 		}
 	case leakSubject:

@@ -16,6 +16,7 @@ import (
 func (m *Part) ownChecks() []check {
 	return []check{
 		{cost: cheap, find: m.hostProblems},
+		{cost: cheap, find: m.pendingProcesses},
 		{cost: cheap, find: func(context.Context) []doctor.Problem { return m.deps.Problems() }},
 		{cost: cheap, find: func(ctx context.Context) []doctor.Problem {
 			return doctor.Unresponsive(m.deps.Supervisor.UnresponsiveProcesses(ctx))
@@ -33,7 +34,16 @@ func (m *Part) ownChecks() []check {
 // viewProblems returns the problems of the programs of all nodes. It does no I/O.
 func (m *Part) viewProblems(now time.Time) []doctor.Problem {
 	found := m.topology.processProblems(m.deps.Supervisor.Counted(), now)
-	return append(found, doctor.ReplicatedPrograms(m.deps.Scheduler.View(), now)...)
+	v := m.deps.Scheduler.View()
+	return slices.Concat(found, doctor.ReplicatedPrograms(v, now), doctor.PendingReplicas(v))
+}
+
+// pendingProcesses returns the waits of the local processes that become problems if they last.
+func (m *Part) pendingProcesses(context.Context) (found []doctor.Problem) {
+	for _, p := range m.deps.Supervisor.Processes() {
+		found = append(found, doctor.PendingProcess(m.deps.History.Node(), &p.Info, p.Spec)...)
+	}
+	return found
 }
 
 // hostProblems checks the disks, the logs, the memory and the file descriptors.
@@ -48,6 +58,7 @@ func (m *Part) hostProblems(context.Context) []doctor.Problem {
 	slices.Sort(paths)
 	paths = slices.DeleteFunc(slices.Compact(paths), func(path string) bool { return path == "" || path[0] != '/' })
 	disks, missing := doctor.Disks(paths)
+	m.logGrowth.NameFastest(disks, processes, time.Now())
 	found := slices.Concat(disks, doctor.Outputs(processes, missing), doctor.RecreatedLogs(processes, time.Now()),
 		doctor.OpenFiles(), m.writeFailures())
 	found = m.fullFiles.DropRepaired(found)

@@ -148,7 +148,7 @@ func (e *exchange) gather(ctx context.Context, d depth, withReports bool) summar
 			s.Unknown = append(s.Unknown, i.Nick)
 		}
 	}
-	s.Nodes = doctor.Nodes(v, facts)
+	s.Nodes = append(doctor.Nodes(v, facts), doctor.FlappingNodes(v, time.Now())...)
 	return s
 }
 

@@ -9,4 +9,5 @@ import (
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[request](t, "request")
 	formattest.Check[response](t, "response")
+	formattest.Check[storedLoops](t, "crash-loops")
 }

@@ -54,6 +54,8 @@ type lister struct {
 	scanner *scanner
 	peers   peers
 	seen    sightings
+	excuses excuseTimer
+	loops   peerLoops
 	// folded is the last result of programProblems. After maxAge, it may be about earlier incidents.
 	folded atomic.Pointer[doctor.List]
 	// rounds coalesces the calls of collect for each depth.
@@ -72,6 +74,7 @@ type round struct {
 func newLister(ctx context.Context, s sources) *lister {
 	l := &lister{sources: s, ctx: ctx, scanner: newScanner(ctx, s.history, s.checks), peers: noPeers{s.history}}
 	l.scanner.symptoms.run = s.symptoms
+	l.excuses.repeatRound = func() { l.awaitRound(ctx, background) }
 	l.wakeUp = make(chan struct{}, 1)
 	for d := range l.rounds {
 		l.rounds[d].run = func() round { return l.collect(ctx, depth(d)) }
@@ -113,6 +116,7 @@ func (l *lister) programProblems(s summary) []doctor.Problem {
 
 func (l *lister) makeReport(ctx context.Context, d depth) report {
 	r := l.scanner.scan(ctx, d)
+	r.Problems = l.excuses.endExcuses(l.ctx, r.Problems)
 	r.RequiresLogin = l.requiresLogin()
 	return r
 }
@@ -127,6 +131,7 @@ func (l *lister) collect(ctx context.Context, d depth) round {
 	s := l.peers.summarize(ctx, d)
 	scanning.Wait()
 	s = s.withReport(self, own)
+	l.loops.complete(&s)
 
 	programs := survivePanic(func() []doctor.Problem { return l.programProblems(s) })
 	shared := doctor.FoundBy(s.Merger, slices.Concat(programs, s.Nodes))
@@ -137,6 +142,7 @@ func (l *lister) collect(ctx context.Context, d depth) round {
 		}
 	}
 	l.seen.stamp(shared)
+	shared = l.excuses.endExcuses(ctx, shared)
 	s.Since = l.seen.all()
 	list := doctor.List{
 		Problems: doctor.Merge(self, slices.Concat(shared, s.Reported)),

@@ -2,6 +2,7 @@ package problems
 
 import (
 	"context"
+	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
@@ -16,8 +17,9 @@ type Part struct {
 	topology       topology
 	collector      *symptomCollector
 	probeReceivers func(context.Context) []doctor.Problem
-	// fullFiles belongs to hostProblems, whose runs never overlap.
+	// fullFiles and logGrowth belong to hostProblems, whose runs never overlap.
 	fullFiles doctor.FullFiles
+	logGrowth doctor.LogGrowth
 	// cancel ends the checks and requests that are under way.
 	cancel context.CancelFunc
 }
@@ -34,6 +36,7 @@ func (m *Part) Open() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel
 	m.collector = newSymptomCollector(deps)
+	m.collector.restoreLoops()
 	deps.OnChange(m.collector.handleEvent)
 	m.lister = newLister(ctx, sources{
 		history: deps.History,
@@ -56,6 +59,14 @@ func (m *Part) Open() error {
 		deps.Handle(peerPath, base.Peer, peerHandler(deps.Env, e))
 	}
 	return nil
+}
+
+// Run implements base.Part.
+func (m *Part) Run(ctx context.Context) {
+	var keeping sync.WaitGroup
+	keeping.Go(func() { m.collector.keepLoops(ctx) })
+	m.lister.Run(ctx)
+	keeping.Wait()
 }
 
 // Close implements base.Part.

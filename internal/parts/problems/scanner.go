@@ -108,9 +108,15 @@ func (s *scanner) scan(ctx context.Context, d depth) report {
 		symptoms, areSymptomsCurrent = s.symptoms.get(ctx, 0, d.checkTimeout())
 	}
 	all.Wait()
+	isComplete := areSymptomsCurrent && !slices.Contains(isCurrent, false)
+	if !isComplete {
+		p := doctor.Unfinished(s.history.Node())
+		p.Severity, p.Grace = "", doctor.DefaultGrace
+		found = append(found, []doctor.Problem{p})
+	}
 	problems := doctor.FoundBy(s.history.Node(), slices.Concat(found...))
 	s.seen.stamp(problems)
-	return report{Problems: problems, Symptoms: symptoms, IsComplete: areSymptomsCurrent && !slices.Contains(isCurrent, false)}
+	return report{Problems: problems, Symptoms: symptoms, IsComplete: isComplete}
 }
 
 // runCheck returns the problems of the check i, from its last run if the depth allows that.

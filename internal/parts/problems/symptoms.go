@@ -18,6 +18,9 @@ const maxSymptoms = 100
 type symptomCollector struct {
 	deps   *Deps
 	growth growthFinder
+	// changed is signaled when log may have changed. stored belongs to keepLoops.
+	changed chan struct{}
+	stored  storedLoops
 
 	mu  sync.Mutex // mu is never held during I/O, because the processes wait for handleEvent.
 	log doctor.SymptomLog
@@ -26,12 +29,13 @@ type symptomCollector struct {
 }
 
 func newSymptomCollector(deps *Deps) *symptomCollector {
-	return &symptomCollector{deps: deps, log: doctor.SymptomLog{}}
+	return &symptomCollector{deps: deps, log: doctor.SymptomLog{}, changed: make(chan struct{}, 1)}
 }
 
 func (c *symptomCollector) handleEvent(ev event.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	hadSymptoms := len(c.log) > 0
 	switch ev := ev.(type) {
 	case event.StateChanged:
 		c.log.RecordState(&ev.Info, ev.Spec, c.deps.Scheduler.View().Settings, time.Now())
@@ -45,6 +49,11 @@ func (c *symptomCollector) handleEvent(ev event.Event) {
 				c.log.RecordRemoval(name, time.Now())
 			}
 		}
+	default:
+		return
+	}
+	if hadSymptoms || len(c.log) > 0 {
+		signal(c.changed)
 	}
 }
 

@@ -38,7 +38,8 @@ func (clustered) kernelProblems(ctx context.Context, children *child.System) []d
 }
 
 func (c clustered) processProblems(_ []supervisor.Counted, now time.Time) []doctor.Problem {
-	return doctor.Programs(c.node.View(), now)
+	v := c.node.View()
+	return append(doctor.Programs(v, now), doctor.PendingRepairs(v, now)...)
 }
 
 func (c clustered) rulesProblems() (found []doctor.Problem) {

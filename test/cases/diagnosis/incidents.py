@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-# Ten incidents happen to apps on joined hosts. For each, doctor, apps, why, the dashboard, an assistant and the metric
+# Incidents happen to apps on joined hosts. For each, doctor, apps, why, the dashboard, an assistant and the metric
 # should name the same problem. One alert should open with the cause and the next command, and one should close after the
 # repair. The incidents run side by side, because each waits for a quiet minute.
+# TestSlowIncidents in internal/parts/notify has those that need a synthetic clock.
 # needs: root ip unshare setpriv curl
 # weight: 18
 import os
@@ -115,6 +116,14 @@ def failed_job(s: Scene) -> Iterator[None]:
 
 
 @contextmanager
+def hung_job(s: Scene) -> Iterator[None]:
+    s.deploy(f"[ ! -e {FLAGS}/backup ] || exec sleep 86400; touch {FLAGS}/backup", "schedule=@every 8s")
+    yield
+    s.deploy("true", "schedule=@every 30s")
+    s.host.must(f"restart {s.app}:{s.program}")
+
+
+@contextmanager
 def failed_migration(s: Scene) -> Iterator[None]:
     s.deploy()
     result = s.host.ctl(s.write(app_options='prepare_once=sh -c "echo duplicate column >&2; exit 1"'))
@@ -156,6 +165,16 @@ def full_disk(s: Scene) -> Iterator[None]:
     s.other.free()
 
 
+@contextmanager
+def log_flood(s: Scene) -> Iterator[None]:
+    flood = f'if rm {FLAGS}/flood-"$PROBE_HOST" 2>&-; then yes "$(seq -s , 500)" | head -c 49M; fi'
+    s.deploy(f"while sleep 2; do {flood}; done")
+    s.subject = s.other.name
+    flag(f"flood-{s.other.name}")
+    yield
+    s.other.must(f"clear {s.app}:*")
+
+
 class Incident(NamedTuple):
     stage: Callable[[Scene], AbstractContextManager[None]]
     site: Site
@@ -167,7 +186,7 @@ class Incident(NamedTuple):
 
 
 # An incident of a host affects all apps, so it has a cluster of its own.
-SITES = SHARED, FAILOVER, STORAGE = Site(1, 2, 3), Site(4, 5, 6), Site(7, 8, 9)
+SITES = SHARED, FAILOVER, STORAGE, FLOODED = Site(1, 2, 3), Site(4, 5, 6), Site(7, 8, 9), Site(10, 11, 12)
 # While the cluster retries a replica, the check of its problem can change between two commands.
 FAILING = "fatal|flapping|exited|degraded|unstable"
 INCIDENTS = [
@@ -177,10 +196,12 @@ INCIDENTS = [
     Incident(hung_server, SHARED, "blog", "unhealthy", "8001", "supervisorctl restart blog:blogd_1"),
     Incident(failing_requests, SHARED, "news", "requests", "500 or more", "supervisorctl rollback news"),
     Incident(failed_job, SHARED, "bill", "exited", "out of paper", "supervisorctl crash bill:"),
+    Incident(hung_job, SHARED, "vault", "missed", "seems to hang", "supervisorctl logs vault:"),
     Incident(failed_migration, SHARED, "wiki", "deploy", "duplicate column", "supervisorctl why wiki"),
     Incident(wrong_secret, SHARED, "bank", FAILING, "login refused", "supervisorctl secret set bank PASSWORD"),
     Incident(lost_master, FAILOVER, "chat", "lost", "cannot reach", "supervisorctl why n[456]"),
     Incident(full_disk, STORAGE, "feed", "disk", "is full", "df -h"),
+    Incident(log_flood, FLOODED, "spam", "disk", r"growing log is \S+ of spam:", r"df -h (?!.*\.log)"),
 ]
 
 

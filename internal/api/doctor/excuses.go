@@ -1,0 +1,119 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// DefaultGrace is how long a temporary state is excused if it has no timeout of its own.
+const DefaultGrace = 10 * time.Minute
+
+// EndExcuses turns the states that have outlasted their Grace into errors. It omits the others, unless they have a
+// severity. isPending reports whether there is any state with a Grace. All problems must have their Since.
+func EndExcuses(problems []Problem, now time.Time) (listed []Problem, isPending bool) {
+	for _, p := range problems {
+		isPending = isPending || p.Grace != 0
+		switch {
+		case p.Grace == 0:
+		case now.Sub(p.Since) >= p.Grace:
+			p.Severity, p.Urgent = Error, true
+			p.Problem += fmt.Sprintf("; this has lasted for over %d minutes", int(p.Grace.Minutes()))
+		case p.Severity == "":
+			continue
+		}
+		listed = append(listed, p)
+	}
+	return listed, isPending
+}
+
+// excuse returns a state of a process that becomes a problem only if it lasts.
+func excuse(check Check, name process.Namespec, text string) Problem {
+	return Problem{
+		Check:    check,
+		Name:     name.String(),
+		App:      name.Group,
+		Instance: OverdueInstance,
+		Problem:  text,
+		Hint:     WhyCommand(name.String()) + " tells more",
+		Command:  WhyCommand(name.String()),
+		Grace:    DefaultGrace,
+	}
+}
+
+// PendingRepairs returns the excused states of a cluster: the lack of a Master, or else the managed processes that the
+// cluster is still trying to start.
+func PendingRepairs(v *cluster.View, now time.Time) (found []Problem) {
+	if v.Self.Availability >= cluster.Withdrawn {
+		return nil
+	}
+	if v.Master() == nil {
+		return []Problem{{
+			Check:    Majority,
+			Instance: OverdueInstance,
+			Shared:   true,
+			Problem:  "the cluster has no Master",
+			Impact:   "no program is placed or failed over",
+			Hint:     "start the nodes that synchro_options waits for, and let all nodes reach each other",
+			Command:  "supervisorctl nodes",
+			Grace:    DefaultGrace,
+		}}
+	}
+	for _, app := range v.Applications {
+		for _, p := range app.Processes {
+			m, _ := v.MissingProcess(app, p)
+			if !m.Repairing || p.IsReplica || len(ClusterProcess(v, app, p, now)) > 0 {
+				continue
+			}
+			// Each node reports the waits for dependencies and for a majority itself.
+			isWaiting := func(at cluster.ProcessAt) bool { return at.Info.Awaited != "" || at.Info.BlockedBy != "" }
+			if !slices.ContainsFunc(p.Infos, isWaiting) {
+				found = append(found, excuse(Missing, p.Namespec, "it should run, but "+m.Reason))
+			}
+		}
+	}
+	return found
+}
+
+// PendingReplicas returns the replicas whose absence a roll-out excuses.
+func PendingReplicas(v *cluster.View) (found []Problem) {
+	for _, program := range v.Programs {
+		if !program.IsRollingOut || !program.IsDegraded() {
+			continue
+		}
+		for _, r := range program.Replicas {
+			if !IsMissing(r) {
+				continue
+			}
+			p := excuse(Degraded, r.Name, "it is down during a roll-out: "+r.Reason)
+			if program.Options.IsOnAllNodes {
+				p.Instance += " " + r.Nick
+			}
+			if r.Info != nil && r.Info.State == process.Starting {
+				p.Grace += process.Seconds(max(r.Info.StartSecs, int(r.Info.StartTime)))
+			}
+			found = append(found, p)
+		}
+	}
+	return found
+}
+
+// PendingProcess returns the waits of a process on the local node that no option limits. The checks Degraded and Missed
+// cover the starts of replicas and jobs.
+func PendingProcess(nick string, i *process.Info, spec *process.Spec) []Problem {
+	var p Problem
+	switch {
+	case i.Killing && i.PID != 0:
+		p = excuse(Outlived, i.Namespec(), fmt.Sprintf("SIGKILL has not ended the process %d", i.PID))
+		p.Hint = "look for a disk or a file server that hangs, or reboot the host"
+	case i.Awaited != "" && i.Culprit == "" && spec.Replica == nil && !spec.RunsOnSchedule():
+		p = excuse(Needs, i.Namespec(), "it waits on "+nick+" for "+i.Waiting)
+	default:
+		return nil
+	}
+	p.Instance += " " + nick
+	return []Problem{p}
+}

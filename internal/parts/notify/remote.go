@@ -1,0 +1,64 @@
+package notify
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+// A failure on another node can be over before the next list is collected, and that node may lack the receiver. The
+// facts of the cluster's view still show such a failure.
+
+// remoteFailures collects the failures on other nodes from those facts.
+type remoteFailures struct {
+	lastFact uint64
+	pending  []doctor.Problem
+}
+
+// read adds the failures among the new facts of a view, which is nil on a standalone daemon.
+func (r *remoteFailures) read(v *cluster.View, section config.Notify) {
+	if v == nil {
+		return
+	}
+	var losses []doctor.Problem
+	for _, f := range v.UnreadFacts(&r.lastFact) {
+		switch {
+		case f.Node.Identifier == v.Self.Identifier:
+		case f.Kind == cluster.ProcessChanged:
+			p, isFailure := doctor.NewFailure(f)
+			if isFailure && (slices.Contains(section.When, string(p.Check)) || f.Is.Job && p.Check == doctor.Exited) {
+				r.pending = append(r.pending, p)
+			}
+		case f.Kind == cluster.ParticipationChanged && f.DownReason.Kind == cluster.WasLost:
+			losses = append(losses, doctor.Problem{
+				Severity: doctor.Error,
+				Check:    doctor.Lost,
+				Name:     f.Node.Nick,
+				Problem:  f.String(),
+				Since:    f.At,
+				Command:  doctor.WhyCommand(f.Node.Nick),
+			})
+		}
+	}
+	// The Master has the losses in its history. If several nodes vanish at once, the fault is probably on this node.
+	if len(losses) == 1 && v.Master() != v.Self {
+		r.pending = append(r.pending, losses...)
+	}
+}
+
+// addTo moves the pending failures that concern a receiver into an observation.
+func (r *remoteFailures) addTo(o *observation, s *situation, section config.Notify) {
+	for _, p := range r.pending {
+		one := s.ofProblem(p)
+		one.delay, one.owner = 0, "" // A node that has the failure in its history gets the head start.
+		isCovered := slices.ContainsFunc(o.sightings, func(other sighting) bool {
+			return other.stageID == one.stageID && !other.isSilent && other.delay == 0
+		})
+		if concerns(section, &one) && !isCovered {
+			o.sightings = slices.Insert(o.sightings, 0, one) // The first sighting of a stage decides its delay.
+		}
+	}
+	r.pending = nil
+}
