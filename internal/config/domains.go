@@ -22,6 +22,8 @@ const (
 type WebProgram struct {
 	Name string
 	process.Web
+	// HasReadyTimeout is true if the app's file sets ready_timeout for the program.
+	HasReadyTimeout bool
 }
 
 // Domains returns the entries of all WebPrograms.
@@ -90,7 +92,8 @@ type domainLine struct {
 	section string
 	ini.Value
 	// timeout is the unexpanded request_timeout of the program.
-	timeout string
+	timeout         string
+	hasReadyTimeout bool
 }
 
 // findDomainLines returns the domain options of the programs, in the order of the file.
@@ -98,7 +101,9 @@ func findDomainLines(doc *ini.Document) (lines []domainLine) {
 	for _, section := range doc.Sections() {
 		if v, _, _ := Lookup(doc, section, domainKey); v.Text != "" && SectionKind(section) == Programs.String() {
 			timeout, _, _ := Lookup(doc, section, requestTimeoutKey)
-			lines = append(lines, domainLine{section: section, Value: v, timeout: timeout.Text})
+			ready, _, _ := Lookup(doc, section, "ready_timeout")
+			line := domainLine{section: section, Value: v, timeout: timeout.Text, hasReadyTimeout: ready.Text != ""}
+			lines = append(lines, line)
 		}
 	}
 	return lines
@@ -130,7 +135,8 @@ func (a *appLoader) readWebPrograms(lines []domainLine) (programs []WebProgram) 
 			return nil
 		}
 		web := process.Web{Domains: entries, RequestTimeout: a.parseRequestTimeout(line)}
-		programs = append(programs, WebProgram{Name: sectionName(line.section), Web: web})
+		program := WebProgram{Name: sectionName(line.section), Web: web, HasReadyTimeout: line.hasReadyTimeout}
+		programs = append(programs, program)
 	}
 	return programs
 }

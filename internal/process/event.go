@@ -110,6 +110,10 @@ type (
 	}
 	// ReadyChecked reports the result of the ready check. Err is empty if the process is ready.
 	ReadyChecked struct{ Err string }
+	// PageAwaited reports that the ready check has passed, but keeps the process STARTING until PageChecked.
+	PageAwaited struct{}
+	// PageChecked ends the wait for the page of a replica. The start fails unless Err is empty.
+	PageChecked struct{ Err string }
 	// NotAlive reports that the process failed its alive check too often, or sent no watchdog message within
 	// watchdog_secs.
 	NotAlive struct {
@@ -186,6 +190,8 @@ func (AddressesClaimed) kind() kind { return onAddresses }
 func (UsersStopped) kind() kind     { return onDependents }
 func (HookEnded) kind() kind        { return onHook }
 func (ReadyChecked) kind() kind     { return onReady }
+func (PageAwaited) kind() kind      { return onReady }
+func (PageChecked) kind() kind      { return onReady }
 func (NotAlive) kind() kind         { return onNotAlive }
 func (Alive) kind() kind            { return onAlive }
 func (DoRestart) kind() kind        { return onRestart }

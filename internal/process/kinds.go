@@ -16,6 +16,7 @@ const (
 	SpawnErrNodeLost      SpawnErrKind = "node_lost"      // The cluster lost the node on which the process ran.
 	SpawnErrRefused       SpawnErrKind = "refused"        // The lease was refused, for example to a second owner.
 	SpawnErrTakeoverCheck SpawnErrKind = "takeover_check" // The takeover_check has failed on this node.
+	SpawnErrBadPage       SpawnErrKind = "bad_page"       // A deploy has rejected the page of the replica.
 	SpawnErrOther         SpawnErrKind = "other"
 )
 

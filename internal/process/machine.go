@@ -72,6 +72,8 @@ type Snapshot struct {
 	BlockedBy string `json:"culprit,omitempty"`
 	// ReadyError is the error of the latest ready check, or "" if the check passed.
 	ReadyError string `json:"answer,omitempty"`
+	// AwaitsPage is true from the success of the ready check until PageChecked, or the next change of state.
+	AwaitsPage bool `json:"awaits_page,omitempty"`
 	// Status is the text that the program reported through sd_notify (STATUS=).
 	Status string `json:"status,omitempty"`
 	// RunningHooks records which hook commands are currently running.
@@ -416,6 +418,7 @@ func (m *Machine) stateDeadline() time.Time {
 		case m.m.PID == 0:
 		case m.m.Overtime:
 			return earlier(m.m.KillAt, m.m.ReportAt)
+		case m.AwaitsPage():
 		case m.spec.Ready.Kind != NoCheck:
 			return m.extendedDeadline(m.spec.ReadyTimeout)
 		default:
@@ -485,7 +488,7 @@ func (m *Machine) CurrentCheck() (c Check, alive bool) {
 		return m.spec.HealthCheck().Check, true
 	case m.AwaitsRequests():
 		return m.spec.Alive, true
-	case m.m.State == Starting && m.m.PID != 0 && !m.m.Overtime:
+	case m.m.State == Starting && m.m.PID != 0 && !m.m.Overtime && !m.AwaitsPage():
 		return m.spec.Ready, false
 	}
 	return Check{}, false
@@ -504,6 +507,8 @@ func (m *Machine) waitingFor() string {
 		return cmp.Or(m.m.Missing, "address")
 	case m.m.Phase == AwaitPreStart:
 		return PreStart.String()
+	case m.AwaitsPage():
+		return m.spec.Domains[0].URL()
 	case m.m.Phase == NoPhase && m.m.PID != 0 && m.m.Status != "" && m.spec.Ready.Kind != NoCheck:
 		return m.spec.Ready.String() + " (" + m.m.Status + ")"
 	case m.m.Phase == NoPhase && m.m.PID != 0:
@@ -555,6 +560,7 @@ func (s *step) changeState(to State, pid int) {
 		s.m.Cause = s.cause
 	}
 	s.m.State = to
+	s.m.AwaitsPage = false
 	if to == Running || to == Stopped {
 		s.m.FatalRetries = 0
 	}

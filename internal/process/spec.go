@@ -148,6 +148,9 @@ func (s *Spec) StartTimeout() time.Duration {
 	if s.Ready.Kind != NoCheck {
 		d = s.ReadyTimeout
 	}
+	if s.NeedsPage() {
+		d += s.ReadyTimeout + maxPageVerdict
+	}
 	// A start may have to wait for the post_stop hook of the previous run.
 	for _, h := range []Hook{PreStart, PostStop} {
 		d += s.hookTime(h)

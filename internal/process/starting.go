@@ -230,6 +230,7 @@ func handleStartingTimer(s *step, ev Event) error {
 		return nil
 	case s.m.Overtime:
 		return escalateStop(s, ev)
+	case s.AwaitsPage():
 	case s.spec.Ready.Kind == NoCheck:
 		return checkStartSecs(s, ev)
 	case s.isDue(s.extendedDeadline(s.spec.ReadyTimeout)):
@@ -259,9 +260,16 @@ func handleReadyChecked(s *step, ev Event) error {
 	if s.m.PID == 0 || s.m.Overtime || s.spec.Ready.Kind == NoCheck {
 		return nil // Ignore a result that arrives after the start has ended.
 	}
-	s.m.ReadyError = ev.(ReadyChecked).Err
-	if s.m.ReadyError == "" {
-		s.enterRunning("it is ready (%s)", s.spec.Ready)
+	switch ev := ev.(type) {
+	case PageAwaited:
+		s.m.ReadyError, s.m.AwaitsPage = "", true
+	case PageChecked:
+		s.handlePageChecked(ev)
+	case ReadyChecked:
+		s.m.ReadyError = ev.Err
+		if ev.Err == "" {
+			s.enterRunning("it is ready (%s)", s.spec.Ready)
+		}
 	}
 	return nil
 }

@@ -56,8 +56,8 @@ type Trial struct {
 	isSurplus func(*process.Spec) bool
 	// onSoak is nil unless OnSoak was called.
 	onSoak func()
-	// beforeBatch is nil unless BeforeBatch was called.
-	beforeBatch func(context.Context, []process.Namespec)
+	// beforeBatch holds the functions that were passed to BeforeBatch, in that order.
+	beforeBatch []func(context.Context, []process.Namespec)
 	// spares is set from ProveSparesFirst until the step begins.
 	spares *spareStep
 	// replicaRestarts has the replicas that the node held when the trial began, with their numbers of restarts.

@@ -43,7 +43,7 @@ func mergeReplicaSteps[T any](steps [][]T, replicaOf func(step []T) (*proc, *pro
 
 // BeforeBatch makes the trial call wait before it asks for each batch, with the replicas that the batch may have.
 func (t *Trial) BeforeBatch(wait func(ctx context.Context, replicas []process.Namespec)) {
-	t.beforeBatch = wait
+	t.beforeBatch = append(t.beforeBatch, wait)
 }
 
 // withinBudget calls change for one batch of the replicas after another, and waits for each batch to become healthy.
@@ -51,8 +51,10 @@ func (t *Trial) BeforeBatch(wait func(ctx context.Context, replicas []process.Na
 // passes each of them to spare. withinBudget returns only the error of change.
 func (t *Trial) withinBudget(replicas []*proc, spare func(*proc), change func(batch []*proc) error) error {
 	for len(replicas) > 0 && t.ctx.Err() == nil {
-		if t.beforeBatch != nil && t.s.started.Load() {
-			t.beforeBatch(t.ctx, namespecsOf(replicas))
+		if t.s.started.Load() {
+			for _, wait := range t.beforeBatch {
+				wait(t.ctx, namespecsOf(replicas))
+			}
 		}
 		t.awaitLocks(replicas)
 		granted, release, err := t.claimStops(replicas)

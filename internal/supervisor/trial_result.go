@@ -31,10 +31,15 @@ type UnhealthyError struct {
 	// Reason explains a failure that is not visible in the process state, and that the "why" command therefore
 	// cannot explain. An example is a RUNNING process that has never passed its alive_check.
 	Reason string
+	// IsBadPage is true if a deploy has rejected the page of a replica. Reason then holds the verdict.
+	IsBadPage bool
 }
 
 // Error implements error.
 func (e *UnhealthyError) Error() string {
+	if e.IsBadPage {
+		return e.Info.Namespec().String() + ": " + e.Reason
+	}
 	text := e.Info.Namespec().String() + " is " + e.Info.State.String()
 	if e.Reason != "" {
 		text += ", but " + e.Reason

@@ -270,6 +270,9 @@ func (w *watcher) enter(next phase) {
 func (w *watcher) fail(info process.Info, reason string) (over bool) {
 	t := w.trial
 	failure := &UnhealthyError{Info: info, Reason: reason}
+	if info.SpawnErrKind == process.SpawnErrBadPage {
+		failure.Reason, failure.IsBadPage = info.SpawnErr, true
+	}
 	if t.ctx.Err() != nil {
 		return true
 	}

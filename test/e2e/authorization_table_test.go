@@ -155,6 +155,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/rollout/changes":   {request: "POST /cluster/rollout/changes", isForPeers: true},
 	"/cluster/rollout/news":      {request: "POST /cluster/rollout/news", isForPeers: true},
 	"/cluster/rollout/output":    {request: "POST /cluster/rollout/output", isForPeers: true},
+	"/cluster/rollout/page":      {request: "POST /cluster/rollout/page", isForPeers: true},
 	"/cluster/rollout/processes": {request: "POST /cluster/rollout/processes", isForPeers: true},
 	"/cluster/rollout/failed":    {request: "POST /cluster/rollout/failed", isForPeers: true},
 	"/cluster/rollout/kept":      {request: "POST /cluster/rollout/kept", isForPeers: true},

@@ -125,7 +125,10 @@ func (d *draft) completePrograms() {
 		d.addTask("Add domain=%s to the program that serves HTTP. --domain had no effect, "+
 			"because the Procfile has no process named web.", d.formatDomains())
 	}
-	if hasWeb {
+	if hasWeb && len(d.domains) > 0 {
+		d.assume("A deploy compares the front page with the previous version's. To also notice later that it answers " +
+			"400 or 500, set ready_check=http://127.0.0.1:%%(port)d/")
+	} else if hasWeb {
 		d.assume("A deploy checks only that the port of web is open. To catch a site that answers 400 or 500, " +
 			"set ready_check=http://127.0.0.1:%%(port)d/")
 	}

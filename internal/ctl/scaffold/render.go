@@ -57,8 +57,10 @@ func (d *draft) render() []byte {
 		case p.name == webProgram:
 			f.addOption("port", "auto", "The server must listen on $PORT.")
 			f.addOption("domain", escapePercent(d.formatDomains()), "")
-			f.addOption("ready_check", "tcp://127.0.0.1:%(port)d",
-				"A URL such as http://127.0.0.1:%(port)d/health also catches a version that listens but fails.")
+			if len(d.domains) == 0 {
+				f.addOption("ready_check", "tcp://127.0.0.1:%(port)d",
+					"A URL such as http://127.0.0.1:%(port)d/health also catches a version that listens but fails.")
+			}
 		case usesPortVariable(p.command):
 			f.addOption("port", "auto", "")
 		}

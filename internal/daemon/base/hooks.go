@@ -42,6 +42,7 @@ type Hooks struct {
 	onCall     []func(api, method string, d time.Duration, fault int)
 
 	syslogName func(process.Namespec) string
+	awaitPage  func(context.Context, *process.Spec) error
 	leave      func(ctx context.Context) error
 }
 
@@ -179,6 +180,17 @@ func (h *Hooks) DrainRequests(ctx context.Context, name process.Namespec, pid in
 	for _, drain := range h.drains {
 		drain(ctx, name, pid)
 	}
+}
+
+// SetPageWait registers the function that decides when a starting replica with a domain may get visitors.
+func (h *Hooks) SetPageWait(wait func(context.Context, *process.Spec) error) { h.awaitPage = wait }
+
+// AwaitPage calls the function that was registered with SetPageWait, if any.
+func (h *Hooks) AwaitPage(ctx context.Context, spec *process.Spec) error {
+	if h.awaitPage == nil {
+		return nil
+	}
+	return h.awaitPage(ctx, spec)
 }
 
 // OnChange registers f to be called for every change of a local process or group. The function must not block.

@@ -70,6 +70,7 @@ func NewPart(deps Deps) *Part {
 	p := &Part{driver: driver{localNode: local, peerClient: peers, deps: &deps, stop: stop}}
 	p.fetcher = fetcher{peers: peers, snapshot: p.snapshot, openLocal: p.openAnyContent}
 	p.commands = commandRunner{local: local, peers: peers, scheduler: deps.Scheduler, children: deps.Children}
+	p.oldPages = oldPages{deps: &deps, peers: peers, byProgram: map[string]oldPage{}}
 	p.kinds = p.connectKinds()
 	return p
 }

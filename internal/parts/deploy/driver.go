@@ -43,6 +43,7 @@ type driver struct {
 	handedOver *handover
 	fetcher    fetcher
 	commands   commandRunner
+	oldPages   oldPages
 
 	mu      sync.Mutex
 	core    *rollout.Core
@@ -231,6 +232,7 @@ func (d *driver) servePeers() {
 	deps.Handle(beginPath, base.Peer, jsonHandler(d.handleBegin))
 	deps.Handle(startPath, base.Peer, jsonHandler(d.handleStart))
 	deps.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
+	deps.Handle(pagePath, base.Peer, jsonHandler(d.oldPages.askLocal))
 	content := d.contentServer()
 	deps.Handle(contentPath, base.Peer, http.HandlerFunc(content.sendWhole))
 	deps.Handle(deltaPath, base.Peer, http.HandlerFunc(content.sendDelta))

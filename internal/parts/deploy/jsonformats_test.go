@@ -3,6 +3,7 @@ package deploy
 import (
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/testutil/formattest"
 )
 
@@ -26,4 +27,6 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[outputRequest](t, "output-request")
 	formattest.Check[outputResponse](t, "output-response")
 	formattest.Check[outputCursor](t, "output-cursor")
+	formattest.Check[pageQuery](t, "page-query")
+	formattest.Check[rollout.PageResponse](t, "page-response")
 }

@@ -61,6 +61,7 @@ func (p *Part) Open() error {
 		p.retrySpared()
 	})
 	deps.OnRestart(p.checkReload)
+	deps.SetPageWait(p.awaitPage)
 	deps.Handle(uploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))
 	deps.Handle(appUploadPath+"*", base.REST|base.SelfAuthorizing, http.HandlerFunc(p.serveUpload))
 	deps.AddProblems(p.problems)

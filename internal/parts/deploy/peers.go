@@ -31,6 +31,7 @@ const (
 	keptPath      = "/cluster/rollout/kept"
 	startPath     = "/cluster/rollout/start"
 	processesPath = "/cluster/rollout/processes"
+	pagePath      = "/cluster/rollout/page"
 )
 
 const (

@@ -26,7 +26,7 @@ func (d *driver) soak(ctx context.Context, k subjectKind, r *rollout.Rollout, tr
 				return err
 			}
 		}
-		if err := trial.soakWithRequests(ctx, r.Soak, onSoak); err != nil {
+		if err := trial.soakAndJudge(ctx, r.Soak, onSoak); err != nil {
 			return d.explainFailure(err)
 		}
 	}

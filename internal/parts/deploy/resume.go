@@ -14,6 +14,8 @@ import (
 // handover is the state that an in-place upgrade passes to the new binary, in addition to the state file.
 type handover struct {
 	Trials map[rollout.Subject]trialOrigin `json:"trials,omitempty"`
+	// OldPages has the responses of old versions, which may have stopped, by program.
+	OldPages map[string]oldPage `json:"old_pages,omitempty"`
 }
 
 // trialOrigin is the state of the node's processes just before the node started to try a new version.
@@ -37,7 +39,7 @@ func (p *Part) Freeze(context.Context) (json.RawMessage, error) {
 		trial := p.snapshot().Inventories[subject].Trial
 		return trial == nil || trial.Rollout != origin.Rollout
 	})
-	return json.Marshal(handover{Trials: trials})
+	return json.Marshal(handover{Trials: trials, OldPages: p.oldPages.save()})
 }
 
 // Thaw implements base.Freezer. An older daemon hands over no state, so its interrupted tasks count as failed.
@@ -52,6 +54,7 @@ func (d *driver) restoreTrials() {
 	if d.handedOver == nil {
 		return
 	}
+	maps.Copy(d.oldPages.byProgram, d.handedOver.OldPages)
 	for subject, origin := range d.handedOver.Trials {
 		d.origins[subject], d.runningBefore[subject] = origin, map[process.Namespec]bool{}
 		for _, ns := range origin.Ran {
@@ -119,5 +122,5 @@ func (d *driver) beginTrial(ctx context.Context, k subjectKind, t rollout.Task, 
 	trial.Include(func(spec *process.Spec) bool { return changed[spec.Namespec()] && affects(spec) },
 		func(ns process.Namespec) bool { return slices.Contains(origin.Failed, ns) || tolerated.has(ns) })
 	d.deps.Log.Info("the trial of " + r.Subject.Title(t.Version) + " continues after the upgrade")
-	return d.explainFailure(trial.soakWithRequests(ctx, r.Soak, func() {}))
+	return d.explainFailure(trial.soakAndJudge(ctx, r.Soak, func() {}))
 }

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,7 +74,7 @@ func (s *spareTrial) prove(ctx context.Context, trial *openTrial, changes ...clu
 	isSpare := func(spec *process.Spec) bool { return slices.Contains(names, spec.Namespec()) }
 	// The zero time also includes a spare that is STARTING and has no child yet.
 	trial.IncludeReplicas(time.Time{}, isSpare, func(*process.Spec) bool { return false })
-	return trial.soakWithRequests(ctx, r.Soak, func() {
+	return trial.soakAndJudge(ctx, r.Soak, func() {
 		d.deps.AwaitResult(ctx) // The soak time begins when every ingress sends requests to the spares.
 		if r.Soak > noticeableWait {
 			d.noteWait(r.Subject, newWait(fmt.Sprintf("the spare %s to soak for %v", listProcesses(names), r.Soak)))
@@ -85,6 +86,7 @@ func (s *spareTrial) prove(ctx context.Context, trial *openTrial, changes ...clu
 func (s *spareTrial) proveOptional(ctx context.Context, change cluster.ReplicaChange) {
 	trial := s.driver.newTrial(ctx, s.rollout.Subject, false, nil)
 	trial.requests = s.trial.requests.forProgram(change.Program)
+	trial.pages = s.driver.newPageTrial(s.rollout)
 	err := s.prove(ctx, trial, change)
 	trial.close()
 	if err != nil && ctx.Err() == nil {
@@ -110,6 +112,9 @@ func (s *spareTrial) drop(ctx context.Context, change cluster.ReplicaChange, rea
 
 // explain adds the remedies to a failure of the task that has to do with a spare.
 func (s *spareTrial) explain(err error) error {
+	if bad, ok := errors.AsType[*supervisor.UnhealthyError](cmp.Or(s.trial.Err(), err)); ok && bad.IsBadPage {
+		return err // The version would fail without a spare too.
+	}
 	if bad, ok := errors.AsType[*supervisor.UnhealthyError](s.trial.Err()); ok && s.isFailedStartBesideSpare(bad) {
 		err = fmt.Errorf("%w%s", err, cluster.SpareCure(bad.Info.SpawnErr, "\n"))
 	}

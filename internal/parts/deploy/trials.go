@@ -24,6 +24,8 @@ type openTrial struct {
 	cancel context.CancelFunc
 	// requests is the zero value unless real requests judge the version.
 	requests requestJudge
+	// pages is the zero value in a trial that cannot reject its version.
+	pages pageTrial
 }
 
 // newTrial returns a trial that acts for the caller of ctx, but does not end with ctx. The processes in ran were
@@ -125,9 +127,11 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	trial.SkipSurplus(func(spec *process.Spec) bool { return r.IsSurplus(d.deps.NodeName, spec) })
 	d.keepServingUntilTurn(t, trial)
 	trial.requests = d.newRequestJudge(r)
+	trial.pages = d.newPageTrial(r)
 	spares := &spareTrial{driver: d, rollout: r, trial: trial}
 	spares.register(ctx)
 	stopCancelling := context.AfterFunc(ctx, trial.cancel)
+	trial.pages.askOldVersion(ctx, trial.Trial)
 	err := d.beginTrial(ctx, k, t, trial)
 	if err == nil || r.IsFinal {
 		err = k.activate(t, trial.Trial)
@@ -154,11 +158,12 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	result := trial.Result()
 	warnings := progress.Messages(d.warnAboutChecks(ctx, result.Checked)...)
+	pages := trial.pages.describe(ctx, result.Checked)
 	d.keepWatching(r, trial)
 	templates := k.writtenTargets(r.Subject.Name())
 	requests := trial.requests.describe(ctx, true)
 	return rollout.Outcome{
-		Notes:   slices.Concat(d.describeTrial(k, r.Subject, result, templates), requests, warnings),
+		Notes:   slices.Concat(d.describeTrial(k, r.Subject, result, templates), requests, pages, warnings),
 		Checked: len(result.Checked) + len(templates),
 	}
 }
@@ -211,6 +216,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 		trial = d.newTrial(ctx, t.Rollout.Subject, false, nil)
 		trial.began = time.UnixMilli(r.ID.StartedAt)
 		trial.requests = d.newRequestJudge(r)
+		trial.pages = d.newPageTrial(r)
 		d.keepWatching(r, trial)
 	}
 	checkedBefore := trial.Result().Checked
@@ -237,7 +243,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	if len(checked) > 0 {
 		summary := progress.Summarize(newAction(progress.Checked, processNames(checked)))
 		warnings := progress.Messages(d.warnAboutChecks(ctx, checked)...)
-		outcome.Notes = slices.Concat([]progress.Note{summary}, outcome.Notes, warnings)
+		outcome.Notes = slices.Concat([]progress.Note{summary}, outcome.Notes, trial.pages.describe(ctx, checked), warnings)
 		outcome.Checked = len(checked)
 	}
 	return outcome

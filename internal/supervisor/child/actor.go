@@ -77,6 +77,8 @@ type Actor struct {
 	activeCheck *activeCheck
 	// drain is nil unless a replica with a domain is STOPPING.
 	drain *requestDrain
+	// cancelPageWait is nil unless a start waits for the page of a replica.
+	cancelPageWait context.CancelFunc
 	// lineCheck searches the output for the pattern of a ready_check. It is nil if no such check is pending.
 	lineCheck *lineCheck
 	// notify receives sd_notify messages. It is nil if the program does not use them.

@@ -128,7 +128,7 @@ func (a *Actor) handleCheckResult(q *activeCheck, err error) {
 	}
 	switch {
 	case !q.isAliveCheck && err == nil:
-		_ = a.step(process.ReadyChecked{})
+		a.reportReady()
 	case !q.isAliveCheck:
 		a.counters.awaitedFailure.Store(new(err))
 		_ = a.step(process.ReadyChecked{Err: err.Error()})
@@ -320,6 +320,6 @@ func (c *lineCheck) consume(s Stream, data []byte) {
 func (a *Actor) reportReadyLine() {
 	if a.lineCheck != nil && a.lineCheck.found {
 		a.lineCheck = nil
-		_ = a.step(process.ReadyChecked{})
+		a.reportReady()
 	}
 }

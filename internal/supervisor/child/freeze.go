@@ -285,8 +285,8 @@ func (a *Actor) restore(saved *Saved) error {
 		a.perform(e)
 	}
 	a.updateChecks()
-	if a.machine.AwaitsRequests() {
-		a.postEvent(process.TimerFired{}) // Any step after Begin resumes the drain.
+	if a.machine.AwaitsRequests() || a.machine.AwaitsPage() {
+		a.postEvent(process.TimerFired{}) // Any step after Begin resumes these waits.
 	}
 	return nil
 }

@@ -161,7 +161,7 @@ func (a *Actor) handleNotification(line string) {
 	name, value, _ := strings.Cut(line, "=")
 	switch {
 	case name == "READY" && value == "1" && a.machine.Spec().Ready.Kind == process.CheckNotify:
-		_ = a.step(process.ReadyChecked{})
+		a.reportReady()
 	case name == "WATCHDOG" && value == "1":
 		a.lastKeepalive = a.appProcesses().now()
 		a.reportAlive(process.Watchdog)

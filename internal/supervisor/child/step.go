@@ -47,6 +47,7 @@ func (a *Actor) step(ev process.Event) error {
 	a.updateChecks()
 	a.publish(a.info())
 	a.updateDrain()
+	a.updatePageWait()
 	return err
 }
 
@@ -319,6 +320,7 @@ func (a *Actor) shutdown() {
 	if a.drain != nil {
 		a.drain.cancel()
 	}
+	a.endPageWait()
 	a.updateWatchdog(false)
 	a.notify.close()
 	a.cancelLaunch()

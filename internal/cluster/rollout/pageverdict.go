@@ -1,0 +1,138 @@
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// A deploy requests the page of a program, which is the first entry of its domain, from the old and the new version.
+// This file decides what the responses mean.
+
+const (
+	// PageStreak is the number of consecutive responses that show a version to be good or bad.
+	PageStreak = 5
+	// ShortPageWait limits a wait for a page that cannot fail the version.
+	ShortPageWait = 5 * time.Second
+	// defaultPageWait is how long a new replica may respond badly if the app's file sets no ready_timeout.
+	defaultPageWait = 30 * time.Second
+)
+
+// PageResponse is the result of one request for a page.
+type PageResponse struct {
+	// Status is the HTTP status. It is 0 if there was no response, and Failure then says why.
+	Status  int    `json:"status,omitempty"`
+	Failure string `json:"failure,omitempty"`
+}
+
+// IsGood reports whether the response shows a working server. A redirect, a login and a missing page do. Status 400
+// does not, because frameworks send it for a Host that they do not accept.
+func (r PageResponse) IsGood() bool { return r.Status != 0 && r.Status != 400 && r.Status < 500 }
+
+// String describes the response for users.
+func (r PageResponse) String() string {
+	if r.Status == 0 {
+		return "no response (" + r.Failure + ")"
+	}
+	return fmt.Sprintf("status %d", r.Status)
+}
+
+// PageSeries sums up the responses of one version. The zero value means that the version could not be asked.
+type PageSeries struct {
+	Last PageResponse `json:"last"`
+	// Streak counts the consecutive responses, up to and including Last, that were all good or all bad.
+	Streak int `json:"streak"`
+}
+
+// With returns the series after one more response.
+func (s PageSeries) With(r PageResponse) PageSeries {
+	if r.IsGood() != s.Last.IsGood() {
+		s.Streak = 0
+	}
+	return PageSeries{Last: r, Streak: s.Streak + 1}
+}
+
+// IsBad reports whether the latest response was bad.
+func (s PageSeries) IsBad() bool { return s.Streak > 0 && !s.Last.IsGood() }
+
+// Works reports whether the version has given enough good responses to count against another version.
+func (s PageSeries) Works() bool { return s.Streak >= PageStreak && s.Last.IsGood() }
+
+// Fails reports whether the version has given enough bad responses to be rejected.
+func (s PageSeries) Fails() bool { return s.Streak >= PageStreak && !s.Last.IsGood() }
+
+// PageComparison holds the responses of a new replica, and those of the version that it replaces.
+type PageComparison struct {
+	Program  process.Namespec
+	URL      string
+	Old, New PageSeries
+	// IsFirst is true if the previous version did not have the program, or gave it no domain.
+	IsFirst bool
+}
+
+// PlanWait returns how long a starting replica is kept from visitors while it responds badly, and whether Judge then
+// decides about its start. readyTimeout is 0 unless the app's file sets that option.
+func (c PageComparison) PlanWait(readyTimeout time.Duration) (limit time.Duration, isJudged bool) {
+	switch {
+	case c.Old.Works():
+		return cmp.Or(readyTimeout, defaultPageWait), true
+	case c.Old.IsBad():
+		return 0, false
+	}
+	return ShortPageWait, false
+}
+
+// Judge returns a *PageError if the new version fails where the old one works.
+func (c PageComparison) Judge() error {
+	if c.New.Fails() && c.Old.Works() {
+		return &PageError{Comparison: c}
+	}
+	return nil
+}
+
+// Notes describes a comparison that has passed. A page that works as before needs no note.
+func (c PageComparison) Notes() []progress.Note {
+	text := fmt.Sprintf("%s: %s gives %s", c.Program, c.URL, c.New.Last)
+	if c.Old.Streak > 0 {
+		text += fmt.Sprintf(" (previous version: %s)", c.Old.Last)
+	}
+	switch {
+	case c.New.IsBad():
+		return progress.Messages("warning: " + text + "; " + c.hint())
+	case c.New.Last.Status == 404 && c.Old.Last.IsGood() && c.Old.Last.Status != 404:
+		return progress.Messages("warning: " + text + "; if the page should exist, use rollback " + c.Program.Group)
+	case c.IsFirst:
+		return progress.Messages(text)
+	}
+	return nil
+}
+
+func (c PageComparison) hint() string {
+	logs := "see supervisorctl logs " + c.Program.String()
+	switch c.New.Last.Status {
+	case 0:
+		return "check that the program serves HTTP on 127.0.0.1:$PORT, and " + logs
+	case 400:
+		return hostHint + ", and " + logs
+	}
+	return logs
+}
+
+const hostHint = "check that the app accepts this host name, as in Django's ALLOWED_HOSTS"
+
+// PageError reports that a version does not serve a page that the previous version serves.
+type PageError struct{ Comparison PageComparison }
+
+// Error implements error.
+func (e *PageError) Error() string {
+	c := e.Comparison
+	text := fmt.Sprintf("%s has failed %d requests in a row, the last with %s (previous version: %s)",
+		c.URL, c.New.Streak, c.New.Last, c.Old.Last)
+	if c.New.Last.Status == 400 {
+		text += "; " + hostHint
+	}
+	return text + ". To deploy the version regardless, use --soak 0"
+}

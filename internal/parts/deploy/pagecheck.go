@@ -1,0 +1,72 @@
+package deploy
+
+import (
+	"context"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+)
+
+// The pause between two requests to a new replica is a quarter of the time since the first, within these bounds.
+const minPagePause, maxPagePause = 50 * time.Millisecond, time.Second
+
+// pageCheck collects the responses from which a rollout.PageComparison judges one new replica.
+type pageCheck struct {
+	rollout.PageComparison
+	// askNew sends one request to the replica.
+	askNew func(context.Context) rollout.PageResponse
+	// askOld returns how the old version responds now or, if it has stopped, how it responded last.
+	askOld func(context.Context) rollout.PageSeries
+}
+
+// awaitStart waits until a starting replica may get visitors. It returns an error if the start must fail.
+func (c *pageCheck) awaitStart(ctx context.Context, readyTimeout time.Duration) error {
+	limit, isJudged := c.PlanWait(readyTimeout)
+	if !isJudged {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		c.poll(ctx, limit, minPagePause)
+		return nil
+	}
+	c.poll(ctx, limit, minPagePause)
+	return c.judge(ctx)
+}
+
+// conclude gives the verdict at the end of a soak. It spaces its requests out, so that a brief fault passes.
+func (c *pageCheck) conclude(ctx context.Context) error {
+	if c.Old.IsBad() { // The old version may have recovered.
+		c.Old = c.askOld(ctx)
+	}
+	if !c.Old.Works() {
+		c.New = c.New.With(c.askNew(ctx))
+		return nil
+	}
+	c.poll(ctx, 0, maxPagePause)
+	return c.judge(ctx)
+}
+
+// poll asks the replica until it responds well, until it has failed for the given time, or until ctx ends.
+func (c *pageCheck) poll(ctx context.Context, limit, minPause time.Duration) {
+	for began := time.Now(); ctx.Err() == nil; {
+		c.New = c.New.With(c.askNew(ctx))
+		if !c.New.IsBad() || c.New.Fails() && time.Since(began) >= limit {
+			return
+		}
+		select {
+		case <-time.After(min(max(time.Since(began)/4, minPause), maxPagePause)):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// judge asks both versions again before it rejects the new one, because an outage that hits both may have begun or
+// ended meanwhile.
+func (c *pageCheck) judge(ctx context.Context) error {
+	if c.Judge() != nil {
+		c.Old = c.askOld(ctx)
+	}
+	if c.Judge() != nil && c.New.Last.Status != 0 { // A request without a response would take another timeout.
+		c.New = c.New.With(c.askNew(ctx))
+	}
+	return c.Judge()
+}

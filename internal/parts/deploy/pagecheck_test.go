@@ -1,0 +1,132 @@
+package deploy
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// A pageScript returns the status of a page at a time of the test. With 0, the request hangs.
+type pageScript func(time.Duration) int
+
+func steadyPage(status int) pageScript { return changingPage(status, 0, status) }
+
+func changingPage(before int, second time.Duration, after int) pageScript {
+	return func(now time.Duration) int {
+		if now < second*time.Second {
+			return before
+		}
+		return after
+	}
+}
+
+func newScriptedCheck(ctx context.Context, old, next pageScript) *pageCheck {
+	began := time.Now()
+	c := &pageCheck{}
+	c.askOld = func(context.Context) (s rollout.PageSeries) {
+		for old != nil && !s.IsBad() && !s.Works() {
+			s = s.With(rollout.PageResponse{Status: old(time.Since(began))})
+		}
+		return s
+	}
+	c.askNew = func(ctx context.Context) rollout.PageResponse {
+		status := next(time.Since(began))
+		if status == 0 {
+			ctx, cancel := context.WithTimeout(ctx, pageTimeout)
+			defer cancel()
+			<-ctx.Done()
+		}
+		return rollout.PageResponse{Status: status}
+	}
+	c.Old = c.askOld(ctx)
+	return c
+}
+
+func TestPageAtStart(t *testing.T) {
+	good, bad := steadyPage(200), steadyPage(500)
+	for name, test := range map[string]struct {
+		old, next    pageScript
+		readyTimeout time.Duration
+		seconds      int
+		fails        bool
+	}{
+		"good":            {old: good, next: good},
+		"login":           {old: good, next: steadyPage(401)},
+		"redirect":        {old: good, next: steadyPage(302)},
+		"missing":         {old: good, next: steadyPage(404)},
+		"slow start":      {old: good, next: changingPage(502, 25, 200), seconds: 25},
+		"slower start":    {old: good, next: changingPage(502, 50, 200), readyTimeout: time.Minute, seconds: 50},
+		"always bad":      {old: bad, next: steadyPage(0)},
+		"outage begins":   {old: changingPage(200, 1, 500), next: bad, seconds: 30},
+		"first is bad":    {next: bad, seconds: 5},
+		"first hangs":     {next: steadyPage(0), readyTimeout: time.Minute, seconds: 5},
+		"bad":             {old: good, next: bad, seconds: 30, fails: true},
+		"unaccepted host": {old: steadyPage(404), next: steadyPage(400), readyTimeout: time.Second, seconds: 1, fails: true},
+		"hangs":           {old: good, next: steadyPage(0), seconds: 54, fails: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			err := newScriptedCheck(t.Context(), test.old, test.next).awaitStart(t.Context(), test.readyTimeout)
+			if took := time.Since(began); (err != nil) != test.fails || int(took.Seconds()) != test.seconds {
+				t.Errorf("%s: got %v after %v, want failure %v after %d s", name, err, took, test.fails, test.seconds)
+			}
+		})
+	}
+}
+
+func TestPageAtEndOfSoak(t *testing.T) {
+	good, bad := steadyPage(200), steadyPage(500)
+	for name, test := range map[string]struct {
+		old, next    pageScript
+		fails, warns bool
+	}{
+		"good":           {old: good, next: good},
+		"four bad":       {old: good, next: changingPage(500, 4, 200)},
+		"always missing": {old: steadyPage(404), next: steadyPage(404)},
+		"now missing":    {old: good, next: steadyPage(404), warns: true},
+		"always bad":     {old: bad, next: bad, warns: true},
+		"outage begins":  {old: changingPage(200, 1, 500), next: bad, warns: true},
+		"old is unknown": {next: bad, warns: true},
+		"bad":            {old: good, next: bad, fails: true},
+		"hangs":          {old: good, next: steadyPage(0), fails: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newScriptedCheck(t.Context(), test.old, test.next)
+			err := c.conclude(t.Context())
+			notes := c.Notes()
+			warns := err == nil && len(notes) > 0 && strings.HasPrefix(notes[0].Text, "warning: ")
+			if (err != nil) != test.fails || warns != test.warns {
+				t.Errorf("%s: got %v with the notes %v", name, err, notes)
+			}
+		})
+	}
+}
+
+func TestPageRequestLooksLikeAVisit(t *testing.T) {
+	entry := domain.Entry{Name: "shop.test", Path: "/api"}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if got := r.Header.Get("X-Forwarded-Proto") + "://" + r.Host + r.RequestURI; got != entry.URL() {
+			t.Errorf("the replica was asked for %s", got)
+		}
+		http.Redirect(w, r, "/login", http.StatusFound)
+		_, _ = io.WriteString(w, "a body that never ends")
+		w.(http.Flusher).Flush()
+		<-r.Context().Done()
+	}))
+	defer server.Close()
+	spec := &process.Spec{Replica: &process.Replica{Port: server.Listener.Addr().(*net.TCPAddr).Port}}
+	spec.RequestTimeout = time.Hour
+	if got := fetchPage(t.Context(), spec, entry, time.Hour); got.Status != http.StatusFound {
+		t.Errorf("got %v, want the redirect", got)
+	}
+}

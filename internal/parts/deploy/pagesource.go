@@ -1,0 +1,165 @@
+package deploy
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/probe"
+)
+
+// pageTimeout limits one request for a page, unless request_timeout is shorter.
+const pageTimeout = 10 * time.Second
+
+// fetchPage asks a local replica directly, so that the request counts in no statistic of the ingress.
+func fetchPage(ctx context.Context, spec *process.Spec, entry domain.Entry, limit time.Duration) rollout.PageResponse {
+	status, err := probe.FetchPage(ctx, spec.Replica.Port, entry, min(spec.RequestTimeout, limit))
+	if err != nil {
+		return rollout.PageResponse{Failure: escapeControls(err.Error())}
+	}
+	return rollout.PageResponse{Status: status}
+}
+
+// pageQuery asks a node to request a page from one of its replicas.
+type pageQuery struct {
+	Replica process.Namespec `json:"replica"`
+	Version int              `json:"version"`
+	// Entry is the first entry of the new version. A replica that does not serve it is asked for its own first entry.
+	Entry domain.Entry `json:"entry,omitzero"`
+}
+
+// oldPage holds the latest responses of the version that a roll-out replaces.
+type oldPage struct {
+	Rollout rollout.ID         `json:"rollout"`
+	Series  rollout.PageSeries `json:"series"`
+}
+
+// oldPages asks the replicas of old versions on any node, and remembers their responses for the time after their stop.
+type oldPages struct {
+	deps  *Deps
+	peers peerClient
+
+	mu        sync.Mutex
+	byProgram map[string]oldPage
+}
+
+// recall returns the remembered responses of a program.
+func (o *oldPages) recall(r *rollout.Rollout, program process.Namespec) rollout.PageSeries {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if page := o.byProgram[program.String()]; page.Rollout == r.ID {
+		return page.Series
+	}
+	return rollout.PageSeries{}
+}
+
+func (o *oldPages) remember(r *rollout.Rollout, program process.Namespec, series rollout.PageSeries) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.byProgram[program.String()] = oldPage{Rollout: r.ID, Series: series}
+}
+
+// save returns the remembered responses for an upgrade in place.
+func (o *oldPages) save() map[string]oldPage {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return maps.Clone(o.byProgram)
+}
+
+// ask extends a series by at least one response, and until the old version has shown whether it works. If no old
+// replica can be asked, it returns the remembered responses.
+func (o *oldPages) ask(
+	ctx context.Context, r *rollout.Rollout, program process.Namespec, series rollout.PageSeries,
+) rollout.PageSeries {
+	var q pageQuery
+	if web := findWebProgram(o.deps.Supervisor.Loaded(), program, r.To.Number); len(web.Domains) > 0 {
+		q.Entry = web.Domains[0]
+	}
+	for _, replica := range findOldReplicas(o.deps.Scheduler.View(), program, r.To.Number) {
+		q.Replica, q.Version = replica.Name, replica.Info.Replica.Version
+		for {
+			response := o.askNode(ctx, replica.Nick, q)
+			if response == nil {
+				break
+			}
+			series = series.With(*response)
+			if series.IsBad() || series.Works() {
+				o.remember(r, program, series)
+				return series
+			}
+		}
+	}
+	return o.recall(r, program)
+}
+
+// askNode returns nil if the node is unreachable or too old, or no longer runs the replica.
+func (o *oldPages) askNode(ctx context.Context, nick string, q pageQuery) *rollout.PageResponse {
+	ctx, cancel := context.WithTimeout(ctx, pageTimeout+peerTimeout)
+	defer cancel()
+	response, err := callNode(ctx, o.peers, nick, pagePath, o.askLocal, q)
+	if err != nil {
+		return nil
+	}
+	return response
+}
+
+// askLocal serves pagePath. It returns nil unless the replica was RUNNING during the whole request.
+func (o *oldPages) askLocal(ctx context.Context, q pageQuery) *rollout.PageResponse {
+	p, err := o.deps.Supervisor.Process(q.Replica)
+	if err != nil || !p.Spec.HasDomain() || p.Spec.App.Version != q.Version || p.Info.State != process.Running {
+		return nil
+	}
+	if !slices.Contains(p.Spec.Domains, q.Entry) {
+		q.Entry = p.Spec.Domains[0]
+	}
+	response := fetchPage(ctx, p.Spec, q.Entry, pageTimeout)
+	if ctx.Err() != nil || !isStillRunning(o.deps, &p.Info) {
+		return nil
+	}
+	return &response
+}
+
+func isStillRunning(deps *Deps, info *process.Info) bool {
+	now, err := deps.Supervisor.Process(info.Namespec())
+	return err == nil && now.Info.State == process.Running && now.Info.PID == info.PID
+}
+
+// findOldReplicas returns the RUNNING replicas of a program that lack the new version. Healthy replicas come first,
+// because visitors see those. Among them, the local ones come first, because they share this node's outages.
+func findOldReplicas(v *cluster.View, program process.Namespec, newVersion int) []cluster.ReplicaView {
+	p := v.Program(program)
+	if p == nil {
+		return nil
+	}
+	var local, remote, unhealthy []cluster.ReplicaView
+	for _, r := range slices.Concat(p.Replicas, p.Surplus) {
+		switch {
+		case r.Info == nil || r.Info.State != process.Running || r.Info.Replica.Version == newVersion:
+		case r.Info.Unhealthy != "":
+			unhealthy = append(unhealthy, r)
+		case r.Nick == v.Self.Nick:
+			local = append(local, r)
+		default:
+			remote = append(remote, r)
+		}
+	}
+	return slices.Concat(local, remote, unhealthy)
+}
+
+// findWebProgram returns the zero value unless cfg has the given version of a program with a domain.
+func findWebProgram(cfg *config.Config, program process.Namespec, version int) config.WebProgram {
+	app, _ := cfg.App(program.Group)
+	for _, web := range app.WebPrograms {
+		if web.Name == program.Process && app.Version == version {
+			return web
+		}
+	}
+	return config.WebProgram{}
+}

@@ -1,0 +1,174 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor"
+)
+
+// pageTrial compares the pages of a roll-out's replicas on this node with those of the old version.
+type pageTrial struct {
+	deps    *Deps
+	old     *oldPages
+	rollout *rollout.Rollout
+	// judged lists the programs whose page can fail the version.
+	judged []process.Namespec
+	// notes holds the findings of the latest soak about each of those programs.
+	notes map[process.Namespec][]progress.Note
+}
+
+func (d *driver) newPageTrial(r *rollout.Rollout) pageTrial {
+	notes := map[process.Namespec][]progress.Note{}
+	return pageTrial{deps: d.deps, old: &d.oldPages, rollout: r, judged: r.JudgedByRequests, notes: notes}
+}
+
+func programOf(spec *process.Spec) process.Namespec {
+	return process.Namespec{Group: spec.Group, Process: spec.Program}
+}
+
+// awaitPage implements child.Shared.AwaitPage for every start, inside and outside a roll-out.
+func (d *driver) awaitPage(ctx context.Context, spec *process.Spec) error {
+	r := rolloutFor(d.snapshot().Rollouts, rollout.NewSubject(rollout.App, spec.App.Name))
+	pages := d.newPageTrial(&r)
+	// A rejected version may start again before its rollback reaches this node, and must get no visitors then.
+	isOnTrial := r.Phase == rollout.Changing || r.Phase == rollout.RollingBack
+	if !isOnTrial || spec.App.Version != r.To.Number {
+		pages.judged = nil
+	}
+	var readyTimeout time.Duration
+	if findWebProgram(d.deps.Supervisor.Loaded(), programOf(spec), spec.App.Version).HasReadyTimeout {
+		readyTimeout = spec.ReadyTimeout
+	}
+	return pages.newCheck(ctx, spec).awaitStart(ctx, readyTimeout)
+}
+
+// newCheck returns the check of a replica. It has the old version's responses only if the program is judged.
+func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec) *pageCheck {
+	program, entry := programOf(spec), spec.Domains[0]
+	c := &pageCheck{
+		PageComparison: rollout.PageComparison{Program: program, URL: entry.URL()},
+		askNew:         func(ctx context.Context) rollout.PageResponse { return fetchPage(ctx, spec, entry, pageTimeout) },
+		askOld: func(ctx context.Context) rollout.PageSeries {
+			return t.old.ask(ctx, t.rollout, program, rollout.PageSeries{})
+		},
+	}
+	if slices.Contains(t.judged, program) {
+		c.Old = t.old.recall(t.rollout, program)
+		if c.Old.Streak == 0 {
+			c.Old = c.askOld(ctx)
+		}
+	}
+	return c
+}
+
+// askOldVersion asks the old version before a trial changes anything, and once more before each stop of its replicas.
+func (t pageTrial) askOldVersion(ctx context.Context, trial *supervisor.Trial) {
+	var all sync.WaitGroup
+	for _, program := range t.judged {
+		all.Go(func() { t.old.ask(ctx, t.rollout, program, rollout.PageSeries{}) })
+	}
+	all.Wait()
+	trial.BeforeBatch(func(ctx context.Context, replicas []process.Namespec) {
+		p, err := t.deps.Supervisor.Process(replicas[0])
+		if err != nil {
+			return
+		}
+		// A version that does not respond is not asked again, because each timeout would delay its repair.
+		if series := t.old.recall(t.rollout, programOf(p.Spec)); series.Last.Status != 0 {
+			t.old.ask(ctx, t.rollout, programOf(p.Spec), series)
+		}
+	})
+}
+
+// findNewReplicas returns the checked processes that have a domain, and run the new version.
+func (t pageTrial) findNewReplicas(checked []process.Namespec) (replicas []supervisor.Process) {
+	for _, name := range checked {
+		p, err := t.deps.Supervisor.Process(name)
+		if err == nil && p.Spec.HasDomain() && p.Info.State == process.Running &&
+			t.rollout.Subject == rollout.NewSubject(rollout.App, p.Spec.App.Name) &&
+			p.Spec.App.Version == t.rollout.To.Number {
+			replicas = append(replicas, p)
+		}
+	}
+	return replicas
+}
+
+// conclude judges the checked replicas at the end of their soak.
+func (t pageTrial) conclude(ctx context.Context, checked []process.Namespec) error {
+	replicas := slices.DeleteFunc(t.findNewReplicas(checked), func(p supervisor.Process) bool {
+		return !slices.Contains(t.judged, programOf(p.Spec))
+	})
+	checks := make([]*pageCheck, len(replicas))
+	verdicts := make([]error, len(replicas))
+	var all sync.WaitGroup
+	for i, p := range replicas {
+		all.Go(func() {
+			checks[i] = t.newCheck(ctx, p.Spec)
+			verdicts[i] = checks[i].conclude(ctx)
+		})
+	}
+	all.Wait()
+	clear(t.notes)
+	for i, p := range replicas {
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case !isStillRunning(t.deps, &p.Info): // The trial knows whether the replica has crashed or was stopped.
+		case verdicts[i] != nil:
+			return &supervisor.UnhealthyError{Info: p.Info, Reason: verdicts[i].Error(), IsBadPage: true}
+		case t.notes[checks[i].Program] == nil:
+			t.notes[checks[i].Program] = checks[i].Notes()
+		}
+	}
+	return nil
+}
+
+// describe returns the notes about the pages of the checked replicas, with at most one note for each program.
+func (t pageTrial) describe(ctx context.Context, checked []process.Namespec) []progress.Note {
+	replicas := t.findNewReplicas(checked)
+	notes := make([][]progress.Note, len(t.rollout.Replicas))
+	var all sync.WaitGroup
+	for i, change := range t.rollout.Replicas {
+		at := slices.IndexFunc(replicas, func(p supervisor.Process) bool { return programOf(p.Spec) == change.Program })
+		if at >= 0 {
+			all.Go(func() { notes[i] = t.describeProgram(ctx, change, replicas[at].Spec) })
+		}
+	}
+	all.Wait()
+	return limitNotes(slices.Concat(notes...))
+}
+
+func (t pageTrial) describeProgram(ctx context.Context, change cluster.ReplicaChange, spec *process.Spec) []progress.Note {
+	isFirst := change.Before == nil || !change.Before.HasDomain
+	switch {
+	case slices.Contains(t.judged, change.Program):
+		return t.notes[change.Program]
+	case !isFirst && t.rollout.Soak == 0:
+		return nil
+	}
+	c := rollout.PageComparison{Program: change.Program, URL: spec.Domains[0].URL(), IsFirst: isFirst}
+	c.New = c.New.With(fetchPage(ctx, spec, spec.Domains[0], rollout.ShortPageWait))
+	return c.Notes()
+}
+
+// soakAndJudge is like soakWithRequests, but also judges the pages at the end of the soak.
+func (t *openTrial) soakAndJudge(ctx context.Context, d time.Duration, onSoak func()) error {
+	hasSoaked := false
+	err := t.soakWithRequests(ctx, d, func() {
+		hasSoaked = true
+		onSoak()
+	})
+	if err != nil || !hasSoaked || len(t.pages.judged) == 0 {
+		return err
+	}
+	err = t.pages.conclude(ctx, t.Result().Checked)
+	return cmp.Or(t.Err(), err)
+}

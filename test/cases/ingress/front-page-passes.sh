@@ -1,0 +1,36 @@
+#!/bin/bash
+# The comparison of the front page fails no version that is as good as its predecessor, no first version and no rollback.
+# needs: root curl ip ss unshare
+. "$(dirname "$0")/../lib.bash"
+. "$(dirname "$0")/../ingress.bash"
+nodes=1
+# page CODE EXPRESSION: a version whose front page has the status that the Python expression gives.
+page() {
+	version "$1"
+	sed -i "s|if page == 'hold': wait(key)|if page == '': return self.answer($2)|" "$d/$1/bin/web"
+}
+says() { grep -q "$1" <<<"$said" || wrong "deploy does not say '$1': $said"; }
+page broken 500
+page still 500
+page api 404
+page login 302
+page slow "502 if next(turns) < 8 else 500 if os.path.exists(D + '/flags/outage') else 200"
+page outage "500 if os.path.exists(D + '/flags/outage') else 200"
+gates
+form
+launch broken
+says "http://$shop gives status 500; see supervisorctl logs shop:web"
+must 0 ship 1 still
+says 'status 500 (previous version: status 500)'
+must 0 ship 1 login
+must 0 ship 1 api
+says 'warning: .*status 404 (previous version: status 302)'
+must 0 ship 1 slow
+says 'no requests'
+expect "the slow starter" ' 200' ask 1 /
+touch "$d/flags/outage"
+must 0 ship 1 outage
+must 0 ship 1 login
+must 0 sv 1 rollback shop --soak 1
+now "the rollback to a failing page was undone" runs web 1 outage
+right "all versions passed"
