@@ -19,6 +19,8 @@ const appsMethod = "ops.apps"
 
 var applicationsMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "names of applications; by default, all"}
 
+var historyMember = rpc.Param{Name: "history", Kind: rpc.Boolean, Doc: "add the requests of the last hour, by minute"}
+
 // applicationNames returns the value of applicationsMember. It accepts "shop:*" for "shop".
 func applicationNames(a rpc.Args) []string {
 	names := optionTexts(a, applicationsMember.Name)
@@ -33,7 +35,7 @@ func (o *operations) appsMethod() rpc.Method {
 		Name:   appsMethod,
 		Doc:    "List the applications that have replicas, with their desired and actual state in the cluster.",
 		Access: rpc.Read,
-		Params: optionsParam(applicationsMember),
+		Params: optionsParam(applicationsMember, historyMember),
 		Result: rpc.Result{Kind: rpc.Array, Doc: "the applications, sorted by name", Type: []ops.App(nil)},
 		Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 			view, err := o.awaitReplicaView(ctx)
@@ -46,7 +48,7 @@ func (o *operations) appsMethod() rpc.Method {
 			}
 			o.describeVersions(apps)
 			o.describeData(ctx, apps)
-			o.domains.addTo(ctx, apps, view)
+			o.domains.addTo(ctx, apps, view, optionValue[bool](a, historyMember.Name))
 			return apps, nil
 		},
 	}

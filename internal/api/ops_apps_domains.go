@@ -2,8 +2,10 @@ package api
 
 import (
 	"context"
+	"maps"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
@@ -12,7 +14,8 @@ import (
 // Traffic describes the requests to the programs that have a domain.
 type Traffic interface {
 	// Recent asks all nodes for their recent traffic. The returned function describes the traffic of one program.
-	Recent(ctx context.Context) func(program process.Namespec) ops.Traffic
+	// It omits the paths that the caller of ctx may not see. Only the charted programs get a history.
+	Recent(ctx context.Context, charted []process.Namespec) func(program process.Namespec) ops.Traffic
 }
 
 // domainSources provides what ops.apps says about programs with a domain. Its fields are nil without an ingress.
@@ -22,7 +25,7 @@ type domainSources struct {
 }
 
 // addTo sets the domains and the traffic of the programs. It asks the other nodes only if a program has a domain.
-func (s domainSources) addTo(ctx context.Context, apps []ops.App, view *cluster.View) {
+func (s domainSources) addTo(ctx context.Context, apps []ops.App, view *cluster.View, withHistory bool) {
 	if s.certificates == nil || s.traffic == nil {
 		return
 	}
@@ -39,8 +42,28 @@ func (s domainSources) addTo(ctx context.Context, apps []ops.App, view *cluster.
 	if len(withDomain) == 0 {
 		return
 	}
-	describe := s.traffic.Recent(ctx)
+	var charted []process.Namespec
+	if withHistory {
+		charted = slices.Collect(maps.Keys(withDomain))
+	}
+	describe := s.traffic.Recent(ctx, charted)
 	for name, program := range withDomain {
 		program.Traffic = new(describe(name))
 	}
+}
+
+// describeFailingPaths returns the lines of ops.why about the failed requests to the programs.
+func (s domainSources) describeFailingPaths(
+	ctx context.Context, problems []doctor.Problem, programs ...*cluster.ProgramView,
+) (lines []string) {
+	hasDomain := func(p *cluster.ProgramView) bool { return p.Options.HasDomain }
+	if s.traffic == nil || !slices.ContainsFunc(programs, hasDomain) {
+		return nil
+	}
+	describe := s.traffic.Recent(ctx, nil)
+	for _, p := range programs {
+		traffic := describe(p.Name)
+		lines = append(lines, traffic.FailingPathLines(p.Name.String(), newProblems(problems))...)
+	}
+	return lines
 }

@@ -94,6 +94,11 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 	default:
 		e.problems = list.OfProcess(e.name)
 	}
+	if isApp {
+		e.add(whyDetail, o.domains.describeFailingPaths(ctx, e.problems, view.ProgramsOf(name)...)...)
+	} else if program != nil {
+		e.add(whyDetail, o.domains.describeFailingPaths(ctx, e.problems, program)...)
+	}
 	e.addUnknown(list.Unknown)
 	if program != nil {
 		if next := nextRun(program.Replicas); next != 0 {

@@ -249,6 +249,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Env:        w.env,
 		Hooks:      w.hooks,
 		State:      store.folder,
+		Gate:       store.access.Gate(),
 		Cluster:    node.cluster,
 		Scheduler:  node.scheduler,
 		NodeName:   node.name,

@@ -19,7 +19,7 @@ func testDomains(t *testing.T, w *world, open func(t *testing.T, login, page str
 	tb := open(t, "ada", "ui/apps/blog")
 	tb.until("the URL is a link", `T.find('.domains a', 'http://blog.test') && T.find('.domains', 'no requests')`)
 
-	request, err := http.NewRequestWithContext(t.Context(), "GET", "http://127.0.0.2:"+w.nodes[1].Port, nil)
+	request, err := http.NewRequestWithContext(t.Context(), "GET", "http://127.0.0.2:"+w.nodes[1].Port+"/<b>?key=1", nil)
 	w.must(err)
 	request.Host = "blog.test"
 	w.until("another node serves the domain", func() string {
@@ -34,5 +34,7 @@ func testDomains(t *testing.T, w *world, open func(t *testing.T, login, page str
 		return ""
 	})
 	tb.until("its request appears", `T.find('.domains', '1 failed (100.0%), median')`)
+	tb.until("its path is text without the query", `T.find('.failing code', 'GET /%3Cb%3E') && !T.find('.failing', 'key')`)
+	tb.until("the charts have it", `T.find('.requestcharts .chart:nth-child(2)', 'max 1') && T.find('.chart', 'Latency')`)
 	tb.pictures("domains")
 }

@@ -127,7 +127,7 @@ var checkTable = []struct {
 		},
 		{
 			Check:   Requests,
-			Meaning: "A program runs, but its requests keep failing with a status of 500 or more.",
+			Meaning: "A program runs, but its requests keep failing with a status of 500 or more, or get no response.",
 			Remedy:  "Read `logs NAME`. Roll back if a deploy was the cause.",
 		},
 		{

@@ -1,7 +1,9 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/process"
@@ -15,47 +17,126 @@ const (
 	toleratedShare  = 0.05
 )
 
+const (
+	// smallSample is the number of requests below which a single timeout fails a soak.
+	smallSample = 100
+	// While the old version has successes, a new one fails with severalRequests and no response, or with hopelessFailures
+	// and no success.
+	severalRequests  = 3
+	hopelessFailures = 10
+	// maxClosedTabs is the highest share of abandoned requests that long polling can explain.
+	maxClosedTabs = 0.5
+)
+
 // RequestTally counts the requests to the replicas of a program that run the new version on one node.
 type RequestTally struct {
 	Program process.Namespec
-	// Ended counts the requests that got a response or have failed. It includes Failed, which includes Timeouts.
-	Ended, Failed, Timeouts uint64
-	// Open is the number of requests that are waiting for their response.
-	Open int
+	// Ended counts the requests that got a response or have failed. It includes Failed.
+	Ended, Failed uint64
+	// Timeouts, Broken and Abandoned count the Failed requests that got no response.
+	Timeouts, Broken, Abandoned uint64
+	// LeftEarly counts the visitors who gave up too soon for their request to have failed. Ended omits them.
+	LeftEarly uint64
+	// Open is the number of requests that are waiting for their response, and OldestOpen is the age of the oldest.
+	Open       int
+	OldestOpen time.Duration
+	// IsStale is true if the ingress has not delivered its latest counts.
+	IsStale bool
+
+	// Soaked is the number of requests that had begun when the soak time ended. If it is 0, Ended stands in for it.
+	Soaked uint64
+	// IsWaiting is true while the soak waits for some of those requests.
+	IsWaiting bool
+
 	// OldShare is the share of failed requests under the previous version, from 0 to 1.
 	OldShare float64
+	// OldHasTimeouts and OldHasSuccesses describe the recent requests to the previous version.
+	OldHasTimeouts, OldHasSuccesses bool
+	// SlowShare is the share of the program's requests that are answered after seconds, as long polls are.
+	SlowShare float64
+	// IgnoresAbandoned is true if a node does not record abandoned requests, so that OldShare lacks them.
+	IgnoresAbandoned bool
 }
 
-// Judge returns a *RequestsError if the requests show that the version is bad. Once the soak time is over, a single
-// timeout suffices if no request has ended in any other way.
+// Judge returns a *RequestsError if the requests show that the version is bad.
 func (t RequestTally) Judge(isSoakOver bool) error {
-	failsTooOften := t.Failed >= minFailures &&
-		float64(t.Failed)/float64(t.Ended) > toleratedFactor*t.OldShare+toleratedShare
-	if failsTooOften || isSoakOver && t.hasOnlyTimeouts() {
-		return &RequestsError{Tally: t}
+	isFinal := isSoakOver && !t.IsWaiting
+	failed, ended := t.Failed, t.Ended
+	if !t.countsAbandoned(isFinal) {
+		failed, ended = failed-t.Abandoned, ended-t.Abandoned
 	}
-	return nil
+	// A timeout shows late. The quick responses since the end of the soak time must not dilute it.
+	soaked := cmp.Or(t.Soaked, t.Ended)
+	var reason string
+	switch {
+	case t.exceedsOldShare(failed, ended):
+	case failed >= hopelessFailures && failed >= ended && t.OldHasSuccesses:
+		reason = "none has succeeded, while the previous version has successes"
+	case isSoakOver && t.Timeouts > 0 && soaked < smallSample && !t.OldHasTimeouts:
+		reason = fmt.Sprintf("%d timed out, while the previous version had no timeout", t.Timeouts)
+	case isSoakOver && t.exceedsOldShare(t.Timeouts, soaked):
+		reason = fmt.Sprintf("%d of the %d requests of the soak timed out", t.Timeouts, soaked)
+	case isFinal && !t.hasResponse() && t.Ended+t.LeftEarly >= severalRequests && t.OldHasSuccesses:
+		reason = fmt.Sprintf("it has answered none of %d requests, while the previous version answers", t.Ended+t.LeftEarly)
+	case isFinal && t.IsStale:
+		reason = "the ingress does not report the latest requests"
+	default:
+		return nil
+	}
+	return &RequestsError{Tally: t, Reason: reason}
 }
 
-func (t RequestTally) hasOnlyTimeouts() bool { return t.Timeouts > 0 && t.Timeouts == t.Ended }
+// MayFail reports whether Judge can fail the version. It needs no facts about the previous version.
+func (t RequestTally) MayFail(isSoakOver bool) bool {
+	t.OldHasSuccesses = true // The zero values of the other facts excuse nothing.
+	return t.Judge(isSoakOver) != nil
+}
 
-// IsUndecided reports whether the soak must continue, because the replicas have requests and have answered none.
-func (t RequestTally) IsUndecided() bool { return t.Ended == 0 && t.Open > 0 }
+func (t RequestTally) exceedsOldShare(failed, requests uint64) bool {
+	return failed >= minFailures && min(1, float64(failed)/float64(requests)) > toleratedFactor*t.OldShare+toleratedShare
+}
+
+// countsAbandoned reports whether the abandoned requests count against the version. They do not if they may be the
+// closed tabs of long polling. Those end before the polls that get an answer, so open requests defer the decision.
+func (t RequestTally) countsAbandoned(isFinal bool) bool {
+	open := uint64(t.Open)
+	if t.IgnoresAbandoned || !isFinal && t.Abandoned <= open {
+		return false
+	}
+	return float64(t.Abandoned) > min(t.SlowShare, maxClosedTabs)*float64(t.Ended+open)
+}
+
+func (t RequestTally) hasResponse() bool { return t.Ended > t.Timeouts+t.Broken+t.Abandoned }
+
+// HasOpenSince reports whether a request may have been open for the given time.
+func (t RequestTally) HasOpenSince(d time.Duration) bool {
+	return t.IsStale || t.Open > 0 && t.OldestOpen >= d
+}
+
+// IsUndecided reports whether the replicas have open requests, have answered none, and have had too few for a verdict.
+func (t RequestTally) IsUndecided() bool {
+	return t.Open > 0 && !t.hasResponse() && t.Ended+t.LeftEarly < severalRequests
+}
 
 // String describes the tally for users.
 func (t RequestTally) String() string {
 	switch {
-	case t.IsUndecided():
+	case t.Ended == 0 && t.Open > 0:
 		return fmt.Sprintf("%s: no requests have ended, and %d still wait for a response", t.Program, t.Open)
+	case t.Ended == 0 && t.LeftEarly > 0:
+		return fmt.Sprintf("%s: the visitors of all %d requests left before a response", t.Program, t.LeftEarly)
 	case t.Ended == 0:
 		return t.Program.String() + ": no requests"
 	}
 	cause := ""
-	if t.hasOnlyTimeouts() {
+	if t.Timeouts > 0 && t.Timeouts == t.Ended {
 		cause = " with a timeout"
 	}
 	text := fmt.Sprintf("%s: %d of %d requests failed%s (previous version: %.1f%%)", t.Program, t.Failed, t.Ended, cause,
 		100*t.OldShare)
+	if t.Abandoned > 0 {
+		text += fmt.Sprintf("; visitors abandoned %d of them without a response", t.Abandoned)
+	}
 	if t.Open > 0 {
 		text += fmt.Sprintf("; %d more had no response yet", t.Open)
 	}
@@ -66,7 +147,7 @@ func (t RequestTally) String() string {
 // that their share understates the harm.
 func (t RequestTally) Notes() []progress.Note {
 	notes := progress.Messages(t.String())
-	if t.Ended == 0 && !t.IsUndecided() {
+	if t.Ended+t.LeftEarly == 0 && t.Open == 0 {
 		notes[0].Display = t.Program.String() + " received no requests from visitors while it was checked"
 	}
 	if t.Timeouts > 0 {
@@ -78,9 +159,17 @@ func (t RequestTally) Notes() []progress.Note {
 }
 
 // RequestsError reports that a version has failed too many real requests.
-type RequestsError struct{ Tally RequestTally }
+type RequestsError struct {
+	Tally RequestTally
+	// Reason is empty if the share of the failures is the reason.
+	Reason string
+}
 
 // Error implements error.
 func (e *RequestsError) Error() string {
-	return e.Tally.String() + ". To deploy the version regardless, use --soak 0"
+	text := e.Tally.String()
+	if e.Reason != "" {
+		text += "; " + e.Reason
+	}
+	return text + ". To deploy the version regardless, use --soak 0"
 }

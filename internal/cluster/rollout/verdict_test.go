@@ -20,7 +20,21 @@ func TestRequestsJudgeVersion(t *testing.T) {
 		{tally: RequestTally{Ended: 100, Failed: 46, OldShare: 0.2}, failsAtOnce: true, failsAtEnd: true},
 		{tally: RequestTally{Ended: 100, Failed: 100, OldShare: 0.5}},
 		{tally: RequestTally{Ended: 1, Failed: 1, Timeouts: 1}, failsAtEnd: true},
-		{tally: RequestTally{Ended: 2, Failed: 1, Timeouts: 1}},
+		{tally: RequestTally{Ended: 99, Failed: 1, Timeouts: 1}, failsAtEnd: true},
+		{tally: RequestTally{Ended: 100, Failed: 1, Timeouts: 1}},
+		{tally: RequestTally{Ended: 2, Failed: 1, Timeouts: 1, OldHasTimeouts: true}},
+		{tally: RequestTally{Ended: 2000, Soaked: 300, Failed: 30, Timeouts: 30}, failsAtEnd: true},
+		{tally: RequestTally{Ended: 10, Failed: 10, OldShare: 0.5, OldHasSuccesses: true}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 11, Failed: 10, OldShare: 0.5, OldHasSuccesses: true}},
+		{tally: RequestTally{Ended: 3, Failed: 3, Abandoned: 2, Broken: 1, OldHasSuccesses: true}, failsAtEnd: true},
+		{tally: RequestTally{LeftEarly: 3, OldHasSuccesses: true}, failsAtEnd: true},
+		{tally: RequestTally{LeftEarly: 30}},
+		{tally: RequestTally{IsStale: true}, failsAtEnd: true},
+		{tally: RequestTally{Ended: 50, Failed: 10, Abandoned: 10, Open: 5}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 50, Failed: 10, Abandoned: 10, IgnoresAbandoned: true}},
+		{tally: RequestTally{Ended: 50, Failed: 10, Abandoned: 10, SlowShare: 0.8}},
+		{tally: RequestTally{Ended: 50, Failed: 40, Abandoned: 40, SlowShare: 0.8}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 10, Failed: 10, Abandoned: 10, Open: 40, IsWaiting: true, OldHasSuccesses: true}},
 	}
 	for _, test := range tests {
 		atOnce, atEnd := test.tally.Judge(false), test.tally.Judge(true)

@@ -32,6 +32,11 @@ func (p Page) Why(name string, e Explanation, app *App) {
 	switch {
 	case app != nil:
 		p.appSummary(*app)
+		for _, program := range app.Programs {
+			for _, line := range program.Traffic.FailingPathLines(program.Name, problems) {
+				p.Text(gap, line)
+			}
+		}
 	case e.Summary != nil:
 		p.Paragraphs(strings.Join(e.Summary, "\n"))
 	default: // The summary of an older daemon has the problems already.

@@ -54,8 +54,10 @@ func (in *instance) deliverCounts(counts route.Counts) {
 	in.open = nil
 	for _, c := range counts.Replicas {
 		if c.Open > 0 {
-			c.Requests, c.Failed, c.Timeouts = 0, 0, 0
-			in.open = append(in.open, c)
+			in.open = append(in.open, route.ReplicaCounts{
+				App: c.App, Program: c.Program, Replica: c.Replica, Version: c.Version,
+				Open: c.Open, OldestOpen: c.OldestOpen,
+			})
 		}
 	}
 	for _, other := range m.livingInstances() {
@@ -153,6 +155,7 @@ func (f countFilter) apply(counts route.Counts) (kept route.Counts) {
 			kept.Replicas = append(kept.Replicas, c)
 		}
 	}
-	kept.Hops = counts.Hops // The receiver ignores nodes that are not peers.
+	kept.Hops = counts.Hops   // The receiver ignores nodes that are not peers.
+	kept.Paths = counts.Paths // The receiver ignores unknown programs, and cleans and limits the paths.
 	return kept
 }

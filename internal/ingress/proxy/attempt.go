@@ -11,9 +11,13 @@ import (
 	"net/http/httptrace"
 	"net/textproto"
 	"strings"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/route"
 )
+
+// noticeableWait is the wait below which a client that gives up says nothing about the replica.
+const noticeableWait = 500 * time.Millisecond
 
 // An attempt sends a request to one replica, at most once.
 type attempt struct {
@@ -27,6 +31,8 @@ type attempt struct {
 	conn          *conn // nil until the transport has a connection
 	writtenBefore int64 // by earlier requests on conn
 
+	// waited is the time from the last progress of the request to the response or the failure.
+	waited   time.Duration
 	response *http.Response
 	isStream bool
 }
@@ -64,15 +70,22 @@ func (a *attempt) send(out *http.Request) *failure {
 	case unreachable:
 		p.balancer.noteUnreachable(a.replica)
 	case broken:
-		p.counter.countAttempt(a.replica, route.ReplicaCounts{Requests: 1, Failed: 1})
+		p.counter.countAttempt(a.replica, route.ReplicaCounts{Requests: 1, Failed: 1, Broken: 1})
 	case timedOut:
 		p.counter.countAttempt(a.replica, route.ReplicaCounts{Requests: 1, Failed: 1, Timeouts: 1})
+	case abandoned:
+		if f.isOverdue() {
+			p.counter.countAttempt(a.replica, route.ReplicaCounts{Requests: 1, Failed: 1, Abandoned: 1})
+		} else if f.waited >= noticeableWait {
+			p.counter.countAttempt(a.replica, route.ReplicaCounts{LeftEarly: 1})
+		}
 	}
 	return f
 }
 
 func (a *attempt) roundTrip(out *http.Request) *failure {
 	response, err := a.exchange.proxy.transport.RoundTrip(a.newRequest(out))
+	a.waited = a.timer.elapsed()
 	a.timer.stop()
 	if err != nil {
 		f := a.classify(err)
@@ -156,7 +169,11 @@ func (a *attempt) classify(err error) *failure {
 	case errors.Is(err, errTimeout):
 		kind = timedOut
 	case a.isClientAtFault():
-		return a.exchange.clientFailure(err)
+		f := a.exchange.clientFailure(err)
+		if f.kind == abandoned && !a.exchange.hasUnreadBody() && !a.exchange.wantsEvents {
+			f.waited = a.waited
+		}
+		return f
 	case errors.Is(err, errClosed):
 		kind = abandoned
 	case a.conn == nil || a.conn.isRejected.Load():
@@ -179,7 +196,7 @@ func (a *attempt) acceptResponse() {
 		context.AfterFunc(a.ctx, func() { body.Close() })
 	} else {
 		mediaType, _, _ := strings.Cut(a.response.Header.Get("Content-Type"), ";")
-		a.isStream = strings.EqualFold(strings.TrimSpace(mediaType), "text/event-stream")
+		a.isStream = strings.EqualFold(strings.TrimSpace(mediaType), eventStreamType)
 		a.response.Body = &responseBody{ReadCloser: body, attempt: a}
 	}
 	delta := route.ReplicaCounts{Requests: 1}

@@ -216,15 +216,15 @@ func (b *balancer) cancelAll() {
 	}
 }
 
-// unanswered counts the attempts at local replicas that have no response yet.
-func (b *balancer) unanswered() map[*replica]int {
+// unanswered returns the attempts that have no response yet, without those for streams of events. The caller may read
+// only the fields that never change.
+func (b *balancer) unanswered() (attempts []*attempt) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	counts := map[*replica]int{}
 	for a, phase := range b.attempts {
-		if phase == awaitingResponse && a.replica.isLocal() {
-			counts[a.replica]++
+		if phase == awaitingResponse && !a.exchange.wantsEvents {
+			attempts = append(attempts, a)
 		}
 	}
-	return counts
+	return attempts
 }

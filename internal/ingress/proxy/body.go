@@ -57,11 +57,14 @@ type responseTimer struct {
 	mu        sync.Mutex
 	timer     *time.Timer
 	isStopped bool
+	// began is the time of the latest restart, or zero during a pause.
+	began time.Time
 }
 
 func (t *responseTimer) restart() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.began = time.Now()
 	switch {
 	case t.isStopped:
 	case t.timer == nil:
@@ -74,9 +77,20 @@ func (t *responseTimer) restart() {
 func (t *responseTimer) pause() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.began = time.Time{}
 	if t.timer != nil {
 		t.timer.Stop()
 	}
+}
+
+// elapsed returns how long the timer has been running, or 0 if it is not.
+func (t *responseTimer) elapsed() time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.began.IsZero() {
+		return 0
+	}
+	return time.Since(t.began)
 }
 
 // stop is final: a body that flows on after the response has begun does not restart the timer.

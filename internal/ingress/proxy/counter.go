@@ -12,13 +12,18 @@ import (
 // maxCauseLength limits the text of an error, which may quote what a replica has sent.
 const maxCauseLength = 300
 
-// The counter collects the next [route.Counts]. All its keys come from tables, so no client can make it grow.
+// maxPathLists limits the programs whose paths are in one report, which must fit into a message to the daemon.
+const maxPathLists = 100
+
+// The counter collects the next [route.Counts]. Its keys come from tables and its lists of paths are bounded, so no
+// client can make it grow.
 type counter struct {
 	mu       sync.Mutex
 	programs tally[programID, route.ProgramCounts]
 	replicas tally[replicaVersion, route.ReplicaCounts]
 	errors   tally[programStatus, route.ErrorCount]
 	hops     tally[string, route.HopResult]
+	paths    tally[programID, route.ProgramPaths]
 }
 
 type replicaVersion struct {
@@ -31,13 +36,24 @@ type programStatus struct {
 	status  int
 }
 
-// countResponse counts a response to a client. f is nil if the response comes from a replica.
-func (c *counter) countResponse(p *route.Program, status int, elapsed time.Duration, f *failure) {
+// countResult counts the result of a client's request. f is nil if a replica has responded.
+func (c *counter) countResult(x *exchange, f *failure) {
+	p, status, elapsed := x.program, x.status, time.Since(x.start)
 	bucket, _ := slices.BinarySearch(route.DurationBounds[:], elapsed)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	counts := c.programs.item(idOf(p), route.ProgramCounts{App: p.App, Program: p.Name})
-	counts.Classes[min(status/100, len(counts.Classes))-1]++
+	failedClass := len(counts.Classes) - 1
+	class := min(status/100-1, failedClass)
+	if f != nil && f.kind == abandoned {
+		class = failedClass
+		counts.Abandoned++
+	}
+	if class == failedClass {
+		failed := route.FailedPath{Method: x.in.Method, Path: x.in.URL.EscapedPath(), Status: status, Count: 1}
+		c.paths.item(idOf(p), route.ProgramPaths{App: p.App, Program: p.Name}).Failed.Add(failed)
+	}
+	counts.Classes[class]++
 	counts.Durations[bucket]++
 	counts.DurationSum += elapsed
 	if f == nil || status < http.StatusInternalServerError {
@@ -59,10 +75,7 @@ func (c *counter) countAttempt(r *replica, delta route.ReplicaCounts) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	counts := c.replicaItem(r)
-	counts.Requests += delta.Requests
-	counts.Failed += delta.Failed
-	counts.Timeouts += delta.Timeouts
+	c.replicaItem(r).Add(delta)
 }
 
 // noteHop records whether the ingress on the node of a replica was reached.
@@ -80,17 +93,25 @@ func (c *counter) replicaItem(r *replica) *route.ReplicaCounts {
 	return c.replicas.item(replicaVersion{name: r.Name, version: r.Version}, first)
 }
 
-func (c *counter) take(unanswered map[*replica]int) route.Counts {
+func (c *counter) take(unanswered []*attempt) route.Counts {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for r, n := range unanswered {
-		c.replicaItem(r).Open += n
+	for _, a := range unanswered {
+		if a.replica.isLocal() {
+			c.replicaItem(a.replica).Add(route.ReplicaCounts{Open: 1, OldestOpen: time.Since(a.exchange.start)})
+		}
+		i, isReported := c.programs.index[idOf(a.replica.program)]
+		if isReported && c.programs.items[i].Abandoned > 0 && !a.exchange.isHop {
+			c.programs.items[i].Open++
+		}
 	}
+	paths := c.paths.take()
 	return route.Counts{
 		Programs: c.programs.take(),
 		Replicas: c.replicas.take(),
 		Errors:   c.errors.take(),
 		Hops:     c.hops.take(),
+		Paths:    paths[:min(len(paths), maxPathLists)],
 	}
 }
 

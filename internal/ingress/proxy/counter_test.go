@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 	"reflect"
@@ -26,6 +27,10 @@ func TestEntryCountsProgramsAndHomeCountsReplicas(t *testing.T) {
 			{
 				Programs: []route.ProgramCounts{program},
 				Hops:     []route.HopResult{{Node: "n2", IsReached: true}},
+				Paths: []route.ProgramPaths{{App: "shop", Program: "web", Failed: route.FailedPaths{
+					{Method: "GET", Path: "/", Status: 503, Count: 2},
+					{Method: "GET", Path: "/500", Status: 500, Count: 1},
+				}}},
 				Errors: []route.ErrorCount{
 					{App: "shop", Program: "web", Status: 503, Count: 2, Cause: "no replica is serving"},
 				},
@@ -56,6 +61,56 @@ func TestClientsCannotMakeAReplicaFail(t *testing.T) {
 		check(w, "verdict", w.takeVerdict(), verdict{})
 		check(w, "open requests", w.n1.OpenRequests()+w.n2.OpenRequests(), 0)
 	})
+}
+
+func TestAbandonedRequests(t *testing.T) {
+	const chunked, lastChunk = "Transfer-Encoding: chunked", "0\r\n\r\n"
+	for name, test := range map[string]struct {
+		path, header, lateBody string
+		patience               time.Duration
+		abandoned, leftEarly   uint64
+	}{
+		"patient":              {header: "Accept: */*", patience: 3 * time.Second, abandoned: 1},
+		"impatient":            {header: "Accept: */*", patience: 2900 * time.Millisecond, leftEarly: 1},
+		"stream":               {path: "events", header: "Accept: */*", patience: 9 * time.Second},
+		"stream without head":  {header: "Accept: text/event-stream", patience: 9 * time.Second},
+		"unfinished form":      {header: "Content-Length: 9", lateBody: "x", patience: 9 * time.Second},
+		"unfinished upload":    {header: chunked, lateBody: "1\r\nx\r\n", patience: 9 * time.Second},
+		"soon after an upload": {header: chunked, lateBody: lastChunk, patience: time.Second, leftEarly: 1},
+		"long after an upload": {header: chunked, lateBody: lastChunk, patience: 3 * time.Second, abandoned: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withClock(t, func(w *world) {
+				w.addReplica(w.shop, "a", func(rw http.ResponseWriter, r *http.Request) {
+					io.Copy(io.Discard, r.Body)
+					w.site(rw, r)
+				})
+				c := w.sendHead("POST /"+cmp.Or(test.path, "hang")+" HTTP/1.1", "Host: shop.test", test.header)
+				go io.Copy(io.Discard, c)
+				if test.lateBody != "" {
+					time.Sleep(20 * time.Second)
+					io.WriteString(c, test.lateBody)
+				}
+				time.Sleep(test.patience)
+				c.Close()
+				synctest.Wait()
+				var program route.ProgramCounts
+				var replica route.ReplicaCounts
+				for _, counts := range []route.Counts{w.n1.TakeCounts(), w.n2.TakeCounts()} {
+					for _, p := range counts.Programs {
+						program.Add(p)
+					}
+					for _, r := range counts.Replicas {
+						replica.Add(r)
+					}
+				}
+				for _, n := range []uint64{program.Abandoned, program.Classes[4], replica.Abandoned, replica.Failed} {
+					check(w, "failures", n, test.abandoned)
+				}
+				check(w, "clients that left early", replica.LeftEarly, test.leftEarly)
+			})
+		})
+	}
 }
 
 func TestBadResponsesCountAsFailed(t *testing.T) {

@@ -18,6 +18,8 @@ import (
 // body share a packet. ReverseProxy flushes all other responses at once.
 const flushInterval = 10 * time.Millisecond
 
+const eventStreamType = "text/event-stream"
+
 // An exchange is a request from a client or a peer, with its response. The goroutine of the handler owns it.
 type exchange struct {
 	proxy    *Proxy
@@ -27,6 +29,8 @@ type exchange struct {
 	start    time.Time
 	resource resource
 	origin   origin
+	// wantsEvents is true if the client asks for a stream of events. Many servers send no head before the first event.
+	wantsEvents bool
 
 	// buffered is the whole body. It is nil if there is none, or if the body flows through.
 	buffered []byte
@@ -42,7 +46,14 @@ type exchange struct {
 
 func (p *Proxy) beginExchange(w http.ResponseWriter, r *http.Request) *exchange {
 	p.openRequests.Add(1)
-	return &exchange{proxy: p, w: w, in: r, start: time.Now(), resource: newResource(r.Host, r.URL.Path)}
+	return &exchange{
+		proxy:       p,
+		w:           w,
+		in:          r,
+		start:       time.Now(),
+		resource:    newResource(r.Host, r.URL.Path),
+		wantsEvents: r.Header.Get("Accept") == eventStreamType,
+	}
 }
 
 func (x *exchange) end() {
@@ -102,7 +113,7 @@ func (x *exchange) RoundTrip(out *http.Request) (*http.Response, error) {
 		x.proxy.openRequests.Add(-1)
 	}
 	if !x.isHop {
-		x.proxy.counter.countResponse(x.program, x.status, time.Since(x.start), nil)
+		x.proxy.counter.countResult(x, nil)
 	}
 	if x.isHop && x.hasUnreadBody() {
 		// The replica has answered early, perhaps before the first read asked the peer for the body.
@@ -149,6 +160,9 @@ func (x *exchange) fail(f *failure) {
 	x.status = f.status()
 	switch {
 	case f.kind == abandoned:
+		if f.isOverdue() && !x.isHop {
+			x.proxy.counter.countResult(x, f)
+		}
 		panic(http.ErrAbortHandler) // A return would send 200 to a client that has only closed its sending side.
 	case x.isHop:
 		x.w.Header().Set(failureHeader, fmt.Sprintf("%s %+q", f.kind, shorten(f.cause)))
@@ -156,7 +170,7 @@ func (x *exchange) fail(f *failure) {
 		if x.replica != nil {
 			f.cause = fmt.Sprintf("%s on %s: %s", x.replica.Name, x.replica.Node, f.cause)
 		}
-		x.proxy.counter.countResponse(x.program, x.status, time.Since(x.start), f)
+		x.proxy.counter.countResult(x, f)
 	}
 	x.answerStatus(x.status)
 }

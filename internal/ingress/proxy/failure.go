@@ -1,12 +1,19 @@
 package proxy
 
-import "net/http"
+import (
+	"net/http"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/route"
+)
 
 // A failure is the reason why an attempt or a whole exchange has no response from a replica.
 type failure struct {
 	kind failureKind
 	// cause is for the daemon's log. Clients never see it.
 	cause string
+	// waited is how long a replica had had the whole request when the client gave up. It is 0 for other failures.
+	waited time.Duration
 }
 
 func (f *failure) Error() string { return f.cause }
@@ -29,8 +36,8 @@ const (
 	abandoned  failureKind = "abandoned" // the client has given up
 )
 
-// statusAbandoned appears only in the access log.
-const statusAbandoned = 499
+// isOverdue reports whether the client has waited so long before it gave up that the request counts as failed.
+func (f *failure) isOverdue() bool { return f.waited >= route.AbandonedAfter }
 
 func (f *failure) isUnsent() bool { return f.kind == unavailable || f.kind == unreachable }
 
@@ -45,7 +52,7 @@ func (f *failure) status() int {
 	case notFound:
 		return http.StatusNotFound
 	case abandoned:
-		return statusAbandoned
+		return route.StatusAbandoned
 	default:
 		return http.StatusBadGateway
 	}

@@ -9,6 +9,12 @@ var DurationBounds = [...]time.Duration{
 	2500 * time.Millisecond, 5 * time.Second, 10 * time.Second, 30 * time.Second, time.Minute,
 }
 
+// AbandonedAfter is how long a replica must have had a whole request for it to fail when its client gives up.
+const AbandonedAfter = 3 * time.Second
+
+// StatusAbandoned stands for a request whose client gave up before the response, as in nginx. No client receives it.
+const StatusAbandoned = 499
+
 // Counts is what has happened in an ingress since its previous report. The daemon adds the reports up, so its sums
 // outlive each ingress. Programs and replicas with nothing to report are left out.
 type Counts struct {
@@ -16,6 +22,7 @@ type Counts struct {
 	Replicas []ReplicaCounts `json:"replicas,omitempty"`
 	Errors   []ErrorCount    `json:"errors,omitempty"`
 	Hops     []HopResult     `json:"hops,omitempty"`
+	Paths    []ProgramPaths  `json:"paths,omitempty"`
 }
 
 // HopResult says whether the latest request for a replica on another node has reached the ingress there.
@@ -25,7 +32,7 @@ type HopResult struct {
 }
 
 // ProgramCounts counts the responses to the requests that have entered the cluster at this ingress. Clients that
-// gave up before the response are not counted, nor are redirects to HTTPS.
+// gave up before [AbandonedAfter] are not counted, nor are redirects to HTTPS.
 type ProgramCounts struct {
 	App     string `json:"app"`
 	Program string `json:"program"`
@@ -33,6 +40,11 @@ type ProgramCounts struct {
 	Classes [5]uint64 `json:"classes"`
 	// Unavailable counts the 503 responses of the ingress itself. Classes includes them.
 	Unavailable uint64 `json:"unavailable,omitempty"`
+	// Abandoned counts the requests whose client gave up after [AbandonedAfter]. Classes has them as 5xx.
+	Abandoned uint64 `json:"abandoned,omitempty"`
+	// Open is the number of requests that wait for a replica's response at the time of the report. It is set only
+	// together with Abandoned, and Add ignores it.
+	Open int `json:"open,omitempty"`
 	// Durations is a histogram of the time until the head of the response. Each request is in one bucket; the last
 	// bucket is for those above all [DurationBounds].
 	Durations   [len(DurationBounds) + 1]uint64 `json:"durations"`
@@ -47,6 +59,7 @@ func (c *ProgramCounts) Add(other ProgramCounts) {
 	for i, n := range other.Durations {
 		c.Durations[i] += n
 	}
+	c.Abandoned += other.Abandoned
 	c.Unavailable += other.Unavailable
 	c.DurationSum += other.DurationSum
 }
@@ -58,16 +71,35 @@ type ReplicaCounts struct {
 	// Replica is the [Replica.Name].
 	Replica string `json:"replica"`
 	Version int    `json:"version"`
-	// Requests counts those that got a response or have failed. Clients that gave up are not counted.
+	// Requests counts those that got a response or have failed.
 	Requests uint64 `json:"requests,omitempty"`
-	// Failed counts the Requests with a status of 500 or more, a broken connection or a timeout. If the connection
+	// Failed counts the Requests that got a status of 500 or more, a part of a response, or none. If the connection
 	// breaks during the response, the request may have been in an earlier report.
 	Failed uint64 `json:"failed,omitempty"`
-	// Timeouts counts the Failed requests that timed out.
-	Timeouts uint64 `json:"timeouts,omitempty"`
+	// Timeouts, Broken and Abandoned count the Failed requests without a response: request_timeout has passed, the
+	// connection has broken, or the client has given up after [AbandonedAfter].
+	Timeouts  uint64 `json:"timeouts,omitempty"`
+	Broken    uint64 `json:"broken,omitempty"`
+	Abandoned uint64 `json:"abandoned,omitempty"`
+	// LeftEarly counts the clients that waited noticeably, but gave up before [AbandonedAfter]. Requests omits them.
+	LeftEarly uint64 `json:"left_early,omitempty"`
 	// Open is the number of requests that are waiting for the head of their response at the time of the report.
 	// Unlike the other numbers, it must not be added to earlier reports.
 	Open int `json:"open,omitempty"`
+	// OldestOpen is the age of the oldest of the Open requests.
+	OldestOpen time.Duration `json:"oldest_open,omitempty"`
+}
+
+// Add adds the numbers of other to c.
+func (c *ReplicaCounts) Add(other ReplicaCounts) {
+	c.Requests += other.Requests
+	c.Failed += other.Failed
+	c.Timeouts += other.Timeouts
+	c.Broken += other.Broken
+	c.Abandoned += other.Abandoned
+	c.LeftEarly += other.LeftEarly
+	c.Open += other.Open
+	c.OldestOpen = max(c.OldestOpen, other.OldestOpen)
 }
 
 // ErrorCount counts the errors of one kind, for the daemon's log.

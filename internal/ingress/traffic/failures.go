@@ -1,6 +1,10 @@
 package traffic
 
-import "time"
+import (
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/route"
+)
 
 // Failures count as lasting if the failure rate reaches failingShare in each of failingPeriods consecutive periods,
 // with at least minFailures failures in total. They end when the rate over two periods is below half of failingShare.
@@ -10,6 +14,9 @@ const (
 	minFailures    = 5
 )
 
+// hangingShare is the share of all requests up to which abandoned ones may be the closed tabs of long polling.
+const hangingShare = 0.25
+
 // periodLengths has a length for busy programs, and one for programs with few requests.
 var periodLengths = [...]time.Duration{10 * time.Second, time.Minute}
 
@@ -18,32 +25,68 @@ type Failures struct {
 	Since time.Time
 	// Tally covers the time since then, but at most five minutes.
 	Tally
+	// Abandoned counts the failed requests whose visitors gave up.
+	Abandoned uint64
+	// Paths has the most frequent failures.
+	Paths []route.FailedPath
 }
 
 // A failureDetector distinguishes lasting failures from a burst, such as a rejected deploy causes.
 type failureDetector struct {
 	responses series
+	// errors is like responses, but its abandoned requests have not failed.
+	errors series
+	// slow has the results of tallySlow, and open is the latest route.ProgramCounts.Open.
+	slow series
+	open int
 	// since is when the lasting failures began, or zero if there are none. period is the length of the periods that
 	// were used to detect them.
 	since  time.Time
 	period time.Duration
 }
 
-func (d *failureDetector) add(now time.Time, t Tally) {
+func (d *failureDetector) add(now time.Time, c route.ProgramCounts) {
+	t := tallyResponses(c)
 	d.forgetEnded(now)
 	d.responses.add(now, t)
+	d.errors.add(now, Tally{Requests: t.Requests, Failed: t.Failed - min(c.Abandoned, t.Failed)})
+	d.slow.add(now, tallySlow(c))
+	if c.Abandoned > 0 {
+		d.open = c.Open
+	}
 	for _, period := range periodLengths {
 		if t.Failed > 0 && d.since.IsZero() && d.failsInEachPeriod(now, period) {
-			d.since = d.findFirstFailure(now.Add(-failingPeriods * period))
+			d.since = findFirstFailure(d.chooseSeries(now, period), now.Add(-failingPeriods*period))
 			d.period = period
 		}
 	}
 }
 
+// isHanging distinguishes a program that hangs from long polling, where visitors abandon requests by closing a tab. Most
+// long polls are answered in the end, or are still open.
+func (d *failureDetector) isHanging(now time.Time, period time.Duration) bool {
+	from := now.Add(-failingPeriods * period)
+	slow := d.slow.sum(from, now)
+	ordinary := max(hangingShare*float64(d.responses.sum(from, now).Requests), float64(d.open))
+	if !d.since.IsZero() {
+		ordinary /= 2 // A problem near the limit must not open and close in turn.
+	}
+	return slow.Failed > slow.successes() && float64(slow.Failed) > ordinary
+}
+
+// chooseSeries returns the requests to judge. The abandoned ones count as failed only if the program hangs.
+func (d *failureDetector) chooseSeries(now time.Time, period time.Duration) series {
+	if d.isHanging(now, period) {
+		return d.responses
+	}
+	return d.errors
+}
+
 func (d *failureDetector) failsInEachPeriod(end time.Time, period time.Duration) bool {
 	var total Tally
+	requests := d.chooseSeries(end, period)
 	for range failingPeriods {
-		t := d.responses.sum(end.Add(-period), end)
+		t := requests.sum(end.Add(-period), end)
 		if t.Share() < failingShare {
 			return false
 		}
@@ -53,8 +96,8 @@ func (d *failureDetector) failsInEachPeriod(end time.Time, period time.Duration)
 	return total.Failed >= minFailures
 }
 
-func (d *failureDetector) findFirstFailure(after time.Time) time.Time {
-	for _, s := range d.responses {
+func findFirstFailure(requests series, after time.Time) time.Time {
+	for _, s := range requests {
 		if s.Failed > 0 && s.at.After(after) {
 			return s.at
 		}
@@ -64,7 +107,7 @@ func (d *failureDetector) findFirstFailure(after time.Time) time.Time {
 
 // forgetEnded drops the samples too, because a longer period would detect the same failures again.
 func (d *failureDetector) forgetEnded(now time.Time) {
-	if !d.since.IsZero() && d.responses.sum(now.Add(-2*d.period), now).Share() < failingShare/2 {
+	if !d.since.IsZero() && d.chooseSeries(now, d.period).sum(now.Add(-2*d.period), now).Share() < failingShare/2 {
 		*d = failureDetector{}
 	}
 }
@@ -74,6 +117,6 @@ func (d *failureDetector) describe(now time.Time) (f Failures, isLasting bool) {
 	if d.since.IsZero() {
 		return Failures{}, false
 	}
-	length := min(now.Sub(d.since)+time.Second, recentPeriod)
-	return Failures{Since: d.since, Tally: d.responses.sum(now.Add(-length), now)}, true
+	from := now.Add(-min(now.Sub(d.since)+time.Second, recentPeriod))
+	return Failures{Since: d.since, Tally: d.responses.sum(from, now), Abandoned: d.slow.sum(from, now).Failed}, true
 }

@@ -17,6 +17,7 @@ type program struct {
 	isServing bool
 	total     route.ProgramCounts
 	recent    window
+	history   history
 	// unavailable has the 503s of the ingress itself.
 	unavailable series
 	failures    failureDetector
@@ -28,7 +29,10 @@ type version struct {
 	// ended is zero while the version has a RUNNING replica on some node.
 	ended    time.Time
 	requests series
-	replicas map[string]route.ReplicaCounts
+	// waits is like requests, but the clients that left early have failed too.
+	waits       series
+	lastTimeout time.Time
+	replicas    map[string]route.ReplicaCounts
 }
 
 // findVersion returns nil if p is nil, or has no such version.
@@ -68,17 +72,18 @@ func (p *program) setReplicas(running []route.Replica) {
 
 func (p *program) add(now time.Time, c route.ProgramCounts) {
 	p.total.Add(c)
-	p.recent.add(now, c)
+	p.recent.advance(now).counts.Add(c)
+	p.history.add(now.Sub(p.created), c)
 	p.unavailable.add(now, Tally{Requests: c.Unavailable, Failed: c.Unavailable})
 	if p.isServing { // Otherwise a user has stopped the program, or its replicas have a problem of their own.
-		p.failures.add(now, tallyResponses(c))
+		p.failures.add(now, c)
 	}
 }
 
 func (p *program) clearOpen() {
 	for _, v := range p.versions {
 		for name, c := range v.replicas {
-			c.Open = 0
+			c.Open, c.OldestOpen = 0, 0
 			v.replicas[name] = c
 		}
 	}
@@ -86,10 +91,10 @@ func (p *program) clearOpen() {
 
 func (v *version) add(now time.Time, c route.ReplicaCounts) {
 	v.requests.add(now, Tally{Requests: c.Requests, Failed: c.Failed})
-	before := v.replicas[c.Replica]
-	c.Requests += before.Requests
-	c.Failed += before.Failed
-	c.Timeouts += before.Timeouts
-	c.Open += before.Open
+	v.waits.add(now, Tally{Requests: c.Requests + c.LeftEarly, Failed: c.Failed + c.LeftEarly})
+	if c.Timeouts > 0 {
+		v.lastTimeout = now
+	}
+	c.Add(v.replicas[c.Replica])
 	v.replicas[c.Replica] = c
 }

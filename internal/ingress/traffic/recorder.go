@@ -32,7 +32,11 @@ func (r *Recorder) SetTable(table *route.Table) {
 		name := process.Namespec{Group: routed.App, Process: routed.Name}
 		p := known[name]
 		if p == nil {
-			p = &program{created: time.Now(), total: route.ProgramCounts{App: routed.App, Program: routed.Name}}
+			p = &program{
+				created: time.Now(),
+				total:   route.ProgramCounts{App: routed.App, Program: routed.Name},
+				history: history{},
+			}
 		}
 		p.setReplicas(routed.Replicas)
 		r.programs[name] = p
@@ -53,6 +57,14 @@ func (r *Recorder) Add(report route.Counts) {
 	for _, c := range report.Programs {
 		if p := r.programs[process.Namespec{Group: c.App, Process: c.Program}]; p != nil {
 			p.add(now, c)
+		}
+	}
+	for _, c := range report.Paths {
+		if p := r.programs[process.Namespec{Group: c.App, Process: c.Program}]; p != nil {
+			current := p.recent.advance(now)
+			for _, failed := range c.Failed {
+				current.paths.Add(failed)
+			}
 		}
 	}
 	for _, c := range report.Replicas {
@@ -80,6 +92,7 @@ func (r *Recorder) Summaries() (summaries []Summary) {
 	for name, p := range r.programs {
 		s := Summary{Counts: p.recent.sum(now), Period: min(now.Sub(p.created), recentPeriod)}
 		s.Counts.App, s.Counts.Program = name.Group, name.Process
+		s.Paths = p.recent.findFailingPaths(p.created, now)
 		summaries = append(summaries, s)
 	}
 	return summaries
@@ -92,6 +105,7 @@ func (r *Recorder) LastingFailures() map[process.Namespec]Failures {
 	failing := map[process.Namespec]Failures{}
 	for name, p := range r.programs {
 		if f, isLasting := p.failures.describe(time.Now()); isLasting && p.isServing {
+			f.Paths = p.recent.findFailingPaths(f.Since, time.Now())
 			failing[name] = f
 		}
 	}

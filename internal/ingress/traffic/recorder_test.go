@@ -123,6 +123,59 @@ func TestLastingFailures(t *testing.T) {
 	}
 }
 
+func TestHangsDifferFromLongPolling(t *testing.T) {
+	for name, test := range map[string]struct {
+		quick, slow, abandoned, errors uint64
+		open, want                     int
+	}{
+		"all hang":                   {abandoned: 2, open: 10, want: 1},
+		"a third hangs":              {quick: 2, abandoned: 1, open: 10, want: 1},
+		"closed tabs":                {slow: 3, abandoned: 2, open: 20},
+		"before the first poll ends": {abandoned: 1, open: 100},
+		"each page leaves a poll":    {quick: 5, abandoned: 1, open: 10},
+		"errors beside polls":        {slow: 8, abandoned: 1, errors: 1, open: 100, want: 1},
+	} {
+		withRecorder(t, func(t *testing.T, r *Recorder) {
+			report := newReport(1, test.quick+test.slow, test.abandoned+test.errors)
+			c := &report.Programs[0]
+			c.Abandoned, c.Open = test.abandoned, test.open
+			c.Durations = [16]uint64{0: test.quick + test.errors, 11: test.slow + test.abandoned}
+			repeat(r, 30, time.Second, report)
+			for range 60 {
+				repeat(r, 1, time.Second, report)
+				check(t, name, len(r.LastingFailures()), test.want)
+			}
+			repeat(r, 25, time.Second, newReport(1, 10, 0))
+			check(t, name+", after the repair", len(r.LastingFailures()), 0)
+		})
+	}
+}
+
+func TestOutageEndsOldSuccesses(t *testing.T) {
+	withRecorder(t, func(t *testing.T, r *Recorder) {
+		repeat(r, 60, time.Second, newReport(1, 10, 0))
+		check(t, "before the outage", r.Outcomes(web, 1, 0).HasSuccesses(), true)
+		repeat(r, 3, time.Second, newReport(1, 0, 1))
+		check(t, "roll-out that began in the outage", r.Outcomes(web, 1, time.Second).HasSuccesses(), false)
+		repeat(r, latestRequests, time.Second, newReport(1, 0, 1))
+		check(t, "roll-out that began before it", r.Outcomes(web, 1, time.Hour).HasSuccesses(), false)
+	})
+}
+
+func TestPathsAndMinutesExpire(t *testing.T) {
+	withRecorder(t, func(t *testing.T, r *Recorder) {
+		report := newReport(1, 1, 1)
+		report.Paths = []route.ProgramPaths{{App: "shop", Program: "web", Failed: route.FailedPaths{{Path: "/\n", Count: 1}}}}
+		repeat(r, 500, slotLength, report)
+		check(t, "slots", len(r.programs[web].history), historyMinutes*slotsPerMinute)
+		check(t, "path", r.Summaries()[0].Paths[0].Path, "/%0A")
+		time.Sleep(6 * time.Minute)
+		check(t, "paths after a pause", len(r.Summaries()[0].Paths), 0)
+		check(t, "minute in the pause", tallyResponses(r.Minutes(web)[5]), Tally{})
+		check(t, "minute before it", tallyResponses(r.Minutes(web)[6]), Tally{Requests: 12, Failed: 6})
+	})
+}
+
 func TestUnreachablePeers(t *testing.T) {
 	withRecorder(t, func(t *testing.T, r *Recorder) {
 		failed := route.Counts{Hops: []route.HopResult{{Node: "n2"}, {Node: "n3"}, {Node: "no member"}}}

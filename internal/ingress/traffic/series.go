@@ -28,6 +28,8 @@ func (t Tally) Share() float64 {
 	return min(1, float64(t.Failed)/float64(t.Requests)) // A response can break long after it was counted.
 }
 
+func (t Tally) successes() uint64 { return t.Requests - min(t.Failed, t.Requests) }
+
 // A series has a sample for each second with requests, the oldest first.
 type series []sample
 
@@ -63,6 +65,17 @@ func (s series) sum(from, to time.Time) (total Tally) {
 		if !one.at.After(to) {
 			total.Add(one.Tally)
 		}
+	}
+	return total
+}
+
+// latest adds up the newest samples after from, until they have the given number of requests.
+func (s series) latest(from time.Time, requests uint64) (total Tally) {
+	for _, one := range slices.Backward(s) {
+		if !one.at.After(from) || total.Requests >= requests {
+			break
+		}
+		total.Add(one.Tally)
 	}
 	return total
 }

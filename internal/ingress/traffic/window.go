@@ -11,6 +11,8 @@ const (
 	// recentPeriod is how far a Summary and the old share look back.
 	recentPeriod = 5 * time.Minute
 	slotLength   = 10 * time.Second
+	// reportedPaths limits the failing paths that a node reports for a program.
+	reportedPaths = 10
 )
 
 // A Summary describes the recent requests to a program.
@@ -18,6 +20,8 @@ type Summary struct {
 	Counts route.ProgramCounts `json:"counts"`
 	// Period is the time that Counts covers. It is below five minutes if the program or the daemon is younger.
 	Period time.Duration `json:"period"`
+	// Paths has the most frequent failures of the Period. Add ignores it.
+	Paths []route.FailedPath `json:"paths,omitempty"`
 }
 
 // Add adds the summary of another node to s.
@@ -26,12 +30,22 @@ func (s *Summary) Add(other Summary) {
 	s.Period = max(s.Period, other.Period)
 }
 
-// Tally counts the responses. Those with a status of 500 or more have failed.
+// Tally counts the responses. Those with a status of 500 or more have failed, as have abandoned requests.
 func (s Summary) Tally() Tally { return tallyResponses(s.Counts) }
 
 func tallyResponses(c route.ProgramCounts) Tally {
 	t := Tally{Failed: c.Classes[len(c.Classes)-1]}
 	for _, n := range c.Classes {
+		t.Requests += n
+	}
+	return t
+}
+
+// tallySlow counts the requests that took about route.AbandonedAfter or longer. The abandoned ones have failed.
+func tallySlow(c route.ProgramCounts) Tally {
+	t := Tally{Failed: c.Abandoned}
+	first, _ := slices.BinarySearch(route.DurationBounds[:], route.AbandonedAfter)
+	for _, n := range c.Durations[first:] {
 		t.Requests += n
 	}
 	return t
@@ -62,17 +76,19 @@ type window []slot
 type slot struct {
 	start  time.Time
 	counts route.ProgramCounts
+	paths  route.FailedPaths
 }
 
 func (s slot) hasExpired(now time.Time) bool { return now.Sub(s.start) > recentPeriod }
 
-func (w *window) add(now time.Time, c route.ProgramCounts) {
+// advance drops the expired slots, and returns the current one.
+func (w *window) advance(now time.Time) *slot {
 	slots := slices.DeleteFunc(*w, func(s slot) bool { return s.hasExpired(now) })
 	if len(slots) == 0 || now.Sub(slots[len(slots)-1].start) >= slotLength {
 		slots = append(slots, slot{start: now})
 	}
-	slots[len(slots)-1].counts.Add(c)
 	*w = slots
+	return &slots[len(slots)-1]
 }
 
 func (w window) sum(now time.Time) (total route.ProgramCounts) {
@@ -82,4 +98,15 @@ func (w window) sum(now time.Time) (total route.ProgramCounts) {
 		}
 	}
 	return total
+}
+
+// findFailingPaths returns the most frequent failures in the slots that end after since.
+func (w window) findFailingPaths(since, now time.Time) []route.FailedPath {
+	var paths []route.FailedPath
+	for _, s := range w {
+		if !s.hasExpired(now) && s.start.Add(slotLength).After(since) {
+			paths = append(paths, s.paths...)
+		}
+	}
+	return route.MostFrequent(paths, reportedPaths)
 }

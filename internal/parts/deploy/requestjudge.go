@@ -47,10 +47,12 @@ type requestJudge struct {
 type requestSource interface {
 	// findTimeout returns the request_timeout in force, and whether a replica of the new version is on this node.
 	findTimeout(program process.Namespec) (time.Duration, bool)
-	// countRequests returns the tally of those replicas, without its OldShare.
+	// countRequests returns the tally of those replicas, without the facts about the previous version.
 	countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally
-	// fetchOldShare returns the value for rollout.RequestTally.OldShare. It may have to ask the other nodes.
-	fetchOldShare(ctx context.Context, program process.Namespec) float64
+	// addBaseline adds those facts to a tally. It may have to ask the other nodes.
+	addBaseline(ctx context.Context, tally *rollout.RequestTally)
+	// announceWait tells the user that the soak waits for the open requests of the programs.
+	announceWait(programs []process.Namespec)
 }
 
 // forProgram returns a judge that ignores all other programs.
@@ -59,28 +61,27 @@ func (j requestJudge) forProgram(program process.Namespec) requestJudge {
 	return j
 }
 
-// judge returns the failure of the first program that has one. Otherwise it returns the longest request_timeout
-// among the programs that are undecided, or 0.
-func (j requestJudge) judge(ctx context.Context, isSoakOver bool) (undecidedFor time.Duration, err error) {
+// judge returns the failure of the first program whose requests are bad enough to fail it at any time.
+func (j requestJudge) judge(ctx context.Context) error {
 	for _, program := range j.programs {
-		tally := j.source.countRequests(ctx, program)
-		if tally.Judge(isSoakOver) != nil { // The old share can only excuse failures.
-			tally.OldShare = j.source.fetchOldShare(ctx, program)
-		}
-		if err := cmp.Or(ctx.Err(), tally.Judge(isSoakOver)); err != nil {
-			return 0, err
-		}
-		if timeout, _ := j.source.findTimeout(program); tally.IsUndecided() {
-			undecidedFor = max(undecidedFor, timeout)
+		if err := j.judgeTally(ctx, j.source.countRequests(ctx, program), false); err != nil {
+			return err
 		}
 	}
-	return undecidedFor, nil
+	return nil
+}
+
+func (j requestJudge) judgeTally(ctx context.Context, tally rollout.RequestTally, isSoakOver bool) error {
+	if tally.MayFail(isSoakOver) {
+		j.source.addBaseline(ctx, &tally)
+	}
+	return cmp.Or(ctx.Err(), tally.Judge(isSoakOver))
 }
 
 // watch judges the requests at intervals. It returns the first failure, or the error of ctx.
 func (j requestJudge) watch(ctx context.Context) error {
 	for ticks := time.Tick(judgeInterval); ; {
-		if _, err := j.judge(ctx, false); err != nil {
+		if err := j.judge(ctx); err != nil {
 			return err
 		}
 		select {
@@ -91,15 +92,37 @@ func (j requestJudge) watch(ctx context.Context) error {
 	}
 }
 
-// conclude gives the verdict at the end of the soak time. If a program has open requests and no response yet, it waits
-// until a request ends or the channel failed is closed. That wait has a limit, because clients that give up in turn
-// would prolong it forever.
+// conclude gives the verdict at the end of the soak time. It waits for the requests that are open by then, and for
+// later ones while a program is undecided, unless the channel failed is closed. Only an upload that is still
+// arriving can outlast the limit of that wait, which is no fault of the version.
 func (j requestJudge) conclude(ctx context.Context, failed <-chan struct{}) error {
 	began := time.Now()
+	soaked := map[process.Namespec]uint64{}
+	pending, isAnnounced := j.programs, false
 	for ticks := time.Tick(judgeInterval); ; {
-		undecidedFor, err := j.judge(ctx, true)
-		if undecidedFor == 0 || time.Since(began) > undecidedFor+timeoutReportDelay {
-			return err
+		var undecided []process.Namespec
+		for _, program := range pending {
+			waited := time.Since(began)
+			timeout, _ := j.source.findTimeout(program)
+			hasTime := waited < timeout+timeoutReportDelay
+			tally := j.source.countRequests(ctx, program)
+			soaked[program] = cmp.Or(soaked[program], tally.Ended+uint64(tally.Open))
+			tally.Soaked = soaked[program]
+			tally.IsWaiting = hasTime && tally.HasOpenSince(waited)
+			if err := j.judgeTally(ctx, tally, true); err != nil {
+				return err
+			}
+			if tally.IsWaiting || hasTime && tally.IsUndecided() {
+				undecided = append(undecided, program)
+			}
+		}
+		pending = undecided
+		if len(pending) == 0 {
+			return nil
+		}
+		if time.Since(began) > noticeableWait && !isAnnounced {
+			isAnnounced = true
+			j.source.announceWait(pending)
 		}
 		select {
 		case <-ticks:
@@ -121,7 +144,7 @@ func (j requestJudge) describe(ctx context.Context, hasSoaked bool) (notes []pro
 		}
 		j.reported[program] = tally.Failed
 		if tally.Ended > 0 {
-			tally.OldShare = j.source.fetchOldShare(ctx, program)
+			j.source.addBaseline(ctx, &tally)
 		}
 		notes = append(notes, tally.Notes()...)
 	}
@@ -161,7 +184,7 @@ func (t *openTrial) awaitFailure(ctx context.Context) error {
 	for {
 		select {
 		case <-ticks:
-			if _, err := t.requests.judge(ctx, false); err != nil {
+			if err := t.requests.judge(ctx); err != nil {
 				return err
 			}
 		case <-t.Failed():

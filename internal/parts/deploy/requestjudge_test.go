@@ -24,17 +24,21 @@ func (s scriptedRequests) findTimeout(process.Namespec) (time.Duration, bool) {
 	return time.Minute, true
 }
 
-func (s scriptedRequests) fetchOldShare(context.Context, process.Namespec) float64 { return s.oldShare }
+func (s scriptedRequests) addBaseline(_ context.Context, tally *rollout.RequestTally) {
+	tally.OldShare, tally.OldHasSuccesses = s.oldShare, true
+}
+
+func (s scriptedRequests) announceWait([]process.Namespec) {}
 
 func (s scriptedRequests) countRequests(context.Context, process.Namespec) rollout.RequestTally {
 	if time.Now().Before(s.changesAt) {
-		return rollout.RequestTally{Open: 1}
+		return rollout.RequestTally{Ended: 1, Open: 1, OldestOpen: time.Hour}
 	}
 	return s.later
 }
 
 func TestSoakContinuesUntilRequestEnds(t *testing.T) {
-	const change = 20 * time.Second
+	const change, limit = 20 * time.Second, time.Minute + timeoutReportDelay
 	tests := map[string]struct {
 		later    rollout.RequestTally
 		oldShare float64
@@ -46,7 +50,10 @@ func TestSoakContinuesUntilRequestEnds(t *testing.T) {
 		"errors":            {later: rollout.RequestTally{Ended: 9, Failed: 5}, fails: true, takes: change},
 		"errors as before":  {later: rollout.RequestTally{Ended: 9, Failed: 5}, oldShare: 0.4, takes: change},
 		"client gives up":   {takes: change},
-		"impatient clients": {later: rollout.RequestTally{Open: 2}, takes: time.Minute + timeoutReportDelay + judgeInterval},
+		"impatient clients": {later: rollout.RequestTally{LeftEarly: 9, Open: 2}, fails: true, takes: change},
+		"diluted timeout":   {later: rollout.RequestTally{Ended: 500, Failed: 1, Timeouts: 1}, fails: true, takes: change},
+		"endless upload":    {later: rollout.RequestTally{Open: 3, OldestOpen: time.Hour}, takes: limit},
+		"silent ingress":    {later: rollout.RequestTally{IsStale: true}, fails: true, takes: limit},
 	}
 	for name, test := range tests {
 		synctest.Test(t, func(t *testing.T) {

@@ -8,16 +8,19 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
 // Traffic has the counts of the requests to the programs with a domain.
 type Traffic interface {
 	// LocalReplicas returns the sums for each replica of a version that has had requests on this node.
-	LocalReplicas(ctx context.Context, program process.Namespec, version int) []route.ReplicaCounts
-	// OldShare returns the cluster-wide failure rate of a version's requests. It returns the higher of two rates: over
-	// the version's last five minutes, and since the given time.
-	OldShare(ctx context.Context, program process.Namespec, version int, since time.Time) float64
+	// isStale is true if the ingress has not delivered its latest counts in time.
+	LocalReplicas(ctx context.Context, program process.Namespec, version int) (sums []route.ReplicaCounts, isStale bool)
+	// Baseline describes a version's requests in the whole cluster, for a roll-out that began at the given time.
+	Baseline(
+		ctx context.Context, program process.Namespec, version int, since time.Time,
+	) (traffic.Baseline, traffic.Outcomes)
 }
 
 // rolloutRequests implements requestSource for the new version of a roll-out.
@@ -52,19 +55,37 @@ func (s rolloutRequests) findTimeout(program process.Namespec) (timeout time.Dur
 // countRequests counts the requests to the new version on this node, except for spares that the roll-out has dropped.
 func (s rolloutRequests) countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally {
 	dropped := rolloutFor(s.driver.snapshot().Rollouts, s.rollout.Subject).DroppedSpares
-	tally := rollout.RequestTally{Program: program}
-	for _, c := range s.driver.deps.Traffic.LocalReplicas(ctx, program, s.rollout.To.Number) {
-		if slices.Contains(dropped, c.Replica) {
-			continue
+	replicas, isStale := s.driver.deps.Traffic.LocalReplicas(ctx, program, s.rollout.To.Number)
+	var sum route.ReplicaCounts
+	for _, c := range replicas {
+		if !slices.Contains(dropped, c.Replica) {
+			sum.Add(c)
 		}
-		tally.Ended += c.Requests
-		tally.Failed += c.Failed
-		tally.Timeouts += c.Timeouts
-		tally.Open += c.Open
 	}
-	return tally
+	return rollout.RequestTally{
+		Program:    program,
+		Ended:      sum.Requests,
+		Failed:     sum.Failed,
+		Timeouts:   sum.Timeouts,
+		Broken:     sum.Broken,
+		Abandoned:  sum.Abandoned,
+		LeftEarly:  sum.LeftEarly,
+		Open:       sum.Open,
+		OldestOpen: sum.OldestOpen,
+		IsStale:    isStale,
+	}
 }
 
-func (s rolloutRequests) fetchOldShare(ctx context.Context, program process.Namespec) float64 {
-	return s.driver.deps.Traffic.OldShare(ctx, program, s.rollout.From.Number, time.UnixMilli(s.rollout.ID.StartedAt))
+func (s rolloutRequests) addBaseline(ctx context.Context, tally *rollout.RequestTally) {
+	began := time.UnixMilli(s.rollout.ID.StartedAt)
+	baseline, outcomes := s.driver.deps.Traffic.Baseline(ctx, tally.Program, s.rollout.From.Number, began)
+	tally.OldShare = baseline.Share()
+	tally.OldHasTimeouts = outcomes.HasTimeouts
+	tally.OldHasSuccesses = outcomes.HasSuccesses()
+	tally.SlowShare = outcomes.SlowShare()
+	tally.IgnoresAbandoned = outcomes.IsEstimate
+}
+
+func (s rolloutRequests) announceWait(programs []process.Namespec) {
+	s.driver.noteWait(s.rollout.Subject, newWait(listProcesses(programs)+" to answer the open requests"))
 }

@@ -231,7 +231,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 		return rollout.Outcome{Err: err}
 	}
 	// Requests that hang at a spare fail just before it is gone, and so just before this task.
-	if _, err := trial.requests.judge(ctx, false); err != nil {
+	if err := trial.requests.judge(ctx); err != nil {
 		return rollout.Outcome{Err: err}
 	}
 	result := trial.Result()

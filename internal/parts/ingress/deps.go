@@ -1,6 +1,7 @@
 package ingress
 
 import (
+	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/listener"
@@ -14,6 +15,7 @@ type Deps struct {
 	*base.Env
 	*base.Hooks
 	State      *state.Folder
+	Gate       *auth.Gate
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
 	Scheduler  clusternode.Scheduler
 	NodeName   string

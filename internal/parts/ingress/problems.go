@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/ingress/launch"
+	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -105,6 +106,11 @@ func requestProblems(c clusterState, failing map[process.Namespec]traffic.Failur
 	for _, program := range c.Programs {
 		if f, ok := failing[program.Name]; ok {
 			facts := doctor.RequestFailures{Node: c.Self.Nick, Since: f.Since, Requests: f.Requests, Failed: f.Failed}
+			facts.Abandoned = f.Abandoned
+			maskSecrets(f.Paths, c.Settings.SecretValues(program.Name.Group))
+			for _, path := range route.MostFrequent(f.Paths, shownPaths) {
+				facts.Paths = append(facts.Paths, path.String())
+			}
 			found = append(found, doctor.FailingRequests(program, facts, c.rollouts))
 		}
 	}

@@ -2,9 +2,11 @@ package ingress
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/ingress/traffic"
@@ -58,23 +60,30 @@ func (t Traffic) Totals() []route.ProgramCounts {
 }
 
 // LocalReplicas implements deploy.Traffic.
-func (t Traffic) LocalReplicas(ctx context.Context, program process.Namespec, version int) []route.ReplicaCounts {
-	_ = t.refresh(ctx) // A later call gets the rest.
-	return t.recorder.Replicas(program, version)
+func (t Traffic) LocalReplicas(
+	ctx context.Context, program process.Namespec, version int,
+) (sums []route.ReplicaCounts, isStale bool) {
+	err := t.refresh(ctx)
+	return t.recorder.Replicas(program, version), err != nil
 }
 
-// OldShare implements deploy.Traffic. It leaves out the nodes that do not respond.
-func (t Traffic) OldShare(ctx context.Context, program process.Namespec, version int, since time.Time) float64 {
+// Baseline implements deploy.Traffic. It leaves out the nodes that do not respond.
+func (t Traffic) Baseline(
+	ctx context.Context, program process.Namespec, version int, since time.Time,
+) (traffic.Baseline, traffic.Outcomes) {
 	q := trafficQuery{Baseline: &baselineQuery{Program: program, Version: version, Age: time.Since(since)}}
-	var total traffic.Baseline
-	for _, n := range t.askNodes(ctx, q) {
-		total.Add(n.report.Baseline)
-	}
-	return total.Share()
+	return sumBaselines(t.askNodes(ctx, q))
 }
 
 // Recent implements api.Traffic.
-func (t Traffic) Recent(ctx context.Context) func(program process.Namespec) ops.Traffic {
-	nodes := t.askNodes(ctx, trafficQuery{})
-	return func(program process.Namespec) ops.Traffic { return sumTraffic(nodes, program) }
+func (t Traffic) Recent(ctx context.Context, charted []process.Namespec) func(program process.Namespec) ops.Traffic {
+	nodes := t.askNodes(ctx, trafficQuery{Charted: charted})
+	return func(program process.Namespec) ops.Traffic {
+		sum := sumTraffic(nodes, program)
+		sum.FailingPaths = sumFailingPaths(nodes, program, caller.From(ctx))
+		if i := slices.Index(charted, program); i >= 0 {
+			sum.History = sumHistory(nodes, i)
+		}
+		return sum
+	}
 }

@@ -9,7 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -18,12 +20,14 @@ const (
 	// trafficPath is where a node answers the trafficQuery of a peer with a trafficReport.
 	trafficPath     = "/cluster/ingress/traffic"
 	trafficTimeout  = 2 * refreshTimeout
-	maxTrafficBytes = 1 << 20
+	maxTrafficBytes = 16 << 20
 )
 
-// A trafficQuery asks for a baseline or, if it is empty, for the summaries of all programs.
+// A trafficQuery asks for a baseline or, without one, for the summaries of all programs.
 type trafficQuery struct {
 	Baseline *baselineQuery `json:"baseline,omitempty"`
+	// Charted lists the programs whose last hour is wanted too.
+	Charted []process.Namespec `json:"charted,omitempty"`
 }
 
 // baselineQuery holds the arguments of traffic.Recorder.Baseline.
@@ -38,6 +42,12 @@ type trafficReport struct {
 	IsComplete bool              `json:"complete"`
 	Summaries  []traffic.Summary `json:"summaries,omitempty"`
 	Baseline   traffic.Baseline  `json:"baseline,omitzero"`
+	// Outcomes accompanies Baseline. Release 0.2 sends neither this field nor the following ones.
+	Outcomes *traffic.Outcomes `json:"outcomes,omitempty"`
+	// Minutes has the result of traffic.Recorder.Minutes for each entry of trafficQuery.Charted.
+	Minutes [][]route.ProgramCounts `json:"minutes,omitempty"`
+	// RequiresLogin is true if the node refuses anonymous callers, who then must not see its paths.
+	RequiresLogin bool `json:"requires_login,omitempty"`
 }
 
 // nodeTraffic is the report of a node, which is empty if the node has not responded.
@@ -103,8 +113,17 @@ func (t Traffic) answer(ctx context.Context, q trafficQuery) trafficReport {
 	report := trafficReport{IsComplete: err == nil}
 	if b := q.Baseline; b != nil {
 		report.Baseline = t.recorder.Baseline(b.Program, b.Version, b.Age)
-	} else {
-		report.Summaries = t.recorder.Summaries()
+		report.Outcomes = new(t.recorder.Outcomes(b.Program, b.Version, b.Age))
+		return report
+	}
+	_, refusal := t.deps.Gate.Admit(caller.Caller{Anonymous: true})
+	report.RequiresLogin = refusal != nil
+	report.Summaries = t.recorder.Summaries()
+	for _, s := range report.Summaries {
+		maskSecrets(s.Paths, t.deps.Scheduler.View().Settings.SecretValues(s.Counts.App))
+	}
+	for _, program := range q.Charted {
+		report.Minutes = append(report.Minutes, t.recorder.Minutes(program))
 	}
 	return report
 }

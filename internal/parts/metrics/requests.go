@@ -15,6 +15,7 @@ func (s sink) requests(programs []route.ProgramCounts) {
 		for i, count := range p.Classes {
 			s.put(ingressRequests, float64(count), p.App, p.Program, strconv.Itoa(i+1)+"xx")
 		}
+		s.put(ingressAbandoned, float64(p.Abandoned), p.App, p.Program)
 		var count uint64
 		buckets := map[float64]uint64{}
 		for i, n := range p.Durations {

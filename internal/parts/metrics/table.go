@@ -80,6 +80,7 @@ const (
 	rolloutBehind
 
 	ingressRequests
+	ingressAbandoned
 	ingressDuration
 
 	rpcDuration
@@ -529,6 +530,12 @@ var table = [families]definition{
 		kind:   counter,
 		labels: []string{"application", "program", "code"},
 		help:   "Responses to the requests that have entered at this node, by class of status.",
+	},
+	ingressAbandoned: {
+		name:   "supvisors_ingress_abandoned_requests_total",
+		kind:   counter,
+		labels: []string{"application", "program"},
+		help:   "Requests whose visitors gave up after 3 s without a response. They also count as 5xx.",
 	},
 	ingressDuration: {
 		name:   "supvisors_ingress_request_duration_seconds",

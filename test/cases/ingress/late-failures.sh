@@ -1,5 +1,5 @@
 #!/bin/bash
-# Requests that are open during the soak, and fail while the spare finishes them, still withdraw the version.
+# A soak waits for the requests that are open at its end, and their failures withdraw the version.
 # needs: root curl ip ss unshare
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
@@ -16,8 +16,7 @@ host=new.example.test
 await "the spare does not serve" gives 'web_1 v2 .* 200' ask 1 /
 for i in 1 2 3 4 5; do hold 1 "late$i"; done
 release old ' 200'
-await "deploy does not say what the spare does" grep -q 'the spare shop:web_1 finishes its requests' "$d/behind"
-now "deploy does not count the open requests" grep -q '5 more had no response yet' "$d/behind"
+await "deploy does not say that it waits" grep -q 'waiting for shop:web to answer the open requests' "$d/behind"
 touch "$d"/flags/late{1..5}
 joined 1
 grep -qE '5 of [0-9]+ requests failed' <<<"$said" || wrong "the failure does not count the requests: $said"

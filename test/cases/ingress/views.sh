@@ -19,6 +19,7 @@ await "doctor does not name the differing acme" doctor_names 1 'acme in [ingress
 for status in 200 200 404; do expect "a request at n1" " $status" ask 1 "/status/$status"; done
 expect "a request at n2" ' 500' ask 2 /status/500
 await "apps does not sum the requests" gives ' 4 requests in the last .* 1 failed \(25.0%\), median .*' sv 1 apps
+await "why lacks the path that failed at the other node" gives 'GET /status/500: status 500, once.*' sv 1 why shop:web
 has_metric() { get "$port + 1" /metrics | grep -qxF "supvisors_ingress_$1"; }
 await "the counter is wrong" has_metric 'requests_total{application="shop",code="2xx",program="web"} 2'
 await "the histogram is wrong" has_metric 'request_duration_seconds_bucket{application="shop",program="web",le="60"} 3'

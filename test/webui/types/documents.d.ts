@@ -49,7 +49,10 @@ interface Rollout { name: string; number: number; commit: Commit; set: number; s
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; }
 interface Domain { url: string; expires: number; problem: string; port: number; }
-interface Traffic { seconds: number; requests: number; failed: number; median: number; p95: number; unknown: string[]; summary: string; }
+interface FailingPath { method: string; path: string; status: number; count: number; summary: string; }
+interface TrafficMinute { requests: number; failed: number; median: number; p95: number; }
+interface TrafficHistory { minutes: TrafficMinute[]; unknown: string[]; }
+interface Traffic { seconds: number; requests: number; failed: number; abandoned: number; median: number; p95: number; unknown: string[]; summary: string; failing_paths: FailingPath[]; history: TrafficHistory; }
 interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; unhealthy: number; health: string; problem: string; next_run: number; domains: Domain[]; traffic: Traffic; }
 interface Suspect { kind: string; time: number; summary: string; }
 interface Problem { severity: string; node: string; name: string; check: string; problem: string; cure: string; app: string; processes: string[]; impact: string; evidence: string[]; cause: string; failures: number; command: string; key: string; since: number; change: Suspect; cluster_wide: boolean; }

@@ -3,6 +3,7 @@ import { html, Panel } from '../ui.js';
 import { get } from '../router.js';
 import { useLive } from '../live.js';
 import { sanitize } from '../ops.js';
+import { FailingPaths, RequestCharts } from './requests.js';
 
 const refreshPause = 4000;
 
@@ -17,10 +18,13 @@ function Domain({ d }) {
 export function Domains({ name, programs }) {
   // Requests cause no events, so their numbers are polled.
   /** @type {{ value?: Doc.App[], error?: string }} */
-  const { value, error } = useLive(() => get('ops/apps'), ['clock'], [], refreshPause);
+  const { value, error } = useLive(() => get('ops/apps', { names: name, history: true }), ['clock'], [name], refreshPause);
   const latest = value?.find((a) => a.name === name)?.programs || programs;
+  const served = latest.filter((p) => p.domains);
   return html`<div class="panels domains"><${Panel} title="Domains" error=${error}><ul class="rows">
-    ${latest.filter((p) => p.domains).map((p) => html`<li key=${p.name}><b>${p.name}</b>
+    ${served.map((p) => html`<li key=${p.name}><b>${p.name}</b>
       <div>${p.domains.map((d) => html`<${Domain} d=${d} />`)}</div>
-      <span>${error ? 'the requests are unknown' : p.traffic.summary}</span></li>`)}</ul><//></div>`;
+      <span>${error ? 'the requests are unknown' : p.traffic.summary}</span>
+      ${!error && html`<${FailingPaths} paths=${p.traffic.failing_paths} />`}</li>`)}</ul><//></div>
+    ${!error && html`<${RequestCharts} programs=${served} />`}`;
 }
