@@ -60,8 +60,13 @@ func (a *App) addProgramData(groups []Group) {
 	for _, g := range groups {
 		for _, t := range g.Replicated {
 			a.IsSpread = a.IsSpread || t.Count > 1 || t.IsOnAllNodes
-			for _, name := range t.First.Protection.State {
-				a.addStateDirectory(StateDirectory{Name: name, UID: t.First.UID})
+		}
+		if g.Kind == EventListener { // Listeners run on all of the app's nodes.
+			continue
+		}
+		for _, spec := range g.SpecsToCheck() {
+			for _, name := range spec.Protection.State {
+				a.addStateDirectory(StateDirectory{Name: name, UID: spec.UID})
 			}
 		}
 	}
@@ -73,6 +78,11 @@ func (a *App) addStateDirectory(added StateDirectory) {
 	if i := slices.IndexFunc(a.StateDirectories, overlaps); i < 0 || len(a.StateDirectories[i].Name) > len(added.Name) {
 		a.StateDirectories = append(slices.DeleteFunc(a.StateDirectories, overlaps), added)
 	}
+}
+
+// OverlapsState reports whether a state_directory is one of StateDirectories, lies in one, or contains one.
+func (a *App) OverlapsState(folder string) bool {
+	return slices.ContainsFunc(a.StateDirectories, func(d StateDirectory) bool { return pathsOverlap(d.Name, folder) })
 }
 
 // MayBecomeSticky reports whether a SQLite database makes the app sticky, as far as its file decides that.

@@ -16,8 +16,9 @@ func TestOptionsForData(t *testing.T) {
 		web + "replicas=all":                "auto 0s false []",
 		web + "nodes=*":                     "auto 0s false []",
 		web + "state_directory=a/b,c,a,c/d": "auto 0s true [c a]",
-		"sticky=host1" + web:                "write true, false or auto",
-		"copy_every=9s" + web:               "less than 10s",
+		web + "replicas=2\nstate_directory=s%(process_num)d": "[s0 s1]",
+		"sticky=host1" + web:  "write true, false or auto",
+		"copy_every=9s" + web: "less than 10s",
 	} {
 		cfg := loadApps(t, 1, "", map[string]string{"shop": text})
 		app, _ := cfg.App("shop")

@@ -55,6 +55,8 @@ func nameOwners(accounts []Account, stat *unix.Stat_t) (owner, group string) {
 	return owner, group
 }
 
+const nobodyUID = 65534
+
 // resolveOwners returns the IDs and the mode that an entry gets on this node. An ID of -1 stands for the daemon's.
 // The first account replaces an unknown owner. A file then loses its setuid or setgid bit, as it does in chown(2).
 func resolveOwners(accounts []Account, e entry) (uid, gid int, mode uint32) {
@@ -66,6 +68,8 @@ func resolveOwners(accounts []Account, e entry) (uid, gid int, mode uint32) {
 	if i := slices.IndexFunc(accounts, func(a Account) bool { return a.Name == e.Owner }); i >= 0 && e.Owner != "" {
 		uid, gid = accounts[i].UID, accounts[i].GID
 		lost &^= unix.S_ISUID
+	} else if uid == 0 && e.Kind == datafile.Symlink { // The daemon follows the links of root.
+		uid = nobodyUID
 	}
 	if i := slices.IndexFunc(accounts, func(a Account) bool { return a.Name == e.Group }); i >= 0 && e.Group != "" {
 		gid = accounts[i].GID

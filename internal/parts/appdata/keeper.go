@@ -144,7 +144,8 @@ func (k *keeper) beginChange(ctx context.Context) (app config.App, end func(), e
 	})
 	app, err = k.loadApp()
 	if err == nil {
-		err = cmp.Or(k.checkNoRollout(k.app), k.dir.Record().Folders.CheckReplaceable())
+		err = cmp.Or(k.checkNoRollout(k.app), k.dir.Record().Folders.CheckReplaceable(),
+			checkSoleUser(app, k.Supervisor.Loaded().Groups))
 	}
 	if err != nil {
 		end()

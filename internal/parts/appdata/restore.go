@@ -40,6 +40,12 @@ func (p *Part) RestoreData(
 		defer borrowed.giveBack()
 		c.in = borrowed
 	}
+	isFromCopy := q.Source == ops.FromNewestCopy || q.Source == ops.FromOlderCopy
+	for _, nick := range listKeepingNodes(p.local.Scheduler.View()) {
+		if _, hasResponded := nodes[nick]; isFromCopy && !hasResponded {
+			return none, fmt.Errorf("%s does not respond, and may have a newer copy: try again in a moment", nick)
+		}
+	}
 	copies := listCopies(nodes)
 	if i := slices.Index([]string{ops.FromNewestCopy, ops.FromOlderCopy}, q.Source); i >= len(copies) {
 		return none, fmt.Errorf("no running node has such a copy of the data of %s: name an archive, or use --empty", q.App)

@@ -3,7 +3,10 @@ package appdata
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -20,6 +23,10 @@ func (p *Part) SaveData(ctx context.Context, app, node string, w io.Writer) (_ o
 		return ops.DataResult{}, err
 	}
 	r, err := p.local.peers.call(ctx, node, call{request: request{Op: opSave, App: app}, out: w})
+	if nodes := listDataNodes(p.local.Scheduler.View(), app); err == nil && !slices.Contains(nodes, node) {
+		r.Result.Warnings = append(r.Result.Warnings, fmt.Sprintf("%s does not run on %s, so the archive lacks what it "+
+			"has written on %s", app, node, strings.Join(nodes, ", ")))
+	}
 	return r.Result, err
 }
 

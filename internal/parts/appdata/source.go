@@ -3,7 +3,6 @@ package appdata
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -96,17 +95,4 @@ func (k *keeper) measure(ctx context.Context, app config.App) (int64, error) {
 	}
 	k.note(func(f *findings) { f.size = size })
 	return size, err
-}
-
-// describeMissing returns a sentence for each database that the app has written outside its data.
-func (k *keeper) describeMissing(ctx context.Context) (sentences []string) {
-	paths, err := k.rollouts.FindMissingDatabases(ctx, k.app)
-	if err != nil {
-		sentences = append(sentences, fmt.Sprintf("a database may be missing from the data of %s: %v", k.app, err))
-	}
-	for _, path := range paths {
-		sentences = append(sentences, fmt.Sprintf("the database %s on %s is missing from the data of %s: "+
-			"keep it in a shared path, or list it in disposable", path, k.NodeName, k.app))
-	}
-	return sentences
 }

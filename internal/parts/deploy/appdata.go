@@ -141,8 +141,11 @@ func (p *Part) AdoptData(name string) error {
 // them. The app must be stopped or paused.
 func (p *Part) CollectSaves(name string) error {
 	app, isHere := p.Supervisor.Loaded().App(name)
-	if !isHere || p.IsRollingOut(name) { // The roll-out moves these files itself.
+	switch {
+	case !isHere || !p.HasSaves(name):
 		return nil
+	case p.IsRollingOut(name):
+		return errors.New("a roll-out has yet to move a file that the app has saved: try again when it has ended")
 	}
 	return p.apps.inPathOf(&app, func(dir appdir.Dir) error {
 		dir.Report = nil

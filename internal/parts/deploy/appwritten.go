@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // This file refuses or reports the loss of the files that an app has written into the folder of a version.
@@ -26,7 +27,9 @@ func (a *apps) planWritten(ctx context.Context, dir appdir.Dir, q preflightReque
 		return nil
 	}
 	dropped, dropErr := s.FindDropped(ctx)
-	found.Errors = slices.Concat(found.Errors, abandoned.Databases, dropped.Databases)
+	used, _ := a.local.Supervisor.Loaded().App(dir.Name)
+	state := dir.FindDroppedState(ctx, sandbox.StateParent(a.local.State.Path("")), used.StateDirectories)
+	found.Errors = slices.Concat(found.Errors, abandoned.Databases, dropped.Databases, state)
 	found.Warnings = slices.Concat(found.Warnings, abandoned.Others, dropped.Others)
 	return errors.Join(err, dropErr)
 }

@@ -80,7 +80,7 @@ func (d *Dir) describeCopy(folder string, c Copy) error {
 func (d *Dir) AddCopy(c Copy) error {
 	numbers := d.copyNumbers()
 	c.Number = slices.Max(append(numbers, 0)) + 1
-	kept := chooseOlderCopies(d.Copies(), c.Time)
+	kept := append(chooseOlderCopies(d.Copies(), c.Time), chooseFormerCopy(d.Copies(), c.Claim)...)
 	err := d.describeCopy(d.IncomingCopy(), c)
 	if err == nil {
 		err = errors.Join(os.Rename(d.IncomingCopy(), d.CopyPath(c.Number)), disk.SyncDir(d.home))
@@ -112,4 +112,13 @@ func chooseOlderCopies(copies []Copy, now time.Time) []int {
 		}
 	}
 	return []int{copies[older].Number}
+}
+
+// chooseFormerCopy returns the number of the last copy of the previous generation, if there is one. After a restore
+// from an older source, nothing else may have its writes.
+func chooseFormerCopy(copies []Copy, current sticky.Claim) []int {
+	if i := slices.IndexFunc(copies, func(c Copy) bool { return !c.Claim.Is(current) }); i >= 0 {
+		return []int{copies[i].Number}
+	}
+	return nil
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 )
 
 func TestAddCopySurvivesInterruptionAfterEachStep(t *testing.T) {
@@ -38,5 +40,16 @@ func TestOlderCopyStaysAboutOneDayOld(t *testing.T) {
 		if age := hour - copies[len(copies)-1].Number; len(copies) > 3 || age < min(hour, 16) || age > 32 {
 			t.Fatalf("after %d hours, there are %d copies, and the oldest is %d hours old", hour, len(copies), age)
 		}
+	}
+}
+
+func TestLastCopyBeforeRestoreStays(t *testing.T) {
+	l, restored := newLab(t), first.Next("other", "restored")
+	for _, claim := range []sticky.Claim{first, first, first, restored, restored} {
+		writeFiles(t, l.IncomingCopy()+"/data", newFiles)
+		must(t, l.AddCopy(Copy{Claim: claim, Time: time.Now()}))
+	}
+	if got, want := l.copyNumbers(), []int{5, 3, 1}; !slices.Equal(got, want) {
+		t.Errorf("got the copies %v, want %v", got, want)
 	}
 }

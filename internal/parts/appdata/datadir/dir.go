@@ -22,6 +22,10 @@ import (
 // claimFile is the file in the folder Shared that has the claim of the data.
 const claimFile = ".supvisors-data"
 
+// maxMissedGenerations limits how far claimFile may be ahead of the record. The app's user can replace that file, and
+// must not make the generation overflow.
+const maxMissedGenerations = 1_000_000
+
 // ErrOvertaken means that the node has learned of another claim while it prepared one.
 var ErrOvertaken = errors.New("another move or restore has come first: see supervisorctl data")
 
@@ -127,7 +131,8 @@ func (d *Dir) Check() error {
 	} else if err != nil {
 		return err
 	}
-	isCurrent := isDataNode && found.Node == d.store.node && !r.Mark.Known.Beats(found)
+	isCurrent := isDataNode && found.Node == d.store.node && !r.Mark.Known.Beats(found) &&
+		found.Generation-r.Mark.Known.Generation < maxMissedGenerations
 	if isCurrent && !found.Is(r.Mark.Live) && staged.IsZero() && r.Clearing == "" {
 		// The state folder was lost, or comes from a backup.
 		r.Mark, r.IsInstalling = sticky.Mark{Known: found, Live: found}, false

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/supvisors/supvisors/internal/config"
 )
 
 // This file describes the data that a Switch would leave behind.
@@ -152,4 +154,27 @@ func printable(name string) string {
 		return name
 	}
 	return strconv.Quote(name)
+}
+
+// FindDroppedState returns a message for each state directory of the version in use that has a database, and that the
+// coming version lacks. parent is the folder that holds the state directories. d.App must not be nil.
+func (d Dir) FindDroppedState(ctx context.Context, parent string, used []config.StateDirectory) (messages []string) {
+	state, err := Open(config.Release{Path: parent}, "")
+	if err != nil {
+		return nil
+	}
+	defer state.Close()
+	for _, folder := range used {
+		if d.App.OverlapsState(folder.Name) {
+			continue
+		}
+		// The deploy deletes nothing there, so a folder that cannot be read need not stop it.
+		names, _ := state.findDatabases(ctx, folder.Name, d.App.Disposable, func(string) bool { return true })
+		if w := (Written{Folder: path.Join(parent, folder.Name), Databases: names}); len(names) > 0 {
+			messages = append(messages, fmt.Sprintf("the app uses %s, whose folder this version lacks: keep "+
+				"state_directory=%s, or set disposable=%s to leave it behind",
+				w.DescribeDatabases(), folder.Name, d.extendDisposable(names)))
+		}
+	}
+	return messages
 }

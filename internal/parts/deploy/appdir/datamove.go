@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path"
 	"slices"
 
@@ -73,10 +74,28 @@ func (m dataMove) finish(dir Dir) error {
 	if err := dir.linkIfMissing(m.From, m.To); err != nil {
 		return m.explain(dir, err)
 	}
-	if err := dir.sync(unix.Syncfs); err != nil {
+	if err := m.sync(dir); err != nil {
 		return err
 	}
 	return disk.Remove(dir.Records.path(moveFile))
+}
+
+// sync makes the move durable. For a single file, it does not wait for the whole file system, because the app may be
+// paused for a snapshot that has just written much data.
+func (m dataMove) sync(dir Dir) error {
+	file, err := dir.root.OpenFile(m.To, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return dir.sync(unix.Syncfs)
+	}
+	defer file.Close()
+	if _, isSingle := dir.describeSave(m.To); !isSingle {
+		return dir.sync(unix.Syncfs)
+	}
+	err = errors.Join(file.Sync(), dir.syncFolder(path.Dir(m.From)))
+	for name := m.To; name != path.Dir(name); name = path.Dir(name) {
+		err = errors.Join(err, dir.syncFolder(path.Dir(name)))
+	}
+	return err
 }
 
 func (m dataMove) rename(dir Dir) error {

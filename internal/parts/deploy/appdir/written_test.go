@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/config"
 )
 
 func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
@@ -115,6 +117,17 @@ func TestAdviceCoversAllData(t *testing.T) {
 		if got, err := find(t.Context()); err != nil || !strings.Contains(fmt.Sprint(got.Databases), want) {
 			t.Errorf("got the refusals %q, %v; want %q", got.Databases, err, want)
 		}
+	}
+}
+
+func TestDroppedStateDirectoryWithDatabaseIsRefused(t *testing.T) {
+	l := newLab(t)
+	l.check(errors.Join(l.write("kept/db", database("")), l.write("dropped/db", database("")), l.write("plain/a", "A")))
+	used := []config.StateDirectory{{Name: "kept"}, {Name: "dropped"}, {Name: "plain"}}
+	l.dir.App.StateDirectories = used[:1]
+	got := l.dir.FindDroppedState(t.Context(), l.dir.Path, used)
+	if len(got) != 1 || !strings.Contains(got[0], "state_directory=dropped") {
+		t.Errorf("got %q, want one refusal for the folder dropped", got)
 	}
 }
 
