@@ -173,9 +173,9 @@ func (s *dataStream) fail(fault *rpc.Fault) {
 	switch {
 	case !s.hasResponded:
 		writeHTTPFault(s.w, fault)
-		// HTTP libraries discard an incomplete body. The abort is for curl, which ignores the status by default, and for
-		// a client that may still be sending its archive. An unknown name needs none, unless curl would store the
-		// message as a backup.
+		// HTTP libraries discard an incomplete body. The response is therefore aborted only for curl, which ignores the
+		// status by default, and for a client that may still be sending its archive. For an unknown name, curl needs
+		// the abort only in a save, where it would store the error message as a backup.
 		mayBeSending := s.r.Method == http.MethodPut && fault.Code != rpc.IncorrectParameters
 		isPlain := fault.Code == rpc.BadName && s.verb != "save"
 		if !mayBeSending && (isPlain || !strings.HasPrefix(s.r.UserAgent(), "curl/")) {

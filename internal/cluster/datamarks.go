@@ -60,7 +60,8 @@ func (s *replicaScheduler) repeatDataMarks() {
 	}
 }
 
-// reviewData derives the placements that may have changed, and touches the programs of those that have.
+// reviewData recomputes the placements of the apps in staleData. If a placement has changed, reviewData marks the app's
+// programs for reconciliation.
 func (s *replicaScheduler) reviewData() {
 	if len(s.staleData) == 0 {
 		return

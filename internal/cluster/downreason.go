@@ -123,7 +123,8 @@ func (c *Core) recordDeparture(n *node, a DownReason) {
 const (
 	// restartTimeout is how long a restarting node may be down before it counts as lost.
 	restartTimeout = 60 * time.Second
-	// rebootTimeout is that time for a node that a signal has stopped, as an init system does before a reboot.
+	// rebootTimeout is how long a node that was stopped by a signal may be down before it counts as lost. An init
+	// system sends such a signal before a reboot.
 	rebootTimeout = 10 * time.Minute
 )
 

@@ -122,7 +122,7 @@ type node struct {
 	lossReason string
 	// downReason says why the node does not participate in the cluster.
 	downReason DownReason
-	// losses is as in InstanceView, which shares its elements.
+	// losses holds the times for InstanceView.Losses. Both slices share the same underlying array.
 	losses []time.Time
 	// upAtShutdown lists the processes that were up on the node when it began to shut down.
 	upAtShutdown []process.Namespec

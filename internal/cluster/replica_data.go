@@ -8,7 +8,7 @@ import (
 
 // The replicas of a sticky app are scheduled like all others, but on a single node.
 
-// rejectByData returns why the node with a nick may not run an app, or "".
+// rejectByData returns the reason why the named node may not run an app, or "" if the placement admits the node.
 func rejectByData(p sticky.Placement, nick string) string {
 	switch {
 	case p.Admits(nick):
@@ -32,9 +32,9 @@ func (l *layout) availabilityOf(n *node) Availability {
 	return n.availability
 }
 
-// removeMisplaced removes the copies that the placement does not admit, whatever the budget. Each node does that for
-// itself, and the Master also for the others, which may run an older release. It leaves the data node alone, because it
-// can hear of a claim from a third node first.
+// removeMisplaced removes the copies of replicas from nodes that the placement does not admit, regardless of the
+// budget. Each node removes its own copies. The Master also removes those of other nodes, which may run an older
+// release. The Master skips the data node, because it may learn of a claim from a third node first.
 func (s *replicaScheduler) removeMisplaced(l *layout) {
 	if !l.data.IsSticky() {
 		return

@@ -37,7 +37,7 @@ func checkDaemon(ctx context.Context, c *control) (bool, error) {
 	var version string
 	err := c.call(ctx, "supervisor.getVersion", &version)
 	if isFault(err, rpc.UnknownMethod) || err == nil && version != apiVersion {
-		return checkForStatus(ctx, c) // It explains a server with another API.
+		return checkForStatus(ctx, c) // checkForStatus tells the user that the server has a different API.
 	}
 	return err == nil, err
 }

@@ -25,7 +25,7 @@ func fetchRaw[T any](ctx context.Context, c *control, method string, args ...any
 	return result, raw, err
 }
 
-// decodeResult converts the raw result of a request, whose name is for the error.
+// decodeResult converts a raw result to T. request names the request in error messages.
 func decodeResult[T any](request string, raw any) (T, error) {
 	var result, zero T
 	if raw == nil {

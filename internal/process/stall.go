@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// A job has stalled if stallDueTimes due times in a row have found a run open, and no run has ended for stallFactor
-// times the longest recent success. Without a success, defaultStallTime applies.
+// A job has stalled if it was still running at stallDueTimes consecutive scheduled times, and no run has ended for
+// stallFactor times the duration of the longest recent successful run. If no run has succeeded, that time limit is
+// defaultStallTime.
 const (
 	stallDueTimes    = 3
 	stallFactor      = 3
@@ -42,7 +43,7 @@ func (r RunTimes) stallTime() time.Duration {
 	return stallFactor * r.Longest()
 }
 
-// Overrun describes the due times in a row that have found a run of the job open.
+// Overrun describes the consecutive scheduled times at which the job was still running.
 type Overrun struct {
 	DueTimes int `json:"due_times,omitempty"`
 	// Since is the time from which a run is known to have been open, while none has ended.
@@ -51,7 +52,8 @@ type Overrun struct {
 	Token int64 `json:"token,omitempty"`
 }
 
-// checkOverrun counts a due time if a run is still open, and makes a stall the outcome of the job.
+// checkOverrun counts a scheduled time at which the job is still running. If the job has stalled, checkOverrun records
+// that as the job's outcome.
 func (s *step) checkOverrun(due time.Time) {
 	first, job := Overrun{Since: s.now}, s.ownership.Job
 	switch {

@@ -18,7 +18,8 @@ import (
 // ErrOutsideWriter means that pausing or stopping the app does not keep its data still.
 var ErrOutsideWriter = errors.New("a process outside the app writes to its data")
 
-// A file that changed within such a margin before a scan can change again and keep its ctime.
+// If a file changed shortly before a scan, it can change again without getting a new ctime. These margins say how
+// recent such a change must be.
 const (
 	// tickMargin covers the tick of the kernel's clock for files.
 	tickMargin = 50 * time.Millisecond

@@ -173,7 +173,8 @@ func (t *transfer) sendSnapshot(ctx context.Context, s *Snapshot) error {
 	})
 }
 
-// sendPass sends how the entries of list differ from the receiver's, and then the operation end.
+// sendPass sends the differences between the entries of list and the receiver's index. It finishes with the operation
+// in end, which is opEnd or opCommit.
 func (t *transfer) sendPass(ctx context.Context, end int64, list func(entrySink) error) error {
 	known := t.remote.newCursor()
 	remove := func(e entry) error { return t.queue(ctx, opDelete, 0, []byte(e.Path)) }

@@ -106,7 +106,7 @@ func (s Source) scanPaused(ctx context.Context, run func(context.Context, *scan)
 		// The app resumes on time even if this goroutine waits for a hanging disk.
 		resume = sync.OnceValue(resume)
 		context.AfterFunc(limited, func() { resume() })
-		// An early end of the pause comes first, because it can cause the other errors.
+		// The error of a pause that ended early takes precedence, because it can cause the other errors.
 		defer func() { err = cmp.Or(context.Cause(limited), resume(), err) }()
 		ctx, paused = limited, pids
 	}

@@ -150,7 +150,7 @@ type Supervisor struct {
 
 	// predecessors maps a namespec to the *proc that a Trial is currently replacing.
 	predecessors sync.Map
-	// jobHolds has the name of an app as the value for each call of HoldJobs that is in force.
+	// jobHolds has one entry for each call of HoldJobs that has not been released. The value is the app's name.
 	jobHolds sync.Map
 	// forcedStops maps a namespec to the *process.Spec that TakeForcedStops will return.
 	forcedStops sync.Map

@@ -28,7 +28,8 @@ func (l SymptomLog) Restore(loops []Symptom, now time.Time) {
 		if l[name] == nil {
 			l[name] = map[SymptomKind]*Symptom{}
 		}
-		// A process that is no replica may be gone, or stay stopped, so its loop counts only from its next start.
+		// A process that is not a replica may have been removed, or may stay stopped. Its crash loop therefore counts
+		// only once the process starts again.
 		s.isRestored, s.SpansRestart = true, s.IsReplica
 		l[name][s.Kind] = &s
 	}
@@ -49,8 +50,9 @@ func (l SymptomLog) resumeLoops(i *process.Info) (isResumed bool) {
 	return isResumed
 }
 
-// addResumedLoop adds a finding if a process that is no replica is flapping by its failures before and after a restart
-// of its node. That restart may have brought a fix, so the process recovers as quickly as a replica of an app.
+// addResumedLoop adds a finding if a process other than a replica is flapping, counting its failures both before and
+// after a restart of its node. The restart may have fixed the cause, so the process counts as recovered as quickly as a
+// replica of an app does.
 func (in *incident) addResumedLoop() {
 	for _, s := range in.symptoms {
 		if !s.SpansRestart || len(in.findings) > 0 {

@@ -41,8 +41,8 @@ type Problem struct {
 	At string `json:"at,omitempty" xmlrpc:"-"`
 	// Until is the time at which the problem expires by itself. It is zero if the problem does not expire.
 	Until time.Time `json:"until,omitzero" xmlrpc:"-"`
-	// Grace is how long the state is excused as temporary, or 0. Meanwhile it is listed only if it has a Severity. See
-	// [EndExcuses].
+	// Grace is how long a temporary state may last before it becomes an error, or 0 if there is no grace period. During
+	// that period, the problem is listed only if it has a Severity. See [EndExcuses].
 	Grace time.Duration `json:"grace,omitempty" xmlrpc:"-"`
 
 	// Urgent is true if the problem has already done harm. A notification is then sent without waiting for a

@@ -12,8 +12,9 @@ import (
 // DefaultGrace is how long a temporary state is excused if it has no timeout of its own.
 const DefaultGrace = 10 * time.Minute
 
-// EndExcuses turns the states that have outlasted their Grace into errors. It omits the others, unless they have a
-// severity. isPending reports whether there is any state with a Grace. All problems must have their Since.
+// EndExcuses turns the problems whose grace period has expired into errors. It omits problems that are still in their
+// grace period, unless they have a Severity. isPending reports whether any problem has a Grace. The caller must have
+// set Since in all problems.
 func EndExcuses(problems []Problem, now time.Time) (listed []Problem, isPending bool) {
 	for _, p := range problems {
 		isPending = isPending || p.Grace != 0
@@ -30,7 +31,7 @@ func EndExcuses(problems []Problem, now time.Time) (listed []Problem, isPending 
 	return listed, isPending
 }
 
-// excuse returns a state of a process that becomes a problem only if it lasts.
+// excuse returns a Problem for a temporary state of a process. The problem is listed only after its grace period.
 func excuse(check Check, name process.Namespec, text string) Problem {
 	return Problem{
 		Check:    check,
@@ -101,8 +102,8 @@ func PendingReplicas(v *cluster.View) (found []Problem) {
 	return found
 }
 
-// PendingProcess returns the waits of a process on the local node that no option limits. The checks Degraded and Missed
-// cover the starts of replicas and jobs.
+// PendingProcess returns a problem with a grace period if a local process is waiting, and no option sets a timeout for
+// that wait. The checks Degraded and Missed cover the starts of replicas and jobs.
 func PendingProcess(nick string, i *process.Info, spec *process.Spec) []Problem {
 	var p Problem
 	switch {

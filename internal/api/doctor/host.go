@@ -153,7 +153,7 @@ func FullDiskLimit(size uint64) uint64 { return min(LowDiskLimit(size), fullByte
 // LowDiskLimit returns the free bytes below which a file system of a size is nearly full.
 func LowDiskLimit(size uint64) uint64 { return min(uint64(lowShare*float64(size)), lowBytes) }
 
-// instance returns the Instance of a problem with the room on the file system.
+// instance returns the value of Problem.Instance for a lack of space on this file system.
 func (s *space) instance() string { return fmt.Sprint(DeviceInstance, " ", s.device) }
 
 // shortage describes what the file system lacks. The severity is "" if it has enough room.

@@ -94,7 +94,7 @@ const (
 type DataRestore struct {
 	App    string `json:"app" xmlrpc:"app"`
 	Source string `json:"source" xmlrpc:"source"`
-	// Node is the nick of the node that gets the data. If it is "", the data node does, or else the copy's node.
+	// Node is the nick of the node that gets the data. The default is the data node, or else the node with the copy.
 	Node string `json:"node,omitempty" xmlrpc:"node,omitempty"`
 }
 

@@ -18,7 +18,8 @@ func (r *Rollout) describeNewDataNode() []string {
 	return []string{r.Subject.Name() + " is sticky: it runs only on " + r.DataNode + ", where its data is"}
 }
 
-// findForeignData returns the field ForeignData of an identity.Standing.
+// findForeignData returns the sorted names of the displaced apps whose data the node has yet to set aside. The result
+// is the value of identity.Standing.ForeignData.
 func (s Saved) findForeignData() (apps []string) {
 	for subject, h := range s.Inventories {
 		if h.HasForeignMark || h.IsDisplaced() && !h.Displacement.KeepsData {

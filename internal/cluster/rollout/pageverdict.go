@@ -15,7 +15,7 @@ import (
 const (
 	// PageStreak is the number of consecutive responses that show a version to be good or bad.
 	PageStreak = 5
-	// ShortPageWait limits a wait for a page that cannot fail the version.
+	// ShortPageWait is how long a start waits for a good response if bad responses cannot reject the version.
 	ShortPageWait = 5 * time.Second
 	// defaultPageWait is how long a new replica may respond badly if the app's file sets no ready_timeout.
 	defaultPageWait = 30 * time.Second
@@ -28,8 +28,8 @@ type PageResponse struct {
 	Failure string `json:"failure,omitempty"`
 }
 
-// IsGood reports whether the response shows a working server. A redirect, a login and a missing page do. Status 400
-// does not, because frameworks send it for a Host that they do not accept.
+// IsGood reports whether the response shows a working server. A redirect, a demand for a login and a missing page count
+// as good. Status 400 counts as bad, because frameworks send it for a Host header that they do not accept.
 func (r PageResponse) IsGood() bool { return r.Status != 0 && r.Status != 400 && r.Status < 500 }
 
 // String describes the response for users.
@@ -73,8 +73,8 @@ type PageComparison struct {
 	IsFirst bool
 }
 
-// PlanWait returns how long a starting replica is kept from visitors while it responds badly, and whether Judge then
-// decides about its start. readyTimeout is 0 unless the app's file sets that option.
+// PlanWait returns how long a starting replica gets no traffic while its responses are bad. isJudged reports whether
+// Judge then decides if the start fails. readyTimeout is 0 unless the app's file sets ready_timeout.
 func (c PageComparison) PlanWait(readyTimeout time.Duration) (limit time.Duration, isJudged bool) {
 	switch {
 	case c.Old.Works():

@@ -20,11 +20,12 @@ const (
 const (
 	// smallSample is the number of requests below which a single timeout fails a soak.
 	smallSample = 100
-	// While the old version has successes, a new one fails with severalRequests and no response, or with hopelessFailures
-	// and no success.
+	// These limits apply while the old version serves requests successfully. A new version fails if it has received
+	// severalRequests requests and responded to none, or if hopelessFailures requests have failed and none has
+	// succeeded.
 	severalRequests  = 3
 	hopelessFailures = 10
-	// maxClosedTabs is the highest share of abandoned requests that long polling can explain.
+	// maxClosedTabs is the highest fraction of requests that visitors may abandon by closing a tab during a long poll.
 	maxClosedTabs = 0.5
 )
 
@@ -65,7 +66,8 @@ func (t RequestTally) Judge(isSoakOver bool) error {
 	if !t.countsAbandoned(isFinal) {
 		failed, ended = failed-t.Abandoned, ended-t.Abandoned
 	}
-	// A timeout shows late. The quick responses since the end of the soak time must not dilute it.
+	// Timeouts are detected late, so they are compared only with the requests that began during the soak. Quick
+	// responses to later requests would lower the timeout rate.
 	soaked := cmp.Or(t.Soaked, t.Ended)
 	var reason string
 	switch {
@@ -88,7 +90,7 @@ func (t RequestTally) Judge(isSoakOver bool) error {
 
 // MayFail reports whether Judge can fail the version. It needs no facts about the previous version.
 func (t RequestTally) MayFail(isSoakOver bool) bool {
-	t.OldHasSuccesses = true // The zero values of the other facts excuse nothing.
+	t.OldHasSuccesses = true // For the other fields about the old version, zero is already the strictest value.
 	return t.Judge(isSoakOver) != nil
 }
 
@@ -96,8 +98,9 @@ func (t RequestTally) exceedsOldShare(failed, requests uint64) bool {
 	return failed >= minFailures && min(1, float64(failed)/float64(requests)) > toleratedFactor*t.OldShare+toleratedShare
 }
 
-// countsAbandoned reports whether the abandoned requests count against the version. They do not if they may be the
-// closed tabs of long polling. Those end before the polls that get an answer, so open requests defer the decision.
+// countsAbandoned reports whether the abandoned requests count against the version. They do not count if visitors may
+// merely have closed their tabs during long polls. Such polls end earlier than the polls that get a response, so open
+// requests defer the decision.
 func (t RequestTally) countsAbandoned(isFinal bool) bool {
 	open := uint64(t.Open)
 	if t.IgnoresAbandoned || !isFinal && t.Abandoned <= open {

@@ -9,7 +9,8 @@ var DurationBounds = [...]time.Duration{
 	2500 * time.Millisecond, 5 * time.Second, 10 * time.Second, 30 * time.Second, time.Minute,
 }
 
-// AbandonedAfter is how long a replica must have had a whole request for it to fail when its client gives up.
+// AbandonedAfter decides whether a request counts as failed when its client gives up. The request counts as failed if
+// the replica had received all of it at least this long before.
 const AbandonedAfter = 3 * time.Second
 
 // StatusAbandoned stands for a request whose client gave up before the response, as in nginx. No client receives it.

@@ -14,7 +14,8 @@ const (
 	minFailures    = 5
 )
 
-// hangingShare is the share of all requests up to which abandoned ones may be the closed tabs of long polling.
+// hangingShare is the fraction of all requests that may be abandoned without indicating a hang. Visitors also abandon
+// requests by closing a tab during a long poll.
 const hangingShare = 0.25
 
 // periodLengths has a length for busy programs, and one for programs with few requests.
@@ -34,7 +35,7 @@ type Failures struct {
 // A failureDetector distinguishes lasting failures from a burst, such as a rejected deploy causes.
 type failureDetector struct {
 	responses series
-	// errors is like responses, but its abandoned requests have not failed.
+	// errors is like responses, but does not count abandoned requests as failed.
 	errors series
 	// slow has the results of tallySlow, and open is the latest route.ProgramCounts.Open.
 	slow series

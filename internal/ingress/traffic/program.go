@@ -29,7 +29,7 @@ type version struct {
 	// ended is zero while the version has a RUNNING replica on some node.
 	ended    time.Time
 	requests series
-	// waits is like requests, but the clients that left early have failed too.
+	// waits is like requests, but also counts a request as failed if its client left early.
 	waits       series
 	lastTimeout time.Time
 	replicas    map[string]route.ReplicaCounts

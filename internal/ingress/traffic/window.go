@@ -41,7 +41,8 @@ func tallyResponses(c route.ProgramCounts) Tally {
 	return t
 }
 
-// tallySlow counts the requests that took about route.AbandonedAfter or longer. The abandoned ones have failed.
+// tallySlow counts the requests that took about route.AbandonedAfter or longer. Tally.Failed is the number of abandoned
+// requests.
 func tallySlow(c route.ProgramCounts) Tally {
 	t := Tally{Failed: c.Abandoned}
 	first, _ := slices.BinarySearch(route.DurationBounds[:], route.AbandonedAfter)

@@ -37,7 +37,8 @@ func (p *Part) Busy(app string) bool {
 	return k != nil && (k.turns.isChanging() || k.placement().State == sticky.Moving)
 }
 
-// SetAside drops the mark of an app that has lost its name, and moves its copies into a folder.
+// SetAside drops the mark of an app that another app of the same name has displaced, and moves the copies of its data
+// into folder.
 func (p *Part) SetAside(app, folder string) error {
 	defer p.local.Marks.publish(app)
 	return p.local.Marks.store.Dir(app).Displace(folder)
@@ -75,7 +76,8 @@ func (k *keeper) claim(ctx context.Context, app config.App, reason string) error
 	return nil
 }
 
-// unwatchShared lets the migration of a roll-out rearrange the shared folders, unless one is lost already.
+// unwatchShared stops watching the shared folders, so that a migration during a roll-out can rearrange them. It returns
+// an error if a folder is already lost.
 func (k *keeper) unwatchShared() error {
 	if lost := k.dir.Record().FindLostFolder(); lost != "" {
 		return errors.Join(fmt.Errorf("the data in %s is gone: see supervisorctl doctor", lost), k.dir.Check())

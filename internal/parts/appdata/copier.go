@@ -67,7 +67,7 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	return min(c.copyIfDue(ctx, app.CopyEvery), measureInterval)
 }
 
-// copyIfDue returns when to call it again.
+// copyIfDue sends a copy of the data to another node if a copy is due. It returns the delay until the next call.
 func (c *copier) copyIfDue(ctx context.Context, period time.Duration) time.Duration {
 	if wait := time.Until(c.attempted.Add(copyDelay(period, c.failures))); wait > 0 {
 		return wait
@@ -116,7 +116,7 @@ func (c *copier) send(ctx context.Context, node string, source snapshot.Source, 
 		return err
 	}
 	contents := c.dir.Record().Folders.ReadContents()
-	if c.rollouts.HasSaves(c.app) { // The sender would not notice these changes, which the pause collects.
+	if c.rollouts.HasSaves(c.app) { // The sender would miss files saved by renaming; a pause collects them.
 		_, resume, err := c.pause(ctx)
 		if err != nil {
 			return err

@@ -30,7 +30,7 @@ func (f *follower) step(ctx context.Context, _ bool) time.Duration {
 		return !a.HasOwnWrites || !a.Exists()
 	})
 	if found := f.found(); !found.copyingSince.IsZero() && found.shrinkage == "" {
-		_ = f.checkShrinkage() // It becomes a problem, which the copier checks again.
+		_ = f.checkShrinkage() // A loss of data is reported as a problem, which the copier checks again.
 	}
 	isLost := p.State == sticky.Lost
 	var hint, command string
@@ -143,7 +143,8 @@ func (k *keeper) lastAside() string {
 	return strings.Join(asides[len(asides)-1].Paths, " and ")
 }
 
-// describeAsideSince returns a sentence if data was set aside since lastAside returned before.
+// describeAsideSince returns a note for the user if more data has been set aside. The argument is an earlier result of
+// lastAside.
 func (k *keeper) describeAsideSince(before string) []string {
 	if last := k.lastAside(); last != before {
 		return []string{"the former data of " + k.app + " on " + k.NodeName + " is set aside in " + last}

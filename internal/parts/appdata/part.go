@@ -227,7 +227,7 @@ func (p *Part) keeper(app string) *keeper {
 	return k
 }
 
-// never is the delay of a step that only an event can make necessary again.
+// A step returns the delay never if it needs to run again only after an event.
 const never time.Duration = 1<<63 - 1
 
 // repeat calls step after each signal, and after the delay that step has returned.

@@ -38,7 +38,7 @@ type request struct {
 	// Node is the other node of a move or a copy.
 	Node  string       `json:"node,omitempty"`
 	Claim sticky.Claim `json:"claim,omitzero"`
-	// Source is that of an ops.DataRestore, and Copy is the number of a copy.
+	// Source has the same meaning as ops.DataRestore.Source. Copy is the number of a copy.
 	Source string `json:"source,omitempty"`
 	Copy   int    `json:"copy,omitempty"`
 }
@@ -68,7 +68,8 @@ func (c call) report(step string, done, total int64) {
 	}
 }
 
-// handlers has, for each operation, the role that its user needs. Nodes also ask for those with rpc.Read by themselves.
+// handlers maps each operation to its handler and to the role that the user needs. Nodes also request the operations
+// with rpc.Read on their own behalf, without a user.
 var handlers = map[operation]struct {
 	access rpc.Access
 	serve  func(context.Context, *keeper, call) (response, error)

@@ -167,7 +167,8 @@ func (r *restore) fetch(ctx context.Context, dir string) error {
 	})
 }
 
-// decide makes the staged data win. The app stays stopped until restart.
+// decide commits the restore by making the claim of the staged data the best known claim. The app stays stopped until
+// r.restart is called.
 func (r *restore) decide(ctx context.Context, record *datadir.Record) error {
 	if err := cmp.Or(context.Cause(ctx), r.checkNoRollout(r.app)); err != nil {
 		return err

@@ -55,7 +55,8 @@ func serveSave(ctx context.Context, k *keeper, c call) (r response, err error) {
 	return r, taken.WriteArchive(ctx, c.out, k.app, k.NodeName, func(int64) {})
 }
 
-// readLive takes a turn, and calls read if the node has the live data, or the app is not sticky.
+// readLive waits until no other work uses the app's data. It then calls read, provided that the node has the live data
+// or the app is not sticky.
 func (k *keeper) readLive(
 	ctx context.Context, kind workKind, read func(context.Context, snapshot.Source, sticky.Claim) error,
 ) error {

@@ -12,7 +12,7 @@ type workKind int
 const (
 	// background work, such as a periodic copy, gives way to a change.
 	background workKind = iota
-	// reading is a save.
+	// reading is the kind of work that the command "data save" does.
 	reading
 	// changing is a move or a restore. All other work is refused meanwhile.
 	changing
@@ -56,7 +56,7 @@ func (t *turns) take(ctx context.Context, kind workKind) (_ context.Context, end
 	return nil, nil, context.Cause(ctx)
 }
 
-// swap replaces the current turn if it is old, and returns the turn that it has found.
+// swap is a compare-and-swap: it sets t.current to next if t.current == old. It returns the previous t.current.
 func (t *turns) swap(old, next *turn) *turn {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -45,7 +45,8 @@ func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataP
 
 func (d dataPreflight) needsDataNode() bool { return d.Sticky == config.StickyAlways || d.BeginsSticky }
 
-// findEligible returns the nodes that could be the app's data node, and the version's options as the first reads them.
+// findEligible returns the nodes that could be the app's data node. It also returns the version's options, as reported
+// by the first of these nodes.
 func (t *draftOrder) findEligible() (nodes []string, options dataPreflight) {
 	for _, node := range t.Nodes {
 		if t.preflights[node].Data.Sticky != "" {

@@ -31,7 +31,8 @@ func fetchPage(ctx context.Context, spec *process.Spec, entry domain.Entry, limi
 type pageQuery struct {
 	Replica process.Namespec `json:"replica"`
 	Version int              `json:"version"`
-	// Entry is the first entry of the new version. A replica that does not serve it is asked for its own first entry.
+	// Entry is the first entry in the domain option of the new version. If the replica does not serve that entry, the
+	// node requests the first entry of the replica's own domain option.
 	Entry domain.Entry `json:"entry,omitzero"`
 }
 

@@ -62,7 +62,8 @@ func (w *boundedWriter) Write(p []byte) (int, error) {
 // repackedBaseLifetime is how long a repacked copy waits for the upload that follows the request for its signature.
 const repackedBaseLifetime = time.Minute
 
-// repackedBases holds repacked copies by their IDs, so that one upload needs only one. It is safe for concurrent use.
+// repackedBases caches repacked copies by their IDs, so that the base of an upload is repacked only once. It is safe
+// for concurrent use.
 type repackedBases struct{ files sync.Map }
 
 // keep takes over a file, and closes it unless take is called within repackedBaseLifetime.

@@ -47,9 +47,10 @@ type requestJudge struct {
 type requestSource interface {
 	// findTimeout returns the request_timeout in force, and whether a replica of the new version is on this node.
 	findTimeout(program process.Namespec) (time.Duration, bool)
-	// countRequests returns the tally of those replicas, without the facts about the previous version.
+	// countRequests counts the requests to the local replicas of the new version. It does not set the fields that
+	// describe the previous version.
 	countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally
-	// addBaseline adds those facts to a tally. It may have to ask the other nodes.
+	// addBaseline sets the fields of tally that describe the previous version. It may have to query the other nodes.
 	addBaseline(ctx context.Context, tally *rollout.RequestTally)
 	// announceWait tells the user that the soak waits for the open requests of the programs.
 	announceWait(programs []process.Namespec)

@@ -101,7 +101,8 @@ type observedWait struct {
 	noted []string
 }
 
-// selectNews returns the noticeable waits, except those that it has returned before.
+// selectNews returns the notes of the waits that have lasted for noticeableWait. It omits notes that it has returned
+// before.
 func (f waitFilter) selectNews(now time.Time, current map[string]progress.Note) (news []progress.Note) {
 	maps.DeleteFunc(f, func(key string, _ *observedWait) bool { return current[key].Text == "" })
 	for key, note := range current {

@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// arrivalTimeout is how long a move lasts for visitors after the data has arrived, unless a replica serves earlier.
-// Even a FATAL replica is worth the wait, because the app then moves back.
+// arrivalTimeout is how long requests may wait for a replica after the data of a move has arrived. They wait even if
+// the replica is FATAL, because the app then moves back to its previous node.
 const arrivalTimeout = 2 * time.Minute
 
 // moves has the programs whose visitors wait for a move or a restore of the app's data. The value is the end of that

@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-// A failure on another node can be over before the next list is collected, and that node may lack the receiver. The
-// facts of the cluster's view still show such a failure.
+// A failure on another node can end before the next list of problems is collected, and that node may not have the
+// notification receiver in its configuration. The facts in the cluster's view still record such a failure.
 
 // remoteFailures collects the failures on other nodes from those facts.
 type remoteFailures struct {

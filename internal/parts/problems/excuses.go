@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 )
 
-// An excuseTimer repeats a round while a temporary state lasts. Its first sighting thus stays valid even if the list has
-// no reader meanwhile.
+// An excuseTimer repeats the round of checks while any problem has a grace period. The time at which the problem was
+// first seen thus stays valid, even if no client reads the list of problems meanwhile.
 type excuseTimer struct {
 	repeatRound func()
 	isSet       atomic.Bool

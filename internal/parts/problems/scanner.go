@@ -52,7 +52,8 @@ type cost int
 const (
 	cheap cost = iota
 	costly
-	// rare checks walk through large folders. An event repeats one only to see whether its problems have ended.
+	// rare checks walk through large folders. After an event, such a check runs again only to see whether its problems
+	// have ended.
 	rare
 	// intrusive checks connect to other servers, so they run only for the doctor command.
 	intrusive

@@ -144,7 +144,7 @@ func (s *System) startPauseGuard(ctx context.Context, limit time.Duration) (_ *o
 		return nil, nil, err
 	}
 	return write, func() {
-		// At the end of its input, a living guard could disturb the next pause.
+		// The guard is killed first. At EOF it would resume the processes, which could disturb the next pause.
 		_ = guard.Kill(syscall.SIGKILL, false)
 		write.Close()
 	}, nil

@@ -152,7 +152,7 @@ func (p *AppProcesses) Find() []leftover.Process {
 }
 
 func (p *AppProcesses) find(trees []appTree) []leftover.Process {
-	// The environment reveals what the commands that are no longer remembered have left behind.
+	// The descendants of commands that are no longer in trees are recognized by their environment variables.
 	lineages := []leftover.Lineage{{Group: p.name, Leader: noLeader, Parent: os.Getpid()}}
 	for _, t := range trees {
 		kin := t.kin
@@ -165,7 +165,7 @@ func (p *AppProcesses) find(trees []appTree) []leftover.Process {
 	return p.system.scanner.Descendants(lineages, p.system.reaper.isTracked)
 }
 
-// noLeader is the ID of no process group.
+// noLeader is a value for Lineage.Leader that matches no process group.
 const noLeader = -1
 
 // resumeLeftover ends a pause whose guard was killed together with its daemon.

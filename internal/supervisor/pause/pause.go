@@ -26,7 +26,7 @@ type Pause struct {
 
 	targets []target
 	frozen  []string
-	// stopped includes the processes that somebody else has stopped, which are no targets.
+	// stopped also lists the processes that were already stopped before the pause. Those are not in targets.
 	stopped []leftover.Process
 }
 

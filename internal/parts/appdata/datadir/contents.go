@@ -27,11 +27,12 @@ type database struct {
 	Path string `json:"path"`
 	ID   fileID `json:"id"`
 	Size int64  `json:"size"`
-	// WasMissing is true once a check has missed the file, which the app may have created again since.
+	// WasMissing is true once a check has found the file missing. The app may have recreated the file since then.
 	WasMissing bool `json:"was_missing,omitempty"`
 }
 
-// isGone accepts a replacement of a similar size, because tar and some apps replace files.
+// isGone reports whether the database is lost. Because tar and some apps replace files, a replaced file counts as lost
+// only if it has less than half the former size, or if WasMissing is set.
 func (b database) isGone() bool {
 	id, size, err := identify(unix.AT_FDCWD, b.Path)
 	return errors.Is(err, unix.ENOENT) || err == nil && id != b.ID && (b.WasMissing || size < b.Size/2)

@@ -44,7 +44,7 @@ type Dir struct {
 	record Record
 	// found is the content of claimFile, and staged is the claim whose staged data was found.
 	found, staged sticky.Claim
-	// lostFolder is a folder that the data with the claim found lacks, or "".
+	// lostFolder is a folder that is missing from the data whose claim is in d.found. It is "" if none is missing.
 	lostFolder string
 }
 
@@ -95,7 +95,7 @@ func (d *Dir) locked(change func()) {
 	change()
 }
 
-// SetFolders says where the app's data is. It has no effect while entries are on the move.
+// SetFolders records where the app's data is. It has no effect while data is staged or is being set aside.
 func (d *Dir) SetFolders(folders Folders) error {
 	d.changeMu.Lock()
 	defer d.changeMu.Unlock()
@@ -177,7 +177,8 @@ func (d *Dir) Learn(c sticky.Claim) error {
 	})
 }
 
-// HandOver decides a move from this node, unless the node has learned of another claim than previous.
+// HandOver commits a move away from this node by storing the claim next. It returns ErrOvertaken if the best known
+// claim is no longer previous.
 func (d *Dir) HandOver(previous, next sticky.Claim) error {
 	d.changeMu.Lock()
 	defer d.changeMu.Unlock()

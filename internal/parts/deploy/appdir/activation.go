@@ -73,7 +73,7 @@ func (a *Activation) leaveUnshared() error {
 	return nil
 }
 
-// takeBack undoes the move that has replaced own by a link to aside.
+// takeBack moves data from the path aside back to the path own, where an earlier move has left a link.
 func (d Dir) takeBack(aside, own string) error {
 	if err := d.changed(d.root.Remove(own)); err != nil {
 		return err

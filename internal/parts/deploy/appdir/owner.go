@@ -49,8 +49,8 @@ func (d Dir) FormerOwner() (former Owner, isFound bool) {
 	return Owner{}, false
 }
 
-// RepairOwners gives the app's files to its accounts, whose IDs may have been others on the host that the files come
-// from. It takes nothing from root. After an interruption, the next call does the rest.
+// RepairOwners makes the app's accounts the owners of its files. The accounts may have had different IDs on the host
+// that the files come from. Files of root keep their owner. After an interruption, the next call does the rest.
 func (d Dir) RepairOwners() error {
 	// The ID of root is the same on every host.
 	if former, isFound := d.FormerOwner(); isFound && d.UID > 0 {
@@ -64,7 +64,8 @@ func (d Dir) RepairOwners() error {
 	return d.repairVersionAndHomes()
 }
 
-// repairVersionAndHomes compares the folders that stay with an account when the app gets another user.
+// repairVersionAndHomes corrects the owners of the version's folder and of the home folders. These folders stay with
+// their account when the app gets another user.
 func (d Dir) repairVersionAndHomes() (err error) {
 	if d.Records.has(recordOf(d.App.Version, ArchiveSuffix)) {
 		err = Folder{Base: d.Path, Name: FolderOf(d.App.Version)}.giveTo(d.UID, true)

@@ -64,7 +64,8 @@ func (d Dir) EndUserChange() error {
 	}
 	if c.HasWriters {
 		remove := fileChange(func(fd int, info *unix.Stat_t) error {
-			// A file of the two users may have got its second name after it got the entries.
+			// Hard links that belong to either user are not skipped, because the link may have been created after the
+			// file got its ACL entries.
 			if isSymlink(info) || isHardLink(info) && !slices.Contains(c.users(), int(info.Uid)) {
 				return nil
 			}

@@ -47,7 +47,7 @@ func (f Folder) open() (*os.File, error) {
 	return folder, nil
 }
 
-// change calls do with the open folder. action describes it in an error.
+// change opens the folder and passes it to the callback. action names the operation in error messages.
 func (f Folder) change(action string, do func(folder *os.File, info *unix.Stat_t) error) error {
 	folder, err := f.open()
 	// Root has no rights on some network file systems, and leaves their folders alone.
@@ -119,7 +119,7 @@ func (f Folder) Lock() error {
 // Unlock undoes Lock.
 func (f Folder) Unlock() error { return f.unlockAfter(func() error { return nil }) }
 
-// unlockAfter calls first if the folder is locked, and then unlocks it.
+// unlockAfter runs the callback and then unlocks the folder. It does nothing if the folder is not locked.
 func (f Folder) unlockAfter(first func() error) error {
 	return f.change("open", func(folder *os.File, info *unix.Stat_t) error {
 		marker, isFound := findLockMarker(folder, info)
