@@ -108,6 +108,20 @@ def failing_requests(s: Scene) -> Iterator[None]:
 
 
 @contextmanager
+def locked_table(s: Scene) -> Iterator[None]:
+    # The server passes its check, but blocks when it opens the page, which is a pipe without a writer.
+    visit = f"curl -so /dev/null -m 5 --noproxy * -H Host:{s.app}.test http://127.0.0.1/table"
+    visitor = f"set -f; while sleep 1; do [ ! -e {FLAGS}/readers ] || {visit} & done"
+    server = f"exec python3 -m http.server -b 127.0.0.1 -d {FLAGS} $PORT"
+    s.deploy(f"{visitor} & {server}", f"replicas=1\ndomain=http://{s.app}.test\nready_check=tcp://127.0.0.1:%(port)d")
+    os.mkfifo(f"{FLAGS}/table")
+    flag("readers")
+    yield
+    os.remove(f"{FLAGS}/table")
+    flag("table")
+
+
+@contextmanager
 def failed_job(s: Scene) -> Iterator[None]:
     s.deploy(f"[ ! -e {FLAGS}/printer ] || {{ echo out of paper >&2; exit 1; }}", "schedule=@every 15s")
     flag("printer")
@@ -195,6 +209,7 @@ INCIDENTS = [
     Incident(leak, SHARED, "cache", "leak", "memory", "supervisorctl why cache:"),
     Incident(hung_server, SHARED, "blog", "unhealthy", "8001", "supervisorctl restart blog:blogd_1"),
     Incident(failing_requests, SHARED, "news", "requests", "500 or more", "supervisorctl rollback news"),
+    Incident(locked_table, SHARED, "desk", "requests", "without a response", "supervisorctl logs desk:"),
     Incident(failed_job, SHARED, "bill", "exited", "out of paper", "supervisorctl crash bill:"),
     Incident(hung_job, SHARED, "vault", "missed", "seems to hang", "supervisorctl logs vault:"),
     Incident(failed_migration, SHARED, "wiki", "deploy", "duplicate column", "supervisorctl why wiki"),
