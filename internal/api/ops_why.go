@@ -324,6 +324,9 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 	lines := []string{text}
 	label, output := o.lastOutput(ctx, i, last)
 	if words := crash.LastLine(output); words != "" {
+		if at := crash.FindCause(output); at >= 0 && output[at] != words && last != nil {
+			lines = append(lines, "exception: "+output[at])
+		}
 		lines = append(lines, label+": "+words)
 	}
 	if hint := doctor.DenialHint(&p.Spec.Protection, slices.Concat(output, []string{i.SpawnErr})); hint != "" {

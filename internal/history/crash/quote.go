@@ -2,7 +2,6 @@ package crash
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -17,19 +16,18 @@ const (
 // quoteMargin begins each quoted line, so that output cannot pass for a message of the daemon.
 const quoteMargin = "| "
 
-// Quote returns a heading and the last lines of some output, to be appended to a message. It returns "" if the output
-// is blank. The caller must have masked the secrets.
+// Quote returns a heading and the last lines of some output, with the beginning of a long trace, to be appended to a
+// message. It returns "" if the output is blank. The caller must have masked the secrets.
 func Quote(source string, output []string) string {
 	if LastLine(output) == "" {
 		return ""
 	}
-	output = output[max(0, len(output)-maxQuotedLines):]
-	color := regexp.MustCompile("\x1b\\[[0-9;]*m")
+	output = selectLines(output)
 	// Long lines are shortened instead of dropping early lines, because the cause often comes first.
 	for width := maxQuotedBytes; ; width /= 2 {
 		var b strings.Builder
 		for _, line := range output {
-			line = strings.Map(replaceUnprintable, color.ReplaceAllString(line, ""))
+			line = strings.Map(replaceUnprintable, colorCode().ReplaceAllString(line, ""))
 			if len(line) > width {
 				line = strings.ToValidUTF8(line[:width], "") + "…"
 			}
@@ -76,4 +74,15 @@ func Unquote(message string) (kept []string) {
 		}
 	}
 	return kept
+}
+
+// CutAfterQuotes splits a message after its last quoted line. The lines that follow it are hints.
+func CutAfterQuotes(message string) (before string, hints []string) {
+	lines := strings.Split(message, "\n")
+	for i, line := range slices.Backward(lines) {
+		if strings.HasPrefix(line, quoteMargin) {
+			return strings.Join(lines[:i+1], "\n"), lines[i+1:]
+		}
+	}
+	return message, nil
 }

@@ -3,6 +3,7 @@ package child
 import (
 	"bytes"
 	"math"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -31,6 +32,8 @@ type tail struct {
 	Open [3][]byte
 	// Secrets are the secret values that the child has got. The method lines masks them.
 	Secrets []secret.String
+	// heading is the line that preceded the stack frames at the beginning of Text, if there are any.
+	heading []byte
 }
 
 // SavedTail holds the last output lines of a child during an in-place upgrade.
@@ -80,10 +83,11 @@ func (t *tail) consume(s Stream, data []byte) {
 		return
 	}
 	end := bytes.LastIndexByte(rest, '\n') + 1
-	if !t.tryReplace(rest[:end]) {
+	if !t.tryReplace(t.Open[s], rest[:end]) {
 		last := lastLines(rest[:end], tailLines, math.MaxInt)
 		// This chunk alone has enough lines, so all older lines are dropped.
 		if len(last) < end {
+			t.keepHeading(last, t.Text, t.Open[s], rest[:end-len(last)])
 			t.Text = t.Text[:0]
 		} else {
 			t.add(t.Open[s])
@@ -95,13 +99,13 @@ func (t *tail) consume(s Stream, data []byte) {
 	t.Open[s] = appendLine(t.Open[s][:0], rest[end:])
 }
 
-// tryReplace is the fast path for heavy output. If the end of lines has enough lines and none needs trimming,
-// it replaces the whole tail with that end and returns true.
-func (t *tail) tryReplace(lines []byte) bool {
-	if len(lines) < tailWindow {
+// tryReplace is the fast path for heavy output. If the end of chunk has enough lines and none needs trimming,
+// it replaces the whole tail with that end and returns true. The line first precedes the chunk.
+func (t *tail) tryReplace(first, chunk []byte) bool {
+	if len(chunk) < tailWindow {
 		return false
 	}
-	lines = lines[len(lines)-tailWindow:]
+	lines := chunk[len(chunk)-tailWindow:]
 	lines = lines[bytes.IndexByte(lines, '\n')+1:]
 	// Any overlong line covers at least one of these half-length blocks, which then contains no newline.
 	for from := 0; from+tailLineBytes/2 <= len(lines); from += tailLineBytes / 2 {
@@ -112,8 +116,52 @@ func (t *tail) tryReplace(lines []byte) bool {
 	if bytes.Count(lines, []byte{'\n'}) < tailLines || bytes.IndexByte(lines, '\r') >= 0 {
 		return false
 	}
+	t.keepHeading(lines, t.Text, first, chunk[:len(chunk)-len(lines)])
 	t.Text = append(t.Text[:0], lines...)
 	return true
+}
+
+// keepHeading saves the line that names the cause of a trace, if only frames of that trace are kept. dropped has the
+// lines before kept, the oldest first.
+func (t *tail) keepHeading(kept []byte, dropped ...[]byte) {
+	if !startsWithFrame(kept) {
+		return
+	}
+	for _, text := range slices.Backward(dropped) {
+		for len(text) > 0 {
+			begin := bytes.LastIndexByte(text[:len(text)-1], '\n') + 1
+			if line := bytes.TrimRight(text[begin:], "\r\n"); len(line) > 0 && !startsWithFrame(line) {
+				t.heading = appendLine(t.heading[:0], line)
+				return
+			}
+			text = text[:begin]
+		}
+	}
+}
+
+// startsWithFrame reports whether text begins with a stack frame of Ruby, Java, JavaScript or .NET.
+func startsWithFrame(text []byte) bool {
+	rest := bytes.TrimLeft(text, " \t")
+	return len(rest) < len(text) && (bytes.HasPrefix(rest, []byte("from ")) || bytes.HasPrefix(rest, []byte("at ")))
+}
+
+// retainedText returns the lines that fit the limits. The heading of a longer trace replaces the first of them.
+func (t *tail) retainedText() []byte {
+	kept := lastLines(t.Text, tailLines, tailBytes)
+	t.keepHeading(kept, t.Text[:len(t.Text)-len(kept)])
+	if len(t.heading) == 0 || !startsWithFrame(kept) {
+		return kept
+	}
+	var head tail
+	head.add(t.heading)
+	head.add([]byte("  …"))
+	rest := lastLines(kept, tailLines-2, tailBytes-len(head.Text))
+	for line := range bytes.Lines(kept[:len(kept)-len(rest)]) {
+		if !startsWithFrame(line) { // That trace is over, and this line may begin a later one.
+			return kept
+		}
+	}
+	return append(head.Text, rest...)
 }
 
 // appendLine appends more to line, up to one byte past tailLineBytes. The extra byte marks the line as
@@ -136,6 +184,7 @@ func (t *tail) add(line []byte) {
 	need := len(line) + len(more) + 1
 	if len(t.Text)+need > cap(t.Text) {
 		wanted := lastLines(t.Text, tailLines-1, tailBytes-need)
+		t.keepHeading(wanted, t.Text[:len(t.Text)-len(wanted)])
 		size := max(cap(t.Text), 512)
 		// A fifth of the buffer stays free, so that the lines need not be moved on every call.
 		for size/5*4 < len(wanted)+need {
@@ -164,7 +213,7 @@ func lastLines(text []byte, maxLines, size int) []byte {
 
 // lines returns the retained lines, with incomplete lines last. It masks the secrets.
 func (t *tail) lines() []string {
-	all := tail{Text: bytes.Clone(t.Text)}
+	all := tail{Text: bytes.Clone(t.Text), heading: bytes.Clone(t.heading)}
 	for _, line := range t.Open {
 		if len(line) > 0 {
 			all.add(line)
@@ -172,7 +221,7 @@ func (t *tail) lines() []string {
 	}
 	lines := []string{}
 	hider := secret.NewHider(t.Secrets)
-	for line := range bytes.Lines(lastLines(all.Text, tailLines, tailBytes)) {
+	for line := range bytes.Lines(all.retainedText()) {
 		lines = append(lines, hider.Hide(t.maskTruncatedSecret(string(line[:len(line)-1]))))
 	}
 	return lines
