@@ -139,6 +139,8 @@ func TestApps(t *testing.T) {
 	})
 	t.Run("rolling restart", func(t *testing.T) {
 		tb := open(t, "ada", "ui/apps/store")
+		tb.until("the page has plain words, and one restart of the app", `!T.text('#top').includes('OPERATION') &&
+			document.querySelector('[data-do=restart-in-turn]')?.parentNode.querySelector('[data-do=restart]') === null`)
 		tb.clickOn(`document.querySelector('[data-do=restart-in-turn]')`)
 		tb.agree()
 		tb.toast("done", "replicas restarted")

@@ -173,6 +173,9 @@ func maskSection(section string, lines []ini.Line) (masked []string) {
 			code = secret.RedactCommand(code)
 		default:
 			end := strings.IndexAny(code, "=:") + 1
+			if line.Key == "ready_check" && strings.HasPrefix(strings.TrimSpace(code[end:]), "log:") {
+				end += strings.IndexByte(code[end:], ':') + 1 // In "log:celery@host", log is not the name of a user.
+			}
 			code = code[:end] + redactValue(code[end:])
 		}
 		if at := strings.IndexByte(comment, '='); at >= 0 {

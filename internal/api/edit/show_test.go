@@ -18,3 +18,14 @@ func TestMaskedHidesIndentedOptions(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestLogPatternIsNoLogin(t *testing.T) {
+	const text = "[program:p]\nready_check=log:celery@.* ready\n"
+	written, err := ini.ReadWritten([]byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := (occurrence{written: written, span: written.Sections[0]}).maskedText(); got != text {
+		t.Errorf("got %q, want %q", got, text)
+	}
+}

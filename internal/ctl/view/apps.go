@@ -60,8 +60,12 @@ func (p Page) appSummary(app App) {
 		if app.IsJob[program.Name] {
 			jobs = append(jobs, []string{program.Name, "job", program.Health, details})
 		} else {
-			ratio := fmt.Sprintf("%d/%d", program.Running, program.Desired)
-			services = append(services, []string{program.Name, ratio, program.Health, details})
+			ratio := fmt.Sprintf("%d/%d", program.Running-program.Unhealthy, program.Desired)
+			health := program.Health
+			if health == "unhealthy" && program.Unhealthy > 0 {
+				health = fmt.Sprintf("%d unhealthy", program.Unhealthy)
+			}
+			services = append(services, []string{program.Name, ratio, health, details})
 		}
 	}
 	p.Table(gap, append(services, jobs...))

@@ -165,3 +165,11 @@ func TestLongCommandCanBePasted(t *testing.T) {
 		}
 	}
 }
+
+func TestRatioOmitsUnhealthyReplicas(t *testing.T) {
+	web := ops.AppProgram{Name: "web", Desired: 3, Running: 3, Unhealthy: 1, Health: "unhealthy"}
+	shop := App{App: ops.App{Name: "shop", Programs: []ops.AppProgram{web}}}
+	if got := render(80, func(p Page) { p.Apps([]App{shop}) }); !strings.Contains(got, "2/3  1 unhealthy") {
+		t.Errorf("got %q", got)
+	}
+}

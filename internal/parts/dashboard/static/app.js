@@ -116,10 +116,12 @@ function Header() {
   const c = countStates();
   const problems = failures().length;
   let alarm = null;
-  if (cluster.no_majority) alarm = ['cross', 'bad'];
-  else if (problems) alarm = ['alert', 'warn'];
-  else if (!areProblemsKnown()) alarm = ['what', 'idle'];
-  else if (awaitedNames().length) alarm = ['half', 'busy'];
+  if (cluster.no_majority) alarm = ['cross', 'bad', 'no majority'];
+  else if (problems) alarm = ['alert', 'warn', 'degraded'];
+  else if (!areProblemsKnown()) alarm = ['what', 'idle', 'unknown'];
+  else if (awaitedNames().length) alarm = ['half', 'busy', 'starting'];
+  // The usual state of Supvisors says nothing about health, so a plain word takes its place.
+  const isOperating = cluster.state === 'OPERATION';
   const count = (n, text, href, colour) => n > 0 && html`<a class="count ${colour}" href=${href}>${text}</a>`;
   return html`<a class="skip" href="#main" onClick=${(e) => skipTo(e, 'main h1')}>Skip to the content</a>
     <a class="skip" href="#main" onClick=${(e) =>
@@ -129,7 +131,9 @@ function Header() {
     <a class="name" href="ui/">${cluster.icon ? html`<img src=${cluster.icon} alt="" height="22" />`
       : html`<${Icon} name="layers" />`}
     <b class="cut">${cluster.name || 'Supvisors'}</b></a>
-    <span class="pill"><${State} word=${cluster.state} kind=${alarm} /></span>
+    <span class="pill" hidden=${isOperating}><${State} word=${cluster.state} kind=${alarm} /></span>
+    ${isOperating && html`<span class="pill"><${State} word=${cluster.state} kind=${alarm}
+      as=${alarm?.[2] || 'healthy'} /></span>`}
     ${cluster.clustered && html`<span class="master"><${Icon} name="star" />
       ${cluster.master ? html`<span class="sr">Master </span>${nick(cluster.master)}` : 'no Master'}</span>`}
     <div class="counts">${count(problems, plural(problems, 'problem'), 'ui/', 'bad')}

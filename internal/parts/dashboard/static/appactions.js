@@ -182,11 +182,13 @@ async function restart(name, programs, remark) {
   });
 }
 
+export const isAppService = (/** @type {Program} */ p) => p.isInApp && !p.job;
+
 /** @param {{ name: string, programs: Program[] }} props */
 export function RollingRestartButton({ name, programs }) {
-  const services = programs.filter((p) => p.isInApp && !p.job);
+  const services = programs.filter(isAppService);
   return services.length > 0 && !findApp(name)?.partial && html`<${Button} mutates icon="redo" name="restart-in-turn"
-    label="Rolling restart" onClick=${() => restart(name, services, 'Jobs and stopped replicas are left alone.')} />`;
+    label="Restart" onClick=${() => restart(name, services, 'Jobs and stopped replicas are left alone.')} />`;
 }
 
 /** @param {{ p: Program }} props */

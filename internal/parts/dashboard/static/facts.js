@@ -88,8 +88,11 @@ export const isIdleJob = (p) => ['STOPPED', 'EXITED'].includes(p.state) && p.at.
   && !isFailed(p);
 // isBlockedJob reports whether an idle job could not run now, because no majority can grant its lease.
 export const isBlockedJob = (/** @type {Doc.Process} */ p) => p.exclusive && !!state.cluster.no_majority && isIdleJob(p);
-/** @type {(a: Doc.Application) => string} */
-export const appDisplayState = (a) => (a.state === 'STOPPED' && a.processes.every(isIdleJob) ? 'SCHEDULED' : a.state);
+/** @param {Doc.Application} a */
+export function appDisplayState(a) {
+  if (state.rollouts.get(a.name)?.state === 'running') return 'DEPLOYING';
+  return a.state === 'STOPPED' && a.processes.every(isIdleJob) ? 'SCHEDULED' : a.state;
+}
 
 // copyDisplayState and displayState return the state to show. FLAPPING and UNHEALTHY take precedence over
 // RUNNING.

@@ -226,8 +226,8 @@ export function ActionButton({ action, p, id = '', bare, strategy = '', as }) {
 export const ActionButtons = ({ p, id, actions = ['start', 'stop', 'restart'], ...rest }) => actions.map((action) =>
   html`<${ActionButton} key=${action} action=${action} p=${p} id=${id} ...${rest} />`);
 
-export function AppButtons({ a, strategy = '', bare }) {
-  return !a.partial && ['start', 'stop', 'restart'].map((k) => {
+export function AppButtons({ a, strategy = '', bare, omitsRestart = false }) {
+  return !a.partial && (omitsRestart ? ['start', 'stop'] : ['start', 'stop', 'restart']).map((k) => {
     const action = `${k}_application`;
     const [word, icon] = buttonStyles[k];
     const label = bare ? `${word} application ${a.name}` : word;

@@ -12,7 +12,7 @@ import { AppWhyButton, HistoryEntry, WhyButton } from '../ops.js';
 import { Commit } from '../commit.js';
 import { useLive } from '../live.js';
 import { useDeployments, usePrograms } from '../apps.js';
-import { RollbackButton, RollingRestartButton } from '../appactions.js';
+import { RollbackButton, RollingRestartButton, isAppService } from '../appactions.js';
 import { AppCharts } from './appcharts.js';
 import { LatestRollout, Secrets } from './deployment.js';
 import { DataLine } from './data.js';
@@ -58,7 +58,7 @@ export function ApplicationPage({ args: [name], query }) {
   const lanes = (q) => html`<${Lanes} key=${q.began} q=${q} />`;
   return html`<${Head} kind=${clustered ? '' : 'beside'} title=${a.name} acts=${html`${rollback}
     <${RollingRestartButton} name=${name} programs=${programs} />
-    <${AppButtons} a=${a} strategy=${strategy} />
+    <${AppButtons} a=${a} strategy=${strategy} omitsRestart=${programs.some(isAppService)} />
     <a class="b" href=${pagePath(['logs'], { app: name })}>Logs</a>
     <a class="b" href=${pagePath(['history'], { app: name })}>History</a>
       ${clustered && html`<${Strategy} value=${strategy} own=${a.strategy} onChange=${(v) =>
@@ -90,7 +90,7 @@ function AppState({ a }) {
   const badge = health[2] && html`<${State} word="" kind=${health} as=${health[2]} />`;
   if (word === 'RUNNING' && appProblem(a)) return html`${badge}<${AppWhyButton} a=${a} />`;
   return html`<${State} word=${word} /><${AppWhyButton} a=${a} />
-    ${a.since > 0 && html`<span>for <${Since} t=${a.since} /></span>`}${badge}`;
+    ${a.since > 0 && word !== 'DEPLOYING' && html`<span>for <${Since} t=${a.since} /></span>`}${badge}`;
 }
 
 // Missing reports an unknown name, but only after the node has confirmed that it is no app or release either.

@@ -141,7 +141,7 @@ const views = [['', 'Automatic'], ['map', 'Map'], ['cards', 'Nodes as cards'], [
   ['apps', 'Table of applications']];
 
 export function ClusterMap({ query }) {
-  useStore('cluster', 'stats');
+  useStore('cluster', 'stats', 'rollouts');
   useGauges();
   const { nodes, apps } = state;
   const isWide = useMedia(`(min-width: ${420 + nodes.length * columnWidth}px)`);
@@ -162,7 +162,7 @@ const nodeDisabledReason = (action, list, id) => (list.some((p) => isUp(copyAt(p
   ? '' : action === 'start' ? 'All processes are running' : 'No process is running');
 
 export function NodePage({ args: [id, tab = ''], query }) {
-  useStore('cluster');
+  useStore('cluster', 'rollouts');
   const n = findNode(id);
   if (!n) return html`<${NotFound} what="node" name=${id} />`;
   const downReason = isServing(n) ? '' : `${n.nick} is down`;
