@@ -160,6 +160,7 @@ func (p *Part) draftRollback(
 	if err != nil {
 		return beginRequest{}, err
 	}
+	t.Warnings = append(warnAboutPendingSecrets(p.deps.Scheduler.View(), subject.Name()), t.Warnings...)
 	return t.beginRequest(c), nil
 }
 
