@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -46,7 +47,7 @@ func degradedWarnings(v *cluster.View, now time.Time) (found []Problem) {
 
 // DegradedErrorTime returns when the missing replicas of a program become an error, or the zero time.
 func DegradedErrorTime(p *cluster.ProgramView) time.Time {
-	if !p.IsDegraded() || p.IsRollingOut {
+	if !p.IsDegraded() || p.IsRollingOut || p.Data.State == sticky.Lost { // The check Data reports a lost data node.
 		return time.Time{}
 	}
 	return p.DegradedSince.Add(DegradedDelay)

@@ -47,9 +47,10 @@ func failedDeploys(f Facts) (found []Problem) {
 
 func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
 	title := r.Subject.Title(r.To)
-	lines := crash.Unquote(r.Cause())
+	failure, hints := crash.CutAfterQuotes(r.Cause())
+	lines := crash.Unquote(failure)
 	p.Problem = fmt.Sprintf("the roll-out of %s has failed: %s", title, shorten(lines[0]))
-	p.Evidence = Excerpt(lines[1:])
+	p.Evidence = append(Excerpt(lines[1:]), Excerpt(hints)...)
 	p.Impact = r.Subject.Title(r.From) + " stays in use"
 	p.Hint = "remove the cause and deploy again; the next successful roll-out ends this warning"
 	p.Command = "supervisorctl releases " + p.Name
@@ -64,6 +65,8 @@ func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
 		p.Impact = "no version is in use"
 		p.Hint += ", as does removing the app with supervisorctl undeploy " + p.Name
 	}
+	cause := lines[max(0, crash.FindCause(lines))]
+	p.Summary = formatHeadline("the roll-out of "+title+" has failed", p.Impact, shorten(cause))
 	if r.Clock != 0 { // Earlier releases store no time.
 		p.Since = time.UnixMicro(r.Clock)
 		summary := title + " was tried" + byUser(r.By.User) + r.To.Commit.Suffix()

@@ -68,6 +68,10 @@ type Problem struct {
 	Consequences []Problem `json:"-" xmlrpc:"-"`
 	// Rollback is the command that undoes the roll-out with which the problem began, if the process knows of one.
 	Rollback string `json:"-" xmlrpc:"-"`
+	// ProvenVersion is the version of the app if it had worked before the problem began, and otherwise 0.
+	ProvenVersion int `json:"-" xmlrpc:"-"`
+	// Summary is the headline that [Fold] has written, or "". It may quote the evidence. See [Problem.Headline].
+	Summary string `json:"-" xmlrpc:"-"`
 }
 
 // These constants begin the Instance of the problems that other code must distinguish within their check.

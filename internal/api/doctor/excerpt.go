@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"unicode"
+
+	"github.com/supvisors/supvisors/internal/history/crash"
 )
 
 // These constants limit the output that a problem quotes.
@@ -14,13 +16,7 @@ const (
 	excerptWidth = 300
 )
 
-var (
-	// exceptionLine matches the line in which common languages name the cause of a crash.
-	exceptionLine = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(Error|Exception)(:|\)$)|^(panic|fatal error):|panicked at`)
-	})
-	colorCode = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\x1b\\[[0-9;]*m") })
-)
+var colorCode = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\x1b\\[[0-9;]*m") })
 
 // Excerpt returns the last lines of some output. If an earlier line names an exception, the excerpt begins with that
 // line, because stack traces and the messages of a server's shutdown often follow the cause.
@@ -31,13 +27,8 @@ func Excerpt(output []string) (lines []string) {
 		}
 	}
 	first := max(0, len(lines)-excerptLines)
-	for i, line := range slices.Backward(lines) {
-		if exceptionLine().MatchString(line) {
-			if i < first {
-				lines[first] = line
-			}
-			break
-		}
+	if i := crash.FindCause(output); i >= 0 && first > 0 && !slices.Contains(lines[first:], shorten(output[i])) {
+		lines[first] = shorten(output[i])
 	}
 	return slices.Clone(lines[first:])
 }
@@ -45,10 +36,8 @@ func Excerpt(output []string) (lines []string) {
 // summarizeCrash returns the last line of the output that names an exception. Without one, it returns the description
 // of the exit and the last line, which may be unrelated.
 func summarizeCrash(exit string, output []string) string {
-	for _, line := range slices.Backward(output) {
-		if exceptionLine().MatchString(line) {
-			return line
-		}
+	if i := crash.FindCause(output); i >= 0 {
+		return output[i]
 	}
 	if len(output) == 0 {
 		return exit

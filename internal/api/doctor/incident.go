@@ -214,13 +214,12 @@ func (in *incident) describe() Problem {
 		p.Since = earliest(p.Since, in.symptoms[0].First)
 		in.addEvidence(&p)
 	}
-	if in.program != nil {
-		in.addSuspect(&p)
-	}
+	in.addSuspect(&p)
 	if p.Change == nil && in.facts.findRollout(p.App) == nil { // The process may belong to a release or a set.
 		p.Command = cmp.Or(p.Rollback, p.Command)
 	}
-	if was, isKnown := in.facts.findPrevious(p); isKnown {
+	// A leak and a failure share their key, but not their beginning.
+	if was, isKnown := in.facts.findPrevious(p); isKnown && (was.Check == Leak) == (p.Check == Leak) {
 		p.Since = earliest(p.Since, was.Since)
 		// A failing replica is not FATAL while another node tries it, which is no improvement.
 		isStillMissing := p.Check == Degraded || p.Check == Unstable && in.program != nil && in.program.IsDegraded()
@@ -232,6 +231,7 @@ func (in *incident) describe() Problem {
 			p.Check = Degraded
 		}
 	}
+	p.Summary = in.summarize(p)
 	return p
 }
 

@@ -30,12 +30,10 @@ func (all incidents) describeJob(p Problem) Problem {
 	in.symptoms = slices.DeleteFunc(slices.Clone(all.facts.Symptoms), func(s Symptom) bool {
 		return s.Process != p.Name || s.At != p.At || s.Kind != SymptomCrash || s.Last.Before(p.Since)
 	})
-	if p.Check == Missed || len(in.symptoms) == 0 {
-		return p
-	}
-	in.addEvidence(&p)
-	if in.program != nil {
+	if p.Check != Missed && len(in.symptoms) > 0 {
+		in.addEvidence(&p)
 		in.addSuspect(&p)
 	}
+	p.Summary = in.summarizeJob(p)
 	return p
 }

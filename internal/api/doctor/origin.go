@@ -24,6 +24,7 @@ func (l List) RedactedFor(client caller.Caller) List {
 		if !p.Origin.Admits(client) {
 			l.Problems[i].Evidence = nil
 			l.Problems[i].Cause = ""
+			l.Problems[i].Summary = ""
 		} else if !p.IsVisibleTo(client) {
 			l.Problems[i].Consequences = nil
 			isVisible := func(consequence Problem) bool { return consequence.IsVisibleTo(client) }

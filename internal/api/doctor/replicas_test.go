@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -149,4 +150,12 @@ func TestStoppedFatalReplicaIsNoProblem(t *testing.T) {
 	want(t, replicaProblems(v, p, time.Now()), "error fatal shop:api_1: it is FATAL")
 	v.Programs[0].Replicas[1].IsStopped = true
 	want(t, replicaProblems(v, p, time.Now()))
+}
+
+func TestLostDataIsNotAlsoDegraded(t *testing.T) {
+	s := newStage(t)
+	s.enter(0, "n1", process.Starting)
+	s.program.Data.State = sticky.Lost
+	s.pass(DegradedDelay)
+	s.list(0)
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
 // RequestFailures describes the lasting failures of the requests that enter at one node.
@@ -17,11 +16,13 @@ type RequestFailures struct {
 	Abandoned uint64
 	// Paths has a line for each of the most frequent failures.
 	Paths []string
+	// Good counts the requests that the version had served well, and LastGood is the time of the last one.
+	Good     uint64
+	LastGood time.Time
 }
 
-// FailingRequests returns the problem of a program that runs, but keeps failing requests. If that began after a
-// deploy, it suggests a rollback.
-func FailingRequests(program *cluster.ProgramView, f RequestFailures, rollouts []rollout.Rollout) Problem {
+// FailingRequests returns the problem of a program that runs, but keeps failing requests.
+func FailingRequests(program *cluster.ProgramView, f RequestFailures, facts Facts) Problem {
 	name := program.Name.String()
 	p := Problem{
 		Severity: Error,
@@ -41,13 +42,11 @@ func FailingRequests(program *cluster.ProgramView, f RequestFailures, rollouts [
 		p.Hint = "read the program's log, and check what it waits for, such as a database"
 	}
 	in := incident{
-		facts:    &Facts{Rollouts: rollouts},
+		facts:    &facts,
 		name:     program.Name,
 		program:  program,
-		symptoms: []Symptom{{First: f.Since, Version: program.Definition.Version}},
+		symptoms: []Symptom{requestSymptom(program, f, &facts)},
 	}
-	if deploy := in.suspectDeploy(&p); deploy != nil {
-		deploy.addTo(&p)
-	}
+	in.addSuspect(&p)
 	return p
 }

@@ -18,7 +18,7 @@ const (
 	suspectPeriod = time.Hour
 	// scalePeriod is like suspectPeriod for a scale command, which takes effect at once.
 	scalePeriod = 5 * time.Second
-	// provingRun is how long a run must last to show that its secrets work.
+	// provingRun is how long a run must last to show that its version and its secrets work.
 	provingRun = time.Minute
 	// maxSuspectSecrets limits the names in a Change.
 	maxSuspectSecrets = 5
@@ -70,6 +70,8 @@ func precedes(change, event time.Time, period time.Duration) bool {
 type suspect struct {
 	Change
 	command, hint string
+	// secretsAfter is set for a deploy. A secret that has changed after this time counts as the later change.
+	secretsAfter time.Time
 }
 
 func (s *suspect) addTo(p *Problem) {
@@ -80,8 +82,20 @@ func (s *suspect) addTo(p *Problem) {
 	}
 }
 
-// addSuspect adds the latest change that can explain the problem of a replicated program, and the command that fits it.
+// addSuspect adds the latest change that can explain the problem of a program, and the command that fits it. It
+// decides for crashes, failed checks, jobs and requests alike.
 func (in *incident) addSuspect(p *Problem) {
+	hasWorked := in.hasWorked(p)
+	if hasWorked {
+		p.ProvenVersion = in.symptoms[0].Version
+	}
+	if hasWorked && p.Rollback != "" {
+		p.Rollback = ""
+		p.Command, p.Hint = adviseLogs(p, "this version has worked before")
+	}
+	if in.program == nil {
+		return
+	}
 	deploy := in.suspectDeploy(p)
 	latest := cmp.Or(in.suspectSecret(p, deploy), deploy)
 	// New replicas are the first to get a changed secret, so a scale does not clear the secret of suspicion.
@@ -97,6 +111,23 @@ func (in *incident) addSuspect(p *Problem) {
 	if secrets := in.changedSecrets(p, deploy); secrets != nil && (latest == nil || latest.Kind != ChangeSecret) {
 		p.Hint += "; a less likely cause is the change of the secret " + secrets[len(secrets)-1].Name
 	}
+}
+
+// hasWorked reports whether the failing version has demonstrably worked. The proof lasts as long as the problem, even
+// if the replica that gave it has left its node.
+func (in *incident) hasWorked(p *Problem) bool {
+	if len(in.symptoms) == 0 || p.Check == Leak {
+		return false
+	}
+	was, _ := in.facts.findPrevious(*p)
+	return was.ProvenVersion != 0 && was.ProvenVersion == in.symptoms[0].Version ||
+		slices.ContainsFunc(in.symptoms, func(s Symptom) bool { return s.HasWorked })
+}
+
+// adviseLogs returns the advice for a problem that a rollback is unlikely to cure, for the given reason.
+func adviseLogs(p *Problem, reason string) (command, hint string) {
+	command = "supervisorctl logs " + p.Name
+	return command, reason + ", so the cause may be elsewhere, such as in a database; " + command + " may show it"
 }
 
 // mayBeCausedByCode reports whether the app's code or its secrets can explain a problem. They cannot explain a lost
@@ -117,6 +148,7 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 	if isCurrent && r.Clock != 0 {
 		s.Time = time.UnixMicro(r.Clock)
 	}
+	s.secretsAfter = s.Time
 	onset := first.First
 	if first.Kind == SymptomGrowth && onset.Sub(first.Started) < memoryLimitPeriod {
 		onset = first.Started // A leak shows long after it has begun.
@@ -126,7 +158,13 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 		return nil
 	case isCurrent && r.IsRollback:
 		s.Summary = fmt.Sprintf("%s was rolled back to version %d%s", in.name.Group, version.Number, byUser(r.By.User))
-	case version.Replaces != 0 && r.Phase.Ended(): // During a roll-out, the command would cancel it instead.
+		s.secretsAfter = time.UnixMicro(r.FromClock) // The code is old, but it has got the new secrets.
+	case version.Replaces == 0, !r.Phase.Ended(): // During a roll-out, a rollback would cancel it instead.
+	case p.ProvenVersion != 0:
+		s.command, s.hint = adviseLogs(p, r.Subject.Title(version)+" has worked before")
+	case r.IsRollback && r.To.Number == version.Replaces && r.StartedNodes > 0 && r.FromClock <= r.Clock:
+		s.command, s.hint = adviseLogs(p, r.Subject.Title(r.To)+" has failed too")
+	default:
 		s.command = "supervisorctl rollback " + in.name.Group
 		if r.IsWithdrawn() { // After a failed deploy, the command needs the number.
 			s.command += fmt.Sprintf(" %d", version.Replaces)
@@ -150,7 +188,7 @@ func (in *incident) changedSecrets(p *Problem, deploy *suspect) (changes []Secre
 		return nil
 	}
 	for _, c := range slices.Backward(in.symptoms[0].Secrets) {
-		if c.Time.Before(in.lastFailedStart()) && (deploy == nil || c.Time.After(deploy.Time)) {
+		if c.Time.Before(in.lastFailedStart()) && (deploy == nil || c.Time.After(deploy.secretsAfter)) {
 			changes = append(changes, c)
 		}
 	}

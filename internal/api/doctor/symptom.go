@@ -42,6 +42,8 @@ type Symptom struct {
 	SpansRestart bool `json:"spans_restart,omitempty"`
 	// Secrets lists the secrets of the app that had changed shortly before the first failure.
 	Secrets []SecretChange `json:"secrets,omitempty"`
+	// HasWorked is true if the process had worked with the same version before. See [ProofLog].
+	HasWorked bool `json:"has_worked,omitempty"`
 
 	// Started is the start of the run that failed last, and Text describes that failure.
 	Started time.Time `json:"started"`

@@ -24,6 +24,7 @@ var periodLengths = [...]time.Duration{10 * time.Second, time.Minute}
 // Failures describes the lasting failures of the requests that enter at this node.
 type Failures struct {
 	Since time.Time
+	Good  GoodSpell
 	// Tally covers the time since then, but at most five minutes.
 	Tally
 	// Abandoned counts the failed requests whose visitors gave up.

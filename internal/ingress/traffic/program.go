@@ -33,6 +33,8 @@ type version struct {
 	waits       series
 	lastTimeout time.Time
 	replicas    map[string]route.ReplicaCounts
+	// goodLocal covers the local replicas, and goodEntered the requests that entered at this node, which may have none.
+	goodLocal, goodEntered GoodSpell
 }
 
 // findVersion returns nil if p is nil, or has no such version.
@@ -77,6 +79,9 @@ func (p *program) add(now time.Time, c route.ProgramCounts) {
 	p.unavailable.add(now, Tally{Requests: c.Unavailable, Failed: c.Unavailable})
 	if p.isServing { // Otherwise a user has stopped the program, or its replicas have a problem of their own.
 		p.failures.add(now, c)
+		if v := p.soleVersion(now); v != nil {
+			v.goodEntered.add(now, tallyResponses(c))
+		}
 	}
 }
 
@@ -95,6 +100,7 @@ func (v *version) add(now time.Time, c route.ReplicaCounts) {
 	if c.Timeouts > 0 {
 		v.lastTimeout = now
 	}
+	v.goodLocal.add(now, Tally{Requests: c.Requests, Failed: c.Failed})
 	c.Add(v.replicas[c.Replica])
 	v.replicas[c.Replica] = c
 }

@@ -106,6 +106,7 @@ func (r *Recorder) LastingFailures() map[process.Namespec]Failures {
 	for name, p := range r.programs {
 		if f, isLasting := p.failures.describe(time.Now()); isLasting && p.isServing {
 			f.Paths = p.recent.findFailingPaths(f.Since, time.Now())
+			f.Good = p.goodSpell(time.Now())
 			failing[name] = f
 		}
 	}

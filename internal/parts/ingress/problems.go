@@ -111,7 +111,9 @@ func requestProblems(c clusterState, failing map[process.Namespec]traffic.Failur
 			for _, path := range route.MostFrequent(f.Paths, shownPaths) {
 				facts.Paths = append(facts.Paths, path.String())
 			}
-			found = append(found, doctor.FailingRequests(program, facts, c.rollouts))
+			facts.Good, facts.LastGood = f.Good.Requests, f.Good.Last
+			changes := doctor.Facts{View: c.View, Rollouts: c.rollouts, Now: time.Now()}
+			found = append(found, doctor.FailingRequests(program, facts, changes))
 		}
 	}
 	return found

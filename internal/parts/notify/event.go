@@ -2,9 +2,11 @@ package notify
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
 )
@@ -17,6 +19,8 @@ type event struct {
 	history.Record
 	// Problem is nil for a receiver whose section lists its events.
 	Problem *problemDetails `json:"problem,omitempty"`
+	// hasHeadline is as in sighting. repeatsEvidence is true if the record's text adds nothing to the problem.
+	hasHeadline, repeatsEvidence bool
 }
 
 // problemDetails describes the opening or closing of a problem.
@@ -35,6 +39,8 @@ type problemDetails struct {
 	Change   string   `json:"change,omitempty"`
 	Hint     string   `json:"cure,omitempty"`
 	Command  string   `json:"command,omitempty"`
+	// Description is the text of the problem in the command doctor.
+	Description string `json:"description,omitempty"`
 }
 
 // toEvent describes a notice. If the history of this node has an alarm for it, the event is that record.
@@ -42,7 +48,8 @@ func (n *notice) toEvent(node string, now time.Time) event {
 	r := history.Record{Time: history.FormatTime(now), Node: node, Kind: history.Problem, Event: history.EventOther}
 	if e := n.closes; e != nil {
 		r.Name, r.Alarm, r.Text = e.Name, config.NotifyRecovered, "resolved: "+e.Title
-		return event{Record: r, Problem: &problemDetails{Key: n.key, Status: "closed", Check: e.Check, Summary: r.Text}}
+		details := &problemDetails{Key: n.key, Status: "closed", Check: e.Check, Summary: r.Text}
+		return event{Record: r, Problem: details, hasHeadline: e.HasHeadline}
 	}
 	p := &n.problem
 	r.Name, r.Alarm, r.Text = p.Name, n.event, n.title
@@ -50,22 +57,24 @@ func (n *notice) toEvent(node string, now time.Time) event {
 		r = *n.alarm
 	}
 	details := &problemDetails{
-		Key:      n.key,
-		Status:   "open",
-		Check:    string(p.Check),
-		Summary:  n.title,
-		Severity: string(p.Severity),
-		App:      p.App,
-		Since:    history.FormatTime(cmp.Or(p.Since, n.firstSeen)),
-		Impact:   p.Impact,
-		Evidence: p.Evidence,
-		Hint:     p.Hint,
-		Command:  p.Command,
+		Key:         n.key,
+		Status:      "open",
+		Check:       string(p.Check),
+		Summary:     n.title,
+		Severity:    string(p.Severity),
+		App:         p.App,
+		Since:       history.FormatTime(cmp.Or(p.Since, n.firstSeen)),
+		Impact:      p.Impact,
+		Evidence:    p.Evidence,
+		Hint:        p.Hint,
+		Command:     p.Command,
+		Description: p.Problem,
 	}
 	if p.Change != nil {
 		details.Change = p.Change.Summary
 	}
-	return event{Record: r, Problem: details}
+	repeatsEvidence := n.hasHeadline && (p.HasFailures && !r.Job || p.Check == doctor.Lost)
+	return event{Record: r, Problem: details, hasHeadline: n.hasHeadline, repeatsEvidence: repeatsEvidence}
 }
 
 // closingTitle returns the text by which a closing message refers to an opening. It is "" for a failed roll-out that
@@ -99,12 +108,16 @@ func (e *event) detailLines(maxEvidence int) (lines []string) {
 			lines = append(lines, "  "+label+text)
 		}
 	}
-	if e.Text != p.Summary && e.Kind != history.Problem && e.Alarm != config.NotifyFlapping {
+	if e.Text != p.Summary && e.Kind != history.Problem && e.Alarm != config.NotifyFlapping && !e.repeatsEvidence {
 		add("Event: ", e.Text)
 	}
-	add("Impact: ", p.Impact)
+	if !e.hasHeadline {
+		add("Impact: ", p.Impact)
+	}
 	for _, line := range p.Evidence[max(0, len(p.Evidence)-maxEvidence):] {
-		add("| ", strings.TrimSpace(line))
+		if line = strings.TrimSpace(line); !slices.Contains(lines, "  | "+line) {
+			add("| ", line)
+		}
 	}
 	add("Last change: ", p.Change)
 	add("Next: ", cmp.Or(p.Command, p.Hint))

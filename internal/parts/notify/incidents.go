@@ -258,6 +258,7 @@ func (in *incidents) settle(notices []notice, now time.Time) {
 			e = in.sent[n.key]
 			e.IsOpen, e.Sender = true, in.self
 			e.Name, e.Check, e.Title = n.problem.Name, string(n.problem.Check), cmp.Or(n.closingTitle(), e.Title)
+			e.HasHeadline = n.hasHeadline
 			e.Stages = withName(e.Stages[max(0, len(e.Stages)-maxStages):], n.stage)
 			e.Witnesses = withName(e.Witnesses, n.witness)
 		}

@@ -29,6 +29,8 @@ type entry struct {
 	Name  string `json:"name,omitempty"`
 	Check string `json:"check,omitempty"`
 	Title string `json:"title,omitempty"`
+	// HasHeadline is as in sighting.
+	HasHeadline bool `json:"has_headline,omitempty"`
 }
 
 // covers reports whether the receiver already knows what a sighting shows.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -25,7 +26,10 @@ type message struct {
 // newMessage lists as many events as fit into maxText, and counts the rest. clean must turn the text of an
 // event into a single line.
 func newMessage(node string, b batch, clean func(string) string) message {
-	text := clean(node) + ": "
+	text := ""
+	if len(b.records) == 0 || slices.ContainsFunc(b.records, func(e event) bool { return !e.hasHeadline }) {
+		text = clean(node) + ": " // Such a text may not say which node it is about.
+	}
 	if b.count > 1 {
 		text += fmt.Sprintf("%d events\n", b.count)
 	}

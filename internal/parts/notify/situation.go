@@ -31,6 +31,8 @@ type sighting struct {
 	alarm   *history.Record
 	title   string
 	event   string
+	// hasHeadline is true if title is a headline of the doctor, which includes the impact and needs no sender.
+	hasHeadline bool
 	// delay is how long the problem must last before it is sent.
 	delay time.Duration
 	// evidenceWait is how long the message is held back, because another node may still supply the evidence.
@@ -95,7 +97,7 @@ func addAlarm(all []sighting, alarm sighting) []sighting {
 	s := &all[at]
 	s.alarm, s.stage = cmp.Or(s.alarm, alarm.alarm), cmp.Or(s.stage, alarm.stage)
 	if s.isSilent && alarm.event == config.NotifyNodeLost { // The list already describes the return of the node.
-		s.title = alarm.title
+		s.title, s.hasHeadline = alarm.title, false
 	}
 	s.delay, s.isSilent = 0, false
 	return all
@@ -124,6 +126,12 @@ func (s *situation) ofProblem(p doctor.Problem) sighting {
 		one.witness = cmp.Or(one.witness, p.Node)
 		if len(s.nodes.instances) > 1 {
 			one.title += " (on " + p.Node + ")"
+		}
+	}
+	if headline := p.Headline(); headline != "" {
+		one.title, one.hasHeadline = headline, true
+		if len(s.nodes.instances) < 2 && p.Name != "" { // Several single servers may share a receiver.
+			one.title += " (on " + s.nodes.self + ")"
 		}
 	}
 	one.owner = cmp.Or(one.witness, s.nodes.master, s.list.Merger)

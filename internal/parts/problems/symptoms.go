@@ -22,14 +22,20 @@ type symptomCollector struct {
 	changed chan struct{}
 	stored  storedLoops
 
-	mu  sync.Mutex // mu is never held during I/O, because the processes wait for handleEvent.
-	log doctor.SymptomLog
+	mu     sync.Mutex // mu is never held during I/O, because the processes wait for handleEvent.
+	log    doctor.SymptomLog
+	proofs doctor.ProofLog
 	// quoted has the last result of addOutput by process, so that each crash report is read once. It is never modified.
 	quoted map[string]doctor.Symptom
 }
 
 func newSymptomCollector(deps *Deps) *symptomCollector {
-	return &symptomCollector{deps: deps, log: doctor.SymptomLog{}, changed: make(chan struct{}, 1)}
+	return &symptomCollector{
+		deps:    deps,
+		log:     doctor.SymptomLog{},
+		proofs:  doctor.ProofLog{},
+		changed: make(chan struct{}, 1),
+	}
 }
 
 func (c *symptomCollector) handleEvent(ev event.Event) {
@@ -39,11 +45,14 @@ func (c *symptomCollector) handleEvent(ev event.Event) {
 	switch ev := ev.(type) {
 	case event.StateChanged:
 		c.log.RecordState(&ev.Info, ev.Spec, c.deps.Scheduler.View().Settings, time.Now())
+		c.proofs.Record(&ev.Info, ev.From, ev.Spec, time.Now())
 	case event.HealthChanged:
+		c.proofs.Record(&ev.Info, ev.Info.State, ev.Spec, time.Now())
 		c.log.RecordHealth(&ev.Info, c.deps.Scheduler.View().Settings, time.Now())
 	case event.ProcessRemoved:
 		c.log.RecordRemoval(ev.Info.Namespec(), time.Now())
 	case event.GroupRemoved:
+		c.proofs.ForgetGroup(ev.Group)
 		for name := range c.log {
 			if name.Group == ev.Group {
 				c.log.RecordRemoval(name, time.Now())
@@ -61,6 +70,7 @@ func (c *symptomCollector) handleEvent(ev event.Event) {
 func (c *symptomCollector) collect(ctx context.Context) []doctor.Symptom {
 	c.mu.Lock()
 	all, quoted := c.log.List(time.Now()), c.quoted
+	c.proofs.Annotate(all)
 	c.mu.Unlock()
 	slices.SortStableFunc(all, func(a, b doctor.Symptom) int { return b.Last.Compare(a.Last) })
 	all = all[:min(len(all), maxSymptoms)]

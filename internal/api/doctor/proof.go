@@ -1,0 +1,125 @@
+package doctor
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// A ProofLog remembers which of a node's processes have worked since their last deploy. A job has worked if a run has
+// succeeded, and a service if a run was healthy for provingRun. It is not safe for concurrent use.
+type ProofLog map[process.Namespec]*proof
+
+type proof struct {
+	// version identifies the code of an app, and rollout that of a release or a set.
+	version int
+	rollout string
+	// goodStart is the start of the latest run that has worked, or zero.
+	goodStart time.Time
+	// judgedStart is the start of the last run that was judged. A run counts only until its first failure.
+	judgedStart time.Time
+	// longestFailed is the length of the longest run that has ended in a failure.
+	longestFailed time.Duration
+}
+
+// Record records a change of the state or the health of a process, whose previous state was from.
+func (l ProofLog) Record(i *process.Info, from process.State, spec *process.Spec, now time.Time) {
+	name := i.Namespec()
+	if i.Version == 0 && i.Rollout.Name == "" {
+		delete(l, name)
+		return
+	}
+	p := l[name]
+	if p == nil || p.version != i.Version || i.Version == 0 && p.rollout != i.Rollout.Name {
+		p = &proof{version: i.Version, rollout: i.Rollout.Name}
+		l[name] = p
+	}
+	isHealthy := i.State == process.Running && i.Unhealthy.Reason == ""
+	switch {
+	case spec.RunsOnSchedule():
+		if i.State == process.Exited && i.Expected {
+			p.goodStart = i.Start
+		}
+	case from == process.Running && !isHealthy && !i.Start.Equal(p.judgedStart):
+		p.judgeRun(i, spec, now)
+	}
+}
+
+// judgeRun records a run of a service that has just ended or become unhealthy.
+func (p *proof) judgeRun(i *process.Info, spec *process.Spec, now time.Time) {
+	p.judgedStart = i.Start
+	length := now.Sub(i.Start)
+	isNotAlive := i.State == process.Stopping && i.Cause.Kind == caller.ReasonNotAlive ||
+		i.State == process.Running && !i.IsUnready
+	if isNotAlive { // The check has been failing for a while.
+		length -= max(time.Duration(spec.AliveFailures)*spec.AlivePeriod, spec.Watchdog)
+	}
+	hasFailed := isNotAlive || i.State == process.Running || Failed(i.State, i.Expected)
+	switch {
+	case hasFailed && p.longestFailed > 0 && length > p.longestFailed/2 && length < 2*p.longestFailed:
+		p.goodStart = time.Time{} // A version that fails at regular intervals does not work.
+	case length > provingRun:
+		p.goodStart = i.Start
+	}
+	if hasFailed && length > provingRun/2 {
+		p.longestFailed = max(p.longestFailed, length)
+	}
+}
+
+// ForgetGroup removes the proofs of a group that has left the node.
+func (l ProofLog) ForgetGroup(group string) {
+	maps.DeleteFunc(l, func(name process.Namespec, _ *proof) bool { return name.Group == group })
+}
+
+// Annotate marks the symptoms of the processes that have worked, and the secrets with which they did.
+func (l ProofLog) Annotate(symptoms []Symptom) {
+	for i := range symptoms {
+		s := &symptoms[i]
+		p := l[process.ParseNamespec(s.Process)]
+		// A leak takes time to show, so a long run does not clear its version.
+		if p != nil && p.version == s.Version && !p.goodStart.IsZero() && !s.isAboutMemory() {
+			s.HasWorked = true
+			s.clearSecretsBefore(p.goodStart)
+		}
+	}
+}
+
+// clearSecretsBefore marks the secrets that a good run has got as unlikely causes.
+func (s *Symptom) clearSecretsBefore(goodStart time.Time) {
+	s.Secrets = slices.Clone(s.Secrets)
+	for i, c := range s.Secrets {
+		s.Secrets[i].IsUnlikely = c.IsUnlikely || c.Time.Before(goodStart)
+	}
+}
+
+// provingFailures is how many failures the good requests of a version would have included at the present failure rate,
+// if they are to prove that the version has worked. Luck explains that less than once in a hundred times.
+const provingFailures = 5
+
+// requestSymptom describes failing requests like the failures of a process, so that the same rules find their suspect.
+func requestSymptom(program *cluster.ProgramView, f RequestFailures, facts *Facts) Symptom {
+	app := program.Name.Group
+	s := Symptom{
+		Version:   program.Definition.Version,
+		First:     f.Since,
+		Secrets:   recentSecrets(facts.View.Settings, app, f.Since),
+		HasWorked: f.Good > 0 && f.Good*f.Failed >= provingFailures*f.Requests,
+	}
+	for _, r := range program.Replicas {
+		if r.Info != nil && fromUnixSeconds(r.Info.Start).After(s.Started) {
+			s.Started = fromUnixSeconds(r.Info.Start)
+		}
+	}
+	if s.HasWorked && earliest(f.LastGood, f.Since).Sub(s.Started) > provingRun {
+		s.clearSecretsBefore(s.Started)
+	}
+	// The correction of a secret overwrites the time of the mistake, which must not shift the blame to the version.
+	if latest := recentSecrets(facts.View.Settings, app, facts.Now); latest != nil && latest[0].Time.After(f.Since) {
+		s.HasWorked = f.Good > 0
+	}
+	return s
+}

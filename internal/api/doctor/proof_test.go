@@ -1,0 +1,103 @@
+package doctor
+
+import (
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func TestProofs(t *testing.T) {
+	type run struct {
+		seconds time.Duration
+		end     process.Info
+	}
+	crash, stop := process.Info{State: process.Exited}, process.Info{State: process.Stopping}
+	success := process.Info{State: process.Exited, Expected: true}
+	hang := process.Info{State: process.Running, IsUnready: true}
+	hang.Unhealthy.Reason = "timeout"
+	for name, tt := range map[string]struct {
+		schedule string
+		runs     []run
+		want     bool
+	}{
+		"early crash":           {runs: []run{{5, crash}}},
+		"late crashes":          {runs: []run{{600, crash}, {2, crash}, {2, crash}}, want: true},
+		"regular crashes":       {runs: []run{{90, crash}, {100, crash}}},
+		"crash after a restart": {runs: []run{{600, stop}, {2, crash}}, want: true},
+		"early hang":            {runs: []run{{40, hang}}},
+		"late hang":             {runs: []run{{600, hang}}, want: true},
+		"slow failure of a job": {schedule: "@daily", runs: []run{{600, crash}}},
+		"success of a job":      {schedule: "@daily", runs: []run{{1, success}, {1, crash}}, want: true},
+	} {
+		log, spec, now := ProofLog{}, &process.Spec{}, time.Now()
+		spec.Schedule = tt.schedule
+		for _, r := range tt.runs {
+			r.end.Group, r.end.Name, r.end.Version, r.end.Start = "shop", "api_0", 2, now
+			now = now.Add(r.seconds * time.Second)
+			log.Record(&r.end, process.Running, spec, now)
+		}
+		got := []Symptom{{Process: "shop:api_0", Version: 2}, {Process: "shop:api_0", Version: 3}}
+		log.Annotate(got)
+		if got[0].HasWorked != tt.want || got[1].HasWorked {
+			t.Errorf("%s: got %+v, want %v for version 2 only", name, got, tt.want)
+		}
+	}
+}
+
+func TestProvenVersionLeadsToLogs(t *testing.T) {
+	s := newStage(t)
+	s.enter(1, "n2", process.Backoff)
+	for _, hasProof := range []bool{true, false} { // The problem keeps a proof that its symptoms have lost.
+		s.logs["n2"][s.program.Replicas[1].Name][SymptomCrash].HasWorked = hasProof
+		if p := s.list(1)[0]; p.Command != "supervisorctl logs shop:api" || p.Change == nil {
+			t.Errorf("got %+v, want the logs and the last change", p)
+		}
+	}
+}
+
+func TestFailedRollbackIsNotAdvisedAgain(t *testing.T) {
+	s := newStage(t)
+	r := &s.Rollouts[0]
+	r.From, r.To, r.Phase, r.IsRollback, r.StartedNodes = r.To, r.From, rollout.RolledBack, true, 1
+	r.From.Since = time.UnixMicro(r.Clock).Unix()
+	s.enter(1, "n2", process.Backoff)
+	if p := s.list(2)[0]; p.Command != "supervisorctl logs shop:api" {
+		t.Errorf("got %+v, want the logs", p)
+	}
+}
+
+func TestSuspectOfRequests(t *testing.T) {
+	for name, tt := range map[string]struct {
+		good uint64
+		// A replica starts so long after the change of a secret, and serves so long.
+		start, serves time.Duration
+		want          string
+	}{
+		"never worked":   {start: -time.Second, want: "rollback shop"},
+		"lucky requests": {good: 6, start: -time.Second, want: "rollback shop"},
+		"has worked":     {good: 50, start: -time.Second, want: "logs shop:api"},
+		"wrong secret":   {good: 50, start: time.Second, want: "secret set shop DB"},
+		"proven secret":  {good: 50, start: time.Second, serves: 5 * time.Minute, want: "logs shop:api"},
+	} {
+		s := newStage(t)
+		s.set("shop", settings.Secret, "DB")
+		s.program.Replicas[0].Info.Start = float64(s.Now.Add(tt.start).Unix())
+		s.pass(tt.serves + 2*time.Second)
+		f := RequestFailures{Since: s.Now, Requests: 90, Failed: 30, Good: tt.good, LastGood: s.Now}
+		if p := FailingRequests(s.program, f, s.Facts); p.Command != "supervisorctl "+tt.want || p.Change == nil {
+			t.Errorf("%s: got %+v, want %q", name, p, tt.want)
+		}
+	}
+}
+
+func TestFailureDoesNotDateFromALeak(t *testing.T) {
+	s := newStage(t)
+	s.Previous = []Problem{{Name: "shop:api", Check: Leak, Instance: incidentPrefix, Since: s.Now.Add(-time.Hour)}}
+	s.enter(1, "n2", process.Backoff)
+	if got := s.list(1)[0].Since; !got.Equal(s.Now) {
+		t.Errorf("got %v, want %v", got, s.Now)
+	}
+}
