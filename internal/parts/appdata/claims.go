@@ -121,7 +121,7 @@ func warnIfNeverSticky(app config.App) []string {
 	if app.Sticky != config.StickyNever {
 		return nil
 	}
-	return []string{"the next deploy with sticky=false lets " + app.Name + " leave its data again: set sticky=true"}
+	return []string{"after another deploy with sticky=false, " + app.Name + " may run without its data: set sticky=true"}
 }
 
 // The time between two searches for a database grows from firstSearch to lastSearch while an app is left alone.

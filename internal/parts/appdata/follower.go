@@ -160,7 +160,7 @@ func (f *follower) install(ctx context.Context) error {
 	}
 	return f.dir.Install(func() {
 		if err := f.rollouts.AdoptData(f.app); err != nil { // The start shows whether the app can do without.
-			f.Env.Log.Warn("cannot ready the shared paths of an app", "app", f.app, "error", err)
+			f.Env.Log.Warn("cannot prepare the shared paths of an app", "app", f.app, "error", err)
 		}
 	})
 }

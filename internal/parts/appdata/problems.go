@@ -55,7 +55,7 @@ func placementProblems(v *cluster.View, app string, f findings) (found []doctor.
 	if p := v.DataPlacement(app); p.State == sticky.Lost && f.lostHint != "" {
 		what, remedy := "is lost", "bring "+p.Node+" back with its data"
 		if _, isReachable := v.DataMarks(app)[p.Node]; isReachable {
-			what, remedy = "has lost the data or its mark", "put back what supervisorctl data "+app+" names"
+			what, remedy = "has lost the data or its mark", "put back the files that supervisorctl data "+app+" names"
 		}
 		found = append(found, doctor.Problem{
 			Severity: doctor.Error,

@@ -27,7 +27,7 @@ const claimFile = ".supvisors-data"
 const maxMissedGenerations = 1_000_000
 
 // ErrOvertaken means that the node has learned of another claim while it prepared one.
-var ErrOvertaken = errors.New("another move or restore has come first: see supervisorctl data")
+var ErrOvertaken = errors.New("another move or restore has changed the data meanwhile: see supervisorctl data")
 
 // A Dir is the data of one app on this node. It is safe for concurrent use.
 type Dir struct {
