@@ -40,8 +40,9 @@ func DataHandler(deps Deps, hooks DataHooks) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s := &dataStream{operations: o, hooks: hooks, w: w, r: r}
 		s.app, s.verb, _ = strings.Cut(strings.TrimPrefix(r.URL.Path, ops.DataPath), "/")
-		switch r.Method + " " + s.verb {
-		case "POST save", "POST move", "POST restore", "PUT restore":
+		switch {
+		case r.Method == http.MethodPost && slices.Contains([]string{"save", "move", "restore"}, s.verb),
+			r.Method == http.MethodPut && s.verb == "restore":
 			s.serve()
 		default:
 			w.Header().Set("Allow", "POST, PUT")

@@ -196,6 +196,7 @@ func New(now time.Time, cfg Config) *Core {
 		c.addNode(id)
 	}
 	c.self = c.byID[cfg.Self]
+	c.self.knowsDataMarks = true
 	if c.self == nil {
 		panic(fmt.Sprintf("cluster: the local node %s is missing from the list of nodes", cfg.Self))
 	}

@@ -125,7 +125,7 @@ const (
 	restartTimeout = 60 * time.Second
 	// rebootTimeout is how long a node that was stopped by a signal may be down before it counts as lost. An init
 	// system sends such a signal before a reboot.
-	rebootTimeout = 10 * time.Minute
+	rebootTimeout = 600 * time.Second
 )
 
 // expireAbsences marks nodes as lost if they have not returned in time. A node that a user has shut down by a command,

@@ -96,6 +96,8 @@ type node struct {
 	ingress *IngressReport
 	// dataMarks holds the marks of sticky apps, by app. It outlasts the loss of the node.
 	dataMarks map[string]sticky.Mark
+	// knowsDataMarks is false if the node runs a release without sticky apps.
+	knowsDataMarks bool
 
 	// isDiscovered is true if the node is not in supvisors_list. The nick then comes from the node's Report.
 	isDiscovered bool

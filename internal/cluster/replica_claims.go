@@ -193,7 +193,8 @@ func (s *replicaScheduler) storeBudgetReport(n *node, r *BudgetReport) {
 	for _, request := range slices.Concat(before.Spares, s.claims.peers[n].Spares) {
 		s.touchProgram(request.Program)
 	}
-	if before.KnowsDataMarks != s.claims.peers[n].KnowsDataMarks {
+	if knows := n == s.self || s.claims.peers[n].KnowsDataMarks; knows != n.knowsDataMarks {
+		n.knowsDataMarks = knows
 		s.core.touchNode(n)
 	}
 	if n == s.master && before.KnowsSpares != s.claims.peers[n].KnowsSpares {

@@ -64,6 +64,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		restored.losses = mapSlice(n.Losses, at)
 	}
 	c.self = c.byID[cfg.Self]
+	c.self.knowsDataMarks = true
 	lookup := func(name string) *node { return c.byID[name] }
 	for _, n := range s.Nodes {
 		c.byID[n.Identity.Identifier].nickOwner = lookup(n.Rival)

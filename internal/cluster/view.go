@@ -169,7 +169,6 @@ func (c *Core) View() *View {
 	for i, n := range c.nodes {
 		if n.view == nil {
 			n.view = n.buildView()
-			n.view.KnowsDataMarks = n == c.self || c.replicas.claims.peers[n].KnowsDataMarks
 		}
 		v.Instances[i] = n.view
 	}
@@ -210,6 +209,7 @@ func (n *node) buildView() *InstanceView {
 		Load:           n.load,
 		Ingress:        n.ingress,
 		DataMarks:      n.dataMarks,
+		KnowsDataMarks: n.knowsDataMarks,
 		SettingsError:  n.settings.storeError,
 		Failure:        n.state == InstanceRunning && n.crashes > 0,
 	}

@@ -115,6 +115,11 @@ func (j *jobs) recordRuns(ctx context.Context, spec *process.Spec, info process.
 	} else if times := info.Outcome.RunTimes; times.Since != 0 && !next.IsZero() {
 		job.Outcome = process.Outcome{Serial: 1, RunTimes: times} // It must supersede only the zero value.
 	}
+	// New run times alone are not worth a write if the next run causes one soon.
+	before := j.byName[name]
+	if before.Due.Equal(next) && !before.Outcome.IsProblem() && job.Outcome.Result == "" && time.Until(next) < time.Minute {
+		job.Outcome = before.Outcome
+	}
 	j.set(name, job)
 	if j.dirty && !j.saving {
 		j.saving = true

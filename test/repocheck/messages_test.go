@@ -30,7 +30,12 @@ var allowedSearches = map[string][]string{
 	"rules/pattern.go":                    {"error parsing regexp: ", " in `"},
 	"rules/xmltree.go":                    {"invalid UTF-8"},
 
-	"internal/ingress/acme/certificate.go": {"PRIVATE KEY", "ENCRYPTED PRIVATE KEY"},
+	"internal/ingress/acme/certificate.go":  {"PRIVATE KEY", "ENCRYPTED PRIVATE KEY"},
+	"internal/supervisor/cgroup/freezer.go": {"frozen 1"},
+
+	// The stack traces of other languages.
+	"internal/history/crash/trace.go":   {`  File "`},
+	"internal/supervisor/child/tail.go": {"at ", "from "},
 
 	// Shell words in imported files.
 	"internal/cli/importer/compose/compose.go": {"exec "},
