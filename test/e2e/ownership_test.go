@@ -29,7 +29,14 @@ func TestVotersByIdentity(t *testing.T) {
 		var owners []struct {
 			Token int `xmlrpc:"token"`
 		}
-		owner.Until("it starts radar", func() bool { return owner.Call(nil, "supervisor.startProcess", "radar") == nil })
+		owner.Until("it starts radar", func() bool {
+			// A start that fails for lack of a majority stays pending, so the next call finds the process running.
+			var info struct {
+				State string `xmlrpc:"statename"`
+			}
+			return owner.Call(nil, "supervisor.startProcess", "radar") == nil ||
+				owner.Call(&info, "supervisor.getProcessInfo", "radar") == nil && info.State == "RUNNING"
+		})
 		if err := owner.Call(&owners, "ops.owners"); err != nil || len(owners) != 1 || owners[0].Token <= token {
 			t.Fatalf("after the token %d: %+v, %v", token, owners, err)
 		}
