@@ -106,7 +106,11 @@ func (t RequestTally) countsAbandoned(isFinal bool) bool {
 	if t.IgnoresAbandoned || !isFinal && t.Abandoned <= open {
 		return false
 	}
-	return float64(t.Abandoned) > min(t.SlowShare, maxClosedTabs)*float64(t.Ended+open)
+	return t.exceedsClosedTabs(t.Abandoned, t.Ended+open)
+}
+
+func (t RequestTally) exceedsClosedTabs(left, requests uint64) bool {
+	return float64(left) > min(t.SlowShare, maxClosedTabs)*float64(requests)
 }
 
 func (t RequestTally) hasResponse() bool { return t.Ended > t.Timeouts+t.Broken+t.Abandoned }
@@ -158,7 +162,21 @@ func (t RequestTally) Notes() []progress.Note {
 			"if the version hangs, use rollback %s", t.Program, t.Timeouts, t.Program.Group)
 		notes = append(notes, progress.Message(warning))
 	}
-	return notes
+	return append(notes, progress.Messages(t.warnAboutDepartures()...)...)
+}
+
+// warnAboutDepartures returns a warning if over a quarter of the visitors gave up, and long polling does not explain it.
+func (t RequestTally) warnAboutDepartures() []string {
+	left, requests := t.Abandoned+t.LeftEarly, t.Ended+t.LeftEarly+uint64(t.Open)
+	if left < 2 || 4*left <= requests || !t.exceedsClosedTabs(left, requests) {
+		return nil
+	}
+	reason := "too few or too soon to fail the deploy"
+	if t.IgnoresAbandoned {
+		reason = "which cannot fail a deploy while a node runs an older release"
+	}
+	return []string{fmt.Sprintf("warning: %s: the visitors of %d of %d requests left without a response, %s; "+
+		"if the version hangs, use rollback %s", t.Program, left, requests, reason, t.Program.Group)}
 }
 
 // RequestsError reports that a version has failed too many real requests.

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -49,5 +50,20 @@ func TestRequestsErrorNamesCountsAndFlag(t *testing.T) {
 	const want = "shop:web: 7 of 12 requests failed (previous version: 1.2%). To deploy the version regardless, use --soak 0"
 	if err := tally.Judge(false); err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
+func TestPassedSoakWarnsOfVisitorsThatGaveUp(t *testing.T) {
+	for tally, want := range map[RequestTally]string{
+		{Ended: 13, LeftEarly: 12}:                                     "too soon",
+		{Ended: 5, Failed: 2, Abandoned: 2}:                            "too few",
+		{Ended: 76, Failed: 48, Abandoned: 48, IgnoresAbandoned: true}: "older release",
+		{Ended: 100, LeftEarly: 3}:                                     "",
+		{Ended: 10, Failed: 3, Abandoned: 3, SlowShare: 0.7}:           "",
+	} {
+		notes := tally.Notes()
+		if got := notes[len(notes)-1].Text; (len(notes) > 1) != (want != "") || !strings.Contains(got, want) {
+			t.Errorf("%+v: got %q, want the warning %q", tally, got, want)
+		}
 	}
 }

@@ -48,7 +48,7 @@ func (d *draft) protectLocalFiles() {
 	d.shareData(found.listDatabases())
 	d.isSticky = len(d.shared) > 0 || found.hasSQLiteInCode || d.project.mentions(`(?i)sqlite`, dependencyFiles...)
 	if d.isSticky {
-		d.assume("The app keeps data on its host, so it runs on one host. To spread it, set sticky=false.")
+		d.assume("The app may keep data on its host, so it runs on one host. To spread it, set sticky=false.")
 	}
 }
 

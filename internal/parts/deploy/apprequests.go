@@ -289,7 +289,7 @@ func (p *Part) draftApp(
 		t.Warnings = limitLines(t.warnings.lines())
 		return t, nil
 	}
-	t.warnAboutOlderPruning(c)
+	t.warnAboutOlderNodes(c)
 	t.IsAllAtOnce = last.Complete().Number == 0 && o.First == ""
 	if last.Complete().Number == 0 {
 		if err := checkNameIsFree(p.deps.Scheduler.View(), q.Subject.Name()); err != nil {

@@ -80,7 +80,7 @@ func (a *apps) writtenProblems(ctx context.Context) (found []doctor.Problem) {
 		}
 		dir.App, dir.TemplateTargets = &app, a.targets(app.Name)
 		for _, p := range slices.Concat(findWrittenDatabases(ctx, dir), findUnsharedData(ctx, dir)) {
-			p.Severity, p.Check, p.App = doctor.Warning, doctor.Data, app.Name
+			p.Severity, p.Check, p.Name, p.App = doctor.Warning, doctor.Data, app.Name, app.Name
 			p.Instance += " of " + app.Name
 			found = append(found, p)
 		}

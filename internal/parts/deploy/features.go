@@ -109,13 +109,16 @@ func (u featureUse) describeLack(node string) string {
 		path.Base(u.pos.File), u.pos.Line, u.feature, node, consequence)
 }
 
-// warnAboutOlderPruning names the nodes of an app that delete written files together with their version.
-func (t *draftOrder) warnAboutOlderPruning(c clusterStatus) {
+// warnAboutOlderNodes names the nodes of an app that delete written files with their version, and check no page.
+func (t *draftOrder) warnAboutOlderNodes(c clusterStatus) {
 	for _, node := range t.Nodes {
 		hasCode := t.preflights[node].Keep != nil
 		if hasCode && !slices.Contains(c.nodes[node].Features, writtenFilesFeature) {
 			t.warnings.add(node, "this older release of supvisors still prunes the files that the app has written "+
 				"outside its shared paths: upgrade the node")
+			if len(t.preflights[node].DomainNames) > 0 {
+				t.warnings.add(node, "this older release of supvisors does not check the front page: upgrade the node")
+			}
 		}
 	}
 }

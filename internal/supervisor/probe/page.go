@@ -44,7 +44,11 @@ func FetchPage(ctx context.Context, port int, entry domain.Entry, timeout time.D
 		return 0, simplifyError(err)
 	}
 	defer response.Body.Close()
-	if response.StatusCode != http.StatusSwitchingProtocols { // A context cannot end the reads of such a body.
+	if response.ContentLength > 0 { // Unlike a stream, such a page has an end, which must arrive.
+		if _, err := io.CopyN(io.Discard, response.Body, min(response.ContentLength, maxPageBytes)); err != nil {
+			return 0, fmt.Errorf("status %d with an incomplete body", response.StatusCode)
+		}
+	} else if response.StatusCode != http.StatusSwitchingProtocols { // A context cannot end the reads of such a body.
 		defer time.AfterFunc(maxBodyTime, cancel).Stop()
 		_, _ = io.CopyN(io.Discard, response.Body, maxPageBytes) // Only the status counts.
 	}

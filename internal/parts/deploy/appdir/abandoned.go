@@ -106,15 +106,13 @@ func (d Dir) extendDisposable(items []string) string {
 // rollback, the version in use may have more than it lists itself. s.Dir.App must not be nil.
 func (s Switch) FindDropped(ctx context.Context) (found Abandoned, err error) {
 	items, databases, err := s.findUnlisted(ctx)
+	kept := slices.DeleteFunc(slices.Clone(s.Dir.Shared), func(item string) bool { return findCovering(items, item) != "" })
+	advice := fmt.Sprintf("which this version does not list in shared: set shared=%s in [app:%s] to keep using it",
+		formatOption(slices.Concat(kept, slices.Sorted(slices.Values(items)))), s.Dir.Name)
 	for _, item := range items {
 		covered := slices.DeleteFunc(slices.Clone(databases), func(name string) bool {
 			return findCovering([]string{item}, name) == ""
 		})
-		kept := slices.DeleteFunc(slices.Clone(s.Dir.Shared), func(other string) bool {
-			return findCovering([]string{item}, other) != ""
-		})
-		advice := fmt.Sprintf("which this version does not list in shared: set shared=%s in [app:%s] to keep using it",
-			formatOption(append(kept, item)), s.Dir.Name)
 		if len(covered) == 0 {
 			found.Others = append(found.Others, fmt.Sprintf("the app has data in %s/%s, %s", sharedFolder, item, advice))
 			continue
