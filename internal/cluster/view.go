@@ -81,7 +81,7 @@ type InstanceView struct {
 	Ingress *IngressReport
 	// DataMarks holds the marks that the node last published, by app.
 	DataMarks map[string]sticky.Mark
-	// KnowsDataMarks is false if the node runs a release without sticky apps, or has never been heard from.
+	// KnowsDataMarks is false if the node runs a release without sticky apps, or has not sent a report yet.
 	KnowsDataMarks bool
 }
 

@@ -53,8 +53,8 @@ func (s *Supervisor) HasAppProcesses(app string) bool {
 	return s.supervisesApp(app) || len(s.findAppProcesses(app)) > 0
 }
 
-// AwaitAppGone waits until HasAppProcesses is false. Deps.AdmitApp must refuse the app, and somebody else must stop
-// its replicas and commands. AwaitAppGone ends only the processes that those leave behind.
+// AwaitAppGone waits until HasAppProcesses is false. Deps.AdmitApp must refuse the app, and the scheduler and the
+// run part must stop its replicas and commands. AwaitAppGone ends only the processes that those leave behind.
 func (s *Supervisor) AwaitAppGone(ctx context.Context, app string) error {
 	terminatedAt := map[leftover.Process]time.Time{}
 	for {

@@ -36,7 +36,7 @@ func (c Claim) Next(node, id string) Claim {
 
 // A Mark is what one node knows about the data of one app.
 type Mark struct {
-	// Known is the best claim that the node has made or heard of. Every node stores it, so that the app waits for a
+	// Known is the best claim that the node has made or received. Every node stores it, so that the app waits for a
 	// lost data node even after all others have restarted.
 	Known Claim `json:"known,omitzero"`
 	// Live is the claim of the data in the app's folders on this node. It is zero if they have no marked data.

@@ -46,7 +46,7 @@ type trafficReport struct {
 	Outcomes *traffic.Outcomes `json:"outcomes,omitempty"`
 	// Minutes has the result of traffic.Recorder.Minutes for each entry of trafficQuery.Charted.
 	Minutes [][]route.ProgramCounts `json:"minutes,omitempty"`
-	// RequiresLogin is true if the node refuses anonymous callers, who then must not see its paths.
+	// RequiresLogin is true if the node refuses anonymous callers. Its request paths are then hidden from them.
 	RequiresLogin bool `json:"requires_login,omitempty"`
 }
 

@@ -17,7 +17,7 @@ const (
 	maxDatabases = 16
 )
 
-// Contents describes the data in enough detail to tell whether a new copy may replace the last one.
+// Contents describes the data in enough detail to decide whether a new copy may replace the last one.
 type Contents struct {
 	HasFiles  bool       `json:"has_files,omitempty"`
 	Databases []database `json:"databases,omitempty"`
