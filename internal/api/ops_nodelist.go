@@ -67,6 +67,7 @@ func (o *operations) listNodes(ctx context.Context) []ops.Node {
 			n.State = member.State.String()
 			n.IsMaster = member == view.Master()
 			n.IsDrained = member.KeepUnmovable
+			n.StoreError = member.SettingsError
 			n.Reason = cmp.Or(member.DownReason.Clause(), member.ShutdownText(), member.Problem)
 		}
 		if n.State == cluster.InstanceRunning.String() {

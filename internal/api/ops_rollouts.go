@@ -99,7 +99,7 @@ func RolloutOf(r rollout.Rollout) ops.Rollout {
 	if r.Subject.Kind() == rollout.Set {
 		result.Set = r.To.Number
 	}
-	if result.Text == "" {
+	if result.Text == "" || r.IsResultUnknown() {
 		result.Text = result.Lines[len(result.Lines)-1]
 	}
 	result.Text = crash.RemoveQuotes(result.Text)

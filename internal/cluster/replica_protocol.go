@@ -101,6 +101,10 @@ type StoredSettings struct {
 	Stamps []settings.Record `json:"stamps,omitempty"`
 	// Error says why the node does not store further settings. It is normally empty.
 	Error string `json:"error,omitempty"`
+	// UsesMemory is true if the node cannot write its file, but applies the settings all the same. InMemory then has
+	// the stamps of all records that it applies and has not stored. Earlier releases send neither.
+	UsesMemory bool              `json:"uses_memory,omitempty"`
+	InMemory   []settings.Record `json:"in_memory,omitempty"`
 }
 
 // ReplicaStatus is the part of a ProcessInfo that only replicas have. The driver fills in the embedded Replica and
@@ -155,7 +159,12 @@ func (s *replicaScheduler) replicaReport(n *node) *ReplicaReport {
 	}
 	if published := n.settings; published.lineage.ID != "" {
 		r.Lineage = &published.lineage
-		r.Stored = &StoredSettings{Stamps: published.stored.All(), Error: published.storeError}
+		r.Stored = &StoredSettings{
+			Stamps:     published.stored.All(),
+			Error:      published.storeError,
+			UsesMemory: published.usesMemory,
+			InMemory:   published.inMemory.All(),
+		}
 	}
 	return r
 }

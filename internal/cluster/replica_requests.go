@@ -10,8 +10,8 @@ import (
 )
 
 // Any node handles a request about replicas. It writes settings, and then watches the Master and the holders act on
-// them. The reply comes when all nodes that are up have the settings on disk and the result has been observed. An
-// election does not interrupt such a request.
+// them. The reply comes when all nodes that are up have the settings on disk and the result has been observed; see
+// settingsStore.judgeStorage for a disk that is full. An election does not interrupt such a request.
 
 // requestTimeout is how long a request may make no progress, on top of the time that its replicas may need.
 const requestTimeout = 30 * time.Second
@@ -132,31 +132,17 @@ func (s *replicaScheduler) advanceRequests() {
 		if deadline := r.progressAt.Add(requestTimeout + state.needs); deadline.After(r.deadline) {
 			r.deadline = deadline
 		}
-		unsaved := s.settings.nodesWithout(r.records)
-		isSaving := slices.ContainsFunc(unsaved, func(n *node) bool { return n.settings.storeError == "" })
+		isSaving, storageErr := s.settings.judgeStorage(r.records, s.settings.nodesWithout(r.records))
 		continues := (state.isWaiting || isSaving) && r.deadline.After(s.core.currentTime()) && s.state() != Final
 		if !r.isDetached && (!continues || r.repliesEarly && !isSaving) {
 			r.isDetached = true
-			s.core.emit(Reply{ID: r.id, Result: state.result, Err: cmp.Or(unsavedError(unsaved), state.err)})
+			s.core.emit(Reply{ID: r.id, Result: state.result, Err: cmp.Or(storageErr, state.err)})
 		}
 		if !continues {
 			s.releaseAll(&r.claimant)
 		}
 		return !continues
 	})
-}
-
-// unsavedError returns the error for a change that some nodes do not have on disk, or nil if there are none.
-func unsavedError(nodes []*node) error {
-	if len(nodes) == 0 {
-		return nil
-	}
-	var reasons rejections
-	for _, n := range nodes {
-		reasons.add(n, cmp.Or(n.settings.storeError, "it has not confirmed the change"))
-	}
-	return fault(Failed, "the change applies, but may not survive a restart, because not all nodes have stored it (%s)",
-		reasons)
 }
 
 // visitDeadlines calls earlier with each time at which the replicas or the settings need a Timer event.

@@ -52,10 +52,24 @@ type nodeSettings struct {
 	// stored holds the stamps of the records that the node has on disk.
 	stored     settings.Set
 	storeError string
+	// usesMemory and inMemory are the fields of the node's last StoredSettings.
+	usesMemory bool
+	inMemory   settings.Set
 	// standing is nil if the node runs a release that publishes none.
 	standing *identity.Standing
 	// foreign holds the records that the node has published while it had another lineage than the local node.
 	foreign settings.Set
+}
+
+// hasStored reports whether the node has all the given records on disk.
+func (n *nodeSettings) hasStored(records []settings.Record) bool {
+	return !slices.ContainsFunc(records, func(r settings.Record) bool { return !n.stored.Covers(r) })
+}
+
+// applies reports whether the node has confirmed that it has all the given records, on disk or in memory.
+func (n *nodeSettings) applies(records []settings.Record) bool {
+	isMissing := func(r settings.Record) bool { return !n.stored.Covers(r) && !n.inMemory.Covers(r) }
+	return !slices.ContainsFunc(records, isMissing)
 }
 
 // load initializes the settings from the file of the previous run.
@@ -139,6 +153,8 @@ func (s *settingsStore) lacksSetting(stamp settings.Record) bool {
 func (s *settingsStore) applyAcknowledgment(n *node, ack *StoredSettings) {
 	stored, changed := n.settings.stored.Merge(ack.Stamps)
 	n.settings.stored = stored
+	n.settings.usesMemory = ack.UsesMemory
+	n.settings.inMemory = settings.NewSet(ack.InMemory)
 	s.replicas.touchApplications(changed)
 	if n.settings.storeError != ack.Error {
 		n.settings.storeError = ack.Error
@@ -246,14 +262,20 @@ func (s *settingsStore) handleSaved(ev SettingsSaved) {
 	}
 	s.hasSaveFailed = ev.Error != ""
 	ack := &StoredSettings{Error: ev.Error}
-	if ev.Error == "" {
-		isNew := func(r settings.Record) bool { return !own.stored.Covers(r) }
-		ack.Stamps = mapSlice(matching(file.Records, isNew), settings.Record.Stamp)
+	isNew := func(r settings.Record) bool { return !own.stored.Covers(r) }
+	stamps := mapSlice(matching(file.Records, isNew), settings.Record.Stamp)
+	switch {
+	case ev.Error == "":
+		ack.Stamps = stamps
 		if s.refusesSettings() {
 			ack.Error = distrustReason
 		}
+	case !s.refusesSettings():
+		ack.UsesMemory = true
+		ack.InMemory = stamps
 	}
-	if len(ack.Stamps) > 0 || ack.Error != own.storeError {
+	hasNewRecords := len(ack.Stamps) > 0 || !own.applies(ack.InMemory)
+	if hasNewRecords || ack.Error != own.storeError || ack.UsesMemory != own.usesMemory {
 		s.applyAcknowledgment(s.self, ack)
 		s.core.share(Delta{Replicas: &ReplicaReport{Stored: ack}})
 	}
@@ -320,7 +342,36 @@ func (s *settingsStore) nodesWithout(records []settings.Record) []*node {
 	return matching(s.nodes, func(n *node) bool {
 		// A node from elsewhere adopts the settings only when it is admitted.
 		isMember := n.state == InstanceRunning && !s.isContested(n) || s.isConnected(n) && s.sharesLineage(n)
-		isMissing := func(r settings.Record) bool { return !s.sharesLineage(n) || !n.settings.stored.Covers(r) }
-		return isMember && n.settings.isSupported && slices.ContainsFunc(records, isMissing)
+		return isMember && n.settings.isSupported && len(records) > 0 && !s.hasOnDisk(n, records)
 	})
+}
+
+func (s *settingsStore) hasOnDisk(n *node, records []settings.Record) bool {
+	return s.sharesLineage(n) && n.settings.hasStored(records)
+}
+
+// judgeStorage returns an error unless a change is safe without the disks of the nodes in unsaved, which is the result
+// of nodesWithout. It is safe if those nodes apply it from memory, and another node has stored it. isPending is true
+// while an acknowledgment is still expected.
+func (s *settingsStore) judgeStorage(records []settings.Record, unsaved []*node) (isPending bool, err error) {
+	if len(unsaved) == 0 {
+		return false, nil
+	}
+	isSafe := slices.ContainsFunc(s.nodes, func(n *node) bool { return s.hasOnDisk(n, records) })
+	var reasons rejections
+	for _, n := range unsaved {
+		isApplied := s.sharesLineage(n) && n.settings.applies(records)
+		isSafe = isSafe && isApplied
+		reason := n.settings.storeError
+		if !isApplied && (reason == "" || n.settings.usesMemory) {
+			isPending = true
+			reason = "it has not confirmed the change"
+		}
+		reasons.add(n, reason)
+	}
+	if isSafe {
+		return false, nil
+	}
+	return isPending, fault(Failed,
+		"the change applies, but may not survive a restart, because not all nodes have stored it (%s)", reasons)
 }

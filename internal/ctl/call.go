@@ -60,8 +60,8 @@ func (c *control) callServer(ctx context.Context, method string, out any, args .
 
 // prepareCall checks the server's URL, and names the target before a method that changes something.
 func (c *control) prepareCall(method string) error {
-	if !ops.TraitsOf(method).IsReadOnly {
-		c.announceTarget()
+	if traits := ops.TraitsOf(method); !traits.IsReadOnly {
+		c.beginChange(traits)
 	}
 	if c.endpoint().CheckURL() != nil {
 		return pyError{class: "ValueError", text: "Unknown protocol for serverurl " + c.serverURL}

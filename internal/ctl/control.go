@@ -59,6 +59,8 @@ type control struct {
 	serverNode string
 	// announce prints the target on its first call during a command. It is nil if the target is obvious.
 	announce func()
+	// changes is nil outside a command.
+	changes *changeLog
 	// exitStatus is the exit status that the current command has set so far.
 	exitStatus int
 	// printsJSON is set by "-o json". Standard output then carries only the requested data.
@@ -269,9 +271,15 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	if usageErr != nil {
 		return c.reportUsageError(ctx, cmd, usageErr)
 	}
+	changes, outer := &changeLog{}, c.changes // A command such as secret dispatches a further command.
+	c.changes = changes
+	defer func() { c.changes = outer }()
 	err := c.dispatchToTarget(ctx, in)
 	if cmd.family == familyNative { // The calls that precede the run function may have failed.
-		return c.reportNative(cmd.name, nil, err)
+		err = c.reportNative(cmd.name, nil, err)
+	}
+	if err == nil {
+		c.warnOfMissedMembers(ctx, in, changes)
 	}
 	return err
 }

@@ -119,7 +119,7 @@ func dataRoute(app, verb, node string) string {
 }
 
 func moveData(ctx context.Context, c *control, in *invocation) error {
-	c.announceTarget()
+	c.beginChange(ops.Traits{})
 	events, err := c.endpoint().Fetch(ctx, http.MethodPost, dataRoute(in.names[0], "move", in.names[1]), nil)
 	if err != nil {
 		return routeError(err)
@@ -149,7 +149,7 @@ func restoreData(ctx context.Context, c *control, in *invocation) error {
 	default:
 		source = ops.FromArchive
 	}
-	c.announceTarget()
+	c.beginChange(ops.Traits{})
 	if confirmed, err := c.confirmRestore(ctx, in, source); err != nil || !confirmed {
 		return err
 	}

@@ -30,7 +30,7 @@ var deployFlags = append([]flag{
 		long:        "force",
 		kind:        rpc.Boolean,
 		isLocal:     true,
-		description: "continue if the spare replica fails, or an earlier prepare_once may still run",
+		description: "continue if the spare replica fails, or another prepare_once may be running",
 	},
 	planFlag,
 	outputFlag,

@@ -142,7 +142,7 @@ func (u *upload) prepareRelease(ctx context.Context, name string, mayRepeat bool
 // begins again if the node fails before it has the whole upload.
 func (c *control) sendUpload(ctx context.Context, u *upload, options rpc.Map) (any, error) {
 	const maxAttempts = 3
-	c.announceTarget()
+	c.beginChange(ops.Traits{})
 	if c.cluster() != nil {
 		if err := u.spool(); err != nil {
 			return nil, &packError{err}

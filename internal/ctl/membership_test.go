@@ -63,7 +63,11 @@ func TestFleetCommands(t *testing.T) {
 		if got := runWith(t, "", append([]string{"-s", server.url}, c.words...)...); got != c.want {
 			t.Errorf("%q: got %+v, want %+v", c.words, got, c.want)
 		}
-		if calls := server.takeCalls(); strings.Join(calls, "; ") != c.asked {
+		asked := c.asked
+		if asked != "" && c.want.exit != exitInvalidArgs { // The client then asks which members it has missed.
+			asked += "; ops.nodes []"
+		}
+		if calls := server.takeCalls(); strings.Join(calls, "; ") != asked {
 			t.Errorf("%q: asked %q", c.words, calls)
 		}
 	}

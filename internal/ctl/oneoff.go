@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/remote"
 	"github.com/supvisors/supvisors/internal/runstream"
 	"github.com/supvisors/supvisors/rpc"
@@ -50,7 +51,7 @@ func runOneOff(ctx context.Context, c *control, in *invocation) error {
 	case isInShell: // The input holds the shell's next commands.
 		cmd.Stdin = strings.NewReader("")
 	}
-	c.announceTarget()
+	c.beginChange(ops.Traits{})
 	result, err := cmd.Run(ctx)
 	switch {
 	case errors.Is(err, context.Canceled), isUnauthorized(err) && c.interactive:

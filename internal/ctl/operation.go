@@ -105,6 +105,7 @@ func operate(ctx context.Context, c *control, verb ops.Verb, request ops.Request
 	}
 	shown := followProgress(running, server, request.ID, show)
 	err := <-answered
+	c.changes.recordChange(report.StoresSettings)
 	if isUpgrading(err) {
 		server.interruptedAt = calledAt
 	} else if !isFault(err, rpc.UnknownMethod) {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/ctl/client"
@@ -199,8 +200,10 @@ func (o *options) redactedServer() string {
 	return o.serverURL
 }
 
-// announceTarget names the target on standard error if the user could mistake it. It is called before each action.
-func (c *control) announceTarget() {
+// beginChange is called before each request that changes something, with the traits of its method if it has one. It
+// records the request, and names the target on standard error if the user could mistake it.
+func (c *control) beginChange(traits ops.Traits) {
+	c.changes.recordChange(traits.StoresSettings)
 	if c.announce != nil {
 		c.announce()
 	}

@@ -224,7 +224,11 @@ func (t *Trial) monitor(m *proc, watch *child.Watch, before processState, requir
 		return nil
 	}
 	hadFinished := before.info.State == process.Exited && !before.failed && !ran && !m.isReplica()
-	return t.watch(m, watch, criteria{tolerated: !ran && !required, mayExit: hadFinished || t.mayExit(m, ran)})
+	return t.watch(m, watch, criteria{
+		tolerated: !ran && !required,
+		mayExit:   hadFinished || t.mayExit(m, ran),
+		wasDown:   !ran,
+	})
 }
 
 // awaitTurn waits until the trial may proceed to the next process. A process that was working before must

@@ -69,6 +69,6 @@ func (t *Trial) IncludeReplicas(since time.Time, wanted, wasDown func(*process.S
 			t.fail(&UnhealthyError{Info: info, Reason: "it has exited during the roll-out"})
 		}
 		t.recordStart(m.namespec(), false)
-		t.watch(m, watch, criteria{tolerated: tolerated})
+		t.watch(m, watch, criteria{tolerated: tolerated, wasDown: wasDown(m.spec)})
 	}
 }

@@ -70,6 +70,7 @@ const (
 	LeftDisabled     LeftReason = "disabled"
 	LeftDrained      LeftReason = "drained"
 	LeftNeedsStopped LeftReason = "needs_stopped"
+	LeftNoMajority   LeftReason = "no_majority"
 )
 
 var leftReasonTexts = map[LeftReason]string{
@@ -82,6 +83,7 @@ var leftReasonTexts = map[LeftReason]string{
 	LeftDisabled:     "is disabled, and gets the new version at its next start",
 	LeftDrained:      "is not started, because the node is drained",
 	LeftNeedsStopped: "is not restarted, because a process that it depends on is stopped",
+	LeftNoMajority:   "is not checked, because it cannot start without a majority of the voters",
 }
 
 // String returns the reason as a phrase that follows the process name in a message.
@@ -105,6 +107,10 @@ func (t *Trial) Result() TrialResult {
 		}
 		if w.phase == phaseStopped {
 			result.Left = append(result.Left, LeftAlone{Namespec: w.name, Reason: LeftStopped})
+			continue
+		}
+		if w.phase == phaseNoMajority {
+			result.Left = append(result.Left, LeftAlone{Namespec: w.name, Reason: LeftNoMajority})
 			continue
 		}
 		result.Checked = append(result.Checked, w.name)

@@ -24,18 +24,20 @@ const (
 type criteria struct {
 	tolerated bool // tolerated means that a failure is listed, but does not fail the trial.
 	mayExit   bool // mayExit means that an expected exit is not a failure.
+	wasDown   bool // wasDown means that the replica did not run before the trial either.
 }
 
 // phase is the progress of a monitored process within its current run.
 type phase int
 
 const (
-	phaseStarting phase = iota // The process is not RUNNING yet, or is being restarted.
-	phaseChecking              // The process is RUNNING, but has not passed its health check yet.
-	phaseHealthy               // The process is RUNNING and has passed its health check.
-	phaseStopped               // The process was stopped on request. Monitoring resumes if it starts.
-	phaseRemoved               // The Master has removed the replica. Monitoring resumes if it returns.
-	phaseFinal                 // The process has failed or exited as expected. Monitoring has ended.
+	phaseStarting   phase = iota // The process is not RUNNING yet, or is being restarted.
+	phaseChecking                // The process is RUNNING, but has not passed its health check yet.
+	phaseHealthy                 // The process is RUNNING and has passed its health check.
+	phaseStopped                 // The process was stopped on request. Monitoring resumes if it starts.
+	phaseRemoved                 // The Master has removed the replica. Monitoring resumes if it returns.
+	phaseNoMajority              // The replica cannot start without a majority. Monitoring resumes if it starts.
+	phaseFinal                   // The process has failed or exited as expected. Monitoring has ended.
 )
 
 // watcher monitors the health of one process until the trial ends.
@@ -204,6 +206,10 @@ func (w *watcher) handleTimeout() (over bool) {
 		w.enter(phaseRemoved)
 		return false
 	}
+	if w.lacksOnlyMajority() {
+		w.enter(phaseNoMajority)
+		return false
+	}
 	// A user who stops a dependency also stops the processes that have restart_with.
 	stoppedAlong := info.Culprit != "" && w.hasRun() && w.trial.stoppedDependency(w.last.process) != nil
 	if info.State == process.Stopped || stoppedAlong {
@@ -211,6 +217,14 @@ func (w *watcher) handleTimeout() (over bool) {
 		return false
 	}
 	return w.fail(info, "")
+}
+
+// lacksOnlyMajority reports whether the replica of an app would be down with any version, because the voters have no
+// majority. That is not so for a replica that ran before, and whose restart needs an exclusive dependency.
+func (w *watcher) lacksOnlyMajority() bool {
+	m, info := w.last.process, w.last.info
+	return m.isReplica() && m.spec.App.Name != "" && info.Culprit == process.Majority &&
+		(info.WaitKind == process.WaitForLease || w.wasDown)
 }
 
 func (w *watcher) hasRun() bool {

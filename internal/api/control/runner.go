@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/rpc"
@@ -36,10 +37,18 @@ func (r Runner) Complete(ctx context.Context, verb ops.Verb, request ops.Request
 		report.Events = append(report.Events, e)
 		return r.observe(e)
 	}
+	var storesSettings atomic.Bool
+	collector.Call = func(ctx context.Context, node, method string, out any, args ...any) error {
+		if ops.TraitsOf(method).StoresSettings {
+			storesSettings.Store(true)
+		}
+		return r.Call(ctx, node, method, out, args...)
+	}
 	if rpc.Permit(ctx, rpc.Act) == nil { // Otherwise all steps are refused, and nothing has to be completed.
 		ctx = rpc.Whole(ctx)
 	}
 	err := collector.Run(ctx, verb, request)
+	report.StoresSettings = storesSettings.Load()
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
 		report.Code, report.Error = fault.Code, fault.Text
 	} else if err != nil {

@@ -58,6 +58,9 @@ func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
 		p.Command = WhyCommand(p.Name)
 	}
 	switch {
+	case r.IsResultUnknown():
+		p.Impact = "the result on the other nodes is unknown"
+		p.Evidence = append(p.Evidence, r.DescribeUnknownResult())
 	case r.Phase == rollout.RollbackFailed:
 		p.Impact = "not all nodes could roll back"
 		p.Evidence = append(p.Evidence, shorten(r.RollbackErrors))

@@ -98,6 +98,8 @@ type Report struct {
 	// Error says why the operation has ended early, or is "". Code is its fault code, or 0 if it is not a fault.
 	Code  int    `xmlrpc:"code"`
 	Error string `xmlrpc:"error"`
+	// StoresSettings is true if a step has called a method with that trait, as the stop of a replica does.
+	StoresSettings bool `xmlrpc:"stores_settings,omitempty"`
 }
 
 // Err returns the error that has ended the operation early, or nil.

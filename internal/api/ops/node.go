@@ -20,6 +20,8 @@ type Node struct {
 	// Reason says why the node is down, or why some of its values are not known.
 	Reason   string `xmlrpc:"reason"`
 	Replicas *int   `xmlrpc:"replicas,omitempty"`
+	// StoreError says why the node does not store counts, stops and secrets. It is normally empty.
+	StoreError string `xmlrpc:"store_error,omitempty"`
 	HostInfo
 }
 

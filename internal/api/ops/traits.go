@@ -29,6 +29,8 @@ type Traits struct {
 	Expansion Expansion
 	// AffectsAllNodes is true if every node of the cluster must authorize the caller.
 	AffectsAllNodes bool
+	// StoresSettings is true if the method changes the counts, stops or secrets that all members store.
+	StoresSettings bool
 	// IssuesCredentials is true if the result gives access, so that the caller's identity must be verified.
 	IssuesCredentials bool
 	// CarriesSecret is true if an argument is a secret. Such a call is never forwarded.
@@ -96,10 +98,10 @@ var traits = map[string]Traits{
 	"ops.apps":             {IsReadOnly: true, Scope: ScopeHandler},
 	"ops.data":             {IsReadOnly: true, Scope: ScopeHandler},
 	"ops.replicas":         {IsReadOnly: true, UsesXML: true, Scope: ScopeHandler},
-	"ops.start_replicas":   {UsesXML: true, Scope: ScopeHandler},
-	"ops.stop_replicas":    {UsesXML: true, Scope: ScopeHandler},
-	"ops.restart_replicas": {UsesXML: true, Scope: ScopeHandler, IsDashboardAction: true},
-	"ops.scale":            {Scope: ScopeHandler, IsDashboardAction: true},
+	"ops.start_replicas":   {UsesXML: true, Scope: ScopeHandler, StoresSettings: true},
+	"ops.stop_replicas":    {UsesXML: true, Scope: ScopeHandler, StoresSettings: true},
+	"ops.restart_replicas": {UsesXML: true, Scope: ScopeHandler, IsDashboardAction: true, StoresSettings: true},
+	"ops.scale":            {Scope: ScopeHandler, IsDashboardAction: true, StoresSettings: true},
 	"ops.rebalance":        {Scope: ScopeHandler},
 
 	// The configuration of one node.
@@ -123,11 +125,12 @@ var traits = map[string]Traits{
 	"ops.rollout_output": {IsReadOnly: true, Scope: ScopeOpen},
 	"ops.deploy":         {Scope: ScopeOpen},
 	"ops.rollback":       {Scope: ScopeOpen, IsDashboardAction: true},
-	"ops.undeploy":       {},
+	"ops.undeploy":       {StoresSettings: true},
 	"ops.secret_list":    {IsReadOnly: true},
-	"ops.secret_set":     {UsesXML: true, CarriesSecret: true}, // The base64 values of XML-RPC can carry any bytes.
-	"ops.secret_import":  {UsesXML: true, CarriesSecret: true},
-	"ops.secret_remove":  {},
+	// The base64 values of XML-RPC can carry any bytes.
+	"ops.secret_set":    {UsesXML: true, CarriesSecret: true, StoresSettings: true},
+	"ops.secret_import": {UsesXML: true, CarriesSecret: true, StoresSettings: true},
+	"ops.secret_remove": {StoresSettings: true},
 
 	// Nodes and leases.
 	"ops.on":             {Delegates: true, Scope: ScopeOpen}, // The client applies the traits of the forwarded method.

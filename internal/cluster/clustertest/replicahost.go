@@ -30,6 +30,8 @@ type disk struct {
 	// delay is the extra time that each write takes.
 	delay  time.Duration
 	isFull bool
+	// refused holds the records that the node has tried to write while the disk was full.
+	refused settings.Set
 }
 
 // findSection returns the node's section of a program, or nil.
@@ -72,6 +74,7 @@ func (n *Node) saveSettings(file settings.File) {
 			return
 		}
 		if n.disk.isFull {
+			n.disk.refused, _ = n.disk.refused.Merge(file.Records)
 			n.step(cluster.SettingsSaved{Error: "no space left on device"})
 			return
 		}

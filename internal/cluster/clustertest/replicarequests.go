@@ -92,15 +92,24 @@ func (s *replicaStory) send(n *Node, r cluster.Request, onSuccess func(result an
 	}
 }
 
-// checkStored checks that the records are on the disks of all nodes that n counts as running.
+// checkStored checks that the records are on some disk, and on the disks of all nodes that n counts as running. A node
+// that has reported a full disk needs them only in memory.
 func (s *replicaStory) checkStored(n *Node, records []settings.Record) {
+	written := settings.NewSet(records)
+	isStored := false
 	for _, m := range s.w.nodes {
-		if m != n && n.core.View().Instance(m.id.Identifier).State != cluster.InstanceRunning {
-			continue
-		}
-		if missing := settings.NewSet(records).MissingIn(settings.NewSet(m.disk.file.Records)); len(missing) > 0 {
+		missing := written.MissingIn(settings.NewSet(m.disk.file.Records))
+		isStored = isStored || len(missing) == 0
+		switch seen := n.core.View().Instance(m.id.Identifier); {
+		case len(missing) == 0, m != n && seen.State != cluster.InstanceRunning:
+		case seen.SettingsError == "":
 			s.w.violate("%s acknowledges %v, which %s does not have on disk", n.label, missing, m.label)
+		case len(written.MissingIn(m.disk.refused)) > 0:
+			s.w.violate("%s acknowledges %v, which %s has never received", n.label, missing, m.label)
 		}
+	}
+	if !isStored {
+		s.w.violate("%s acknowledges %v, which no node has stored", n.label, records)
 	}
 }
 

@@ -81,6 +81,62 @@ func TestMinorityWithdrawsAndCanDeployAgain(t *testing.T) {
 	})
 }
 
+func (s *scenario) wantUnknownResult(when, node string, want bool) {
+	s.t.Helper()
+	r := s.host(node).core.rollouts[shopApp]
+	if !r.Phase.Ended() || r.IsResultUnknown() != want {
+		s.t.Errorf("%s, %s has the phase %d and an unknown result: %t, want %t", when, node, r.Phase, !want, want)
+	}
+}
+
+func TestMinorityDoesNotKnowTheResult(t *testing.T) {
+	runScenarios(t, 3, func(s *scenario) {
+		s.deployApp()
+		s.until("n1:1")
+		s.side["n1"] = true
+		s.regroup()
+		s.run()
+		s.wantUnknownResult("during the partition", "n1", true)
+		s.wantUnknownResult("during the partition", "n2", false)
+		clear(s.side)
+		s.regroup()
+		s.run()
+		s.wantUnknownResult("after the healing", "n1", false)
+	})
+}
+
+func TestRollbackBecomesFinalWhenTheOthersReturn(t *testing.T) {
+	runScenarios(t, 3, func(s *scenario) {
+		s.deployApp()
+		s.until("n1:1")
+		s.kill(s.host("n2"))
+		s.kill(s.host("n3"))
+		s.run()
+		s.wantUnknownResult("without two nodes", "n1", true)
+		s.boot(s.host("n2"))
+		s.run()
+		s.wantUnknownResult("after the return of n2", "n1", false)
+		s.wantUnknownResult("after the return of n2", "n2", false)
+		s.kill(s.host("n2"))
+		s.run()
+		s.wantUnknownResult("after a later loss", "n1", false)
+	})
+}
+
+func TestFailureBeforeAPartitionIsNoticedHasAnUnknownResult(t *testing.T) {
+	runScenarios(t, 3, func(s *scenario) {
+		if _, err := s.order(s.host("n1"), shopApp, 1, "n1"); err != nil {
+			t.Fatal(err)
+		}
+		s.until("n1:1")
+		s.side["n1"] = true
+		s.runUntil(func() bool { return s.host("n1").core.rollouts[shopApp].IsWithdrawn() })
+		s.regroup()
+		s.run()
+		s.wantUnknownResult("during the partition", "n1", true)
+	})
+}
+
 // cutOffMigrator cuts the Master n1 off during its migration, and runs until the cluster is idle.
 func (s *scenario) cutOffMigrator() {
 	s.migrationTime = time.Minute

@@ -144,6 +144,7 @@ func (c *Core) advanceRollouts() (moved bool) {
 		c.suspectMigration(&r)
 		c.withdrawInMinority(&r)
 		c.withdrawWithoutData(&r)
+		c.resolveUnknownResult(&r)
 		c.advance(&r)
 		if r.compare(c.rollouts[subject]) > 0 {
 			c.merge(r)

@@ -90,6 +90,13 @@ func (r *Rollout) successLines() (lines []string) {
 
 // withdrawalNote describes the end of a roll-out in the phase RolledBack or RollbackFailed.
 func (r *Rollout) withdrawalNote() progress.Note {
+	if r.IsResultUnknown() {
+		text := "the nodes in reach have rolled back, but " + r.DescribeUnknownResult()
+		if r.Phase == RollbackFailed {
+			text = r.DescribeUnknownResult() + "; not all nodes in reach could roll back:\n" + r.RollbackErrors
+		}
+		return progress.Message(text)
+	}
 	title := r.Subject.Title(r.To)
 	outcome, details := " was rolled back", ""
 	switch {

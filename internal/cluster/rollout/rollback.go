@@ -76,7 +76,10 @@ func (c *Core) advanceRollback(r *Rollout) {
 
 // endRollback ends the rollback once the Master has restarted the processes that ran before the roll-out.
 func (c *Core) endRollback(r *Rollout) {
+	uninformed := c.findUninformed(r)
 	switch {
+	case slices.ContainsFunc(uninformed, c.isUp):
+		return // Such a node either confirms the rollback soon, or turns out to be cut off.
 	case r.StartedNodes == 0:
 		// No node has changed its version, but a migration may still be running. Wait for it, because
 		// migrations are never cancelled.
@@ -95,6 +98,7 @@ func (c *Core) endRollback(r *Rollout) {
 			r.addRollbackError(c.cfg.Self, report.Error)
 		}
 	}
+	r.Uninformed = uninformed
 	r.markRolledBack()
 }
 

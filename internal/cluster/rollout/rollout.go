@@ -318,6 +318,11 @@ type Rollout struct {
 	EarlyReturns []string `json:"early_returns,omitempty"`
 	// DroppedSpares names the spares that have failed, and without which the roll-out has continued.
 	DroppedSpares []string `json:"dropped_spares,omitempty"`
+
+	// Uninformed lists the nodes that did not learn of the rollback, if they are enough to complete the roll-out on
+	// their side of a partition. IsRollbackFinal is true once the Master has seen that they have not done so.
+	Uninformed      []string `json:"uninformed,omitempty"`
+	IsRollbackFinal bool     `json:"rollback_final,omitempty"`
 }
 
 // State returns the state of the roll-out as users see it: the result of Phase.State, or Degraded.
@@ -368,6 +373,7 @@ func (r *Rollout) compare(o *Rollout) int {
 		slices.Compare(r.LeftOut, o.LeftOut), cmp.Compare(r.AfterNode, o.AfterNode),
 		cmp.Compare(o.NodesAhead, r.NodesAhead), slices.Compare(r.EarlyReturns, o.EarlyReturns),
 		slices.Compare(r.Sick, o.Sick), slices.Compare(r.DroppedSpares, o.DroppedSpares),
+		cmp.Compare(r.doubtProgress(), o.doubtProgress()), slices.Compare(r.Uninformed, o.Uninformed),
 	)
 }
 

@@ -150,6 +150,14 @@ func TestPlanted(t *testing.T) {
 			Violation: "in a minority",
 		},
 		{
+			Fault:     "a minority reports its rollback as the result",
+			File:      "internal/cluster/rollout/rollback.go",
+			Fix:       "r.Uninformed = uninformed",
+			Without:   "",
+			Test:      "TestMinorityDoesNotKnowTheResult",
+			Violation: "an unknown result",
+		},
+		{
 			Fault:     "a migration begins without witnesses",
 			File:      node,
 			Fix:       " && !c.lacksWitnesses(r)",

@@ -1,9 +1,11 @@
 package deploy
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -24,8 +26,22 @@ func (c clusterStatus) openMigrations(subject rollout.Subject) map[string]rollou
 	return open
 }
 
-// admitMigration returns a fault if the request would run prepare_once while an earlier one may still be running.
-// If isForced is true, it only adds a warning. The Migrator must have been chosen.
+// unreachedMajority returns the sorted names of the members that do not respond, if they are more than half of all.
+func (c clusterStatus) unreachedMajority() (silent []string) {
+	for _, node := range slices.Sorted(maps.Keys(c.unreachable)) {
+		if err := c.unreachable[node]; !errors.Is(err, errPeerTooOld) && !errors.Is(err, errForeignCluster) {
+			silent = append(silent, node)
+		}
+	}
+	if 2*len(silent) <= len(c.nodes)+len(c.unreachable) {
+		return nil
+	}
+	return silent
+}
+
+// admitMigration returns a fault if the request would run prepare_once while another one may be running: an earlier
+// one, or one on the larger side of a partition. If isForced is true, it only adds warnings. The Migrator must have been
+// chosen.
 func (t *draftOrder) admitMigration(c clusterStatus, isForced bool) error {
 	s := t.preflights[t.Nodes[0]]
 	if t.Migrator != "" {
@@ -35,6 +51,7 @@ func (t *draftOrder) admitMigration(c clusterStatus, isForced bool) error {
 		return nil
 	}
 	t.MigrationTimeout = time.Duration(s.PrepareTimeout) * time.Second
+	var refusals []string
 	open := c.openMigrations(t.Subject)
 	for _, node := range slices.Sorted(maps.Keys(open)) {
 		title := t.Subject.Title(rollout.Version{Number: open[node].Number})
@@ -43,13 +60,27 @@ func (t *draftOrder) admitMigration(c clusterStatus, isForced bool) error {
 		case isForced:
 			t.Warnings = append(t.Warnings, fmt.Sprintf("prepare_once of %s may still be running on %s", title, node))
 		case c.unreachable[node] == nil:
-			return failedFault("prepare_once of %s is still running on %s: wait until it ends, or add --force",
-				title, node)
+			refusals = append(refusals,
+				fmt.Sprintf("prepare_once of %s is still running on %s: wait until it ends, or add --force", title, node))
 		default:
-			return failedFault("prepare_once of %s may still be running on %s, which is lost: wait until it returns or "+
-				"for %v, run remove-node %[2]s if it is gone for good, or add --force to run another one now",
-				title, node, remaining)
+			refusals = append(refusals, fmt.Sprintf("prepare_once of %s may still be running on %s, which is lost: "+
+				"wait until it returns or for %v, run remove-node %[2]s if it is gone for good, "+
+				"or add --force to run another one now", title, node, remaining))
 		}
+	}
+	if silent := c.unreachedMajority(); len(silent) > 0 {
+		risk := fmt.Sprintf("this node reaches fewer than half of the members, and %s may run a prepare_once of their "+
+			"own at the same time", strings.Join(silent, ", "))
+		if isForced {
+			t.Warnings = append(t.Warnings, risk)
+		} else {
+			refusals = append(refusals, risk+": wait until they return, run remove-node for each that is gone for good, "+
+				"or add --force. That flag also skips the wait for an earlier prepare_once, and continues if the spare "+
+				"replica fails")
+		}
+	}
+	if len(refusals) > 0 {
+		return failedFault("%s", strings.Join(refusals, "\n"))
 	}
 	return nil
 }

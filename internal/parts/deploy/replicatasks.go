@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
@@ -32,6 +33,8 @@ type replicaBacklog struct {
 	changing, stuck []string
 	// tolerated holds the replicas that do not run, and did not run before the roll-out either.
 	tolerated []string
+	// unleased holds the exclusive replicas of an app that wait for a majority of the voters. No version changes that.
+	unleased []string
 }
 
 func (b replicaBacklog) size() int { return len(b.changing) + len(b.stuck) }
@@ -105,13 +108,32 @@ func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 		}
 		if !p.Options.IsJob {
 			for _, replica := range p.RegularReplicas() {
-				if !staysOnSickNode(r, replica) {
+				switch {
+				case staysOnSickNode(r, replica):
+				case r.Subject.Kind() == rollout.App && lacksMajority(replica):
+					b.addUnleased(&change, replica)
+				default:
 					b.addReplica(v, &change, replica)
 				}
 			}
 		}
 	}
 	return b
+}
+
+// lacksMajority reports whether an exclusive replica waits for a lease that no majority can grant.
+func lacksMajority(r cluster.ReplicaView) bool {
+	return !r.IsStopped && r.Info != nil && r.Info.BlockedBy == process.Majority &&
+		r.Info.WaitKind == process.WaitForLease
+}
+
+// addUnleased adds a replica that lacks a majority. If the version brings its program, the result is degraded.
+func (b *replicaBacklog) addUnleased(change *cluster.ReplicaChange, r cluster.ReplicaView) {
+	text := missingProcess{Name: r.Name.String(), Reason: "it is exclusive, and the voters have no majority"}.String()
+	b.unleased = append(b.unleased, text)
+	if change.Before == nil {
+		b.tolerated = append(b.tolerated, text)
+	}
 }
 
 func (b *replicaBacklog) addReplica(v *cluster.View, change *cluster.ReplicaChange, r cluster.ReplicaView) {
@@ -199,11 +221,17 @@ func (d *driver) settleReplicas(ctx context.Context, r *rollout.Rollout, o *roll
 		timeout = stuckGrace // The result is known, and a user may be waiting to go further back.
 	}
 	b := d.awaitReplicas(ctx, r, timeout, findUnsettled)
+	if r.Phase == rollout.Changing && r.Checked == 0 { // No other program shows that the version works.
+		b.stuck = append(b.stuck, b.unleased...)
+	}
 	if r.Phase != rollout.Launching {
 		if !r.IsFinal { // A final roll-out reports its replicas in the phase Launching.
 			o.Err = errors.Join(o.Err, b.err())
 		}
 		return
+	}
+	for _, text := range limitLines(b.unleased) {
+		o.Notes = append(o.Notes, progress.Message("warning: "+text+"; it starts unchecked when they have one"))
 	}
 	// It is too late for a rollback, so the failures are only reported.
 	o.Failing = append(o.Failing, limitLines(slices.Concat(b.stuck, b.changing, b.tolerated))...)

@@ -175,6 +175,11 @@ func (o rollbackOrder) refuseSecondRollback(last rollout.Rollout) error {
 		command = "rollback " + subject.Name()
 	}
 	switch {
+	case last.IsResultUnknown() && used.Number == 0:
+		return failedFault("%s", last.DescribeUnknownResult())
+	case last.IsResultUnknown():
+		return failedFault("%s; %s %d keeps %s in use in any case", last.DescribeUnknownResult(), command, used.Number,
+			subject.Title(used))
 	case used.Number == 0:
 		return failedFault("%s; there is no %s before this one", text, subject.Noun())
 	case used.Replaces == 0:

@@ -25,7 +25,7 @@ func rawRoutes(table *rpc.Table) []rest.RawRoute {
 		{Name: "parallel", Kind: rpc.Int, Doc: "how many nodes change at a time"},
 		{Name: "soak", Kind: rpc.Int, Doc: "the seconds for which changed programs must keep running"},
 		{Name: "without_missing", Kind: rpc.Boolean, Doc: "leave out the nodes that are down"},
-		{Name: "force", Kind: rpc.Boolean, Doc: "continue if a spare fails or an earlier prepare_once may still run"},
+		{Name: "force", Kind: rpc.Boolean, Doc: "continue if a spare fails or another prepare_once may be running"},
 		{Name: "follow", Kind: rpc.Boolean, Optional: true, Default: true, Doc: "stream the progress as text"},
 		{Name: ops.BaseParameter, Kind: rpc.String, Doc: "if the body is a delta, the signature's header " + ops.BaseHeader},
 	}

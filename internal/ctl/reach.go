@@ -1,0 +1,73 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+)
+
+// A node that is cut off still takes commands, so the success of a command does not mean that all members know of it.
+// After each command that has changed the cluster, the client therefore names the members that lack the change.
+
+// reachTimeout limits the query for those members. The daemon waits ops.SurveyTimeout for a silent member.
+const reachTimeout = 3 * ops.SurveyTimeout
+
+// absentStates lists the states in the result of ops.nodes with which a member takes no commands.
+var absentStates = []string{"STOPPED", "FAILED", "ISOLATED", "UNKNOWN"}
+
+// changeLog records what the running command has asked the daemon to change. Copies of the control share it.
+type changeLog struct {
+	hasActed          atomic.Bool
+	hasStoredSettings atomic.Bool
+}
+
+// recordChange notes a request that changes something. A nil log records nothing.
+func (l *changeLog) recordChange(storesSettings bool) {
+	if l == nil {
+		return
+	}
+	l.hasActed.Store(true)
+	if storesSettings {
+		l.hasStoredSettings.Store(true)
+	}
+}
+
+// hasChangedCluster reports whether a command has asked for a change that concerns all members. The commands of
+// Supervisor and Supvisors keep their output, unless they have acted on replicas. The standard error of run belongs to
+// the remote command.
+func (l *changeLog) hasChangedCluster(in *invocation) bool {
+	isForCluster := in.family == familyNative && in.scope() == scopeCluster && in.name != "run" && !in.isSet("plan")
+	return l.hasStoredSettings.Load() || l.hasActed.Load() && isForCluster
+}
+
+// warnOfMissedMembers names the members that a command has not reached, and those that could not store its change. It
+// leaves the exit status as it is.
+func (c *control) warnOfMissedMembers(ctx context.Context, in *invocation, changes *changeLog) {
+	if !changes.hasChangedCluster(in) || c.exitStatus == exitInvalidArgs || c.exitStatus == exitStatusUnknown {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
+	defer cancel()
+	// The query fails in other ways if the daemon is too old, or if the command has revoked the caller's own login.
+	nodes, err := fetch[[]ops.Node](ctx, c.forNode(""), "ops.nodes")
+	if errors.Is(err, context.DeadlineExceeded) {
+		c.notef("warning: the daemon does not say which members %s has reached; check with supervisorctl nodes", in.name)
+	}
+	var absent []string
+	for _, n := range nodes {
+		switch {
+		case slices.Contains(absentStates, n.State):
+			absent = append(absent, n.Name)
+		case n.StoreError != "" && changes.hasStoredSettings.Load() && c.exitStatus == exitSuccess:
+			c.notef("warning: %s applies the change, but cannot store it yet: %s", n.Name, n.StoreError)
+		}
+	}
+	// A node that has left its cluster does not list itself, and has no members to reach.
+	if 0 < len(absent) && len(absent) < len(nodes) {
+		c.notef("warning: %s did not reach %s; supervisorctl nodes says why", in.name, strings.Join(absent, ", "))
+	}
+}
