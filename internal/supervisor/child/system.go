@@ -253,13 +253,8 @@ func (s *System) start(
 	}
 	if !child.Await(execPollInterval) {
 		over := make(chan time.Time, 1)
-		pendingAt := time.Now()
-		s.Go(func() {
-			for !child.Await(execPollInterval) {
-				pendingAt = time.Now()
-			}
-			over <- pendingAt
-		})
+		pendingAt := execAt.Add(execPollInterval)
+		s.Go(func() { over <- awaitExec(child, pendingAt) })
 		select {
 		case execAt = <-over:
 		case <-ctx.Done():
@@ -269,6 +264,18 @@ func (s *System) start(
 		}
 	}
 	return pid, execAt, os.NewSyscallError("fork", child.Err())
+}
+
+// awaitExec waits for the exec of a child that was still pending at pendingAt, and returns the last such time. It reads
+// the clock before each wait, because the daemon may stall between the end of a wait and the next statement.
+func awaitExec(child *fork.Child, pendingAt time.Time) time.Time {
+	for {
+		began := time.Now()
+		if child.Await(execPollInterval) {
+			return pendingAt
+		}
+		pendingAt = began.Add(execPollInterval)
+	}
 }
 
 // withRecording wraps fork and exited so that the child has a crash recovery record from before the fork until

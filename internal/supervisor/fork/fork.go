@@ -142,19 +142,18 @@ func (c *Child) Await(timeout time.Duration) bool {
 	return true
 }
 
-// awaitEOF reports whether the write end of a pipe, to which no process writes, is closed within the timeout.
+// awaitEOF reports whether the write end of a pipe, to which no process writes, is closed within the timeout. It
+// returns false only after it has seen the pipe open at the end of the timeout.
 func awaitEOF(pipe int, timeout time.Duration) bool {
 	fds := []unix.PollFd{{Fd: int32(pipe), Events: unix.POLLIN}}
 	for start := time.Now(); ; {
 		// The wait is capped at an hour, because a Timespec has only 32-bit fields on ARM.
 		remaining := min(max(timeout-time.Since(start), 0), time.Hour)
-		// Ppoll can fail only with EINTR or ENOMEM, and the loop then tries again.
-		n, _ := unix.Ppoll(fds, new(unix.NsecToTimespec(remaining.Nanoseconds())), nil)
-		if n > 0 {
-			return true
-		}
-		if time.Since(start) >= timeout {
-			return false
+		// Ppoll can fail only with EINTR or ENOMEM, and the loop then tries again. It does so even after the timeout,
+		// because this process may have been stopped for a long time before the signal arrived.
+		n, err := unix.Ppoll(fds, new(unix.NsecToTimespec(remaining.Nanoseconds())), nil)
+		if err == nil && (n > 0 || remaining < time.Hour) {
+			return n > 0
 		}
 	}
 }
