@@ -172,7 +172,7 @@ lint-go:
 	$(GO) tool -modfile=tools/go.mod staticcheck ./...
 
 LINTER = $(GO) tool -modfile=tools/lint/go.mod
-TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call probes waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
+TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call probes visits waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
 SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/* test/platforms/run test/platforms/*.sh)
 
 lint-scripts:

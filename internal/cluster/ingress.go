@@ -15,6 +15,9 @@ type IngressReport struct {
 	// Versions has the domains of each version that the node offers or still runs.
 	Versions []WebVersion `json:"versions,omitempty"`
 	HTTPS    HTTPSReport  `json:"https,omitzero"`
+	// BehindCut lists the programs with a domain that run on a node which this node reaches and one of its peers does
+	// not. That peer can thus distinguish a cut link from an outage. The list is empty while all links work.
+	BehindCut []process.Namespec `json:"behind_cut,omitempty"`
 	// Changed, unless it is empty, marks a report in a Delta as partial: Versions covers only these programs, and HTTPS
 	// is omitted because it is unchanged.
 	Changed []process.Namespec `json:"changed,omitempty"`
@@ -28,7 +31,7 @@ func (r *IngressReport) since(old *IngressReport) *IngressReport {
 	if old == nil || !reflect.DeepEqual(r.HTTPS, old.HTTPS) {
 		return r
 	}
-	partial := &IngressReport{PublicKey: r.PublicKey}
+	partial := &IngressReport{PublicKey: r.PublicKey, BehindCut: r.BehindCut}
 	before, after := old.versionsByProgram(), r.versionsByProgram()
 	for _, v := range slices.Concat(old.Versions, r.Versions) {
 		if !slices.Contains(partial.Changed, v.Program) && !reflect.DeepEqual(before[v.Program], after[v.Program]) {
@@ -45,7 +48,12 @@ func (r *IngressReport) since(old *IngressReport) *IngressReport {
 // with returns the report that results from a partial one.
 func (r *IngressReport) with(partial *IngressReport) *IngressReport {
 	kept := matching(r.Versions, func(v WebVersion) bool { return !slices.Contains(partial.Changed, v.Program) })
-	return &IngressReport{PublicKey: partial.PublicKey, Versions: slices.Concat(kept, partial.Versions), HTTPS: r.HTTPS}
+	return &IngressReport{
+		PublicKey: partial.PublicKey,
+		Versions:  slices.Concat(kept, partial.Versions),
+		HTTPS:     r.HTTPS,
+		BehindCut: partial.BehindCut,
+	}
 }
 
 func (r *IngressReport) versionsByProgram() map[process.Namespec][]WebVersion {

@@ -19,6 +19,7 @@ const challengePrefix = "/.well-known/acme-challenge/"
 type routes struct {
 	isDrained  bool
 	unserved   []string // host names
+	unrouted   []string // host names
 	appCount   int
 	sites      map[string][]*location // by name, with the longest path first
 	local      map[string]*replica    // by name
@@ -62,6 +63,7 @@ func newRoutes(table route.Table, previous *routes) *routes {
 	rs := &routes{
 		isDrained:  table.IsDrained,
 		unserved:   table.UnservedNames,
+		unrouted:   table.UnroutedNames,
 		sites:      map[string][]*location{},
 		local:      map[string]*replica{},
 		peers:      map[string]*route.Peer{},

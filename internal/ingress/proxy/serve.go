@@ -25,6 +25,8 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		x.answerStatus(http.StatusOK)
 	case isChallenge:
 		x.answer(http.StatusOK, challenge)
+	case location == nil && slices.Contains(routes.unrouted, x.resource.name):
+		x.answerStatus(http.StatusServiceUnavailable)
 	case location == nil:
 		x.answerStatus(http.StatusNotFound)
 	case !isForwardable(r):

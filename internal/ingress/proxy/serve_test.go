@@ -112,6 +112,10 @@ func TestOwnAnswers(t *testing.T) {
 	w.publish()
 	check(t, "up for an app of other nodes", w.get("Private.test:80"+upPath)+w.get("other"+upPath), "503200 OK\n")
 
+	w.n1.table.UnroutedNames = []string{"new.test"}
+	w.publish()
+	check(t, "a name without an entry", w.get("new.test")+w.get("other"), "503404")
+
 	w.n1.table.IsDrained = true
 	w.publish()
 	check(t, "up on a drained node", w.get("other"+upPath), "503")

@@ -2,6 +2,7 @@ package route
 
 import (
 	"crypto/ed25519"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/domain"
@@ -15,10 +16,12 @@ const HopByte byte = 0xF8
 type Table struct {
 	// Node is the name of the node of this ingress.
 	Node string `json:"node"`
-	// IsDrained makes /.well-known/supvisors/up answer with 503.
+	// IsDrained makes /.well-known/supvisors/up answer with 503. A node that is cut off from all its apps sets it too.
 	IsDrained bool `json:"drained,omitempty"`
-	// UnservedNames does the same for these host names, whose apps only other nodes serve.
+	// UnservedNames does the same for these host names, whose programs only other nodes serve.
 	UnservedNames []string `json:"unserved_names,omitempty"`
+	// UnroutedNames belong to apps of this node, which has no entry for them yet. Their requests get 503 instead of 404.
+	UnroutedNames []string `json:"unrouted_names,omitempty"`
 	// Key identifies this ingress to its peers. Without it, the ingress neither makes nor accepts hops.
 	Key   ed25519.PrivateKey `json:"key,omitempty"`
 	Peers []Peer             `json:"peers,omitempty"`
@@ -52,6 +55,15 @@ type Program struct {
 	IsMoving bool `json:"moving,omitempty"`
 	// Replicas lists the RUNNING replicas on all nodes.
 	Replicas []Replica `json:"replicas,omitempty"`
+}
+
+// AllEntries returns the entries of the program and those of its replicas, with duplicates.
+func (p Program) AllEntries() []domain.Entry {
+	entries := slices.Clone(p.Entries)
+	for _, r := range p.Replicas {
+		entries = append(entries, r.Entries...)
+	}
+	return entries
 }
 
 // Replica is a RUNNING replica of a program.

@@ -73,11 +73,7 @@ func (c *certificates) describeHTTPS(table *route.Table) cluster.HTTPSReport {
 	}
 	names := map[string]process.Namespec{}
 	for _, p := range table.Programs {
-		entries := slices.Clone(p.Entries)
-		for _, r := range p.Replicas {
-			entries = append(entries, r.Entries...)
-		}
-		for _, e := range entries {
+		for _, e := range p.AllEntries() {
 			if _, isListed := names[e.Name]; !isListed && !e.IsPlain {
 				names[e.Name] = process.Namespec{Group: p.App, Process: p.Name}
 			}

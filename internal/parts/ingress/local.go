@@ -32,9 +32,9 @@ func (l localFacts) isRunning(name process.Namespec, pid int) bool {
 	return err == nil && p.Info.State == process.Running && p.Info.PID == pid
 }
 
-func (l localFacts) webProgramsOf(name string, version int) []config.WebProgram {
-	if app, ok := l.manager.Loaded().App(name); ok && app.Version == version {
-		return app.WebPrograms
+func (l localFacts) installedWeb(name string) (version int, programs []config.WebProgram) {
+	if app, ok := l.manager.Loaded().App(name); ok {
+		return app.Version, app.WebPrograms
 	}
-	return nil
+	return 0, nil
 }

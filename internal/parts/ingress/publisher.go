@@ -35,8 +35,9 @@ type publisher struct {
 	// key is nil until a node of a cluster gets its first domain.
 	key    ed25519.PrivateKey
 	report cluster.IngressReport
-	// https goes into the next report.
-	https cluster.HTTPSReport
+	// https and behindCut go into the next report.
+	https     cluster.HTTPSReport
+	behindCut []process.Namespec
 	// unsaved passes a new key to saveNewKey. It has room for one.
 	unsaved chan storedKey
 }
@@ -77,7 +78,7 @@ func (p *publisher) saveNewKey(ctx context.Context) {
 
 // publish brings the report up to date.
 func (p *publisher) publish() {
-	report := cluster.IngressReport{HTTPS: p.https}
+	report := cluster.IngressReport{HTTPS: p.https, BehindCut: p.behindCut}
 	if p.key != nil {
 		report.PublicKey = p.key.Public().(ed25519.PublicKey)
 	}

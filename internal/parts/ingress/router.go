@@ -92,7 +92,7 @@ func (r *router) run(ctx context.Context) {
 		select {
 		case <-watch.C:
 		case <-r.stale:
-		case <-r.moveEnded():
+		case <-r.tableExpired():
 		case <-ctx.Done():
 		}
 		if ctx.Err() != nil {
@@ -102,11 +102,11 @@ func (r *router) run(ctx context.Context) {
 	}
 }
 
-// moveEnded returns a channel that delivers when the visitors of a moved app have waited long enough, or nil.
-func (r *router) moveEnded() <-chan time.Time {
+// tableExpired returns a channel that delivers when the passing of time changes the table, or nil if it never does.
+func (r *router) tableExpired() <-chan time.Time {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if end := r.builder.moves.firstEnd(); !end.IsZero() {
+	if end := r.builder.expiry(); !end.IsZero() {
 		return time.After(max(time.Until(end), time.Second)) // During a shutdown, update may build no table.
 	}
 	return nil
@@ -205,11 +205,12 @@ func (r *router) buildTable() *route.Table {
 	if len(table.Programs) > 0 {
 		r.publisher.ensureKey()
 	}
-	hadHTTPS := r.publisher.https.Names != nil
+	hasPublished := r.publisher.https.Names != nil || r.publisher.behindCut != nil
+	r.publisher.behindCut = r.source.programsBehindCut()
 	if r.describeHTTPS != nil {
 		r.publisher.https = r.describeHTTPS(&table)
 	}
-	if len(table.Programs) > 0 || r.publisher.hasDomain() || hadHTTPS {
+	if len(table.Programs) > 0 || r.publisher.hasDomain() || hasPublished || r.publisher.behindCut != nil {
 		r.publisher.publish()
 	}
 	// The ingress stays while the last replicas of a removed domain finish their requests.

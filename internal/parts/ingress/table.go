@@ -8,7 +8,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
-	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/ingress/route"
@@ -18,8 +17,8 @@ import (
 // localNode answers the questions that a view cannot.
 type localNode interface {
 	hasApp(name string) bool
-	// webProgramsOf returns all programs of an app that have a domain, if the local node has that version.
-	webProgramsOf(app string, version int) []config.WebProgram
+	// installedWeb returns the version of an app that the local node has, and all its programs that have a domain.
+	installedWeb(app string) (version int, programs []config.WebProgram)
 	// isRunning reports whether a child is still RUNNING. The view learns of a stop a moment later.
 	isRunning(name process.Namespec, pid int) bool
 }
@@ -30,6 +29,7 @@ type tableBuilder struct {
 	// app's roll-out, and those that a replica has served since. It is nil before the first table.
 	established map[string]map[string]domain.Entry
 	moves       moves
+	health      health
 }
 
 // build returns the routes to the apps of the local node, without peers, a key and certificates.
@@ -37,7 +37,8 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 	table := route.Table{Node: c.Self.Nick, IsDrained: c.Self.Availability >= cluster.Draining}
 	byApp := map[string][]*cluster.ProgramView{}
 	webPrograms := c.webPrograms()
-	b.moves = b.moves.next(webPrograms, time.Now())
+	now := time.Now()
+	b.moves = b.moves.next(webPrograms, now)
 	for _, p := range webPrograms {
 		byApp[p.Name.Group] = append(byApp[p.Name.Group], p)
 	}
@@ -56,37 +57,27 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 		}
 	}
 	b.established = established
-	table.Programs = append(table.Programs, absentPrograms(c, local, claimants)...)
+	addStoredEntries(&table, c, local, claimants)
+	routed := entriesByName(table.Programs)
 	for _, name := range slices.Sorted(maps.Keys(claimants)) {
-		if !local.hasApp(claimants[name][0]) {
+		switch {
+		case !local.hasApp(claimants[name][0]):
 			table.UnservedNames = append(table.UnservedNames, name)
+		case len(routed[name]) == 0:
+			table.UnroutedNames = append(table.UnroutedNames, name)
 		}
 	}
+	b.health.update(&table, c, now)
 	return table
 }
 
-// absentPrograms returns the programs that the cluster view lacks, because none of their nodes has connected yet.
-// Their visitors wait for a replica, instead of finding a closed port, 404 or a program with a shorter path.
-func absentPrograms(c clusterState, local localNode, claimants map[string][]string) (programs []route.Program) {
-	for _, r := range c.rollouts {
-		if len(r.CompleteClaims()) == 0 || !r.Phase.Ended() {
-			continue
-		}
-		app := appRoutes{name: r.Subject.Name(), claimants: claimants}
-		for _, p := range local.webProgramsOf(app.name, r.Complete().Number) {
-			entries := app.owned(p.Domains)
-			if len(entries) > 0 && c.Program(process.Namespec{Group: app.name, Process: p.Name}) == nil {
-				programs = append(programs, route.Program{
-					App:            app.name,
-					Name:           p.Name,
-					RequestTimeout: p.RequestTimeout,
-					Entries:        entries,
-					IsDown:         !isMember(c.View, c.Self) || c.DataPlacement(app.name).State == sticky.Lost,
-				})
-			}
-		}
+// expiry returns the time at which the last table must be built again although its sources have not changed, or zero.
+func (b *tableBuilder) expiry() time.Time {
+	move, verdict := b.moves.firstEnd(), b.health.nextVerdict
+	if move.IsZero() || !verdict.IsZero() && verdict.Before(move) {
+		return verdict
 	}
-	return programs
+	return move
 }
 
 // appRoutes builds the routes of one app.

@@ -21,12 +21,12 @@ type shopNode struct{}
 func (shopNode) hasApp(name string) bool              { return name == "shop" }
 func (shopNode) isRunning(process.Namespec, int) bool { return false }
 
-func (n shopNode) webProgramsOf(app string, _ int) []config.WebProgram {
+func (n shopNode) installedWeb(app string) (int, []config.WebProgram) {
 	if !n.hasApp(app) {
-		return nil
+		return 0, nil
 	}
 	web := process.Web{Domains: []domain.Entry{{Name: "shop.test"}}, RequestTimeout: time.Hour}
-	return []config.WebProgram{{Name: "web", Web: web}}
+	return 0, []config.WebProgram{{Name: "web", Web: web}}
 }
 
 // shopCluster returns the view of n1 while n2 offers one version of shop:web and runs a replica of each of the others.

@@ -1,0 +1,137 @@
+package ingress
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// cutGrace is how long a peer must report a program that the local node cannot reach, before that counts as a cut link.
+// Nodes do not notice the loss of a host at the same moment, and such an outage must take none out of a load balancer.
+const cutGrace = 3 * time.Second
+
+// health decides for which names the health address returns 503: those of programs that other nodes serve and the local
+// node cannot reach. A program that is down everywhere does not count, because no other node would do better. The zero
+// value is ready to use.
+type health struct {
+	// reportedSince has the programs that only peers reach, with the time at which that began.
+	reportedSince map[process.Namespec]time.Time
+	// nextVerdict is the next end of a cutGrace, or zero.
+	nextVerdict time.Time
+}
+
+// update enters the verdict into the table.
+func (h *health) update(table *route.Table, c clusterState, now time.Time) {
+	previous := h.reportedSince
+	*h = health{reportedSince: map[process.Namespec]time.Time{}}
+	reached := c.reachedNicks()
+	isMinority := c.isMinority()
+	served, unserved := map[string]bool{}, map[string]bool{}
+	for _, p := range table.Programs {
+		name := process.Namespec{Group: p.App, Process: p.Name}
+		switch {
+		case slices.ContainsFunc(p.Replicas, func(r route.Replica) bool { return reached[r.Node] }):
+			addNames(served, p)
+		case isMinority, c.isReportedBehindCut(name) && h.hasOutlastedGrace(name, previous[name], now):
+			addNames(unserved, p)
+		}
+	}
+	if len(unserved) == 0 {
+		return
+	}
+	table.UnservedNames = append(table.UnservedNames, slices.Sorted(maps.Keys(unserved))...)
+	maps.DeleteFunc(served, func(name string, _ bool) bool { return unserved[name] })
+	table.IsDrained = table.IsDrained || len(served) == 0
+}
+
+// hasOutlastedGrace records that peers report a program, and reports whether they have done so for cutGrace. The time
+// since is zero if the reports begin now.
+func (h *health) hasOutlastedGrace(name process.Namespec, since, now time.Time) bool {
+	if since.IsZero() {
+		since = now
+	}
+	h.reportedSince[name] = since
+	end := since.Add(cutGrace)
+	if !now.Before(end) {
+		return true
+	}
+	if h.nextVerdict.IsZero() || end.Before(h.nextVerdict) {
+		h.nextVerdict = end
+	}
+	return false
+}
+
+func addNames(names map[string]bool, p route.Program) {
+	for _, e := range p.AllEntries() {
+		names[e.Name] = true
+	}
+}
+
+// reachedNicks returns the nicks of the local node and of the peers to which it is connected.
+func (c clusterState) reachedNicks() map[string]bool {
+	reached := map[string]bool{}
+	for _, node := range c.Instances {
+		if isConnected(c.View, node) {
+			reached[node.Nick] = true
+		}
+	}
+	return reached
+}
+
+// isMinority reports whether the local node reaches fewer than half of the members, itself included.
+func (c clusterState) isMinority() bool {
+	members, reached := 0, 0
+	for _, node := range c.Instances {
+		if !isMember(c.View, node) {
+			continue
+		}
+		members++
+		if isConnected(c.View, node) {
+			reached++
+		}
+	}
+	return 2*reached < members
+}
+
+// isReportedBehindCut reports whether a connected peer lists a program in its IngressReport.BehindCut.
+func (c clusterState) isReportedBehindCut(name process.Namespec) bool {
+	return slices.ContainsFunc(c.Instances, func(node *cluster.InstanceView) bool {
+		isPeer := node != c.Self && isConnected(c.View, node)
+		return isPeer && node.Ingress != nil && slices.Contains(node.Ingress.BehindCut, name)
+	})
+}
+
+// programsBehindCut returns the value of IngressReport.BehindCut for the local node.
+func (c clusterState) programsBehindCut() (names []process.Namespec) {
+	isBehindCut := map[string]bool{}
+	for _, p := range c.webPrograms() {
+		for _, r := range runningReplicas(p) {
+			if _, isKnown := isBehindCut[r.Identifier]; !isKnown {
+				isBehindCut[r.Identifier] = c.isLostToPeer(c.Instance(r.Identifier))
+			}
+			if isBehindCut[r.Identifier] {
+				names = append(names, p.Name)
+				break
+			}
+		}
+	}
+	return names
+}
+
+// isLostToPeer reports whether the local node reaches a node that one of its other peers does not. The node may be nil.
+func (c clusterState) isLostToPeer(node *cluster.InstanceView) bool {
+	if node == nil || !isConnected(c.View, node) {
+		return false
+	}
+	return slices.ContainsFunc(c.Instances, func(peer *cluster.InstanceView) bool {
+		if peer == c.Self || peer == node || !isConnected(c.View, peer) {
+			return false
+		}
+		state := peer.Modes.Instances[node.Identifier]
+		return state != cluster.InstanceRunning && state != cluster.InstanceChecked
+	})
+}
