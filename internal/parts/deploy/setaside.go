@@ -24,7 +24,6 @@ import (
 // set-aside/NAME/versions-MOVE, and its folders PATH/releases and PATH/shared move to PATH/set-aside-MOVE.
 const (
 	displacedVersionsPrefix = "versions-"
-	displacedDataPrefix     = "set-aside-"
 	// displacementFile holds a rollout.Displacement.
 	displacementFile = "displacement.json"
 )
@@ -53,7 +52,7 @@ func (s asideApps) setAside(a *apps, name string, d rollout.Displacement) error 
 	}
 	if err == nil {
 		err = a.inRecordedPath(name, func(dir appdir.Dir) error {
-			return dir.Displace(displacedDataPrefix+d.Move, d.KeepsData)
+			return dir.Displace(appdir.DisplacedPrefix+d.Move, d.KeepsData)
 		})
 	}
 	if err == nil && !d.KeepsData {
@@ -88,7 +87,7 @@ func (s asideApps) removeVersions(ctx context.Context, undeploy *rollout.Rollout
 			continue // If the folder is damaged, doctor keeps naming it.
 		}
 		if path != "" {
-			err = removeDisplacedCode(ctx, path, appdir.Records(folder), displacedDataPrefix+d.Move)
+			err = removeDisplacedCode(ctx, path, appdir.Records(folder), appdir.DisplacedPrefix+d.Move)
 		}
 		if err == nil || errors.Is(err, fs.ErrNotExist) {
 			err = os.RemoveAll(folder)
@@ -132,7 +131,7 @@ func (s asideApps) problems() (found []doctor.Problem) {
 			contents = []string{"versions"}
 			steps = []string{"deploy its folder or archive again, under another name if the cluster's app should stay"}
 			if d, path, err := readDisplacement(folder); err == nil && path != "" {
-				places = append(places, filepath.Join(path, displacedDataPrefix+d.Move))
+				places = append(places, filepath.Join(path, appdir.DisplacedPrefix+d.Move))
 			}
 		}
 		keys := s.Keys(name)

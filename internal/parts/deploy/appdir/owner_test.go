@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"sync"
 	"testing"
+	"testing/fstest"
 
 	"github.com/supvisors/supvisors/internal/config"
 )
@@ -89,6 +90,18 @@ func TestOwnersOfRootAndBehindLinksStay(t *testing.T) {
 	for name, want := range map[string]int{".": 0, "shared/of-root": 0, "target": formerUID} {
 		if got, _ := ownerOf(dir.root, name); got != want {
 			t.Errorf("%s belongs to %d, want %d", name, got, want)
+		}
+	}
+}
+
+func TestOnlyEntriesOfOthersAreForeign(t *testing.T) {
+	for name, want := range map[string]bool{".supvisors-work": false, DisplacedPrefix + "1": false, "notes": true} {
+		entries, err := fstest.MapFS{name + "/file": {}}.ReadDir(".")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := isForeignEntry(entries[0]); got != want {
+			t.Errorf("isForeignEntry(%q) = %t, want %t", name, got, want)
 		}
 	}
 }

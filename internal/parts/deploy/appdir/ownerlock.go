@@ -25,11 +25,15 @@ const (
 // lastingFolders are the folders whose content outlives an app, besides its homes.
 var lastingFolders = []string{sharedFolder, UnsharedFolder, config.AppLogsFolder}
 
+// ownPrefixes begin the names of the other entries that the daemon creates in the top folder. The first one covers the
+// folder in which snapshots, moves and restores keep data.
+var ownPrefixes = []string{".supvisors-", DisplacedPrefix, userpath.HomePrefix, userpath.SocketPrefix}
+
 func isForeignEntry(entry fs.DirEntry) bool {
 	name := entry.Name()
 	return !slices.Contains(lastingFolders, name) &&
 		!slices.Contains([]string{VersionsFolder, process.SafeModesFile, lockMarker}, name) &&
-		!strings.HasPrefix(name, userpath.HomePrefix) && !strings.HasPrefix(name, userpath.SocketPrefix)
+		!slices.ContainsFunc(ownPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
 // Lock closes the folders of an undeployed app to all users but root. The top folder stays open if it also has files

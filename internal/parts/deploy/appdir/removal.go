@@ -159,6 +159,9 @@ func (d Dir) rescueLateWrites(ctx context.Context, number int) error {
 	return disk.Remove(d.Records.path(recordOf(number, sharedLaterSuffix)))
 }
 
+// DisplacedPrefix begins the name of a target of Displace.
+const DisplacedPrefix = "set-aside-"
+
 // Displace moves all versions into a folder, so that another app of the same name can use the directory. The shared
 // data moves too, unless keepsData is true.
 func (d Dir) Displace(target string, keepsData bool) error {
