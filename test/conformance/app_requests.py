@@ -1,5 +1,6 @@
 """Checks that an app of examples/apps loses no request in deploys, a rollback, a restart and an upgrade in place.
 
+Its caches and logs must cause no warning, and leave nothing in unshared/.
 The arguments are the name of the app and the number of hosts, each of which gets one replica.
 """
 
@@ -9,6 +10,8 @@ import sys
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
 from typing import NoReturn
 
 from example_apps import APPS, App, ingresses
@@ -54,6 +57,10 @@ class Visitor(threading.Thread):
         return "" if response.status == 200 and is_expected else f"status {response.status}, {text[:200]!r}"
 
 
+def is_empty(folder: Path) -> bool:
+    return not any(folder.glob("*"))
+
+
 class Trial:
     def __init__(self, name: str, count: int) -> None:
         self.app = APPS[name](Host(9, disk_mb=128))
@@ -80,6 +87,16 @@ class Trial:
         wait(lambda: all(visitor.count > count for visitor, count in counts.items()), f"responses after {name}")
         self.check_losses(name)
         say(f"{self.app.name} serves {version} after {name}")
+
+    def check_pruning(self) -> None:
+        """Checks that the removal of all versions keeps nothing, because an example writes only caches and logs."""
+        self.hosts[0].must(f"undeploy {self.app.name} --yes")
+        for host in self.hosts:
+            path = Path(host.disk, "srv", self.app.name)
+            need(path.is_dir(), f"{host} has no folder {path}")
+            wait(partial(is_empty, path / "releases"), f"the removal of the versions on {host}")
+            if kept := sorted(str(file.relative_to(path)) for file in path.glob("unshared/**/*")):
+                wrong(f"{host} has kept files as the app's data: {kept[:10]}")
 
     def upgrade(self, host: Host) -> None:
         old = need(ingresses(host), f"{host} has no ingress")
@@ -116,6 +133,7 @@ class Trial:
         for visitor in self.visitors:
             visitor.join()
         self.check_losses("the last requests")
+        self.check_pruning()
         counts = (f"{sum(v.count for v in self.visitors if v.path == path)} {path}" for _, path in REQUESTS)
         right(f"{app.name} on {self.hosts} lost none of its requests: {', '.join(counts)}")
 

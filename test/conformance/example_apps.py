@@ -91,7 +91,8 @@ class App:
 
     def spread(self, replicas: int) -> None:
         """Sets the number of web servers, and lets them run on any host, without local data."""
-        self.edit("supvisors.conf", r"^(replicas|nodes|shared)=.*\n", "")
+        self.edit("supvisors.conf", r"^(replicas|sticky)=.*\n", "")
+        self.edit("supvisors.conf", "^shared=", "disposable=")
         self.edit("supvisors.conf", "^domain=", f"replicas={replicas}\ndomain=")
 
     def form_cluster(self, count: int) -> list[Host]:
