@@ -229,6 +229,7 @@ func (s *settingsStore) amend(r settings.Record) {
 }
 
 func (s *settingsStore) publish(records []settings.Record) {
+	records = slices.Concat(records, s.current.KeepRemovals(records...))
 	s.merge(records)
 	s.core.share(Delta{Replicas: &ReplicaReport{Settings: records}})
 }

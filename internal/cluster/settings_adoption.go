@@ -166,7 +166,7 @@ func (s *settingsStore) moveRecords(peer *node) {
 		if r.Application == settings.Certificates { // A certificate is valid in any cluster.
 			return r.HasSecret()
 		}
-		wouldErase := r.Kind == settings.Reset && known.HasCommands(r.Application)
+		wouldErase := r.IsOfUndeploy() && known.HasCommands(r.Application)
 		return !wouldErase && !known.Overrides(r) && s.fateOf(r.Application, peer, known) == identity.Adopt
 	}))
 	result, _ := theirs.Merge(adopted.All())

@@ -88,11 +88,7 @@ func formCluster(t *testing.T, binaries string) cluster {
 	c.Shared.Timeout = 2 * time.Minute
 	c.Shared.Env = []string{"XDG_CONFIG_HOME=" + c.Shared.Path("config"), "SUPVISORS_LOGIN="}
 	for i, node := range c.Nodes {
-		node.Binary, node.Timeout = filepath.Join(binaries, "supvisors"), c.Shared.Timeout
-		node.Env = []string{"NODE_DIR=" + node.Dir}
-		options := fmt.Sprintf("[supervisord]\nidentifier=node%d\nstate_dir=@DIR@/state\n", i+1)
-		node.Write("conf", strings.Replace(daemontest.BaseConfig, "[supervisord]\n", options, 1)+
-			"[program:local]\ncommand=sleep 100000\n")
+		c.configure(i, binaries)
 		if i == 0 {
 			node.MustRun("cluster", "init", "-c", node.Path("conf"), "--yes")
 		} else {
@@ -107,6 +103,16 @@ func formCluster(t *testing.T, binaries string) cluster {
 	login := c.ctl(ctl, 0, "token", "create", "laptop", "--role", "admin", "--login")
 	c.remote(ctl, "login", strings.TrimSpace(login), "--name", "test")
 	return c
+}
+
+// configure prepares a standalone daemon with the binaries in a folder.
+func (c cluster) configure(index int, binaries string) {
+	node := c.Nodes[index]
+	node.Binary, node.Timeout = filepath.Join(binaries, "supvisors"), c.Shared.Timeout
+	node.Env = []string{"NODE_DIR=" + node.Dir}
+	options := fmt.Sprintf("[supervisord]\nidentifier=node%d\nstate_dir=@DIR@/state\n", index+1)
+	node.Write("conf", strings.Replace(daemontest.BaseConfig, "[supervisord]\n", options, 1)+
+		"[program:local]\ncommand=sleep 100000\n")
 }
 
 // remote runs a supervisorctl that has only the saved login. The exit status must be 0.

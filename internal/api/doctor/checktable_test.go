@@ -241,9 +241,11 @@ var checkTable = []struct {
 			Remedy: "Finish the upgrade on all nodes. Report a failed check.",
 		},
 		{
-			Check:   Clock,
-			Meaning: "Clocks differ by more than 2 s, or a clock was ahead, so jobs may have run early or twice.",
-			Remedy:  "Synchronize the clocks with NTP, and check the results of the jobs.",
+			Check: Clock,
+			Meaning: "Clocks differ by more than 2 s, or a clock was ahead: jobs may have run early or twice, " +
+				"or a command is dated in the future.",
+			Remedy: "Synchronize the clocks with NTP. Check the results of the jobs, " +
+				"and after a [split](rollouts.md#after-a-network-split) the versions and secrets.",
 		},
 	}},
 	{Title: "Security", Rows: []checkDescription{

@@ -15,24 +15,28 @@ import (
 // that identifies the command, and the private key by which the cluster recognizes a repetition of that command.
 const requestKeyFile = "enrollment.key"
 
-// requestCertificate asks the cluster to admit this host, and returns the files to install.
-func (h *host) requestCertificate(token certs.Token, attempt string) (map[string][]byte, error) {
+// requestCertificate asks the cluster to admit this host.
+func (h *host) requestCertificate(token certs.Token, attempt string) (enroll.Admission, error) {
 	key, discard, err := h.reserveKey(attempt)
 	if err != nil {
-		return nil, err
+		return enroll.Admission{}, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), joinTimeout)
+	timeout := joinTimeout
+	if len(h.newcomer.Apps.Names) > 0 {
+		timeout += enroll.AppCheckTimeout
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	newcomer := h.newcomer
 	newcomer.Key = key
-	files, err := enroll.Join(ctx, token, newcomer)
+	admission, err := enroll.Join(ctx, token, newcomer)
 	switch {
 	case errors.Is(err, enroll.ErrUnanswered):
-		return nil, fmt.Errorf("%w; run the same command again, with the same token", err)
+		return admission, fmt.Errorf("%w; run the same command again, with the same token", err)
 	case err != nil:
-		return nil, errors.Join(err, discard())
+		return admission, errors.Join(err, discard())
 	}
-	return files, nil
+	return admission, nil
 }
 
 // reserveKey returns the key that an earlier run of the same command has stored, or else stores a new one. discard

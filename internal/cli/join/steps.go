@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/daemon/setaside"
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/node/enroll"
 )
@@ -103,7 +104,7 @@ func (c *command) join(text string) error {
 	if err := c.plan(h, false); err != nil {
 		return err
 	}
-	h.newcomer.Apps, err = readStoredApps(h.stateDir)
+	h.newcomer.Apps, err = h.readStoredApps()
 	if err != nil {
 		return err
 	}
@@ -113,9 +114,13 @@ func (c *command) join(text string) error {
 		fmt.Fprintf(c.out, "%s is a node of the cluster already: nothing was changed.\n", h.newcomer.Nick)
 		return h.clearPending()
 	}
+	if err := h.checkDaemonKeepsApps(); err != nil {
+		return err
+	}
 	if err := c.checkAndConfirm(h); err != nil {
 		return err
 	}
+	asideBefore := setaside.List(h.stateDir)
 	if err := c.enroll(h, token); err != nil {
 		return err
 	}
@@ -135,6 +140,8 @@ func (c *command) join(text string) error {
 	if err != nil {
 		return unfinishedError{error: err}
 	}
+	h.awaitAdoption()
+	c.printSetAside(setaside.List(h.stateDir), asideBefore)
 	fmt.Fprintf(c.out, "%s is a node of the cluster.\n", h.newcomer.Nick)
 	return nil
 }
@@ -146,14 +153,17 @@ func (c *command) enroll(h *host, token certs.Token) error {
 	if h.isPending(attempt) {
 		return h.write(nil)
 	}
-	files, err := h.requestCertificate(token, attempt)
+	admission, err := h.requestCertificate(token, attempt)
 	if err != nil {
 		return err
 	}
-	if c.restart {
-		files[pendingFile] = []byte(attempt)
+	for _, warning := range admission.Warnings {
+		fmt.Fprintf(c.out, "Warning: %s\n", warning)
 	}
-	if err := h.write(files); err != nil {
+	if c.restart {
+		admission.Files[pendingFile] = []byte(attempt)
+	}
+	if err := h.write(admission.Files); err != nil {
 		return err
 	}
 	_ = h.removeRequestKey() // A failure only leaves a second copy of the node's key behind.

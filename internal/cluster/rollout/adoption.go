@@ -71,12 +71,13 @@ func FateOfApp(name string, cluster []Rollout) identity.Fate {
 	return identity.Decide(identity.HasApp, claim)
 }
 
-// losesNothing reports whether a cluster would adopt all the roll-outs of a newcomer. What a standalone daemon has
-// undeployed does not count.
+// losesNothing reports whether a cluster would adopt all the roll-outs of a newcomer, with all their domains. What a
+// standalone daemon has undeployed does not count.
 func losesNothing(newcomer Identity, own, cluster []Rollout) bool {
 	return !slices.ContainsFunc(own, func(r Rollout) bool {
 		isGone := newcomer.Standalone && r.Complete().Number == 0
-		return !IsOfApp(r) || !isGone && FateOfApp(r.Subject.Name(), cluster) == identity.SetAside
+		_, losesDomain := r.yieldClaims(cluster)
+		return !IsOfApp(r) || losesDomain || !isGone && FateOfApp(r.Subject.Name(), cluster) == identity.SetAside
 	})
 }
 
@@ -124,6 +125,9 @@ func (c *Core) moveApps(n Update) {
 	for _, name := range own {
 		if FateOfApp(name, n.Rollouts) == identity.Adopt {
 			c.move.Adopted = append(c.move.Adopted, name)
+			subject := NewSubject(App, name)
+			adopted, _ := c.rollouts[subject].yieldClaims(n.Rollouts)
+			c.rollouts[subject] = &adopted
 			continue
 		}
 		c.move.Displaced = append(c.move.Displaced, name)

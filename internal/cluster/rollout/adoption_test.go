@@ -94,3 +94,30 @@ func TestMasterKeepsItsAppAmongStandaloneDaemons(t *testing.T) {
 		s.checkIdle()
 	})
 }
+
+func TestClusterKeepsItsDomain(t *testing.T) {
+	for seed := range uint64(storytest.Count(60)) {
+		s := &scenario{world: newWorld(seed, 2+int(seed%3)/2), t: t}
+		founder, newcomer := s.nodes[0], s.nodes[1] // n1 becomes the Master.
+		newcomer.isStandalone = true
+		founder.isStandalone = seed%3 == 0
+		s.separate(newcomer.name)
+		s.claims = []DomainClaim{{Name: "shop.test"}}
+		for _, deploy := range []struct {
+			on  *host
+			app Subject
+		}{{on: newcomer, app: blogApp}, {on: founder, app: shopApp}} {
+			if _, err := s.order(deploy.on, deploy.app, 1, ""); err != nil {
+				t.Fatal(err)
+			}
+			s.run()
+		}
+		s.rejoin(newcomer.name)
+		s.checkIdle()
+		for _, h := range s.nodes {
+			if got := DomainClaimants(h.core.Saved().Rollouts)["shop.test"]; !slices.Equal(got, []string{"shop", "blog"}) {
+				t.Fatalf("seed %d: the claimants on %s are %q, want the cluster's app first; fault: %s", seed, h.name, got, s.fault)
+			}
+		}
+	}
+}

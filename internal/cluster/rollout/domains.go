@@ -43,6 +43,32 @@ func (r *Rollout) stampClaims() {
 	}
 }
 
+// yieldClaims returns the roll-out as a cluster adopts it. The cluster wins a tie, so a claim to one of its names is
+// dated after the cluster's own. hasYielded reports whether there is such a claim.
+func (r *Rollout) yieldClaims(cluster []Rollout) (adopted Rollout, hasYielded bool) {
+	taken := map[string]int64{}
+	for i := range cluster {
+		for _, claim := range cluster[i].heldClaims() {
+			taken[claim.Name] = max(taken[claim.Name], claim.Clock)
+		}
+	}
+	yield := func(claims []DomainClaim) []DomainClaim {
+		claims = slices.Clone(claims)
+		for i, claim := range claims {
+			if clock, isTaken := taken[claim.Name]; isTaken {
+				claims[i].Clock = max(claim.Clock, clock+1)
+			}
+		}
+		return claims
+	}
+	adopted = *r
+	adopted.Claims, adopted.FromClaims = yield(r.Claims), yield(r.FromClaims)
+	return adopted, slices.ContainsFunc(r.heldClaims(), func(claim DomainClaim) bool {
+		_, isTaken := taken[claim.Name]
+		return isTaken
+	})
+}
+
 // restoreClaims takes the claims that an older daemon has dropped from another state of the same subject. It reports
 // whether r has changed.
 func (r *Rollout) restoreClaims(other *Rollout) (hasChanged bool) {
@@ -61,7 +87,7 @@ func (r *Rollout) restoreClaims(other *Rollout) (hasChanged bool) {
 }
 
 // DomainClaimants maps each claimed name to the apps that claim it, earliest first. The first app owns the name.
-// There are others only if both sides of a network partition have given the name away.
+// There are others only if both sides of a network partition have given the name away, or a newcomer has brought it.
 func DomainClaimants(all []Rollout) map[string][]string {
 	type appClaim struct {
 		DomainClaim

@@ -17,8 +17,9 @@ import (
 // Elections are simplified: each node notices membership changes after a delay, and treats the reachable node
 // with the smallest name as the Master.
 type world struct {
-	// replicas is copied into each request.
+	// replicas and claims are copied into each request.
 	replicas []cluster.ReplicaChange
+	claims   []DomainClaim
 	// soak is copied into each request, and pace into those of apps.
 	soak time.Duration
 	pace Pace
@@ -323,6 +324,7 @@ func (w *world) order(h *host, subject Subject, parallel int, bad string) (Rollo
 	}
 	o.HasScope = true
 	o.Replicas = w.replicas
+	o.Claims = w.claims
 	w.bad[o.To.Sum] = bad
 	for _, other := range w.nodes {
 		if other.takes && (other == h || slices.Contains(h.seen, other.name)) {

@@ -30,35 +30,49 @@ func (s Set) overrules(reset Record, completed int64) bool {
 	return err == nil && knownReset < reset.Clock && deployed.IsLaterThan(reset)
 }
 
-// Rescue returns copies of the records that an overruled Reset among the received records would delete. Their clocks
-// are just above that of the Reset, and keep their order. completed is the field of the node's identity.Standing.
+// Rescue returns copies of the records that must outlive the Resets among the received records: all that an overruled
+// Reset would delete, and otherwise those of KeepRemovals. Their clocks are just above that of the Reset, and keep their
+// order. completed is the field of the node's identity.Standing.
 func (s Set) Rescue(received []Record, completed map[string]int64) (rescued []Record) {
 	for _, reset := range received {
-		if reset.Kind != Reset || s.Covers(reset) || !s.overrules(reset, completed[reset.Application]) {
+		if reset.Kind != Reset || s.Covers(reset) {
 			continue
 		}
-		if merged, _ := s.Merge(received); !merged.overrules(reset, completed[reset.Application]) {
-			continue // The other side has deployed the app anew, and even later.
+		merged, _ := s.Merge(received)
+		// The other side may have deployed the app anew, and even later.
+		if !s.overrules(reset, completed[reset.Application]) || !merged.overrules(reset, completed[reset.Application]) {
+			rescued = append(rescued, slices.DeleteFunc(s.KeepRemovals(reset), merged.Covers)...)
+			continue
 		}
-		deleted := slices.DeleteFunc(s.All(), func(r Record) bool {
-			return r.Application != reset.Application || r.Kind == Reset || !reset.IsLaterThan(r)
-		})
-		slices.SortStableFunc(deleted, func(a, b Record) int { return cmp.Compare(a.Clock, b.Clock) })
-		for i, r := range deleted {
-			r.Clock = reset.Clock + 1 + int64(i)
+		for i, r := range s.deletedBy(reset) {
+			if r.Kind == Secret {
+				r = copySecretAbove(r, reset)
+			} else {
+				r.Clock = reset.Clock + 1 + int64(i)
+			}
 			rescued = append(rescued, r)
 		}
 	}
 	return rescued
 }
 
-// MustPostpone reports whether r is a Reset that a running deploy with the timestamp pending may still overrule.
+// deletedBy returns the records that a Reset would delete, oldest first.
+func (s Set) deletedBy(reset Record) []Record {
+	deleted := slices.DeleteFunc(s.All(), func(r Record) bool {
+		return r.Application != reset.Application || r.Kind == Reset || !reset.IsLaterThan(r)
+	})
+	slices.SortStableFunc(deleted, func(a, b Record) int { return cmp.Compare(a.Clock, b.Clock) })
+	return deleted
+}
+
+// MustPostpone reports whether r is part of an undeploy that a running deploy with the timestamp pending may still
+// overrule.
 func (s Set) MustPostpone(r Record, pending int64) bool {
-	if r.Kind != Reset || r.Clock >= pending {
+	if !r.IsOfUndeploy() || r.Clock >= pending {
 		return false
 	}
 	for _, old := range s.byApplication[r.Application] {
-		if old.Kind != Reset && r.IsLaterThan(old) {
+		if !old.IsOfUndeploy() && r.IsLaterThan(old) {
 			return true
 		}
 	}

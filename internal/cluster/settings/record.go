@@ -44,6 +44,14 @@ type Key struct {
 	Name        string `json:"name,omitempty"`
 }
 
+// Describe names a count, a stop or a secret for users, without its application.
+func (k Key) Describe() string {
+	if k.Kind == Run {
+		return "stop " + k.Name
+	}
+	return string(k.Kind) + " " + k.Name
+}
+
 func (k Key) compare(other Key) int {
 	return cmp.Or(cmp.Compare(k.Application, other.Application), cmp.Compare(k.Kind, other.Kind),
 		cmp.Compare(k.Name, other.Name))
@@ -62,7 +70,7 @@ type Record struct {
 	By caller.Caller `json:"by,omitzero"`
 	// Clock is the timestamp of the change; see package hlc.
 	Clock int64 `json:"clock"`
-	// Node is the identifier of the writer. It decides between records with the same clock.
+	// Node is the identifier of the writer. It decides between records with the same clock; see also copySecretAbove.
 	Node string `json:"node"`
 }
 

@@ -19,8 +19,8 @@ const (
 	maxClusterSecretBytes = 4 << 20
 )
 
-// The record of a removed secret stays until its app is undeployed, because an absent node would otherwise bring the
-// secret back. These limits include such records, which are part of the Report too.
+// The record of a removed secret stays, because an absent node would otherwise bring the secret back. These limits
+// include such records, which are part of the Report too, until their app is undeployed; see KeepRemovals.
 const (
 	maxAppSecretRecords     = 2500
 	maxClusterSecretRecords = 10000
@@ -88,7 +88,7 @@ func (u secretUsage) plus(other secretUsage) secretUsage {
 
 func (s Set) measureSecrets(app string) (usage secretUsage) {
 	for key, r := range s.byApplication[app] {
-		if key.Kind == Secret {
+		if key.Kind == Secret && !r.IsOfUndeploy() {
 			usage.records++
 		}
 		if r.HasSecret() {

@@ -20,6 +20,9 @@ const AppsFolder = "apps"
 // RolloutsFile is the file in the state folder that has the last roll-out of each set, release and app.
 const RolloutsFile = "rollouts.json"
 
+// SettingsFile is the file in the state folder that has the counts, stops and secrets. Only the daemon's user may read it.
+const SettingsFile = "replicas.json"
+
 // InstalledApps returns, for each app, the version that the given pointer file selects. It returns nil if other users
 // could write to the state folder.
 func InstalledApps(cfg *config.Config, file string) (apps []config.AppSource) {

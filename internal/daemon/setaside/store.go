@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -92,6 +93,22 @@ func (s Store) Keys(application string) (keys []settings.Key) {
 		}
 	}
 	return keys
+}
+
+// List returns the path of each entry that a state folder has for any application, with the keys of its settings if it
+// has any. It only reads, so the folder's daemon may be running.
+func List(stateDir string) map[string][]settings.Key {
+	entries := map[string][]settings.Key{}
+	dir := filepath.Join(stateDir, folder)
+	names, _ := fs.Glob(os.DirFS(dir), "*/*") // The pattern is valid.
+	for _, name := range names {
+		path := filepath.Join(dir, name)
+		entries[path] = nil
+		for _, r := range readSettings(path).Records {
+			entries[path] = append(entries[path], r.Key)
+		}
+	}
+	return entries
 }
 
 // ApplyRemovals deletes the displaced copies of the settings that users have removed, according to the current records.

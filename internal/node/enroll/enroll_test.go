@@ -126,7 +126,8 @@ func (h *host) join(nick string, ln net.Listener) (map[string][]byte, error) {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	return Join(h.t.Context(), token, newcomer(nick, ln))
+	admission, err := Join(h.t.Context(), token, newcomer(nick, ln))
+	return admission.Files, err
 }
 
 func (h *host) add(nick string) *host {

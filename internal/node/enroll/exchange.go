@@ -36,19 +36,19 @@ const (
 // post sends a JSON message to a node and returns the response body. It always opens a new connection, because
 // certificates may have changed.
 func post(ctx context.Context, settings *tls.Config, address, path string, m any) ([]byte, error) {
-	return postWithin(ctx, callTimeout, settings, address, path, m)
-}
-
-// postWithin is like post with another timeout.
-func postWithin(
-	ctx context.Context, timeout time.Duration, settings *tls.Config, address, path string, m any,
-) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	body, err := json.Marshal(m)
 	if err != nil {
 		return nil, err
 	}
+	return postWithin(ctx, callTimeout, settings, address, path, body)
+}
+
+// postWithin is like post with another timeout, and with a body that is encoded already.
+func postWithin(
+	ctx context.Context, timeout time.Duration, settings *tls.Config, address, path string, body []byte,
+) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+address+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func postWithin(
 	case resp.StatusCode == http.StatusGone:
 		return nil, certs.ErrRevoked
 	case resp.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("%s answers: %.300s", address, strings.TrimSpace(string(response)))
+		return nil, fmt.Errorf("%s answers: %.4000s", address, strings.TrimSpace(string(response)))
 	}
 	return response, nil
 }

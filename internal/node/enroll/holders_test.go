@@ -100,7 +100,7 @@ func TestRemovedHolderGivesUpTheKey(t *testing.T) {
 	two.SetRemoved(t.Context(), "one", true)
 	two.wantHolders()
 	one.syncWith(two)
-	if _, err := one.admit(t.Context(), joinRequest{}, ""); !errors.Is(err, errRemovedSigner) {
+	if _, err := one.admit(new(http.Request), joinRequest{}, joinBody{}); !errors.Is(err, errRemovedSigner) {
 		t.Errorf("a join at the removed node: got %v, want %v", err, errRemovedSigner)
 	}
 	mustSucceed(t, one.ReleaseAuthority(t.Context()))

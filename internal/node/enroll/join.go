@@ -40,40 +40,59 @@ type joinRequest struct {
 	Newcomer
 	Token   string `json:"token"`
 	Request string `json:"request"`
+	// HasVersions is true if an appVersions follows in the body. The cluster reads it only if the token is valid.
+	HasVersions bool `json:"has_versions,omitempty"`
 }
 
 type joinResponse struct {
 	Authority   string       `json:"authority"`
 	Certificate string       `json:"certificate"`
 	Shared      certs.Shared `json:"shared"`
+	// Warnings are those of the AppCheck.
+	Warnings []string `json:"warnings,omitempty"`
+	// NeedsVersions is true if the host must repeat its request with HasVersions. The other fields are then empty.
+	NeedsVersions bool `json:"needs_versions,omitempty"`
 }
 
 const (
-	maxJoin = 64 << 10 // The limit is in bytes.
+	// maxJoin limits a joinRequest, and maxAppVersions the appVersions after it. Both are in bytes.
+	maxJoin, maxAppVersions = 64 << 10, 64 << 20
 	// joinSyncTimeout limits how long a joining host waits while the running nodes are notified about it.
 	joinSyncTimeout = 2 * time.Second
 )
 
-// Join enrolls this host in a cluster and returns the identity files to install, keyed by file name. It sends
-// no data to a server whose CA does not match the token. It repeats an unanswered request until ctx ends.
-func Join(ctx context.Context, t certs.Token, host Newcomer) (map[string][]byte, error) {
+// An Admission is the result of Join.
+type Admission struct {
+	// Files holds the identity files to install, keyed by file name.
+	Files map[string][]byte
+	// Warnings are about the apps of the host.
+	Warnings []string
+}
+
+// Join enrolls this host in a cluster. It sends no data to a server whose CA does not match the token. It repeats an
+// unanswered request until ctx ends.
+func Join(ctx context.Context, t certs.Token, host Newcomer) (Admission, error) {
 	request, key, err := host.certificateRequest()
 	if err != nil {
-		return nil, err
+		return Admission{}, err
 	}
-	data, err := postJoin(ctx, t, joinRequest{
-		Newcomer: host,
-		Token:    t.Secret,
-		Request:  string(request),
-	})
-	if err != nil {
-		return nil, err
-	}
-	var a joinResponse
-	if err = json.Unmarshal(data, &a); err == nil {
-		err = a.Shared.Check()
+	host.Apps.CanSendVersions = true
+	j := joinRequest{Newcomer: host, Token: t.Secret, Request: string(request)}
+	a, err := requestAdmission(ctx, t, j)
+	if err == nil && a.NeedsVersions {
+		j.HasVersions = true
+		a, err = requestAdmission(ctx, t, j)
 	}
 	if err != nil {
+		return Admission{}, err
+	}
+	files, err := a.identityFiles(t, key)
+	return Admission{Files: files, Warnings: a.Warnings}, err
+}
+
+// identityFiles checks the response against the token and the host's key, and returns the files to install.
+func (a joinResponse) identityFiles(t certs.Token, key []byte) (map[string][]byte, error) {
+	if err := a.Shared.Check(); err != nil {
 		return nil, fmt.Errorf("%s answers: %w", t.Address, err)
 	}
 	node, err := certs.NewNode([]byte(a.Authority), []byte(a.Certificate), key)
@@ -132,25 +151,51 @@ func (k *Manager) JoinHandler() http.Handler {
 			http.Error(w, "joining the cluster requires TLS", http.StatusForbidden)
 			return
 		}
-		data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxJoin))
+		body := newJoinBody(r)
 		var j joinRequest
-		if err == nil {
-			err = json.Unmarshal(data, &j)
-		}
-		if err != nil {
+		if err := body.decode(&j, maxJoin); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		response, err := k.admit(r.Context(), j, r.RemoteAddr)
+		response, err := k.admit(r, j, body)
+		if errors.Is(err, ErrNeedsVersions) {
+			reply(w, joinResponse{NeedsVersions: true})
+			return
+		}
 		if err != nil {
 			warnings.Warn(k.log, "join request refused", "node", j.Nick, "address", r.RemoteAddr, "error", err.Error())
-			http.Error(w, err.Error(), http.StatusForbidden)
+			if errors.Is(err, errMayDeleteApps) {
+				interruptJoin(w, r)
+			} else {
+				http.Error(w, err.Error(), http.StatusForbidden)
+			}
 			return
 		}
 		k.log.Info("node has joined the cluster", "node", j.Nick, "address", r.RemoteAddr)
 		k.syncBriefly(r.Context(), k.runningPeers())
 		reply(w, response)
 	})
+}
+
+// A joinBody reads the messages in the body of a join request.
+type joinBody struct {
+	limited *io.LimitedReader
+	decoder *json.Decoder
+}
+
+func newJoinBody(r *http.Request) joinBody {
+	limited := &io.LimitedReader{R: r.Body}
+	return joinBody{limited: limited, decoder: json.NewDecoder(limited)}
+}
+
+// decode decodes the next message, and reads at most limit more bytes for it.
+func (b joinBody) decode(message any, limit int64) error {
+	b.limited.N = limit
+	err := b.decoder.Decode(message)
+	if err != nil && b.limited.N == 0 {
+		return fmt.Errorf("the request is larger than %d KiB", limit>>10)
+	}
+	return err
 }
 
 func (k *Manager) runningPeers() []certs.Member {
@@ -163,7 +208,8 @@ func (k *Manager) runningPeers() []certs.Member {
 
 // admit validates a join request, issues the certificate and adds the host to the shared state. It consumes a
 // use of the token only after the request has passed the checks.
-func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a joinResponse, err error) {
+func (k *Manager) admit(r *http.Request, j joinRequest, body joinBody) (a joinResponse, err error) {
+	ctx := r.Context()
 	if k.isRetired() {
 		return a, errRemovedSigner
 	}
@@ -178,7 +224,7 @@ func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a join
 	member := certs.Member{
 		Nick:       j.Nick,
 		Identifier: j.Identifier,
-		Address:    addressOf(from, j.Port),
+		Address:    addressOf(r.RemoteAddr, j.Port),
 		Checked:    true,
 		Joined:     time.Now().UnixMilli(),
 	}
@@ -192,7 +238,18 @@ func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a join
 	if err := k.validateToken(ctx, j.Token, key); err != nil {
 		return a, err
 	}
-	if err := k.checkApps(j.Apps); err != nil {
+	if err := k.interrupted.checkRelease(r, j.Apps, key); err != nil {
+		return a, err
+	}
+	if j.HasVersions {
+		var sent appVersions
+		if err := body.decode(&sent, maxAppVersions); err != nil {
+			return a, fmt.Errorf("read the apps of the host: %w", err)
+		}
+		j.Apps.Versions = sent.Versions
+	}
+	warnings, err := k.checkApps(ctx, j.Newcomer)
+	if err != nil {
 		return a, err
 	}
 	if err := k.checkNames(ctx, member); err != nil {
@@ -208,7 +265,12 @@ func (k *Manager) admit(ctx context.Context, j joinRequest, from string) (a join
 	if err != nil {
 		return a, err
 	}
-	return joinResponse{Authority: string(k.Node.Authority()), Certificate: string(cert), Shared: k.Shared()}, nil
+	return joinResponse{
+		Authority:   string(k.Node.Authority()),
+		Certificate: string(cert),
+		Shared:      k.Shared(),
+		Warnings:    warnings,
+	}, nil
 }
 
 // withAdmitted adds a newcomer to the shared state. A repeated request changes nothing, so a used token can neither

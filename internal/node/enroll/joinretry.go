@@ -2,6 +2,7 @@ package enroll
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -22,10 +23,35 @@ const (
 	joinRetryPause     = 500 * time.Millisecond
 )
 
+// requestAdmission sends a join request, and returns the response.
+func requestAdmission(ctx context.Context, t certs.Token, request joinRequest) (a joinResponse, err error) {
+	data, err := postJoin(ctx, t, request)
+	if err != nil {
+		return a, err
+	}
+	if err := json.Unmarshal(data, &a); err != nil {
+		return a, fmt.Errorf("%s answers: %w", t.Address, err)
+	}
+	return a, nil
+}
+
 // postJoin sends a join request, and repeats it until it gets a response or ctx ends.
 func postJoin(ctx context.Context, t certs.Token, request joinRequest) ([]byte, error) {
+	body, err := json.Marshal(request)
+	if err != nil {
+		return nil, err
+	}
+	timeout := joinAttemptTimeout
+	if request.HasVersions {
+		versions, err := json.Marshal(appVersions{Versions: request.Apps.Versions})
+		if err != nil {
+			return nil, err
+		}
+		body = append(body, versions...)
+		timeout += AppCheckTimeout
+	}
 	for isRepeated := false; ; isRepeated = true {
-		data, err := postWithin(ctx, joinAttemptTimeout, t.ClientTLS(), t.Address, JoinPath, request)
+		data, err := postWithin(ctx, timeout, t.ClientTLS(), t.Address, JoinPath, body)
 		// At first, a closed port suggests a wrong address. After a broken request, it suggests a restart.
 		_, isNetworkError := errors.AsType[*net.OpError](err)
 		mayRetry := isInterrupted(err) || isRepeated && isNetworkError

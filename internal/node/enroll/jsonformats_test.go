@@ -11,5 +11,6 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[tokensRecord](t, "join-tokens")
 	formattest.Check[message](t, "message")
 	formattest.Check[joinRequest](t, "join-request")
+	formattest.Check[appVersions](t, "join-apps")
 	formattest.Check[joinResponse](t, "join-response")
 }

@@ -77,7 +77,9 @@ type Manager struct {
 	estranged sync.Map
 
 	// appCheck is set by SetAppCheck.
-	appCheck atomic.Pointer[func(StoredApps) error]
+	appCheck atomic.Pointer[AppCheck]
+	// interrupted tells the newcomers of two older releases apart.
+	interrupted interruptedHosts
 
 	// claimMu serializes claims to this node's entry in the shared state; see claimIdentity.
 	claimMu sync.Mutex

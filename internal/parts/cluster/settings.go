@@ -4,11 +4,12 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/setaside"
 )
 
-// settingsFile is the file in the state folder that stores a settings.File. Only the daemon's user may read it.
-const settingsFile = "replicas.json"
+// settingsFile is the file in the state folder that stores a settings.File.
+const settingsFile = configfiles.SettingsFile
 
 // storedSettings is the content of settingsFile. Its secrets are encoded.
 type storedSettings struct{ settings.File }

@@ -45,12 +45,20 @@ func decodeManifest(r io.Reader, sum string) (manifest files, err error) {
 	if err != nil || manifest.sum() != sum {
 		return nil, errors.Join(errWrongSum, err)
 	}
-	for name := range manifest {
-		if !filepath.IsLocal(name) {
-			return nil, fmt.Errorf("%.100q is not a file of the app", name)
-		}
+	if err := manifest.checkNames(); err != nil {
+		return nil, err
 	}
 	return manifest, nil
+}
+
+// checkNames returns an error if a file of a manifest lies outside the app's folder.
+func (f files) checkNames() error {
+	for name := range f {
+		if !filepath.IsLocal(name) {
+			return fmt.Errorf("%.100q is not a file of the app", name)
+		}
+	}
+	return nil
 }
 
 // readManifest returns a manifest that this node has stored.
@@ -211,6 +219,11 @@ func (d appDraftSite) Apps(head *config.Config) []config.AppSource {
 // withDraft calls f with the configuration that the node would have with a manifest as the version that draft names.
 // It fills in the folders of draft. The sources of the app's templates exist only during the call.
 func (a *apps) withDraft(draft config.AppSource, manifest files, f func(*config.Config) error) error {
+	return a.withDraftAt(a.local.Loader.Flags().Site, draft, manifest, f)
+}
+
+// withDraftAt is like withDraft, but takes the node's name and its other apps from a site.
+func (a *apps) withDraftAt(at config.Site, draft config.AppSource, manifest files, f func(*config.Config) error) error {
 	node, name := a.local, draft.Name
 	if err := statedir.Claim(node.Config, node.State); err != nil {
 		return err
@@ -229,7 +242,7 @@ func (a *apps) withDraft(draft config.AppSource, manifest files, f func(*config.
 	draft.Dir = dir
 	draft.DefaultPath = configfiles.DefaultAppPath(node.Config, name)
 	draft.IsDraft = true
-	site := appDraftSite{Site: node.Loader.Flags().Site, app: draft}
+	site := appDraftSite{Site: at, app: draft}
 	cfg, err := node.Loader.ReadAt(site, node.Path, config.LoadPartly)
 	switch {
 	case err != nil:

@@ -121,14 +121,18 @@ func (p *Part) admitAppRequest(ctx context.Context, name string) (c clusterStatu
 		return c, rpc.NewFault(rpc.IncorrectParameters, err.Error())
 	}
 	c = p.collectStatusFor(ctx, name)
+	return c, c.checkCanChange(p.apps.subject(name))
+}
+
+// checkCanChange returns a fault if the cluster cannot roll out an app now.
+func (c clusterStatus) checkCanChange(app rollout.Subject) error {
 	if c.hasOldMaster() {
-		return c, failedFault("the Master %s runs a release of supvisors that does not support apps: upgrade it",
-			c.master)
+		return failedFault("the Master %s runs a release of supvisors that does not support apps: upgrade it", c.master)
 	}
-	if busy := rollout.CheckBusy(c.rollouts, p.apps.subject(name)); busy != nil {
-		return c, asFault(busy)
+	if busy := rollout.CheckBusy(c.rollouts, app); busy != nil {
+		return asFault(busy)
 	}
-	return c, nil
+	return nil
 }
 
 // admitAppUpload runs the checks that need no archive, and returns the size that the archive may have.
@@ -262,7 +266,7 @@ func readAppArchive(ctx context.Context, u *upload, limit int64) (app appArchive
 	return app, nil
 }
 
-// draftApp runs the preflight check of a deploy, a rollback or an undeploy on all nodes.
+// draftApp runs the preflight check of a deploy, a rollback, an undeploy or a newcomer's app on all nodes.
 func (p *Part) draftApp(
 	ctx context.Context, c clusterStatus, q preflightRequest, o api.RolloutOptions, uploadWarnings ...string,
 ) (*draftOrder, error) {
@@ -298,6 +302,9 @@ func (p *Part) draftApp(
 	}
 	if err := t.claimDomains(c); err != nil {
 		return nil, err
+	}
+	if q.isOfNewcomer {
+		return t, nil
 	}
 	return t, t.addAppNodes(c, o)
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -176,4 +177,12 @@ func (d *driver) displacedProblems() (found []doctor.Problem) {
 		}
 	}
 	return found
+}
+
+// clockProblems warns while a timestamp from the future can decide which command wins at the end of a partition.
+func (d *driver) clockProblems() []doctor.Problem {
+	if d.isStandalone() {
+		return nil
+	}
+	return doctor.FutureStamp(time.UnixMicro(d.deps.Scheduler.CommandClock().Latest()), time.Now())
 }

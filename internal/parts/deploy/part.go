@@ -72,6 +72,7 @@ func (p *Part) Open() error {
 	deps.AddProblems(p.apps.clashProblems)
 	deps.AddDiskSearch(p.apps.writtenProblems)
 	deps.AddProblems(p.displacedProblems)
+	deps.AddProblems(p.clockProblems)
 	deps.AddProblems(p.unusedVersions)
 	deps.AddProblems(p.identityProblems)
 	deps.AddProblems(p.asideApps().problems)

@@ -136,11 +136,7 @@ func (s asideApps) problems() (found []doctor.Problem) {
 		}
 		keys := s.Keys(name)
 		for _, key := range keys {
-			noun := string(key.Kind)
-			if key.Kind == settings.Run {
-				noun = "stop"
-			}
-			contents = append(contents, noun+" "+key.Name)
+			contents = append(contents, key.Describe())
 		}
 		if len(s.Paths(name, displacedCopiesPrefix)) > 0 {
 			contents = append(contents, "data")

@@ -1,0 +1,50 @@
+package settings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// The removal of a secret outlives the undeploy of its app. A later deploy on the other side of a partition would
+// otherwise rescue the value, and no record would be left to contradict it.
+//
+// Any number of nodes may copy a secret or its removal above a Reset, and the copy of the latest original must win. So
+// all these copies get the same clock, and the clock of the original goes to the front of Record.Node. Every release
+// stores that field and breaks ties with it, which a new field would not achieve.
+
+// copyPrefix begins the Node of such a copy. It sorts before every identifier, so a user's command wins a tie.
+const copyPrefix = "!"
+
+func (r Record) isCopy() bool { return strings.HasPrefix(r.Node, copyPrefix) }
+
+// copySecretAbove returns a copy of a record of the kind Secret that the Reset does not delete.
+func copySecretAbove(r, reset Record) Record {
+	if !r.isCopy() {
+		r.Node = fmt.Sprintf("%s%019d %s", copyPrefix, r.Clock, r.Node)
+	}
+	r.Clock = reset.Clock + 1
+	return r
+}
+
+// KeepRemovals returns copies of the removals of secrets that the Resets among the records would delete. It keeps the
+// latest MaxAppSecretNames of each app, so that the records of an undeployed app stay few.
+func (s Set) KeepRemovals(records ...Record) (kept []Record) {
+	for _, reset := range records {
+		if reset.Kind != Reset || s.Covers(reset) {
+			continue
+		}
+		var copies []Record
+		for _, r := range s.deletedBy(reset) {
+			if r.Kind == Secret && r.IsRemoved {
+				copies = append(copies, copySecretAbove(r, reset))
+			}
+		}
+		slices.SortFunc(copies, func(a, b Record) int { return strings.Compare(b.Node, a.Node) })
+		kept = append(kept, copies[:min(len(copies), MaxAppSecretNames)]...)
+	}
+	return kept
+}
+
+// IsOfUndeploy reports whether r is a Reset, or the removal of a secret that has outlived one.
+func (r Record) IsOfUndeploy() bool { return r.Kind == Reset || r.IsRemoved && r.isCopy() }
