@@ -23,10 +23,18 @@ type Restarts struct {
 	Latest [flappingRestarts]time.Time `json:"latest"`
 }
 
-func (r *Restarts) add(now time.Time) {
+// recordRestart records an automatic restart, before the process leaves its previous state.
+//
+// In an app, the retry of a failed start does not count towards flapping. The replica is reported as missing for as
+// long as its starts fail, and one outage of its database would otherwise look like a crash loop after the recovery.
+func (s *step) recordRestart() {
+	r := &s.m.Restarts
 	r.Count++
+	if s.spec.IsInApp() && (s.m.State == Backoff || s.m.State == Fatal) {
+		return
+	}
 	copy(r.Latest[:], r.Latest[1:])
-	r.Latest[flappingRestarts-1] = now
+	r.Latest[flappingRestarts-1] = s.now
 }
 
 // FlappingUntil returns the time at which a process with the given automatic restarts, oldest first, stops counting as

@@ -160,3 +160,19 @@ func TestAppRecoversInProportion(t *testing.T) {
 		}
 	}
 }
+
+// A replica that could not start during one outage has recovered as soon as it runs. Repeated outages are a crash loop.
+func TestFailedStartsOfAppAreOneOutage(t *testing.T) {
+	for _, app := range []string{"shop", ""} {
+		s := newStage(t, func(spec *Spec) { spec.App.Name = app })
+		s.play(DoStart{}, ChildSpawned{12}, time.Second, TimerFired{})
+		for outage := 1; outage <= flappingRestarts; outage++ {
+			s.play(time.Minute, exit(1))
+			for range 2 {
+				s.play(ChildSpawned{12}, exit(1), 5*time.Second, TimerFired{})
+			}
+			s.play(ChildSpawned{12}, time.Second, TimerFired{})
+			s.expect("after an outage in app "+app, 3*outage, app == "" || outage == flappingRestarts)
+		}
+	}
+}

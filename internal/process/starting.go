@@ -41,7 +41,7 @@ func startProcess(s *step, ev Event) error {
 	}
 	switch {
 	case repair:
-		s.m.Restarts.add(s.now)
+		s.recordRestart()
 	case ev.kind() == onStart || ev.kind() == onAutoStart || ev.kind() == onRun:
 		run, _ := ev.(DoRun)
 		s.m.Restarts = Restarts{}
@@ -50,14 +50,14 @@ func startProcess(s *step, ev Event) error {
 		s.m.Due = run.Due
 	case ev.kind() == onRestart && s.cause.Kind.IsAutomaticRestart(): // restart_limit only counts failures.
 		s.m.IsRequested = false
-		s.m.Restarts.add(s.now)
+		s.recordRestart()
 	case ev.kind() == onRestart: // A requested restart is not a failure.
 	default:
 		s.m.IsRequested = false
 		if !s.countRestart() {
 			return nil
 		}
-		s.m.Restarts.add(s.now)
+		s.recordRestart()
 	}
 	if ev.kind() == onStart && !request.Needed {
 		s.startSchedule()
