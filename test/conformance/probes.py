@@ -9,10 +9,11 @@ from typing import NamedTuple
 from hosts import FOLDER, sh
 from network import send
 
-# Usage: probe [lock] [job SECONDS]
+# Usage: probe [lock] [job SECONDS | serve]
 #
 # The probe fails at its start while the flag down, down-HOST or down-CODE is set. With "lock", it notes "twice" if a
-# process of the same name runs on any host. With "job", it ends after SECONDS.
+# process of the same name runs on any host. With "job", it ends after SECONDS. With "serve", it becomes the script
+# ./server, which the caller adds to the version.
 PROBE = """
 note() { echo "$(date +%s.%N) $1 $SUPERVISOR_PROCESS_NAME $PROBE_HOST $PROBE_CODE" >>$folder/events; }
 for flag in down down-$PROBE_HOST down-$PROBE_CODE; do
@@ -32,6 +33,7 @@ if [ "$1" = job ]; then
     exit
 fi
 note begin
+[ "$1" != serve ] || exec ./server
 exec sleep 86400
 """
 
@@ -80,7 +82,7 @@ def live(program: str = "") -> list[Probe]:
     found = []
     for pid in filter(str.isdigit, os.listdir("/proc")):
         with contextlib.suppress(OSError):
-            if Path("/proc", pid, "comm").read_bytes() != b"sleep\n":
+            if Path("/proc", pid, "comm").read_bytes() not in (b"sleep\n", b"server\n"):
                 continue
             variables = Path("/proc", pid, "environ").read_text(errors="replace").split("\0")
             env = dict(variable.split("=", 1) for variable in variables if "=" in variable)

@@ -4,46 +4,54 @@ import os
 import sys
 
 from episodes import EPISODES
-from game import FAULTS, Game, Violation
+from game import Game
+from strikes import FAULTS
+from violation import Violation
+from world import World
 
 from hosts import FOLDER, right, say, sh, wrong
 from probes import picture
 
 
-def play(seed: int, rounds: int, faults: list[str]) -> None:
-    game = Game(seed)
+def play(game: Game, rounds: int, faults: list[str], has_database: bool) -> None:
+    world = game.world
     game.dice.shuffle(faults)
+    if has_database:
+        faults.insert(game.dice.randrange(min(rounds, len(faults) + 1)), "database")
     for number in range(1, rounds + 1):
-        fault = faults[number % len(faults)]
+        fault = faults[(number - 1) % len(faults)]
+        say(f"round {number}: {fault}")
         try:
             if fault in EPISODES:
-                say(f"round {number}: {fault}")
                 EPISODES[fault](game, f"v{number}")
             else:
-                game.play_round(number, fault)
-            game.end_round()
+                game.play_round(f"v{number}", fault)
+            world.end_round()
         except Violation as violation:
             say(f"running: {picture()}")
             for line in ("apps", "releases shop", "doctor --nodes all"):
-                print(game.founder.ctl(line, limit=15).text, end="")
-            wrong(f"seed {seed}, round {number}: {violation}")
+                print(world.founder.ctl(line, limit=15).text, end="")
+            wrong(f"round {number} ({fault}): {violation}")
 
 
 def main() -> None:
     seed, rounds = map(int, sys.argv[1:3])
-    usual = [*FAULTS, *EPISODES]
-    faults = [word for word in sys.argv[3:] if word != "--database"] or usual
-    if unknown := set(faults) - {*usual, "database"}:
-        sys.exit(f"unknown faults {sorted(unknown)}: choose from {sorted(set(usual))}")
-    if "--database" in sys.argv:
-        faults.append("database")
+    known = [*FAULTS, *EPISODES]
+    faults = [word for word in sys.argv[3:] if word != "--database"] or [name for name in known if name != "database"]
+    if unknown := set(faults) - set(known):
+        sys.exit(f"unknown faults {sorted(unknown)}: choose from {sorted(known)}")
     try:
-        play(seed, rounds, faults)
-    except BaseException:
+        world = World()
+        play(Game(seed, world), rounds, faults, "--database" in sys.argv)
+    except BaseException as error:
         if os.environ.get("LOGS"):
             sh(f'mkdir -p "$LOGS/{seed}"; cp {FOLDER}/*.out {FOLDER}/events "$LOGS/{seed}"')
+        if isinstance(error, TimeoutError):
+            print("timed out:", error)
+            sys.exit(os.EX_TEMPFAIL)
         raise
-    right(f"seed {seed}: the invariants held in each of {rounds} rounds")
+    rows = f", and {len(world.ledger.acknowledged)} rows were written" if world.ledger else ""
+    right(f"seed {seed}: the invariants held in each of {rounds} rounds; {world.visitors.summary()}{rows}")
 
 
 if __name__ == "__main__":
