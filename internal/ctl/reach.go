@@ -38,9 +38,10 @@ func (l *changeLog) recordChange(storesSettings bool) {
 
 // hasChangedCluster reports whether a command has asked for a change that concerns all members. The commands of
 // Supervisor and Supvisors keep their output, unless they have acted on replicas. The standard error of run belongs to
-// the remote command.
+// the remote command, and a join token needs no other member.
 func (l *changeLog) hasChangedCluster(in *invocation) bool {
-	isForCluster := in.family == familyNative && in.scope() == scopeCluster && in.name != "run" && !in.isSet("plan")
+	isExempt := in.name == "run" || in.name == "join-token" || in.isSet("plan")
+	isForCluster := in.family == familyNative && in.scope() == scopeCluster && !isExempt
 	return l.hasStoredSettings.Load() || l.hasActed.Load() && isForCluster
 }
 
