@@ -184,6 +184,9 @@ func newAppReplica(p *cluster.ProgramView, r cluster.ReplicaView) ops.AppReplica
 	if r.IsSpared && r.Reason == "" {
 		replica.Reason = cluster.SparedReason
 	}
+	if r.HasMissedRestart && replica.Reason == "" {
+		replica.Reason = cluster.MissedRestartReason
+	}
 	if r.CheckFailure != "" {
 		replica.Reason = "it has failed its last health check: " + r.CheckFailure
 	}

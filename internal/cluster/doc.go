@@ -87,6 +87,7 @@
 //	replica_protocol.go  events, effects and published data
 //	replica_programs.go  the replicated programs, and when they are reviewed
 //	replica_layout.go    which replicas a program should have, and which it has
+//	replica_rank.go      which copies stay, and which replicas stop first
 //	replica_schedule.go  the Master's decisions: start, failover, drain and removal
 //	replica_moves.go     what the other nodes remember, so that a new Master can continue a move
 //	replica_placement.go choice of a node
@@ -96,6 +97,7 @@
 //	replica_local.go     duties of the node that holds a replica
 //	replica_view.go      state and reasons for users; replica_lookup.go has the queries
 //	replica_requests.go  waiting requests; see also replica_control.go, replica_scale.go and replica_rebalance.go
+//	replica_restart*.go  restarts, their stored records, and the replicas that have missed one
 //	replica_supvisors.go replicas in Supvisors' methods
 //	settings*.go         replication and storage of counts, stops and secrets
 //

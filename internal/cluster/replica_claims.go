@@ -327,22 +327,3 @@ func (s *replicaScheduler) isGranted(claim *ownClaim) bool {
 	}
 	return !claim.owner.hasGrant()
 }
-
-// worth orders replicas by what their stop costs the program's clients.
-type worth int
-
-const (
-	worthNothing worth = iota // The replica is not RUNNING.
-	worthLittle               // The replica is unhealthy, or has failed its last check.
-	worthMuch                 // The replica serves.
-)
-
-func (r *replica) worth() worth {
-	switch {
-	case !r.usesBudget():
-		return worthNothing
-	case !r.isHealthy():
-		return worthLittle
-	}
-	return worthMuch
-}

@@ -122,6 +122,8 @@ type control struct {
 	before map[controlledID]ReplicaView
 	// restart is nil for the other verbs.
 	restart *replicaRestart
+	// hasSucceeded is true while all selected replicas run as a start or a restart has asked.
+	hasSucceeded bool
 }
 
 // controlledID identifies a replica in a request. It includes the node if the program has a process on each node.
@@ -182,6 +184,10 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 	}
 	if r.Verb == VerbRestart {
 		ctl.restart = newReplicaRestart(s, ctl, &request.claimant)
+		first := len(request.records)
+		request.records = append(request.records, s.beginRestartRecords(ctl)...)
+		ctl.restart.records = request.records[first:]
+		request.end = func() { s.endRestarts(ctl.restart.records, ctl.hasSucceeded) }
 		request.outlivesClient = true
 		request.repliesEarly = !r.Wait
 	}
@@ -264,6 +270,9 @@ func (s *replicaScheduler) advanceControl(ctl *control) requestState {
 		}
 	}
 	state.result = outcomes
+	ctl.hasSucceeded = state.err == nil && !slices.ContainsFunc(outcomes, func(o ReplicaOutcome) bool {
+		return o.Err != nil || o.Progress != ReplicaReady
+	})
 	return state
 }
 

@@ -31,6 +31,8 @@ type layout struct {
 	plan *ReplicaPlan
 	// data says where the program's app may run.
 	data sticky.Placement
+	// restarts holds the stored restarts of the program that are in force.
+	restarts []settings.Record
 	// nodes lists the nodes that offer the program, including lost ones.
 	nodes []*node
 	// replicas is sorted by number, or by node if the program has a process on each node.
@@ -113,6 +115,11 @@ func (h *replicaCopy) isReady() bool {
 	return h != nil && h.info != nil && !h.isLeaving && (h.info.State == process.Running || h.info.NextRun != 0)
 }
 
+// hasChild reports whether a copy has an operating system process that is not stopping.
+func (h *replicaCopy) hasChild() bool {
+	return h.info != nil && h.info.PID != 0 && h.info.State.IsRunning()
+}
+
 // reportsLease reports whether the node of a copy last said that the copy runs under a lease.
 func (h *replicaCopy) reportsLease() bool {
 	return h.info != nil && h.info.Leased && h.info.State.IsRunning()
@@ -138,6 +145,7 @@ func (s *replicaScheduler) buildLayout(p *program) *layout {
 	l := &layout{
 		program:  p,
 		data:     s.data[p.name.Group].placement,
+		restarts: s.settings.current.Restarts(p.name.Group, p.name.Process),
 		byIndex:  map[int]*replica{},
 		byID:     map[copyID]*replica{},
 		active:   map[*node]int{},
@@ -156,7 +164,7 @@ func (s *replicaScheduler) buildLayout(p *program) *layout {
 	s.chooseOptions(l)
 	s.listReplicas(l)
 	for _, r := range l.replicas {
-		slices.SortFunc(r.copies, func(a, b *replicaCopy) int { return s.compareCopies(l, a, b) })
+		s.sortCopies(l, r.copies)
 		r.request = s.lastRequest(p.name, r.index, r.only)
 		h := r.holder()
 		awaitsFirstStart := l.options.BeginsStopped && r.request.Value == "" && (h == nil || !h.info.isActive())
@@ -385,50 +393,6 @@ func (s *replicaScheduler) listCopies(l *layout) []*replicaCopy {
 	return slices.SortedFunc(maps.Values(copies), func(a, b *replicaCopy) int {
 		return cmp.Or(cmp.Compare(a.name, b.name), byIdentifier(a.node, b.node))
 	})
-}
-
-// compareCopies orders the copies of one replica so that the copy to keep comes first: the one on the data node, then
-// the owner of the lease, then one that has a child, then one of the version in use, then the oldest.
-func (s *replicaScheduler) compareCopies(l *layout, a, b *replicaCopy) int {
-	hasChild := func(h *replicaCopy) bool { return h.info != nil && h.info.PID != 0 && h.info.State.IsRunning() }
-	isCurrent := func(h *replicaCopy) bool { return h.info != nil && h.info.Replica.Version == l.definition.Version }
-	age := func(h *replicaCopy) float64 {
-		if !hasChild(h) {
-			return 0
-		}
-		return h.node.monotonicAt(s.core.currentTime()) - h.info.StartMono
-	}
-	byLease := trueFirst(a.reportsLease(), b.reportsLease())
-	if a.reportsLease() && b.reportsLease() {
-		// A child is spawned only after the previous lease has ended, so the report of the older child is stale.
-		byLease = cmp.Compare(age(a), age(b))
-	}
-	return cmp.Or(
-		trueFirst(!l.isDataElsewhere(a.node), !l.isDataElsewhere(b.node)),
-		trueFirst(!a.isLeaving, !b.isLeaving),
-		byLease,
-		trueFirst(hasChild(a), hasChild(b)),
-		trueFirst(a.isReplacing || a.info.isActive(), b.isReplacing || b.info.isActive()),
-		trueFirst(isCurrent(a), isCurrent(b)),
-		trueFirst(!s.hasLosingVersion(l, a.node), !s.hasLosingVersion(l, b.node)),
-		cmp.Compare(age(b), age(a)),
-		byIdentifier(a.node, b.node),
-	)
-}
-
-// hasLosingVersion reports whether a user has asked later for another version of the program's app than the one that
-// n has installed. Version numbers cannot decide this after a partition: both versions may have the same one, and n may
-// not know yet that it is outdated.
-func (s *replicaScheduler) hasLosingVersion(l *layout, n *node) bool {
-	own, isKnown := standingOf(n).Installed[l.name.Group]
-	latest := own
-	for _, peer := range l.nodes {
-		isComparable := s.isConnected(peer) && standingOf(peer).Cluster == standingOf(n).Cluster
-		if installed := standingOf(peer).Installed[l.name.Group]; isComparable && installed.Clock > latest.Clock {
-			latest = installed
-		}
-	}
-	return isKnown && latest.Sum != own.Sum
 }
 
 // trueFirst compares two booleans so that true sorts before false.

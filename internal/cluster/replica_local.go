@@ -137,6 +137,7 @@ func (s *replicaScheduler) completeReplicaStatus(info *ProcessInfo) {
 	status := &info.Replica
 	request := s.lastRequestClock(info)
 	old := s.core.reportedInfo(s.self, info.Namespec())
+	s.noteKnownRestarts(info, old)
 	if old == nil {
 		status.ReplicaHistory = s.arriving[info.Namespec()]
 		status.Request = request
@@ -164,10 +165,12 @@ func (s *replicaScheduler) completeReplicaStatus(info *ProcessInfo) {
 func (s *replicaScheduler) stopLocalCopies(l *layout) {
 	master := s.masterNode()
 	isUnseen := s.self.problem != "" && master != nil && !master.seesRunning(s.self)
-	runsElsewhere := func(h *replicaCopy) bool { return h.node != s.self && h.isReady() && master.seesRunning(h.node) }
 	for _, r := range l.replicas {
 		for _, h := range r.copies {
 			ownsLease := h == r.holder() && h.reportsLease()
+			runsElsewhere := func(other *replicaCopy) bool {
+				return other.node != s.self && other.isReady() && other.worth() >= h.worth() && master.seesRunning(other.node)
+			}
 			if h.node == s.self && isUnseen && !ownsLease && slices.ContainsFunc(r.copies, runsElsewhere) {
 				s.removeCopy(l, h, Cause{Kind: ByConflict})
 			}

@@ -49,6 +49,8 @@ type replicaScheduler struct {
 	requests []*replicaRequest
 	batches  []*batch
 	claims   claimTable
+	// missedPrograms lists the programs for which the Master is about to carry out a stored restart.
+	missedPrograms []*program
 	// data has an entry for each app for which any node has a mark. Views share it, so it is never modified.
 	data map[string]appData
 	// staleData lists the apps whose entries the next reconciliation must derive again.
@@ -85,8 +87,9 @@ type program struct {
 	lastStop  localStop
 	// stopsOfEnded holds, by process name, the clock of the last stop of a local replica that had already ended.
 	stopsOfEnded map[string]int64
-	// duplicateWaits holds the update locks that delay the removal of second copies.
-	duplicateWaits lockWaits
+	// lockWaits holds the update locks that delay the removal of second copies, or a missed restart.
+	lockWaits lockWaits
+	missed    missedRestarts
 	// round and local are the parts of the Master and of a holder in the checks that precede a stop.
 	round checkRound
 	local localChecks
@@ -158,14 +161,14 @@ func (s *replicaScheduler) findOrAdd(name process.Namespec) *program {
 	i, ok := s.search(name)
 	if !ok {
 		s.programs = slices.Insert(s.programs, i, &program{
-			name:           name,
-			offers:         map[*node]*process.ReplicatedProgram{},
-			orders:         map[copyID]sentOrder{},
-			refusals:       map[*node]refusal{},
-			moving:         map[int]ReplicaHistory{},
-			behindSince:    map[*node]time.Time{},
-			stopsOfEnded:   map[string]int64{},
-			duplicateWaits: lockWaits{},
+			name:         name,
+			offers:       map[*node]*process.ReplicatedProgram{},
+			orders:       map[copyID]sentOrder{},
+			refusals:     map[*node]refusal{},
+			moving:       map[int]ReplicaHistory{},
+			behindSince:  map[*node]time.Time{},
+			stopsOfEnded: map[string]int64{},
+			lockWaits:    lockWaits{},
 		})
 	}
 	return s.programs[i]
@@ -396,8 +399,9 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	p.isChanged = false
 	p.wakeAt = noDeadline
 	s.expireOrders(p)
-	p.duplicateWaits.forgetReleased(p.name.Group)
+	p.lockWaits.forgetReleased(p.name.Group)
 	s.countUnstarted(p, nil)
+	s.trackLocalChildren(p, false)
 	p.layout = s.buildLayout(p)
 	s.dropLostCopies(p)
 	if p.layout == nil {
@@ -411,12 +415,14 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	s.countUnstarted(p, p.layout.unstartedPerNode())
 	s.removeMisplaced(p.layout)
 	s.stopLocalCopies(p.layout)
+	s.abandonRestarts(p.layout)
 	s.reviewClaims(p.layout)
 	s.recordSpareFailure(p.layout)
 	if s.master == s.self && !s.settings.lacksSettingsOf(p.name.Group) {
 		s.scheduleProgram(p.layout)
 	} else {
 		s.anticipateMoves(p.layout)
+		p.missed.noticedAt = noDeadline
 	}
 	s.setView(p, s.buildProgramView(p.layout))
 }

@@ -115,6 +115,10 @@ type ReplicaStatus struct {
 	// Request is the clock of the user's last start or stop that the node knew when the replica was last up. A
 	// later start gives a failed replica another try.
 	Request int64 `json:"request,omitempty"`
+	// TracksRestarts is false if the replica has no child, or if its node ignores the stored restarts, as earlier
+	// releases do. Otherwise Restarts lists the IDs of the restarts that the node knew when the child began.
+	TracksRestarts bool             `json:"tracks_restarts,omitempty"`
+	Restarts       process.NameList `json:"restarts,omitempty"`
 	// IsLeaving is true once the node has accepted the order to remove the replica.
 	IsLeaving bool `json:"leaving,omitempty"`
 	// CheckTimeout limits one health check. It is 0 if the replica has none, or its node's release lacks CheckReplica.

@@ -41,6 +41,8 @@ type replicaRequest struct {
 	// advance does the next step of the request and returns its state. The result in that state is also the reply if
 	// the request times out.
 	advance func() requestState
+	// end, unless it is nil, runs once when the request has finished or timed out.
+	end func()
 	// claimant holds the stops that the request has claimed.
 	claimant claimant
 	// outlivesClient is true if the request continues after a Cancel event.
@@ -123,6 +125,7 @@ func (s *replicaScheduler) handleRequest(ev ClientRequest) bool {
 
 // advanceRequests replies to the requests that have finished or timed out.
 func (s *replicaScheduler) advanceRequests() {
+	s.beginMissedRestarts()
 	s.requests = slices.DeleteFunc(s.requests, func(r *replicaRequest) bool {
 		state := r.advance()
 		if state.steps > r.steps {
@@ -140,6 +143,9 @@ func (s *replicaScheduler) advanceRequests() {
 		}
 		if !continues {
 			s.releaseAll(&r.claimant)
+			if r.end != nil {
+				r.end()
+			}
 		}
 		return !continues
 	})

@@ -23,6 +23,8 @@ type replicaRestart struct {
 	targets   map[controlledID]*restartTarget
 	lockWaits lockWaits
 	spares    restartSpares
+	// records holds the stored restarts that the request has begun. They get their clocks when they are written.
+	records []settings.Record
 	// haltReason is a clause that says why the restart stops no further replica, or "".
 	haltReason string
 }
@@ -135,6 +137,11 @@ func (r *replicaRestart) observe() (targets []*restartTarget) {
 			current := l.byID[copyID{node: s.byID[id.node], name: v.Name.Process}]
 			if t == nil || current == nil {
 				continue
+			}
+			if r.control.InTurn && !isSameRun(r.control.before[id], v) && r.isMissedBy(l, current) {
+				// Another old child has taken over, such as one from the other side of a partition.
+				r.control.before[id] = v
+				*t = restartTarget{}
 			}
 			t.layout = l
 			t.replica = current

@@ -98,6 +98,9 @@ func (s *replicaScheduler) restore(saved *savedReplicas) {
 			s.askForRepeat()
 		}
 	}
+	for _, p := range s.programs {
+		s.trackLocalChildren(p, true)
+	}
 	s.reviewPrograms()
 	s.publishClaims()
 	s.settings.save()

@@ -115,7 +115,13 @@ func (s *replicaScheduler) advanceScale(outcomes []ScaleOutcome) requestState {
 			if r.Progress != ReplicaReady {
 				o.Failures = append(o.Failures, r)
 			}
-			if s.mayStillChange(r) {
+			switch {
+			case !s.mayStillChange(r):
+			case o.Count < o.Before && r.Index < o.Count && r.Info != nil:
+				// The command has not caused this start, so it waits for one attempt at most.
+				state.isWaiting = true
+				state.needs = max(state.needs, r.Info.startTime()-requestTimeout)
+			default:
 				state.await(r)
 			}
 		}

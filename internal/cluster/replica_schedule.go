@@ -18,7 +18,7 @@ func (s *replicaScheduler) scheduleProgram(l *layout) {
 		switch {
 		case len(r.copies) > 1:
 			for _, h := range r.copies[1:] {
-				s.removeCopy(l, h, Cause{Kind: ByConflict})
+				s.removeUnlessStandIn(l, h, Cause{Kind: ByConflict})
 			}
 		case len(r.copies) == 1:
 			s.tendReplica(l, r)
@@ -26,6 +26,7 @@ func (s *replicaScheduler) scheduleProgram(l *layout) {
 	}
 	s.placePending(l)
 	s.displaceOne(l)
+	s.reviewMissedRestarts(l)
 }
 
 // maintainSettings writes the settings that follow from a program's state, and reports whether any has changed.
@@ -71,7 +72,7 @@ func (s *replicaScheduler) removeSurplus(l *layout) {
 		case isDrained:
 			s.removeCopy(l, h, Cause{Kind: ByDrain})
 		default:
-			s.removeCopy(l, h, Cause{Kind: ByScale})
+			s.removeUnlessStandIn(l, h, Cause{Kind: ByScale})
 		}
 	}
 }

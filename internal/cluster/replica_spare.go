@@ -70,7 +70,7 @@ func (s *replicaScheduler) addSpare(l *layout) {
 	}
 	isOwn := func(h *replicaCopy) bool { return h.name == sp.name && (sp.isEnding || l.fitsSpare(h)) }
 	sp.copies = matching(l.surplus, isOwn)
-	slices.SortFunc(sp.copies, func(a, b *replicaCopy) int { return s.compareCopies(l, a, b) })
+	s.sortCopies(l, sp.copies)
 	l.surplus = slices.DeleteFunc(l.surplus, isOwn)
 	l.spare = sp
 	l.replicas = append(l.replicas, sp.replica)
@@ -125,6 +125,9 @@ func (s *replicaScheduler) mayAskForSpare(l *layout) bool {
 // lacksStandIn reports whether only a spare could serve while a replica stops. A replica that is on its way back makes
 // a spare unnecessary, but does not end one that exists, because it may keep failing.
 func (s *replicaScheduler) lacksStandIn(l *layout, r *replica) bool {
+	if slices.ContainsFunc(l.surplus, func(h *replicaCopy) bool { return s.isStandIn(l, h) }) {
+		return false
+	}
 	return !slices.ContainsFunc(l.regularReplicas(), func(other *replica) bool {
 		return other != r && (s.serves(other) || len(l.spareHolders) == 0 && s.isReturning(l, other))
 	})
@@ -182,8 +185,8 @@ func (s *replicaScheduler) findEndingSpare(l *layout) *spare {
 	return nil
 }
 
-// isSpareStillNeeded reports whether a surplus copy is a RUNNING spare that must keep serving while the regular
-// replicas start, restart or move.
+// isSpareStillNeeded reports whether a surplus copy is a RUNNING spare whose command is not over, because the regular
+// replicas still start, restart or move. Afterwards, it is a surplus copy like any other.
 func (s *replicaScheduler) isSpareStillNeeded(l *layout, h *replicaCopy) bool {
 	if !h.wasAddedAsSpare() || !h.isReady() || l.isOnEachNode() || l.isStopped() {
 		return false

@@ -51,8 +51,8 @@ func (p *changePlanner) planSpare(d *changeDraft, drafts []*changeDraft) {
 	}
 	n := d.targets[at]
 	d.Spare = &Spare{Index: max(d.Before.Count, d.After.Count), Node: n.Nick}
-	reason := cmp.Or(d.After.SpareObstacle(), d.Before.SpareObstacle(), p.findJointStop(d), d.rejectSpareNode(n),
-		p.checkSparePort(d, drafts))
+	reason := cmp.Or(d.After.SpareObstacle(), d.Before.SpareObstacle(), p.findJointStop(d), d.findStandIn(),
+		d.rejectSpareNode(n), p.checkSparePort(d, drafts))
 	if reason != "" {
 		d.OmitSpare(reason)
 	}
@@ -65,6 +65,14 @@ func (p *changePlanner) findJointStop(d *changeDraft) string {
 		return "the app stops while its files move to shared"
 	case d.After.HasAutoPort && !d.Before.HasAutoPort:
 		return "it changes to port=auto"
+	}
+	return ""
+}
+
+// findStandIn returns why the spare cannot get its name, or "". A stand-in keeps its name until a replica serves.
+func (d *changeDraft) findStandIn() string {
+	if slices.ContainsFunc(d.current.Surplus, func(r ReplicaView) bool { return r.IsStandIn && r.Name == d.SpareName() }) {
+		return d.SpareName().Process + " still serves in place of the replicas"
 	}
 	return ""
 }

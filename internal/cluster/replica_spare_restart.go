@@ -123,7 +123,7 @@ func (p *restartSpares) awaitRemoval(state *requestState) {
 		if l == nil {
 			continue
 		}
-		for _, v := range matching(l.view.Surplus, func(v ReplicaView) bool { return v.IsSpare }) {
+		for _, v := range matching(l.view.Surplus, func(v ReplicaView) bool { return v.IsSpare && !v.IsStandIn }) {
 			state.await(v)
 		}
 		if l.spare != nil && l.spare.isEnding {

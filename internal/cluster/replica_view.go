@@ -78,6 +78,10 @@ type ReplicaView struct {
 	IsSpare bool
 	// IsSpared is true if the budget has kept the replica out of a rollback or a catch-up of its node.
 	IsSpared bool
+	// IsStandIn is true for a copy in Surplus that stays until one of the replicas serves.
+	IsStandIn bool
+	// HasMissedRestart is true if the replica's child began without knowing of a restart that has succeeded.
+	HasMissedRestart bool
 	// CheckFailure is the answer of the last check before a stop, while the replica fails but is not unhealthy yet.
 	CheckFailure string
 }
@@ -149,14 +153,14 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 	}
 	for _, h := range surplus {
 		if h.info != nil {
-			v.addSurplus(h)
+			v.addSurplus(h, s.isStandIn(l, h))
 		}
 	}
 	v.summarize(l.view, s.core.currentTime())
 	return v
 }
 
-func (p *ProgramView) addSurplus(h *replicaCopy) {
+func (p *ProgramView) addSurplus(h *replicaCopy, isStandIn bool) {
 	r := ReplicaView{
 		Name:       h.info.Namespec(),
 		Index:      h.info.Index,
@@ -167,6 +171,11 @@ func (p *ProgramView) addSurplus(h *replicaCopy) {
 		Reason:     "it is being removed from " + h.node.id.Nick,
 		WillMove:   h.isLeaving,
 		IsSpare:    h.wasAddedAsSpare(),
+		IsStandIn:  isStandIn,
+	}
+	if isStandIn {
+		r.Progress = ReplicaStuck
+		r.Reason = "it stays on " + r.Nick + " until one of the remaining replicas serves"
 	}
 	if p.Options.IsOnAllNodes && !p.Options.IsJob && h.node.availability == Draining && !h.info.isDown() {
 		r.Reason = "it stops when the other programs have left the drained node " + r.Nick
@@ -228,6 +237,7 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 		v.Nick = h.node.id.Nick
 		v.Info = h.info
 		v.IsSpared = l.offers[h.node] != nil && slices.Contains(l.offers[h.node].Spared, r.name)
+		v.HasMissedRestart = r.missesAny(l.completedRestarts())
 		v.WillMove = h.isLeaving || !r.isStopped && h.info.isActive() && s.mustLeave(l, r)
 	} else if n := s.destination(l, r); n != nil {
 		v.Destination = n.id.Nick

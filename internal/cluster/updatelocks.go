@@ -58,5 +58,5 @@ func (s *replicaScheduler) awaitLock(waits lockWaits, p *program, n *node) lockS
 // replica must never run twice, so no lock protects it.
 func (s *replicaScheduler) isDuplicateLocked(l *layout, h *replicaCopy) bool {
 	return h.info.PID != 0 && !h.isLeaving && !l.options.IsExclusive &&
-		s.awaitLock(l.duplicateWaits, l.program, h.node) == lockAwaited
+		s.awaitLock(l.lockWaits, l.program, h.node) == lockAwaited
 }

@@ -67,7 +67,7 @@ func movingReplicas(
 		moving = append(moving, awaitedSpares(p, n, seen)...)
 		staysForOthers := p.Options.IsOnAllNodes && !p.Options.IsJob && (othersRemain || isLocked)
 		for _, r := range p.Surplus {
-			if r.Identifier == n.Identifier && (r.WillMove || !staysForOthers) {
+			if r.Identifier == n.Identifier && !r.IsStandIn && (r.WillMove || !staysForOthers) {
 				moving = append(moving, r.Name)
 			}
 		}
@@ -82,7 +82,7 @@ func awaitedSpares(
 ) (names []process.Namespec) {
 	wasHere := slices.ContainsFunc(p.Replicas, func(r cluster.ReplicaView) bool { return wasHeld(n, r, seen) })
 	for _, r := range slices.Concat(p.Replicas, p.Surplus) {
-		if r.IsSpare && (r.Identifier == n.Identifier || wasHere && !p.IsRollingOut) {
+		if r.IsSpare && !r.IsStandIn && (r.Identifier == n.Identifier || wasHere && !p.IsRollingOut) {
 			names = append(names, r.Name)
 		}
 	}

@@ -120,6 +120,8 @@ func hasChanged(current, published cluster.ProcessInfo) bool {
 	current.HasCrashed = published.HasCrashed
 	current.Replica.ReplicaHistory = published.Replica.ReplicaHistory
 	current.Replica.Request = published.Replica.Request
+	current.Replica.TracksRestarts = published.Replica.TracksRestarts
+	current.Replica.Restarts = published.Replica.Restarts
 	current.Replica.IsLeaving = published.Replica.IsLeaving
 	return current != published
 }

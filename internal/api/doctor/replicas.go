@@ -18,7 +18,7 @@ func ReplicatedPrograms(v *cluster.View, now time.Time) []Problem {
 		return nil
 	}
 	return slices.Concat(DegradedPrograms(v, now), degradedWarnings(v, now), overlappingPorts(v), unstoredSettings(v),
-		differingDefinitions(v), sparedReplicas(v), unspreadPrograms(v))
+		differingDefinitions(v), sparedReplicas(v), missedRestarts(v), standIns(v), unspreadPrograms(v))
 }
 
 // sparedReplicas reports the replicas that a rollback or a catch-up has left on another version.
@@ -33,6 +33,44 @@ func sparedReplicas(v *cluster.View) (found []Problem) {
 					Check:    Replicas,
 					Problem:  cluster.SparedReason,
 					Hint:     "repair or stop the replicas that supervisorctl apps " + p.Name.Group + " shows as down",
+				})
+			}
+		}
+	}
+	return found
+}
+
+// missedRestarts reports the replicas that still run a process from before a restart of their program.
+func missedRestarts(v *cluster.View) (found []Problem) {
+	for _, p := range v.Programs {
+		for _, r := range p.Replicas {
+			if r.HasMissedRestart && !p.IsRollingOut {
+				found = append(found, Problem{
+					Severity: Warning,
+					Name:     r.Name.String(),
+					At:       r.Identifier,
+					Check:    Replicas,
+					Problem:  cluster.MissedRestartReason,
+					Hint:     "if this lasts, run supervisorctl restart " + p.Name.String() + ", which names the obstacle",
+				})
+			}
+		}
+	}
+	return found
+}
+
+// standIns reports the surplus copies that keep serving because no replica does.
+func standIns(v *cluster.View) (found []Problem) {
+	for _, p := range v.Programs {
+		for _, r := range p.Surplus {
+			if r.IsStandIn && !p.IsRollingOut {
+				found = append(found, Problem{
+					Severity: Warning,
+					Name:     r.Name.String(),
+					At:       r.Identifier,
+					Check:    Replicas,
+					Problem:  "this copy is surplus, but " + r.Reason,
+					Hint:     "repair the replicas that supervisorctl apps " + p.Name.Group + " shows as down or unhealthy",
 				})
 			}
 		}

@@ -29,7 +29,7 @@ func AppState(programs []*cluster.ProgramView, problems []Problem) string {
 		isDegraded = isDegraded || p.IsDegraded() || p.Unhealthy > 0
 		for _, r := range p.Replicas {
 			shouldRun = shouldRun || !r.IsStopped
-			isDegraded = isDegraded || r.IsSpared
+			isDegraded = isDegraded || r.IsSpared || r.HasMissedRestart
 		}
 	}
 	switch {

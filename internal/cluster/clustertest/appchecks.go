@@ -166,7 +166,7 @@ func (s *appStory) checkResult(r *rollout.Rollout) {
 }
 
 // checkVersion checks that a node has the version in use, and nothing of another version. Only the serving replicas
-// of a program that fails in that version stay as they are.
+// of a program that fails in that version stay as they are, including surplus ones.
 func (s *appStory) checkVersion(d *appDriver) {
 	want := s.model.inUse
 	if !d.inUse.Is(want) || len(d.outdated) > 0 {
@@ -174,7 +174,7 @@ func (s *appStory) checkVersion(d *appDriver) {
 	}
 	for _, ch := range d.procs {
 		isSpared := slices.Contains(d.spared, ch) && ch.info.Program == s.model.content().flawed
-		if ch.info.Replica.Version != want.Number && !isSpared {
+		if ch.info.Replica.Version != want.Number && !isSpared && !s.isStandIn(ch) {
 			s.violate("%s keeps %s of version %d, want %d", d.label, ch.name(), ch.info.Replica.Version, want.Number)
 		}
 	}
@@ -183,6 +183,19 @@ func (s *appStory) checkVersion(d *appDriver) {
 			s.violate("%s still lists %s", d.label, p.Name)
 		}
 	}
+}
+
+// isStandIn reports whether a child is surplus and serves, while replicas are desired and none of them serves.
+func (s *appStory) isStandIn(ch *child) bool {
+	p := s.model.content().find(ch.info.Program)
+	if p == nil || !ch.isServing() {
+		return false
+	}
+	desired := s.model.desired(*p)
+	servesAsDesired := func(other *child) bool { return other.isServing() && slices.Contains(desired, other.info.Name) }
+	return len(desired) > 0 && !slices.ContainsFunc(s.liveNodes(), func(n *Node) bool {
+		return slices.ContainsFunc(n.copiesOf(p.Name()), servesAsDesired)
+	})
 }
 
 // checkReplicas checks that exactly the desired replicas of a program run, or have failed because of a flaw.
@@ -195,7 +208,7 @@ func (s *appStory) checkReplicas(p process.ReplicatedProgram) {
 	for _, n := range s.liveNodes() {
 		for _, ch := range n.copiesOf(p.Name()) {
 			isFlawed := p.Program == s.model.content().flawed && slices.Contains(want, ch.info.Name)
-			if ch.isServing() || isFlawed && ch.hasFailed() {
+			if ch.isServing() && !s.isStandIn(ch) || isFlawed && ch.hasFailed() {
 				got = append(got, ch.info.Name)
 			}
 		}

@@ -207,7 +207,9 @@ func findUnsettled(v *cluster.View, ro *rollout.Rollout) (b replicaBacklog) {
 			continue
 		}
 		for _, r := range p.Surplus {
-			b.changing = append(b.changing, r.Name.Process+": "+r.Reason)
+			if !r.IsStandIn {
+				b.changing = append(b.changing, r.Name.Process+": "+r.Reason)
+			}
 		}
 		for _, r := range p.Replicas {
 			b.addReplica(v, &change, r)

@@ -188,8 +188,12 @@ func (s *replicaStory) checkActual(p *programModel, v *cluster.ProgramView) erro
 		case r.IsStopped && r.Progress == cluster.ReplicaStopped:
 		case !r.IsStopped && r.Progress == cluster.ReplicaReady:
 			ready++
-			if ch := s.w.Node(r.Nick).findConfigured(r.Name); ch == nil || !ch.isServing() {
+			ch := s.w.Node(r.Nick).findConfigured(r.Name)
+			if ch == nil || !ch.isServing() {
 				return fmt.Errorf("%s is shown as ready, but does not run", r.Name)
+			}
+			if !ch.info.Job && ch.launched < p.restartedAt && !v.IsDegraded() {
+				return fmt.Errorf("%s has missed a restart", r.Name)
 			}
 			if port := r.Info.Replica.Port; p.options.HasAutoPort && port != v.Options.Port+r.Index && !p.mayFail {
 				return fmt.Errorf("%s has the port %d, but its range begins at %d", r.Name, port, v.Options.Port)
@@ -201,6 +205,10 @@ func (s *replicaStory) checkActual(p *programModel, v *cluster.ProgramView) erro
 		}
 	}
 	for _, r := range v.Surplus {
+		if v.Running == 0 && v.Desired > 0 && p.isCounted() && r.Info.State == process.Running {
+			ready++ // The copy stands in for the replicas.
+			continue
+		}
 		// A program with replicas=all outlasts the other replicas on a draining node, which may have no other node.
 		n := s.w.Node(r.Nick)
 		isAwaited := func(ch *child) bool {

@@ -31,6 +31,8 @@ type programModel struct {
 	count   register[int]
 	// isStopped has one register for each replica number.
 	isStopped [maxCount]register[bool]
+	// restartedAt is when a user sent the last restart of the whole program that has succeeded.
+	restartedAt time.Duration
 }
 
 func (p *programModel) isCounted() bool { return !p.options.IsOnAllNodes && !p.options.IsJob }
@@ -159,7 +161,11 @@ func (s *replicaStory) control(n *Node, p *programModel, verb cluster.ReplicaVer
 		for _, acknowledge := range acknowledgments {
 			acknowledge()
 		}
-		for _, o := range result.([]cluster.ReplicaOutcome) {
+		outcomes := result.([]cluster.ReplicaOutcome)
+		if verb == cluster.VerbRestart && index == wholeProgram && cluster.CombineOutcomes(outcomes) == nil {
+			p.restartedAt = max(p.restartedAt, sentAt)
+		}
+		for _, o := range outcomes {
 			if o.Err == nil && !s.maySplit && !s.isOutcomeTrue(p, verb, o, sentAt) {
 				s.w.violate("%s reports success for %s too early", n.label, o.Name)
 			}

@@ -145,11 +145,10 @@ func TestRestartInTurnSurvivesLosses(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		lose func(*World)
-		old  int
 	}{
 		{name: "client", lose: func(w *World) { w.Node("n2").Cancel() }},
 		{name: "Master", lose: func(w *World) { w.Node("n1").Kill() }},
-		{name: "accepting node", lose: func(w *World) { w.Node("n2").Kill() }, old: 1},
+		{name: "accepting node", lose: func(w *World) { w.Node("n2").Kill() }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := newRestartLab(t, process.ReplicaOptions{Count: 3})
@@ -157,7 +156,7 @@ func TestRestartInTurnSurvivesLosses(t *testing.T) {
 			l.w.Run(time.Second / 2)
 			c.lose(l.w)
 			l.w.Run(time.Minute)
-			l.wantRunning(c.old, 3-c.old)
+			l.wantRunning(0, 3)
 		})
 	}
 }

@@ -114,8 +114,8 @@ func TestPlantedInReplicas(t *testing.T) {
 		},
 		{
 			Fault: "the stale report of a woken node outranks the lease",
-			File:  "internal/cluster/replica_layout.go",
-			Fix:   "byLease = cmp.Compare(age(a), age(b))",
+			File:  "internal/cluster/replica_rank.go",
+			Fix:   "byLease = cmp.Compare(a.age, b.age)",
 			Test:  "TestSimulationExclusiveReplicas", Violation: "removed the lease's owner",
 		},
 		{

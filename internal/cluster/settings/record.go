@@ -20,6 +20,11 @@ const (
 	// HostStop marks the Run record with the same name as part of a host stop, which stops one node's processes. The
 	// mark does not apply if the Run record is newer. The value is the nick of the node.
 	HostStop Kind = "host_stop"
+	// Restarting is the restart of a whole program while it is under way; see BeginRestart. It has no value until its
+	// node abandons it. The value is then the clock of its command.
+	Restarting Kind = "restarting"
+	// Restarted is the last restart with that name that has succeeded. The value is the clock of its command.
+	Restarted Kind = "restarted"
 	// Port is the first port that the Master has chosen for the program Key.Name, which has port=auto.
 	Port Kind = "port"
 	// Secret is the variable Key.Name for all programs and commands of an app. Its value is in Record.Secret.

@@ -99,7 +99,7 @@ func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 			b.stuck = append(b.stuck, "no node has restored the replicas option of "+p.Name.String())
 		}
 		for _, surplus := range p.Surplus {
-			if !surplus.Info.IsRunOfApp() {
+			if !surplus.Info.IsRunOfApp() && !surplus.IsStandIn {
 				b.changing = append(b.changing, describeUnstopped(surplus))
 			}
 		}

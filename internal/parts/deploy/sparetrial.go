@@ -158,7 +158,7 @@ func findUnstartedSpare(v *cluster.View, change *cluster.ReplicaChange) (b repli
 func findRemainingSpare(v *cluster.View, change *cluster.ReplicaChange) (b replicaBacklog) {
 	if p := v.Program(change.Program); p != nil {
 		for _, r := range slices.Concat(p.Replicas, p.Surplus) {
-			if r.IsSpare {
+			if r.IsSpare && !r.IsStandIn {
 				b.changing = append(b.changing, describeUnstopped(r))
 			}
 		}

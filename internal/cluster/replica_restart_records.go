@@ -1,0 +1,143 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// The restart of a whole program is stored, so that it also reaches the nodes that are away. The command writes a
+// settings.Restarting record when it begins. At its end, it replaces that record with a settings.Restarted record, or
+// only removes it after a failure. Each node publishes which of these restarts it knew when a child began.
+// replica_restart_missed.go replaces the children that have missed one.
+
+// beginRestartRecords returns the records for the selections that cover all replicas of a service that should run.
+func (s *replicaScheduler) beginRestartRecords(ctl *control) (records []settings.Record) {
+	for _, sel := range ctl.selections {
+		l := s.layoutOf(sel.program)
+		isLeftOut := func(v ReplicaView) bool { return !v.IsStopped && !sel.has(v) }
+		if !ctl.IsLocal && !l.options.IsJob && !slices.ContainsFunc(l.view.RegularReplicas(), isLeftOut) {
+			records = append(records, settings.BeginRestart(l.name.Group, l.name.Process, s.self.id.Nick))
+		}
+	}
+	return records
+}
+
+// endRestarts completes or withdraws the restarts that are under way among the records.
+func (s *replicaScheduler) endRestarts(records []settings.Record, hasSucceeded bool) {
+	var changes []settings.Record
+	for _, r := range matching(records, isUnderWay) {
+		// A later restart on the same node has the same key.
+		if current, _ := s.settings.current.Get(r.Key); current.RestartID() == r.RestartID() {
+			changes = append(changes, removalOf(current))
+		}
+		if hasSucceeded {
+			changes = append(changes, r.Completed())
+			changes = append(changes, mapSlice(s.findSupersededRestarts(r), removalOf)...)
+		}
+	}
+	for i := range changes {
+		changes[i].Clock += 2 // The end wins over abandonRestarts, which may run on the other side of a partition.
+		changes[i].Node = s.cfg.Self
+	}
+	if len(changes) > 0 {
+		s.settings.publish(changes)
+	}
+}
+
+func isUnderWay(r settings.Record) bool { return r.Kind == settings.Restarting }
+
+func removalOf(r settings.Record) settings.Record {
+	return settings.Record{Key: r.Key, IsRemoved: true, Clock: r.Clock}
+}
+
+// findSupersededRestarts returns the completed restarts from other nodes that a successful restart makes unnecessary.
+// Without their removal, the status of each replica would list one restart for each node of the cluster.
+func (s *replicaScheduler) findSupersededRestarts(latest settings.Record) []settings.Record {
+	l := s.layoutOf(process.Namespec{Group: latest.Application, Process: latest.RestartProgram()})
+	if l == nil || slices.ContainsFunc(l.replicas, func(r *replica) bool { return r.missesAny(l.restarts) }) {
+		return nil
+	}
+	return matching(l.completedRestarts(), func(r settings.Record) bool {
+		return r.Name != latest.Name && r.RestartClock() < latest.RestartClock()
+	})
+}
+
+func (l *layout) completedRestarts() []settings.Record {
+	return matching(l.restarts, func(r settings.Record) bool { return !isUnderWay(r) })
+}
+
+// abandonRestarts hands the restarts of the local node to the Master if their requests are gone, as after a crash of
+// the daemon or an upgrade in place.
+func (s *replicaScheduler) abandonRestarts(l *layout) {
+	for _, r := range l.restarts {
+		hasWritten := func(request *replicaRequest) bool { return slices.Contains(request.records, r) }
+		isOwn := isUnderWay(r) && !r.IsAbandoned() && r.RestartNick() == s.self.id.Nick
+		if isOwn && !slices.ContainsFunc(s.requests, hasWritten) {
+			s.settings.amend(r.Abandoned())
+		}
+	}
+}
+
+// knowsAll reports whether the child of a replica began after its node had learned of all the given restarts.
+func (r *ReplicaStatus) knowsAll(restarts []settings.Record) bool {
+	return !slices.ContainsFunc(restarts, func(restart settings.Record) bool {
+		return !slices.Contains(r.Restarts.Names(), restart.RestartID())
+	})
+}
+
+// missesAny reports whether one of the given restarts has yet to replace the child of a replica. Jobs, manual tasks,
+// stopped replicas and those of nodes that do not track restarts are exempt.
+func (r *replica) missesAny(restarts []settings.Record) bool {
+	h := r.holder()
+	if r.isStopped || h == nil || !h.hasChild() || h.isLeaving {
+		return false
+	}
+	isExempt := h.info.Job || h.info.RunPolicy == RunOnce || !h.info.Replica.TracksRestarts
+	return !isExempt && !h.info.Replica.knowsAll(restarts)
+}
+
+// isMissedBy reports whether the child of a replica began without knowing of this restart.
+func (r *replicaRestart) isMissedBy(l *layout, target *replica) bool {
+	return target.missesAny(matching(l.restarts, func(stored settings.Record) bool {
+		return slices.Contains(r.records, stored)
+	}))
+}
+
+// noteKnownRestarts completes the new status of a local replica with its restarts. old is its last status, or nil.
+func (s *replicaScheduler) noteKnownRestarts(info, old *ProcessInfo) {
+	status := &info.Replica
+	switch {
+	case info.PID == 0 || s.settings.refusesSettings():
+		status.TracksRestarts = false
+		status.Restarts = ""
+	case old == nil && info.State != process.Starting: // The child may be older than this daemon; see trackLocalChildren.
+	case old == nil || old.PID != info.PID:
+		status.setRestarts(s.settings.current.Restarts(info.Group, info.Program))
+	case old.Replica.TracksRestarts:
+		status.TracksRestarts = true
+		status.Restarts = old.Replica.Restarts
+	}
+}
+
+func (r *ReplicaStatus) setRestarts(known []settings.Record) {
+	r.TracksRestarts = true
+	r.Restarts = process.NewNameList(mapSlice(known, settings.Record.RestartID)...)
+}
+
+// trackLocalChildren publishes the restarts of the local children that the Core has not seen begin. For a child that has
+// outlived its daemon, only the wall clock can tell. The child of an earlier release is credited with all restarts,
+// because an upgrade in place must not restart anything.
+func (s *replicaScheduler) trackLocalChildren(p *program, isUpgrade bool) {
+	for _, q := range p.procs {
+		old := q.infos[s.self]
+		if !p.owns(old) || old.PID == 0 || old.Replica.TracksRestarts != s.settings.refusesSettings() {
+			continue
+		}
+		info := *old
+		info.Replica.setRestarts(matching(s.settings.current.Restarts(info.Group, info.Program),
+			func(r settings.Record) bool { return isUpgrade || r.RestartClock() <= int64(info.Start*1e6) }))
+		s.core.handleLocalProcess(info)
+	}
+}
