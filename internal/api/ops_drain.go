@@ -153,6 +153,11 @@ func (o *operations) beginDrain(ctx context.Context, t target, isForced bool) ([
 
 func (o *operations) markDrained(ctx context.Context, t target, isForced bool) (names []string, err error) {
 	if t.identifier == o.cluster.View().Self.Identifier {
+		if !isForced {
+			if err := o.checkDrainKeepsData(ctx); err != nil {
+				return nil, err
+			}
+		}
 		return o.membership.Drain(ctx, isForced)
 	}
 	args := []any{false}
@@ -164,6 +169,29 @@ func (o *operations) markDrained(ctx context.Context, t target, isForced bool) (
 		names = append(names, p.Name)
 	}
 	return names, err
+}
+
+// checkDrainKeepsData returns an error if a drain of this node would move an app away from its database.
+func (o *operations) checkDrainKeepsData(ctx context.Context) error {
+	v := o.cluster.View()
+	var apps, reasons []string
+	for _, replica := range node.MovableReplicas(v, v.Self.Identifier) {
+		canMove := slices.ContainsFunc(v.ProgramsOf(replica.Group), func(p *cluster.ProgramView) bool {
+			return p.Definition.Version > 0 && len(p.Offers) > 1
+		})
+		if o.appData == nil || !canMove || slices.Contains(apps, replica.Group) {
+			continue
+		}
+		apps = append(apps, replica.Group)
+		if err := o.appData.CheckDeparture(ctx, replica.Group, v.Self.Nick); err != nil {
+			reasons = append(reasons, err.Error())
+		}
+	}
+	if len(reasons) == 0 {
+		return nil
+	}
+	return fmt.Errorf("it is not drained, because %s; supervisorctl drain %s --force leaves the data behind",
+		strings.Join(reasons, "; "), v.Self.Nick)
 }
 
 // changeRemoteNode calls a method such as ops.drain on another node, with that node as the method's target.

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -123,6 +124,11 @@ func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ops.ReplicaMo
 	if err != nil || len(names) == 0 {
 		return moves, err
 	}
+	for _, name := range names {
+		if err := o.checkRebalanceKeepsData(ctx, view, name); err != nil {
+			return moves, rpc.NewFault(rpc.Failed, "no replica was moved, because "+err.Error())
+		}
+	}
 	result, err := o.scheduler.Ask(ctx, cluster.Rebalance{Applications: names})
 	done, _ := result.([]cluster.ReplicaMove)
 	for _, move := range done {
@@ -133,6 +139,34 @@ func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ops.ReplicaMo
 		err = &rpc.Fault{Code: fault.Code, Text: fmt.Sprintf("%s; replicas moved before that: %d", fault.Text, len(moves))}
 	}
 	return moves, err
+}
+
+// checkRebalanceKeepsData returns an error if a node with too many replicas of an app has a database of that app.
+func (o *operations) checkRebalanceKeepsData(ctx context.Context, v *cluster.View, app string) error {
+	for _, p := range v.ProgramsOf(app) {
+		if o.appData == nil || p.Definition.Version == 0 || p.Options.IsExclusive {
+			continue
+		}
+		counts := map[string]int{}
+		for _, r := range p.RegularReplicas() {
+			if !r.IsStopped && r.Nick != "" {
+				counts[r.Nick]++
+			}
+		}
+		for _, nick := range slices.Sorted(maps.Keys(counts)) {
+			hasTarget := slices.ContainsFunc(p.Offers, func(offer cluster.Offer) bool {
+				n := v.Instance(offer.Identifier)
+				return n != nil && n.Availability == cluster.Serving && counts[nick]-counts[n.Nick] > 1
+			})
+			if !hasTarget {
+				continue
+			}
+			if err := o.appData.CheckDeparture(ctx, app, nick); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // applicationsToRebalance returns the applications that a call names, or else all that the caller may change.

@@ -44,6 +44,16 @@ func (p *Part) SetAside(app, folder string) error {
 	return p.local.Marks.store.Dir(app).Displace(folder)
 }
 
+// FindSuccessor returns the data node of an app if that is another node, and this one has neither marked data nor data
+// that it has set aside. Otherwise it returns "".
+func (p *Part) FindSuccessor(app string) string {
+	at, r := p.local.Scheduler.View().DataPlacement(app), p.local.Marks.store.Dir(app).Record()
+	if at.Node == p.local.NodeName || !r.Mark.Live.IsZero() || len(r.Asides) > 0 || p.Busy(app) {
+		return ""
+	}
+	return at.Node
+}
+
 func (k *keeper) claim(ctx context.Context, app config.App, reason string) error {
 	k.claimMu.Lock()
 	defer k.claimMu.Unlock()

@@ -156,12 +156,17 @@ func (m move) checkComplete(ctx context.Context) error {
 
 // send returns nil once the target has staged all data, and the app is stopped.
 func (m move) send(ctx context.Context, app config.App, next sticky.Claim) error {
+	links, err := m.rollouts.FindUnlistedLinks(ctx, app)
+	if err != nil {
+		return err
+	}
 	work, err := m.dir.OpenWorkspace()
 	if err != nil {
 		return err
 	}
 	defer work.Close()
-	t := m.peers.beginTransfer(ctx, next.Node, request{Op: opReceiveMove, App: m.app, Node: m.NodeName, Claim: next})
+	q := request{Op: opReceiveMove, App: m.app, Node: m.NodeName, Claim: next, Links: links}
+	t := m.peers.beginTransfer(ctx, next.Node, q)
 	defer t.close()
 	size, _ := m.measure(ctx, app) // The sender reports files that cannot be read.
 	source := m.source(app, work.Path)
@@ -228,8 +233,10 @@ func serveReceiveMove(ctx context.Context, k *keeper, c call) (response, error) 
 	receive := func(dir string) (bool, error) {
 		receiver := &snapshot.Receiver{Dir: dir, Reserve: doctor.FullDiskLimit}
 		defer receiver.Close()
-		_, err := receiveTransfer(ctx, c, receiver)
-		return true, err
+		if _, err := receiveTransfer(ctx, c, receiver); err != nil {
+			return true, err
+		}
+		return true, k.rollouts.AddLinks(ctx, app, c.Links)
 	}
 	return response{}, k.stage(ctx, app, c.Claim, receive, func(*datadir.Record) error { return context.Cause(ctx) })
 }

@@ -46,6 +46,12 @@ type Rollouts interface {
 	HasDatabase(ctx context.Context, app string) bool
 	// FindMissingDatabases returns the paths of the databases that an app has written outside its data.
 	FindMissingDatabases(ctx context.Context, app string) ([]string, error)
+	// FindDataDatabases returns the paths of those that it has written inside its data.
+	FindDataDatabases(ctx context.Context, app string) ([]string, error)
+	// FindUnlistedLinks returns the shared paths that the version in use does not list, but uses, as after a rollback.
+	// AddLinks makes the version on another node use them too.
+	FindUnlistedLinks(ctx context.Context, app config.App) ([]string, error)
+	AddLinks(ctx context.Context, app config.App, items []string) error
 	// AdoptData readies replaced data for the version in use.
 	AdoptData(app string) error
 	// CollectSaves moves the shared files that a halted app has saved by renaming into its data.

@@ -29,6 +29,7 @@ const (
 	opConfirm     operation = "confirm"
 	opYield       operation = "yield"
 	opAbandon     operation = "abandon"
+	opFindLeft    operation = "find-left"
 )
 
 // A request is the first message of a call.
@@ -41,6 +42,8 @@ type request struct {
 	// Source has the same meaning as ops.DataRestore.Source. Copy is the number of a copy.
 	Source string `json:"source,omitempty"`
 	Copy   int    `json:"copy,omitempty"`
+	// Links has the result of Rollouts.FindUnlistedLinks on the source of a move.
+	Links []string `json:"links,omitempty"`
 }
 
 // A response is the last message of a call.
@@ -50,7 +53,7 @@ type response struct {
 	Fault  int            `json:"fault,omitempty"`
 	Result ops.DataResult `json:"result,omitzero"`
 	Status status         `json:"status,omitzero"`
-	// Missing has the warnings of Result that name a database outside the data.
+	// Missing has the warnings of Result that name a database outside the data, or the result of opFindLeft.
 	Missing []string `json:"missing,omitempty"`
 }
 
@@ -86,6 +89,7 @@ var handlers = map[operation]struct {
 	opConfirm:     {access: rpc.Admin, serve: serveConfirm},
 	opYield:       {access: rpc.Read, serve: serveYield},
 	opAbandon:     {access: rpc.Admin, serve: serveAbandon},
+	opFindLeft:    {access: rpc.Read, serve: serveFindLeft},
 }
 
 // serve carries out a call on this node.

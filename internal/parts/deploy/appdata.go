@@ -1,13 +1,16 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
@@ -24,6 +27,9 @@ type DataKeeper interface {
 	Busy(app string) bool
 	// SetAside moves the mark and the copies of an app that has lost its name into a folder.
 	SetAside(app, folder string) error
+	// FindSuccessor returns the data node of an app if that is another node, and this one has neither marked data nor
+	// data that it has set aside. Otherwise it returns "".
+	FindSuccessor(app string) string
 }
 
 var errDataBusy = errors.New("the app's data is being moved or restored: try again when that has ended")
@@ -89,6 +95,28 @@ func (a *apps) measureData(ctx context.Context, app config.App) (all appdir.Cont
 	return all
 }
 
+// findDataDatabases returns the absolute paths of the local databases in an app's data, except for untouched seeds.
+// dir.App is nil on a node that the app has left.
+func (a *apps) findDataDatabases(ctx context.Context, dir appdir.Dir) (paths []string) {
+	shared, _ := dir.Measure(ctx, config.AppSharedFolder) // The files that were found before an error still count.
+	for _, name := range shared.Databases {
+		if dir.App == nil || dir.HasLiveData(ctx, appdir.FolderOf(dir.App.Version), []string{name}) {
+			paths = append(paths, filepath.Join(dir.Path, config.AppSharedFolder, name))
+		}
+	}
+	parent := sandbox.StateParent(a.local.State.Path(""))
+	if state, err := appdir.Open(config.Release{Path: parent}, ""); err == nil {
+		defer state.Close()
+		for _, folder := range cmp.Or(dir.App, &config.App{}).StateDirectories {
+			contents, _ := state.Measure(ctx, folder.Name)
+			for _, name := range contents.Databases {
+				paths = append(paths, filepath.Join(parent, folder.Name, name))
+			}
+		}
+	}
+	return slices.DeleteFunc(paths, safepath.IsOnNetwork)
+}
+
 // DeployedApps returns the names of the apps that have a version in the cluster.
 func (p *Part) DeployedApps() (names []string) {
 	for _, r := range p.snapshot().Rollouts {
@@ -124,6 +152,34 @@ func (p *Part) FindMissingDatabases(ctx context.Context, name string) (paths []s
 		return err
 	})
 	return paths, err
+}
+
+// FindDataDatabases returns the absolute paths of the databases that an app has written in its data on this node.
+func (p *Part) FindDataDatabases(ctx context.Context, name string) (paths []string, err error) {
+	if app, isHere := p.Supervisor.Loaded().App(name); isHere {
+		err = p.apps.inPathOf(&app, func(dir appdir.Dir) error {
+			paths = p.apps.findDataDatabases(ctx, dir)
+			return nil
+		})
+	}
+	return paths, err
+}
+
+// FindUnlistedLinks returns the shared paths that the version in use does not list, but reaches through links.
+func (p *Part) FindUnlistedLinks(ctx context.Context, app config.App) (items []string, err error) {
+	err = p.apps.inPathOf(&app, func(dir appdir.Dir) (err error) {
+		items, err = p.apps.newSwitch(dir, 0).FindUnlistedLinks(ctx)
+		return err
+	})
+	return items, err
+}
+
+// AddLinks gives the version in use the links that FindUnlistedLinks has found on another node.
+func (p *Part) AddLinks(ctx context.Context, app config.App, items []string) error {
+	if len(items) == 0 {
+		return nil
+	}
+	return p.apps.inPathOf(&app, func(dir appdir.Dir) error { return p.apps.newSwitch(dir, 0).AddLinks(ctx, items) })
 }
 
 // AdoptData readies the data that a move or a restore has put in place for the version in use.

@@ -6,7 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
@@ -137,6 +140,42 @@ func (t *draftOrder) warnAboutLocalData(c clusterStatus) (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// warnAboutUnseenData warns if a program comes to new nodes because all of its present ones are left out. absent lists
+// the nodes that have not responded, and last is the app's previous roll-out.
+func (t *draftOrder) warnAboutUnseenData(v *cluster.View, last rollout.Rollout, absent []string) {
+	if t.Subject.Kind() != rollout.App || t.IsRemoval() || last.Complete().Number == 0 {
+		return
+	}
+	isOffered := map[process.Namespec]bool{}
+	for _, p := range v.ProgramsOf(t.Subject.Name()) {
+		for _, offer := range p.Offers {
+			if n := v.Instance(offer.Identifier); n != nil && slices.Contains(t.Nodes, n.Nick) {
+				isOffered[p.Name] = true
+			}
+		}
+	}
+	isDisplaced := func(p process.ReplicatedProgram) bool {
+		existed := slices.ContainsFunc(last.Replicas, func(c cluster.ReplicaChange) bool {
+			return c.Program == p.Name() && c.After != nil
+		})
+		return len(isOffered) == 0 || existed && !isOffered[p.Name()]
+	}
+	if !slices.ContainsFunc(t.Nodes, func(node string) bool {
+		return slices.ContainsFunc(t.preflights[node].Replicas.Programs, isDisplaced)
+	}) {
+		return
+	}
+	leftOut := slices.Sorted(slices.Values(slices.Concat(absent, t.Sick)))
+	former := slices.DeleteFunc(slices.Clone(leftOut), func(node string) bool { return !slices.Contains(last.CodeNodes, node) })
+	if len(former) == 0 { // The previous roll-out has left these nodes out too.
+		former = leftOut
+	}
+	for _, node := range former {
+		t.warnings.add(node, "the app may have written data there, which cannot be checked now: it will run on other nodes "+
+			"without that data, and supervisorctl doctor names any database there once the node has caught up")
+	}
 }
 
 // adviseNode tells the user how to keep an app on one node. It names fallback if no node has written data.

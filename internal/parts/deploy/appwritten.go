@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
@@ -73,23 +75,79 @@ func (a *apps) checkWritten(dir appdir.Dir, t rollout.Task) error {
 
 // writtenProblems searches the folders of all apps for data that is at risk, or was set aside.
 func (a *apps) writtenProblems(ctx context.Context) (found []doctor.Problem) {
-	for _, app := range a.local.Supervisor.Loaded().Apps {
-		dir, err := a.openDir(app.Release)
-		if err != nil {
-			continue // Part.problems reports a missing path.
+	inventories := a.rollouts.snapshot().Inventories
+	for _, subject := range slices.Sorted(maps.Keys(inventories)) {
+		if subject.Kind() != rollout.App {
+			continue
 		}
-		dir.App, dir.TemplateTargets = &app, a.targets(app.Name)
-		for _, p := range slices.Concat(findWrittenDatabases(ctx, dir), findUnsharedData(ctx, dir)) {
-			p.Severity, p.Check, p.Name, p.App = doctor.Warning, doctor.Data, app.Name, app.Name
-			p.Instance += " of " + app.Name
-			found = append(found, p)
+		name := subject.Name()
+		search := func(dir appdir.Dir) error {
+			dir.TemplateTargets = a.targets(name)
+			for _, p := range slices.Concat(findWrittenDatabases(ctx, dir), findLeftDatabases(ctx, dir, inventories[subject]),
+				a.findSupersededData(ctx, dir), findUnsharedData(ctx, dir)) {
+				p.Severity, p.Check, p.Name, p.App = doctor.Warning, doctor.Data, name, name
+				p.Instance += " of " + name
+				found = append(found, p)
+			}
+			return nil
 		}
-		dir.Close()
+		// Part.problems reports a path that cannot be opened.
+		if app, isHere := a.local.Supervisor.Loaded().App(name); isHere {
+			_ = a.inPathOf(&app, search)
+		} else {
+			_ = a.inRecordedPath(name, search)
+		}
 	}
 	return found
 }
 
+// findLeftDatabases names the written databases in the versions that the node keeps, but no longer uses.
+func findLeftDatabases(ctx context.Context, dir appdir.Dir, h rollout.Inventory) (found []doctor.Problem) {
+	for _, v := range h.Retained {
+		if dir.App != nil && v.Number == dir.App.Version || !dir.IsComplete(v.Number) {
+			continue
+		}
+		// The version may be removed meanwhile. The files that were found before an error still count.
+		written, _ := dir.FindWritten(ctx, appdir.FolderOf(v.Number), dir.SharedFiles(dir.Shared))
+		if len(written.Databases) > 0 {
+			found = append(found, doctor.Problem{
+				Problem: fmt.Sprintf("%s holds %s, which the app %s has written but no longer uses",
+					dir.Path, written.DescribeDatabases(), dir.Name),
+				Impact:   "the version in use does not see that data",
+				Hint:     leftDataHint,
+				Instance: "database in " + written.Folder,
+			})
+		}
+	}
+	return found
+}
+
+const leftDataHint = "take from it what you need, and then remove it or move it out of the app's folders"
+
+// findSupersededData names the databases that an app has written here before another node became its data node.
+func (a *apps) findSupersededData(ctx context.Context, dir appdir.Dir) []doctor.Problem {
+	node := a.data.FindSuccessor(dir.Name)
+	// Without logs, no program has run here, and a database is the work of prepare.
+	if node == "" || !dir.HasContent(config.AppLogsFolder) {
+		return nil
+	}
+	paths := a.findDataDatabases(ctx, dir)
+	if len(paths) == 0 {
+		return nil
+	}
+	return []doctor.Problem{{
+		Problem: fmt.Sprintf("the app %s has left %s behind, and uses its data on %s",
+			dir.Name, appdir.Written{Databases: paths}.DescribeDatabases(), node),
+		Impact:   "the live data may lack what the app has written there",
+		Hint:     leftDataHint,
+		Instance: "superseded data",
+	}}
+}
+
 func findWrittenDatabases(ctx context.Context, dir appdir.Dir) []doctor.Problem {
+	if dir.App == nil {
+		return nil
+	}
 	written, err := dir.FindWritten(ctx, appdir.FolderOf(dir.App.Version), dir.SharedFiles(dir.Shared))
 	switch {
 	case len(written.Databases) > 0:

@@ -26,17 +26,21 @@ type dataPreflight struct {
 	BeginsSticky bool `json:"begins_sticky,omitempty"`
 	// LeftBytes is the size of the data that a first version finds on the node.
 	LeftBytes int64 `json:"left_bytes,omitempty"`
-	// HasCopies is true if the version sets copy_every.
+	// HasCopies is true if the version sets copy_every, unless sticky=auto applies as soon as the version runs.
 	HasCopies bool `json:"has_copies,omitempty"`
 }
 
 func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataPreflight {
-	found := dataPreflight{Sticky: app.Sticky, HasCopies: app.CopyEvery > 0}
 	isOnNetwork := func(item string) bool {
 		return safepath.IsOnNetwork(filepath.Join(app.Path, config.AppSharedFolder, item))
 	}
-	found.BeginsSticky = isFirst && app.MayBecomeSticky() && app.SharesDatabaseName() &&
-		!slices.ContainsFunc(app.Shared, isOnNetwork)
+	sharesDatabase := app.MayBecomeSticky() && app.SharesDatabaseName() && !slices.ContainsFunc(app.Shared, isOnNetwork)
+	becomesSticky := sharesDatabase && len(findServiceNodes(a.scheduler.View().ProgramsOf(app.Name))) == 1
+	found := dataPreflight{
+		Sticky:       app.Sticky,
+		BeginsSticky: isFirst && sharesDatabase,
+		HasCopies:    app.CopyEvery > 0 && !becomesSticky,
+	}
 	if isFirst && found.needsDataNode() {
 		found.LeftBytes = a.measureData(ctx, app).Bytes
 	}

@@ -216,6 +216,7 @@ func (d *driver) preflightCluster(
 	t.planPace(d.deps.Scheduler.View(), c, o)
 	d.draftSpares(t)
 	last := rolloutFor(c.rollouts, q.Subject)
+	t.warnAboutUnseenData(d.deps.Scheduler.View(), last, slices.Collect(maps.Keys(missing)))
 	t.IsAllAtOnce = last.Complete().Number == 0 && o.First == "" && d.startsOnlyReplicas(t)
 	return t, nil
 }

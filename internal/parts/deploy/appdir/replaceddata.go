@@ -3,7 +3,11 @@ package appdir
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
 )
@@ -23,9 +27,6 @@ func (s Switch) FindStrayDatabases(ctx context.Context) (paths []string, err err
 		w, err := s.Dir.FindWritten(ctx, folder, s.Dir.SharedFiles(s.Dir.Shared))
 		add(path.Join(s.Dir.Path, folder), w.Databases, err)
 	}
-	// On another node, the version would lack its links to these databases.
-	_, unlisted, searchErr := s.findUnlisted(ctx)
-	add(path.Join(s.Dir.Path, s.From.Folder), unlisted, searchErr)
 	for _, home := range s.Dir.Homes() {
 		parent, err := Open(config.Release{Path: path.Dir(home.Path)}, "")
 		if err != nil {
@@ -35,6 +36,47 @@ func (s Switch) FindStrayDatabases(ctx context.Context) (paths []string, err err
 		add(home.Path, names, errors.Join(err, parent.Close()))
 	}
 	return paths, err
+}
+
+// FindUnlistedLinks returns the shared paths that the version in use does not list, but reaches through links, as after
+// a rollback. On another node, the version may lack these links. s.Dir.App must not be nil.
+func (s Switch) FindUnlistedLinks(ctx context.Context) (items []string, err error) {
+	items, _, err = s.findUnlisted(ctx)
+	return items, err
+}
+
+// AddLinks gives the version in use the links that FindUnlistedLinks has found on another node. It keeps what the app has
+// written at these paths. The app must be stopped.
+func (s Switch) AddLinks(ctx context.Context, items []string) error {
+	data := newLiveData(ctx, s.Dir, items)
+	for _, item := range items {
+		if s.From.Folder == "" || !filepath.IsLocal(item) || path.Clean(item) == "." {
+			return fmt.Errorf("cannot link the shared path %.100q into the version in use", item)
+		}
+		if _, err := data.link(s.From.Folder, item); err != nil {
+			return err
+		}
+	}
+	return s.Dir.sync(unix.Syncfs)
+}
+
+// linkSharedLater links the databases that a later version has shared, unless the app has written its own.
+func (s Switch) linkSharedLater(ctx context.Context) error {
+	later, err := s.Dir.Records.readSharedLater(NumberOf(s.From.Folder))
+	if err != nil || len(later) == 0 || s.Dir.App == nil {
+		return err
+	}
+	databases, err := s.Dir.findDatabases(ctx, sharedFolder, s.Dir.App.Disposable, func(name string) bool {
+		return findCovering(later, name) != "" && findCovering(s.Dir.Shared, name) == ""
+	})
+	data := newLiveData(ctx, s.Dir, later)
+	for _, name := range databases {
+		item := findCovering(later, name)
+		if !s.Dir.crossesLink(path.Join(s.From.Folder, item)) && !data.isLive(s.From.Folder, path.Clean(item)) {
+			err = errors.Join(err, s.Dir.linkShared(s.From.Folder, item))
+		}
+	}
+	return err
 }
 
 // AdoptShared makes the version in use read new shared data. It creates the folders that this data lacks, and sets
@@ -56,7 +98,7 @@ func (s Switch) AdoptShared(ctx context.Context) error {
 			}
 		}
 	}
-	return nil
+	return s.linkSharedLater(ctx)
 }
 
 // HasReplacedLinks reports whether the newest copy of a shared file may be in the folder of a running version.

@@ -174,3 +174,26 @@ func BenchmarkWrittenFiles(b *testing.B) {
 		}
 	}
 }
+
+func TestUnrelatedUnsharedFilesDoNotStopTheApp(t *testing.T) {
+	for name, want := range map[string]bool{"unshared/1/uploads/a": false, "unshared/shared/db": true} {
+		l := newLab(t)
+		l.dir.Shared = []string{"db"}
+		l.check(errors.Join(l.build(Switch{Dir: l.dir, To: 2}), l.write("shared/db", "B"), l.write(name, "A")))
+		from := Usage{Folder: FolderOf(2), Shared: l.dir.Shared, RestartsSingleProcess: true}
+		got, err := Switch{Dir: l.dir, From: from, To: 3}.Plan(t.Context())
+		if err != nil || got.StopsApp != want {
+			t.Errorf("with %s: got %+v, %v, want StopsApp = %t", name, got, err, want)
+		}
+	}
+}
+
+func TestRestoredDatabaseReplacesShippedOneAfterRollback(t *testing.T) {
+	l := newLab(t)
+	s := Switch{Dir: l.dir, From: Usage{Folder: FolderOf(1)}}
+	l.check(errors.Join(l.build(Switch{Dir: l.dir, To: 1}), l.write("shared/geo", database("rows")),
+		l.dir.Records.addSharedLater([]string{FolderOf(1)}, []string{"geo"}), s.AdoptShared(t.Context())))
+	if !l.dir.linksTo("releases/1/geo", "shared/geo") {
+		t.Error("the version does not use the restored database")
+	}
+}
