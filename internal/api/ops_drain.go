@@ -64,6 +64,10 @@ func (o *operations) drainMethods() []rpc.Method {
 			Params: []rpc.Param{nodes, waitParam, force},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				// The Master begins the drain of this node with a call that does not wait, and that must stay here.
+				if a.Bool(1) && o.hasHiddenNodes() || o.selectsHiddenNode(a.String(0)) {
+					return delegate[[]ops.NodeChange](ctx, o, "ops.drain", a...)
+				}
 				return o.drain(ctx, a.String(0), a.Bool(1), a.Bool(2))
 			},
 		},
@@ -74,6 +78,9 @@ func (o *operations) drainMethods() []rpc.Method {
 			Params: []rpc.Param{nodes},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				if o.selectsHiddenNode(a.String(0)) {
+					return delegate[[]ops.NodeChange](ctx, o, "ops.undrain", a...)
+				}
 				return o.eachNode(a.String(0), func(t target) ops.NodeChange { return o.undrain(ctx, t) })
 			},
 		},
@@ -85,6 +92,9 @@ func (o *operations) drainMethods() []rpc.Method {
 			Params: []rpc.Param{nodes},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
+				if o.selectsHiddenNode(a.String(0)) {
+					return delegate[[]ops.NodeChange](ctx, o, "ops.remove_node", a...)
+				}
 				return o.eachNode(a.String(0), func(t target) ops.NodeChange { return o.removeNode(ctx, t) })
 			},
 		},

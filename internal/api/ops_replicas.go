@@ -125,6 +125,9 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 			if err != nil {
 				return nil, err
 			}
+			if o.hasHiddenNodes() && !optionValue[bool](a, hereMember.Name) {
+				return delegate[[]ReplicaResult](ctx, o, name, a...)
+			}
 			result, err := o.scheduler.Ask(ctx, cluster.ControlReplicas{
 				Verb:     verb,
 				Names:    names,

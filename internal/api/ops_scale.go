@@ -48,6 +48,9 @@ func (o *operations) scale(ctx context.Context, a rpc.Args) ([]ops.ScaledProgram
 			return nil, outOfScopeFault(count.Program.Group + ":*")
 		}
 	}
+	if o.hasHiddenNodes() {
+		return delegate[[]ops.ScaledProgram](ctx, o, scaleMethod, a...)
+	}
 	result, err := o.scheduler.Ask(ctx, cluster.Scale{Counts: counts})
 	if err != nil {
 		return nil, err
@@ -123,6 +126,9 @@ func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ops.ReplicaMo
 	names, err := applicationsToRebalance(view, caller.From(ctx), a)
 	if err != nil || len(names) == 0 {
 		return moves, err
+	}
+	if o.hasHiddenNodes() {
+		return delegate[[]ops.ReplicaMove](ctx, o, rebalanceMethod, a...)
 	}
 	for _, name := range names {
 		if err := o.checkRebalanceKeepsData(ctx, view, name); err != nil {

@@ -62,7 +62,7 @@ func (c *Core) initComponents() {
 		cfg:       &c.cfg,
 		core:      c,
 		settings:  &c.settings,
-		claims:    claimTable{peers: map[*node]BudgetReport{}},
+		claims:    claimTable{peers: map[*node]BudgetReport{}, ownCalls: map[*node]*ownCall{}},
 		unstarted: map[*node]int{},
 		arriving:  map[process.Namespec]ReplicaHistory{},
 	}

@@ -109,6 +109,8 @@ type Core struct {
 	agreement       agreementCache
 	// hasChosenVoters is true if the local node has chosen its voters since the last topology change.
 	hasChosenVoters bool
+	// prefersHubs is the result of mustReachAll at that choice.
+	prefersHubs bool
 	// suspendReason says why a name conflict keeps the local node out of the cluster. It is normally empty.
 	suspendReason string
 	apps          []*application // apps is sorted by name.

@@ -18,10 +18,11 @@ func (c *Core) runningNodes() []*node {
 	return c.running
 }
 
-// isMasterAgreed reports whether the local node and all electors have declared the same running Master.
+// isMasterAgreed reports whether the local node and all electors have declared the same running Master. If
+// the Master should reach all nodes, it must also be an elector.
 func (c *Core) isMasterAgreed() bool {
 	m := c.masterNode()
-	return m != nil && m.state == InstanceRunning &&
+	return m != nil && m.state == InstanceRunning && (!c.prefersHubs || slices.Contains(c.electors(), m)) &&
 		!slices.ContainsFunc(c.electors(), func(n *node) bool { return n.modes.Master != m.id.Identifier })
 }
 

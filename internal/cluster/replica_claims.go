@@ -9,8 +9,8 @@ import (
 
 // A node that wants to stop a RUNNING replica publishes a claim. The Master publishes a grant once the budget allows
 // the stop. The node then marks its claim as granted, so that a new Master honors it too, and withdraws it when the
-// replica serves again. The replica counts as unavailable from the grant to the withdrawal. The claims of a lost node
-// do not count.
+// replica serves again. The replica counts as unavailable from the grant to the withdrawal. The claims of a node that
+// is lost or silent do not count, because it cannot withdraw them.
 
 // BudgetReport is what a node publishes about the budgets of unavailable replicas. It is always complete.
 type BudgetReport struct {
@@ -19,6 +19,10 @@ type BudgetReport struct {
 	Grants []StopGrant    `json:"grants,omitempty"`
 	Checks []CheckReport  `json:"checks,omitempty"`
 	Spares []SpareRequest `json:"spares,omitempty"`
+	Calls  []RollCall     `json:"calls,omitempty"`
+	// KnowsCalls is false if the node runs a release that neither answers roll calls nor prefers a Master that reaches
+	// all nodes.
+	KnowsCalls bool `json:"knows_calls,omitempty"`
 	// KnowsSpares is false if the node runs a release that would start no spare as the Master.
 	KnowsSpares bool `json:"knows_spares,omitempty"`
 	// KnowsDataMarks is false if the node runs a release without sticky apps.
@@ -60,12 +64,15 @@ func (c StopClaim) grantTo(n *node) StopGrant {
 
 // claimTable holds the claims and grants of all nodes.
 type claimTable struct {
-	// The fields own, grants, checks and spares belong to the local node.
+	// The fields own, grants, checks, spares and calls belong to the local node.
 	own    []*ownClaim
 	grants []StopGrant
 	checks []CheckReport
 	spares []ownSpareRequest
+	calls  []RollCall
 	lastID int64
+	// ownCalls holds the last call that the local node has asked for, by the called node.
+	ownCalls map[*node]*ownCall
 	// peers has no entry for a node whose release lacks budgets.
 	peers map[*node]BudgetReport
 	// isUnpublished is true if the peers lack the current report of the local node.
@@ -162,6 +169,8 @@ func (s *replicaScheduler) claimedReplica(l *layout, c StopClaim) *replica {
 func (s *replicaScheduler) budgetReport(n *node) *BudgetReport {
 	if n == s.self {
 		r := &BudgetReport{Grants: append([]StopGrant(nil), s.claims.grants...), KnowsSpares: true, KnowsDataMarks: true}
+		r.KnowsCalls = true
+		r.Calls = s.claims.calls
 		r.Checks = append(r.Checks, s.claims.checks...)
 		for _, claim := range s.claims.own {
 			r.Claims = append(r.Claims, claim.StopClaim)
@@ -208,8 +217,8 @@ func (s *replicaScheduler) storeBudgetReport(n *node, r *BudgetReport) {
 // resume continues after an upgrade in place, which has ended the operations that made the local claims. saved is nil
 // if the previous release lacked budgets.
 func (t *claimTable) resume(saved *BudgetReport) {
-	t.isUnpublished = saved == nil || !saved.KnowsSpares || !saved.KnowsDataMarks ||
-		len(saved.Claims)+len(saved.Checks)+len(saved.Spares) > 0
+	t.isUnpublished = saved == nil || !saved.KnowsSpares || !saved.KnowsDataMarks || !saved.KnowsCalls ||
+		len(saved.Claims)+len(saved.Checks)+len(saved.Spares)+len(saved.Calls) > 0
 	if saved != nil {
 		t.grants = slices.Clone(saved.Grants)
 	}
@@ -239,7 +248,7 @@ func (s *replicaScheduler) reviewClaims(l *layout) {
 	var waiting []waitingClaim
 	for _, n := range s.nodes {
 		report := s.budgetReport(n)
-		if report == nil || !s.mayHoldReplicas(n) {
+		if report == nil || !s.isConnected(n) {
 			continue
 		}
 		for _, c := range report.Claims {

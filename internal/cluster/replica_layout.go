@@ -390,6 +390,7 @@ func (s *replicaScheduler) listCopies(l *layout) []*replicaCopy {
 	maps.DeleteFunc(copies, func(id copyID, _ *replicaCopy) bool {
 		return l.isDataElsewhere(id.node) && !s.isConnected(id.node)
 	})
+	s.dropMovedCopies(l, copies)
 	return slices.SortedFunc(maps.Values(copies), func(a, b *replicaCopy) int {
 		return cmp.Or(cmp.Compare(a.name, b.name), byIdentifier(a.node, b.node))
 	})

@@ -108,6 +108,7 @@ type nodeCondition struct {
 	state          InstanceState
 	availability   Availability
 	isSilent       bool
+	isHidden       bool
 	isShuttingDown bool
 	keepsUnmovable bool
 	drain          *Drain
@@ -115,12 +116,13 @@ type nodeCondition struct {
 	locks          process.NameList
 }
 
-func conditionOf(n *node) nodeCondition {
+func (s *replicaScheduler) conditionOf(n *node) nodeCondition {
 	return nodeCondition{
 		node:           n,
 		state:          n.state,
 		availability:   n.availability,
 		isSilent:       n.silentEpoch != "",
+		isHidden:       s.isHidden(n),
 		isShuttingDown: n.shutdown != nil,
 		keepsUnmovable: n.keepsUnmovable,
 		drain:          n.drain,
@@ -245,6 +247,7 @@ func (s *replicaScheduler) withdrawOffer(n *node, name process.Namespec) {
 // forgetNode removes all references to a node that is permanently gone.
 func (s *replicaScheduler) forgetNode(n *node) {
 	delete(s.claims.peers, n)
+	delete(s.claims.ownCalls, n)
 	for _, p := range s.programs {
 		delete(p.offers, n)
 		delete(p.refusals, n)
@@ -305,6 +308,7 @@ func (s *replicaScheduler) reconcile() {
 		}
 		s.reviewPrograms() // A request may have claimed a stop, or ordered the removal of a local replica.
 	}
+	s.reviewCalls()
 	s.publishClaims()
 	s.settings.save()
 }
@@ -315,6 +319,7 @@ func (s *replicaScheduler) reviewPrograms() {
 		return
 	}
 	s.noticeNodeChanges()
+	s.collectAnswers()
 	s.reviewData()
 	s.noticeDrainProgress()
 	if !s.wakeAt.IsZero() && !s.wakeAt.After(s.core.currentTime()) {
@@ -340,12 +345,14 @@ func (s *replicaScheduler) reviewPrograms() {
 
 // noticeNodeChanges touches all programs if a node has changed in a way that matters for placement.
 func (s *replicaScheduler) noticeNodeChanges() {
-	if !slices.EqualFunc(s.nodes, s.conditions, func(n *node, last nodeCondition) bool { return conditionOf(n) == last }) {
-		s.conditions = mapSlice(s.nodes, conditionOf)
+	before := s.master
+	s.master = s.findScheduler()
+	isSame := func(n *node, last nodeCondition) bool { return s.conditionOf(n) == last }
+	if !slices.EqualFunc(s.nodes, s.conditions, isSame) {
+		s.conditions = mapSlice(s.nodes, s.conditionOf)
 		s.haveNodesChanged = true
 	}
-	master := s.findScheduler()
-	if s.haveNodesChanged || master != s.master {
+	if s.haveNodesChanged || s.master != before {
 		s.settings.recordLineageMembers()
 		s.staleData = append(s.staleData, sortedKeys(s.data)...)
 		for _, p := range s.programs {
@@ -353,8 +360,7 @@ func (s *replicaScheduler) noticeNodeChanges() {
 		}
 	}
 	s.haveNodesChanged = false
-	s.master = master
-	s.hasHadMaster = s.hasHadMaster || master != nil
+	s.hasHadMaster = s.hasHadMaster || s.master != nil
 }
 
 // drainProgress changes whenever a process changes on a draining node.

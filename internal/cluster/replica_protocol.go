@@ -212,10 +212,12 @@ func (s *replicaScheduler) applyReplicaReport(n *node, r *ReplicaReport) {
 }
 
 // applyReplicaDelta is applyReplicaReport for a Delta. A peer that publishes its first BudgetReport this way, or the
-// first with KnowsSpares, was upgraded in place. Its previous release has ignored the report of the local node or a part
+// first with a new flag, was upgraded in place. Its previous release has ignored the report of the local node or a part
 // of it, so the local node repeats it.
 func (s *replicaScheduler) applyReplicaDelta(n *node, r *ReplicaReport) {
-	if before := s.budgetReport(n); r.Budget != nil && (before == nil || r.Budget.KnowsSpares && !before.KnowsSpares) {
+	before := s.budgetReport(n)
+	if r.Budget != nil && (before == nil || r.Budget.KnowsSpares && !before.KnowsSpares ||
+		r.Budget.KnowsCalls && !before.KnowsCalls) {
 		s.claims.isUnpublished = true
 	}
 	if r.WantsRepeat {

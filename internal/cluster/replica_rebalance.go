@@ -96,6 +96,10 @@ func (s *replicaScheduler) rebalanceProgram(b *rebalance, l *layout) requestStat
 	s.releaseMatching(b.claimant, func(claim *ownClaim) bool { return claim.Replica != next.name })
 	view := s.buildReplicaView(l, next)
 	view.Reason = s.claimStop(b.claimant, l, next)
+	if view.Reason == "" {
+		from, to := next.holder().node, s.chooseReplicaNode(l, next, nil)
+		view.Reason = cmp.Or(s.confirmOrders(from, nil), s.confirmOrders(to, nil))
+	}
 	if view.Reason != "" {
 		return waitForReplica(view)
 	}

@@ -96,6 +96,8 @@ func (s *replicaScheduler) handleRequest(ev ClientRequest) bool {
 		request, err = s.requestControl(r, ev.By)
 	case Scale:
 		request, err = s.requestScale(r)
+	case ConfirmNode:
+		request, err = s.requestConfirmation(r)
 	case Rebalance:
 		request, err = s.requestRebalance(r, ev.By)
 	default:

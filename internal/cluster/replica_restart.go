@@ -178,6 +178,10 @@ func isSameRun(before, now ReplicaView) bool {
 // stop orders the stop of the old child. It repeats an order that has failed or timed out.
 func (r *replicaRestart) stop(t *restartTarget) {
 	h := t.replica.holder()
+	if reason := r.scheduler.confirmOrders(h.node, nil); reason != "" {
+		t.delay = reason
+		return
+	}
 	order := Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: r.control.by}}
 	isSent := r.scheduler.orderReplica(t.layout, h, order, 0)
 	t.isOrdered = t.isOrdered || isSent
@@ -299,10 +303,8 @@ func (r *replicaRestart) isCatchingUp(t *restartTarget) bool {
 func (r *replicaRestart) explainNoStart(t *restartTarget) string {
 	n := t.replica.holder().node
 	switch offer := t.layout.offers[n]; {
-	case r.scheduler.master == nil:
-		return "the cluster has no Master"
-	case !r.scheduler.isConnected(n):
-		return t.view.Nick + " does not respond"
+	case r.scheduler.explainNoOrders(n) != "":
+		return r.scheduler.explainNoOrders(n)
 	case t.layout.isBehind(n):
 		return t.view.Nick + " has not caught up with the cluster"
 	case offer != nil && offer.IsDisabled:

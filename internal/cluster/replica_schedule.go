@@ -225,6 +225,11 @@ func (s *replicaScheduler) displaceOne(l *layout) {
 			return
 		}
 	}
+	// The call comes before the round of checks, which may take longer than its answer is valid.
+	target := s.chooseReplicaNode(l, next, []string{h.node.id.Identifier})
+	if target != nil && l.round.id == 0 && s.confirmOrders(target, l.program) != "" {
+		return
+	}
 	if next.usesBudget() && !s.requireFreshChecks(l) {
 		return
 	}

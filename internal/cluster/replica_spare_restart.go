@@ -40,7 +40,7 @@ func (s *replicaScheduler) setSpareRequests(c *claimant, requests []SpareRequest
 
 // findRequestedNode returns the node on which a restart asks for a spare of the program, or nil.
 func (s *replicaScheduler) findRequestedNode(l *layout) *node {
-	for _, asking := range matching(s.nodes, s.mayHoldReplicas) {
+	for _, asking := range matching(s.nodes, s.isConnected) {
 		report := s.budgetReport(asking)
 		if report == nil {
 			continue

@@ -305,12 +305,16 @@ func assessStopped(r *replica) (ReplicaProgress, string) {
 }
 
 func (s *replicaScheduler) assessPending(l *layout, r *replica) (ReplicaProgress, string) {
+	candidates := s.candidateNodes(l, r)
+	hidden := slices.IndexFunc(candidates, s.isHidden)
 	switch target := s.chooseReplicaNode(l, r, nil); {
 	case l.data.State == sticky.Moving:
 		return ReplicaChanging, rejectByData(l.data, l.data.Node)
 	case s.master == nil:
 	case l.data.State == sticky.Lost:
 		return ReplicaStuck, rejectByData(l.data, l.data.Node)
+	case hidden >= 0:
+		return ReplicaStuck, "its state is unknown: it may be on " + candidates[hidden].id.Nick + ", which does not respond"
 	case target == nil:
 		// A roll-out is about to bring the version, or a spare or a copy that is leaving is about to make room.
 		awaitsSpareRoom := l.spare == nil && len(l.spareHolders) > 0

@@ -196,6 +196,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.recordedState = c.self.modes.State
 	c.replicas.restore(s.Replicas)
 	c.setMembers(cfg.Members)
+	c.prefersHubs = c.mustReachAll()
 	if s.Records == nil || s.Replicas == nil {
 		c.resyncPeers()
 	}

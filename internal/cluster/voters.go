@@ -28,6 +28,10 @@ func (c *Core) grace() time.Duration { return time.Duration(c.graceTicks()) * ti
 // The voters are then a subset in which all nodes reach each other. Each node publishes the subset that it
 // chose, and only nodes with the same subset elect a Master. Other nodes follow that Master if they can reach
 // it, and the election does not wait for them.
+//
+// A Master cannot start replicas on a node that it does not reach, nor give it a new version. In a cluster that runs
+// apps, only the nodes that reach all others vote, if there are any. So a Master that loses a link hands its office to
+// a node in the middle, and no replica has to move. That node stays the Master when the link returns.
 
 // electors returns the nodes that must agree on a Master.
 func (c *Core) electors() []*node {
@@ -113,22 +117,17 @@ func (c *Core) updateVoters() {
 		c.setVoters(nil, nil)
 		return
 	}
-	if !c.hasChosenVoters && c.now.Sub(c.topologyChangedAt) >= disagreementTimeout+c.grace() {
-		c.hasChosenVoters = true
-		c.self.modes.Voters = identifiers(c.connectedGroup())
+	if c.now.Sub(c.topologyChangedAt) >= disagreementTimeout+c.grace() {
+		if prefersHubs := c.mustReachAll(); !c.hasChosenVoters || prefersHubs != c.prefersHubs {
+			c.hasChosenVoters = true
+			c.prefersHubs = prefersHubs
+			c.self.modes.Voters = identifiers(c.chooseVoters())
+		}
 	}
 	if !c.hasChosenVoters {
 		return
 	}
-	list := c.self.modes.Voters
-	for _, id := range list {
-		// If one of the chosen voters excludes the local node, adopt that voter's list and give up the vote.
-		// Otherwise two Masters could be elected.
-		if theirs := c.byID[id].modes.Voters; len(theirs) > 0 && !slices.Contains(theirs, c.cfg.Self) {
-			list = theirs
-			break
-		}
-	}
+	list := c.adoptVoters()
 	listed := make(map[*node]bool, len(list))
 	for _, id := range list {
 		listed[c.byID[id]] = true
@@ -140,6 +139,56 @@ func (c *Core) updateVoters() {
 		}
 	}
 	c.setVoters(voters, list)
+}
+
+// adoptVoters returns the identifiers of the voters. If one of the chosen voters excludes the local node, the node
+// adopts that voter's list and gives up its vote. Otherwise two Masters could be elected. Among several such lists,
+// that of the hubs is the shortest.
+func (c *Core) adoptVoters() []string {
+	var adopted []string
+	for _, id := range c.self.modes.Voters {
+		theirs := c.byID[id].modes.Voters
+		isBetter := adopted == nil || c.prefersHubs && len(theirs) < len(adopted)
+		if len(theirs) > 0 && !slices.Contains(theirs, c.cfg.Self) && isBetter {
+			adopted = theirs
+		}
+	}
+	if adopted == nil {
+		return c.self.modes.Voters
+	}
+	return adopted
+}
+
+// mustReachAll reports whether the Master should be a node that reaches all others. Earlier releases would choose other
+// voters, and the election would never end.
+func (c *Core) mustReachAll() bool {
+	hasHadReplicas := c.replicas.hasPrograms() || c.self.settings.lineage.ID != ""
+	return (hasHadReplicas || len(c.cfg.Members) > 0) &&
+		!slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return !c.replicas.knowsCalls(n) })
+}
+
+// chooseVoters returns the voters that the local node proposes. Only a hub knows enough to name all hubs. Any other
+// node has a hub among its voters, and adopts the list of that hub.
+func (c *Core) chooseVoters() []*node {
+	if hubs := c.findHubs(); c.prefersHubs && slices.Contains(hubs, c.self) {
+		return hubs
+	}
+	return c.connectedGroup()
+}
+
+// findHubs returns the nodes that are connected in both directions with every node that any running node sees.
+func (c *Core) findHubs() []*node {
+	running := c.runningNodes()
+	for _, n := range running {
+		for id, state := range n.modes.Instances {
+			if m := c.byID[id]; state == InstanceRunning && (m == nil || m.state != InstanceRunning) {
+				return nil
+			}
+		}
+	}
+	return matching(running, func(n *node) bool {
+		return !slices.ContainsFunc(running, func(m *node) bool { return !n.seesRunning(m) || !m.seesRunning(n) })
+	})
 }
 
 // identifiers returns the sorted identifiers of some nodes.
@@ -196,9 +245,14 @@ func (c *Core) setVoters(voters []*node, list []string) {
 	}
 }
 
-// explainNoVote returns why n has no vote, naming a voter with which n lacks a connection in either direction.
+// explainNoVote returns why n has no vote, naming a node with which n lacks a connection in either direction. It
+// prefers a voter.
 func (c *Core) explainNoVote(n *node, voters []string) string {
-	for _, id := range voters {
+	var others []*node
+	if len(c.voters) > 0 && c.prefersHubs {
+		others = matching(c.nodes, c.voters[0].seesRunning)
+	}
+	for _, id := range slices.Concat(voters, identifiers(others)) {
 		switch v := c.byID[id]; {
 		case v == nil:
 			return fmt.Sprintf("it does not know %s", id)

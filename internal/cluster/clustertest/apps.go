@@ -82,6 +82,9 @@ func (a Apps) Run() (*World, error) {
 	if s.absent != nil {
 		s.play(s.returnAbsent)
 	}
+	if len(w.nodes) > 2 && choices.OneIn("link is cut", 2) {
+		s.play(s.rollOut, s.cutLink)
+	}
 	if w.Violation != "" {
 		return w, errors.New(w.Violation)
 	}

@@ -211,6 +211,7 @@ func (n *Node) applyEffect(e cluster.Effect) {
 		w.checkNoDuplicate(e.Order)
 		n.checkFrozen(e.Order)
 		n.checkDesiredOrder(e.Order)
+		n.checkRestartable(e.Order)
 		n.sendOrder(e.Order)
 	case cluster.Reply:
 		n.checkReply(e)
@@ -280,7 +281,7 @@ func (n *Node) sendOrder(o cluster.Order) {
 		w.secondLoss = 0
 	}
 	w.after(n.orderDelay(o, to), func() {
-		if to != n && !w.reaches(n, to) || to.core == nil {
+		if to != n && !w.reaches(n, to) || n.isCutFrom(to) || to.core == nil {
 			failed(errors.New("connection refused"), true)
 			return
 		}

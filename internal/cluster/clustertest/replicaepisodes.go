@@ -38,6 +38,10 @@ func (s *replicaStory) playEpisode() error {
 	for e.minNodes > len(s.w.nodes) {
 		e = storytest.Element(s.choices, "episode", episodes...)
 	}
+	return s.play(e)
+}
+
+func (s *replicaStory) play(e episode) error {
 	n := s.pickNode()
 	s.w.logf(n, "EPISODE %s", e.name)
 	s.isUndisturbed = true

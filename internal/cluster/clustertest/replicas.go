@@ -64,6 +64,9 @@ func (r Replicas) Run() (w *World, err error) {
 	for i := 0; i < 3 && err == nil; i++ {
 		err = s.playEpisode()
 	}
+	if err == nil && len(w.nodes) > 2 && choices.OneIn("link is cut", 2) {
+		err = s.play(episode{name: "cut link", play: (*replicaStory).playCutLink})
+	}
 	return w, err
 }
 

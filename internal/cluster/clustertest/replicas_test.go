@@ -167,5 +167,12 @@ func TestPlantedInReplicas(t *testing.T) {
 			Without: "if false {",
 			Test:    "TestSimulationReplicas", Violation: "keep working",
 		},
+		{
+			Fault:   "a restart stops a replica on a node that has not answered the Master",
+			File:    "internal/cluster/replica_reach.go",
+			Fix:     "call != nil && call.validUntil.After(now)",
+			Without: "true",
+			Test:    "TestSimulationReplicas", Violation: "cannot start it again",
+		},
 	})
 }

@@ -160,7 +160,7 @@ func (d *rolloutNode) sendUpdate(to *rolloutNode) {
 	}
 	news := d.rollouts.UpdateFor(to.label)
 	d.afterInRun(d.w.delay(), func() {
-		if to.rollouts != nil && d.w.linked(d.Node, to.Node) {
+		if to.rollouts != nil && d.w.linked(d.Node, to.Node) && !d.isCutFrom(to.Node) {
 			to.dispatch(func(c *rollout.Core) { c.Receive(news) })
 		} else if slices.Contains(d.peers, to.label) {
 			d.afterInRun(200*time.Millisecond, func() { d.sendUpdate(to) })

@@ -275,7 +275,7 @@ func TestPlantedInSpares(t *testing.T) {
 		{
 			Fault:   "the spare of a lost node's restart stays",
 			File:    "internal/cluster/replica_spare_restart.go",
-			Fix:     "matching(s.nodes, s.mayHoldReplicas)",
+			Fix:     "matching(s.nodes, s.isConnected)",
 			Without: "s.nodes",
 			Test:    "TestSpareWithLostMaster", Violation: "left behind",
 		},

@@ -13,6 +13,8 @@ type wiring struct {
 	// node.
 	blocked map[[2]int]bool
 	lists   map[int][]string
+	// cutLinks holds the pairs in which the first node cannot connect to the second at all.
+	cutLinks [][2]*Node
 }
 
 // BlockStream sets whether this node fails to open the stream of another node, as with an expired certificate.
@@ -52,6 +54,8 @@ func (n *Node) knows(m *Node) bool {
 func (n *Node) tryStream(peer *Node) bool {
 	reason := ""
 	switch {
+	case n.isCutFrom(peer):
+		reason = "connection timed out"
 	case n.w.wiring.blocked[[2]int{n.index, peer.index}]:
 		reason = "certificate has expired"
 	case !peer.knows(n):

@@ -137,6 +137,8 @@ type World struct {
 	onSpawn func(*Node, *child)
 	// onStateChange, if not nil, is called after each state change of a child.
 	onStateChange func()
+	// isRestartWatched is true while all stops of replicas belong to a restart.
+	isRestartWatched bool
 }
 
 type clientRequest struct {

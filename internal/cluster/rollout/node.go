@@ -136,6 +136,8 @@ type Task struct {
 	Rollout Rollout
 	// Inventory is the node's inventory before the task started.
 	Inventory Inventory
+	// isHandedOver is true for a Launch task whose node is not the Master any more.
+	isHandedOver bool
 }
 
 // Outcome is the result of a task.
@@ -185,8 +187,13 @@ func (c *Core) scheduleTasks() {
 		c.forgetObsoleteCatchUp(r)
 		subject, h := r.Subject, c.inventories[r.Subject]
 		if task, runs := c.tasks[subject]; runs {
-			if task.Action.isCancellable() && (task.Rollout.ID != r.ID || task.Rollout.Phase != r.Phase) &&
-				!slices.Contains(c.out.Cancel, subject) {
+			// A former Master may wait for nodes that it does not reach, while the new one waits for its next report.
+			if task.Action == Launch && c.master != "" && c.master != c.cfg.Self {
+				task.isHandedOver = true
+				c.tasks[subject] = task
+			}
+			isObsolete := task.Rollout.ID != r.ID || task.Rollout.Phase != r.Phase || task.isHandedOver
+			if task.Action.isCancellable() && isObsolete && !slices.Contains(c.out.Cancel, subject) {
 				c.out.Cancel = append(c.out.Cancel, subject)
 			}
 			continue
@@ -331,6 +338,7 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 	switch {
 	case t.Action.runsOnce(), t.Action == Rollback && r.Phase == RollingBack && r.Stage == InTurn:
 		c.report(r, h, o)
+	case t.isHandedOver: // The task has ended early, so its outcome says nothing about the version.
 	// Do not overwrite a failure that ProcessFailed has already reported.
 	case (t.Action == Launch || t.Action == Confirm) && !h.Report.covers(r):
 		c.report(r, h, o)

@@ -199,6 +199,9 @@ func (m move) stopApp(ctx context.Context, t *transfer) error {
 		return fmt.Errorf("wait for the running jobs: %w", err)
 	}
 	defer releaseJobs()
+	if err := m.confirmStart(ctx, m.call.Node); err != nil {
+		return err
+	}
 	select {
 	case <-t.done:
 		return cmp.Or(t.err, io.ErrUnexpectedEOF)

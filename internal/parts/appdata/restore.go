@@ -124,7 +124,13 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	r.next.BeganEmpty = c.Source == ops.FromNothing
 	isSpread, aside := len(listDataNodes(k.Scheduler.View(), k.app)) > 1, k.lastAside()
 	err = k.stage(ctx, app, r.next,
-		func(dir string) (bool, error) { return !r.next.BeganEmpty, r.fetch(ctx, dir) },
+		func(dir string) (bool, error) {
+			err := r.fetch(ctx, dir)
+			if err == nil && len(listHolders(k.Scheduler.View(), k.app)) > 0 { // An app that runs nowhere loses nothing.
+				err = k.confirmStart(ctx, k.NodeName)
+			}
+			return !r.next.BeganEmpty, err
+		},
 		func(record *datadir.Record) error { return r.decide(ctx, record) })
 	if err != nil {
 		return response{}, fmt.Errorf("nothing was restored: %w", err)

@@ -94,6 +94,14 @@ func allowedTime(v *cluster.View, app string) time.Duration {
 	return stepTimeout + time.Duration(seconds)*time.Second
 }
 
+// confirmStart returns an error unless the Master could start the app on a node now.
+func (k *keeper) confirmStart(ctx context.Context, nick string) error {
+	if _, err := k.Scheduler.Ask(ctx, cluster.ConfirmNode{Nick: nick}); err != nil {
+		return fmt.Errorf("it could not be started on %s: %w", nick, err)
+	}
+	return nil
+}
+
 // awaitStop waits until the scheduler has removed the app from this node, and none of its processes is left.
 func (k *keeper) awaitStop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, allowedTime(k.Scheduler.View(), k.app))

@@ -78,7 +78,7 @@ func (c peerClient) members(v *cluster.View) (m members) {
 		m.names = append(append(m.names, i.Nick), i.Stereotypes...)
 		switch {
 		case i == v.Self, i.Availability == cluster.Gone, i.DownReason.Kind == cluster.WasRevoked, i.NickOwner != "":
-		case i.State == cluster.InstanceRunning || i.State == cluster.InstanceChecked:
+		case i.State == cluster.InstanceRunning && !v.CannotAnswer(i) || i.State == cluster.InstanceChecked:
 			m.up = append(m.up, i.Nick)
 		default:
 			m.down = append(m.down, i.Nick)

@@ -23,6 +23,9 @@ const (
 	// stuckGrace is how long a replica must stay stuck before the Master gives up on it. The report of a node can
 	// arrive before the states of its processes.
 	stuckGrace = 3 * time.Second
+	// failoverWait is how long after a node's last tick a roll-out still waits for the replicas of that node. By then
+	// the node is lost, or a Master that reaches it has taken over, unless several links are cut.
+	failoverWait = time.Minute
 )
 
 // replicaBacklog lists the replicas that have not reached the state that a roll-out plans for them. Each entry is a
@@ -31,7 +34,8 @@ type replicaBacklog struct {
 	// changing describes the replicas that the cluster is still starting, moving or stopping. stuck describes the
 	// failures that the cluster cannot repair.
 	changing, stuck []string
-	// tolerated holds the replicas that do not run, and did not run before the roll-out either.
+	// tolerated holds the replicas that do not run, and did not run before the roll-out either. It also holds those
+	// that are out of the Master's reach.
 	tolerated []string
 	// unleased holds the exclusive replicas of an app that wait for a majority of the voters. No version changes that.
 	unleased []string
@@ -100,11 +104,11 @@ func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 		}
 		for _, surplus := range p.Surplus {
 			if !surplus.Info.IsRunOfApp() && !surplus.IsStandIn {
-				b.changing = append(b.changing, describeUnstopped(surplus))
+				b.addUnstopped(v, surplus)
 			}
 		}
 		if spare := p.Spare(); spare != nil {
-			b.changing = append(b.changing, describeUnstopped(*spare))
+			b.addUnstopped(v, *spare)
 		}
 		if !p.Options.IsJob {
 			for _, replica := range p.RegularReplicas() {
@@ -136,6 +140,24 @@ func (b *replicaBacklog) addUnleased(change *cluster.ReplicaChange, r cluster.Re
 	}
 }
 
+// isOutOfReach reports whether the node of a replica has been silent for failoverWait, without being lost.
+func isOutOfReach(v *cluster.View, r cluster.ReplicaView) bool {
+	holder := v.Instance(r.Identifier)
+	return holder != nil && holder.State != cluster.InstanceRunning && v.Self.TickAt.Sub(holder.TickAt) >= failoverWait
+}
+
+func describeOutOfReach(r cluster.ReplicaView) string {
+	return r.Name.String() + " may still run another version on " + r.Nick + ", which the Master does not reach"
+}
+
+func (b *replicaBacklog) addUnstopped(v *cluster.View, r cluster.ReplicaView) {
+	if isOutOfReach(v, r) {
+		b.tolerated = append(b.tolerated, describeOutOfReach(r))
+	} else {
+		b.changing = append(b.changing, describeUnstopped(r))
+	}
+}
+
 func (b *replicaBacklog) addReplica(v *cluster.View, change *cluster.ReplicaChange, r cluster.ReplicaView) {
 	holder := v.Instance(r.Identifier)
 	awaitsFailover := holder != nil && holder.State != cluster.InstanceRunning
@@ -144,6 +166,8 @@ func (b *replicaBacklog) addReplica(v *cluster.View, change *cluster.ReplicaChan
 	switch {
 	case r.IsStopped, r.Progress == cluster.ReplicaReady && !r.WillMove:
 	case r.Nick == "" && slices.Contains(change.Pending, r.Index):
+	case isOutOfReach(v, r):
+		b.tolerated = append(b.tolerated, describeOutOfReach(r))
 	case r.HeldBack != "":
 		b.stuck = append(b.stuck, r.Name.String()+" cannot leave "+r.Nick+": "+r.HeldBack)
 	case r.Progress == cluster.ReplicaReady:

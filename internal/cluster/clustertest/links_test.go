@@ -1,0 +1,74 @@
+package clustertest
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func (l *replicaLab) cutBothWays(a, b string) {
+	l.w.Node(a).CutLink(l.w.Node(b))
+	l.w.Node(b).CutLink(l.w.Node(a))
+}
+
+func TestMasterMovesToNodeThatReachesAll(t *testing.T) {
+	l := newReplicaLab(t)
+	send := l.add("mail:send", process.ReplicaOptions{Count: 3})
+	l.boot()
+	l.cutBothWays("n1", "n2")
+	l.w.Run(handoverTime)
+	for _, n := range l.w.nodes {
+		if v := n.core.View(); v.Master() == nil || v.Master().Nick != "n3" || v.Self.Modes.State != cluster.Operation {
+			t.Errorf("%s is in %s with the Master %q, want n3", n.label, v.Self.Modes.State, v.Self.Modes.Master)
+		}
+	}
+	v := l.w.Node("n1").core.View()
+	if !v.IsHidden(v.Resolve("n2")[0]) || v.IsHidden(v.Resolve("n3")[0]) {
+		t.Error("exactly n2 should be hidden from n1")
+	}
+	if got, want := v.Self.Problem, "it receives no messages from <n2>"; !strings.HasPrefix(got, want) {
+		t.Errorf("n1 has no vote because %q, want %q", got, want)
+	}
+	l.wantNodes(send, "n1 n2 n3")
+}
+
+// The Master has not noticed the cut yet when the restart begins.
+func TestRestartWaitsForMasterThatReachesNode(t *testing.T) {
+	l := newRestartLab(t, process.ReplicaOptions{Count: 3})
+	l.w.isRestartWatched = true
+	l.cutBothWays("n1", "n3")
+	l.wantRestart("mail:send", "ok", "ok", "ok")
+	l.wait()
+	l.wantRunning(0, 3)
+}
+
+func TestDrainKeepsReplicaUntilItsNextNodeAnswers(t *testing.T) {
+	l := newReplicaLab(t)
+	send := l.addProgram("mail:send", process.ReplicaOptions{Count: 1}, Program{StartSecs: 1},
+		[]*Node{l.w.Node("n1"), l.w.Node("n3")})
+	l.boot()
+	l.wantNodes(send, "n1")
+	l.cutBothWays("n1", "n3")
+	l.w.Node("n1").drain()
+	l.w.Run(10 * time.Second)
+	l.wantNodes(send, "n1")
+	l.w.Run(handoverTime)
+	l.wantNodes(send, "n3")
+}
+
+func TestConfirmNode(t *testing.T) {
+	l := newReplicaLab(t)
+	l.add("mail:send", process.ReplicaOptions{Count: 3})
+	l.boot()
+	for _, nick := range []string{"n1", "n2", "n3"} {
+		l.wantSuccess(cluster.ConfirmNode{Nick: nick})
+	}
+	l.wantFault(cluster.ConfirmNode{Nick: "n4"}, cluster.BadName)
+	l.wait()
+	l.cutBothWays("n1", "n3")
+	l.cutBothWays("n2", "n3")
+	l.wantFault(cluster.ConfirmNode{Nick: "n3"}, cluster.Failed)
+}

@@ -1,0 +1,195 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+)
+
+// Only the Master starts replicas, so only the Master can say on which nodes a replica may be stopped. A node notices a
+// cut link only after several ticks. Before a command stops a replica, it therefore has the Master call the node on
+// which the replica is to start again:
+//
+//  1. The node that runs the command publishes a RollCall.
+//  2. The Master repeats it.
+//  3. The called node publishes it as answered.
+//  4. The Master repeats the answer. The first node then withdraws its call, and the others follow.
+
+// answerValidity is how long the answer to a RollCall counts.
+const answerValidity = 2 * time.Second
+
+// RollCall asks whether the Master and a node reach each other. Asker and Node are identifiers.
+type RollCall struct {
+	Asker string `json:"asker"`
+	// ID is unique among all calls that the asker has ever made.
+	ID         int64  `json:"id"`
+	Node       string `json:"node"`
+	IsAnswered bool   `json:"answered,omitempty"`
+}
+
+func (c RollCall) answered() RollCall {
+	c.IsAnswered = true
+	return c
+}
+
+// ownCall is a RollCall of the local node.
+type ownCall struct {
+	RollCall
+	// validUntil is zero until the answer has arrived.
+	validUntil time.Time
+	// waiting lists the programs that must be reviewed when the call ends.
+	waiting []*program
+}
+
+// ConfirmNode waits until the Master has shown that it can start replicas on a node. The result is true.
+type ConfirmNode struct{ Nick string }
+
+func (ConfirmNode) request() {}
+
+func (s *replicaScheduler) requestConfirmation(r ConfirmNode) (*replicaRequest, error) {
+	n := s.nodeByNick(r.Nick)
+	if n == nil {
+		return nil, fault(BadName, "%s is not a node of the cluster", r.Nick)
+	}
+	return &replicaRequest{advance: func() requestState {
+		if reason := s.confirmOrders(n, nil); reason != "" {
+			return requestState{isWaiting: true, err: fault(Failed, "%s", reason)}
+		}
+		return requestState{result: true}
+	}}, nil
+}
+
+// receives reports whether n has last said that it gets the updates of m.
+func (n *node) receives(m *node) bool {
+	state := n.modes.Instances[m.id.Identifier]
+	return n == m || state == InstanceRunning || state == InstanceChecked
+}
+
+// explainNoOrders returns why a node takes no orders as far as is known, or "".
+func (s *replicaScheduler) explainNoOrders(n *node) string {
+	switch {
+	case s.master == nil:
+		return "the cluster has no Master"
+	case !s.isConnected(n):
+		return n.id.Nick + " does not respond"
+	case !s.master.receives(n):
+		return "the Master " + s.master.id.Nick + " does not reach " + n.id.Nick
+	}
+	return ""
+}
+
+// confirmOrders returns "" if the Master has just reached a node. Otherwise it returns a clause that says what is
+// missing, and calls the node. The answer leads to another review of p, unless p is nil.
+func (s *replicaScheduler) confirmOrders(n *node, p *program) string {
+	if reason := s.explainNoOrders(n); reason != "" || n == s.master || !s.knowsCalls(s.master) || !s.knowsCalls(n) {
+		return reason
+	}
+	t, now := &s.claims, s.core.currentTime()
+	call := t.ownCalls[n]
+	if call != nil && call.validUntil.After(now) {
+		return ""
+	}
+	if call == nil || !call.validUntil.IsZero() {
+		call = &ownCall{RollCall: RollCall{Asker: s.cfg.Self, ID: t.nextID(now), Node: n.id.Identifier}}
+		t.ownCalls[n] = call
+	}
+	if p != nil {
+		call.waiting = appendNew(call.waiting, p)
+	}
+	return n.id.Nick + " has not answered the Master " + s.master.id.Nick
+}
+
+// knowsCalls reports whether the release of a node takes part in roll calls.
+func (s *replicaScheduler) knowsCalls(n *node) bool {
+	return n == s.self || s.claims.peers[n].KnowsCalls
+}
+
+// hasAnswered reports whether a node has published the answer to a call.
+func (s *replicaScheduler) hasAnswered(n *node, call RollCall) bool {
+	return n != nil && s.isConnected(n) && slices.Contains(s.claims.peers[n].Calls, call.answered())
+}
+
+// collectAnswers ends the local calls that have their answer, or cannot get one.
+func (s *replicaScheduler) collectAnswers() {
+	for _, n := range s.nodes {
+		call := s.claims.ownCalls[n]
+		if call == nil {
+			continue
+		}
+		witness := s.master
+		if witness == s.self {
+			witness = n
+		}
+		switch {
+		case n == s.master || s.explainNoOrders(n) != "":
+			delete(s.claims.ownCalls, n)
+		case call.validUntil.IsZero() && s.hasAnswered(witness, call.RollCall):
+			call.validUntil = s.core.currentTime().Add(answerValidity)
+		default:
+			continue
+		}
+		for _, p := range call.waiting {
+			s.touchProgram(p.name)
+		}
+		call.waiting = nil
+	}
+}
+
+// reviewCalls derives the calls that the local node publishes: its own, those that it repeats as the Master, and its
+// answers.
+func (s *replicaScheduler) reviewCalls() {
+	var calls []RollCall
+	for _, n := range s.nodes {
+		if call := s.claims.ownCalls[n]; call != nil && call.validUntil.IsZero() {
+			calls = append(calls, call.RollCall)
+		}
+		for _, call := range s.claims.peers[n].Calls {
+			switch {
+			case !s.isConnected(n):
+			case s.master == s.self && call.Asker == n.id.Identifier:
+				// A node that calls itself has shown one direction, and sees the other if the answer arrives.
+				call.IsAnswered = call.Node == call.Asker || s.hasAnswered(s.byID[call.Node], call)
+				calls = append(calls, call)
+			case n == s.masterNode() && call.Node == s.cfg.Self && call.Asker != s.cfg.Self:
+				calls = append(calls, call.answered())
+			}
+		}
+	}
+	if !slices.Equal(calls, s.claims.calls) {
+		s.claims.calls = calls
+		s.claims.isUnpublished = true
+	}
+}
+
+// isHidden reports whether only the local node lacks the updates of a node, to which the Master still gives orders.
+func (s *replicaScheduler) isHidden(n *node) bool {
+	return s.master != nil && n.silentEpoch != "" && s.master.receives(n)
+}
+
+// dropMovedCopies deletes the last known copies of hidden nodes for which another node has a copy. The Master sees
+// both nodes, so it has moved those replicas.
+func (s *replicaScheduler) dropMovedCopies(l *layout, copies map[copyID]*replicaCopy) {
+	if l.isOnEachNode() {
+		return
+	}
+	for id := range copies {
+		hasCopy := func(n *node) bool { return s.isConnected(n) && copies[copyID{node: n, name: id.name}] != nil }
+		if s.isHidden(id.node) && slices.ContainsFunc(l.nodes, hasCopy) {
+			delete(copies, id)
+		}
+	}
+}
+
+// IsHidden reports whether the local node does not reach a node to which the Master gives orders. What the view says
+// about that node is then out of date.
+func (v *View) IsHidden(n *InstanceView) bool {
+	master := v.Master()
+	return master != nil && master != v.Self && master.Modes.Master == master.Identifier &&
+		n.State == InstanceStopped && n.DownReason.Kind == IsUnresponsive &&
+		master.Modes.Instances[n.Identifier] == InstanceRunning
+}
+
+// CannotAnswer reports whether a node that the local node reaches has long been unable to reach the local node.
+func (v *View) CannotAnswer(n *InstanceView) bool {
+	return n != v.Self && n.State == InstanceRunning && (n.Problem != "" || v.Self.Problem != "") &&
+		n.Modes.Instances[v.Self.Identifier] == InstanceStopped
+}

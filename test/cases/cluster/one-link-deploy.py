@@ -1,0 +1,32 @@
+#!/usr/bin/env python3
+# The Master loses its link to one host just before a deploy. The deploy ends while the link is still cut, and its status
+# is true. The return of the link moves nothing. CONTROL=1 leaves the cut out.
+# needs: root ip unshare setpriv
+# weight: 6
+import os
+import sys
+
+sys.path.insert(0, os.environ["CONFORMANCE"])
+
+from hosts import CONTROL, cluster, need, right, switch, wait, whole, wrong
+from probes import app, live, picture, runs
+from visits import cut_link, master
+
+hosts = cluster()
+hosts[0].must(app("v1"))
+first = master(hosts)
+middle, far = (host for host in hosts if host is not first)
+if not CONTROL:
+    cut_link(first, far)
+
+text = middle.ctl(app("v2"), limit=150).checked("the deploy")
+if not runs("web", 3, "v2"):
+    wrong(f"the deploy has ended with 0, but has left {picture()}: {text}")
+wait(lambda: os.readlink(f"{far.disk}/srv/shop/current") == "releases/2", f"{far} to get the version")
+
+before = live()
+switch.heal()
+need(whole(*hosts), "the hosts do not meet again")
+if live() != before:
+    wrong(f"the return of the link has changed the replicas to {picture()}")
+right("a deploy ends across a cut link")

@@ -1,0 +1,47 @@
+#!/usr/bin/env python3
+# The Master and one host lose each other, and the third reaches both. A restart leaves no replica stopped, and the hosts
+# at both ends of the link still take commands. CONTROL=1 leaves the cut out.
+# needs: root ip unshare setpriv
+# weight: 6
+import os
+import sys
+
+sys.path.insert(0, os.environ["CONFORMANCE"])
+
+from hosts import CONTROL, cluster, right, wait, wrong
+from probes import app, live, picture, runs
+from visits import cut_link, master
+
+
+def places():
+    return [(probe.name, probe.host) for probe in live()]
+
+
+hosts = cluster()
+hosts[0].must(app("v1"))
+first = master(hosts)
+middle, far = (host for host in hosts if host is not first)
+before = places()
+if not CONTROL:
+    cut_link(first, far)
+    wait(lambda: "STOPPED" in first.ctl("instance_status", quiet=True).text, f"{first} to miss {far}")
+
+middle.ctl("restart shop")  # It may give up before the cluster has a new Master.
+if places() != before:
+    wrong(f"restart has stopped a replica that nobody starts again: only {picture()} run")
+if not CONTROL:
+    wait(lambda: all(middle.name in host.ctl("master", quiet=True).text for host in hosts), f"{middle} to take over")
+    wait(lambda: first.sees(2) and far.sees(2), "the end of the election")
+
+old = {probe.pid for probe in live()}
+first.must("restart shop")
+if places() != before or old & {probe.pid for probe in live()}:
+    wrong(f"the restart through {first} has left {picture()}")
+
+far.must("scale shop:web=4")
+if not runs("web", 4):
+    wrong(f"scale has left {picture()}")
+first.must(f"drain {far}")
+if not runs("web", 4) or far.name in [probe.host for probe in live()]:
+    wrong(f"the drain of {far} has left {picture()}")
+right("commands through every host reach all replicas")
