@@ -52,7 +52,8 @@ func diskProblems(app string, f findings) (found []doctor.Problem) {
 
 // placementProblems returns the problems of a sticky app that every node sees.
 func placementProblems(v *cluster.View, app string, f findings) (found []doctor.Problem) {
-	if p := v.DataPlacement(app); p.State == sticky.Lost && f.lostHint != "" {
+	// If only the link to the data node is cut, the app still serves, and the problem of that link has the remedy.
+	if p := v.DataPlacement(app); p.State == sticky.Lost && f.lostHint != "" && !isBehindCutLink(v, p.Node) {
 		what, remedy := "is lost", "bring "+p.Node+" back with its data"
 		if _, isReachable := v.DataMarks(app)[p.Node]; isReachable {
 			what, remedy = "has lost the data or its mark", "put back the files that supervisorctl data "+app+" names"
@@ -85,6 +86,11 @@ func placementProblems(v *cluster.View, app string, f findings) (found []doctor.
 		})
 	}
 	return found
+}
+
+// isBehindCutLink reports whether the Master reaches a node that the local node does not.
+func isBehindCutLink(v *cluster.View, nick string) bool {
+	return slices.ContainsFunc(v.Instances, func(n *cluster.InstanceView) bool { return n.Nick == nick && v.IsHidden(n) })
 }
 
 // adviseOnLoss says how to continue without the data node.

@@ -28,6 +28,9 @@ func (p *Part) RestoreData(
 	if err := checkMaster(p.local.Scheduler.View()); err != nil {
 		return none, err
 	}
+	if err := checkDataNodeLink(p.local.Scheduler.View(), q.App); err != nil {
+		return none, err
+	}
 	nodes := p.local.peers.survey(ctx, q.App, fullSurvey)
 	for _, s := range nodes {
 		if s.IsChanging {
@@ -58,6 +61,15 @@ func (p *Part) RestoreData(
 	}
 	r, err := p.local.peers.call(ctx, node, c)
 	return r.Result, err
+}
+
+// checkDataNodeLink returns an error if an app's data node only seems to be lost, and still takes writes.
+func checkDataNodeLink(v *cluster.View, app string) error {
+	if node := v.DataPlacement(app).Node; isBehindCutLink(v, node) {
+		return fmt.Errorf("the data node %s is running, and only its link to %s is cut: repair that link, "+
+			"or run the command on the Master %s", node, v.Self.Nick, v.Master().Nick)
+	}
+	return nil
 }
 
 // A borrowedReader keeps the goroutine that forwards an archive from reading it after the request has ended.

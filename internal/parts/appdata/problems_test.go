@@ -1,0 +1,28 @@
+package appdata
+
+import (
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+func TestCutLinkIsNoLossOfDataNode(t *testing.T) {
+	for seenByMaster, want := range map[cluster.InstanceState]bool{
+		cluster.InstanceRunning: true,
+		cluster.InstanceStopped: false,
+	} {
+		v := &cluster.View{}
+		for _, nick := range []string{"local", "master", "data"} {
+			n := &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick, Nick: nick}}
+			n.State, n.Modes.Master = cluster.InstanceRunning, "master"
+			v.Instances = append(v.Instances, n)
+		}
+		v.Self = v.Instance("local")
+		v.Instance("master").Modes.Instances = map[string]cluster.InstanceState{"data": seenByMaster}
+		v.Instance("data").State = cluster.InstanceStopped
+		v.Instance("data").DownReason.Kind = cluster.IsUnresponsive
+		if got := isBehindCutLink(v, "data"); got != want {
+			t.Errorf("while the Master sees the data node as %v, isBehindCutLink returns %v", seenByMaster, got)
+		}
+	}
+}
