@@ -64,7 +64,8 @@ func TestFleetCommands(t *testing.T) {
 			t.Errorf("%q: got %+v, want %+v", c.words, got, c.want)
 		}
 		asked := c.asked
-		if asked != "" && c.want.exit != exitInvalidArgs { // The client then asks which members it has missed.
+		// After a change, the client asks which members it has missed.
+		if asked != "" && c.want.exit != exitInvalidArgs && c.words[0] != "join-token" {
 			asked += "; ops.nodes []"
 		}
 		if calls := server.takeCalls(); strings.Join(calls, "; ") != asked {

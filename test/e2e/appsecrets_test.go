@@ -101,10 +101,9 @@ func TestAppSecretsInCluster(t *testing.T) {
 	ctl.want("restart shop:web", 0, "started")
 	for _, h := range []*daemontest.Host{one, two} {
 		awaitKey(h, value)
+		// The daemon stores the end of the restart after its reply, so a temporary file can exist for a moment.
 		const want = "map[state/copies/replicas.json:-rw------- state/replicas.json:-rw-------]"
-		if got := fmt.Sprint(filesWithSecret(h, value)); got != want {
-			t.Errorf("the files with the secret are %s, want %s", got, want)
-		}
+		h.Until("the files with the secret are "+want, func() bool { return fmt.Sprint(filesWithSecret(h, value)) == want })
 	}
 
 	// Without a cluster secret, a node that lacks the value does not get it, but still runs its replica.
