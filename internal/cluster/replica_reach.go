@@ -179,8 +179,8 @@ func (s *replicaScheduler) dropMovedCopies(l *layout, copies map[copyID]*replica
 	}
 }
 
-// IsHidden reports whether the local node does not reach a node to which the Master gives orders. What the view says
-// about that node is then out of date.
+// IsHidden reports whether the local node does not reach a node to which the Master gives orders. The view's facts
+// about that node are then out of date.
 func (v *View) IsHidden(n *InstanceView) bool {
 	master := v.Master()
 	return master != nil && master != v.Self && master.Modes.Master == master.Identifier &&

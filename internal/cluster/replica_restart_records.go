@@ -127,8 +127,8 @@ func (r *ReplicaStatus) setRestarts(known []settings.Record) {
 }
 
 // trackLocalChildren publishes the restarts of the local children that the Core has not seen begin. For a child that has
-// outlived its daemon, only the wall clock can tell. The child of an earlier release is credited with all restarts,
-// because an upgrade in place must not restart anything.
+// outlived its daemon, it compares the wall-clock times of its start and of each restart. The child of an earlier
+// release is credited with all restarts, because an upgrade in place must not restart anything.
 func (s *replicaScheduler) trackLocalChildren(p *program, isUpgrade bool) {
 	for _, q := range p.procs {
 		old := q.infos[s.self]

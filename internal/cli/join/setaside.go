@@ -17,7 +17,7 @@ import (
 const adoptionTimeout = 10 * time.Second
 
 // awaitAdoption waits until the stored settings are no longer those of a standalone daemon. The daemon has then written
-// what it sets aside. If that takes too long, only doctor names it.
+// the entries that it sets aside. After the timeout, join does not name those entries, but doctor does.
 func (h *host) awaitAdoption() {
 	for deadline := time.Now().Add(adoptionTimeout); time.Now().Before(deadline); time.Sleep(retryPause) {
 		var stored settings.File

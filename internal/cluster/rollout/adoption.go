@@ -71,8 +71,8 @@ func FateOfApp(name string, cluster []Rollout) identity.Fate {
 	return identity.Decide(identity.HasApp, claim)
 }
 
-// losesNothing reports whether a cluster would adopt all the roll-outs of a newcomer, with all their domains. What a
-// standalone daemon has undeployed does not count.
+// losesNothing reports whether a cluster would adopt all the roll-outs of a newcomer, with all their domains. The apps
+// that a standalone daemon has undeployed do not count.
 func losesNothing(newcomer Identity, own, cluster []Rollout) bool {
 	return !slices.ContainsFunc(own, func(r Rollout) bool {
 		isGone := newcomer.Standalone && r.Complete().Number == 0

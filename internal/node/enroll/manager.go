@@ -78,7 +78,7 @@ type Manager struct {
 
 	// appCheck is set by SetAppCheck.
 	appCheck atomic.Pointer[AppCheck]
-	// interrupted tells the newcomers of two older releases apart.
+	// interrupted distinguishes newcomers of release 0.1 from those of 0.2, whose requests look the same.
 	interrupted interruptedHosts
 
 	// claimMu serializes claims to this node's entry in the shared state; see claimIdentity.
