@@ -64,7 +64,8 @@ func (o *operations) drainMethods() []rpc.Method {
 			Params: []rpc.Param{nodes, waitParam, force},
 			Result: result,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				// The Master begins the drain of this node with a call that does not wait, and that must stay here.
+				// When the Master drains this node, it calls this method here without waiting. This node must handle
+				// that call itself, and must not delegate it back to the Master.
 				if a.Bool(1) && o.hasHiddenNodes() || o.selectsHiddenNode(a.String(0)) {
 					return delegate[[]ops.NodeChange](ctx, o, "ops.drain", a...)
 				}

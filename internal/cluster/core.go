@@ -109,7 +109,8 @@ type Core struct {
 	agreement       agreementCache
 	// hasChosenVoters is true if the local node has chosen its voters since the last topology change.
 	hasChosenVoters bool
-	// prefersHubs is the result of mustReachAll at that choice.
+	// prefersHubs is the result that mustReachAll had when the local node last chose its voters. A hub is a node that
+	// is connected to all other nodes; see findHubs.
 	prefersHubs bool
 	// suspendReason says why a name conflict keeps the local node out of the cluster. It is normally empty.
 	suspendReason string

@@ -15,8 +15,9 @@ type IngressReport struct {
 	// Versions has the domains of each version that the node offers or still runs.
 	Versions []WebVersion `json:"versions,omitempty"`
 	HTTPS    HTTPSReport  `json:"https,omitzero"`
-	// BehindCut lists the programs with a domain that run on a node which this node reaches and one of its peers does
-	// not. That peer can thus distinguish a cut link from an outage. The list is empty while all links work.
+	// BehindCut lists the programs with a domain that run behind a cut link: this node reaches the program's node, but
+	// one of its peers does not. The list lets that peer distinguish a cut link from an outage. It is empty while all
+	// links work.
 	BehindCut []process.Namespec `json:"behind_cut,omitempty"`
 	// Changed, unless it is empty, marks a report in a Delta as partial: Versions covers only these programs, and HTTPS
 	// is omitted because it is unchanged.

@@ -15,11 +15,11 @@ type copyRank struct {
 	// isStaying is false once the removal of the copy has been ordered.
 	isStaying bool
 	hasLease  bool
-	// hasChild is true if the copy has an operating system process, and isActive also if it is about to get one. The
-	// version and the restarts count only after that, because a copy that is down runs none of them.
+	// hasChild is true if the copy has an operating system process. isActive is true if the copy has a process or is
+	// about to get one. Both rank above the version and the restarts, which mean nothing for a copy that is down.
 	hasChild, isActive bool
-	// hasVersion is true for the version number in use. hasLatestDeploy is false if the node has lost to a later
-	// deploy, which may have the same number after a partition.
+	// hasVersion is true if the copy has the version number that is in use. hasLatestDeploy is false if a later deploy
+	// has superseded the version on the copy's node. After a partition, both versions may have the same number.
 	hasVersion, hasLatestDeploy bool
 	// knowsRestarts is true if the child began after its node had learned of all restarts in force.
 	knowsRestarts bool
@@ -78,7 +78,8 @@ func (s *replicaScheduler) sortCopies(l *layout, copies []*replicaCopy) {
 	})
 }
 
-// isStandIn reports whether a second or surplus copy has to stay, because it serves and none of the replicas does.
+// isStandIn reports whether a duplicate or surplus copy has to keep running, because that copy serves and none of the
+// desired replicas does. Such a copy is called a stand-in.
 func (s *replicaScheduler) isStandIn(l *layout, h *replicaCopy) bool {
 	if s.rankOf(l, h).worth != worthMuch {
 		return false

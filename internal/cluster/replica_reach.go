@@ -5,14 +5,15 @@ import (
 	"time"
 )
 
-// Only the Master starts replicas, so only the Master can say on which nodes a replica may be stopped. A node notices a
-// cut link only after several ticks. Before a command stops a replica, it therefore has the Master call the node on
-// which the replica is to start again:
+// Only the Master starts replicas, so a replica may be stopped only if the Master reaches the node that will start it
+// again. A node notices a cut link only after several ticks. Before a command stops a replica, the command therefore
+// tests the link between the Master and that node with a roll call:
 //
 //  1. The node that runs the command publishes a RollCall.
-//  2. The Master repeats it.
-//  3. The called node publishes it as answered.
-//  4. The Master repeats the answer. The first node then withdraws its call, and the others follow.
+//  2. The Master publishes the same RollCall.
+//  3. The called node publishes the RollCall with IsAnswered set.
+//  4. The Master publishes the answered RollCall too. The node that runs the command then withdraws its RollCall,
+//     and the Master and the called node withdraw theirs.
 
 // answerValidity is how long the answer to a RollCall counts.
 const answerValidity = 2 * time.Second
@@ -64,7 +65,8 @@ func (n *node) receives(m *node) bool {
 	return n == m || state == InstanceRunning || state == InstanceChecked
 }
 
-// explainNoOrders returns why a node takes no orders as far as is known, or "".
+// explainNoOrders returns the reason why the Master cannot send orders to n. It returns "" if the local node knows no
+// such reason.
 func (s *replicaScheduler) explainNoOrders(n *node) string {
 	switch {
 	case s.master == nil:
@@ -77,8 +79,9 @@ func (s *replicaScheduler) explainNoOrders(n *node) string {
 	return ""
 }
 
-// confirmOrders returns "" if the Master has just reached a node. Otherwise it returns a clause that says what is
-// missing, and calls the node. The answer leads to another review of p, unless p is nil.
+// confirmOrders returns "" if the Master has recently reached n. Otherwise it returns the reason as a clause for a
+// message, and starts a roll call to n if an answer is possible. When the answer arrives, the scheduler reviews p
+// again, unless p is nil.
 func (s *replicaScheduler) confirmOrders(n *node, p *program) string {
 	if reason := s.explainNoOrders(n); reason != "" || n == s.master || !s.knowsCalls(s.master) || !s.knowsCalls(n) {
 		return reason
@@ -146,7 +149,8 @@ func (s *replicaScheduler) reviewCalls() {
 			switch {
 			case !s.isConnected(n):
 			case s.master == s.self && call.Asker == n.id.Identifier:
-				// A node that calls itself has shown one direction, and sees the other if the answer arrives.
+				// If the asker is also the called node, its call proves that it reaches the Master. The arrival of this
+				// answer proves the other direction to the asker.
 				call.IsAnswered = call.Node == call.Asker || s.hasAnswered(s.byID[call.Node], call)
 				calls = append(calls, call)
 			case n == s.masterNode() && call.Node == s.cfg.Self && call.Asker != s.cfg.Self:
@@ -160,13 +164,14 @@ func (s *replicaScheduler) reviewCalls() {
 	}
 }
 
-// isHidden reports whether only the local node lacks the updates of a node, to which the Master still gives orders.
+// isHidden reports whether n is hidden from the local node: the local node receives no updates from n, but the Master
+// does, and still sends orders to n.
 func (s *replicaScheduler) isHidden(n *node) bool {
 	return s.master != nil && n.silentEpoch != "" && s.master.receives(n)
 }
 
-// dropMovedCopies deletes the last known copies of hidden nodes for which another node has a copy. The Master sees
-// both nodes, so it has moved those replicas.
+// dropMovedCopies deletes the last known copy of a replica on a hidden node if a connected node also has a copy of that
+// replica. The Master sees both nodes, so the second copy means that the Master has moved the replica.
 func (s *replicaScheduler) dropMovedCopies(l *layout, copies map[copyID]*replicaCopy) {
 	if l.isOnEachNode() {
 		return
@@ -188,7 +193,8 @@ func (v *View) IsHidden(n *InstanceView) bool {
 		master.Modes.Instances[n.Identifier] == InstanceRunning
 }
 
-// CannotAnswer reports whether a node that the local node reaches has long been unable to reach the local node.
+// CannotAnswer reports whether the link to n has long worked in only one direction: the local node reaches n, but n
+// does not reach the local node.
 func (v *View) CannotAnswer(n *InstanceView) bool {
 	return n != v.Self && n.State == InstanceRunning && (n.Problem != "" || v.Self.Problem != "") &&
 		n.Modes.Instances[v.Self.Identifier] == InstanceStopped

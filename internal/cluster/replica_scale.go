@@ -118,7 +118,8 @@ func (s *replicaScheduler) advanceScale(outcomes []ScaleOutcome) requestState {
 			switch {
 			case !s.mayStillChange(r):
 			case o.Count < o.Before && r.Index < o.Count && r.Info != nil:
-				// The command has not caused this start, so it waits for one attempt at most.
+				// The command has lowered the count, so it has not caused the start of this replica. The command
+				// therefore waits for at most one start attempt.
 				state.isWaiting = true
 				state.needs = max(state.needs, r.Info.startTime()-requestTimeout)
 			default:

@@ -225,7 +225,8 @@ func (s *replicaScheduler) displaceOne(l *layout) {
 			return
 		}
 	}
-	// The call comes before the round of checks, which may take longer than its answer is valid.
+	// Confirm that the Master reaches the target only before the round of health checks begins. The round may take
+	// longer than the answer to a roll call stays valid.
 	target := s.chooseReplicaNode(l, next, []string{h.node.id.Identifier})
 	if target != nil && l.round.id == 0 && s.confirmOrders(target, l.program) != "" {
 		return

@@ -351,9 +351,9 @@ func (s *settingsStore) hasOnDisk(n *node, records []settings.Record) bool {
 	return s.sharesLineage(n) && n.settings.hasStored(records)
 }
 
-// judgeStorage returns an error unless a change is safe without the disks of the nodes in unsaved, which is the result
-// of nodesWithout. It is safe if those nodes apply it from memory, and another node has stored it. isPending is true
-// while an acknowledgment is still expected.
+// judgeStorage returns an error if a change is not stored safely. unsaved is the result of nodesWithout: the nodes that
+// do not have the change on disk. The change is safe if there are no such nodes, or if all of them apply it from memory
+// and another node has it on disk. isPending is true while an acknowledgment is still expected.
 func (s *settingsStore) judgeStorage(records []settings.Record, unsaved []*node) (isPending bool, err error) {
 	if len(unsaved) == 0 {
 		return false, nil

@@ -29,9 +29,10 @@ func (c *Core) grace() time.Duration { return time.Duration(c.graceTicks()) * ti
 // chose, and only nodes with the same subset elect a Master. Other nodes follow that Master if they can reach
 // it, and the election does not wait for them.
 //
-// A Master cannot start replicas on a node that it does not reach, nor give it a new version. In a cluster that runs
-// apps, only the nodes that reach all others vote, if there are any. So a Master that loses a link hands its office to
-// a node in the middle, and no replica has to move. That node stays the Master when the link returns.
+// A Master cannot start replicas on a node that it does not reach, nor send a new version to that node. A hub is a node
+// that reaches all other nodes. In a cluster that runs apps, only the hubs vote, if there are any. When the Master
+// loses a link, a hub therefore becomes the new Master, and no replica has to move. The hub stays the Master when the
+// link works again.
 
 // electors returns the nodes that must agree on a Master.
 func (c *Core) electors() []*node {
@@ -159,16 +160,17 @@ func (c *Core) adoptVoters() []string {
 	return adopted
 }
 
-// mustReachAll reports whether the Master should be a node that reaches all others. Earlier releases would choose other
-// voters, and the election would never end.
+// mustReachAll reports whether the Master should be a hub, which is a node that reaches all others. It returns false
+// while any running node has an earlier release. Such a node would choose different voters, and the election would
+// never end.
 func (c *Core) mustReachAll() bool {
 	hasHadReplicas := c.replicas.hasPrograms() || c.self.settings.lineage.ID != ""
 	return (hasHadReplicas || len(c.cfg.Members) > 0) &&
 		!slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return !c.replicas.knowsCalls(n) })
 }
 
-// chooseVoters returns the voters that the local node proposes. Only a hub knows enough to name all hubs. Any other
-// node has a hub among its voters, and adopts the list of that hub.
+// chooseVoters returns the voters that the local node proposes. Only a hub sees all links, so only a hub can list all
+// hubs. Any other node proposes a group that contains a hub, and then takes over the hub's list in adoptVoters.
 func (c *Core) chooseVoters() []*node {
 	if hubs := c.findHubs(); c.prefersHubs && slices.Contains(hubs, c.self) {
 		return hubs

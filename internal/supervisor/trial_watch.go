@@ -219,8 +219,9 @@ func (w *watcher) handleTimeout() (over bool) {
 	return w.fail(info, "")
 }
 
-// lacksOnlyMajority reports whether the replica of an app would be down with any version, because the voters have no
-// majority. That is not so for a replica that ran before, and whose restart needs an exclusive dependency.
+// lacksOnlyMajority reports whether an app's replica is down only because the voters have no majority, so that it would
+// be down with any version. It returns false for a replica that ran before the trial, and that now cannot restart
+// because it needs an exclusive dependency.
 func (w *watcher) lacksOnlyMajority() bool {
 	m, info := w.last.process, w.last.info
 	return m.isReplica() && m.spec.App.Name != "" && info.Culprit == process.Majority &&

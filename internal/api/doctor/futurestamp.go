@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// maxStampLead is how far the timestamp of a command may be ahead without a warning. Nodes reports smaller differences
-// between the clocks for as long as they last.
+// maxStampLead is how far the timestamp of a command may be in the future without a warning. The function Nodes already
+// reports smaller differences between the clocks, for as long as those differences last.
 const maxStampLead = time.Minute
 
 // FutureStamp returns a warning if the latest timestamp of a command, which package hlc describes, is in the future.

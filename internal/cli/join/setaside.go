@@ -28,7 +28,8 @@ func (h *host) awaitAdoption() {
 	}
 }
 
-// printSetAside names the entries of one result of setaside.List that an earlier one lacks.
+// printSetAside prints a warning for each entry that is in now but not in before. Both maps are results of
+// setaside.List.
 func (c *command) printSetAside(now, before map[string][]settings.Key) {
 	for _, path := range slices.Sorted(maps.Keys(now)) {
 		if _, isOld := before[path]; isOld {

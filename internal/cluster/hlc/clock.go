@@ -5,15 +5,20 @@ import (
 	"time"
 )
 
-// After a wall clock was ahead, the timestamps stay ahead until the corrected clocks reach them. If they only counted
-// commands meanwhile, the busier side of a partition would win. So they follow the wall clock in slow motion: a
-// timestamp equals wall/slowdown, modulo period. The nodes agree on that without a message, and also after a restart.
+// A wall clock that is ahead leaves a timestamp in the future. Later timestamps must be greater, so they stay in the
+// future until the corrected wall clocks catch up. If each command only added 1 during that time, the side of a
+// partition with more commands would win, instead of the side with the later command.
+//
+// The timestamps therefore still advance with the wall clock, but more slowly: a timestamp equals wall/slowdown, modulo
+// period. All nodes compute the same value without exchanging messages, even after a restart.
 const (
-	// period is also the lead up to which timestamps only count, because such a lead is soon over.
+	// period is the modulus of that formula. If the latest timestamp is at most one period ahead of the wall clock,
+	// each command only adds 1, because the wall clock soon catches up.
 	period   = int64(10 * time.Second / time.Microsecond)
 	slowdown = 10_000
-	// tolerance is how far the latest timestamp may be ahead of the slow motion without forcing it into the next period.
-	// It allows for bursts of commands, and for wall clocks that differ by up to tolerance*slowdown.
+	// tolerance is how far the latest timestamp may be ahead of the formula's value before the next timestamp has to
+	// jump into the next period. It allows for bursts of commands, and for wall clocks that differ by up to
+	// tolerance*slowdown.
 	tolerance = period / 1000
 )
 

@@ -43,8 +43,9 @@ func (r *Rollout) stampClaims() {
 	}
 }
 
-// yieldClaims returns the roll-out as a cluster adopts it. The cluster wins a tie, so a claim to one of its names is
-// dated after the cluster's own. hasYielded reports whether there is such a claim.
+// yieldClaims returns a copy of a joining node's roll-out for the cluster to adopt. If both claim the same domain, the
+// cluster must keep that domain, so the copy's claim gets a later timestamp than the cluster's claim. hasYielded
+// reports whether there is such a domain.
 func (r *Rollout) yieldClaims(cluster []Rollout) (adopted Rollout, hasYielded bool) {
 	taken := map[string]int64{}
 	for i := range cluster {

@@ -23,8 +23,8 @@ func (c *Core) withdrawInMinority(r *Rollout) {
 	}
 }
 
-// A rollback decides a roll-out only if enough nodes know of it. Nodes that do not may complete the roll-out on their
-// side of a partition, and a complete roll-out wins when the sides meet.
+// A rollback is final only if enough nodes have learned of it. During a partition, the nodes on the other side may
+// complete the roll-out instead, and the completed roll-out wins when the partition ends.
 
 // IsResultUnknown reports whether the roll-out was rolled back only on one side of a partition, and may be complete on
 // the other. A user's cancellation wins in any case.

@@ -187,7 +187,8 @@ func (c *Core) scheduleTasks() {
 		c.forgetObsoleteCatchUp(r)
 		subject, h := r.Subject, c.inventories[r.Subject]
 		if task, runs := c.tasks[subject]; runs {
-			// A former Master may wait for nodes that it does not reach, while the new one waits for its next report.
+			// Cancel the Launch task of a former Master. The task may be waiting for nodes that this node does not
+			// reach, while the new Master waits for the next report of this node.
 			if task.Action == Launch && c.master != "" && c.master != c.cfg.Self {
 				task.isHandedOver = true
 				c.tasks[subject] = task

@@ -30,9 +30,10 @@ func (s Set) overrules(reset Record, completed int64) bool {
 	return err == nil && knownReset < reset.Clock && deployed.IsLaterThan(reset)
 }
 
-// Rescue returns copies of the records that must outlive the Resets among the received records: all that an overruled
-// Reset would delete, and otherwise those of KeepRemovals. Their clocks are just above that of the Reset, and keep their
-// order. completed is the field of the node's identity.Standing.
+// Rescue returns copies of the records that must survive the Resets in received. If a later deploy overrules a Reset,
+// Rescue copies all records that the Reset would delete. Otherwise it copies only the removals of secrets; see
+// KeepRemovals. The copies have clocks just above the clock of the Reset, and keep their order. completed is the field
+// Completed of the node's identity.Standing.
 func (s Set) Rescue(received []Record, completed map[string]int64) (rescued []Record) {
 	for _, reset := range received {
 		if reset.Kind != Reset || s.Covers(reset) {

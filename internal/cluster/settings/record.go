@@ -20,8 +20,8 @@ const (
 	// HostStop marks the Run record with the same name as part of a host stop, which stops one node's processes. The
 	// mark does not apply if the Run record is newer. The value is the nick of the node.
 	HostStop Kind = "host_stop"
-	// Restarting is the restart of a whole program while it is under way; see BeginRestart. It has no value until its
-	// node abandons it. The value is then the clock of its command.
+	// Restarting records a restart of a whole program that is in progress; see BeginRestart. The value is empty at
+	// first. If the node that accepted the restart abandons it, the value becomes the clock of the restart command.
 	Restarting Kind = "restarting"
 	// Restarted is the last restart with that name that has succeeded. The value is the clock of its command.
 	Restarted Kind = "restarted"

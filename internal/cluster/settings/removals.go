@@ -6,12 +6,13 @@ import (
 	"strings"
 )
 
-// The removal of a secret outlives the undeploy of its app. A later deploy on the other side of a partition would
-// otherwise rescue the value, and no record would be left to contradict it.
+// The record that removes a secret is kept when its app is undeployed. Otherwise a later deploy on the other side of a
+// partition would restore the secret, because no record of the removal would be left.
 //
-// Any number of nodes may copy a secret or its removal above a Reset, and the copy of the latest original must win. So
-// all these copies get the same clock, and the clock of the original goes to the front of Record.Node. Every release
-// stores that field and breaks ties with it, which a new field would not achieve.
+// A secret or its removal survives a Reset as a copy with a later clock than the Reset. Several nodes may make such
+// copies, and the copy of the latest original must win. All these copies therefore get the same clock, and Record.Node
+// is prefixed with the clock of the original. A new field would not work here, because earlier releases would ignore
+// it, whereas every release stores Record.Node and uses it to break ties.
 
 // copyPrefix begins the Node of such a copy. It sorts before every identifier, so a user's command wins a tie.
 const copyPrefix = "!"

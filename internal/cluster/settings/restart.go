@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// The restarts of a program have one key for each node that accepts them. After a partition, the restarts of both sides
-// are therefore in force, and the withdrawal of one restart cannot undo another.
+// Each node stores the restarts of a program that it accepts under a key of its own. After a partition, the restarts of
+// both sides therefore still apply, and withdrawing one restart cannot undo a restart that another node accepted.
 
 // restartSeparator separates the program and the nick in the name of a restart. Program names cannot contain a slash.
 const restartSeparator = "/@"

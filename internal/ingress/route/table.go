@@ -20,7 +20,8 @@ type Table struct {
 	IsDrained bool `json:"drained,omitempty"`
 	// UnservedNames does the same for these host names, whose programs only other nodes serve.
 	UnservedNames []string `json:"unserved_names,omitempty"`
-	// UnroutedNames belong to apps of this node, which has no entry for them yet. Their requests get 503 instead of 404.
+	// UnroutedNames lists the host names that belong to an app of this node, but have no route yet. Requests for these
+	// names get 503 instead of 404.
 	UnroutedNames []string `json:"unrouted_names,omitempty"`
 	// Key identifies this ingress to its peers. Without it, the ingress neither makes nor accepts hops.
 	Key   ed25519.PrivateKey `json:"key,omitempty"`

@@ -9,9 +9,10 @@ import (
 // A host with release 0.1 deletes its apps and secrets when it meets a cluster, and its request does not say whether
 // it has any. It must not get a certificate. A host with 0.2 and without apps is harmless, but sends the same request.
 //
-// They differ in one respect: only 0.2 repeats a request whose connection breaks, and it does so with the same key. So
-// the cluster breaks the first connection of such a host. Release 0.1 then prints nothing but the URL, which is why a
-// redirect first puts the reason there.
+// The two releases differ in one respect: only 0.2 retries a request when its connection breaks, and the retry has the
+// same key. The cluster therefore breaks the first connection of such a host, and accepts a retry. In its error
+// message, release 0.1 prints only the URL. So the cluster first redirects the host to a URL whose query states the
+// reason.
 
 // tooOldQuery is the query of that URL.
 const tooOldQuery = "refused=release-0.1-would-delete-the-apps-of-this-host--upgrade-supvisors-here-and-join-again"

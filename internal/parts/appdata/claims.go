@@ -44,8 +44,8 @@ func (p *Part) SetAside(app, folder string) error {
 	return p.local.Marks.store.Dir(app).Displace(folder)
 }
 
-// FindSuccessor returns the data node of an app if that is another node, and this one has neither marked data nor data
-// that it has set aside. Otherwise it returns "".
+// FindSuccessor returns the name of the app's data node. It returns "" if the local node is the data node, has marked
+// data of the app, or has set data of the app aside. It also returns "" while the data is being moved or restored.
 func (p *Part) FindSuccessor(app string) string {
 	at, r := p.local.Scheduler.View().DataPlacement(app), p.local.Marks.store.Dir(app).Record()
 	if at.Node == p.local.NodeName || !r.Mark.Live.IsZero() || len(r.Asides) > 0 || p.Busy(app) {

@@ -19,7 +19,7 @@ func (p *Part) CheckDeparture(ctx context.Context, app, node string) error {
 	if v.DataPlacement(app).IsSticky() || !slices.Contains(listKeepingNodes(v), node) {
 		return nil
 	}
-	// The node asks in its own name, because the user needs no right to the data.
+	// The node sends the request with its own identity, because the user does not need permission to access the data.
 	ctx, cancel := context.WithTimeout(caller.With(ctx, caller.Caller{}), fullSurvey)
 	defer cancel()
 	result := make(chan error, 1)

@@ -27,8 +27,9 @@ type DataKeeper interface {
 	Busy(app string) bool
 	// SetAside moves the mark and the copies of an app that has lost its name into a folder.
 	SetAside(app, folder string) error
-	// FindSuccessor returns the data node of an app if that is another node, and this one has neither marked data nor
-	// data that it has set aside. Otherwise it returns "".
+	// FindSuccessor returns the name of the app's data node. It returns "" if the local node is the data node, has
+	// marked data of the app, or has set data of the app aside. It also returns "" while the data is being moved or
+	// restored.
 	FindSuccessor(app string) string
 }
 

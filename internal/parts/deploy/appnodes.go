@@ -142,8 +142,9 @@ func (t *draftOrder) warnAboutLocalData(c clusterStatus) (warnings []string) {
 	return warnings
 }
 
-// warnAboutUnseenData warns if a program comes to new nodes because all of its present ones are left out. absent lists
-// the nodes that have not responded, and last is the app's previous roll-out.
+// warnAboutUnseenData adds a warning if a program will move to other nodes because the roll-out leaves out all its
+// current nodes, whose data cannot be checked. absent lists the nodes that have not responded, and last is the app's
+// previous roll-out.
 func (t *draftOrder) warnAboutUnseenData(v *cluster.View, last rollout.Rollout, absent []string) {
 	if t.Subject.Kind() != rollout.App || t.IsRemoval() || last.Complete().Number == 0 {
 		return

@@ -26,7 +26,8 @@ type dataPreflight struct {
 	BeginsSticky bool `json:"begins_sticky,omitempty"`
 	// LeftBytes is the size of the data that a first version finds on the node.
 	LeftBytes int64 `json:"left_bytes,omitempty"`
-	// HasCopies is true if the version sets copy_every, unless sticky=auto applies as soon as the version runs.
+	// HasCopies is true if the version sets copy_every. It is false, however, if sticky=auto will make the app sticky
+	// as soon as the version runs, because the warning that copy_every needs a sticky app would then be wrong.
 	HasCopies bool `json:"has_copies,omitempty"`
 }
 

@@ -77,7 +77,7 @@ func (p *Part) checkNewcomerVersion(
 	if err := config.CheckName(v.Name); err != nil {
 		return nil, err
 	}
-	// The nodes do not find the domains of an app whose option nodes excludes them.
+	// Check the domains here. The preflight check misses them if the app's option "nodes" excludes all current nodes.
 	request := rollout.Request{Subject: p.apps.subject(v.Name)}
 	for _, name := range v.Domains {
 		request.Claims = append(request.Claims, rollout.DomainClaim{Name: name})
@@ -105,8 +105,9 @@ func (p *Part) checkNewcomerVersion(
 	return limitLinesTo(maxAppWarnings, append(clashes, t.warnings.lines()...)), err
 }
 
-// checkOnNewcomer loads an app beside those of the cluster, as the newcomer with a nick will. The preflight check misses
-// these conflicts if the option nodes keeps the app off the present nodes.
+// checkOnNewcomer looks for conflicts between an app and the cluster's apps. It loads them together, as the joining
+// host with the given nick will. The preflight check misses these conflicts if the app's option "nodes" excludes all
+// current nodes.
 func (a *apps) checkOnNewcomer(nick, name string, manifest files) (warnings []string, err error) {
 	site := newcomerSite{Site: a.local.Loader.Flags().Site, nick: nick}
 	draft := config.AppSource{Name: name, Version: 1}

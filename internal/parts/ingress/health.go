@@ -10,8 +10,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// cutGrace is how long a peer must report a program that the local node cannot reach, before that counts as a cut link.
-// Nodes do not notice the loss of a host at the same moment, and such an outage must take none out of a load balancer.
+// cutGrace is how long a peer must report a program that the local node cannot reach before the local node assumes a
+// cut link. The delay is needed because the nodes notice the loss of a host at different times. That loss must not take
+// any remaining node out of a load balancer.
 const cutGrace = 3 * time.Second
 
 // health decides for which names the health address returns 503: those of programs that other nodes serve and the local

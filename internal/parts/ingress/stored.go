@@ -27,7 +27,8 @@ func addStoredEntries(table *route.Table, c clusterState, local localNode, claim
 		}
 		for _, p := range programs {
 			entries := app.owned(p.Domains)
-			// The requests of a program whose nodes have not connected yet must not go to one with a shorter path.
+			// If the nodes of a program have not connected yet, keep all its entries. Otherwise its requests would go
+			// to another program whose entry has a shorter path.
 			isAbsent := r.Phase.Ended() && c.Program(process.Namespec{Group: app.name, Process: p.Name}) == nil
 			if !isAbsent {
 				entries = slices.DeleteFunc(entries, func(e domain.Entry) bool {

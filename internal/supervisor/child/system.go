@@ -266,8 +266,9 @@ func (s *System) start(
 	return pid, execAt, os.NewSyscallError("fork", child.Err())
 }
 
-// awaitExec waits for the exec of a child that was still pending at pendingAt, and returns the last such time. It reads
-// the clock before each wait, because the daemon may stall between the end of a wait and the next statement.
+// awaitExec waits until the child has called exec. It returns the last time at which the exec was known to be pending,
+// which is pendingAt at first. awaitExec reads the clock before each wait instead of after it, because the daemon may
+// stall between the end of a wait and the next statement.
 func awaitExec(child *fork.Child, pendingAt time.Time) time.Time {
 	for {
 		began := time.Now()

@@ -60,7 +60,8 @@ func (s Switch) AddLinks(ctx context.Context, items []string) error {
 	return s.Dir.sync(unix.Syncfs)
 }
 
-// linkSharedLater links the databases that a later version has shared, unless the app has written its own.
+// linkSharedLater links the version in use to the databases that a later version has put into the shared folder. It
+// skips a path at which the app has written its own data in the folder of the version in use.
 func (s Switch) linkSharedLater(ctx context.Context) error {
 	later, err := s.Dir.Records.readSharedLater(NumberOf(s.From.Folder))
 	if err != nil || len(later) == 0 || s.Dir.App == nil {
