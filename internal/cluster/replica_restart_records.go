@@ -109,16 +109,24 @@ func (r *replicaRestart) isMissedBy(l *layout, target *replica) bool {
 func (s *replicaScheduler) noteKnownRestarts(info, old *ProcessInfo) {
 	status := &info.Replica
 	switch {
-	case info.PID == 0 || s.settings.refusesSettings():
+	case s.settings.refusesSettings(), info.PID == 0 && !info.isLaunching():
 		status.TracksRestarts = false
 		status.Restarts = ""
+	case old.isLaunching() && old.Replica.TracksRestarts: // The launch may have read the secrets before a later restart.
+		status.TracksRestarts = true
+		status.Restarts = old.Replica.Restarts
 	case old == nil && info.State != process.Starting: // The child may be older than this daemon; see trackLocalChildren.
-	case old == nil || old.PID != info.PID:
+	case old == nil || old.PID != info.PID || info.isLaunching():
 		status.setRestarts(s.settings.current.Restarts(info.Group, info.Program))
 	case old.Replica.TracksRestarts:
 		status.TracksRestarts = true
 		status.Restarts = old.Replica.Restarts
 	}
+}
+
+// isLaunching reports whether a start waits for nothing but the spawn of its child. The receiver may be nil.
+func (p *ProcessInfo) isLaunching() bool {
+	return p != nil && p.State == process.Starting && p.PID == 0 && p.Waiting == ""
 }
 
 func (r *ReplicaStatus) setRestarts(known []settings.Record) {

@@ -219,9 +219,12 @@ func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
 	replanned := (before.NextRun != now.NextRun || before.Again != now.Again || before.Leased != now.Leased ||
 		hasNewOutcome) && before.State == now.State
 	waitChanged := before.Waiting != now.Waiting || before.Needy != now.Needy || before.Culprit != now.Culprit
+	// STARTING is announced before the spawn. A restart has to know which replicas have a child already.
+	hasSpawned := now.State == process.Starting && before.PID == 0 && now.PID != 0 && m.isReplica()
+	isNews := waitChanged || replanned || hasSpawned || before.Version != now.Version
 	// An outdated state would overwrite the newer state that the cluster has already received, such as FATAL
 	// after BACKOFF.
-	if s.deps.WaitChanged != nil && (waitChanged || replanned || before.Version != now.Version) && !m.IsOutdated(now) {
+	if s.deps.WaitChanged != nil && isNews && !m.IsOutdated(now) {
 		s.deps.WaitChanged(now, m.startedSpec())
 	}
 	if (hasNewOutcome || before.FirstOpenRun() != now.FirstOpenRun()) && !m.isRemoved.Load() {

@@ -42,8 +42,8 @@ type Deps struct {
 	// Crashed is called when a process exits unexpectedly. If it is nil, the last lines of output are not
 	// retained. The restrictions of Notify apply.
 	Crashed func(child.Crash)
-	// WaitChanged is called when the next run of a process changes, or the reason why its start is waiting. The
-	// restrictions of Notify apply.
+	// WaitChanged is called when the next run of a process changes, or the reason why its start is waiting, and when
+	// a STARTING replica gets its child. The restrictions of Notify apply.
 	WaitChanged func(process.Info, *process.Spec)
 	// Remote provides the states of processes on other nodes, and is nil without a cluster. Its methods read
 	// only published snapshots.

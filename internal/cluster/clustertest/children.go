@@ -218,6 +218,16 @@ func (n *Node) afterForChild(ch *child, d time.Duration, f func()) {
 	})
 }
 
+// delaySpawn takes the pid from a child that is STARTING, and reports it after the world's spawnTime.
+func (n *Node) delaySpawn(ch *child) {
+	pid := ch.info.PID
+	ch.info.PID = 0
+	n.afterForChild(ch, n.w.spawnTime, func() {
+		ch.info.PID = pid
+		n.step(cluster.LocalProcess{Info: ch.info})
+	})
+}
+
 // setState moves a child to the given state and notifies the core.
 func (n *Node) setState(ch *child, s process.State) {
 	ch.gen++
@@ -239,6 +249,8 @@ func (n *Node) setState(ch *child, s process.State) {
 		ch.info.PID = 100 + ch.gen
 		if ch.info.WaitsForOthers {
 			ch.info.PID = 0
+		} else if n.w.spawnTime > 0 {
+			n.delaySpawn(ch)
 		}
 		if ch.isStartOver {
 			n.w.startsOver[processStart{

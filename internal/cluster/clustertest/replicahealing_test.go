@@ -58,7 +58,7 @@ func TestPlantedInHealing(t *testing.T) {
 		{
 			Fault:   "a running child is credited with a later restart",
 			File:    "internal/cluster/replica_restart_records.go",
-			Fix:     "case old == nil || old.PID != info.PID:",
+			Fix:     "case old == nil || old.PID != info.PID || info.isLaunching():",
 			Without: "case true:",
 			Test:    test, Violation: "has missed a restart",
 		},

@@ -95,6 +95,21 @@ func TestRestartInTurnUsesBudget(t *testing.T) {
 	}
 }
 
+func TestRestartReplacesChildWhoseLaunchBeganEarlier(t *testing.T) {
+	l := newRestartLab(t, process.ReplicaOptions{Count: 3})
+	l.w.spawnTime = time.Second / 2
+	n := l.w.Node("n3")
+	name := n.copiesOf(l.send.name)[0].info.Namespec().String()
+	n.StopLocal(name)
+	for n.copiesOf(l.send.name)[0].info.State != process.Starting {
+		l.w.Run(10 * time.Millisecond)
+	}
+	l.w.Run(10 * time.Millisecond)
+	l.began = l.w.now
+	l.wantRestart("mail:send", "ok", "ok", "ok")
+	l.wantRunning(0, 3)
+}
+
 func TestRestartInTurnHaltsAtFailure(t *testing.T) {
 	l := newRestartLab(t, process.ReplicaOptions{Count: 3})
 	l.setFailing(true)

@@ -133,6 +133,8 @@ type World struct {
 	// secondLoss, if not zero, kills the node that receives the next failover command, this long after the
 	// command is sent.
 	secondLoss time.Duration
+	// spawnTime is how long a child is STARTING without a pid. It must be shorter than the child's start.
+	spawnTime time.Duration
 	// onSpawn, if not nil, is called before each spawn of a child. It may replace the child's program.
 	onSpawn func(*Node, *child)
 	// onStateChange, if not nil, is called after each state change of a child.
