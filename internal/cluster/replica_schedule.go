@@ -225,9 +225,12 @@ func (s *replicaScheduler) displaceOne(l *layout) {
 			return
 		}
 	}
+	target := s.chooseReplicaNode(l, next, []string{h.node.id.Identifier})
+	if target != nil && l.isBehind(target) {
+		return // The replica would stay down until the target has caught up, or is skipped after catchUpGrace.
+	}
 	// Confirm that the Master reaches the target only before the round of health checks begins. The round may take
 	// longer than the answer to a roll call stays valid.
-	target := s.chooseReplicaNode(l, next, []string{h.node.id.Identifier})
 	if target != nil && l.round.id == 0 && s.confirmOrders(target, l.program) != "" {
 		return
 	}
