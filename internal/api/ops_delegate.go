@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/rpc"
@@ -13,9 +14,31 @@ import (
 // A node that has lost its link to another node cannot give it orders, nor see what becomes of its replicas. If the
 // Master still reaches that node, the Master carries out the commands about replicas.
 
+// handoverTimeout limits the wait for a Master that reaches both ends of a cut link.
+const handoverTimeout = 30 * time.Second
+
+// awaitHandover returns the current view, but first waits while a cut link calls for another Master. A command that
+// began earlier would stay on the local node, which cannot finish it.
+func (o *operations) awaitHandover(ctx context.Context) *cluster.View {
+	if v := o.view(); !v.AwaitsHandover() {
+		return v
+	}
+	ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
+	defer cancel()
+	watch := o.scheduler.Watch(1)
+	defer watch.Close()
+	for o.view().AwaitsHandover() && ctx.Err() == nil {
+		select {
+		case <-watch.C:
+		case <-ctx.Done():
+		}
+	}
+	return o.view()
+}
+
 // hasHiddenNodes reports whether the Master reaches a node that the local node does not.
-func (o *operations) hasHiddenNodes() bool {
-	v := o.view()
+func (o *operations) hasHiddenNodes(ctx context.Context) bool {
+	v := o.awaitHandover(ctx)
 	return slices.ContainsFunc(v.Instances, v.IsHidden)
 }
 

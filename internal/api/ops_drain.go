@@ -66,7 +66,7 @@ func (o *operations) drainMethods() []rpc.Method {
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				// When the Master drains this node, it calls this method here without waiting. This node must handle
 				// that call itself, and must not delegate it back to the Master.
-				if a.Bool(1) && o.hasHiddenNodes() || o.selectsHiddenNode(a.String(0)) {
+				if a.Bool(1) && o.hasHiddenNodes(ctx) || o.selectsHiddenNode(a.String(0)) {
 					return delegate[[]ops.NodeChange](ctx, o, "ops.drain", a...)
 				}
 				return o.drain(ctx, a.String(0), a.Bool(1), a.Bool(2))
@@ -201,7 +201,7 @@ func (o *operations) checkDrainKeepsData(ctx context.Context) error {
 	if len(reasons) == 0 {
 		return nil
 	}
-	return fmt.Errorf("it is not drained, because %s; supervisorctl drain %s --force leaves the data behind",
+	return fmt.Errorf("the node was not drained, because %s; supervisorctl drain %s --force leaves the data behind",
 		strings.Join(reasons, "; "), v.Self.Nick)
 }
 

@@ -68,6 +68,7 @@ func (o *operations) listNodes(ctx context.Context) []ops.Node {
 			n.IsMaster = member == view.Master()
 			n.IsDrained = member.KeepUnmovable
 			n.StoreError = member.SettingsError
+			n.IsReachedByMaster = view.IsHidden(member)
 			n.Reason = cmp.Or(member.DownReason.Clause(), member.ShutdownText(), member.Problem)
 		}
 		if n.State == cluster.InstanceRunning.String() {

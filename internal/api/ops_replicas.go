@@ -125,7 +125,7 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 			if err != nil {
 				return nil, err
 			}
-			if o.hasHiddenNodes() && !optionValue[bool](a, hereMember.Name) {
+			if !optionValue[bool](a, hereMember.Name) && o.hasHiddenNodes(ctx) {
 				return delegate[[]ReplicaResult](ctx, o, name, a...)
 			}
 			result, err := o.scheduler.Ask(ctx, cluster.ControlReplicas{

@@ -48,7 +48,7 @@ func (o *operations) scale(ctx context.Context, a rpc.Args) ([]ops.ScaledProgram
 			return nil, outOfScopeFault(count.Program.Group + ":*")
 		}
 	}
-	if o.hasHiddenNodes() {
+	if o.hasHiddenNodes(ctx) {
 		return delegate[[]ops.ScaledProgram](ctx, o, scaleMethod, a...)
 	}
 	result, err := o.scheduler.Ask(ctx, cluster.Scale{Counts: counts})
@@ -127,7 +127,7 @@ func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ops.ReplicaMo
 	if err != nil || len(names) == 0 {
 		return moves, err
 	}
-	if o.hasHiddenNodes() {
+	if o.hasHiddenNodes(ctx) {
 		return delegate[[]ops.ReplicaMove](ctx, o, rebalanceMethod, a...)
 	}
 	for _, name := range names {

@@ -193,6 +193,17 @@ func (v *View) IsHidden(n *InstanceView) bool {
 		master.Modes.Instances[n.Identifier] == InstanceRunning
 }
 
+// AwaitsHandover reports whether the local node has lost its link to a node that a peer still reaches, and the Master
+// does not reach that node. The cluster then elects such a peer.
+func (v *View) AwaitsHandover() bool {
+	return slices.ContainsFunc(v.Instances, func(n *InstanceView) bool {
+		isSilent := n.State == InstanceStopped && n.DownReason.Kind == IsUnresponsive
+		return isSilent && !v.IsHidden(n) && slices.ContainsFunc(v.Instances, func(peer *InstanceView) bool {
+			return peer.State == InstanceRunning && peer.Modes.Instances[n.Identifier] == InstanceRunning
+		})
+	})
+}
+
 // CannotAnswer reports whether the link to n has long worked in only one direction: the local node reaches n, but n
 // does not reach the local node.
 func (v *View) CannotAnswer(n *InstanceView) bool {

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
@@ -14,6 +15,10 @@ import (
 // A restart in turn has stages, and each begins when the replicas of the previous one serve. The first stage has all
 // replicas that are not RUNNING. Then each program has a stage for its unhealthy replicas, and finally one for those
 // that serve. Within these stages, the program's budget sets the pace.
+
+// unreachableTimeout is how long a restart waits for a node that takes no orders. It leaves time for the election of a
+// Master that reaches the node.
+const unreachableTimeout = 60 * time.Second
 
 // replicaRestart decides when a ControlReplicas request with VerbRestart stops each replica.
 type replicaRestart struct {
@@ -40,6 +45,8 @@ type restartTarget struct {
 	// delay is a clause that says why that child still runs. isSpared is true if the restart leaves it running.
 	delay    string
 	isSpared bool
+	// unreachableSince is since when the node of the old child has taken no orders, or zero.
+	unreachableSince time.Time
 	// isOrdered is true once the restart has ordered the stop. worth does not change after that.
 	isOrdered bool
 	worth     worth
@@ -100,7 +107,7 @@ func newReplicaRestart(s *replicaScheduler, ctl *control, c *claimant) *replicaR
 
 // advance orders the stops that are due, and extends the timeout in state while the restart waits for an update lock.
 func (r *replicaRestart) advance(state *requestState) {
-	targets := r.observe()
+	targets := r.spareUnreachable(r.observe())
 	if r.control.InTurn {
 		r.stopInTurn(targets)
 		r.spares.awaitRemoval(state)
@@ -150,6 +157,32 @@ func (r *replicaRestart) observe() (targets []*restartTarget) {
 		}
 	}
 	return targets
+}
+
+// spareUnreachable gives up the old children whose nodes have taken no orders for unreachableTimeout, and returns the
+// other targets. Without that, the request would wait for as long as those replicas may need to start.
+func (r *replicaRestart) spareUnreachable(targets []*restartTarget) (others []*restartTarget) {
+	s := r.scheduler
+	for _, t := range targets {
+		reason := ""
+		if t.isOld {
+			reason = s.explainNoOrders(t.replica.holder().node)
+		}
+		if reason == "" {
+			t.unreachableSince = noDeadline
+			others = append(others, t)
+			continue
+		}
+		t.unreachableSince = earliest(t.unreachableSince, s.core.currentTime())
+		if end := t.unreachableSince.Add(unreachableTimeout); end.After(s.core.currentTime()) {
+			s.wake(t.layout.program, end)
+			others = append(others, t)
+			continue
+		}
+		t.delay = reason
+		t.isSpared = true
+	}
+	return others
 }
 
 func (t *restartTarget) update(before, now ReplicaView) {
@@ -317,7 +350,7 @@ func (r *replicaRestart) explainNoStart(t *restartTarget) string {
 func (r *replicaRestart) assess(id controlledID, v ReplicaView) ReplicaView {
 	switch t := r.targets[id]; {
 	case t == nil:
-	case t.isOld && t.isOrdered:
+	case t.isOld && t.isOrdered && !t.isSpared:
 		v.Progress = ReplicaChanging
 		v.Reason = t.delay
 	case t.isOld:

@@ -61,6 +61,7 @@ func (c *control) warnOfMissedMembers(ctx context.Context, in *invocation, chang
 	var absent []string
 	for _, n := range nodes {
 		switch {
+		case n.IsReachedByMaster:
 		case slices.Contains(absentStates, n.State):
 			absent = append(absent, n.Name)
 		case n.StoreError != "" && changes.hasStoredSettings.Load() && c.exitStatus == exitSuccess:

@@ -12,6 +12,7 @@ func TestChangesNameTheMembersThatTheyMiss(t *testing.T) {
 			map[string]any{"name": "n2", "state": "RUNNING", "store_error": "disk full"},
 			map[string]any{"name": "n3", "state": "STOPPED"},
 			map[string]any{"name": "n4", "state": "UNKNOWN"},
+			map[string]any{"name": "n5", "state": "STOPPED", "reached_by_master": true},
 		},
 		"supervisor.getVersion": "3.0",
 		"ops.scale":             []any{},

@@ -22,7 +22,7 @@ func FutureStamp(latest, now time.Time) []Problem {
 			latest.UTC().Format("2006-01-02 15:04 MST")),
 		Impact: "after a network split, that command wins against later ones that were given without knowing it",
 		Hint: "synchronize the clocks of all hosts with NTP. This warning ends at that time; " +
-			"after a split until then, check the versions and secrets, and repeat a command that has lost",
+			"if the network splits before then, check the versions and secrets, and repeat any overridden command",
 		Shared: true,
 	}}
 }

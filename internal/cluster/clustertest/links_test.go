@@ -45,6 +45,29 @@ func TestRestartWaitsForMasterThatReachesNode(t *testing.T) {
 	l.wantRunning(0, 3)
 }
 
+// The accepting node is at one end of the link, so it can never see the result at the other end.
+func TestRestartGivesUpNodeThatItCannotReach(t *testing.T) {
+	l := newReplicaLab(t)
+	l.addProgram("mail:send", process.ReplicaOptions{Count: 3}, Program{StartSecs: 60}, l.w.nodes)
+	l.boot()
+	l.cutBothWays("n1", "n2")
+	l.w.Run(20 * time.Second)
+	if v := l.w.Node("n2").core.View(); !v.AwaitsHandover() {
+		t.Error("n2 does not expect another Master")
+	}
+	var err error
+	l.w.Node("n2").requestWithCallback(restartInTurn("mail:send"), func(r cluster.Reply) {
+		err = cluster.CombineOutcomes(r.Result.([]cluster.ReplicaOutcome))
+	})
+	l.w.Run(3 * time.Minute)
+	if err == nil || !strings.Contains(err.Error(), "not restarted, because n1 does not respond") {
+		t.Errorf("after three minutes, the result is %v", err)
+	}
+	if l.w.Node("n2").core.View().AwaitsHandover() {
+		t.Error("n2 still expects another Master")
+	}
+}
+
 func TestDrainKeepsReplicaUntilItsNextNodeAnswers(t *testing.T) {
 	l := newReplicaLab(t)
 	send := l.addProgram("mail:send", process.ReplicaOptions{Count: 1}, Program{StartSecs: 1},

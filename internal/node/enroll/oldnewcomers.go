@@ -20,7 +20,8 @@ const tooOldQuery = "refused=release-0.1-would-delete-the-apps-of-this-host--upg
 // maxInterrupted limits the size of an interruptedHosts.
 const maxInterrupted = 1000
 
-var errMayDeleteApps = errors.New("it may run release 0.1, which would delete its apps; a later release tries again")
+var errMayDeleteApps = errors.New("it may run release 0.1, which would delete its apps; " +
+	"a host with a newer release retries by itself")
 
 // interruptedHosts holds the keys of the hosts whose connection was broken. Its zero value is empty.
 type interruptedHosts struct {

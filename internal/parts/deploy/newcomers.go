@@ -52,7 +52,7 @@ func (p *Part) checkNewcomerApps(ctx context.Context, host enroll.Newcomer) (war
 	for _, v := range apps.Versions {
 		found, err := p.checkNewcomerVersion(ctx, c, host.Nick, v)
 		if err != nil {
-			return nil, fmt.Errorf("the cluster cannot adopt the app %s, because it would refuse its deploy:\n%s\n"+
+			return nil, fmt.Errorf("the cluster cannot adopt the app %s, because the app fails the checks of a deploy:\n%s\n"+
 				"Correct that, or run supervisorctl undeploy %[1]s on this host, and join again", v.Name, explainFault(err))
 		}
 		for _, warning := range found {

@@ -255,7 +255,8 @@ func (d *driver) settleReplicas(ctx context.Context, r *rollout.Rollout, o *roll
 		return
 	}
 	for _, text := range limitLines(b.unleased) {
-		o.Notes = append(o.Notes, progress.Message("warning: "+text+"; it starts unchecked when they have one"))
+		o.Notes = append(o.Notes, progress.Message("warning: "+text+
+			"; the replica starts without the deploy's checks once a majority is back"))
 	}
 	// It is too late for a rollback, so the failures are only reported.
 	o.Failing = append(o.Failing, limitLines(slices.Concat(b.stuck, b.changing, b.tolerated))...)
