@@ -72,16 +72,26 @@ func (a *Part) Open() error {
 	return nil
 }
 
-// Run sends all tokens to each node that joins the cluster, and retries the peers for which sending failed.
+// Run sends all tokens to each node that joins the cluster, and retries the peers for which sending failed. A new
+// Master sends them to every node, because it may have been elected to bridge a cut link.
 func (a *Part) Run(ctx context.Context) {
 	a.exposures.logNew(a.deps.supervisor.Loaded())
+	sentAsMaster := map[string]bool{}
 	a.deps.topology.WatchPeers(ctx, func(i *cluster.InstanceView, fresh bool) {
-		if _, isStale := a.stalePeers.LoadAndDelete(i.Identifier); fresh || isStale {
+		isMaster := a.isMaster()
+		isNewMaster := isMaster && !sentAsMaster[i.Identifier]
+		sentAsMaster[i.Identifier] = isMaster
+		if _, isStale := a.stalePeers.LoadAndDelete(i.Identifier); fresh || isStale || isNewMaster {
 			if all := a.deps.gate.Tokens.All(); len(all) > 0 {
 				go a.syncPeer(i.Identifier, all)
 			}
 		}
 	})
+}
+
+func (a *Part) isMaster() bool {
+	view := a.deps.topology.View()
+	return view != nil && view.Master() == view.Self
 }
 
 // Close implements base.Part.
@@ -139,19 +149,26 @@ func (a *Part) share(all []auth.Token) {
 	}
 }
 
-// receiveTokens handles a peer's request with tokens, and merges them into the local ones.
+// receiveTokens handles a peer's request with tokens, and merges them into the local ones. The Master passes a change
+// on, because the sender may have lost its link to another node.
 func (a *Part) receiveTokens(w http.ResponseWriter, r *http.Request) {
 	data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxTokens))
 	var got tokenList
 	if err == nil {
 		err = json.Unmarshal(data, &got)
 	}
+	tokens := a.deps.gate.Tokens
+	before := tokens.All()
 	if err == nil {
-		err = a.deps.gate.Tokens.Merge(a.shareable(got.Tokens))
+		err = tokens.Merge(a.shareable(got.Tokens))
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
+	}
+	isSame := func(a, b auth.Token) bool { return a.Name == b.Name && a.Changed.Equal(b.Changed) }
+	if all := tokens.All(); a.isMaster() && !slices.EqualFunc(before, all, isSame) {
+		a.share(all)
 	}
 	w.WriteHeader(http.StatusNoContent)
 }
