@@ -52,7 +52,8 @@ func (c *control) callServer(ctx context.Context, method string, out any, args .
 	}
 	calledAt := time.Now()
 	err := c.callOnce(ctx, method, out, args...)
-	if isUpgrading(err) {
+	// An upgrade may interrupt the very request that has asked for it, which must not be repeated.
+	if isUpgrading(err) && effectiveMethod(method, args) != upgradeMethod {
 		return c.resumeCall(ctx, calledAt, method, out, args...)
 	}
 	return err

@@ -15,6 +15,7 @@ import (
 )
 
 const (
+	upgradeMethod = "ops.upgrade"
 	// upgradeTimeout is how long the daemon may take to respond again after it has replaced its binary.
 	upgradeTimeout = 30 * time.Second
 	// retryInterval is the pause between two requests to a daemon that is being upgraded.
@@ -66,7 +67,10 @@ func (c *control) upgradeTo(ctx context.Context, path string) (versionChange, er
 	var before, after ops.ImageInfo
 	err := c.call(ctx, "ops.info", &before)
 	if err == nil {
-		err = c.call(ctx, "ops.upgrade", nil, path)
+		err = c.call(ctx, upgradeMethod, nil, path)
+		if isUpgrading(err) {
+			err = nil // The loop below finds out what has become of the upgrade.
+		}
 		after.Upgrades = before.Upgrades
 	}
 	end := time.Now().Add(upgradeTimeout)

@@ -15,3 +15,17 @@ func TestDescribeMixedVersions(t *testing.T) {
 		t.Errorf("the warning %q lacks %q", got, want)
 	}
 }
+
+func TestUpgradeIsNotRepeatedWhenItInterruptsItsOwnRequest(t *testing.T) {
+	server := newFake(t, map[string]any{
+		"ops.info":    map[string]any{"version": "1", "last_error": "the new binary does not start"},
+		"ops.upgrade": map[string]any{"http": 503},
+	})
+	got := runWith(t, "", "-s", server.url, "upgrade")
+	server.mu.Lock()
+	defer server.mu.Unlock()
+	requests := strings.Count(strings.Join(server.calls, "\n"), "ops.upgrade")
+	if requests != 1 || !strings.Contains(got.out, "the new binary does not start") {
+		t.Errorf("after %d requests, got %+v; want one request, and the result from ops.info", requests, got)
+	}
+}

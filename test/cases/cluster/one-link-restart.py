@@ -8,9 +8,10 @@ import sys
 
 sys.path.insert(0, os.environ["CONFORMANCE"])
 
-from hosts import CONTROL, cluster, right, wait, wrong
+from hosts import CONTROL, cluster, right, soon, wait, wrong
 from probes import app, live, picture, runs
 from visits import cut_link, master
+from waiting import PATIENCE
 
 
 def places():
@@ -22,6 +23,7 @@ hosts[0].must(app("v1"))
 first = master(hosts)
 middle, far = (host for host in hosts if host is not first)
 before = places()
+first.must("token create pipeline --role read")
 if not CONTROL:
     cut_link(first, far)
     wait(lambda: "STOPPED" in first.ctl("instance_status", quiet=True).text, f"{first} to miss {far}")
@@ -44,4 +46,13 @@ if not runs("web", 4):
 first.must(f"drain {far}")
 if not runs("web", 4) or far.name in [probe.host for probe in live()]:
     wrong(f"the drain of {far} has left {picture()}")
+
+if "pipeline" not in far.must("token list"):
+    wrong(f"{far} does not know the token")
+text = first.must("token revoke pipeline")
+if "did not reach" in text or not soon(PATIENCE, lambda: "pipeline" not in far.must("token list")):
+    wrong(f"the revocation has not reached {far}: {text}")
+text = middle.must(f"upgrade --nodes {middle}")
+if middle.log().count("upgrading to") != 1:
+    wrong(f"{middle} was upgraded more than once: {text}")
 right("commands through every host reach all replicas")
