@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/auth"
@@ -17,6 +19,14 @@ import (
 
 // maxImportMessages limits the errors, the warnings and the recorded names of one import.
 const maxImportMessages = 20
+
+// portVariable is common in dotenv files. An import skips it, because the daemon sets it.
+const portVariable = "PORT"
+
+// shellExpansion matches the start of $NAME, ${NAME}, $(command) or a command in backticks, unless it is escaped.
+var shellExpansion = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(^|[^\\])(\$[A-Za-z_({]|` + "`)")
+})
 
 func (o *operations) importSecrets(ctx context.Context, a rpc.Args) (any, error) {
 	if err := auth.RequirePrivateConnection(ctx); err != nil {
@@ -53,7 +63,9 @@ func parseSecretFile(app, path, text string) (records []settings.Record, warning
 		if doubt := describeDoubtfulVariable(v, latest[v.Name].Line); doubt != "" && len(doubts) < maxImportMessages {
 			doubts = append(doubts, envfile.Warning{Line: v.Line, Text: doubt})
 		}
-		latest[v.Name] = v
+		if v.Name != portVariable {
+			latest[v.Name] = v
+		}
 		if len(latest) > settings.MaxAppSecretNames {
 			return nil, nil, refuse(fmt.Sprintf("%s has too many variables: an app can have %d names for secrets",
 				path, settings.MaxAppSecretNames))
@@ -77,7 +89,8 @@ func parseSecretFile(app, path, text string) (records []settings.Record, warning
 		slices.SortStableFunc(mistakes, func(a, b envfile.Warning) int { return a.Line - b.Line })
 		return nil, nil, refuse(envfile.Describe(path, mistakes, maxImportMessages)...)
 	case len(records) == 0:
-		return nil, nil, refuse(path + " has no variables: write one NAME=value on each line")
+		reasons := envfile.Describe(path, doubts, maxImportMessages)
+		return nil, nil, refuse(append(reasons, path+" has no variables: write one NAME=value on each line")...)
 	}
 	return records, envfile.Describe(path, doubts, maxImportMessages), nil
 }
@@ -85,12 +98,15 @@ func parseSecretFile(app, path, text string) (records []settings.Record, warning
 // describeDoubtfulVariable returns a warning about an assignment, or "". earlierLine is 0 for a new name.
 func describeDoubtfulVariable(v envfile.Variable, earlierLine int) string {
 	switch {
+	case v.Name == portVariable:
+		return "PORT is skipped, because the daemon sets it: use the option port"
 	case earlierLine > 0:
 		return fmt.Sprintf("line %d sets the same variable; the later value is used", earlierLine)
 	case v.Value == "":
 		return "the value is empty, so the programs get an empty variable"
-	case strings.Contains(v.Value, "${") && !strings.HasPrefix(v.Literal, "'"):
-		return "a reference such as ${NAME} is stored as it is written, and is not expanded"
+	case shellExpansion().MatchString(v.Literal) && !strings.HasPrefix(v.Literal, "'"):
+		return "a reference such as ${NAME} is stored as it is written, and is not expanded; so are $NAME, $(command) " +
+			"and backticks"
 	}
 	return ""
 }

@@ -2,17 +2,12 @@ package ctl
 
 import (
 	"context"
-	"fmt"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
 	"github.com/supvisors/supvisors/internal/git"
 )
-
-// gitTimeout is how long Git may delay a deploy.
-const gitTimeout = 10 * time.Second
 
 // printableCommit makes a commit from a result safe to print on a terminal. It returns the zero value for nil.
 func printableCommit(commit *git.Commit) git.Commit {
@@ -24,8 +19,7 @@ func printableCommit(commit *git.Commit) git.Commit {
 
 // findCommit returns the Git commit of an upload. A failure is only a warning, because a deploy needs no commit.
 func (c *control) findCommit(ctx context.Context, u *upload) git.Commit {
-	gitCtx, cancel := context.WithTimeoutCause(ctx, gitTimeout,
-		fmt.Errorf("git did not finish within %v: check that git status works in the folder", gitTimeout))
+	gitCtx, cancel := context.WithTimeoutCause(ctx, gitrepo.Timeout, gitrepo.ErrTimeout)
 	defer cancel()
 	switch {
 	case u.stream != nil: // A stream can be read only once, so the daemon looks for its hash.

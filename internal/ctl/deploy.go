@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/timespec"
@@ -131,22 +132,24 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	c.sentApp = in.input.app
 	defer func() { c.sentApp = nil }()
 	wait, _ := in.waitTime() // validateDeploy has checked the value.
+	var size archive.Size
+	var err error
 	if isApp {
 		for _, note := range in.input.app.Notes {
 			c.notef("note: %s", note)
 		}
-		size, err := u.prepareApp(ctx, in.input.app)
-		for _, warning := range u.warnings {
-			c.notef("warning: %s", warning)
-		}
-		if err != nil {
-			return c.failDeploy(exitGeneric, err)
-		}
-		if !c.printsJSON {
-			c.printDeployHeading(ctx, u, size)
-		}
-	} else if err := u.prepareRelease(ctx, in.names[0], wait > 0); err != nil {
+		size, err = u.prepareApp(ctx, in.input.app)
+	} else {
+		err = u.prepareRelease(ctx, in.names[0], wait > 0)
+	}
+	for _, warning := range u.warnings {
+		c.notef("warning: %s", warning)
+	}
+	if err != nil {
 		return c.failDeploy(exitGeneric, err)
+	}
+	if isApp && !c.printsJSON {
+		c.printDeployHeading(ctx, u, size)
 	}
 	for _, name := range []string{"plan", "force"} { // Only an upload has these options.
 		if in.isSet(name) {
@@ -165,7 +168,7 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	case in.isSet("plan"):
 		return c.showAppPlan(raw)
 	}
-	r, err := decodeResult[ops.Rollout]("the upload", raw)
+	r, err := c.sentApp.decodeStartedDeploy(raw)
 	if err != nil {
 		return err
 	}

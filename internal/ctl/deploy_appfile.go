@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
@@ -24,6 +25,8 @@ type appFile struct {
 	config.MergedApp
 	// file goes into the archive as supvisors.conf, whatever the names of its sources are.
 	file archive.File
+	// disclosures holds the warnings about the file that the roll-out withholds from other users.
+	disclosures ops.Disclosures
 }
 
 // readAppFile reads and merges the files that -f names, or else the app file of a folder.
@@ -106,6 +109,9 @@ func readDeployInput(ctx context.Context, c *control, in *invocation) (ok bool, 
 	case isUpload:
 		in.input.upload, err = c.openUpload(in.names[1])
 	}
+	if bad, ok := errors.AsType[*config.Error](err); ok {
+		err = bad.Reveal() // The errors quote only the user's own files.
+	}
 	if err != nil {
 		return false, c.failDeploy(status, err)
 	}
@@ -113,9 +119,9 @@ func readDeployInput(ctx context.Context, c *control, in *invocation) (ok bool, 
 }
 
 // relocateResponse replaces the positions in a merged file, which the user has never seen, with those in its sources.
-// The receiver may be nil.
+// It also restores the warnings that are withheld from other users. The receiver may be nil.
 func (a *appFile) relocateResponse(r any, err error) (any, error) {
-	if a == nil || a.Origins == nil {
+	if a == nil || a.Origins == nil && a.disclosures == nil {
 		return r, err
 	}
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok {
@@ -124,11 +130,23 @@ func (a *appFile) relocateResponse(r any, err error) (any, error) {
 	return a.relocateValue(r), err
 }
 
+// decodeStartedDeploy returns the roll-out that an upload has begun, with its whole warnings, and keeps the disclosures
+// for later responses. The receiver may be nil.
+func (a *appFile) decodeStartedDeploy(raw any) (ops.Rollout, error) {
+	started, err := decodeResult[ops.StartedDeploy]("the upload", raw)
+	if err != nil || a == nil {
+		return started.Rollout, err
+	}
+	a.disclosures = started.Disclosures
+	withoutOrigins := appFile{disclosures: a.disclosures} // The positions in raw are already relocated.
+	return decodeResult[ops.Rollout]("the upload", withoutOrigins.relocateValue(raw))
+}
+
 // relocateValue changes structs and arrays in place.
 func (a *appFile) relocateValue(value any) any {
 	switch v := value.(type) {
 	case string:
-		return a.relocateText(v)
+		return a.disclosures.Apply(a.relocateText(v))
 	case []any:
 		for i := range v {
 			v[i] = a.relocateValue(v[i])
@@ -147,6 +165,9 @@ var appFilePosition = sync.OnceValue(func() *regexp.Regexp {
 })
 
 func (a *appFile) relocateText(text string) string {
+	if a.Origins == nil {
+		return text
+	}
 	// Supervisor's messages name the file again after the position.
 	text = strings.ReplaceAll(text, " (file: "+ini.Repr(a.Name+"/"+config.AppFile)+")", "")
 	return appFilePosition().ReplaceAllStringFunc(text, func(position string) string {

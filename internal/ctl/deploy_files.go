@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
 )
 
 func (u *upload) warnf(format string, args ...any) {
@@ -28,25 +29,42 @@ func (u *upload) selectAppFiles(
 	for _, problem := range header.ExcludeWarnings {
 		u.warnf("%s", problem.String())
 	}
-	tree := gitignore.NewTree(u.folder)
+	repository := gitrepo.ListFiles(ctx, u.folder)
+	tree := repository.Tree
 	skipsIgnored := header.Gitignore == config.SkipIgnored
 	filter := gitignore.NewFilter(u.folder, exclude, nil)
 	if skipsIgnored {
 		filter = gitignore.NewFilter(u.folder, exclude, tree)
 	}
-	var files []string
+	var files, ignoredByUser, emptySubmodules []string
 	folder, err := archive.ScanFolder(ctx, u.folder, func(name string, isDir bool) bool {
 		isExcluded := filter.IsExcluded(name, isDir) || name == appFile.Name
-		if !isExcluded && !isDir {
+		switch {
+		case name == appFile.Name:
+		case isExcluded && tree.Listing.IsIgnoredByUser(name) && !exclude.Match(name, isDir):
+			ignoredByUser = append(ignoredByUser, name)
+		case isExcluded:
+		case !isDir:
 			files = append(files, name)
+		case slices.Contains(repository.EmptySubmodules, name):
+			emptySubmodules = append(emptySubmodules, name)
 		}
 		return isExcluded
 	})
+	u.warnOfEmptySubmodules(emptySubmodules)
 	switch header.Gitignore {
 	case config.WarnOfIgnored:
 		u.warnOfLocalFiles(files, tree, appFile, header.Name)
 	case config.SkipIgnored:
 		u.warnings = append(u.warnings, tree.Warnings...)
+		if repository.GitErr != nil && ctx.Err() == nil {
+			u.warnf("Git cannot list the files, so committed files that .gitignore matches are left out, and your "+
+				"global Git settings do not apply: %v", repository.GitErr)
+		}
+		if len(ignoredByUser) > 0 {
+			u.warnf("only your own Git settings leave out %s; name them in .gitignore or exclude, so that everybody "+
+				"deploys the same files", listPaths(ignoredByUser))
+		}
 		if tree.Err != nil {
 			return nil, fmt.Errorf("gitignore: %w: correct that file, or use exclude instead", tree.Err)
 		}
@@ -65,6 +83,14 @@ func (u *upload) selectAppFiles(
 	return folder, nil
 }
 
+// warnOfEmptySubmodules names the submodules whose files the version lacks, although Git calls its commit clean.
+func (u *upload) warnOfEmptySubmodules(names []string) {
+	if len(names) > 0 {
+		u.warnf("the version lacks the files of these empty submodules: %s; run git submodule update --init --recursive",
+			listPaths(names))
+	}
+}
+
 // warnOfLocalFiles names the uploaded files that probably belong only on the user's machine.
 func (u *upload) warnOfLocalFiles(files []string, tree *gitignore.Tree, appFile archive.File, app string) {
 	const envFile = ".env"
@@ -78,16 +104,16 @@ func (u *upload) warnOfLocalFiles(files []string, tree *gitignore.Tree, appFile 
 	}
 	if len(ignored) > 0 {
 		u.warnf("Git ignores these files, but they are uploaded: %s; in [app:%s], gitignore=true leaves them out, "+
-			"and gitignore=false turns this warning off", listIgnoredPaths(slices.Compact(ignored)), app)
+			"and gitignore=false turns this warning off", listPaths(slices.Compact(ignored)), app)
 	}
 	if tree.Err != nil {
 		u.warnf("files that Git ignores may be uploaded: %v", tree.Err)
 	}
 }
 
-// listIgnoredPaths sorts and joins paths, up to a limit. Rare kinds of files come first, so that hundreds of compiled
+// listPaths sorts and joins paths, up to a limit. Rare kinds of files come first, so that hundreds of compiled
 // files do not hide one key.
-func listIgnoredPaths(paths []string) string {
+func listPaths(paths []string) string {
 	const limit = 30
 	kindOf := func(name string) string { return cmp.Or(path.Ext(name), path.Base(name)) }
 	counts := map[string]int{}

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
 	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -131,6 +132,7 @@ func (u *upload) prepareRelease(ctx context.Context, name string, mayRepeat bool
 			return err
 		}
 		u.setPacker(func(to io.Writer) error { return folder.Pack(to) })
+		u.warnOfEmptySubmodules(gitrepo.ListFiles(ctx, u.folder).EmptySubmodules)
 	}
 	if mayRepeat {
 		return u.spool()

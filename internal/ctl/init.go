@@ -32,13 +32,13 @@ func validateInit(in *invocation) *usageError {
 	return nil
 }
 
-func initApp(_ context.Context, c *control, in *invocation) error {
+func initApp(ctx context.Context, c *control, in *invocation) error {
 	folder := "."
 	if len(in.names) > 0 {
 		folder = filepath.Clean(in.names[0])
 	}
 	domains, _ := domain.ParseList(in.text("domain")) // validateInit has reported an error.
-	report, err := scaffold.Create(scaffold.Options{Folder: folder, Name: in.text("name"), Domains: domains})
+	report, err := scaffold.Create(ctx, scaffold.Options{Folder: folder, Name: in.text("name"), Domains: domains})
 	if err != nil {
 		c.failOnStderr(exitGeneric, "init: %s", console.Sanitize(err.Error()))
 		return nil

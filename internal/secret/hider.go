@@ -31,7 +31,7 @@ func NewHider(values []String, names ...string) Hider {
 		}
 		for line := range strings.Lines(value.Reveal()) {
 			line = strings.TrimSpace(line)
-			if len(line) >= minLineLength {
+			if len(line) >= minLineLength && isMaskable(line) {
 				texts = append(texts, line)
 			}
 		}
@@ -59,9 +59,9 @@ func NewHider(values []String, names ...string) Hider {
 	return Hider{replacer: strings.NewReplacer(pairs...)}
 }
 
-// isMaskable reports whether a value is long enough to be masked, and is not a mere switch.
+// isMaskable reports whether a value is long enough to be masked, and is not a common setting.
 func isMaskable(value string) bool {
-	return len(value) >= minValueLength && !strings.EqualFold(value, "true") && !strings.EqualFold(value, "false")
+	return len(value) >= minValueLength && !isCommonSetting(value)
 }
 
 // IsZero reports whether h masks nothing.

@@ -150,3 +150,11 @@ func TestHider(t *testing.T) {
 		t.Errorf("without secrets: got %q, want %q", got, want)
 	}
 }
+
+func TestHiderKeepsCommonSettings(t *testing.T) {
+	hider := NewHider([]String{"file", "SQLite", "production\n", "postgres", "production-7Qx"})
+	const text = "file SQLite production "
+	if got, want := hider.Hide(text+"postgres production-7Qx"), text+"*** ***"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

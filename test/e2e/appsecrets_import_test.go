@@ -27,7 +27,7 @@ func TestImportSecrets(t *testing.T) {
 		"stdin:2: the line is not NAME=value":     valid + "tiger-7Qx\n",
 		"stdin:2: the value has no closing quote": valid + "B='tiger-7Qx\n",
 		"stdin:2: the name":                       valid + "tiger-7Qx==\n",
-		"PORT":                                    valid + "PORT=80\n",
+		"SUPERVISOR_*":                            valid + "SUPERVISOR_A=80\n",
 		"NUL":                                     valid + "B=\x00\n",
 		"certificate":                             valid + "SUPVISORS_CERTIFICATE=tiger-7Qx\n",
 		"512 KiB":                                 tooMuch,
@@ -44,12 +44,13 @@ func TestImportSecrets(t *testing.T) {
 		t.Errorf("refused files have set %v", stored)
 	}
 
-	h.Write("env", "\ufeffKEY=first\r\nEMPTY=\r\nexport KEY=\"tiger-7Qx\r\n\\\"b\" # comment\r\n")
+	h.Write("env", "\ufeffKEY=first\r\nEMPTY=\r\nexport KEY=\"tiger-7Qx\r\n\\\"b\" # comment\r\nPORT=3000\r\n")
 	operator := "-s " + h.URL() + " -u otto -p pw "
 	ctl.want(operator+"secret import blog "+h.Path("env"), 1, "before its first deploy")
 	output, _ := ctl.run(operator+"secret import shop "+h.Path("env"), "")
 	has(t, "the result", output, "2 secrets set: EMPTY, KEY")
 	has(t, "the result", output, "env:3: line 1 sets the same variable")
+	has(t, "the result", output, "env:5: PORT is skipped")
 	_, advice, _ := strings.Cut(output, "run: supervisorctl ")
 	advice, _, _ = strings.Cut(advice, "\n")
 	ctl.want(advice, 0, "web")

@@ -59,7 +59,7 @@ func (f *Filter) IsExcluded(name string, isDir bool) bool {
 	if isRestored || ignoredAs == "" {
 		return false
 	}
-	return !isDir || !f.hasRestoredEntry(name)
+	return !isDir || !f.git.Listing.holdsListed[name] && !f.hasRestoredEntry(name)
 }
 
 // hasRestoredEntry reports whether a negated pattern restores anything inside an ignored folder.

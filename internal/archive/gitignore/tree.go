@@ -8,9 +8,10 @@ import (
 	"strings"
 )
 
-// Tree knows which files of a folder Git ignores. It reads each ignore file when it first needs that file. It reads
-// neither Git's index nor Git's configuration.
+// Tree knows which files of a folder Git ignores. For a path about which its Listing does not decide, it matches
+// the ignore files itself, without Git's index and configuration. It reads each file when it first needs that file.
 type Tree struct {
+	Listing Listing
 	// Warnings describes the ignore files and lines that have no effect.
 	Warnings []string
 	// Err is the first error from reading an ignore file. If it is not nil, ignored files may have been missed.
@@ -62,7 +63,10 @@ func NewTree(folder string) *Tree {
 // folder above the path, with a final slash, or else the path itself.
 func (t *Tree) FindIgnored(name string, isDir bool) string {
 	fromTop := path.Join(t.folder, name)
-	switch rules := t.rulesOf(path.Dir(fromTop)); {
+	rules := t.rulesOf(path.Dir(fromTop)) // This also finds the ignore files that Git skips without a word.
+	switch ignoredAs, isKnown := t.Listing.findIgnored(path.Clean(name)); {
+	case isKnown:
+		return ignoredAs
 	case rules.ignoredAs != "":
 		return strings.TrimPrefix(rules.ignoredAs, t.folder+"/") + "/"
 	case rules.ignores(fromTop, isDir):

@@ -14,6 +14,12 @@ import (
 	"github.com/supvisors/supvisors/internal/git"
 )
 
+// Timeout is how long one question to Git may delay a command.
+const Timeout = 10 * time.Second
+
+// ErrTimeout means that Git has not answered within Timeout.
+var ErrTimeout = errors.New("git did not finish within 10s: check that git status works in the folder")
+
 // ReadHead returns the commit that is checked out in a folder, whose path must be absolute. Only changes within the
 // folder make it dirty. The commit is zero, without an error, if the folder is in no repository, if the repository has
 // no commit yet, or if it ignores the folder.
@@ -29,7 +35,8 @@ func ReadHead(ctx context.Context, folder string) (none git.Commit, err error) {
 	if err != nil {
 		return none, err
 	}
-	changes, err := runGit(ctx, folder, "status", "--porcelain", "--untracked-files=normal", "--", ".")
+	changes, err := runGit(ctx, folder, "status", "--porcelain", "--untracked-files=normal",
+		"--ignore-submodules=none", "--", ".")
 	if err != nil {
 		return none, err
 	}
@@ -71,32 +78,47 @@ func isInRepository(folder string) bool {
 	return parent != folder && isInRepository(parent)
 }
 
-// hookVariables are set in a Git hook, and would select the hook's repository instead of the folder's.
-var hookVariables = []string{"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_COMMON_DIR", "GIT_OBJECT_DIRECTORY"}
+// hookVariables may be set in a Git hook. They would select the hook's repository instead of the folder's, or make
+// check-ignore fail.
+var hookVariables = []string{
+	"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_COMMON_DIR", "GIT_OBJECT_DIRECTORY",
+	"GIT_LITERAL_PATHSPECS", "GIT_GLOB_PATHSPECS", "GIT_NOGLOB_PATHSPECS", "GIT_ICASE_PATHSPECS",
+}
 
-// runGit returns the trimmed output of a command. It does not override safe.directory, because the configuration of
-// another user's repository can run commands.
+// runGit returns the trimmed output of a command.
 func runGit(ctx context.Context, folder string, args ...string) (string, error) {
+	output, err := runGitWithInput(ctx, folder, "", args...)
+	if err != nil {
+		return "", err
+	}
+	return strings.TrimSpace(output), nil
+}
+
+// runGitWithInput returns the output of a command, also beside an exit status. It does not override safe.directory,
+// because the configuration of another user's repository can run commands.
+func runGitWithInput(ctx context.Context, folder, input string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"-c", "core.fsmonitor="}, args...)...)
 	cmd.Dir = folder
+	cmd.Stdin = strings.NewReader(input)
 	cmd.Env = slices.DeleteFunc(cmd.Environ(), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
 		return slices.Contains(hookVariables, name)
 	})
 	// A killed git must leave no lock behind, and a partial clone must not fetch a missing commit.
-	cmd.Env = append(cmd.Env, "GIT_OPTIONAL_LOCKS=0", "GIT_ALLOW_PROTOCOL=")
+	cmd.Env = append(cmd.Env, "GIT_OPTIONAL_LOCKS=0", "GIT_ALLOW_PROTOCOL=", "GIT_FLUSH=0")
 	cmd.WaitDelay = 2 * time.Second // A child of a killed git may keep the pipes open.
 	output, err := cmd.Output()
 	exit, hasExited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case err == nil:
-		return strings.TrimSpace(string(output)), nil
+		return string(output), nil
 	case ctx.Err() != nil:
 		return "", context.Cause(ctx)
 	case errors.Is(err, exec.ErrNotFound):
 		return "", errors.New("the command git was not found: install Git, or add it to PATH")
 	case hasExited:
-		return "", fmt.Errorf("git failed with %w: %.500s", err, strings.Join(strings.Fields(string(exit.Stderr)), " "))
+		message := strings.Join(strings.Fields(string(exit.Stderr)), " ")
+		return string(output), fmt.Errorf("git failed with %w: %.500s", err, message)
 	}
 	return "", err
 }

@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/archive/gitignore"
+	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
 )
 
 // maxFileBytes limits how much of a file is read.
@@ -28,7 +30,7 @@ type project struct {
 	err error
 }
 
-func openProject(folder string) (*project, error) {
+func openProject(ctx context.Context, folder string) (*project, error) {
 	if _, err := os.ReadDir(folder); err != nil {
 		return nil, fmt.Errorf("%w: name the folder that has the project's code", err)
 	}
@@ -40,7 +42,7 @@ func openProject(folder string) (*project, error) {
 		folder: folder,
 		name:   filepath.Base(absolute),
 		files:  os.DirFS(folder),
-		git:    gitignore.NewTree(folder),
+		git:    gitrepo.ListFiles(ctx, folder).Tree, // If Git fails, deploy says so.
 	}, nil
 }
 

@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -37,12 +38,12 @@ type Report struct {
 }
 
 // Create writes the app file of a folder. It fails if anything has that name, even a dangling link.
-func Create(o Options) (Report, error) {
+func Create(ctx context.Context, o Options) (Report, error) {
 	path := filepath.Join(o.Folder, config.AppFile)
 	if _, err := os.Lstat(path); err == nil {
 		return Report{}, newExistsError(path)
 	}
-	p, err := openProject(o.Folder)
+	p, err := openProject(ctx, o.Folder)
 	if err != nil {
 		return Report{}, err
 	}
@@ -57,7 +58,7 @@ func Create(o Options) (Report, error) {
 	d.completePrograms()
 	d.restoreBuildResults()
 	d.protectLocalFiles()
-	if err := cmp.Or(p.err, p.git.Err); err != nil {
+	if err := cmp.Or(ctx.Err(), p.err, p.git.Err); err != nil {
 		return Report{}, err
 	}
 	text := d.render()

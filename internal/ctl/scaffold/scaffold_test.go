@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 )
 
@@ -44,7 +45,7 @@ func writeProject(t *testing.T, name string, content files) string {
 // createAndLoad writes the app file, which must load without a warning.
 func createAndLoad(t *testing.T, folder string) (Report, config.Variant) {
 	t.Helper()
-	report, err := Create(Options{Folder: folder, Domains: []domain.Entry{{Name: "shop.example.com"}}})
+	report, err := Create(t.Context(), Options{Folder: folder, Domains: []domain.Entry{{Name: "shop.example.com"}}})
 	must(t, err)
 	variants, err := config.LoadFolder(folder)
 	must(t, err)
@@ -60,7 +61,7 @@ func listUploads(t *testing.T, folder string, app *config.App) (names []string) 
 	t.Helper()
 	patterns, err := gitignore.Parse(app.Exclude)
 	must(t, err)
-	filter := gitignore.NewFilter(folder, patterns, gitignore.NewTree(folder))
+	filter := gitignore.NewFilter(folder, patterns, gitrepo.ListFiles(t.Context(), folder).Tree)
 	_, err = archive.ScanFolder(t.Context(), folder, func(name string, isDir bool) bool {
 		isExcluded := filter.IsExcluded(name, isDir)
 		if !isExcluded {
@@ -326,7 +327,7 @@ func TestBadProjectGetsNoFile(t *testing.T) {
 		"cannot list the database":         {"a,b.db": ""},
 	} {
 		folder := writeProject(t, "shop", content)
-		if _, err := Create(Options{Folder: folder}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Create(t.Context(), Options{Folder: folder}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got the error %v, want %q", err, want)
 		}
 		if _, err := os.Lstat(filepath.Join(folder, config.AppFile)); err == nil {
@@ -338,7 +339,7 @@ func TestBadProjectGetsNoFile(t *testing.T) {
 func TestDanglingLinkIsNotFollowed(t *testing.T) {
 	folder := t.TempDir()
 	must(t, os.Symlink("target", filepath.Join(folder, config.AppFile)))
-	if _, err := Create(Options{Folder: folder}); err == nil {
+	if _, err := Create(t.Context(), Options{Folder: folder}); err == nil {
 		t.Error("Create succeeded")
 	}
 	if _, err := os.Stat(filepath.Join(folder, "target")); err == nil {

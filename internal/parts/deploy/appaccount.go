@@ -128,7 +128,10 @@ func (c *accountCreator) runAccountCommands(account config.AppAccount, commands 
 		defer cancel()
 		command := child.Command{Path: args[0], Args: args, Env: os.Environ(), UID: -1, Umask: -1}
 		if output, err := child.Output(ctx, c.children, command); err != nil {
-			return accountError(account, fmt.Sprintf("%s: %v: %s", args[0], err, bytes.TrimSpace(output)))
+			// The same command would fail for the user too, so the advice differs from that of accountError.
+			return fmt.Errorf("cannot create the account %s: %s: %v: %s; correct that and deploy again, or set user in %s. "+
+				"If no system ID is free, remove the accounts of undeployed apps, or widen the range in /etc/login.defs",
+				account.Name, args[0], err, bytes.TrimSpace(output), config.AppFile)
 		}
 		return nil
 	}

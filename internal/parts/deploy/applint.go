@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/config/lint"
@@ -52,8 +53,11 @@ func machineForApps(cfg *config.Config) lint.Machine {
 	return machine
 }
 
-// lintOnNode returns the warnings about the sections of an app that this node has in cfg.
-func lintOnNode(ctx context.Context, name string, manifest files, cfg *config.Config) (warnings []string) {
+// lintOnNode returns the warnings about the sections of an app that this node has in cfg. It adds the texts that
+// only the uploader may see to disclosures.
+func lintOnNode(
+	ctx context.Context, name string, manifest files, cfg *config.Config, disclosures *ops.Disclosures,
+) []string {
 	app, err := parseForLint(name, manifest)
 	local, isHere := cfg.App(name)
 	if err != nil || !isHere {
@@ -63,28 +67,29 @@ func lintOnNode(ctx context.Context, name string, manifest files, cfg *config.Co
 	own := slices.DeleteFunc(slices.Clone(cfg.Warnings), func(p config.Problem) bool {
 		return p.Pos.File != name+"/"+config.AppFile
 	})
-	_, own = lint.Explain(app.Document, local.Folder, machine, nil, own)
+	app.Folder, app.Local = local.Folder, &local
+	problems := problemsOfApp(app, machine, disclosures)
+	warnings := problems.describeWarnings(own)
 	if len(local.OtherSections) == 0 { // Otherwise a name may be that of a program on other nodes.
-		own = append(own, cfg.UnmatchedInNotify(app.Document, name, cfg.KnownNames())...)
-	}
-	for _, p := range own {
-		warnings = append(warnings, p.String())
+		warnings = append(warnings, problems.formatAll(cfg.UnmatchedInNotify(app.Document, name, cfg.KnownNames()))...)
 	}
 	for _, section := range app.Document.Sections() {
 		if slices.Contains(local.OtherSections, section) {
 			app.Document.Remove(section)
 		}
 	}
-	app.Folder, app.Local = local.Folder, &local
 	findings := slices.Concat(lint.CheckApp(ctx, app, machine), lint.CheckAppLeases(cfg, app))
 	return append(warnings, warningsOf(findings)...)
+}
+
+func limitWarning(text string) string {
+	return strings.ToValidUTF8(text[:min(len(text), maxWarningBytes)], "")
 }
 
 func warningsOf(findings []lint.Finding) (warnings []string) {
 	for _, f := range findings {
 		if f.Level >= slog.LevelWarn {
-			text := f.String()
-			warnings = append(warnings, strings.ToValidUTF8(text[:min(len(text), maxWarningBytes)], ""))
+			warnings = append(warnings, limitWarning(f.String()))
 		}
 	}
 	return limitLinesTo(maxAppWarnings, warnings)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
 )
 
@@ -47,7 +48,7 @@ func TestLintOnNodeChecksLeases(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := lintOnNode(t.Context(), "shop", files{config.AppFile: []byte(app)}, cfg)
+		got := lintOnNode(t.Context(), "shop", files{config.AppFile: []byte(app)}, cfg, new(ops.Disclosures))
 		if len(got) > 1 || want == "" && got != nil || !strings.Contains(strings.Join(got, ""), want) {
 			t.Errorf("%q: got the warnings %q, want only %q", options, got, want)
 		}

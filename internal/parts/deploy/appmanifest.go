@@ -249,8 +249,9 @@ func (a *apps) withDraftAt(at config.Site, draft config.AppSource, manifest file
 		return err
 	case !cfg.Supervisord.Fleet:
 		return errors.New("fleet=true was removed from " + node.Path)
-	case cfg.AppError(name) != nil:
-		return errors.New(strings.ReplaceAll(cfg.AppError(name).Error(), dir, name))
+	}
+	if problems, isBroken := errors.AsType[*config.Error](cfg.AppError(name)); isBroken {
+		return &brokenDraftError{problems: problems, cfg: cfg, dir: dir, name: name}
 	}
 	return f(cfg)
 }

@@ -55,14 +55,22 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 	// With the number in use, the plan does not show the new folder and SUPERVISOR_RELEASE as changes.
 	draft := config.AppSource{Name: name, Version: max(1, a.readPointer(name))}
 	draft.MayUseCredentials = q.ReusesVersion && a.local.isAdminHere(caller.From(ctx))
-	return a.withDraft(draft, manifest, func(cfg *config.Config) error {
-		found.Warnings = append(found.Warnings, lintOnNode(ctx, name, manifest, cfg)...)
+	var disclosures ops.Disclosures
+	err = a.withDraft(draft, manifest, func(cfg *config.Config) error {
+		found.Warnings = append(found.Warnings, lintOnNode(ctx, name, manifest, cfg, &disclosures)...)
 		err := errors.Join(a.planPath(ctx, q, used, cfg, found), a.planGroups(ctx, name, cfg, found),
 			a.planDomains(ctx, q, manifest, cfg, found))
 		former, _ := a.readManifest(name, used.App.ManifestSum) // Without it, all limits count as new.
 		found.Replicas.Limits = newLimits(found.Limits, former, manifest)
 		return err
 	})
+	if broken, ok := errors.AsType[*brokenDraftError](err); ok {
+		err = broken.explain(manifest, &disclosures)
+	}
+	if !q.ReusesVersion { // The user of a rollback has not uploaded the file.
+		found.Disclosures = disclosures
+	}
+	return err
 }
 
 // planPath checks the [app:x] section of cfg against the version in use and against the disk.

@@ -33,19 +33,19 @@ type appDraft struct {
 }
 
 // deployApp receives an archive and starts its roll-out.
-func (p *Part) deployApp(ctx context.Context, name string, q uploadQuery, body *uploadBody) (ops.Rollout, error) {
+func (p *Part) deployApp(ctx context.Context, name string, q uploadQuery, body *uploadBody) (ops.StartedDeploy, error) {
 	draft, err := p.receiveApp(ctx, name, q, body)
 	if err != nil {
-		return ops.Rollout{}, err
+		return ops.StartedDeploy{}, err
 	}
-	draft.To.Commit = draft.upload.chooseCommit(ctx, q.commit)
+	draft.To.Commit = draft.upload.chooseCommit(ctx, q.commit, p.deps.Scheduler.View().Settings.SecretValues(name))
 	r, err := p.submitUpload(ctx, &p.apps.versionStore, draft.beginRequest(draft.status), draft.upload)
 	if err != nil {
 		draft.endOffer()
-		return ops.Rollout{}, err
+		return ops.StartedDeploy{}, err
 	}
 	p.holdUntilPrepared(r, draft.endOffer)
-	return api.RolloutOf(r), nil
+	return ops.StartedDeploy{Rollout: api.RolloutOf(r), Disclosures: draft.collectDisclosures()}, nil
 }
 
 // planApp receives an archive and returns what its roll-out would change.
@@ -66,6 +66,10 @@ func (p *Part) planApp(ctx context.Context, name string, q uploadQuery, body *up
 		Files:      draft.fileChanges,
 		Replicas:   counts,
 		Warnings:   slices.Concat(draft.Warnings, pending),
+	}
+	disclosures := draft.collectDisclosures()
+	for i, warning := range plan.Warnings {
+		plan.Warnings[i] = disclosures.Apply(warning)
 	}
 	plan.HasChanges = plan.HasNewCode || len(counts) > 0
 	for _, node := range draft.Nodes {
@@ -194,7 +198,7 @@ func (p *Part) checkAppUpload(ctx context.Context, name string, q uploadQuery, u
 	app, err := readAppArchive(ctx, u, limit)
 	switch {
 	case err != nil:
-		return nil, failedFault("%s: %v", q.file, err)
+		return nil, rejectArchive(q.file, err)
 	case app.Name != name:
 		return nil, failedFault("%s has [app:%s], and cannot be deployed as %s: use the same name", q.file, app.Name, name)
 	case !q.HasSoak:
@@ -287,7 +291,7 @@ func (p *Part) draftApp(
 		if len(t.Sick) > 0 { // The errors may be about replicas that need these nodes.
 			lines = append(lines, t.skipReasons.lines()...)
 		}
-		return nil, failedFault("%s", strings.Join(lines, "\n"))
+		return nil, &uploadFault{fault: failedFault("%s", strings.Join(lines, "\n")), disclosures: t.collectDisclosures()}
 	}
 	if t.IsRemoval() {
 		t.Warnings = limitLines(t.warnings.lines())

@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/archive"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/git"
+	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -24,12 +25,14 @@ func parseCommitHeader(header http.Header) (git.Commit, error) {
 	return commit, nil
 }
 
-// chooseCommit returns the commit that the client has reported, or else the one that the archive names.
-func (u *upload) chooseCommit(ctx context.Context, reported git.Commit) git.Commit {
+// chooseCommit returns the commit that the client has reported, or else the one that the archive names. It masks the
+// given secrets and any credential in the subject, which all users and the notifications get.
+func (u *upload) chooseCommit(ctx context.Context, reported git.Commit, secrets []secret.String) git.Commit {
 	if reported.IsZero() {
 		return archive.ReadCommit(ctx, u.file)
 	}
-	return reported
+	subject := secret.RedactCredentials(secret.NewHider(secrets).Hide(reported.Subject))
+	return git.NewCommit(reported.Hash, subject, reported.IsDirty)
 }
 
 // withCommit returns v with the Git commit that any node knows for it.

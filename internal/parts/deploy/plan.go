@@ -87,12 +87,13 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 	node, machine := s.local, lint.ThisMachine()
 	inSet := func(p config.Problem) bool { return filepath.Dir(p.Pos.File) == set.Dir }
 	cfg, err := node.Loader.ReadAt(draftSite{Site: node.Loader.Flags().Site, set: set}, node.Path, config.Load)
-	if bad, ok := errors.AsType[*config.Error](err); ok && bad.Document != nil {
-		bad.Problems, _ = lint.Explain(bad.Document, node.Config.Here, machine, bad.Problems, bad.Warnings)
+	problems := draftProblems{here: node.Config.Here, machine: machine, format: config.Problem.String}
+	if api.MaySeeSecrets(ctx) { // Only the caller gets the plan of a set, so its lines can be whole.
+		problems.format = func(p config.Problem) string { return p.Reveal().String() }
 	}
-	seesSecrets := api.MaySeeSecrets(ctx)
-	if bad, ok := errors.AsType[*config.Error](err); ok && seesSecrets {
-		return bad.Reveal()
+	if bad, ok := errors.AsType[*config.Error](err); ok {
+		problems.doc = bad.Document
+		return problems.describeErrors(bad.Problems)
 	}
 	if err != nil {
 		return err
@@ -106,18 +107,17 @@ func (s *sets) plan(ctx context.Context, set config.Set, found *preflightResult)
 		}
 	}
 	doc := cfg.Document()
-	_, warnings := lint.Explain(doc, cfg.Here, machine, nil, cfg.Warnings)
+	problems.doc = doc
+	onlyInSet := func(all []config.Problem) []config.Problem {
+		return slices.DeleteFunc(slices.Clone(all), func(p config.Problem) bool { return !inSet(p) })
+	}
+	var others []config.Problem
 	if len(cfg.Limits) == 0 { // Otherwise a name may be that of a new program on other nodes.
-		warnings = slices.Concat(warnings, cfg.UnmatchedInNotify(doc, "", doctor.KnownNames(cfg, s.scheduler.View())))
+		others = cfg.UnmatchedInNotify(doc, "", doctor.KnownNames(cfg, s.scheduler.View()))
 	}
-	for _, p := range slices.Concat(warnings, lint.Passwords(doc, set)) {
-		if seesSecrets {
-			p = p.Reveal()
-		}
-		if inSet(p) {
-			found.Warnings = append(found.Warnings, p.String())
-		}
-	}
+	others = append(others, lint.Passwords(doc, set)...)
+	found.Warnings = slices.Concat(found.Warnings, problems.describeWarnings(onlyInSet(cfg.Warnings)),
+		problems.formatAll(onlyInSet(others)))
 	for _, f := range lint.Check(ctx, doc, cfg.Here, machine) {
 		if inSet(f.Problem) && f.Level >= slog.LevelError {
 			found.Errors = append(found.Errors, f.String())

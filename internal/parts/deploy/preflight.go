@@ -52,6 +52,8 @@ type preflightResult struct {
 	SkipReason string   `json:"refusal,omitempty"`
 	Errors     []string `json:"errors,omitempty"`
 	Warnings   []string `json:"warnings,omitempty"`
+	// Disclosures holds the texts of Errors and Warnings that only the uploader of an app may see.
+	Disclosures ops.Disclosures `json:"disclosures,omitempty"`
 	// MinNumber is the lowest version number above all those that exist on the node.
 	MinNumber int                   `json:"least,omitempty"`
 	Steps     []ops.PlanStep        `json:"steps,omitempty"`

@@ -65,7 +65,7 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	if fault := rpc.Permit(r.Context(), rpc.Act); fault != nil {
 		err = fault
 	}
-	var started ops.Rollout
+	var started ops.StartedDeploy
 	var plan ops.AppPlan
 	switch body := (&uploadBody{w: w, r: r}); {
 	case err != nil:
@@ -79,12 +79,12 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	case q.repackedFrom != "":
 		err = rpc.NewFault(rpc.IncorrectParameters, ops.RepackedParameter+" is only for apps")
 	default:
-		started, err = p.deploy(r.Context(), name, q, body)
+		started.Rollout, err = p.deploy(r.Context(), name, q, body)
 	}
 	if err != nil {
 		fault := rpc.AsFault(err)
 		p.deps.Actions.RecordAction(r.Context(), "deploy "+q.file+" to "+name, fault.Text, fault.Code == rpc.Forbidden)
-		writeUploadFault(w, fault)
+		writeUploadFault(w, faultForUploader(err))
 		// HTTP libraries discard an incomplete body, and with it the name of the wrong parameter.
 		if fault.Code == rpc.IncorrectParameters && !strings.HasPrefix(r.UserAgent(), "curl/") {
 			return
@@ -142,9 +142,9 @@ func writeJSON(w http.ResponseWriter, value any) {
 
 // streamLines writes the lines of a roll-out and the output of its commands as they come. It returns why the roll-out
 // has not succeeded, "" if it has.
-func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, started ops.Rollout) string {
+func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, started ops.StartedDeploy) string {
 	written := map[string]bool{}
-	progress := ops.RolloutOutput{Rollout: started}
+	progress := ops.RolloutOutput{Rollout: started.Rollout}
 	for {
 		r := progress.Rollout
 		var text strings.Builder
@@ -154,6 +154,7 @@ func (p *Part) streamLines(ctx context.Context, w http.ResponseWriter, started o
 		for _, line := range r.Lines {
 			if !written[line] {
 				written[line] = true
+				line = started.Disclosures.Apply(line)
 				text.WriteString(strings.ReplaceAll(escapeControls(line), "\n", "\n    ") + "\n")
 			}
 		}
@@ -305,7 +306,7 @@ func (p *Part) deploy(ctx context.Context, name string, q uploadQuery, body *upl
 	draft.warnAboutAbsentShared(ctx, u, terms.MaxBytes)
 	order := draft.beginRequest(c)
 	order.Order.To.File = q.file
-	order.Order.To.Commit = u.chooseCommit(ctx, q.commit)
+	order.Order.To.Commit = u.chooseCommit(ctx, q.commit, nil)
 	r, err := p.submitUpload(ctx, &p.releases.versionStore, order, u)
 	return api.RolloutOf(r), err
 }

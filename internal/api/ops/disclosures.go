@@ -1,0 +1,37 @@
+package ops
+
+import (
+	"slices"
+	"strings"
+)
+
+// StartedDeploy is the response to the upload of an app with follow=false.
+type StartedDeploy struct {
+	Rollout
+	Disclosures Disclosures `xmlrpc:"disclosures,omitempty"`
+}
+
+// Disclosure is the whole text of a message about an uploaded file, which only the uploader gets.
+type Disclosure struct {
+	// Withheld is the message as other users and the history have it.
+	Withheld string `json:"withheld" xmlrpc:"withheld"`
+	Text     string `json:"text" xmlrpc:"text"`
+}
+
+// Disclosures belong to one upload.
+type Disclosures []Disclosure
+
+// Apply returns text with the whole messages in place of the withheld ones.
+func (all Disclosures) Apply(text string) string {
+	if len(all) == 0 {
+		return text
+	}
+	// The longest message comes first, because one may begin with another.
+	all = slices.Clone(all)
+	slices.SortStableFunc(all, func(a, b Disclosure) int { return len(b.Withheld) - len(a.Withheld) })
+	var pairs []string
+	for _, d := range all {
+		pairs = append(pairs, d.Withheld, d.Text)
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
+}
