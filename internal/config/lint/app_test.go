@@ -13,7 +13,9 @@ import (
 
 func TestCheckApp(t *testing.T) {
 	folder, outside := t.TempDir(), t.TempDir()
-	for name, text := range map[string]string{"web": "#!/usr/bin/env sh\n", "dos": "#!/bin/sh\r\n", "plain": "date\n"} {
+	for name, text := range map[string]string{
+		"web": "#!/usr/bin/env sh\n", "dos": "#!/bin/sh\r\n", "plain": "date\n", "mac": "\xcf\xfa\xed\xfe\x0c\x00",
+	} {
 		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -55,6 +57,10 @@ func TestCheckApp(t *testing.T) {
 		{text: "prepare=./gone", want: "no file gone"},
 		{text: web + "sh gone.sh", want: "no file gone.sh"},
 		{text: web + "%(here)s/dos", want: "Windows line ends"},
+		{text: "shell=true" + web + "./mac", want: "mac is a program for macOS"},
+		{text: "shell=true" + web + "./mac --port=$PORT", want: "mac is a program for macOS"},
+		{text: "shell=true" + web + "./web && A=1 exec ./mac", want: "mac is a program for macOS"},
+		{text: "shell=true" + web + "cd linux && ./mac"},
 		{text: web + "./plain", want: "#!/bin/sh"},
 		{text: web + outside + "/tool", want: "not on this machine"},
 		{text: web + "no-such-tool", want: "there is no program"},

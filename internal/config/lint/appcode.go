@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/supervisor/executable"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
@@ -35,9 +36,17 @@ type codeUse struct {
 	program program
 	// name is relative to the version's folder.
 	name string
-	// isExecuted is false for the script of an interpreter.
-	isExecuted bool
+	kind useKind
 }
+
+// useKind says what a command does with a file.
+type useKind int
+
+const (
+	interpreted   useKind = iota // The file is the script of an interpreter.
+	executed                     // The file is the program of the command.
+	mayBeExecuted                // The file is a program in a shell's line, which may do other things first.
+)
 
 // checkAppExecutable is checkExecutable for an app. It leaves the files of the version to checkCode.
 func (p *program) checkAppExecutable() {
@@ -45,11 +54,11 @@ func (p *program) checkAppExecutable() {
 	if slices.Contains(interpreters, filepath.Base(name)) && len(p.words) > 1 {
 		// Node adds a missing extension by itself.
 		if script := p.words[1].text; !strings.HasPrefix(script, "-") && len(filepath.Ext(script)) > 1 {
-			p.recordCodeUse(script, false)
+			p.recordCodeUse(script, interpreted)
 		}
 	}
 	if strings.Contains(name, "/") {
-		p.recordCodeUse(name, true)
+		p.recordCodeUse(name, executed)
 	}
 	if filepath.IsAbs(name) || !strings.Contains(name, "/") && p.canSearchPath(name) {
 		p.checkExecutable()
@@ -66,7 +75,7 @@ func (p *program) canSearchPath(name string) bool {
 	})
 }
 
-func (p *program) recordCodeUse(path string, isExecuted bool) {
+func (p *program) recordCodeUse(path string, kind useKind) {
 	directory, ok := p.option("directory")
 	if !ok && directory.Pos != (ini.Position{}) {
 		return // The directory depends on a variable of the nodes.
@@ -78,7 +87,7 @@ func (p *program) recordCodeUse(path string, isExecuted bool) {
 	}
 	name, isInVersion := strings.CutPrefix(filepath.Clean(path), p.here+"/")
 	if isInVersion && len(name) <= maxCodePath && !p.isSuppliedByNode(name) {
-		p.codeUses = append(p.codeUses, codeUse{program: *p, name: name, isExecuted: isExecuted})
+		p.codeUses = append(p.codeUses, codeUse{program: *p, name: name, kind: kind})
 	}
 }
 
@@ -116,19 +125,19 @@ func (s *source) checkCode() {
 		mode, exists := modes[name]
 		isAsShipped := p.key == "prepare" || !s.hasSetupCommand()
 		switch {
+		case use.kind == mayBeExecuted:
+			p.warnOfProblem(p.executableFile(name, heads[name]).Explain(p.explainMissing))
 		case !exists && isAsShipped && s.app.IsPacked:
 			p.warn(p.key, "the app has no file %s: %s, or correct the path", name, s.missingFileAdvice(name))
 		case !exists || !mode.IsRegular():
-		case !use.isExecuted:
-			if slices.Contains(shells, filepath.Base(p.words[0].text)) && hasCRLF(heads[name]) {
-				p.warn(p.key, "%s", crlfMessage(name))
+		case use.kind == interpreted:
+			if slices.Contains(shells, filepath.Base(p.words[0].text)) {
+				p.warnOfProblem(executable.File{Name: name, Head: heads[name]}.ExplainLineEnds())
 			}
 		case mode&0o111 == 0 && isAsShipped:
 			p.warn(p.key, "%s is not executable: run chmod +x %[1]s, or write its interpreter before it", name)
 		default:
-			if problem := p.diagnoseHead(name, heads[name]); problem != "" {
-				p.warn(p.key, "%s", problem)
-			}
+			p.warnOfProblem(p.diagnoseHead(name, heads[name]))
 		}
 	}
 }

@@ -1,14 +1,13 @@
 package lint
 
 import (
-	"bytes"
 	"io"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/executable"
 )
 
 // checkExecutable checks that the program of the command exists and can run. The messages say "on this
@@ -65,21 +64,32 @@ func (p *program) checkScriptArgument() {
 	case !filepath.IsAbs(file) || !p.isDir(filepath.Dir(file)) && strings.Contains(p.words[1].text, "$"):
 	case p.isMissing(file):
 		p.warn(p.key, "%s is not on this machine: install the script, or correct the path", file)
-	case slices.Contains(shells, name) && hasCRLF(p.read(file, maxHead)):
-		p.warn(p.key, "%s", crlfMessage(file))
+	case slices.Contains(shells, name):
+		p.warnOfProblem(executable.File{Name: file, Head: p.read(file, maxHead)}.ExplainLineEnds())
 	}
 }
 
 // maxHead is how much of a file is read to find out its type.
-const maxHead = 512
+const maxHead = executable.HeadSize
 
-func hasCRLF(head []byte) bool {
-	line, _, _ := bytes.Cut(head, []byte("\n"))
-	return bytes.HasSuffix(line, []byte("\r"))
+// warnOfProblem warns about the selected command, unless problem is empty.
+func (p *program) warnOfProblem(problem string) {
+	if problem != "" {
+		p.warn(p.key, "%s", problem)
+	}
 }
 
-func crlfMessage(file string) string {
-	return file + " has Windows line ends, with which it cannot run: convert it with dos2unix, or sed -i 's/\\r$//'"
+// checkFormat checks only the content of a file that a shell executes. An earlier command of the line may create
+// the file, or change its mode or PATH.
+func (p *program) checkFormat(file string) {
+	if p.app != nil {
+		p.recordCodeUse(file, mayBeExecuted)
+	} else if directory, ok := p.option("directory"); ok && !filepath.IsAbs(file) {
+		file = filepath.Join(directory.Text, file)
+	}
+	if filepath.IsAbs(file) {
+		p.warnOfProblem(p.executableFile(file, p.read(file, maxHead)).Explain(p.explainMissing))
+	}
 }
 
 // diagnoseExec explains why the kernel cannot execute an existing file. It returns "" if it finds no problem.
@@ -88,52 +98,35 @@ func (p *program) diagnoseExec(file string) string {
 }
 
 // diagnoseHead is like diagnoseExec, for a file that begins with head.
-func (p *program) diagnoseHead(file string, head []byte) string {
-	line, _, _ := bytes.Cut(head, []byte("\n"))
-	first, isScript := bytes.CutPrefix(line, []byte("#!"))
-	switch {
-	case len(head) == 0:
-		return ""
-	case isScript && hasCRLF(head):
-		return crlfMessage(file)
-	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")):
-		return file + " begins with a byte-order mark, so the system does not know its interpreter: save it without one"
-	case !isScript && isText(head) && !p.usesShell():
-		return file +
-			" is a script without a first line like #!/bin/sh, which the system needs: add it, " +
-			"or write the interpreter before the command"
-	case !isScript:
-		if loader := p.loader(file); loader != "" && p.isMissing(loader) {
-			return file + " was built for another system, as its loader " + loader +
-				" is not on this machine: install the build for this one"
-		}
-		return ""
+func (p *program) diagnoseHead(name string, head []byte) string {
+	file := p.executableFile(name, head)
+	if problem := file.Explain(p.explainMissing); problem != "" {
+		return problem
 	}
-	words := strings.Fields(string(first))
-	switch {
-	case len(words) == 0:
-		return ""
-	case p.isMissing(words[0]):
-		return file + " needs the interpreter " + words[0] +
-			", which is not on this machine: install it, or correct the first line of the script"
-	case path.Base(words[0]) == "env" && len(words) == 2 && !strings.ContainsAny(words[1], "-="):
+	words := file.Interpreter()
+	if len(words) == 2 && path.Base(words[0]) == "env" && !strings.ContainsAny(words[1], "-=") {
 		if found, _ := p.lookPath(words[1]); found == "" && p.canSearchPath(words[1]) {
-			return file + " needs the interpreter " + words[1] +
+			return name + " needs the interpreter " + words[1] +
 				", which is not in the PATH of the program: install it, or set PATH in environment"
 		}
 	}
 	return ""
 }
 
-func isText(data []byte) bool {
-	return !bytes.ContainsFunc(data, func(r rune) bool {
-		return r < ' ' && r != '\n' && r != '\t' && r != '\r' || r == '\uFFFD'
-	})
+func (p *program) executableFile(name string, head []byte) executable.File {
+	return executable.File{Name: name, Head: head, Loader: p.loader(name), IsRunByShell: p.usesShell()}
+}
+
+func (p *program) explainMissing(file string) string {
+	if p.isMissing(file) {
+		return "it is not on this machine"
+	}
+	return ""
 }
 
 // loader returns the path of the dynamic loader that an ELF file requires.
 func (p *program) loader(file string) string {
-	if p.isUnknown(file) {
+	if !p.isFile(file) { // Opening a FIFO would block.
 		return ""
 	}
 	opened, err := p.Files.Open(fsPath(file))
@@ -145,5 +138,5 @@ func (p *program) loader(file string) string {
 	if !ok {
 		return ""
 	}
-	return child.Loader(data)
+	return executable.Loader(data)
 }

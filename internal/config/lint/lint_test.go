@@ -97,6 +97,18 @@ func wantEach(t *testing.T, got []string, want ...string) {
 	}
 }
 
+func TestProgramForMacOS(t *testing.T) {
+	m := machine(nil)
+	m.Files.(fstest.MapFS)["srv/app/mac"] = &fstest.MapFile{Mode: 0o755, Data: []byte("\xcf\xfa\xed\xfe\x0c\x00")}
+	for _, options := range []string{
+		"command=/srv/app/mac",
+		"shell=true\ncommand=/srv/app/mac $PORT",
+		"shell=true\ndirectory=/srv/app\ncommand=A=1 ./mac",
+	} {
+		wantEach(t, found(t, m, "[program:a]\n"+options), "/srv/app/mac is a program for macOS")
+	}
+}
+
 // TestCommands maps each command line to the expected finding.
 func TestCommands(t *testing.T) {
 	tests := map[string]string{
@@ -137,8 +149,8 @@ func TestCommands(t *testing.T) {
 		`plain`:                "/usr/bin/plain is not executable: run chmod +x",
 		`/srv/app`:             "is a directory",
 		`dos`:                  "Windows line ends",
-		`nobang`:               "add it, or write the interpreter",
-		`lost`:                 "needs the interpreter /opt/ruby",
+		`nobang`:               "begin it with #!/bin/sh, or write the interpreter",
+		`lost`:                 "the interpreter '/opt/ruby' of /usr/bin/lost cannot be used: it is not on this machine",
 		`lostenv`:              "needs the interpreter ruby",
 		`sh dos.sh`:            "Windows line ends",
 		`python3 /srv/gone.py`: "/srv/gone.py is not on this machine: install the script",

@@ -70,6 +70,18 @@ func (p *program) checkSemicolonComment() bool {
 	return false
 }
 
+// executedPath returns the path of the file that a simple command executes. It returns "" if the shell expands the
+// name or searches PATH for it.
+func executedPath(words []word) string {
+	if len(words) > 1 && words[0].text == "exec" {
+		words = words[1:]
+	}
+	if words[0].isExpanded() || !strings.Contains(words[0].text, "/") {
+		return ""
+	}
+	return words[0].text
+}
+
 // checkShellCommand is checkCommand for a command that the shell reads.
 func (p *program) checkShellCommand() {
 	if p.checkTruncatedByComment() || p.checkSemicolonComment() || p.checkTypography() {
@@ -82,6 +94,7 @@ func (p *program) checkShellCommand() {
 		}
 		return
 	}
+	mayHaveMoved := false // An earlier command may have changed the directory.
 	for i, text := range script.Commands {
 		command := *p
 		command.words, _ = split(strings.ReplaceAll(text, "\\\n", ""))
@@ -89,9 +102,8 @@ func (p *program) checkShellCommand() {
 			continue
 		}
 		name := command.words[0].text
-		isExpanded := slices.ContainsFunc(command.words[:min(2, len(command.words))], func(w word) bool {
-			return strings.ContainsAny(w.expands, "$`~*?[")
-		})
+		isExpanded := slices.ContainsFunc(command.words[:min(2, len(command.words))], word.isExpanded)
+		file := executedPath(command.words)
 		switch {
 		case strings.HasPrefix(name, "-"):
 			p.warn(p.key, "a line begins with an option, but the shell runs that line as a new command: "+
@@ -103,7 +115,10 @@ func (p *program) checkShellCommand() {
 		// Anything before a command may change the directory, PATH or the files.
 		case p.app != nil && i == 0 && strings.HasPrefix(p.command.Text, text) && !isExpanded && !shell.IsBuiltin(name):
 			command.checkAppExecutable()
+		case strings.HasPrefix(file, "/"), file != "" && !mayHaveMoved:
+			command.checkFormat(file)
 		}
+		mayHaveMoved = mayHaveMoved || slices.Contains([]string{"cd", "eval"}, name)
 		if i == len(script.Commands)-1 && p.isMainCommand() {
 			command.warnIfDaemonizes()
 		}

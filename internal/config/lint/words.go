@@ -19,6 +19,9 @@ const maskChar = '\x00'
 // quoted reports whether the whole word is quoted.
 func (w word) quoted() bool { return w.bare != "" && strings.Trim(w.bare, string(maskChar)) == "" }
 
+// isExpanded reports whether a shell may replace the word or a part of it.
+func (w word) isExpanded() bool { return strings.ContainsAny(w.expands, "$`~*?[") }
+
 // split splits a command into words in the same way as the daemon.
 func split(command string) ([]word, error) {
 	texts, err := process.SplitCommand(command)

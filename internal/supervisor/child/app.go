@@ -64,6 +64,13 @@ func (s *System) WithholdFromApps(names []string) {
 	}
 }
 
+// unitFolderVariables are the variables in which systemd names the folders of the daemon's unit. Libraries use these
+// folders if they find the variables, but the user of an app has no access to them.
+var unitFolderVariables = []string{
+	"STATE_DIRECTORY", "LOGS_DIRECTORY", "RUNTIME_DIRECTORY", "CACHE_DIRECTORY", "CONFIGURATION_DIRECTORY",
+	"CREDENTIALS_DIRECTORY",
+}
+
 // inheritedBy returns the part of the daemon's environment that a command gets. app is zero outside an app.
 func (s *System) inheritedBy(app process.App, environ []string) []string {
 	if app.Name == "" {
@@ -72,7 +79,7 @@ func (s *System) inheritedBy(app process.App, environ []string) []string {
 	return slices.DeleteFunc(slices.Clone(environ), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
 		_, isWithheld := s.withheld.Load(name)
-		return isWithheld
+		return isWithheld || slices.Contains(unitFolderVariables, name)
 	})
 }
 

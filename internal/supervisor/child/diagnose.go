@@ -1,7 +1,6 @@
 package child
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/supervisor/executable"
 )
 
 // causeSeparator separates Supervisor's error message from the explanation and hint that this daemon appends.
@@ -127,81 +127,19 @@ func explainProgramFile(path string, err error, depth int) string {
 		return "" // The file is executable but not readable.
 	}
 	defer file.Close()
-	head := make([]byte, 4096)
+	head := make([]byte, executable.HeadSize)
 	n, _ := file.ReadAt(head, 0)
-	head = head[:n]
-	if line, script := bytes.CutPrefix(head, []byte("#!")); script {
-		return explainScript(path, line, err, depth)
-	}
-	if text := explainFileFormat(path, head); text != "" {
+	program := executable.File{Name: ini.Repr(path), Head: head[:n], Loader: executable.Loader(file), HasFailed: true}
+	if text := program.Explain(explainPath); text != "" {
 		return text
 	}
-	if loader := loaderOf(file, head); loader != "" {
-		if _, err := os.Stat(loader); errors.Is(err, fs.ErrNotExist) {
-			return fmt.Sprintf("%s was built for another C library: its loader %s does not exist. Use a "+
-				"build for this system, or a static one",
-				ini.Repr(path), loader)
-		}
-	}
-	if errors.Is(err, unix.EACCES) || errors.Is(err, unix.EPERM) {
+	switch interpreter := program.Interpreter(); {
+	case len(interpreter) > 0 && depth < 4:
+		return explainProgramFile(interpreter[0], err, depth+1)
+	case len(interpreter) > 0:
+		return fmt.Sprintf("%s names itself as its interpreter", ini.Repr(path))
+	case errors.Is(err, unix.EACCES), errors.Is(err, unix.EPERM):
 		return "the file's permissions allow execution, but a security module (SELinux, AppArmor, seccomp) denies it"
-	}
-	return ""
-}
-
-// maxShebangLength is how many bytes of the first line of a script the kernel reads.
-const maxShebangLength = 255
-
-// explainScript explains what is wrong with the "#!" line of a script. The argument line is the text after
-// "#!".
-func explainScript(path string, line []byte, err error, depth int) string {
-	line, _, _ = bytes.Cut(line, []byte("\n"))
-	words := strings.FieldsFunc(string(line), func(r rune) bool { return r == ' ' || r == '\t' })
-	if len(words) == 0 {
-		return fmt.Sprintf("the first line of %s names no interpreter: write one, such as #!/bin/sh", ini.Repr(path))
-	}
-	interpreter := words[0]
-	switch _, missing := os.Stat(interpreter); {
-	case strings.HasSuffix(interpreter, "\r"):
-		return fmt.Sprintf("%s has Windows line ends, so that its interpreter is %s: "+
-			"convert it with dos2unix, or sed -i 's/\\r$//'",
-			ini.Repr(path), ini.Repr(interpreter))
-	case len("#!")+len(line) > maxShebangLength && len(interpreter) > maxShebangLength-len("#!"):
-		return fmt.Sprintf("the first line of %s has %d characters, and Linux reads %d: "+
-			"give the interpreter a shorter path", ini.Repr(path),
-			len("#!")+len(line), maxShebangLength)
-	case missing != nil:
-		return fmt.Sprintf("the interpreter %s of %s cannot be used: %s. Install it, or correct the first line",
-			ini.Repr(interpreter), ini.Repr(path),
-			explainPath(interpreter))
-	case depth < 4:
-		return explainProgramFile(interpreter, err, depth+1)
-	}
-	return fmt.Sprintf("%s names itself as its interpreter", ini.Repr(path))
-}
-
-// explainFileFormat explains why the kernel does not recognize the format of a file that starts with head.
-func explainFileFormat(path string, head []byte) string {
-	name := ini.Repr(path)
-	switch {
-	case len(head) == 0:
-		return name + " is empty"
-	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")), bytes.HasPrefix(head, []byte("\xff\xfe")),
-		bytes.HasPrefix(head, []byte("\xfe\xff")):
-		return name + " begins with a byte-order mark: save it as UTF-8 without one, so that it begins with #!"
-	case bytes.HasPrefix(head, []byte("MZ")):
-		return name + " is a program for Windows"
-	case bytes.HasPrefix(head, []byte("\xcf\xfa\xed\xfe")), bytes.HasPrefix(head, []byte("\xca\xfe\xba\xbe")):
-		return name + " is a program for macOS"
-	case bytes.HasPrefix(head, []byte("\x7fELF")):
-		if theirs, ours := elfArchitecture(head), ownArchitecture(); theirs != ours {
-			return fmt.Sprintf("%s was built for %s, this is %s: use a build for this machine", name, theirs, ours)
-		}
-	case !bytes.ContainsRune(head, 0):
-		return fmt.Sprintf("%s is a script without #!: begin it with #!/bin/sh, "+
-			"or put /bin/sh before it in the command", name)
-	default:
-		return name + " is not a program"
 	}
 	return ""
 }

@@ -46,6 +46,7 @@ func TestTroubleInTheChild(t *testing.T) {
 	}
 	nobody := uint32(1<<32 - 1)            // The value is too large for a 32-bit int.
 	foreign := uint16(183 + 62 - int(own)) // This yields arm64 on amd64, and the reverse.
+	architectures := map[uint16]string{62: "amd64", 183: "arm64"}
 	for i, tt := range []struct {
 		file   string // file is the content of the program.
 		change func(*process.Spec)

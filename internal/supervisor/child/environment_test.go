@@ -20,3 +20,14 @@ func TestEnvFilesOverrideEnvironment(t *testing.T) {
 		}
 	}
 }
+
+func TestAppsDoNotInheritFoldersOfUnit(t *testing.T) {
+	environ := []string{"STATE_DIRECTORY=/var/lib/supvisors", "LANG=C", "LOGS_DIRECTORY=/var/log/supervisor"}
+	var s System
+	if got := s.inheritedBy(process.App{Name: "shop"}, environ); !slices.Equal(got, []string{"LANG=C"}) {
+		t.Errorf("an app inherits %q, want only LANG", got)
+	}
+	if got := s.inheritedBy(process.App{}, environ); len(got) != 3 {
+		t.Errorf("a plain program inherits %q, want all variables", got)
+	}
+}

@@ -1,13 +1,14 @@
-package child
+package executable
 
 import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"os"
+	"runtime"
 	"strings"
-	"sync"
 )
+
+const elfMagic = "\x7fELF"
 
 // architectures maps the e_machine field of an ELF header to the name of the CPU architecture.
 var architectures = map[uint16]string{
@@ -23,10 +24,10 @@ var architectures = map[uint16]string{
 	258: "loong64",
 }
 
-// elfArchitecture returns the CPU architecture of the ELF file that starts with head.
+// elfArchitecture returns the CPU architecture of the ELF file that starts with head, or "" if head is too short.
 func elfArchitecture(head []byte) string {
 	if len(head) < 20 {
-		return "no processor"
+		return ""
 	}
 	number := byteOrder(head).Uint16(head[18:])
 	if name := architectures[number]; name != "" {
@@ -35,15 +36,24 @@ func elfArchitecture(head []byte) string {
 	return fmt.Sprintf("processor %d", number)
 }
 
-// ownArchitecture returns the CPU architecture of the daemon's binary.
-var ownArchitecture = sync.OnceValue(func() string {
-	head := make([]byte, 20)
-	if file, err := os.Open(Self()); err == nil {
-		defer file.Close()
-		_, _ = file.ReadAt(head, 0)
+// ownArchitecture returns the CPU architecture of this program, by its name in architectures.
+func ownArchitecture() string {
+	switch runtime.GOARCH {
+	case "386":
+		return "i386"
+	case "ppc64le":
+		return "ppc64"
+	case "mipsle", "mips64", "mips64le":
+		return "mips"
 	}
-	return elfArchitecture(head)
-})
+	return runtime.GOARCH
+}
+
+// wideVariants maps a 32-bit architecture to the 64-bit architecture whose kernel often runs its programs too.
+var wideVariants = map[string]string{"i386": "amd64", "arm": "arm64", "ppc": "ppc64"}
+
+// areRelated reports whether one kernel may run the programs of two different architectures.
+func areRelated(a, b string) bool { return wideVariants[a] == b || wideVariants[b] == a }
 
 func byteOrder(head []byte) binary.ByteOrder {
 	if head[5] == 2 {
@@ -52,19 +62,13 @@ func byteOrder(head []byte) binary.ByteOrder {
 	return binary.LittleEndian
 }
 
-// Loader returns the dynamic loader of an ELF file, or "" if the file is statically linked or not an ELF file.
+// Loader returns the dynamic loader of an ELF file, or "" if the file is statically linked or not an ELF file. It
+// avoids debug/elf, which would add half a megabyte to the binary.
 func Loader(file io.ReaderAt) string {
-	head := make([]byte, 64)
-	if _, err := file.ReadAt(head, 0); err != nil || string(head[:4]) != "\x7fELF" {
-		return ""
-	}
-	return loaderOf(file, head)
-}
-
-// loaderOf returns the dynamic loader of an ELF file, or "" if the file is statically linked. It avoids
-// debug/elf, which would add half a megabyte to the binary.
-func loaderOf(file io.ReaderAt, head []byte) string {
-	if len(head) < 64 {
+	head := make([]byte, 4096)
+	n, _ := file.ReadAt(head, 0) // A short or unreadable file fails the next test.
+	head = head[:n]
+	if n < 64 || string(head[:len(elfMagic)]) != elfMagic {
 		return ""
 	}
 	order := byteOrder(head)
