@@ -1,4 +1,4 @@
-# The checks of each pull request. Each job calls a make target, so a failure can be repeated on any machine.
+# The checks of each pull request. Each job on Linux calls a make target, so a failure can be repeated on any machine.
 name: ci
 
 on:
@@ -48,6 +48,34 @@ jobs:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
       - run: make cross-client
+
+  client:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version: 1.26.x
+          check-latest: true
+          cache-dependency-path: "**/go.sum"
+      - run: go build -o bin/ ./supervisorctl
+      - run: bin/supervisorctl version --client
+      - name: Write the app file of the first tutorial
+        run: |
+          mkdir bin/shop
+          echo "web: python3 -m http.server \$PORT" > bin/shop/Procfile
+          bin/supervisorctl init bin/shop --domain shop.example.com
+          grep 'domain=shop.example.com' bin/shop/supvisors.conf
+      - if: runner.os == 'macOS'
+        run: make packages ARCH=amd64
 
   conformance:
     runs-on: ubuntu-24.04

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -55,17 +56,28 @@ type release struct {
 	time    time.Time // time is the time of the commit.
 }
 
-// identifyRelease gets the version from "supvisors version", and the commit from the binary's build
-// information.
+var versionPattern = regexp.MustCompile(`(?m)^const Version = "([^"]+)"`)
+
+// readVersion returns the version of the programs from their source. The daemon cannot be asked, because this tool
+// also runs on macOS.
+func readVersion(root string) (string, error) {
+	path := filepath.Join(root, "internal", "build", "build.go")
+	source, err := os.ReadFile(path)
+	if err != nil {
+		return "", err
+	}
+	match := versionPattern.FindSubmatch(source)
+	if match == nil {
+		return "", fmt.Errorf("%s does not declare the constant Version", path)
+	}
+	return string(match[1]), nil
+}
+
+// identifyRelease gets the version from the source, and the commit from the binary's build information.
 func identifyRelease(root, tree string) (release, error) {
-	// Use "go run", because the binary in the tree may be built for another architecture.
-	out, err := goTool(root, nil, "run", "-trimpath", "./supvisors", "version")
+	version, err := readVersion(root)
 	if err != nil {
 		return release{}, err
-	}
-	words := strings.Fields(string(out))
-	if len(words) < 2 {
-		return release{}, fmt.Errorf("supvisors version says %q", out)
 	}
 	info, err := buildinfo.ReadFile(filepath.Join(tree, "bin", "supvisors"))
 	if err != nil {
@@ -75,7 +87,7 @@ func identifyRelease(root, tree string) (release, error) {
 	for _, s := range info.Settings {
 		settings[s.Key] = s.Value
 	}
-	r := release{version: words[1]}
+	r := release{version: version}
 	r.time, err = time.Parse(time.RFC3339, settings["vcs.time"])
 	if err != nil {
 		return release{}, errors.New("the binary has no commit information: " +

@@ -22,10 +22,11 @@ func (p clientPlatform) String() string { return p.goos + "-" + p.goarch }
 // compile fills folder with the client and the licences of its modules.
 func (p clientPlatform) compile(root, folder string) error {
 	client := []string{"./supervisorctl"}
-	if err := compile(root, folder, []string{"GOOS=" + p.goos, "GOARCH=" + p.goarch}, client); err != nil {
+	env := []string{"GOOS=" + p.goos, "GOARCH=" + p.goarch}
+	if err := compile(root, folder, env, client); err != nil {
 		return err
 	}
-	return copyLicences(root, filepath.Join(folder, "licences"), p.goos, client)
+	return copyLicences(root, filepath.Join(folder, "licences"), env, client)
 }
 
 // pack adds the client's files from the Linux tree to folder, and writes the archive to out.

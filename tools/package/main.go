@@ -33,6 +33,11 @@ func main() {
 // the values of GOARCH and GOARM, and nfpm is the target's name in the packaging tool nfpm.
 type architecture struct{ name, goarch, goarm, nfpm string }
 
+// goEnv returns the variables that make the go command work for this target, on any system.
+func (a architecture) goEnv() []string {
+	return []string{"GOOS=linux", "GOARCH=" + a.goarch, "GOARM=" + a.goarm}
+}
+
 var architectures = []architecture{
 	{name: "amd64", goarch: "amd64", goarm: "", nfpm: "amd64"},
 	{name: "arm64", goarch: "arm64", goarm: "", nfpm: "arm64"},
@@ -65,8 +70,7 @@ func run(root, out string, archs []architecture, clients []clientPlatform, packa
 	materials.addLibrary("npm", "htm", "3.1.1") // The dashboard bundles htm, which includes Preact.
 	var r release
 	for _, arch := range archs {
-		env := []string{"GOOS=linux", "GOARCH=" + arch.goarch, "GOARM=" + arch.goarm}
-		if err := compile(root, tree, env, programs); err != nil {
+		if err := compile(root, tree, arch.goEnv(), programs); err != nil {
 			return fmt.Errorf("build for %s: %w", arch.name, err)
 		}
 		if r.version == "" {

@@ -15,7 +15,7 @@ import (
 )
 
 // buildTwice builds the release from two clones of the last commit, which differ in their paths and file
-// permissions. It returns the two output folders.
+// permissions. The second build happens as on a Mac. It returns the two output folders.
 var buildTwice = sync.OnceValues(func() ([2]string, error) {
 	var out [2]string
 	dir, err := os.MkdirTemp("", "supvisors-package-test-")
@@ -30,6 +30,9 @@ var buildTwice = sync.OnceValues(func() ([2]string, error) {
 		if _, err := runCommand(exec.Command("git", "clone", "--quiet", "../..", clone)); err != nil {
 			return out, err
 		}
+		if n == 1 {
+			defer imitateMac()()
+		}
 		out[n] = filepath.Join(clone, "bin", "dist")
 		if err := run(clone, out[n], architectures[i:i+1], nil, true); err != nil {
 			return out, err
@@ -37,6 +40,18 @@ var buildTwice = sync.OnceValues(func() ([2]string, error) {
 	}
 	return out, nil
 })
+
+// imitateMac makes a Mac the default target of the go command, until restore is called. The daemon then does not
+// compile, and no program runs, unless the command names its target.
+func imitateMac() (restore func()) {
+	goos, goarch := os.Getenv("GOOS"), os.Getenv("GOARCH")
+	os.Setenv("GOOS", "darwin")
+	os.Setenv("GOARCH", "arm64")
+	return func() {
+		os.Setenv("GOOS", goos) // The go command ignores an empty variable.
+		os.Setenv("GOARCH", goarch)
+	}
+}
 
 var buildDir string // buildDir holds the files of buildTwice, and is removed by TestMain.
 
@@ -84,6 +99,53 @@ func TestReproducible(t *testing.T) {
 	check.Dir = out[0]
 	if _, err := runCommand(check); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestFilesMatchPrograms compares what the tool reads from the source with what the client prints.
+func TestFilesMatchPrograms(t *testing.T) {
+	const root = "../.."
+	tree := t.TempDir()
+	restore := imitateMac()
+	err := writeCommonFiles(root, tree)
+	restore()
+	if err != nil {
+		t.Fatal(err)
+	}
+	env := []string{"GOOS=" + runtime.GOOS, "GOARCH=" + runtime.GOARCH}
+	if _, err := goTool(root, env, "build", "-trimpath", "-o", tree, "./supervisorctl"); err != nil {
+		t.Fatal(err)
+	}
+	client := filepath.Join(tree, "supervisorctl")
+	for shell, name := range completions {
+		want, err := runCommand(exec.Command(client, "completion", shell))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := os.ReadFile(filepath.Join(tree, "completion", name)); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%s is not what the client prints for %s: %v", name, shell, err)
+		}
+	}
+	version, err := readVersion(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	printed, err := runCommand(exec.Command(client, "--version"))
+	if err != nil || !slices.Contains(strings.Fields(string(printed)), version) {
+		t.Errorf("the client prints %q and %v, want the version %s", printed, err, version)
+	}
+}
+
+func TestGoLicenceOfHomebrew(t *testing.T) {
+	prefix, to := t.TempDir(), filepath.Join(t.TempDir(), "LICENSE")
+	if err := writeFile(filepath.Join(prefix, "LICENSE"), []byte("licence")); err != nil {
+		t.Fatal(err)
+	}
+	if err := copyGoLicence(filepath.Join(prefix, "libexec"), to); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(to); err != nil || string(got) != "licence" {
+		t.Errorf("got %q, %v", got, err)
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"io"
@@ -45,14 +46,17 @@ func writeCommonFiles(root, tree string) error {
 		os.DirFS(filepath.Join(sourceDir(root), "licences"))); err != nil {
 		return err
 	}
-	if err := copyLicences(root, filepath.Join(tree, "licences"), "linux", programs); err != nil {
-		return err
+	for _, arch := range architectures {
+		if err := copyLicences(root, filepath.Join(tree, "licences"), arch.goEnv(), programs); err != nil {
+			return err
+		}
 	}
 	for shell, name := range completions {
-		script, err := goTool(root, nil, "run", "-trimpath", "./supervisorctl", "completion", shell)
+		template, err := os.ReadFile(filepath.Join(root, "internal", "cmdline", "completion", "scripts", shell))
 		if err != nil {
 			return err
 		}
+		script := bytes.ReplaceAll(template, []byte("PROGRAM"), []byte("supervisorctl"))
 		if err := writeFile(filepath.Join(tree, "completion", name), script); err != nil {
 			return err
 		}
@@ -64,9 +68,8 @@ var licenceFilePattern = regexp.MustCompile(`(?i)^(licen[sc]e|copying|copyright|
 
 // copyLicences collects the licence files of every module that is linked into a program. It searches the folder
 // of each package and its parents up to the module root.
-func copyLicences(root, to, goos string, programs []string) error {
-	list, err := goTool(root, []string{"GOOS=" + goos},
-		append([]string{"list", "-deps", "-json=Dir,Standard,Module"}, programs...)...)
+func copyLicences(root, to string, env, programs []string) error {
+	list, err := goTool(root, env, append([]string{"list", "-deps", "-json=Dir,Standard,Module"}, programs...)...)
 	if err != nil {
 		return err
 	}
@@ -74,8 +77,7 @@ func copyLicences(root, to, goos string, programs []string) error {
 	if err != nil {
 		return err
 	}
-	if err := copyFile(filepath.Join(strings.TrimSpace(string(goroot)), "LICENSE"),
-		filepath.Join(to, "go", "LICENSE")); err != nil {
+	if err := copyGoLicence(strings.TrimSpace(string(goroot)), filepath.Join(to, "go", "LICENSE")); err != nil {
 		return err
 	}
 	seen := map[string]bool{}
@@ -107,6 +109,15 @@ func copyLicences(root, to, goos string, programs []string) error {
 			}
 		}
 	}
+}
+
+// copyGoLicence copies the licence of the standard library. Homebrew moves that file into the parent of GOROOT.
+func copyGoLicence(goroot, to string) error {
+	err := copyFile(filepath.Join(goroot, "LICENSE"), to)
+	if errors.Is(err, fs.ErrNotExist) {
+		return copyFile(filepath.Join(filepath.Dir(goroot), "LICENSE"), to)
+	}
+	return err
 }
 
 // copyLicenceFiles copies the licence files of one folder.
