@@ -22,7 +22,7 @@ var remoteTopic = topic{
 					kind:        rpc.String,
 					isList:      true,
 					placeholder: "HOST:PORT",
-					description: "also try this address, such as a tunnel; or the URL of a reverse proxy",
+					description: "also try this address, such as a public one or a tunnel; or the URL of a reverse proxy",
 				},
 				{
 					long:        "proxy",

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -70,17 +71,50 @@ func addedAddresses(in *invocation) []string {
 	return strings.Fields(strings.ReplaceAll(in.text("address"), ",", " "))
 }
 
+// parseLogin returns the context that a login string describes. The given addresses precede those of the string.
+func parseLogin(text string, addresses ...string) (contexts.Context, error) {
+	l, err := login.Parse(text)
+	if err != nil {
+		return contexts.Context{}, err
+	}
+	for _, address := range l.Addresses {
+		if err := client.CheckAddress(address); err != nil {
+			return contexts.Context{}, fmt.Errorf("the login string has a wrong address: %w", err)
+		}
+		if !slices.Contains(addresses, address) {
+			addresses = append(addresses, address)
+		}
+	}
+	l.Addresses = nil
+	return contexts.Context{Login: l, Addresses: addresses}, nil
+}
+
+// withAddedAddresses returns a new login string with the addresses that were added to the context in use. The daemon
+// knows only the hosts' own addresses, which a client outside their network may be unable to reach.
+func (c *control) withAddedAddresses(text string) string {
+	l, err := login.Parse(text)
+	if err != nil || c.cluster() == nil {
+		return text
+	}
+	l.Addresses = c.cluster().Context().Addresses
+	if len(l.Addresses) == 0 {
+		return text
+	}
+	return l.Encode()
+}
+
 func addContext(ctx context.Context, c *control, in *invocation, store contexts.Store) error {
 	text, err := c.readLoginString(ctx, in.names)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
-	l, err := login.Parse(text)
+	added, err := parseLogin(text, addedAddresses(in)...)
 	if err != nil {
 		c.failOnStderr(exitInvalidArgs, "login: %s", err)
 		return nil
 	}
-	added := contexts.Context{Login: l, Addresses: addedAddresses(in), Proxy: in.text("proxy")}
+	l := added.Login
+	added.Proxy = in.text("proxy")
 	added.CACerts, err = c.authorityToSave(added)
 	if err != nil {
 		return err
@@ -89,10 +123,7 @@ func addContext(ctx context.Context, c *control, in *invocation, store contexts.
 	defer cluster.Close()
 	nodes, err := cluster.Connect(ctx)
 	if err != nil {
-		if added.Proxy == "" && os.Getenv("HTTPS_PROXY")+os.Getenv("https_proxy") != "" {
-			c.notef("HTTPS_PROXY has no effect; if the nodes are behind that proxy, add --proxy URL")
-		}
-		return err
+		return c.reportFailedLogin(in, l, err)
 	}
 	name := in.text("name")
 	if name == "" {
@@ -108,6 +139,20 @@ func addContext(ctx context.Context, c *control, in *invocation, store contexts.
 	}
 	c.printf("Logged in to %s.", console.Sanitize(strings.Join(nodeNames(nodes), ", ")))
 	return c.makeCurrent(store, name)
+}
+
+// reportFailedLogin prints why no node has accepted a login, and names the flags that may help.
+func (c *control) reportFailedLogin(in *invocation, l login.Login, err error) error {
+	unavailable, ok := errors.AsType[*client.UnavailableError](err)
+	err = c.reportNative(in.name, plainWording, err)
+	if ok && unavailable.IsUnreachable && !unavailable.IsLoginRefused && in.text("address") == "" {
+		_, port, _ := net.SplitHostPort(l.Nodes[0].Address) // login.Parse has checked the address.
+		c.notef("If the server has a private address, as in most clouds, add its public one: --address HOST:%s", port)
+	}
+	if in.text("proxy") == "" && os.Getenv("HTTPS_PROXY")+os.Getenv("https_proxy") != "" {
+		c.notef("HTTPS_PROXY has no effect; if the nodes are behind that proxy, add --proxy URL")
+	}
+	return err
 }
 
 // authorityToSave returns the absolute path of the file that --cacert names, or "" if the login has no use for it.

@@ -7,11 +7,13 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/internal/testutil/porttest"
 )
 
 func TestLoginSavesAuthority(t *testing.T) {
@@ -108,5 +110,60 @@ func TestSecondLoginKeepsFirst(t *testing.T) {
 		if !strings.Contains(got.out, "context is "+tt.context+".") || !strings.Contains(got.errOut, tt.note) {
 			t.Errorf("got %+v, want the context %s and %q", got, tt.context, tt.note)
 		}
+	}
+}
+
+func TestLoginBehindNAT(t *testing.T) {
+	// Nothing listens at the address that the node knows as its own.
+	port := porttest.Free(t, 1)[0]
+	private := login.Login{
+		Nodes: []login.Node{{Name: "n1", Address: "127.0.0.1:" + port}},
+		Trust: login.Trust{PlainHTTP: true},
+		Token: "secret",
+	}
+	mux := http.NewServeMux()
+	mux.Handle("/", &fake{replies: map[string]any{
+		"supervisor.getVersion": apiVersion, "supervisor.getPID": 42, "ops.login_create": private.Encode(),
+	}})
+	mux.HandleFunc("/rpc/ops.directory", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"nodes":[{"name":"n1","address":%q}],"revoked":[]}`, private.Nodes[0].Address)
+	})
+	server := httptest.NewServer(mux)
+	t.Cleanup(server.Close)
+	public := server.Listener.Addr().String()
+	mustRun := func(args ...string) string {
+		t.Helper()
+		got := runWithoutFile(t, args...)
+		if got.exit != exitSuccess {
+			t.Fatalf("%v: got %+v", args, got)
+		}
+		return strings.TrimSpace(got.out)
+	}
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+
+	got := runWithoutFile(t, "login", private.Encode())
+	if got.exit != exitStatusUnknown || !strings.Contains(got.errOut, "--address HOST:"+port) {
+		t.Errorf("got %+v, want status 4 and the advice to add --address", got)
+	}
+	mustRun("login", private.Encode(), "--address", public)
+	colleague := mustRun("token", "create", "ann", "--login")
+
+	// The address also passes through a context that was made from such a string, and is not repeated.
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	mustRun("login", colleague)
+	mustRun("login", mustRun("token", "create", "bob", "--login"), "--address", public)
+	pipeline := mustRun("token", "create", "ci", "--login")
+	if l, err := login.Parse(pipeline); err != nil || !slices.Equal(l.Addresses, []string{public}) {
+		t.Errorf("got the addresses %q and %v, want %s", l.Addresses, err, public)
+	}
+
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	t.Setenv(loginVariable, pipeline)
+	if pid := mustRun("pid"); pid != "42" {
+		t.Errorf("got the pid %q, want 42", pid)
+	}
+	private.Addresses = []string{"no-port"}
+	if got := runWithoutFile(t, "login", private.Encode()); got.exit != exitInvalidArgs {
+		t.Errorf("got %+v, want status 2 for a string with a wrong address", got)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/contexts"
-	"github.com/supvisors/supvisors/internal/login"
 )
 
 // loginVariable is the environment variable that holds a login string.
@@ -134,12 +133,12 @@ func (o *options) useContext(name string, given map[string]string) {
 }
 
 func (o *options) useLoginVariable(text string, given map[string]string) {
-	l, err := login.Parse(text)
+	parsed, err := parseLogin(text)
 	if err != nil {
 		o.target.err = fmt.Errorf("%s: %w", loginVariable, err)
 		return
 	}
-	o.useCluster("the cluster of "+loginVariable, given, client.ClusterConfig{Context: contexts.Context{Login: l}})
+	o.useCluster("the cluster of "+loginVariable, given, client.ClusterConfig{Context: parsed})
 }
 
 // useCluster makes a cluster the target. The token stays inside the client.Cluster, so that it cannot reach a server

@@ -150,6 +150,9 @@ func createToken(ctx context.Context, c *control, in *invocation) error {
 		return c.reportNative(in.name, plainWording, err)
 	}
 	if err == nil {
+		if in.isSet("login") {
+			credential = c.withAddedAddresses(credential)
+		}
 		c.printf("%s", credential)
 		c.warnOfUnmatchedPatterns(ctx, in)
 	}

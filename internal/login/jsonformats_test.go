@@ -8,4 +8,5 @@ import (
 
 func TestJSONFormats(t *testing.T) {
 	formattest.Check[Login](t, "login")
+	formattest.Check[loginString](t, "login-string")
 }

@@ -26,6 +26,15 @@ type Login struct {
 	// TokenName is the name under which an admin can revoke Token.
 	TokenName string `json:"token_name"`
 	Token     string `json:"token"`
+	// Addresses has the addresses that the maker of the string had added to a context, such as the public address of a
+	// server behind NAT. Only the string has them: a context stores them beside its login.
+	Addresses []string `json:"-"`
+}
+
+// loginString is the JSON form of a login in a string. Clients that do not know the addresses ignore them.
+type loginString struct {
+	Login
+	Addresses []string `json:"addresses,omitempty"`
 }
 
 // Node is the name and the address of a daemon.
@@ -89,7 +98,8 @@ func Fingerprint(der []byte) string {
 
 // Encode returns the login string, which is a secret.
 func (l Login) Encode() string {
-	data, _ := json.Marshal(l) // Marshaling strings and booleans cannot fail.
+	// Marshaling strings and booleans cannot fail.
+	data, _ := json.Marshal(loginString{Login: l, Addresses: l.Addresses})
 	return Prefix + base64.RawURLEncoding.EncodeToString(data)
 }
 
@@ -100,11 +110,13 @@ func Parse(text string) (Login, error) {
 		return Login{}, errors.New("this is not a login string, which begins with " + Prefix +
 			": supervisorctl token create NAME --login prints one")
 	}
-	var l Login
+	var decoded loginString
 	data, err := base64.RawURLEncoding.DecodeString(encoded)
 	if err == nil {
-		err = json.Unmarshal(data, &l)
+		err = json.Unmarshal(data, &decoded)
 	}
+	l := decoded.Login
+	l.Addresses = decoded.Addresses
 	if err != nil || !l.IsValid() {
 		return Login{}, errors.New("the login string is damaged: copy the whole line")
 	}

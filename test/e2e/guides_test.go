@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -102,7 +103,24 @@ func TestGuidesWithDemo(t *testing.T) {
 	}
 }
 
-// TestGuidesWithSecuredCluster plays the rest of each guide on the laptop of docs/start/three-hosts.md.
+// newMachineBehindNAT returns a machine that can neither resolve the names of the tutorial's hosts nor reach their
+// addresses. The router forwards the port 9001 of 203.0.113.N to hostN, whose certificate lacks that address.
+func newMachineBehindNAT(t *testing.T, router machine) machine {
+	t.Helper()
+	m := newMachine(t, "outside", filepath.Dir(router.sh("command -v supervisorctl")))
+	router.sh("ip link add wan up type veth peer name eth0 netns %d", m.pid)
+	m.sh("ip address add 203.0.113.100/24 dev eth0; ip link set eth0 up")
+	for i, name := range tutorialHosts {
+		public := fmt.Sprintf("203.0.113.%d", i+1)
+		router.sh("ip address add %s/24 dev wan", public)
+		router.background(fmt.Sprintf("socat TCP-LISTEN:9001,bind=%s,fork,reuseaddr TCP:%s:9001", public, name))
+		m.await("socat /dev/null TCP:" + public + ":9001")
+	}
+	return m
+}
+
+// TestGuidesWithSecuredCluster plays the rest of each guide with the cluster of docs/start/three-hosts.md, on a laptop
+// that reaches the hosts only by public addresses, as in a cloud.
 func TestGuidesWithSecuredCluster(t *testing.T) {
 	t.Parallel()
 	needRoot(t, "unshare", "nsenter", "ip", "curl", "jq", "openssl", "socat",
@@ -117,10 +135,23 @@ func TestGuidesWithSecuredCluster(t *testing.T) {
 	laptop.Write("shop/public/metrics", "orders 7\n")
 	playThreeHosts(t, machines)
 	host1.await("supervisorctl sstatus | grep -c RUNNING | grep -x 3")
+
+	outside := newMachineBehindNAT(t, laptop)
+	logIn := "supervisorctl login " + strings.TrimSpace(host1.sh("supervisorctl token create me --role admin --login"))
+	if r := outside.Run("-c", logIn); r.Code != 4 || !strings.Contains(r.Stderr, "--address") {
+		t.Errorf("got %+v, want status 4 and the advice to add --address", r)
+	}
+	outside.sh("%s --address 203.0.113.1:9001", logIn)
+	outside.sh(`login=$(supervisorctl token create ci --role operate --programs 'shop:*' --login)
+		XDG_CONFIG_HOME=$PWD/pipeline SUPVISORS_LOGIN=$login supervisorctl status`)
 	for _, name := range guides {
 		_, text := splitPage(t, name, securedHeading)
 		// The machines have no SSH server.
-		laptop.playGuide(strings.ReplaceAll(text, "ssh host1 sudo", strings.Join(host1.Wrapper, " ")))
+		outside.playGuide(strings.ReplaceAll(text, "ssh 203.0.113.1 sudo", strings.Join(host1.Wrapper, " ")))
 	}
+
+	// Only a Prometheus in the hosts' network reaches the replicas.
+	laptop.background("prometheus --web.listen-address=127.0.0.1:9092 --storage.tsdb.path=cluster-data --config.file=" +
+		outside.Path("prometheus.yml"))
 	laptop.await("promtool query instant http://127.0.0.1:9092 'sum(orders)' | grep '=> 21 '")
 }

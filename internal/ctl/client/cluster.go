@@ -37,7 +37,9 @@ var (
 type UnavailableError struct {
 	// IsLoginRefused is true if a node responded, but did not accept the credentials.
 	IsLoginRefused bool
-	reasons        []string
+	// IsUnreachable is true if an address could not be resolved, refused or closed the connection, or was silent.
+	IsUnreachable bool
+	reasons       []string
 }
 
 // Error implements error.
@@ -55,7 +57,9 @@ func (f failures) asError() error {
 	e := &UnavailableError{}
 	for address, err := range f {
 		e.IsLoginRefused = e.IsLoginRefused || errors.Is(err, errLoginRefused)
+		e.IsUnreachable = e.IsUnreachable || errors.Is(err, errSilent) || errors.Is(err, io.EOF)
 		if network, ok := errors.AsType[*net.OpError](err); ok {
+			e.IsUnreachable = true
 			err = network.Err // The outer error repeats the address.
 		}
 		e.reasons = append(e.reasons, address+": "+err.Error())
