@@ -174,6 +174,7 @@ func (a *Authenticator) authenticate(
 		client.User = account // The handler rejects the credentials with its own error message.
 	default:
 		rejected = &rejection{status: http.StatusUnauthorized, reason: "Unauthorized", asJSON: route.JSON}
+		rejected.expiry = a.Tokens.describeExpiry(password)
 	}
 	return client, m, rejected
 }
@@ -380,9 +381,14 @@ type rejection struct {
 	reason     string
 	retryAfter time.Duration // retryAfter is sent as the Retry-After header if it is positive.
 	asJSON     bool
+	// expiry is sent as rpc.ReasonHeader. It is empty unless the request has a token that has expired.
+	expiry string
 }
 
 func (e *rejection) write(w http.ResponseWriter) {
+	if e.expiry != "" {
+		w.Header().Set(rpc.ReasonHeader, e.expiry)
+	}
 	if e.retryAfter > 0 {
 		w.Header().Set("Retry-After", fmt.Sprint(math.Ceil(e.retryAfter.Seconds())))
 	}

@@ -134,6 +134,19 @@ func (t *Tokens) find(secret string) *principal {
 	return h.principal
 }
 
+// describeExpiry says when the token with this secret has expired. It returns "" for any other text, so only a holder
+// of the token learns about it.
+func (t *Tokens) describeExpiry(secret string) string {
+	if t == nil || !strings.HasPrefix(secret, tokenPrefix) {
+		return ""
+	}
+	token, ok := t.Lookup(secret)
+	if !ok || token.Sum != sumOf(secret) || token.Valid(time.Now()) {
+		return ""
+	}
+	return "the token " + token.Name + " expired on " + token.Expires.UTC().Format("2006-01-02 15:04 MST")
+}
+
 // sumOf returns the value of Token.Sum for a secret.
 func sumOf(secret string) string {
 	sum := sha256.Sum256([]byte(secret))

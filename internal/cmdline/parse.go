@@ -17,6 +17,29 @@ var (
 	ErrHelp = errors.New("help requested")
 )
 
+// UnknownFlagError is the error for a long option that the command does not have. It wraps [ErrUnknownFlag].
+type UnknownFlagError struct {
+	// Name is the option, and Known lists the long options of the command. All lack their dashes.
+	Name  string
+	Known []string
+}
+
+func newUnknownFlagError(name string, flags []Flag) error {
+	e := &UnknownFlagError{Name: name}
+	for _, f := range flags {
+		if f.Long != "" {
+			e.Known = append(e.Known, f.Long)
+		}
+	}
+	return e
+}
+
+// Error implements error.
+func (e *UnknownFlagError) Error() string { return "option --" + e.Name + " " + ErrUnknownFlag.Error() }
+
+// Unwrap returns ErrUnknownFlag.
+func (e *UnknownFlagError) Unwrap() error { return ErrUnknownFlag }
+
 // Parse is like Getopt, but flags may also follow other words, up to "--". If --help is among the flags, Parse returns
 // ErrHelp even if the line has a mistake.
 func Parse(args []string, flags []Flag) (given []Given, words []string, err error) {
@@ -142,7 +165,7 @@ func findLong(name string, flags []Flag) (int, error) {
 	}
 	switch len(found) {
 	case 0:
-		return 0, fmt.Errorf("option --%s %w", name, ErrUnknownFlag)
+		return 0, newUnknownFlagError(name, flags)
 	case 1:
 		return found[0], nil
 	}

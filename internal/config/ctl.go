@@ -29,6 +29,8 @@ type Ctl struct {
 	CACerts string
 	// TokenFile is the absolute path of a file with an API token, or empty.
 	TokenFile string
+	// LocalNames limits the name of a program with replicas=all to the node of the daemon.
+	LocalNames bool
 	// Supvisors is true if the file has a [ctlplugin:supvisors] section. Only LoadCtl sets it.
 	Supvisors bool
 }
@@ -73,6 +75,9 @@ func (c *Ctl) options(*section) []option {
 		newOption("ca_certs", "tls/ca.crt",
 			"the CA certificates to trust for https",
 			&c.CACerts, parseOptionalPath).defaultingTo("the system's CA certificates"),
+		newOption("local_names", "false",
+			"limit the name of a program with replicas=all, and GROUP:* of its group, to the node of this daemon",
+			&c.LocalNames, ini.Bool),
 		newOption("prompt", ctlPrompt, "the prompt of the interactive shell", &c.Prompt, parseString),
 		newOption("history_file", "~/.sc_history", "the file for the command history of the interactive shell",
 			&c.HistoryFile, parseOptionalPath).withoutDefault(),
@@ -114,6 +119,10 @@ func (l *loader) readOptionalCtl() *Ctl {
 	}
 	before := len(l.problems)
 	c := l.readCtl()
+	if s := l.section(ctlSection); c.LocalNames && s.optionPos("local_names").File != l.path {
+		s.warnAt(s.optionPos("local_names"), "local_names",
+			"local_names has no effect here, because supervisorctl reads no included files: move it to "+l.path)
+	}
 	for _, p := range l.problems[before:] {
 		l.warn(p)
 		c = nil

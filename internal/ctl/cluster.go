@@ -44,6 +44,7 @@ func (c *control) reportFault(subject string, err error) error {
 	if subject != "" {
 		subject += ": "
 	}
+	c.sawUnknownName = c.sawUnknownName || fault.Code == rpc.BadName
 	c.fail(exitGeneric, "%sERROR (%s)", subject, fault.Text)
 	return nil
 }

@@ -59,7 +59,7 @@ func testStartApplication(ctx context.Context, c *control, in *invocation) error
 	name := in.names[1]
 	info, err := c.callRecord(ctx, "supvisors.get_application_info", name)
 	if _, unknown := asFault(err); unknown {
-		c.fail(exitInvalidArgs, "ERROR: unknown application \"%s\"", name)
+		c.failUnknownName(exitInvalidArgs, "ERROR: unknown application \"%s\"", name)
 		return nil
 	}
 	if err != nil {

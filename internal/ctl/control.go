@@ -74,6 +74,8 @@ type control struct {
 	failed bool
 	// sawUnknownName is set if an error was about a name that the daemon does not know.
 	sawUnknownName bool
+	// explainedNames holds the unknown names for which the daemon has sent a hint. Copies of the control share it.
+	explainedNames map[string]bool
 	// isUnreachable is set if the command could not connect to the daemon.
 	isUnreachable bool
 	// isOneOfMany is set if the same command also runs on other nodes.
@@ -179,6 +181,8 @@ func (c *control) runLine(ctx context.Context, line string) error {
 	}
 	c.cachedProcesses = nil
 	c.printsJSON = false
+	c.sawUnknownName = false
+	c.isUnreachable = false
 	if cmd.family == familyNative {
 		var err error
 		args, err = process.SplitCommand(whole[len(cmd.name):])
@@ -199,10 +203,13 @@ func (c *control) runLine(ctx context.Context, line string) error {
 			err = c.runCommand(ctx, cmd, args)
 		}
 	}
-	if err == nil || errors.Is(err, errQuit) || errors.Is(err, context.Canceled) {
+	if errors.Is(err, errQuit) || errors.Is(err, context.Canceled) {
 		return err
 	}
-	c.reportError(cmd, err)
+	if err != nil {
+		c.reportError(cmd, err)
+	}
+	c.suggestLogin(cmd, err)
 	return nil
 }
 
@@ -239,6 +246,7 @@ func (c *control) runCommand(ctx context.Context, cmd *command, args []string) e
 	in, err := c.adaptToTarget(cmd).parse(args)
 	if err != nil {
 		c.failOnStderr(cmp.Or(cmd.usageStatus, exitInvalidArgs), "%s: %s", cmd.name, err)
+		c.suggest(cmd, in.flagHint)
 		return nil
 	}
 	if in.isSet("help") {
@@ -254,6 +262,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	c.printsJSON = in.text("output") == "json"
 	c.locations = nil
 	c.replicas = nil
+	c.explainedNames = map[string]bool{}
 	usageErr := in.findUsageError()
 	if usageErr == nil && cmd.readInput != nil {
 		defer in.input.close()
@@ -262,14 +271,19 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 		}
 	}
 	if usageErr == nil {
-		c.enterAppContext(in)
+		isDecided := c.enterAppContext(in)
+		if !isDecided && c.refuseSweepingCommand(in) {
+			return nil
+		}
 	}
 	if c.target.err != nil && cmd.defaultScope() != scopeClient && !in.isSet("client") {
 		c.failOnStderr(cmp.Or(cmd.usageStatus, exitInvalidArgs), "%s: %s", cmd.name, c.target.err)
 		return nil
 	}
 	if usageErr != nil {
-		return c.reportUsageError(ctx, cmd, usageErr)
+		err := c.reportUsageError(ctx, cmd, usageErr)
+		c.suggest(cmd, in.flagHint)
+		return err
 	}
 	changes, outer := &changeLog{}, c.changes // A command such as secret dispatches a further command.
 	c.changes = changes
@@ -280,6 +294,14 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	}
 	if err == nil {
 		c.warnOfMissedMembers(ctx, in, changes)
+	}
+	if isFault(err, rpc.BadName) && !c.isMCPCall { // The error must precede the suggestion.
+		c.reportError(cmd, err)
+		c.sawUnknownName = true
+		err = nil
+	}
+	if c.sawUnknownName && err == nil {
+		c.suggestNames(ctx, in)
 	}
 	return err
 }

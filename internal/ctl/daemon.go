@@ -17,6 +17,7 @@ func shutdown(ctx context.Context, c *control, _ *invocation) error {
 		return err
 	}
 	err = c.call(ctx, "supervisor.shutdown", nil)
+	c.isUnreachable = dialError(err) != nil
 	switch {
 	case isFault(err, rpc.ShutdownState):
 		c.printf("ERROR: already shutting down")

@@ -108,6 +108,7 @@ func deploy(ctx context.Context, c *control, in *invocation) error {
 		return err
 	}
 	if r.State == "" {
+		c.sawUnknownName = true
 		return c.failDeploy(exitGeneric, fmt.Errorf("there was no roll-out of %s yet", name))
 	}
 	isTerminal := console.ScreenOf(c.out) != nil

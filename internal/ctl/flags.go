@@ -179,6 +179,8 @@ type invocation struct {
 	modifier string
 	// unknownFlag is the first unknown flag. It is also in names, because Supervisor treats it as an argument.
 	unknownFlag string
+	// flagHint says what the user may have meant by an unknown flag. It may be empty.
+	flagHint string
 	// input is set by the readInput function of the command.
 	input deployInput
 }
@@ -225,7 +227,8 @@ func (cmd *command) flagSyntax() (flags []cmdline.Flag) {
 	return flags
 }
 
-// parse parses the arguments and flags of a command. --help takes precedence over any error.
+// parse parses the arguments and flags of a command. --help takes precedence over any error. After an error, only
+// the flagHint of the invocation is valid.
 //
 // For a command of Supervisor or Supvisors, an unknown flag is not yet an error, because the original client
 // may reject the command line with its own message. parse records the flag for findUsageError.
@@ -251,7 +254,7 @@ func (cmd *command) parse(args []string) (*invocation, error) {
 	case in.isSet("help"):
 		return in, nil
 	case usageErr != nil:
-		return nil, usageErr
+		return in, usageErr
 	}
 	return in, in.resolveTimes()
 }
@@ -272,7 +275,7 @@ func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
 	given, unread, err := cmdline.Next(word, rest, in.flagSyntax())
 	switch {
 	case word == "-", errors.Is(err, cmdline.ErrUnknownFlag):
-		return rest, in.addUnknownFlag(word)
+		return rest, in.addUnknownFlag(word, err)
 	case err != nil:
 		return rest, err
 	}
@@ -285,8 +288,10 @@ func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
 	return unread, err
 }
 
-// addUnknownFlag handles a word that begins with a dash, but is no flag of the command.
-func (in *invocation) addUnknownFlag(word string) error {
+// addUnknownFlag handles a word that begins with a dash, but is no flag of the command. cause is the error of the
+// parser, or nil.
+func (in *invocation) addUnknownFlag(word string, cause error) error {
+	in.flagHint = cmp.Or(in.flagHint, flagHint(cause))
 	switch {
 	case in.family == familyNative:
 		return fmt.Errorf("option %s not recognized", word)

@@ -42,7 +42,7 @@ func foreground(ctx context.Context, c *control, in *invocation) error {
 	fault, ok := asFault(err)
 	switch {
 	case isFault(err, rpc.BadName):
-		c.failWithHint(exitGeneric, "ERROR: bad process name supplied", name, nameHint(c.knownProcesses(ctx), name))
+		c.failUnknownName(exitGeneric, "ERROR: bad process name supplied")
 	case ok:
 		c.printForegroundFault(fault)
 	case err != nil:

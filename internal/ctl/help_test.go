@@ -64,15 +64,6 @@ func TestExamplesAreValid(t *testing.T) {
 	}
 }
 
-func TestNameWithoutGroupGetsAHint(t *testing.T) {
-	known := []record{{{Name: "group", Value: "shop"}, {Name: "name", Value: "worker"}}}
-	for name, want := range map[string]string{"worker": "did you mean shop:worker?", "other": ""} {
-		if got := nameHint(known, name); got != want {
-			t.Errorf("%s: got %q, want %q", name, got, want)
-		}
-	}
-}
-
 func TestSpellingsOfACommandLine(t *testing.T) {
 	replies := flagReplies(t)
 	for line, same := range map[string]string{

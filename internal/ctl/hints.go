@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -66,28 +65,4 @@ func (c *control) printHint(name, hint string) {
 func faultHint(text string) string {
 	_, hint := ops.CutHint(text)
 	return hint
-}
-
-// groupHint returns a hint for a user who has given only the group of a process, and "" for any other name.
-func groupHint(known []record, name string) string {
-	for _, info := range known {
-		if info.text("group") == name {
-			return "it is a group: " + name + ":*"
-		}
-	}
-	return ""
-}
-
-// nameHint is like groupHint, but also suggests the processes whose name the user has given without the group.
-func nameHint(known []record, name string) string {
-	var members []string
-	for _, info := range known {
-		if info.text("name") == name && !slices.Contains(members, info.namespec()) {
-			members = append(members, info.namespec())
-		}
-	}
-	if hint := groupHint(known, name); hint != "" || len(members) == 0 {
-		return hint
-	}
-	return "did you mean " + strings.Join(members, " or ") + "?"
 }

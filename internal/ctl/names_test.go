@@ -164,7 +164,7 @@ func TestNameOfGroup(t *testing.T) {
 		"start web":      {out: unknown, errOut: hint, exit: 1},
 		"stop web":       {out: unknown, errOut: hint, exit: 1},
 		"clear web":      {out: unknown, errOut: hint, exit: 1},
-		"restart web":    {out: unknown + unknown, errOut: hint + hint, exit: 1},
+		"restart web":    {out: unknown + unknown, errOut: hint, exit: 1},
 		"signal HUP web": {out: unknown, errOut: hint, exit: 1},
 		"status web":     {out: unknown, errOut: hint, exit: 4},
 		"pid web":        {out: "No such process web\n", errOut: hint, exit: 1},

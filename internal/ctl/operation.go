@@ -25,7 +25,7 @@ func runVerb(ctx context.Context, c *control, in *invocation) error {
 	if c.node != "" {
 		nodes = []string{c.node}
 	}
-	return sendVerb(ctx, c, in, nodes, func(e ops.Event) error { return printEvent(ctx, c, e) })
+	return sendVerb(ctx, c, in, nodes, func(e ops.Event) error { return printEvent(c, e) })
 }
 
 // runVerbOnNodes is like runVerb for --nodes. It prefixes each line with its node. The first node that fails
@@ -37,7 +37,7 @@ func runVerbOnNodes(ctx context.Context, c *control, in *invocation, nodes []str
 		p.out, p.errOut = nodePrefixer{node: node, w: c.out}, nodePrefixer{node: node, w: c.errOut}
 		printers[node] = p
 	}
-	err := sendVerb(ctx, c, in, nodes, func(e ops.Event) error { return printEvent(ctx, cmp.Or(printers[e.Node], c), e) })
+	err := sendVerb(ctx, c, in, nodes, func(e ops.Event) error { return printEvent(cmp.Or(printers[e.Node], c), e) })
 	for _, node := range nodes {
 		p := printers[node]
 		c.failed = c.failed || p.failed
@@ -74,11 +74,17 @@ func sendVerb(ctx context.Context, c *control, in *invocation, nodes []string, o
 		UsesMaster:        c.cluster() != nil,
 		IsServerArbitrary: c.serverNode != "",
 	}
-	if ops.TraitsOf(in.verb.Method()).Delegates {
+	hasLocalNames, err := c.hasLocalNames(ctx, in, request.Names)
+	if err != nil {
+		return err
+	}
+	// The client applies local_names itself, because a daemon of an earlier release would act on all nodes.
+	if ops.TraitsOf(in.verb.Method()).Delegates && !hasLocalNames {
 		return operate(ctx, c, in.verb, request, observe)
 	}
 	runner := fallback.NewRunner(c.callNode)
 	runner.Observe = observe
+	runner.HasLocalNames = hasLocalNames
 	return runner.Run(ctx, in.verb, request, toAnySlice(in.names[:first])...)
 }
 

@@ -2,7 +2,6 @@ package ctl
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"strings"
 
@@ -61,18 +60,13 @@ var signalFaults = map[int]string{
 }
 
 // printEvent prints an event of an operation, and updates the exit status.
-func printEvent(ctx context.Context, c *control, e ops.Event) error {
+func printEvent(c *control, e ops.Event) error {
 	switch e.Kind {
 	case ops.EventRejected:
 		c.fail(exitGeneric, "%s: ERROR (%s)", e.Name, console.Sanitize(e.Text))
 	case ops.EventNoGroup:
 		c.failUnknownName(wordings[e.Verb].noGroupStatus, "%s: ERROR (no such group)", e.Name)
-	case ops.EventResult:
-		return printResult(c, e)
-	case ops.EventNoProcess:
-		if faultHint(e.Text) == "" {
-			e.Text = ops.WithHint(e.Text, nameHint(c.knownProcesses(ctx), e.Name))
-		}
+	case ops.EventResult, ops.EventNoProcess:
 		return printResult(c, e)
 	case ops.EventAdvice:
 		c.advisef("%s", e.Text)
@@ -92,6 +86,7 @@ func printResult(c *control, e ops.Event) error {
 		c.printf("%s: %s", name, cmp.Or(instead, w.successText))
 	case expected:
 		c.sawUnknownName = c.sawUnknownName || code == rpc.BadName
+		c.explainedNames[name] = faultHint(text) != ""
 		c.printWithHint(name+": ERROR ("+words+")", name, faultHint(text))
 	case code == rpc.Failed && w.printsRawFailure:
 		c.printf("%s", text)

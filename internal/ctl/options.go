@@ -34,7 +34,9 @@ type options struct {
 	interactive bool
 	// supvisorsPlugin is set if the configuration has a [ctlplugin:supvisors] section.
 	supvisorsPlugin bool
-	args            []string
+	// localNames is the option local_names of the configuration; see limitsNames.
+	localNames bool
+	args       []string
 }
 
 // ctlFlags are the options that come before the command. Supervisor accepts --c, --co and --con for --configuration.
@@ -140,6 +142,7 @@ func loadOptions(path string) (options, error) {
 		supvisorsPlugin: ctl.Supvisors,
 		caCerts:         ctl.CACerts,
 		tokenFile:       ctl.TokenFile,
+		localNames:      ctl.LocalNames,
 	}, nil
 }
 

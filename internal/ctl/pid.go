@@ -41,7 +41,7 @@ func (c *control) pidOf(ctx context.Context, name string) error {
 	info, err := c.callRecord(ctx, "supervisor.getProcessInfo", name)
 	switch {
 	case isFault(err, rpc.BadName):
-		c.failWithHint(exitGeneric, "No such process "+name, name, nameHint(c.knownProcesses(ctx), name))
+		c.failUnknownName(exitGeneric, "No such process %s", name)
 		return nil
 	case err != nil:
 		return err

@@ -32,6 +32,7 @@ func showReleases(ctx context.Context, c *control, in *invocation) error {
 		c.printReleaseColumns(releases)
 	}
 	if len(releases) == 0 {
+		c.sawUnknownName = len(in.names) > 0
 		c.printf("no release was deployed yet")
 	}
 	for _, d := range differences {

@@ -24,17 +24,25 @@ func (c *control) loadReplicas(ctx context.Context, in *invocation) (err error) 
 	if !in.findsReplicas || len(words) == 0 || isAll {
 		return nil
 	}
-	var groups []string
-	if !slices.ContainsFunc(words, operation.IsPattern) {
-		for _, word := range words {
-			groups = append(groups, process.ParseNamespec(word).Group)
-		}
+	c.replicas, err = c.fetchReplicas(ctx, groupsOf(words))
+	if c.limitsNames(in) {
+		c.replicas = c.replicas.WithoutLocalNames(words)
 	}
-	c.replicas, err = c.fetchReplicas(ctx, groups)
 	if in.expandsApps {
 		in.names = slices.Concat(in.names[:len(in.names)-len(words)], c.replicas.ExpandApps(words))
 	}
 	return err
+}
+
+// groupsOf returns the groups in which words select processes. It returns nil if that may be any group.
+func groupsOf(words []string) (groups []string) {
+	if slices.Contains(words, "all") || slices.ContainsFunc(words, operation.IsPattern) {
+		return nil
+	}
+	for _, word := range words {
+		groups = append(groups, process.ParseNamespec(word).Group)
+	}
+	return groups
 }
 
 // findReplicas is like c.replicas.find. With --nodes, it returns only the replicas of the node that c addresses.

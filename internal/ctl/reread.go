@@ -146,7 +146,7 @@ func add(ctx context.Context, c *control, in *invocation) error {
 		case isFault(err, rpc.AlreadyAdded):
 			c.printf("ERROR: process group already active")
 		case isFault(err, rpc.BadName):
-			c.fail(exitGeneric, "ERROR: no such process/group: %s", name)
+			c.failUnknownName(exitGeneric, "ERROR: no such process/group: %s", name)
 		case err != nil:
 			return err
 		default:
@@ -163,7 +163,7 @@ func remove(ctx context.Context, c *control, in *invocation) error {
 		case isFault(err, rpc.StillRunning):
 			c.fail(exitGeneric, "ERROR: process/group still running: %s", name)
 		case isFault(err, rpc.BadName):
-			c.fail(exitGeneric, "ERROR: no such process/group: %s", name)
+			c.failUnknownName(exitGeneric, "ERROR: no such process/group: %s", name)
 		case err != nil:
 			return err
 		default:

@@ -49,6 +49,9 @@ func run(ctx context.Context, args []string, in *console.Console, out, errOut io
 		return exitSuccess
 	case err != nil:
 		printUsage(errOut, args[0], err)
+		if hint := flagHint(err); hint != "" && !isRedirected(errOut) {
+			fmt.Fprintln(errOut, console.Sanitize(hint))
+		}
 		return exitInvalidArgs
 	}
 	for _, warning := range o.warnings {

@@ -88,6 +88,7 @@ func (c *control) dispatchToTarget(ctx context.Context, in *invocation) error {
 	case c.cluster() == nil:
 		return c.dispatchToNodes(ctx, in)
 	}
+	c.warnOfUnusedLocalNames(in)
 	unknownBefore := c.cluster().UnknownResults()
 	err := c.dispatchToCluster(ctx, in)
 	if status, text := explainFailover(err); text != "" {

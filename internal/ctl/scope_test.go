@@ -156,13 +156,6 @@ func TestSelectionWithNodeDown(t *testing.T) {
 	}
 }
 
-func TestHintNamesProcessOnce(t *testing.T) {
-	web := record{{Name: "group", Value: "shop"}, {Name: "name", Value: "web"}}
-	if got, want := nameHint([]record{web, web}, "web"), "did you mean shop:web?"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
 func TestMaintailReadsAllNodes(t *testing.T) {
 	text, _ := startFakeCluster(t, &fake{replies: map[string]any{
 		"ops.on": []any{nodeReply("n1", true), nodeReply("n2", true)},

@@ -114,6 +114,7 @@ func setSecret(ctx context.Context, c *control, in *invocation) error {
 	}
 	switch {
 	case !change.IsDeployed:
+		c.sawUnknownName = true
 		effect = "no app of this name is deployed yet"
 	case len(change.Covered) > 0:
 		effect = "the nodes serve it for " + console.Sanitize(strings.Join(change.Covered, ", "))

@@ -105,8 +105,7 @@ func (s *statusReport) selectInOrderOfNames(all []statusRow) (chosen []statusRow
 		case spec.WholeGroup():
 			c.failUnknownName(exitStatusUnknown, "%s: ERROR (no such group)", spec.Group)
 		default:
-			c.sawUnknownName = true
-			c.failWithHint(exitStatusUnknown, name+": ERROR (no such process)", name, groupHint(recordsOf(all), name))
+			c.failUnknownName(exitStatusUnknown, "%s: ERROR (no such process)", name)
 		}
 	}
 	return chosen

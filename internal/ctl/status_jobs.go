@@ -20,7 +20,7 @@ func (s *statusReport) isAnyDown(ctx context.Context, rows []statusRow) bool {
 // replicatedPrograms returns the programs to which the rows may belong.
 func (s *statusReport) replicatedPrograms(ctx context.Context) operation.Programs {
 	programs := s.c.replicas
-	if wantsAll(s.names) && programs == nil {
+	if wantsAll(s.names) && programs == nil || s.c.localNames {
 		programs, _ = s.c.fetchReplicas(ctx, nil) // Without the programs, every row counts as an ordinary process.
 	}
 	return programs

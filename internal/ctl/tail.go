@@ -123,9 +123,7 @@ func (c *control) tailLog(ctx context.Context, modifier, path, owner, channel, m
 		c.failWithHint(exitGeneric, owner+": ERROR (unknown error reading log)", owner,
 			faultHint(rpc.AsFault(err).Text))
 	case isFault(err, rpc.BadName):
-		c.sawUnknownName = true
-		hint := nameHint(c.knownProcesses(ctx), owner)
-		c.failWithHint(exitGeneric, owner+": ERROR (no such process name)", owner, hint)
+		c.failUnknownName(exitGeneric, "%s: ERROR (no such process name)", owner)
 	case err != nil:
 		return err
 	case c.printsJSON:

@@ -8,7 +8,6 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/ctl/client"
 	"github.com/supvisors/supvisors/internal/ctl/contexts"
 )
@@ -31,6 +30,13 @@ type target struct {
 	isAmbiguous bool
 	// isDefault is true unless the user has named the target. The context of an app file then takes precedence.
 	isDefault bool
+	// skippedFile is the configuration file in the current folder that has lost against the current context, or "".
+	// The user may have meant its daemon; see refuseSweepingCommand.
+	skippedFile string
+	// skippedContext is the current context if a file in the current folder has won against it, or "".
+	skippedContext string
+	// searchedFile is the configuration file that the client reads if it uses no context, or "".
+	searchedFile string
 	// flags holds the global flags by their long names. It is nil with -s and -c.
 	flags map[string]string
 }
@@ -70,16 +76,23 @@ func loadTargetOptions(program string, given map[string]string, words []string) 
 		o.target.isDefault = true
 		o.target.flags = given
 		return o, err
-	case findProjectConfiguration() != "":
-		path = findProjectConfiguration()
-		o, err = loadOptions(path)
-		o.target.label = "the daemon of ./" + path + ", not the context " + current
-	case currentErr != nil:
-		o.target.err = currentErr
 	default:
-		o.useContext(current, given)
+		winner, loser := chooseProjectConfiguration(given["cacert"])
+		switch {
+		case winner != "":
+			path = winner
+			o, err = loadOptions(path)
+			o.target.label = "the daemon of ./" + path + ", not the context " + current
+			o.target.skippedContext = current
+		case currentErr != nil:
+			o.target.err = currentErr
+		default:
+			o.useContext(current, given)
+			o.target.skippedFile = loser
+		}
 	}
 	o.target.isAmbiguous = path != ""
+	o.target.searchedFile = path
 	o.target.isDefault = !hasName && !hasVariable
 	o.target.flags = given
 	return o, err
@@ -96,22 +109,6 @@ func currentContext() (string, error) {
 		return "", nil // A user without a home folder has never logged in.
 	}
 	return store.Current()
-}
-
-// findProjectConfiguration returns the file in the current folder that wins over the current context, or "". An
-// unreadable file wins too, so that a mistake in it does not send a command to the cluster.
-func findProjectConfiguration() string {
-	const section = "supervisorctl"
-	for _, path := range []string{"supervisord.conf", "etc/supervisord.conf"} {
-		if _, err := os.Stat(path); err != nil {
-			continue
-		}
-		doc, err := ini.LoadOne(path, func(name string) bool { return name == section })
-		if err != nil || doc.Has(section) {
-			return path
-		}
-	}
-	return ""
 }
 
 func (o *options) useContext(name string, given map[string]string) {

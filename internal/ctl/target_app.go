@@ -11,10 +11,10 @@ import (
 
 // enterAppContext switches to the context that an app file names, until leaveAppContext is called. A target that the
 // user has named takes precedence. The switch applies to all commands that name the app, so that secrets and
-// rollbacks go to the same cluster as the deploy.
-func (c *control) enterAppContext(in *invocation) {
+// rollbacks go to the same cluster as the deploy. The result is true if an app file has decided the target.
+func (c *control) enterAppContext(in *invocation) (isDecided bool) {
 	if !c.target.isDefault || c.isMCPCall {
-		return
+		return false
 	}
 	var name ini.Value
 	var err error
@@ -24,7 +24,7 @@ func (c *control) enterAppContext(in *invocation) {
 		name, err = findFolderContext(apps, c.target.context)
 	}
 	if err == nil && (name.Text == "" || name.Text == c.target.context) {
-		return
+		return name.Text != ""
 	}
 	previous := c.options
 	c.optionsOutsideApp = &previous
@@ -32,17 +32,18 @@ func (c *control) enterAppContext(in *invocation) {
 	c.username, c.password, c.caCerts, c.warnings = "", "", previous.target.flags["cacert"], nil
 	if err != nil {
 		c.target.err = err
-		return
+		return true
 	}
 	c.useContext(name.Text, previous.target.flags)
 	if c.target.err != nil {
 		c.target.err = fmt.Errorf("%s: %w", name.Pos, c.target.err)
-		return
+		return true
 	}
 	for _, warning := range c.warnings {
 		c.notef("warning: %s", warning)
 	}
 	c.notef("using context %s, which %s names", name.Text, name.Pos)
+	return true
 }
 
 // leaveAppContext undoes enterAppContext, for the next command of the interactive shell.

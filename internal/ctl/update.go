@@ -54,7 +54,7 @@ func (c *control) checkGroups(ctx context.Context, names, added []string) error 
 			return err
 		}
 		if !slices.ContainsFunc(programs, func(p operation.Program) bool { return slices.Contains(p.Nodes, p.Server) }) {
-			c.fail(exitGeneric, "ERROR: no such group: %s", name)
+			c.failUnknownName(exitGeneric, "ERROR: no such group: %s", name)
 		}
 	}
 	return nil

@@ -31,8 +31,7 @@ type message struct {
 	advice     string
 	isOnStdout bool
 	// isPerLine repeats the message for each line of the reason.
-	isPerLine     bool
-	isUnknownName bool
+	isPerLine bool
 }
 
 const (
@@ -62,7 +61,7 @@ var (
 		otherFault:              {format: "error: {reason}", isPerLine: true},
 	}
 	memberWording = errorWording{
-		rpc.BadName:             {format: "{reason}: ERROR (no such node)", isOnStdout: true, isUnknownName: true},
+		rpc.BadName:             {format: "{reason}: ERROR (no such node)", isOnStdout: true},
 		rpc.IncorrectParameters: badParameterMessage,
 		otherFault:              rejectedMessage,
 	}
@@ -83,7 +82,7 @@ var (
 		rpc.IncorrectParameters: badValueMessage,
 	}
 	servicesWording = errorWording{
-		rpc.BadName:             {format: "{reason}: ERROR (no such service)", isOnStdout: true, isUnknownName: true},
+		rpc.BadName:             {format: "{reason}: ERROR (no such service)", isOnStdout: true},
 		rpc.IncorrectParameters: badParameterMessage,
 	}
 	backupWording = errorWording{noFault: {format: errorFormat}}
@@ -139,6 +138,6 @@ func (c *control) reportNative(name string, w errorWording, err error) error {
 	if m.advice != "" {
 		c.advisef("%s", m.advice)
 	}
-	c.sawUnknownName = c.sawUnknownName || m.isUnknownName
+	c.sawUnknownName = c.sawUnknownName || isFault(err, rpc.BadName)
 	return nil
 }

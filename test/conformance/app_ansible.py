@@ -85,6 +85,8 @@ def main() -> None:
         print("needs Ansible and Supervisor: sudo .ci/install --ansible")
         sys.exit(EXIT_SKIPPED)
     hosts = cluster()
+    for host in hosts:  # The manual's part on Ansible sets this option.
+        host.run("sed", "-i", r"/^\[supervisorctl\]/a local_names=true", CONFIG_FILE).checked("the edit")
     hosts[0].must(app("v1", PROGRAMS))
     wait(is_complete, "all replicas")
     for client in PYTHON_CLIENT, CLIENT:
@@ -92,8 +94,8 @@ def main() -> None:
         with_job = find_job(hosts, client)
         replica = next(probe for probe in live("web") if probe.host != with_job.name)
         host = next(host for host in hosts if host.name == replica.host)
-        # Our client applies "stop shop:agent" to every node, so it cannot drive the whole group of one host.
-        drive(host, client, "shop:" if client == PYTHON_CLIENT else f"shop:{replica.name}")
+        for name in "shop:", "shop:agent", f"shop:{replica.name}":
+            drive(host, client, name)
         start_everywhere(hosts, client)
     right("Ansible stopped, started and restarted the app on one host, with both clients")
 

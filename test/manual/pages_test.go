@@ -31,21 +31,59 @@ func TestClone(t *testing.T) {
 // TestGettingStarted plays the first tutorial.
 func TestGettingStarted(t *testing.T) {
 	t.Parallel()
-	s := story.OpenPage(t, "../../docs/start/one-program.md")
-	s.Play(t, "Start a program")
-	s.Play(t, "A group of programs")
-	s.End(t)
+	playOneProgram(t, t.TempDir())
 }
 
 // TestReplaceSupervisor plays the second tutorial, which switches from the real Supervisor and back.
 func TestReplaceSupervisor(t *testing.T) {
 	t.Parallel()
+	playReplaceSupervisor(t, t.TempDir())
+}
+
+// TestTutorialsAfterLogin plays the tutorials one after another with one home folder, for a reader who has logged in to
+// a server as in docs/start/first-app.md. No command may reach that server.
+func TestTutorialsAfterLogin(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	server := story.OpenPage(t, "../../docs/start/one-program.md")
+	defer server.KillAll()
+	server.UseHome(home)
+	write(t, server.Path("server.conf"), "[supervisord]\n[inet_http_server]\nport=127.0.0.1:"+server.Port("9001")+
+		"\nusername=ops\npassword=secret\n[program:site]\ncommand=sleep 1000\nstartsecs=0\n")
+	const logIn = "supvisors -c server.conf && " +
+		"supervisorctl -c server.conf token create admin --role admin --login | supervisorctl login -"
+	if out, err := server.Run(logIn); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	var before string
+	server.Await(t, "the site runs", func() bool {
+		var err error
+		before, err = server.Run("supervisorctl pid site")
+		return err == nil
+	})
+	t.Run("one program", func(t *testing.T) { playOneProgram(t, home) })
+	t.Run("replace Supervisor", func(t *testing.T) { playReplaceSupervisor(t, home) })
+	if after, err := server.Run("supervisorctl pid site"); err != nil || after != before {
+		t.Errorf("the server's site had the pid %q, and now: %q, %v", before, after, err)
+	}
+}
+
+func playOneProgram(t *testing.T, home string) {
+	s := story.OpenPage(t, "../../docs/start/one-program.md")
+	s.UseHome(home)
+	s.Play(t, "Start a program")
+	s.Play(t, "A group of programs")
+	s.End(t)
+}
+
+func playReplaceSupervisor(t *testing.T, home string) {
 	// Our package installs a binary under the same name, whereas Supervisor's command is a script.
 	program, err := os.ReadFile("/usr/bin/supervisord")
 	if err != nil || !bytes.HasPrefix(program, []byte("#!")) {
 		t.Skip("needs Supervisor: sudo apt-get install supervisor")
 	}
 	s := story.OpenPage(t, "../../docs/migrate/supervisor.md")
+	s.UseHome(home)
 	for _, title := range []string{"Start with Supervisor", "Switch", "Use a new option", "Roll back"} {
 		s.Play(t, title)
 	}

@@ -128,6 +128,12 @@ func prepare(t *testing.T, exampleDir string, texts map[string]string, readme st
 	return s
 }
 
+// UseHome makes the commands keep their logins in a folder that several stories may share.
+func (s *Story) UseHome(dir string) { s.shellPrelude += "export XDG_CONFIG_HOME='" + dir + "'\n" }
+
+// targetNotice matches the line that the client adds for a reader who also has a login. The pages do not show it.
+var targetNotice = regexp.MustCompile(`(?m)^acting on the daemon of \./.*\n`)
+
 // NotRoot runs the story as a user other than root, for programs that refuse to run as root.
 func (s *Story) NotRoot(t *testing.T) {
 	t.Helper()
@@ -241,7 +247,7 @@ func (s *Story) runStep(t *testing.T, step step) {
 		if step.wantOutput == "" {
 			return err == nil
 		}
-		return outputMatches(step.wantOutput, out)
+		return outputMatches(step.wantOutput, targetNotice.ReplaceAllString(out, ""))
 	}
 	var timeout time.Duration // A step that changes something runs only once.
 	if step.isReadOnly {

@@ -161,3 +161,24 @@ func (all Programs) ExpandApps(words []string) []string {
 	}
 	return expanded
 }
+
+// WithoutLocalNames returns the programs that keep their reach if a client has the option local_names. It omits each
+// program with replicas=all that words select, and its whole group for "group:*". The caller then treats their
+// processes as ordinary ones of the server, as Supervisor's client does. The bare name of an app keeps its reach.
+func (all Programs) WithoutLocalNames(words []string) Programs {
+	hasCopyOnEachNode := map[string]bool{}
+	for _, p := range all {
+		hasCopyOnEachNode[p.Group] = hasCopyOnEachNode[p.Group] || p.IsOnAllNodes
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(p Program) bool {
+		if slices.Contains(words, p.Group) && all.isApp(p.Group) {
+			return false
+		}
+		return slices.ContainsFunc(words, func(word string) bool {
+			if name := process.ParseNamespec(word); name.WholeGroup() && name.Group == p.Group {
+				return hasCopyOnEachNode[p.Group]
+			}
+			return p.IsOnAllNodes && (IsPattern(word) || Programs{p}.Has(word))
+		})
+	})
+}

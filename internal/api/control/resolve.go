@@ -73,6 +73,9 @@ func (o *operation) loadReplicas(ctx context.Context, verb ops.Verb) (err error)
 		}
 	}
 	o.replicas, err = FetchPrograms(ctx, o.runner.Call, o.node, groups)
+	if o.runner.HasLocalNames {
+		o.replicas = o.replicas.WithoutLocalNames(words)
+	}
 	return err
 }
 

@@ -26,6 +26,8 @@ type Runner struct {
 	MayStart func(namespec string) bool
 	// ExtraArgs has the extra arguments with which a restart starts a named process. They need a cluster.
 	ExtraArgs string
+	// HasLocalNames applies [Programs.WithoutLocalNames] to the names of a request.
+	HasLocalNames bool
 }
 
 // Complete is like Run, but continues if the client disconnects, and collects the events. It returns an error only if

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -27,11 +28,7 @@ const (
 	maxDirectorySize = 8 << 20
 )
 
-var (
-	errSilent       = fmt.Errorf("no response within %v", nodeTimeout)
-	errLoginRefused = errors.New("the login was refused. Its token may have expired or been revoked; " +
-		"an admin creates another with token create NAME --login")
-)
+var errSilent = fmt.Errorf("no response within %v", nodeTimeout)
 
 // UnavailableError means that no node could take a request. The request had no effect.
 type UnavailableError struct {
@@ -39,13 +36,18 @@ type UnavailableError struct {
 	IsLoginRefused bool
 	// IsUnreachable is true if an address could not be resolved, refused or closed the connection, or was silent.
 	IsUnreachable bool
-	reasons       []string
+	// expired is nil unless a node has said that the token has expired.
+	expired *ExpiredTokenError
+	reasons []string
 }
 
 // Error implements error.
 func (e *UnavailableError) Error() string {
+	if e.expired != nil {
+		return e.expired.Error()
+	}
 	if e.IsLoginRefused {
-		return errLoginRefused.Error()
+		return ErrLoginRefused.Error()
 	}
 	return "no node is available: " + strings.Join(e.reasons, "; ")
 }
@@ -56,8 +58,11 @@ type failures map[string]error
 func (f failures) asError() error {
 	e := &UnavailableError{}
 	for address, err := range f {
-		e.IsLoginRefused = e.IsLoginRefused || errors.Is(err, errLoginRefused)
 		e.IsUnreachable = e.IsUnreachable || errors.Is(err, errSilent) || errors.Is(err, io.EOF)
+		e.IsLoginRefused = e.IsLoginRefused || errors.Is(err, ErrLoginRefused)
+		if expired, ok := errors.AsType[*ExpiredTokenError](err); ok {
+			e.IsLoginRefused, e.expired = true, expired
+		}
 		if network, ok := errors.AsType[*net.OpError](err); ok {
 			e.IsUnreachable = true
 			err = network.Err // The outer error repeats the address.
@@ -254,7 +259,7 @@ func (c *Cluster) fetchDirectory(ctx context.Context, address string) (login.Dir
 	}
 	response.Body = http.MaxBytesReader(nil, response.Body, maxDirectorySize)
 	if response.StatusCode == http.StatusUnauthorized {
-		return directory, nil, errLoginRefused
+		return directory, nil, cmp.Or(readExpiredToken(response), ErrLoginRefused)
 	}
 	if response.StatusCode != http.StatusOK {
 		return directory, nil, readError(response)

@@ -80,6 +80,9 @@ func (e Endpoint) verifyServer(ctx context.Context) error {
 
 // readXMLError converts a response of the XML-RPC route whose status is not 200 into an error.
 func readXMLError(response *http.Response) error {
+	if err := readExpiredToken(response); err != nil {
+		return err
+	}
 	status := &rpc.StatusError{Code: response.StatusCode, Status: response.Status}
 	if mediaType(response) == "text/plain" {
 		// The error is ignored because an incomplete line is still useful.
@@ -91,6 +94,9 @@ func readXMLError(response *http.Response) error {
 
 // readError is like readXMLError for the other routes, which explain an error in JSON.
 func readError(response *http.Response) error {
+	if err := readExpiredToken(response); err != nil {
+		return err
+	}
 	var errorBody struct {
 		Message string `json:"message"`
 		Code    int    `json:"code"`

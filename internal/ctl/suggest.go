@@ -1,0 +1,238 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	operation "github.com/supvisors/supvisors/internal/api/control"
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/cmdline"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// This file suggests what the user may have meant by an unknown name or flag. Commands only note that a name was
+// unknown, by setting control.sawUnknownName.
+
+const (
+	// suggestionTimeout limits the calls that list the valid names.
+	suggestionTimeout = 5 * time.Second
+	// maxSuggestedNames is the maximum number of names that are suggested for one word.
+	maxSuggestedNames = 5
+	// minMisspelledLength is the length of the shortest word that counts as a misspelling. Shorter words are close to
+	// too many names.
+	minMisspelledLength = 3
+)
+
+// suggest prints a line on standard error that helps with the error of a command. Scripts compare the output of
+// Supervisor's and Supvisors' commands, so these print it only on a terminal, as do commands that have succeeded.
+func (c *control) suggest(cmd *command, text string) {
+	if text != "" && (!c.hidesAdvice || cmd.family == familyNative && c.exitStatus != exitSuccess) {
+		c.notef("%s", text)
+	}
+}
+
+// suggestNames suggests a valid name for each unknown one among the arguments of a command.
+func (c *control) suggestNames(ctx context.Context, in *invocation) {
+	words, kind := in.nameArguments()
+	if len(words) == 0 || c.hidesAdvice && in.family != familyNative {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, suggestionTimeout)
+	defer cancel()
+	known := c.listNames(ctx, kind)
+	for _, word := range words {
+		// The daemon or the command itself explains the name of a group to the user of a native command.
+		isExplained := c.explainedNames[word] || in.family == familyNative && known.groups[word]
+		if hint := known.hintFor(word); hint != "" && !isExplained {
+			c.suggest(in.command, word+": "+hint)
+		}
+	}
+}
+
+// nameArguments returns the arguments of a command that name apps, groups or processes, and their kind.
+func (in *invocation) nameArguments() (words []string, kind argumentKind) {
+	words, kind = in.names, in.completes
+	switch {
+	case in.firstPatternArg > 0:
+		words = words[min(in.firstPatternArg-1, len(words)):]
+	case in.strategies != nil:
+		words = words[1:]
+	}
+	switch {
+	case len(words) == 0:
+		return nil, kind
+	case in.beginsWithApp, in.name == "deploy" && (in.isSet("back") || in.isSet("follow")):
+		words, kind = words[:1], argRelease
+	case in.name == "run" && strings.Contains(words[0], ":"):
+		words, kind = words[:1], argProcess
+	case in.name == "run", in.passesArgs, in.maxArgs == 2 && in.strategies == nil:
+		words = words[:1]
+	case strings.HasSuffix(in.name, "_application"):
+		kind = argGroup
+	}
+	if !slices.Contains([]argumentKind{argProcess, argCount, argGroup, argApplication, argRelease}, kind) {
+		return nil, kind
+	}
+	var names []string
+	for _, word := range words {
+		if kind == argCount {
+			word, _, _ = strings.Cut(word, "=")
+		}
+		if word != "all" && !operation.IsPattern(word) && !slices.Contains(names, word) {
+			names = append(names, word)
+		}
+	}
+	return names, kind
+}
+
+// validNames holds the names that one kind of argument accepts.
+type validNames struct {
+	names map[string]bool
+	// groups holds the groups that the argument accepts in the form "group:*".
+	groups map[string]bool
+}
+
+// listNames returns the valid names for a kind of argument, as far as the user may see them. It ignores errors, which
+// only mean that there is no suggestion.
+func (c *control) listNames(ctx context.Context, kind argumentKind) validNames {
+	known := validNames{names: map[string]bool{}, groups: map[string]bool{}}
+	add := func(group, namespec string) {
+		switch kind {
+		case argProcess:
+			known.names[namespec], known.groups[group] = true, true
+		case argCount:
+			known.names[namespec] = true
+		default:
+			known.names[group] = true
+		}
+	}
+	programs, _ := c.fetchReplicas(ctx, nil)
+	for _, p := range programs {
+		add(p.Group, p.Namespec())
+		if kind != argProcess {
+			continue
+		}
+		if p.HasBareName {
+			known.names[p.Group] = true
+		}
+		for _, r := range p.Replicas {
+			add(p.Group, r.Namespec())
+		}
+	}
+	switch kind {
+	case argRelease:
+		list, _ := fetch[ops.ReleaseStatus](ctx, c, "ops.releases")
+		for _, version := range list.Releases {
+			known.names[version.Name] = true
+		}
+	case argProcess, argGroup:
+		for _, info := range c.listProcesses(ctx) {
+			add(info.text("group"), info.namespec())
+		}
+	}
+	return known
+}
+
+// listProcesses returns the processes of the server, or with a context those of all nodes that respond.
+func (c *control) listProcesses(ctx context.Context) (all []record) {
+	const method = "supervisor.getAllProcessInfo"
+	if c.serverNode == "" {
+		return c.knownProcesses(ctx)
+	}
+	responses, _ := fetch[[]ops.NodeAnswer](ctx, c, "ops.on", "all", method)
+	for _, response := range responses {
+		infos, _ := decodeResult[[]rpc.Map](method, response.Value)
+		for _, info := range infos {
+			all = append(all, record(info))
+		}
+	}
+	return all
+}
+
+// hintFor returns what the user may have meant by a word. It returns "" for a valid word, and if no name is close.
+func (v validNames) hintFor(word string) string {
+	spec := process.ParseNamespec(word)
+	var found []string
+	switch {
+	case v.names[word], v.names[spec.String()], spec.WholeGroup() && v.groups[spec.Group]:
+	case v.groups[word]:
+		return "it is a group: " + word + ":*"
+	case spec.WholeGroup():
+		if group := findMisspelled(spec.Group, slices.Collect(maps.Keys(v.groups))); group != "" {
+			found = []string{group + ":*"}
+		}
+	default:
+		found = v.findNearest(word)
+	}
+	if len(found) == 0 {
+		return ""
+	}
+	slices.Sort(found)
+	return "did you mean " + strings.Join(found[:min(len(found), maxSuggestedNames)], " or ") + "?"
+}
+
+// findNearest returns the valid names for a word that lacks its group, is misspelled, or both.
+func (v validNames) findNearest(word string) []string {
+	meanings := map[string][]string{}
+	for name := range v.names {
+		meanings[name] = append(meanings[name], name)
+		if _, short, ok := strings.Cut(name, ":"); ok {
+			meanings[short] = append(meanings[short], name)
+		}
+	}
+	for group := range v.groups {
+		if !v.names[group] {
+			meanings[group] = append(meanings[group], group+":*")
+		}
+	}
+	if exact := meanings[word]; exact != nil {
+		return exact
+	}
+	return meanings[findMisspelled(word, slices.Collect(maps.Keys(meanings)))]
+}
+
+// findMisspelled returns the name of which word is a misspelling, or "".
+func findMisspelled(word string, names []string) string {
+	if len(word) < minMisspelledLength {
+		return ""
+	}
+	return pattern.Nearest(word, names)
+}
+
+// flagSynonyms maps the long flags of other tools to ours.
+var flagSynonyms = map[string]string{"dry-run": "plan", "tail": "n", "lines": "n", "timestamps": "time", "host": "nodes"}
+
+// flagHint returns what the user may have meant by the unknown long flag that err reports, or "".
+func flagHint(err error) string {
+	unknown, ok := errors.AsType[*cmdline.UnknownFlagError](err)
+	if !ok {
+		return ""
+	}
+	word, known := unknown.Name, unknown.Known
+	if slices.ContainsFunc(ctlFlags, func(f cmdline.Flag) bool { return f.Long == word }) {
+		return "--" + word + " belongs before the command"
+	}
+	meant := flagSynonyms[word]
+	if !slices.Contains(known, meant) {
+		meant = findMisspelled(word, known)
+	}
+	// The flags of a command cannot be abbreviated.
+	longer := slices.DeleteFunc(slices.Clone(known), func(name string) bool { return !strings.HasPrefix(name, word) })
+	if len(longer) == 1 {
+		meant = cmp.Or(meant, longer[0])
+	}
+	switch len(meant) {
+	case 0:
+		return ""
+	case 1:
+		return "--" + word + ": did you mean -" + meant + "?"
+	}
+	return "--" + word + ": did you mean --" + meant + "?"
+}
