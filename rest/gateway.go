@@ -258,7 +258,7 @@ func (g *Gateway) serveRPC(w http.ResponseWriter, req *http.Request) {
 		if !ok {
 			return nil, false
 		}
-		if isStrict(name) && len(in.query) > 0 {
+		if isStrict(name) && !isHarmlessQuery(in.query) {
 			text := fmt.Sprintf("unexpected query %.60q; put all parameters in the body", req.URL.RawQuery)
 			g.writeFault(w, rpc.NewFault(rpc.IncorrectParameters, text))
 			return nil, false

@@ -3,6 +3,7 @@ package rest
 import (
 	"fmt"
 	"net/http"
+	"net/url"
 	"reflect"
 	"slices"
 	"strings"
@@ -13,6 +14,26 @@ import (
 // isStrict reports whether the routes of a method use every part of a request or refuse it. The other routes ignore
 // unknown input, as Supvisors' gateway does.
 func isStrict(method string) bool { return strings.HasPrefix(method, "ops.") }
+
+// isHarmless reports whether a strict route accepts a field that is none of its options. Scripts send wait=true with
+// every request, and browsers' libraries add the cache buster _.
+func isHarmless(name, value string) bool {
+	if name == "wait" {
+		waits, err := parseBool(value)
+		return err == nil && waits
+	}
+	return name == "_"
+}
+
+// isHarmlessQuery reports whether all fields of a query are harmless.
+func isHarmlessQuery(query url.Values) bool {
+	for name, values := range query {
+		if slices.ContainsFunc(values, func(value string) bool { return !isHarmless(name, value) }) {
+			return false
+		}
+	}
+	return true
+}
 
 // options holds the values that a request to a strict route has given, by name.
 type options struct {
@@ -82,6 +103,9 @@ func (o options) add(fields rpc.Map) error {
 	lists := map[string][]any{}
 	for _, f := range fields {
 		p, err := o.lookUp(f.Name)
+		if err != nil && isHarmless(f.Name, fmt.Sprint(f.Value)) {
+			continue
+		}
 		if err != nil {
 			return err
 		}

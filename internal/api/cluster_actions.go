@@ -125,7 +125,8 @@ func (s *supvisors) actionMethods() []rpc.Method {
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
 				strategy, err := parseStartingStrategy(a.Value(0))
 				name := expandAppName(s.node.View(), a.String(1))
-				return s.predict(ctx, cluster.TestStartProcess{Strategy: strategy, Namespec: name}, err)
+				request := cluster.TestStartProcess{Strategy: strategy, Namespec: name, SkipsTasks: name != a.String(1)}
+				return s.predict(ctx, request, err)
 			},
 		},
 		{

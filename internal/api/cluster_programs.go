@@ -28,12 +28,7 @@ func (s *supvisors) programMethods() []rpc.Method {
 			Name:   "supvisors.start_args",
 			Doc:    "Start a process on this instance, with arguments.",
 			Access: rpc.Act,
-			Params: []rpc.Param{namespecParam, {
-				Name:   "extra_args",
-				Kind:   rpc.String,
-				Secret: true,
-				Doc:    "arguments added to the command line",
-			}, waitParam},
+			Params: []rpc.Param{namespecParam, argsParam, waitParam},
 			Result: alwaysTrue,
 			Fn:     s.startArgs,
 		},

@@ -16,6 +16,13 @@ import (
 func (s *supvisors) statusMethods() []rpc.Method {
 	array := func(doc string, t any) rpc.Result { return rpc.Result{Kind: rpc.Array, Doc: doc, Type: t} }
 	strct := func(doc string, t any) rpc.Result { return rpc.Result{Kind: rpc.Struct, Doc: doc, Type: t} }
+	state := rpc.Method{
+		Name:   "supvisors.get_supvisors_state",
+		Doc:    "Get the state of Supvisors and what it is busy with.",
+		Access: rpc.Read,
+		Result: strct("state and modes", SupvisorsState{}),
+		Fn:     s.getState,
+	}
 	return []rpc.Method{
 		{
 			Name:   "supvisors.get_api_version",
@@ -24,13 +31,7 @@ func (s *supvisors) statusMethods() []rpc.Method {
 			Result: rpc.Result{Kind: rpc.String, Doc: "the version", Type: ""},
 			Fn:     func(context.Context, rpc.Args) (any, error) { return apiVersion, nil },
 		},
-		{
-			Name:   "supvisors.get_supvisors_state",
-			Doc:    "Get the state of Supvisors and what it is busy with.",
-			Access: rpc.Read,
-			Result: strct("state and modes", SupvisorsState{}),
-			Fn:     s.getState,
-		},
+		state, alias("supvisors.getState", state),
 		{
 			Name:   "supvisors.get_all_instances_state_modes",
 			Doc:    "Get state and modes as each instance sees them, sorted by identifier.",

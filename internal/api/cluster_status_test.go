@@ -221,7 +221,8 @@ func TestRules(t *testing.T) {
 	program := func(group, name string, ids []any, start, stop int, required bool, load int) rpc.Map {
 		return m("application_name", group, "process_name", name, "identifiers", ids, "start_sequence", start,
 			"stop_sequence", stop,
-			"required", required, "wait_exit", false, "expected_loading", load, "starting_failure_strategy", "ABORT",
+			"required", required, "wait_exit", false, "expected_loading", load, "loading", load,
+			"starting_failure_strategy", "ABORT",
 			"running_failure_strategy", "CONTINUE")
 	}
 	d.want([]any{program("app", "one", []any{"*"}, 1, 1, true, 10),

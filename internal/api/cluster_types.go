@@ -256,8 +256,10 @@ type ProcessRules struct {
 	Required        bool     `xmlrpc:"required"`
 	WaitExit        bool     `xmlrpc:"wait_exit"`
 	ExpectedLoading int      `xmlrpc:"expected_loading"`
-	StartingFailure string   `xmlrpc:"starting_failure_strategy"`
-	RunningFailure  string   `xmlrpc:"running_failure_strategy"`
+	// Loading is ExpectedLoading under the name that the documentation of Supvisors gives it.
+	Loading         int    `xmlrpc:"loading"`
+	StartingFailure string `xmlrpc:"starting_failure_strategy"`
+	RunningFailure  string `xmlrpc:"running_failure_strategy"`
 }
 
 func processRules(v *cluster.View, p *cluster.ProcessView) ProcessRules {
@@ -271,6 +273,7 @@ func processRules(v *cluster.View, p *cluster.ProcessView) ProcessRules {
 		Required:        r.Required,
 		WaitExit:        r.WaitExit,
 		ExpectedLoading: r.ExpectedLoad,
+		Loading:         r.ExpectedLoad,
 		StartingFailure: r.StartingFailure.String(),
 		RunningFailure:  r.RunningFailure.String(),
 	}

@@ -20,7 +20,8 @@ const (
 )
 
 // ParseQuery parses the query of an upload or a stream so that each name has one value. It joins the values of the
-// names in lists with commas. Unlike [url.URL.Query], it returns a fault for a malformed or contradictory field.
+// names in lists with commas. Unlike [url.URL.Query], it returns a fault for a malformed or contradictory field. It
+// drops harmless fields.
 func ParseQuery(rawQuery string, lists ...string) (url.Values, error) {
 	query := url.Values{}
 	for pair := range strings.SplitSeq(rawQuery, "&") {
@@ -29,7 +30,9 @@ func ParseQuery(rawQuery string, lists ...string) (url.Values, error) {
 			return nil, rpc.NewFault(rpc.IncorrectParameters, fmt.Sprintf("%.60q: %v", pair, err))
 		}
 		for name := range field {
-			query.Add(name, field.Get(name))
+			if !isHarmlessField(name, field.Get(name)) {
+				query.Add(name, field.Get(name))
+			}
 		}
 	}
 	for name, values := range query {
@@ -40,6 +43,11 @@ func ParseQuery(rawQuery string, lists ...string) (url.Values, error) {
 		query.Set(name, strings.Join(values, ","))
 	}
 	return query, nil
+}
+
+// isHarmlessField reports whether a field is wait=true or the cache buster _, which all ops routes accept.
+func isHarmlessField(name, value string) bool {
+	return name == "_" || name == "wait" && slices.Contains([]string{"true", "1", "on"}, strings.ToLower(value))
 }
 
 // AcceptOnly passes a request to h if it has no body, and its query has only the given names, each with one value.

@@ -48,7 +48,7 @@ func appFault(verb ops.Verb, name string, events []ops.Event) error {
 		return rpc.NewFault(rpc.Failed, events[i].Name+": "+events[i].Text)
 	case i >= 0:
 		return events[i].Fault()
-	case len(events) > 0:
+	case slices.ContainsFunc(events, func(e ops.Event) bool { return e.Kind != ops.EventAdvice }):
 		return nil
 	case verb == ops.Start:
 		return rpc.NewFault(rpc.AlreadyStarted, name)

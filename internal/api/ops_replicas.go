@@ -33,6 +33,8 @@ type ReplicatedProgram struct {
 	IsUneven bool `xmlrpc:"uneven"`
 	// HasBareName is true if the name of the group alone stands for all its processes, as that of an app does.
 	HasBareName bool `xmlrpc:"bare_name"`
+	// IsManualTask is true if a start or restart of the whole application leaves the program alone.
+	IsManualTask bool `xmlrpc:"manual_task,omitempty"`
 	// Server is the nick of the node that produced this result.
 	Server string `xmlrpc:"server"`
 	// Nodes lists the nicks of the nodes that have the program, and that the caller may use.
@@ -82,6 +84,7 @@ func listReplicatedPrograms(view *cluster.View, client caller.Caller, groups []s
 			IsOnAllNodes: p.Options.IsOnAllNodes,
 			IsUneven:     p.IsUneven,
 			HasBareName:  view.NamesApp(p.Name.Group),
+			IsManualTask: p.IsSkippedTask(),
 			Server:       view.Self.Nick,
 		}
 		for _, offer := range p.Offers {
@@ -139,10 +142,6 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 			if err != nil {
 				return nil, err
 			}
-			// The scheduler learns of a change a moment before the supervisor shows it to the client's next query.
-			ctx, cancel := context.WithTimeout(ctx, time.Second)
-			defer cancel()
-			o.sup.AwaitAnnouncedChanges(ctx)
 			return newReplicaResults(view, result.([]cluster.ReplicaOutcome)), nil
 		},
 	}

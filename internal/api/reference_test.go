@@ -28,7 +28,11 @@ func TestReferenceIsComplete(t *testing.T) {
 	}
 }
 
-const xmlRPCIntroduction = `# XML-RPC methods
+const xmlRPCIntroduction = `# The XML-RPC API of Supvisors and Supervisor
+
+Scripts for Supvisors and Supervisor work unchanged. This one asks [a node](rest.md#try-it) for the state of its cluster:
+
+    python3 -c 'import xmlrpc.client as x; print(x.ServerProxy("http://127.0.0.1:9001").supvisors.getState())'
 
 This page lists the namespaces [supervisor](#supervisor), [supvisors](#supvisors) and [system](#system).
 The [ops methods](ops.md) have their own page. [Calling methods](calling-methods.md) explains the notation.

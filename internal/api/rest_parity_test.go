@@ -21,7 +21,7 @@ import (
 // plainArguments returns sample arguments for the parameters of m that can be passed in a URL path.
 func plainArguments(m *rpc.Method) (args []any, words []string) {
 	for _, p := range m.Params {
-		if p.Optional || p.Name == "extra_args" && m.Name != "supvisors.start_args" {
+		if p.Optional || p.Name == "extra_args" {
 			continue
 		}
 		var value any = "x"
@@ -124,8 +124,6 @@ func TestRowsThroughBothDoors(t *testing.T) {
 			switch name {
 			case "supvisors.enable_host_statistics", "supvisors.enable_process_statistics":
 				words = nil
-			case "supvisors.start_args":
-				words[1] = "?extra_args=x"
 			}
 			for _, w := range words {
 				if strings.HasPrefix(w, "?") {

@@ -215,6 +215,8 @@ func (o *operations) wrapHandler(m rpc.Method) handlerFunc {
 	m.Fn = o.withAuthorization(m)
 	confined := o.withScope(m)
 	serve := func(ctx context.Context, a rpc.Args) (any, error) {
+		// The client may have had the reply to a start or stop, from any node, before this node lists the result.
+		o.sup.AwaitAnnouncedChanges(ctx)
 		fn := m.Fn
 		if caller.From(ctx).Programs != "" {
 			fn = confined

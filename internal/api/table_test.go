@@ -90,7 +90,7 @@ func TestNamesAndSignatures(t *testing.T) {
 		"system.multicall":       true,
 	}
 	for _, name := range []string{"supervisor.reloadGroup", "supvisors.get_rules_problems",
-		"supvisors.get_process_reasons",
+		"supvisors.get_process_reasons", "supvisors.getState",
 		"supvisors.get_instance_reasons", "supvisors.forget_instance", "supvisors.reread_rules",
 		"ops.getStaleProcesses", "ops.getBeginningProcesses", "ops.updateGroup"} { // Supervisor lacks these.
 		want[name] = true
@@ -269,7 +269,7 @@ func TestParameterFaults(t *testing.T) {
 		{"supervisor.startProcess", []any{"x", "perhaps"}, "INCORRECT_PARAMETERS: wait is not of type boolean"},
 		{"supervisor.readLog", []any{"zero", 0}, "INCORRECT_PARAMETERS: offset is not of type int"},
 		{"supvisors.get_instance_info", []any{"n1", "n2"}, "INCORRECT_PARAMETERS"},
-		{"supvisors.start_args", []any{"plain"}, "INCORRECT_PARAMETERS"},
+		{"supvisors.start_args", nil, "INCORRECT_PARAMETERS"},
 		{"supvisors.enable_host_statistics", []any{"perhaps"},
 			"INCORRECT_PARAMETERS: enable_host is not of type boolean"},
 	} {

@@ -78,7 +78,7 @@
 //
 //	records.go           replicated records of what users requested
 //	desired.go           which processes should run
-//	manualtasks.go       processes that must not run again
+//	manualtasks.go       processes that run only when a user names them
 //	missing.go           processes that should run and do not
 //	startmissing.go      the StartMissing request
 //

@@ -339,7 +339,7 @@ const (
 	ByConflict CauseKind = 3
 	// ByDrain means that the process moves because its node is being drained.
 	ByDrain CauseKind = 4
-	// ByRollout means a StartMissing request. Earlier releases treat this value like ByRequest.
+	// ByRollout means a roll-out's StartMissing request. Earlier releases treat this value like ByRequest.
 	ByRollout CauseKind = 5
 	// ByScale means that the Master gives a program the number of replicas that it should have.
 	ByScale CauseKind = 6
@@ -382,10 +382,12 @@ type (
 	}
 	// StartProcesses starts a process or a whole group.
 	StartProcesses struct {
-		Strategy  rules.StartingStrategy
-		Namespec  string
-		ExtraArgs string
-		Wait      bool
+		// SkipsTasks makes the name of a whole group select no manual task.
+		SkipsTasks bool
+		Strategy   rules.StartingStrategy
+		Namespec   string
+		ExtraArgs  string
+		Wait       bool
 	}
 	// StartAny starts the first stopped process that Match accepts and that some node can run. Regex is used
 	// only in the error message.
@@ -419,8 +421,10 @@ type (
 	// TestStartProcess predicts on which nodes StartProcesses would start the processes. The result is a
 	// []Prediction.
 	TestStartProcess struct {
-		Strategy rules.StartingStrategy
-		Namespec string
+		// SkipsTasks makes the name of a whole app select no manual task.
+		SkipsTasks bool
+		Strategy   rules.StartingStrategy
+		Namespec   string
 	}
 	// WhatIf predicts the start of an application or of single processes, assuming that they are stopped and
 	// that the nodes in Down are down. The result is a []PredictedStart. The request changes nothing and is

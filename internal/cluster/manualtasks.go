@@ -1,12 +1,15 @@
 package cluster
 
 import (
+	"slices"
+
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rules"
 )
 
-// A managed process without a start_sequence may be a manual task, such as a migration or an export. This file decides
-// when such a process has ended for good, so that no roll-out runs it again.
+// A process without a start_sequence may be a manual task, such as a migration or an export. This file decides which
+// processes the start of a whole application leaves alone, and when a task has ended for good, so that no roll-out runs
+// it again.
 
 // RunPolicy summarizes the autostart and autorestart options of a program.
 type RunPolicy string
@@ -62,4 +65,52 @@ func (p *proc) isFinishedBy(info *ProcessInfo) bool {
 // they stay down.
 func (v *View) MissingForRollout() []Missing {
 	return matching(v.Missing(), func(m Missing) bool { return !v.Process(m.Process).runsOnce })
+}
+
+// SkipsTask reports whether a start or restart of a whole application leaves a process, a replica or a replicated
+// program alone, because it is a manual task. All interfaces follow it, apart from Supervisor's "all" and "group:*".
+// A task that has the name of its group counts as named by such a request, and is not skipped.
+func (v *View) SkipsTask(name process.Namespec) bool {
+	if program, _ := v.FindReplicas(name); program != nil {
+		return program.IsSkippedTask()
+	}
+	p := v.Process(name)
+	return p != nil && p.Rules.StartSequence <= 0 &&
+		slices.ContainsFunc(p.Infos, func(at ProcessAt) bool { return at.Info.isSkippedTask() })
+}
+
+// SkipsLocalTask is like SkipsTask for a process of this node. It also works on a standalone daemon, whose View has only
+// the replicas.
+func (v *View) SkipsLocalTask(spec *process.Spec) bool {
+	if spec.Replica != nil || v.Process(spec.Namespec()) != nil {
+		return v.SkipsTask(spec.Namespec())
+	}
+	return spec.IsManualTask() && spec.Program != spec.Group
+}
+
+// isSkippedTask is like View.SkipsTask for a process that is no replica.
+func (p *proc) isSkippedTask() bool {
+	for _, info := range p.infos {
+		if info.isSkippedTask() {
+			return p.rules.StartSequence <= 0
+		}
+	}
+	return false
+}
+
+func (i *ProcessInfo) isSkippedTask() bool {
+	return i.RunPolicy == RunOnce && !i.Job && !i.IsReplica && i.Program != i.Group
+}
+
+// IsSkippedTask is like View.SkipsTask for the program.
+func (p *ProgramView) IsSkippedTask() bool { return p.isManualTask() && p.Name.Process != p.Name.Group }
+
+// isManualTask reports whether the program has autostart=false and autorestart=false. The offers of earlier releases
+// do not say so, but the offer of any other node does, and so does a replica that has a process.
+func (p *ProgramView) isManualTask() bool {
+	isOffered := func(o Offer) bool { return o.IsManualTask && o.Version == p.Definition.Version }
+	runsOnce := func(r ReplicaView) bool {
+		return r.Info != nil && r.Info.RunPolicy == RunOnce && r.Info.Replica.Version == p.Definition.Version
+	}
+	return p.Options.BeginsStopped && (slices.ContainsFunc(p.Offers, isOffered) || slices.ContainsFunc(p.Replicas, runsOnce))
 }

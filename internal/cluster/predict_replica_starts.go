@@ -11,12 +11,12 @@ import (
 // testStartWithReplicas predicts the start of the replicas that a name selects. It calls testOthers if the name may
 // select other processes. Like the start itself, it fails with AlreadyStarted only if there is nothing to do.
 func (c *Core) testStartWithReplicas(
-	name process.Namespec, testOthers func() ([]Prediction, error),
+	name process.Namespec, skipsTasks bool, testOthers func() ([]Prediction, error),
 ) ([]Prediction, error) {
 	if len(c.replicas.programsNamed(name)) == 0 {
 		return testOthers()
 	}
-	list, isAnyUp := c.replicas.predictStarts(name)
+	list, isAnyUp := c.replicas.predictStarts(name, skipsTasks)
 	if c.selectsUnreplicated(name) {
 		others, err := testOthers()
 		if err != nil && (len(list) == 0 || !hasReason(err, AlreadyStarted)) {
@@ -32,14 +32,14 @@ func (c *Core) testStartWithReplicas(
 }
 
 // predictStarts returns where the selected replicas that are down would start, and whether any is up already. The
-// start of a whole application runs no job.
-func (s *replicaScheduler) predictStarts(name process.Namespec) (list []Prediction, isAnyUp bool) {
+// start of a whole application runs no job, and with skipsTasks no manual task either.
+func (s *replicaScheduler) predictStarts(name process.Namespec, skipsTasks bool) (list []Prediction, isAnyUp bool) {
 	// Placement only reads the scheduler, so it is enough to copy the counts that each start changes.
 	t := *s
 	t.unstarted = maps.Clone(s.unstarted)
 	for _, p := range s.programsNamed(name) {
 		l := *p.layout
-		if l.options.IsJob && name.WholeGroup() {
+		if name.WholeGroup() && (l.options.IsJob || skipsTasks && p.view.IsSkippedTask()) {
 			continue
 		}
 		l.active = maps.Clone(l.active)

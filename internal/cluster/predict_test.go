@@ -47,9 +47,9 @@ func TestPredictions(t *testing.T) {
 			TestStartApplication{rules.MostLoaded, "shop"},
 			place{"migrate": "EXITED n3", "db": "RUNNING n3", "web": "RUNNING n3", "big": "RUNNING n1"},
 		},
-		{TestStartProcess{rules.Local, "shop:tool"}, place{"tool": "RUNNING n1"}},
+		{TestStartProcess{Strategy: rules.Local, Namespec: "shop:tool"}, place{"tool": "RUNNING n1"}},
 		{
-			TestStartProcess{rules.LessLoaded, "shop:*"},
+			TestStartProcess{Strategy: rules.LessLoaded, Namespec: "shop:*"},
 			place{"tool": "RUNNING n1", "migrate": "EXITED n2", "db": "RUNNING n3", "web": "RUNNING n1",
 				"big": "FATAL No resource available"},
 		}, // Outside its sequence, migrate stays RUNNING, so its load affects the placement of db.
@@ -99,7 +99,7 @@ func TestPredictionOfForced(t *testing.T) {
 	l := operation(t, predictRules, nil, "shop:tool")
 	ns := process.ParseNamespec("shop:tool")
 	l.delta("n2", Delta{Forced: &Forced{Namespec: ns, State: process.Fatal, Reason: "No resource available", Since: 1}})
-	if got := l.ask(TestStartProcess{rules.Local, "shop:tool"}); got != "[{shop:tool RUNNING  [n1]}]" {
+	if got := l.ask(TestStartProcess{Strategy: rules.Local, Namespec: "shop:tool"}); got != "[{shop:tool RUNNING  [n1]}]" {
 		t.Errorf("%s", got)
 	}
 	if p := l.proc("shop:tool"); p.displayState() != process.Fatal {

@@ -22,7 +22,7 @@ type ControlReplicas struct {
 	// Wait delays the reply until the replicas are RUNNING or have stopped.
 	Wait bool
 	// InTurn makes a restart go replica by replica, within the budget of each program. The name of a whole
-	// application then selects neither its jobs nor its stopped replicas.
+	// application then selects none of its jobs, manual tasks and stopped replicas.
 	InTurn bool
 	// IsForced lets a restart in turn continue if its spare fails.
 	IsForced bool
@@ -30,6 +30,8 @@ type ControlReplicas struct {
 	respectsLocks bool
 	// skipsStopped leaves out the replicas that wait for a user's start.
 	skipsStopped bool
+	// skipsTasks makes the name of a whole application select no manual task.
+	skipsTasks bool
 }
 
 func (ControlReplicas) request() {}
@@ -80,6 +82,9 @@ func (s *replicaScheduler) selectReplicas(r ControlReplicas) ([]selection, error
 		}
 		isNamed[name] = true
 		for _, p := range found {
+			if (r.skipsTasks || r.InTurn) && name.WholeGroup() && p.view.IsSkippedTask() {
+				continue
+			}
 			programs = append(programs, p)
 			isWhole[p] = isWhole[p] || name.WholeGroup() || name == p.name
 		}

@@ -22,16 +22,21 @@ func (c *Core) replicaPartOf(request Request) (ControlReplicas, bool) {
 	switch r := request.(type) {
 	case StartApplication:
 		if !r.SkipsReplicas {
-			return part(VerbStart, r.Name+":*", r.Wait)
+			start, hasReplicas := part(VerbStart, r.Name+":*", r.Wait)
+			start.skipsTasks = true
+			return start, hasReplicas
 		}
 	case StopApplication:
 		return part(VerbStop, r.Name+":*", r.Wait)
 	case RestartApplication:
 		restart, hasReplicas := part(VerbRestart, r.Name+":*", r.Wait)
 		restart.respectsLocks = true
+		restart.skipsTasks = true
 		return restart, hasReplicas
 	case StartProcesses:
-		return part(VerbStart, r.Namespec, r.Wait)
+		start, hasReplicas := part(VerbStart, r.Namespec, r.Wait)
+		start.skipsTasks = r.SkipsTasks
+		return start, hasReplicas
 	case RestartProcesses:
 		restart, hasReplicas := part(VerbRestart, r.Namespec, r.Wait)
 		name := restart.Names[0]
@@ -50,10 +55,11 @@ func (c *Core) replicaPartOf(request Request) (ControlReplicas, bool) {
 	return ControlReplicas{}, false
 }
 
-// degradedServices returns the names of the degraded programs, except for jobs and those that a roll-out is changing.
+// degradedServices returns the names of the degraded programs, except for jobs, manual tasks and those that a
+// roll-out is changing.
 func (s *replicaScheduler) degradedServices() (names []process.Namespec) {
 	for _, p := range s.programViews() {
-		if p.IsDegraded() && !p.Options.IsJob && !p.IsRollingOut {
+		if p.IsDegraded() && !p.Options.IsJob && !p.isManualTask() && !p.IsRollingOut {
 			names = append(names, p.Name)
 		}
 	}

@@ -101,11 +101,11 @@ func (c *Core) dispatchRequest(r Request, by caller.Caller) (*pendingRequest, an
 	case RestartProcesses:
 		return c.requestRestartProcesses(r, cause)
 	case TestStartApplication:
-		result, err := c.testStartWithReplicas(process.ParseNamespec(r.Name+":*"),
+		result, err := c.testStartWithReplicas(process.ParseNamespec(r.Name+":*"), true,
 			func() ([]Prediction, error) { return c.testStartApplication(r) })
 		return nil, result, err
 	case TestStartProcess:
-		result, err := c.testStartWithReplicas(process.ParseNamespec(r.Namespec),
+		result, err := c.testStartWithReplicas(process.ParseNamespec(r.Namespec), r.SkipsTasks,
 			func() ([]Prediction, error) { return c.testStartProcess(r) })
 		return nil, result, err
 	case WhatIf:
@@ -323,6 +323,9 @@ func (c *Core) requestStartProcesses(r StartProcesses, cause Cause) (*pendingReq
 		return nil, nil, err
 	}
 	procs = withoutUnnamedJobs(procs, r.Namespec)
+	if r.SkipsTasks && process.ParseNamespec(r.Namespec).WholeGroup() {
+		procs = matching(procs, func(p *proc) bool { return !p.isSkippedTask() })
+	}
 	if len(procs) == 0 {
 		return nil, true, nil
 	}

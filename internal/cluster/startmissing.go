@@ -21,6 +21,8 @@ type StartMissing struct {
 	Also []process.Namespec
 	// Node is the nick of the only node on which processes may start. It is empty for any node.
 	Node string
+	// IsByUser is true if a user has asked for the starts, and not a roll-out. Node must then be empty.
+	IsByUser bool
 }
 
 func (StartMissing) request() {}
@@ -53,6 +55,9 @@ func (c *Core) requestStartMissing(id uint64, r StartMissing, by caller.Caller) 
 		id:           id,
 		scope:        parseScope(r.Scope),
 		cause:        Cause{Kind: ByRollout, By: by},
+	}
+	if r.IsByUser {
+		request.cause.Kind = ByRequest
 	}
 	c.missingRequests = append(c.missingRequests, request)
 }

@@ -501,6 +501,7 @@ func (w wiring) openClientAPIs(
 		State:       store.folder,
 		Table:       methods.Table(),
 		Cluster:     node.cluster,
+		Scheduler:   node.scheduler,
 		Supervisor:  node.manager.Supervisor(),
 		ProblemList: methods.Service().Problems,
 		Rollouts:    rollouts,

@@ -68,6 +68,12 @@ func (j Job) parseSchedule() *schedule.Schedule {
 // schedule and autorestart=true is not: it is a server that its schedule restarts.
 func (s *Spec) RunsOnSchedule() bool { return s.Schedule != "" && s.Autorestart != RestartAlways }
 
+// IsManualTask reports whether the options describe a task that runs only when a user starts it, such as a reset of a
+// database. The Spec of a replica never has Autostart, so ReplicatedProgram.IsManualTask decides for replicas.
+func (s *Spec) IsManualTask() bool {
+	return !s.Autostart && s.Autorestart == RestartNever && s.Schedule == ""
+}
+
 // Run is the result of one run of a scheduled job.
 type Run struct {
 	End    time.Time     `json:"end,omitzero"`

@@ -115,6 +115,9 @@ type ReplicatedProgram struct {
 	ReadAt int64 `json:"read_at"`
 	// IsDisabled is true if a user has disabled the program on the node.
 	IsDisabled bool `json:"disabled,omitempty"`
+	// IsManualTask is true if the program has autostart=false, autorestart=false and no schedule. Earlier releases do
+	// not set it.
+	IsManualTask bool `json:"manual_task,omitempty"`
 	// IsOutdated is true while the node may lack the cluster's version of the set or app that has the program.
 	IsOutdated bool `json:"outdated,omitempty"`
 	// IsRetired is true if the node has lost the program, a job, and only finishes a run. Count is then 0.

@@ -96,9 +96,7 @@ func (s *Supervisor) UnresponsiveProcesses(ctx context.Context) (names []process
 
 // AwaitAnnouncedChanges waits until queries show every change for which an event has been sent. An actor sends the
 // event before it publishes its new state. The wait ends early if ctx is done or an actor does not respond.
-func (s *Supervisor) AwaitAnnouncedChanges(ctx context.Context) {
-	_ = checkResponsive(ctx, s.current.Load().all()) // The caller then sees the last published state.
-}
+func (s *Supervisor) AwaitAnnouncedChanges(ctx context.Context) { s.shared.AwaitAnnounced(ctx) }
 
 // checkResponsive returns an error if the actor of any process in list does not respond. Callers use it before
 // they lock mu, so that a hanging actor does not block other changes.

@@ -181,7 +181,10 @@ func (c *call) checkRegistration(organization string, r Registration) error {
 	case r.Token == "" && !c.agent.Node().Open:
 		return &BadInput{Input: "device.token", Text: "a token is needed"}
 	case organization != c.cfg.Organization:
-		return &BadInput{Input: "device.organization", Text: "this is not the organization of the node"}
+		return &BadInput{
+			Input: "device.organization",
+			Text:  "this is not the organization of the node" + c.organizationHint(organization),
+		}
 	case r.Pattern != "" && !c.agent.HasPattern(r.Pattern):
 		return &BadInput{Input: "device.pattern", Text: "no rule mentions this pattern"}
 	}
@@ -193,6 +196,15 @@ func (c *call) checkRegistration(organization string, r Registration) error {
 		}
 	}
 	return nil
+}
+
+// organizationHint returns the end of a refusal that names the node's organization and its option. It returns "" if the
+// request has that organization.
+func (c *call) organizationHint(organization string) string {
+	if organization == c.cfg.Organization {
+		return ""
+	}
+	return "; the node's organization is " + c.cfg.Organization + ", which [agent] organization sets"
 }
 
 type tokenInput struct {

@@ -175,7 +175,7 @@ func TestServiceConfig(t *testing.T) {
 		{"POST /service/config", `{"url":"nope"}`, 400, "json",
 			httpError("there is no such service on this node", "service"), ""},
 		{"POST /service/config", `{"url":"web","organization":"acme"}`, 400, "json",
-			httpError("there is no such service on this node", "service"), ""},
+			httpError(otherOrganization, "service"), ""},
 		{"POST /service/config", `{}`, 400, "json", `{"error":"a url is needed: …`, ""},
 		{"POST /service/config", `{"url":"web","arch":"s390x"}`, 400, "json",
 			httpError("this is not the architecture of the node", "service.arch"), ""},
@@ -263,11 +263,11 @@ func TestServiceStates(t *testing.T) {
 		{"POST /service/configstate", `{"url":"web","org":"supvisors"}`, 400, "json", httpError(states, "configState"),
 			""},
 		{"POST /service/configstate", `{"url":"web","org":"acme","configState":"active"}`, 400, "json",
-			httpError("there is no such service on this node", "url, org"), ""},
+			httpError(otherOrganization, "url, org"), ""},
 		{"POST /service/configstate", `{"url":"web","org":"supvisors","version":"9","configState":"active"}`, 400,
 			"json", httpError("there is no such service on this node", "url, org"), ""},
 		{"POST /service/configstate", `{"org":"nobody","configState":"active"}`, 400, "json",
-			httpError("there is no such service on this node", "url, org"), ""},
+			httpError(otherOrganization, "url, org"), ""},
 		{"POST /service/configstate", `{"url":5}`, 400, "json", httpError("url must be a text", "url"), ""},
 		{"POST /service/configstate", `{"url":"<","org":"supvisors","configState":"active"}`, 400, "json",
 			`{"error":"only letters…`, ""},
@@ -293,3 +293,6 @@ func TestPolicies(t *testing.T) {
 	s.Err = errors.New("no rules")
 	s.try([]example{{"GET /service/policy", "", 500, "text", "no rules", ""}})
 }
+
+const otherOrganization = "there is no such service on this node; the node's organization is supvisors, " +
+	"which [agent] organization sets"

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"slices"
@@ -159,7 +160,7 @@ func (c *call) validateService(in *serviceInput) (*Application, error) {
 			Text:  "a url is needed: the name of the application, its alias or a URL that ends in the name",
 		}
 	case i < 0:
-		return nil, &BadInput{Input: "service", Text: "there is no such service on this node"}
+		return nil, c.unknownService("service", in.Organization)
 	}
 	if in.Arch != "" && !isLocalArch(in.Arch) {
 		return nil, &BadInput{Input: "service.arch", Text: "this is not the architecture of the node"}
@@ -176,6 +177,12 @@ func (c *call) validateService(in *serviceInput) (*Application, error) {
 		in.Name = apps[i].Name
 	}
 	return &apps[i], nil
+}
+
+// unknownService returns the refusal of a request that names no service of this node. organization may be empty.
+func (c *call) unknownService(input, organization string) error {
+	hint := c.organizationHint(cmp.Or(organization, c.cfg.Organization))
+	return &BadInput{Input: input, Text: "there is no such service on this node" + hint}
 }
 
 // parseServiceAttributes validates the attributes in a service configuration. Each attribute type may occur
@@ -275,7 +282,7 @@ func setServiceStates(c *call) error {
 		}
 	}
 	if names == nil {
-		return &BadInput{Input: "url, org", Text: "there is no such service on this node"}
+		return c.unknownService("url, org", in.Organization)
 	}
 	if err := c.agent.Suspend(c.r.Context(), names, in.State == suspended); err != nil {
 		return err

@@ -101,6 +101,7 @@ var appCalls = []appCall{
 	// Supvisors' queries about nodes.
 	{method: "supvisors.get_api_version", want: inAll("0.19")},
 	{method: "supvisors.get_supvisors_state", members: "fsm_statename", want: inAll("OPERATION")},
+	{method: "supvisors.getState", members: "fsm_statename", want: inAll("OPERATION")},
 	{method: "supvisors.get_all_instances_state_modes", members: "fsm_statename", want: inAll("OPERATION")},
 	{method: "supvisors.get_instance_state_modes", args: []any{"node1"}, members: "starting_jobs",
 		want: inAll("false")},

@@ -16,7 +16,13 @@ import (
 
 func TestREST(t *testing.T) {
 	s := story.OpenPage(t, "../../docs/reference/api/rest.md")
-	for _, title := range []string{"Try it", "Routes", "Responses", "Events", "A gateway for another daemon"} {
+	s.Play(t, "Try it")
+	runFirstExample(t, s, s.Read("rest.md"), "supvisorsflask", `"fsm_statename": "OPERATION"`)
+	xmlRPC := strings.ReplaceAll(manual(t)["../../docs/reference/api/xml-rpc.md"], ":9001", ":"+s.Port("9001"))
+	if story.HasPython() {
+		runFirstExample(t, s, xmlRPC, "Supvisors", `'fsm_statename': 'OPERATION'`)
+	}
+	for _, title := range []string{"Routes", "Responses", "Events", "A gateway for another daemon"} {
 		s.Play(t, title)
 	}
 	s.End(t)
@@ -28,6 +34,7 @@ func TestDeviceAPI(t *testing.T) {
 	}
 	s := story.OpenPage(t, "../../docs/reference/api/device.md")
 	s.Play(t, "Try it")
+	runFirstExample(t, s, s.Read("device.md"), "Resin and balena", `"update_pending":false`)
 	runInOneShell(t, s, routeCommands(t, s, "device", 33))
 	s.Await(t, "web runs again after the dry runs", func() bool {
 		_, err := s.Run("supervisorctl status web")
@@ -48,6 +55,7 @@ agreement() { $C $A/agreement | grep -o 'agreement_id":"[^"]*' | head -n 1 | cut
 func TestAgentAPI(t *testing.T) {
 	s := story.OpenPage(t, "../../docs/reference/api/agent.md")
 	s.Play(t, "Try it")
+	runFirstExample(t, s, s.Read("agent.md"), "Horizon", `"horizon_version"`)
 	if out, err := s.Run("openssl genpkey -algorithm ed25519 | openssl pkey -pubout -out pub.pem"); err != nil {
 		t.Fatalf("cannot create a key for /trust: %v\n%s", err, out)
 	}
@@ -83,6 +91,21 @@ func TestMetrics(t *testing.T) {
 		if out, err := exec.Command("promtool", "check", kind, file).CombinedOutput(); err != nil {
 			t.Errorf("promtool check %s: %v\n%s", kind, err, out)
 		}
+	}
+}
+
+// runFirstExample checks that the title of a page has the name of its interface. It runs the indented command before
+// the first section, whose output must contain want.
+func runFirstExample(t *testing.T, s *story.Story, page, name, want string) {
+	t.Helper()
+	introduction, _, _ := strings.Cut(page, "\n## ")
+	title := regexp.MustCompile(`(?m)^# .*`).FindString(introduction)
+	command := regexp.MustCompile(`(?m)^    (curl|python3) .*`).FindString(introduction)
+	if !strings.Contains(title, name) || command == "" {
+		t.Fatalf("want %s and a command at the top of the page:\n%s", name, introduction)
+	}
+	if out, err := s.Run(command); err != nil || !strings.Contains(out, want) {
+		t.Errorf("%s\nprints\n%s[%v]\nwant %s", command, out, err, want)
 	}
 }
 

@@ -18,6 +18,8 @@ type Program struct {
 	HasBareName  bool `xmlrpc:"bare_name"`
 	IsOnAllNodes bool `xmlrpc:"all"`
 	IsUneven     bool `xmlrpc:"uneven"`
+	// IsManualTask is true if the bare name of its app does not start or restart the program.
+	IsManualTask bool `xmlrpc:"manual_task"`
 	// Server is the nick of the node that responded, and Nodes has the nicks of the eligible nodes.
 	Server   string    `xmlrpc:"server"`
 	Nodes    []string  `xmlrpc:"nodes"`

@@ -53,12 +53,19 @@ func (o *operation) actOnReplicas(
 	if a.replicasMethod == "" || isLocal && len(selected) == 0 {
 		return o.callHolders(ctx, a, selected)
 	}
-	names := words
-	if isLocal {
-		names = nil
+	var names []string
+	switch {
+	case isLocal:
 		for _, r := range selected {
 			names = append(names, r.Namespec())
 		}
+	case a.startsProcess && !a.isInTurn: // A restart in turn skips the manual tasks itself.
+		names = o.namesToStart(words)
+	default:
+		names = words
+	}
+	if len(names) == 0 {
+		return nil, nil
 	}
 	options := rpc.Map{{Name: "names", Value: names}, {Name: "here", Value: isLocal}}
 	if a.isInTurn {
@@ -192,6 +199,9 @@ func (o *operation) requireReplicas(a action, word string) []Replica {
 	found, isKnown := o.replicas.Find(word)
 	if o.isOnOneNode() {
 		found, _ = o.replicas.FindLocal(word, o.isOneOfMany)
+	}
+	if a.startsProcess {
+		found = o.withoutTasks(word, found)
 	}
 	switch {
 	case !isKnown, len(found) > 0, IsSelection(word):

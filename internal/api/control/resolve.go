@@ -51,7 +51,11 @@ func (o *operation) resolve(ctx context.Context, verb ops.Verb) (names []string,
 			known = append(known, name)
 		}
 	}
-	return SelectNames(known, o.replicas.Expand(names)), err
+	names = SelectNames(known, o.replicas.Expand(names))
+	if verb == ops.Start || verb == ops.Restart {
+		names = o.dropUnnamedTasks(names)
+	}
+	return names, err
 }
 
 // isOnOneNode reports whether the operation leaves the processes of other nodes alone.

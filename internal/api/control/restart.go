@@ -50,7 +50,9 @@ func (o *operation) restart(ctx context.Context, names []string) error {
 }
 
 // isLimited reports whether Runner.MayStart applies to an action.
-func (o *operation) isLimited(a action) bool { return a.followsStop && o.runner.MayStart != nil }
+func (o *operation) isLimited(a action) bool {
+	return o.runner.MayStart != nil && (a.followsStop || a.precedesStart && o.runner.KeepsOthers)
+}
 
 // isLeftOut reports whether Runner.MayStart excludes a process from an action.
 func (o *operation) isLeftOut(a action, name string) bool {

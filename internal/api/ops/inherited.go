@@ -7,7 +7,7 @@ import (
 
 // readOnlyPrefixes begin the names of the methods of Supervisor and Supvisors that change nothing.
 var readOnlyPrefixes = []string{
-	"supervisor.get", "supervisor.read", "supervisor.tail", "supvisors.get_", "supvisors.test_",
+	"supervisor.get", "supervisor.read", "supervisor.tail", "supvisors.get", "supvisors.test_",
 }
 
 // openMethods lists the methods of Supervisor and Supvisors that have [ScopeOpen].
@@ -17,7 +17,7 @@ var openMethods = []string{
 	"supervisor.stopAllProcesses", "supervisor.signalAllProcesses", "supervisor.clearAllProcessLogs",
 	"supvisors.start_any_process", "supvisors.get_api_version", "supvisors.get_supvisors_state",
 	"supvisors.get_master_identifier", "supvisors.get_all_instances_info", "supvisors.get_instance_info",
-	"supvisors.get_strategies",
+	"supvisors.get_strategies", "supvisors.getState",
 }
 
 // clusterWideMethods lists the methods of Supvisors that affect all nodes.

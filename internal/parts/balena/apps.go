@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rest/device"
 )
@@ -25,6 +26,22 @@ func (s selection) forStart(ctx context.Context) context.Context {
 		return ctx
 	}
 	return supervisor.NamingJobs(ctx)
+}
+
+// selectForStart returns the processes that a start or restart concerns. It has a manual task only if the client has
+// named it.
+func (d *Device) selectForStart(g supervisor.Group, wanted selection) ([]supervisor.Process, error) {
+	if wanted != wholeApp {
+		return filterProcesses(g.Processes, wanted.has), nil
+	}
+	list := d.withoutTasks(g.Processes)
+	hasServices := slices.ContainsFunc(d.cfg.View().ProgramsOf(g.Name), func(p *cluster.ProgramView) bool {
+		return !p.IsSkippedTask()
+	})
+	if len(list) == 0 && len(g.Processes) > 0 && !hasServices {
+		return nil, &device.BadRequest{Text: g.Name + " has only manual tasks: name one with start-service"}
+	}
+	return list, nil
 }
 
 // StartApp implements device.Device. It takes no update lock, because it stops nothing.
@@ -55,7 +72,10 @@ func (d *Device) startSome(
 		if err != nil {
 			return &device.UnknownApp{App: app}
 		}
-		list := filterProcesses(now.Processes, wanted.has)
+		list, err := d.selectForStart(now, wanted)
+		if err != nil {
+			return err
+		}
 		here, elsewhere := d.splitByLocation(filterProcesses(list, func(p supervisor.Process) bool { return !isUp(p) }))
 		if len(elsewhere) == len(list) && len(elsewhere) > 0 {
 			return &device.BadRequest{Text: g.Name + " runs on " + joinNodeNames(elsewhere)}
@@ -121,8 +141,11 @@ func (d *Device) restart(ctx context.Context, op *operation, name string, wanted
 	if err != nil {
 		return &device.UnknownApp{App: name}
 	}
+	list, err := d.selectForStart(g, wanted)
+	if err != nil {
+		return err
+	}
 	d.report(Note{Code: Restarting, App: name, Text: "application " + name + " is restarted"})
-	list := filterProcesses(g.Processes, wanted.has)
 	before := filterProcesses(list, isRunning)
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()

@@ -37,9 +37,11 @@ type Config struct {
 	Rules func() error
 	// Cluster is nil on a standalone node.
 	Cluster Cluster
-	Folder  Folder
-	Keys    *key.Keys
-	System  host.System
+	// View returns the View of the scheduler, which a standalone node has too. If it is nil, there are no replicas.
+	View   func() *cluster.View
+	Folder Folder
+	Keys   *key.Keys
+	System host.System
 	// Locks opens the update locks. If it is nil, they are opened as Options specifies.
 	Locks func() (*lock.Locks, error)
 
@@ -125,6 +127,9 @@ var (
 // New returns a Device. It fails if the options or the state directory are unusable, for example if two
 // applications have the same numeric ID.
 func New(cfg Config) (*Device, error) {
+	if cfg.View == nil {
+		cfg.View = func() *cluster.View { return &cluster.View{} }
+	}
 	d := &Device{
 		topology: newTopology(cfg),
 		cfg:      cfg,

@@ -57,6 +57,7 @@ func (p *Part) Open() (err error) {
 	c := Config{
 		Options:    *o,
 		Supervisor: deps.Supervisor,
+		View:       deps.Scheduler.View,
 		Bus:        deps.Bus,
 		Started:    deps.Config,
 		Folder:     deps.State,

@@ -42,13 +42,17 @@ func (d *Device) Place(ctx context.Context, app, service string) error {
 	if p := view.Process(service); p != nil && d.isSingleJob(p) {
 		return d.StartService(ctx, app, service) // A request to the cluster would only resume the schedule.
 	}
+	skipsTasks := service == ""
+	candidates := slices.DeleteFunc(slices.Clone(view.Processes), func(p *cluster.ProcessView) bool {
+		return skipsTasks && d.cluster.View().SkipsTask(p.Namespec)
+	})
 	var stopped []string
-	for _, p := range view.Processes {
+	for _, p := range candidates {
 		if len(p.Running) == 0 && (service == "" || p.Namespec.Process == service) {
 			stopped = append(stopped, p.Namespec.String())
 		}
 	}
-	if len(stopped) == len(view.Processes) {
+	if len(stopped) == len(candidates) {
 		stopped = []string{process.Namespec{Group: name}.String()}
 	}
 	failed := make([]error, len(stopped))
@@ -56,9 +60,10 @@ func (d *Device) Place(ctx context.Context, app, service string) error {
 	for i, namespec := range stopped {
 		all.Go(func() {
 			_, failed[i] = d.cluster.Ask(ctx, cluster.StartProcesses{
-				Namespec: namespec,
-				Strategy: view.Rules.StartingStrategy,
-				Wait:     true,
+				Namespec:   namespec,
+				Strategy:   view.Rules.StartingStrategy,
+				Wait:       true,
+				SkipsTasks: skipsTasks,
 			})
 		})
 	}

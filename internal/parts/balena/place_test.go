@@ -30,7 +30,7 @@ func TestPlace(t *testing.T) {
 		if err := w.Place(t.Context(), tt.app, ""); err != nil {
 			t.Error(err)
 		}
-		want := cluster.StartProcesses{Namespec: tt.namespec, Strategy: rules.Config, Wait: true}
+		want := cluster.StartProcesses{Namespec: tt.namespec, Strategy: rules.Config, Wait: true, SkipsTasks: true}
 		if tt.namespec == "" && len(c.asked) > 0 || tt.namespec != "" && (len(c.asked) != 1 || c.asked[0] != want) {
 			t.Errorf("%s: the cluster was asked for %+v", tt.app, c.asked)
 		}

@@ -114,7 +114,7 @@ func (d *Device) undoPowerAction(ctx context.Context, op *operation, before []su
 	}
 	op.unlock()
 	op.releaseReplicas(ctx)
-	return d.startAgain(ctx, before)
+	return d.startAgain(ctx, d.withoutTasks(before))
 }
 
 // errHostStillUp means that the reboot or shutdown command succeeded, but the host is still running.

@@ -29,6 +29,12 @@ func filterProcesses(list []supervisor.Process, keep func(supervisor.Process) bo
 	return slices.DeleteFunc(slices.Clone(list), func(p supervisor.Process) bool { return !keep(p) })
 }
 
+// withoutTasks returns the processes that start with their application.
+func (d *Device) withoutTasks(list []supervisor.Process) []supervisor.Process {
+	view := d.cfg.View()
+	return filterProcesses(list, func(p supervisor.Process) bool { return !view.SkipsLocalTask(p.Spec) })
+}
+
 // processes returns the processes of all groups, by the priority of their group, then by their own.
 func (d *Device) processes() (all []supervisor.Process) {
 	for _, g := range d.sup.Groups() {

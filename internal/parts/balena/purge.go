@@ -51,7 +51,7 @@ func (d *Device) Purge(ctx context.Context, app string, force bool) error {
 			})
 		}
 		op.unlock()
-		return errors.Join(err, d.startAgain(ctx, before))
+		return errors.Join(err, d.startAgain(ctx, d.withoutTasks(before)))
 	})
 }
 

@@ -290,7 +290,7 @@ func (c *team) application(name string, managed bool, up map[string][]string, ha
 	for p, on := range up {
 		view := &cluster.ProcessView{Namespec: process.Namespec{Group: name, Process: p}, Running: on}
 		for _, identifier := range having {
-			view.Infos = append(view.Infos, cluster.ProcessAt{Identifier: identifier})
+			view.Infos = append(view.Infos, cluster.ProcessAt{Identifier: identifier, Info: &cluster.ProcessInfo{}})
 		}
 		app.Processes = append(app.Processes, view)
 	}

@@ -50,7 +50,7 @@ func (d *Dashboard) restartApplication(ctx context.Context, r task) error {
 	ctx, done := supervisor.ForRestart(ctx)
 	defer done()
 	if !r.usesSequence {
-		if err := d.stopApplication(ctx, r); err != nil {
+		if err := d.stopForRestart(ctx, r); err != nil {
 			return err
 		}
 		return d.startWithReplicas(ctx, r)
@@ -58,6 +58,14 @@ func (d *Dashboard) restartApplication(ctx context.Context, r task) error {
 	err := d.callChecked(ctx, "", "supvisors.restart_application", d.strategy(r.JobRequest), r.Target, true)
 	byHand := slices.DeleteFunc(slices.Clone(r.Starts), func(p Place) bool { return p.Node == "" })
 	return errors.Join(err, d.startPlaces(ctx, r, byHand))
+}
+
+// stopForRestart stops an application. If that would interrupt a manual task, it stops the other processes one by one.
+func (d *Dashboard) stopForRestart(ctx context.Context, r task) error {
+	if r.keepsTasks {
+		return d.stopPlaces(ctx, r.Stops)
+	}
+	return d.stopApplication(ctx, r)
 }
 
 // startGroup starts a group in the supervisor's priority order. If some processes must stay stopped, it starts
@@ -81,6 +89,7 @@ func (d *Dashboard) restartGroup(ctx context.Context, r task) error {
 	}
 	o := d.newOperation(r.Target+":*", r.Node)
 	o.runner.MayStart = func(namespec string) bool { return listed[namespec] }
+	o.runner.KeepsOthers = r.keepsTasks
 	return o.run(ctx, ops.Restart)
 }
 

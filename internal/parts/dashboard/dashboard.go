@@ -46,6 +46,9 @@ type Config struct {
 	// Irix shows the CPU load of a process in percent of one core rather than of all cores (stats_irix_mode).
 	Irix  bool
 	Rules func() *rules.Set
+	// Replicas returns the View of the scheduler, which also has the replicated programs of a standalone supervisor. It
+	// may be nil.
+	Replicas func() *cluster.View
 	// RulesRead returns the rules files and the problems found in them. It may be nil.
 	RulesRead func() (files []string, problems []rules.Problem)
 	MainLog   func() (path string, err error)

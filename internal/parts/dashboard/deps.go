@@ -17,6 +17,7 @@ type Deps struct {
 	State       *state.Folder
 	Table       *rpc.Table
 	Cluster     *clusternode.Cluster // Cluster is nil for a standalone daemon.
+	Scheduler   clusternode.Scheduler
 	Supervisor  *supervisor.Supervisor
 	ProblemList doctor.Lister
 	Versions    api.AppVersions

@@ -26,6 +26,8 @@ type Forecast struct {
 	usesSequence bool
 	// resumes lists the scheduled jobs whose schedules the action resumes. They also appear in Leaves.
 	resumes []Place
+	// keepsTasks is set if a restart leaves a manual task running.
+	keepsTasks bool
 }
 
 // Place identifies a process on a node.
@@ -40,6 +42,7 @@ type scenario struct {
 	renderer
 	JobRequest
 	isStandalone bool
+	replicas     *cluster.View            // the View that has the replicated programs
 	app          *cluster.ApplicationView // the target's application; empty if there is none
 	one          []*cluster.ProcessView   // the target process, if the target is a process
 }
@@ -51,7 +54,11 @@ func (d *Dashboard) forecast(v *cluster.View, r JobRequest) (f Forecast) {
 		renderer:     renderer{view: v},
 		JobRequest:   r,
 		isStandalone: !d.fixed.Clustered,
+		replicas:     v,
 		app:          &cluster.ApplicationView{},
+	}
+	if s.isStandalone && d.cfg.Replicas != nil {
+		s.replicas = d.cfg.Replicas()
 	}
 	if predict := actions[r.Action].predict; predict != nil {
 		ns := process.ParseNamespec(r.Target)
@@ -137,7 +144,38 @@ func (s scenario) startApplication() Forecast {
 			f.Starts = append(f.Starts, place)
 		}
 	}
-	return s.resumingJobs(f)
+	return s.resumingJobs(s.leavingTasks(f))
+}
+
+// isSkippedTask reports whether the start of a whole application leaves the process of a place alone.
+func (s scenario) isSkippedTask(p Place) bool {
+	name := process.ParseNamespec(p.Process)
+	if isReplica(s.view, p.Process) {
+		return s.replicas.SkipsTask(name)
+	}
+	return s.view.SkipsTask(name)
+}
+
+// leavingTasks moves manual tasks from f.Starts to f.Leaves.
+func (s scenario) leavingTasks(f Forecast) Forecast {
+	for _, place := range f.Starts {
+		if s.isSkippedTask(place) {
+			place.Why = "it is a manual task"
+			f.Leaves = append(f.Leaves, place)
+		}
+	}
+	f.Starts = slices.DeleteFunc(f.Starts, s.isSkippedTask)
+	return f
+}
+
+// keepingTasks takes the manual tasks out of the forecast of a restart. Like Supvisors, a restart by the start sequence
+// still stops those that are no replicas.
+func (s scenario) keepingTasks(f Forecast) Forecast {
+	isKept := func(p Place) bool { return s.isSkippedTask(p) && (!f.usesSequence || isReplica(s.view, p.Process)) }
+	f.keepsTasks = slices.ContainsFunc(f.Stops, isKept)
+	f.Stops = slices.DeleteFunc(f.Stops, isKept)
+	f.Starts = slices.DeleteFunc(f.Starts, isKept)
+	return s.leavingTasks(f)
 }
 
 // resumingJobs moves scheduled jobs from f.Starts to f.Leaves. An action that does not name a job only resumes
@@ -178,10 +216,10 @@ func (s scenario) restartApplication() Forecast {
 			f.Starts = append(f.Starts, s.limitToOneCopy(runningPlacements([]*cluster.ProcessView{p}, ""))...)
 		}
 	}
-	return s.resumingJobs(f)
+	return s.resumingJobs(s.keepingTasks(f))
 }
 
-func (s scenario) startGroup() Forecast { return s.resumingJobs(s.startable(s.app)) }
+func (s scenario) startGroup() Forecast { return s.resumingJobs(s.leavingTasks(s.startable(s.app))) }
 
 func (s scenario) stopGroup() Forecast {
 	return Forecast{Stops: runningPlacements(s.app.Processes, s.targetNode())}
@@ -197,7 +235,7 @@ func (s scenario) restartGroup() Forecast {
 			f.Starts = append(f.Starts, Place{Process: p.Namespec.String(), Node: s.targetNode()})
 		}
 	}
-	return s.resumingJobs(f)
+	return s.resumingJobs(s.keepingTasks(f))
 }
 
 func (s scenario) startNode() Forecast { return s.resumingJobs(s.startable(s.view.Applications...)) }

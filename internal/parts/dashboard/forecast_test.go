@@ -120,6 +120,31 @@ func TestForecastOfRules(t *testing.T) {
 	}
 }
 
+func TestApplicationLeavesManualTaskAlone(t *testing.T) {
+	const options = "command=PLAY idle\nautostart=false\nstartsecs=0\n"
+	d := newNodes(t, "[group:app]\nprograms=one,task\n[program:one]\n"+options+
+		"[program:task]\nautorestart=false\n"+options)[0]
+	wantDone := func(request string) (taskPID int) {
+		t.Helper()
+		if job := d.done(request); job.State != "done" {
+			t.Fatalf("%+v", job)
+		}
+		task, err := d.sup.Process(process.ParseNamespec("app:task"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return task.Info.PID
+	}
+	if job := d.done(`{"action":"start_application","target":"app"}`); job.State != "done" ||
+		!strings.HasPrefix(job.Text, "started app:one on n") {
+		t.Errorf("want only app:one to start: %+v", job)
+	}
+	pid := wantDone(`{"action":"start","target":"app:task","node":"n1"}`)
+	if after := wantDone(`{"action":"restart_application","target":"app"}`); pid == 0 || after != pid {
+		t.Errorf("the task had the pid %d, and has %d after the restart", pid, after)
+	}
+}
+
 // The stop of an application ends the schedules of its idle jobs, so a restart has to resume them.
 func TestRestartWithoutSequenceResumesIdleJobs(t *testing.T) {
 	l := newLab(t, `<application name="set"/>`, "set:backup")

@@ -26,7 +26,6 @@ startsecs=0
 [program:bad]
 command=PLAY fail 3 "NICK has no database"
 autostart=false
-autorestart=false
 startretries=0
 startsecs=5
 `

@@ -26,6 +26,7 @@ func (p *Part) Open() error {
 	cfg := Config{
 		Table:      deps.Table,
 		Supervisor: deps.Supervisor,
+		Replicas:   deps.Scheduler.View,
 		Problems:   deps.ProblemList,
 		MainLog:    deps.Log.Path,
 		Version:    build.Version,

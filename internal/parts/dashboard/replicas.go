@@ -35,7 +35,7 @@ func (d *Dashboard) startWithReplicas(ctx context.Context, r task) error {
 	v := d.current()
 	var programs []Place
 	for _, p := range v.ProgramsOf(r.Target) {
-		if !p.Options.IsJob {
+		if !p.Options.IsJob && !p.IsSkippedTask() {
 			programs = append(programs, Place{Process: p.Name.String()})
 		}
 	}

@@ -80,14 +80,14 @@ func (a *Agent) relocateGroup(ctx context.Context, group string, avoid bool) {
 }
 
 // stopRunning stops the local processes of a group and returns those that were running. It omits replicas, which the
-// scheduler starts again. The caller must hold processMu.
+// scheduler starts again, and manual tasks, which must not run a second time. The caller must hold processMu.
 func (a *Agent) stopRunning(
 	ctx context.Context, group string, reason int, text string,
 ) (ran []supervisor.Process, err error) {
 	// A group that was removed in the meantime has no processes.
 	g, _ := a.sup.Group(group)
 	ran = slices.DeleteFunc(g.Processes, func(p supervisor.Process) bool {
-		return !p.Info.State.IsRunning() || p.Spec.Replica != nil
+		return !p.Info.State.IsRunning() || p.Spec.Replica != nil || a.cluster.View().SkipsLocalTask(p.Spec)
 	})
 	a.cfg.History.Because(group, reason, text)
 	return ran, a.stopGroups(ctx, group)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history/eventlog"
@@ -113,25 +114,47 @@ func (a *Agent) setSuspended(ctx context.Context, g supervisor.Group, suspend bo
 	return nil
 }
 
-// resume starts the autostart processes of an application. If the application is managed and in the start
-// sequence, it also asks the cluster to start the application.
+// resume starts the autostart processes of an application. If the application is managed, it also asks the cluster to
+// start it, or those of its processes that are missing.
 func (a *Agent) resume(ctx context.Context, g supervisor.Group) {
 	a.start(ctx, slices.DeleteFunc(slices.Clone(g.Processes), func(p supervisor.Process) bool {
 		return !p.Spec.Autostart || a.cluster.View().OtherNodeRunning(p.Spec.Namespec()) != ""
 	}))
 	app := a.cluster.View().Application(g.Name)
-	if app == nil || !app.Rules.Managed || app.Rules.StartSequence == 0 {
+	if app == nil || !app.Rules.Managed {
 		return
 	}
-	_, err := a.cluster.Ask(ctx, cluster.StartApplication{
-		Strategy:      app.Rules.StartingStrategy,
-		Name:          g.Name,
-		SkipsReplicas: true,
-	})
-	// An application that is already started is not an error.
-	if err != nil && !isRejectedFor(err, cluster.AlreadyStarted) {
-		a.log.Warn("the cluster cannot start a resumed application", "application", g.Name, "error", err)
+	if app.Rules.StartSequence > 0 {
+		_, err := a.cluster.Ask(ctx, cluster.StartApplication{
+			Strategy:      app.Rules.StartingStrategy,
+			Name:          g.Name,
+			SkipsReplicas: true,
+		})
+		if err == nil {
+			return
+		}
+		// The cluster calls an application started as soon as one of its processes runs on any node.
+		if !isRejectedFor(err, cluster.AlreadyStarted) {
+			a.log.Warn("the cluster cannot start a resumed application", "application", g.Name, "error", err)
+		}
 	}
+	a.startMissing(g.Name)
+}
+
+// missingTimeout limits how long startMissing waits for the cluster to become ready for the starts.
+const missingTimeout = 10 * time.Minute
+
+// startMissing asks the cluster in the background to start the processes of an application that should run and do not.
+// It only logs failures, because doctor reports each missing process.
+func (a *Agent) startMissing(group string) {
+	a.operations.Go(func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, missingTimeout)
+		defer cancel()
+		_, err := a.cluster.Ask(ctx, cluster.StartMissing{Scope: []string{group + ":*"}, IsByUser: true})
+		if err != nil && !errors.Is(err, context.Canceled) {
+			a.log.Warn("the cluster cannot start the missing processes", "application", group, "error", err)
+		}
+	})
 }
 
 // start starts processes that are not running, and resumes the schedules of jobs. It only logs failures,

@@ -51,14 +51,24 @@ func TestSuspend(t *testing.T) {
 	suspend(false, "web", "own")
 	w.sup.Wait("web:a", process.Running)
 	w.sup.Wait("web:b", process.Running)
-	wantList(t, "asked", w.team.took(), []string{"cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:false SkipsReplicas:true}"})
+	const startMissing = "cluster.StartMissing{Scope:[web:*] Also:[] Node: IsByUser:true}"
+	wantAsked := func(requests ...string) {
+		t.Helper()
+		var all []string
+		supervisortest.Until(t, "the cluster is asked", func() bool {
+			all = append(all, w.team.took()...)
+			return len(all) >= len(requests)
+		})
+		wantList(t, "asked", all, requests)
+	}
+	wantAsked("cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:false SkipsReplicas:true}", startMissing)
 	want(t, "active", state()["web"], false)
 
 	suspend(true, "web", "own")
 	v := w.team.see(cluster.Operation, application("web", true, 0, "a", "b"), application("own", false, 3, "own"))
 	v.Application("web").Process("b").Running = []string{"n2:1"}
 	suspend(false, "web", "own")
-	wantList(t, "nothing to place", w.team.took(), nil)
+	wantAsked(startMissing) // Without a start sequence, only what a user had started comes back.
 	codes := slices.DeleteFunc(w.logged(true), func(code string) bool { return code == eventlog.CodeRegistered })
 	wantList(t, "events", codes[:2], []string{eventlog.CodeConfigStateChanging, eventlog.CodeConfigStateChanged})
 	want(t, "events", len(codes), 12)
@@ -133,15 +143,15 @@ func TestCancel(t *testing.T) {
 	}
 	start("web:b")
 	w.team.club.took()
-	cancel(true, "cluster.StartProcesses{Strategy:LESS_LOADED Namespec:web:b ExtraArgs: Wait:true}")
+	cancel(true, "cluster.StartProcesses{SkipsTasks:false Strategy:LESS_LOADED Namespec:web:b ExtraArgs: Wait:true}")
 	wantList(t, "the node is left out only meanwhile", w.team.club.took(),
 		[]string{"RESERVED", "ask cluster.StartProcesses", "SERVING"})
 	start("web:a", "web:b")
 	w.team.View().Application("web").Process("a").Rules.StartSequence = 2
 	w.team.answer = func(cluster.Request) error { return &cluster.RequestError{Reason: cluster.AlreadyStarted} }
 	cancel(true, "cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:true SkipsReplicas:true}",
-		"cluster.StartProcesses{Strategy:LESS_LOADED Namespec:web:b ExtraArgs: Wait:true}",
-		"cluster.StartProcesses{Strategy:LESS_LOADED Namespec:web:a ExtraArgs: Wait:true}")
+		"cluster.StartProcesses{SkipsTasks:false Strategy:LESS_LOADED Namespec:web:b ExtraArgs: Wait:true}",
+		"cluster.StartProcesses{SkipsTasks:false Strategy:LESS_LOADED Namespec:web:a ExtraArgs: Wait:true}")
 	calls := w.team.club.took()
 	want(t, "the last word of the node", calls[len(calls)-1], "SERVING")
 }

@@ -35,6 +35,7 @@ import (
 //
 //   - After New, all events reach the machine through step, which also applies the resulting pendingEvents.
 //   - Info and Watch show a state only after Config.Notify and the activity log have received the change.
+//     Shared.AwaitAnnounced waits for the end of that gap.
 //   - The output that a child left in its pipes is read before the machine learns of its exit.
 //   - A start waits until the child of an abandoned start has exited, so a program never runs twice by
 //     accident.
@@ -73,6 +74,8 @@ type Actor struct {
 	pendingEvents []process.Event
 	// unpublished holds the state changes that Info does not show yet, oldest first.
 	unpublished []process.Info
+	// hasAnnounced is true from the first report of a change until the step has published its result.
+	hasAnnounced bool
 	// activeCheck is the running ready_check or alive_check, or nil.
 	activeCheck *activeCheck
 	// drain is nil unless a replica with a domain is STOPPING.

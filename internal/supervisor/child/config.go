@@ -75,6 +75,8 @@ type Shared struct {
 
 	latches latch.Pool
 	changes atomic.Uint64
+	// announcements holds the changes that actors have reported, and have yet to publish.
+	announcements announcements
 	// backlogs maps each *fileQueue that is waiting for a slow disk to the queue's drained channel.
 	backlogs sync.Map
 }

@@ -23,6 +23,7 @@ func (a *Actor) step(ev process.Event) error {
 			_ = a.step(process.ClockSet{By: by})
 		}
 	}
+	defer a.endAnnouncement()
 	err := a.apply(ev)
 	for len(a.pendingEvents) > 0 {
 		ev = a.pendingEvents[0]
@@ -132,6 +133,7 @@ func (a *Actor) perform(e process.Effect) {
 		a.promoteParallel(e.PID)
 	case process.RunChanged:
 		if a.cfg.RunChanged != nil {
+			a.announce()
 			e.Info = withLogs(e.Info, a.machine.Spec())
 			a.cfg.RunChanged(e)
 		}
@@ -164,11 +166,13 @@ func (a *Actor) perform(e process.Effect) {
 		a.setTimer(e.At)
 	case process.Changed:
 		if a.cfg.Notify != nil {
+			a.announce()
 			e.Change.Info = withLogs(e.Change.Info, a.machine.Spec())
 			a.cfg.Notify(e.Change)
 		}
 	case process.HealthChanged:
 		if a.cfg.Health != nil {
+			a.announce()
 			a.cfg.Health(withLogs(e.Info, a.machine.Spec()))
 		}
 	case process.Crashed:

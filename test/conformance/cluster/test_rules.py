@@ -156,6 +156,8 @@ class Case(ClusterCase):
 
     def prg(self, namespec, *keys):
         info = self.sup.get_process_rules(namespec)[0]
+        # Supvisors documents the member loading, but does not send it.
+        self.assertEqual(info["expected_loading"], info.pop("loading", info["expected_loading"]))
         if keys:
             return info[keys[0]] if len(keys) == 1 else tuple(info[k] for k in keys)
         return info

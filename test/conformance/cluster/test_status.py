@@ -73,7 +73,7 @@ class Methods(Case):
     def test_too_few_and_too_many_parameters(self):
         self.assertFault(INCORRECT_PARAMETERS, self.sup.get_instance_info)
         self.assertFault(INCORRECT_PARAMETERS, self.sup.get_instance_info, "n1", "n2")
-        self.assertFault(INCORRECT_PARAMETERS, self.sup.start_args, "plain")
+        self.assertFault(INCORRECT_PARAMETERS, self.sup.start_args)
 
     def test_api_version(self):
         self.assertEqual("0.19", self.sup.get_api_version())
@@ -440,6 +440,8 @@ class Processes(Case):
     def test_process_rules(self):
         result = self.sup.get_process_rules("app:one")
         self.assertEqual(1, len(result))
+        # Supvisors documents the member loading, but does not send it.
+        self.assertEqual(10, result[0].pop("loading", 10))
         self.assertShape(PROCESS_RULES, result[0])
         self.assertEqual(
             {

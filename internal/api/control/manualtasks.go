@@ -1,0 +1,77 @@
+package control
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// The bare name of an app becomes "app:*" early in an operation. But unlike Supervisor's "group:*", it starts no manual
+// task. This file takes those tasks out again.
+
+// skipsTasksOf reports whether a word is an "app:*" that stands only for the bare name of the app.
+func (o *operation) skipsTasksOf(word string) bool {
+	return IsSelection(word) && o.isInNamedApp(word) && !slices.ContainsFunc(o.request.Typed, func(typed string) bool {
+		return IsSelection(typed) && Selects(typed, word)
+	})
+}
+
+// withoutTasks returns the replicas that a start of word concerns, out of those that the word selects.
+func (o *operation) withoutTasks(word string, found []Replica) []Replica {
+	if !o.skipsTasksOf(word) {
+		return found
+	}
+	var skipped []string
+	for _, r := range found {
+		name := r.Program.Namespec()
+		if o.isUnnamedTask(r) && !slices.Contains(skipped, name) {
+			skipped = append(skipped, name)
+			o.advisef("%s is a manual task, which starts only when you name it", name)
+		}
+	}
+	return slices.DeleteFunc(found, func(r Replica) bool { return r.Program.IsManualTask })
+}
+
+// isUnnamedTask reports whether a replica is a manual task that the user has selected only by the name of its app.
+func (o *operation) isUnnamedTask(r Replica) bool {
+	name := r.Namespec()
+	selectsTask := func(word string) bool {
+		isSelecting := !strings.HasPrefix(word, "!") && !o.replicas.isApp(word)
+		return isSelecting && (word == "all" || slices.Contains(SelectNames([]string{name}, []string{word}), name))
+	}
+	return r.Program.IsManualTask && o.isInNamedApp(name) &&
+		!slices.ContainsFunc(o.replicas.Expand(o.request.Typed), selectsTask)
+}
+
+// dropUnnamedTasks removes the unnamed tasks from the names of processes into which patterns were expanded.
+func (o *operation) dropUnnamedTasks(names []string) []string {
+	return slices.DeleteFunc(names, func(name string) bool {
+		found, _ := o.replicas.Find(name)
+		return slices.ContainsFunc(found, o.isUnnamedTask)
+	})
+}
+
+// namesToStart returns the names for the scheduler's start of words. It replaces the name of an app that has manual
+// tasks with the names of its other programs, which the scheduler of an earlier release understands too.
+func (o *operation) namesToStart(words []string) (names []string) {
+	for _, word := range words {
+		var others []string
+		hasTasks := false
+		for _, p := range o.replicas {
+			switch {
+			case p.Group != process.ParseNamespec(word).Group:
+			case p.IsManualTask:
+				hasTasks = true
+			default:
+				others = append(others, p.Namespec())
+			}
+		}
+		if hasTasks && o.skipsTasksOf(word) {
+			names = append(names, others...)
+		} else {
+			names = append(names, word)
+		}
+	}
+	return names
+}
