@@ -139,7 +139,16 @@ func (s *healingStory) playMissedRestart(n *Node) error {
 	if err := s.restartFrom(other); err != nil {
 		return err
 	}
-	s.watch(s.countWithinBudget(), rejoin)
+	s.watch(s.countWithinBudget(), func() {
+		rejoin()
+		// A new status of an old child, as after a health check, must not make that child count as restarted.
+		for range 10 {
+			s.w.Run(time.Second)
+			for _, ch := range s.runningReplicas(n) {
+				n.reportChild(ch)
+			}
+		}
+	})
 	if s.web.isCounted() && len(s.spawns) > 0 {
 		return errors.New("the healing has not kept the restarted copies")
 	}
