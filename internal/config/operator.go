@@ -154,7 +154,10 @@ func compareSections(admin, proposed *section) (problems []Problem) {
 const maxRefusals = 20
 
 func describeLimit(o *option) string {
-	if o == nil || o.operator.allows == nil {
+	if o == nil {
+		return "this is an unknown option, so check its spelling; only an admin may add, change or remove it"
+	}
+	if o.operator.allows == nil {
 		return "only an admin may add, change or remove this option"
 	}
 	return "only an admin may make this change, because an operator may " + o.operator.permission

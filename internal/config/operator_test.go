@@ -72,6 +72,7 @@ func TestRefusalSaysWhatOperatorMayDo(t *testing.T) {
 	const admin = "[app:shop]\n[program:web]\ncommand=web\n"
 	for option, want := range map[string]string{
 		"sockets=tcp://127.0.0.1:80": "an operator may only remove this option: undo",
+		"autorestrat=true":           "unknown option, so check its spelling",
 		"stdout_logfile=/a":          "an operator may only choose AUTO or NONE: undo",
 	} {
 		err := CheckOperatorChange(AppManifest{AppFile: []byte(admin)}, AppManifest{AppFile: []byte(admin + option)})

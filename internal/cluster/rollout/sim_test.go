@@ -155,7 +155,7 @@ func TestPlanted(t *testing.T) {
 			Fix:       "r.Uninformed = uninformed",
 			Without:   "",
 			Test:      "TestMinorityDoesNotKnowTheResult",
-			Violation: "an unknown result",
+			Violation: "the story has another end",
 		},
 		{
 			Fault:     "a migration begins without witnesses",
