@@ -17,8 +17,9 @@ import (
 // handoverTimeout limits the wait for a Master that reaches both ends of a cut link.
 const handoverTimeout = 30 * time.Second
 
-// awaitHandover returns the current view, but first waits while a cut link calls for another Master. A command that
-// began earlier would stay on the local node, which cannot finish it.
+// awaitHandover returns the current view. If the cluster has to elect another Master because of a cut link,
+// awaitHandover first waits for that election. A command that began before the election would run on the local node,
+// which cannot finish the command.
 func (o *operations) awaitHandover(ctx context.Context) *cluster.View {
 	if v := o.view(); !v.AwaitsHandover() {
 		return v

@@ -215,7 +215,8 @@ func (o *operations) wrapHandler(m rpc.Method) handlerFunc {
 	m.Fn = o.withAuthorization(m)
 	confined := o.withScope(m)
 	serve := func(ctx context.Context, a rpc.Args) (any, error) {
-		// The client may have had the reply to a start or stop, from any node, before this node lists the result.
+		// Any node may respond to a start or stop before this node shows the new state. Wait for that state, so that
+		// the client's next request sees it.
 		o.sup.AwaitAnnouncedChanges(ctx)
 		fn := m.Fn
 		if caller.From(ctx).Programs != "" {

@@ -134,8 +134,8 @@ func (t *Tokens) find(secret string) *principal {
 	return h.principal
 }
 
-// describeExpiry says when the token with this secret has expired. It returns "" for any other text, so only a holder
-// of the token learns about it.
+// describeExpiry returns a message with the expiry time if secret belongs to an expired token. Otherwise it returns "",
+// so that only a holder of the token learns that the token has expired.
 func (t *Tokens) describeExpiry(secret string) string {
 	if t == nil || !strings.HasPrefix(secret, tokenPrefix) {
 		return ""

@@ -67,9 +67,9 @@ func (v *View) MissingForRollout() []Missing {
 	return matching(v.Missing(), func(m Missing) bool { return !v.Process(m.Process).runsOnce })
 }
 
-// SkipsTask reports whether a start or restart of a whole application leaves a process, a replica or a replicated
-// program alone, because it is a manual task. All interfaces follow it, apart from Supervisor's "all" and "group:*".
-// A task that has the name of its group counts as named by such a request, and is not skipped.
+// SkipsTask reports whether name is a manual task that a start or restart of its whole application skips. name may be a
+// process, a replica or a replicated program. All interfaces follow this rule, apart from Supervisor's "all" and
+// "group:*". A task that has the same name as its group is not skipped, because the request then names the task too.
 func (v *View) SkipsTask(name process.Namespec) bool {
 	if program, _ := v.FindReplicas(name); program != nil {
 		return program.IsSkippedTask()
@@ -105,8 +105,9 @@ func (i *ProcessInfo) isSkippedTask() bool {
 // IsSkippedTask is like View.SkipsTask for the program.
 func (p *ProgramView) IsSkippedTask() bool { return p.isManualTask() && p.Name.Process != p.Name.Group }
 
-// isManualTask reports whether the program has autostart=false and autorestart=false. The offers of earlier releases
-// do not say so, but the offer of any other node does, and so does a replica that has a process.
+// isManualTask reports whether the program has autostart=false and autorestart=false. A node with an earlier release
+// omits this fact from its Offer, which describes the program to the cluster. isManualTask therefore accepts the Offer
+// of any node, or the RunPolicy of any replica that has a process.
 func (p *ProgramView) isManualTask() bool {
 	isOffered := func(o Offer) bool { return o.IsManualTask && o.Version == p.Definition.Version }
 	runsOnce := func(r ReplicaView) bool {

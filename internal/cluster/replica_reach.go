@@ -193,8 +193,8 @@ func (v *View) IsHidden(n *InstanceView) bool {
 		master.Modes.Instances[n.Identifier] == InstanceRunning
 }
 
-// AwaitsHandover reports whether the local node has lost its link to a node that a peer still reaches, and the Master
-// does not reach that node. The cluster then elects such a peer.
+// AwaitsHandover reports whether the cluster has to elect another Master because of a cut link. That is the case if
+// neither the local node nor the Master reaches some node, but a peer still does. The cluster then elects such a peer.
 func (v *View) AwaitsHandover() bool {
 	return slices.ContainsFunc(v.Instances, func(n *InstanceView) bool {
 		isSilent := n.State == InstanceStopped && n.DownReason.Kind == IsUnresponsive

@@ -16,8 +16,8 @@ import (
 // replicas that are not RUNNING. Then each program has a stage for its unhealthy replicas, and finally one for those
 // that serve. Within these stages, the program's budget sets the pace.
 
-// unreachableTimeout is how long a restart waits for a node that takes no orders. It leaves time for the election of a
-// Master that reaches the node.
+// unreachableTimeout is how long a restart waits for a node to which the Master cannot send orders. The timeout leaves
+// time to elect a Master that reaches the node.
 const unreachableTimeout = 60 * time.Second
 
 // replicaRestart decides when a ControlReplicas request with VerbRestart stops each replica.
@@ -45,7 +45,8 @@ type restartTarget struct {
 	// delay is a clause that says why that child still runs. isSpared is true if the restart leaves it running.
 	delay    string
 	isSpared bool
-	// unreachableSince is since when the node of the old child has taken no orders, or zero.
+	// unreachableSince is the time at which the restart found that the Master cannot send orders to the node of the old
+	// child. It is zero while the Master can.
 	unreachableSince time.Time
 	// isOrdered is true once the restart has ordered the stop. worth does not change after that.
 	isOrdered bool
@@ -159,8 +160,9 @@ func (r *replicaRestart) observe() (targets []*restartTarget) {
 	return targets
 }
 
-// spareUnreachable gives up the old children whose nodes have taken no orders for unreachableTimeout, and returns the
-// other targets. Without that, the request would wait for as long as those replicas may need to start.
+// spareUnreachable abandons the restart of each old child whose node the Master has been unable to send orders to for
+// unreachableTimeout. It returns the other targets. Without this timeout, the request would wait for as long as those
+// replicas may need to start.
 func (r *replicaRestart) spareUnreachable(targets []*restartTarget) (others []*restartTarget) {
 	s := r.scheduler
 	for _, t := range targets {

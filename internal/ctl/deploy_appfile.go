@@ -130,8 +130,8 @@ func (a *appFile) relocateResponse(r any, err error) (any, error) {
 	return a.relocateValue(r), err
 }
 
-// decodeStartedDeploy returns the roll-out that an upload has begun, with its whole warnings, and keeps the disclosures
-// for later responses. The receiver may be nil.
+// decodeStartedDeploy returns the roll-out that an upload has begun, with the full text in place of each redacted
+// warning. It saves the full texts in a.disclosures for later responses. The receiver may be nil.
 func (a *appFile) decodeStartedDeploy(raw any) (ops.Rollout, error) {
 	started, err := decodeResult[ops.StartedDeploy]("the upload", raw)
 	if err != nil || a == nil {

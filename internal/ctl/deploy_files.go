@@ -83,7 +83,8 @@ func (u *upload) selectAppFiles(
 	return folder, nil
 }
 
-// warnOfEmptySubmodules names the submodules whose files the version lacks, although Git calls its commit clean.
+// warnOfEmptySubmodules warns about submodules that are not checked out. The uploaded version lacks their files,
+// although Git reports no uncommitted changes.
 func (u *upload) warnOfEmptySubmodules(names []string) {
 	if len(names) > 0 {
 		u.warnf("the version lacks the files of these empty submodules: %s; run git submodule update --init --recursive",

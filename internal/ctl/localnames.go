@@ -5,8 +5,8 @@ import "context"
 // The option local_names serves tools such as Ansible, which take a name from the status of one host, pass it to a
 // command on that host, and expect Supervisor's reply.
 
-// limitsNames reports whether the option local_names applies to a command. Choosing nodes overrides the option, and
-// the commands of Supvisors concern the cluster.
+// limitsNames reports whether the option local_names applies to a command. The option does not apply with --nodes or a
+// context. Nor does it apply to the commands of Supvisors, which act on the cluster.
 func (c *control) limitsNames(in *invocation) bool {
 	return c.localNames && c.cluster() == nil && in.text("nodes") == "" && in.family != familySupvisors
 }
@@ -20,8 +20,8 @@ func (c *control) hasLocalNames(ctx context.Context, in *invocation, words []str
 	return len(programs.WithoutLocalNames(words)) < len(programs), err
 }
 
-// warnOfUnusedLocalNames warns before an action in a context if the file that the context has displaced sets
-// local_names, because the user may rely on that option.
+// warnOfUnusedLocalNames prints a warning before an action if the client uses a context instead of a configuration file
+// that sets local_names. The user may rely on that option, which has no effect on a context.
 func (c *control) warnOfUnusedLocalNames(in *invocation) {
 	if in.verb == "" || in.text("nodes") != "" {
 		return

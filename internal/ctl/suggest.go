@@ -30,8 +30,9 @@ const (
 	minMisspelledLength = 3
 )
 
-// suggest prints a line on standard error that helps with the error of a command. Scripts compare the output of
-// Supervisor's and Supvisors' commands, so these print it only on a terminal, as do commands that have succeeded.
+// suggest prints a hint about the error of a command on standard error. The commands of Supervisor and Supvisors print
+// the hint only on a terminal, because scripts compare their output. A command that has succeeded also prints the hint
+// only on a terminal.
 func (c *control) suggest(cmd *command, text string) {
 	if text != "" && (!c.hidesAdvice || cmd.family == familyNative && c.exitStatus != exitSuccess) {
 		c.notef("%s", text)
@@ -48,7 +49,7 @@ func (c *control) suggestNames(ctx context.Context, in *invocation) {
 	defer cancel()
 	known := c.listNames(ctx, kind)
 	for _, word := range words {
-		// The daemon or the command itself explains the name of a group to the user of a native command.
+		// If a native command gets the name of a group, the daemon or the command has already printed a hint.
 		isExplained := c.explainedNames[word] || in.family == familyNative && known.groups[word]
 		if hint := known.hintFor(word); hint != "" && !isExplained {
 			c.suggest(in.command, word+": "+hint)

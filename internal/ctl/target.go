@@ -30,10 +30,10 @@ type target struct {
 	isAmbiguous bool
 	// isDefault is true unless the user has named the target. The context of an app file then takes precedence.
 	isDefault bool
-	// skippedFile is the configuration file in the current folder that has lost against the current context, or "".
-	// The user may have meant its daemon; see refuseSweepingCommand.
+	// skippedFile is the configuration file in the current folder that the client skipped in favour of the current
+	// context, or "". The user may have meant the daemon of that file; see refuseSweepingCommand.
 	skippedFile string
-	// skippedContext is the current context if a file in the current folder has won against it, or "".
+	// skippedContext names the current context if the client uses a file in the current folder instead, or is "".
 	skippedContext string
 	// searchedFile is the configuration file that the client reads if it uses no context, or "".
 	searchedFile string

@@ -70,8 +70,8 @@ func (in *invocation) isSweeping() bool {
 	return in.verb != "" && selectsEverything(in.names[in.firstPatternArg-1:])
 }
 
-// selectsEverything reports whether words select processes without naming any: by "all", by a pattern such as "*", or
-// by having at most exclusions.
+// selectsEverything reports whether words select processes without naming any. That is the case if words contain "all"
+// or a pattern such as "*", are empty, or contain only exclusions.
 func selectsEverything(words []string) bool {
 	isAll := func(word string) bool { return word == "all" || strings.Trim(word, "*:") == "" }
 	isInclusion := func(word string) bool { return !strings.HasPrefix(word, "!") }

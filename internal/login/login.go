@@ -26,8 +26,9 @@ type Login struct {
 	// TokenName is the name under which an admin can revoke Token.
 	TokenName string `json:"token_name"`
 	Token     string `json:"token"`
-	// Addresses has the addresses that the maker of the string had added to a context, such as the public address of a
-	// server behind NAT. Only the string has them: a context stores them beside its login.
+	// Addresses lists the addresses that the creator of the login string had added to their context, such as the public
+	// address of a server behind NAT. The field is encoded only in a login string. A context stores the addresses
+	// outside its Login.
 	Addresses []string `json:"-"`
 }
 

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// commonSettings lists values from typical dotenv files that are no secrets. Masking them would garble ordinary
-// output, and the places of the masks would reveal them. Popular passwords, such as postgres and root, are absent.
+// commonSettings lists values from typical dotenv files that are not secrets. Masking these values would garble
+// ordinary output, and a reader could guess them from where the masks appear. The list omits popular passwords, such as
+// postgres and root.
 var commonSettings = []string{
 	"true", "false", "null", "none", "auto", "default", "enabled", "disabled",
 	"production", "prod", "staging", "development", "testing", "local",

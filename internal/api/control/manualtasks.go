@@ -7,17 +7,19 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// The bare name of an app becomes "app:*" early in an operation. But unlike Supervisor's "group:*", it starts no manual
-// task. This file takes those tasks out again.
+// An operation expands the bare name of an app to "app:*" in an early step. Supervisor's "group:*" starts manual tasks,
+// but the bare name must not start them. This file removes the manual tasks that the expansion has added.
 
-// skipsTasksOf reports whether a word is an "app:*" that stands only for the bare name of the app.
+// skipsTasksOf reports whether word is an "app:*" that was expanded from the bare name of an app, and that the user has
+// not also typed.
 func (o *operation) skipsTasksOf(word string) bool {
 	return IsSelection(word) && o.isInNamedApp(word) && !slices.ContainsFunc(o.request.Typed, func(typed string) bool {
 		return IsSelection(typed) && Selects(typed, word)
 	})
 }
 
-// withoutTasks returns the replicas that a start of word concerns, out of those that the word selects.
+// withoutTasks returns the replicas that a start of word acts on. found holds the replicas that word selects. If word
+// was expanded from the bare name of an app, withoutTasks removes the manual tasks, and tells the user about them.
 func (o *operation) withoutTasks(word string, found []Replica) []Replica {
 	if !o.skipsTasksOf(word) {
 		return found
@@ -52,8 +54,9 @@ func (o *operation) dropUnnamedTasks(names []string) []string {
 	})
 }
 
-// namesToStart returns the names for the scheduler's start of words. It replaces the name of an app that has manual
-// tasks with the names of its other programs, which the scheduler of an earlier release understands too.
+// namesToStart returns the names to send to the scheduler in order to start words. It replaces the name of an app that
+// has manual tasks with the names of the app's other programs. That way, the scheduler of an earlier release skips the
+// tasks too.
 func (o *operation) namesToStart(words []string) (names []string) {
 	for _, word := range words {
 		var others []string

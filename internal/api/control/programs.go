@@ -164,9 +164,10 @@ func (all Programs) ExpandApps(words []string) []string {
 	return expanded
 }
 
-// WithoutLocalNames returns the programs that keep their reach if a client has the option local_names. It omits each
-// program with replicas=all that words select, and its whole group for "group:*". The caller then treats their
-// processes as ordinary ones of the server, as Supervisor's client does. The bare name of an app keeps its reach.
+// WithoutLocalNames returns the programs whose names still apply to the whole cluster if a client has the option
+// local_names. It omits each program with replicas=all that words select. For "group:*", it omits the whole group of
+// such a program. The caller treats the omitted programs as ordinary processes of the server, as Supervisor's client
+// does. The bare name of an app always applies to the whole cluster.
 func (all Programs) WithoutLocalNames(words []string) Programs {
 	hasCopyOnEachNode := map[string]bool{}
 	for _, p := range all {

@@ -24,7 +24,7 @@ type Runner struct {
 	// MayStart reports whether the restart of a group on one node starts a process again. It serves a front end whose
 	// user has confirmed a list of processes. If it is nil, the whole group starts.
 	MayStart func(namespec string) bool
-	// KeepsOthers makes that restart also stop only the processes for which MayStart is true.
+	// KeepsOthers makes the restart of a group on one node stop only the processes for which MayStart returns true.
 	KeepsOthers bool
 	// ExtraArgs has the extra arguments with which a restart starts a named process. They need a cluster.
 	ExtraArgs string

@@ -11,9 +11,10 @@ type StartedDeploy struct {
 	Disclosures Disclosures `xmlrpc:"disclosures,omitempty"`
 }
 
-// Disclosure is the whole text of a message about an uploaded file, which only the uploader gets.
+// Disclosure pairs the redacted form of a message about an uploaded file with its full text. Only the uploader receives
+// the full text.
 type Disclosure struct {
-	// Withheld is the message as other users and the history have it.
+	// Withheld is the redacted message, which other users see and the history stores.
 	Withheld string `json:"withheld" xmlrpc:"withheld"`
 	Text     string `json:"text" xmlrpc:"text"`
 }

@@ -22,7 +22,7 @@ type Node struct {
 	Replicas *int   `xmlrpc:"replicas,omitempty"`
 	// StoreError says why the node does not store counts, stops and secrets. It is normally empty.
 	StoreError string `xmlrpc:"store_error,omitempty"`
-	// IsReachedByMaster is true if the node that answers has lost its link to this one, but the Master has not.
+	// IsReachedByMaster is true if the responding node has lost its link to the described node, but the Master has not.
 	IsReachedByMaster bool `xmlrpc:"reached_by_master,omitempty"`
 	HostInfo
 }

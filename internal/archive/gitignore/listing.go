@@ -7,7 +7,8 @@ type Verdict int
 
 // These are the verdicts.
 const (
-	// Listed marks a file that Git lists, a submodule or a nested repository. It counts even in an ignored folder.
+	// Listed marks a file that Git lists, a submodule or a nested repository. Such a path is not ignored, even if it is
+	// inside an ignored folder.
 	Listed Verdict = iota + 1
 	// Unmatched marks any other path that no pattern ignores.
 	Unmatched

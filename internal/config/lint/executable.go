@@ -79,8 +79,8 @@ func (p *program) warnOfProblem(problem string) {
 	}
 }
 
-// checkFormat checks only the content of a file that a shell executes. An earlier command of the line may create
-// the file, or change its mode or PATH.
+// checkFormat checks the content of a file that a shell executes. It checks nothing else, because an earlier command in
+// the shell's line may create the file, change the file's mode, or change PATH.
 func (p *program) checkFormat(file string) {
 	if p.app != nil {
 		p.recordCodeUse(file, mayBeExecuted)

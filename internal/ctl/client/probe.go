@@ -9,8 +9,9 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// IsDaemonAt reports whether a daemon answers at a URL within nodeTimeout. It sends no credentials. A request for a
-// login and an unknown certificate count as answers, but the page of another web server does not.
+// IsDaemonAt reports whether a daemon responds at a URL within nodeTimeout. It sends no credentials. A server that
+// demands a login or presents an unknown certificate counts as a daemon. A server that returns an ordinary web page
+// does not.
 func IsDaemonAt(ctx context.Context, url, caCerts string) bool {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()

@@ -36,7 +36,8 @@ func ListFiles(ctx context.Context, folder string) Files {
 		return files // The Tree has the error.
 	}
 	if _, err := os.Lstat(filepath.Join(folder, ".git")); err != nil {
-		// Git takes "." for "NAME/", which the patterns for the folder's entries match too.
+		// Ask about the folder by its name. Git would treat "." as "NAME/", which also matches the patterns that are
+		// meant for the folder's entries.
 		verdicts, err := checkIgnore(ctx, folder, []string{"../" + filepath.Base(folder)})
 		if err != nil || verdicts[0] != gitignore.Unmatched {
 			files.GitErr = err
@@ -76,8 +77,9 @@ type candidate struct {
 	isUnread bool
 }
 
-// list walks the folder, because Git lists neither empty folders nor the reason for leaving a file out, and does list
-// deleted files. It runs check-ignore once, and once more for each level of folders without a listed file.
+// list records a verdict for the entries of the folder. It has to walk the folder, because Git's own list omits empty
+// folders, includes deleted files, and does not say why a file is left out. list runs check-ignore once, and once more
+// for each level of folders that contain no listed file.
 func (r *repository) list(ctx context.Context) error {
 	if err := r.readListedPaths(ctx); err != nil {
 		return err
@@ -170,7 +172,8 @@ func (r *repository) addNested(name string) {
 // checkIgnore returns the verdict of Git's patterns about each path, whether it is tracked or not.
 func checkIgnore(ctx context.Context, dir string, names []string) ([]gitignore.Verdict, error) {
 	const fieldsPerPath = 4 // They are the ignore file, the line number, the pattern and the path.
-	// The prefix keeps Git from interpreting a leading colon. With the index, the time would be quadratic.
+	// The prefix "./" keeps Git from interpreting a leading colon. Without --no-index, check-ignore would take
+	// quadratic time.
 	input := "./" + strings.Join(names, "\x00./") + "\x00"
 	fields, err := queryGit(ctx, dir, input, "check-ignore", "-z", "--stdin", "--no-index", "--verbose", "--non-matching")
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 && len(fields) > 0 {

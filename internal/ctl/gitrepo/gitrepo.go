@@ -94,8 +94,8 @@ func runGit(ctx context.Context, folder string, args ...string) (string, error) 
 	return strings.TrimSpace(output), nil
 }
 
-// runGitWithInput returns the output of a command, also beside an exit status. It does not override safe.directory,
-// because the configuration of another user's repository can run commands.
+// runGitWithInput returns the output of a Git command, even if the command exits with an error. It does not override
+// safe.directory, because the configuration of another user's repository can run commands.
 func runGitWithInput(ctx context.Context, folder, input string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"-c", "core.fsmonitor="}, args...)...)
 	cmd.Dir = folder

@@ -28,8 +28,8 @@ func (s selection) forStart(ctx context.Context) context.Context {
 	return supervisor.NamingJobs(ctx)
 }
 
-// selectForStart returns the processes that a start or restart concerns. It has a manual task only if the client has
-// named it.
+// selectForStart returns the processes that a start or restart acts on. The result includes a manual task only if the
+// client has named that task.
 func (d *Device) selectForStart(g supervisor.Group, wanted selection) ([]supervisor.Process, error) {
 	if wanted != wholeApp {
 		return filterProcesses(g.Processes, wanted.has), nil

@@ -168,8 +168,8 @@ func (s scenario) leavingTasks(f Forecast) Forecast {
 	return f
 }
 
-// keepingTasks takes the manual tasks out of the forecast of a restart. Like Supvisors, a restart by the start sequence
-// still stops those that are no replicas.
+// keepingTasks removes the manual tasks from the processes that a restart stops and starts. As in Supvisors, a restart
+// that follows the start sequence still stops the manual tasks that are not replicas.
 func (s scenario) keepingTasks(f Forecast) Forecast {
 	isKept := func(p Place) bool { return s.isSkippedTask(p) && (!f.usesSequence || isReplica(s.view, p.Process)) }
 	f.keepsTasks = slices.ContainsFunc(f.Stops, isKept)

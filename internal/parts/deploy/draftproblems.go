@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// draftProblems words the loader's errors and warnings about a set or an app that is not installed yet.
+// draftProblems formats the configuration errors and warnings of a set or an app that is not installed yet.
 type draftProblems struct {
 	doc     *ini.Document
 	here    string
@@ -44,8 +44,9 @@ func (d draftProblems) formatAll(problems []config.Problem) (lines []string) {
 	return lines
 }
 
-// problemsOfApp returns the draftProblems of an app's file. Its lines withhold what may be a secret, because the
-// history and the roll-out keep them. It adds the texts for the uploader to disclosures.
+// problemsOfApp returns the draftProblems of an app's file. The formatted lines omit text that may be a secret, because
+// the history and the roll-out store these lines. Formatting a line adds its full text to disclosures, for the
+// uploader.
 func problemsOfApp(app lint.App, machine lint.Machine, disclosures *ops.Disclosures) draftProblems {
 	expanded := findExpandedValues(app.Text, machine.Environ)
 	format := func(p config.Problem) string {
@@ -72,8 +73,9 @@ func mayQuotePlaceholder(doc *ini.Document, p config.Problem) bool {
 	return !isGiven || strings.Contains(value.Text, "%(")
 }
 
-// findExpandedValues returns the values of the node's variables for which a file has a placeholder, the longest first.
-// One option can pass such a value to another, through the app's own variables or its path.
+// findExpandedValues returns the values of the node's environment variables that file refers to with %(ENV_X)s, the
+// longest first. It searches the whole file, because one option can pass such a value to another option, through the
+// app's own variables or its path.
 func findExpandedValues(file []byte, environ []string) (values []string) {
 	text := string(file)
 	for _, variable := range environ {
@@ -117,7 +119,7 @@ type brokenDraftError struct {
 	problems *config.Error
 	// cfg is the configuration with the broken app.
 	cfg *config.Config
-	// dir is the temporary folder of the manifest, for which messages have the app's name.
+	// dir is the temporary folder of the manifest, and name is the app's name. Messages show name in place of dir.
 	dir, name string
 }
 

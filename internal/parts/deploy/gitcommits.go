@@ -25,8 +25,9 @@ func parseCommitHeader(header http.Header) (git.Commit, error) {
 	return commit, nil
 }
 
-// chooseCommit returns the commit that the client has reported, or else the one that the archive names. It masks the
-// given secrets and any credential in the subject, which all users and the notifications get.
+// chooseCommit returns the commit that the client has reported, or else the commit that the archive names. It masks the
+// given secrets and any credential in the first line of the reported commit's message, because all users can read that
+// line, and notifications include it.
 func (u *upload) chooseCommit(ctx context.Context, reported git.Commit, secrets []secret.String) git.Commit {
 	if reported.IsZero() {
 		return archive.ReadCommit(ctx, u.file)

@@ -10,8 +10,9 @@ import (
 // hangs delays them only briefly, and only once.
 const announceTimeout = time.Second
 
-// announcements tracks the actors that have reported a change to their callbacks, and have not published it yet. The
-// cluster can answer a start within that moment, even on another node, while Info still shows the old state.
+// announcements tracks the actors that have reported a change to their callbacks, but whose Info does not show the
+// change yet. During that gap, any node of the cluster can respond to a start request while Info still shows the old
+// state.
 type announcements struct {
 	mu   sync.Mutex
 	open map[*Actor]announcement
