@@ -56,14 +56,14 @@ overrides:
   deb:
     # dpkg removes Debian's package in favour of this one; rpm's meaning of the same word would do so on every update
     replaces: [supervisor]
-    depends: [passwd]
+    depends: [ca-certificates, passwd]
     scripts:
       postinstall: ${STAGE}/package/scripts/postinst
       preremove: ${STAGE}/package/scripts/prerm
       postremove: ${STAGE}/package/scripts/postrm
   rpm:
     provides: ["supervisor = 4.2.5"]
-    depends: [shadow-utils, systemd]
+    depends: [ca-certificates, shadow-utils, systemd]
     scripts:
       postinstall: ${STAGE}/package/scripts/rpm-post
       preremove: ${STAGE}/package/scripts/rpm-preun

@@ -149,6 +149,17 @@ func TestGoLicenceOfHomebrew(t *testing.T) {
 	}
 }
 
+// The ingress needs the system's roots to reach a certificate authority.
+func TestPackageDependsOnCertificates(t *testing.T) {
+	if _, err := exec.LookPath("dpkg-deb"); err != nil {
+		t.Skip("needs dpkg-deb")
+	}
+	depends, err := runCommand(exec.Command("dpkg-deb", "--field", debianPackage(t), "Depends"))
+	if err != nil || !strings.Contains(string(depends), "ca-certificates") {
+		t.Errorf("the package depends on %q: %v", depends, err)
+	}
+}
+
 func TestLintian(t *testing.T) {
 	if _, err := exec.LookPath("lintian"); err != nil {
 		t.Skip("lintian is not installed")
