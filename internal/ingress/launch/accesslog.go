@@ -2,10 +2,12 @@ package launch
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/control"
@@ -16,6 +18,8 @@ const (
 	// The access log rotates like a program's log with the default options.
 	accessLogMaxBytes = 50 << 20
 	accessLogBackups  = 10
+	// accessLogMode closes a new log to apps, because it has the paths and the visitors of all of them.
+	accessLogMode = 0o640
 	// accessLogPause lets lines collect between two writes.
 	accessLogPause = 50 * time.Millisecond
 )
@@ -62,12 +66,21 @@ func (in *instance) writeAccessLog(path string, lines []byte) error {
 func (m *Manager) appendAccessLog(path string, lines []byte) error {
 	m.accessLogMu.Lock()
 	defer m.accessLogMu.Unlock()
-	w, err := logfile.New(path, accessLogMaxBytes, accessLogBackups)
+	access := logfile.Access{UID: -1, GID: -1, Complete: completeLogAccess}
+	w, err := (*logfile.Disks)(nil).Open(access, path, accessLogMaxBytes, accessLogBackups)
 	if err != nil {
 		return err
 	}
 	_, err = w.Write(lines)
 	return errors.Join(err, w.Close())
+}
+
+// completeLogAccess runs before a file is created. In a rotation, access has the mode and owner of the previous file.
+func completeLogAccess(access *logfile.Access) {
+	access.Mode = cmp.Or(access.Mode, accessLogMode)
+	if os.Geteuid() != 0 {
+		access.UID = -1 // Only root can give a file away, and the attempt would also lose the group.
+	}
 }
 
 // keepJSONLines returns the complete lines that are JSON objects.

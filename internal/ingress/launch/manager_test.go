@@ -210,6 +210,12 @@ func TestAccessLogRotates(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "access.log")
 	n.must(os.WriteFile(path, nil, 0o600))
 	n.must(os.Truncate(path, accessLogMaxBytes-1))
+	n.must(os.Chmod(path, 0o664))
+	group := os.Getegid()
+	if os.Geteuid() == 0 {
+		group = 4
+	}
+	n.must(os.Chown(path, -1, group))
 	n.options.AccessLog = path
 	n.apply()
 	n.must(n.visit(n.options.HTTP, "/first"))
@@ -222,6 +228,21 @@ func TestAccessLogRotates(t *testing.T) {
 		text, _ := os.ReadFile(path)
 		return strings.Contains(string(text), `"path":"/second"`)
 	})
+	info, err := os.Stat(path)
+	n.must(err)
+	if gid := int(info.Sys().(*syscall.Stat_t).Gid); info.Mode() != 0o664 || gid != group {
+		t.Errorf("the new file has mode %v and group %d, unlike the rotated one", info.Mode(), gid)
+	}
+}
+
+func TestNewAccessLogIsClosedToOthers(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "access.log")
+	if err := new(Manager).appendAccessLog(path, nil); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := os.Stat(path); err != nil || info.Mode() != 0o640 {
+		t.Errorf("got %+v and %v, want mode 0640", info, err)
+	}
 }
 
 func TestDaemonChecksWhatTheIngressSends(t *testing.T) {
