@@ -116,7 +116,8 @@ APPS ?= django node ruby php go
 apps: build
 	@failed=; for app in $(APPS); do for test in "app_init.py $$app" "app_lifecycle.py $$app" "app_requests.py $$app 1" "app_requests.py $$app 3"; do \
 		GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/$$test || failed="$$failed ($$test)"; \
-	done; done; [ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
+	done; done; SERVERS=all test/run test/cases/ingress/real-servers.sh || failed="$$failed (real-servers.sh)"; \
+	[ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
 
 # drives an app with Ansible's module and Python's supervisorctl. It fails without root or .ci/install --ansible
 ansible: build

@@ -29,8 +29,9 @@ func newFrontend(handler http.Handler, l limits, isRetired *atomic.Bool) *fronte
 		conns: &connSet{limits: l},
 		queue: &connQueue{conns: make(chan net.Conn), closed: make(chan struct{})},
 	}
+	handler = limitLargeHeads(limitWaitingUploads(handler, l.waitingUploads), l.largeHeads)
 	f.server = &http.Server{
-		Handler:           guardExchanges(limitLargeHeads(handler, l.largeHeads), l.stallTimeout, isRetired),
+		Handler:           guardExchanges(handler, l.stallTimeout, isRetired),
 		ReadHeaderTimeout: l.headTimeout,
 		IdleTimeout:       l.idleTimeout,
 		MaxHeaderBytes:    l.headBytes - headSlack,
@@ -39,10 +40,10 @@ func newFrontend(handler http.Handler, l limits, isRetired *atomic.Bool) *fronte
 		// The server's own handler for "OPTIONS *" would wait for a body without a deadline.
 		DisableGeneralOptionsHandler: true,
 		HTTP2: &http.HTTP2Config{
-			MaxConcurrentStreams:          128,
+			MaxConcurrentStreams:          maxStreams,
 			MaxReadFrameSize:              16 << 10,
-			MaxReceiveBufferPerStream:     256 << 10,
-			MaxReceiveBufferPerConnection: 512 << 10,
+			MaxReceiveBufferPerStream:     streamWindow,
+			MaxReceiveBufferPerConnection: connWindow,
 			WriteByteTimeout:              l.stallTimeout,
 		},
 	}

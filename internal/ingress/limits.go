@@ -20,6 +20,8 @@ type limits struct {
 	unfinishedHeads int64
 	// largeHeads limits the memory of the unusually large heads among the open requests.
 	largeHeads int64
+	// waitingUploads limits the memory of HTTP/2 bodies that their replicas are not reading.
+	waitingUploads int64
 }
 
 const (
@@ -29,6 +31,15 @@ const (
 	headSlack = 4096
 	// reservedFiles is the number of descriptors that connections leave to the rest of the process.
 	reservedFiles = 64
+
+	// maxStreams limits the open requests of an HTTP/2 connection.
+	maxStreams = 128
+	// streamWindow is how many bytes of a body an HTTP/2 client may send ahead. An upload advances by at most this
+	// much in each round trip.
+	streamWindow = 128 << 10
+	// connWindow has room for all streams. With less, uploads that wait for a busy replica could use it up, and the
+	// upload that the replica is reading would get no more bytes.
+	connWindow = maxStreams * streamWindow
 )
 
 func defaultLimits() limits {
@@ -40,6 +51,7 @@ func defaultLimits() limits {
 		conns:           10_000,
 		unfinishedHeads: 4 << 20,
 		largeHeads:      32 << 20,
+		waitingUploads:  64 << 20,
 	}
 	// A client also needs a descriptor for the connection to its replica.
 	var files unix.Rlimit

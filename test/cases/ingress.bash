@@ -241,3 +241,17 @@ secured() {
 	for i; do gives ' 200' tls "$i" / && [ "$(serial "$i")" = "$(serial "$1")" ] || return 1; done
 }
 doctor_names() { sv "$1" doctor 2>&1 | grep -qF "$2"; }
+
+# ---- nginx. start_nginx PORT starts one with the standard input as its http block, and waits for this port.
+start_nginx() {
+	local kind
+	mkdir "$d/nginx"
+	{
+		echo 'daemon off; pid nginx.pid; events {} http { access_log off;'
+		for kind in client_body fastcgi proxy scgi uwsgi; do echo "${kind}_temp_path $kind;"; done
+		cat
+		echo '}'
+	} >"$d/nginx/nginx.conf"
+	/usr/sbin/nginx -e stderr -p "$d/nginx" -c nginx.conf 2>"$d/nginx/errors" &
+	soon listens "$1" || untried "nginx does not start: $(tail -n 1 "$d/nginx/errors")"
+}

@@ -124,6 +124,12 @@ func (n *testNode) serveAsReplica(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		http.NewResponseController(w).Flush()
 		<-r.Context().Done()
+	case "/ws":
+		conn, _, _ := http.NewResponseController(w).Hijack()
+		defer conn.Close()
+		io.WriteString(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+		conn.Read(make([]byte, 1))
+		return
 	}
 	io.WriteString(w, "ok")
 }

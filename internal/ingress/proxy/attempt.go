@@ -19,7 +19,8 @@ import (
 // noticeableWait is the wait below which a client that gives up says nothing about the replica.
 const noticeableWait = 500 * time.Millisecond
 
-// An attempt sends a request to one replica, at most once.
+// An attempt sends a request to one replica. Only a repeatable request is ever written twice, if a kept connection
+// turns out to be closed.
 type attempt struct {
 	exchange *exchange
 	replica  *replica
@@ -27,9 +28,13 @@ type attempt struct {
 	cancel   context.CancelCauseFunc
 	timer    responseTimer
 	flowing  *flowingBody // nil unless the body flows through
+	// mayReuse is true if the request may use a kept connection.
+	mayReuse bool
 
-	conn          *conn // nil until the transport has a connection
-	writtenBefore int64 // by earlier requests on conn
+	conn     *conn // nil until the transport has a connection
+	isReused bool
+	// writtenBefore and readBefore are the bytes of earlier requests on conn.
+	writtenBefore, readBefore int64
 
 	// waited is the time from the last progress of the request to the response or the failure.
 	waited   time.Duration
@@ -84,7 +89,7 @@ func (a *attempt) send(out *http.Request) *failure {
 }
 
 func (a *attempt) roundTrip(out *http.Request) *failure {
-	response, err := a.exchange.proxy.transport.RoundTrip(a.newRequest(out))
+	response, err := a.transmit(out)
 	a.waited = a.timer.elapsed()
 	a.timer.stop()
 	if err != nil {
@@ -113,6 +118,25 @@ func (a *attempt) roundTrip(out *http.Request) *failure {
 	return f
 }
 
+// transmit passes the request to a transport. If the replica closes a kept connection instead of responding, the
+// request goes to it again on a new one. That is no failure: servers such as uWSGI close connections without notice.
+func (a *attempt) transmit(out *http.Request) (*http.Response, error) {
+	p := a.exchange.proxy
+	if a.mayReuse {
+		response, err := p.transport.RoundTrip(a.newRequest(out))
+		if err == nil || !a.hasLostKeptConn() {
+			return response, err
+		}
+		p.balancer.noteClosedConn(a.replica)
+	}
+	// If no new connection opens, a.conn still shows that the request may have reached the replica.
+	return p.singleUseTransport.RoundTrip(a.newRequest(out))
+}
+
+func (a *attempt) hasLostKeptConn() bool {
+	return a.replica.isLocal() && a.isReused && a.conn.read.Load() == a.readBefore && a.ctx.Err() == nil
+}
+
 func isRequestedSwitch(r *http.Request, response *http.Response) bool {
 	_, isSwitch := response.Body.(io.Writer)
 	return isSwitch && strings.EqualFold(r.Header.Get("Upgrade"), response.Header.Get("Upgrade"))
@@ -127,6 +151,9 @@ func (a *attempt) newRequest(out *http.Request) *http.Request {
 		Got1xxResponse: func(code int, header textproto.MIMEHeader) error {
 			if code == http.StatusContinue {
 				return nil // The server sends its own when the body is read.
+			}
+			if x.in.ProtoMajor == 1 && !x.isHop {
+				return nil // HTTP/1.0 forbids them, and HTTP/1.1 clients such as nginx take them for the final response.
 			}
 			return forward1xx(code, header)
 		},
@@ -155,7 +182,8 @@ func (a *attempt) newRequest(out *http.Request) *http.Request {
 // noteConn runs in the goroutine that has called the transport, before the request is written.
 func (a *attempt) noteConn(info httptrace.GotConnInfo) {
 	a.conn = info.Conn.(*conn)
-	a.writtenBefore = a.conn.written.Load()
+	a.isReused = info.Reused
+	a.writtenBefore, a.readBefore = a.conn.written.Load(), a.conn.read.Load()
 	a.timer.restart()
 }
 
@@ -194,6 +222,7 @@ func (a *attempt) acceptResponse() {
 		a.isStream = true
 		// The transport has handed the connection over, and no longer watches the context.
 		context.AfterFunc(a.ctx, func() { body.Close() })
+		a.response.Body = tunnel{ReadWriteCloser: body.(io.ReadWriteCloser), buffers: &a.exchange.proxy.copyBuffers}
 	} else {
 		mediaType, _, _ := strings.Cut(a.response.Header.Get("Content-Type"), ";")
 		a.isStream = strings.EqualFold(strings.TrimSpace(mediaType), eventStreamType)

@@ -39,6 +39,7 @@ type load struct {
 	open             int // attempts, without streams
 	lastTurn         uint64
 	unreachableUntil time.Time
+	noReuseUntil     time.Time
 	// isRetired is true once the replica is being drained or has left the table. It then gets no more attempts.
 	isRetired bool
 	// idle, if not nil, is closed when open falls to zero.
@@ -93,6 +94,9 @@ func (b *balancer) begin(x *exchange, replicas []*replica, isAllowed func(*repli
 	best.load.lastTurn = b.turn
 	best.load.open++
 	a := newAttempt(x, best)
+	// A server may close a kept connection just as a request is sent, and nobody can tell whether it has acted on that
+	// request. Another ingress announces the end of its connections.
+	a.mayReuse = !best.isLocal() || x.isRepeatable() && !now.Before(best.load.noReuseUntil)
 	b.attempts[a] = awaitingResponse
 	return a
 }
@@ -135,6 +139,12 @@ func (b *balancer) noteUnreachable(r *replica) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	r.load.unreachableUntil = time.Now().Add(unreachablePeriod)
+}
+
+func (b *balancer) noteClosedConn(r *replica) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	r.load.noReuseUntil = time.Now().Add(noReusePeriod)
 }
 
 func (b *balancer) end(a *attempt) {

@@ -70,22 +70,18 @@ func (x *exchange) end() {
 
 // forward passes the request to a replica, and the response back. The quotas are divided among appCount apps.
 func (x *exchange) forward(appCount int) {
-	p, app, size := x.proxy, x.program.App, x.in.ContentLength
+	p, app := x.proxy, x.program.App
 	if !p.requestQuota.acquire(app, 1, appCount) {
 		x.fail(&failure{kind: unavailable, cause: "too many requests are open"})
 		return
 	}
 	defer p.requestQuota.release(app, 1)
 
-	// A hop must not ask for the body before it has a connection to the replica.
-	if !x.isHop && size > 0 && size <= maxBufferedBody && p.bodyQuota.acquire(app, size, appCount) {
-		defer p.bodyQuota.release(app, size)
-		x.buffered = make([]byte, size)
-		if _, err := io.ReadFull(x.in.Body, x.buffered); err != nil {
-			x.fail(x.clientFailure(err))
-			return
-		}
-		x.isBodyRead.Store(true)
+	release, err := x.bufferBody(appCount)
+	defer release()
+	if err != nil {
+		x.fail(x.clientFailure(err))
+		return
 	}
 	reverse := httputil.ReverseProxy{
 		Rewrite:       x.origin.rewrite,
@@ -125,6 +121,11 @@ func (x *exchange) RoundTrip(out *http.Request) (*http.Response, error) {
 }
 
 func (x *exchange) hasFlowingBody() bool { return x.in.ContentLength != 0 && x.buffered == nil }
+
+// isRepeatable reports whether the request may be sent again although a replica may have seen it.
+func (x *exchange) isRepeatable() bool {
+	return (x.in.Method == http.MethodGet || x.in.Method == http.MethodHead) && !x.hasFlowingBody()
+}
 
 func (x *exchange) hasUnreadBody() bool { return x.in.ContentLength != 0 && !x.isBodyRead.Load() }
 

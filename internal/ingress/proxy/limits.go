@@ -14,7 +14,15 @@ const (
 	// limits the sum of these bodies.
 	maxBufferedBody  = 1 << 20
 	maxBufferedBytes = 64 << 20
-	maxResponseHead  = 256 << 10
+	// firstUndeclaredBuffer is the part of a body without a declared length that needs no share of maxBufferedBytes,
+	// so that usual forms get their length even during a flood. It is smaller than the buffer of a flowing body.
+	firstUndeclaredBuffer = 16 << 10
+	// A body without a declared length flows through if it pauses for maxUndeclaredPause, or has not ended after
+	// maxUndeclaredWait. Its client may be waiting for the response.
+	maxUndeclaredPause = time.Second
+	maxUndeclaredWait  = 3 * time.Second
+
+	maxResponseHead = 256 << 10
 
 	// connectTimeout includes the TLS handshake of a hop.
 	connectTimeout = 2 * time.Second
@@ -23,6 +31,8 @@ const (
 	// idleTimeout is shorter than the keep-alive time of common servers, so that none of them closes a connection
 	// just when a request is sent on it.
 	idleTimeout = time.Second
+	// noReusePeriod is how long a replica gets only new connections after it has closed a kept one under a request.
+	noReusePeriod = time.Minute
 	// maxIdleConns applies to each replica and each peer.
 	maxIdleConns = 256
 )

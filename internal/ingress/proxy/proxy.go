@@ -55,8 +55,10 @@ type Proxy struct {
 	credentials atomic.Pointer[credentials]
 	tableMu     sync.Mutex // serializes SetTable
 
-	dialTCP     func(ctx context.Context, network, address string) (net.Conn, error)
-	transport   *http.Transport
+	dialTCP func(ctx context.Context, network, address string) (net.Conn, error)
+	// transport keeps connections for later requests, and singleUseTransport opens one for each request.
+	transport, singleUseTransport *http.Transport
+
 	copyBuffers bufferPool
 	discardLog  *log.Logger
 
@@ -76,6 +78,7 @@ func New(config Config) *Proxy {
 		bodyQuota:    quota{limit: maxBufferedBytes},
 	}
 	p.transport = newTransport(p.dial)
+	p.singleUseTransport = newSingleUseTransport(p.dial)
 	p.balancer.init()
 	p.credentials.Store(&credentials{})
 	return p

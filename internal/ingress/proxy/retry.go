@@ -16,7 +16,7 @@ func anyReplica(*replica) bool { return true }
 // and one of another version after a 404. No other request reaches more than one.
 func (x *exchange) sendWithRetry(out *http.Request) (*attempt, *failure) {
 	a, f := x.sendOrWait(out)
-	if out.Method != http.MethodGet && out.Method != http.MethodHead || x.hasFlowingBody() {
+	if !x.isRepeatable() {
 		return a, f
 	}
 	var brokenLoad *load

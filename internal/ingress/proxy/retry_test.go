@@ -43,7 +43,10 @@ func TestUnreachableReplicaIsTheLastChoice(t *testing.T) {
 }
 
 func TestBrokenConnection(t *testing.T) {
-	for method, hits := range map[string]string{"GET": "a b", "HEAD": "a b", "POST": "a", "PUT": "a", "OPTIONS": "a"} {
+	for method, hits := range map[string]string{
+		"GET": "a a b b", "HEAD": "a a b b", // The first try at each replica is on a kept connection.
+		"POST": "a", "PUT": "a", "OPTIONS": "a",
+	} {
 		t.Run(method, func(t *testing.T) {
 			withSockets(t, func(w *world) {
 				for _, name := range []string{"a", "b", "c"} {

@@ -8,14 +8,16 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"unicode"
 
 	"golang.org/x/net/http/httpguts"
 )
 
 const (
-	forwardedFor   = "X-Forwarded-For"
-	forwardedHost  = "X-Forwarded-Host"
-	forwardedProto = "X-Forwarded-Proto"
+	forwardedPrefix = "X-Forwarded-"
+	forwardedFor    = "X-Forwarded-For"
+	forwardedHost   = "X-Forwarded-Host"
+	forwardedProto  = "X-Forwarded-Proto"
 )
 
 // origin is the address of a client, and the scheme that it has used.
@@ -86,15 +88,14 @@ func isForwardable(r *http.Request) bool {
 func (o *origin) rewrite(r *httputil.ProxyRequest) {
 	r.Out.URL.RawQuery = r.In.URL.RawQuery // ReverseProxy has dropped the parts that it cannot parse.
 	keepRawPath(r.Out.URL)
-	r.Out.Trailer = nil // The copy has only the names, which the transport might reject.
+	r.Out.Trailer = nil // Some servers merge trailers into the headers.
 
 	header := r.Out.Header
 	for name := range header {
-		if isForwardingHeader(name) {
+		if isMisleadingHeader(name) {
 			delete(header, name)
 		}
 	}
-	delete(header, replicaHeader)
 	delete(header, "Expect") // The ingress answers it.
 	if strings.Contains(strings.ToLower(header.Get("Upgrade")), "h2c") {
 		// Requests inside such a tunnel would bypass the routes, and could forge the headers below.
@@ -106,13 +107,32 @@ func (o *origin) rewrite(r *httputil.ProxyRequest) {
 	header[forwardedProto] = []string{o.scheme}
 }
 
-// isForwardingHeader reports whether an app may take the header for a proxy's. CGI and WSGI do not distinguish
-// underscores from hyphens.
-func isForwardingHeader(name string) bool {
-	const prefix = "X-Forwarded-"
-	name = strings.ReplaceAll(name, "_", "-")
-	return strings.EqualFold(name, "Forwarded") || strings.EqualFold(name, "X-Real-IP") ||
-		strings.EqualFold(name[:min(len(name), len(prefix))], prefix)
+var (
+	// variableHeaders become variables that a program trusts. gunicorn takes the first three from a local proxy, and
+	// Proxy becomes HTTP_PROXY. Only these spellings do harm; a login proxy may well send Remote-User.
+	variableHeaders = []string{"SCRIPT_NAME", "PATH_INFO", "REMOTE_USER", "Proxy"}
+	// proxyHeaders, and those that begin with forwardedPrefix, are for the ingress and its transport to set.
+	proxyHeaders = []string{"Forwarded", "X-Real-IP", "Content-Length", "Transfer-Encoding", replicaHeader}
+)
+
+// isMisleadingHeader reports whether a program may take a visitor's header for the word of its server or a proxy.
+func isMisleadingHeader(name string) bool {
+	return slices.ContainsFunc(variableHeaders, func(h string) bool { return strings.EqualFold(name, h) }) ||
+		slices.ContainsFunc(proxyHeaders, func(h string) bool { return isSpellingOf(name, h) }) ||
+		isSpellingOf(name[:min(len(name), len(forwardedPrefix))], forwardedPrefix)
+}
+
+// isSpellingOf reports whether a CGI-style server may give two headers the same variable. Such servers ignore case,
+// and turn hyphens into underscores. PHP does that with dots too, and others with all punctuation.
+func isSpellingOf(name, header string) bool {
+	return len(name) == len(header) && strings.EqualFold(strings.Map(punctuationToHyphen, name), header)
+}
+
+func punctuationToHyphen(r rune) rune {
+	if unicode.IsLetter(r) || unicode.IsDigit(r) {
+		return r
+	}
+	return '-'
 }
 
 // keepRawPath makes u.RequestURI return the path as the client has written it. Package url encodes a path anew if it

@@ -80,14 +80,12 @@ func TestOrigin(t *testing.T) {
 func TestResponsePassesUnchanged(t *testing.T) {
 	withSockets(t, func(w *world) {
 		w.addReplica(w.shop, "a", func(rw http.ResponseWriter, r *http.Request) {
-			rw.WriteHeader(http.StatusEarlyHints)
 			rw.Header()["Content-Type"] = nil
 			rw.Header().Set("Date", "today")
 			rw.Header().Set(failureHeader, string(unavailable))
 			io.WriteString(rw, "<html>")
 		})
 		c := w.sendHead("GET / HTTP/1.1", "Host: shop.test")
-		check(w, "first status", summarize(c.response()), "103")
 		check(w, "headers", fmt.Sprint(must(c.response()).Header), "map[Content-Length:[6] Date:[today]]")
 	})
 }

@@ -21,7 +21,9 @@ const earlyResponseWait = time.Second
 
 var errBroken = errors.New("the connection broke before a response")
 
-func newTransport(dial func(ctx context.Context, network, address string) (net.Conn, error)) *http.Transport {
+type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+func newTransport(dial dialFunc) *http.Transport {
 	return &http.Transport{
 		Proxy:                  forbidResend,
 		DialContext:            dial,
@@ -31,6 +33,13 @@ func newTransport(dial func(ctx context.Context, network, address string) (net.C
 		MaxResponseHeaderBytes: maxResponseHead,
 		ExpectContinueTimeout:  math.MaxInt64, // The timer of the attempt ends this wait.
 	}
+}
+
+// newSingleUseTransport returns a transport that opens a connection for each request, and so never repeats one.
+func newSingleUseTransport(dial dialFunc) *http.Transport {
+	t := newTransport(dial)
+	t.Proxy, t.DisableKeepAlives = nil, true
+	return t
 }
 
 // forbidResend keeps the transport from sending a request twice. When a reused connection breaks, the transport
@@ -80,11 +89,10 @@ func (p *Proxy) dialPeer(ctx context.Context, peer *route.Peer) (net.Conn, error
 // A conn is a connection to a replica or a peer. It records whether a request can have arrived.
 type conn struct {
 	net.Conn
-	written atomic.Int64
+	written, read atomic.Int64
 	// isRejected is true if the peer has refused the key of this ingress. In TLS 1.3, a client learns that only from
 	// its first read, when it has sent its request already.
 	isRejected atomic.Bool
-	hasRead    bool
 
 	closeOnce sync.Once
 	closed    chan struct{}
@@ -92,8 +100,8 @@ type conn struct {
 
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	c.hasRead = c.hasRead || n > 0
-	if !c.hasRead && isBadCertificateAlert(err) {
+	total := c.read.Add(int64(n))
+	if total == 0 && isBadCertificateAlert(err) {
 		c.isRejected.Store(true)
 	}
 	return n, err

@@ -16,7 +16,7 @@ prepare_once=./bin/migrate
 shared=uploads/
 
 [program:web]
-command=gunicorn -b :%(port)d app:app
+command=gunicorn -b :%(port)d --threads 4 app:app
 replicas=3
 port=$((port + 10))
 service=web
