@@ -20,9 +20,15 @@ type Certificates interface {
 	DomainsOf(*cluster.ProgramView) []ops.Domain
 	// Await waits until each name of an app has a certificate or a reason why not, or until ctx is done.
 	Await(ctx context.Context, app string) ops.AppDomains
-	// PrepareOwn returns the records that install a user's certificate, and the served names of the app that it covers.
-	// It returns an error if a name would lose its only valid certificate.
+	// PrepareOwn returns the records that install or remove a user's certificate, and the served names of the app that
+	// it covers. The previous one serves the other names until they have an ordered certificate. PrepareOwn returns an
+	// error if a replacement omits a name that cannot get one.
 	PrepareOwn(settings.Record) (records []settings.Record, covered []string, err error)
+	// HasKeys reports whether the nodes store private keys of domains.
+	HasKeys() bool
+	// ReplaceKeys makes the cluster replace and revoke its ACME account and its ordered certificates, and does not wait
+	// for the authority. It returns the names of those certificates, and the names that have a user's certificate.
+	ReplaceKeys(context.Context) (ordered, own []string, err error)
 }
 
 func certificateMethods(certificates Certificates) []rpc.Method {
@@ -40,8 +46,14 @@ func certificateMethods(certificates Certificates) []rpc.Method {
 	}}
 }
 
-// prepareOwnCertificate checks a new value of the secret settings.OwnCertificate. See Certificates.PrepareOwn.
+// prepareOwnCertificate checks a change of the secret settings.OwnCertificate. See Certificates.PrepareOwn.
 func (o *operations) prepareOwnCertificate(ctx context.Context, r settings.Record) ([]settings.Record, []string, error) {
+	if r.IsRemoved {
+		if o.domains.certificates == nil {
+			return []settings.Record{r}, nil, nil
+		}
+		return o.domains.certificates.PrepareOwn(r)
+	}
 	if err := acme.CheckCertificate(r.Secret, time.Now()); err != nil {
 		return nil, nil, rpc.NewFault(rpc.Failed, err.Error())
 	}

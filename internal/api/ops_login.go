@@ -102,6 +102,7 @@ func (o *operations) nodeDirectory() login.Directory {
 	}
 	directory.Holders = certs.Nicks(known.Holders())
 	directory.RevokedHolders = certs.Nicks(known.RevokedHolders())
+	directory.HasDomainKeys = o.domains.certificates != nil && o.domains.certificates.HasKeys()
 	view, revoked := o.view(), known.RevokedByIdentifier()
 	for _, i := range view.Instances {
 		node := login.Node{Name: cmp.Or(i.Nick, i.Identifier), Address: cmp.Or(addresses[i.Identifier], i.Identifier)}

@@ -81,7 +81,7 @@ func memberMethods(deps Deps) []rpc.Method {
 				return true, memberFault(deps.Members.RotateSecret(ctx))
 			},
 		},
-		rotateAuthorityMethod(deps.Members),
+		rotateAuthorityMethod(deps.Members, deps.Certificates),
 	}
 }
 

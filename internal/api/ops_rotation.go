@@ -17,10 +17,12 @@ type AuthorityRotator interface {
 	SoleAuthority() string
 }
 
-func rotateAuthorityMethod(rotator AuthorityRotator) rpc.Method {
+// rotateAuthorityMethod returns ops.rotate_authority. certificates is nil without an ingress.
+func rotateAuthorityMethod(rotator AuthorityRotator, certificates Certificates) rpc.Method {
 	return rpc.Method{
-		Name:   "ops.rotate_authority",
-		Doc:    "Replace the cluster's certificate authority and all node certificates, without disconnecting any node.",
+		Name: "ops.rotate_authority",
+		Doc: "Replace the cluster's certificate authority, all node certificates and the ordered certificates of " +
+			"domains, without disconnecting any node.",
 		Access: rpc.Admin,
 		Params: optionsParam(
 			rpc.Param{Name: "force", Kind: rpc.Boolean, Doc: "leave out the members that are absent"},
@@ -42,7 +44,16 @@ func rotateAuthorityMethod(rotator AuthorityRotator) rpc.Method {
 				authority = prepared.Authority
 			}
 			rotation, err := rotator.RotateAuthority(ctx, authority)
-			return rotation, memberFault(err)
+			if err != nil || certificates == nil {
+				return rotation, memberFault(err)
+			}
+			// The nodes that were left out are cut off by now, so they get none of the new keys.
+			rotation.OrderedDomains, rotation.OwnDomains, err = certificates.ReplaceKeys(ctx)
+			if err != nil {
+				return nil, rpc.NewFault(rpc.Failed, "the authority is replaced, but the keys of the domains are not. "+
+					"Run rotate-authority again: "+err.Error())
+			}
+			return rotation, nil
 		},
 	}
 }

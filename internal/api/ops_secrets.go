@@ -145,7 +145,7 @@ func (o *operations) storeSecrets(ctx context.Context, secrets ...settings.Recor
 	var change cluster.ChangeSettings
 	for _, r := range secrets {
 		records := []settings.Record{r}
-		if r.Name == settings.OwnCertificate && !r.IsRemoved {
+		if r.Name == settings.OwnCertificate {
 			records, covered, err = o.prepareOwnCertificate(ctx, r)
 			if err != nil {
 				return nil, err

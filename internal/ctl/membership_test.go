@@ -96,6 +96,18 @@ func TestRevokeNamesTokens(t *testing.T) {
 	}
 }
 
+func TestRevokeNamesKeysOfDomains(t *testing.T) {
+	server := newFake(t, map[string]any{
+		"ops.revoke":     true,
+		"ops.directory":  map[string]any{"holders": []any{"n1"}, "has_domain_keys": true},
+		"ops.token_list": []any{},
+	})
+	got := runWith(t, "", "-s", server.url, "revoke", "n2")
+	if !strings.Contains(got.errOut, "n2 has the private keys of all domains") || !strings.Contains(got.errOut, "rotate-authority") {
+		t.Errorf("got %+v, want a warning about the keys of domains", got)
+	}
+}
+
 // TestPasswd checks that the line ending is not part of the hashed password.
 func TestPasswd(t *testing.T) {
 	for _, in := range []string{"a b ", "a b \n", "a b \r\nmore\n"} {

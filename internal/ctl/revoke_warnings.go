@@ -15,6 +15,10 @@ func (c *control) warnOfKeptSecrets(ctx context.Context, node string) {
 	warn("keeps the secrets of the cluster and its apps on its disk: erase its state folder, or change them")
 	var directory login.Directory
 	err := c.call(ctx, "ops.directory", &directory)
+	if directory.HasDomainKeys {
+		warn("has the private keys of all domains and of the ACME account, with which it can pose as your sites: " +
+			"run supervisorctl rotate-authority, and replace the certificates of your own that it names")
+	}
 	switch {
 	case err != nil, len(directory.Holders)+len(directory.RevokedHolders) == 0: // Earlier releases name no holders.
 		warn("may have the key of the authority, ca.key: if so, run supervisorctl rotate-authority")

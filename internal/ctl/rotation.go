@@ -33,7 +33,8 @@ func rotateAuthority(ctx context.Context, c *control, in *invocation) error {
 		c.failOnStderr(exitGeneric, "%s: nothing was changed, because the context cannot be saved: %s", in.name, err)
 		return nil
 	}
-	if err := c.call(ctx, method, nil, rpc.Map{{Name: "authority", Value: rotation.Authority}}); err != nil {
+	var result ops.Rotation
+	if err := c.call(ctx, method, &result, rpc.Map{{Name: "authority", Value: rotation.Authority}}); err != nil {
 		if _, isFault := asFault(err); !isFault {
 			c.notef("the rotation may be unfinished: run rotate-authority again to resume it")
 		}
@@ -43,7 +44,20 @@ func rotateAuthority(ctx context.Context, c *control, in *invocation) error {
 		c.cluster().SettleAuthority(rotation.Authority)
 	}
 	c.printRotation(rotation, logins)
+	c.printDomainKeys(result)
 	return nil
+}
+
+func (c *control) printDomainKeys(rotation ops.Rotation) {
+	list := func(names []string) string { return console.Sanitize(strings.Join(names, ", ")) }
+	if len(rotation.OrderedDomains) > 0 {
+		c.printf("The cluster now replaces the ACME account and the keys of %s, and revokes the old certificates. "+
+			"doctor lists what is left.", list(rotation.OrderedDomains))
+	}
+	if len(rotation.OwnDomains) > 0 {
+		c.printf("These domains keep a certificate of your own: %s. Install one with a new key "+
+			"(secret set APP %s), and have the old one revoked.", list(rotation.OwnDomains), ownCertificateSecret)
+	}
 }
 
 // expectAuthority keeps the user from being locked out by the new authority, even if the command is interrupted.

@@ -195,7 +195,7 @@ func removeSecret(ctx context.Context, c *control, in *invocation) error {
 	}
 	effect := "running programs keep it until their next start"
 	if name == ownCertificateSecret {
-		effect = "the nodes no longer serve it"
+		effect = "the nodes serve it until its names have an ordered certificate"
 	}
 	c.printf("%s: %s removed; %s", app, name, effect)
 	return nil

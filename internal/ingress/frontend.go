@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/proxy"
 )
 
 // acceptPause is the delay after a failed Accept, which usually means that descriptors or memory have run out.
@@ -36,6 +38,7 @@ func newFrontend(handler http.Handler, l limits, isRetired *atomic.Bool) *fronte
 		IdleTimeout:       l.idleTimeout,
 		MaxHeaderBytes:    l.headBytes - headSlack,
 		ConnState:         f.conns.setState,
+		ConnContext:       proxy.ConnContext,
 		ErrorLog:          log.New(io.Discard, "", 0), // Any client can cause these lines.
 		// The server's own handler for "OPTIONS *" would wait for a body without a deadline.
 		DisableGeneralOptionsHandler: true,

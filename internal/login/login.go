@@ -89,6 +89,8 @@ type Directory struct {
 	Holders []string `xmlrpc:"holders,omitempty"`
 	// RevokedHolders has the nicks of the revoked nodes that have had such a key.
 	RevokedHolders []string `xmlrpc:"revoked_holders,omitempty"`
+	// HasDomainKeys is true if the nodes store private keys of domains.
+	HasDomainKeys bool `xmlrpc:"has_domain_keys,omitempty"`
 }
 
 // Fingerprint returns the fingerprint of a certificate or a public key in DER.

@@ -137,9 +137,10 @@ var checkTable = []struct {
 			Remedy: "Free the port, open the firewall, or correct `[ingress]` and run `update`.",
 		},
 		{
-			Check:   Certificate,
-			Meaning: "A domain's certificate is missing, or in the last sixth of its lifetime.",
-			Remedy:  "Remove the reason that the problem shows, such as a wrong DNS record or a closed port.",
+			Check: Certificate,
+			Meaning: "A domain's certificate is missing, in the last sixth of its lifetime, from a staging authority, " +
+				"or still to be replaced or revoked.",
+			Remedy: "Remove the reason that the problem shows, such as a wrong DNS record or a closed port.",
 		},
 		{
 			Check: Services,

@@ -10,7 +10,7 @@ type Domain struct {
 	URL string `xmlrpc:"url"`
 	// Expires is the Unix time at which the certificate expires, or 0.
 	Expires int64 `xmlrpc:"expires"`
-	// Problem says why the certificate is missing or about to expire. It is normally empty.
+	// Problem says why the certificate is missing, about to expire, or to be replaced. It is normally empty.
 	Problem string `xmlrpc:"problem"`
 	// Port is the port that visitors must add to URL, or 0.
 	Port int `xmlrpc:"port,omitempty"`

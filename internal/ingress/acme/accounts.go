@@ -40,6 +40,7 @@ func (o *Orderer) ensureAccount(ctx context.Context, s *session, deploy int64, r
 		return record{}, err
 	}
 	account.Deploy = deploy
+	account.Time = o.cluster.State().Records.keyTime()
 	o.log.Info("accepted the terms of the certificate authority", "authority", authority, "terms", account.Terms)
 	return account, o.keep(ctx, account)
 }

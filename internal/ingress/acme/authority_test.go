@@ -1,6 +1,7 @@
 package acme
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/rand"
 	"crypto/x509"
@@ -10,6 +11,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -67,6 +69,14 @@ type fakeAuthority struct {
 	// window is the beginning of the hour in which it wants renewals.
 	window time.Time
 
+	// needsExternalAccount refuses all new accounts, and refusesRevocations all revocations.
+	needsExternalAccount, refusesRevocations bool
+	// closed has the URLs of the deactivated accounts, and revoked the revoked certificates.
+	closed  []string
+	revoked []*x509.Certificate
+	// accountURLs maps the public keys of accounts to their URLs.
+	accountURLs map[string]string
+
 	accounts, inquiries int
 	orders              []time.Time
 	statuses, chains    map[string]string
@@ -76,13 +86,18 @@ func (a *fakeAuthority) RoundTrip(r *http.Request) (*http.Response, error) {
 	a.Lock()
 	defer a.Unlock()
 	var payload struct {
-		Identifiers []struct{ Value string }
-		CSR         string
+		Identifiers              []struct{ Value string }
+		CSR, Certificate, Status string
+	}
+	var header struct {
+		KID string
+		JWK json.RawMessage
 	}
 	if r.Method == http.MethodPost {
-		var signed struct{ Payload string }
+		var signed struct{ Protected, Payload string }
 		json.NewDecoder(r.Body).Decode(&signed)
 		json.Unmarshal(must(base64.RawURLEncoding.DecodeString(signed.Payload)), &payload)
+		json.Unmarshal(must(base64.RawURLEncoding.DecodeString(signed.Protected)), &header)
 	}
 	step, name, _ := strings.Cut(r.URL.Path[1:], "/")
 	w := httptest.NewRecorder()
@@ -90,13 +105,39 @@ func (a *fakeAuthority) RoundTrip(r *http.Request) (*http.Response, error) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Location", r.URL.String())
 	respond := func(text string) { strings.NewReplacer("URL", "https://"+r.Host, "NAME", name).WriteString(w, text) }
+	refuse := func(problem string) {
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusForbidden)
+		respond(`{"type": "urn:ietf:params:acme:error:` + problem + `"}`)
+	}
+	if slices.Contains(a.closed, cmp.Or(header.KID, a.accountURLs[string(header.JWK)])) {
+		refuse("unauthorized")
+		return w.Result(), nil
+	}
 	switch step {
 	case "dir":
 		respond(`{"newNonce": "URL/nonce", "newAccount": "URL/account", "newOrder": "URL/order",
-			"renewalInfo": "URL/ari", "meta": {"termsOfService": "URL/terms"}}`)
+			"revokeCert": "URL/revoke", "renewalInfo": "URL/ari", "meta": {"termsOfService": "URL/terms"}}`)
 	case "account":
+		if a.needsExternalAccount {
+			refuse("externalAccountRequired")
+			break
+		}
 		a.accounts++
+		a.accountURLs[string(header.JWK)] = fmt.Sprint("https://", r.Host, "/update/", a.accounts)
+		w.Header().Set("Location", a.accountURLs[string(header.JWK)])
 		respond(`{"status": "valid"}`)
+	case "update":
+		if payload.Status == "deactivated" {
+			a.closed = append(a.closed, header.KID)
+		}
+		respond(`{}`)
+	case "revoke":
+		if a.refusesRevocations {
+			refuse("malformed")
+			break
+		}
+		a.revoked = append(a.revoked, must(x509.ParseCertificate(must(base64.RawURLEncoding.DecodeString(payload.Certificate)))))
 	case "order":
 		a.orders = append(a.orders, time.Now())
 		if a.orderStatus != 0 {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/secret"
@@ -22,6 +23,8 @@ type Certificate struct {
 	Leaf *x509.Certificate
 	// PEM holds the chain, with the leaf first, and then the key.
 	PEM secret.String
+	// isVerified reports whether the chain leads to a root of this node. It must first be called before the expiry.
+	isVerified func() bool
 }
 
 // ParseCertificate reads a chain and its key from PEM blocks in any order. The error quotes nothing of the text.
@@ -44,7 +47,27 @@ func ParseCertificate(text secret.String) (*Certificate, error) {
 	for _, c := range sortChain(leaf, chain) {
 		sorted = append(sorted, encodeCertificate(c)...)
 	}
-	return &Certificate{Leaf: leaf, PEM: secret.String(append(sorted, key...))}, nil
+	isVerified := sync.OnceValue(func() bool { return verifyChain(leaf, chain) })
+	return &Certificate{Leaf: leaf, PEM: secret.String(append(sorted, key...)), isVerified: isVerified}, nil
+}
+
+func verifyChain(leaf *x509.Certificate, chain []*x509.Certificate) bool {
+	options := x509.VerifyOptions{Intermediates: x509.NewCertPool(), CurrentTime: later(time.Now(), leaf.NotBefore)}
+	for _, c := range chain {
+		options.Intermediates.AddCert(c)
+	}
+	_, err := leaf.Verify(options)
+	return err == nil
+}
+
+func (c *Certificate) keyPEM() []byte {
+	_, key, _ := splitPEM([]byte(c.PEM.Reveal())) // ParseCertificate has checked the text.
+	return key
+}
+
+// equals reports whether both certificates exist and have the same leaf.
+func (c *Certificate) equals(other *Certificate) bool {
+	return c != nil && other != nil && c.Leaf.Equal(other.Leaf)
 }
 
 // splitPEM returns the certificates and the one private key of a text. It ignores other blocks, such as EC parameters.
@@ -113,8 +136,8 @@ func CheckCertificate(text secret.String, now time.Time) error {
 	return nil
 }
 
-// covers reports whether c, which may be nil, is for a name.
-func (c *Certificate) covers(name string) bool { return c != nil && c.Leaf.VerifyHostname(name) == nil }
+// Covers reports whether c, which may be nil, is for a name.
+func (c *Certificate) Covers(name string) bool { return c != nil && c.Leaf.VerifyHostname(name) == nil }
 
 func (c *Certificate) hasExpired(now time.Time) bool { return !now.Before(c.Leaf.NotAfter) }
 

@@ -18,11 +18,10 @@ const interruptedNode = "(interrupted)"
 func (o *Orderer) order(ctx context.Context, s State, n Need) error {
 	current := s.Records.get(certificateKind, s.Authority, n.Name)
 	attempt := s.Records.get(orderKind, s.Authority, n.Name).record
-	attempt.Time = time.Now()
+	attempt.beginAttempt(time.Now())
 	attempt.Deploy = max(attempt.Deploy, n.Deploy)
 	attempt.Order.Node = s.Self
 	attempt.Order.Challenge = route.Challenge{}
-	attempt.Order.Attempts++
 	if err := o.store(ctx, attempt); err != nil {
 		return err
 	}
@@ -42,10 +41,12 @@ func (o *Orderer) order(ctx context.Context, s State, n Need) error {
 		return err
 	}
 	result.Order = order{
-		Attempts:   attempt.Order.Attempts,
-		Failure:    describeFailure(err),
-		RetryAfter: session.refusal.until,
-		RenewAt:    attempt.Order.RenewAt,
+		Attempts:             attempt.Order.Attempts,
+		Failure:              describeFailure(err),
+		RetryAfter:           session.refusal.until,
+		RenewAt:              attempt.Order.RenewAt,
+		FirstAttempt:         attempt.Order.FirstAttempt,
+		NeedsExternalAccount: errors.Is(err, errExternalAccount),
 	}
 	o.log.Warn("certificate order failed", "domain", n.Name, "reason", result.Order.Failure)
 	return o.keep(ctx, result)
@@ -91,8 +92,10 @@ func (o *Orderer) obtain(ctx context.Context, s *session, attempt record, curren
 		c, err := s.obtain(ctx, account, attempt.Name, replaced, present)
 		switch {
 		case err == nil:
-			return record{recordID: current.recordID, Time: time.Now(), PEM: c.PEM.Reveal(), AccountURL: account.AccountURL}, nil
-		case needsNewAccount(err) && rejected.PEM == "":
+			arrival := o.cluster.State().Records.keyTime()
+			issued := record{recordID: current.recordID, Time: arrival, PEM: c.PEM.Reveal(), AccountURL: account.AccountURL}
+			return issued, nil
+		case rejected.PEM == "" && s.needsNewAccount(ctx, account, err):
 			rejected = account
 			continue
 		case s.refusal.status == http.StatusServiceUnavailable:

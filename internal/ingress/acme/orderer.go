@@ -25,8 +25,10 @@ const (
 
 // These are the keys of the jobs that are not orders. An order uses its domain name as the key.
 const (
-	inquiryJob = "/inquiry"
-	removalJob = "/removal"
+	inquiryJob    = "/inquiry"
+	removalJob    = "/removal"
+	retirementJob = "/retirement"
+	revocationJob = "/revocation"
 )
 
 // Cluster connects an Orderer to the nodes. Its methods must be safe for concurrent use.
@@ -38,7 +40,7 @@ type Cluster interface {
 	SyncIngresses(ctx context.Context)
 }
 
-// An Orderer gets and renews certificates while its node is the ordering node.
+// An Orderer gets, renews and revokes certificates while its node is the ordering node.
 type Orderer struct {
 	cluster   Cluster
 	transport http.RoundTripper
@@ -101,12 +103,20 @@ func (o *Orderer) startDueJobs(ctx context.Context, s State, now time.Time) (nex
 	if !s.IsOrderer {
 		return time.Time{}
 	}
+	if changes := s.Records.retirements(now); len(changes) > 0 { // An order must not use or overwrite these keys.
+		o.start(ctx, retirementJob, func() error { return o.change(ctx, changes) })
+		return time.Time{}
+	}
 	removals, next := s.obsolete(now)
 	if len(removals) > 0 {
 		o.start(ctx, removalJob, func() error { return o.change(ctx, removals) })
 	}
+	retired, nextRevocation := s.dueRevocations(now)
+	if len(retired) > 0 {
+		o.start(ctx, revocationJob, func() error { return o.revoke(ctx, retired) })
+	}
 	due, nextOrder := s.dueOrders(now)
-	next = earlier(next, nextOrder)
+	next = earlier(next, earlier(nextRevocation, nextOrder))
 	for _, n := range due {
 		o.start(ctx, n.Name, func() error { return o.order(ctx, s, n) })
 	}

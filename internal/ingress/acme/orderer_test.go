@@ -36,6 +36,7 @@ func inWorld(t *testing.T, test func(*testing.T, *world)) {
 		w := &world{t: t, began: time.Now(), stop: func() {}}
 		w.state = State{Needs: []Need{{Name: shop, Deploy: 1}}, IsOrderer: true, Authority: "https://one.test/dir"}
 		w.statuses, w.chains, w.window = map[string]string{}, map[string]string{}, time.Now().Add(1000*day)
+		w.accountURLs = map[string]string{}
 		w.isServed = func(name string) bool {
 			return slices.ContainsFunc(w.served, func(c route.Challenge) bool { return c.Name == name })
 		}
@@ -169,6 +170,49 @@ func TestPausesSurviveChangesOfNode(t *testing.T) {
 		w.change(func() { w.state.Needs = []Need{{Name: shop, Deploy: 2}} })
 		w.pass(time.Minute)
 		w.wantOrders(time.Minute, 0, 1, 6, 21, 51, 81, 86)
+	})
+}
+
+func TestOnlyFirstOrdersBackOff(t *testing.T) {
+	for _, isRenewal := range []bool{false, true} {
+		inWorld(t, func(t *testing.T, w *world) {
+			w.orderOn("n1")
+			if isRenewal {
+				w.pass(60*day - time.Minute)
+			}
+			w.stop()
+			w.orderStatus, w.problemType = http.StatusBadRequest, "dns"
+			if !isRenewal {
+				w.state.Records = Records{}
+			}
+			count := func(d time.Duration) int {
+				w.stop()
+				w.orders = nil
+				w.orderOn("n2")
+				w.pass(d)
+				w.stop()
+				return len(w.orders)
+			}
+			first, following := count(day+time.Hour), count(2*day)
+			if want := map[bool]int{false: 2, true: 96}[isRenewal]; first < 50 || following != want {
+				t.Errorf("%d orders on the first day and %d on the next two, want at least 50 and %d", first, following, want)
+			}
+			w.state.Needs = []Need{{Name: shop, Deploy: 2}}
+			if got := count(time.Second); got != 1 {
+				t.Errorf("%d orders after a deploy, want 1", got)
+			}
+		})
+	}
+}
+
+func TestExternalAccountIsNamed(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.needsExternalAccount = true
+		w.orderOn("n1")
+		w.pass(time.Second)
+		if s := w.wantCondition(Missing); !s.NeedsExternalAccount {
+			t.Errorf("status = %+v", s)
+		}
 	})
 }
 

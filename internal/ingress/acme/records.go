@@ -29,9 +29,16 @@ const (
 	orderKind       kind = "order"   // the last order of a name
 	accountKind     kind = "account" // the account at an authority
 	inquiryKind     kind = "inquiry" // when an authority was last asked for renewal information
+
+	// Release 0.2 keeps the records of the following kinds, and ignores them.
+	plainKind              kind = "plain"               // the schemes of a name that has or had a plain entry
+	removedKind            kind = "removed_certificate" // a user's certificate that waits for its successor
+	rotationKind           kind = "rotation"            // when all keys were last declared exposed
+	retiredCertificateKind kind = "retired_certificate" // an exposed certificate that is not revoked yet
+	retiredAccountKind     kind = "retired_account"     // an exposed account that is not deactivated yet
 )
 
-// recordID identifies a record. Name is empty for an account and an inquiry.
+// recordID identifies a record. Name is a domain, a fingerprint for a removed or retired key, or empty.
 type recordID struct {
 	Kind kind `json:"kind"`
 	// Authority is the URL of the ACME directory.
@@ -42,20 +49,27 @@ type recordID struct {
 // record is the stored form of all kinds.
 type record struct {
 	recordID
-	// Time is when the certificate arrived, the order began or ended, or the inquiry began.
+	// Time is when the certificate arrived, the order began or ended, or the inquiry or revocation began.
 	Time time.Time `json:"time,omitzero"`
 	// PEM holds the chain and the key of a certificate, or the key of an account.
 	PEM string `json:"pem,omitempty"`
-	// Deploy is the Need.Deploy for which the order was placed or the account was created.
+	// Deploy is the Need.Deploy for which the order was placed, the account was created, or Paths was recorded.
 	Deploy int64 `json:"deploy,omitempty"`
 	// AccountURL is set for an account, and for the certificates that it has ordered.
 	AccountURL string `json:"account_url,omitempty"`
 	// Terms is the URL of the terms that an account has accepted.
 	Terms string `json:"terms,omitempty"`
 	Order order  `json:"order,omitzero"`
+	// Domain is the name of a retired certificate.
+	Domain string `json:"domain,omitempty"`
+	// App and Claims, which has the Claim.Since of each name, say to which names a plain or removed record applies.
+	App    string           `json:"app,omitempty"`
+	Claims map[string]int64 `json:"claims,omitempty"`
+	// Paths is like Site.Paths, but is also true for the entries that stay plain.
+	Paths map[string]bool `json:"paths,omitempty"`
 }
 
-// order holds the state of a record of the orderKind.
+// order holds the state of a record of the orderKind, or of the revocation of a retired key.
 type order struct {
 	// Node is the node that works on the order. It is empty once the order has ended.
 	Node      string          `json:"node,omitempty"`
@@ -66,7 +80,20 @@ type order struct {
 	RetryAfter time.Time `json:"retry_after,omitzero"`
 	// RenewAt is when the authority wants the current certificate to be renewed, if that is earlier than usual.
 	RenewAt time.Time `json:"renew_at,omitzero"`
+	// FirstAttempt is when the first of the Attempts began.
+	FirstAttempt time.Time `json:"first_attempt,omitzero"`
+	// NeedsExternalAccount is true if Failure says that the authority accepts only external accounts.
+	NeedsExternalAccount bool `json:"needs_external_account,omitempty"`
 }
+
+// beginAttempt counts an order or a revocation.
+func (r *record) beginAttempt(now time.Time) {
+	r.Time = now
+	r.Order.Attempts++
+	r.Order.FirstAttempt = earlier(r.Order.FirstAttempt, now)
+}
+
+func fingerprint(data []byte) string { return fmt.Sprintf("%.10x", sha256.Sum256(data)) }
 
 func (r record) encode() secret.String {
 	text, _ := json.Marshal(r) // Only a time beyond the year 9999 could fail.
@@ -81,7 +108,7 @@ type Slots map[string]secret.String
 type storedRecord struct {
 	record
 	slot string
-	// certificate is nil for the other kinds.
+	// certificate is nil for the kinds that have none.
 	certificate *Certificate
 }
 
@@ -92,6 +119,8 @@ type Records struct {
 	byID   map[recordID]storedRecord
 	// certificates holds, by name, the certificates of all authorities.
 	certificates map[string][]storedRecord
+	// removed holds the records of the removedKind, and retired those of both retired kinds.
+	removed, retired []storedRecord
 }
 
 // Reload returns the records in the slots, and decodes only those that differ from r. It skips a damaged record,
@@ -116,8 +145,16 @@ func (r Records) Reload(slots Slots) Records {
 		if !stored.Time.Before(next.byID[stored.recordID].Time) {
 			next.byID[stored.recordID] = stored
 		}
-		if stored.certificate != nil {
+		switch stored.Kind {
+		case certificateKind:
 			next.certificates[stored.Name] = append(next.certificates[stored.Name], stored)
+		case removedKind:
+			next.removed = append(next.removed, stored)
+		}
+	}
+	for _, stored := range next.byID {
+		if stored.Kind == retiredCertificateKind || stored.Kind == retiredAccountKind {
+			next.retired = append(next.retired, stored)
 		}
 	}
 	return next
@@ -126,7 +163,7 @@ func (r Records) Reload(slots Slots) Records {
 func decodeRecord(slot string, value secret.String) (stored storedRecord, isValid bool) {
 	stored.slot = slot
 	err := json.Unmarshal([]byte(value.Reveal()), &stored.record)
-	if err == nil && stored.Kind == certificateKind {
+	if err == nil && slices.Contains([]kind{certificateKind, removedKind, retiredCertificateKind}, stored.Kind) {
 		stored.certificate, err = ParseCertificate(secret.String(stored.PEM))
 	}
 	return stored, err == nil

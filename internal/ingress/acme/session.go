@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -41,7 +42,7 @@ func (r refusal) Error() string {
 		r.status, formatTime(r.until))
 }
 
-// A session makes the requests of one order or inquiry. It is not safe for concurrent use.
+// A session makes the requests of one job. It is not safe for concurrent use.
 type session struct {
 	client    *acme.Client
 	transport http.RoundTripper
@@ -100,12 +101,17 @@ func (s *session) register(ctx context.Context) (record, error) {
 		return record{}, err
 	}
 	created, err := s.client.NewAccount(ctx, acme.Account{PrivateKey: key, TermsOfServiceAgreed: true})
+	// Not every authority uses the type of problem that is meant for this.
+	_, isRefused := errors.AsType[acme.Problem](err)
+	if isRefused && directory.Meta != nil && directory.Meta.ExternalAccountRequired ||
+		hasProblemType(err, acme.ProblemTypeExternalAccountRequired) {
+		return record{}, errExternalAccount
+	}
 	if err != nil {
 		return record{}, err
 	}
 	account := record{
 		recordID:   recordID{Kind: accountKind, Authority: s.client.Directory},
-		Time:       time.Now(),
 		PEM:        keyPEM,
 		AccountURL: created.Location,
 	}
@@ -118,23 +124,83 @@ func (s *session) register(ctx context.Context) (record, error) {
 // errDamagedAccount means that the stored key of an account cannot be read.
 var errDamagedAccount = errors.New("cannot log in to the certificate authority: the key of the account is damaged")
 
-// needsNewAccount reports whether an order has failed because its account is of no use any more.
-func needsNewAccount(err error) bool {
-	problem, _ := errors.AsType[acme.Problem](err)
-	return problem.Type == acme.ProblemTypeAccountDoesNotExist || errors.Is(err, errDamagedAccount)
+// errExternalAccount means that the authority binds each ACME account to the account of a customer.
+var errExternalAccount = errors.New("the authority requires an external account (EAB), which is not supported")
+
+func hasProblemType(err error, types ...string) bool {
+	problem, ok := errors.AsType[acme.Problem](err)
+	return ok && slices.Contains(types, problem.Type)
+}
+
+// needsNewAccount reports whether an order has failed because its account is of no use any more. A backup from before
+// a rotation has a deactivated account.
+func (s *session) needsNewAccount(ctx context.Context, account record, failure error) bool {
+	// A failed challenge has the same type of problem, but arrives in a successful response.
+	if !hasProblemType(failure, acme.ProblemTypeUnauthorized) || s.refusal.status == 0 {
+		return hasProblemType(failure, acme.ProblemTypeAccountDoesNotExist) || errors.Is(failure, errDamagedAccount)
+	}
+	login, err := parseAccount(account)
+	if err == nil {
+		login, err = s.client.GetAccount(ctx, login)
+	}
+	return isAccountGone(err) || err == nil && login.Status != acme.StatusValid
+}
+
+// isAccountGone reports whether a request about an account has shown that nobody can use the account.
+func isAccountGone(err error) bool {
+	return hasProblemType(err, acme.ProblemTypeAccountDoesNotExist, acme.ProblemTypeUnauthorized) ||
+		errors.Is(err, errDamagedAccount)
+}
+
+func parseAccount(account record) (acme.Account, error) {
+	key, err := parseKey([]byte(account.PEM))
+	if err != nil {
+		return acme.Account{}, errDamagedAccount
+	}
+	return acme.Account{Status: acme.StatusValid, Location: account.AccountURL, PrivateKey: key}, nil
+}
+
+// parseKey reads a key from generateKey.
+func parseKey(text []byte) (*ecdsa.PrivateKey, error) {
+	block, _ := pem.Decode(text)
+	if block == nil {
+		return nil, errors.New("the stored key is damaged")
+	}
+	return x509.ParseECPrivateKey(block.Bytes)
+}
+
+// deactivate closes an account, whose authorizations would let a thief order certificates without a challenge.
+func (s *session) deactivate(ctx context.Context, account record) error {
+	login, err := parseAccount(account)
+	if err == nil {
+		login.Status = acme.StatusDeactivated
+		_, err = s.client.UpdateAccount(ctx, login)
+	}
+	if isAccountGone(err) {
+		return nil
+	}
+	return err
+}
+
+// revoke revokes an ordered certificate. Its own key signs the request, so the account may be closed already.
+func (s *session) revoke(ctx context.Context, c *Certificate) error {
+	key, err := parseKey(c.keyPEM())
+	if err == nil {
+		err = s.client.RevokeCertificate(ctx, acme.Account{}, c.Leaf, key, acme.ReasonKeyCompromise)
+	}
+	if hasProblemType(err, acme.ProblemTypeAlreadyRevoked) {
+		return nil
+	}
+	return err
 }
 
 // obtain orders a certificate with a new key. replaced is its predecessor, or nil.
 func (s *session) obtain(
 	ctx context.Context, account record, name string, replaced *Certificate, present solver,
 ) (*Certificate, error) {
-	block, _ := pem.Decode([]byte(account.PEM))
-	if block == nil {
-		return nil, errDamagedAccount
-	}
-	accountKey, err := x509.ParseECPrivateKey(block.Bytes)
+	login, err := parseAccount(account)
 	if err != nil {
-		return nil, errDamagedAccount
+		return nil, err
 	}
 	directory, err := s.client.GetDirectory(ctx)
 	if err != nil {
@@ -149,7 +215,7 @@ func (s *session) obtain(
 		return nil, err
 	}
 	parameters := acmez.OrderParameters{
-		Account:     acme.Account{Status: acme.StatusValid, Location: account.AccountURL, PrivateKey: accountKey},
+		Account:     login,
 		Identifiers: []acme.Identifier{{Type: "dns", Value: name}},
 		CSR:         acmez.StaticCSR(request),
 	}
@@ -171,7 +237,7 @@ func checkIssued(chains []acme.Certificate, keyPEM, name string) (*Certificate, 
 	}
 	c, err := ParseCertificate(secret.String(keyPEM + string(chains[0].ChainPEM)))
 	switch {
-	case err != nil || !c.covers(name):
+	case err != nil || !c.Covers(name):
 		return nil, errors.New("the authority has sent a certificate that does not match the order")
 	case c.hasExpired(time.Now()):
 		return nil, errors.New("the new certificate has already expired: check the clocks of the nodes")

@@ -1,7 +1,6 @@
 package acme
 
 import (
-	"cmp"
 	"slices"
 	"time"
 )
@@ -13,8 +12,11 @@ const (
 	takeoverDelay = 5 * time.Second
 	// inquiryPeriod is the time between two requests for the renewal information (ARI) of a certificate.
 	inquiryPeriod = 6 * time.Hour
+	// longRetryDelay is the pause between first orders that have failed for that long. Let's Encrypt blocks a name
+	// that keeps failing more often.
+	longRetryDelay = 24 * time.Hour
 	// orderRetention is how long the last order of a name that is out of use is remembered.
-	orderRetention = 24 * time.Hour
+	orderRetention = 2 * longRetryDelay
 )
 
 // retryDelays holds the pauses after failed orders. The last one repeats.
@@ -46,37 +48,24 @@ type State struct {
 	IsOrderer bool
 	// Authority is the directory of the ordering node, and LocalAuthority is the directory of this node.
 	Authority, LocalAuthority string
+	// Claims has the owner of each name, even if none of its nodes is up. Deploys has the Need.Deploy of each app.
+	Claims  map[string]Claim
+	Deploys map[string]int64
 }
 
-// Choose returns the certificate that this node serves for a name, or nil. A certificate of another authority
-// serves only until the node's own has issued one, so that neither a change of the authority nor a misconfigured peer
-// causes an outage.
-func (s State) Choose(n Need, now time.Time) *Certificate {
-	var candidates []*Certificate
-	if n.Own.covers(n.Name) {
-		candidates = append(candidates, n.Own)
-	}
-	for _, authority := range []string{s.LocalAuthority, s.Authority} {
-		if c := s.Records.get(certificateKind, authority, n.Name).certificate; c != nil {
-			candidates = append(candidates, c)
-		}
-	}
-	for _, stored := range s.Records.certificates[n.Name] {
-		candidates = append(candidates, stored.certificate)
-	}
-	for _, c := range candidates {
-		if !c.hasExpired(now) {
-			return c
-		}
-	}
-	return cmp.Or(candidates...) // The local clock may be wrong, so the clients decide.
+// findNeed returns the index of a name in Needs, or -1.
+func (s State) findNeed(name string) int {
+	return slices.IndexFunc(s.Needs, func(n Need) bool { return n.Name == name })
 }
 
-// TryOwn reports what would follow if own replaced n.Own: whether it covers the name, and whether the name would lose
-// its only valid certificate.
-func (s State) TryOwn(n Need, own *Certificate, now time.Time) (isCovered, isLost bool) {
-	isValid := func(c *Certificate) bool { return c != nil && !c.hasExpired(now) }
-	return own.covers(n.Name), isValid(s.Choose(n, now)) && !isValid(s.Choose(Need{Name: n.Name, Own: own}, now))
+func (s State) isNeeded(name string) bool { return s.findNeed(name) >= 0 }
+
+// needOf returns the Need of a name. It has only the name if no node serves that over HTTPS.
+func (s State) needOf(name string) Need {
+	if i := s.findNeed(name); i >= 0 {
+		return s.Needs[i]
+	}
+	return Need{Name: name}
 }
 
 // dueOrders returns the names whose order is due, and when the next one is. The name whose last order is oldest comes
@@ -104,11 +93,11 @@ func (s State) orderTime(n Need) (time.Time, bool) {
 		return time.Time{}, false
 	}
 	last := s.Records.get(orderKind, s.Authority, n.Name)
-	at := later(s.retryTime(n, last.record), last.Order.RetryAfter)
-	if current.certificate != nil {
+	at := later(s.retryTime(n, last.record, current.certificate == nil), last.Order.RetryAfter)
+	if current.certificate != nil && !s.Records.isExposed(current.record) {
 		at = later(at, earlier(current.renewalTime(), last.adviceFor(current)))
 	}
-	if n.Own.covers(n.Name) {
+	if n.Own.Covers(n.Name) {
 		at = later(at, n.Own.Leaf.NotAfter)
 	}
 	return at, true
@@ -129,7 +118,7 @@ func (r storedRecord) adviceFor(current storedRecord) time.Time {
 }
 
 // retryTime returns the earliest time to repeat the last order for a name. It ignores the order's RetryAfter.
-func (s State) retryTime(n Need, last record) time.Time {
+func (s State) retryTime(n Need, last record, isFirst bool) time.Time {
 	switch o := last.Order; {
 	case slices.Contains(s.Peers, o.Node):
 		return last.Time.Add(orderTimeout + takeoverDelay)
@@ -137,9 +126,25 @@ func (s State) retryTime(n Need, last record) time.Time {
 		return time.Time{}
 	case o.Node != "" && o.Attempts == 1:
 		return last.Time.Add(takeoverDelay)
-	default: // Interrupted orders count too, because the daemon may crash again and again.
-		return last.Time.Add(retryDelays[min(o.Attempts, len(retryDelays))-1])
+	case isFirst: // Interrupted orders count too, because the daemon may crash again and again.
+		return last.Time.Add(last.backoff())
+	default:
+		return last.Time.Add(last.retryDelay())
 	}
+}
+
+// retryDelay returns the pause after a failed attempt. There must have been one.
+func (r record) retryDelay() time.Duration {
+	return retryDelays[min(r.Order.Attempts, len(retryDelays))-1]
+}
+
+// backoff is like retryDelay, but slows down after a day of failures.
+func (r record) backoff() time.Duration {
+	o := r.Order
+	if o.Attempts > len(retryDelays) && !o.FirstAttempt.IsZero() && r.Time.Sub(o.FirstAttempt) >= longRetryDelay {
+		return longRetryDelay
+	}
+	return r.retryDelay()
 }
 
 // renewable returns the valid certificates of the authority that are in use.
@@ -162,7 +167,7 @@ func (s State) obsolete(now time.Time) (removals Slots, next time.Time) {
 	for _, n := range s.Needs {
 		served[s.Choose(n, now)] = true
 		current := s.Records.get(certificateKind, s.Authority, n.Name)
-		needsRoom = needsRoom || current.certificate == nil && n.Obstacle == "" && !n.Own.covers(n.Name)
+		needsRoom = needsRoom || current.certificate == nil && n.Obstacle == "" && !n.Own.Covers(n.Name)
 		isUsed[current.slot] = true
 		isUsed[s.Records.get(orderKind, s.Authority, n.Name).slot] = true
 	}
@@ -172,24 +177,34 @@ func (s State) obsolete(now time.Time) (removals Slots, next time.Time) {
 			unused = append(unused, r)
 		}
 	}
-	slices.SortFunc(unused, func(a, b storedRecord) int { return a.expiry().Compare(b.expiry()) })
 	removals = Slots{}
+	for _, r := range s.Records.retired {
+		if r.expiry().After(now) {
+			next = earlier(next, r.expiry())
+		} else {
+			removals[r.slot] = ""
+		}
+	}
+	slices.SortFunc(unused, func(a, b storedRecord) int { return a.expiry().Compare(b.expiry()) })
 	bytes := s.Records.size()
 	for _, r := range unused {
 		hasRoom := bytes < maxStoredBytes*9/10 && len(s.Records.bySlot)-len(removals) < maxSlots*9/10
 		if (hasRoom || !needsRoom) && r.expiry().After(now) {
-			return removals, r.expiry()
+			return removals, earlier(next, r.expiry())
 		}
 		removals[r.slot] = ""
 		bytes -= len(s.Records.slots[r.slot])
 	}
-	return removals, time.Time{}
+	return removals, next
 }
 
-// expiry returns when a certificate or an order that is out of use can be removed.
+// expiry returns when a certificate, an order or a retired account that is out of use can be removed.
 func (r storedRecord) expiry() time.Time {
 	if r.certificate != nil {
 		return r.certificate.Leaf.NotAfter
+	}
+	if r.Kind == retiredAccountKind {
+		return earlier(r.Order.FirstAttempt, r.Time).Add(accountRetention)
 	}
 	return later(r.Time.Add(orderRetention), r.Order.RetryAfter)
 }

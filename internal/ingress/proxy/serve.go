@@ -25,6 +25,9 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		x.answerStatus(http.StatusOK)
 	case isChallenge:
 		x.answer(http.StatusOK, challenge)
+	case isSelfSigned(r):
+		w.Header().Set("Connection", "close") // The next connection may get the real certificate.
+		x.answerStatus(http.StatusMisdirectedRequest)
 	case location == nil && slices.Contains(routes.unrouted, x.resource.name):
 		x.answerStatus(http.StatusServiceUnavailable)
 	case location == nil:

@@ -24,14 +24,17 @@ type credentials struct {
 	byPEM    map[string]*tls.Certificate // saves parsing them again for the next table
 	identity *tls.Certificate            // for hops; nil without a key
 	peerKeys map[string]bool
+	// secureNames has the names that ask for HTTPS or have a challenge, with or without a certificate.
+	secureNames map[string]bool
 }
 
 // newCredentials returns the usable credentials of a table, and an error for the others.
 func newCredentials(table route.Table, previous *credentials) (*credentials, error) {
 	c := &credentials{
-		byName:   map[string]*tls.Certificate{},
-		byPEM:    map[string]*tls.Certificate{},
-		peerKeys: map[string]bool{},
+		byName:      map[string]*tls.Certificate{},
+		byPEM:       map[string]*tls.Certificate{},
+		peerKeys:    map[string]bool{},
+		secureNames: map[string]bool{},
 	}
 	var errs []error
 	for _, item := range table.Certificates {
@@ -51,6 +54,14 @@ func newCredentials(table route.Table, previous *credentials) (*credentials, err
 				c.byName[name] = certificate
 			}
 		}
+	}
+	for _, program := range table.Programs {
+		for _, e := range program.AllEntries() {
+			c.secureNames[e.Name] = c.secureNames[e.Name] || !e.IsPlain
+		}
+	}
+	for _, challenge := range table.Challenges {
+		c.secureNames[challenge.Name] = true
 	}
 	for _, peer := range table.Peers {
 		c.peerKeys[string(peer.Key)] = true
@@ -80,14 +91,17 @@ func newIdentity(key ed25519.PrivateKey) (*tls.Certificate, error) {
 
 // TLSConfig returns the configuration of the HTTPS port. It follows the table.
 func (p *Proxy) TLSConfig() *tls.Config {
-	return &tls.Config{
-		MinVersion: tls.VersionTLS12,
-		NextProtos: []string{"h2", "http/1.1"},
-		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			// Without a certificate, the client gets the alert "unrecognized name".
-			return p.credentials.Load().byName[normalizeName(hello.ServerName)], nil
-		},
+	config := newServerConfig()
+	config.GetConfigForClient = p.selfSignedFor
+	config.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		// Without a certificate, the client gets the alert "unrecognized name".
+		return p.credentials.Load().byName[normalizeName(hello.ServerName)], nil
 	}
+	return config
+}
+
+func newServerConfig() *tls.Config {
+	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
 }
 
 // HopTLSConfig returns the configuration for connections from peers, after their [route.HopByte]. It follows the table.

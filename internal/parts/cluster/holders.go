@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/node/certs"
 )
 
@@ -37,6 +38,9 @@ func (p drainer) RemovalWarnings(nick string, wasHolder bool) []string {
 	known := p.Identity.Shared()
 	if len(known.Find(nick)) > 0 {
 		secrets += ". Its certificate stays valid until supervisorctl revoke " + nick
+	}
+	if len(p.Cluster.View().Settings.List(settings.Certificates, settings.Secret)) > 0 {
+		secrets += ". It also keeps any private keys of domains, which supervisorctl rotate-authority replaces"
 	}
 	warnings := []string{secrets}
 	holders := strings.Join(certs.Nicks(known.Holders()), ", ")

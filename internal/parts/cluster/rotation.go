@@ -15,7 +15,7 @@ func (f members) PrepareRotation(ctx context.Context, force bool) (ops.Rotation,
 		return ops.Rotation{}, err
 	}
 	rotation, err := k.PrepareRotation(ctx, force)
-	return ops.Rotation(rotation), err
+	return describeRotation(rotation), err
 }
 
 // RotateAuthority implements api.AuthorityRotator.
@@ -25,7 +25,18 @@ func (f members) RotateAuthority(ctx context.Context, authority string) (ops.Rot
 		return ops.Rotation{}, err
 	}
 	rotation, err := k.RotateAuthority(ctx, authority)
-	return ops.Rotation(rotation), err
+	return describeRotation(rotation), err
+}
+
+func describeRotation(r enroll.Rotation) ops.Rotation {
+	return ops.Rotation{
+		Authority:   r.Authority,
+		Certificate: r.Certificate,
+		Renewed:     r.Renewed,
+		Holders:     r.Holders,
+		Absent:      r.Absent,
+		Removed:     r.Removed,
+	}
 }
 
 // SoleAuthority implements api.AuthorityRotator.

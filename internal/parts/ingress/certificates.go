@@ -21,6 +21,7 @@ import (
 type certificates struct {
 	store   *certificateStore
 	orderer *acme.Orderer
+	interim interimKeeper
 	options atomic.Pointer[config.Ingress]
 	// expiry renews the table when a certificate in it expires, because another may take its place.
 	expiry *time.Timer
@@ -30,7 +31,7 @@ type certificates struct {
 func (p *Part) openCertificates() {
 	deps := p.deps
 	store := &certificateStore{deps: deps, router: p.router, own: map[settings.Record]*acme.Certificate{}}
-	c := &certificates{store: store}
+	c := &certificates{store: store, interim: interimKeeper{store: store, stale: make(chan struct{}, 1)}}
 	// Orders are rare, so their connections do not stay.
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: 10 * time.Second}
 	c.orderer = acme.NewOrderer(c.store, transport, deps.Log.Logger)
@@ -43,6 +44,10 @@ func (p *Part) openCertificates() {
 	})
 	p.router.describeHTTPS = c.describeHTTPS
 	p.router.additions = append(p.router.additions, c.addToTable)
+	p.router.updated = func() {
+		c.orderer.Refresh() // A roll-out may have ended.
+		c.interim.refresh()
+	}
 	p.certificates = c
 	deps.AddProblems(p.Certificates().problems)
 }
@@ -53,6 +58,7 @@ func (c *certificates) run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { c.orderer.Run(ctx) })
+	work.Go(func() { c.interim.run(ctx) })
 	watch := c.store.deps.Scheduler.Watch(1)
 	defer watch.Close()
 	for {
@@ -86,8 +92,8 @@ func (c *certificates) describeHTTPS(table *route.Table) cluster.HTTPSReport {
 }
 
 // addToTable adds the challenges, and the certificates of the names that the table serves. The ingress gets no other key.
+// Entries that stay plain until their name has a certificate become plain.
 func (c *certificates) addToTable(table *route.Table) {
-	c.orderer.Refresh() // A roll-out may have ended.
 	local := c.describeHTTPS(table)
 	state := c.store.read()
 	state.LocalAuthority = local.ACME // The view may lag behind the table.
@@ -95,9 +101,14 @@ func (c *certificates) addToTable(table *route.Table) {
 	now := time.Now()
 	index := map[*acme.Certificate]int{}
 	var lifetimes []time.Duration
+	entries, plainPaths := entriesByName(table.Programs), map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(local.Names)) {
 		own := c.store.ownCertificate(state.source.Settings, local.Names[name].Group)
-		chosen := state.Choose(acme.Need{Name: name, Own: own}, now)
+		need := acme.Need{Name: name, Own: own}
+		if paths := state.findPlainPaths(need, entries[name]); paths != nil {
+			plainPaths[name] = paths
+		}
+		chosen := state.Choose(need, now)
 		if chosen == nil {
 			continue
 		}
@@ -110,6 +121,9 @@ func (c *certificates) addToTable(table *route.Table) {
 		if left := chosen.Leaf.NotAfter.Sub(now); left > 0 {
 			lifetimes = append(lifetimes, left)
 		}
+	}
+	if len(plainPaths) > 0 {
+		keepPlain(table, plainPaths)
 	}
 	if lifetimes != nil {
 		c.expiry.Reset(slices.Min(lifetimes))

@@ -3,6 +3,7 @@ package ingress
 import (
 	"context"
 	"net"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -20,12 +21,13 @@ import (
 // CertificateStatus describes the certificates of the cluster to users. It implements api.Certificates.
 type CertificateStatus struct {
 	store   *certificateStore
+	orderer *acme.Orderer
 	options *atomic.Pointer[config.Ingress]
 }
 
 // Certificates returns the status of the certificates. The part must be open.
 func (p *Part) Certificates() CertificateStatus {
-	return CertificateStatus{store: p.certificates.store, options: &p.certificates.options}
+	return CertificateStatus{store: p.certificates.store, orderer: p.certificates.orderer, options: &p.certificates.options}
 }
 
 // DomainsOf implements api.Certificates.
@@ -48,6 +50,9 @@ func (s certificateState) describe(
 			if need, ok := s.findNeed(e.Name); ok && !e.IsPlain {
 				status = s.Status(need, time.Now())
 				result.Terms = status.Terms
+				if status.Problem != "" && slices.Contains(s.plainPathsOf(need), e.Path) {
+					status.Problem += describePlain(e.Location())
+				}
 			}
 			described := ops.Domain{URL: e.URL(), Problem: status.Problem, Port: visitorPort(options, e)}
 			if !status.Expires.IsZero() {
@@ -58,6 +63,24 @@ func (s certificateState) describe(
 		}
 	}
 	return result, isPending
+}
+
+// plainPathsOf is like findPlainPaths for the entries of the version in force.
+func (s certificateState) plainPathsOf(n acme.Need) []string {
+	var entries []domain.Entry
+	for _, p := range s.source.ProgramsOf(s.programs[n.Name].Group) {
+		for _, e := range currentWeb(p).Domains {
+			if e.Name == n.Name {
+				entries = append(entries, e)
+			}
+		}
+	}
+	return s.findPlainPaths(n, entries)
+}
+
+// describePlain returns the end of the problem of an entry that stays plain.
+func describePlain(location string) string {
+	return "; http://" + location + " stays plain, without a redirect, until the name has a certificate for browsers"
 }
 
 // visitorPort returns the port that the URL of an entry needs, or 0. Behind a reverse proxy, visitors do not use the
@@ -112,19 +135,28 @@ func (c CertificateStatus) Expiries() map[string]time.Time {
 	return expiries
 }
 
-// problems returns the names whose certificate is missing or about to expire.
+// problems returns the names whose certificate is missing, about to expire or to be replaced, and the keys that
+// should have been revoked.
 func (c CertificateStatus) problems() (problems []doctor.Problem) {
 	state := c.store.read()
 	for _, n := range state.Needs {
 		status := state.Status(n, time.Now())
-		if status.Condition != acme.Valid {
-			problems = append(problems, certificateProblem(state.programs[n.Name], n, status))
+		if status.Condition == acme.Valid {
+			continue
 		}
+		if paths := state.plainPathsOf(n); paths != nil {
+			status.Problem += describePlain(n.Name + paths[0])
+		}
+		problems = append(problems, certificateProblem(state.programs[n.Name], n, status))
+	}
+	for _, key := range state.Unrevoked(time.Now()) {
+		problems = append(problems, revocationProblem(key))
 	}
 	return problems
 }
 
 func certificateProblem(program process.Namespec, n acme.Need, status acme.Status) doctor.Problem {
+	isInterim := status.Condition == acme.Removed || status.Condition == acme.Exposed
 	p := doctor.Problem{
 		Severity: doctor.Warning,
 		Check:    doctor.Certificate,
@@ -132,7 +164,7 @@ func certificateProblem(program process.Namespec, n acme.Need, status acme.Statu
 		App:      program.Group,
 		Instance: n.Name,
 		Shared:   true,
-		Urgent:   status.Condition != acme.Awaited,
+		Urgent:   status.Condition == acme.Missing || status.Condition == acme.Expiring,
 		Problem:  n.Name + ": " + status.Problem,
 	}
 	if status.Condition == acme.Missing {
@@ -140,11 +172,15 @@ func certificateProblem(program process.Namespec, n acme.Need, status acme.Statu
 	}
 	install := "supervisorctl secret set " + program.Group + " " + settings.OwnCertificate + " <both.pem"
 	switch {
-	case status.Condition == acme.Awaited:
+	case status.Condition == acme.Awaited, isInterim && !status.HasObstacle:
 		p.Grace = doctor.DefaultGrace
 		p.Hint = "wait for the authority, which is asked as soon as all nodes of the app have opened their ports"
 	case status.IsOwn:
 		p.Hint, p.Command = "install a new chain with its key", install
+	case status.IsDistrusted:
+		p.Hint = "set acme in [ingress] to a production authority, or name a private root with SSL_CERT_FILE"
+	case status.NeedsExternalAccount:
+		p.Hint, p.Command = "set acme in [ingress] to another authority, or install your own certificate", install
 	case n.Obstacle != "":
 		p.Hint, p.Command = "install your own certificate, set acme in [ingress], or write http:// before the name", install
 	default:

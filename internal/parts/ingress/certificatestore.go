@@ -82,12 +82,15 @@ func slotKey(slot string) settings.Key {
 
 // Store implements acme.Cluster.
 func (s *certificateStore) Store(ctx context.Context, changes acme.Slots) error {
-	var request cluster.ChangeSettings
-	for slot, value := range changes {
-		request.Records = append(request.Records, settings.Record{Key: slotKey(slot), Secret: value, IsRemoved: value == ""})
-	}
-	_, err := s.deps.Scheduler.Ask(ctx, request)
+	_, err := s.deps.Scheduler.Ask(ctx, cluster.ChangeSettings{Records: slotRecords(changes)})
 	return err
+}
+
+func slotRecords(changes acme.Slots) (records []settings.Record) {
+	for slot, value := range changes {
+		records = append(records, settings.Record{Key: slotKey(slot), Secret: value, IsRemoved: value == ""})
+	}
+	return records
 }
 
 // SyncIngresses implements acme.Cluster. An ingress that does not respond is left to doctor.

@@ -25,11 +25,15 @@ const wrappingKeyPrefix = "wrapping-key-"
 
 // PrepareOwn implements api.Certificates.
 func (c CertificateStatus) PrepareOwn(r settings.Record) (records []settings.Record, covered []string, err error) {
+	state := c.store.read()
+	previous := c.store.ownCertificate(state.source.Settings, r.Application)
+	if r.IsRemoved {
+		return append(slotRecords(state.KeepRemoved(r.Application, previous, nil, time.Now())), r), nil, nil
+	}
 	own, err := acme.ParseCertificate(r.Secret)
 	if err != nil {
 		return nil, nil, err
 	}
-	state := c.store.read()
 	var lost []string
 	for _, n := range state.Needs {
 		if state.programs[n.Name].Group != r.Application {
@@ -46,7 +50,8 @@ func (c CertificateStatus) PrepareOwn(r settings.Record) (records []settings.Rec
 		return nil, nil, fmt.Errorf("the certificate does not cover %s, which would be left without one: "+
 			"pass one that does, or first run supervisorctl secret rm %s %s", strings.Join(lost, ", "), r.Application, r.Name)
 	}
-	return wrapSecret(state.source.Settings, r), covered, nil
+	kept := slotRecords(state.KeepRemoved(r.Application, previous, own, time.Now()))
+	return append(kept, wrapSecret(state.source.Settings, r)...), covered, nil
 }
 
 // wrapSecret returns r with the value "KEYNAME:CIPHERTEXT", after a new wrapping key if the cluster has none.

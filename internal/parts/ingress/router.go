@@ -37,7 +37,9 @@ type router struct {
 	describeHTTPS func(*route.Table) cluster.HTTPSReport
 	// additions complete each table, for example with certificates. They must not block, or call sync.
 	additions []func(*route.Table)
-	stale     chan struct{}
+	// updated, unless it is nil, is called after each update, even without a table. It must not block.
+	updated func()
+	stale   chan struct{}
 	// inCharge is closed once the router may replace the routes that the previous daemon has left in the ingress.
 	inCharge chan struct{}
 
@@ -196,6 +198,9 @@ func (r *router) update() {
 	if isFirst || !reflect.DeepEqual(table, r.table) {
 		r.table = table
 		r.ingress.SetTable(table)
+	}
+	if r.updated != nil {
+		r.updated()
 	}
 }
 

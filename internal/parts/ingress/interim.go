@@ -1,0 +1,135 @@
+package ingress
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/ingress/acme"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/ingress/route"
+)
+
+const (
+	// interimTurn is how long a node waits for each peer with a smaller nick, which normally stores the same change.
+	interimTurn = 50 * time.Millisecond
+	// interimRetry is the pause after the cluster has refused a change, for example because it has not formed yet.
+	interimRetry = 2 * time.Second
+)
+
+// interimKeeper maintains the records of what serves a name until it has a certificate. Every node runs one, because
+// only the nodes of an app know all its entries.
+type interimKeeper struct {
+	store *certificateStore
+	stale chan struct{}
+}
+
+// refresh makes the keeper compare the records with the apps again. It never blocks.
+func (k interimKeeper) refresh() {
+	select {
+	case k.stale <- struct{}{}:
+	default:
+	}
+}
+
+func (k interimKeeper) run(ctx context.Context) {
+	for {
+		select {
+		case <-k.stale:
+		case <-ctx.Done():
+			return
+		}
+		if err := k.update(ctx); err != nil {
+			k.store.deps.Log.Debug("the schemes of domains are not saved yet", "error", err)
+			pause(ctx, interimRetry)
+			k.refresh()
+		}
+	}
+}
+
+func (k interimKeeper) update(ctx context.Context) error {
+	state := k.store.read()
+	if len(k.findChanges(state)) == 0 {
+		return nil
+	}
+	earlier := slices.DeleteFunc(state.Peers, func(nick string) bool { return nick > state.Self })
+	pause(ctx, time.Duration(len(earlier))*interimTurn)
+	changes := k.findChanges(k.store.read())
+	if len(changes) == 0 {
+		return nil
+	}
+	return k.store.Store(ctx, changes)
+}
+
+func (k interimKeeper) findChanges(state certificateState) acme.Slots {
+	var sites []acme.Site
+	for i := range state.source.rollouts {
+		sites = append(sites, k.findSites(state, &state.source.rollouts[i])...)
+	}
+	return state.InterimChanges(sites, time.Now())
+}
+
+// findSites returns the names of an app if this node has its version in force. A version on trial does not count.
+func (k interimKeeper) findSites(state certificateState, r *rollout.Rollout) []acme.Site {
+	if !r.Phase.Ended() || len(r.CompleteClaims()) == 0 {
+		return nil
+	}
+	app, isInstalled := k.store.deps.Supervisor.Loaded().App(r.Subject.Name())
+	if !isInstalled || app.Version != r.Complete().Number {
+		return nil
+	}
+	own := k.store.ownCertificate(state.source.Settings, r.Subject.Name())
+	sites := map[string]acme.Site{}
+	for _, e := range app.Domains() {
+		if state.Claims[e.Name].App != r.Subject.Name() {
+			continue
+		}
+		if _, isListed := sites[e.Name]; !isListed {
+			sites[e.Name] = acme.Site{Name: e.Name, Own: own, Paths: map[string]bool{}}
+		}
+		sites[e.Name].Paths[e.Path] = e.IsPlain
+	}
+	return slices.Collect(maps.Values(sites))
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
+
+// findPlainPaths takes all entries of a name, and returns the paths of those that ask for HTTPS but stay plain.
+func (s certificateState) findPlainPaths(n acme.Need, entries []domain.Entry) (plain []string) {
+	var paths []string
+	for _, e := range entries {
+		paths = append(paths, e.Path)
+	}
+	candidates := s.PlainPaths(n, paths, time.Now())
+	for _, e := range entries {
+		if !e.IsPlain && slices.Contains(candidates, e.Path) && !slices.Contains(plain, e.Path) {
+			plain = append(plain, e.Path)
+		}
+	}
+	return plain
+}
+
+// keepPlain turns the entries of a table into plain ones, if plainPaths has their path under their name.
+func keepPlain(table *route.Table, plainPaths map[string][]string) {
+	convert := func(entries []domain.Entry) []domain.Entry {
+		entries = slices.Clone(entries)
+		for i, e := range entries {
+			entries[i].IsPlain = e.IsPlain || slices.Contains(plainPaths[e.Name], e.Path)
+		}
+		return entries
+	}
+	for i := range table.Programs {
+		p := &table.Programs[i]
+		p.Entries = convert(p.Entries)
+		for j := range p.Replicas {
+			p.Replicas[j].Entries = convert(p.Replicas[j].Entries)
+		}
+	}
+}
