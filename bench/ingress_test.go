@@ -50,7 +50,7 @@ const caddyScript = `cd %s; cat >Caddyfile <<END
 }
 http://shop.test:%s {
 	bind 127.0.0.1
-	reverse_proxy 127.0.0.1:%s
+	%s
 }
 END
 HOME=$PWD exec ` + caddyPath + ` run
@@ -62,43 +62,80 @@ HOME=$PWD exec ` + caddyPath + ` run
 //
 //	make build && go test -run '^$' -bench IngressCost -benchtime 10x ./bench
 func BenchmarkIngressCost(b *testing.B) {
-	const connections, requests = 16, 1000
 	if _, err := os.Stat(caddyPath); err != nil {
 		b.Skip("needs Caddy: sudo apt-get install caddy")
 	}
 	site, ports := startSite(b), porttest.Free(b, 2)
 	nginx := fmt.Sprintf(nginxScript, b.TempDir(), fmt.Sprintf(nginxProxy, ports[0], site.replicaPort))
-	caddy := fmt.Sprintf(caddyScript, b.TempDir(), ports[1], site.replicaPort)
-	proxies := []struct {
-		name, port string
-		pid        int
-	}{
-		{name: "here", port: site.port, pid: site.ingressPID()},
-		{name: "nginx", port: ports[0], pid: startScript(b, nginx)},
-		{name: "caddy", port: ports[1], pid: startScript(b, caddy)},
-	}
-	for _, p := range proxies {
-		wait.Until(b, time.Minute, p.name+" serves", func() bool {
-			return fetchPage(&http.Transport{DisableKeepAlives: true}, http.MethodGet, p.port) == nil
+	caddy := fmt.Sprintf(caddyScript, b.TempDir(), ports[1], "reverse_proxy 127.0.0.1:"+site.replicaPort)
+	compareServers(b, []server{
+		{name: "here", port: site.port, pids: []int{site.findChild("ingress")}},
+		{name: "nginx", port: ports[0], pids: []int{startScript(b, nginx)}},
+		{name: "caddy", port: ports[1], pids: []int{startScript(b, caddy)}},
+	})
+}
+
+// A server is a port with the processes whose cost is measured.
+type server struct {
+	name, port string
+	pids       []int
+}
+
+// compareServers loads the servers in turn. Two of them must be named "here" and "caddy".
+func compareServers(b *testing.B, servers []server) {
+	const connections, requests = 16, 1000
+	for _, s := range servers {
+		wait.Until(b, time.Minute, s.name+" serves", func() bool {
+			return fetchPage(&http.Transport{DisableKeepAlives: true}, http.MethodGet, s.port) == nil
 		})
 	}
 	seconds := map[string]float64{}
 	for b.Loop() {
-		for _, p := range proxies {
-			before := cpuSecondsOf(b, p.pid)
+		for _, s := range servers {
+			for _, pid := range s.pids {
+				seconds[s.name] -= cpuSecondsOf(b, pid)
+			}
 			var clients sync.WaitGroup
 			for range connections {
-				clients.Go(func() { fetchPages(b, http.MethodGet, p.port, func(n int) bool { return n < requests }) })
+				clients.Go(func() { fetchPages(b, http.MethodGet, s.port, func(n int) bool { return n < requests }) })
 			}
 			clients.Wait()
-			seconds[p.name] += cpuSecondsOf(b, p.pid) - before
-			b.ReportMetric(statusMiB(b, p.pid, "RssAnon"), p.name+"-private-MiB")
+			var memory float64
+			for _, pid := range s.pids {
+				seconds[s.name] += cpuSecondsOf(b, pid)
+				memory += statusMiB(b, pid, "RssAnon")
+			}
+			b.ReportMetric(memory, s.name+"-private-MiB")
 		}
 	}
 	for name, sum := range seconds {
 		b.ReportMetric(sum*1e6/float64(b.N*connections*requests), name+"-CPU-µs/request")
 	}
 	b.ReportMetric(seconds["here"]/seconds["caddy"], "share-of-caddy-CPU")
+}
+
+// BenchmarkIngressStatic compares a static program with Caddy's file server, under the load of BenchmarkIngressCost. It
+// measures the replica alone, and together with the ingress in front of it.
+//
+//	make build && go test -run '^$' -bench IngressStatic -benchtime 10x ./bench
+func BenchmarkIngressStatic(b *testing.B) {
+	if _, err := os.Stat(caddyPath); err != nil {
+		b.Skip("needs Caddy: sudo apt-get install caddy")
+	}
+	site, caddyPort, folder := startEmptySite(b), porttest.Free(b, 1)[0], b.TempDir()
+	page := filepath.Join(folder, "index.html")
+	if err := os.WriteFile(page, []byte(strings.Repeat("x", pageSize)), 0o644); err != nil {
+		b.Fatal(err)
+	}
+	site.deploy(1, fmt.Sprintf("soak=3\nprepare=cp %s .\n[program:web]\nstatic=.\nport=%s\ndomain=http://shop.test\n",
+		page, site.replicaPort))
+	replica := site.findChild("static")
+	caddy := startScript(b, fmt.Sprintf(caddyScript, folder, caddyPort, "file_server"))
+	compareServers(b, []server{
+		{name: "here", port: site.port, pids: []int{site.findChild("ingress"), replica}},
+		{name: "replica", port: site.replicaPort, pids: []int{replica}},
+		{name: "caddy", port: caddyPort, pids: []int{caddy}},
+	})
 }
 
 // BenchmarkIngressDeploy deploys an app with one replica while clients send GET and POST without a pause. It fails if
@@ -136,35 +173,41 @@ func startSite(b *testing.B) site {
 	if _, err := os.Stat(nginxPath); err != nil {
 		b.Skip("needs nginx: sudo apt-get install nginx-light")
 	}
-	s := site{port: porttest.Free(b, 1)[0], replicaPort: porttest.Range(b, 2)}
-	b.Setenv("APP_PATH", b.TempDir())
+	s := startEmptySite(b)
 	script := filepath.Join(b.TempDir(), "web")
-	server := fmt.Sprintf("server { listen 127.0.0.1:$PORT; return 200 %s; }", strings.Repeat("x", pageSize))
-	if err := os.WriteFile(script, fmt.Appendf(nil, nginxScript, b.TempDir(), server), 0o644); err != nil {
+	block := fmt.Sprintf("server { listen 127.0.0.1:$PORT; return 200 %s; }", strings.Repeat("x", pageSize))
+	if err := os.WriteFile(script, fmt.Appendf(nil, nginxScript, b.TempDir(), block), 0o644); err != nil {
 		b.Fatal(err)
 	}
-	nodes := startCluster(b, 1, func(int) string {
-		return "cluster_secret=the-secret-of-the-benchmark-cluster\n[supervisord]\nfleet=true\n" +
-			"[unix_http_server]\nfile=%(here)s/sock\n[ingress]\nhttps=none\nacme=none\nhttp=127.0.0.1:" + s.port + "\n"
-	})
-	s.appCluster = appCluster{b: b, node: nodes[0]}
 	s.appFile = fmt.Sprintf("soak=1\n[program:web]\ncommand=sh %s\nport=%s\ndomain=http://shop.test\n", script, s.replicaPort)
 	s.deploy(1, s.appFile)
 	return s
 }
 
-// ingressPID finds the child of the daemon that is not the replica.
-func (s site) ingressPID() int {
+// startEmptySite starts the node, and deploys no app.
+func startEmptySite(b *testing.B) site {
+	s := site{port: porttest.Free(b, 1)[0], replicaPort: porttest.Range(b, 2)}
+	b.Setenv("APP_PATH", b.TempDir())
+	nodes := startCluster(b, 1, func(int) string {
+		return "cluster_secret=the-secret-of-the-benchmark-cluster\n[supervisord]\nfleet=true\n" +
+			"[unix_http_server]\nfile=%(here)s/sock\n[ingress]\nhttps=none\nacme=none\nhttp=127.0.0.1:" + s.port + "\n"
+	})
+	s.appCluster = appCluster{b: b, node: nodes[0]}
+	return s
+}
+
+// findChild returns the pid of the daemon's child with a process name.
+func (s site) findChild(name string) int {
 	processes, err := procfs.AllProcs()
 	if err != nil {
 		s.b.Fatal(err)
 	}
 	for _, p := range processes {
-		if stat, err := p.Stat(); err == nil && stat.PPID == s.node.pid && stat.Comm != "nginx" {
+		if stat, err := p.Stat(); err == nil && stat.PPID == s.node.pid && stat.Comm == name {
 			return p.PID
 		}
 	}
-	s.b.Fatal("the daemon has no ingress")
+	s.b.Fatalf("the daemon has no child named %s", name)
 	return 0
 }
 

@@ -50,6 +50,8 @@ type App struct {
 	OtherSections []string
 	// WebPrograms lists the programs that have a domain, including those in OtherSections.
 	WebPrograms []WebProgram
+	// HasSiteOptions is true if a program on any node uses static or redirect_from.
+	HasSiteOptions bool
 	// Shell makes /bin/sh run the commands of the app, and is the default for its programs.
 	Shell bool
 	// Environment and EnvFiles apply to all programs and commands of the app. The paths are absolute.

@@ -71,6 +71,7 @@ func (l *loader) parseAppFile(text []byte) AppHeader {
 	}
 	l.doc = doc
 	l.takeDomainMark()
+	l.takeSiteMark()
 	apps := l.sectionsWithPrefix(appKind + ":")
 	switch {
 	case len(doc.Sections()) > maxAppSections:

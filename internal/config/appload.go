@@ -155,19 +155,21 @@ func (a *appLoader) read(node *Config, admits ini.Filter) {
 	app := a.readAppSection(node)
 	app.OtherSections = otherSections
 	app.IsSpread = hasPinnedProgram
+	app.HasSiteOptions = a.hasSiteMark
 	if a.problems == nil {
 		a.result.Apps = []App{app}
 	}
 	a.scope = &AppScope{
-		App:          process.App{Name: app.Name, Version: app.Version, Folder: app.Folder, UID: app.UID},
-		Logs:         filepath.Join(app.Path, AppLogsFolder),
-		EnvFiles:     app.EnvFiles,
-		Shared:       app.Shared,
-		SharedFolder: filepath.Join(app.Path, AppSharedFolder),
-		Shell:        app.Shell,
-		HasDomains:   domains != nil,
-		Programs:     programs,
-		Sum:          hashTexts(app.Path, app.UID, a.rawOption("environment"), a.rawOption("env_files")),
+		App:            process.App{Name: app.Name, Version: app.Version, Folder: app.Folder, UID: app.UID},
+		Logs:           filepath.Join(app.Path, AppLogsFolder),
+		EnvFiles:       app.EnvFiles,
+		Shared:         app.Shared,
+		SharedFolder:   filepath.Join(app.Path, AppSharedFolder),
+		Shell:          app.Shell,
+		HasDomains:     domains != nil,
+		HasSiteOptions: a.hasSiteMark || a.isOffline,
+		Programs:       programs,
+		Sum:            hashTexts(app.Path, app.UID, a.rawOption("environment"), a.rawOption("env_files")),
 	}
 	// These sections are read before the app's variables become placeholders, because operators may change those.
 	a.readAppTemplates()

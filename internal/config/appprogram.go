@@ -37,6 +37,8 @@ type AppScope struct {
 	Shell bool `json:"shell,omitempty"`
 	// HasDomains is true if the domain options of the programs take effect. See domainMark.
 	HasDomains bool `json:"has_domains,omitempty"`
+	// HasSiteOptions is true if static, fallback and redirect_from take effect. See siteMark.
+	HasSiteOptions bool `json:"has_site_options,omitempty"`
 	// Programs lists the app's programs, including those of other nodes.
 	Programs []string `json:"programs"`
 	// Sum is a hash of the options of [app:x] that affect programs. It does not depend on the version.
@@ -180,6 +182,9 @@ func (s *section) hashSection() string {
 	}
 	if s.scope.HasDomains && source.Options[domainKey] != "" { // The same text has no effect without the mark.
 		source.Options[domainMark] = "true"
+	}
+	if s.scope.HasSiteOptions && source.Options[redirectFromKey] != "" {
+		source.Options[siteMark] = "true"
 	}
 	return hashTexts(s.scope.Sum, source.Options, source.DefaultEnvironment)
 }

@@ -31,7 +31,7 @@ var commandOptions = []string{
 // belongsToOneApp reports whether two apps with the same value of an option would share data, files or traffic.
 func belongsToOneApp(key, value string) bool {
 	switch key {
-	case "path", domainKey, "service", "environment", "env_files", "secret_env", "address":
+	case "path", domainKey, redirectFromKey, "service", "environment", "env_files", "secret_env", "address":
 		return true
 	case "port", "serverurl":
 		return !strings.EqualFold(value, "auto")

@@ -37,15 +37,25 @@ func (a *App) Domains() (entries []domain.Entry) {
 // webOptions returns the options that are read only for a program of an app that has a domain.
 func (p *programSpec) webOptions() []option {
 	return []option{
-		newOption(domainKey, "shop.example.com",
-			"in an app, the names under which the nodes serve the program over HTTPS, as [http://]NAME[/PATH], "+
+		option{
+			name:  domainKey,
+			value: "shop.example.com",
+			kind:  exampleValue,
+			text: "in an app, the names under which the nodes serve the program over HTTPS, as [http://]NAME[/PATH], " +
 				"separated by commas; port then defaults to auto, and ready_check to a connection to that port",
-			&p.Domains, domain.ParseList).withoutDefault().openIf(namesOfAdmin()),
+			field: funcField{write: p.setDomains, read: func() any { return p.ServedDomains() }},
+		}.openIf(namesOfAdmin()),
+		p.redirectFromOption(),
 		newOption(requestTimeoutKey, defaultRequestTimeout,
 			"seconds that a request waits for a replica, and again for the head of its response; "+
 				"a stop waits as long for open requests",
 			&p.RequestTimeout, process.ParsePeriod).requiring(domainKey).open(),
 	}
+}
+
+func (p *programSpec) setDomains(text string) (err error) {
+	p.Domains, err = domain.ParseList(text)
+	return err
 }
 
 func formatDomains(entries []domain.Entry) string {
@@ -91,6 +101,8 @@ func defaultReadyCheck(port int) process.Check {
 type domainLine struct {
 	section string
 	ini.Value
+	// redirects is the unexpanded redirect_from of the program.
+	redirects ini.Value
 	// timeout is the unexpanded request_timeout of the program.
 	timeout         string
 	hasReadyTimeout bool
@@ -103,6 +115,7 @@ func findDomainLines(doc *ini.Document) (lines []domainLine) {
 			timeout, _, _ := Lookup(doc, section, requestTimeoutKey)
 			ready, _, _ := Lookup(doc, section, "ready_timeout")
 			line := domainLine{section: section, Value: v, timeout: timeout.Text, hasReadyTimeout: ready.Text != ""}
+			line.redirects, _, _ = Lookup(doc, section, redirectFromKey)
 			lines = append(lines, line)
 		}
 	}
@@ -117,7 +130,7 @@ func (a *appLoader) readWebPrograms(lines []domainLine) (programs []WebProgram) 
 		reject := func(format string, args ...any) {
 			a.fail(Problem{Text: fmt.Sprintf(format, args...)}.at(line.Pos, line.section, domainKey))
 		}
-		entries, err := a.parseDomainLine(line)
+		entries, err := domain.ParseList(a.expandNames(line.section, line.Text))
 		if err != nil && !a.doc.Has(line.section) { // readWebOptions reports the errors of this node's programs.
 			reject("%v", err)
 		}
@@ -127,6 +140,14 @@ func (a *appLoader) readWebPrograms(lines []domainLine) (programs []WebProgram) 
 				break
 			}
 			users[e.Location()] = line.section
+		}
+		redirects, err := a.parseRedirectLine(line, entries)
+		if err != nil && !a.doc.Has(line.section) {
+			a.fail(Problem{Text: err.Error()}.at(line.redirects.Pos, line.section, redirectFromKey))
+		}
+		entries = append(entries, redirects...)
+		if name := findRedirectClash(all, entries); name != "" {
+			reject("%s is in redirect_from, and occurs again in the app: remove one of the two", name)
 		}
 		all = append(all, entries...)
 		if len(all) > domain.MaxEntries || len(domain.Names(all)) > domain.MaxNamesInApp {
@@ -152,12 +173,13 @@ func (a *appLoader) parseRequestTimeout(line domainLine) time.Duration {
 	return timeout
 }
 
-// parseDomainLine returns no entries if the line needs a variable that this node lacks.
-func (a *appLoader) parseDomainLine(line domainLine) ([]domain.Entry, error) {
-	names := ini.Vars{"program_name": sectionName(line.section), "group_name": a.source.Name}
-	text, err := ini.Expand(line.Text, domainKey, names, a.globalVars())
+// expandNames expands the domain or redirect_from of a program. It returns "" if that needs a variable that this node
+// lacks.
+func (a *appLoader) expandNames(section, text string) string {
+	names := ini.Vars{"program_name": sectionName(section), "group_name": a.source.Name}
+	expanded, err := ini.Expand(text, domainKey, names, a.globalVars())
 	if err != nil {
-		return nil, nil
+		return ""
 	}
-	return domain.ParseList(text)
+	return expanded
 }

@@ -35,8 +35,8 @@ type loader struct {
 	localNames []string
 	// scope is nil unless the document is the file of an app.
 	scope *AppScope
-	// hasDomainMark is true if the file of an app has domainMark.
-	hasDomainMark bool
+	// hasDomainMark and hasSiteMark are true if the file of an app has domainMark and siteMark.
+	hasDomainMark, hasSiteMark bool
 	// literalDomains is the result of findLiteralDomains. It is set only for the version that limits an operator.
 	literalDomains map[string][]domain.Entry
 	// isOffline is true if the files are checked for nodes that are not known, so that no daemon will use the result.

@@ -56,6 +56,7 @@ func parseVersion(manifest AppManifest) (*loader, error) {
 		return nil, &Error{Problems: l.problems}
 	}
 	l.clearUnmarkedDomains()
+	l.clearUnmarkedRedirects()
 	return l, nil
 }
 

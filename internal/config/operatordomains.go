@@ -59,7 +59,7 @@ func allowsPlainHTTP(granted []domain.Entry, path string) bool {
 func (l *loader) findLiteralDomains() map[string][]domain.Entry {
 	entries := map[string][]domain.Entry{}
 	for _, line := range findDomainLines(l.doc) {
-		for _, item := range splitItems(line.Text) {
+		for _, item := range splitItems(line.Text + "," + line.redirects.Text) {
 			if e, err := domain.Parse(item); err == nil {
 				entries[e.Name] = append(entries[e.Name], e)
 			}

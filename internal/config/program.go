@@ -24,12 +24,14 @@ type programSpec struct {
 	pattern string
 	// replicas is zero unless the program has replicas.
 	replicas process.ReplicaOptions
+	// isStatic is true if static stands in for command, even if its value is invalid.
+	isStatic bool
 }
 
 // options returns all options of a [program:x].
 func (p *programSpec) options(s *section) []option {
 	return slices.Concat(p.sharedOptions(s), p.perProcessOptions(s), p.replicaOptions(), p.webOptions(),
-		p.extensionOptions(s), new(socketOptions).options(s))
+		p.staticOptions(s), p.extensionOptions(s), new(socketOptions).options(s))
 }
 
 // sharedOptions returns the options that all processes of a section have in common, in the order in which
@@ -143,6 +145,8 @@ func (l *loader) readSharedOptions(name, group string) (*section, programSpec) {
 		all.KillAsGroup = all.StopAsGroup
 	}
 	s.readWebOptions(&all)
+	s.readRedirects(&all)
+	s.readStaticOptions(&all)
 	if !hasReplicas {
 		s.readProcessName(&all)
 	}
@@ -271,7 +275,7 @@ func (s *section) readProcess(p *programReader, env []process.EnvVar) *process.S
 		p.Stderr.File = ""
 		p.Stderr.Copies = nil
 	}
-	if _, given := s.lookup("command"); !given {
+	if _, given := s.lookup("command"); !given && !p.isStatic {
 		s.failWith(s.pos(), "", ini.Errorf(ini.KindMissingCommand, "program section %s does not specify a command",
 			s.name))
 	}

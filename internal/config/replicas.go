@@ -194,7 +194,7 @@ func (s section) readReplica(shared *programSpec, index, port int, env []process
 	r.Index = index
 	r.Autostart = false // Only the Master starts replicas.
 	r.Replica = &process.Replica{IsExclusive: shared.replicas.IsExclusive, Port: port}
-	if shared.replicas.HasDomain {
+	if shared.replicas.HasDomain || shared.isStatic {
 		r.Ready = defaultReadyCheck(port)
 	}
 	spec := s.readProcess(r, env)
@@ -223,7 +223,7 @@ func (s section) readReplicaOptions(p *programSpec) {
 	s.readGiven(p.replicaOptions())
 	o := &p.replicas
 	o.IsJob = s.isScheduled()
-	o.HasAutoPort = o.HasAutoPort || o.HasDomain && o.Port == 0
+	o.HasAutoPort = o.HasAutoPort || (o.HasDomain || p.isStatic) && o.Port == 0
 	s.checkReplicaOptions(p)
 	s.warnAboutIgnoredByReplicas(p)
 	o.BeginsStopped = !p.Autostart && !o.IsJob

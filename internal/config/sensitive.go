@@ -23,7 +23,7 @@ func (l *loader) mayHoldSecret(section, key string) bool {
 		return slices.ContainsFunc(l.doc.Keys(section), func(key string) bool { return l.swallowsOption(section, key) })
 	}
 	v, _, _ := Lookup(l.doc, section, key)
-	if key == domainKey || key == "trusted_proxies" {
+	if key == domainKey || key == redirectFromKey || key == "trusted_proxies" {
 		// These lists of public names have spaces and schemes. A later line with a colon may be a swallowed option.
 		_, continuation, _ := strings.Cut(strings.ReplaceAll(v.Text, "://", ""), "\n")
 		return strings.ContainsAny(v.Text, "@=") || strings.Contains(v.Text, "%(ENV_") || strings.Contains(continuation, ":")

@@ -25,3 +25,20 @@ func requireDomainOption(path, report string, cfg *config.Config) error {
 	}
 	return nil
 }
+
+// staticOption is the line with which a successful CheckUpgrade says that the binary knows static and redirect_from.
+const staticOption = "static"
+
+// requireStaticOption is like requireDomainOption, but for static and redirect_from.
+func requireStaticOption(path, report string, cfg *config.Config) error {
+	if slices.Contains(strings.Split(report, "\n"), staticOption) {
+		return nil
+	}
+	for _, app := range cfg.Apps {
+		if app.HasSiteOptions {
+			return fmt.Errorf("%s is too old for static and redirect_from, which the app %s uses: choose a newer "+
+				"release, or first deploy the app without these options", path, app.Name)
+		}
+	}
+	return nil
+}

@@ -22,3 +22,14 @@ func TestRequireDomainOption(t *testing.T) {
 		t.Errorf("a binary with the ingress: %v", err)
 	}
 }
+
+func TestRequireStaticOption(t *testing.T) {
+	cfg := &config.Config{Apps: []config.App{{}}}
+	if err := requireStaticOption("/old", "domain\n", cfg); err != nil {
+		t.Errorf("without the options: %v", err)
+	}
+	cfg.Apps[0].HasSiteOptions = true
+	if requireStaticOption("/old", "domain\n", cfg) == nil || requireStaticOption("/new", "domain\nstatic\n", cfg) != nil {
+		t.Error("only the binary that knows static may take over")
+	}
+}

@@ -229,6 +229,9 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 		if err := requireDomainOption(path, string(out), s.Supervisor.Loaded()); err != nil {
 			return err
 		}
+		if err := requireStaticOption(path, string(out), s.Supervisor.Loaded()); err != nil {
+			return err
+		}
 		return s.checkReopen(ctx)
 	}
 	text := strings.TrimSpace(string(out))
@@ -289,6 +292,7 @@ func CheckUpgrade(args []string, in io.Reader, out io.Writer) int {
 	fmt.Fprintln(out, tokensOnlyOption)
 	fmt.Fprintln(out, proxyLoginOption)
 	fmt.Fprintln(out, domainOption)
+	fmt.Fprintln(out, staticOption)
 	return 0
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon"
 	"github.com/supvisors/supvisors/internal/ingress"
 	"github.com/supvisors/supvisors/internal/ingress/control"
+	"github.com/supvisors/supvisors/internal/ingress/static"
 	"github.com/supvisors/supvisors/internal/parts/restapi"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -48,6 +49,9 @@ func runCommand(args []string, stdout, stderr io.Writer) int {
 	}
 	if len(args) > 1 && args[1] == control.Command {
 		return ingress.Main(stderr)
+	}
+	if len(args) > 1 && args[1] == static.Command {
+		return static.Main(args[2:], stdout, stderr)
 	}
 	if len(args) > 1 && commands[args[1]] != nil {
 		return commands[args[1]](args, stdout, stderr)

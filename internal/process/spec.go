@@ -114,6 +114,7 @@ type Spec struct {
 	Resources
 	Job
 	Web
+	Static     Static     `json:"Static,omitzero"`
 	Protection Protection `json:"Protection,omitzero"`
 	// Replica is nil unless the process is a replica.
 	Replica *Replica `json:"Replica,omitempty"`

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/domain"
@@ -8,7 +9,7 @@ import (
 
 // Web holds the options with which the ingress serves a program. It is zero for a program without a domain.
 type Web struct {
-	// Domains has the entries of the domain option, in the order of the file.
+	// Domains has the entries of the domain option, in the order of the file, and then those of redirect_from.
 	Domains []domain.Entry `json:"domains,omitempty"`
 	// RequestTimeout limits each of three waits: of a request for a replica, of a request for the head of its response,
 	// and of a stop for the open requests.
@@ -17,6 +18,14 @@ type Web struct {
 
 // HasDomain reports whether the process is a replica that gets requests from the ingress, at Replica.Port.
 func (s *Spec) HasDomain() bool { return len(s.Domains) > 0 }
+
+// ServedDomains returns the entries of the domain option.
+func (s *Spec) ServedDomains() []domain.Entry {
+	if i := slices.IndexFunc(s.Domains, func(e domain.Entry) bool { return e.RedirectTo != "" }); i >= 0 {
+		return s.Domains[:i:i]
+	}
+	return s.Domains
+}
 
 // PortInUse ends the SpawnErr of a replica that was not started because another process listens on its port.
 const PortInUse = "is already in use: stop the process that listens there, or set another port"

@@ -26,7 +26,7 @@ func checkCommand(p *program) {
 		return
 	}
 	if len(p.words) == 0 {
-		if _, ok := p.option(p.key); ok {
+		if _, ok := p.option(p.key); ok && !p.hasAppOption("static") {
 			p.warn(p.key, "the command is empty: specify the program to run")
 		}
 		return

@@ -44,14 +44,17 @@ func checkCompanions(p *program) {
 	}
 }
 
-// hasOption reports whether the program sets an option, or gets it from its domain.
+// hasOption reports whether the program sets an option, or gets it because it serves HTTP.
 func (p *program) hasOption(key string) bool {
 	_, isSet := p.option(key)
-	return isSet || key == "ready_check" && p.hasDomain()
+	return isSet || key == "ready_check" && p.servesHTTP()
 }
 
-func (s *section) hasDomain() bool {
-	v, _, _ := config.Lookup(s.doc, s.name, "domain")
+// servesHTTP reports whether a program gets a port and a ready_check by default.
+func (s *section) servesHTTP() bool { return s.hasAppOption("domain") || s.hasAppOption("static") }
+
+func (s *section) hasAppOption(key string) bool {
+	v, _, _ := config.Lookup(s.doc, s.name, key)
 	return s.app != nil && v.Text != ""
 }
 
@@ -59,7 +62,7 @@ func (s *section) hasDomain() bool {
 func (p *program) keepsReadyCheck() bool {
 	v, _ := p.option("ready_check")
 	check, _ := process.ParseCheck(v.Text) // The loader reports an invalid check.
-	return p.app != nil && check.IsNetwork() || v.Text == "" && p.hasDomain()
+	return p.app != nil && check.IsNetwork() || v.Text == "" && p.servesHTTP()
 }
 
 // checkFiles reports missing files in env_files and secret_env, which the daemon reads at each start.

@@ -188,7 +188,7 @@ func (s *source) addProcesses(name string, own ini.Vars, daemon []ini.Pair) {
 	if config.HasReplicas(s.doc, name) || s.app != nil && config.SectionKind(name) == "program" {
 		first = 0
 		count = max(sec.number("replicas", 1), 1)
-		if v, _ := sec.option("port"); v.Text != "" || sec.hasDomain() {
+		if v, _ := sec.option("port"); v.Text != "" || sec.servesHTTP() {
 			port = sec.number("port", process.FirstAutoPort)
 		}
 	} else {

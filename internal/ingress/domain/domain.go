@@ -22,7 +22,7 @@ const (
 	maxPathLength  = 255
 )
 
-// Entry is one entry of the domain option.
+// Entry is one entry of the option domain or redirect_from.
 type Entry struct {
 	// Name is a host name in lower case, without a final dot.
 	Name string `json:"name"`
@@ -31,6 +31,9 @@ type Entry struct {
 	Path string `json:"path,omitempty"`
 	// IsPlain is true for http://. Such an entry needs no certificate, and its requests are not redirected.
 	IsPlain bool `json:"plain,omitempty"`
+	// RedirectTo is the name to which an entry of redirect_from redirects. An older release takes such an entry for an
+	// ordinary one, and passes its requests to the node of a replica, which then redirects them.
+	RedirectTo string `json:"redirect_to,omitempty"`
 }
 
 // Scheme returns "http" or "https".

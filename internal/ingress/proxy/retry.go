@@ -102,7 +102,7 @@ func (x *exchange) wait(routes *routes, pause time.Duration) *failure {
 // locate returns the location of the request in routes that may be newer than the request. It returns nil if the app
 // no longer has one.
 func (x *exchange) locate(routes *routes) *location {
-	if l := routes.find(x.resource); l != nil && l.program.App == x.program.App {
+	if l := routes.find(x.resource); l != nil && l.program.App == x.program.App && l.redirectTo == "" {
 		return l
 	}
 	return nil

@@ -37,6 +37,8 @@ type location struct {
 	isPlain  bool
 	program  *route.Program
 	replicas []*replica
+	// redirectTo is the name to which all requests are redirected, or "". Such a location has no replicas.
+	redirectTo string
 }
 
 type replica struct {
@@ -113,7 +115,7 @@ func (rs *routes) addReplica(r *replica, localNode string, previous *routes) {
 	}
 	for _, entry := range r.Entries {
 		l := rs.addLocation(entry, r.program)
-		if l != nil {
+		if l != nil && entry.RedirectTo == "" {
 			l.replicas = append(l.replicas, r)
 		}
 	}
@@ -129,6 +131,13 @@ func (rs *routes) addLocation(entry domain.Entry, program *route.Program) *locat
 		if l.path != entry.Path {
 			continue
 		}
+		// A name that one version still serves is not redirected. Two versions may also redirect to each other.
+		if entry.RedirectTo != "" {
+			return l
+		}
+		if l.redirectTo != "" {
+			*l = location{path: entry.Path, program: program}
+		}
 		// Browsers cache redirects, so the ingress redirects to HTTPS only when all versions require HTTPS.
 		l.isPlain = l.isPlain || entry.IsPlain
 		if l.program.IsDown {
@@ -136,7 +145,7 @@ func (rs *routes) addLocation(entry domain.Entry, program *route.Program) *locat
 		}
 		return l
 	}
-	l := &location{path: entry.Path, isPlain: entry.IsPlain, program: program}
+	l := &location{path: entry.Path, isPlain: entry.IsPlain, program: program, redirectTo: entry.RedirectTo}
 	rs.sites[entry.Name] = append(site, l)
 	return l
 }

@@ -34,6 +34,8 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		x.answerStatus(http.StatusNotFound)
 	case !isForwardable(r):
 		x.answerStatus(http.StatusBadRequest)
+	case location.redirectTo != "":
+		x.redirectToName(routes, location)
 	case x.origin.scheme == "http" && p.config.HasHTTPS && !location.isPlain:
 		target := *r.URL
 		keepRawPath(&target)
@@ -55,10 +57,13 @@ func (p *Proxy) ServeHop(w http.ResponseWriter, r *http.Request) {
 
 	routes := p.balancer.routes.Load()
 	x.replica = routes.local[r.Header.Get(replicaHeader)]
+	location := routes.find(x.resource)
 	switch {
 	case r.TLS == nil || p.verifyPeer(*r.TLS) != nil: // The peer may have left the cluster since its handshake.
 		w.Header().Set("Connection", "close")
 		x.fail(&failure{kind: unreachable, cause: errUnknownKey.Error()})
+	case location != nil && location.redirectTo != "": // The peer may be too old for redirect_from.
+		x.redirectToName(routes, location)
 	case x.replica == nil || !x.replica.serves(x.resource):
 		x.fail(&failure{kind: unavailable, cause: "the replica does not serve this domain"})
 	default:

@@ -51,7 +51,7 @@ func (p *Part) AppFiles(ctx context.Context, name string, numbers []int) (texts 
 		if err != nil {
 			return nil, failedFault("version %d: %v", number, err)
 		}
-		texts = append(texts, config.UnmarkDomains(manifest[config.AppFile]))
+		texts = append(texts, config.UnmarkAppFile(manifest[config.AppFile]))
 	}
 	return texts, nil
 }

@@ -24,7 +24,7 @@ const maxAppWarnings = 100
 const maxWarningBytes = 1000
 
 func parseForLint(name string, manifest files) (lint.App, error) {
-	text := config.UnmarkDomains(manifest[config.AppFile])
+	text := config.UnmarkAppFile(manifest[config.AppFile])
 	doc, err := ini.Parse(name+"/"+config.AppFile, string(text))
 	return lint.App{Name: name, Document: doc, Text: text}, err
 }

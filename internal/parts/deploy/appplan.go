@@ -47,6 +47,9 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 	if err != nil {
 		return err
 	}
+	if err := checkSiteOptionsTakeEffect(q, manifest); err != nil {
+		return err
+	}
 	last := rolloutFor(a.rollouts.snapshot().Rollouts, q.Subject)
 	used := last.Complete()
 	if err := a.checkLimits(ctx, caller.From(ctx), name, used.App.AdminSum, manifest); err != nil {

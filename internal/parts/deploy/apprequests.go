@@ -265,7 +265,7 @@ func readAppArchive(ctx context.Context, u *upload, limit int64) (app appArchive
 		return app, err
 	}
 	maps.Copy(app.manifest, templates)
-	app.manifest[config.AppFile] = config.MarkDomains(app.manifest[config.AppFile])
+	app.manifest[config.AppFile] = config.MarkAppFile(app.manifest[config.AppFile])
 	app.codeSum = contents.Sum(config.AppFile)
 	return app, nil
 }

@@ -28,12 +28,14 @@ const (
 	// writtenFilesFeature is the protection of the files that an app writes outside its shared paths.
 	writtenFilesFeature = "disposable"
 	stickyFeature       = "sticky"
+	staticFeature       = "static"
+	redirectFeature     = "redirect_from"
 )
 
 // ownFeatures lists the features of this daemon.
 var ownFeatures = []string{
 	shellFeature, checkHeadersFeature, addedSharedFeature, domainFeature, sharedPathFeature, writtenFilesFeature,
-	stickyFeature,
+	stickyFeature, staticFeature, redirectFeature,
 }
 
 // A featureUse is a line of a configuration that needs a feature.
@@ -83,6 +85,10 @@ func (d *driver) findMissingFeatures(ctx context.Context, c clusterStatus, q pre
 		if isApp {
 			uses = append(uses, findSharedPathUses(doc)...)
 		}
+		// A node of the app reads the whole file, even if the program with the option runs elsewhere.
+		if isApp && doc.Has("app:"+q.Subject.Name()) {
+			uses = append(uses, findSiteOptionUse(next[config.AppFile])...)
+		}
 		if isApp && d.holdsReplica(node, q.Subject.Name()) {
 			// Without the files in use, all paths count as added.
 			used, _ := reader.fetchConfig(ctx, q.Subject, s.Inventories[q.Subject].InUse(), node)
@@ -102,6 +108,8 @@ func (u featureUse) describeLack(node string) string {
 	switch u.feature {
 	case sharedPathFeature:
 		consequence = "does not know this placeholder"
+	case staticFeature, redirectFeature:
+		consequence = "is too old for this option"
 	case addedSharedFeature:
 		consequence = "would lose what the app has written to an added path"
 	}
@@ -184,6 +192,25 @@ func findFeatureUses(doc *ini.Document) (uses []featureUse) {
 		}
 	}
 	return uses
+}
+
+// findSiteOptionUse returns the first option static or redirect_from that takes effect in the stored file of an app.
+func findSiteOptionUse(text []byte) []featureUse {
+	use, isMarked := config.FindSiteOption(text)
+	if !isMarked || !slices.Contains(ownFeatures, use.Option) {
+		return nil
+	}
+	return []featureUse{{feature: use.Option, pos: use.Pos}}
+}
+
+// checkSiteOptionsTakeEffect refuses a new version whose static or redirect_from an older node has received.
+func checkSiteOptionsTakeEffect(q preflightRequest, manifest files) error {
+	use, isMarked := config.FindSiteOption(manifest[config.AppFile])
+	if use.Option == "" || isMarked || q.ReusesVersion {
+		return nil
+	}
+	return fmt.Errorf("%s: %s: the release of supvisors on the node that has received this version is too old for "+
+		"this option: upgrade that node, and deploy again", use.Pos, use.Option)
 }
 
 // findSharedPathUses returns the options of an app that have the placeholder %(shared)s.

@@ -25,7 +25,11 @@ import (
 )
 
 // commandLine is a configured command with the extra arguments of one start.
-type commandLine struct{ text, extraArgs string }
+type commandLine struct {
+	text, extraArgs string
+	// isStatic is true for the server of a static program, which has no text.
+	isStatic bool
+}
 
 func (l commandLine) String() string {
 	if l.extraArgs == "" {
@@ -50,7 +54,7 @@ func (l commandLine) split(usesShell bool) ([]string, error) {
 func (a *Actor) commandLine() commandLine { return a.commandLineOf(a.machine.Spec()) }
 
 func (a *Actor) commandLineOf(spec *process.Spec) commandLine {
-	return commandLine{text: spec.Command, extraArgs: a.machine.Info().ExtraArgs}
+	return commandLine{text: spec.Command, extraArgs: a.machine.Info().ExtraArgs, isStatic: spec.IsStatic()}
 }
 
 // buildAuxiliaryCommand builds a hook or check command. The command gets the environment of the process plus
@@ -69,17 +73,7 @@ func (a *Actor) buildAuxiliaryCommand(
 // buildCommand parses a command line and looks up its executable, but does not set the environment. The error
 // is a *CommandError. The method may be called from a background goroutine.
 func (a *Actor) buildCommand(spec *process.Spec, line commandLine) (Command, error) {
-	args, err := line.split(spec.Shell)
-	if err != nil {
-		return Command{}, &CommandError{
-			Kind: ErrBadCommand,
-			Text: fmt.Sprintf("can't parse command %s: %v", ini.Repr(secret.RedactCommand(line.String())), err),
-		}
-	}
-	if len(args) == 0 {
-		return Command{}, &CommandError{Kind: ErrBadCommand, Text: "command is empty"}
-	}
-	file, err := a.cfg.Spawner.Lookup(resolveInApp(spec, args[0], searchPath(a.cfg.Env, spec.Environment)))
+	file, args, err := a.resolveCommandLine(spec, line)
 	if err != nil {
 		return Command{}, err
 	}
@@ -94,6 +88,25 @@ func (a *Actor) buildCommand(spec *process.Spec, line commandLine) (Command, err
 		MergeStderr: spec.RedirectStderr,
 		Discard:     a.discardedStreams(spec),
 	}, nil
+}
+
+// resolveCommandLine returns the executable and the argument vector of a command line.
+func (a *Actor) resolveCommandLine(spec *process.Spec, line commandLine) (file string, args []string, err error) {
+	if line.isStatic {
+		return Self(), staticServerArgs(spec), nil
+	}
+	args, err = line.split(spec.Shell)
+	if err != nil {
+		return "", nil, &CommandError{
+			Kind: ErrBadCommand,
+			Text: fmt.Sprintf("can't parse command %s: %v", ini.Repr(secret.RedactCommand(line.String())), err),
+		}
+	}
+	if len(args) == 0 {
+		return "", nil, &CommandError{Kind: ErrBadCommand, Text: "command is empty"}
+	}
+	file, err = a.cfg.Spawner.Lookup(resolveInApp(spec, args[0], searchPath(a.cfg.Env, spec.Environment)))
+	return file, args, err
 }
 
 // searchPath returns the directories in PATH. The program's own PATH takes precedence over the daemon's.

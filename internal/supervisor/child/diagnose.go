@@ -36,6 +36,9 @@ func explainExecError(path string, args, env []string, err error) string {
 	if text := explainResourceError(err); text != "" {
 		return text
 	}
+	if errors.Is(err, unix.EACCES) && path == Self() {
+		return "the program's user must be able to execute the daemon's binary: give that file the mode 755"
+	}
 	if errors.Is(err, unix.ETXTBSY) {
 		return fmt.Sprintf("another process has %s open for writing: install a program under another name, "+
 			"then rename it", ini.Repr(path))

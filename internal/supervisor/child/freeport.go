@@ -18,7 +18,7 @@ const freePortTimeout = time.Second
 // portToBeFree returns the port that must be free before a process starts, or 0. If another program listened there,
 // that program would pass the ready check, and the ingress would publish it under the domain.
 func portToBeFree(spec *process.Spec) int {
-	if !spec.HasDomain() || spec.Replica == nil {
+	if !spec.HasDomain() && !spec.IsStatic() || spec.Replica == nil {
 		return 0
 	}
 	isHeldByDaemon := slices.ContainsFunc(spec.Sockets, func(socket process.Socket) bool {

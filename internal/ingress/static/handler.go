@@ -1,0 +1,208 @@
+package static
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"log"
+	"net/http"
+	"net/url"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	indexPage    = "index.html"
+	notFoundPage = "/404.html"
+)
+
+// A handler responds to the requests for a site.
+type handler struct {
+	site     *site
+	fallback string
+	// prefixes has the paths of the program's entries by host name. The empty name has the paths of all entries.
+	prefixes map[string][]string
+	cache    *cache
+	log      *log.Logger
+}
+
+func newHandler(o Options, logger *log.Logger) (*handler, error) {
+	s, err := openSite(o)
+	if err != nil {
+		return nil, err
+	}
+	h := &handler{site: s, fallback: o.Fallback, prefixes: map[string][]string{}, cache: newCache(), log: logger}
+	for _, location := range o.Locations {
+		name, _, _ := strings.Cut(location, "/")
+		for _, key := range []string{name, ""} {
+			h.prefixes[key] = append(h.prefixes[key], location[len(name):])
+		}
+	}
+	return h, nil
+}
+
+// ServeHTTP implements http.Handler.
+func (h *handler) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
+	w := &response{ResponseWriter: rw}
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	// Any file may change in the next deploy, so browsers must revalidate their copies.
+	w.Header().Set("Cache-Control", "no-cache")
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		w.Header().Set("Allow", "GET, HEAD")
+		http.Error(w, "405 method not allowed", http.StatusMethodNotAllowed)
+		return
+	}
+	whole := path.Clean("/" + r.URL.Path) // The ingress routes by the same path.
+	name := cmp.Or(whole[len(h.findPrefix(r.Host, whole)):], "/")
+	hasSlash := strings.HasSuffix(r.URL.Path, "/") || whole == "/"
+
+	f, isIndex, err := h.openPage(name, hasSlash)
+	if errors.Is(err, errMissing) && h.fallback != "" {
+		w.Header().Add("Vary", "Accept")
+		if isRoute(name, r) {
+			isIndex = name == "/"
+			f, err = h.site.open("/" + h.fallback)
+		}
+	}
+	if err != nil {
+		h.serveError(w, r, err)
+		return
+	}
+	defer f.Close()
+	if isIndex && !hasSlash { // The relative links of the page need the slash.
+		target := url.URL{Path: whole + "/", RawQuery: r.URL.RawQuery}
+		w.Header().Set("Location", target.String())
+		w.WriteHeader(http.StatusMovedPermanently)
+		return
+	}
+	if err := h.serveFile(w, r, f); err != nil {
+		h.serveError(w, r, err)
+	}
+}
+
+// findPrefix returns the longest path of an entry that matches whole segments of a request's path, or "".
+func (h *handler) findPrefix(host, requestPath string) (longest string) {
+	name, _, _ := strings.Cut(host, ":")
+	prefixes, isKnown := h.prefixes[strings.ToLower(strings.TrimSuffix(name, "."))]
+	if !isKnown { // The request has not come through the ingress.
+		prefixes = h.prefixes[""]
+	}
+	for _, prefix := range prefixes {
+		if len(prefix) > len(longest) && strings.HasPrefix(requestPath+"/", prefix+"/") {
+			longest = prefix
+		}
+	}
+	return longest
+}
+
+// openPage opens the file with a name, or the index page if the name is that of a folder.
+func (h *handler) openPage(name string, hasSlash bool) (f *file, isIndex bool, err error) {
+	f, err = h.site.open(name)
+	switch {
+	case err == nil && hasSlash:
+		f.Close()
+		return nil, false, errMissing
+	case !errors.Is(err, errIsFolder):
+		return f, false, err
+	}
+	f, err = h.site.open(path.Join(name, indexPage))
+	return f, true, err
+}
+
+// isRoute reports whether a path without a file may be a route of a single-page app. A missing asset must get 404, so
+// that browsers do not take a page for a script, and so that the ingress asks the other version during a deploy.
+func isRoute(name string, r *http.Request) bool {
+	extension := extensionOf(name)
+	switch {
+	case strings.HasPrefix(name+"/", "/"+wellKnown+"/"), contentTypes[extension] != "":
+		return false
+	case extension == "":
+		return true
+	}
+	return strings.Contains(r.Header.Get("Accept"), "text/html") // A route such as /users/j.doe may have a dot.
+}
+
+// serveFile returns an error only before it has begun the response.
+func (h *handler) serveFile(w *response, r *http.Request, f *file) error {
+	tag, err := h.cache.findTag(f)
+	if err != nil {
+		return err
+	}
+	contentType := cmp.Or(contentTypes[extensionOf(f.name)], "application/octet-stream")
+	var content io.ReadSeeker = f.newReader()
+	etag := `"` + tag + `"`
+	if isCompressible(contentType) && f.id.size >= minCompressedSize && f.id.size <= maxCompressedSize {
+		w.Header().Add("Vary", "Accept-Encoding")
+		if acceptsGzip(r) && r.Header.Get("Range") == "" {
+			compressed, err := h.cache.compress(f)
+			if err != nil {
+				return err
+			}
+			content = bytes.NewReader(compressed)
+			w.isCompressed = true
+			etag = `W/"` + tag + `-gzip"` // The tag is weak, because another release may compress differently.
+		}
+	}
+	if tag != "" {
+		w.Header().Set("ETag", etag)
+	}
+	w.Header().Set("Content-Type", contentType)
+	// The modification time is no validator: archives may give all files the same time, and a rollback turns it back.
+	http.ServeContent(w, r, "", time.Time{}, content)
+	return nil
+}
+
+// serveError responds alike to files that are missing and to files that are refused.
+func (h *handler) serveError(w *response, r *http.Request, err error) {
+	if !errors.Is(err, errMissing) && !errors.Is(err, errRefused) && !errors.Is(err, errIsFolder) {
+		h.log.Printf("%.200q: %v", r.URL.Path, err)
+		http.Error(w, "500 internal server error", http.StatusInternalServerError)
+		return
+	}
+	page, err := h.site.open(notFoundPage)
+	if err != nil {
+		http.NotFound(w, r)
+		return
+	}
+	defer page.Close()
+	w.Header().Set("Content-Type", contentTypes[".html"])
+	w.Header().Set("Content-Length", strconv.FormatInt(page.id.size, 10))
+	w.WriteHeader(http.StatusNotFound)
+	_, _ = io.CopyN(w, page, page.id.size) // After an error, the server closes the connection.
+}
+
+func acceptsGzip(r *http.Request) bool {
+	for item := range strings.SplitSeq(strings.ToLower(r.Header.Get("Accept-Encoding")), ",") {
+		coding, weight, _ := strings.Cut(strings.ReplaceAll(item, " ", ""), ";q=")
+		if coding == "gzip" {
+			return weight == "" || strings.Trim(weight, "0.") != ""
+		}
+	}
+	return false
+}
+
+// A response renews its write deadline whenever it makes progress.
+type response struct {
+	http.ResponseWriter
+	// isCompressed adds Content-Encoding to a successful response. http.ServeContent would omit the length if the
+	// header were set earlier.
+	isCompressed bool
+}
+
+// WriteHeader implements http.ResponseWriter.
+func (w *response) WriteHeader(status int) {
+	if w.isCompressed && status == http.StatusOK {
+		w.Header().Set("Content-Encoding", "gzip")
+	}
+	w.ResponseWriter.WriteHeader(status)
+}
+
+// Write implements http.ResponseWriter.
+func (w *response) Write(p []byte) (int, error) {
+	// If the connection is closed, the write fails too.
+	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(stallTimeout))
+	return w.ResponseWriter.Write(p)
+}

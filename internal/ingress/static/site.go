@@ -1,0 +1,200 @@
+package static
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	appFile = "supvisors.conf"
+	// maxAppFileBytes is the size limit of an app file or an overlay.
+	maxAppFileBytes = 1 << 20
+	// wellKnown is the only name with a leading dot that is served. See RFC 8615.
+	wellKnown = ".well-known"
+)
+
+var (
+	errMissing  = errors.New("does not exist")
+	errIsFolder = errors.New("is a folder")
+	// errRefused is wrapped by the errors for files that exist, and that visitors must not get.
+	errRefused = errors.New("is not served")
+)
+
+// A site opens the files that visitors may get.
+//
+// It lets the kernel follow links, and then judges the real path of the file that it has found, so a link that changes
+// in the meantime cannot mislead it. An os.Root would refuse the absolute links of the option shared, and would not
+// notice a link to a private file inside the app's path.
+type site struct {
+	folder string
+	// These paths contain no links.
+	realFolder, realAppPath string
+	realPrivateFiles        []string
+}
+
+// openSite returns an error for users unless the folder and the fallback page can be served.
+func openSite(o Options) (*site, error) {
+	s := &site{folder: o.Folder}
+	var err error
+	s.realAppPath, err = findRealPath(o.AppPath)
+	if err != nil {
+		return nil, fmt.Errorf("static: cannot open the app's path %s: %w", o.AppPath, err)
+	}
+	s.realFolder, err = findRealPath(o.Folder + "/.")
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, fmt.Errorf("static: the folder %s does not exist: build it before the deploy or in prepare, "+
+			"and check that neither exclude nor .gitignore leaves it out", o.Folder)
+	case err != nil:
+		return nil, fmt.Errorf("static: cannot open %s: %w: name a folder that the app's user can read", o.Folder, err)
+	case !strings.HasPrefix(s.realFolder, s.realAppPath+"/"):
+		return nil, fmt.Errorf("static: a link leads from %s out of the app's path: name a folder of the app", o.Folder)
+	}
+	for _, name := range o.PrivateFiles {
+		if real, err := findRealPath(name); err == nil { // A file of env_files may be optional.
+			s.realPrivateFiles = append(s.realPrivateFiles, real)
+		}
+	}
+	if o.Fallback == "" {
+		return s, nil
+	}
+	page, err := s.open("/" + o.Fallback)
+	if err != nil {
+		return nil, fmt.Errorf("fallback: %s %w: name a file in the folder of static", path.Join(o.Folder, o.Fallback), err)
+	}
+	return s, page.Close()
+}
+
+// A file is an open regular file of a site.
+type file struct {
+	*os.File
+	// name is the path in the site under which the file was opened.
+	name string
+	id   contentID
+}
+
+// open opens a clean path in the site, which begins with a slash.
+func (s *site) open(name string) (*file, error) {
+	if isPrivate(name) {
+		return nil, fmt.Errorf("%w, because its name is private", errRefused)
+	}
+	// Unlike an ordinary open, O_PATH neither waits for a FIFO nor starts a device.
+	fd, err := openDescriptor(s.folder+name, unix.O_PATH)
+	if err != nil {
+		return nil, classifyError(err)
+	}
+	defer unix.Close(fd)
+	real, err := readRealPath(fd)
+	if err != nil {
+		return nil, fmt.Errorf("cannot be located: %w", err)
+	}
+	var stat unix.Stat_t
+	switch err := unix.Fstat(fd, &stat); {
+	case err != nil:
+		return nil, classifyError(err)
+	case !s.isPublic(real):
+		return nil, fmt.Errorf("%w, because it is private or outside the app's path", errRefused)
+	case stat.Mode&unix.S_IFMT == unix.S_IFDIR:
+		return nil, errIsFolder
+	case stat.Mode&unix.S_IFMT != unix.S_IFREG:
+		return nil, fmt.Errorf("%w, because it is not a regular file", errRefused)
+	}
+	readable, err := openDescriptor(descriptorPath(fd), unix.O_RDONLY)
+	if err != nil {
+		return nil, classifyError(err)
+	}
+	f := &file{File: os.NewFile(uintptr(readable), real), name: name, id: newContentID(&stat)}
+	if isOverlay(f) {
+		f.Close()
+		return nil, fmt.Errorf("%w, because it configures an app", errRefused)
+	}
+	return f, nil
+}
+
+// isPublic judges the real path of a file. The folder of the site may itself have a dot, as .output/public has.
+func (s *site) isPublic(real string) bool {
+	for _, top := range []string{s.realFolder, s.realAppPath} {
+		if rest, isInside := strings.CutPrefix(real+"/", top+"/"); isInside {
+			return !isPrivate(rest) && !slices.Contains(s.realPrivateFiles, real)
+		}
+	}
+	return false
+}
+
+// isPrivate reports whether a path has a dot file, the app file, or a copy such as supvisors.conf.bak.
+func isPrivate(name string) bool {
+	for segment := range strings.SplitSeq(name, "/") {
+		if strings.HasPrefix(segment, ".") && segment != wellKnown || strings.HasPrefix(strings.ToLower(segment), appFile) {
+			return true
+		}
+	}
+	return false
+}
+
+// appSections holds the beginnings of the section headers of an app file.
+var appSections = []string{"[app:", "[program:", "[program-default]", "[eventlistener:", "[template:", "[notify"}
+
+// isOverlay reports whether a configuration file has a section of an app file. Only the client knows which overlays a
+// deploy has used, and the folder may also hold those of other deploys. A file that cannot be read counts as one.
+func isOverlay(f *file) bool {
+	extension := extensionOf(f.Name())
+	if extension != ".conf" && extension != ".ini" || f.id.size > maxAppFileBytes {
+		return false
+	}
+	text, err := io.ReadAll(f.newReader())
+	for line := range strings.Lines(string(text)) {
+		line = strings.TrimLeft(line, " \t\ufeff")
+		if slices.ContainsFunc(appSections, func(start string) bool { return strings.HasPrefix(line, start) }) {
+			return true
+		}
+	}
+	return err != nil
+}
+
+// newReader returns a reader with its own offset, which ends at the size that the file had when it was opened.
+func (f *file) newReader() *io.SectionReader { return io.NewSectionReader(f.File, 0, f.id.size) }
+
+// classifyError tells the errors that a request can cause from those of the host, such as too many open files.
+func classifyError(err error) error {
+	switch err {
+	case unix.ENOENT, unix.ENOTDIR, unix.ENAMETOOLONG:
+		return errMissing
+	case unix.EACCES, unix.EPERM, unix.ELOOP, unix.EINVAL: // A name with a zero byte gives EINVAL.
+		return fmt.Errorf("%w: %w", errRefused, err)
+	}
+	return fmt.Errorf("cannot be opened: %w", err)
+}
+
+func openDescriptor(name string, flags int) (int, error) {
+	for {
+		fd, err := unix.Open(name, flags|unix.O_CLOEXEC, 0)
+		if err != unix.EINTR {
+			return fd, err
+		}
+	}
+}
+
+func descriptorPath(fd int) string { return "/proc/self/fd/" + strconv.Itoa(fd) }
+
+func readRealPath(fd int) (string, error) {
+	real, err := os.Readlink(descriptorPath(fd))
+	return strings.TrimSuffix(real, " (deleted)"), err
+}
+
+func findRealPath(name string) (string, error) {
+	fd, err := openDescriptor(name, unix.O_PATH)
+	if err != nil {
+		return "", err
+	}
+	defer unix.Close(fd)
+	return readRealPath(fd)
+}
