@@ -20,9 +20,9 @@ type Certificates interface {
 	DomainsOf(*cluster.ProgramView) []ops.Domain
 	// Await waits until each name of an app has a certificate or a reason why not, or until ctx is done.
 	Await(ctx context.Context, app string) ops.AppDomains
-	// PrepareOwn returns the records that install or remove a user's certificate, and the served names of the app that
-	// it covers. The previous one serves the other names until they have an ordered certificate. PrepareOwn returns an
-	// error if a replacement omits a name that cannot get one.
+	// PrepareOwn returns the records that install or remove a user's certificate, and the app's served names that the
+	// new certificate covers. The previous certificate stays in use for the other names until they have an ordered
+	// certificate. PrepareOwn returns an error if a replacement omits a name for which no certificate can be ordered.
 	PrepareOwn(settings.Record) (records []settings.Record, covered []string, err error)
 	// HasKeys reports whether the nodes store private keys of domains.
 	HasKeys() bool

@@ -56,8 +56,8 @@ func (a *appLoader) parseRedirectLine(line domainLine, served []domain.Entry) ([
 	return domain.ParseRedirects(a.expandNames(line.section, line.redirects.Text), served[0])
 }
 
-// findRedirectClash returns a name that an entry of added has in common with another entry, if one of the two redirects.
-// Such a name could redirect in a loop.
+// findRedirectClash returns a name that occurs in two entries, of which at least one is in added and at least one is a
+// redirect. Such a name could cause a redirect loop. The result is "" if there is no such name.
 func findRedirectClash(earlier, added []domain.Entry) string {
 	all := slices.Concat(earlier, added)
 	for i := len(earlier); i < len(all); i++ {

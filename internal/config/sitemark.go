@@ -10,8 +10,9 @@ import (
 // siteOptions lists the options that take effect only in an app file with siteMark.
 var siteOptions = []string{staticKey, redirectFromKey, fallbackKey}
 
-// siteMark does for siteOptions what domainMark does for domain. To an older release, the mark is an invalid program.
-// Such a release therefore refuses the version only on a node that the option nodes of the app admits. The mark is a
+// siteMark is the name of a section that the daemon appends to an app file that uses siteOptions, so that older
+// releases cannot run the app and ignore those options. See domainMark. An older release reads the section as an
+// invalid program, and so refuses the version only on the nodes that the app's nodes option selects. The mark is a
 // stored format, and must not change.
 const siteMark = "program:static-and-redirect_from-need-a-newer-supvisors"
 

@@ -37,8 +37,8 @@ const (
 	// streamWindow is how many bytes of a body an HTTP/2 client may send ahead. An upload advances by at most this
 	// much in each round trip.
 	streamWindow = 128 << 10
-	// connWindow has room for all streams. With less, uploads that wait for a busy replica could use it up, and the
-	// upload that the replica is reading would get no more bytes.
+	// connWindow is the flow-control window of an HTTP/2 connection, and equals the sum of all stream windows. Uploads
+	// that wait for a busy replica could fill a smaller window, and so block the upload that the replica is reading.
 	connWindow = maxStreams * streamWindow
 )
 

@@ -9,9 +9,11 @@ import (
 )
 
 // limitWaitingUploads limits the memory of HTTP/2 bodies that the handler is not reading, for example because their
-// replica is busy. The server keeps up to streamWindow bytes of each, and cannot leave them in the socket, which other
-// requests share. Beyond budget bytes, the request that has waited longest is aborted. An upload that makes progress
-// thus goes on, and one that waits for its client costs nothing.
+// replica is busy. The server buffers up to streamWindow bytes of each body. It cannot leave these bytes in the socket,
+// because other requests share the connection.
+//
+// When the total exceeds budget bytes, the request that has waited longest is aborted. An upload that makes progress
+// therefore continues. An upload that waits for data from its client does not count against the budget.
 func limitWaitingUploads(next http.Handler, budget int64) http.Handler {
 	set := &uploadSet{budget: budget}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

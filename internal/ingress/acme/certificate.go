@@ -23,7 +23,8 @@ type Certificate struct {
 	Leaf *x509.Certificate
 	// PEM holds the chain, with the leaf first, and then the key.
 	PEM secret.String
-	// isVerified reports whether the chain leads to a root of this node. It must first be called before the expiry.
+	// isVerified reports whether the chain leads to a root that this node trusts. The result is cached, so the first
+	// call must happen before the certificate expires.
 	isVerified func() bool
 }
 

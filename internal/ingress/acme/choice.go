@@ -17,11 +17,12 @@ const (
 )
 
 // Choose returns the certificate that this node serves for a name, or nil. A user's valid certificate always wins.
-// Otherwise that of the node's authority serves. Any other valid one serves until then, or while it is more trusted, so
-// that neither a change of the authority nor a misconfigured peer causes an outage.
+// Otherwise Choose prefers the certificate from this node's authority. It returns another valid certificate if the
+// preferred one is missing or less trusted, so that neither a change of the authority nor a misconfigured peer causes
+// an outage.
 func (s State) Choose(n Need, now time.Time) *Certificate { return s.choose(n, now).certificate }
 
-// choose is like Choose, but returns the record. That of a user's certificate has no kind.
+// choose is like Choose, but returns the whole record. For a user's installed certificate, the record's Kind is empty.
 func (s State) choose(n Need, now time.Time) (best storedRecord) {
 	var candidates []storedRecord
 	if n.Own.Covers(n.Name) {
@@ -64,12 +65,14 @@ func (s State) outranks(a, b storedRecord) bool {
 	return a.Kind == certificateKind && !s.Records.isExposed(a.record) && s.Records.isExposed(b.record)
 }
 
-// trust may read the system's roots, which takes time and memory. Only names with several certificates need it.
+// trust rates the record's certificate. It may load the system's root certificates, which takes time and memory, so
+// call it only for names with several certificates. A removed certificate never counts as verified, so that a
+// certificate from a private authority can replace it.
 func (r storedRecord) trust() trust {
 	switch {
 	case r.isStaging():
 		return stagingTrust
-	case r.Kind == certificateKind && r.certificate.isVerified(): // A removed certificate yields to a private authority.
+	case r.Kind == certificateKind && r.certificate.isVerified():
 		return verifiedTrust
 	}
 	return unknownTrust

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// This file keeps what serves a name until an ordered certificate arrives: plain HTTP, or a certificate that a user has
-// removed. Both are tied to the app's claim of the name, so they end with an undeploy, and never pass to another app.
+// This file decides how a name is served until its ordered certificate arrives: over plain HTTP, or with a certificate
+// that a user has removed. An interim record stores each of these fallbacks. The record is tied to the app's Claim of
+// the name, so an undeploy ends the fallback, and another app never inherits it.
 
 // A Claim reserves a name for an app.
 type Claim struct {
@@ -17,7 +18,7 @@ type Claim struct {
 	Since int64
 }
 
-// A Site is a name as the app's version in force configures it.
+// A Site describes a domain name as the app's current version configures it.
 type Site struct {
 	Name string
 	Own  *Certificate
@@ -31,8 +32,8 @@ func (s State) appliesTo(r record, name string) bool {
 	return isListed && s.Claims[name] == Claim{App: r.App, Since: since}
 }
 
-// hasLapsed reports whether the claim behind an interim record is known to have ended. A node that lags behind does not
-// know the claim yet.
+// hasLapsed reports whether the claim for which an interim record was made has ended. It returns false if this node has
+// not yet seen the deploy that made the claim.
 func (s State) hasLapsed(r record, name string) bool {
 	return !s.appliesTo(r, name) && s.Deploys[r.App] >= r.Claims[name]
 }
@@ -51,8 +52,9 @@ func (s State) isOnlyPlain(name string) bool {
 	return len(schemes) > 0 && !slices.Contains(schemes, false)
 }
 
-// PlainPaths takes the paths of all entries of a name, and returns those that stay plain although they may ask for
-// HTTPS: all their requests were plain before, and the name has no certificate for browsers yet.
+// PlainPaths returns the paths that stay on plain HTTP even if their entries now ask for HTTPS. A path stays on HTTP if
+// all its requests used HTTP before, and the name has no valid certificate yet, other than from a staging authority.
+// paths must list the paths of all entries of the name.
 func (s State) PlainPaths(n Need, paths []string, now time.Time) (plain []string) {
 	before := s.schemes(n.Name)
 	if before == nil {
@@ -61,7 +63,7 @@ func (s State) PlainPaths(n Need, paths []string, now time.Time) (plain []string
 	if r := s.choose(n, now); r.certificate != nil && !r.certificate.hasExpired(now) && !r.isStaging() {
 		return nil
 	}
-	var dropped []string // The entries above these paths now get their requests.
+	var dropped []string // These HTTPS entries were removed, so their requests now go to a parent path.
 	for path, isPlain := range before {
 		if !isPlain && !slices.Contains(paths, path) {
 			dropped = append(dropped, path)
@@ -138,8 +140,9 @@ func (s State) mayServe(r storedRecord, now time.Time) bool {
 	return false
 }
 
-// plainRecord returns the record of a site's schemes, and whether it must be stored. Only a later deploy makes a path
-// plain, so nodes that lag behind, or that expand an entry differently, cannot keep overwriting each other.
+// plainRecord returns the record of which paths of a site use plain HTTP, and whether the record must be stored. Only a
+// newer deploy may switch a path to plain HTTP. This rule keeps nodes from overwriting each other's records forever
+// when they lag behind, or expand an entry differently.
 func (s State) plainRecord(site Site, now time.Time) (r record, isChanged bool) {
 	claim, stored := s.Claims[site.Name], s.Records.get(plainKind, "", site.Name)
 	r = record{

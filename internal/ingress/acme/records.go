@@ -62,7 +62,8 @@ type record struct {
 	Order order  `json:"order,omitzero"`
 	// Domain is the name of a retired certificate.
 	Domain string `json:"domain,omitempty"`
-	// App and Claims, which has the Claim.Since of each name, say to which names a plain or removed record applies.
+	// App and Claims identify the claims to which a record of plainKind or removedKind applies. Claims maps each name
+	// to its Claim.Since.
 	App    string           `json:"app,omitempty"`
 	Claims map[string]int64 `json:"claims,omitempty"`
 	// Paths is like Site.Paths, but is also true for the entries that stay plain.

@@ -64,8 +64,9 @@ func (s State) Unrevoked(now time.Time) (list []Unrevoked) {
 	return list
 }
 
-// revoke makes the authorities revoke retired keys. It stores the attempts first, so that they count even if this node
-// is lost, and so that all nodes that are up have the successors.
+// revoke asks the authorities to revoke retired keys. It stores the attempts first, so that they count even if this
+// node is lost. That write also ensures that all running nodes have the new certificates before the old ones are
+// revoked.
 func (o *Orderer) revoke(ctx context.Context, due []storedRecord) error {
 	attempts := make([]record, len(due))
 	for i := range due {

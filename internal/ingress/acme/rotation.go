@@ -8,11 +8,13 @@ import (
 	"time"
 )
 
-// A rotation replaces all keys, because a thief may have them. It stores only its time: each key from before that time
-// is exposed, even if an absent node or a backup brings it later. An exposed certificate is ordered again, and an
-// exposed account is dropped. A retired copy of each stays until the authority has revoked it.
+// A rotation replaces all keys, because they may have been stolen. The rotation's record holds only a time. Every key
+// from before that time is called exposed, even if the key arrives later from an absent node or a backup. The Orderer
+// replaces each exposed certificate, and stops using each exposed account. It keeps a copy of each exposed key, called
+// a retired key, until the authority has revoked the key.
 
-// accountRetention is how long the deactivation of an account is repeated. Its authorizations have expired by then.
+// accountRetention is how long the Orderer retries the deactivation of an account. After that time, the account's
+// authorizations have expired.
 const accountRetention = 30 * 24 * time.Hour
 
 func (r Records) rotationTime() time.Time { return r.get(rotationKind, "", "").Time }
@@ -47,8 +49,8 @@ func (r Records) OrderedNames(now time.Time) (names []string) {
 	return names
 }
 
-// Rotate exposes all present keys. It returns when the cluster has stored that, and does not wait for the authority.
-// Any node may call it.
+// Rotate marks all existing keys as exposed, so that the ordering node replaces and revokes them. It returns when the
+// cluster has stored the rotation, and does not wait for the authority. Any node may call Rotate.
 func (o *Orderer) Rotate(ctx context.Context) error {
 	for {
 		changes, at := o.cluster.State().rotation(time.Now())

@@ -12,8 +12,8 @@ const (
 	takeoverDelay = 5 * time.Second
 	// inquiryPeriod is the time between two requests for the renewal information (ARI) of a certificate.
 	inquiryPeriod = 6 * time.Hour
-	// longRetryDelay is the pause between first orders that have failed for that long. Let's Encrypt blocks a name
-	// that keeps failing more often.
+	// longRetryDelay is the pause between orders for a name's first certificate, once these orders have been failing
+	// for longRetryDelay. Let's Encrypt blocks a name whose orders keep failing at a higher rate.
 	longRetryDelay = 24 * time.Hour
 	// orderRetention is how long the last order of a name that is out of use is remembered.
 	orderRetention = 2 * longRetryDelay
@@ -60,7 +60,7 @@ func (s State) findNeed(name string) int {
 
 func (s State) isNeeded(name string) bool { return s.findNeed(name) >= 0 }
 
-// needOf returns the Need of a name. It has only the name if no node serves that over HTTPS.
+// needOf returns the Need of a name. If no node serves the name over HTTPS, only the field Name is set.
 func (s State) needOf(name string) Need {
 	if i := s.findNeed(name); i >= 0 {
 		return s.Needs[i]

@@ -19,8 +19,8 @@ import (
 // noticeableWait is the wait below which a client that gives up says nothing about the replica.
 const noticeableWait = 500 * time.Millisecond
 
-// An attempt sends a request to one replica. Only a repeatable request is ever written twice, if a kept connection
-// turns out to be closed.
+// An attempt sends a request to one replica. It sends the request a second time only if the request is repeatable and a
+// keep-alive connection turns out to be closed.
 type attempt struct {
 	exchange *exchange
 	replica  *replica
@@ -118,8 +118,9 @@ func (a *attempt) roundTrip(out *http.Request) *failure {
 	return f
 }
 
-// transmit passes the request to a transport. If the replica closes a kept connection instead of responding, the
-// request goes to it again on a new one. That is no failure: servers such as uWSGI close connections without notice.
+// transmit passes the request to a transport. If the replica closes a keep-alive connection instead of responding,
+// transmit resends the request to the same replica on a new connection. This does not count as a failure, because
+// servers such as uWSGI close connections without notice.
 func (a *attempt) transmit(out *http.Request) (*http.Response, error) {
 	p := a.exchange.proxy
 	if a.mayReuse {

@@ -94,8 +94,9 @@ func (b *balancer) begin(x *exchange, replicas []*replica, isAllowed func(*repli
 	best.load.lastTurn = b.turn
 	best.load.open++
 	a := newAttempt(x, best)
-	// A server may close a kept connection just as a request is sent, and nobody can tell whether it has acted on that
-	// request. Another ingress announces the end of its connections.
+	// A replica may close a keep-alive connection just as a request is sent, and the ingress cannot tell whether the
+	// replica has processed that request. So only repeatable requests reuse connections to local replicas. Connections
+	// to another node's ingress are safe to reuse, because that ingress announces when it closes them.
 	a.mayReuse = !best.isLocal() || x.isRepeatable() && !now.Before(best.load.noReuseUntil)
 	b.attempts[a] = awaitingResponse
 	return a

@@ -26,8 +26,9 @@ func (x *exchange) bufferBody(appCount int) (release func(), err error) {
 	return share.release, err
 }
 
-// bufferUndeclaredBody gives a length to a body that ends soon. WSGI and CGI programs take a body without a length for
-// an empty one. Any other body flows through, beginning with the part that has been read.
+// bufferUndeclaredBody buffers a body of unknown length, and sets the request's ContentLength, because WSGI and CGI
+// programs treat a body without a length as empty. A body that is too large or too slow is streamed instead, beginning
+// with the part that has been read.
 func (x *exchange) bufferUndeclaredBody(share *quotaShare) error {
 	body := &readAheadBody{ReadCloser: x.in.Body, share: share}
 	err := body.fill()

@@ -14,8 +14,9 @@ const (
 	// limits the sum of these bodies.
 	maxBufferedBody  = 1 << 20
 	maxBufferedBytes = 64 << 20
-	// firstUndeclaredBuffer is the part of a body without a declared length that needs no share of maxBufferedBytes,
-	// so that usual forms get their length even during a flood. It is smaller than the buffer of a flowing body.
+	// firstUndeclaredBuffer is the initial buffer size for a body of unknown length. These bytes do not count against
+	// maxBufferedBytes, so that typical forms get a Content-Length even during a flood. Streaming the body would need a
+	// larger buffer.
 	firstUndeclaredBuffer = 16 << 10
 	// A body without a declared length flows through if it pauses for maxUndeclaredPause, or has not ended after
 	// maxUndeclaredWait. Its client may be waiting for the response.
@@ -31,7 +32,8 @@ const (
 	// idleTimeout is shorter than the keep-alive time of common servers, so that none of them closes a connection
 	// just when a request is sent on it.
 	idleTimeout = time.Second
-	// noReusePeriod is how long a replica gets only new connections after it has closed a kept one under a request.
+	// noReusePeriod is how long the ingress stops reusing connections to a replica that has closed a keep-alive
+	// connection instead of responding.
 	noReusePeriod = time.Minute
 	// maxIdleConns applies to each replica and each peer.
 	maxIdleConns = 256

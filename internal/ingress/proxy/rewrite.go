@@ -115,7 +115,8 @@ var (
 	proxyHeaders = []string{"Forwarded", "X-Real-IP", "Content-Length", "Transfer-Encoding", replicaHeader}
 )
 
-// isMisleadingHeader reports whether a program may take a visitor's header for the word of its server or a proxy.
+// isMisleadingHeader reports whether a visitor could use a header to forge a value that the program expects from its
+// own server or from a proxy.
 func isMisleadingHeader(name string) bool {
 	return slices.ContainsFunc(variableHeaders, func(h string) bool { return strings.EqualFold(name, h) }) ||
 		slices.ContainsFunc(proxyHeaders, func(h string) bool { return isSpellingOf(name, h) }) ||

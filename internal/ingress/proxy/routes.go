@@ -131,7 +131,8 @@ func (rs *routes) addLocation(entry domain.Entry, program *route.Program) *locat
 		if l.path != entry.Path {
 			continue
 		}
-		// A name that one version still serves is not redirected. Two versions may also redirect to each other.
+		// A redirect never replaces an existing location. Another version may still serve the name, or the two versions
+		// may redirect their names to each other.
 		if entry.RedirectTo != "" {
 			return l
 		}

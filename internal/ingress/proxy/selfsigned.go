@@ -15,9 +15,10 @@ import (
 	"time"
 )
 
-// Load balancers check the health address without a TLS name, and an authority follows a balancer's redirect to HTTPS
-// before the name has a certificate. Neither verifies the certificate, so they get a self-signed one. Such a connection
-// never reaches an app, even after the name has got its certificate.
+// Two kinds of clients need a TLS handshake when no certificate matches. Load balancers check the health address
+// without SNI, and a certificate authority follows a load balancer's redirect to HTTPS before the name has a
+// certificate. Neither client verifies the certificate, so the ingress presents a self-signed one. Requests on such a
+// connection never reach an app, even after the name has got its certificate.
 
 // selfSignedKey is the context key of an *atomic.Bool that is true if the connection has the self-signed certificate.
 type selfSignedKey struct{}

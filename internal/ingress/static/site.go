@@ -143,8 +143,9 @@ func isPrivate(name string) bool {
 // appSections holds the beginnings of the section headers of an app file.
 var appSections = []string{"[app:", "[program:", "[program-default]", "[eventlistener:", "[template:", "[notify"}
 
-// isOverlay reports whether a configuration file has a section of an app file. Only the client knows which overlays a
-// deploy has used, and the folder may also hold those of other deploys. A file that cannot be read counts as one.
+// isOverlay reports whether a configuration file has a section of an app file. The server must check the content,
+// because only the client knows which overlays a deploy has used, and the folder may also hold overlays for other
+// deploys. An unreadable file counts as an overlay.
 func isOverlay(f *file) bool {
 	extension := extensionOf(f.Name())
 	if extension != ".conf" && extension != ".ini" || f.id.size > maxAppFileBytes {

@@ -203,7 +203,8 @@ func findSiteOptionUse(text []byte) []featureUse {
 	return []featureUse{{feature: use.Option, pos: use.Pos}}
 }
 
-// checkSiteOptionsTakeEffect refuses a new version whose static or redirect_from an older node has received.
+// checkSiteOptionsTakeEffect refuses a new version that uses static or redirect_from but was uploaded through an older
+// node. That node has not marked the app file, so the options would have no effect.
 func checkSiteOptionsTakeEffect(q preflightRequest, manifest files) error {
 	use, isMarked := config.FindSiteOption(manifest[config.AppFile])
 	if use.Option == "" || isMarked || q.ReusesVersion {

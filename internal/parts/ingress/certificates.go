@@ -92,7 +92,7 @@ func (c *certificates) describeHTTPS(table *route.Table) cluster.HTTPSReport {
 }
 
 // addToTable adds the challenges, and the certificates of the names that the table serves. The ingress gets no other key.
-// Entries that stay plain until their name has a certificate become plain.
+// It also sets IsPlain on the HTTPS entries that must stay on plain HTTP until their name has a certificate.
 func (c *certificates) addToTable(table *route.Table) {
 	local := c.describeHTTPS(table)
 	state := c.store.read()

@@ -13,14 +13,15 @@ import (
 )
 
 const (
-	// interimTurn is how long a node waits for each peer with a smaller nick, which normally stores the same change.
+	// interimTurn staggers the writes of the nodes, which normally all want to store the same change. Before it writes,
+	// a node waits this long for each peer with a smaller nick.
 	interimTurn = 50 * time.Millisecond
 	// interimRetry is the pause after the cluster has refused a change, for example because it has not formed yet.
 	interimRetry = 2 * time.Second
 )
 
-// interimKeeper maintains the records of what serves a name until it has a certificate. Every node runs one, because
-// only the nodes of an app know all its entries.
+// interimKeeper maintains the records that say how a name is served until it has a certificate. Every node runs an
+// interimKeeper, because only the nodes of an app know all the app's entries.
 type interimKeeper struct {
 	store *certificateStore
 	stale chan struct{}
@@ -71,7 +72,8 @@ func (k interimKeeper) findChanges(state certificateState) acme.Slots {
 	return state.InterimChanges(sites, time.Now())
 }
 
-// findSites returns the names of an app if this node has its version in force. A version on trial does not count.
+// findSites returns the domain names of an app. It returns nil while a roll-out of the app is in progress, or if this
+// node does not have the app's current version.
 func (k interimKeeper) findSites(state certificateState, r *rollout.Rollout) []acme.Site {
 	if !r.Phase.Ended() || len(r.CompleteClaims()) == 0 {
 		return nil
@@ -116,7 +118,7 @@ func (s certificateState) findPlainPaths(n acme.Need, entries []domain.Entry) (p
 	return plain
 }
 
-// keepPlain turns the entries of a table into plain ones, if plainPaths has their path under their name.
+// keepPlain switches entries of a table to plain HTTP. plainPaths lists the paths of these entries by domain name.
 func keepPlain(table *route.Table, plainPaths map[string][]string) {
 	convert := func(entries []domain.Entry) []domain.Entry {
 		entries = slices.Clone(entries)
