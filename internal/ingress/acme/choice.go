@@ -22,6 +22,12 @@ const (
 // an outage.
 func (s State) Choose(n Need, now time.Time) *Certificate { return s.choose(n, now).certificate }
 
+// ServesBrowsers reports whether a name has a valid certificate that is not from a staging authority.
+func (s State) ServesBrowsers(n Need, now time.Time) bool {
+	r := s.choose(n, now)
+	return r.certificate != nil && !r.certificate.hasExpired(now) && !r.isStaging()
+}
+
 // choose is like Choose, but returns the whole record. For a user's installed certificate, the record's Kind is empty.
 func (s State) choose(n Need, now time.Time) (best storedRecord) {
 	var candidates []storedRecord

@@ -22,7 +22,7 @@ type Claim struct {
 type Site struct {
 	Name string
 	Own  *Certificate
-	// Paths has the path of each entry, with true for http://.
+	// Paths has the path of each entry, with true for those that are served over plain HTTP.
 	Paths map[string]bool
 }
 
@@ -60,7 +60,7 @@ func (s State) PlainPaths(n Need, paths []string, now time.Time) (plain []string
 	if before == nil {
 		return nil
 	}
-	if r := s.choose(n, now); r.certificate != nil && !r.certificate.hasExpired(now) && !r.isStaging() {
+	if s.ServesBrowsers(n, now) {
 		return nil
 	}
 	var dropped []string // These HTTPS entries were removed, so their requests now go to a parent path.

@@ -53,10 +53,10 @@ type Unrevoked struct {
 	Failure string
 }
 
-// Unrevoked returns the keys whose revocation has failed or is overdue.
+// Unrevoked returns the keys whose revocation has failed, is overdue, or waits for an upgrade of the ordering node.
 func (s State) Unrevoked(now time.Time) (list []Unrevoked) {
 	for _, r := range s.Records.retired {
-		isLate := r.Order.Failure != "" || now.Sub(r.Time) > revocationDelay
+		isLate := s.CannotRevoke || r.Order.Failure != "" || now.Sub(r.Time) > revocationDelay
 		if isLate && r.expiry().After(now) && !s.isServed(r, now) {
 			list = append(list, Unrevoked{Name: r.Domain, Failure: r.Order.Failure})
 		}

@@ -142,3 +142,28 @@ func TestBackupWithClosedAccountRenews(t *testing.T) {
 		}
 	})
 }
+
+func TestDeployAwaitsRetryOfReplacement(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.rotate(func() { w.orderStatus, w.problemType = http.StatusBadRequest, "dns" })
+		w.orderOn("n2")
+		w.pass(time.Second)
+		w.stop()
+		if w.wantCondition(Exposed).IsPending {
+			t.Error("the failed order is pending")
+		}
+		w.state.Needs[0].Deploy++
+		if !w.wantCondition(Exposed).IsPending {
+			t.Error("the order of the next deploy is not pending")
+		}
+	})
+}
+
+func TestKeysAreListedAtOnceIfOrdererCannotRevoke(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.rotate(func() { w.state.Needs, w.state.CannotRevoke = nil, true })
+		if list := w.State().Unrevoked(time.Now()); len(list) != 2 {
+			t.Errorf("unrevoked = %+v, want the certificate and the account", list)
+		}
+	})
+}

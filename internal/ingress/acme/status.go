@@ -36,7 +36,7 @@ type Status struct {
 	NeedsExternalAccount bool
 	// IsDistrusted is true if the Problem says that the authority's certificate is unfit for browsers.
 	IsDistrusted bool
-	// IsPending is true if the name has no valid certificate, and an order is due or under way.
+	// IsPending is true if an order that may solve the Problem is due or under way.
 	IsPending bool
 	// Terms is the URL of the authority's terms, if the app's last deploy has made the cluster accept them.
 	Terms string
@@ -82,7 +82,7 @@ func (s State) Status(n Need, now time.Time) (status Status) {
 		status.HasObstacle = true
 		status.NeedsExternalAccount = n.Obstacle == "" && last.NeedsExternalAccount
 	}
-	if (status.Condition == Awaited || status.Condition == Missing) && n.Obstacle == "" {
+	if n.Obstacle == "" {
 		at, _ := s.orderTime(n)
 		status.IsPending = last.Node != "" || !at.After(now)
 	}

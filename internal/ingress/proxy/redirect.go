@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 )
 
@@ -23,6 +24,31 @@ func (x *exchange) redirectToName(routes *routes, from *location) {
 	// Browsers would otherwise keep the redirect forever, even after a rollback.
 	x.w.Header().Set("Cache-Control", "max-age=3600")
 	x.answerStatus(http.StatusPermanentRedirect)
+}
+
+// isRedirectHeld reports whether a location, which may be nil, serves the request instead of redirecting it to a name
+// without a certificate. A proxy that ends TLS has certificates of its own, so its requests are always redirected.
+func (x *exchange) isRedirectHeld(routes *routes, l *location) bool {
+	switch config := x.proxy.config; {
+	case l == nil || l.redirectTo == "" || !slices.Contains(routes.held, x.resource.name):
+		return false
+	case x.isHop, x.in.TLS != nil: // For a hop, the visitor's node has decided.
+		return true
+	default:
+		return config.HasHTTPS && x.origin.scheme == "http" && (!l.isPlain || len(config.TrustedProxies) == 0)
+	}
+}
+
+// forwardInPlaceOf routes the request as if it were for another name. The program gets the visitor's Host.
+func (x *exchange) forwardInPlaceOf(routes *routes, name string) {
+	x.resource.name = name
+	l := routes.find(x.resource)
+	if l == nil {
+		x.answerStatus(http.StatusNotFound)
+		return
+	}
+	x.program = l.program
+	x.forward(routes.appCount)
 }
 
 // portOf returns the port in a Host header, or "".

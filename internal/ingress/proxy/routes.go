@@ -20,6 +20,7 @@ type routes struct {
 	isDrained  bool
 	unserved   []string // host names
 	unrouted   []string // host names
+	held       []string // host names
 	appCount   int
 	sites      map[string][]*location // by name, with the longest path first
 	local      map[string]*replica    // by name
@@ -66,6 +67,7 @@ func newRoutes(table route.Table, previous *routes) *routes {
 		isDrained:  table.IsDrained,
 		unserved:   table.UnservedNames,
 		unrouted:   table.UnroutedNames,
+		held:       table.HeldRedirects,
 		sites:      map[string][]*location{},
 		local:      map[string]*replica{},
 		peers:      map[string]*route.Peer{},

@@ -18,6 +18,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	routes := p.balancer.routes.Load()
 	challenge, isChallenge := routes.challenges[x.resource]
 	location := routes.find(x.resource)
+	isHeld := x.isRedirectHeld(routes, location)
 	switch {
 	case x.resource.path == upPath && (routes.isDrained || slices.Contains(routes.unserved, x.resource.name)):
 		x.answerStatus(http.StatusServiceUnavailable)
@@ -34,13 +35,15 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		x.answerStatus(http.StatusNotFound)
 	case !isForwardable(r):
 		x.answerStatus(http.StatusBadRequest)
-	case location.redirectTo != "":
+	case location.redirectTo != "" && !isHeld:
 		x.redirectToName(routes, location)
 	case x.origin.scheme == "http" && p.config.HasHTTPS && !location.isPlain:
 		target := *r.URL
 		keepRawPath(&target)
 		w.Header().Set("Location", "https://"+x.resource.name+target.RequestURI())
 		x.answerStatus(http.StatusPermanentRedirect)
+	case isHeld:
+		x.forwardInPlaceOf(routes, location.redirectTo)
 	default:
 		x.program = location.program
 		x.forward(routes.appCount)
@@ -58,6 +61,9 @@ func (p *Proxy) ServeHop(w http.ResponseWriter, r *http.Request) {
 	routes := p.balancer.routes.Load()
 	x.replica = routes.local[r.Header.Get(replicaHeader)]
 	location := routes.find(x.resource)
+	if x.isRedirectHeld(routes, location) {
+		x.resource.name, location = location.redirectTo, nil
+	}
 	switch {
 	case r.TLS == nil || p.verifyPeer(*r.TLS) != nil: // The peer may have left the cluster since its handshake.
 		w.Header().Set("Connection", "close")

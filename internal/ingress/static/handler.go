@@ -168,6 +168,10 @@ func (h *handler) serveError(w *response, r *http.Request, err error) {
 		return
 	}
 	defer page.Close()
+	if h.site.isShared(page.Name()) { // An upload must not become the page of every wrong address.
+		http.NotFound(w, r)
+		return
+	}
 	w.Header().Set("Content-Type", contentTypes[".html"])
 	w.Header().Set("Content-Length", strconv.FormatInt(page.id.size, 10))
 	w.WriteHeader(http.StatusNotFound)

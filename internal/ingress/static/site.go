@@ -16,10 +16,14 @@ import (
 
 const (
 	appFile = "supvisors.conf"
+	// sharedFolder is the folder in the app's path to which the links of the option shared lead.
+	sharedFolder = "shared"
 	// maxAppFileBytes is the size limit of an app file or an overlay.
 	maxAppFileBytes = 1 << 20
 	// wellKnown is the only name with a leading dot that is served. See RFC 8615.
 	wellKnown = ".well-known"
+
+	buildAdvice = "build it before the deploy or in prepare, and check that neither exclude nor .gitignore leaves it out"
 )
 
 var (
@@ -52,12 +56,14 @@ func openSite(o Options) (*site, error) {
 	s.realFolder, err = findRealPath(o.Folder + "/.")
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("static: the folder %s does not exist: build it before the deploy or in prepare, "+
-			"and check that neither exclude nor .gitignore leaves it out", o.Folder)
+		return nil, fmt.Errorf("static: the folder %s does not exist: %s", o.Folder, buildAdvice)
 	case err != nil:
 		return nil, fmt.Errorf("static: cannot open %s: %w: name a folder that the app's user can read", o.Folder, err)
 	case !strings.HasPrefix(s.realFolder, s.realAppPath+"/"):
 		return nil, fmt.Errorf("static: a link leads from %s out of the app's path: name a folder of the app", o.Folder)
+	case !s.isShared(s.realFolder) && isEmpty(s.realFolder):
+		return nil, fmt.Errorf("static: the folder %s has no files: %s; if the app fills it while it runs, "+
+			"list it in shared", o.Folder, buildAdvice)
 	}
 	for _, name := range o.PrivateFiles {
 		if real, err := findRealPath(name); err == nil { // A file of env_files may be optional.
@@ -73,6 +79,22 @@ func openSite(o Options) (*site, error) {
 	}
 	return s, page.Close()
 }
+
+// isShared reports whether a real path is in the app's shared data, which visitors may have uploaded.
+func (s *site) isShared(real string) bool {
+	return strings.HasPrefix(real+"/", path.Join(s.realAppPath, sharedFolder)+"/")
+}
+
+// isEmpty reports whether a folder holds nothing but dot files, such as .gitkeep, and empty folders. It returns false
+// for a folder that cannot be listed, because its files may still be readable.
+func isEmpty(folder string) bool {
+	entries, err := os.ReadDir(folder)
+	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		return !isDotName(e.Name()) && (!e.IsDir() || !isEmpty(path.Join(folder, e.Name())))
+	})
+}
+
+func isDotName(name string) bool { return strings.HasPrefix(name, ".") && name != wellKnown }
 
 // A file is an open regular file of a site.
 type file struct {
@@ -133,7 +155,7 @@ func (s *site) isPublic(real string) bool {
 // isPrivate reports whether a path has a dot file, the app file, or a copy such as supvisors.conf.bak.
 func isPrivate(name string) bool {
 	for segment := range strings.SplitSeq(name, "/") {
-		if strings.HasPrefix(segment, ".") && segment != wellKnown || strings.HasPrefix(strings.ToLower(segment), appFile) {
+		if isDotName(segment) || strings.HasPrefix(strings.ToLower(segment), appFile) {
 			return true
 		}
 	}

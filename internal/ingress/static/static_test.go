@@ -164,11 +164,26 @@ func TestFallbackAndErrorPage(t *testing.T) {
 	}
 }
 
+func TestSharedFolderMayBeEmptyAndHasNoErrorPage(t *testing.T) {
+	a := newTestApp(t)
+	a.must(os.MkdirAll(a.AppPath+"/shared/media", 0o755))
+	a.link("media", a.AppPath+"/shared/media")
+	a.Folder += "/media"
+	h := a.start()
+	a.write("404.html", "upload")
+	checkAll(t, h, map[string]string{"a/404.html": "upload"})
+	if w := get(h, "a/none"); w.Code != 404 || strings.Contains(w.Body.String(), "upload") {
+		t.Errorf("a missing file gives %d %q", w.Code, w.Body)
+	}
+}
+
 func TestStartErrors(t *testing.T) {
 	a := newTestApp(t)
 	a.link("out", t.TempDir())
+	a.write("bare/assets/.gitkeep", "")
 	for want, o := range map[string]Options{
 		"dist/none does not exist: build it": {Folder: a.Folder + "/none"},
+		"dist/bare has no files: build it":   {Folder: a.Folder + "/bare"},
 		"not a directory":                    {Folder: a.Folder + "/index.html"},
 		"out of the app's path":              {Folder: a.Folder + "/out"},
 		"dist/app.html does not exist":       {Folder: a.Folder, Fallback: "app.html"},

@@ -116,7 +116,7 @@ func (t *draftOrder) warnAboutDroppedDomains(c clusterStatus) []string {
 		return nil
 	}
 	return []string{"domain: this version no longer serves " + listNames(dropped) +
-		"; to rename a site, list both names until its visitors have moved"}
+		"; to rename a site, move the old name to redirect_from, where it serves until the new one has a certificate"}
 }
 
 // warnAboutUnservedNodes names the nodes that serve the app's domains, if its nodes option excludes others.
@@ -128,6 +128,10 @@ func (t *draftOrder) warnAboutUnservedNodes(c clusterStatus) []string {
 	if len(c.unreachable)+len(t.Sick) > 0 {
 		hosts = "its nodes, such as " + hosts
 	}
+	var names []string
+	for _, claim := range t.Claims {
+		names = append(names, claim.Name)
+	}
 	return []string{fmt.Sprintf("domain: the option nodes limits which hosts serve the app, so the DNS records or the "+
-		"load balancer of %s must name only %s", t.Claims[0].Name, hosts)}
+		"load balancer of %s must name only %s", listNames(names), hosts)}
 }

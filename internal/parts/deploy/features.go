@@ -103,13 +103,25 @@ func (d *driver) findMissingFeatures(ctx context.Context, c clusterStatus, q pre
 	return missing
 }
 
+// rejectsFile is the consequence of an option whose mark makes an older release reject the whole file.
+const rejectsFile = "is too old for this option"
+
+// mergeLacks returns a node's own errors and those of findMissingFeatures. If the node has rejected the file for its
+// mark, its own errors only mislead.
+func mergeLacks(own, lacks []string) []string {
+	if slices.ContainsFunc(lacks, func(text string) bool { return strings.Contains(text, rejectsFile) }) {
+		return lacks
+	}
+	return slices.Concat(own, lacks)
+}
+
 func (u featureUse) describeLack(node string) string {
 	consequence := "would ignore this option"
 	switch u.feature {
 	case sharedPathFeature:
 		consequence = "does not know this placeholder"
 	case staticFeature, redirectFeature:
-		consequence = "is too old for this option"
+		consequence = rejectsFile
 	case addedSharedFeature:
 		consequence = "would lose what the app has written to an added path"
 	}

@@ -193,8 +193,7 @@ func (d *driver) preflightCluster(
 			t.AfterNodes = append(t.AfterNodes, node)
 		}
 		t.To.Number = max(t.To.Number, s.MinNumber)
-		t.errors.add(node, s.Errors...)
-		t.errors.add(node, lacking[node]...)
+		t.errors.add(node, mergeLacks(s.Errors, lacking[node])...)
 		t.warnings.add(node, s.Warnings...)
 	}
 	first := slices.Index(t.Nodes, o.First)

@@ -112,7 +112,7 @@ func (s *spareTrial) drop(ctx context.Context, change cluster.ReplicaChange, rea
 
 // explain adds the remedies to a failure of the task that has to do with a spare.
 func (s *spareTrial) explain(err error) error {
-	if bad, ok := errors.AsType[*supervisor.UnhealthyError](cmp.Or(s.trial.Err(), err)); ok && bad.IsBadPage {
+	if bad, ok := errors.AsType[*supervisor.UnhealthyError](cmp.Or(s.trial.Err(), err)); ok && s.isFaultOfVersion(bad) {
 		return err // The version would fail without a spare too.
 	}
 	if bad, ok := errors.AsType[*supervisor.UnhealthyError](s.trial.Err()); ok && s.isFailedStartBesideSpare(bad) {
@@ -123,6 +123,12 @@ func (s *spareTrial) explain(err error) error {
 			"To continue without a spare, use --force", err)
 	}
 	return err
+}
+
+// isFaultOfVersion reports whether a page was rejected, or a static program has failed although its port is free.
+func (s *spareTrial) isFaultOfVersion(bad *supervisor.UnhealthyError) bool {
+	p, err := s.driver.deps.Supervisor.Process(bad.Info.Namespec())
+	return bad.IsBadPage || err == nil && p.Spec.IsStatic() && !strings.Contains(bad.Info.SpawnErr, process.PortInUse)
 }
 
 func (s *spareTrial) isFailedStartBesideSpare(bad *supervisor.UnhealthyError) bool {

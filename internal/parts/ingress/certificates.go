@@ -92,19 +92,20 @@ func (c *certificates) describeHTTPS(table *route.Table) cluster.HTTPSReport {
 }
 
 // addToTable adds the challenges, and the certificates of the names that the table serves. The ingress gets no other key.
-// It also sets IsPlain on the HTTPS entries that must stay on plain HTTP until their name has a certificate.
+// It also keeps entries on plain HTTP, and holds redirects back, where a name has no certificate yet.
 func (c *certificates) addToTable(table *route.Table) {
 	local := c.describeHTTPS(table)
 	state := c.store.read()
 	state.LocalAuthority = local.ACME // The view may lag behind the table.
 	table.Challenges = state.Records.Challenges()
+	ownOf := func(app string) *acme.Certificate { return c.store.ownCertificate(state.source.Settings, app) }
+	table.HeldRedirects = state.findHeldRedirects(table, local, ownOf)
 	now := time.Now()
 	index := map[*acme.Certificate]int{}
 	var lifetimes []time.Duration
 	entries, plainPaths := entriesByName(table.Programs), map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(local.Names)) {
-		own := c.store.ownCertificate(state.source.Settings, local.Names[name].Group)
-		need := acme.Need{Name: name, Own: own}
+		need := acme.Need{Name: name, Own: ownOf(local.Names[name].Group)}
 		if paths := state.findPlainPaths(need, entries[name]); paths != nil {
 			plainPaths[name] = paths
 		}

@@ -24,6 +24,8 @@ type certificateState struct {
 	source clusterState
 	// programs maps each domain name to the first program that uses the name.
 	programs map[string]process.Namespec
+	// oldOrderer is the nick of the ordering node if its release cannot revoke keys, or "".
+	oldOrderer string
 }
 
 // newCertificateState derives who orders for which names. The result has no records and no Need.Own.
@@ -58,6 +60,9 @@ func newCertificateState(c clusterState) certificateState {
 		}
 	}
 	s.IsOrderer = orderer == c.Self
+	if orderer != nil && !s.IsOrderer && !orderer.KnowsDataMarks { // Revocations came in the same release as these marks.
+		s.oldOrderer, s.CannotRevoke = orderer.Nick, true
+	}
 	byApp := map[string]acme.Need{}
 	for _, name := range slices.Sorted(maps.Keys(s.programs)) {
 		app := s.programs[name].Group

@@ -53,6 +53,7 @@ func (s certificateState) describe(
 				if status.Problem != "" && slices.Contains(s.plainPathsOf(need), e.Path) {
 					status.Problem += describePlain(e.Location())
 				}
+				status.Problem += s.describeHeldRedirects(need, options)
 			}
 			described := ops.Domain{URL: e.URL(), Problem: status.Problem, Port: visitorPort(options, e)}
 			if !status.Expires.IsZero() {
@@ -67,7 +68,11 @@ func (s certificateState) describe(
 
 // plainPathsOf is like findPlainPaths for the entries of the version in force.
 func (s certificateState) plainPathsOf(n acme.Need) []string {
-	var entries []domain.Entry
+	return s.findPlainPaths(n, s.entriesOf(n))
+}
+
+// entriesOf returns the entries that a name has in the version in force.
+func (s certificateState) entriesOf(n acme.Need) (entries []domain.Entry) {
 	for _, p := range s.source.ProgramsOf(s.programs[n.Name].Group) {
 		for _, e := range currentWeb(p).Domains {
 			if e.Name == n.Name {
@@ -75,7 +80,7 @@ func (s certificateState) plainPathsOf(n acme.Need) []string {
 			}
 		}
 	}
-	return s.findPlainPaths(n, entries)
+	return entries
 }
 
 // describePlain returns the end of the problem of an entry that stays plain.
@@ -147,10 +152,11 @@ func (c CertificateStatus) problems() (problems []doctor.Problem) {
 		if paths := state.plainPathsOf(n); paths != nil {
 			status.Problem += describePlain(n.Name + paths[0])
 		}
+		status.Problem += state.describeHeldRedirects(n, c.options.Load())
 		problems = append(problems, certificateProblem(state.programs[n.Name], n, status))
 	}
 	for _, key := range state.Unrevoked(time.Now()) {
-		problems = append(problems, revocationProblem(key))
+		problems = append(problems, revocationProblem(key, state.oldOrderer))
 	}
 	return problems
 }

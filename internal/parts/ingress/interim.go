@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/ingress/acme"
 	"github.com/supvisors/supvisors/internal/ingress/domain"
@@ -83,6 +84,8 @@ func (k interimKeeper) findSites(state certificateState, r *rollout.Rollout) []a
 		return nil
 	}
 	own := k.store.ownCertificate(state.source.Settings, r.Subject.Name())
+	options := k.store.deps.Supervisor.Loaded().Ingress
+	hasOnlyHTTP := options.HTTP != "" && options.HTTPS == ""
 	sites := map[string]acme.Site{}
 	for _, e := range app.Domains() {
 		if state.Claims[e.Name].App != r.Subject.Name() {
@@ -91,9 +94,17 @@ func (k interimKeeper) findSites(state certificateState, r *rollout.Rollout) []a
 		if _, isListed := sites[e.Name]; !isListed {
 			sites[e.Name] = acme.Site{Name: e.Name, Own: own, Paths: map[string]bool{}}
 		}
-		sites[e.Name].Paths[e.Path] = e.IsPlain
+		// With https=none, every entry is served over plain HTTP, which must go on when the node gets an HTTPS port.
+		sites[e.Name].Paths[e.Path] = e.IsPlain || hasOnlyHTTP && !state.source.knowsHTTPS(e.Name)
 	}
 	return slices.Collect(maps.Values(sites))
+}
+
+// knowsHTTPS reports whether any node, even one that is down, has reported that it serves a name over HTTPS.
+func (c clusterState) knowsHTTPS(name string) bool {
+	return slices.ContainsFunc(c.Instances, func(node *cluster.InstanceView) bool {
+		return node.Ingress != nil && node.Ingress.HTTPS.Serves(name)
+	})
 }
 
 func pause(ctx context.Context, d time.Duration) {

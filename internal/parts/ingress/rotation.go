@@ -41,7 +41,7 @@ func (c CertificateStatus) findOwnNames(state certificateState) (names []string)
 	return names
 }
 
-func revocationProblem(key acme.Unrevoked) doctor.Problem {
+func revocationProblem(key acme.Unrevoked, oldOrderer string) doctor.Problem {
 	p := doctor.Problem{
 		Severity: doctor.Warning,
 		Check:    doctor.Certificate,
@@ -54,7 +54,11 @@ func revocationProblem(key acme.Unrevoked) doctor.Problem {
 	if key.Name == "" {
 		p.Problem = "the ACME account from before rotate-authority is not closed yet"
 	}
-	if key.Failure != "" {
+	switch {
+	case oldOrderer != "":
+		p.Problem += ": " + oldOrderer + " orders the certificates, and its release of supvisors is too old to revoke keys"
+		p.Hint = "upgrade " + oldOrderer + ", which then completes the rotation"
+	case key.Failure != "":
 		p.Problem += ": " + key.Failure
 		p.Hint = "check that the nodes reach the authority; the request is repeated automatically"
 	}

@@ -33,6 +33,7 @@ for i in 1 1 2 2; do expect "an unchanged page" ' 304' tls "$i" / -H "If-None-Ma
 script blog/bin/build true
 must 1 ship 1 blog
 grep -q '_site does not exist' <<<"$said" || wrong "the deploy does not name the missing folder: $said"
+! grep -qE 'max_per_node|--force' <<<"$said" || wrong "the deploy blames the spare: $said"
 expect "after the failed deploy" 'one  200' tls 1 /
 
 example 2 spa -e 's|app.example.com|http://www.example.test|'
