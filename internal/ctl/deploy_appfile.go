@@ -50,6 +50,7 @@ func readAppFile(paths []string, folder string) (*appFile, error) {
 	if err != nil {
 		return nil, err
 	}
+	merged.Warnings = append(merged.Warnings, findDroppedModes(layers, folder)...)
 	file.Content = merged.Text
 	return &appFile{MergedApp: merged, file: file}, nil
 }

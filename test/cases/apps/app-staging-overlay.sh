@@ -8,7 +8,7 @@ app v1 <<X
 [app:shop]
 context=prod
 soak=0
-environment=DB=production
+environment=DB=production,NODE_ENV=production
 [program:web]
 command=./bin/web listen=%(port)d
 ready_check=log:ready
@@ -34,8 +34,10 @@ overlay environment=STEP=1 colour=red
 must 0 stage
 grep -q 'staging.conf:4' <<<"$said" || wrong "the warning does not name the overlay's line: $said"
 grep -q 'supvisors.conf:9.*service' <<<"$said" || wrong "deploy does not say what is left out: $said"
+grep -q 'warning: supvisors.conf:4: .*drops NODE_ENV' <<<"$said" || wrong "deploy does not warn of the lost mode: $said"
 now "staging has other variables than its own" staging_has /1
 must 0 stage --plan
+grep -q 'warning: .*drops NODE_ENV' <<<"$said" || wrong "the plan does not warn of the lost mode: $said"
 
 overlay environment=STEP=2
 must 0 stage - < <(tar c .)
