@@ -117,6 +117,7 @@ apps: build
 	@failed=; for app in $(APPS); do for test in "app_init.py $$app" "app_lifecycle.py $$app" "app_requests.py $$app 1" "app_requests.py $$app 3"; do \
 		GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/$$test || failed="$$failed ($$test)"; \
 	done; done; SERVERS=all test/run test/cases/ingress/real-servers.sh || failed="$$failed (real-servers.sh)"; \
+	for test in recipe_databases recipe_ci; do GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/$$test.py || failed="$$failed ($$test)"; done; \
 	[ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
 
 # drives an app with Ansible's module and Python's supervisorctl. It fails without root or .ci/install --ansible
@@ -173,7 +174,7 @@ lint-go:
 	$(GO) tool -modfile=tools/go.mod staticcheck ./...
 
 LINTER = $(GO) tool -modfile=tools/lint/go.mod
-TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call probes visits waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
+TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call probes recipe_ci recipe_databases recipe_page visits waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
 SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/* test/platforms/run test/platforms/*.sh)
 
 lint-scripts:
@@ -189,6 +190,7 @@ lint-scripts:
 
 lint-workflows:
 	$(LINTER) actionlint
+	sed -n '/^```yaml$$/,/^```$$/{/^```/!p;}' docs/apps/ci.md | $(LINTER) actionlint -
 
 # formats Go, Python and shell code as lint wants it
 format:
