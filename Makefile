@@ -16,7 +16,7 @@ export CGO_ENABLED := 0
 FAST_TOOLS = -toolexec 'env GOGC=400 GOMEMLIMIT=600MiB'
 
 .PHONY: go build demo test test-all test-skipped race race-short conformance sim sim-new planted fuzz e2e nemesis
-.PHONY: upgrade-test systemd platforms webui bench apps ansible nightly
+.PHONY: upgrade-test systemd platforms webui bench apps stacks ansible nightly
 .PHONY: lint lint-go lint-scripts lint-workflows format vulncheck cross-client dist packages packages-test
 
 # The messages of an older Go do not help: before 1.21 it cannot read go.mod, and some distributions have it fetch no other version
@@ -120,6 +120,10 @@ apps: build
 	for test in recipe_databases recipe_ci; do GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/$$test.py || failed="$$failed ($$test)"; done; \
 	[ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
 
+# deploys a project for each row of init with the real tools of .ci/install --stacks. make stacks STACKS='uv vite' picks some
+stacks: build
+	SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl test/stacks/run $(STACKS)
+
 # drives an app with Ansible's module and Python's supervisorctl. It fails without root or .ci/install --ansible
 ansible: build
 	SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/app_ansible.py
@@ -153,7 +157,7 @@ bench:
 
 # what takes too long for each change. It goes on after a failure, and takes hours
 nightly:
-	$(MAKE) --keep-going test test-all race e2e nemesis apps ansible systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
+	$(MAKE) --keep-going test test-all race e2e nemesis apps stacks ansible systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
 		status=$$?; $(MAKE) sim-new && exit $$status
 
 # builds and vets the client for macOS and Windows. Its tests need Linux, so go vet gets the other files by name
@@ -185,6 +189,7 @@ lint-scripts:
 	$(RUFF) format --diff
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/runner $(patsubst %,test/bench/bench_%.py,apps data deploy nodes)
 	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS)
+	$(MYPY) --strict --cache-dir bin/cache/mypy test/stacks/run $(wildcard test/stacks/*.py)
 	@echo shellcheck; shellcheck $(SCRIPTS)
 	@echo shfmt; $(LINTER) shfmt --diff $(SCRIPTS)
 

@@ -23,6 +23,7 @@ jobs:
           - e2e
           - nemesis
           - apps
+          - stacks
           - ansible
           - sim SEEDS=1700
           - sim-new SEEDS=5000
@@ -36,6 +37,8 @@ jobs:
       - uses: ./.github/actions/setup
       - if: matrix.target == 'apps'
         run: sudo .ci/install --all-apps
+      - if: matrix.target == 'stacks'
+        run: sudo .ci/install --stacks
       - if: matrix.target == 'ansible'
         run: sudo .ci/install --ansible
       - run: sudo env "PATH=$PATH" make ${{ matrix.target }}

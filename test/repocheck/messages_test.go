@@ -43,7 +43,8 @@ var allowedSearches = map[string][]string{
 
 	// Shell words in the commands of a user's project.
 	"internal/ctl/scaffold/buildresults.go": {"cd ", "next start"},
-	"internal/ctl/scaffold/node.go":         {"--env-file "},
+	"internal/ctl/scaffold/devservers.go":   {"cd "},
+	"internal/ctl/scaffold/node.go":         {"--env-file ", "node "},
 
 	// This only shortens a text for a narrow column.
 	"internal/ctl/status_row.go": {"it is "},

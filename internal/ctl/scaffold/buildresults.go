@@ -21,6 +21,7 @@ func (d *draft) restoreBuildResults() {
 	commands := []string{d.prepareOnce, d.startScript}
 	for _, p := range d.programs {
 		commands = append(commands, p.command)
+		d.restoreIfBuilt(path.Clean(p.static), false)
 	}
 	words := regexp.MustCompile(`[^\s"'=()<>]+`)
 	for _, command := range commands {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 )
 
@@ -16,7 +17,14 @@ const (
 	skeletonCommand = `echo "edit supvisors.conf: [program:web] needs the command that starts your server" >&2 && exit 1`
 )
 
-type program struct{ name, command string }
+type program struct {
+	name, command string
+	// setup is shell text that precedes the command.
+	setup string
+	// static and fallback take the place of the command.
+	static, fallback string
+	kind             programKind
+}
 
 // draft collects the content of an app file. Its commands are shell text, without the escapes of the file's syntax.
 type draft struct {
@@ -31,6 +39,12 @@ type draft struct {
 	prepare     []string
 	prepareOnce string
 	environment []string
+	// webEnvironment holds the variables that only the program web gets.
+	webEnvironment []string
+	// hasDroppedWeb is true if the Procfile's web was a development server.
+	hasDroppedWeb bool
+	// tools lists the rows in use that report.Sources does not name.
+	tools []string
 	// toolFolders lists the folders of installed tools, which the Procfile's commands expect in PATH.
 	toolFolders []string
 	// startScript is the script that "npm start" runs.
@@ -67,18 +81,30 @@ func appendNew(list []string, items ...string) []string {
 	return list
 }
 
-// proposeProgram adds a stack's usual program, unless the Procfile decides which programs run.
-func (d *draft) proposeProgram(name, command string) {
-	if !d.hasProcfilePrograms() {
-		d.programs = append(d.programs, program{name: name, command: command})
-	}
+// needsProgram reports whether the Procfile leaves the choice of a program to the stack.
+func (d *draft) needsProgram(name string) bool {
+	return indexOf(d.procfile, name) < 0 && (!d.hasProcfilePrograms() || name == webProgram && d.hasDroppedWeb)
 }
 
-// proposeMigration sets a stack's usual migration, unless the Procfile has its own.
-func (d *draft) proposeMigration(command string) {
-	if indexOf(d.procfile, releaseProcess) < 0 && !d.procfileMentions("migrate|db:prepare") {
-		d.prepareOnce = command
+// proposeProgram adds a stack's usual program, unless the Procfile decides which programs run.
+func (d *draft) proposeProgram(name, command string) (isAdded bool) {
+	if !d.needsProgram(name) {
+		return false
 	}
+	d.programs = append(d.programs, program{name: name, command: command, kind: classifyLine(name, command)})
+	return true
+}
+
+// proposeMigration sets a stack's usual migration, unless the Procfile runs its own in each deploy.
+func (d *draft) proposeMigration(command string) (isSet bool) {
+	migration := regexp.MustCompile(`\b(migrate|db:prepare|db upgrade|alembic upgrade)\b`)
+	if slices.ContainsFunc(d.procfile, func(p program) bool {
+		return p.kind == releaseStep || p.kind != onRequest && migration.MatchString(p.command)
+	}) {
+		return false
+	}
+	d.prepareOnce = command
+	return true
 }
 
 func indexOf(programs []program, name string) int {
@@ -87,13 +113,20 @@ func indexOf(programs []program, name string) int {
 
 // completePrograms adds the Procfile's commands, or the skeleton if there is no program, and reports all commands.
 func (d *draft) completePrograms() {
+	if len(d.tools) > 0 {
+		d.assume("The project also uses: %s", strings.Join(d.tools, ", "))
+	}
+	if d.needsProgram(webProgram) && indexOf(d.programs, webProgram) < 0 {
+		d.programs = slices.Insert(d.programs, 0, program{name: webProgram, command: skeletonCommand})
+	}
 	for _, p := range d.procfile {
 		if len(d.toolFolders) > 0 {
 			p.command = `export PATH="$PWD/` + strings.Join(d.toolFolders, ":$PWD/") + `:$PATH"; ` + p.command
-		} else {
+		} else if p.kind != onRequest {
 			d.requireExecutableOf(p.command)
 		}
-		if p.name == releaseProcess {
+		p.command = p.setup + p.command
+		if p.kind == releaseStep {
 			d.prepareOnce = p.command
 		} else {
 			d.programs = append(d.programs, p)
@@ -105,18 +138,13 @@ func (d *draft) completePrograms() {
 	if d.prepareOnce != "" {
 		d.assume("One host runs this in each deploy: %s", d.prepareOnce)
 	}
-	if len(d.programs) == 0 {
-		d.programs = []program{{name: webProgram, command: skeletonCommand}}
-	}
 	for _, p := range d.programs {
-		if p.command == skeletonCommand {
-			d.addTask("Edit command in [program:web]. No start command was found, so the file is only a skeleton.")
-		} else {
-			d.assume("The program %s starts with: %s", p.name, p.command)
-		}
+		d.describeProgram(p)
 	}
 	hasWeb := indexOf(d.programs, webProgram) >= 0
+	isStatic := hasWeb && d.programs[indexOf(d.programs, webProgram)].static != ""
 	switch {
+	case isStatic && len(d.domains) > 0:
 	case hasWeb && len(d.domains) > 0:
 		d.assume("The program web serves HTTP on 127.0.0.1, at the port in $PORT.")
 	case hasWeb:
@@ -125,12 +153,32 @@ func (d *draft) completePrograms() {
 		d.addTask("Add domain=%s to the program that serves HTTP. --domain had no effect, "+
 			"because the Procfile has no process named web.", d.formatDomains())
 	}
+	if isStatic {
+		return
+	}
 	if hasWeb && len(d.domains) > 0 {
 		d.assume("A deploy compares the front page with the previous version's. To also notice later that it answers " +
 			"400 or 500, set ready_check=http://127.0.0.1:%%(port)d/")
 	} else if hasWeb {
 		d.assume("A deploy checks only that the port of web is open. To catch a site that answers 400 or 500, " +
 			"set ready_check=http://127.0.0.1:%%(port)d/")
+	}
+}
+
+func (d *draft) describeProgram(p program) {
+	switch {
+	case p.command == skeletonCommand:
+		d.addTask("Edit command in [program:web]. No start command was found, so the file is only a skeleton.")
+	case p.fallback != "":
+		d.assume("The program %s serves the files in %s, and %s for other routes.", p.name, p.static, p.fallback)
+	case p.static != "":
+		d.assume("The program %s serves the files in %s", p.name, p.static)
+	case p.kind == onRequest:
+		name := d.report.App + ":" + p.name
+		d.assume("The Procfile's %s has replicas=0, as on Heroku. To keep it running: supervisorctl scale %s=1", p.name, name)
+		d.assume("To run %s once: supervisorctl run %s -- sh -c %s", p.name, d.report.App, console.QuoteWord(p.command))
+	default:
+		d.assume("The program %s starts with: %s", p.name, p.command)
 	}
 }
 

@@ -24,7 +24,7 @@ func configureGo(d *draft) {
 	}
 	source, name := findMainPackage(p)
 	binary := findGoBinary(p, name)
-	if d.hasProcfilePrograms() {
+	if !d.needsProgram(webProgram) {
 		for i, line := range d.procfile {
 			// Heroku has the built binaries in PATH.
 			if strings.Fields(line.command)[0] == name {

@@ -10,85 +10,126 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
-const nodeCommands = "node|npm|npx|yarn|pnpm|bun"
+const (
+	nodeCommands = "node|npm|npx|yarn|pnpm|bun"
+	nodeTools    = "node_modules/.bin"
+)
+
+// nodeServerPackages lists the dependencies that show that a project has a server of its own.
+var nodeServerPackages = []string{"express", "fastify", "koa", "hono", "@hapi/hapi", "@nestjs/core"}
 
 // nodePackage holds the relevant members of package.json.
 type nodePackage struct {
-	Main    any `json:"main"` // Some packages write false.
-	Scripts struct {
-		Build      string `json:"build"`
-		Start      string `json:"start"`
-		Production string `json:"start:prod"`
-	} `json:"scripts"`
-	Dependencies map[string]any `json:"dependencies"`
+	Scripts map[string]string `json:"-"`
+	// RawScripts may also hold comments, which are arrays.
+	RawScripts      map[string]any `json:"scripts"`
+	Main            any            `json:"main"` // Some packages write false.
+	Module          any            `json:"module"`
+	Dependencies    map[string]any `json:"dependencies"`
+	DevDependencies map[string]any `json:"devDependencies"`
 }
 
 func readNodePackage(p *project) (manifest nodePackage) {
 	p.readJSON("package.json", &manifest)
+	manifest.Scripts = map[string]string{}
+	for name, script := range manifest.RawScripts {
+		manifest.Scripts[name], _ = script.(string)
+	}
 	return manifest
 }
 
-// chooseNodeManager returns the package manager that wrote the lock file, and its arguments for an installation.
-// The installation includes development dependencies, because builds need them.
-func chooseNodeManager(p *project) (manager, arguments string) {
+func (m nodePackage) dependsOn(name string) bool {
+	return m.Dependencies[name] != nil || m.DevDependencies[name] != nil
+}
+
+// nodeManager describes a package manager.
+type nodeManager struct {
+	row, tool string
+	isUsedBy  func(*project) bool
+	// install includes development dependencies, because builds need them.
+	install string
+	// runtime runs the project's own server. It is node unless it is set.
+	runtime string
+	// isPlugAndPlay is true if there may be no node_modules, so that only the tool can find the packages.
+	isPlugAndPlay bool
+	hostTool      string
+}
+
+// nodeManagers is sorted by precedence. The last one suits every project.
+var nodeManagers = []nodeManager{
+	{row: "pnpm", tool: "pnpm", isUsedBy: hasFile("pnpm-lock.yaml"), install: "install --frozen-lockfile --prod=false"},
+	{
+		row: "Yarn", tool: "yarn", isUsedBy: hasText("^__metadata:", "yarn.lock"), install: "install --immutable",
+		isPlugAndPlay: true, hostTool: "yarn 2 or later",
+	},
+	{row: "Yarn 1", tool: "yarn", isUsedBy: hasFile("yarn.lock"), install: "install --frozen-lockfile --production=false"},
+	{row: "Bun", tool: "bun", isUsedBy: hasFile("bun.lock", "bun.lockb"), install: "install --frozen-lockfile", runtime: "bun"},
+	{row: "npm", tool: "npm", isUsedBy: uploadsNPMLock, install: "ci --include=dev"},
+	{row: "npm without a lock", tool: "npm", isUsedBy: func(*project) bool { return true }, install: "install --include=dev"},
+}
+
+func uploadsNPMLock(p *project) bool {
+	lock := p.find("package-lock.json", "npm-shrinkwrap.json")
+	return lock != "" && p.git.FindIgnored(lock, false) == ""
+}
+
+func chooseNodeManager(p *project) nodeManager {
+	return nodeManagers[slices.IndexFunc(nodeManagers, func(m nodeManager) bool { return m.isUsedBy(p) })]
+}
+
+// formatCommand lets a command find the project's packages. The command begins with node, or with a package's tool.
+func (m nodeManager) formatCommand(command string) string {
 	switch {
-	case p.has("pnpm-lock.yaml"):
-		return "pnpm", "install --frozen-lockfile --prod=false"
-	case p.mentions("^__metadata:", "yarn.lock"):
-		return "yarn", "install --immutable"
-	case p.has("yarn.lock"):
-		return "yarn", "install --frozen-lockfile --production=false"
-	case p.has("bun.lock", "bun.lockb"):
-		return "bun", "install --frozen-lockfile"
+	case m.isPlugAndPlay:
+		return m.tool + " " + command
+	case strings.HasPrefix(command, "node "):
+		return command
 	}
-	if lock := p.find("package-lock.json", "npm-shrinkwrap.json"); lock != "" && p.git.FindIgnored(lock, false) == "" {
-		return "npm", "ci --include=dev"
-	}
-	return "npm", "install --include=dev"
+	return nodeTools + "/" + command
 }
 
 func installNodePackages(d *draft) {
-	manifest := readNodePackage(d.project)
-	manager, arguments := chooseNodeManager(d.project)
-	d.requireTools("node", manager)
+	manager := chooseNodeManager(d.project)
+	d.useRow(manager.row)
+	d.requireTools("node", cmp.Or(manager.hostTool, manager.tool))
 	d.exclude("node_modules")
-	d.prepare = append(d.prepare, manager+" "+arguments)
-	if manifest.Scripts.Build != "" {
-		d.prepare = append(d.prepare, manager+" run build")
+	d.prepare = append(d.prepare, manager.tool+" "+manager.install)
+	if readNodePackage(d.project).Scripts["build"] != "" {
+		d.prepare = append(d.prepare, manager.tool+" run build")
 		d.buildsOnHosts = true
+	}
+	if manager.isPlugAndPlay {
+		d.exclude("/.yarn/unplugged/", "/.yarn/install-state.gz") // These hold what was built for the user's machine.
+		for i, line := range d.procfile {
+			if strings.HasPrefix(line.command, "node ") {
+				d.procfile[i].command = manager.formatCommand(line.command)
+			}
+		}
 	}
 }
 
 // buildAssets runs the build script of an app whose server is not written for Node.
 func buildAssets(d *draft) {
-	if !d.buildsOnHosts && readNodePackage(d.project).Scripts.Build != "" {
+	if !d.buildsOnHosts && readNodePackage(d.project).Scripts["build"] != "" {
 		installNodePackages(d)
 	}
 }
 
 func configureNode(d *draft) {
 	p := d.project
-	manifest := readNodePackage(p)
-	manager, _ := chooseNodeManager(p)
-	main, _ := manifest.Main.(string)
-	d.startScript = cmp.Or(manifest.Scripts.Production, manifest.Scripts.Start)
-	switch file := p.find("server.js", path.Clean(main), "app.js", "index.js"); {
-	case manifest.Scripts.Production != "":
-		d.proposeProgram(webProgram, manager+" run start:prod")
-	case manifest.Scripts.Start != "":
-		d.proposeProgram(webProgram, manager+" start")
-	case manifest.Dependencies["next"] != nil:
-		d.proposeProgram(webProgram, "node_modules/.bin/next start")
-	case manifest.Dependencies["nuxt"] != nil:
-		d.proposeProgram(webProgram, "node .output/server/index.mjs")
-	case file != "":
-		d.proposeProgram(webProgram, "node "+console.QuoteWord(file))
+	manifest, manager := readNodePackage(p), chooseNodeManager(p)
+	framework := findNodeFramework(p, manifest)
+	d.webEnvironment = framework.environment
+	if d.buildsOnHosts {
+		d.exclude(framework.caches...)
 	}
-	if manifest.Dependencies["next"] != nil && d.buildsOnHosts {
-		d.exclude("/.next/")
+	if d.needsProgram(webProgram) {
+		proposeNodeServer(d, manifest, framework)
+	} else {
+		d.startScript = cmp.Or(manifest.Scripts["start:prod"], manifest.Scripts["start"])
 	}
-	if p.isFolder("prisma/migrations") {
-		d.proposeMigration("node_modules/.bin/prisma migrate deploy")
+	if p.isFolder("prisma/migrations") && d.proposeMigration(manager.formatCommand("prisma migrate deploy")) {
+		d.useRow("Prisma")
 	}
 	if strings.Contains(d.startScript, "--env-file=") || strings.Contains(d.startScript, "--env-file ") {
 		d.addTask("Remove --env-file from the start script. The hosts get the variables as secrets, and not as a file.")
@@ -96,6 +137,85 @@ func configureNode(d *draft) {
 	launcher := regexp.MustCompile(`^(` + nodeCommands + `) `)
 	mayRunPackage := func(p program) bool { return !launcher.MatchString(p.command) }
 	if len(manifest.Dependencies) > 0 && slices.ContainsFunc(d.procfile, mayRunPackage) {
-		d.toolFolders = append(d.toolFolders, "node_modules/.bin")
+		d.toolFolders = append(d.toolFolders, nodeTools)
 	}
+}
+
+// proposeNodeServer prefers the project's start script, unless that is for development or the framework has a better one.
+func proposeNodeServer(d *draft, manifest nodePackage, framework nodeFramework) {
+	p := d.project
+	manager := chooseNodeManager(p)
+	var watched string
+	for _, name := range []string{"start:prod", "start:production", "start"} {
+		script := manifest.Scripts[name]
+		switch {
+		case script == "" || framework.replaces(script):
+		case startsDevServer(p, "npm run "+name):
+			d.assume("The script %s is not used, because it starts a development server: %s", name, script)
+			watched = findWatchedFile(p, listCommands(script, manifest.Scripts))
+		default:
+			d.startScript = script
+			if name != "start" {
+				d.proposeProgram(webProgram, manager.tool+" run "+name)
+			} else {
+				d.proposeProgram(webProgram, manager.tool+" start")
+			}
+			if hasFixedPort(script) {
+				d.addTask("Replace the fixed port in the script %s with $PORT, because each replica gets its own port.", name)
+			}
+			return
+		}
+	}
+	file := cmp.Or(watched, findServerFile(p, manifest, framework))
+	switch {
+	case framework.server != "":
+		d.useRow(framework.row)
+		d.proposeProgram(webProgram, manager.formatCommand(framework.server))
+	case file != "" && manager.runtime != "":
+		d.proposeProgram(webProgram, manager.runtime+" "+console.QuoteWord(file))
+	case file != "":
+		d.proposeProgram(webProgram, manager.formatCommand("node "+console.QuoteWord(file)))
+	case framework.advice != "":
+		d.addTask("%s", framework.advice)
+	case framework.row != "":
+		if !d.buildsOnHosts && framework.build != "" {
+			d.prepare = append(d.prepare, manager.formatCommand(framework.build))
+			d.buildsOnHosts = true
+		}
+		d.proposeSite(framework.row, framework.site, listCommands(manifest.Scripts["build"], manifest.Scripts))
+	case d.buildsOnHosts:
+		d.addTask("%s", unknownFolderAdvice)
+	case findPages(p) != "":
+		d.useRow("HTML")
+		configurePages(d)
+	}
+}
+
+// findWatchedFile returns the server that a watcher such as nodemon runs, or "".
+func findWatchedFile(p *project, commands []string) string {
+	for _, command := range commands {
+		if startsAny([]string{command}, `nodemon `, `node(-dev)? `, `--(watch|hot) `) {
+			for _, word := range slices.Backward(strings.Fields(command)) {
+				file := p.find(path.Clean(word), path.Clean(word)+".js")
+				if slices.Contains([]string{".js", ".mjs", ".cjs"}, path.Ext(file)) || p.startsWith(file, "#!/usr/bin/env node") {
+					return file
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// findServerFile returns the file that most likely starts the project's server, or "".
+func findServerFile(p *project, manifest nodePackage, framework nodeFramework) string {
+	candidates := []string{"server.js"}
+	isSite := framework.row != "" || framework.advice != "" || p.has("index.html")
+	if !isSite || slices.ContainsFunc(nodeServerPackages, func(name string) bool { return manifest.Dependencies[name] != nil }) {
+		main, _ := manifest.Main.(string)
+		candidates = append(candidates, path.Clean(main), "app.js", "index.js", "server/index.js")
+		if module, _ := manifest.Module.(string); chooseNodeManager(p).runtime != "" {
+			candidates = append(candidates, path.Clean(module))
+		}
+	}
+	return p.find(candidates...)
 }

@@ -6,13 +6,57 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 const (
 	procfileName = "Procfile"
 	// releaseProcess is the line of a Procfile that runs once in each deploy.
 	releaseProcess = "release"
+	// postdeployProcess is the name that other platforms give that line.
+	postdeployProcess = "postdeploy"
 )
+
+// programKind says when a program runs.
+type programKind int
+
+const (
+	permanent programKind = iota
+	// A clock is permanent, and schedules work that must not be done twice.
+	clock
+	releaseStep
+	onRequest
+)
+
+// procfileKinds has regular expressions for the names and the commands of a Procfile's lines. The first match of either
+// counts. Other lines run on request, because Heroku starts only the processes that the user has scaled up.
+var procfileKinds = []struct {
+	kind            programKind
+	names, commands string
+}{
+	{kind: permanent, names: `^` + webProgram + `$`},
+	{kind: releaseStep, names: `^(` + releaseProcess + `|` + postdeployProcess + `)$`},
+	{
+		kind: clock, names: `(clock|(^|[-_]|celery)beat)$`,
+		commands: `\bcelery\b.* (beat|--beat|-B)( |$)|\b(clockwork|rqscheduler|resque:scheduler|schedule:work)\b`,
+	},
+	{
+		kind: permanent, names: `worker(s?|[-_].*|\d+)$`,
+		commands: `\b(celery\b.* worker|rq ?worker|sidekiq|good_job start|bin/jobs|dramatiq|run_huey|qcluster|` +
+			`(jobs|resque|queue):work|solid_queue:start|artisan horizon|messenger:consume)( |$)`,
+	},
+}
+
+func classifyLine(name, command string) programKind {
+	for _, k := range procfileKinds {
+		if regexp.MustCompile(`(?i)`+k.names).MatchString(name) ||
+			k.commands != "" && regexp.MustCompile(k.commands).MatchString(command) {
+			return k.kind
+		}
+	}
+	return onRequest
+}
 
 // addProcfile reads the Procfile, if there is one. As on Heroku, the last line with a name wins.
 func (d *draft) addProcfile() error {
@@ -26,7 +70,7 @@ func (d *draft) addProcfile() error {
 		written, command, _ := strings.Cut(line, ":")
 		written, command = strings.TrimSpace(written), strings.TrimSpace(command)
 		name := makeValidName(written)
-		if lower := strings.ToLower(name); lower == webProgram || lower == releaseProcess {
+		if lower := strings.ToLower(name); lower == webProgram || lower == releaseProcess || lower == postdeployProcess {
 			name = lower
 		}
 		switch {
@@ -41,22 +85,48 @@ func (d *draft) addProcfile() error {
 		case writtenAs[name] != "":
 			return fmt.Errorf("%s: %q and %q would both become the program %s: rename one of them",
 				position, writtenAs[name], written, name)
-		case name == "console" || name == "rake" && strings.HasSuffix(command, "rake"):
-			d.assume("The Procfile's %s is a one-off command, and is left out. Start it with supervisorctl run.", name)
-			continue
 		case name != written:
 			d.assume("The Procfile's %q is named %s.", written, name)
 		}
 		writtenAs[name] = written
 		d.procfile = append(d.procfile, program{name: name, command: command})
 	}
-	if web := indexOf(d.procfile, webProgram); web >= 0 && hasFixedPort(d.procfile[web].command) {
-		d.addTask("Replace the fixed port in the command of web with $PORT, because each replica gets its own port.")
-	}
 	if len(d.procfile) > 0 {
 		d.report.Sources = append(d.report.Sources, procfileName)
 	}
+	for i, line := range d.procfile {
+		d.procfile[i].kind = classifyLine(line.name, line.command)
+	}
+	d.joinReleaseSteps()
+	d.dropDevServer()
+	if web := indexOf(d.procfile, webProgram); web >= 0 && hasFixedPort(d.procfile[web].command) {
+		d.addTask("Replace the fixed port in the command of web with $PORT, because each replica gets its own port.")
+	}
 	return nil
+}
+
+// joinReleaseSteps makes one line of release and postdeploy. Each keeps its own shell.
+func (d *draft) joinReleaseSteps() {
+	first, second := indexOf(d.procfile, releaseProcess), indexOf(d.procfile, postdeployProcess)
+	if first >= 0 && second >= 0 {
+		d.procfile[first].command = "sh -c " + console.QuoteWord(d.procfile[first].command) +
+			" && sh -c " + console.QuoteWord(d.procfile[second].command)
+		d.procfile = slices.Delete(d.procfile, second, second+1)
+	}
+}
+
+// dropDevServer leaves the choice of web to the stack, if the Procfile has a development server.
+func (d *draft) dropDevServer() {
+	if web := indexOf(d.procfile, webProgram); web >= 0 && startsDevServer(d.project, d.procfile[web].command) {
+		d.assume("The Procfile's web is not used, because it starts a development server: %s", d.procfile[web].command)
+		d.procfile = slices.Delete(d.procfile, web, web+1)
+		d.hasDroppedWeb = true
+	}
+	for _, line := range d.procfile {
+		if line.kind != onRequest && startsDevServer(d.project, line.command) {
+			d.addTask("Change the command of %s, which starts a tool for development.", line.name)
+		}
+	}
 }
 
 func hasFixedPort(command string) bool {
@@ -68,7 +138,7 @@ func usesPortVariable(command string) bool {
 }
 
 func (d *draft) hasProcfilePrograms() bool {
-	return slices.ContainsFunc(d.procfile, func(p program) bool { return p.name != releaseProcess })
+	return slices.ContainsFunc(d.procfile, func(p program) bool { return p.kind == permanent || p.kind == clock })
 }
 
 // procfileMentions reports whether a command of the Procfile has a word that matches a regular expression.

@@ -127,6 +127,16 @@ func (p *project) search(expression string, patterns ...string) string {
 	return ""
 }
 
+// hasFile returns a test for the projects that have a file that matches a pattern.
+func hasFile(patterns ...string) func(*project) bool {
+	return func(p *project) bool { return p.has(patterns...) }
+}
+
+// hasText returns a test for the projects in whose files a regular expression matches.
+func hasText(expression string, patterns ...string) func(*project) bool {
+	return func(p *project) bool { return p.mentions(expression, patterns...) }
+}
+
 func (p *project) mentions(expression string, patterns ...string) bool {
 	return p.search(expression, patterns...) != ""
 }

@@ -1,6 +1,7 @@
 package scaffold
 
 import (
+	"cmp"
 	"path"
 	"regexp"
 	"slices"
@@ -9,69 +10,137 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
-const venvTools = ".venv/bin"
+const (
+	venvTools       = ".venv/bin"
+	venvPip         = venvTools + "/pip install"
+	createVenv      = "python3 -m venv .venv"
+	gunicornCommand = "gunicorn --bind 127.0.0.1:$PORT --threads 4"
+)
 
 var (
 	requirementsFiles = []string{"requirements/prod*.txt", "requirements.txt", "requirements/base.txt"}
 	pythonManifests   = append([]string{"pyproject.toml", "Pipfile"}, requirementsFiles...)
 )
 
-// installPythonPackages gives each version a virtual environment in .venv.
-func installPythonPackages(d *draft) {
-	p := d.project
-	createVenv, pip := "python3 -m venv .venv", venvTools+"/pip install"
-	if len(d.procfile) == 0 {
-		// Reusing the host's packages avoids compiling database drivers. A Procfile cannot use those packages,
-		// because pip would not put their commands into the virtual environment.
-		createVenv += " --system-site-packages"
-	}
-	tool, manifest := "python3-venv", "pyproject.toml"
-	switch {
-	case p.has("uv.lock"):
-		tool, pip = "uv", "uv pip install"
-		d.prepare = append(d.prepare, "uv sync --frozen --no-dev")
-	case p.has(requirementsFiles...):
-		manifest = p.find(requirementsFiles...)
-		d.prepare = append(d.prepare, createVenv, pip+" -r "+console.QuoteWord(manifest))
-	case p.has("Pipfile"):
-		tool, manifest = "pipenv", "Pipfile"
-		d.prepare = append(d.prepare, "PIPENV_VENV_IN_PROJECT=1 pipenv install")
-	case p.has("poetry.lock") || p.mentions(`^\[tool\.poetry`, manifest):
-		tool = "poetry"
-		d.prepare = append(d.prepare, "POETRY_VIRTUALENVS_IN_PROJECT=true poetry install --only main --no-root")
-	case p.mentions(`^\[build-system\]`, manifest):
-		d.prepare = append(d.prepare, createVenv, pip+" .")
-	case p.mentions(`^dependencies\s*=`, manifest):
+// pythonManager describes a way to give each version a virtual environment in .venv.
+type pythonManager struct {
+	row, hostTool string
+	isUsedBy      func(*project) bool
+	// manifests lists the files that may declare the dependencies. The first that exists replaces MANIFEST in steps.
+	manifests, steps []string
+	// pip adds a package. It is venvPip unless it is set.
+	pip string
+}
+
+var pyproject = []string{"pyproject.toml"}
+
+// pythonManagers is sorted by precedence.
+var pythonManagers = []pythonManager{
+	{
+		row: "uv", hostTool: "uv", isUsedBy: hasFile("uv.lock"), manifests: pyproject,
+		steps: []string{"uv sync --frozen --no-dev"}, pip: "uv pip install",
+	},
+	{
+		row: "requirements.txt", hostTool: "python3-venv", isUsedBy: hasFile(requirementsFiles...),
+		manifests: requirementsFiles, steps: []string{createVenv, venvPip + " -r MANIFEST"},
+	},
+	{
+		// Without --deploy, each host would replace an outdated lock with versions that nobody has tried.
+		row: "Pipenv", hostTool: "pipenv", isUsedBy: hasFile("Pipfile.lock"), manifests: []string{"Pipfile"},
+		steps: []string{"PIPENV_VENV_IN_PROJECT=1 pipenv install --deploy"},
+	},
+	{
+		row: "Pipenv without a lock", hostTool: "pipenv", isUsedBy: hasFile("Pipfile"), manifests: []string{"Pipfile"},
+		steps: []string{"PIPENV_VENV_IN_PROJECT=1 pipenv install"},
+	},
+	{
+		row: "Poetry", hostTool: "poetry", manifests: pyproject,
+		isUsedBy: func(p *project) bool { return p.has("poetry.lock") || p.mentions(`^\[tool\.poetry`, pyproject...) },
+		steps:    []string{"POETRY_VIRTUALENVS_IN_PROJECT=true poetry install --only main --no-root"},
+	},
+	{
+		row: "a Python package", hostTool: "python3-venv", isUsedBy: hasText(`^\[build-system\]`, pyproject...),
+		manifests: pyproject, steps: []string{createVenv, venvPip + " ."},
+	},
+	{
 		// The project is not a package, and pip cannot install only its dependencies.
-		const list = `python3 -c 'import tomllib; ` +
-			`print(*tomllib.load(open("pyproject.toml","rb"))["project"]["dependencies"],sep="\n")'`
-		d.prepare = append(d.prepare, createVenv, list+" >.venv/requirements.txt", pip+" -r .venv/requirements.txt")
-		d.assume("The hosts have Python 3.11 or later, which can read pyproject.toml.")
-	default:
-		return // The file only configures development tools.
+		row: "pyproject.toml", hostTool: "python3-venv 3.11 or later", isUsedBy: hasText(`^dependencies\s*=`, pyproject...),
+		manifests: pyproject,
+		steps: []string{
+			createVenv,
+			`python3 -c 'import tomllib; ` +
+				`print(*tomllib.load(open("pyproject.toml","rb"))["project"]["dependencies"],sep="\n")' >.venv/requirements.txt`,
+			venvPip + " -r .venv/requirements.txt",
+		},
+	},
+}
+
+// choosePythonManager finds none if the project's files only configure development tools.
+func choosePythonManager(p *project) (manager pythonManager, isFound bool) {
+	for _, m := range pythonManagers {
+		if m.isUsedBy(p) {
+			return m, true
+		}
 	}
-	if p.has("manage.py") && !d.hasProcfilePrograms() && !p.mentions(`(?i)^[^#\n]*\bgunicorn\b`, manifest) {
-		d.prepare = append(d.prepare, pip+" gunicorn")
+	return pythonManager{}, false
+}
+
+// installPythonPackages does nothing when it is called again.
+func installPythonPackages(d *draft) {
+	manager, isFound := choosePythonManager(d.project)
+	if !isFound || slices.Contains(d.toolFolders, venvTools) {
+		return
 	}
-	d.requireTools("python3", tool)
+	for _, step := range manager.steps {
+		if step == createVenv && len(d.procfile) == 0 {
+			// Reusing the host's packages avoids compiling database drivers. A Procfile cannot use those packages,
+			// because pip would not put their commands into the virtual environment.
+			step += " --system-site-packages"
+		}
+		d.prepare = append(d.prepare, strings.Replace(step, "MANIFEST", console.QuoteWord(d.project.find(manager.manifests...)), 1))
+	}
+	d.useRow(manager.row)
+	d.requireTools("python3", manager.hostTool)
 	d.toolFolders = append(d.toolFolders, venvTools)
 	d.exclude("/.venv", "/venv", "__pycache__/")
 }
 
+// preparePython returns the interpreter of an app. If the project declares no dependencies, the hosts need the packages.
+func (d *draft) preparePython(packages ...string) string {
+	installPythonPackages(d)
+	if slices.Contains(d.toolFolders, venvTools) {
+		return venvTools + "/python"
+	}
+	d.requireTools("python3")
+	d.requireTools(packages...)
+	d.assume("The hosts have the app's Python packages, because the project has no requirements.txt.")
+	return "python3"
+}
+
+// proposePythonServer proposes the program web, and installs its server unless the project depends on that.
+func (d *draft) proposePythonServer(server, command string) {
+	manager, hasManager := choosePythonManager(d.project)
+	if d.proposeProgram(webProgram, command) && hasManager &&
+		!d.project.mentions(`(?i)^[^#\n]*\b`+server+`\b`, d.project.find(manager.manifests...)) {
+		d.prepare = append(d.prepare, cmp.Or(manager.pip, venvPip)+" "+server)
+	}
+}
+
+// isDjangoProject tells Django's manage.py from the scripts of that name in other projects.
+func isDjangoProject(p *project) bool {
+	return p.mentions(`(?i)django`, "manage.py") || p.has("manage.py") && !p.mentions(`(?i)flask|fastapi`, "manage.py")
+}
+
 func configureDjango(d *draft) {
 	p := d.project
-	python := venvTools + "/python"
-	if !slices.Contains(d.toolFolders, venvTools) {
-		python = "python3"
-		d.requireTools("python3", "Django", "gunicorn")
-		d.assume("The hosts have the app's Python packages, because the project has no requirements.txt.")
-	}
+	python := d.preparePython("Django", "gunicorn")
 	module := p.search(`DJANGO_SETTINGS_MODULE["']\s*[,\]][\s=]*["']([\w.]+)`, "manage.py")
 	site, _, _ := strings.Cut(module, ".")
 	if wsgi := p.find(site+"/wsgi.py", "wsgi.py", "*/wsgi.py"); wsgi != "" {
-		d.proposeProgram(webProgram, python+" -m gunicorn --bind 127.0.0.1:$PORT --threads 4 "+formatModule(wsgi))
-		if celery := p.find(site+"/celery.py", site+"/celery_app.py"); celery != "" {
-			d.proposeProgram("worker", python+" -m celery --app "+formatModule(celery)+" worker --concurrency 2")
+		d.proposePythonServer("gunicorn", python+" -m "+gunicornCommand+" "+formatModule(wsgi))
+		celery := p.find(site+"/celery.py", site+"/celery_app.py")
+		if celery != "" && d.proposeProgram("worker", python+" -m celery --app "+formatModule(celery)+" worker --concurrency 2") {
+			d.useRow("Celery")
 		}
 	}
 	d.proposeMigration(python + " manage.py migrate --noinput")

@@ -53,8 +53,19 @@ func (d *draft) render() []byte {
 	for _, p := range d.programs {
 		f.addLine("\n[program:%s]", p.name)
 		f.addOption("command", escapeCommand(p.command), "")
+		f.addOption("static", p.static, "")
+		f.addOption("fallback", p.fallback, "This page serves the routes of a single-page app.")
+		switch p.kind {
+		case onRequest:
+			f.addOption("replicas", "0", "Set this to 1 if the program must always run.")
+		case clock:
+			f.addOption("exclusive", "true", "A clock must never run twice.")
+		}
 		switch {
+		case p.static != "":
+			f.addOption("domain", escapePercent(d.formatDomains()), "")
 		case p.name == webProgram:
+			f.addOption("environment", strings.Join(d.webEnvironment, ","), "")
 			f.addOption("port", "auto", "The server must listen on $PORT.")
 			f.addOption("domain", escapePercent(d.formatDomains()), "")
 			if len(d.domains) == 0 {

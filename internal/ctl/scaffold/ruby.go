@@ -18,16 +18,18 @@ func usesGem(p *project, name string) bool {
 
 func configureRuby(d *draft) {
 	p := d.project
-	server := "rackup --env production --host 127.0.0.1 --port $PORT"
+	row, server := "rackup", "rackup --env production --host 127.0.0.1 --port $PORT"
 	if usesGem(p, "puma") || p.has("config/puma.rb") {
-		server = "puma --environment production --bind tcp://127.0.0.1:$PORT"
+		row, server = "Puma", "puma --environment production --bind tcp://127.0.0.1:$PORT"
 	}
 	if p.has("Gemfile") {
 		server = "bundle exec " + server
 	}
 	d.requireTools("ruby")
 	d.requireExecutableOf(server)
-	d.proposeProgram(webProgram, server)
+	if d.proposeProgram(webProgram, server) {
+		d.useRow(row)
+	}
 	buildAssets(d)
 	if p.has("bin/rails") || usesGem(p, "rails|railties") {
 		configureRails(d)
@@ -37,6 +39,12 @@ func configureRuby(d *draft) {
 func configureRails(d *draft) {
 	p := d.project
 	d.report.Sources = append(d.report.Sources, "Rails")
+	d.useRow("Rails")
+	if web := indexOf(d.procfile, webProgram); web >= 0 {
+		// Rails refuses to start while its pid file names a process. On Heroku, each replica has its own disk. Here it has
+		// its own port, so a file of that name is a leftover, whose pid may belong to another process after a reboot.
+		d.procfile[web].setup = `export PIDFILE=tmp/pids/$PORT.pid; rm -f "$PIDFILE"; `
+	}
 	d.environment = append(d.environment,
 		`RAILS_ENV="production"`, `RAILS_LOG_TO_STDOUT="1"`, `RAILS_SERVE_STATIC_FILES="1"`)
 	d.exclude("/config/**/*.key", "/log/*", "/tmp/*", "/storage/*")
@@ -44,14 +52,15 @@ func configureRails(d *draft) {
 	d.prepare = append(d.prepare, "mkdir -p tmp/pids")
 	if p.isFolder("app/assets") && usesGem(p, "propshaft|sprockets-rails|sass-rails") {
 		d.prepare = append(d.prepare, "bundle exec rails assets:precompile")
+		d.useRow("Rails' asset pipeline")
 	}
 	if p.has("config/database.yml") && !p.mentions(`^#\s*require .active_record`, "config/application.rb") {
 		d.proposeMigration("bundle exec rails db:prepare")
 	}
-	if usesGem(p, "sidekiq") {
-		d.proposeProgram("worker", "bundle exec sidekiq")
-	} else if usesGem(p, "solid_queue") && p.has("bin/jobs") {
-		d.proposeProgram("worker", "bundle exec ruby bin/jobs")
+	if usesGem(p, "sidekiq") && d.proposeProgram("worker", "bundle exec sidekiq") {
+		d.useRow("Sidekiq")
+	} else if usesGem(p, "solid_queue") && p.has("bin/jobs") && d.proposeProgram("worker", "bundle exec ruby bin/jobs") {
+		d.useRow("Solid Queue")
 	}
 	if key := p.find("config/credentials/production.key", "config/master.key"); key != "" {
 		d.addTask("Store Rails' key, which is not uploaded: supervisorctl secret set %s RAILS_MASTER_KEY <%s",

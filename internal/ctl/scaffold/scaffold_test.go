@@ -75,23 +75,25 @@ func listUploads(t *testing.T, folder string, app *config.App) (names []string) 
 
 const managePy = `os.environ.setdefault("DJANGO_SETTINGS_MODULE", "site1.settings")`
 
-var projects = map[string]struct {
+type projectTest struct {
 	// A deploy must send all of uploaded, and none of local.
 	uploaded, local files
 	// has and lacks hold parts of the app file, and says holds a part of the report.
 	has, lacks []string
 	says       string
 	shared     []string
-}{
+}
+
+var projects = map[string]projectTest{
 	"unknown": {local: files{".env": ""}, has: []string{"exit 1", "shell=true", "gitignore=true"}, says: "skeleton"},
 	"Procfile from Windows": {
 		uploaded: files{"Procfile": "\ufeff# note\r\nweb: old\r\nrelease: ./migrate\r\n\r\nweb:serve ${PORT:-5000}\r\n" +
 			"mail.out: send $PORT\r\nconsole: irb\r\n"},
 		has: []string{
 			"prepare_once=./migrate\n", "command=serve ${PORT:-5000}\n", "domain=shop.example.com\n",
-			"[program:mail-out]\ncommand=send $PORT\nport=auto",
+			"[program:mail-out]\ncommand=send $PORT\n# Set this to 1 if the program must always run.\nreplicas=0\nport=auto",
 		},
-		lacks: []string{"program:release", "irb", "=old"},
+		lacks: []string{"program:release", "=old"},
 	},
 	"Procfile without web": {
 		uploaded: files{"Procfile": "worker: ./work"},
@@ -145,7 +147,7 @@ var projects = map[string]struct {
 			"pnpm-lock.yaml": "",
 		},
 		local: files{"node_modules/a/a.db": "", ".next/a": "", ".env.local": ""},
-		has:   []string{"&& pnpm run build", "command=pnpm start"},
+		has:   []string{"&& pnpm run build", "command=node_modules/.bin/next start --hostname localhost --port $PORT"},
 	},
 	"Node without a build script": {
 		uploaded: files{
@@ -241,7 +243,9 @@ var projects = map[string]struct {
 	},
 }
 
-func TestProjects(t *testing.T) {
+func TestProjects(t *testing.T) { checkProjects(t, projects) }
+
+func checkProjects(t *testing.T, projects map[string]projectTest) {
 	for name, test := range projects {
 		t.Run(name, func(t *testing.T) {
 			all := files{}

@@ -10,6 +10,8 @@ type stack struct {
 	name string
 	// markers lists the files that identify an app of this stack. One match is enough.
 	markers []string
+	// recognize takes the place of markers if the names of files do not suffice.
+	recognize func(*project) bool
 	// manifests lists the files that declare dependencies.
 	manifests []string
 	// commands is a regular expression for the words of a Procfile that need those dependencies.
@@ -26,12 +28,14 @@ type stack struct {
 var stacks = []stack{
 	{
 		name:      "Django",
-		markers:   []string{"manage.py"},
+		recognize: isDjangoProject,
 		manifests: pythonManifests,
 		commands:  "python3?|gunicorn|uvicorn|hypercorn|daphne|waitress|flask|celery",
 		install:   installPythonPackages,
 		configure: configureDjango,
 	},
+	{name: "FastAPI", recognize: createsPythonApp("FastAPI"), configure: configureFastAPI},
+	{name: "Flask", recognize: createsPythonApp("Flask"), configure: configureFlask},
 	{
 		name:          "Ruby",
 		markers:       []string{"config.ru"},
@@ -49,7 +53,10 @@ var stacks = []stack{
 		install:   installComposerPackages,
 		configure: configurePHP,
 	},
+	{name: "Hugo", recognize: isHugoSite, configure: configureHugo},
+	{name: "Jekyll", recognize: isJekyllSite, configure: configureJekyll},
 	{name: "Go", markers: []string{"go.mod"}, configure: configureGo},
+	{name: "HTML", recognize: isPlainSite, configure: configurePages},
 	{
 		name:          "Node",
 		markers:       []string{"package.json"},
@@ -64,7 +71,9 @@ var stacks = []stack{
 // addStacks configures the first stack that matches. It also installs the dependencies of other stacks that the
 // Procfile uses, or of all stacks if none matches, and selects the production mode of each.
 func (d *draft) addStacks() {
-	chosen := slices.IndexFunc(stacks, func(s stack) bool { return d.project.has(s.markers...) })
+	chosen := slices.IndexFunc(stacks, func(s stack) bool {
+		return d.project.has(s.markers...) || s.recognize != nil && s.recognize(d.project)
+	})
 	var modeVariables []string
 	for i, s := range stacks {
 		hasManifest := d.project.has(s.manifests...)
@@ -79,6 +88,7 @@ func (d *draft) addStacks() {
 	}
 	if chosen >= 0 {
 		d.report.Sources = append(d.report.Sources, stacks[chosen].name)
+		d.useRow(stacks[chosen].name)
 		stacks[chosen].configure(d)
 	}
 	for _, name := range modeVariables {
