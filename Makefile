@@ -118,6 +118,7 @@ apps: build
 		GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/$$test || failed="$$failed ($$test)"; \
 	done; done; SERVERS=all test/run test/cases/ingress/real-servers.sh || failed="$$failed (real-servers.sh)"; \
 	for test in recipe_databases recipe_ci; do GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/$$test.py || failed="$$failed ($$test)"; done; \
+	test/run test/cases/apps/init-laravel.sh || failed="$$failed (init-laravel.sh)"; \
 	[ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
 
 # deploys a project for each row of init with the real tools of .ci/install --stacks. make stacks STACKS='uv vite' picks some
@@ -179,7 +180,7 @@ lint-go:
 
 LINTER = $(GO) tool -modfile=tools/lint/go.mod
 TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call probes recipe_ci recipe_databases recipe_page visits waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
-SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/* test/platforms/run test/platforms/*.sh)
+SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/* test/platforms/run test/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
 
 lint-scripts:
 	@for tool in $(RUFF) $(MYPY) shellcheck; do \

@@ -213,7 +213,7 @@ class PHP(App):
 
     def set_up(self) -> None:
         require("/usr/sbin/nginx")
-        self.edit("serve.sh", "/usr/sbin/php-fpm8.2", require("/usr/sbin/php-fpm*"))
+        require("/usr/sbin/php-fpm*")
 
 
 class Go(App):

@@ -65,6 +65,11 @@ func Create(ctx context.Context, o Options) (Report, error) {
 	if _, err := config.ReadAppHeader(path, text); err != nil {
 		return Report{}, fmt.Errorf("nothing was written, because the file would be invalid: %w", err)
 	}
+	if d.needsPHPServer {
+		if err := writePHPServer(p); err != nil {
+			return Report{}, err
+		}
+	}
 	return d.report, writeNewFile(path, text)
 }
 

@@ -203,7 +203,7 @@ var projects = map[string]projectTest{
 			"Procfile": "web: vendor/bin/heroku-php-apache2 public/", "package.json": `{"scripts": {"build": "vite"}}`,
 		},
 		local:  files{"vendor/a.php": "", "bootstrap/cache/config.php": "", "database/database.sqlite": ""},
-		has:    []string{"composer install", "npm run build", "-t public", "artisan migrate"},
+		has:    []string{"composer install", "npm run build", "serve.sh public", "artisan migrate"},
 		shared: []string{"storage/", "database/database.sqlite"},
 	},
 	"PHP that would publish its database": {

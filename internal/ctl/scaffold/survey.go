@@ -40,9 +40,7 @@ type survey struct {
 	envFiles, virtualEnvs, databases []string
 	// namedDatabases holds the paths that the settings give in full. A fresh checkout lacks those files.
 	namedDatabases []string
-	// hasSQLiteInPHP is true if PHP code seems to open a database, wherever that may lie.
-	hasSQLiteInPHP bool
-	// hasSQLiteInCode is the same for all sourceExtensions.
+	// hasSQLiteInCode is true if the code seems to open a database, wherever that may lie.
 	hasSQLiteInCode bool
 }
 
@@ -74,12 +72,9 @@ func (s *survey) addFile(p *project, name string) {
 	case slices.Contains([]string{procfileName, ".gitignore", "config/database.yml", prismaSchema}, name):
 		s.addNamedDatabases(p, name)
 	case slices.Contains(sourceExtensions, path.Ext(name)):
-		isPHP := path.Ext(name) == ".php"
-		if (!s.hasSQLiteInCode || isPHP && !s.hasSQLiteInPHP) && !testPath().MatchString(name) {
+		if !s.hasSQLiteInCode && !testPath().MatchString(name) {
 			text, _ := p.readHead(name, maxFileBytes) // An unreadable file gives no hints.
-			if sqliteInCode().MatchString(text) {
-				s.hasSQLiteInCode, s.hasSQLiteInPHP = true, isPHP
-			}
+			s.hasSQLiteInCode = sqliteInCode().MatchString(text)
 		}
 	case isDatabaseName(name) || p.startsWith(name, sqliteMagic):
 		s.databases = append(s.databases, name)
@@ -106,9 +101,6 @@ func (s *survey) addNamedDatabases(p *project, file string) {
 		s.namedDatabases = appendNew(s.namedDatabases, name)
 	}
 }
-
-// mayHaveDatabase reports whether there is any sign of a database in the project's folder.
-func (s *survey) mayHaveDatabase() bool { return s.hasSQLiteInPHP || len(s.listDatabases()) > 0 }
 
 // listDatabases returns the databases that the app may write on the hosts.
 func (s *survey) listDatabases() []string {

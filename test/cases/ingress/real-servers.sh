@@ -13,7 +13,7 @@ declare -A commands=(
 	[oneworker]='gunicorn -b 127.0.0.1:%(port)d app:application'
 	[puma]='puma -b tcp://127.0.0.1:%(port)d -e production'
 	[node]='node server.js'
-	[php]='bash serve.sh'
+	[php]='bash supvisors-php/serve.sh public'
 )
 read -ra servers <<<"${SERVERS:-gunicorn uwsgi}"
 [ "${servers[*]}" != all ] || servers=("${!commands[@]}")
@@ -41,9 +41,7 @@ cat >v1/server.js <<-'X'
 	  response.end(request.url === '/large' ? Buffer.alloc(8000000) : String(size));
 	}).listen(process.env.PORT, '127.0.0.1');
 X
-example=$here/../../../examples/apps/php
-cp "$example"/{serve.sh,php-fpm.conf} v1
-sed 's|access_log .*|access_log off; client_max_body_size 0;|' "$example/nginx.conf" >v1/nginx.conf
+cp -r "$here/../../../examples/apps/php/supvisors-php" v1
 mkdir v1/public
 cat >v1/public/index.php <<-'X'
 	<?php echo $_SERVER['REQUEST_URI'] === '/large' ? str_repeat("\0", 8000000) : strlen(file_get_contents('php://input'));

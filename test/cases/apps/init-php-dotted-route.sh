@@ -1,0 +1,52 @@
+#!/bin/bash
+# A PHP project for Heroku has a front controller in its own folder. Its routes work even if they end in .js or .xml,
+# and visitors get its assets, but none of its private files.
+# shellcheck disable=SC2016 # The quoted text is PHP.
+# needs: root curl ip ss unshare php /usr/sbin/nginx
+cases=$(realpath "$(dirname "$0")/..")
+. "$(dirname "$0")/../lib.bash"
+. "$(dirname "$0")/../ingress.bash"
+# shellcheck source=test/cases/php.bash
+. "$cases/php.bash"
+nodes=1
+put Procfile 'web: vendor/bin/heroku-php-apache2'
+put index.php '<?php echo "route ", $_SERVER["REQUEST_URI"];'
+put app/.htaccess $'<IfVersion >= 2.3>\r\n  Require all denied\r\n</IfVersion>\r'
+put app/open/.htaccess 'Require all granted'
+put 'my files (1)/.htaccess' $'Order deny,allow\nDeny from all\n<FilesMatch "\\.(png|css)$">\nAllow from all\n</FilesMatch>'
+put uploads/.htaccess $'<Files "*.csv">\nRequire all denied\n</Files>'
+put odd/.htaccess $'<FilesMatch "(">\nRequire all denied\n</FilesMatch>'
+put .htaccess '<Files ~ "^notes">
+Deny from all
+</Files>
+<LimitExcept GET POST>
+Require all denied
+</LimitExcept>
+RedirectMatch 404 /drafts/
+RewriteRule ^(cache|conf)/ - [F,L]
+RewriteCond %{HTTP_USER_AGENT} robot
+RewriteRule .* - [F]
+RewriteRule ^ index.php [QSA,L]'
+private=(app/a.php app/a.css 'my files (1)/a.txt' uploads/a.csv odd/a.txt assets/notes.txt drafts/a.html conf/a.txt
+	vendor/a/a.php vendor/a/README.txt data/users.json .user.txt assets/.hidden/a.txt config.yml composer.json dump.sql Makefile)
+public=(assets/app.css assets/my-notes.txt assets/conf/a.txt app/open/a.txt 'my files (1)/a.png' uploads/a.txt vendor/a/a.js
+	robots.txt .well-known/security.txt)
+for file in "${private[@]}"; do put "$file" '"private"'; done
+for file in "${public[@]}"; do put "$file" static; done
+printf 'SQLite format 3\0' >shop/book.store
+put install.php '<?php foreach (["book.store", "assets/a.sqlite-wal"] as $name) file_put_contents($name, "private");'
+must 0 "$SUPERVISORCTL" init shop --domain "http://$shop"
+gates
+form
+launch shop
+
+for route in /cart /livewire/livewire.js /sitemap.xml /users/ann.lee /old.php /app /app/settings /data/export.sql /.well-known/a; do
+	expect "a route" "^route $route 200" ask 1 "$route"
+done
+for file in "${public[@]}"; do expect "$file" '^static +200' ask 1 "/${file// /%20}"; done
+expect "a second script" '^ 200' ask 1 /install.php
+private=("${private[@]// /%20}")
+hidden "${private[@]/#//}" /book.store /assets/a.sqlite-wal /.htaccess /Procfile /supvisors.conf /supvisors-php/{serve.sh,htaccess.awk} \
+	//app/a.css /assets/../app/a.css /%61pp/a.css /app/a.php/b
+await "the log does not name a refused file" logged 'not served.*/dump.sql'
+right "all routes reach the app, and private files stay private"
