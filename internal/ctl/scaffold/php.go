@@ -40,7 +40,7 @@ func configurePHP(d *draft) {
 	buildAssets(d)
 	if web := indexOf(d.procfile, webProgram); web >= 0 {
 		d.procfile[web].command = replacePHPServer(d, d.procfile[web].command)
-	} else if !d.hasProcfilePrograms() {
+	} else if d.needsProgram(webProgram) {
 		command := skeletonCommand
 		if root := findDocumentRoot(p); root != "" {
 			command = "exec " + usePHPServer(d, root)

@@ -2,7 +2,7 @@
 # A project with the layout of "laravel new" runs every command that init writes for Laravel, and keeps its database,
 # uploads and sessions in a deploy. Composer installs a local package that loads the framework from Debian. "make apps" runs this.
 # shellcheck disable=SC2016 # The quoted text is PHP.
-# needs: root curl ip ss unshare php /usr/sbin/nginx composer
+# needs: root curl ip ss unshare php /usr/sbin/nginx composer npm
 # weight: 3
 cases=$(realpath "$(dirname "$0")/..")
 . "$(dirname "$0")/../lib.bash"
@@ -19,7 +19,9 @@ put composer.json '{
   "autoload": {"psr-4": {"App\\": "app/"}},
   "scripts": {"post-autoload-dump": ["@php artisan package:discover"]}
 }'
-put .gitignore $'/vendor\n/public/storage\n.env'
+put package.json '{"private": true, "scripts": {"build": "mkdir public/build && echo built >public/build/app.js"}}'
+put .npmrc $'offline=true\naudit=false\nupdate-notifier=false'
+put .gitignore $'/vendor\n/public/build\n/public/storage\n.env'
 put .env "APP_KEY=base64:$(head -c 32 /dev/urandom | base64)"
 for folder in bootstrap/cache storage/{app/public,framework/{cache,sessions,views},logs}; do put "$folder/.gitignore" $'*\n!.gitignore'; done
 put database/.gitignore '*.sqlite*'
@@ -89,6 +91,7 @@ form
 must 0 sock 1 secret import shop shop/.env
 launch shop
 now "the worker or the scheduler does not run" told 1 'all(p["replicas"][0]["state"] == "RUNNING" for p in (worker, clock))'
+expect "a built asset" '^built +200' ask 1 /build/app.js
 expect "a route with a dot" "^http://$shop/u/ann.lee 200" ask 1 /u/ann.lee
 expect "a job" '^ 200' ask 1 /note -X POST
 await "the worker does not run the job" gives '^notes:queued 200' ask 1 /
