@@ -232,7 +232,7 @@ def sveltekit_static(site: Site) -> None:
     site.write("src/routes/+layout.js", "export const prerender = true\nexport const trailingSlash = 'always'")
 
 
-# Python. The index of wheels.py has Flask and gunicorn. The other libraries are those of the host.
+# Python. The index of wheels.py has Flask, FastAPI and gunicorn. The other libraries are those of the host.
 
 FLASK_APP = 'from flask import Flask\napp = Flask(__name__)\napp.get("/")(lambda: "hello")'
 PYPROJECT = '[project]\nname = "shop"\nversion = "1"\ndependencies = ["flask"]'
@@ -275,7 +275,7 @@ def flask(site: Site) -> None:
 @project("FastAPI, Alembic")
 def fastapi(site: Site) -> None:
     site.write("app/main.py", 'from fastapi import FastAPI\napp = FastAPI()\napp.get("/")(lambda: "hello")')
-    site.write("requirements.txt", "fastapi")
+    site.write("requirements.txt", "fastapi==1.0")
     site.run("python3 -m alembic init alembic; sed -i 's|^sqlalchemy.url.*|sqlalchemy.url = sqlite://|' alembic.ini")
 
 

@@ -11,11 +11,12 @@ LIBRARIES = Path("/usr/lib/python3/dist-packages")
 # Each wheel has the modules of a package and of its dependencies.
 WHEELS = {
     "flask": "flask werkzeug jinja2 markupsafe itsdangerous click",
+    "fastapi": "fastapi starlette",
     "gunicorn": "gunicorn pkg_resources packaging",
 }
 
 
-def write_wheel(path: Path, name: str, modules: list[str]) -> None:
+def write_wheel(path: Path, name: str, modules: list[str], entry_points: str = "") -> None:
     info = f"{name}-1.0.dist-info"
     with zipfile.ZipFile(path, "w") as wheel:
         for module in modules:
@@ -24,6 +25,7 @@ def write_wheel(path: Path, name: str, modules: list[str]) -> None:
                     wheel.writestr(str(file.relative_to(LIBRARIES)), file.read_bytes())
         wheel.writestr(f"{info}/METADATA", f"Metadata-Version: 2.1\nName: {name}\nVersion: 1.0\n")
         wheel.writestr(f"{info}/WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n")
+        wheel.writestr(f"{info}/entry_points.txt", entry_points)
         wheel.writestr(f"{info}/RECORD", "".join(f"{file},,\n" for file in [*wheel.namelist(), f"{info}/RECORD"]))
 
 
@@ -39,7 +41,8 @@ def serve_index(folder: Path) -> str:
         write_wheel(folder / name / f"{name}-1.0-py3-none-any.whl", name, modules.split())
     (folder / "setuptools").symlink_to("/usr/share/python-wheels")
     (folder / "wheel").mkdir()
-    write_wheel(folder / "wheel/wheel-1.0-py3-none-any.whl", "wheel", ["wheel"])
+    build_command = "[distutils.commands]\nbdist_wheel = wheel.bdist_wheel:bdist_wheel\n"
+    write_wheel(folder / "wheel/wheel-1.0-py3-none-any.whl", "wheel", ["wheel"], build_command)
     handler = functools.partial(QuietHandler, directory=str(folder))
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
     threading.Thread(target=server.serve_forever, daemon=True).start()
