@@ -38,8 +38,8 @@ func selectsProduction(name, value string) bool {
 	return values == anyValue || slices.Contains(strings.Fields(values), strings.ToLower(value))
 }
 
-// findDroppedModes warns of each variable that selects production mode before an overlay, and that a command of the
-// merged app lacks. The folder has the app's env_files, and is "" for an archive.
+// findDroppedModes returns a warning for each production mode variable that an overlay removes from a command of the
+// app. The app's env_files are read from folder, which is "" if the app is an archive.
 func findDroppedModes(layers []config.AppLayer, folder string) (warnings []config.Problem) {
 	if len(layers) == 1 {
 		return nil

@@ -43,7 +43,7 @@ type draft struct {
 	webEnvironment []string
 	// hasDroppedWeb is true if the Procfile's web was a development server.
 	hasDroppedWeb bool
-	// tools lists the rows in use that report.Sources does not name.
+	// tools lists the tools and frameworks that the project uses (see rows), except those already in report.Sources.
 	tools []string
 	// toolFolders lists the folders of installed tools, which the Procfile's commands expect in PATH.
 	toolFolders []string
@@ -83,7 +83,8 @@ func appendNew(list []string, items ...string) []string {
 	return list
 }
 
-// needsProgram reports whether the Procfile leaves the choice of a program to the stack.
+// needsProgram reports whether init must choose the command of the named program. That is the case if the Procfile
+// lacks the name and has no long-running program, or if its web line was dropped and name is web.
 func (d *draft) needsProgram(name string) bool {
 	return indexOf(d.procfile, name) < 0 && (!d.hasProcfilePrograms() || name == webProgram && d.hasDroppedWeb)
 }

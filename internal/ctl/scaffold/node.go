@@ -50,7 +50,8 @@ type nodeManager struct {
 	install string
 	// runtime runs the project's own server. It is node unless it is set.
 	runtime string
-	// isPlugAndPlay is true if there may be no node_modules, so that only the tool can find the packages.
+	// isPlugAndPlay is true if node_modules may not exist, so that commands must run through the package manager to
+	// find their packages.
 	isPlugAndPlay bool
 	hostTool      string
 }
@@ -77,7 +78,8 @@ func chooseNodeManager(p *project) nodeManager {
 	return nodeManagers[slices.IndexFunc(nodeManagers, func(m nodeManager) bool { return m.isUsedBy(p) })]
 }
 
-// formatCommand lets a command find the project's packages. The command begins with node, or with a package's tool.
+// formatCommand rewrites a command so that it finds the project's packages. The command must begin with node, or with
+// an executable that a package provides.
 func (m nodeManager) formatCommand(command string) string {
 	switch {
 	case m.isPlugAndPlay:
@@ -141,7 +143,8 @@ func configureNode(d *draft) {
 	}
 }
 
-// proposeNodeServer prefers the project's start script, unless that is for development or the framework has a better one.
+// proposeNodeServer chooses how the program web serves a Node project. It prefers the project's start script, unless
+// the script starts a development server or the framework's entry in nodeFrameworks replaces the script.
 func proposeNodeServer(d *draft, manifest nodePackage, framework nodeFramework) {
 	p := d.project
 	manager := chooseNodeManager(p)

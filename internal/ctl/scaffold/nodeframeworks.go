@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// nodeFramework describes a framework or a site generator. It has a server, a site, or only advice.
+// nodeFramework describes a framework or a site generator. Each value sets one of the fields server, site and advice.
 type nodeFramework struct {
 	row string
 	// A project uses the framework if it has the dependency, or if its build or start script has a command that
@@ -55,9 +55,9 @@ var nodeFrameworks = []nodeFramework{
 		site: site{folder: "out", config: nextConfig, folderOption: "distDir", slashOption: "trailingSlash: true"},
 	},
 	{
-		// This server also suits output: "standalone". The standalone server would run in a folder of the build, where
-		// it lacks the assets and the shared paths. With 127.0.0.1 as its name, Next.js takes the rewrites of a middleware
-		// for requests to another host.
+		// "next start" also works with output: "standalone". The standalone server is not used, because it would run in
+		// a build folder that lacks the assets and the shared paths. The host name is localhost because, with
+		// 127.0.0.1, Next.js treats a middleware's rewrites as requests to another host.
 		row: "Next.js", dependency: "next", server: "next start --hostname localhost --port $PORT",
 		environment: []string{`NODE_OPTIONS="--dns-result-order=ipv4first"`},
 		usualStart:  nextStart, caches: []string{"/.next/"},
@@ -137,7 +137,8 @@ func findNodeFramework(p *project, manifest nodePackage) nodeFramework {
 	return nodeFramework{}
 }
 
-// replaces reports whether the framework's row does the whole work of a start script.
+// replaces reports whether init can ignore a start script, because the script only starts the framework's usual server
+// or only serves the files of the built site.
 func (f nodeFramework) replaces(script string) bool {
 	matches := func(expression string) bool { return regexp.MustCompile(`^(` + expression + `)$`).MatchString(script) }
 	return matches(f.usualStart) || f.row != "" && f.server == "" && matches(fileServerStart)

@@ -91,7 +91,7 @@ func replacePHPServer(d *draft, command string) string {
 		return skeletonCommand
 	}
 	d.assume("php-fpm replaces the Procfile's %s, which is made for Heroku or for development.", server)
-	// With exec, the stop signal reaches the script. env cannot run that word of the shell.
+	// With exec, the stop signal reaches serve.sh. exec is a shell builtin, so it cannot follow env.
 	if !regexp.MustCompile(`\benv\s[^;&|]*$`).MatchString(before) {
 		before += "exec "
 	}

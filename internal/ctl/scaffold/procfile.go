@@ -29,8 +29,9 @@ const (
 	onRequest
 )
 
-// procfileKinds has regular expressions for the names and the commands of a Procfile's lines. The first match of either
-// counts. Other lines run on request, because Heroku starts only the processes that the user has scaled up.
+// procfileKinds classifies the lines of a Procfile. The first entry whose regular expression matches the line's name or
+// command decides the kind. A line that matches no entry is onRequest, because Heroku starts only the processes that
+// the user has scaled up.
 var procfileKinds = []struct {
 	kind            programKind
 	names, commands string
@@ -105,7 +106,7 @@ func (d *draft) addProcfile() error {
 	return nil
 }
 
-// joinReleaseSteps makes one line of release and postdeploy. Each keeps its own shell.
+// joinReleaseSteps merges the Procfile's release and postdeploy lines into one. Each command runs in its own shell.
 func (d *draft) joinReleaseSteps() {
 	first, second := indexOf(d.procfile, releaseProcess), indexOf(d.procfile, postdeployProcess)
 	if first >= 0 && second >= 0 {
@@ -115,7 +116,8 @@ func (d *draft) joinReleaseSteps() {
 	}
 }
 
-// dropDevServer leaves the choice of web to the stack, if the Procfile has a development server.
+// dropDevServer removes the Procfile's web line if it starts a development server, so that init chooses a production
+// server instead. If another line starts a development server, init only asks the user to change it.
 func (d *draft) dropDevServer() {
 	if web := indexOf(d.procfile, webProgram); web >= 0 && startsDevServer(d.project, d.procfile[web].command) {
 		d.assume("The Procfile's web is not used, because it starts a development server: %s", d.procfile[web].command)

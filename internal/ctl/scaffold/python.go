@@ -45,7 +45,7 @@ var pythonManagers = []pythonManager{
 		manifests: requirementsFiles, steps: []string{createVenv, venvPip + " -r MANIFEST"},
 	},
 	{
-		// Without --deploy, each host would replace an outdated lock with versions that nobody has tried.
+		// Without --deploy, each host would replace an outdated Pipfile.lock and install untested versions.
 		row: "Pipenv", hostTool: "pipenv", isUsedBy: hasFile("Pipfile.lock"), manifests: []string{"Pipfile"},
 		steps: []string{"PIPENV_VENV_IN_PROJECT=1 pipenv install --deploy"},
 	},
@@ -75,7 +75,8 @@ var pythonManagers = []pythonManager{
 	},
 }
 
-// choosePythonManager finds none if the project's files only configure development tools.
+// choosePythonManager returns the first package manager that the project uses. isFound is false if the project declares
+// no dependencies, for example if its pyproject.toml only configures development tools.
 func choosePythonManager(p *project) (manager pythonManager, isFound bool) {
 	for _, m := range pythonManagers {
 		if m.isUsedBy(p) {
@@ -105,7 +106,8 @@ func installPythonPackages(d *draft) {
 	d.exclude("/.venv", "/venv", "__pycache__/")
 }
 
-// preparePython returns the interpreter of an app. If the project declares no dependencies, the hosts need the packages.
+// preparePython adds the steps that install the app's dependencies, and returns the Python interpreter to run. If the
+// project declares no dependencies, preparePython tells the user that the hosts must have the given packages.
 func (d *draft) preparePython(packages ...string) string {
 	installPythonPackages(d)
 	if slices.Contains(d.toolFolders, venvTools) {

@@ -31,7 +31,8 @@ func createsPythonApp(class string) func(*project) bool {
 	}
 }
 
-// findPythonApp prefers an app that a module creates to a factory that needs no arguments.
+// findPythonApp searches the project for an app of the given class, Flask or FastAPI. It looks first for a module-level
+// variable that holds the app, and then for a factory function that needs no arguments.
 func findPythonApp(p *project, class string) (app pythonApp, isFound bool) {
 	const factories = `create_app\w*|make_app|get_app\w*`
 	expressions := []string{

@@ -65,7 +65,8 @@ var rows = []row{
 	{name: "Vue CLI", isUntested: true},
 }
 
-// useRow notes that the file has the commands of a row, and tells the user if they are untested.
+// useRow records that the app file has commands for the named tool or framework. It warns the user unless rows lists
+// the name as tested.
 func (d *draft) useRow(name string) {
 	if !slices.Contains(d.report.Sources, name) {
 		d.tools = appendNew(d.tools, name)

@@ -41,8 +41,9 @@ func configureRails(d *draft) {
 	d.report.Sources = append(d.report.Sources, "Rails")
 	d.useRow("Rails")
 	if web := indexOf(d.procfile, webProgram); web >= 0 {
-		// Rails refuses to start while its pid file names a process. On Heroku, each replica has its own disk. Here it has
-		// its own port, so a file of that name is a leftover, whose pid may belong to another process after a reboot.
+		// Rails refuses to start while its pid file names a running process. On Heroku, each replica has its own disk.
+		// Here the replicas share a disk, so the pid file is named after the replica's port. An existing file with that
+		// name is stale, and is removed because its pid may belong to another process after a reboot.
 		d.procfile[web].setup = `export PIDFILE=tmp/pids/$PORT.pid; rm -f "$PIDFILE"; `
 	}
 	d.environment = append(d.environment,

@@ -32,7 +32,8 @@ type site struct {
 	config []string
 	// folderOption and fallbackOption are regular expressions for the names of the settings that change the defaults.
 	folderOption, fallbackOption string
-	// slashOption makes the generator write about/index.html instead of about.html. It belongs in config or slashFiles.
+	// slashOption is the setting that makes the generator write about/index.html instead of about.html. The user must
+	// add the setting to a file in slashFiles, or in config if slashFiles is empty.
 	slashOption string
 	slashFiles  []string
 }

@@ -26,8 +26,9 @@ func (x *exchange) redirectToName(routes *routes, from *location) {
 	x.answerStatus(http.StatusPermanentRedirect)
 }
 
-// isRedirectHeld reports whether a location, which may be nil, serves the request instead of redirecting it to a name
-// without a certificate. A proxy that ends TLS has certificates of its own, so its requests are always redirected.
+// isRedirectHeld reports whether the ingress must serve the request instead of redirecting it, because the redirect's
+// target has no certificate yet. l may be nil. A proxy that terminates TLS has its own certificates, so requests from
+// such a proxy are always redirected.
 func (x *exchange) isRedirectHeld(routes *routes, l *location) bool {
 	switch config := x.proxy.config; {
 	case l == nil || l.redirectTo == "" || !slices.Contains(routes.held, x.resource.name):

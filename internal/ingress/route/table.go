@@ -23,7 +23,8 @@ type Table struct {
 	// UnroutedNames lists the host names that belong to an app of this node, but have no route yet. Requests for these
 	// names get 503 instead of 404.
 	UnroutedNames []string `json:"unrouted_names,omitempty"`
-	// HeldRedirects lists the names of redirect_from that serve in place of their target, because only they can.
+	// HeldRedirects lists the names in redirect_from that serve the app instead of redirecting, because browsers can
+	// open these names but cannot yet open the redirect's target.
 	HeldRedirects []string `json:"held_redirects,omitempty"`
 	// Key identifies this ingress to its peers. Without it, the ingress neither makes nor accepts hops.
 	Key   ed25519.PrivateKey `json:"key,omitempty"`

@@ -103,11 +103,12 @@ func (d *driver) findMissingFeatures(ctx context.Context, c clusterStatus, q pre
 	return missing
 }
 
-// rejectsFile is the consequence of an option whose mark makes an older release reject the whole file.
+// rejectsFile is part of the error for an option that makes an older release reject the whole app file. The daemon
+// appends a marker section to a file with such an option, and older releases cannot load that section.
 const rejectsFile = "is too old for this option"
 
-// mergeLacks returns a node's own errors and those of findMissingFeatures. If the node has rejected the file for its
-// mark, its own errors only mislead.
+// mergeLacks combines the errors that a node has reported (own) with the errors from findMissingFeatures (lacks). If
+// the node has rejected the file because of the marker section, its own errors would mislead, and are left out.
 func mergeLacks(own, lacks []string) []string {
 	if slices.ContainsFunc(lacks, func(text string) bool { return strings.Contains(text, rejectsFile) }) {
 		return lacks

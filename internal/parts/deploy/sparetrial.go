@@ -125,7 +125,8 @@ func (s *spareTrial) explain(err error) error {
 	return err
 }
 
-// isFaultOfVersion reports whether a page was rejected, or a static program has failed although its port is free.
+// isFaultOfVersion reports whether the new version would also fail without a spare: the deploy has rejected its page,
+// or a static program has failed for a reason other than a port in use.
 func (s *spareTrial) isFaultOfVersion(bad *supervisor.UnhealthyError) bool {
 	p, err := s.driver.deps.Supervisor.Process(bad.Info.Namespec())
 	return bad.IsBadPage || err == nil && p.Spec.IsStatic() && !strings.Contains(bad.Info.SpawnErr, process.PortInUse)

@@ -60,7 +60,8 @@ func newCertificateState(c clusterState) certificateState {
 		}
 	}
 	s.IsOrderer = orderer == c.Self
-	if orderer != nil && !s.IsOrderer && !orderer.KnowsDataMarks { // Revocations came in the same release as these marks.
+	// KnowsDataMarks also shows whether a node can revoke keys, because both features came in the same release.
+	if orderer != nil && !s.IsOrderer && !orderer.KnowsDataMarks {
 		s.oldOrderer, s.CannotRevoke = orderer.Nick, true
 	}
 	byApp := map[string]acme.Need{}

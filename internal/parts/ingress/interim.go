@@ -94,7 +94,8 @@ func (k interimKeeper) findSites(state certificateState, r *rollout.Rollout) []a
 		if _, isListed := sites[e.Name]; !isListed {
 			sites[e.Name] = acme.Site{Name: e.Name, Own: own, Paths: map[string]bool{}}
 		}
-		// With https=none, every entry is served over plain HTTP, which must go on when the node gets an HTTPS port.
+		// With https=none, every entry is served over plain HTTP. If the node later gets an HTTPS port, these entries
+		// must stay on plain HTTP until their name has a certificate.
 		sites[e.Name].Paths[e.Path] = e.IsPlain || hasOnlyHTTP && !state.source.knowsHTTPS(e.Name)
 	}
 	return slices.Collect(maps.Values(sites))

@@ -34,8 +34,8 @@ func (s certificateState) findHeldRedirects(
 	return names
 }
 
-// isRedirectHeld reports whether browsers can open the name of an entry, but not the target of its redirect, which has
-// the given entries.
+// isRedirectHeld reports whether browsers can open the name in from, but cannot open the name to which it redirects.
+// targets lists the domain entries of that second name.
 func (s certificateState) isRedirectHeld(from domain.Entry, targets []domain.Entry, own *acme.Certificate) bool {
 	source, target := acme.Need{Name: from.Name, Own: own}, acme.Need{Name: from.RedirectTo, Own: own}
 	if s.ServesBrowsers(target, time.Now()) {
@@ -51,7 +51,8 @@ func (s certificateState) isRedirectHeld(from domain.Entry, targets []domain.Ent
 	return isPlain && slices.ContainsFunc(targets, needsHTTPS)
 }
 
-// describeHeldRedirects returns the end of the problem of a name in whose place other names serve, or "".
+// describeHeldRedirects returns text to append to the certificate problem of n.Name. The text lists the names that
+// serve the app instead of redirecting to n.Name, and is "" if there are none.
 func (s certificateState) describeHeldRedirects(n acme.Need, options *config.Ingress) (text string) {
 	targets := s.entriesOf(n)
 	for _, p := range s.source.ProgramsOf(s.programs[n.Name].Group) {
