@@ -178,7 +178,8 @@ func (d *draft) describeProgram(p program) {
 		d.assume("The program %s serves the files in %s", p.name, p.static)
 	case p.kind == onRequest:
 		name := d.report.App + ":" + p.name
-		d.assume("The Procfile's %s has replicas=0, as on Heroku. To keep it running: supervisorctl scale %s=1", p.name, name)
+		d.assume("The program %s has replicas=0, so it does not start. To keep it running: supervisorctl scale %s=1",
+			p.name, name)
 		d.assume("To run %s once: supervisorctl run %s -- sh -c %s", p.name, d.report.App, console.QuoteWord(p.command))
 	default:
 		d.assume("The program %s starts with: %s", p.name, p.command)

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // maxSharedPaths is the limit of the option shared.
@@ -14,6 +15,11 @@ const maxSharedPaths = 100
 
 // dataFolders lists the folders in which apps usually write their data.
 var dataFolders = []string{"data", "instance", "storage", "uploads", "public/uploads"}
+
+// unsharableName matches the paths that the syntax of the option shared cannot express.
+var unsharableName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`[,\pC\x{fffd}]|\pZ[;#]|^\pZ|\pZ$`)
+})
 
 // dependencyFiles lists the files that may name a driver for SQLite.
 var dependencyFiles = []string{
@@ -60,12 +66,20 @@ func (d *draft) shareData(databases []string) {
 			d.share(folder + "/")
 		}
 	}
+	if slices.ContainsFunc(d.programs, func(p program) bool { return p.static == "" }) {
+		d.shareWrittenFolders(".")
+	}
 	for _, name := range databases {
 		d.share(name)
 	}
 	if len(d.shared) > maxSharedPaths {
 		d.project.fail(fmt.Errorf("the project has more than %d databases, the limit of the option shared: "+
 			"move them into the folder data/, and run init again", maxSharedPaths))
+	}
+	if len(d.shared) == 0 && d.isPlainPHP() {
+		d.addTask("Check where the app writes its settings, uploads and other data, and list those paths in shared. " +
+			"init found none, and each deploy starts without the files that shared does not list.")
+		return
 	}
 	if len(d.shared) == 0 {
 		d.assume("No data was found. If the app writes any in its folder, " +
@@ -98,13 +112,19 @@ func isDataFolder(p *project, folder string, databases []string) bool {
 	return hasDatabase || p.isFolder(folder) || p.git.FindIgnored(folder+"/any", false) != ""
 }
 
+// isShared reports whether a shared folder contains a file, or a folder with a final slash.
+func (d *draft) isShared(name string) bool {
+	return slices.ContainsFunc(d.shared, func(other string) bool {
+		return strings.HasSuffix(other, "/") && strings.HasPrefix(name, other)
+	})
+}
+
 // share adds a file, or a folder with a final slash, to the option shared, unless a shared folder contains it.
 func (d *draft) share(name string) {
-	covers := func(other string) bool { return strings.HasSuffix(other, "/") && strings.HasPrefix(name, other) }
-	if slices.ContainsFunc(d.shared, covers) {
+	if d.isShared(name) {
 		return
 	}
-	if regexp.MustCompile(`[,\pC\x{fffd}]|\pZ[;#]|^\pZ|\pZ$`).MatchString(name) {
+	if unsharableName().MatchString(name) {
 		d.project.fail(fmt.Errorf("the option shared cannot list the database %q: "+
 			"give it a name without punctuation, and run init again", name))
 	}

@@ -90,7 +90,8 @@ var nodeFrameworks = []nodeFramework{
 	{row: "Nuxt", dependency: "nuxt", server: "node .output/server/index.mjs", environment: []string{`HOST="127.0.0.1"`}},
 	{
 		commands: `astro\b`, variant: hasText(`^[^/\n]*\badapter\s*:`, astroConfig...),
-		advice: "This Astro project has an adapter, so it needs a server. Set command to the one that the adapter builds.",
+		advice: "This Astro project has an adapter, so it needs a server. " +
+			"Set command in [program:web] so that it starts the server that the adapter builds.",
 	},
 	{row: "Astro", commands: `astro\b`, site: site{folder: "dist", config: astroConfig, folderOption: "outDir"}},
 	{

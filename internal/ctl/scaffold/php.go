@@ -140,7 +140,8 @@ func configureLaravel(d *draft) {
 		d.addTask("Give Laravel a key: php artisan key:generate --show | supervisorctl secret set %s APP_KEY", d.report.App)
 	}
 	if p.mentions(`^LOG_CHANNEL=["']?(stack|single|daily)`, envFile) {
-		d.addTask("Do not import LOG_CHANNEL from %s, or errors go to storage/logs/, and not to the program's log.", envFile)
+		d.addTask("Do not import LOG_CHANNEL from %s. Otherwise errors go to storage/logs/, and not to the program's log.",
+			envFile)
 	}
 	if p.mentions(`^APP_DEBUG=["']?true`, envFile) {
 		d.addTask("Do not import APP_DEBUG=true from %s, because error pages would show your code and settings.", envFile)

@@ -82,7 +82,7 @@ func TestPHPServerFilesAreUploadedDespiteGitignore(t *testing.T) {
 
 func TestSecondInitKeepsEditedPHPServerFiles(t *testing.T) {
 	const edited, removed = phpServerFolder + "/nginx.conf", phpServerFolder + "/serve.sh"
-	folder := writeProject(t, "shop", files{"public/index.php": ""})
+	folder := writeProject(t, "shop", files{"public/index.php": "", "data/.keep": ""})
 	first, _ := createAndLoad(t, folder)
 	must(t, os.WriteFile(filepath.Join(folder, edited), []byte("mine"), 0o644))
 	must(t, os.Remove(filepath.Join(folder, removed)))

@@ -50,10 +50,10 @@ func usePHPServer(d *draft, root string) string {
 		}
 	}
 	if root == "." {
-		d.assume("Visitors get the project's files, except dot files, databases, settings, what .htaccess denies, and "+
-			"all but the assets in folders such as vendor/ and data/. %s/nginx.conf has the list.", phpServerFolder)
+		d.assume("Visitors get the project's files, except dot files, databases, settings, tests, tools and what "+
+			".htaccess denies. Folders such as vendor/ and data/ serve only assets. %s/nginx.conf has the list.", phpServerFolder)
 	}
-	d.assume("Scripts in shared folders do not run. Uploads may have 128 MB. Each host has its own PHP sessions.")
+	d.assume("Scripts in shared folders do not run. Uploads may be up to 128 MB. Each host has its own PHP sessions.")
 	if name := path.Join(root, ".htaccess"); needsApache(p.read(name)) {
 		d.addTask("Move the rewrites, logins and PHP settings of %s to the files in %s/. "+
 			"nginx obeys only its access rules, and sends unknown paths to index.php.", name, phpServerFolder)

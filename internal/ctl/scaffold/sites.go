@@ -64,6 +64,12 @@ func (d *draft) proposeSite(row string, s site, commands []string) {
 		d.addTask("If the site has several pages, add %s to %s. Otherwise the build writes about.html, "+
 			"which is not served as /about.", s.slashOption, cmp.Or(p.find(s.slashFiles...), cmp.Or(s.slashFiles...), p.find(s.config...)))
 	}
+	// These two settings are the prefix of each asset's address. Other generators use only the path of a full URL.
+	assetURL := regexp.MustCompile(`\b(base|publicPath)"?\s*[:= ]\s*["']?((?:https?:)?//[\w.:/-]+)`)
+	if match := assetURL.FindStringSubmatch(settings); match != nil {
+		d.addTask("Remove the setting %s. Otherwise visitors load the site's assets from %s", match[1], match[2])
+		return
+	}
 	basePath := regexp.MustCompile(`(?i)\b(base|basePath|baseUrl|pathPrefix|publicPath|homepage)"?\s*[:=]\s*["']?(https?://[^/\s]+)?(/\w[\w./-]*)`)
 	if match := basePath.FindStringSubmatch(settings); match != nil {
 		d.addTask("The setting %s builds the site for the path %s. Remove it, or add that path to domain.", match[1], match[3])

@@ -31,7 +31,7 @@ var (
 	})
 	// testPath matches the paths of tests and their data.
 	testPath = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(^|/)(tests?|__tests__|spec|testdata|fixtures)/|[._](test|spec)\.(go|[jt]s|rb|py)$`)
+		return regexp.MustCompile(`(^|/)_*(tests?|tst|spec|testdata|fixtures)_*/|[._](test|spec)\.(go|[jt]s|rb|py)$`)
 	})
 )
 

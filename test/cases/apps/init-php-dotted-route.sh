@@ -28,10 +28,12 @@ RewriteCond %{HTTP_USER_AGENT} robot
 RewriteRule .* - [F]
 RewriteRule ^ index.php [QSA,L]'
 private=(app/a.php app/a.css 'my files (1)/a.txt' uploads/a.csv odd/a.txt assets/notes.txt drafts/a.html conf/a.txt
-	vendor/a/a.php vendor/a/README.txt data/users.json .user.txt assets/.hidden/a.txt config.yml composer.json dump.sql Makefile)
+	vendor/a/a.php vendor/a/README.txt data/users.json .user.txt assets/.hidden/a.txt config.yml composer.json dump.sql Makefile
+	tst/Bootstrap.php tests/a.js bin/administration cli/user.php tools/import)
 public=(assets/app.css assets/my-notes.txt assets/conf/a.txt app/open/a.txt 'my files (1)/a.png' uploads/a.txt vendor/a/a.js
 	robots.txt .well-known/security.txt)
 for file in "${private[@]}"; do put "$file" '"private"'; done
+put tools/import
 for file in "${public[@]}"; do put "$file" static; done
 printf 'SQLite format 3\0' >shop/book.store
 put install.php '<?php foreach (["book.store", "assets/a.sqlite-wal"] as $name) file_put_contents($name, "private");'

@@ -71,6 +71,16 @@ find_htaccess_folders() {
 	} | sed 's|/\.htaccess$||' | LC_ALL=C sort -u
 }
 
+# find_bare_scripts prints the scripts without an extension, whose source nginx would serve like any other file.
+find_bare_scripts() {
+	local file start
+	{ find "$root"/* \( -name vendor -o -name node_modules -o -name '*[[:cntrl:]"\\]*' \) -prune -o \
+		-type f ! -name '*.*' -print || true; } | while IFS= read -r file; do
+			LC_ALL=C read -r -n 2 start <"$file" || continue
+			[[ $start != '#!' && $start != '<?' ]] || echo "$file"
+		done
+}
+
 # translate FOLDER prints the access rules of the .htaccess in the standard input, each after its rank.
 translate() { FOLDER=${1#"$root"} LC_ALL=C awk -f "$here/htaccess.awk"; }
 
@@ -83,6 +93,9 @@ list_rules() {
 			rules=$(translate "$folder" <<<'RewriteRule ^ - [F]')
 		fi
 		echo "$rules"
+	done
+	[ $layout = public ] || find_bare_scripts | while IFS= read -r script; do
+		printf '3 "~^\\Q%s\\E$" 1;\n' "${script#"$root"}"
 	done
 	# In the project's own folder, a single shared file is a database or holds settings.
 	[ $layout = public ] || find_links ! -d | while IFS= read -r link; do

@@ -143,7 +143,8 @@ type WrittenGroup struct {
 	Top     string
 	Count   int
 	Example string
-	// SharedItems has the widest items for the shared option that cover these files, but no prepared ones.
+	// SharedItems has the widest items for the shared option that cover these files, but no prepared ones
+	// other than seeds (see findSeededFolder).
 	SharedItems []string
 }
 
@@ -163,7 +164,7 @@ func (d Dir) FindWritten(ctx context.Context, folder string, carried []string) (
 		return c.search(ctx, top, false, func(name string, kind fileKind) {
 			switch {
 			case kind == prepared && !strings.HasPrefix(path.Base(name), "."): // .gitkeep only holds a place.
-				unsharable.addParents(name)
+				unsharable.addParents(findSeededFolder(name))
 			case findCovering(carried, name) != "":
 			case kind == writtenDatabase && len(w.Databases) < maxNamed:
 				w.Databases = append(w.Databases, name)
@@ -180,6 +181,28 @@ func (d Dir) FindWritten(ctx context.Context, folder string, carried []string) (
 		w.Groups[i].SharedItems = items[:min(len(items), maxNamed)]
 	}
 	return w, err
+}
+
+var (
+	dataFolderNames = []string{"data", "storage", "upload", "uploads", "media", "attachments"}
+	// versionedExtensions lists the extensions of code, and of the settings and tables that come with code.
+	versionedExtensions = strings.Fields(`.php .inc .py .rb .erb .js .mjs .cjs .jsx .ts .tsx .go .pl .lua .sh .jar .class
+		.so .dll .wasm .css .twig .tpl .sql .json .yml .yaml .toml .xml .ini .conf .csv .db .sqlite .sqlite3 .mmdb`)
+)
+
+// findSeededFolder returns the topmost folder for data of which a prepared file is only the first content, such as a
+// sample page. It returns the file itself if later versions must be able to replace it, as they must with code.
+func findSeededFolder(file string) string {
+	if slices.Contains(versionedExtensions, strings.ToLower(path.Ext(file))) {
+		return file
+	}
+	parts := strings.Split(file, "/")
+	for i, part := range parts[:len(parts)-1] {
+		if slices.Contains(dataFolderNames, part) {
+			return path.Join(parts[:i+1]...)
+		}
+	}
+	return file
 }
 
 // count adds a file to its group. SharedItems collects a few files from each folder, which FindWritten then widens.

@@ -120,6 +120,22 @@ func TestAdviceCoversAllData(t *testing.T) {
 	}
 }
 
+func TestAdviceNamesDataFolderDespiteSeeds(t *testing.T) {
+	for _, tt := range []struct{ prepared, written, want string }{
+		{"data/pages/wiki/welcome.txt", "data/pages/start.txt", "data/"},
+		{"data/users/index.html", "data/users/admin/config.php", "data/"},
+		{"public/uploads/sample.png", "public/uploads/a.png", "public/uploads/"},
+		{"data/models.py", "data/pages/start.txt", "data/pages/"},
+		{"public/index.html", "public/a.png", "public/a.png"},
+	} {
+		unsharable := folderSet{}
+		unsharable.addParents(findSeededFolder(tt.prepared))
+		if got := unsharable.widestOutside(tt.written); got != tt.want {
+			t.Errorf("beside %s, the advice for %s is %s, want %s", tt.prepared, tt.written, got, tt.want)
+		}
+	}
+}
+
 func TestDroppedStateDirectoryWithDatabaseIsRefused(t *testing.T) {
 	l := newLab(t)
 	l.check(errors.Join(l.write("kept/db", database("")), l.write("dropped/db", database("")), l.write("plain/a", "A")))

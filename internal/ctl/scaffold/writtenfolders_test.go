@@ -1,0 +1,44 @@
+package scaffold
+
+import "testing"
+
+func TestFoldersWithIgnoredContentsAreShared(t *testing.T) {
+	checkProjects(t, map[string]projectTest{
+		"placeholder": {
+			uploaded: files{"index.php": "", ".gitignore": "content/*\n!content/.keep", "content/.keep": ""},
+			says:     "Git ignores new files in content/",
+			shared:   []string{"content/"},
+		},
+		"nested rules": {
+			uploaded: files{"index.php": "", "data/index.html": "", "data/users/.gitignore": "*/", "data/terms.html": ""},
+			shared:   []string{"data/"},
+		},
+		"settings with defaults, plugins and fixtures": {
+			uploaded: files{
+				"index.php": "", "conf/defaults.php": "", "lib/plugins/.keep": "", "engine/a.php": "", "cache/.keep": "",
+				".gitignore": "/conf/*\n/lib/plugins/*\n/engine/*\n/cache/*\n!defaults.php\n!a.php\n!.keep",
+			},
+			local:  files{"lib/auth/_test/a.sqlite3": ""},
+			says:   "such as conf/defaults.php",
+			shared: []string{"conf/"},
+		},
+		"uploads among assets": {
+			uploaded: files{
+				"package.json": "{}", "server.js": "", "public/a.css": "", "public/photos/.keep": "", "config/.keep": "",
+				"app/assets/builds/.keep": "", ".gitignore": "public/photos/*\nconfig/*\napp/assets/builds/*\n!.keep",
+			},
+			shared: []string{"public/photos/"},
+		},
+		"nothing found in PHP": {uploaded: files{"index.php": ""}, says: "Check where the app writes"},
+	})
+}
+
+func TestBaseOnAnotherSiteMustBeRemoved(t *testing.T) {
+	checkProjects(t, map[string]projectTest{"Vite": {
+		uploaded: files{
+			"package.json":   `{"scripts": {"build": "vite build"}, "devDependencies": {"vite": "6"}}`,
+			"vite.config.js": `export default {base: "https://a.example.org/shop/"}`, "index.html": "",
+		},
+		says: "Remove the setting base",
+	}})
+}
