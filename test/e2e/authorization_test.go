@@ -152,6 +152,8 @@ func sampleArgs(t *testing.T, method string) []any {
 		return []any{rpc.Map{}, rpc.Map{{Name: "a.conf", Value: ""}}}
 	case "supvisors.start_any_process":
 		return []any{"CONFIG", "spare"}
+	case "supvisors.start_args": // Only extra arguments reach other nodes.
+		return []any{"other", "other"}
 	}
 	table, err := api.Remote(nil)
 	if err != nil {
