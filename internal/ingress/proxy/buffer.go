@@ -30,9 +30,11 @@ func (x *exchange) bufferBody(appCount int) (release func(), err error) {
 // programs treat a body without a length as empty. A body that is too large or too slow is streamed instead, beginning
 // with the part that has been read.
 func (x *exchange) bufferUndeclaredBody(share *quotaShare) error {
+	// The server inspects the original request, and a pending read may write its trailers at any time.
+	x.in = x.in.WithContext(x.in.Context())
+	x.in.Trailer = nil
 	body := &readAheadBody{ReadCloser: x.in.Body, share: share}
 	err := body.fill()
-	x.in = x.in.WithContext(x.in.Context()) // The server inspects the original request.
 	if err != io.EOF {
 		x.in.Body = body
 		return err
