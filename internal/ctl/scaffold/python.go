@@ -128,7 +128,7 @@ func (d *draft) proposePythonServer(server, command string) {
 	}
 }
 
-// isDjangoProject tells Django's manage.py from the scripts of that name in other projects.
+// isDjangoProject reports whether the project has Django's manage.py. Flask and FastAPI projects use that name too.
 func isDjangoProject(p *project) bool {
 	return p.mentions(`(?i)django`, "manage.py") || p.has("manage.py") && !p.mentions(`(?i)flask|fastapi`, "manage.py")
 }

@@ -146,7 +146,7 @@ func (s *session) needsNewAccount(ctx context.Context, account record, failure e
 	return isAccountGone(err) || err == nil && login.Status != acme.StatusValid
 }
 
-// isAccountGone reports whether a request about an account has shown that nobody can use the account.
+// isAccountGone reports whether err means that an account is unknown, deactivated or damaged.
 func isAccountGone(err error) bool {
 	return hasProblemType(err, acme.ProblemTypeAccountDoesNotExist, acme.ProblemTypeUnauthorized) ||
 		errors.Is(err, errDamagedAccount)

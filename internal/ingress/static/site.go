@@ -186,7 +186,8 @@ func isOverlay(f *file) bool {
 // newReader returns a reader with its own offset, which ends at the size that the file had when it was opened.
 func (f *file) newReader() *io.SectionReader { return io.NewSectionReader(f.File, 0, f.id.size) }
 
-// classifyError tells the errors that a request can cause from those of the host, such as too many open files.
+// classifyError maps the errors that a request's path can cause to errMissing and errRefused. Any other error, such as
+// too many open files, is a failure of the host.
 func classifyError(err error) error {
 	switch err {
 	case unix.ENOENT, unix.ENOTDIR, unix.ENAMETOOLONG:
