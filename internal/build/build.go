@@ -8,7 +8,7 @@ import (
 )
 
 // Version is the version of all programs of this module.
-const Version = "0.2.0"
+const Version = "0.3.0"
 
 // Commit returns the commit that a program was built from, "" when the toolchain does not know it.
 func Commit() string {
@@ -43,7 +43,7 @@ func commitOf(info *debug.BuildInfo) string {
 	return ""
 }
 
-// String returns the version, followed by the commit if the Go toolchain recorded it: "0.2.0 (commit
+// String returns the version, followed by the commit if the Go toolchain recorded it: "0.3.0 (commit
 // 1a2b3c4d5e6f, modified)".
 func String() string {
 	info, _ := debug.ReadBuildInfo()
