@@ -409,7 +409,9 @@ func (s *Supervisor) stop(ctx context.Context, m *proc) (waitFunc, error) {
 	}
 	// A restart inherits a pending start, even if the process is already stopped.
 	wasDue := m.pendingStart.Swap(pendingRestart(ctx)).isPending()
-	if err := s.stopOne(ctx, m); err != nil || m.Info().State.IsStopped() {
+	// The stop of a child always counts as a wait, so the order of several results does not depend on how fast it exits.
+	hadChild := watch.Info().PID != 0 && !watch.Info().State.IsStopped()
+	if err := s.stopOne(ctx, m); err != nil || !hadChild && m.Info().State.IsStopped() {
 		if err != nil && m.Info().State != process.Stopping && !wasDue {
 			m.pendingStart.Store(nil) // Nothing was stopped, so no start has to follow.
 		}
