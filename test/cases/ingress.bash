@@ -5,9 +5,17 @@ declare d nodes own
 if [ -z "$CASE_APART" ]; then
 	apart=(unshare --net --mount --pid --fork --kill-child --mount-proc)
 	"${apart[@]}" true 2>/dev/null || skip "needs root"
-	trap - EXIT
 	rmdir "$d"
-	CASE_APART=1 exec "${apart[@]}" bash "$0" "$@"
+	# Daemons in one cgroup tell their programs' cgroups apart by their own pids. With other pids, a daemon would
+	# remove or kill the cgroups of other tests, so the case also needs a cgroup of its own.
+	cgroup=$(findmnt -nt cgroup2 -o TARGET | tail -n 1)
+	cgroup=${cgroup:+$cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/case-$$}
+	trap 'find "$cgroup" -depth -type d -delete 2>/dev/null' EXIT
+	(
+		mkdir "$cgroup" 2>/dev/null && echo 0 >"$cgroup/cgroup.procs"
+		CASE_APART=1 exec "${apart[@]}" bash "$0" "$@"
+	)
+	exit
 fi
 unset CASE_APART SSL_CERT_FILE SSL_CERT_DIR {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
 ip link set lo up
