@@ -1,5 +1,5 @@
 #!/bin/bash
-# A user deploys the three examples of docs/apps/static-sites.md to two nodes. Each should serve as the page says.
+# A user deploys the examples of docs/apps/static-sites.md to two nodes. Each should serve as the page says.
 # needs: root curl openssl jq ss pebble gunicorn
 # weight: 4
 . "$(dirname "$0")/../lib.bash"
@@ -63,4 +63,12 @@ must 0 ship 1 shop
 expect "an asset" 'style 200' ask 1 /static/app.css
 expect "an upload to the previous version" 'upload 200' ask 1 /media/a.txt
 expect "the folder of the uploads" ' 404' ask 1 /media/
-right "a generated site with www, a single-page app, and assets and uploads are served"
+
+mkdir shop/maintenance
+echo closed >shop/maintenance/index.html
+sed -n '/^## A maintenance page/,$s/^    //p' "$guide" >shop/maintenance.conf
+must 0 ship 1 shop --soak 0 -f "$d/shop/supvisors.conf" -f "$d/shop/maintenance.conf"
+expect "the maintenance page" 'closed  200' ask 1 /cart/7
+must 0 sv 1 rollback shop
+expect "after the maintenance" 'django 200' ask 1 /cart/7
+right "a generated site with www, a single-page app, assets and uploads, and a maintenance page are served"
