@@ -273,7 +273,7 @@ func (d *driver) endLease(name string, c *claim) {
 // have missed a move of the job.
 func (d *driver) requestLease(name string, c *claim) {
 	wasWanted := c.isWanted
-	c.isWanted = !d.needsTakeoverCheck(name, c) && !d.mayBeStaleJob(c, fence.Now())
+	c.isWanted = !d.needsTakeoverCheck(name, c) && !d.mayBeStaleJob(c)
 	if c.isWanted {
 		d.core.Acquire(name, c.Due)
 	} else if wasWanted {
@@ -283,9 +283,6 @@ func (d *driver) requestLease(name string, c *claim) {
 
 // updateClaims writes the held leases to their folders, and notifies each process whose grant has changed.
 func (d *driver) updateClaims(v *lease.View) {
-	if v.Joined && !v.Majority && !d.gossipsWithMajority() {
-		d.lastMinorityAt = fence.Now()
-	}
 	for name, c := range d.claims {
 		if held, has := v.Held[name]; has {
 			d.recordProblem(name, c, d.maintainLease(name, c, held))

@@ -33,18 +33,18 @@ type driver struct {
 	votersCheckedAt time.Duration // votersCheckedAt is when followVoters last ran.
 	lacksMajority   bool          // lacksMajority is true after the loss of the majority was logged.
 	jobs            jobs
-	// lastMinorityAt is the last time at which neither Raft nor gossip reached a majority, or 0.
-	lastMinorityAt time.Duration
+	partition       partition
 }
 
 func (p *Part) loop(ctx context.Context) {
 	deps := p.deps
 	d := &driver{
-		Part:    p,
-		folders: openFolders(deps),
-		senders: senders{Part: p, queues: map[string]chan lease.Message{}},
-		jobs:    jobs{seen: map[process.Namespec]bool{}},
-		saves:   make(chan lease.Saved, 1),
+		Part:      p,
+		folders:   openFolders(deps),
+		senders:   senders{Part: p, queues: map[string]chan lease.Message{}},
+		jobs:      jobs{seen: map[process.Namespec]bool{}},
+		partition: partition{lease: p.lease},
+		saves:     make(chan lease.Saved, 1),
 	}
 	d.saved = p.loadSaved()
 	saved := make(chan struct{})
@@ -122,6 +122,7 @@ func (d *driver) step(event func()) {
 			d.alarm.Set(fence.Now() + lease.TickPeriod(d.lease))
 		}
 	}()
+	d.followPartition()
 	event()
 	if d.isYielding.Load() || d.deps.supervisor.State() != supervisor.Running {
 		d.core.Resign()

@@ -3,7 +3,9 @@ package leases
 import (
 	"time"
 
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
 )
 
 // rejoinLeases is how many lease durations a pending start waits for contact with the other nodes after a
@@ -29,16 +31,20 @@ func (p *Part) checkRejoined(c *claim, now time.Duration) (g child.Grant, isHeld
 	return g, true
 }
 
-// mayBeStaleJob reports whether the scheduled run of a replicated job must not request its lease yet. After a
-// partition, another node may have the job, perhaps in a new version. Raft can reconnect before the Master has removed
-// the local replica, so the run waits for one lease duration, and longer while gossip has not reconnected.
-func (d *driver) mayBeStaleJob(c *claim, now time.Duration) bool {
-	isWaitingRun := c.Spec.Replica != nil && c.Due != 0 && c.PID == 0 && c.folder == "" && !c.seized
-	if !isWaitingRun || d.lastMinorityAt == 0 {
+// mayBeStaleJob reports whether the scheduled run of a replicated job must not request its lease yet.
+func (d *driver) mayBeStaleJob(c *claim) bool {
+	if c.Spec.Replica == nil || c.Due == 0 || c.PID != 0 || c.folder != "" || c.seized {
 		return false
 	}
-	elapsed := now - d.lastMinorityAt
-	return elapsed < d.lease || elapsed < rejoinLeases*d.lease && !d.gossipsWithMajority()
+	return d.partition.holdsBack(d.deps.Cluster.View(), process.Namespec{Group: c.Spec.Group, Process: c.Spec.Program})
+}
+
+// followPartition updates d.partition. It must run before the core handles an event, because the first message of a
+// leader erases the traces of a pause of this daemon.
+func (d *driver) followPartition() {
+	if v := d.view.Load(); v != nil {
+		d.partition.observe(v, d.deps.Cluster.View(), d.Voters(), fence.Now(), time.Now())
+	}
 }
 
 func (p *Part) gossipsWithMajority() bool {

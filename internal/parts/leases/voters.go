@@ -184,9 +184,13 @@ func (p *Part) absentVoters(voters []string) []string {
 	view := p.deps.Cluster.View()
 	return slices.DeleteFunc(slices.Clone(voters), func(nick string) bool {
 		return nick == view.Self.Nick || slices.ContainsFunc(view.Instances, func(i *cluster.InstanceView) bool {
-			return i.Nick == nick && (i.State == cluster.InstanceRunning || i.State == cluster.InstanceChecked)
+			return i.Nick == nick && hasHandshake(i)
 		})
 	})
+}
+
+func hasHandshake(i *cluster.InstanceView) bool {
+	return i.State == cluster.InstanceRunning || i.State == cluster.InstanceChecked
 }
 
 // spareVoters returns how many more voters can be lost before the majority ends. It is negative without a majority.

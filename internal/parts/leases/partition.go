@@ -1,0 +1,95 @@
+package leases
+
+import (
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// A partition follows this node from the loss of the majority until it knows what it has missed. Raft can reconnect long
+// before that, and would grant the lease of a job that the majority has since replaced, stopped or removed.
+type partition struct {
+	lease time.Duration
+	// hadMajority is false while the daemon starts, which has its own wait for the other nodes.
+	hadMajority bool
+	// cutOffAt is the last time at which the node was cut off. It is zero once the node has caught up.
+	cutOffAt time.Time
+	// unheardAt is the last reading of fence.Now at which a majority had sent no news since cutOffAt.
+	unheardAt time.Duration
+	// isWaiting is true until one lease duration after unheardAt, which lets the Master's orders take effect.
+	isWaiting bool
+}
+
+// observe takes the current views. mono is a reading of fence.Now, and now is the same moment on the clock of view.
+func (p *partition) observe(v *lease.View, view *cluster.View, voters []string, mono time.Duration, now time.Time) {
+	p.hadMajority = p.hadMajority || v.Majority
+	// A busy or suspended node may never notice that gossip has ended, although the others have given up on it.
+	isLeaderSilent := p.hadMajority && mono-v.LeaderSeenAt >= p.lease/2
+	if isLeaderSilent || v.Joined && !v.Majority && !hasHeardMajority(view, voters, time.Time{}) {
+		p.cutOffAt = now
+	}
+	if p.cutOffAt.IsZero() {
+		return
+	}
+	if p.cutOffAt.Equal(now) || !hasHeardMajority(view, voters, p.cutOffAt) {
+		p.unheardAt = mono
+	}
+	p.isWaiting = mono-p.unheardAt < p.lease
+	isUnaware := func(program *cluster.ProgramView) bool {
+		own := findOwnOffer(view, program)
+		return own != nil && own.IsJob && !own.IsOutdated && hasOtherVersion(view, program, own)
+	}
+	if !p.isWaiting && !slices.ContainsFunc(view.Programs, isUnaware) {
+		p.cutOffAt = time.Time{}
+	}
+}
+
+// holdsBack reports whether this node must not begin a run of a replicated job.
+func (p *partition) holdsBack(view *cluster.View, name process.Namespec) bool {
+	program := view.Program(name)
+	own := findOwnOffer(view, program)
+	switch {
+	case p.isWaiting:
+		return true
+	case own == nil:
+		return false
+	case own.IsOutdated: // The job of an app is about to cancel its start.
+		return own.Version != 0
+	}
+	return !p.cutOffAt.IsZero() && hasOtherVersion(view, program, own)
+}
+
+// hasHeardMajority reports whether a majority of the voters has completed the handshake, and has sent a tick at or after
+// that time. A tick never overtakes the earlier changes of its node.
+func hasHeardMajority(view *cluster.View, voters []string, since time.Time) bool {
+	unheard := slices.DeleteFunc(slices.Clone(voters), func(nick string) bool {
+		return nick == view.Self.Nick || slices.ContainsFunc(view.Instances, func(i *cluster.InstanceView) bool {
+			return i.Nick == nick && hasHandshake(i) && !i.TickAt.Before(since)
+		})
+	})
+	return spareVoters(len(voters), len(unheard)) >= 0
+}
+
+// findOwnOffer returns this node's configuration of a program, or nil. The program may be nil.
+func findOwnOffer(view *cluster.View, program *cluster.ProgramView) *process.ReplicatedProgram {
+	if program == nil {
+		return nil
+	}
+	for _, offer := range program.Offers {
+		if offer.Identifier == view.Self.Identifier {
+			return offer.ReplicatedProgram
+		}
+	}
+	return nil
+}
+
+// hasOtherVersion reports whether a connected node takes another version of the program for the current one.
+func hasOtherVersion(view *cluster.View, program *cluster.ProgramView, own *process.ReplicatedProgram) bool {
+	return slices.ContainsFunc(program.Offers, func(offer cluster.Offer) bool {
+		i := view.Instance(offer.Identifier)
+		return i != nil && hasHandshake(i) && !offer.IsOutdated && offer.Version != own.Version
+	})
+}
