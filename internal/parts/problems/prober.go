@@ -22,8 +22,16 @@ type prober struct {
 	check func(ctx context.Context, identifier string) error
 
 	mu sync.Mutex
-	// probes is keyed by identifier. Its values point to the result of check, and are nil before the first result.
-	probes map[string]*flight[*error]
+	// probes is keyed by identifier.
+	probes map[string]*probe
+}
+
+// A probe tests one node during one absence.
+type probe struct {
+	// flight yields a pointer to the result of the test, which is nil before the first result.
+	flight[*error]
+	// heardAt is the arrival of the node's last tick, which identifies the absence.
+	heardAt time.Time
 }
 
 // probeAbsent returns the result of a connection test for each node that is not running, by identifier.
@@ -40,10 +48,10 @@ func (p *prober) probeAbsent(ctx context.Context, v *cluster.View, d depth) map[
 	results := map[string]error{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
-	for identifier, probe := range p.update(v) {
+	for identifier, test := range p.update(v) {
 		all.Go(func() {
 			err := context.DeadlineExceeded
-			if result, _ := probe.get(ctx, age, wait); result != nil {
+			if result, _ := test.get(ctx, age, wait); result != nil {
 				err = *result
 			}
 			mu.Lock()
@@ -56,24 +64,26 @@ func (p *prober) probeAbsent(ctx context.Context, v *cluster.View, d depth) map[
 }
 
 // update returns the probes of the absent nodes, and forgets all others.
-func (p *prober) update(v *cluster.View) map[string]*flight[*error] {
+func (p *prober) update(v *cluster.View) map[string]*probe {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	probes := map[string]*flight[*error]{}
+	probes := map[string]*probe{}
 	for _, i := range v.Instances {
 		isExcused := i.Availability >= cluster.Withdrawn || i.DownReason.IsPlanned()
 		if i == v.Self || i.State == cluster.InstanceRunning || isExcused {
 			continue
 		}
-		probe := p.probes[i.Identifier]
-		if probe == nil {
-			probe = &flight[*error]{run: func() *error {
+		test := p.probes[i.Identifier]
+		// Only the merger calls update regularly, so a new one may still have the result of an earlier absence.
+		if test == nil || !test.heardAt.Equal(i.TickAt) {
+			test = &probe{heardAt: i.TickAt}
+			test.run = func() *error {
 				ctx, cancel := context.WithTimeout(p.ctx, probeTimeout)
 				defer cancel()
 				return new(p.check(ctx, i.Identifier))
-			}}
+			}
 		}
-		probes[i.Identifier] = probe
+		probes[i.Identifier] = test
 	}
 	p.probes = probes
 	return probes

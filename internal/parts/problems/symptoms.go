@@ -109,6 +109,7 @@ func addOutput(all []doctor.Symptom, known map[string]doctor.Symptom, store *cra
 	if len(wanted) == 0 {
 		return settled
 	}
+	began := time.Now() // The search itself can outlast reportDelay on a busy host.
 	isSelected := map[string]bool{}
 	reports := store.SelectNewest(len(wanted), func(name string) bool {
 		isNewest := wanted[name] != nil && !isSelected[name]
@@ -125,7 +126,7 @@ func addOutput(all []doctor.Symptom, known map[string]doctor.Symptom, store *cra
 		}
 	}
 	for name, s := range wanted {
-		if time.Since(s.Last) > reportDelay {
+		if began.Sub(s.Last) > reportDelay {
 			settled[name] = *s
 		}
 	}
