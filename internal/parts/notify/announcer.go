@@ -91,14 +91,16 @@ func (a *announcer) run(ctx context.Context, recorded <-chan struct{}) {
 		case <-ctx.Done():
 			return
 		}
-		now := a.observe(ctx, !wakeAt.IsZero() && !time.Now().Before(wakeAt))
+		isDeadline := !wakeAt.IsZero() && !time.Now().Before(wakeAt)
+		now := a.observe(ctx, isDeadline)
 		a.save()
 		observeAt, sendAt := a.incidents.schedule(now)
 		if !sendAt.IsZero() {
 			sendAt = latest(sendAt.Add(max(a.receiver.Gather, batchDelay)), retryAt)
 		}
 		wakeAt = earliest(observeAt, sendAt)
-		if sendAt.IsZero() || sendAt.After(now) || ctx.Err() != nil {
+		// A message needs the new list of a deadline, because the latest one may be older than the failure.
+		if !isDeadline || sendAt.IsZero() || sendAt.After(now) || ctx.Err() != nil {
 			continue
 		}
 		switch err := a.sendInTurn(ctx, now); {
@@ -162,9 +164,11 @@ func (a *announcer) save() {
 
 // sendInTurn sends the notices that were due at the last observation, unless another node has sent them.
 func (a *announcer) sendInTurn(ctx context.Context, observedAt time.Time) error {
-	if !a.part.takeTurn(ctx, a.id) {
+	turn := a.part.takeTurn(ctx, a.id)
+	if turn.IsBusy {
 		return errBusy
 	}
+	a.incidents.adopt(turn)
 	defer func() { // The turn must also end if a reread interrupts it.
 		a.part.askAll(context.WithoutCancel(ctx), peerRequest{Receiver: a.id, EndsTurn: true, Ledger: a.incidents.ledger()})
 	}()

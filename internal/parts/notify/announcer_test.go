@@ -209,6 +209,21 @@ func TestCutOffNodeNotifiesAlone(t *testing.T) {
 	})
 }
 
+func TestSlowNodesSendOnce(t *testing.T) {
+	for stall, want := range map[time.Duration][]string{
+		maxTurnWait - time.Second: {"open program/db"},
+		time.Hour:                 {"open program/db", "open program/db"},
+	} {
+		onStage(t, func(s *stage) {
+			s.change(conditions{master: "n1", stalledUntil: time.Now().Add(stall)})
+			s.nodes["n2"].history.Add(fatal("db"))
+			s.nodes["n3"].history.Add(fatal("db"))
+			s.expect(maxTurnWait+soon, want...)
+			s.change(conditions{master: "n1"})
+		})
+	}
+}
+
 func TestAnotherNodeReachesTheReceiver(t *testing.T) {
 	onStage(t, func(s *stage) {
 		s.change(conditions{master: "n1", offline: "n1"})

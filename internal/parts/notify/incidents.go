@@ -19,8 +19,8 @@ const (
 	maxDeployWait = time.Minute
 	// deployResultTime is how long that result may take to arrive after the deploy has left the program.
 	deployResultTime = 5 * time.Second
-	// evidenceLag is how long the evidence of a failure on another node may arrive after its state, and maxEvidenceWait
-	// is that time for a node that is slow to report.
+	// evidenceLag is how long the evidence of a failure may arrive after its state, and maxEvidenceWait is that time for
+	// a node that is slow to report.
 	evidenceLag     = 2 * time.Second
 	maxEvidenceWait = 20 * time.Second
 	// maxStages limits the stages of an incident that never closes.
@@ -36,6 +36,8 @@ type observation struct {
 	isKnown func(entry) bool
 	// isDeploying reports whether a deploy is changing the app.
 	isDeploying func(app string) bool
+	// evidenceWait returns how long to wait for a node's evidence of a failure that was first seen at that time.
+	evidenceWait func(nick string, firstSeen time.Time) time.Duration
 }
 
 // A notice is the opening or the closing of an incident that has not been sent yet.
@@ -51,6 +53,17 @@ type notice struct {
 	awaitsDeploy bool
 	// isDeploying is true if that deploy was under way at the last observation.
 	isDeploying bool
+	// evidenceWait is how long the message is held back, because a node may still supply the evidence.
+	evidenceWait time.Duration
+}
+
+// addEvidence completes the notice from a sighting that would not open the incident itself. A failed replica, for
+// example, is only a warning while another node tries it.
+func (n *notice) addEvidence(s sighting) {
+	if s.problem.HasFailures && !n.problem.HasFailures {
+		s.problem.Severity = n.problem.Severity
+		n.problem, n.title, n.hasHeadline, n.evidenceNode = s.problem, s.title, s.hasHeadline, ""
+	}
 }
 
 // isExplainedBy reports whether the notice is about a failure that was part of a deploy which failed at that time.
@@ -106,10 +119,16 @@ func (in *incidents) observe(o observation, now time.Time) {
 		if !s.isSilent && !in.sent.covers(&s) && !isPresent[s.stageID] {
 			isPresent[s.stageID] = true
 			in.noteOpening(s, now)
+		} else if n := in.openings[s.stageID]; n != nil && s.isSilent {
+			n.addEvidence(s)
 		}
 	}
 	failedAt := in.failedDeploys()
 	for id, n := range in.openings {
+		n.evidenceWait = 0
+		if n.evidenceNode != "" {
+			n.evidenceWait = o.evidenceWait(n.evidenceNode, n.firstSeen)
+		}
 		wasDeploying := n.isDeploying
 		n.isDeploying = n.isProgramFailure && o.isDeploying(n.app())
 		if (n.isDeploying || wasDeploying) && now.Sub(n.firstSeen) < maxDeployWait {

@@ -20,6 +20,8 @@ const (
 	peerPath = "/cluster/notifications"
 	// peerTimeout is how long a node waits for other nodes before it goes on without them.
 	peerTimeout = 3 * time.Second
+	// maxTurnWait is that time for the node that grants the turn, without which two nodes may send the same message.
+	maxTurnWait = 15 * time.Second
 	// maxPeerBytes limits a request and a report.
 	maxPeerBytes = 16 << 20
 )
@@ -73,8 +75,9 @@ func (p *Part) servePeer(w http.ResponseWriter, r *http.Request) {
 
 // respond answers a request of any node, including this one. It never waits for the disk.
 func (p *Part) respond(q peerRequest) (r report) {
-	if q.TakesTurn {
-		return report{IsBusy: !p.turns.take(q.Receiver, q.Node, p.nodes().isRunning, time.Now())}
+	// A granted turn comes with the ledger, which has the messages of all earlier turns.
+	if q.TakesTurn && !p.turns.take(q.Receiver, q.Node, p.nodes().isRunning, time.Now()) {
+		return report{IsBusy: true}
 	}
 	if q.EndsTurn {
 		defer p.turns.release(q.Receiver, q.Node)
@@ -117,18 +120,31 @@ func (p *Part) ask(ctx context.Context, all nodes, nick string, q peerRequest) (
 	return r, fmt.Errorf("ask %s: %s", nick, resp.Status)
 }
 
-// takeTurn reports whether this node may send to a receiver now. The first running node that responds decides. If
-// none does, this node goes ahead, because a repeated message is better than none.
-func (p *Part) takeTurn(ctx context.Context, receiver string) bool {
+// takeTurn asks for the turn to send to a receiver. The first running node that responds decides, and a slow one is
+// asked again for maxTurnWait. After that this node goes ahead, because a repeated message is better than none.
+func (p *Part) takeTurn(ctx context.Context, receiver string) report {
+	for end := time.Now().Add(maxTurnWait); ctx.Err() == nil && time.Now().Before(end); {
+		if r, isDecided := p.askForTurn(ctx, receiver); isDecided {
+			return r
+		}
+	}
+	return report{}
+}
+
+// askForTurn is one attempt of takeTurn. isDecided is false if it has timed out.
+func (p *Part) askForTurn(ctx context.Context, receiver string) (r report, isDecided bool) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	all := p.nodes()
 	for _, nick := range all.running() {
 		if r, err := p.ask(ctx, all, nick, peerRequest{Receiver: receiver, TakesTurn: true}); err == nil {
-			return !r.IsBusy
+			return r, true
+		}
+		if ctx.Err() != nil {
+			break
 		}
 	}
-	return true
+	return report{}, false
 }
 
 // askAll sends a request to all running nodes. It returns their reports, and the nicks of the nodes that run an earlier

@@ -35,8 +35,8 @@ type sighting struct {
 	hasHeadline bool
 	// delay is how long the problem must last before it is sent.
 	delay time.Duration
-	// evidenceWait is how long the message is held back, because another node may still supply the evidence.
-	evidenceWait time.Duration
+	// evidenceNode, unless empty, is the node that has the evidence which the problem lacks.
+	evidenceNode string
 	// owner is the node that preferably sends the message. witness, unless empty, is the only node that can know
 	// whether the problem is gone.
 	owner, witness string
@@ -80,7 +80,7 @@ func (s *situation) observation(section config.Notify, alarms []history.Record) 
 			all = append(all, sighting{stageID: stageID{key: leakKey(one.key)}, isListed: true, isSilent: true})
 		}
 	}
-	return observation{sightings: all, isKnown: s.isKnown, isDeploying: s.isDeploying}
+	return observation{sightings: all, isKnown: s.isKnown, isDeploying: s.isDeploying, evidenceWait: s.evidenceWait}
 }
 
 // addAlarm attaches an alarm to the listed problem that describes the same failure, or else appends it.
@@ -187,15 +187,24 @@ func (s *situation) assignToProgram(one *sighting) {
 	default:
 		one.stage = "failing"
 	}
-	if !p.HasFailures && one.witness != "" && one.witness != s.nodes.self {
-		one.evidenceWait = evidenceLag
-		if slices.Contains(s.list.Unknown, one.witness) {
-			one.evidenceWait = maxEvidenceWait
-		}
+	if !p.HasFailures {
+		one.evidenceNode = one.witness
 	}
 	if isReplicated {
 		one.witness = ""
 	}
+}
+
+// evidenceWait returns how long to wait for a node's evidence of a failure that was first seen at that time. On a busy
+// host, even the report of this node can be late.
+func (s *situation) evidenceWait(nick string, firstSeen time.Time) time.Duration {
+	switch {
+	case slices.Contains(s.list.Unknown, nick) && s.nodes.isRunning(nick):
+		return maxEvidenceWait
+	case nick != s.nodes.self || s.list.Time.Before(firstSeen):
+		return evidenceLag
+	}
+	return 0
 }
 
 // isShortOfNodes reports whether the loss of a node has left a replica without a node. The program may be nil.

@@ -76,6 +76,28 @@ func TestOpeningWaitsForEvidence(t *testing.T) {
 			s.nodes["n1"].list.set(incomplete)
 			s.expectText("open program/shop:web", "order 4812")
 		},
+		"the node's own report is late": func(s *stage) {
+			s.nodes["n2"].list.set(incomplete)
+			s.expect(maxEvidenceWait - time.Second)
+			s.list(complete)
+			s.expectText("open program/shop:web", "order 4812")
+		},
+		"the report is late after the failure has left the list": func(s *stage) {
+			s.nodes["n1"].list.set(doctor.List{Problems: []doctor.Problem{bare}})
+			s.expect(time.Second)
+			s.nodes["n1"].list.set(doctor.List{Unknown: []string{"n2"}})
+			s.expect(maxEvidenceWait - 2*time.Second)
+			s.list(complete)
+			s.expectText("open program/shop:web", "order 4812")
+		},
+		"the replica is retried before the report arrives": func(s *stage) {
+			s.nodes["n1"].list.set(doctor.List{Problems: []doctor.Problem{bare}})
+			s.expect(time.Second)
+			retried := withEvidence(failure(doctor.Unstable, "shop:web", "n2"), "order 4812")
+			retried.Severity = doctor.Warning
+			s.list(retried)
+			s.expectText("open program/shop:web", "order 4812")
+		},
 		"the node never reports": func(s *stage) {
 			s.nodes["n1"].list.set(incomplete)
 			s.expect(maxEvidenceWait+soon, "open program/shop:web")
@@ -83,6 +105,20 @@ func TestOpeningWaitsForEvidence(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { onStage(t, test) })
 	}
+}
+
+func TestOverdueOpeningIsSentFromNewList(t *testing.T) {
+	onStage(t, func(s *stage) {
+		n1 := s.nodes["n1"]
+		n1.list.set(doctor.List{Problems: []doctor.Problem{failure(doctor.Lost, "n3", "n2")}})
+		s.expect(headStart - time.Second)
+		// The alarm ends the head start of n2, so the message is overdue at once.
+		described := failure(doctor.Lost, "n3", "n2")
+		described.Problem = "n1 cannot reach n3"
+		n1.list.setNext(described)
+		n1.history.Add(history.Record{Name: "n3", Alarm: config.NotifyNodeLost, Text: "n3 is lost"})
+		s.expectText("open node/n3", described.Problem)
+	})
 }
 
 func TestLossOfReturningNodeIsSentAsLoss(t *testing.T) {

@@ -27,8 +27,10 @@ import (
 type stagedList struct {
 	isUsed atomic.Bool
 
-	mu       sync.Mutex
-	list     doctor.List
+	mu   sync.Mutex
+	list doctor.List
+	// next, unless nil, has the problems that the next call of Refresh finds.
+	next     []doctor.Problem
 	watchers []chan struct{}
 }
 
@@ -42,7 +44,22 @@ func (l *stagedList) set(list doctor.List) {
 	}
 }
 
-func (l *stagedList) Refresh(context.Context) doctor.List { return l.Latest() }
+// setNext changes the problems without a round in the background, which can take long on a busy host.
+func (l *stagedList) setNext(problems ...doctor.Problem) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.next = problems
+}
+
+func (l *stagedList) Refresh(context.Context) doctor.List {
+	l.mu.Lock()
+	if l.next != nil {
+		l.list.Problems, l.next = l.next, nil
+	}
+	l.list.Time = time.Now()
+	l.mu.Unlock()
+	return l.Latest()
+}
 
 func (l *stagedList) Latest() doctor.List {
 	l.isUsed.Store(true)
@@ -78,6 +95,8 @@ type conditions struct {
 	// not reach the receiver.
 	cutOff, outdated, offline string
 	isDeploying               bool
+	// stalledUntil is the time until which no request reaches a node.
+	stalledUntil time.Time
 	// isStranded is true if no node can take the replica web_1.
 	isStranded bool
 }
@@ -224,9 +243,12 @@ func (n *stagedNode) View() *cluster.View {
 	return view
 }
 
-func (n *stagedNode) Request(_ context.Context, method, nick, path string, body []byte) (*http.Response, error) {
+func (n *stagedNode) Request(ctx context.Context, method, nick, path string, body []byte) (*http.Response, error) {
 	if !n.reaches(nick) {
 		return nil, errors.New("no route to host")
+	}
+	if stall := time.Until(n.stage.current().stalledUntil); stall > 0 && !sleep(ctx, stall) {
+		return nil, ctx.Err()
 	}
 	serve := n.stage.nodes[nick].part.Load().servePeer
 	if nick == n.stage.current().outdated {
