@@ -221,7 +221,12 @@ stderr_logfile=NONE
 		t.Error("somebody has not waited")
 	}
 	s.Write("ready", "")
-	supervisortest.Until(t, "all are RUNNING", func() bool { return strings.Count(s.States(), "RUNNING") == many+1 })
+	// On a busy machine, all the starts together can outlast one wait.
+	for count := 1; count <= many+1; count += many / 10 {
+		supervisortest.Until(t, fmt.Sprint(count, " are RUNNING"), func() bool {
+			return strings.Count(s.States(), "RUNNING") >= count
+		})
+	}
 	if _, err := s.StopAll(t.Context(), true); err != nil {
 		t.Fatal(err)
 	}

@@ -110,7 +110,7 @@ class Lifecycle:
         self.check("the second deploy", "v2")
         self.app.deploy_broken(self.entry, "v3")
         self.check("the bad deploy", "v2")
-        self.entry.must(f"rollback {self.app.name} 1")
+        self.entry.roll_out(f"rollback {self.app.name} 1")
         self.check("the rollback", "v1")
         self.cut_power("v1")
         self.undeploy("v1")

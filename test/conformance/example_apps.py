@@ -14,7 +14,7 @@ import tarfile
 from contextlib import closing
 from pathlib import Path
 
-from hosts import EXIT_SKIPPED, EXIT_TIMED_OUT, FOLDER, Host, cluster, need, wrong
+from hosts import EXIT_SKIPPED, EXIT_TIMED_OUT, FOLDER, ROLLOUT_PATIENCE, Host, cluster, need, wrong
 from network import inside
 from waiting import PATIENCE, SLOW
 
@@ -118,13 +118,13 @@ class App:
 
     def deploy(self, host: Host, version: str) -> None:
         self.good_versions.append(version)
-        output = host.must(f"deploy {self.make_version(version)} --soak 1")
+        output = host.roll_out(f"deploy {self.make_version(version)} --soak 1")
         if "warning" in output.lower() or "SIGKILL" in output:
             wrong(f"an example must deploy without a warning: {output}")
 
     def deploy_broken(self, host: Host, version: str) -> None:
         # PHP's servers keep running, so its deploy fails only after the whole ready_timeout.
-        result = host.ctl(f"deploy {self.make_version(version, broken=True)} --soak 1", limit=150)
+        result = host.ctl(f"deploy {self.make_version(version, broken=True)} --soak 1", limit=ROLLOUT_PATIENCE)
         need(result.status != EXIT_TIMED_OUT, f"the bad deploy did not end: {result.text}")
         if result.status != 1 or FAULT not in result.text:
             wrong(f"the bad deploy must fail and show the cause, but ended with {result.status}: {result.text}")

@@ -301,7 +301,8 @@ def term(sig, frame):
     note('stop'); time.sleep(linger); note('end'); os._exit(0)
 signal.signal(signal.SIGTERM, term)
 note('start')
-while True: time.sleep(1000)
+# Python handles a signal that arrives just before a sleep only after that sleep.
+while True: time.sleep(0.5)
 """
 
 # Ignores SIGTERM (and SIGINT, SIGHUP, SIGQUIT); notes each in FILE.

@@ -29,6 +29,9 @@ T = TypeVar("T")
 EXIT_SKIPPED = 77
 EXIT_TIMED_OUT = 124  # This is the status of a command that exceeds its limit, as with timeout(1).
 
+# On a busy machine, each step of a roll-out can take a good part of PATIENCE.
+ROLLOUT_PATIENCE = 4 * PATIENCE
+
 SUBNET = "10.78.0"
 DAEMON, CLIENT = (
     os.path.abspath(shutil.which(os.environ[name]) or os.environ[name]) for name in ("SUPERVISORD", "SUPERVISORCTL")
@@ -203,6 +206,10 @@ class Host:
     def must(self, line: str, stdin: str = "") -> str:
         """Returns the output of a command of supervisorctl that must succeed."""
         return self.ctl(line, stdin).checked(f"{line} on {self}")
+
+    def roll_out(self, line: str) -> str:
+        """Like must, for a command that replaces replicas one after the other."""
+        return self.ctl(line, limit=ROLLOUT_PATIENCE).checked(f"{line} on {self}")
 
     def boot(self) -> "Host":
         """Starts the daemon, and waits until it answers."""

@@ -2,7 +2,7 @@
 # A user takes examples/apps/node through two deploys, a bad deploy, a rollback, power cuts and undeploy. The app
 # should serve the right version after each step, and leave no process.
 # needs: root ip unshare setpriv
-# weight: 9
+# weight: 16
 import os
 import sys
 

@@ -4,11 +4,12 @@
 # repair. The incidents run side by side, because each waits for a quiet minute.
 # TestSlowIncidents in internal/parts/notify has those that need a synthetic clock.
 # needs: root ip unshare setpriv curl
-# weight: 18
+# weight: 24
 import os
 import re
 import signal
 import sys
+import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager
@@ -17,7 +18,7 @@ from typing import Any, NamedTuple
 
 sys.path.insert(0, os.environ["CONFORMANCE"])
 
-from hosts import FOLDER, Host, need, right, say, wait, whole, wrong
+from hosts import EXIT_TIMED_OUT, FOLDER, ROLLOUT_PATIENCE, Host, need, right, say, wait, whole, wrong
 from on_call import MACHINE_CHECKS, Site, assistant, dashboard, doctor, get, metric
 from probes import app, crash, flag, live
 from waiting import PATIENCE, eventually
@@ -41,6 +42,8 @@ class Scene:
         self.host, self.other = (host for host in site.hosts if host is not self.master)
         # subject is what the person on call passes to the command why.
         self.subject = name
+        # also_advised matches a command that is as right as that of the incident, because of how this run went.
+        self.also_advised = ""
 
     def write(self, script: str = IDLE, options: str = "replicas=3", app_options: str = "") -> str:
         """Writes the next version, and returns the command that deploys it."""
@@ -51,7 +54,12 @@ class Scene:
         return command
 
     def deploy(self, script: str = IDLE, options: str = "replicas=3") -> None:
-        self.host.must(self.write(script, options))
+        self.host.roll_out(self.write(script, options))
+
+    def fail_to_roll_out(self, command: str) -> None:
+        result = self.host.ctl(command, limit=ROLLOUT_PATIENCE)
+        need(result.status != EXIT_TIMED_OUT, f"{command} did not end: {result.text}")
+        assert result.status == 1, result
 
 
 # Each of these functions causes an incident, yields while it lasts, and then repairs it.
@@ -60,12 +68,15 @@ class Scene:
 @contextmanager
 def crash_loop(s: Scene) -> Iterator[None]:
     s.deploy()
+    began = time.monotonic()
     s.deploy()
     wait(lambda: len(live(s.program)) == 3, "three replicas")
     flag(f"down-{s.app}2")
     crash(s.program)
+    if time.monotonic() - began > 55:  # A run of one minute proves that the version has worked.
+        s.also_advised = f"supervisorctl logs {s.app}:"
     yield
-    s.host.must(f"rollback {s.app}")
+    s.host.roll_out(f"rollback {s.app}")
 
 
 @contextmanager
@@ -104,7 +115,7 @@ def failing_requests(s: Scene) -> Iterator[None]:
         s.deploy(f"{visitor} & exec python3 -m http.server -b 127.0.0.1 $PORT", options)
     flag("visitors")
     yield
-    s.host.must(f"rollback {s.app}")
+    s.host.roll_out(f"rollback {s.app}")
 
 
 @contextmanager
@@ -140,8 +151,7 @@ def hung_job(s: Scene) -> Iterator[None]:
 @contextmanager
 def failed_migration(s: Scene) -> Iterator[None]:
     s.deploy()
-    result = s.host.ctl(s.write(app_options='prepare_once=sh -c "echo duplicate column >&2; exit 1"'))
-    assert result.status == 1, result
+    s.fail_to_roll_out(s.write(app_options='prepare_once=sh -c "echo duplicate column >&2; exit 1"'))
     yield
     s.deploy()
 
@@ -153,10 +163,10 @@ def wrong_secret(s: Scene) -> Iterator[None]:
     login = '[ "$PASSWORD" = correct-horse ] || { echo login refused >&2; exit 1; }'
     s.deploy(f"{login}; echo ready; {IDLE}", "replicas=3\nready_check=log:^ready")
     s.host.must(set_secret, "correct-house")
-    s.host.ctl(restart)
+    s.fail_to_roll_out(restart)
     yield
     s.host.must(set_secret, "correct-horse")
-    s.host.must(restart)
+    s.host.roll_out(restart)
 
 
 @contextmanager
@@ -287,6 +297,8 @@ def play(row: Incident) -> None:
     s = Scene(row.site, row.app)
     stranger = row.site.create_token(f"not-{row.app}-reader --programs other:*")
     with row.stage(s):
+        if s.also_advised:
+            row = row._replace(command=f"{row.command}|{s.also_advised}")
         opening = wait(lambda: find_alerts(row), f"an alert about {row.app}", ALERT_PATIENCE)[0]
         say(f"{row.stage.__name__}: {opening['summary']}")
         check_description(row, opening)

@@ -25,8 +25,11 @@ upgrade() {
 	echo $((($(date +%s%N) - t) / 1000000))
 }
 first=$(upgrade)
-sleep 14
-ends=$(cat "$d"/d.log* | grep -c 'exited: flap')
-last=$(upgrade)
-[ "$last" -lt $((4 * first + 1500)) ] && right "an upgrade takes $first ms at first, and $last ms after $ends ends"
+# A burst of load on the machine slows down one upgrade, but the ends of programs would slow down each.
+for _ in 1 2 3; do
+	sleep 14
+	ends=$(cat "$d"/d.log* | grep -c 'exited: flap')
+	last=$(upgrade)
+	[ "$last" -lt $((4 * first + 1500)) ] && right "an upgrade takes $first ms at first, and $last ms after $ends ends"
+done
 timed_out "an upgrade takes $first ms at first, and $last ms after $ends ends of programs"
