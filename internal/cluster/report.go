@@ -343,8 +343,8 @@ type Drain struct {
 // Delta is one change of a Report. Exactly one field is set, except that Drain accompanies KeepUnmovable.
 type Delta struct {
 	Modes *Modes `json:"modes,omitempty"`
-	// Instance replaces Modes if only the state of one node has changed. This short form saves bandwidth while
-	// many nodes connect to each other.
+	// Instance replaces Modes if only one node was added or has changed its state. This short form saves bandwidth
+	// while many nodes connect to each other.
 	Instance *SeenInstance `json:"instance,omitempty"`
 	// ResolvedStarts replaces Modes if the only change is that these entries were removed from a long
 	// Modes.PendingStarts. Earlier releases ignore it and keep the entries until the next full Modes.
@@ -397,17 +397,22 @@ func (d *Delta) ModesAfter(old Modes) (m Modes, ok bool) {
 func diffModes(a, b *Modes) (d Delta, ok bool) {
 	whole := a.State != b.State || a.Degraded != b.Degraded || a.Discovery != b.Discovery || a.Master != b.Master ||
 		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term ||
-		len(a.Instances) != len(b.Instances) ||
 		!slices.Equal(a.Lost, b.Lost) || !slices.Equal(a.Done, b.Done) || !slices.Equal(a.Left, b.Left) ||
 		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen) || !slices.Equal(a.Jobs, b.Jobs)
 	var seen *SeenInstance
 	if !isSameMap(a.Instances, b.Instances) {
+		kept := 0
 		for id, s := range b.Instances {
-			if old, known := a.Instances[id]; !known || old != s {
-				whole = whole || !known || seen != nil
+			old, known := a.Instances[id]
+			if known {
+				kept++
+			}
+			if !known || old != s {
+				whole = whole || seen != nil
 				seen = &SeenInstance{Identifier: id, State: s}
 			}
 		}
+		whole = whole || kept < len(a.Instances) // The short form cannot remove a node.
 	}
 	if !slices.Equal(a.PendingStarts, b.PendingStarts) {
 		if resolved := resolvedStarts(a.PendingStarts, b.PendingStarts); resolved != nil && !whole && seen == nil {

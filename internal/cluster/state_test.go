@@ -132,7 +132,8 @@ func TestChangeOfModes(t *testing.T) {
 		change(&b)
 		d, ok := diffModes(&a, &b)
 		after, shared := d.ModesAfter(a)
-		if !ok || !shared || !reflect.DeepEqual(after, b) || (d.Instance != nil) != (name == "instance") {
+		wantShort := name == "instance" || name == "newcomer"
+		if !ok || !shared || !reflect.DeepEqual(after, b) || (d.Instance != nil) != wantShort {
 			t.Errorf("%s: %+v makes %+v of it, want %+v", name, d, after, b)
 		}
 		if d, ok := diffModes(&b, &b); ok {
