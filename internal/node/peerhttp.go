@@ -38,6 +38,10 @@ func (n *Node) Request(ctx context.Context, method, identifier, path string, bod
 	return resp, nil
 }
 
+// RoundTrip sends an unsigned request over a kept connection to the peer whose identifier is the host of the URL. It
+// suits only the routes that authenticate nodes by their certificates.
+func (n *Node) RoundTrip(r *http.Request) (*http.Response, error) { return n.pool.RoundTrip(r) }
+
 // closeWith returns a body that is also closed when ctx ends.
 func closeWith(ctx context.Context, body io.ReadCloser) io.ReadCloser {
 	return &watchedBody{ReadCloser: body, stopWatching: context.AfterFunc(ctx, func() { body.Close() })}

@@ -32,14 +32,18 @@ func (k *Manager) Checksum() string {
 	return text
 }
 
-// syncIfDifferent calls Sync unless the peer has the same state already. Each join makes all nodes contact several
+// syncIfDifferent calls syncPeer unless the peer has the same state already. Each join makes all nodes contact several
 // peers, and sending the whole list each time would cost the square of the nodes.
 func (k *Manager) syncIfDifferent(ctx context.Context, peer certs.Member) error {
-	isOwnEntryCurrent := k.Shared().Nodes[k.Node.Key()].HasSameEndpoint(k.self())
-	if isOwnEntryCurrent && !k.isRenewalDue() && k.agreesWith(ctx, peer.Identifier) {
+	if k.isIdentityCurrent() && k.agreesWith(ctx, peer.Identifier) {
 		return nil
 	}
-	return k.Sync(ctx, peer.Address)
+	return k.syncPeer(ctx, peer)
+}
+
+// isIdentityCurrent reports whether this node needs neither a new entry in the shared state nor a new certificate.
+func (k *Manager) isIdentityCurrent() bool {
+	return k.Shared().Nodes[k.Node.Key()].HasSameEndpoint(k.self()) && !k.isRenewalDue()
 }
 
 // agreesWith reports whether a peer confirms that it has the same shared state.

@@ -49,16 +49,22 @@ func postWithin(
 ) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	transport := &http.Transport{
+		DialContext:       (&net.Dialer{Timeout: dialTimeout}).DialContext,
+		TLSClientConfig:   settings,
+		DisableKeepAlives: true,
+	}
+	return postThrough(ctx, transport, address, path, body)
+}
+
+// postThrough sends an encoded JSON message to a node, and returns the response body.
+func postThrough(ctx context.Context, transport http.RoundTripper, address, path string, body []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+address+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 	r.Header.Set("Content-Type", "application/json")
-	client := http.Client{Transport: &http.Transport{
-		DialContext:       (&net.Dialer{Timeout: dialTimeout}).DialContext,
-		TLSClientConfig:   settings,
-		DisableKeepAlives: true,
-	}}
+	client := http.Client{Transport: transport}
 	resp, err := client.Do(r)
 	if err != nil {
 		return nil, err

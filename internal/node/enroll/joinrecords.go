@@ -97,7 +97,7 @@ func (k *Manager) validateToken(ctx context.Context, secret, key string) error {
 	if err := k.withUnrevoked(secret, func(t certs.Tokens) error { return t.Validate(secret, key, time.Now()) }); err != nil {
 		return err
 	}
-	k.syncBriefly(ctx, k.peersToAskAbout(ctx, certs.Token{Secret: secret}.ID()))
+	k.syncBriefly(ctx, k.peersToAskAbout(certs.Token{Secret: secret}.ID()))
 	return errors.Join(k.ExclusionReason(), k.checkUnrevoked(secret))
 }
 
@@ -122,5 +122,5 @@ func (k *Manager) checkUnrevoked(secret string) error {
 func (k *Manager) syncBriefly(ctx context.Context, members []certs.Member) map[string]error {
 	ctx, cancel := context.WithTimeout(ctx, joinSyncTimeout)
 	defer cancel()
-	return k.syncAll(ctx, members)
+	return k.syncEach(ctx, members, k.syncPeer)
 }

@@ -2,6 +2,7 @@ package enroll
 
 import (
 	"context"
+	"encoding/json"
 	"maps"
 	"reflect"
 	"slices"
@@ -12,7 +13,7 @@ import (
 )
 
 // An exchange costs a TLS handshake and two copies of the list of members. A large cluster avoids those exchanges of
-// a join that would bring nothing new.
+// a join that would bring nothing new, and sends the others over connections that are open already.
 
 const (
 	// largeCluster is the number of members above which a cluster is large.
@@ -23,11 +24,12 @@ const (
 
 // peersToAskAbout returns the members that may know of a revocation of the join token with this ID. A member that
 // does not confirm an equal state in time is among them.
-func (k *Manager) peersToAskAbout(ctx context.Context, tokenID string) []certs.Member {
+func (k *Manager) peersToAskAbout(tokenID string) []certs.Member {
 	if len(k.Shared().Nodes) <= largeCluster {
 		return k.Others()
 	}
-	ctx, cancel := context.WithTimeout(ctx, joinCompareTimeout)
+	// With the context of the join request, each call would wait for a search for the local user of that connection.
+	ctx, cancel := context.WithTimeout(context.Background(), joinCompareTimeout)
 	defer cancel()
 	var all sync.WaitGroup
 	peers := k.Others()
@@ -45,6 +47,31 @@ func (k *Manager) peersToAskAbout(ctx context.Context, tokenID string) []certs.M
 		return k.Others()
 	}
 	return slices.DeleteFunc(k.Others(), func(m certs.Member) bool { return slices.Contains(agreeing, m) })
+}
+
+// syncPeer is like Sync, but a large cluster first tries a kept connection.
+func (k *Manager) syncPeer(ctx context.Context, peer certs.Member) error {
+	mayReuse := k.KeptConns != nil && len(k.Shared().Nodes) > largeCluster && k.ExclusionReason() == nil &&
+		k.isIdentityCurrent() && k.isRunning(peer.Identifier)
+	if mayReuse && k.syncOverKeptConn(ctx, peer.Identifier) {
+		return nil
+	}
+	return k.Sync(ctx, peer.Address)
+}
+
+// syncOverKeptConn exchanges the shared state with a running peer. It reports whether that has succeeded, and the peer
+// lists this node correctly. Only Sync interprets failures, because a kept connection may present an old certificate.
+func (k *Manager) syncOverKeptConn(ctx context.Context, identifier string) bool {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	body, _ := json.Marshal(message{Shared: k.shared.Load()}) // The state is also stored as JSON, so it has an encoding.
+	data, err := postThrough(ctx, k.KeptConns, identifier, Path, body)
+	var response message
+	if err != nil || response.read(data) != nil || response.Shared == nil {
+		return false
+	}
+	k.mergeAndForward(*response.Shared)
+	return response.Shared.Nodes[k.Node.Key()].Identifier == k.self().Identifier
 }
 
 // mergeAndForward merges the state of a peer, and schedules forwarding any change. A large cluster forwards a join

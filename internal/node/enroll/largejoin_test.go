@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -45,7 +47,7 @@ func TestLargeClusterAsksOnlyDifferingPeersAboutToken(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		for token, want := range map[string]int{"local": 4, "delegated": largeCluster} {
-			if got := one.peersToAskAbout(t.Context(), token); len(got) != want {
+			if got := one.peersToAskAbout(token); len(got) != want {
 				t.Errorf("%d peers are asked about the %s token, want %d: %v", len(got), token, want, got)
 			}
 		}
@@ -90,4 +92,36 @@ func TestLargeClusterDelaysForwardingOnlyOfJoins(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLargeClusterExchangesOverKeptConnections(t *testing.T) {
+	one := founder(t)
+	two := one.add("two")
+	one.present["two:1"] = true
+	kept := &http.Transport{
+		TLSClientConfig: one.Node.Client(),
+		DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, network, two.address)
+		},
+	}
+	defer kept.CloseIdleConnections()
+	one.KeptConns = kept
+	exchange := func(peer certs.Member, members int) {
+		t.Helper()
+		s := one.withMembers(one.Shared(), members)
+		one.shared.Store(&s)
+		mustSucceed(t, one.syncPeer(t.Context(), peer))
+		if got := len(two.Shared().Nodes); got != len(s.Nodes) {
+			t.Fatalf("the peer lists %d members, want %d", got, len(s.Nodes))
+		}
+	}
+
+	// Without an address, no new connection can be opened.
+	exchange(certs.Member{Identifier: "two:1"}, largeCluster)
+
+	kept.CloseIdleConnections()
+	one.KeptConns = &http.Transport{
+		DialContext: func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed },
+	}
+	exchange(two.self(), largeCluster+1)
 }

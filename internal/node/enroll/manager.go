@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -47,6 +48,9 @@ type Manager struct {
 	// FetchChecksum returns the [Manager.Checksum] of a running peer. It may be nil, and must be set before the Manager
 	// is used.
 	FetchChecksum func(ctx context.Context, identifier string) (string, error)
+	// KeptConns sends requests to running peers, by identifier, over connections that stay open. It must verify the
+	// peers with Node. It may be nil, and must be set before the Manager is used.
+	KeptConns http.RoundTripper
 
 	folder  Folder
 	log     *slog.Logger

@@ -59,6 +59,7 @@ func (p *IdentityPart) Open() error {
 	k.IsTokenRevoked = deps.Gate.Tokens.IsRevoked
 	deps.Gate.Tokens.OnChange = k.HandleTokenChange
 	k.FetchChecksum = p.fetchChecksum
+	k.KeptConns = deps.Cluster
 	deps.Handle(checksumPath, base.Peer, http.HandlerFunc(p.serveChecksum))
 	deps.Handle(enroll.Path, base.Key, k)
 	deps.Handle(enroll.JoinPath, base.Key, k.JoinHandler())
