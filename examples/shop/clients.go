@@ -73,7 +73,7 @@ func runWork(ctx context.Context, args []string) error {
 		status, order, err := db.post(ctx, "/take", nil)
 		if err == nil && status == http.StatusOK {
 			pause(ctx, 200*time.Millisecond) // This simulates the work.
-			_, _, err = db.post(ctx, "/done", url.Values{"worker": {name}})
+			_, _, err = db.post(ctx, "/done", url.Values{"worker": {name}, "order": {order}})
 			fmt.Println("order", order, "done", err == nil)
 		} else {
 			pause(ctx, time.Second)

@@ -3,46 +3,65 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
+	"io/fs"
 	"net"
 	"net/http"
 	"os"
+	"slices"
+	"strconv"
 	"sync"
 	"time"
 )
 
-// totals is the content of the database: the numbers of orders loaded, handed to workers, and completed.
+// workTimeout is how long a worker may take for an order. Then another worker gets the order, because the first
+// may have been lost with its host.
+const workTimeout = 3 * time.Second
+
+// totals is the content of the database.
 type totals struct {
 	Loaded int            `json:"loaded"`
-	Taken  int            `json:"taken"`
 	Done   int            `json:"done"`
-	By     map[string]int `json:"by"` // By counts the completed orders of each worker.
+	Open   []int          `json:"open"` // Open has the numbers of the orders that are not done.
+	By     map[string]int `json:"by"`   // By counts the completed orders of each worker.
 }
 
 // store serves the totals over HTTP. It saves them to a file, so that the database keeps its orders when it is
-// restarted on another node.
+// restarted on the same host.
 type store struct {
-	file string
-	mu   sync.Mutex
-	t    totals
+	file    string
+	mu      sync.Mutex
+	t       totals
+	takenAt map[int]time.Time // takenAt says when each open order was last handed to a worker.
+}
+
+// openStore reads the orders from file, which need not exist.
+func openStore(file string) (*store, error) {
+	s := &store{file: file, t: totals{By: map[string]int{}}, takenAt: map[int]time.Time{}}
+	data, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(data, &s.t); err != nil {
+		return nil, fmt.Errorf("read %s: %w", file, err)
+	}
+	return s, nil
 }
 
 func runDB(ctx context.Context, args []string) error {
-	var addr string
-	s := &store{}
+	var addr, file string
 	parseFlags("db", args, func(f *flag.FlagSet) {
 		f.StringVar(&addr, "addr", "127.0.0.1:61010", "address to listen on")
-		f.StringVar(&s.file, "file", "shop.json", "file to keep the orders in")
+		f.StringVar(&file, "file", "shop.json", "file to keep the orders in")
 	})
-	if data, err := os.ReadFile(s.file); err == nil {
-		if err := json.Unmarshal(data, &s.t); err != nil {
-			return fmt.Errorf("read %s: %w", s.file, err)
-		}
-		s.t.Taken = s.t.Done // Orders that were in progress before the restart are handed out again.
-	}
-	if s.t.By == nil {
-		s.t.By = map[string]int{}
+	s, err := openStore(file)
+	if err != nil {
+		return err
 	}
 	fmt.Printf("%d orders, %d done\n", s.t.Loaded, s.t.Done)
 	mux := http.NewServeMux()
@@ -53,23 +72,41 @@ func runDB(ctx context.Context, args []string) error {
 	return serve(ctx, addr, mux)
 }
 
-func (s *store) load(w http.ResponseWriter, _ *http.Request) { s.update(w, func() { s.t.Loaded++ }) }
+func (s *store) load(w http.ResponseWriter, _ *http.Request) {
+	s.update(w, func() {
+		s.t.Loaded++
+		s.t.Open = append(s.t.Open, s.t.Loaded)
+	})
+}
 
+// take responds with the number of the oldest open order that no worker is processing.
 func (s *store) take(w http.ResponseWriter, _ *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.t.Taken >= s.t.Loaded {
-		w.WriteHeader(http.StatusNoContent)
-		return
+	for _, order := range s.t.Open {
+		if at, isTaken := s.takenAt[order]; !isTaken || time.Since(at) >= workTimeout {
+			s.takenAt[order] = time.Now()
+			fmt.Fprintln(w, order)
+			return
+		}
 	}
-	s.t.Taken++
-	fmt.Fprintln(w, s.t.Taken)
+	w.WriteHeader(http.StatusNoContent)
 }
 
+// done completes an order. If two workers have got the same order, only the first result counts.
 func (s *store) done(w http.ResponseWriter, r *http.Request) {
+	order, err := strconv.Atoi(r.FormValue("order"))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
 	s.update(w, func() {
-		s.t.Done++
-		s.t.By[r.FormValue("worker")]++
+		if i := slices.Index(s.t.Open, order); i >= 0 {
+			s.t.Open = slices.Delete(s.t.Open, i, i+1)
+			delete(s.takenAt, order)
+			s.t.Done++
+			s.t.By[r.FormValue("worker")]++
+		}
 	})
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -13,9 +14,12 @@ func deployShop(ctx context.Context, bin, dir, app string, n *demoNode) error {
 	if err := os.MkdirAll(app, 0o755); err != nil {
 		return err
 	}
+	if err := copyAppFile(filepath.Join(dir, "shop"), app); err != nil {
+		return err
+	}
 	client := filepath.Join(bin, "supervisorctl")
 	for _, args := range [][]string{
-		{"cp", filepath.Join(dir, "shop", "supvisors.conf"), filepath.Join(bin, "shop"), app},
+		{"cp", filepath.Join(bin, "shop"), app},
 		{client, "-c", n.configFile, "deploy", app},
 	} {
 		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
@@ -27,4 +31,18 @@ func deployShop(ctx context.Context, bin, dir, app string, n *demoNode) error {
 		}
 	}
 	return nil
+}
+
+// copyAppFile copies supvisors.conf between two folders. If the demo runs as root, the copy gets user=root, because
+// the nodes would otherwise create an account for the app on this host. Nodes without root would warn of that option.
+func copyAppFile(from, to string) error {
+	const name = "supvisors.conf"
+	text, err := os.ReadFile(filepath.Join(from, name))
+	if err != nil {
+		return err
+	}
+	if os.Geteuid() == 0 {
+		text = bytes.Replace(text, []byte("[app:shop]"), []byte("[app:shop]\nuser=root"), 1)
+	}
+	return os.WriteFile(filepath.Join(to, name), text, 0o644)
 }

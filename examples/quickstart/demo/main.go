@@ -189,7 +189,7 @@ func printInstructions(ctx context.Context, bin, app string, nodes []*demoNode) 
 		}
 		fmt.Printf("  %-16s %-8s %s\n", p.Application+":"+p.Name, p.State, strings.Join(where, ", "))
 	}
-	// The README names the same two nodes. The dashboard must be on a node that survives.
+	// The README names the same two nodes. The dashboard and the database must be on nodes that survive.
 	victim, survivor := nodes[0], nodes[1]
 	printClients(bin, survivor)
 	fmt.Printf(`

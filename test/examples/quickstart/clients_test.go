@@ -87,17 +87,18 @@ func readClientCommands(t *testing.T, d *demo) []string {
 	return strings.Split(strings.ReplaceAll(string(block), "127.0.0.1:61002", address), "\n")
 }
 
-// awaitShop waits until url serves the page of the shop.
-func awaitShop(t *testing.T, url string) {
+// awaitShop waits until url serves the page of the shop, with the given number of orders, all of them done.
+func awaitShop(t *testing.T, url string, orders int) {
 	t.Helper()
-	wait.UntilNoProblem(t, time.Minute, "the ingress serves the shop", func() string {
+	want := fmt.Sprintf(">%d of %[1]d orders are done", orders)
+	wait.UntilNoProblem(t, time.Minute, "the ingress serves "+want, func() string {
 		response, err := http.Get(url)
 		if err != nil {
 			return err.Error()
 		}
 		defer response.Body.Close()
 		page, err := io.ReadAll(response.Body)
-		if err != nil || !strings.Contains(string(page), "orders are done") {
+		if err != nil || !strings.Contains(string(page), want) {
 			return fmt.Sprintf("got the status %s, the error %v and the page\n%s", response.Status, err, page)
 		}
 		return ""

@@ -24,9 +24,16 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
+// The database loads firstOrders when it starts, which are fewer than in the demo to keep the test short. The test
+// adds laterOrders just before the failover.
+const (
+	firstOrders = 10
+	laterOrders = 20
+)
+
 // copyExample copies the quickstart to a temporary directory, replaces its ports with free ones, and builds its
-// programs. It returns the directory and the URLs of the nodes.
-func copyExample(t *testing.T) (root string, urls []string) {
+// programs. It returns the directory, the URLs of the nodes, and the address of the database.
+func copyExample(t *testing.T) (root string, urls []string, database string) {
 	t.Helper()
 	root = t.TempDir()
 	dir := filepath.Join(root, "examples", "quickstart")
@@ -48,6 +55,7 @@ func copyExample(t *testing.T) (root string, urls []string) {
 		}
 		text := regexp.MustCompile(`610[018]\d`).ReplaceAllStringFunc(string(data),
 			func(p string) string { return ports[p] })
+		text = strings.Replace(text, "-orders 200", fmt.Sprint("-orders ", firstOrders), 1)
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -57,27 +65,28 @@ func copyExample(t *testing.T) (root string, urls []string) {
 	for _, p := range []string{"61001", "61002", "61003"} {
 		urls = append(urls, "http://127.0.0.1:"+ports[p])
 	}
-	return root, urls
+	return root, urls, "127.0.0.1:" + ports["61010"]
 }
 
 // demo is the running demo command.
 type demo struct {
-	cmd  *exec.Cmd
-	out  *bufio.Scanner
-	tag  string
-	urls []string
-	root string
+	cmd      *exec.Cmd
+	out      *bufio.Scanner
+	stderr   bytes.Buffer
+	tag      string
+	urls     []string
+	database string
+	root     string
 }
 
 func startDemo(t *testing.T) *demo {
 	t.Helper()
-	root, urls := copyExample(t)
-	d := &demo{tag: tagtest.New(t), urls: urls, root: root}
+	root, urls, database := copyExample(t)
+	d := &demo{tag: tagtest.New(t), urls: urls, database: database, root: root}
 	d.cmd = exec.Command(filepath.Join(root, "bin", "demo"), "-bin", filepath.Join(root, "bin"), "-dir",
 		filepath.Join(root, "examples", "quickstart"))
 	d.cmd.Env = append(os.Environ(), d.tag)
-	var errors bytes.Buffer
-	d.cmd.Stderr = &errors
+	d.cmd.Stderr = &d.stderr
 	out, err := d.cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -87,7 +96,7 @@ func startDemo(t *testing.T) *demo {
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Log(errors.String())
+			t.Log(d.stderr.String())
 			logs, _ := filepath.Glob(filepath.Join(root, "examples", "quickstart", "run", "*.log"))
 			for _, log := range logs {
 				text, _ := os.ReadFile(log)
@@ -99,12 +108,16 @@ func startDemo(t *testing.T) *demo {
 	return d
 }
 
-// readUntil reads the demo's output up to a line that matches pattern, and returns the submatches.
+// readUntil reads the demo's output up to a line that matches pattern, and returns the submatches. A warning
+// fails the test.
 func (d *demo) readUntil(t *testing.T, pattern string) []string {
 	t.Helper()
 	re := regexp.MustCompile(pattern)
 	for d.out.Scan() {
 		t.Log(d.out.Text())
+		if strings.Contains(d.out.Text(), "warning:") {
+			t.Errorf("the demo prints %q", d.out.Text())
+		}
 		if m := re.FindStringSubmatch(d.out.Text()); m != nil {
 			return m
 		}
@@ -151,11 +164,13 @@ func allRunning(t *testing.T, url, without string) bool {
 	return len(procs) == 6
 }
 
-// checkReadme checks that the README names the dashboard and the node to kill that the demo prints.
-func checkReadme(t *testing.T, d *demo) {
+// checkReadme checks that the README names the dashboard and the node to kill that the demo prints. It returns
+// the identifier and the pid of the node to kill.
+func checkReadme(t *testing.T, d *demo) (identifier string, pid int) {
 	t.Helper()
 	dashboard := d.readUntil(t, `The dashboard of (node\d) is at (\S+)/ui/`)
-	victim := d.readUntil(t, `kill -9 \d+ +# kill (node\d)`)[1]
+	kill := d.readUntil(t, `kill -9 (\d+) +# kill (node(\d))`)
+	victim := kill[2]
 	readme, err := os.ReadFile("../../../README.md")
 	if err != nil {
 		t.Fatal(err)
@@ -169,34 +184,32 @@ func checkReadme(t *testing.T, d *demo) {
 	if victim == dashboard[1] {
 		t.Errorf("the demo proposes to kill %s, which serves the dashboard", victim)
 	}
+	// The pattern admits only digits.
+	pid, _ = strconv.Atoi(kill[1])
+	number, _ := strconv.Atoi(kill[3])
+	return strings.TrimPrefix(d.urls[number-1], "http://"), pid
 }
 
 // TestDemo checks the demo as the README describes it. Three nodes run the app, and each kind of client
-// queries them. When the Master is killed, another node takes over and the lost programs restart elsewhere.
-// Ctrl-C leaves no process behind.
+// queries them. When node1, the first Master, is killed, another node takes over, the lost programs restart
+// elsewhere, and all orders get done. Ctrl-C leaves no process behind.
 func TestDemo(t *testing.T) {
 	d := startDemo(t)
 	d.readUntil(t, `three nodes are in OPERATION after`)
-	m := d.readUntil(t, `Master: (node\d) \(pid (\d+)\)`)
+	d.readUntil(t, `Master: node\d \(pid \d+\)`)
 	checkPrintedClients(t, d)
 	shop := d.readUntil(t, `The shop is at (\S+)`)[1]
-	checkReadme(t, d)
-	pid, err := strconv.Atoi(m[2])
-	if err != nil {
-		t.Fatal(err)
-	}
+	victim, pid := checkReadme(t, d)
 	survivor := d.urls[2]
-	if m[1] == "node3" {
-		survivor = d.urls[0]
-	}
 	wait.Until(t, time.Minute, "the shop runs", func() bool { return allRunning(t, survivor, "") })
 
 	t.Run("after the deploy", func(t *testing.T) { checkClients(t, d, survivor) })
-	awaitShop(t, shop)
+	awaitShop(t, shop, firstOrders)
 
-	var before state
-	if err := call(t, survivor, "supvisors.get_supvisors_state", &before); err != nil {
-		t.Fatal(err)
+	load := exec.Command(filepath.Join(d.root, "bin", "shop"), "load", "-db", d.database, "-orders",
+		strconv.Itoa(laterOrders))
+	if out, err := load.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
 	}
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
@@ -204,13 +217,10 @@ func TestDemo(t *testing.T) {
 	wait.Until(t, time.Minute, "another Master, and the shop runs without the lost node", func() bool {
 		var s state
 		return call(t, survivor, "supvisors.get_supvisors_state", &s) == nil && s.Name == "OPERATION" &&
-			s.Master != "" &&
-			s.Master != before.Master && allRunning(t, survivor, before.Master)
+			s.Master != "" && s.Master != victim && allRunning(t, survivor, victim)
 	})
 	t.Run("after the failover", func(t *testing.T) { checkClients(t, d, survivor) })
-	if m[1] != "node2" { // The printed address belongs to node2.
-		awaitShop(t, shop)
-	}
+	awaitShop(t, shop, firstOrders+laterOrders)
 
 	if err := d.cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
@@ -219,6 +229,9 @@ func TestDemo(t *testing.T) {
 	}
 	if err := d.cmd.Wait(); err != nil && err != io.EOF {
 		t.Fatalf("demo: %v", err)
+	}
+	if strings.Contains(d.stderr.String(), "warning:") {
+		t.Error("the demo prints a warning on standard error")
 	}
 	if left := slices.DeleteFunc(tagtest.Find(d.tag), func(pid int) bool { return pid == os.Getpid() }); len(left) > 0 {
 		t.Fatalf("processes %v are left behind", left)
