@@ -106,6 +106,20 @@ func RolloutOf(r rollout.Rollout) ops.Rollout {
 	return result
 }
 
+// TimesOf returns the times of a roll-out's steps. It returns nil unless the roll-out is done and has any.
+func TimesOf(r rollout.Rollout) *ops.RolloutTimes {
+	if r.Phase != rollout.Done || r.Times == (rollout.Times{}) {
+		return nil
+	}
+	return &ops.RolloutTimes{
+		Prepare:     r.Times.Prepare.Seconds(),
+		PrepareOnce: r.Times.PrepareOnce.Seconds(),
+		Starts:      r.Times.Starts.Seconds(),
+		Soak:        r.Times.Soak.Seconds(),
+		After:       r.Times.After.Seconds(),
+	}
+}
+
 // PhaseOf returns the phase of a roll-out as clients see it, or "" if the roll-out has ended.
 func PhaseOf(r rollout.Rollout) ops.RolloutPhase {
 	switch {

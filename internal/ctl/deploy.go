@@ -175,7 +175,12 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	}
 	c.reportDroppedCommit(u.commit, r)
 	c.printSentSize(u)
-	return c.showRollout(ctx, r, showOptions{subject: releaseSubject(u.subject), began: began, printsAddresses: isApp})
+	return c.showRollout(ctx, r, showOptions{
+		subject:         releaseSubject(u.subject),
+		began:           began,
+		uploadTime:      time.Since(began) - u.waited,
+		printsAddresses: isApp,
+	})
 }
 
 // sendWhenFree sends an upload. While another roll-out or upload is in the way, it waits for up to the given time.
@@ -184,7 +189,9 @@ func (c *control) sendWhenFree(ctx context.Context, u *upload, options rpc.Map, 
 	waitCtx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	shown := ""
+	began := time.Now()
 	for delay := firstDelay; ; delay = min(2*delay, maxDelay) {
+		u.waited = time.Since(began)
 		r, err := c.sentApp.relocateResponse(c.sendUpload(ctx, u, options))
 		if !isFault(err, rpc.StillRunning) || waitCtx.Err() != nil {
 			return r, err

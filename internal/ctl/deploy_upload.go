@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/archive"
@@ -48,6 +49,8 @@ type upload struct {
 	// sentBytes is the size of the latest request's body, and wasDelta is true if that body was a delta.
 	sentBytes int64
 	wasDelta  bool
+	// waited is the time that has passed until no other roll-out or upload was in the way.
+	waited time.Duration
 
 	// warnings concern the choice of files, which only the client knows.
 	warnings []string

@@ -106,6 +106,8 @@ type showOptions struct {
 	subject rpc.Member
 	// began is the time at which the command began its work. It is zero if another command started the roll-out.
 	began time.Time
+	// uploadTime is how long the command took to pack and send a version. It is 0 if the command has sent none.
+	uploadTime time.Duration
 	// isCancellation is true if the command has canceled the roll-out, so that a rollback is a success.
 	isCancellation bool
 	// printsAddresses is true if a success ends with the URLs of the app.
@@ -148,7 +150,7 @@ func (c *control) showRollout(ctx context.Context, r ops.Rollout, o showOptions)
 	case o.printsAddresses:
 		addresses = c.awaitAddresses(ctx, name, timerStart)
 	}
-	c.printDuration(o.began)
+	c.printDuration(o, f.times)
 	for _, line := range addresses {
 		c.printLines(line)
 	}

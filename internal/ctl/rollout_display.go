@@ -91,15 +91,20 @@ func formatActivity(text string, began time.Time) string {
 	return fmt.Sprintf("[%v] %s", time.Since(began).Truncate(time.Second), text)
 }
 
-// printDuration prints, on a terminal, how long a roll-out has taken. It prints nothing if began is zero.
-func (c *control) printDuration(began time.Time) {
-	if began.IsZero() || console.ScreenOf(c.out) == nil {
+// printDuration prints, on a terminal, how long a roll-out has taken. After a successful deploy, it adds where the
+// time went. It prints nothing if another command has started the roll-out.
+func (c *control) printDuration(o showOptions, times *ops.RolloutTimes) {
+	if o.began.IsZero() || console.ScreenOf(c.out) == nil {
 		return
 	}
-	elapsed := max(time.Since(began).Round(time.Second), time.Second)
-	if c.exitStatus == exitSuccess {
-		c.printf("Done in %v", elapsed)
-	} else {
-		c.printf("Failed after %v", elapsed)
+	elapsed := time.Since(o.began)
+	rounded := max(elapsed.Round(time.Second), time.Second)
+	switch {
+	case c.exitStatus != exitSuccess:
+		c.printf("Failed after %v", rounded)
+	case o.uploadTime > 0:
+		c.printf("Done in %v (%s)", rounded, describeDeployTimes(elapsed, o.uploadTime, times))
+	default:
+		c.printf("Done in %v", rounded)
 	}
 }

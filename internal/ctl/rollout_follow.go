@@ -34,6 +34,8 @@ type follower struct {
 	// serial identifies the roll-out. seen counts the progress lines, and cursor marks the output, received so far.
 	serial, seen int
 	cursor       string
+	// times is nil until the daemon has sent the times of the roll-out's steps.
+	times *ops.RolloutTimes
 }
 
 // awaitRollout waits for the end of a roll-out that another command has started.
@@ -120,6 +122,7 @@ func (f *follower) poll(ctx context.Context) (r ops.Rollout, output []ops.Output
 		result, err := fetch[ops.RolloutOutput](ctx, f.control, "ops.rollout_output", withCursor)
 		if err == nil {
 			f.cursor = result.Cursor
+			f.times = result.Times
 			return result.Rollout, result.Output, nil
 		}
 		// An earlier release lacks ops.rollout_output. It responds with Forbidden if the user may access only

@@ -56,6 +56,17 @@ type RolloutOutput struct {
 	Output []OutputLine `xmlrpc:"output"`
 	// Cursor is the value that the client passes in its next request to get only newer output.
 	Cursor string `xmlrpc:"cursor"`
+	// Times is nil unless the roll-out is done. An older daemon omits it.
+	Times *RolloutTimes `xmlrpc:"times,omitempty"`
+}
+
+// RolloutTimes has the seconds that the steps of a roll-out have taken; see rollout.Times.
+type RolloutTimes struct {
+	Prepare     float64 `xmlrpc:"prepare"`
+	PrepareOnce float64 `xmlrpc:"prepare_once"`
+	Starts      float64 `xmlrpc:"starts"`
+	Soak        float64 `xmlrpc:"soak"`
+	After       float64 `xmlrpc:"after"`
 }
 
 // OutputLine is a line of output from a release's prepare or prepare_once command on one node.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/hlc"
 	"github.com/supvisors/supvisors/internal/cluster/identity"
@@ -69,12 +70,16 @@ type Update struct {
 	KnowsClock bool `json:"knows_clock,omitempty"`
 	// KnowsPartial is false if the sender is an older daemon, which needs the full state in each update.
 	KnowsPartial bool `json:"knows_partial,omitempty"`
+	// KnowsSoaking is false if the sender is an older daemon, which never sets Soaking.
+	KnowsSoaking bool `json:"knows_soaking,omitempty"`
 	// Behind holds, for each subject, the reason why the sender lacks the latest complete version.
 	Behind map[Subject]string `json:"behind,omitempty"`
 	// Waits holds what the sender has waited for in the running roll-outs.
 	Waits map[Subject]Waits `json:"waits,omitempty"`
 	// Soaks names the running roll-outs in which the sender has begun its soak.
 	Soaks map[Subject]ID `json:"soaks,omitempty"`
+	// Soaking lists the subjects that the sender is soaking at this moment. Unlike Soaks, it decides nothing.
+	Soaking []Subject `json:"soaking,omitempty"`
 	// FailedSpares holds the spares that the sender has given up in the running roll-outs.
 	FailedSpares map[Subject]FailedSpares `json:"failed_spares,omitempty"`
 }
@@ -104,6 +109,11 @@ type Core struct {
 	waits map[Subject]Waits
 	// soaks is this node's value for Update.Soaks. It is not saved, because its loss only slows a roll-out down.
 	soaks map[Subject]ID
+	// soaking is this node's value for Update.Soaking, with an entry for each running soak.
+	soaking []Subject
+	// stopwatches measures the running roll-outs while this node is the Master. now is the time of the current event.
+	stopwatches map[Subject]*stopwatch
+	now         time.Time
 	// failedSpares is this node's value for Update.FailedSpares. It is not saved, because it belongs to running tasks.
 	failedSpares map[Subject]FailedSpares
 	// resumed marks the subjects whose Prepare or Try task was interrupted by an in-place upgrade.
@@ -151,6 +161,7 @@ func New(cfg Config, saved Saved) *Core {
 		tasks:       map[Subject]Task{},
 		waits:       map[Subject]Waits{},
 		soaks:       map[Subject]ID{},
+		stopwatches: map[Subject]*stopwatch{},
 		received:    map[string]bool{},
 		unsupported: map[string]bool{},
 		reports:     map[string]map[Subject]Report{},
@@ -236,6 +247,9 @@ func (c *Core) SetMembers(master string, up []string) {
 		}
 	}
 	maps.DeleteFunc(c.delivered, func(node string, _ sentState) bool { return !c.up[node] })
+	if master != c.cfg.Self && master != "" {
+		clear(c.stopwatches)
+	}
 	if master != c.master {
 		c.master = master
 		c.notify(master)

@@ -114,6 +114,7 @@ func (c *Core) Start(request Request, epoch int, now time.Time) (Rollout, error)
 		delete(c.unsupported, node)
 	}
 	c.merge(r)
+	c.startStopwatch(&r)
 	return r, nil
 }
 
@@ -146,6 +147,7 @@ func (c *Core) advanceRollouts() (moved bool) {
 		c.withdrawWithoutData(&r)
 		c.resolveUnknownResult(&r)
 		c.advance(&r)
+		c.measure(c.rollouts[subject], &r)
 		if r.compare(c.rollouts[subject]) > 0 {
 			c.merge(r)
 			moved = true

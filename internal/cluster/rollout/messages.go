@@ -77,9 +77,11 @@ func (c *Core) updateSince(base sentState, node string) Update {
 		KnowsRounds:  true,
 		KnowsClock:   true,
 		KnowsPartial: true,
+		KnowsSoaking: true,
 		Behind:       map[Subject]string{},
 		Waits:        maps.Clone(c.waits),
 		Soaks:        maps.Clone(c.soaks),
+		Soaking:      slices.Clone(c.soaking),
 		FailedSpares: maps.Clone(c.failedSpares),
 	}
 	for _, subject := range c.subjects() {

@@ -76,6 +76,7 @@ func (l *migrationLog) isWitness(node string, r *Rollout) bool {
 
 // SetTime sets the current time. Call it before each event, because the core reads no clock.
 func (c *Core) SetTime(now time.Time) {
+	c.now = now
 	c.migrations.now = now
 	for i, m := range c.migrations.open {
 		if m.Since.IsZero() || m.Since.After(now) { // The record is from the start, or the clock was set back.

@@ -22,6 +22,8 @@ func (w *world) beginSoak(h *host, task *running) {
 	if subject := task.Rollout.Subject; h.tasks[subject] == task && !h.isEmpty {
 		w.ready[task.Version.Sum] = append(w.ready[task.Version.Sum], h.name)
 		h.core.SoakBegan(subject)
+		h.core.SetSoaking(subject, true)
+		task.isSoaking = true
 	}
 }
 

@@ -323,6 +323,8 @@ type Rollout struct {
 	// their side of a partition. IsRollbackFinal is true once the Master has seen that they have not done so.
 	Uninformed      []string `json:"uninformed,omitempty"`
 	IsRollbackFinal bool     `json:"rollback_final,omitempty"`
+
+	Times Times `json:"times,omitzero"`
 }
 
 // State returns the state of the roll-out as users see it: the result of Phase.State, or Degraded.
@@ -374,6 +376,7 @@ func (r *Rollout) compare(o *Rollout) int {
 		cmp.Compare(o.NodesAhead, r.NodesAhead), slices.Compare(r.EarlyReturns, o.EarlyReturns),
 		slices.Compare(r.Sick, o.Sick), slices.Compare(r.DroppedSpares, o.DroppedSpares),
 		cmp.Compare(r.doubtProgress(), o.doubtProgress()), slices.Compare(r.Uninformed, o.Uninformed),
+		r.Times.compare(o.Times),
 	)
 }
 

@@ -94,7 +94,8 @@ type host struct {
 
 type running struct {
 	Task
-	cancel func()
+	cancel    func()
+	isSoaking bool
 }
 
 func newWorld(seed uint64, size int) *world {
@@ -298,6 +299,9 @@ func (w *world) start(h *host, t Task) {
 			return
 		}
 		delete(h.tasks, subject)
+		if task.isSoaking {
+			h.core.SetSoaking(subject, false)
+		}
 		if t.Action == Try && out.Err == nil {
 			w.tried[t.Version.Sum] = append(w.tried[t.Version.Sum], h.name)
 		}

@@ -71,6 +71,7 @@ func (p *Part) FollowOutput(
 		}
 	default:
 		result.Rollout = api.RolloutOf(p.withMissingProcesses(ctx, r))
+		result.Times = api.TimesOf(r)
 		result.Output, cursor = p.collectOutput(ctx, r, cursor)
 	}
 	text, err := json.Marshal(cursor)

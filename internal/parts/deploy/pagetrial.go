@@ -165,7 +165,11 @@ func (t *openTrial) soakAndJudge(ctx context.Context, d time.Duration, onSoak fu
 	err := t.soakWithRequests(ctx, d, func() {
 		hasSoaked = true
 		onSoak()
+		t.setSoaking(true)
 	})
+	if hasSoaked {
+		defer t.setSoaking(false)
+	}
 	if err != nil || !hasSoaked || len(t.pages.judged) == 0 {
 		return err
 	}

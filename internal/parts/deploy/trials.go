@@ -26,6 +26,8 @@ type openTrial struct {
 	requests requestJudge
 	// pages is the zero value in a trial that cannot reject its version.
 	pages pageTrial
+	// setSoaking reports the beginning and the end of a soak to the roll-out core.
+	setSoaking func(hasBegun bool)
 }
 
 // newTrial returns a trial that acts for the caller of ctx, but does not end with ctx. The processes in ran were
@@ -48,7 +50,12 @@ func (d *driver) newTrial(
 		},
 	}
 	trialCtx, cancel := context.WithCancel(detached)
-	return &openTrial{Trial: d.deps.Supervisor.NewTrial(trialCtx, cfg), began: time.Now(), cancel: cancel}
+	return &openTrial{
+		Trial:      d.deps.Supervisor.NewTrial(trialCtx, cfg),
+		began:      time.Now(),
+		cancel:     cancel,
+		setSoaking: func(hasBegun bool) { d.dispatch(func(c *rollout.Core) { c.SetSoaking(subject, hasBegun) }) },
+	}
 }
 
 func (t *openTrial) close() {

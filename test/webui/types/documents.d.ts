@@ -63,7 +63,8 @@ interface Release { name: string; number: number; file: string; sum: string; sin
 interface ReleaseDifference { name: string; node: string; text: string; }
 interface ReleaseStatus { releases: Release[]; rollouts: Rollout[]; differences: ReleaseDifference[]; }
 interface OutputLine { node: string; text: string; }
-interface RolloutOutput { rollout: Rollout; output: OutputLine[]; cursor: string; }
+interface RolloutTimes { prepare: number; prepare_once: number; starts: number; soak: number; after: number; }
+interface RolloutOutput { rollout: Rollout; output: OutputLine[]; cursor: string; times: RolloutTimes; }
 interface SecretInfo { name: string; changed: string; by: string; }
 interface Owner { name: string; node: string; token: number; until: number; }
 interface Voting { voters: string[]; problem: string; }
