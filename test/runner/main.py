@@ -20,6 +20,9 @@ from .schedule import Limits, start_order
 # If more jobs than this fail, the load of the machine is not the cause, and --retry does not run them again.
 MAX_RETRIES = 20
 
+# The summary quotes at most this many lines of all failure texts together, so that it fits into the end of a log.
+MAX_QUOTED_LINES = 24
+
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
@@ -128,8 +131,19 @@ def print_summary(results: list[Result], flaky: list[Result], seconds: float) ->
     if flaky:
         print("\nflaky, failed beside other tests and passed alone:", *(result.id for result in flaky), sep="\n  ")
     if has_failure(results):
-        print("\nfailed:", *(rerun_command(result) for result in results if result.outcome == "failed"), sep="\n  ")
+        print_failures([result for result in results if result.outcome == "failed"])
     print(f"\n{count_outcomes(results)} in {seconds // 60:.0f}m{seconds % 60 // 1:02.0f}s")
+
+
+def print_failures(failures: list[Result]) -> None:
+    """Prints the command for each failed test, and the last lines of its failure text."""
+    count = max(1, MAX_QUOTED_LINES // len(failures))
+    print("\nfailed:")
+    for result in failures:
+        print(f"  {rerun_command(result)}")
+        lines = [line for line in result.text.splitlines() if line.strip()]
+        for line in lines[-count:]:
+            print(f"      {line[:300]}")
 
 
 def rerun_command(result: Result) -> str:

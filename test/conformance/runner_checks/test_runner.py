@@ -73,3 +73,14 @@ class Retry(unittest.TestCase):
         self.assertNotIn("once more", result.stdout)
         for name in files:
             self.assertIn(name, result.stdout.partition("\nfailed:")[2])
+
+
+class Summary(unittest.TestCase):
+    def test_ends_with_the_text_of_each_failure(self) -> None:
+        files = {
+            "cases/a/long.sh": SHELL_CASE % "seq 100; wrong ran twice",
+            "conformance/a/test_long.py": SUITE % ("self.fail('line\\n' * 100 + 'never ran')", "test_a"),
+        }
+        end = "\n".join(run(files).stdout.splitlines()[-40:]).partition("\nfailed:")[2]
+        for text in *files, "wrong: ran twice", "never ran":
+            self.assertIn(text, end)
