@@ -10,10 +10,10 @@ RUFF ?= ruff
 MYPY ?= mypy
 
 # Every go command gets the same flags, also those that tests and linters run, so each package is compiled only once.
-export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath
+# The tests do not run go vet, because make lint does. With less garbage collection, the compiler, the linker and vet need a fifth
+# less time. Their output and the tests are not affected.
+export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -vet=off '-toolexec=env GOGC=400 GOMEMLIMIT=600MiB'
 export CGO_ENABLED := 0
-# With less garbage collection, the compiler and the linker need a fifth less time. Their output and the tests are not affected.
-FAST_TOOLS = -toolexec 'env GOGC=400 GOMEMLIMIT=600MiB'
 
 .PHONY: go build demo test test-all test-skipped race race-short conformance sim sim-new planted fuzz e2e nemesis
 .PHONY: upgrade-test systemd platforms webui bench apps stacks ansible nightly
@@ -26,7 +26,7 @@ go:
 # everything goes to bin/, as static binaries
 build: go
 	@[ -d bin ] || echo 'The first build takes a few minutes.'
-	$(GO) build $(FAST_TOOLS) -o bin/ ./supvisors ./supervisorctl ./examples/shop ./examples/plant ./examples/quickstart/demo
+	$(GO) build -o bin/ ./supvisors ./supervisorctl ./examples/shop ./examples/plant ./examples/quickstart/demo
 
 # deploys an app to three nodes that run in the foreground
 demo: build
@@ -45,8 +45,7 @@ BROAD = $(addprefix ./internal/,config/ini history/eventlog history/usage ingres
 SHORTENED = $(sort $(dir $(shell grep -rl --include=*_test.go -e 'testing.Short()' -e storytest.ParseFlags ./internal ./rest ./rpc ./rules)))
 # RUN_TESTS ends with the commands for failed and skipped tests. With SKIPPED=FILE, it appends the skipped tests to a file.
 RUN_TESTS = PROGRAMS=$(CURDIR)/bin $(GO) -C tools run ./tests -save-skipped "$(abspath $(SKIPPED))"
-# make lint runs go vet.
-TEST_FLAGS = $(FAST_TOOLS) -vet=off -p 4 -parallel 4
+TEST_FLAGS = -p 4 -parallel 4
 
 # most unit tests, short simulations, and the demo's failover as four kinds of client see it
 test: build
@@ -64,14 +63,15 @@ test-skipped: build
 
 # all packages under the race detector, which needs a C compiler. The simulations are short, because it slows them tenfold
 race: build
-	CGO_ENABLED=1 $(RUN_TESTS) -- -race -vet=off -short -timeout 60m ./...
+	CGO_ENABLED=1 $(RUN_TESTS) -- -race -short -timeout 60m ./...
 
 # CONCURRENT lists the packages in which the most goroutines share state.
 CONCURRENT = ./internal/supervisor ./internal/supervisor/child ./internal/supervisor/logfile ./internal/node \
 	./internal/node/gossip ./internal/history/eventlog ./internal/listener ./internal/ingress/proxy
 
+# Everything is compiled anew for the race detector, which is quicker without the information for debuggers.
 race-short:
-	CGO_ENABLED=1 $(RUN_TESTS) -- -race $(TEST_FLAGS) -short $(CONCURRENT)
+	CGO_ENABLED=1 $(RUN_TESTS) -- -race -gcflags=all=-dwarf=false $(TEST_FLAGS) -short $(CONCURRENT)
 
 # the black-box suites and cases, see test/README.md. With PEER=1, the real Supervisor and Supvisors are tested instead
 conformance: $(if $(PEER),,build)
@@ -131,7 +131,7 @@ ansible: build
 
 # upgrades three nodes in place from two released binaries, which it builds from the git history and keeps in bin/cache
 upgrade-test: build
-	UPGRADE=1 PROGRAMS=$(CURDIR)/bin $(GO) test -vet=off -count=1 -timeout 30m -v ./test/upgrade
+	UPGRADE=1 PROGRAMS=$(CURDIR)/bin $(GO) test -count=1 -timeout 30m -v ./test/upgrade
 
 # the .deb under a real systemd, in a virtual machine. For root on Debian 12
 systemd:
@@ -142,12 +142,9 @@ systemd:
 platforms: go
 	GO=$(GO) test/platforms/run $(ON)
 
-# the dashboard in a real browser. Its tests are a module of their own, which lint does not reach
+# the dashboard in a real browser. Its tests are a module of their own
 webui: build
 	cd test/webui && { npm ci --ignore-scripts --no-audit --no-fund || echo 'npm ci did not succeed: axe-core and TypeScript are left out'; }
-	@test -z "$$(gofmt -l test/webui)" || { echo 'gofmt -w is needed for:'; gofmt -l test/webui; exit 1; }
-	$(GO) build -modfile=tools/go.mod -o bin/ honnef.co/go/tools/cmd/staticcheck
-	cd test/webui && $(GO) vet ./... && ../../bin/staticcheck ./...
 	cd test/webui && $(GO) test -count=1 -timeout 60m -parallel 1 ./...
 
 # the size of the daemon as it is packaged, and a line for each benchmark that lives beside the code
@@ -161,22 +158,31 @@ nightly:
 	$(MAKE) --keep-going test test-all race e2e nemesis apps stacks ansible systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
 		status=$$?; $(MAKE) sim-new && exit $$status
 
-# builds and vets the client for macOS and Windows. Its tests need Linux, so go vet gets the other files by name
+# builds and vets the client for macOS and Windows. Its tests need Linux, so an overlay hides them from go vet
+# Nothing runs these builds, so the compiler need not optimize them
+cross-client: export GOFLAGS += '-gcflags=all=-N -l -dwarf=false'
 cross-client:
+	@mkdir -p bin/cache
+	@echo "{\"Replace\": {$$(find . -name '*_test.go' | sed 's/.*/"&": ""/' | paste -sd, -)}}" >bin/cache/no-tests.json
 	@set -e; for target in darwin/arm64 windows/amd64; do \
 		echo "== $$target"; \
 		export GOOS=$${target%/*} GOARCH=$${target#*/}; \
 		$(GO) build -o /dev/null ./supervisorctl; \
-		$(GO) list -deps -f '{{if and .Module .Module.Main}}{{range .GoFiles}} {{$$.Dir}}/{{.}}{{end}}{{end}}' ./supervisorctl | \
-			xargs -L 1 $(GO) vet; \
+		packages=$$($(GO) list -deps -f '{{if and .Module .Module.Main}}{{.ImportPath}}{{end}}' ./supervisorctl); \
+		$(GO) vet -overlay bin/cache/no-tests.json $$packages; \
 	done
 
 lint: lint-go lint-scripts lint-workflows
 
+# checks the product's module, and those of the tools and of the browser tests
 lint-go:
 	@test -z "$$(gofmt -l .)" || { echo 'gofmt -w is needed for:'; gofmt -l .; exit 1; }
-	$(GO) vet ./...
-	$(GO) tool -modfile=tools/go.mod staticcheck ./...
+	$(GO) build -modfile=tools/go.mod -o bin/cache/ honnef.co/go/tools/cmd/staticcheck
+	@set -e; for module in . tools test/webui; do \
+		echo "== go vet and staticcheck in $$module"; \
+		$(GO) -C $$module vet ./...; \
+		(cd $$module && GOGC=400 GOMEMLIMIT=3GiB "$(CURDIR)/bin/cache/staticcheck" ./...); \
+	done
 
 LINTER = $(GO) tool -modfile=tools/lint/go.mod
 TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call probes recipe_ci recipe_databases recipe_page visits waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
@@ -219,4 +225,4 @@ packages:
 
 # the .deb takes the place of Debian's supervisor and gives it back, in a copy of this machine. For root on Debian, with lintian
 packages-test:
-	cd tools && $(GO) vet ./... && $(GO) tool staticcheck ./... && $(GO) test -count=1 -timeout 30m -v ./package
+	cd tools && $(GO) test -count=1 -timeout 30m -v ./package

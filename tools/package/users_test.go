@@ -106,7 +106,7 @@ func goInstall(t *testing.T, clone, dir string) string {
 	install := exec.Command("/bin/sh", "-ec", sectionCommands(t, readPage(t), "go install"))
 	install.Dir = dir
 	install.Env = append(os.Environ(), "GOBIN="+bin, "GOMODCACHE="+filepath.Join(dir, "modules"),
-		"GOFLAGS=-modcacherw -trimpath", "GOWORK=off",
+		"GOFLAGS="+os.Getenv("GOFLAGS")+" -modcacherw -trimpath", "GOWORK=off",
 		"GOPROXY=file://"+strings.TrimSpace(string(cache))+"/cache/download", "GOSUMDB=off",
 		"GOPRIVATE=github.com/supvisors",
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+clone+".insteadOf",
