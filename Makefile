@@ -69,9 +69,8 @@ race: build
 CONCURRENT = ./internal/supervisor ./internal/supervisor/child ./internal/supervisor/logfile ./internal/node \
 	./internal/node/gossip ./internal/history/eventlog ./internal/listener ./internal/ingress/proxy
 
-# Everything is compiled anew for the race detector, which is quicker without the information for debuggers.
 race-short:
-	CGO_ENABLED=1 $(RUN_TESTS) -- -race -gcflags=all=-dwarf=false $(TEST_FLAGS) -short $(CONCURRENT)
+	CGO_ENABLED=1 $(RUN_TESTS) -- -race $(TEST_FLAGS) -short $(CONCURRENT)
 
 # the black-box suites and cases, see test/README.md. With PEER=1, the real Supervisor and Supvisors are tested instead
 conformance: $(if $(PEER),,build)
