@@ -183,7 +183,10 @@ lint-go:
 		(cd $$module && GOGC=400 GOMEMLIMIT=3GiB "$(CURDIR)/bin/cache/staticcheck" ./...); \
 	done
 
-LINTER = $(GO) tool -modfile=tools/lint/go.mod
+# "go tool" would ignore -trimpath, and so compile the standard library a second time.
+LINTER = $(GO) run -modfile=tools/lint/go.mod
+SHFMT = $(LINTER) mvdan.cc/sh/v3/cmd/shfmt
+ACTIONLINT = $(LINTER) github.com/rhysd/actionlint/cmd/actionlint
 TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call probes recipe_ci recipe_databases recipe_page visits waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
 SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/* test/platforms/run test/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
 
@@ -197,22 +200,22 @@ lint-scripts:
 	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS)
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/stacks/run $(wildcard test/stacks/*.py)
 	@echo shellcheck; shellcheck $(SCRIPTS)
-	@echo shfmt; $(LINTER) shfmt --diff $(SCRIPTS)
+	@echo shfmt; $(SHFMT) --diff $(SCRIPTS)
 
 lint-workflows:
-	$(LINTER) actionlint
-	sed -n '/^```yaml$$/,/^```$$/{/^```/!p;}' docs/apps/ci.md | $(LINTER) actionlint -
+	$(ACTIONLINT)
+	sed -n '/^```yaml$$/,/^```$$/{/^```/!p;}' docs/apps/ci.md | $(ACTIONLINT) -
 
 # formats Go, Python and shell code as lint wants it
 format:
 	gofmt -w .
 	$(RUFF) check --select I --fix
 	$(RUFF) format
-	@echo shfmt; $(LINTER) shfmt --write $(SCRIPTS)
+	@echo shfmt; $(SHFMT) --write $(SCRIPTS)
 
 # known vulnerabilities in the code that the programs call. It needs the network
 vulncheck:
-	$(LINTER) govulncheck ./...
+	$(LINTER) golang.org/x/vuln/cmd/govulncheck ./...
 
 # what users install, in bin/dist: an archive for each architecture, a bill of materials, SHA256SUMS; with packages a .deb and an .rpm too
 # There are also archives of the client for macOS and Windows. make packages ARCH=amd64 makes only those for Linux on one architecture
