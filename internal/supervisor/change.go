@@ -58,18 +58,19 @@ func (s *Supervisor) awaitReloaded(c config.Changes, err error) (config.Changes,
 }
 
 // Stage is like Reread, but does not wait. It is for a roll-out, which writes the templates in a step of its own.
-func (s *Supervisor) Stage() (config.Changes, error) { return s.reread((*config.Config).BrokenError) }
+func (s *Supervisor) Stage() (config.Changes, error) {
+	return s.reread((*config.Config).BrokenError, anyGroup)
+}
 
 // StageGroup is like Stage for a single group. It ignores errors and changes in other groups.
 func (s *Supervisor) StageGroup(name string) (config.Changes, error) {
-	c, err := s.reread(func(cfg *config.Config) error { return cfg.GroupError(name) })
-	for _, names := range []*[]string{&c.Added, &c.Changed, &c.Removed} {
-		*names = slices.DeleteFunc(*names, func(other string) bool { return other != name })
-	}
-	return c, err
+	validate := func(cfg *config.Config) error { return cfg.GroupError(name) }
+	return s.reread(validate, func(group string) bool { return group == name })
 }
 
-func (s *Supervisor) reread(validate func(*config.Config) error) (config.Changes, error) {
+func anyGroup(string) bool { return true }
+
+func (s *Supervisor) reread(validate func(*config.Config) error, wanted func(string) bool) (config.Changes, error) {
 	cfg, err := s.deps.Reload()
 	if err == nil {
 		err = validate(cfg)
@@ -85,20 +86,27 @@ func (s *Supervisor) reread(validate func(*config.Config) error) (config.Changes
 		s.deps.Reloaded(cfg)
 	}
 	s.syncSockets()
-	return s.changes(cfg), nil
+	return s.changes(cfg, wanted), nil
 }
 
 // Changes returns how the groups of a configuration differ from the active ones.
-func (s *Supervisor) Changes(cfg *config.Config) config.Changes {
+func (s *Supervisor) Changes(cfg *config.Config) config.Changes { return s.changesOf(cfg, anyGroup) }
+
+// changesOf is like Changes, but compares only the wanted groups. A comparison builds the spec of each replica, so the
+// deploy of one app must not compare all others.
+func (s *Supervisor) changesOf(cfg *config.Config, wanted func(group string) bool) config.Changes {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.changes(cfg)
+	return s.changes(cfg, wanted)
 }
 
-// changes is like Changes, but does not lock mu.
-func (s *Supervisor) changes(cfg *config.Config) config.Changes {
+// changes is like changesOf, but does not lock mu. It calls wanted with mu held.
+func (s *Supervisor) changes(cfg *config.Config, wanted func(group string) bool) config.Changes {
 	active := &config.Config{}
 	for _, g := range s.current.Load().byPriority() {
+		if !wanted(g.config.Name) {
+			continue
+		}
 		now := g.config
 		now.Specs = nil
 		for _, m := range g.procs {
@@ -112,6 +120,9 @@ func (s *Supervisor) changes(cfg *config.Config) config.Changes {
 	}
 	target := &config.Config{Broken: cfg.Broken}
 	for _, configured := range cfg.Groups {
+		if !wanted(configured.Name) {
+			continue
+		}
 		// After an error, the group lacks a replica. It then counts as changed, and its update reports the error.
 		g, _ := withHeldReplicas(configured, s.current.Load().named(configured.Name), map[*proc]*process.Spec{})
 		target.Groups = append(target.Groups, g)

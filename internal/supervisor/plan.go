@@ -36,18 +36,15 @@ func (s *Supervisor) Plan(cfg *config.Config) ([]Planned, error) {
 	if err := cfg.NodeError(); err != nil {
 		return nil, err
 	}
-	return s.PlanGroups(cfg, func(string) bool { return true })
+	return s.PlanGroups(cfg, anyGroup)
 }
 
 // PlanGroups is like Plan, but covers only the groups for which wanted returns true. It ignores errors in other
-// groups.
+// groups. wanted must not call the Supervisor.
 func (s *Supervisor) PlanGroups(cfg *config.Config, wanted func(group string) bool) ([]Planned, error) {
 	to, all := newLoadedConfig(cfg), []Planned{}
-	changes := s.Changes(cfg)
+	changes := s.changesOf(cfg, wanted)
 	for _, name := range slices.Concat(changes.Removed, changes.Changed, changes.Added) {
-		if !wanted(name) {
-			continue
-		}
 		u, err := s.newUpdate(to, name)
 		if err != nil {
 			return nil, err

@@ -89,9 +89,9 @@ func (r *Readers) KeepOlder(since time.Time, paths, different []string) {
 func (r *Readers) Update(paths []string, wanted func(group string) bool) {
 	t, changed := r.trial, r.keepPending(paths)
 	if wanted != nil {
-		stale := t.s.Stale()
+		stale := t.s.staleIn(wanted)
 		r.reload(changed, func(m *proc) bool {
-			return len(m.spec.Dependencies) == 0 && !(wanted(m.spec.Group) && slices.Contains(stale, m.namespec()))
+			return len(m.spec.Dependencies) == 0 && !slices.Contains(stale, m.namespec())
 		})
 		if t.ctx.Err() == nil {
 			t.Update(wanted)

@@ -11,13 +11,12 @@ import (
 // dependencies first, and replicas as their budget allows. The processes of a new group start together.
 func (t *Trial) Update(wanted func(group string) bool) {
 	cfg := t.s.loaded.Load()
-	changes := t.s.Changes(cfg.Config)
+	changes := t.s.changesOf(cfg.Config, wanted)
 	specs := map[string][]*process.Spec{}
 	for _, g := range cfg.Groups {
 		specs[g.Name] = g.Specs
 	}
 	groups := slices.Concat(changes.Removed, changes.Changed, changes.Added)
-	groups = slices.DeleteFunc(groups, func(name string) bool { return !wanted(name) })
 
 	r := &replacement{
 		Trial:     t,
@@ -25,7 +24,7 @@ func (t *Trial) Update(wanted func(group string) bool) {
 		stale:     map[process.Namespec]bool{},
 		suspended: map[*proc]processState{},
 	}
-	for _, name := range t.s.Stale() {
+	for _, name := range t.s.staleIn(wanted) {
 		r.stale[name] = slices.Contains(groups, name.Group)
 	}
 	defer r.resumeSuspended()

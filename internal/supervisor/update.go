@@ -402,8 +402,14 @@ func (s *Supervisor) StartupProcesses() (all []process.Namespec) {
 
 // Stale returns the processes that an update of all groups would stop, because they were changed in or removed
 // from the most recently read configuration.
-func (s *Supervisor) Stale() (all []process.Namespec) {
+func (s *Supervisor) Stale() []process.Namespec { return s.staleIn(anyGroup) }
+
+// staleIn is like Stale, but covers only the wanted groups.
+func (s *Supervisor) staleIn(wanted func(group string) bool) (all []process.Namespec) {
 	for _, g := range s.current.Load().added() {
+		if !wanted(g.config.Name) {
+			continue
+		}
 		u, err := s.newUpdate(s.loaded.Load(), g.config.Name)
 		if err != nil { // An update does not touch a group with an invalid configuration.
 			continue

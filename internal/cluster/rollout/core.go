@@ -201,6 +201,10 @@ func (c *Core) Saved() Saved {
 	return s
 }
 
+// Revisions returns the roll-out of each subject. The Core replaces a roll-out to change it, so an equal pointer means
+// an equal state. The caller must not modify the roll-outs.
+func (c *Core) Revisions() map[Subject]*Rollout { return maps.Clone(c.rollouts) }
+
 // Pause suspends or resumes the start of new tasks. Running tasks are not affected.
 func (c *Core) Pause(paused bool) { c.paused = paused }
 

@@ -66,6 +66,8 @@ type driver struct {
 // snapshot is the state of the core after an event.
 type snapshot struct {
 	rollout.Saved
+	// revisions is the result of Core.Revisions.
+	revisions               map[rollout.Subject]*rollout.Rollout
 	isReady, isActiveMaster bool
 	// stale is closed when a newer snapshot replaces this snapshot.
 	stale chan struct{}
@@ -99,7 +101,7 @@ func (d *driver) open(saved rollout.Saved) {
 	cfg.Peers = d.expectedPeers()
 	d.core = rollout.New(cfg, saved)
 	d.publishReplicaState(d.core.Saved())
-	d.latest.Store(&snapshot{Saved: d.core.Saved(), stale: make(chan struct{})})
+	d.latest.Store(&snapshot{Saved: d.core.Saved(), revisions: d.core.Revisions(), stale: make(chan struct{})})
 }
 
 func (d *driver) snapshot() *snapshot { return d.latest.Load() }
@@ -133,6 +135,7 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	e := d.core.Effects()
 	now := &snapshot{
 		Saved:          d.core.Saved(),
+		revisions:      d.core.Revisions(),
 		isReady:        d.core.Ready(),
 		isActiveMaster: d.core.IsActiveMaster(),
 		foreignNodes:   d.core.ForeignNodes(),

@@ -115,14 +115,15 @@ func (s *snapshot) replacedBy(next []rollout.Rollout) map[rollout.Subject]rollou
 
 // Watch implements api.Rollouts.
 func (d *driver) Watch(ctx context.Context, changed func(ops.Rollout)) {
-	var known []rollout.Rollout
+	var known map[rollout.Subject]*rollout.Rollout
 	_, _ = d.await(ctx, func(now *snapshot) bool { // The wait ends only when ctx or the daemon ends.
-		for _, r := range now.Rollouts {
-			if !reflect.DeepEqual(r, rolloutFor(known, r.Subject)) {
-				changed(api.RolloutOf(r))
+		for i := range now.Rollouts {
+			subject := now.Rollouts[i].Subject
+			if !reflect.DeepEqual(now.revisions[subject], known[subject]) { // Equal pointers end the comparison at once.
+				changed(api.RolloutOf(now.Rollouts[i]))
 			}
 		}
-		known = now.Rollouts
+		known = now.revisions
 		return false
 	})
 }
