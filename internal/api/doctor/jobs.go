@@ -125,9 +125,13 @@ func withOutcomes(v *cluster.View, job *cluster.ProcessView, found []Problem) []
 			continue
 		}
 		p := outcomeProblem(toProcessInfo(at.Info))
-		if !isClusterWide {
+		switch {
+		case !isClusterWide:
 			p.At = at.Identifier
-		} else if p.Check != Missed {
+		case p.Check == Missed:
+		case at.Info.Outcome.Node == "": // An outcome gets the name of its node only when that node shares it.
+			p.At = at.Identifier
+		default:
 			p.At = findIdentifier(v, at.Info.Outcome.Node)
 		}
 		if !isClusterWide && !job.IsReplica {

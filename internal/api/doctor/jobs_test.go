@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
 )
 
 func TestProblemOfJobFollowsItsOutcome(t *testing.T) {
@@ -30,6 +32,23 @@ func TestProblemOfJobFollowsItsOutcome(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestFailedRunHasItsNodeBeforeItIsShared(t *testing.T) {
+	v := &cluster.View{}
+	for _, nick := range []string{"n1", "n2"} {
+		id := cluster.Identity{Identifier: nick + ":9001", Nick: nick}
+		v.Instances = append(v.Instances, &cluster.InstanceView{Identity: id, State: cluster.InstanceRunning})
+	}
+	for node, want := range map[string]string{"": "n1:9001", "n2": "n2:9001"} {
+		info := &cluster.ProcessInfo{Job: true, NextRun: 1}
+		info.Outcome = process.Outcome{Result: process.RunFailed, Node: node}
+		job := &cluster.ProcessView{Infos: []cluster.ProcessAt{{Identifier: "n1:9001", Info: info}}}
+		job.Rules.Partition = rules.Quorum
+		if got := withOutcomes(v, job, nil); len(got) != 1 || got[0].At != want {
+			t.Errorf("outcome of %q: got %+v, want one problem at %s", node, got, want)
 		}
 	}
 }
