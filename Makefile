@@ -128,9 +128,11 @@ stacks: build
 ansible: build
 	SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/app_ansible.py
 
-# upgrades three nodes in place from two released binaries, which it builds from the git history and keeps in bin/cache
+RELEASES ?= 73eea01c f4466b3b 6b3611c5
+
+# upgrades three nodes in place from each of RELEASES, which it builds from the git history and keeps in bin/cache
 upgrade-test: build
-	UPGRADE=1 PROGRAMS=$(CURDIR)/bin $(GO) test -count=1 -timeout 30m -v ./test/upgrade
+	UPGRADE='$(RELEASES)' PROGRAMS=$(CURDIR)/bin $(GO) test -count=1 -timeout 30m -v ./test/upgrade
 
 # the .deb under a real systemd, in a virtual machine. For root on Debian 12
 systemd:
@@ -154,7 +156,7 @@ bench:
 
 # what takes too long for each change. It goes on after a failure, and takes hours
 nightly:
-	$(MAKE) --keep-going test test-all race e2e nemesis apps stacks ansible systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
+	$(MAKE) --keep-going test test-all race e2e nemesis apps stacks ansible upgrade-test systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
 		status=$$?; $(MAKE) sim-new && exit $$status
 
 # builds and vets the client for macOS and Windows. Its tests need Linux, so an overlay hides them from go vet

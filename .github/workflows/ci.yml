@@ -87,10 +87,10 @@ jobs:
 
   upgrade:
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # The test builds an earlier commit.
+          fetch-depth: 0 # The test builds three earlier commits.
       - uses: ./.github/actions/setup
       - run: make upgrade-test

@@ -35,10 +35,11 @@ schedule=@every 2s
 
 // TestUpgradeWithApp upgrades a cluster that "cluster init" has formed, and operates its app through a saved login.
 func TestUpgradeWithApp(t *testing.T) {
-	if os.Getenv("UPGRADE") == "" {
-		t.Skip("for make upgrade-test")
-	}
-	released, current := buildRelease(t, releaseWithApps), t.TempDir()
+	startFromEach(t, testUpgradeWithApp, releaseWithDomains, releaseWithApps)
+}
+
+func testUpgradeWithApp(t *testing.T, released string) {
+	current := t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	oldCtl, newCtl := filepath.Join(released, "supervisorctl"), filepath.Join(current, "supervisorctl")
 	daemon := filepath.Join(current, "supvisors")
@@ -84,11 +85,25 @@ func TestUpgradeWithApp(t *testing.T) {
 
 // formCluster starts three nodes with "cluster init" and "join" of the binaries in a folder, and saves the login.
 func formCluster(t *testing.T, binaries string) cluster {
+	c := configureCluster(t, binaries)
+	c.form(binaries)
+	return c
+}
+
+// configureCluster prepares three standalone daemons with the binaries in a folder.
+func configureCluster(t *testing.T, binaries string) cluster {
 	c := cluster{Cluster: daemontest.NewCluster(t, 3)}
 	c.Shared.Timeout = 2 * time.Minute
 	c.Shared.Env = []string{"XDG_CONFIG_HOME=" + c.Shared.Path("config"), "SUPVISORS_LOGIN="}
-	for i, node := range c.Nodes {
+	for i := range c.Nodes {
 		c.configure(i, binaries)
+	}
+	return c
+}
+
+// form joins and starts the configured nodes, and saves the login with the client in a folder.
+func (c cluster) form(binaries string) {
+	for i, node := range c.Nodes {
 		if i == 0 {
 			node.MustRun("cluster", "init", "-c", node.Path("conf"), "--yes")
 		} else {
@@ -102,7 +117,6 @@ func formCluster(t *testing.T, binaries string) cluster {
 	ctl := filepath.Join(binaries, "supervisorctl")
 	login := c.ctl(ctl, 0, "token", "create", "laptop", "--role", "admin", "--login")
 	c.remote(ctl, "login", strings.TrimSpace(login), "--name", "test")
-	return c
 }
 
 // configure prepares a standalone daemon with the binaries in a folder.

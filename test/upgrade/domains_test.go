@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,9 +11,6 @@ import (
 
 // TestDomainsWithOlderNodes takes an app from a release that ignores domain to one that serves it, and back.
 func TestDomainsWithOlderNodes(t *testing.T) {
-	if os.Getenv("UPGRADE") == "" {
-		t.Skip("for make upgrade-test")
-	}
 	released, current := buildRelease(t, releaseWithApps), t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	ctl, daemon := filepath.Join(current, "supervisorctl"), filepath.Join(current, "supvisors")

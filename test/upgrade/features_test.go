@@ -11,9 +11,6 @@ import (
 
 // TestOlderNodeBlocksWhatItLacks sends versions that node3 cannot run through a new node, and through node3 itself.
 func TestOlderNodeBlocksWhatItLacks(t *testing.T) {
-	if os.Getenv("UPGRADE") == "" {
-		t.Skip("for make upgrade-test")
-	}
 	released, current := buildRelease(t, releaseWithApps), t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	ctl, daemon := filepath.Join(current, "supervisorctl"), filepath.Join(current, "supvisors")

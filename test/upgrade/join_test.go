@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,9 +12,6 @@ import (
 
 // TestOldNewcomerKeepsItsApp lets a standalone daemon of a release that would delete its app ask to join a cluster.
 func TestOldNewcomerKeepsItsApp(t *testing.T) {
-	if os.Getenv("UPGRADE") == "" {
-		t.Skip("for make upgrade-test")
-	}
 	released, current := buildRelease(t, releaseWithApps), t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	oldCtl, daemon := filepath.Join(released, "supervisorctl"), filepath.Join(current, "supvisors")

@@ -26,9 +26,6 @@ const poolRules = `<root><application name="pool"><start_sequence>1</start_seque
 
 // TestMixedClusterTellsTheTruth adds managed processes while only some nodes are upgraded. The Master is node1.
 func TestMixedClusterTellsTheTruth(t *testing.T) {
-	if os.Getenv("UPGRADE") == "" {
-		t.Skip("for make upgrade-test")
-	}
 	released, current := buildRelease(t, releaseWithSets), t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	ctl, daemon := filepath.Join(current, "supervisorctl"), filepath.Join(current, "supvisors")

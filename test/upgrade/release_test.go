@@ -4,19 +4,45 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 )
 
 // These are the commits of the releases that the tests upgrade from.
 const (
-	releaseWithSets = "6b3611c5"
-	releaseWithApps = "f4466b3b"
+	releaseWithSets    = "6b3611c5"
+	releaseWithApps    = "f4466b3b"
+	releaseWithDomains = "73eea01c"
 )
 
+// skipUnlessChosen skips the test unless the variable UPGRADE, which make sets to RELEASES, lists the commit.
+func skipUnlessChosen(t *testing.T, commit string) {
+	t.Helper()
+	known := []string{releaseWithDomains, releaseWithApps, releaseWithSets}
+	chosen := strings.Fields(os.Getenv("UPGRADE"))
+	for _, name := range chosen {
+		if !slices.Contains(known, name) {
+			t.Fatalf("no test starts from the release %q: choose among %v", name, known)
+		}
+	}
+	if !slices.Contains(chosen, commit) {
+		t.Skip("for make upgrade-test RELEASES=" + commit)
+	}
+}
+
+// startFromEach runs a subtest for each commit, and passes it the folder with the binaries of that release.
+func startFromEach(t *testing.T, test func(t *testing.T, released string), commits ...string) {
+	for _, commit := range commits {
+		t.Run(commit, func(t *testing.T) { test(t, buildRelease(t, commit)) })
+	}
+}
+
 // buildRelease returns a folder with supvisors and supervisorctl of a commit. It builds them from the history of
-// the repository, and keeps them in bin/cache for the next run.
+// the repository, and keeps them in bin/cache for the next run. It skips the test if the release is not chosen.
 func buildRelease(t *testing.T, commit string) string {
 	t.Helper()
+	skipUnlessChosen(t, commit)
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,10 +11,11 @@ import (
 
 // TestStaticWithOlderNode checks that only an older node of the app blocks static, and that such a node never runs it.
 func TestStaticWithOlderNode(t *testing.T) {
-	if os.Getenv("UPGRADE") == "" {
-		t.Skip("for make upgrade-test")
-	}
-	released, current := buildRelease(t, releaseWithApps), t.TempDir()
+	startFromEach(t, testStaticWithOlderNode, releaseWithDomains, releaseWithApps)
+}
+
+func testStaticWithOlderNode(t *testing.T, released string) {
+	current := t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	ctl, daemon := filepath.Join(current, "supervisorctl"), filepath.Join(current, "supvisors")
 	c := formCluster(t, released)

@@ -76,10 +76,11 @@ exec sleep 100000
 
 // TestUpgradeFromRelease upgrades three nodes one by one, and uses the cluster while it runs both versions.
 func TestUpgradeFromRelease(t *testing.T) {
-	if os.Getenv("UPGRADE") == "" {
-		t.Skip("for make upgrade-test")
-	}
-	released, current := buildRelease(t, releaseWithSets), t.TempDir()
+	startFromEach(t, testUpgradeFromRelease, releaseWithDomains, releaseWithSets)
+}
+
+func testUpgradeFromRelease(t *testing.T, released string) {
+	current := t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	oldCtl, newCtl := filepath.Join(released, "supervisorctl"), filepath.Join(current, "supervisorctl")
 
