@@ -93,7 +93,7 @@ func (s *store) take(w http.ResponseWriter, _ *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// done completes an order. If two workers have got the same order, only the first result counts.
+// done completes an order. If two workers received the same order, only the first result counts.
 func (s *store) done(w http.ResponseWriter, r *http.Request) {
 	order, err := strconv.Atoi(r.FormValue("order"))
 	if err != nil {

@@ -106,7 +106,7 @@ func RolloutOf(r rollout.Rollout) ops.Rollout {
 	return result
 }
 
-// TimesOf returns the times of a roll-out's steps. It returns nil unless the roll-out is done and has any.
+// TimesOf returns the times of a roll-out's steps. It returns nil unless the roll-out is done and has recorded times.
 func TimesOf(r rollout.Rollout) *ops.RolloutTimes {
 	if r.Phase != rollout.Done || r.Times == (rollout.Times{}) {
 		return nil

@@ -11,7 +11,7 @@ import (
 // describeDeployTimes says where the total time of a deploy went, as in "upload 0.4s, starts 5.2s, soak 20s". The client
 // has measured total and upload, and the Master has measured times, which is nil if the daemon has sent none.
 func describeDeployTimes(total, upload time.Duration, times *ops.RolloutTimes) string {
-	// A step below minStep would be printed as 0.0s. A rest below minRest explains no noticeable wait.
+	// A step below minStep would be printed as 0.0s. A remainder below minRest is too short to be worth printing.
 	const minStep, minRest = 0.05, 0.5
 	var parts []string
 	rest, restName := total.Seconds(), "roll-out"

@@ -49,7 +49,7 @@ type upload struct {
 	// sentBytes is the size of the latest request's body, and wasDelta is true if that body was a delta.
 	sentBytes int64
 	wasDelta  bool
-	// waited is the time that has passed until no other roll-out or upload was in the way.
+	// waited is how long this upload waited for other roll-outs and uploads to finish.
 	waited time.Duration
 
 	// warnings concern the choice of files, which only the client knows.

@@ -409,7 +409,7 @@ func (s *Supervisor) stop(ctx context.Context, m *proc) (waitFunc, error) {
 	}
 	// A restart inherits a pending start, even if the process is already stopped.
 	wasDue := m.pendingStart.Swap(pendingRestart(ctx)).isPending()
-	// The stop of a child always counts as a wait, so the order of several results does not depend on how fast it exits.
+	// Stopping a child always returns a wait function, so the order of results does not depend on how fast it exits.
 	hadChild := watch.Info().PID != 0 && !watch.Info().State.IsStopped()
 	if err := s.stopOne(ctx, m); err != nil || !hadChild && m.Info().State.IsStopped() {
 		if err != nil && m.Info().State != process.Stopping && !wasDue {

@@ -78,7 +78,7 @@ type Update struct {
 	Waits map[Subject]Waits `json:"waits,omitempty"`
 	// Soaks names the running roll-outs in which the sender has begun its soak.
 	Soaks map[Subject]ID `json:"soaks,omitempty"`
-	// Soaking lists the subjects that the sender is soaking at this moment. Unlike Soaks, it decides nothing.
+	// Soaking lists the subjects that the sender is soaking now. Unlike Soaks, it is used only to measure times.
 	Soaking []Subject `json:"soaking,omitempty"`
 	// FailedSpares holds the spares that the sender has given up in the running roll-outs.
 	FailedSpares map[Subject]FailedSpares `json:"failed_spares,omitempty"`

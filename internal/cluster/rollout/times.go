@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// This file measures where the time of a roll-out goes. The times decide nothing, and only users read them.
+// This file measures where the time of a roll-out goes. The times are only shown to users, and affect no decision.
 
 // Times says how long the steps of a roll-out have taken. A time is 0 if its step did not happen, or if no single Master
 // has observed the whole step.
@@ -55,8 +55,8 @@ type stopwatch struct {
 	rollout ID
 	step    timedStep
 	began   time.Time
-	// soaked is the time in which the roll-out has waited only for soaks, up to lastRead. isSoaking is true if it has
-	// done so since then.
+	// soaked is the time in which the roll-out has waited only for soaks, up to lastRead. isSoaking is true if the
+	// roll-out has waited only for soaks since lastRead.
 	soaked    time.Duration
 	lastRead  time.Time
 	isSoaking bool
@@ -117,7 +117,7 @@ func (c *Core) recordTimes(r *Rollout, w *stopwatch) {
 	}
 }
 
-// knowsAllSoaks reports whether no node can have soaked without telling the Master.
+// knowsAllSoaks reports whether the Master has been notified of every soak. Older nodes do not report their soaks.
 func (c *Core) knowsAllSoaks(r *Rollout) bool {
 	isOlder := func(node string) bool {
 		return node != c.cfg.Self && r.takesPart(node) && !c.updates[node].KnowsSoaking

@@ -28,7 +28,7 @@ func (k *Manager) peersToAskAbout(tokenID string) []certs.Member {
 	if len(k.Shared().Nodes) <= largeCluster {
 		return k.Others()
 	}
-	// With the context of the join request, each call would wait for a search for the local user of that connection.
+	// Do not use the join request's context: each call would wait for the lookup of that connection's local user.
 	ctx, cancel := context.WithTimeout(context.Background(), joinCompareTimeout)
 	defer cancel()
 	var all sync.WaitGroup
@@ -49,7 +49,7 @@ func (k *Manager) peersToAskAbout(tokenID string) []certs.Member {
 	return slices.DeleteFunc(k.Others(), func(m certs.Member) bool { return slices.Contains(agreeing, m) })
 }
 
-// syncPeer is like Sync, but a large cluster first tries a kept connection.
+// syncPeer is like Sync, but a large cluster first tries a connection that is already open.
 func (k *Manager) syncPeer(ctx context.Context, peer certs.Member) error {
 	mayReuse := k.KeptConns != nil && len(k.Shared().Nodes) > largeCluster && k.ExclusionReason() == nil &&
 		k.isIdentityCurrent() && k.isRunning(peer.Identifier)
@@ -59,12 +59,12 @@ func (k *Manager) syncPeer(ctx context.Context, peer certs.Member) error {
 	return k.Sync(ctx, peer.Address)
 }
 
-// syncOverKeptConn exchanges the shared state with a running peer. It reports whether that has succeeded, and the peer
-// lists this node correctly. Only Sync interprets failures, because a kept connection may present an old certificate.
+// syncOverKeptConn exchanges the shared state with a running peer. It reports whether the exchange succeeded and the
+// peer lists this node correctly. Only Sync interprets failures, because a reused connection may present an old certificate.
 func (k *Manager) syncOverKeptConn(ctx context.Context, identifier string) bool {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	body, _ := json.Marshal(message{Shared: k.shared.Load()}) // The state is also stored as JSON, so it has an encoding.
+	body, _ := json.Marshal(message{Shared: k.shared.Load()}) // The state is also stored as JSON, so Marshal cannot fail.
 	data, err := postThrough(ctx, k.KeptConns, identifier, Path, body)
 	var response message
 	if err != nil || response.read(data) != nil || response.Shared == nil {

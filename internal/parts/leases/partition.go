@@ -9,24 +9,26 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A partition follows this node from the loss of the majority until it knows what it has missed. Raft can reconnect long
-// before that, and would grant the lease of a job that the majority has since replaced, stopped or removed.
+// A partition tracks this node from losing contact with the majority until the node has received the changes it missed.
+// Raft can reconnect long before that, and would grant the lease of a job that the majority has since replaced,
+// stopped or removed.
 type partition struct {
 	lease time.Duration
-	// hadMajority is false while the daemon starts, which has its own wait for the other nodes.
+	// hadMajority is false during startup, when the daemon has a separate wait for the other nodes.
 	hadMajority bool
 	// cutOffAt is the last time at which the node was cut off. It is zero once the node has caught up.
 	cutOffAt time.Time
-	// unheardAt is the last reading of fence.Now at which a majority had sent no news since cutOffAt.
+	// unheardAt is the last reading of fence.Now at which this node had not heard from a majority since cutOffAt.
 	unheardAt time.Duration
 	// isWaiting is true until one lease duration after unheardAt, which lets the Master's orders take effect.
 	isWaiting bool
 }
 
-// observe takes the current views. mono is a reading of fence.Now, and now is the same moment on the clock of view.
+// observe updates p from the lease view and the cluster view. mono is a reading of fence.Now, and
+// now is the same moment on the clock of view.
 func (p *partition) observe(v *lease.View, view *cluster.View, voters []string, mono time.Duration, now time.Time) {
 	p.hadMajority = p.hadMajority || v.Majority
-	// A busy or suspended node may never notice that gossip has ended, although the others have given up on it.
+	// A busy or suspended node may never notice that gossip has ended, although the others consider it lost.
 	isLeaderSilent := p.hadMajority && mono-v.LeaderSeenAt >= p.lease/2
 	if isLeaderSilent || v.Joined && !v.Majority && !hasHeardMajority(view, voters, time.Time{}) {
 		p.cutOffAt = now
@@ -63,7 +65,7 @@ func (p *partition) holdsBack(view *cluster.View, name process.Namespec) bool {
 }
 
 // hasHeardMajority reports whether a majority of the voters has completed the handshake, and has sent a tick at or after
-// that time. A tick never overtakes the earlier changes of its node.
+// the given time. A node's tick never arrives before the changes that the node sent earlier.
 func hasHeardMajority(view *cluster.View, voters []string, since time.Time) bool {
 	unheard := slices.DeleteFunc(slices.Clone(voters), func(nick string) bool {
 		return nick == view.Self.Nick || slices.ContainsFunc(view.Instances, func(i *cluster.InstanceView) bool {
@@ -86,7 +88,7 @@ func findOwnOffer(view *cluster.View, program *cluster.ProgramView) *process.Rep
 	return nil
 }
 
-// hasOtherVersion reports whether a connected node takes another version of the program for the current one.
+// hasOtherVersion reports whether a connected node considers another version of the program current.
 func hasOtherVersion(view *cluster.View, program *cluster.ProgramView, own *process.ReplicatedProgram) bool {
 	return slices.ContainsFunc(program.Offers, func(offer cluster.Offer) bool {
 		i := view.Instance(offer.Identifier)

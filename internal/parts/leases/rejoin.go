@@ -40,7 +40,7 @@ func (d *driver) mayBeStaleJob(c *claim) bool {
 }
 
 // followPartition updates d.partition. It must run before the core handles an event, because the first message of a
-// leader erases the traces of a pause of this daemon.
+// leader erases the evidence that this daemon was paused.
 func (d *driver) followPartition() {
 	if v := d.view.Load(); v != nil {
 		d.partition.observe(v, d.deps.Cluster.View(), d.Voters(), fence.Now(), time.Now())

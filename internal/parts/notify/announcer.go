@@ -99,7 +99,7 @@ func (a *announcer) run(ctx context.Context, recorded <-chan struct{}) {
 			sendAt = latest(sendAt.Add(max(a.receiver.Gather, batchDelay)), retryAt)
 		}
 		wakeAt = earliest(observeAt, sendAt)
-		// A message needs the new list of a deadline, because the latest one may be older than the failure.
+		// Send only at a deadline, which refreshes the list of problems. The cached list may be older than the failure.
 		if !isDeadline || sendAt.IsZero() || sendAt.After(now) || ctx.Err() != nil {
 			continue
 		}

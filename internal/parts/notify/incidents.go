@@ -19,7 +19,7 @@ const (
 	maxDeployWait = time.Minute
 	// deployResultTime is how long that result may take to arrive after the deploy has left the program.
 	deployResultTime = 5 * time.Second
-	// evidenceLag is how long the evidence of a failure may arrive after its state, and maxEvidenceWait is that time for
+	// evidenceLag is how long the evidence of a failure may arrive after its state. maxEvidenceWait replaces it for
 	// a node that is slow to report.
 	evidenceLag     = 2 * time.Second
 	maxEvidenceWait = 20 * time.Second
@@ -36,7 +36,7 @@ type observation struct {
 	isKnown func(entry) bool
 	// isDeploying reports whether a deploy is changing the app.
 	isDeploying func(app string) bool
-	// evidenceWait returns how long to wait for a node's evidence of a failure that was first seen at that time.
+	// evidenceWait returns how long to wait for a node's evidence of a failure that was first seen at firstSeen.
 	evidenceWait func(nick string, firstSeen time.Time) time.Duration
 }
 
@@ -58,7 +58,7 @@ type notice struct {
 }
 
 // addEvidence completes the notice from a sighting that would not open the incident itself. A failed replica, for
-// example, is only a warning while another node tries it.
+// example, is only a warning while another node tries to start it.
 func (n *notice) addEvidence(s sighting) {
 	if s.problem.HasFailures && !n.problem.HasFailures {
 		s.problem.Severity = n.problem.Severity

@@ -20,7 +20,8 @@ const (
 	peerPath = "/cluster/notifications"
 	// peerTimeout is how long a node waits for other nodes before it goes on without them.
 	peerTimeout = 3 * time.Second
-	// maxTurnWait is that time for the node that grants the turn, without which two nodes may send the same message.
+	// maxTurnWait is how long a node waits for the node that grants the turn to send. Without a turn, two nodes may
+	// send the same message.
 	maxTurnWait = 15 * time.Second
 	// maxPeerBytes limits a request and a report.
 	maxPeerBytes = 16 << 20
@@ -120,8 +121,8 @@ func (p *Part) ask(ctx context.Context, all nodes, nick string, q peerRequest) (
 	return r, fmt.Errorf("ask %s: %s", nick, resp.Status)
 }
 
-// takeTurn asks for the turn to send to a receiver. The first running node that responds decides, and a slow one is
-// asked again for maxTurnWait. After that this node goes ahead, because a repeated message is better than none.
+// takeTurn asks for the turn to send to a receiver. The first running node that responds decides. takeTurn retries
+// a slow node for up to maxTurnWait. Then this node sends anyway, because a duplicate message is better than none.
 func (p *Part) takeTurn(ctx context.Context, receiver string) report {
 	for end := time.Now().Add(maxTurnWait); ctx.Err() == nil && time.Now().Before(end); {
 		if r, isDecided := p.askForTurn(ctx, receiver); isDecided {

@@ -195,7 +195,7 @@ func (s *situation) assignToProgram(one *sighting) {
 	}
 }
 
-// evidenceWait returns how long to wait for a node's evidence of a failure that was first seen at that time. On a busy
+// evidenceWait returns how long to wait for a node's evidence of a failure that was first seen at firstSeen. On a busy
 // host, even the report of this node can be late.
 func (s *situation) evidenceWait(nick string, firstSeen time.Time) time.Duration {
 	switch {

@@ -26,11 +26,11 @@ type prober struct {
 	probes map[string]*probe
 }
 
-// A probe tests one node during one absence.
+// A probe tests the connection to one node during one outage of that node.
 type probe struct {
 	// flight yields a pointer to the result of the test, which is nil before the first result.
 	flight[*error]
-	// heardAt is the arrival of the node's last tick, which identifies the absence.
+	// heardAt is when the node's last tick arrived. This time identifies the outage.
 	heardAt time.Time
 }
 
@@ -74,7 +74,8 @@ func (p *prober) update(v *cluster.View) map[string]*probe {
 			continue
 		}
 		test := p.probes[i.Identifier]
-		// Only the merger calls update regularly, so a new one may still have the result of an earlier absence.
+		// Only the merger calls update regularly, so a node that has just become the merger may still have the
+		// result of an earlier outage.
 		if test == nil || !test.heardAt.Equal(i.TickAt) {
 			test = &probe{heardAt: i.TickAt}
 			test.run = func() *error {

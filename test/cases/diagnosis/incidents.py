@@ -42,7 +42,7 @@ class Scene:
         self.host, self.other = (host for host in site.hosts if host is not self.master)
         # subject is what the person on call passes to the command why.
         self.subject = name
-        # also_advised matches a command that is as right as that of the incident, because of how this run went.
+        # also_advised matches a second command that, in this run, is as correct as the incident's expected advice.
         self.also_advised = ""
 
     def write(self, script: str = IDLE, options: str = "replicas=3", app_options: str = "") -> str:

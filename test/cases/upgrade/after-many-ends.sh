@@ -25,7 +25,7 @@ upgrade() {
 	echo $((($(date +%s%N) - t) / 1000000))
 }
 first=$(upgrade)
-# A burst of load on the machine slows down one upgrade, but the ends of programs would slow down each.
+# A burst of load on the machine slows down one upgrade, but a cost per program exit would slow down every upgrade.
 for _ in 1 2 3; do
 	sleep 14
 	ends=$(cat "$d"/d.log* | grep -c 'exited: flap')
