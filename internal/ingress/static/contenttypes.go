@@ -87,3 +87,8 @@ func isCompressible(contentType string) bool {
 	return strings.HasPrefix(contentType, "text/") || strings.HasSuffix(contentType, "json") ||
 		strings.HasSuffix(contentType, "xml")
 }
+
+// mayHaveScripts reports whether browsers run the scripts in a document of a type. Any XML can embed XHTML or SVG.
+func mayHaveScripts(contentType string) bool {
+	return strings.HasPrefix(contentType, "text/html") || strings.HasSuffix(contentType, "xml")
+}

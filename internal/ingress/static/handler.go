@@ -56,7 +56,8 @@ func (h *handler) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 		return
 	}
 	whole := path.Clean("/" + r.URL.Path) // The ingress routes by the same path.
-	name := cmp.Or(whole[len(h.findPrefix(r.Host, whole)):], "/")
+	prefix := h.findPrefix(r.Host, whole)
+	name := cmp.Or(whole[len(prefix):], "/")
 	hasSlash := strings.HasSuffix(r.URL.Path, "/") || whole == "/"
 
 	f, isIndex, err := h.openPage(name, hasSlash)
@@ -78,9 +79,19 @@ func (h *handler) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusMovedPermanently)
 		return
 	}
+	if h.isUpload(f, prefix) && mayHaveScripts(contentTypes[extensionOf(f.name)]) {
+		w.Header().Set("Content-Security-Policy", "sandbox")
+	}
 	if err := h.serveFile(w, r, f); err != nil {
 		h.serveError(w, r, err)
 	}
+}
+
+// isUpload reports whether a file is shared data on the origin of other content. A shared folder that is served at the
+// root of a name is a site of its own, such as one that the app generates, and needs its scripts.
+func (h *handler) isUpload(f *file, prefix string) bool {
+	isOwnSite := prefix == "" && h.site.isShared(h.site.realFolder)
+	return h.site.isShared(f.Name()) && !isOwnSite
 }
 
 // findPrefix returns the longest path of an entry that matches whole segments of a request's path, or "".

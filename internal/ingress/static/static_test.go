@@ -177,6 +177,34 @@ func TestSharedFolderMayBeEmptyAndHasNoErrorPage(t *testing.T) {
 	}
 }
 
+func TestUploadsRunNoScripts(t *testing.T) {
+	a := newTestApp(t)
+	a.must(os.MkdirAll(a.AppPath+"/shared/media", 0o755))
+	a.link("media", a.AppPath+"/shared/media")
+	for _, name := range []string{"index.html", "a.HTM", "a.svg", "a.xml", "a.xhtml", "a.pdf"} {
+		a.write("media/"+name, "upload")
+	}
+	a.Locations = []string{"app.test/files", "site.test"}
+	release := a.start()
+	a.Folder += "/media"
+	shared := a.start()
+	for h, targets := range map[*handler]map[string]string{
+		release: {"site.test/": "", "app.test/files/": "", "site.test/media/a.svg": "sandbox"},
+		shared: {
+			"app.test/files/": "sandbox", "app.test/files/a.HTM": "sandbox", "app.test/files/a.svg": "sandbox",
+			"app.test/files/a.xml": "sandbox", "app.test/files/a.xhtml": "sandbox", "app.test/files/a.pdf": "",
+			"site.test/": "", "site.test/a.svg": "",
+		},
+	} {
+		for target, want := range targets {
+			w := get(h, target)
+			if got := w.Header().Get("Content-Security-Policy"); w.Code != http.StatusOK || got != want {
+				t.Errorf("%s gives %d with the policy %q, want %q", target, w.Code, got, want)
+			}
+		}
+	}
+}
+
 func TestStartErrors(t *testing.T) {
 	a := newTestApp(t)
 	a.link("out", t.TempDir())
