@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -131,9 +132,11 @@ func (c *control) fetchAndPrintCrash(ctx context.Context, name string, number in
 
 func (c *control) printCrash(r ops.CrashReport, utc bool) {
 	c.printf("%s %s", formatTime(r.Time, utc), console.Sanitize(r.Text))
-	c.printf("pid %d on %s, %.2f s of CPU, at most %.1f MB of memory", r.PID,
-		console.Sanitize(r.Node),
-		r.CPU, r.Memory/(1<<20))
+	memory := ""
+	if r.Memory > 0 {
+		memory = fmt.Sprintf(", at most %.1f MB of memory", r.Memory/(1<<20))
+	}
+	c.printf("pid %d on %s, %.2f s of CPU%s", r.PID, console.Sanitize(r.Node), r.CPU, memory)
 	if core := r.Core; core != "" {
 		c.printf("its core dump is in %s", console.Sanitize(core))
 	}

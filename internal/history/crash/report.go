@@ -27,7 +27,7 @@ type Report struct {
 	Uptime float64 `json:"uptime" xmlrpc:"uptime"`
 	// CPU is the processor time that the process used, in seconds.
 	CPU float64 `json:"cpu" xmlrpc:"cpu"`
-	// Memory is the peak memory use in bytes.
+	// Memory is the peak memory use in bytes, or 0 if it is unknown.
 	Memory float64  `json:"memory" xmlrpc:"memory"`
 	Output []string `json:"output,omitempty" xmlrpc:"output"`
 	// Around holds the history records from around the time of the crash.

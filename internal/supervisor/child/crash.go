@@ -16,7 +16,7 @@ type Crash struct {
 	Status syscall.WaitStatus
 	// CPU is the CPU time used by the child and by the descendants it waited for.
 	CPU time.Duration
-	// Memory is the child's peak resident size in bytes. Linux reports at least the daemon's size at the fork.
+	// Memory is the child's peak resident size in bytes, or 0 if it is unknown.
 	Memory int64
 	// Dir is the directory in which the child was started. "" means the daemon's directory.
 	Dir string
@@ -31,6 +31,16 @@ type usageReporter interface{ resourceUsage() usage }
 type usage struct {
 	cpu    time.Duration
 	memory int64
+}
+
+// peakMemory returns the peak resident size of an exited child in bytes, or 0 if it is unknown. Linux includes the time
+// before the exec, when the child had the daemon's memory, so only a value above the daemon's peak is the program's.
+func peakMemory(child syscall.Rusage) int64 {
+	var daemon syscall.Rusage
+	if syscall.Getrusage(syscall.RUSAGE_SELF, &daemon) != nil || child.Maxrss <= daemon.Maxrss {
+		return 0
+	}
+	return int64(child.Maxrss) << 10
 }
 
 func (a *Actor) reportCrash(e process.Crashed) {

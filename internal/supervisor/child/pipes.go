@@ -187,7 +187,7 @@ func (c *osChild) exited(status syscall.WaitStatus, rusage syscall.Rusage) {
 	// The usage must be set before the sink learns of the exit.
 	c.usage = usage{
 		cpu:    time.Duration(rusage.Utime.Nano() + rusage.Stime.Nano()),
-		memory: int64(rusage.Maxrss) << 10,
+		memory: peakMemory(rusage),
 	}
 	c.hasExited.Store(true)
 	c.sink.Exited(status)

@@ -22,10 +22,10 @@ REPORT = dict(
 )
 PROBLEM = dict.fromkeys("severity node name check problem cure".split(), str)
 
-# burns 0.3 s of CPU, touches 60 MB, says 60 lines and ends with 3
+# burns 0.3 s of CPU, touches 160 MB, which is more than the daemon has, says 60 lines and ends with 3
 GREEDY = """
 import sys, time
-full = b'x' * (60 << 20)
+full = b'x' * (160 << 20)
 while time.process_time() < 0.3: pass
 for i in range(59): print('line', i, flush=True)
 # The two streams have no order between them until the daemon has read the first.
@@ -111,7 +111,11 @@ class Reports(SharedCase):
         self.assertEqual((r["status"], r["signal"], r["core"]), (3, "", ""))
         self.assertBetween(0.25, r["cpu"], 5)
         self.assertBetween(0.3, r["uptime"], 20)
-        self.assertBetween(60 << 20, r["memory"], 200 << 20)
+        self.assertBetween(160 << 20, r["memory"], 300 << 20)
+
+    def test_memory_of_the_daemon_does_not_count(self):
+        self.assertEqual(crashes(self.d, "hasty")[0]["memory"], 0)
+        self.assertNotIn("of memory", ok(self.d.ctl("crash", "hasty")))
 
     def test_last_words_of_both_streams(self):
         output = crashes(self.d, "greedy")[0]["output"]

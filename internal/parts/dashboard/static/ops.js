@@ -100,7 +100,8 @@ export const Crashes = ({ list }) =>
   (list.length ? list.map((r) => html`<details class="lanes crash" name="crash" key=${`${r.node} ${r.time}`}><summary>
     ${formatTime(unixTime(r))} ${sanitize(r.text)}</summary>
     <p>${[nick(r.node), `up for ${formatDuration(r.uptime)}`, `${r.cpu.toFixed(1)} s of CPU time`,
-      `${megabytes(r.memory / 2 ** 20)} at most`, r.core && `core in ${r.core}`].filter(Boolean).join(', ')}</p>
+      r.memory > 0 && `${megabytes(r.memory / 2 ** 20)} at most`, r.core && `core in ${r.core}`]
+      .filter(Boolean).join(', ')}</p>
     ${r.output.length > 0 && html`<pre class="tail" tabindex="0">${r.output.map(stripAnsi).map(sanitize)
       .join('\n')}</pre>`}${r.around.length > 0 && html`<${Entries} list=${r.around} />`}</details>`)
   : html`<${Empty}>No crash is recorded.<//>`);
