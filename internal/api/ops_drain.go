@@ -278,6 +278,10 @@ func (o *operations) locateMoved(ctx context.Context, t target, names []string) 
 		switch {
 		case len(there) > 0:
 			change.Node = nick(there[0])
+		case p.IsManualTask && len(p.Running) > 0:
+			change.Node, change.Reason = t.name, unfinishedRunReason
+		case p.IsManualTask:
+			continue // Its run has ended, so nothing has to move.
 		case len(p.Running) > 0:
 			change.Node, change.Reason = o.predictMove(ctx, view, t, p)
 			if change.Node == "" {

@@ -12,6 +12,9 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
+// unfinishedRunReason is the reason for a job or a manual task that still runs on a drained node.
+const unfinishedRunReason = "its run has not ended"
+
 // locateReplicas reports where the replicas among the named processes of the drained node t run or will run. If
 // hasWaited is true, the moves should be over, and the result also has all other replicas that are still on the node.
 func (o *operations) locateReplicas(
@@ -31,13 +34,19 @@ func (o *operations) locateReplicas(
 	held := node.MovableReplicas(view, t.identifier)
 	for _, p := range view.Programs {
 		for _, r := range p.Replicas {
+			isHere := r.Identifier == t.identifier
+			if isHere && r.IsRunningTask && hasWaited {
+				list = append(list, ops.ProcessChange{Name: r.Name.String(), Node: t.name, Reason: unfinishedRunReason})
+			}
+			if isHere && p.IsManualTask && (r.IsRunningTask || r.Progress != cluster.ReplicaChanging) {
+				continue // A run of a manual task does not move.
+			}
 			if r.IsStopped || !slices.Contains(names, r.Name.String()) && !slices.Contains(held, r.Name) {
 				continue
 			}
 			move := predicted[r.Name]
 			to := view.Instance(move.To)
 			change := ops.ProcessChange{Name: r.Name.String()}
-			isHere := r.Identifier == t.identifier
 			isOnItsWay := !hasWaited && r.Progress == cluster.ReplicaChanging
 			switch {
 			case !isHere && r.Identifier != "" && (r.Progress == cluster.ReplicaReady || isOnItsWay):
@@ -97,8 +106,8 @@ func remainingSurplus(p *cluster.ProgramView, t target) (list []ops.ProcessChang
 			continue
 		}
 		change := ops.ProcessChange{Name: r.Name.String(), Node: t.name, Reason: r.Reason}
-		if p.Options.IsJob {
-			change.Reason = "its run has not ended"
+		if p.Options.IsJob || p.IsManualTask {
+			change.Reason = unfinishedRunReason
 		} else if p.Options.IsOnAllNodes {
 			change.Reason = "it has replicas=all, and stops when the other programs have left"
 		}

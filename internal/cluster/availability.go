@@ -134,7 +134,8 @@ func (c *Core) mergeLeft(m Modes) {
 }
 
 // drainNodes moves managed processes off the Draining nodes, skipping applications that have a job. The stops
-// wait for update locks, and a stop that timed out is retried. Only the Master calls it.
+// wait for update locks, and a stop that timed out is retried. A manual task finishes its run, or is only stopped if its
+// node has to become empty. Only the Master calls it.
 func (c *Core) drainNodes() {
 	if !slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n.availability == Draining }) {
 		return
@@ -145,9 +146,12 @@ func (c *Core) drainNodes() {
 		}
 		for _, p := range app.unreplicated() {
 			from := slices.DeleteFunc(p.upNodes(), func(n *node) bool {
-				return n.availability != Draining || n.keepsUnmovable && !c.isMovable(p)
+				return n.availability != Draining || n.keepsUnmovable && (p.isManualTask() || !c.isMovable(p))
 			})
-			if len(from) > 0 && p.frozen == nil {
+			if len(from) == 0 || p.frozen != nil {
+				continue
+			}
+			if !p.isManualTask() {
 				c.afterStop = append(c.afterStop, restart{
 					app:      app,
 					proc:     p,
@@ -155,8 +159,8 @@ func (c *Core) drainNodes() {
 					strategy: app.rules.StartingStrategy,
 					args:     p.args,
 				})
-				c.stopProcess(p, from, true, Cause{Kind: ByDrain})
 			}
+			c.stopProcess(p, from, true, Cause{Kind: ByDrain})
 		}
 	}
 	c.runJobs()

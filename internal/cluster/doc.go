@@ -98,6 +98,7 @@
 //	replica_view.go      state and reasons for users; replica_lookup.go has the queries
 //	replica_requests.go  waiting requests; see also replica_control.go, replica_scale.go and replica_rebalance.go
 //	replica_restart*.go  restarts, their stored records, and the replicas that have missed one
+//	replica_tasks.go     the single run of a manual task
 //	replica_supvisors.go replicas in Supvisors' methods
 //	settings*.go         replication and storage of counts, stops and secrets
 //

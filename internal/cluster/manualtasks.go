@@ -45,6 +45,16 @@ func (p *proc) runsOnce() bool {
 	return false
 }
 
+// isManualTask is like runsOnce, but false for a job and for a replica. See layout.describesManualTask for replicas.
+func (p *proc) isManualTask() bool {
+	for _, info := range p.infos {
+		if info.Job || info.IsReplica {
+			return false
+		}
+	}
+	return p.runsOnce()
+}
+
 // isFinishedBy reports whether info shows that the process has finished for good. A manual task must not run
 // again even if it has failed. Such a task becomes FATAL if it exits before startsecs, whatever its exit
 // status.
@@ -103,15 +113,15 @@ func (i *ProcessInfo) isSkippedTask() bool {
 }
 
 // IsSkippedTask is like View.SkipsTask for the program.
-func (p *ProgramView) IsSkippedTask() bool { return p.isManualTask() && p.Name.Process != p.Name.Group }
+func (p *ProgramView) IsSkippedTask() bool { return p.IsManualTask && p.Name.Process != p.Name.Group }
 
-// isManualTask reports whether the program has autostart=false and autorestart=false. A node with an earlier release
-// omits this fact from its Offer, which describes the program to the cluster. isManualTask therefore accepts the Offer
-// of any node, or the RunPolicy of any replica that has a process.
-func (p *ProgramView) isManualTask() bool {
-	isOffered := func(o Offer) bool { return o.IsManualTask && o.Version == p.Definition.Version }
-	runsOnce := func(r ReplicaView) bool {
-		return r.Info != nil && r.Info.RunPolicy == RunOnce && r.Info.Replica.Version == p.Definition.Version
+// describesManualTask reports whether a replicated program has autostart=false and autorestart=false. A node with an
+// earlier release omits this fact from its offer, so the offer of any node counts, and the RunPolicy of any replica.
+func (l *layout) describesManualTask() bool {
+	isOffered := func(n *node) bool { return l.offers[n].IsManualTask && l.offers[n].Version == l.definition.Version }
+	runsOnce := func(r *replica) bool {
+		h := r.holder()
+		return h != nil && h.info != nil && h.info.RunPolicy == RunOnce && h.info.Replica.Version == l.definition.Version
 	}
-	return p.Options.BeginsStopped && (slices.ContainsFunc(p.Offers, isOffered) || slices.ContainsFunc(p.Replicas, runsOnce))
+	return l.options.BeginsStopped && (slices.ContainsFunc(l.nodes, isOffered) || slices.ContainsFunc(l.replicas, runsOnce))
 }

@@ -67,3 +67,21 @@ func TestRollbackDoesNotRepeatTask(t *testing.T) {
 	l.wantOrders()
 	l.wantMissing()
 }
+
+func TestDrainDoesNotRepeatManagedTask(t *testing.T) {
+	const text = `<application name="shop"><programs>
+		<program name="tool"><identifiers>*</identifiers></program></programs></application>`
+	l := newLab(t, text, nil, "shop:tool")
+	l.join("n2", "shop:tool")
+	l.join("n3")
+	l.wantState(Operation)
+	l.tell("shop:tool", func(p *ProcessInfo) { p.RunPolicy = RunOnce })
+	l.process("n2", "shop:tool", process.Starting, process.Running)
+	l.delta("n2", Delta{KeepUnmovable: new(true)})
+	l.stand("n2", Draining)
+	l.wantOrders()
+	l.delta("n2", Delta{KeepUnmovable: new(false)}) // The node is about to leave.
+	l.wantOrders("stop_process shop:tool on n2")
+	l.process("n2", "shop:tool", process.Stopping, process.Stopped)
+	l.wantOrders()
+}

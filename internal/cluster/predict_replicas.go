@@ -34,7 +34,7 @@ func (s *replicaScheduler) predictReplicaMoves(from *node) (moves []Move) {
 func (s *replicaScheduler) predictReplicaMove(l *layout, r *replica, from *node) (Move, bool) {
 	move := Move{Namespec: process.Namespec{Group: l.name.Group, Process: r.name}}
 	switch h := r.holder(); {
-	case r.isStopped || r.hasEnded():
+	case r.isStopped || r.hasEnded() || l.isRunningTask(h):
 		return Move{}, false
 	case h == nil:
 	case h.node == from:
@@ -78,7 +78,7 @@ func (c *Core) addDrainedReplicas(moves []Move, r WhatIfDrained) []Move {
 	for _, ns := range c.processesUpOn(n) {
 		p := c.find(ns)
 		switch info := p.infos[n]; {
-		case info.Job, info.IsReplica && c.replicas.data[ns.Group].placement.IsSticky():
+		case info.Job, c.replicas.isTask(info), info.IsReplica && c.replicas.data[ns.Group].placement.IsSticky():
 		case info.IsReplica && info.isOnAllNodes() && !n.holdsUpdateLock(ns.Group):
 			last = append(last, Move{Namespec: ns, From: r.Node})
 		case p.isManaged():
@@ -120,8 +120,11 @@ func (s *replicaScheduler) predictUndrainedReplicas(n *node) (moves []Move) {
 
 // shouldRunOn reports whether the Master would start a new process of a program with replicas=all on a node.
 func (s *replicaScheduler) shouldRunOn(l *layout, n *node) bool {
-	request := s.lastRequest(l.name, 0, n).Value
-	return request == settings.Started || request == "" && !l.options.BeginsStopped
+	r := &replica{only: n, request: s.lastRequest(l.name, 0, n)}
+	if r.request.Value == "" {
+		return !l.options.BeginsStopped
+	}
+	return r.request.Value == settings.Started && s.findTaskRun(l, r).Value == ""
 }
 
 // placeEndedReplicas fills in where the replicas among the moves start again after the end of their node.
@@ -137,7 +140,9 @@ func (c *Core) placeEndedReplicas(moves []Move, r WhatIfEnds) {
 			continue
 		}
 		next := predicted[m.Namespec]
-		if next.To == "" && r.Returns {
+		if c.replicas.isTask(info) {
+			next = Move{Reason: "a manual task is not repeated"}
+		} else if next.To == "" && r.Returns {
 			next = Move{To: r.Node}
 		}
 		moves[i].To = next.To

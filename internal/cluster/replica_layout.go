@@ -27,6 +27,8 @@ type layout struct {
 	options process.ReplicaOptions
 	// isScaled is true if a user has set the count.
 	isScaled bool
+	// isManualTask is true if each start of the program asks for one run.
+	isManualTask bool
 	// plan is nil unless a roll-out is changing the program.
 	plan *ReplicaPlan
 	// data says where the program's app may run.
@@ -64,6 +66,8 @@ type replica struct {
 	// request is the user's last start or stop, or the zero Record.
 	request   settings.Record
 	isStopped bool
+	// taskRun is the record of the run that has followed the request if the program is a manual task, or the zero Record.
+	taskRun settings.Record
 	// copies has the copy that should stay first. It normally has one element, and none if the replica is pending.
 	copies []*replicaCopy
 	// wasLost is true if the replica was up on a node that is lost.
@@ -165,10 +169,14 @@ func (s *replicaScheduler) buildLayout(p *program) *layout {
 	s.listReplicas(l)
 	for _, r := range l.replicas {
 		s.sortCopies(l, r.copies)
+	}
+	l.isManualTask = l.describesManualTask()
+	for _, r := range l.replicas {
 		r.request = s.lastRequest(p.name, r.index, r.only)
+		r.taskRun = s.findTaskRun(l, r)
 		h := r.holder()
 		awaitsFirstStart := l.options.BeginsStopped && r.request.Value == "" && (h == nil || !h.info.isActive())
-		r.isStopped = r.request.Value == settings.Stopped || awaitsFirstStart
+		r.isStopped = r.request.Value == settings.Stopped || awaitsFirstStart || r.isSpentTask()
 		if h != nil {
 			l.countCopy(r, h.node)
 			if h.isLeaving && !r.isStopped {

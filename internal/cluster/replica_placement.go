@@ -160,7 +160,8 @@ func (h *replicaCopy) failedNodes() []string {
 // mayRetryElsewhere reports whether a replica that has ended is tried on another node.
 func (s *replicaScheduler) mayRetryElsewhere(l *layout, r *replica) bool {
 	h := r.holder()
-	return h.info.State == process.Fatal && l.plan == nil && s.chooseReplicaNode(l, r, h.failedNodes()) != nil
+	return h.info.State == process.Fatal && l.plan == nil && !l.isManualTask &&
+		s.chooseReplicaNode(l, r, h.failedNodes()) != nil
 }
 
 // maxListedNodes limits the nodes that the reason of a pending replica names.
@@ -183,7 +184,7 @@ func (s *replicaScheduler) explainNoNode(l *layout, r *replica) string {
 // findUnbalanced returns the replica that rebalance would move next: the RUNNING one with the highest number on the
 // fullest node. It returns nil if the nodes' counts differ by at most one, or if the replicas must not move.
 func (s *replicaScheduler) findUnbalanced(l *layout) *replica {
-	if l.isOnEachNode() || l.options.IsExclusive || l.data.IsSticky() {
+	if l.isOnEachNode() || l.options.IsExclusive || l.data.IsSticky() || l.isManualTask {
 		return nil
 	}
 	var found *replica

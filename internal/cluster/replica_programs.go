@@ -424,6 +424,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	s.abandonRestarts(p.layout)
 	s.reviewClaims(p.layout)
 	s.recordSpareFailure(p.layout)
+	s.recordTaskRuns(p.layout)
 	if s.master == s.self && !s.settings.lacksSettingsOf(p.name.Group) {
 		s.scheduleProgram(p.layout)
 	} else {

@@ -78,10 +78,14 @@ func (s *replicaScheduler) removeSurplus(l *layout) {
 }
 
 // mustOutlastDrain reports whether a copy of a program that is on each node has to stay on a draining node for now. A
-// job finishes its run. Any other such program, like a log shipper, stays until the other processes have left.
+// job or a manual task finishes its run. Any other such program, like a log shipper, stays until the other processes
+// have left.
 func (s *replicaScheduler) mustOutlastDrain(l *layout, h *replicaCopy) bool {
 	if l.options.IsJob {
 		return h.info != nil && h.info.PID != 0
+	}
+	if l.isManualTask {
+		return l.isRunningTask(h)
 	}
 	if h.node.holdsUpdateLock(l.name.Group) {
 		return true
@@ -141,6 +145,8 @@ func (h *replicaCopy) awaitsStart() bool {
 func (s *replicaScheduler) mustLeave(l *layout, r *replica) bool {
 	h := r.holder()
 	switch {
+	case l.isRunningTask(h):
+		return false
 	case l.isSpare(r):
 		return !h.info.isActive() && s.rejectNode(l, h.node) != ""
 	case l.isDueToLeaveSickNode(h):
@@ -170,7 +176,9 @@ func (s *replicaScheduler) placePending(l *layout) {
 	if l.needsPort() {
 		return
 	}
-	pending := matching(l.replicas, func(r *replica) bool { return r.holder() == nil && !l.awaitsSpareName(r) })
+	pending := matching(l.replicas, func(r *replica) bool {
+		return r.holder() == nil && !l.awaitsSpareName(r) && !r.isSpentTask()
+	})
 	slices.SortStableFunc(pending, func(a, b *replica) int { return trueFirst(!a.isStopped, !b.isStopped) })
 	for _, r := range pending {
 		if nick := s.stoppedOn(r); nick != "" && r.only == nil {

@@ -21,7 +21,7 @@ type FailedSpare struct {
 
 // findDrainedReplica returns the replica that needs a spare in order to leave a draining node, or nil.
 func (s *replicaScheduler) findDrainedReplica(l *layout) *replica {
-	if !s.mayAskForSpare(l) {
+	if !s.mayAskForSpare(l) || l.isManualTask {
 		return nil
 	}
 	for _, r := range matching(l.regularReplicas(), (*replica).usesBudget) {

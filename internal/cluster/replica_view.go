@@ -25,6 +25,8 @@ type ProgramView struct {
 	Data sticky.Placement
 	// IsScaled is true if a user has set the count.
 	IsScaled bool
+	// IsManualTask is true if the program has autostart=false and autorestart=false. Each start asks for one run.
+	IsManualTask bool
 	// IsRollingOut is true while a roll-out changes the program.
 	IsRollingOut bool
 	// Replicas is sorted by number. A job and a program with replicas=all have one entry for each eligible node, in
@@ -74,6 +76,8 @@ type ReplicaView struct {
 	WillMove bool
 	// HeldBack is a clause that says why a replica with WillMove stays until another replica is repaired, or "".
 	HeldBack string
+	// IsRunningTask is true for a run of a manual task, which stays on its node until it ends. It is false in Surplus.
+	IsRunningTask bool
 	// IsSpare is true for the extra replica that serves during a roll-out, a restart or a drain, also in Surplus.
 	IsSpare bool
 	// IsSpared is true if the budget has kept the replica out of a rollback or a catch-up of its node.
@@ -123,6 +127,7 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 		Definition:   Offer{Identifier: l.source.id.Identifier, ReplicatedProgram: l.definition},
 		Data:         l.data,
 		IsScaled:     l.isScaled,
+		IsManualTask: l.isManualTask,
 		IsRollingOut: l.plan != nil,
 		IsUneven:     s.findUnbalanced(l) != nil,
 	}
@@ -179,6 +184,9 @@ func (p *ProgramView) addSurplus(h *replicaCopy, isStandIn bool) {
 	}
 	if p.Options.IsOnAllNodes && !p.Options.IsJob && h.node.availability == Draining && !h.info.isDown() {
 		r.Reason = "it stops when the other programs have left the drained node " + r.Nick
+		if p.IsManualTask {
+			r.Reason = "it is removed from " + r.Nick + " when its run has ended"
+		}
 		p.Lingering = append(p.Lingering, r)
 	}
 	if h.info.IsRunOfApp() {
@@ -228,6 +236,7 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 	v := ReplicaView{Name: process.Namespec{Group: l.name.Group, Process: r.name}, Index: r.index, IsStopped: r.isStopped}
 	v.Progress, v.Reason = s.assessReplica(l, r)
 	v.IsSpare = l.isSpare(r)
+	v.IsRunningTask = l.isRunningTask(r.holder())
 	if r.failedCheck != nil {
 		v.CheckFailure = r.failedCheck.Reason
 	}
@@ -297,6 +306,9 @@ func assessStopped(r *replica) (ReplicaProgress, string) {
 		if h.isReplacing || h.info.isActive() || !h.info.isDown() {
 			return ReplicaChanging, "it is stopping on " + h.node.id.Nick
 		}
+	}
+	if r.isSpentTask() {
+		return ReplicaStopped, r.explainSpentTask()
 	}
 	if r.request.Value == "" {
 		return ReplicaStopped, "it has autostart=false, and has not been started"

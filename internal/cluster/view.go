@@ -123,6 +123,8 @@ type ProcessView struct {
 	StoppedByUser bool
 	// IsReplica is true for a replica. View.Programs has its desired state, and the rules do not apply to it.
 	IsReplica bool
+	// IsManualTask is true for a manual task that is no replica. See ProgramView.IsManualTask for replicas.
+	IsManualTask bool
 
 	deferred bool // deferred is true if the desired state is IntentDeferred.
 	blocks   bool // blocks is true if later processes of the start sequence must wait for this one.
@@ -271,6 +273,7 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 	v.deferred = intent == IntentDeferred
 	v.blocks = c.blocksSequence(p)
 	v.runsOnce = p.runsOnce()
+	v.IsManualTask = p.isManualTask()
 	switch ids := p.rules.Identifiers; {
 	case p.assigned != nil:
 		v.Identifiers = []string{p.assigned.id.Identifier}

@@ -36,7 +36,8 @@ func WaitDrain(ctx context.Context, views <-chan *cluster.View, identifier strin
 			}
 			stickyErr = checkStickyApps(v, n.Nick)
 			remaining, moving := drainProgress(v, n, seenRunning)
-			stall.await(movingReplicas(v, n, seenRunning, remaining || hasLockedProcesses(v, n)))
+			replicas := movingReplicas(v, n, seenRunning, remaining || hasLockedProcesses(v, n))
+			stall.await(append(replicas, runningTasks(v, n)...))
 			moving = moving || len(stall.awaited) > 0
 			remaining = remaining || n.Availability != cluster.Draining && holdsReplicas(v, identifier)
 			switch state := v.Self.Modes.State; {
@@ -72,6 +73,18 @@ func checkStickyApps(v *cluster.View, nick string) error {
 		return nil
 	}
 	return fmt.Errorf("sticky apps stay on it with their data: run %s, and try again", strings.Join(commands, " and "))
+}
+
+// runningTasks returns the manual tasks of managed applications that have yet to finish their run on the node n.
+func runningTasks(v *cluster.View, n *cluster.InstanceView) (names []process.Namespec) {
+	for _, app := range v.Applications {
+		for _, p := range app.Processes {
+			if app.Rules.Managed && p.IsManualTask && slices.Contains(p.Running, n.Identifier) {
+				names = append(names, p.Namespec)
+			}
+		}
+	}
+	return names
 }
 
 // hasLockedProcesses reports whether an update lock keeps a managed process on the node n.

@@ -21,7 +21,8 @@ func MovableReplicas(v *cluster.View, identifier string) (names []process.Namesp
 			continue
 		}
 		for _, r := range p.RegularReplicas() {
-			if r.Identifier == identifier && !r.IsStopped && (isUp(r) || r.Progress == cluster.ReplicaChanging) {
+			isMovable := !r.IsStopped && !r.IsRunningTask
+			if r.Identifier == identifier && isMovable && (isUp(r) || r.Progress == cluster.ReplicaChanging) {
 				names = append(names, r.Name)
 			}
 		}
@@ -45,9 +46,9 @@ func holdsReplicas(v *cluster.View, identifier string) bool {
 	})
 }
 
-// movingReplicas returns the replicas that the drain of the node n still waits for: those that will leave it, and
-// those that have left and are not RUNNING yet. It adds the replicas that it finds on n to seen. othersRemain is true
-// if managed processes are still on n.
+// movingReplicas returns the replicas that the drain of the node n still waits for: those that will leave it or
+// finish a run there, and those that have left and are not RUNNING yet. It adds the replicas that it finds on n to seen.
+// othersRemain is true if managed processes are still on n.
 func movingReplicas(
 	v *cluster.View, n *cluster.InstanceView, seen map[process.Namespec]bool, othersRemain bool,
 ) (moving []process.Namespec) {
@@ -60,12 +61,13 @@ func movingReplicas(
 		mayMove := !isLocked && !HasFailedMove(p)
 		for _, r := range p.Replicas {
 			willLeave := r.Identifier == n.Identifier && r.WillMove && mayMove && r.HeldBack == ""
-			if wasHeld(n, r, seen) && r.Progress == cluster.ReplicaChanging || willLeave {
+			willEnd := r.Identifier == n.Identifier && r.IsRunningTask && !p.Data.IsSticky()
+			if wasHeld(n, r, seen) && r.Progress == cluster.ReplicaChanging || willLeave || willEnd {
 				moving = append(moving, r.Name)
 			}
 		}
 		moving = append(moving, awaitedSpares(p, n, seen)...)
-		staysForOthers := p.Options.IsOnAllNodes && !p.Options.IsJob && (othersRemain || isLocked)
+		staysForOthers := p.Options.IsOnAllNodes && !p.Options.IsJob && !p.IsManualTask && (othersRemain || isLocked)
 		for _, r := range p.Surplus {
 			if r.Identifier == n.Identifier && !r.IsStandIn && (r.WillMove || !staysForOthers) {
 				moving = append(moving, r.Name)

@@ -20,6 +20,9 @@ const (
 	// HostStop marks the Run record with the same name as part of a host stop, which stops one node's processes. The
 	// mark does not apply if the Run record is newer. The value is the nick of the node.
 	HostStop Kind = "host_stop"
+	// TaskRun notes that the replica of a manual task has had the run that an earlier Run record has asked for. It is
+	// named like the Run record of that replica. The value is Begun or Succeeded.
+	TaskRun Kind = "task_run"
 	// Restarting records a restart of a whole program that is in progress; see BeginRestart. The value is empty at
 	// first. If the node that accepted the restart abandons it, the value becomes the clock of the restart command.
 	Restarting Kind = "restarting"
@@ -40,6 +43,12 @@ const (
 const (
 	Started = "started"
 	Stopped = "stopped"
+)
+
+// These are the values of a TaskRun record.
+const (
+	Begun     = "begun"
+	Succeeded = "succeeded"
 )
 
 // Key identifies a setting.

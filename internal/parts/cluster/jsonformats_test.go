@@ -16,9 +16,9 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[SavedCluster](t, "handover")
 }
 
-// TestStoredHostStop pins the name of the kind, which a round trip cannot do, because unknown kinds survive it too.
-func TestStoredHostStop(t *testing.T) {
-	data, err := os.ReadFile("testdata/formats/settings.418ccc0.json")
+func readStoredSettings(t *testing.T, file string) settings.Set {
+	t.Helper()
+	data, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,8 +26,21 @@ func TestStoredHostStop(t *testing.T) {
 	if err := json.Unmarshal(data, &stored); err != nil {
 		t.Fatal(err)
 	}
+	return settings.NewSet(stored.Records)
+}
+
+// TestStoredHostStop pins the name of the kind, which a round trip cannot do, because unknown kinds survive it too.
+func TestStoredHostStop(t *testing.T) {
 	key := settings.Key{Application: "shop", Kind: settings.HostStop, Name: "web/0"}
-	if mark, _ := settings.NewSet(stored.Records).Get(key); mark.Value != "n1" {
+	if mark, _ := readStoredSettings(t, "testdata/formats/settings.418ccc0.json").Get(key); mark.Value != "n1" {
 		t.Errorf("got the record %+v, want a host stop of n1", mark)
+	}
+}
+
+// TestStoredTaskRuns is like TestStoredHostStop, for the runs of manual tasks.
+func TestStoredTaskRuns(t *testing.T) {
+	runs := readStoredSettings(t, "testdata/formats/settings.aa94510.json").List("shop", settings.TaskRun)
+	if len(runs) != 2 || runs[0].Value != settings.Succeeded || runs[1].Value != settings.Begun {
+		t.Errorf("got the records %+v, want a run that has succeeded and one that has begun", runs)
 	}
 }

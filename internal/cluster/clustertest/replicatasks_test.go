@@ -1,0 +1,123 @@
+package clustertest
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+const taskDuration = 10 * time.Minute
+
+// A taskLab has a manual task that n2 and n3 can run, and that a user has started.
+type taskLab struct {
+	*replicaLab
+	task *programModel
+	runs int
+}
+
+func newTaskLab(t *testing.T, o process.ReplicaOptions, prepare func(*taskLab)) *taskLab {
+	l := &taskLab{replicaLab: newReplicaLab(t)}
+	o.BeginsStopped = true
+	l.task = l.addProgram("shop:task", o, Program{StartSecs: 1, ExitsAfter: taskDuration}, l.w.nodes[1:])
+	for _, n := range l.w.nodes[1:] {
+		n.findSection(l.task.name).IsManualTask = true
+	}
+	l.boot()
+	l.w.onSpawn = func(*Node, *child) { l.runs++ }
+	if prepare != nil {
+		prepare(l)
+	}
+	l.start()
+	return l
+}
+
+func (l *taskLab) start() {
+	l.w.Node("n1").SendRequest(cluster.StartProcesses{Namespec: "shop:task"})
+	l.w.Run(time.Minute)
+}
+
+func (l *taskLab) wantRuns(want int) {
+	l.t.Helper()
+	l.w.Run(2 * time.Minute)
+	if l.runs != want {
+		l.t.Fatalf("the task has begun %d runs, want %d", l.runs, want)
+	}
+}
+
+func TestTaskFinishesOnDrainedNode(t *testing.T) {
+	l := newTaskLab(t, process.ReplicaOptions{Count: 1}, nil)
+	l.w.Node("n2").SetAvailability(cluster.Draining)
+	l.wantRuns(1)
+	l.wantNodes(l.task, "n2")
+	l.w.Run(taskDuration)
+	l.wantRuns(1)
+	l.start()
+	l.wantNodes(l.task, "n3")
+}
+
+func TestTaskOnAllNodesFinishesOnDrainedNode(t *testing.T) {
+	l := newTaskLab(t, process.ReplicaOptions{IsOnAllNodes: true}, nil)
+	n := l.w.Node("n2")
+	n.SetAvailability(cluster.Draining)
+	l.wantRuns(2)
+	if n.countServing(l.task.name) != 1 {
+		t.Error("the drain has ended the run")
+	}
+	l.w.Run(taskDuration)
+	n.SetAvailability(cluster.Serving)
+	l.wantRuns(2)
+}
+
+func TestTaskIsNotRepeatedAfterLossOfNode(t *testing.T) {
+	for reason, delay := range map[string]time.Duration{"was lost": 0, "has succeeded": taskDuration} {
+		t.Run(reason, func(t *testing.T) {
+			l := newTaskLab(t, process.ReplicaOptions{Count: 1}, nil)
+			l.w.Run(delay)
+			l.w.Node("n2").Kill()
+			l.wantRuns(1)
+			l.w.Node("n1").Kill()
+			l.w.Node("n3").Kill()
+			l.bootAll()
+			l.wantRuns(1)
+			if got := l.view(l.task).Replicas[0].Reason; !strings.Contains(got, reason) {
+				t.Errorf("the reason is %q, want it to contain %q", got, reason)
+			}
+			l.start()
+			l.wantRuns(2)
+		})
+	}
+}
+
+func TestTaskSurvivesSplit(t *testing.T) {
+	l := newTaskLab(t, process.ReplicaOptions{Count: 1}, nil)
+	l.w.Partition(nil, []string{"n2"})
+	l.wantRuns(1)
+	l.w.Heal()
+	l.wantRuns(1)
+	l.wantNodes(l.task, "n2")
+}
+
+func TestTaskIsNotRebalanced(t *testing.T) {
+	l := newTaskLab(t, process.ReplicaOptions{Count: 2}, func(l *taskLab) {
+		l.w.Node("n3").Kill()
+		l.wait()
+	})
+	l.w.Node("n3").Start()
+	l.wantRuns(2)
+	l.wantSuccess(cluster.Rebalance{})
+	l.wantRuns(2)
+	l.wantNodes(l.task, "n2 n2")
+}
+
+func TestTaskThatFailsIsNotTriedElsewhere(t *testing.T) {
+	l := newTaskLab(t, process.ReplicaOptions{Count: 1}, func(l *taskLab) {
+		l.w.Node("n2").copiesOf(l.task.name)[0].prog.FailStart = true
+	})
+	l.wantRuns(1)
+	if got := l.view(l.task).Replicas[0]; got.Nick != "n2" || got.Info.State != process.Fatal {
+		t.Errorf("want the task to be FATAL on n2: %+v", got)
+	}
+}
