@@ -229,6 +229,10 @@ func (a *attempt) acceptResponse() {
 		a.isStream = strings.EqualFold(strings.TrimSpace(mediaType), eventStreamType)
 		a.response.Body = &responseBody{ReadCloser: body, attempt: a}
 	}
+	if a.response.StatusCode == http.StatusNoContent {
+		// Django may declare a length here, and HTTP/2 clients take the missing body for a protocol error.
+		a.response.Header.Del("Content-Length")
+	}
 	delta := route.ReplicaCounts{Requests: 1}
 	if a.hasServerError() {
 		delta.Failed = 1

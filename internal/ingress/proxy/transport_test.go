@@ -80,6 +80,24 @@ func TestEarlyHintsGoOnlyToHTTP2Clients(t *testing.T) {
 	})
 }
 
+func TestResponseWithoutContentDeclaresNoLength(t *testing.T) {
+	withSockets(t, func(w *world) {
+		w.addReplica(w.shop, "a", func(rw http.ResponseWriter, _ *http.Request) {
+			conn, _, err := http.NewResponseController(rw).Hijack() // Go's server would remove the length itself.
+			if err != nil {
+				w.Error(err)
+				return
+			}
+			defer conn.Close()
+			io.WriteString(conn, "HTTP/1.1 204 No Content\r\nContent-Length: 2\r\nConnection: close\r\n\r\n")
+		})
+		response := must(w.http2Client()(w.request("GET", "shop.test", nil)))
+		defer response.Body.Close()
+		check(w, "status", response.StatusCode, http.StatusNoContent)
+		check(w, "declared length", response.Header.Get("Content-Length"), "")
+	})
+}
+
 func TestMisleadingHeadersAndTrailersAreRemoved(t *testing.T) {
 	withClock(t, func(w *world) {
 		w.addReplica(w.shop, "a", func(rw http.ResponseWriter, r *http.Request) {
