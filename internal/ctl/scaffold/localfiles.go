@@ -68,6 +68,7 @@ func (d *draft) shareData(databases []string) {
 	}
 	if slices.ContainsFunc(d.programs, func(p program) bool { return p.static == "" }) {
 		d.shareWrittenFolders(".")
+		d.shareIgnoredUploads()
 	}
 	for _, name := range databases {
 		d.share(name)

@@ -58,6 +58,12 @@ func usePHPServer(d *draft, root string) string {
 		d.addTask("Move the rewrites, logins and PHP settings of %s to the files in %s/. "+
 			"nginx obeys only its access rules, and sends unknown paths to index.php.", name, phpServerFolder)
 	}
+	for _, name := range p.findBelow(root, ".htaccess") {
+		if hasUntranslatedDenial(p.read(name)) {
+			d.addTask("Check the access rules of %s, and add them to %s/nginx.conf. nginx ignores rules with a condition, "+
+				"and Order without Deny from all, so it would serve those files.", name, phpServerFolder)
+		}
+	}
 	return "bash " + phpServerFolder + "/serve.sh " + console.QuoteWord(root)
 }
 
@@ -74,6 +80,16 @@ func needsApache(text string) bool {
 		}
 	}
 	return false
+}
+
+// hasUntranslatedDenial reports whether the text of an .htaccess denies access in a way that htaccess.awk does not follow.
+func hasUntranslatedDenial(text string) bool {
+	count := func(expression string) int {
+		return len(regexp.MustCompile(`(?im)^\s*`+expression).FindAllString(text, -1))
+	}
+	// After "Order allow,deny", Apache denies whatever no rule allows.
+	return count(`RewriteCond\s.*\n(\s*#.*\n)*\s*RewriteRule\s.*[\[,](F|forbidden)[\],]`) > 0 ||
+		count(`Order\s+allow,\s*deny`) > count(`(Allow|Deny)\s+from\s+all`)
 }
 
 // writePHPServer writes those of the server's files that the project lacks.

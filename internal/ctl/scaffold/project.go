@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/archive/gitignore"
@@ -71,6 +72,27 @@ func (p *project) glob(patterns ...string) (names []string) {
 			}
 		}
 	}
+	return names
+}
+
+// findBelow returns the files below a folder whose base names match a pattern. It skips dependencies and what Git ignores.
+func (p *project) findBelow(folder, pattern string) (names []string) {
+	// The callback skips unreadable folders, which a deploy cannot upload either.
+	_ = fs.WalkDir(p.files, folder, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || name == folder {
+			return nil
+		}
+		isSkipped := entry.Name() == ".git" || slices.Contains(DependencyFolders, entry.Name()) ||
+			p.git.FindIgnored(name, entry.IsDir()) != ""
+		if isSkipped && entry.IsDir() {
+			return fs.SkipDir
+		}
+		matches, _ := filepath.Match(pattern, entry.Name()) // An invalid pattern matches nothing.
+		if matches && !isSkipped && !entry.IsDir() {
+			names = append(names, name)
+		}
+		return nil
+	})
 	return names
 }
 

@@ -155,7 +155,7 @@ func configureDjango(d *draft) {
 	if p.mentions(`contrib\.staticfiles`, settings...) && !p.mentions("whitenoise", settings...) {
 		d.addTask("Add WhiteNoise to the project if it has static files, because gunicorn does not serve them.")
 	}
-	if media := p.search(`^MEDIA_ROOT\s*=.*BASE_DIR[\s,/]+["'](\w[\w/-]*)["']\)*$`, settings...); media != "" {
+	if media := p.search(`^MEDIA_ROOT\s*=.*BASE_DIR[\s,/]+["'](\w[\w/-]*)["']\)*[ \t]*(?:#.*)?$`, settings...); media != "" {
 		d.share(path.Clean(media) + "/")
 	}
 	if name := p.search(`^[^#\n]*\bNAME\b.*BASE_DIR[\s,/]+["'](db\.sqlite3)["']`, settings...); name != "" {

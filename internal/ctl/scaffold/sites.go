@@ -133,6 +133,9 @@ func findPages(p *project) string {
 	if index == "" || isTemplate || p.has(serverFiles...) {
 		return ""
 	}
+	if len(p.findBelow(path.Dir(index), "*.php")) > 0 { // Visitors would download the source.
+		return ""
+	}
 	return path.Dir(index)
 }
 
@@ -151,6 +154,11 @@ func isPlainSite(p *project) bool {
 
 func configurePages(d *draft) {
 	folder := findPages(d.project)
+	for _, name := range d.project.findBelow(folder, ".htaccess") {
+		if regexp.MustCompile(`(?im)^\s*(AuthType|Require|Deny|Order)\s`).MatchString(d.project.read(name)) {
+			d.addTask("Exclude the files that %s protects. The static server ignores that file, and would publish them.", name)
+		}
+	}
 	if folder == "." {
 		d.assume("Visitors can download every uploaded file, except dot files and supvisors.conf.")
 	} else {

@@ -57,6 +57,19 @@ func (d *draft) shareWrittenFolders(parent string) {
 	}
 }
 
+// shareIgnoredUploads shares the folders for uploads that .gitignore names with their parents, such as static/uploads/. A
+// fresh checkout lacks them.
+func (d *draft) shareIgnoredUploads() {
+	p := d.project
+	for _, match := range regexp.MustCompile(`(?m)^/?((?:\w[\w-]*/)+uploads?)/? *$`).FindAllStringSubmatch(p.read(".gitignore"), -1) {
+		folder := match[1]
+		parent := path.Dir(folder)
+		if !d.isShared(folder+"/") && slices.Contains(listKeptFolders(p, path.Dir(parent)), parent) {
+			d.share(folder + "/")
+		}
+	}
+}
+
 // listKeptFolders returns the folders in parent that Git does not ignore, and that may hold data.
 func listKeptFolders(p *project, parent string) (folders []string) {
 	entries, _ := fs.ReadDir(p.files, parent) // A deploy cannot upload an unreadable folder either.

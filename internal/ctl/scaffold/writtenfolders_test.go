@@ -29,6 +29,20 @@ func TestFoldersWithIgnoredContentsAreShared(t *testing.T) {
 			},
 			shared: []string{"public/photos/"},
 		},
+		"ignored folder for uploads": {
+			uploaded: files{
+				"package.json": "{}", "server.js": "", "static/a.css": "", "tmp/.keep": "",
+				".gitignore": "static/uploads/\ntmp/uploads/\nmissing/uploads/",
+			},
+			shared: []string{"static/uploads/"},
+		},
+		"comment after MEDIA_ROOT": {
+			uploaded: files{
+				"manage.py": managePy, "site1/wsgi.py": "", "requirements.txt": "Django",
+				"site1/settings.py": "MEDIA_ROOT = BASE_DIR / 'media'  # uploads",
+			},
+			shared: []string{"media/"},
+		},
 		"nothing found in PHP": {uploaded: files{"index.php": ""}, says: "Check where the app writes"},
 	})
 }
