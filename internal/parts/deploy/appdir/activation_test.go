@@ -89,6 +89,28 @@ func checkOldVersionHasData(t *testing.T, dir Dir, tree fileTree) {
 	}
 }
 
+func TestRollbackAfterSharedWasWidened(t *testing.T) {
+	dir := newTestData(t, fileTree{"releases/1/main": "code", "shared/data/db": "rows"}).dir
+	narrow, wide := []string{"data/db"}, []string{"data/"}
+	deploy := Activation{
+		Switch:       Switch{Dir: dir, From: Usage{Folder: FolderOf(1), Shared: narrow}, To: 2},
+		WhileStopped: runDirectly,
+	}
+	deploy.Dir.Shared = wide
+	rollback := Activation{
+		Switch:       Switch{Dir: dir, From: Usage{Folder: FolderOf(2), Shared: wide}, To: 1},
+		WhileStopped: runDirectly,
+	}
+	rollback.Dir.Shared = narrow
+	err := errors.Join(dir.linkShared(FolderOf(1), "data/db"), deploy.Run(t.Context()), rollback.Run(t.Context()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, err := os.ReadFile(filepath.Join(dir.Path, "releases/1/data/db")); string(text) != "rows" {
+		t.Errorf("the earlier version reads %q, %v, want its rows", text, err)
+	}
+}
+
 func TestRollbackDoesNotUseDataThatWasSetAside(t *testing.T) {
 	for undoesFailure, want := range map[bool]fileTree{
 		true:  {"releases/1/db": "own"},

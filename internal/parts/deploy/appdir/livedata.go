@@ -134,6 +134,11 @@ func (l *liveData) moveToShared(item string) error {
 // link replaces an item in the folder of a version by a link to its shared place. It reports whether the version's
 // own copy has seeded that place.
 func (l *liveData) link(folder, item string) (hasSeeded bool, err error) {
+	for parent := path.Dir(path.Clean(item)); parent != "."; parent = path.Dir(parent) {
+		if l.dir.linksTo(path.Join(folder, parent), path.Join(sharedFolder, parent)) {
+			return false, nil // A later version has shared the whole parent, so the item is the shared data itself.
+		}
+	}
 	own, shared := path.Join(folder, item), path.Join(sharedFolder, item)
 	switch target, _ := l.dir.root.Readlink(own); {
 	case target == path.Join(l.dir.Path, shared):
