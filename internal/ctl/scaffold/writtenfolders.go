@@ -64,7 +64,7 @@ func (d *draft) shareIgnoredUploads() {
 	for _, match := range regexp.MustCompile(`(?m)^/?((?:\w[\w-]*/)+uploads?)/? *$`).FindAllStringSubmatch(p.read(".gitignore"), -1) {
 		folder := match[1]
 		parent := path.Dir(folder)
-		if !d.isShared(folder+"/") && slices.Contains(listKeptFolders(p, path.Dir(parent)), parent) {
+		if slices.Contains(listKeptFolders(p, path.Dir(parent)), parent) {
 			d.share(folder + "/")
 		}
 	}

@@ -18,7 +18,8 @@ type partition struct {
 	hadMajority bool
 	// cutOffAt is the last time at which the node was cut off. It is zero once the node has caught up.
 	cutOffAt time.Time
-	// unheardAt is the last reading of fence.Now at which this node had not heard from a majority since cutOffAt.
+	// unheardAt is the time, on the clock of fence.Now, from which the wait for one lease counts. It advances until a
+	// majority of the voters has sent a tick after cutOffAt.
 	unheardAt time.Duration
 	// isWaiting is true until one lease duration after unheardAt, which lets the Master's orders take effect.
 	isWaiting bool
