@@ -127,7 +127,7 @@ type control struct {
 	before map[controlledID]ReplicaView
 	// restart is nil for the other verbs.
 	restart *replicaRestart
-	// hasSucceeded is true while all selected replicas run as a start or a restart has asked.
+	// hasSucceeded is true while a restart has replaced a replica, and has left out only those that are out of reach.
 	hasSucceeded bool
 }
 
@@ -275,9 +275,7 @@ func (s *replicaScheduler) advanceControl(ctl *control) requestState {
 		}
 	}
 	state.result = outcomes
-	ctl.hasSucceeded = state.err == nil && !slices.ContainsFunc(outcomes, func(o ReplicaOutcome) bool {
-		return o.Err != nil || o.Progress != ReplicaReady
-	})
+	ctl.hasSucceeded = state.err == nil && ctl.restart != nil && ctl.restart.hasSucceededWithinReach(outcomes)
 	return state
 }
 

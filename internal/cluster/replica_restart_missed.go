@@ -133,7 +133,7 @@ func (s *replicaScheduler) requestMissedRestarts(programs []*program) *replicaRe
 		var retryAt time.Time
 		if !isInterrupted {
 			s.endRestarts(restarts, ctl.hasSucceeded)
-			if !ctl.hasSucceeded && ctl.restart.hasOldChildren() {
+			if ctl.restart.hasOldChildren() {
 				retryAt = s.core.currentTime().Add(missedRestartRetry)
 			}
 		}

@@ -24,6 +24,27 @@ func (s *replicaScheduler) beginRestartRecords(ctl *control) (records []settings
 	return records
 }
 
+// hasSucceededWithinReach reports whether the stored restart should stay in force. A replica that is out of reach fails
+// the command, but may still run on a node that is away, and the restart is stored for just that case. At least one
+// replica must have restarted, because otherwise nothing shows that a new child works.
+func (r *replicaRestart) hasSucceededWithinReach(outcomes []ReplicaOutcome) bool {
+	failures := matching(outcomes, func(o ReplicaOutcome) bool { return o.Err != nil || o.Progress != ReplicaReady })
+	if len(failures) == 0 {
+		return true
+	}
+	return len(failures) < len(outcomes) && !slices.ContainsFunc(failures, r.isWithinReach)
+}
+
+// isWithinReach reports whether a replica has a node that takes orders, or has failed before it lost its node.
+func (r *replicaRestart) isWithinReach(o ReplicaOutcome) bool {
+	s := r.scheduler
+	if t := r.targets[s.layoutOf(o.Program).controlledID(o.ReplicaView)]; t != nil && (t.hasFailedStart || t.hasCrashed) {
+		return true
+	}
+	n := s.byID[o.Identifier]
+	return n != nil && s.explainNoOrders(n) == ""
+}
+
 // endRestarts completes or withdraws the restarts that are under way among the records.
 func (s *replicaScheduler) endRestarts(records []settings.Record, hasSucceeded bool) {
 	var changes []settings.Record

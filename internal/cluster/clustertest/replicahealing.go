@@ -39,12 +39,18 @@ func (r Replicas) RunWithHealing() (*World, error) {
 	if !choices.OneIn("replicas=all", 3) {
 		o = process.ReplicaOptions{Count: 1 + choices.IntN("extra replicas", 4), HasDomain: choices.OneIn("domain", 2)}
 	}
+	if choices.OneIn("no room for a failover", 8) {
+		o = process.ReplicaOptions{Count: len(w.nodes), MaxPerNode: 1}
+	}
 	s.web = s.addProgram("shop:web", o, Program{StartSecs: 1, StopDuration: time.Second}, w.nodes)
 	s.bootAll()
 	err := s.settle()
 	plays := []func(*Node) error{
 		s.playMissedRestart, s.playRestartsOnBothSides, s.playFailedRestart, s.playAbandonedRestart, s.playSickCopies,
 		s.playScaleToSickReplica,
+	}
+	if o.MaxPerNode > 0 {
+		plays = []func(*Node) error{s.playRestartWithPendingReplica}
 	}
 	for i := 0; i < 2 && err == nil; i++ {
 		err = storytest.Element(choices, "healing episode", plays...)(s.pickNode())
@@ -152,6 +158,17 @@ func (s *healingStory) playMissedRestart(n *Node) error {
 	if s.web.isCounted() && len(s.spawns) > 0 {
 		return errors.New("the healing has not kept the restarted copies")
 	}
+	return s.checkReplacedOnce(began)
+}
+
+// playRestartWithPendingReplica restarts the app while the replica of an absent node finds no other node.
+func (s *healingStory) playRestartWithPendingReplica(n *Node) error {
+	other, rejoin := s.separate(n, true)
+	began := s.w.now
+	if s.restartFrom(other) == nil {
+		return errors.New("the restart reports success for a replica without a node")
+	}
+	s.watch(s.countWithinBudget(), rejoin)
 	return s.checkReplacedOnce(began)
 }
 

@@ -83,6 +83,13 @@ func TestPlantedInHealing(t *testing.T) {
 			Test:    test, Violation: "a failed restart has replaced",
 		},
 		{
+			Fault:   "a replica without a node withdraws a restart",
+			File:    "internal/cluster/replica_restart_records.go",
+			Fix:     "return n != nil && s.explainNoOrders(n)",
+			Without: "return n == nil || s.explainNoOrders(n)",
+			Test:    test, Violation: "has missed a restart",
+		},
+		{
 			Fault: "a restart ends with the daemon that has accepted it",
 			File:  "internal/cluster/replica_programs.go",
 			Fix:   "s.abandonRestarts(p.layout)",
@@ -143,6 +150,30 @@ func TestWithdrawalKeepsEarlierRestart(t *testing.T) {
 		l.control(l.w.Node("n2"), l.send, cluster.VerbStart, wholeProgram)
 	})
 	l.wantRunning(0, 3)
+}
+
+func TestRestartStaysStoredDespitePendingReplica(t *testing.T) {
+	for name, restarted := range map[string]int{"mail:*": 4, "mail:far": 0} {
+		l := newFarLab(t)
+		l.w.Partition(nil, []string{"n3"})
+		l.w.Run(time.Minute)
+		if got := l.restart(name); got[0] == "ok" {
+			t.Fatalf("restart %s: got %q, want an error for the pending replica", name, got)
+		}
+		l.w.Heal()
+		l.w.Run(2 * time.Minute)
+		l.wantRunning(4-restarted, restarted)
+	}
+}
+
+// newFarLab returns a lab in which all nodes run mail:send, and only n3 has mail:far.
+func newFarLab(t *testing.T) *restartLab {
+	l := &restartLab{replicaLab: newReplicaLab(t)}
+	l.addProgram("mail:far", process.ReplicaOptions{Count: 1}, Program{StartSecs: 1}, []*Node{l.w.Node("n3")})
+	l.send = l.add("mail:send", process.ReplicaOptions{IsOnAllNodes: true})
+	l.boot()
+	l.began = l.w.now
+	return l
 }
 
 func TestRestartOfOneReplicaIsNotStored(t *testing.T) {
