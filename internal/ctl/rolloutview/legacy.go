@@ -23,7 +23,7 @@ func parseLine(line, cause string) progress.Note {
 	node, text, _ := strings.Cut(line, ": ")
 	note := progress.New(classifyNote(text), text).On(node)
 	switch {
-	case note.Kind == progress.KindMessage, line == cause:
+	case note.Kind == progress.KindMessage, node == "", line == cause:
 		return progress.Message(line).DisplayedAs(reword(line))
 	case note.Kind == progress.KindState:
 		return note.DisplayedAs(rewordState(text))
