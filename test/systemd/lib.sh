@@ -26,5 +26,7 @@ wait_for() {
 		sleep 1
 	done
 }
-# limit PROGRAM FILE: a limit of the cgroup that the program is in
-limit() { cat "/sys/fs/cgroup$(sed 's/^0:://' "/proc/$(supervisorctl pid "$1")/cgroup")/$2"; }
+# cgroup_of PROGRAM: prints the folder of the cgroup that the program is in.
+cgroup_of() { echo "/sys/fs/cgroup$(sed 's/^0:://' "/proc/$(supervisorctl pid "$1")/cgroup")"; }
+# limit PROGRAM FILE: prints a limit of that cgroup.
+limit() { cat "$(cgroup_of "$1")/$2"; }
