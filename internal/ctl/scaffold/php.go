@@ -60,6 +60,12 @@ func findDocumentRoot(p *project) string {
 	if index := p.find(phpIndexFiles...); index != "" {
 		return path.Dir(index)
 	}
+	// Pages that need no build may have their backend in a subfolder, such as api/.
+	page := p.find("public/index.html", "index.html")
+	hasOtherStack := p.has(serverFiles...) || p.has("package.json", "go.mod", "Gemfile") || isHugoSite(p)
+	if page != "" && !hasOtherStack && p.has(path.Join(path.Dir(page), "*/index.php")) {
+		return path.Dir(page)
+	}
 	return ""
 }
 

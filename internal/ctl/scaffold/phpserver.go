@@ -1,6 +1,7 @@
 package scaffold
 
 import (
+	"cmp"
 	"embed"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
@@ -54,15 +56,23 @@ func usePHPServer(d *draft, root string) string {
 			".htaccess denies. Folders such as vendor/ and data/ serve only assets. %s/nginx.conf has the list.", phpServerFolder)
 	}
 	d.assume("Scripts in shared folders do not run. Uploads may be up to 128 MB. Each host has its own PHP sessions.")
-	if name := path.Join(root, ".htaccess"); needsApache(p.read(name)) {
-		d.addTask("Move the rewrites, logins and PHP settings of %s to the files in %s/. "+
-			"nginx obeys only its access rules, and sends unknown paths to index.php.", name, phpServerFolder)
-	}
 	for _, name := range p.findBelow(root, ".htaccess") {
-		if hasUntranslatedDenial(p.read(name)) {
-			d.addTask("Check the access rules of %s, and add them to %s/nginx.conf. nginx ignores rules with a condition, "+
-				"and Order without Deny from all, so it would serve those files.", name, phpServerFolder)
+		text := p.read(name)
+		if needsApache(text) {
+			d.addTask("Move the rewrites, logins and PHP settings of %s to the files in %s/. "+
+				"nginx obeys only its access rules, and sends unknown paths to index.php.", name, phpServerFolder)
 		}
+		if condition := findUntestableCondition(text); condition != "" {
+			d.addTask("Move the rule with %q from %s to %s/nginx.conf. nginx cannot test that condition, "+
+				"so it denies the rule's paths to all visitors.", condition, name, phpServerFolder)
+		}
+		if regexp.MustCompile(`(?im)^\s*(Require\s+not\s|Deny\s+from\s+\S*[\d.:=])`).MatchString(text) {
+			d.addTask("Move the list of blocked visitors from %s to %s/nginx.conf, because nginx ignores it.", name, phpServerFolder)
+		}
+	}
+	if slices.ContainsFunc(p.findBelow(root, "index.php"), func(name string) bool { return path.Dir(name) != root }) {
+		d.assume("The index.php of a subfolder gets unknown paths if an .htaccess says so, as with FallbackResource " +
+			"index.php. Without such rules, only api/index.php does.")
 	}
 	return "bash " + phpServerFolder + "/serve.sh " + console.QuoteWord(root)
 }
@@ -82,14 +92,41 @@ func needsApache(text string) bool {
 	return false
 }
 
-// hasUntranslatedDenial reports whether the text of an .htaccess denies access in a way that htaccess.awk does not follow.
-func hasUntranslatedDenial(text string) bool {
-	count := func(expression string) int {
-		return len(regexp.MustCompile(`(?im)^\s*`+expression).FindAllString(text, -1))
+// findUntestableCondition returns a line of an .htaccess that restricts a denial in a way that htaccess.awk cannot
+// translate, or "".
+func findUntestableCondition(text string) string {
+	const variables = `HTTP[_:][\w-]+|HTTPS|REQUEST_(URI|FILENAME|METHOD|SCHEME)|SCRIPT_FILENAME|DOCUMENT_ROOT|` +
+		`THE_REQUEST|QUERY_STRING|REMOTE_(ADDR|HOST)|SERVER_(NAME|PORT|PROTOCOL)|ENV:REDIRECT_STATUS`
+	var (
+		knownText   = regexp.MustCompile(`(?i)^\S+ "?(%\{(` + variables + `)\}[\w/.:@?-]*)+"? `)
+		unknownTest = regexp.MustCompile(`^\S+ \S+ "?!?([<>]|-([FHLUhlx]\b|eq|ne|[gl][et]))`)
+		allowList   = regexp.MustCompile(`(?i)^(Require (ip|host|env|expr|valid-user|user|group)\b|Allow from \S*[\d.:=])`)
+		denial      = regexp.MustCompile(`(?i)^(Require all denied|Deny from all|Order allow|Redirect(Match)? (4|gone)|` +
+			`RewriteRule .* "?\[(.*,)?(F|forbidden|G|gone|(R|redirect)=4\d\d)[\],])`)
+	)
+	var section, condition string
+	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", "")) {
+		line = strings.Join(strings.Fields(line), " ")
+		if allowList.MatchString(line) {
+			return line
+		}
+		if untestable := cmp.Or(condition, section); untestable != "" && denial.MatchString(line) {
+			return untestable
+		}
+		switch directive, _, _ := strings.Cut(strings.ToLower(line), " "); directive {
+		case "<if", "<elseif", "<else>":
+			section = line
+		case "</if>", "</elseif>", "</else>":
+			section = ""
+		case "rewritecond":
+			if !knownText.MatchString(line) || unknownTest.MatchString(line) {
+				condition = line
+			}
+		case "rewriterule":
+			condition = ""
+		}
 	}
-	// After "Order allow,deny", Apache denies whatever no rule allows.
-	return count(`RewriteCond\s.*\n(\s*#.*\n)*\s*RewriteRule\s.*[\[,](F|forbidden)[\],]`) > 0 ||
-		count(`Order\s+allow,\s*deny`) > count(`(Allow|Deny)\s+from\s+all`)
+	return ""
 }
 
 // writePHPServer writes those of the server's files that the project lacks.

@@ -10,7 +10,7 @@ type stack struct {
 	name string
 	// markers lists the files that identify an app of this stack. One match is enough.
 	markers []string
-	// recognize takes the place of markers if the names of files do not suffice.
+	// recognize identifies the apps for which the names of files do not suffice.
 	recognize func(*project) bool
 	// manifests lists the files that declare dependencies.
 	manifests []string
@@ -47,7 +47,8 @@ var stacks = []stack{
 	},
 	{
 		name:      "PHP",
-		markers:   append([]string{"composer.json"}, phpIndexFiles...),
+		markers:   []string{"composer.json"},
+		recognize: func(p *project) bool { return findDocumentRoot(p) != "" },
 		manifests: []string{"composer.json"},
 		commands:  "php",
 		install:   installComposerPackages,

@@ -27,11 +27,43 @@ RewriteRule ^(cache|conf)/ - [F,L]
 RewriteCond %{HTTP_USER_AGENT} robot
 RewriteRule .* - [F]
 RewriteRule ^ index.php [QSA,L]'
+put rules/.htaccess 'RewriteRule ^bills/sample - [L]
+RewriteCond %{REQUEST_URI} /BILLS/ [NC,OR]
+RewriteCond %{THE_REQUEST} ^GET\ /rules/wages
+RewriteCond %{REQUEST_FILENAME} !\.css$
+RewriteCond %{HTTP:X-Key} !=a.b
+RewriteRule .* - \
+	[F]
+RewriteCond %{ENV:unknown} 1
+RewriteRule ^night - [L]
+RewriteCond %{TIME_HOUR} >24
+RewriteCond %{REQUEST_FILENAME} -f
+RewriteRule ^night - [R=404]
+RedirectMatch 403 "/old list"
+Redirect gone /rules/past
+<Files users.csv>
+Order allow,deny
+</Files>
+<Files *.txt>
+Order allow,deny
+Allow from all
+</Files>
+<FilesMatch ^staff>
+<If "true">
+Require all denied
+</If>
+</FilesMatch>'
+put rules/members/.htaccess 'Require valid-user'
+put rules/members/open/.htaccess $'Satisfy any\nAllow from all'
+put blog/.htaccess $'RewriteCond %{REQUEST_FILENAME} !-f\nRewriteRule ^ index.php [L]\nRewriteRule \\.txt$ - [F]'
+put wiki/.htaccess 'FallbackResource /wiki/index.php'
+for folder in blog wiki users; do put $folder/index.php "<?php echo '$folder';"; done
 private=(app/a.php app/a.css 'my files (1)/a.txt' uploads/a.csv odd/a.txt assets/notes.txt drafts/a.html conf/a.txt
 	vendor/a/a.php vendor/a/README.txt data/users.json .user.txt assets/.hidden/a.txt config.yml composer.json dump.sql Makefile
-	tst/Bootstrap.php tests/a.js bin/administration cli/user.php tools/import)
+	tst/Bootstrap.php tests/a.js bin/administration cli/user.php tools/import blog/a.txt
+	rules/{bills/a.pdf,wages.php,night.txt,'old list.txt',past/a.txt,users.csv,staff.txt,members/a.txt})
 public=(assets/app.css assets/my-notes.txt assets/conf/a.txt app/open/a.txt 'my files (1)/a.png' uploads/a.txt vendor/a/a.js
-	robots.txt .well-known/security.txt)
+	robots.txt .well-known/security.txt rules/{bills/a.css,bills/sample.pdf,pasta.txt,members/open/a.txt})
 for file in "${private[@]}"; do put "$file" '"private"'; done
 put tools/import
 for file in "${public[@]}"; do put "$file" static; done
@@ -46,6 +78,11 @@ for route in /cart /livewire/livewire.js /sitemap.xml /users/ann.lee /old.php /a
 	expect "a route" "^route $route 200" ask 1 "$route"
 done
 for file in "${public[@]}"; do expect "$file" '^static +200' ask 1 "/${file// /%20}"; done
+for route in blog/7/feed.txt blog/old.php wiki/a; do expect "a subfolder's route" "^${route%%/*} 200" ask 1 /$route; done
+expect "a request that a condition admits" 'private.* 200' ask 1 /rules/bills/a.pdf -H 'X-Key: a.b'
+expect "a denied route" ' 404' ask 1 /rules/bills/7
+expect "a denied client" ' 404' ask 1 /robots.txt -A robot
+expect "a denied method" ' 404' ask 1 /cart -X PUT
 expect "a second script" '^ 200' ask 1 /install.php
 private=("${private[@]// /%20}")
 hidden "${private[@]/#//}" /book.store /assets/a.sqlite-wal /.htaccess /Procfile /supvisors.conf /supvisors-php/{serve.sh,htaccess.awk} \

@@ -14,6 +14,9 @@ put public/index.php '<?php echo "front";'
 put public/app.css 'body{}'
 put public/app.mjs 'let a'
 put public/admin/index.php
+put public/api/index.php
+put public/media/a.svg '<svg/>'
+put public/media/index.html upload
 put public/manual/index.html manual
 put public/old.php.bak
 put public/old.PHP
@@ -50,6 +53,11 @@ expect "PATH_INFO" '^/api.php /a b/c.php 200' ask 1 '/api.php/a%20b/c.php?show=S
 expect "a folder" '^/admin/\?a=1' ask 1 '/admin?a=1' -o /dev/null -w '%header{location}'
 expect "the script of a folder" '^ran 200' ask 1 /admin/ -X PUT
 expect "the page of a folder" '^manual +200' ask 1 /manual/
+expect "a route of the API" '^ran 200' ask 1 /api/users/7
+policies=(-o /dev/null -w '%{http_code},%header{cache-control},%header{content-security-policy},')
+for path in /app.css /manual/; do expect "the policies of $path" '^200,no-cache,,' ask 1 $path "${policies[@]}"; done
+for path in /media/a.svg /media/; do expect "the policies of $path" '^200,no-cache,sandbox,' ask 1 $path "${policies[@]}"; done
+expect "the policies of a script" '^200,,,' ask 1 / "${policies[@]}"
 expect "a link within the project" '^ran 200' ask 1 /linked.php
 expect "a secret" '^a[$]b;c a[$]b;c 200' ask 1 '/api.php?secret'
 expect "a broken script" '^ 500' ask 1 /broken.php

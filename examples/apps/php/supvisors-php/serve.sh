@@ -84,6 +84,17 @@ find_bare_scripts() {
 # translate FOLDER prints the access rules of the .htaccess in the standard input, each after its rank.
 translate() { FOLDER=${1#"$root"} LC_ALL=C awk -f "$here/htaccess.awk"; }
 
+deny_file() { echo "3 if (\$file ~ \"^\\Q${1#"$root"}\\E\$\") { set \$is_denied 1; }"; }
+
+# write_rules sorts the rules in the standard input by their rank, and keeps their order within a rank.
+write_rules() {
+	{
+		echo "set \$is_denied 0;"
+		LC_ALL=C sort -s -k1,1n | cut -b3-
+		echo "set \$redirect_status 200;"
+	} >rules.conf
+}
+
 # list_rules prints the access rules of all folders. A rule that nginx rejects closes its folder, and not the site.
 list_rules() {
 	local folder rules
@@ -95,22 +106,22 @@ list_rules() {
 		echo "$rules"
 	done
 	[ $layout = public ] || find_bare_scripts | while IFS= read -r script; do
-		printf '3 "~^\\Q%s\\E$" 1;\n' "${script#"$root"}"
+		deny_file "$script"
 	done
 	# In the project's own folder, a single shared file is a database or holds settings.
 	[ $layout = public ] || find_links ! -d | while IFS= read -r link; do
-		[[ $(readlink -f "$link") == "$app"/* ]] || printf '3 "~^\\Q%s\\E$" 1;\n' "${link#"$root"}"
+		[[ $(readlink -f "$link") == "$app"/* ]] || deny_file "$link"
 	done
 }
 
 are_valid() {
-	cut -c3- <<<"$1" >denied.map
+	write_rules <<<"$1"
 	echo 'listen unix:test.sock;' >listen.conf
 	"$nginx" "${nginx_options[@]}" -t -q >&2
 }
 
-# Apache obeys the last rule that matches, and nginx the first.
-list_rules | awk 'NF { print NR, $0 }' | sort -k2,2nr -k1,1nr | cut -d' ' -f3- >denied.map
+rules=$(list_rules)
+write_rules <<<"$rules"
 echo "listen 127.0.0.1:$PORT;" >listen.conf
 
 # stop ends nginx, and then php-fpm. With SIGQUIT, each first finishes its requests.
