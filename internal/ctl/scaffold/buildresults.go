@@ -25,6 +25,7 @@ func (d *draft) restoreBuildResults() {
 	}
 	words := regexp.MustCompile(`[^\s"'=()<>]+`)
 	for _, command := range commands {
+		command = regexp.MustCompile(`\b(ba)?sh -c '`).ReplaceAllString(command, "")
 		folder := "."
 		for _, step := range strings.FieldsFunc(command, func(r rune) bool { return strings.ContainsRune(";&|", r) }) {
 			if target, isChange := strings.CutPrefix(strings.TrimSpace(step), "cd "); isChange {

@@ -123,10 +123,14 @@ func (d *draft) completePrograms() {
 		d.programs = slices.Insert(d.programs, 0, program{name: webProgram, command: skeletonCommand})
 	}
 	for _, p := range d.procfile {
+		if len(d.toolFolders) == 0 && p.kind != onRequest {
+			d.requireExecutableOf(p.command)
+		}
+		if p.command != skeletonCommand && mayNeedBash(p.command) {
+			p.command = d.runInBash(p.command)
+		}
 		if len(d.toolFolders) > 0 {
 			p.command = `export PATH="$PWD/` + strings.Join(d.toolFolders, ":$PWD/") + `:$PATH"; ` + p.command
-		} else if p.kind != onRequest {
-			d.requireExecutableOf(p.command)
 		}
 		p.command = p.setup + p.command
 		if p.kind == releaseStep {
@@ -190,7 +194,7 @@ func (d *draft) describeProgram(p program) {
 func (d *draft) requireExecutableOf(command string) {
 	start := regexp.MustCompile(`^(?:(?:\w+=\S*|exec|env|export|cd \S+|&&)\s+)*(\S*)`)
 	name := start.FindStringSubmatch(command)[1]
-	isShellWord := slices.Contains([]string{"if", "for", "while", "until", "case", "set", "trap", "echo"}, name)
+	isShellWord := slices.Contains([]string{"if", "for", "while", "until", "case"}, name) || isBuiltin(name)
 	if !isShellWord && regexp.MustCompile(`^(\w[\w.-]*|/[\w./-]+)$`).MatchString(name) {
 		d.requireTools(name)
 	}

@@ -110,8 +110,13 @@ func (d *draft) addProcfile() error {
 func (d *draft) joinReleaseSteps() {
 	first, second := indexOf(d.procfile, releaseProcess), indexOf(d.procfile, postdeployProcess)
 	if first >= 0 && second >= 0 {
-		d.procfile[first].command = "sh -c " + console.QuoteWord(d.procfile[first].command) +
-			" && sh -c " + console.QuoteWord(d.procfile[second].command)
+		isolate := func(line string) string {
+			if mayNeedBash(line) {
+				return d.runInBash(line)
+			}
+			return "sh -c " + console.QuoteWord(line)
+		}
+		d.procfile[first].command = isolate(d.procfile[first].command) + " && " + isolate(d.procfile[second].command)
 		d.procfile = slices.Delete(d.procfile, second, second+1)
 	}
 }
