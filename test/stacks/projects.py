@@ -7,6 +7,7 @@ import http.client
 import os
 import re
 import subprocess
+import time
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
@@ -103,6 +104,14 @@ def npm(site: Site) -> None:
     write_node_server(site)
     site.run("""npm init -y; npm install ./greeting.tgz
         npm pkg set scripts.start='nodemon server.js' scripts.start:prod='node server.js'""")
+
+
+@project("Heroku's build scripts")
+def heroku_scripts(site: Site) -> None:
+    write_node_server(site)
+    site.write("client/package.json", '{"devDependencies": {"greeting": "file:../greeting.tgz"}}')
+    site.run("""npm init -y; npm pkg set scripts.build=false scripts.heroku-prebuild='npm install --prefix client'
+        npm pkg set scripts.heroku-postbuild='cp -r client/node_modules .'""")
 
 
 @project("pnpm")
@@ -334,6 +343,39 @@ def visit_django(site: Site) -> None:
 def django(site: Site) -> None:
     site.run("""python3 -m django startproject shop .
         echo 'ALLOWED_HOSTS = ["*"]\nSTATIC_ROOT = BASE_DIR / "staticfiles"' >>shop/settings.py""")
+
+
+CHANNELS_ROUTER = """from channels.generic.websocket import WebsocketConsumer
+from channels.routing import ProtocolTypeRouter
+application = ProtocolTypeRouter({"http": application, "websocket": WebsocketConsumer.as_asgi()})"""
+
+CELERY_APP = """from celery import Celery
+app = Celery(broker="memory://")
+app.conf.task_always_eager = True
+app.conf.beat_schedule = dict(tick=dict(task="tick", schedule=1))
+@app.task(name="tick")
+def tick():
+    open("{}", "w").close()"""
+
+
+def visit_channels(site: Site) -> None:
+    visit_django(site)
+    headers = {"Host": site.domain, "Connection": "Upgrade", "Upgrade": "websocket"}
+    headers |= {"Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
+    with closing(http.client.HTTPConnection("127.0.0.1", site.port, timeout=120)) as connection:
+        connection.request("GET", "/chat", headers=headers)
+        assert connection.getresponse().status == 101, "the WebSocket was refused"
+    deadline = time.monotonic() + 120
+    while not (site.folder / "tick").exists():
+        assert time.monotonic() < deadline, "the periodic task has not run"
+        time.sleep(0.1)
+
+
+@project("Channels, Celery beat", visit_channels)
+def django_channels(site: Site) -> None:
+    django(site)
+    site.run("cat >>shop/asgi.py", stdin=CHANNELS_ROUTER)
+    site.write("shop/celery.py", CELERY_APP.format(site.folder / "tick"))
 
 
 # Ruby. The gems are those of the host.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 // maxSharedPaths is the limit of the option shared.
@@ -40,6 +42,7 @@ func (d *draft) protectLocalFiles() {
 	if name := d.project.find(".env.production", ".env"); name != "" {
 		d.report.EnvFile = d.project.pathOf(name)
 		d.addTask("Check that the values in %s are those for production.", name)
+		d.nameOmittedVariables(name)
 	}
 	// The patterns with a hyphen match SQLite's -wal, -shm and -journal files.
 	for _, extension := range databaseExtensions {
@@ -56,6 +59,30 @@ func (d *draft) protectLocalFiles() {
 	if d.isSticky {
 		d.assume("The app may keep data on its host, so it runs on one host. To spread it, set sticky=false.")
 	}
+}
+
+// nameOmittedVariables names the variables of .env that the imported file lacks. Many frameworks load both files, but
+// the values of .env may be those for development, so the user decides.
+func (d *draft) nameOmittedVariables(imported string) {
+	p := d.project
+	provided := listVariables(p.read(imported))
+	omitted := slices.DeleteFunc(listVariables(p.read(".env")), func(name string) bool {
+		return slices.Contains(provided, name)
+	})
+	if len(omitted) > 0 {
+		d.addTask("%s lacks these variables of .env: %s. Add those that the hosts need, or first run: "+
+			"supervisorctl secret import %s %s",
+			imported, strings.Join(omitted, ", "), d.report.App, console.QuoteWord(p.pathOf(".env")))
+	}
+}
+
+// listVariables returns the names in a dotenv file. It skips quoted values, whose lines may look like assignments.
+func listVariables(text string) (names []string) {
+	assignment := regexp.MustCompile(`(?m)^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=[ \t]*(?:"(?:\\.|[^"])*"|'[^']*')?`)
+	for _, match := range assignment.FindAllStringSubmatch(text, -1) {
+		names = appendNew(names, match[1])
+	}
+	return names
 }
 
 func (d *draft) shareData(databases []string) {

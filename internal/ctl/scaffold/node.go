@@ -38,6 +38,16 @@ func readNodePackage(p *project) (manifest nodePackage) {
 	return manifest
 }
 
+// findBuildScript returns the name of the script that builds the project, or "". Heroku has the same precedence.
+func (m nodePackage) findBuildScript() string {
+	for _, name := range []string{"heroku-postbuild", "build"} {
+		if m.Scripts[name] != "" {
+			return name
+		}
+	}
+	return ""
+}
+
 func (m nodePackage) dependsOn(name string) bool {
 	return m.Dependencies[name] != nil || m.DevDependencies[name] != nil
 }
@@ -95,9 +105,15 @@ func installNodePackages(d *draft) {
 	d.useRow(manager.row)
 	d.requireTools("node", cmp.Or(manager.hostTool, manager.tool))
 	d.exclude("node_modules")
+	manifest := readNodePackage(d.project)
+	if manifest.Scripts["heroku-prebuild"] != "" && manager.isPlugAndPlay {
+		d.addTask("Add the commands of heroku-prebuild to prepare, because Yarn runs no script before the installation.")
+	} else if manifest.Scripts["heroku-prebuild"] != "" {
+		prepareWithScript(d, manager, "heroku-prebuild")
+	}
 	d.prepare = append(d.prepare, manager.tool+" "+manager.install)
-	if readNodePackage(d.project).Scripts["build"] != "" {
-		d.prepare = append(d.prepare, manager.tool+" run build")
+	if script := manifest.findBuildScript(); script != "" {
+		prepareWithScript(d, manager, script)
 		d.buildsOnHosts = true
 	}
 	if manager.isPlugAndPlay {
@@ -110,9 +126,20 @@ func installNodePackages(d *draft) {
 	}
 }
 
+// prepareWithScript adds a step that runs a script of package.json.
+func prepareWithScript(d *draft, manager nodeManager, script string) {
+	step := manager.tool + " run " + script
+	if strings.HasPrefix(script, "heroku-") {
+		d.useRow("Heroku's build scripts")
+		// Such a script often installs a client in a subfolder, whose build needs its development dependencies.
+		step = "npm_config_include=dev " + step
+	}
+	d.prepare = append(d.prepare, step)
+}
+
 // buildAssets runs the build script of an app whose server is not written for Node.
 func buildAssets(d *draft) {
-	if !d.buildsOnHosts && readNodePackage(d.project).Scripts["build"] != "" {
+	if !d.buildsOnHosts && readNodePackage(d.project).findBuildScript() != "" {
 		installNodePackages(d)
 	}
 }
@@ -185,7 +212,8 @@ func proposeNodeServer(d *draft, manifest nodePackage, framework nodeFramework) 
 			d.prepare = append(d.prepare, manager.formatCommand(framework.build))
 			d.buildsOnHosts = true
 		}
-		d.proposeSite(framework.row, framework.site, listCommands(manifest.Scripts["build"], manifest.Scripts))
+		build := manifest.Scripts[manifest.findBuildScript()]
+		d.proposeSite(framework.row, framework.site, listCommands(build, manifest.Scripts))
 	case d.buildsOnHosts:
 		d.addTask("%s", unknownFolderAdvice)
 	case findPages(p) != "":

@@ -128,7 +128,7 @@ func importsPackage(name string, files []string) func(*project) bool {
 
 // findNodeFramework returns the project's framework, or the zero value.
 func findNodeFramework(p *project, manifest nodePackage) nodeFramework {
-	commands := listCommands("npm run build; npm start", manifest.Scripts)
+	commands := listCommands(manifest.Scripts[manifest.findBuildScript()]+"; npm run build; npm start", manifest.Scripts)
 	for _, f := range nodeFrameworks {
 		isUsed := manifest.dependsOn(f.dependency) || f.commands != "" && startsAny(commands, f.commands)
 		if isUsed && (f.variant == nil || f.variant(p)) {

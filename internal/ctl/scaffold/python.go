@@ -15,6 +15,7 @@ const (
 	venvPip         = venvTools + "/pip install"
 	createVenv      = "python3 -m venv .venv"
 	gunicornCommand = "gunicorn --bind 127.0.0.1:$PORT --threads 4"
+	daphneCommand   = "daphne --bind 127.0.0.1 --port $PORT --proxy-headers"
 )
 
 var (
@@ -135,25 +136,20 @@ func isDjangoProject(p *project) bool {
 
 func configureDjango(d *draft) {
 	p := d.project
-	python := d.preparePython("Django", "gunicorn")
+	python := d.preparePython("Django")
 	module := p.search(`DJANGO_SETTINGS_MODULE["']\s*[,\]][\s=]*["']([\w.]+)`, "manage.py")
 	site, _, _ := strings.Cut(module, ".")
-	if wsgi := p.find(site+"/wsgi.py", "wsgi.py", "*/wsgi.py"); wsgi != "" {
-		d.proposePythonServer("gunicorn", python+" -m "+gunicornCommand+" "+formatModule(wsgi))
-		celery := p.find(site+"/celery.py", site+"/celery_app.py")
-		if celery != "" && d.proposeProgram("worker", python+" -m celery --app "+formatModule(celery)+" worker --concurrency 2") {
-			d.useRow("Celery")
-		}
-	}
+	settings := []string{"settings.py", "*/settings.py", "*/settings/*.py", strings.ReplaceAll(module, ".", "/") + ".py"}
+	proposeDjangoServer(d, python, site, settings)
+	proposeCelery(d, python, site, settings)
 	d.proposeMigration(python + " manage.py migrate --noinput")
 	buildAssets(d)
 
-	settings := []string{"settings.py", "*/settings.py", "*/settings/*.py", strings.ReplaceAll(module, ".", "/") + ".py"}
 	if p.mentions(`^\s*STATIC_ROOT\s*=`, settings...) {
 		d.prepare = append(d.prepare, python+" manage.py collectstatic --noinput")
 	}
 	if p.mentions(`contrib\.staticfiles`, settings...) && !p.mentions("whitenoise", settings...) {
-		d.addTask("Add WhiteNoise to the project if it has static files, because gunicorn does not serve them.")
+		d.addTask("Add WhiteNoise to the project if it has static files, because its server does not serve them.")
 	}
 	if media := p.search(`^MEDIA_ROOT\s*=.*BASE_DIR[\s,/]+["'](\w[\w/-]*)["']\)*[ \t]*(?:#.*)?$`, settings...); media != "" {
 		d.share(path.Clean(media) + "/")
@@ -171,6 +167,50 @@ func configureDjango(d *draft) {
 		if !p.mentions(regexp.QuoteMeta(entry.Name), settings...) {
 			d.addTask("Make sure that Django's ALLOWED_HOSTS and CSRF_TRUSTED_ORIGINS allow %s.", entry.Name)
 		}
+	}
+}
+
+// proposeDjangoServer prefers WSGI unless the project uses Channels, because Django generates asgi.py for every project.
+func proposeDjangoServer(d *draft, python, site string, settings []string) {
+	if !d.needsProgram(webProgram) {
+		return
+	}
+	p := d.project
+	wsgi, asgi := p.find(site+"/wsgi.py", "wsgi.py", "*/wsgi.py"), p.find(site+"/asgi.py", "asgi.py", "*/asgi.py")
+	needsASGI := p.mentions(`^[^#\n]*(["'](channels|daphne)["']\s*[,\])\n]|CHANNEL_LAYERS)`, settings...) &&
+		p.mentions(`^\s*ASGI_APPLICATION\b`, settings...) || p.mentions(`^\s*from channels\b`, asgi)
+	switch {
+	case asgi != "" && (needsASGI || wsgi == ""):
+		d.useRow("Channels")
+		d.preparePython("daphne")
+		d.proposePythonServer("daphne", python+" -m "+daphneCommand+" "+formatModule(asgi)+":application")
+	case wsgi != "":
+		d.preparePython("gunicorn")
+		d.proposePythonServer("gunicorn", python+" -m "+gunicornCommand+" "+formatModule(wsgi))
+		if needsASGI || p.mentions(`(?i)^[^#\n]*(websocket|socketio)`, asgi) {
+			d.addTask("If the app has WebSockets, start its asgi.py with daphne or uvicorn. gunicorn serves only %s.", wsgi)
+		}
+	}
+}
+
+// proposeCelery proposes a worker, and a clock if the project has periodic tasks.
+func proposeCelery(d *draft, python, site string, settings []string) {
+	p := d.project
+	app := p.find(site+"/celery.py", site+"/celery_app.py")
+	celery := python + " -m celery --app " + formatModule(app)
+	if app == "" || !d.proposeProgram("worker", celery+" worker --concurrency 2") {
+		return
+	}
+	d.useRow("Celery")
+	code := append([]string{app, "*/tasks.py", "celeryconfig.py", "*/celeryconfig.py"}, settings...)
+	switch {
+	case p.mentions(`^[^#\n]*django_celery_beat`, code...) && !p.mentions(`(?i)^[^#\n]*beat_scheduler`, code...):
+		d.useRow("django-celery-beat")
+		d.proposeProgram("beat", celery+" beat --scheduler django_celery_beat.schedulers:DatabaseScheduler")
+	case p.mentions(`(?i)^[^#\n]*(beat_schedule|add_periodic_task)`, code...):
+		d.useRow("Celery beat")
+		// The file has the time of each task's last run. In the version's folder, each deploy would postpone the tasks.
+		d.proposeProgram("beat", celery+` beat --schedule "$HOME/celerybeat-schedule-$SUPERVISOR_GROUP_NAME"`)
 	}
 }
 

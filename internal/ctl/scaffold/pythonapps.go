@@ -20,7 +20,15 @@ type pythonApp struct {
 	// root is the folder from which module is imported.
 	root, module, name string
 	isFactory          bool
+	rank               int
 }
+
+// These are the ranks of a project's apps. An app that mounts others also serves their routes.
+const (
+	mountedApp = iota
+	separateApp
+	mountingApp
+)
 
 // createsPythonApp returns a test for the projects that create an app of this class.
 func createsPythonApp(class string) func(*project) bool {
@@ -31,37 +39,78 @@ func createsPythonApp(class string) func(*project) bool {
 	}
 }
 
-// findPythonApp searches the project for an app of the given class, Flask or FastAPI. It looks first for a module-level
-// variable that holds the app, and then for a factory function that needs no arguments.
-func findPythonApp(p *project, class string) (app pythonApp, isFound bool) {
+// findPythonApp searches the project for an app of the given class, Flask or FastAPI. If several may be the one to
+// serve, it asks the user to check its choice.
+func findPythonApp(d *draft, class string) (app pythonApp, isFound bool) {
+	apps := listPythonApps(d.project, class)
+	if len(apps) == 0 {
+		return pythonApp{}, false
+	}
+	app = slices.MaxFunc(apps, func(a, b pythonApp) int { return a.rank - b.rank })
+	for _, other := range apps {
+		if other.module == app.module && other.name == "app" && other.rank == app.rank {
+			app = other
+		}
+	}
+	for _, other := range apps {
+		if other != app && other.rank != mountedApp && d.needsProgram(webProgram) {
+			d.addTask("Check that web should serve %s:%s, and not %s:%s.", app.module, app.name, other.module, other.name)
+		}
+	}
+	return app, true
+}
+
+// rankPythonApp returns the rank of the app that a variable of a module holds.
+func rankPythonApp(code, name string) int {
+	rank := separateApp
+	mounts := regexp.MustCompile(`(?m)^\s*(\w+)\.(?:mount|host)\([^,]+,\s*(?:app\s*=\s*)?([\w.]+)\s*[,)]`)
+	for _, match := range mounts.FindAllStringSubmatch(code, -1) {
+		switch name {
+		case match[2]:
+			return mountedApp
+		case match[1]:
+			rank = mountingApp
+		}
+	}
+	return rank
+}
+
+// listPythonApps returns the module-level variables that hold an app, or else the factory functions that need no
+// arguments, in the order of pythonAppFiles.
+func listPythonApps(p *project, class string) (apps []pythonApp) {
 	const factories = `create_app\w*|make_app|get_app\w*`
 	expressions := []string{
 		`^(\w+)(?:\s*:[^=\n]+)?\s*=\s*(?:\w+\.)?(?:` + class + `|` + factories + `)\(`,
 		`^def (` + factories + `)\((?:\s*(?:\*+\w*|\w+(?:\s*:[^=,)]+)?\s*=[^,)]+),?)*\s*\)`,
 	}
-	files := slices.DeleteFunc(p.glob(pythonAppFiles...), func(file string) bool {
+	files := slices.DeleteFunc(appendNew(nil, p.glob(pythonAppFiles...)...), func(file string) bool {
 		return testPath().MatchString(file) || strings.Contains(path.Base(file), "test")
 	})
 	for i, expression := range expressions {
 		compiled := regexp.MustCompile("(?m)" + expression)
 		for _, file := range files {
-			if match := compiled.FindStringSubmatch(p.read(file)); match != nil {
-				app = pythonApp{root: ".", name: match[1], isFactory: i == 1}
-				if rest, isInSource := strings.CutPrefix(file, "src/"); isInSource && !p.has("src/__init__.py") {
-					app.root, file = "src", rest
-				}
-				app.module = strings.TrimSuffix(strings.ReplaceAll(strings.TrimSuffix(file, ".py"), "/", "."), ".__init__")
-				return app, true
+			code, root := p.read(file), "."
+			if rest, isInSource := strings.CutPrefix(file, "src/"); isInSource && !p.has("src/__init__.py") {
+				root, file = "src", rest
+			}
+			module := strings.TrimSuffix(strings.ReplaceAll(strings.TrimSuffix(file, ".py"), "/", "."), ".__init__")
+			for _, match := range compiled.FindAllStringSubmatch(code, -1) {
+				apps = append(apps, pythonApp{
+					root: root, module: module, name: match[1], isFactory: i == 1, rank: rankPythonApp(code, match[1]),
+				})
 			}
 		}
+		if len(apps) > 0 {
+			break
+		}
 	}
-	return pythonApp{}, false
+	return apps
 }
 
 func configureFlask(d *draft) {
 	p := d.project
 	python := d.preparePython("Flask", "gunicorn")
-	app, isFound := findPythonApp(p, "Flask")
+	app, isFound := findPythonApp(d, "Flask")
 	code := append([]string{"*/*.py", "src/*/*.py", ".env", ".env.*"}, pythonAppFiles...)
 	// Flask-SQLAlchemy also puts a database with a relative path there.
 	usesInstance := p.mentions(`instance_path|instance_relative_config|sqlite:///`, code...)
@@ -96,7 +145,7 @@ func configureFlask(d *draft) {
 
 func configureFastAPI(d *draft) {
 	python := d.preparePython("FastAPI", "uvicorn")
-	if app, isFound := findPythonApp(d.project, "FastAPI"); isFound {
+	if app, isFound := findPythonApp(d, "FastAPI"); isFound {
 		command := app.formatRoot() + python + " -m uvicorn --host 127.0.0.1 --port $PORT "
 		if app.isFactory {
 			command += "--factory "

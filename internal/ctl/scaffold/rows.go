@@ -12,7 +12,10 @@ type row struct {
 // rows lists all rows. A test compares it with the projects that "make stacks" and "make apps" deploy.
 var rows = []row{
 	{name: "Django"},
+	{name: "Channels"},
 	{name: "Celery"},
+	{name: "Celery beat"},
+	{name: "django-celery-beat", isUntested: true},
 	{name: "Flask"},
 	{name: "Flask-Migrate"},
 	{name: "FastAPI"},
@@ -43,6 +46,7 @@ var rows = []row{
 	{name: "Bun"},
 	{name: "npm"},
 	{name: "npm without a lock"},
+	{name: "Heroku's build scripts"},
 	{name: "Prisma", isUntested: true},
 	{name: "Next.js"},
 	{name: "Next.js' export"},

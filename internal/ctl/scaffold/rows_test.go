@@ -178,6 +178,42 @@ func TestRows(t *testing.T) {
 			has:      []string{"PYTHONPATH=src .venv/bin/python -m uvicorn --host 127.0.0.1 --port $PORT api.main:api\n"},
 			lacks:    []string{"install uvicorn"},
 		},
+		"FastAPI with a mounted app": {
+			uploaded: files{"main.py": "app = FastAPI()\nsite = FastAPI()\nsite.mount('/api', app)"},
+			has:      []string{" main:site\n"},
+		},
+		"FastAPI with a mounted module": {
+			uploaded: files{"app.py": "api = FastAPI()", "server.py": "app = FastAPI()\napp.mount('/api', app=api)"},
+			has:      []string{" server:app\n"},
+		},
+		"FastAPI with two separate apps": {
+			uploaded: files{"main.py": "admin = FastAPI()\napp = FastAPI()"}, says: "serve main:app, and not main:admin",
+		},
+		"Channels and periodic tasks": {
+			uploaded: files{
+				"manage.py": managePy, "site1/wsgi.py": "", "site1/asgi.py": "from channels.routing import URLRouter",
+				"site1/celery.py": "app.conf.beat_schedule = {}", "requirements.txt": "channels",
+			},
+			has:   []string{"pip install daphne", "site1.asgi:application", "site1.celery beat --schedule ", "exclusive=true"},
+			lacks: []string{"gunicorn"},
+		},
+		"Django with an unused asgi.py, and schedules in its database": {
+			uploaded: files{
+				"manage.py": managePy, "site1/wsgi.py": "", "site1/asgi.py": "", "site1/celery.py": "",
+				"site1/settings.py": "INSTALLED_APPS = ['django_celery_beat']",
+			},
+			has: []string{"site1.wsgi", "DatabaseScheduler"}, says: "django-celery-beat, which are untested",
+		},
+		"Heroku's build scripts": {
+			uploaded: files{
+				"server.js": "", "package.json": `{"scripts": {"build": "a", "heroku-prebuild": "b", "heroku-postbuild": "c"}}`,
+			},
+			has: []string{"heroku-prebuild && npm install", "npm run heroku-postbuild\n"}, lacks: []string{"run build"},
+		},
+		"two dotenv files": {
+			local: files{".env": "A=1\nexport KEY=\"a\nsecret==\"\nB=2", ".env.production": "A=2"},
+			says:  ".env.production lacks these variables of .env: KEY, B.",
+		},
 		"Procfile with only a task": {
 			uploaded: files{"manage.py": managePy, "site1/wsgi.py": "", "Procfile": "fix: python manage.py migrate a"},
 			has:      []string{"site1.wsgi", "prepare_once=python3 manage.py migrate --noinput", "replicas=0"},

@@ -148,7 +148,7 @@ func isPlainSite(p *project) bool {
 	start := manifest.Scripts["start"]
 	hasServer := start != "" && !startsAny(listCommands(start, manifest.Scripts), fileServerStart+"$", `(live|lite)-server`)
 	framework := findNodeFramework(p, manifest)
-	return !hasServer && manifest.Scripts["build"] == "" && len(manifest.Dependencies) == 0 && framework.row == "" &&
+	return !hasServer && manifest.findBuildScript() == "" && len(manifest.Dependencies) == 0 && framework.row == "" &&
 		(!p.has("package.json") || findServerFile(p, manifest, framework) == "")
 }
 
