@@ -1,7 +1,10 @@
 package scaffold
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -17,6 +20,16 @@ func TestPagesWithPHPAreNoStaticSite(t *testing.T) {
 		if got := findPages(p); got != want {
 			t.Errorf("with %s, the static site is %q, want %q", script, got, want)
 		}
+	}
+}
+
+func TestFindBelowLinkedFolder(t *testing.T) {
+	folder := writeProject(t, "shop", files{"site/a/a.php": "", "site/old/a.php": "", "site2/a.php": "", ".gitignore": "old/"})
+	must(t, os.Symlink("site", filepath.Join(folder, "public")))
+	p, err := openProject(t.Context(), folder)
+	must(t, err)
+	if got, want := p.findBelow("public", "*.php"), []string{"site/a/a.php"}; !slices.Equal(got, want) {
+		t.Errorf("found %q, want %q", got, want)
 	}
 }
 

@@ -31,7 +31,7 @@ var dependencyFiles = []string{
 // protectLocalFiles keeps passwords and databases out of the upload, and keeps the hosts' data across deploys. The
 // patterns do not depend on .gitignore, and also cover files that the user creates later.
 func (d *draft) protectLocalFiles() {
-	found := surveyFiles(d.project)
+	found := d.project.survey
 	for _, folder := range found.virtualEnvs {
 		d.exclude(makePattern(folder))
 	}

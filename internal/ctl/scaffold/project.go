@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/archive/gitignore"
@@ -27,6 +26,8 @@ type project struct {
 	name  string
 	files fs.FS
 	git   *gitignore.Tree
+	// survey is the result of the one walk through the whole folder.
+	survey *survey
 	// err is the first problem that prevents a correct app file.
 	err error
 }
@@ -39,12 +40,14 @@ func openProject(ctx context.Context, folder string) (*project, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &project{
+	p := &project{
 		folder: folder,
 		name:   filepath.Base(absolute),
 		files:  os.DirFS(folder),
 		git:    gitrepo.ListFiles(ctx, folder).Tree, // If Git fails, deploy says so.
-	}, nil
+	}
+	p.survey = surveyFiles(p)
+	return p, nil
 }
 
 func (p *project) fail(err error) { p.err = cmp.Or(p.err, err) }
@@ -72,27 +75,6 @@ func (p *project) glob(patterns ...string) (names []string) {
 			}
 		}
 	}
-	return names
-}
-
-// findBelow returns the files below a folder whose base names match a pattern. It skips dependencies and what Git ignores.
-func (p *project) findBelow(folder, pattern string) (names []string) {
-	// The callback skips unreadable folders, which a deploy cannot upload either.
-	_ = fs.WalkDir(p.files, folder, func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || name == folder {
-			return nil
-		}
-		isSkipped := entry.Name() == ".git" || slices.Contains(DependencyFolders, entry.Name()) ||
-			p.git.FindIgnored(name, entry.IsDir()) != ""
-		if isSkipped && entry.IsDir() {
-			return fs.SkipDir
-		}
-		matches, _ := filepath.Match(pattern, entry.Name()) // An invalid pattern matches nothing.
-		if matches && !isSkipped && !entry.IsDir() {
-			names = append(names, name)
-		}
-		return nil
-	})
 	return names
 }
 

@@ -3,6 +3,7 @@ package scaffold
 import (
 	"io/fs"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,8 +36,10 @@ var (
 	})
 )
 
-// survey lists the files of a project that belong only on the user's machine.
+// survey lists the files of a project, and those that belong only on the user's machine.
 type survey struct {
+	// files omits dependencies and caches.
+	files                            []string
 	envFiles, virtualEnvs, databases []string
 	// namedDatabases holds the paths that the settings give in full. A fresh checkout lacks those files.
 	namedDatabases []string
@@ -64,7 +67,22 @@ func surveyFiles(p *project) *survey {
 	return s
 }
 
+// findBelow returns the files below a folder whose base names match a pattern. It skips dependencies and what Git ignores.
+func (p *project) findBelow(folder, pattern string) (names []string) {
+	if target, err := fs.ReadLink(p.files, folder); err == nil { // The survey follows no links.
+		folder = path.Join(path.Dir(folder), filepath.ToSlash(target))
+	}
+	for _, name := range p.survey.files {
+		matches, _ := path.Match(pattern, path.Base(name)) // An invalid pattern matches nothing.
+		if matches && (folder == "." || strings.HasPrefix(name, folder+"/")) && p.git.FindIgnored(name, false) == "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 func (s *survey) addFile(p *project, name string) {
+	s.files = append(s.files, name)
 	switch {
 	case isEnvFile(name):
 		s.envFiles = append(s.envFiles, name)
