@@ -84,6 +84,13 @@ type projectTest struct {
 	shared     []string
 }
 
+func (test projectTest) allFiles() files {
+	all := files{}
+	maps.Copy(all, test.uploaded)
+	maps.Copy(all, test.local)
+	return all
+}
+
 var projects = map[string]projectTest{
 	"unknown": {local: files{".env": ""}, has: []string{"exit 1", "shell=true", "gitignore=true"}, says: "skeleton"},
 	"Procfile from Windows": {
@@ -248,9 +255,7 @@ func TestProjects(t *testing.T) { checkProjects(t, projects) }
 func checkProjects(t *testing.T, projects map[string]projectTest) {
 	for name, test := range projects {
 		t.Run(name, func(t *testing.T) {
-			all := files{}
-			maps.Copy(all, test.uploaded)
-			maps.Copy(all, test.local)
+			all := test.allFiles()
 			folder := writeProject(t, "shop", all)
 			report, v := createAndLoad(t, folder)
 			text, err := os.ReadFile(report.Path)
