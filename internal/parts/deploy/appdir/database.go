@@ -90,7 +90,7 @@ func (d Dir) findDatabases(
 	ctx context.Context, folder string, disposable []string, isWanted func(name string) bool,
 ) (names []string, err error) {
 	c := classifier{isPrepared: func(entry) bool { return true }, isPreparedDatabase: func(entry) bool { return false }}
-	c.disposal, err = newDisposal(disposable)
+	c, err = c.withDisposable(disposable)
 	if err != nil {
 		return nil, err
 	}

@@ -2,17 +2,25 @@ package appdir
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/archive/gitignore"
 )
 
-// builtInDisposable has the patterns of the caches, logs and locks of common frameworks.
-var builtInDisposable = []string{
-	"__pycache__/", "node_modules/", "tmp/", "cache/", ".cache/", ".next/", "storage/framework/", "log/", "logs/",
-	"/*.log", "*.pid", "*.lock", "celerybeat-schedule*",
-}
+// The built-in patterns name the caches, logs and locks of common frameworks.
+var (
+	// builtInCaches also covers databases, because these names say that the content is temporary.
+	builtInCaches = []string{
+		"__pycache__/", "tmp/", "cache/", ".cache/", "/*.log", "*.pid", "*.lock", "celerybeat-schedule*",
+	}
+	// builtInMixed covers no database. A server that runs from .next/standalone, for example, keeps its data there.
+	builtInMixed = []string{packagesFolder, ".next/", "storage/framework/", "log/", "logs/"}
+)
+
+// packagesFolder holds installed packages, some of which come with databases.
+const packagesFolder = "node_modules/"
 
 // disposal decides which files may be lost. Unlike in .gitignore, a negated pattern also takes back a file inside a
 // matching folder, because a pattern without effect would lose data.
@@ -22,8 +30,8 @@ type disposal struct {
 	hasNegation     bool
 }
 
-func newDisposal(option []string) (disposal, error) {
-	patterns, err := gitignore.Parse(slices.Concat([]string{"*"}, builtInDisposable, option))
+func newDisposal(builtIn, option []string) (disposal, error) {
+	patterns, err := gitignore.Parse(slices.Concat([]string{"*"}, builtIn, option))
 	if err != nil {
 		return disposal{}, fmt.Errorf("disposable: %w", err)
 	}
@@ -32,8 +40,17 @@ func newDisposal(option []string) (disposal, error) {
 }
 
 func (d disposal) covers(e entry, isParentDisposable bool) bool {
+	return d.matches(e.name, e.isFolder(), isParentDisposable)
+}
+
+// coversPath is like covers, but examines the parents of the clean, relative name itself.
+func (d disposal) coversPath(name string, isFolder bool) bool {
+	return name != path.Dir(name) && d.matches(name, isFolder, d.coversPath(path.Dir(name), true))
+}
+
+func (d disposal) matches(name string, isFolder, isParentDisposable bool) bool {
 	if isParentDisposable {
-		return !d.hasNegation || d.inside.Match(e.name, e.isFolder())
+		return !d.hasNegation || d.inside.Match(name, isFolder)
 	}
-	return d.outside.Match(e.name, e.isFolder())
+	return d.outside.Match(name, isFolder)
 }

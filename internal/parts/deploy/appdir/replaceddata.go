@@ -28,14 +28,22 @@ func (s Switch) FindStrayDatabases(ctx context.Context) (paths []string, err err
 		add(path.Join(s.Dir.Path, folder), w.Databases, err)
 	}
 	for _, home := range s.Dir.Homes() {
-		parent, err := Open(config.Release{Path: path.Dir(home.Path)}, "")
-		if err != nil {
-			return nil, err
-		}
-		names, err := parent.findDatabases(ctx, path.Base(home.Path), s.Dir.App.Disposable, func(string) bool { return true })
-		add(home.Path, names, errors.Join(err, parent.Close()))
+		names, err := s.Dir.findHomeDatabases(ctx, home.Path)
+		add(home.Path, names, err)
 	}
 	return paths, err
+}
+
+// findHomeDatabases returns the databases in a home folder that are not disposable. Without a baseline, it cannot tell
+// whether the app has written those of installed packages, and leaves them out.
+func (d Dir) findHomeDatabases(ctx context.Context, home string) ([]string, error) {
+	parent, err := Open(config.Release{Path: path.Dir(home)}, "")
+	if err != nil {
+		return nil, err
+	}
+	defer parent.Close()
+	patterns := append([]string{packagesFolder}, d.App.Disposable...)
+	return parent.findDatabases(ctx, path.Base(home), patterns, func(string) bool { return true })
 }
 
 // FindUnlistedLinks returns the shared paths that the version in use does not list, but reaches through links, as after

@@ -31,6 +31,8 @@ const (
 // A classifier recognizes the written files of one version. Warnings, refusals and removals all rely on it.
 type classifier struct {
 	disposal
+	// databases takes the place of disposal for databases.
+	databases disposal
 	// isPrepared reports whether a file is as the version was installed. isPreparedDatabase does so for a database and
 	// its companions.
 	isPrepared, isPreparedDatabase func(entry) bool
@@ -52,12 +54,23 @@ func (d Dir) newClassifier(ctx context.Context, folder, location string) (c clas
 			index, _ := readIndex(ctx, d.Records.ArchivePath(NumberOf(folder)), contents.Databases)
 			return index
 		})
-		c.isPreparedDatabase = func(e entry) bool { return shipped().Matches(d.root, location, e.name) }
+		c.isPreparedDatabase = func(e entry) bool {
+			isOfPackage := strings.Contains(e.name, packagesFolder) && c.isPrepared(e)
+			return isOfPackage || shipped().Matches(d.root, location, e.name)
+		}
 	}
 	if d.App != nil {
 		option = d.App.Disposable
 	}
-	c.disposal, err = newDisposal(option)
+	return c.withDisposable(option)
+}
+
+// withDisposable returns c with the built-in patterns and those of a disposable option.
+func (c classifier) withDisposable(option []string) (_ classifier, err error) {
+	c.disposal, err = newDisposal(slices.Concat(builtInCaches, builtInMixed), option)
+	if err == nil {
+		c.databases, err = newDisposal(builtInCaches, option)
+	}
 	return c, err
 }
 
@@ -83,7 +96,7 @@ func (c classifier) classify(e entry, isParentDisposable bool) (fileKind, []entr
 		return companion, nil
 	case e.mayBeDatabase() && e.isDatabase():
 		companions := e.companions()
-		return c.classifyDatabase(e, companions, isParentDisposable), companions
+		return c.classifyDatabase(e, companions), companions
 	case c.isPrepared(e):
 		return prepared, nil
 	case c.covers(e, isParentDisposable):
@@ -94,12 +107,12 @@ func (c classifier) classify(e entry, isParentDisposable bool) (fileKind, []entr
 	return writtenFile, nil
 }
 
-func (c classifier) classifyDatabase(e entry, companions []entry, isParentDisposable bool) fileKind {
+func (c classifier) classifyDatabase(e entry, companions []entry) fileKind {
 	hasNewRows := func(e entry) bool {
 		return e.stat.Size > 0 && !strings.HasSuffix(e.base, indexSuffix) && !c.isPreparedDatabase(e)
 	}
 	switch {
-	case c.covers(e, isParentDisposable):
+	case c.databases.coversPath(e.name, false):
 		return disposable
 	case c.isPreparedDatabase(e) && !slices.ContainsFunc(companions, hasNewRows):
 		return prepared
@@ -108,24 +121,31 @@ func (c classifier) classifyDatabase(e entry, companions []entry, isParentDispos
 }
 
 // search calls found for each regular file below a folder. A folder that cannot be read counts as one written file.
+// In a disposable folder, it looks only for written databases.
 func (c classifier) search(ctx context.Context, folder entry, isDisposable bool, found func(string, fileKind)) error {
-	if isDisposable && !c.hasNegation {
+	wantsOnlyDatabases := isDisposable && !c.hasNegation
+	if wantsOnlyDatabases && c.databases.coversPath(folder.name, true) {
 		return nil
 	}
 	err := folder.forEach(ctx, func(e entry) error {
 		if e.isFolder() {
 			return c.search(ctx, e, c.covers(e, isDisposable), found)
 		}
-		if kind, _ := c.classify(e, isDisposable); e.isFile() {
+		if !e.isFile() || wantsOnlyDatabases && !e.mayBeDatabase() {
+			return nil
+		}
+		if kind, _ := c.classify(e, isDisposable); kind == writtenDatabase || !wantsOnlyDatabases {
 			found(e.name, kind)
 		}
 		return nil
 	})
-	if isUnreadable(err) {
-		found(folder.name, writtenFile)
-		return nil
+	if !isUnreadable(err) {
+		return err
 	}
-	return err
+	if !wantsOnlyDatabases {
+		found(folder.name, writtenFile)
+	}
+	return nil
 }
 
 // Written sums up the written files of a version. Its lists have up to maxNamed elements each, whose names are relative

@@ -28,6 +28,17 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 		name: "caches, logs and templates",
 		lost: fileTree{"a/__pycache__/x": "x", "log/x": "x", "x.log": "x", "tmp/db": database(""), "site.conf": "x"},
 	}, {
+		name: "databases among build results and logs", disposable: []string{"/logs/index"},
+		kept: fileTree{
+			".next/standalone/db": database("A"), ".next/standalone/db-wal": "rows", "logs/audit": database("B"),
+			"node_modules/.prisma/db": database("C"),
+		},
+		lost: fileTree{
+			".next/cache/db": database(""), ".next/standalone/.next/cache/db": database(""), ".next/server/a.html": "x",
+			"node_modules/.cache/db": database(""), "celerybeat-schedule": database(""), "logs/index": database(""),
+		},
+		want: Written{Databases: []string{".next/standalone/db", "logs/audit", "node_modules/.prisma/db"}},
+	}, {
 		name: "uploads",
 		kept: fileTree{"media/2026/a": "A", "media/b": "B", "public/uploads/c": "C", "app.py": "edit"},
 		want: Written{Groups: []WrittenGroup{
