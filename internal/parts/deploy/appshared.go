@@ -58,6 +58,19 @@ func (a *apps) finishInterruptedMove(name string) error {
 	})
 }
 
+func (a *apps) guardLinks(t rollout.Task) appdir.LinkGuard {
+	app, _, err := a.readSection(t)
+	if err != nil || len(app.Shared) == 0 {
+		return appdir.LinkGuard{} // The activation reports errors.
+	}
+	dir, err := a.openDir(app.Release)
+	if err != nil {
+		return appdir.LinkGuard{}
+	}
+	dir.App = &app
+	return dir.GuardLinks(t.Version.Number)
+}
+
 // switchShared gives the version of a task the app's data, just before the node switches to that version. It may stop
 // the app. The caller must call resume after it has updated the programs, and after an error.
 func (a *apps) switchShared(t rollout.Task, trial *supervisor.Trial) (resume func(), err error) {

@@ -19,6 +19,9 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
+// prepareOption names the option whose command builds a version on each node.
+const prepareOption = "prepare"
+
 // afterOption names the option whose command one node runs when a version is in use everywhere.
 const afterOption = "after"
 
@@ -30,6 +33,7 @@ type versionCommand struct {
 	subject      rollout.Subject
 	// logsPath is the folder for the command's output.
 	logsPath string
+	records  appdir.Records
 }
 
 // newCommand returns the command of an option. app is nil for a release.
@@ -41,6 +45,7 @@ func (r *versionStore) newCommand(section config.Release, app *config.App, optio
 		line:     line,
 		subject:  r.subject(section.Name),
 		logsPath: r.path(section.Name, logsFolder),
+		records:  r.records(section.Name),
 	}
 }
 
@@ -99,7 +104,7 @@ func (r *commandRunner) describeCommand(ctx context.Context, c versionCommand, n
 }
 
 // runCommand runs a command in the folder of a version. The output goes to a log file and to the clients that follow
-// the roll-out.
+// the roll-out. It restores the shared links that the command removes.
 func (r *commandRunner) runCommand(ctx context.Context, c versionCommand, v rollout.Version) error {
 	if c.line == "" {
 		return nil
@@ -115,8 +120,19 @@ func (r *commandRunner) runCommand(ctx context.Context, c versionCommand, v roll
 		log.add(lines)
 	}}
 	once.Output = output.write
+	dir, err := appdir.Open(c.section, c.records)
+	if err != nil {
+		return fmt.Errorf("%s: %w", option, err)
+	}
+	dir.App = c.app
+	dir.Report = func(text string) { output.emit([]string{text}) }
+	links := dir.GuardLinks(v.Number)
+	defer links.Close()
 	err = r.children.RunOnce(ctx, once)
 	output.flush()
+	if err == nil || option == afterOption { // The version stays in use after a failure of that command.
+		err = errors.Join(err, links.Restore(ctx, option == prepareOption))
+	}
 	if failure, ok := errors.AsType[*child.OutputError](err); ok {
 		err = fmt.Errorf("%w%s", err, describeMissingTool(r.local.NodeName, failure.Output))
 	}

@@ -37,7 +37,7 @@ func (r *versionStore) buildFolder(ctx context.Context, dir appdir.Dir, t rollou
 		err = appdir.Switch{Dir: dir, From: r.owner.findUsage(dir), To: v.Number}.Stage(r.local.ctx)
 	}
 	if err == nil {
-		err = r.commands.runCommand(ctx, r.newCommand(dir.Release, dir.App, "prepare", dir.Prepare), v)
+		err = r.commands.runCommand(ctx, r.newCommand(dir.Release, dir.App, prepareOption, dir.Prepare), v)
 	}
 	if err == nil {
 		err = dir.Seal(ctx, v.Number)

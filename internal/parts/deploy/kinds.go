@@ -6,6 +6,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -48,6 +49,8 @@ type subjectKind interface {
 	migrate(ctx context.Context, t rollout.Task) error
 	// runAfter runs the after command, which a single node runs for the whole cluster.
 	runAfter(ctx context.Context, t rollout.Task) error
+	// guardLinks watches the shared links of a prepared version. The caller must close the result.
+	guardLinks(t rollout.Task) appdir.LinkGuard
 	// activate switches the node to the task's version and restarts the affected processes through trial. After
 	// an error, the previous version is still in use.
 	activate(t rollout.Task, trial *supervisor.Trial) error

@@ -92,6 +92,14 @@ func (r *releases) prepare(ctx context.Context, t rollout.Task) error {
 	return r.prepareFolder(ctx, dir, t)
 }
 
+func (r *releases) guardLinks(t rollout.Task) appdir.LinkGuard {
+	dir, err := r.open(t.Rollout.Subject.Name())
+	if err != nil {
+		return appdir.LinkGuard{} // The activation reports the error.
+	}
+	return dir.GuardLinks(t.Version.Number)
+}
+
 func (r *releases) activate(t rollout.Task, trial *supervisor.Trial) error {
 	name := t.Rollout.Subject.Name()
 	dir, err := r.open(name)

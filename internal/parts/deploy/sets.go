@@ -21,6 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/state/disk"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -195,6 +196,8 @@ func (s *sets) vacateFolder(name, folder string) error {
 func (s *sets) recoverDisk(string) {}
 
 func (s *sets) codePath(string) string { return "" }
+
+func (s *sets) guardLinks(rollout.Task) appdir.LinkGuard { return appdir.LinkGuard{} }
 
 func (s *sets) migrate(context.Context, rollout.Task) error { return nil }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -26,6 +27,8 @@ type openTrial struct {
 	requests requestJudge
 	// pages is the zero value in a trial that cannot reject its version.
 	pages pageTrial
+	// links is the zero value unless the version is new.
+	links appdir.LinkGuard
 	// setSoaking reports the beginning and the end of a soak to the roll-out core.
 	setSoaking func(hasBegun bool)
 }
@@ -61,6 +64,7 @@ func (d *driver) newTrial(
 func (t *openTrial) close() {
 	t.cancel()
 	t.Close()
+	t.links.Close()
 }
 
 // keepWatching keeps monitoring the processes and requests of a trial that has passed, and reports a later failure to
@@ -101,6 +105,8 @@ func (d *driver) closeTrial(subject rollout.Subject) {
 	delete(d.trials, subject)
 	d.mu.Unlock()
 	if trial != nil {
+		// The check keeps a rollback from taking a late, empty file for the newest copy of a shared one.
+		d.recordFailure(d.ctx, subject.Name()+" has run without its data", trial.links.Check(d.ctx))
 		trial.close()
 	}
 }
@@ -135,6 +141,9 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	d.keepServingUntilTurn(t, trial)
 	trial.requests = d.newRequestJudge(r)
 	trial.pages = d.newPageTrial(r)
+	if !r.ReusesVersion && !r.IsFinal && t.Version.Number > 0 {
+		trial.links = k.guardLinks(t)
+	}
 	spares := &spareTrial{driver: d, rollout: r, trial: trial}
 	spares.register(ctx)
 	stopCancelling := context.AfterFunc(ctx, trial.cancel)
@@ -158,6 +167,10 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	if !stopCancelling() && err == nil {
 		err = ctx.Err()
+	}
+	// A lost link may also be the cause of another failure.
+	if linkErr := trial.links.Check(d.ctx); linkErr != nil {
+		err = errors.Join(linkErr, err)
 	}
 	if err != nil {
 		trial.close()
@@ -234,7 +247,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	if len(k.targets(r.Subject.Name())) > 0 {
 		d.awaitEndpointsKnown(ctx, r)
 	}
-	if err := d.soak(ctx, k, r, trial); err != nil {
+	if err := errors.Join(d.soak(ctx, k, r, trial), trial.links.Check(ctx)); err != nil {
 		return rollout.Outcome{Err: err}
 	}
 	// Requests that hang at a spare fail just before it is gone, and so just before this task.

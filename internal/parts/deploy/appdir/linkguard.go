@@ -1,0 +1,186 @@
+package appdir
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+// A LinkGuard notices that a command has removed shared links from the folder of a version, as a build does when it
+// wipes its output folder. The app would then run without its data. The zero value guards nothing.
+type LinkGuard struct {
+	dir    Dir
+	folder string
+	links  []guardedLink
+}
+
+type guardedLink struct {
+	// item is an element of the shared option. own is the link, and target the data, both relative to the app's path.
+	item, own, target string
+	// parent is the folder that held the link. It stays open, so that a new folder cannot get its inode.
+	parent *os.File
+}
+
+// GuardLinks notes the shared links that a version has now. The guard takes over d, and the caller must close the guard.
+func (d Dir) GuardLinks(number int) LinkGuard {
+	g := LinkGuard{dir: d, folder: FolderOf(number)}
+	for _, item := range d.Shared {
+		own := path.Join(g.folder, item)
+		link, _ := d.root.Readlink(own) // An added item may get its link only in the Activation.
+		target, isInside := strings.CutPrefix(link, d.Path+"/")
+		if isInside {
+			parent, _ := d.root.OpenFile(path.Dir(own), os.O_RDONLY|unix.O_DIRECTORY, 0) // nil counts as replaced.
+			g.links = append(g.links, guardedLink{item: item, own: own, target: target, parent: parent})
+		}
+	}
+	return g
+}
+
+// Close closes the guard and its Dir.
+func (g LinkGuard) Close() {
+	for _, l := range g.links {
+		l.parent.Close()
+	}
+	if g.dir.root != nil {
+		g.dir.Close()
+	}
+}
+
+// Restore puts back the links that a command has removed. The files that the command has created in their place join the
+// shared data, but never replace any. If they conflict with that data, Restore fails, unless isBuild is true: the output
+// of a build only provides the first content, as the archive does, so Restore deletes it with a warning.
+func (g LinkGuard) Restore(ctx context.Context, isBuild bool) (err error) {
+	d := g.dir
+	for _, l := range g.findLost(ctx) {
+		// A new database in place of the link is more likely empty than a newer copy.
+		if d.hasOwnFile(l.own) && g.hasSameParent(l) && !d.hasDatabase(ctx, l.target) {
+			continue // The command has saved the file by renaming, which replacedLinks handles.
+		}
+		if left := d.mergeInto(l.own, l.target); left != "" {
+			if !isBuild {
+				err = errors.Join(err, g.reject(l, "the command"))
+				continue
+			}
+			d.report(fmt.Sprintf("warning: shared: the command has replaced the link %s, so the app uses the shared data "+
+				"instead of the command's %s: run migrations in prepare_once, and do not share build results",
+				l.item, printable(left)))
+		}
+		if linkErr := d.replaceByLink(l.own, path.Join(d.Path, l.target)); linkErr != nil {
+			err = errors.Join(err, fmt.Errorf("shared: cannot restore the link %s: %w", l.item, linkErr))
+		}
+	}
+	return err
+}
+
+// Check fails if the programs of the version have cut themselves off from their data. It restores no link, because a
+// running program would then put the journal of its new database beside the shared one.
+func (g LinkGuard) Check(ctx context.Context) (err error) {
+	for _, l := range g.findLost(ctx) {
+		if g.hasSameParent(l) && len(g.dir.SharedFiles([]string{l.item})) > 0 {
+			continue // The app may delete a shared file, or save it by renaming.
+		}
+		if g.dir.HasContent(l.target) || g.dir.hasDatabase(ctx, l.own) {
+			err = errors.Join(err, g.reject(l, "a program"))
+		}
+	}
+	return err
+}
+
+// reject returns the error for a lost link. It sets aside a file in the link's place, which the next Activation would
+// otherwise take for the newest copy of the shared file.
+func (g LinkGuard) reject(l guardedLink, culprit string) error {
+	err := fmt.Errorf("shared: %s has removed the link %s, and so does not see the data in %s/%s: "+
+		"build in prepare, or keep the data in a shared folder that no command removes",
+		culprit, l.item, g.dir.Path, l.target)
+	if g.dir.hasOwnFile(l.own) {
+		return errors.Join(err, (&liveData{dir: g.dir}).setAside(l.own))
+	}
+	return err
+}
+
+// findLost returns the links that are gone. It leaves out a cache that was rebuilt, as npm ci does with node_modules,
+// because the version needs the new files.
+func (g LinkGuard) findLost(ctx context.Context) []guardedLink {
+	return slices.DeleteFunc(slices.Clone(g.links), func(l guardedLink) bool {
+		return g.leadsOutside(l.own) || g.isRebuiltCache(ctx, l)
+	})
+}
+
+// isRebuiltCache reports whether a disposable folder with files, but without a database, has replaced a link. It is not
+// enough that a parent such as .next/ is disposable.
+func (g LinkGuard) isRebuiltCache(ctx context.Context, l guardedLink) bool {
+	d := g.dir
+	c, err := classifier{}.withDisposable(cmp.Or(d.App, &config.App{}).Disposable)
+	if err != nil || !c.matches(path.Clean(l.item), true, false) || len(d.entriesOf(l.own)) == 0 {
+		return false
+	}
+	return path.Base(l.item)+"/" == packagesFolder || !d.hasDatabase(ctx, l.own) && !d.hasDatabase(ctx, l.target)
+}
+
+// leadsOutside reports whether a path still leads out of the version's folder. A command may point a link to a place of
+// its own choice.
+func (g LinkGuard) leadsOutside(own string) bool {
+	folder, _ := filepath.EvalSymlinks(path.Join(g.dir.Path, g.folder))
+	if resolved, err := filepath.EvalSymlinks(path.Join(g.dir.Path, own)); err == nil {
+		return !strings.HasPrefix(resolved, folder+"/")
+	}
+	_, err := g.dir.root.Lstat(own) // The target of a link may not exist yet.
+	return !errors.Is(err, fs.ErrNotExist) && g.dir.crossesLink(own)
+}
+
+func (g LinkGuard) hasSameParent(l guardedLink) bool {
+	before, beforeErr := l.parent.Stat()
+	now, err := g.dir.root.Stat(path.Dir(l.own))
+	return beforeErr == nil && err == nil && os.SameFile(before, now)
+}
+
+// hasDatabase reports whether name is a database, or a folder with one.
+func (d Dir) hasDatabase(ctx context.Context, name string) bool {
+	isFound := false
+	_ = d.inFolder(path.Dir(name), func(parent entry) error { // A folder that cannot be read shows no database.
+		return parent.forEach(ctx, func(e entry) error {
+			isFound = isFound || e.base == path.Base(name) && e.isDatabase()
+			return nil
+		})
+	})
+	contents, _ := d.Measure(ctx, name)
+	return isFound || len(contents.Databases) > 0
+}
+
+// mergeInto moves the files at or below own that target lacks. It returns one of the files that differ from those in
+// target or cannot move, or "" if there is none.
+func (d Dir) mergeInto(own, target string) (left string) {
+	info, err := d.root.Lstat(own)
+	isCompanion := slices.ContainsFunc(companionSuffixes, func(suffix string) bool { return strings.HasSuffix(own, suffix) })
+	m := dataMove{From: own, To: target}
+	switch {
+	case err != nil || d.isDuplicate(own, target):
+		return ""
+	case info.IsDir() && d.Exists(target):
+		entries := d.entriesOf(own)
+		// The order puts a database before its companions.
+		slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+		for _, e := range entries {
+			left = cmp.Or(left, d.mergeInto(path.Join(own, e.Name()), path.Join(target, e.Name())))
+		}
+		return left
+	// A companion moves only with its database, and a relative link would lose its target.
+	case isCompanion || info.Mode()&fs.ModeSymlink != 0 || d.Exists(target) || m.check(d) != nil:
+		return own
+	}
+	if err := m.rename(d); err != nil {
+		return own
+	}
+	return ""
+}
