@@ -30,12 +30,13 @@ var appKinds = []string{"program", ProgramDefault, "eventlistener", "template", 
 
 // AppHeader holds the facts of an app file that are the same on every host.
 type AppHeader struct {
-	Name      string
-	Exclude   []string
-	Gitignore GitignoreMode
-	Soak      time.Duration
-	HasSoak   bool // HasSoak is false if Soak is the default.
-	MaxBytes  int64
+	Name       string
+	Exclude    []string
+	Disposable []string
+	Gitignore  GitignoreMode
+	Soak       time.Duration
+	HasSoak    bool // HasSoak is false if Soak is the default.
+	MaxBytes   int64
 	// TemplateSources lists the templates among the app's files, as sorted, clean, relative paths with slashes.
 	TemplateSources []string
 	// ExcludeWarnings describes the doubtful patterns in Exclude.
@@ -95,6 +96,7 @@ func (l *loader) parseAppFile(text []byte) AppHeader {
 	return AppHeader{
 		Name:            sectionName(s.name),
 		Exclude:         app.Exclude,
+		Disposable:      app.Disposable,
 		Gitignore:       app.Gitignore,
 		Soak:            app.Soak,
 		HasSoak:         hasSoak,

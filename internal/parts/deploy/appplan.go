@@ -63,6 +63,7 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 		found.Warnings = append(found.Warnings, lintOnNode(ctx, name, manifest, cfg, &disclosures)...)
 		err := errors.Join(a.planPath(ctx, q, used, cfg, found), a.planGroups(ctx, name, cfg, found),
 			a.planDomains(ctx, q, manifest, cfg, found))
+		a.planLeftData(ctx, name, manifest, found)
 		former, _ := a.readManifest(name, used.App.ManifestSum) // Without it, all limits count as new.
 		found.Replicas.Limits = newLimits(found.Limits, former, manifest)
 		return err

@@ -24,12 +24,15 @@ const maxUnsharedBytes = 1e9
 func (a *apps) planWritten(ctx context.Context, dir appdir.Dir, q preflightRequest, found *preflightResult) error {
 	s := a.newSwitch(dir, q.Version.Number)
 	abandoned, err := s.FindAbandoned(ctx)
+	used, isUsed := a.local.Supervisor.Loaded().App(dir.Name)
+	if isUsed {
+		abandoned.Databases = append(abandoned.Databases, dir.FindDroppedHomes(ctx, used)...)
+	}
 	if q.ReusesVersion {
 		found.Warnings = append(found.Warnings, asWarnings(abandoned, err)...)
 		return nil
 	}
 	dropped, dropErr := s.FindDropped(ctx)
-	used, _ := a.local.Supervisor.Loaded().App(dir.Name)
 	state := dir.FindDroppedState(ctx, sandbox.StateParent(a.local.State.Path("")), used.StateDirectories)
 	found.Errors = slices.Concat(found.Errors, abandoned.Databases, dropped.Databases, state)
 	found.Warnings = slices.Concat(found.Warnings, abandoned.Others, dropped.Others)

@@ -29,6 +29,10 @@ type dataPreflight struct {
 	// HasCopies is true if the version sets copy_every. It is false, however, if sticky=auto will make the app sticky
 	// as soon as the version runs, because the warning that copy_every needs a sticky app would then be wrong.
 	HasCopies bool `json:"has_copies,omitempty"`
+	// Databases has the paths of the databases in the app's data, and StrayDatabases those in its versions and home
+	// folders. Only a node that loses a program reports them.
+	Databases      []string `json:"databases,omitempty"`
+	StrayDatabases []string `json:"stray_databases,omitempty"`
 }
 
 func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataPreflight {

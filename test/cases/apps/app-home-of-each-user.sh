@@ -29,6 +29,10 @@ X
 done
 bare
 must 0 ship 1 54321
+python3 -c 'import sqlite3; sqlite3.connect("srv/home-54321/db").execute("create table t (a)")'
+must 1 ship 1 54322
+grep -q 'home-54321/db.*disposable=/db' <<<"$said" || wrong "the refusal does not name the database in HOME: $said"
+rm srv/home-54321/db
 must 0 ship 1 54322
 must 0 ls srv.home-54323/{1,2}
 [ "$(stat -c %u flags/checked)" = 54323 ] || wrong "the check has not run as the user of the proxy"

@@ -10,6 +10,8 @@ import (
 	"unicode"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/userpath"
 )
 
 // This file describes the data that a Switch would leave behind.
@@ -175,4 +177,31 @@ func (d Dir) FindDroppedState(ctx context.Context, parent string, used []config.
 		}
 	}
 	return messages
+}
+
+// FindDroppedHomes returns a message for each home folder of the version in use that has a database, and that no user of
+// the coming version gets. d.App must not be nil.
+func (d Dir) FindDroppedHomes(ctx context.Context, used config.App) (messages []string) {
+	kept := listHomes(*d.App)
+	for _, home := range listHomes(used) {
+		if slices.Contains(kept, home) {
+			continue
+		}
+		// The deploy deletes nothing there, so a folder that cannot be read need not stop it.
+		if names, _ := d.findHomeDatabases(ctx, home); len(names) > 0 {
+			messages = append(messages, fmt.Sprintf("user: the app has written %s, but this version has another HOME: "+
+				"stop the app and move the data to a path of shared=, or set disposable=%s to leave it behind",
+				Written{Folder: home, Databases: names}.DescribeDatabases(), d.extendDisposable(names)))
+		}
+	}
+	return messages
+}
+
+// listHomes returns the home folders that the daemon provides for the users of a version.
+func listHomes(app config.App) (homes []string) {
+	for _, uid := range append([]int{app.UID}, app.Users...) {
+		homes = append(homes, userpath.Of(process.App{Folder: app.Folder, UID: app.UID}, uid).Home())
+	}
+	slices.Sort(homes)
+	return slices.Compact(homes)
 }

@@ -158,6 +158,22 @@ func TestDroppedStateDirectoryWithDatabaseIsRefused(t *testing.T) {
 	}
 }
 
+func TestNewUserWithDatabaseInHomeIsRefused(t *testing.T) {
+	l := newLab(t)
+	used := config.App{Release: config.Release{UID: 54321}, Folder: path.Join(l.dir.Path, FolderOf(1))}
+	for _, name := range []string{"db", ".cache/db", "lib/node_modules/a/db"} {
+		l.check(l.write(path.Join(path.Base(listHomes(used)[0]), name), database("")))
+	}
+	*l.dir.App = used
+	if got := l.dir.FindDroppedHomes(t.Context(), used); len(got) > 0 {
+		t.Errorf("with the same user: got %q, want no refusal", got)
+	}
+	l.dir.App.UID++
+	if got := l.dir.FindDroppedHomes(t.Context(), used); len(got) != 1 || !strings.Contains(got[0], "disposable=/db to") {
+		t.Errorf("with another user: got %q, want one refusal for db", got)
+	}
+}
+
 func TestStampIsStable(t *testing.T) {
 	file := entry{name: "a/b", stat: unix.Stat_t{Size: 5, Mtim: unix.Timespec{Sec: 1e9, Nsec: 7}}}
 	files, _ := hex.DecodeString("a37b543b2687c65400000007")
