@@ -56,6 +56,22 @@ func ReadAppHeader(path string, text []byte) (AppHeader, error) {
 	return header, nil
 }
 
+// ReadAppShared returns the shared option of an app file, whatever its nodes option says. It returns nil if the option is
+// invalid or has placeholders.
+func ReadAppShared(text []byte) []string {
+	l := &loader{path: AppFile}
+	l.reset()
+	header := l.parseAppFile(text)
+	if l.problems != nil {
+		return nil
+	}
+	var app App
+	s := l.section(appKind + ":" + header.Name)
+	s.vars = nil
+	s.read(slices.DeleteFunc(app.options(s), func(o option) bool { return o.name != "shared" }))
+	return app.Shared
+}
+
 // parseAppFile sets the loader's document to all sections of an app file, whatever their nodes options say.
 func (l *loader) parseAppFile(text []byte) AppHeader {
 	rejectFile := func(format string, args ...any) AppHeader {

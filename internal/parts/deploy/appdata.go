@@ -190,8 +190,25 @@ func (p *Part) AdoptData(name string) error {
 		return nil
 	}
 	return p.apps.inPathOf(&app, func(dir appdir.Dir) error {
-		return errors.Join(p.apps.newSwitch(dir, 0).AdoptShared(p.ctx), dir.AdmitUsers())
+		return errors.Join(p.apps.newSwitch(dir, 0).AdoptShared(p.ctx, p.apps.listLaterVersions(app)), dir.AdmitUsers())
 	})
+}
+
+// listLaterVersions returns the versions from which an app was rolled back, whether or not this node has run them.
+func (a *apps) listLaterVersions(app config.App) (later []appdir.LaterVersion) {
+	add := func(v appdir.LaterVersion, sum string) {
+		if manifest, err := a.readManifest(app.Name, sum); err == nil && v.Number > app.Version {
+			v.Shared = config.ReadAppShared(manifest[config.AppFile])
+			later = append(later, v)
+		}
+	}
+	for _, v := range a.rollouts.snapshot().Inventories[a.subject(app.Name)].Retained {
+		add(appdir.LaterVersion{Number: v.Number}, v.App.ManifestSum)
+	}
+	for _, v := range a.readFailed(app.Name) {
+		add(appdir.LaterVersion{Number: v.Number, HasFailed: true}, v.ManifestSum)
+	}
+	return later
 }
 
 // CollectSaves moves the shared files that an app has saved by renaming into its shared folder, where a snapshot finds

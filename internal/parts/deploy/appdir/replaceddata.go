@@ -88,9 +88,32 @@ func (s Switch) linkSharedLater(ctx context.Context) error {
 	return err
 }
 
+// A LaterVersion is a version from which the app was rolled back.
+type LaterVersion struct {
+	Number    int
+	Shared    []string
+	HasFailed bool
+}
+
+// linkItemsOf gives the version in use the links that a rollback from v has made on the node that had the data; see
+// Activation.shareWithEarlier.
+func (s Switch) linkItemsOf(ctx context.Context, v LaterVersion) (err error) {
+	data, folder := newLiveData(ctx, s.Dir, v.Shared), s.From.Folder
+	for _, item := range v.Shared {
+		switch name := path.Clean(item); {
+		case folder == "" || s.Dir.crossesLink(path.Join(folder, name)):
+		case v.HasFailed && data.isLive(folder, name):
+		case data.differs(sharedFolder, name, FolderOf(v.Number)):
+			_, linkErr := data.link(folder, item)
+			err = errors.Join(err, linkErr)
+		}
+	}
+	return err
+}
+
 // AdoptShared makes the version in use read new shared data. It creates the folders that this data lacks, and sets
 // aside the files that the app has saved over its links, which would hide the new data. The app must be stopped.
-func (s Switch) AdoptShared(ctx context.Context) error {
+func (s Switch) AdoptShared(ctx context.Context, later []LaterVersion) error {
 	for _, item := range s.Dir.Shared {
 		if err := s.Dir.makeFolder(path.Dir(sharedFolder + "/" + item)); err != nil {
 			return err
@@ -107,7 +130,12 @@ func (s Switch) AdoptShared(ctx context.Context) error {
 			}
 		}
 	}
-	return s.linkSharedLater(ctx)
+	for _, v := range later {
+		if err := s.linkItemsOf(ctx, v); err != nil {
+			return err
+		}
+	}
+	return s.linkSharedLater(ctx) // The record outlives the later version.
 }
 
 // HasReplacedLinks reports whether the newest copy of a shared file may be in the folder of a running version.

@@ -235,7 +235,7 @@ func TestRestoredDatabaseReplacesShippedOneAfterRollback(t *testing.T) {
 	l := newLab(t)
 	s := Switch{Dir: l.dir, From: Usage{Folder: FolderOf(1)}}
 	l.check(errors.Join(l.build(Switch{Dir: l.dir, To: 1}), l.write("shared/geo", database("rows")),
-		l.dir.Records.addSharedLater([]string{FolderOf(1)}, []string{"geo"}), s.AdoptShared(t.Context())))
+		l.dir.Records.addSharedLater([]string{FolderOf(1)}, []string{"geo"}), s.AdoptShared(t.Context(), nil)))
 	if !l.dir.linksTo("releases/1/geo", "shared/geo") {
 		t.Error("the version does not use the restored database")
 	}
