@@ -27,6 +27,8 @@ const (
 	hopelessFailures = 10
 	// maxClosedTabs is the highest fraction of requests that visitors may abandon by closing a tab during a long poll.
 	maxClosedTabs = 0.5
+	// A version with doubtful responses must serve minServedShare of the requests that the old one would have served.
+	minServedShare = 0.1
 )
 
 // RequestTally counts the requests to the replicas of a program that run the new version on one node.
@@ -38,6 +40,9 @@ type RequestTally struct {
 	Timeouts, Broken, Abandoned uint64
 	// LeftEarly counts the visitors who gave up too soon for their request to have failed. Ended omits them.
 	LeftEarly uint64
+	// Doubtful counts the responses that had status 400, or stalled until the visitor left. Served counts the other
+	// complete responses. Neither includes Failed requests.
+	Doubtful, Served uint64
 	// Open is the number of requests that are waiting for their response, and OldestOpen is the age of the oldest.
 	Open       int
 	OldestOpen time.Duration
@@ -53,6 +58,10 @@ type RequestTally struct {
 	OldShare float64
 	// OldHasTimeouts and OldHasSuccesses describe the recent requests to the previous version.
 	OldHasTimeouts, OldHasSuccesses bool
+	// OldServed counts the requests that the previous version has served recently. OldDoubtfulShare is the share of
+	// doubtful responses among its served and doubtful ones.
+	OldServed        uint64
+	OldDoubtfulShare float64
 	// SlowShare is the share of the program's requests that are answered after seconds, as long polls are.
 	SlowShare float64
 	// IgnoresAbandoned is true if a node does not record abandoned requests, so that OldShare lacks them.
@@ -74,6 +83,9 @@ func (t RequestTally) Judge(isSoakOver bool) error {
 	case t.exceedsOldShare(failed, ended):
 	case failed >= hopelessFailures && failed >= ended && t.OldHasSuccesses:
 		reason = "none has succeeded, while the previous version has successes"
+	case t.hasStoppedServing(isFinal):
+		reason = fmt.Sprintf("%d got status 400 or a response that stalled (previous version: %.1f%%)", t.Doubtful,
+			100*t.OldDoubtfulShare)
 	case isSoakOver && t.Timeouts > 0 && soaked < smallSample && !t.OldHasTimeouts:
 		reason = fmt.Sprintf("%d timed out, while the previous version had no timeout", t.Timeouts)
 	case isSoakOver && t.exceedsOldShare(t.Timeouts, soaked):
@@ -90,12 +102,29 @@ func (t RequestTally) Judge(isSoakOver bool) error {
 
 // MayFail reports whether Judge can fail the version. It needs no facts about the previous version.
 func (t RequestTally) MayFail(isSoakOver bool) bool {
-	t.OldHasSuccesses = true // For the other fields about the old version, zero is already the strictest value.
+	// For the other fields about the old version, zero is already the strictest value.
+	t.OldHasSuccesses, t.OldServed = true, hopelessFailures
 	return t.Judge(isSoakOver) != nil
 }
 
 func (t RequestTally) exceedsOldShare(failed, requests uint64) bool {
 	return failed >= minFailures && min(1, float64(failed)/float64(requests)) > toleratedFactor*t.OldShare+toleratedShare
+}
+
+// hasStoppedServing reports whether doubtful responses have replaced nearly all that the previous version served. A mere
+// rise proves nothing, because any visitor can send bad requests or leave a stream.
+func (t RequestTally) hasStoppedServing(isFinal bool) bool {
+	needed := uint64(hopelessFailures)
+	if isFinal {
+		needed = minFailures
+	}
+	// Long polls are served late, so the requests that are still under way speak for the version.
+	tolerated := min(toleratedFactor*t.OldDoubtfulShare+toleratedShare, maxClosedTabs)
+	if t.OldServed < needed || float64(t.Doubtful) <= tolerated*float64(t.Ended+uint64(t.Open)) {
+		return false
+	}
+	expected := (1 - t.OldDoubtfulShare) * float64(t.Served+t.Doubtful)
+	return expected >= float64(needed) && float64(t.Served) < minServedShare*expected
 }
 
 // countsAbandoned reports whether the abandoned requests count against the version. They do not count if visitors may

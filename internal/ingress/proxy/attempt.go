@@ -39,6 +39,7 @@ type attempt struct {
 	// waited is the time from the last progress of the request to the response or the failure.
 	waited   time.Duration
 	response *http.Response
+	body     responseBody
 	isStream bool
 }
 
@@ -219,15 +220,15 @@ func (a *attempt) isClientAtFault() bool {
 
 func (a *attempt) acceptResponse() {
 	body := a.response.Body
+	a.body = responseBody{ReadCloser: body, attempt: a, headAt: time.Since(a.exchange.start)}
 	if a.response.StatusCode == http.StatusSwitchingProtocols {
 		a.isStream = true
 		// The transport has handed the connection over, and no longer watches the context.
 		context.AfterFunc(a.ctx, func() { body.Close() })
 		a.response.Body = tunnel{ReadWriteCloser: body.(io.ReadWriteCloser), buffers: &a.exchange.proxy.copyBuffers}
 	} else {
-		mediaType, _, _ := strings.Cut(a.response.Header.Get("Content-Type"), ";")
-		a.isStream = strings.EqualFold(strings.TrimSpace(mediaType), eventStreamType)
-		a.response.Body = &responseBody{ReadCloser: body, attempt: a}
+		a.isStream = a.hasMediaType(eventStreamType)
+		a.response.Body = &a.body
 	}
 	if a.response.StatusCode == http.StatusNoContent {
 		// Django may declare a length here, and HTTP/2 clients take the missing body for a protocol error.
@@ -245,9 +246,7 @@ func (a *attempt) hasServerError() bool {
 	return a.response.StatusCode >= http.StatusInternalServerError
 }
 
-// noteBrokenResponse counts a response that has ended early as failed, if that is the replica's fault.
-func (a *attempt) noteBrokenResponse() {
-	if !a.isStream && !a.hasServerError() && a.ctx.Err() == nil && !a.isClientAtFault() {
-		a.exchange.proxy.counter.countAttempt(a.replica, route.ReplicaCounts{Failed: 1})
-	}
+func (a *attempt) hasMediaType(want string) bool {
+	mediaType, _, _ := strings.Cut(a.response.Header.Get("Content-Type"), ";")
+	return strings.EqualFold(strings.TrimSpace(mediaType), want)
 }

@@ -227,13 +227,13 @@ func (b *balancer) cancelAll() {
 	}
 }
 
-// unanswered returns the attempts that have no response yet, without those for streams of events. The caller may read
-// only the fields that never change.
-func (b *balancer) unanswered() (attempts []*attempt) {
+// findAttempts returns the attempts in a phase, without those for streams of events. The caller may read only the
+// fields that no longer change.
+func (b *balancer) findAttempts(wanted phase) (attempts []*attempt) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for a, phase := range b.attempts {
-		if phase == awaitingResponse && !a.exchange.wantsEvents {
+		if phase == wanted && !a.exchange.wantsEvents {
 			attempts = append(attempts, a)
 		}
 	}

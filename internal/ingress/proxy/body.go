@@ -100,20 +100,3 @@ func (t *responseTimer) stop() {
 	t.mu.Unlock()
 	t.pause()
 }
-
-// A responseBody counts the bytes of a response, and reports its end to the attempt.
-type responseBody struct {
-	io.ReadCloser
-	attempt *attempt
-}
-
-func (b *responseBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	b.attempt.exchange.bytes += int64(n)
-	if err == io.EOF {
-		b.attempt.end() // The replica is free before the client has the last byte, and can send its next request.
-	} else if err != nil {
-		b.attempt.noteBrokenResponse()
-	}
-	return n, err
-}

@@ -36,9 +36,15 @@ type programStatus struct {
 	status  int
 }
 
-// countResult counts the result of a client's request. f is nil if a replica has responded.
+// countResult counts the result of a client's request. f is nil if the status of the response decides.
 func (c *counter) countResult(x *exchange, f *failure) {
-	p, status, elapsed := x.program, x.status, time.Since(x.start)
+	p, status := x.program, x.status
+	var elapsed time.Duration
+	if f == nil {
+		elapsed = x.answered.body.headAt
+	} else {
+		status, elapsed = f.status(), time.Since(x.start)
+	}
 	bucket, _ := slices.BinarySearch(route.DurationBounds[:], elapsed)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -91,6 +97,19 @@ func (c *counter) noteHop(r *replica, isReached bool) {
 func (c *counter) replicaItem(r *replica) *route.ReplicaCounts {
 	first := route.ReplicaCounts{App: r.program.App, Program: r.program.Name, Replica: r.Name, Version: r.Version}
 	return c.replicas.item(replicaVersion{name: r.Name, version: r.Version}, first)
+}
+
+// countStalls counts the responses that hang in their body, first as open and then as timed out.
+func (c *counter) countStalls(answered []*attempt) {
+	for _, a := range answered {
+		switch silence := a.body.silence(); {
+		case silence < noticeableWait:
+		case silence < a.replica.responseTimeout():
+			c.countAttempt(a.replica, route.ReplicaCounts{Open: 1, OldestOpen: silence})
+		default:
+			a.body.countTimeout()
+		}
+	}
 }
 
 func (c *counter) take(unanswered []*attempt) route.Counts {

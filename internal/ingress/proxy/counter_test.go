@@ -36,7 +36,7 @@ func TestEntryCountsProgramsAndHomeCountsReplicas(t *testing.T) {
 				},
 			},
 			{Replicas: []route.ReplicaCounts{
-				{App: "shop", Program: "web", Replica: "a", Version: 1, Requests: 2, Failed: 1},
+				{App: "shop", Program: "web", Replica: "a", Version: 1, Requests: 2, Failed: 1, Served: 1},
 			}},
 			{},
 		}

@@ -58,6 +58,7 @@ func (p *Proxy) beginExchange(w http.ResponseWriter, r *http.Request) *exchange 
 
 func (x *exchange) end() {
 	if x.answered != nil {
+		x.answered.body.countByStatus() // The client may have left between two reads.
 		x.answered.end()
 	}
 	if x.proxy.config.LogAccess != nil && !x.isHop {
@@ -108,8 +109,8 @@ func (x *exchange) RoundTrip(out *http.Request) (*http.Response, error) {
 	if a.isStream {
 		x.proxy.openRequests.Add(-1)
 	}
-	if !x.isHop {
-		x.proxy.counter.countResult(x, nil)
+	if a.isStream || a.hasServerError() {
+		a.body.countByStatus()
 	}
 	if x.isHop && x.hasUnreadBody() {
 		// The replica has answered early, perhaps before the first read asked the peer for the body.

@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/route"
 )
 
-// A failure is the reason why an attempt or a whole exchange has no response from a replica.
+// A failure is the reason why an attempt or a whole exchange has no complete response from a replica.
 type failure struct {
 	kind failureKind
 	// cause is for the daemon's log. Clients never see it.

@@ -101,7 +101,10 @@ func (p *Proxy) SetTable(table route.Table) error {
 func (p *Proxy) Drain(ctx context.Context, name string) { p.balancer.drain(ctx, name) }
 
 // TakeCounts returns what has happened since the previous call.
-func (p *Proxy) TakeCounts() route.Counts { return p.counter.take(p.balancer.unanswered()) }
+func (p *Proxy) TakeCounts() route.Counts {
+	p.counter.countStalls(p.balancer.findAttempts(responding))
+	return p.counter.take(p.balancer.findAttempts(awaitingResponse))
+}
 
 // OpenRequests returns the number of requests from clients and peers that have not ended, without streams.
 func (p *Proxy) OpenRequests() int { return int(p.openRequests.Load()) }

@@ -37,7 +37,7 @@ type HopResult struct {
 type ProgramCounts struct {
 	App     string `json:"app"`
 	Program string `json:"program"`
-	// Classes counts the responses from 1xx, at index 0, to 5xx.
+	// Classes counts the responses from 1xx, at index 0, to 5xx. A response that breaks or hangs counts as 5xx.
 	Classes [5]uint64 `json:"classes"`
 	// Unavailable counts the 503 responses of the ingress itself. Classes includes them.
 	Unavailable uint64 `json:"unavailable,omitempty"`
@@ -78,13 +78,19 @@ type ReplicaCounts struct {
 	// breaks during the response, the request may have been in an earlier report.
 	Failed uint64 `json:"failed,omitempty"`
 	// Timeouts, Broken and Abandoned count the Failed requests without a response: request_timeout has passed, the
-	// connection has broken, or the client has given up after [AbandonedAfter].
+	// connection has broken, or the client has given up after [AbandonedAfter]. A body of declared length that hangs
+	// counts as no response.
 	Timeouts  uint64 `json:"timeouts,omitempty"`
 	Broken    uint64 `json:"broken,omitempty"`
 	Abandoned uint64 `json:"abandoned,omitempty"`
 	// LeftEarly counts the clients that waited noticeably, but gave up before [AbandonedAfter]. Requests omits them.
 	LeftEarly uint64 `json:"left_early,omitempty"`
-	// Open is the number of requests that are waiting for the head of their response at the time of the report.
+	// Doubtful counts the Requests that got status 400, or whose client left a body that had stalled at its beginning.
+	// Only a comparison with another version shows whether the replica is at fault. Served counts the other complete
+	// responses. Neither includes Failed requests.
+	Doubtful uint64 `json:"doubtful,omitempty"`
+	Served   uint64 `json:"served,omitempty"`
+	// Open is the number of requests that are waiting for their response at the time of the report.
 	// Unlike the other numbers, it must not be added to earlier reports.
 	Open int `json:"open,omitempty"`
 	// OldestOpen is the age of the oldest of the Open requests.
@@ -99,6 +105,8 @@ func (c *ReplicaCounts) Add(other ReplicaCounts) {
 	c.Broken += other.Broken
 	c.Abandoned += other.Abandoned
 	c.LeftEarly += other.LeftEarly
+	c.Doubtful += other.Doubtful
+	c.Served += other.Served
 	c.Open += other.Open
 	c.OldestOpen = max(c.OldestOpen, other.OldestOpen)
 }

@@ -18,3 +18,15 @@ func TestGoodSpellBelongsToOneVersion(t *testing.T) {
 		})
 	}
 }
+
+func TestHeadsAloneAreNoGoodSpell(t *testing.T) {
+	for _, served := range []uint64{0, 50} {
+		withRecorder(t, func(t *testing.T, r *Recorder) {
+			report := newReport(1, 50, 0)
+			report.Programs, report.Replicas[0].Served = nil, served
+			r.Add(report)
+			repeat(r, 40, time.Second, newReport(1, 0, 1))
+			check(t, "good requests", r.LastingFailures()[web].Good.Requests, served)
+		})
+	}
+}

@@ -21,6 +21,8 @@ type Outcomes struct {
 	// Entered counts the recent requests to all versions, and Slow those of them that were answered after seconds.
 	Entered uint64 `json:"entered"`
 	Slow    uint64 `json:"slow"`
+	// Doubtful has the served and the doubtful requests of route.ReplicaCounts, and counts the latter as failed.
+	Doubtful Baseline `json:"doubtful,omitzero"`
 	// IsEstimate is true if a node has reported only its Baseline. Such a node does not record abandoned requests.
 	IsEstimate bool `json:"-"`
 }
@@ -35,6 +37,7 @@ func (o *Outcomes) Add(other Outcomes) {
 	o.HasTimeouts = o.HasTimeouts || other.HasTimeouts
 	o.Latest.Add(other.Latest)
 	o.Rollout.Add(other.Rollout)
+	o.Doubtful.Add(other.Doubtful)
 	o.Entered += other.Entered
 	o.Slow += other.Slow
 	o.IsEstimate = o.IsEstimate || other.IsEstimate
@@ -45,6 +48,9 @@ func (o *Outcomes) Add(other Outcomes) {
 func (o Outcomes) HasSuccesses() bool {
 	return o.Latest.successes() > 0 && (o.Rollout.Requests == 0 || o.Rollout.successes() > 0)
 }
+
+// Served returns the number of recent requests that the version has served completely.
+func (o Outcomes) Served() uint64 { return o.Doubtful.Recent.successes() }
 
 // SlowShare returns the fraction of the requests that were answered after seconds, as long polls are.
 func (o Outcomes) SlowShare() float64 { return float64(o.Slow) / float64(max(o.Entered, 1)) }
@@ -62,6 +68,7 @@ func (r *Recorder) Outcomes(name process.Namespec, version int, age time.Duratio
 	if v := p.findVersion(version); v != nil {
 		from := cmp.Or(v.ended, now).Add(-recentPeriod)
 		o.HasTimeouts = v.lastTimeout.After(from)
+		o.Doubtful = Baseline{Recent: v.doubtful.sum(from, now), Rollout: v.doubtful.sum(now.Add(-age), now)}
 		o.Latest = v.waits.latest(from, latestRequests)
 		o.Rollout = v.waits.sum(now.Add(-age), now)
 	}

@@ -30,7 +30,9 @@ type version struct {
 	ended    time.Time
 	requests series
 	// waits is like requests, but also counts a request as failed if its client left early.
-	waits       series
+	waits series
+	// doubtful has the served and the doubtful requests, and counts the latter as failed.
+	doubtful    series
 	lastTimeout time.Time
 	replicas    map[string]route.ReplicaCounts
 	// goodLocal covers the local replicas, and goodEntered the requests that entered at this node, which may have none.
@@ -97,10 +99,11 @@ func (p *program) clearOpen() {
 func (v *version) add(now time.Time, c route.ReplicaCounts) {
 	v.requests.add(now, Tally{Requests: c.Requests, Failed: c.Failed})
 	v.waits.add(now, Tally{Requests: c.Requests + c.LeftEarly, Failed: c.Failed + c.LeftEarly})
+	v.doubtful.add(now, Tally{Requests: c.Served + c.Doubtful, Failed: c.Doubtful})
 	if c.Timeouts > 0 {
 		v.lastTimeout = now
 	}
-	v.goodLocal.add(now, Tally{Requests: c.Requests, Failed: c.Failed})
+	v.goodLocal.add(now, Tally{Requests: c.Served + c.Failed, Failed: c.Failed})
 	c.Add(v.replicas[c.Replica])
 	v.replicas[c.Replica] = c
 }

@@ -32,7 +32,7 @@ func newReport(version int, good, failed uint64) route.Counts {
 	return route.Counts{
 		Programs: []route.ProgramCounts{{App: "shop", Program: "web", Classes: [5]uint64{1: good, 4: failed}}},
 		Replicas: []route.ReplicaCounts{
-			{App: "shop", Program: "web", Version: version, Requests: good + failed, Failed: failed, Open: 1},
+			{App: "shop", Program: "web", Version: version, Requests: good + failed, Failed: failed, Served: good, Open: 1},
 		},
 	}
 }

@@ -70,6 +70,8 @@ func (s rolloutRequests) countRequests(ctx context.Context, program process.Name
 		Broken:     sum.Broken,
 		Abandoned:  sum.Abandoned,
 		LeftEarly:  sum.LeftEarly,
+		Doubtful:   sum.Doubtful,
+		Served:     sum.Served,
 		Open:       sum.Open,
 		OldestOpen: sum.OldestOpen,
 		IsStale:    isStale,
@@ -82,6 +84,8 @@ func (s rolloutRequests) addBaseline(ctx context.Context, tally *rollout.Request
 	tally.OldShare = baseline.Share()
 	tally.OldHasTimeouts = outcomes.HasTimeouts
 	tally.OldHasSuccesses = outcomes.HasSuccesses()
+	tally.OldServed = outcomes.Served()
+	tally.OldDoubtfulShare = outcomes.Doubtful.Share()
 	tally.SlowShare = outcomes.SlowShare()
 	tally.IgnoresAbandoned = outcomes.IsEstimate
 }
