@@ -25,7 +25,7 @@ var periodLengths = [...]time.Duration{10 * time.Second, time.Minute}
 type Failures struct {
 	Since time.Time
 	Good  GoodSpell
-	// Tally covers the time since then, but at most five minutes.
+	// Tally covers the time since then, but at most five minutes unless all requests have failed.
 	Tally
 	// Abandoned counts the failed requests whose visitors gave up.
 	Abandoned uint64

@@ -13,11 +13,12 @@ const maxEndedVersions = 2
 // A program counts the requests that entered the cluster at this node. Its versions field counts the requests that
 // local replicas received.
 type program struct {
-	created   time.Time
-	isServing bool
-	total     route.ProgramCounts
-	recent    window
-	history   history
+	created        time.Time
+	isServing      bool
+	requestTimeout time.Duration
+	total          route.ProgramCounts
+	recent         window
+	history        history
 	// unavailable has the 503s of the ingress itself.
 	unavailable series
 	failures    failureDetector
@@ -37,6 +38,8 @@ type version struct {
 	replicas    map[string]route.ReplicaCounts
 	// goodLocal covers the local replicas, and goodEntered the requests that entered at this node, which may have none.
 	goodLocal, goodEntered GoodSpell
+	// streak covers the requests that entered at this node while no other version served.
+	streak failureStreak
 }
 
 // findVersion returns nil if p is nil, or has no such version.
@@ -63,7 +66,7 @@ func (p *program) setReplicas(running []route.Replica) {
 	for _, v := range p.versions {
 		switch {
 		case serves[v.number] && !v.ended.IsZero():
-			v.ended = time.Time{}
+			v.ended, v.streak = time.Time{}, failureStreak{}
 			clear(v.replicas) // A version that is deployed again gets a new verdict.
 		case !serves[v.number] && v.ended.IsZero():
 			v.ended = time.Now()
@@ -83,6 +86,7 @@ func (p *program) add(now time.Time, c route.ProgramCounts) {
 		p.failures.add(now, c)
 		if v := p.soleVersion(now); v != nil {
 			v.goodEntered.add(now, tallyResponses(c))
+			p.addToStreak(now, v, c)
 		}
 	}
 }

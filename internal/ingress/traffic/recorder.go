@@ -38,6 +38,7 @@ func (r *Recorder) SetTable(table *route.Table) {
 				history: history{},
 			}
 		}
+		p.requestTimeout = routed.RequestTimeout
 		p.setReplicas(routed.Replicas)
 		r.programs[name] = p
 	}
@@ -104,7 +105,11 @@ func (r *Recorder) LastingFailures() map[process.Namespec]Failures {
 	defer r.mu.Unlock()
 	failing := map[process.Namespec]Failures{}
 	for name, p := range r.programs {
-		if f, isLasting := p.failures.describe(time.Now()); isLasting && p.isServing {
+		f, isLasting := p.failures.describe(time.Now())
+		if !isLasting {
+			f, isLasting = p.describeStreak(time.Now())
+		}
+		if isLasting && p.isServing {
 			f.Paths = p.recent.findFailingPaths(f.Since, time.Now())
 			f.Good = p.goodSpell(time.Now())
 			failing[name] = f

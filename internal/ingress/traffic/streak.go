@@ -1,0 +1,63 @@
+package traffic
+
+import (
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/route"
+)
+
+// A streak counts as lasting once it has minStreak failures, and began minStreakAge ago. It ends with a success, or
+// after streakMemory without a request.
+const (
+	minStreak    = 3
+	minStreakAge = 40 * time.Second
+	streakMemory = time.Hour
+)
+
+// A failureStreak counts the requests since the last success. It finds the outage of a site that has too few visitors
+// to fill the periods of a failureDetector.
+type failureStreak struct {
+	first, last       time.Time
+	failed, abandoned uint64
+}
+
+func (s *failureStreak) add(now time.Time, c route.ProgramCounts) {
+	t := tallyResponses(c)
+	if t.successes() > 0 {
+		*s = failureStreak{}
+		return
+	}
+	if now.Sub(s.last) > streakMemory {
+		*s = failureStreak{first: now}
+	}
+	s.last = now
+	s.failed += t.Failed
+	s.abandoned += c.Abandoned
+}
+
+// describeStreak returns the streak of the version in use.
+func (p *program) describeStreak(now time.Time) (f Failures, isLasting bool) {
+	v := p.soleVersion(now)
+	if v == nil {
+		return Failures{}, false
+	}
+	s := v.streak
+	counted := s.failed
+	longPolls := p.failures.slow.sum(now.Add(-streakMemory), now).successes() + uint64(p.failures.open)
+	if s.abandoned <= longPolls { // The visitors may only have closed their tabs.
+		counted -= s.abandoned
+	}
+	f = Failures{Since: s.first, Tally: Tally{Requests: s.failed, Failed: s.failed}, Abandoned: s.abandoned}
+	return f, counted >= minStreak && now.Sub(s.first) >= minStreakAge && now.Sub(s.last) <= streakMemory
+}
+
+// addToStreak ignores the failures that may be the last requests to a version that was rolled back.
+func (p *program) addToStreak(now time.Time, v *version, c route.ProgramCounts) {
+	for _, other := range p.versions {
+		isDraining := other.number > v.number && now.Sub(other.ended) < p.requestTimeout+reportLag
+		if isDraining && tallyResponses(c).successes() == 0 {
+			return
+		}
+	}
+	v.streak.add(now, c)
+}
