@@ -26,16 +26,26 @@ type PageResponse struct {
 	// Status is the HTTP status. It is 0 if there was no response, and Failure then says why.
 	Status  int    `json:"status,omitempty"`
 	Failure string `json:"failure,omitempty"`
+	// IsComplete is true if the page was seen to load to its end, after any redirects within its entry.
+	IsComplete bool `json:"complete,omitempty"`
+	// Fault says why the page did not load despite its status. It is set only for a new replica, and only if the old
+	// version's page is complete.
+	Fault string `json:"-"`
 }
 
 // IsGood reports whether the response shows a working server. A redirect, a demand for a login and a missing page count
 // as good. Status 400 counts as bad, because frameworks send it for a Host header that they do not accept.
-func (r PageResponse) IsGood() bool { return r.Status != 0 && r.Status != 400 && r.Status < 500 }
+func (r PageResponse) IsGood() bool { return r.hasGoodStatus() && r.Fault == "" }
+
+func (r PageResponse) hasGoodStatus() bool { return r.Status != 0 && r.Status != 400 && r.Status < 500 }
 
 // String describes the response for users.
 func (r PageResponse) String() string {
 	if r.Status == 0 {
 		return "no response (" + r.Failure + ")"
+	}
+	if r.Fault != "" {
+		return fmt.Sprintf("status %d and %s", r.Status, r.Fault)
 	}
 	return fmt.Sprintf("status %d", r.Status)
 }
@@ -87,7 +97,8 @@ func (c PageComparison) PlanWait(readyTimeout time.Duration) (limit time.Duratio
 
 // Judge returns a *PageError if the new version fails where the old one works.
 func (c PageComparison) Judge() error {
-	if c.New.Fails() && c.Old.Works() {
+	isComparable := c.Old.Last.IsComplete || !c.New.Last.hasGoodStatus()
+	if c.New.Fails() && c.Old.Works() && isComparable {
 		return &PageError{Comparison: c}
 	}
 	return nil

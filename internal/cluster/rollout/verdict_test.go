@@ -74,3 +74,16 @@ func TestPassedSoakWarnsOfVisitorsThatGaveUp(t *testing.T) {
 		}
 	}
 }
+
+func TestPageFaultCountsOnlyAgainstCompletePage(t *testing.T) {
+	for _, isComplete := range []bool{false, true} {
+		var c PageComparison
+		for range PageStreak {
+			c.Old = c.Old.With(PageResponse{Status: 200, IsComplete: isComplete})
+			c.New = c.New.With(PageResponse{Status: 200, Fault: "a body that hangs"})
+		}
+		if err := c.Judge(); (err != nil) != isComplete {
+			t.Errorf("old page complete: %t, got %v", isComplete, err)
+		}
+	}
+}

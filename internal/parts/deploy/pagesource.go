@@ -18,6 +18,10 @@ import (
 // pageTimeout limits one request for a page, unless request_timeout is shorter.
 const pageTimeout = 10 * time.Second
 
+// oldPagePatience is the probe.Visit.Patience for the old version. The new version has pageTimeout, so that a page that
+// was always slow does not fail by chance.
+const oldPagePatience = 2 * time.Second
+
 // fetchPage asks a local replica directly, so that the request counts in no statistic of the ingress.
 func fetchPage(ctx context.Context, spec *process.Spec, entry domain.Entry, limit time.Duration) rollout.PageResponse {
 	status, err := probe.FetchPage(ctx, spec.Replica.Port, entry, min(spec.RequestTimeout, limit))
@@ -27,6 +31,23 @@ func fetchPage(ctx context.Context, spec *process.Spec, entry domain.Entry, limi
 	return rollout.PageResponse{Status: status}
 }
 
+// visitPage is like fetchPage, but also finds out whether the page loads completely.
+func visitPage(
+	ctx context.Context, deps *Deps, spec *process.Spec, entry domain.Entry, patience time.Duration,
+) rollout.PageResponse {
+	timeout := min(spec.RequestTimeout, pageTimeout)
+	visit := probe.Visit{Port: spec.Replica.Port, Entry: entry, Timeout: timeout, Patience: patience}
+	app, _ := deps.Supervisor.Loaded().App(spec.Group)
+	for _, web := range app.WebPrograms {
+		visit.AppEntries = append(visit.AppEntries, web.Domains...)
+	}
+	result, err := visit.Run(ctx)
+	if err != nil {
+		return rollout.PageResponse{Failure: escapeControls(err.Error())}
+	}
+	return rollout.PageResponse{Status: result.Status, IsComplete: result.IsComplete, Fault: escapeControls(result.Fault)}
+}
+
 // pageQuery asks a node to request a page from one of its replicas.
 type pageQuery struct {
 	Replica process.Namespec `json:"replica"`
@@ -34,6 +55,8 @@ type pageQuery struct {
 	// Entry is the first entry in the domain option of the new version. If the replica does not serve that entry, the
 	// node requests the first entry of the replica's own domain option.
 	Entry domain.Entry `json:"entry,omitzero"`
+	// IsVisit asks for rollout.PageResponse.IsComplete. Older nodes ignore it.
+	IsVisit bool `json:"visit,omitempty"`
 }
 
 // oldPage holds the latest responses of the version that a roll-out replaces.
@@ -86,6 +109,8 @@ func (o *oldPages) ask(
 	for _, replica := range findOldReplicas(o.deps.Scheduler.View(), program, r.To.Number) {
 		q.Replica, q.Version = replica.Name, replica.Info.Replica.Version
 		for {
+			// One incomplete page ends the visits, so the last response is complete only if all of them were.
+			q.IsVisit = !series.Last.IsGood() || series.Last.IsComplete
 			response := o.askNode(ctx, replica.Nick, q)
 			if response == nil {
 				break
@@ -120,7 +145,13 @@ func (o *oldPages) askLocal(ctx context.Context, q pageQuery) *rollout.PageRespo
 	if !slices.Contains(p.Spec.Domains, q.Entry) {
 		q.Entry = p.Spec.Domains[0]
 	}
-	response := fetchPage(ctx, p.Spec, q.Entry, pageTimeout)
+	var response rollout.PageResponse
+	if q.IsVisit {
+		response = visitPage(ctx, o.deps, p.Spec, q.Entry, oldPagePatience)
+		response.Fault = "" // The status can still count against the new version.
+	} else {
+		response = fetchPage(ctx, p.Spec, q.Entry, pageTimeout)
+	}
 	if ctx.Err() != nil || !isStillRunning(o.deps, &p.Info) {
 		return nil
 	}

@@ -55,10 +55,15 @@ func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec) *pageCheck 
 	program, entry := programOf(spec), spec.Domains[0]
 	c := &pageCheck{
 		PageComparison: rollout.PageComparison{Program: program, URL: entry.URL()},
-		askNew:         func(ctx context.Context) rollout.PageResponse { return fetchPage(ctx, spec, entry, pageTimeout) },
 		askOld: func(ctx context.Context) rollout.PageSeries {
 			return t.old.ask(ctx, t.rollout, program, rollout.PageSeries{})
 		},
+	}
+	c.askNew = func(ctx context.Context) rollout.PageResponse {
+		if c.Old.Works() && c.Old.Last.IsComplete {
+			return visitPage(ctx, t.deps, spec, entry, pageTimeout)
+		}
+		return fetchPage(ctx, spec, entry, pageTimeout)
 	}
 	if slices.Contains(t.judged, program) {
 		c.Old = t.old.recall(t.rollout, program)

@@ -1,0 +1,88 @@
+package probe
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/domain"
+)
+
+const maxRedirects = 3
+
+// A Visit is like FetchPage, but goes on as a browser would: it waits for the end of the body, and follows the
+// redirects that stay within Entry. All its requests go to Port.
+type Visit struct {
+	Port  int
+	Entry domain.Entry
+	// AppEntries lists the entries of all programs of the app, some of which may take paths away from Entry.
+	AppEntries []domain.Entry
+	// Timeout is that of FetchPage. Patience limits each further wait.
+	Timeout, Patience time.Duration
+}
+
+// VisitResult describes a visit whose first request got a response.
+type VisitResult struct {
+	// Status is that of the first response.
+	Status int
+	// IsComplete is true if the last response has ended, and is no server error.
+	IsComplete bool
+	// Fault tells users what went wrong after the first status. It is empty for a complete page and for a stream.
+	Fault string
+}
+
+// Run makes the visit. It returns the errors of FetchPage for the first request.
+func (v Visit) Run(ctx context.Context) (VisitResult, error) {
+	p, err := loadPage(ctx, newPageRequest(v.Port, v.Entry), v.Timeout, v.Patience)
+	if err != nil {
+		return VisitResult{}, err
+	}
+	result := VisitResult{Status: p.status}
+	current := &url.URL{Scheme: v.Entry.Scheme(), Host: v.Entry.Name, Path: v.Entry.Path}
+	cookies := map[string]*http.Cookie{} // A login page may depend on the session that the redirect has opened.
+	var redirect string
+	for range maxRedirects {
+		target, err := current.Parse(p.location)
+		if err != nil || p.location == "" || !v.isWithinEntry(target) {
+			break
+		}
+		current, redirect = target, fmt.Sprintf("a redirect to %.120s, which gives ", target.EscapedPath())
+		request := newPageRequest(v.Port, v.Entry)
+		request.URL.Path, request.URL.RawPath = target.Path, target.RawPath
+		request.URL.RawQuery = strings.ReplaceAll(target.RawQuery, " ", "%20")
+		for _, c := range p.cookies {
+			cookies[c.Name] = c
+		}
+		for _, c := range cookies {
+			request.AddCookie(c)
+		}
+		p, err = loadPage(ctx, request, v.Patience, v.Patience)
+		if err != nil {
+			result.Fault = fmt.Sprintf("%sno response (%v)", redirect, err)
+			return result, nil
+		}
+	}
+	switch {
+	case p.status >= http.StatusInternalServerError && redirect != "":
+		result.Fault = fmt.Sprintf("%sstatus %d", redirect, p.status)
+	case p.hasStalled:
+		result.Fault = redirect + "a body that hangs"
+	default:
+		result.IsComplete = p.hasEnded && p.status < http.StatusInternalServerError
+	}
+	return result, nil
+}
+
+// isWithinEntry reports whether the ingress would route a request for target by v.Entry.
+func (v Visit) isWithinEntry(target *url.URL) bool {
+	covers := func(e domain.Entry) bool {
+		return strings.EqualFold(target.Host, e.Name) && strings.HasPrefix(path.Clean("/"+target.Path)+"/", e.Path+"/")
+	}
+	isCloser := func(e domain.Entry) bool { return covers(e) && len(e.Path) > len(v.Entry.Path) }
+	return target.Scheme == v.Entry.Scheme() && covers(v.Entry) && !slices.ContainsFunc(v.AppEntries, isCloser)
+}
