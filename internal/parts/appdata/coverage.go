@@ -41,6 +41,28 @@ func (k *keeper) describeMissing(ctx context.Context) (sentences []string) {
 	return sentences
 }
 
+// warnOfOtherFiles returns a warning if the app has written files other than databases that its snapshots lack.
+func (k *keeper) warnOfOtherFiles(ctx context.Context) []string {
+	const maxNamed = 5
+	app, isHere := k.Supervisor.Loaded().App(k.app)
+	if !isHere {
+		return nil
+	}
+	paths, err := k.rollouts.FindMissingFiles(ctx, app)
+	if err != nil {
+		return []string{fmt.Sprintf("cannot look for the files that %s has written outside its data: %v", k.app, err)}
+	}
+	if len(paths) == 0 {
+		return nil
+	}
+	if len(paths) > maxNamed {
+		paths = append(paths[:maxNamed], "...")
+	}
+	return []string{fmt.Sprintf("%s has written files outside its data, which stay behind in %q on %s: copy those that "+
+		"you need, and keep such files in a shared path, or list them in disposable",
+		k.app, strings.Join(paths, ", "), k.NodeName)}
+}
+
 // findOutwardLinks returns the shared paths that lead to a local folder or file of the app outside its shared folder. A
 // file of another user, such as a configuration in /etc, is not the app's data.
 func findOutwardLinks(app config.App) (links []string) {

@@ -31,6 +31,7 @@ func (p *Part) gather(ctx context.Context, app, node string, holders []string) (
 	for _, nick := range others {
 		r, abandonErr := p.local.peers.call(ctx, nick, call{request: request{Op: opAbandon, App: app, Claim: claim}})
 		result.Notes = append(result.Notes, r.Result.Notes...)
+		result.Warnings = append(result.Warnings, r.Result.Warnings...)
 		err = errors.Join(err, abandonErr)
 	}
 	r, confirmErr := p.local.peers.call(ctx, node, call{request: request{Op: opConfirm, App: app, Claim: claim}})
@@ -82,5 +83,6 @@ func serveAbandon(ctx context.Context, k *keeper, c call) (r response, err error
 		err = k.setAside(ctx, func(context.Context) bool { return true })
 	}
 	r.Result.Notes = k.describeAsideSince(before)
+	r.Result.Warnings = k.warnOfOtherFiles(ctx)
 	return r, err
 }

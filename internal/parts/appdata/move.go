@@ -93,6 +93,7 @@ func (m move) run(ctx context.Context) (response, error) {
 	case err == nil:
 		m.awaitSetAside(ctx)
 		r.Result.Notes = m.describeAsideSince(aside)
+		warnings = append(warnings, m.warnOfOtherFiles(ctx)...)
 	case r.Error == "":
 		err = fmt.Errorf("%s has the data now, but %s was not seen to start there: %w", target, m.app, err)
 	}

@@ -48,6 +48,8 @@ type Rollouts interface {
 	FindMissingDatabases(ctx context.Context, app string) ([]string, error)
 	// FindDataDatabases returns the paths of those that it has written inside its data.
 	FindDataDatabases(ctx context.Context, app string) ([]string, error)
+	// FindMissingFiles returns the paths of the other files that it has written outside its data, or of their folders.
+	FindMissingFiles(ctx context.Context, app config.App) ([]string, error)
 	// FindUnlistedLinks returns the shared paths that the version in use does not list, but uses, as after a rollback.
 	// AddLinks makes the version on another node use them too.
 	FindUnlistedLinks(ctx context.Context, app config.App) ([]string, error)

@@ -49,6 +49,7 @@ func serveSave(ctx context.Context, k *keeper, c call) (r response, err error) {
 	k.record(ctx, "data save exports the data of %s on %s, after a pause of %v", k.app, k.NodeName,
 		taken.Paused.Round(time.Millisecond))
 	r.Result = ops.DataResult{Node: k.NodeName, Size: taken.Bytes, Warnings: k.describeMissing(ctx)}
+	r.Result.Warnings = append(r.Result.Warnings, k.warnOfOtherFiles(ctx)...)
 	if err := k.checkShrinkage(); err != nil {
 		r.Result.Warnings = append(r.Result.Warnings, err.Error())
 	}

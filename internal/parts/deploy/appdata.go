@@ -142,15 +142,31 @@ func (p *Part) HasDatabase(ctx context.Context, name string) bool {
 }
 
 // FindMissingDatabases returns the absolute paths of the databases that an app has written outside its data: in its
-// home folders, or in the folders of the versions that run.
+// home folders, in the folders of the versions that run, elsewhere in its path, or behind a link in its data.
 func (p *Part) FindMissingDatabases(ctx context.Context, name string) (paths []string, err error) {
 	app, isHere := p.Supervisor.Loaded().App(name)
 	if !isHere {
 		return nil, nil
 	}
-	err = p.apps.inPathOf(&app, func(dir appdir.Dir) (err error) {
-		paths, err = p.apps.newSwitch(dir, 0).FindStrayDatabases(ctx)
-		return err
+	err = p.apps.inPathOf(&app, func(dir appdir.Dir) error {
+		s := p.apps.newSwitch(dir, 0)
+		stray, strayErr := s.FindStrayDatabases(ctx)
+		outside, err := s.FindOutside(ctx, sandbox.StateParent(p.apps.local.State.Path("")))
+		paths = append(stray, outside.Databases...)
+		return errors.Join(strayErr, err)
+	})
+	slices.Sort(paths)
+	return slices.Compact(paths), err
+}
+
+// FindMissingFiles is like FindMissingDatabases for the other files, or their folders. It ignores the home folders.
+func (p *Part) FindMissingFiles(ctx context.Context, app config.App) (paths []string, err error) {
+	err = p.apps.inPathOf(&app, func(dir appdir.Dir) error {
+		s := p.apps.newSwitch(dir, 0)
+		written, writtenErr := s.FindWrittenOthers(ctx)
+		outside, err := s.FindOutside(ctx, sandbox.StateParent(p.apps.local.State.Path("")))
+		paths = append(written, outside.Others...)
+		return errors.Join(writtenErr, err)
 	})
 	return paths, err
 }
