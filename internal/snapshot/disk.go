@@ -12,6 +12,11 @@ import (
 // ErrNoSpace means that an operation was refused because it would fill a disk.
 var ErrNoSpace = errors.New("not enough free disk space")
 
+// IsNoSpace reports whether err is ErrNoSpace, or comes from a disk that is full or over its quota.
+func IsNoSpace(err error) bool {
+	return errors.Is(err, ErrNoSpace) || errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
+}
+
 // Reserve returns how many bytes must stay free on a file system of the total size. A nil Reserve keeps none.
 type Reserve func(total uint64) uint64
 

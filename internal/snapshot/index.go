@@ -76,7 +76,11 @@ func (x *index) save(path string) error {
 		return err
 	}
 	_, err = io.Copy(file, io.NewSectionReader(x.file, 0, x.size))
-	return cmp.Or(err, file.Close())
+	err = cmp.Or(err, file.Close())
+	if err != nil {
+		os.Remove(path) // The fragment may occupy the last free space of the disk.
+	}
+	return err
 }
 
 func (x *index) close() { x.replace(index{}) }
@@ -159,19 +163,20 @@ func (c *cursor) drain(visit func(entry) error) error {
 
 // An indexWriter writes an index to a temporary file. The caller must close it.
 type indexWriter struct {
-	index
+	datafile.Tree
+	temp    *tempIndex // temp is nil after finish.
 	out     *bufio.Writer
 	hash    hash.Hash
 	scratch record
 }
 
 func newIndexWriter(dir string) (*indexWriter, error) {
-	file, err := createTemp(dir)
+	temp, err := newTempIndex(dir)
 	if err != nil {
 		return nil, err
 	}
-	w := &indexWriter{index: index{file: file}, hash: sha256.New()}
-	w.out = bufio.NewWriterSize(io.MultiWriter(file, w.hash), 64<<10)
+	w := &indexWriter{temp: temp, hash: sha256.New()}
+	w.out = bufio.NewWriterSize(io.MultiWriter(temp, w.hash), 64<<10)
 	w.out.WriteString(indexMagic)
 	return w, nil
 }
@@ -188,15 +193,20 @@ func (w *indexWriter) write(e entry) error {
 // finish completes the index, and hands its file over to the caller.
 func (w *indexWriter) finish() (index, error) {
 	flushErr := w.out.Flush()
-	w.hash.Sum(w.sum[:0])
-	_, writeErr := w.file.Write(w.sum[:])
-	size, err := w.file.Seek(0, io.SeekCurrent)
-	if err := cmp.Or(flushErr, writeErr, err); err != nil {
+	sum := w.hash.Sum(nil)
+	_, writeErr := w.temp.Write(sum)
+	if err := cmp.Or(flushErr, writeErr); err != nil {
 		return index{}, err
 	}
-	x := w.index
-	x.size, w.file = size, nil
+	x := index{file: w.temp.file, size: w.temp.size, sum: [sha256.Size]byte(sum), Tree: w.Tree}
+	w.temp = nil
 	return x, nil
+}
+
+func (w *indexWriter) close() {
+	if w.temp != nil {
+		w.temp.file.Close()
+	}
 }
 
 // buildIndex returns a temporary index in dir with the entries that fill writes.

@@ -103,21 +103,21 @@ func (s Sender) run(ctx context.Context, send func(*transfer) error) (Result, er
 
 func (t *transfer) fetchIndex(ctx context.Context) error {
 	t.remote.close()
-	file, err := createTemp(t.work)
+	temp, err := newTempIndex(t.work)
 	if err != nil {
 		return err
 	}
 	for offset := int64(0); ; {
 		part, err := t.call(ctx, opFetch, offset, nil)
 		if err == nil {
-			_, err = file.Write(part)
+			_, err = temp.Write(part)
 		}
 		if err != nil {
-			file.Close()
+			temp.file.Close()
 			return err
 		}
 		if len(part) == 0 {
-			t.remote, err = loadIndex(file)
+			t.remote, err = loadIndex(temp.file)
 			return err
 		}
 		offset += int64(len(part))

@@ -168,3 +168,22 @@ func TestDamagedCopyIsRefusedAndReplaced(t *testing.T) {
 		f.wantLiveData(f.restoreCopy(f.newest))
 	}
 }
+
+func TestMoveNeedsNoSpaceOnTheSource(t *testing.T) {
+	for _, options := range []string{"size=4k", "size=68k", "nr_inodes=1"} {
+		f, full := newFixture(t), t.TempDir()
+		if unix.Mount("tmpfs", full, "tmpfs", 0, options) != nil {
+			t.Skip("needs root")
+		}
+		t.Cleanup(func() { f.must(unix.Unmount(full, unix.MNT_DETACH)) })
+		f.write("db", "rows")
+		f.must(os.Truncate(f.path("db"), 30<<20)) // The index has 90 kB.
+		s, r := f.connect("")
+		s.Cache = filepath.Join(full, "work", "cache")
+		_, err := s.Presend(t.Context(), f.source)
+		f.must(err)
+		_, err = s.SendStopped(t.Context(), f.source)
+		f.must(err)
+		f.wantLiveData(f.finish(r.Dir))
+	}
+}

@@ -161,16 +161,14 @@ func (m move) send(ctx context.Context, app config.App, next sticky.Claim) error
 	if err != nil {
 		return err
 	}
-	work, err := m.dir.OpenWorkspace()
-	if err != nil {
+	if err := m.dir.MakeHome(); err != nil && !snapshot.IsNoSpace(err) { // The sender can work in memory.
 		return err
 	}
-	defer work.Close()
 	q := request{Op: opReceiveMove, App: m.app, Node: m.NodeName, Claim: next, Links: links}
 	t := m.peers.beginTransfer(ctx, next.Node, q)
 	defer t.close()
 	size, _ := m.measure(ctx, app) // The sender reports files that cannot be read.
-	source := m.source(app, work.Path)
+	source := m.source(app, "")
 	source.Pause = nil
 	sender := snapshot.Sender{Request: t.exchange, Cache: filepath.Join(m.dir.Home(), "move.index")}
 	defer os.Remove(sender.Cache)

@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -17,9 +16,6 @@ import (
 const (
 	// probeBytes is the size of the test file that must fit on a disk for the disk to count as writable.
 	probeBytes = 16 << 10
-	// reserveFile occupies reserveBytes of the state folder, which the stateStore can use when the disk is full.
-	reserveFile  = "reserve.tmp"
-	reserveBytes = 256 << 10
 	// maxUploadInMemory limits the size of an upload that is kept in memory because the disk cannot store it.
 	maxUploadInMemory = 128 << 20
 )
@@ -58,20 +54,6 @@ func leastFreeBytes(folders []string) uint64 {
 		return 0
 	}
 	return slices.Min(free)
-}
-
-// fillReserve extends a file to reserveBytes with data that no file system can compress.
-func fillReserve(path string) error {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	size, err := file.Seek(0, io.SeekEnd)
-	if err == nil && size < reserveBytes {
-		_, err = io.CopyN(file, rand.Reader, reserveBytes-size)
-	}
-	return err
 }
 
 // spool writes an upload to an unlinked file. If the disk cannot take it, the spool continues in memory, so that the

@@ -80,8 +80,8 @@ func (s *stateStore) save(saved rollout.Saved) {
 		s.hasChanges = true
 		s.writeChanges(storedChanges{Changes: changes, Base: s.sum})
 	}
-	if slices.ContainsFunc(saved.Rollouts, rollout.IsOfApp) && s.folder.Claim() == nil {
-		_ = fillReserve(s.folder.Path(reserveFile)) // A full disk leaves the reserve smaller, until the next call.
+	if slices.ContainsFunc(saved.Rollouts, rollout.IsOfApp) {
+		s.folder.FillReserve()
 	}
 }
 
@@ -126,7 +126,7 @@ func (s *stateStore) write(name string, keep func()) bool {
 	if isWritten() {
 		return true
 	}
-	if s.folder.Claim() == nil && os.Remove(s.folder.Path(reserveFile)) == nil {
+	if s.folder.FreeReserve() {
 		keep()
 	}
 	return isWritten()

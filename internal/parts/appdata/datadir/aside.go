@@ -35,8 +35,8 @@ func (a Aside) Exists() bool {
 
 // SetAside empties the app's folders, and clears Mark.Live. The app must not run.
 func (d *Dir) SetAside(hasOwnWrites bool) error {
-	d.changeMu.Lock()
-	defer d.changeMu.Unlock()
+	unlock := d.lockWithReserve()
+	defer unlock()
 	r := d.Record()
 	found, err := r.Folders.ReadClaim()
 	switch {

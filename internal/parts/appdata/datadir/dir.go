@@ -95,6 +95,19 @@ func (d *Dir) locked(change func()) {
 	change()
 }
 
+// lockWithReserve locks d.changeMu for a step of a move away from this node, which must succeed on a full disk. Other
+// changes leave the state folder's reserve alone, because a running app might take the freed space.
+func (d *Dir) lockWithReserve() (unlock func()) {
+	d.changeMu.Lock()
+	hadReserve := d.store.state.FreeReserve()
+	return func() {
+		if hadReserve {
+			d.store.state.FillReserve()
+		}
+		d.changeMu.Unlock()
+	}
+}
+
 // SetFolders records where the app's data is. It has no effect while data is staged or is being set aside.
 func (d *Dir) SetFolders(folders Folders) error {
 	d.changeMu.Lock()
@@ -152,8 +165,8 @@ func (d *Dir) Check() error {
 
 // Claim marks the data that is in the app's folders as live.
 func (d *Dir) Claim(c sticky.Claim) error {
-	d.changeMu.Lock()
-	defer d.changeMu.Unlock()
+	unlock := d.lockWithReserve()
+	defer unlock()
 	r := d.Record()
 	if r.Mark.Known.Generation >= c.Generation {
 		return ErrOvertaken
@@ -180,8 +193,8 @@ func (d *Dir) Learn(c sticky.Claim) error {
 // HandOver commits a move away from this node by storing the claim next. It returns ErrOvertaken if the best known
 // claim is no longer previous.
 func (d *Dir) HandOver(previous, next sticky.Claim) error {
-	d.changeMu.Lock()
-	defer d.changeMu.Unlock()
+	unlock := d.lockWithReserve()
+	defer unlock()
 	if !d.Record().Mark.Known.Is(previous) {
 		return ErrOvertaken
 	}
