@@ -28,8 +28,9 @@ type copier struct {
 	*keeper
 	// attempted is the start of the last copy, or its end if it has failed. It has monotonic time, unlike the record.
 	attempted time.Time
-	failures  int
-	measured  time.Time
+	// failures counts the attempts since the last copy, and refusals those of them that have failed on the receiver.
+	failures, refusals int
+	measured           time.Time
 	// copied is the claim to which the fields above apply.
 	copied sticky.Claim
 }
@@ -76,10 +77,7 @@ func (c *copier) copyIfDue(ctx context.Context, period time.Duration) time.Durat
 	if len(nodes) == 0 {
 		return checkInterval
 	}
-	node := c.dir.Record().CopyNode
-	if !slices.Contains(nodes, node) {
-		node = nodes[c.failures%len(nodes)]
-	}
+	node := c.chooseNode(nodes, c.dir.Record().CopyNode)
 	begin := time.Now()
 	err := c.readLive(ctx, background, func(ctx context.Context, source snapshot.Source, claim sticky.Claim) error {
 		return c.send(ctx, node, source, claim)
@@ -92,11 +90,20 @@ func (c *copier) copyIfDue(ctx context.Context, period time.Duration) time.Durat
 		c.attempted = time.Now()
 		c.failures++
 	default:
-		c.attempted, c.failures = begin, 0
+		c.attempted, c.failures, c.refusals = begin, 0, 0
 	}
 	missing := c.describeMissing(ctx)
 	c.note(func(f *findings) { f.copyErr, f.missing = err, missing })
 	return time.Second // A copy that takes longer than its period must not keep a save from its turn.
+}
+
+// chooseNode returns the receiver of the next copy. The node with the last copy gets a second chance after a refusal,
+// because it may have made room. Then the nodes take turns until one accepts.
+func (c *copier) chooseNode(nodes []string, last string) string {
+	if i := slices.Index(nodes, last); i >= 0 {
+		return nodes[(i+max(c.refusals-1, 0))%len(nodes)]
+	}
+	return nodes[c.failures%len(nodes)]
 }
 
 func copyDelay(period time.Duration, failures int) time.Duration {
@@ -124,7 +131,12 @@ func (c *copier) send(ctx context.Context, node string, source snapshot.Source, 
 		_ = resume() // No file was read in this pause.
 	}
 	t := c.peers.beginTransfer(ctx, node, request{Op: opReceiveCopy, App: c.app, Node: c.NodeName, Claim: claim})
-	defer t.close()
+	defer func() {
+		t.close()
+		if t.wasRefused {
+			c.refusals++
+		}
+	}()
 	sender := snapshot.Sender{Request: t.exchange, Cache: filepath.Join(c.dir.Home(), "copy.index")}
 	result, err := sender.Copy(ctx, source)
 	if err == nil {
@@ -174,6 +186,9 @@ func serveReceiveCopy(ctx context.Context, k *keeper, c call) (r response, err e
 		return r, err
 	}
 	end, err := receiveTransfer(ctx, c, receiver)
+	if snapshot.IsNoSpace(err) {
+		return r, errors.Join(err, k.dir.DropOlderCopy())
+	}
 	if err := cmp.Or(err, checkClaim()); err != nil {
 		return r, err
 	}

@@ -25,3 +25,12 @@ func TestRestoreChoosesByGenerationAndThenByAge(t *testing.T) {
 		t.Errorf("listCopies = %v, want %v", got, want)
 	}
 }
+
+func TestCopyNodeIsReplacedOnlyIfItKeepsRefusing(t *testing.T) {
+	for refusals, want := range []string{"b", "b", "c", "a", "b"} {
+		c := copier{failures: 5, refusals: refusals}
+		if got := c.chooseNode([]string{"a", "b", "c"}, "b"); got != want {
+			t.Errorf("node after %d refusals = %s, want %s", refusals, got, want)
+		}
+	}
+}

@@ -23,8 +23,10 @@ type transfer struct {
 	responses *io.PipeReader
 	cancel    context.CancelCauseFunc
 	// err is the result of the call, once done is closed.
-	err  error
-	done chan struct{}
+	err error
+	// wasRefused is true if err is the response of the receiver.
+	wasRefused bool
+	done       chan struct{}
 }
 
 // A transferEnd asks the receiver to keep what it has received.
@@ -43,7 +45,8 @@ func (p peers) beginTransfer(ctx context.Context, nick string, q request) *trans
 	t := &transfer{requests: requests, responses: responses, cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(t.done)
-		_, t.err = p.call(ctx, nick, call{request: q, in: in, out: out})
+		r, err := p.call(ctx, nick, call{request: q, in: in, out: out})
+		t.err, t.wasRefused = err, r.Error != ""
 		in.CloseWithError(t.err)
 		out.CloseWithError(t.err)
 	}()

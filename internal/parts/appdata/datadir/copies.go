@@ -87,14 +87,29 @@ func (d *Dir) AddCopy(c Copy) error {
 	}
 	for _, number := range numbers {
 		if err == nil && !slices.Contains(kept, number) {
-			d.store.afterStep()
-			// Without its description, a half-removed folder is not taken for a copy.
-			err = disk.Remove(filepath.Join(d.CopyPath(number), copyFile))
-			d.store.afterStep()
-			err = errors.Join(err, snapshot.Remove(d.CopyPath(number)))
+			err = d.removeCopy(number)
 		}
 	}
 	return err
+}
+
+func (d *Dir) removeCopy(number int) error {
+	d.store.afterStep()
+	// Without its description, a half-removed folder is not taken for a copy.
+	err := disk.Remove(filepath.Join(d.CopyPath(number), copyFile))
+	d.store.afterStep()
+	return errors.Join(err, snapshot.Remove(d.CopyPath(number)))
+}
+
+// DropOlderCopy makes room for a new copy. It removes the oldest one that is not the last of its generation, if any.
+func (d *Dir) DropOlderCopy() error {
+	copies := d.Copies()
+	for i := len(copies) - 1; i > 0; i-- {
+		if copies[i].Claim.Is(copies[i-1].Claim) {
+			return d.removeCopy(copies[i].Number)
+		}
+	}
+	return nil
 }
 
 // chooseOlderCopies returns the numbers of the copy that is about a day old, and of the one that will replace it.

@@ -52,4 +52,9 @@ func TestLastCopyBeforeRestoreStays(t *testing.T) {
 	if got, want := l.copyNumbers(), []int{5, 3, 1}; !slices.Equal(got, want) {
 		t.Errorf("got the copies %v, want %v", got, want)
 	}
+	must(t, l.DropOlderCopy())
+	must(t, l.DropOlderCopy())
+	if got, want := l.copyNumbers(), []int{5, 3}; !slices.Equal(got, want) {
+		t.Errorf("on a full disk: got the copies %v, want %v", got, want)
+	}
 }
