@@ -125,7 +125,8 @@ func (k *keeper) setAside(ctx context.Context, hasOwnWrites func(context.Context
 	if err := k.rollouts.CollectSaves(k.app); err != nil {
 		k.Env.Log.Warn("a shared file stays in the folder of its version", "app", k.app, "error", err)
 	}
-	if err := k.dir.SetAside(hasOwnWrites(ctx)); err != nil {
+	app, _ := k.Supervisor.Loaded().App(k.app)
+	if err := k.dir.SetAside(hasOwnWrites(ctx), app.Shared); err != nil {
 		return err
 	}
 	for _, text := range k.describeAsideSince(before) {

@@ -33,8 +33,9 @@ func (a Aside) Exists() bool {
 	})
 }
 
-// SetAside empties the app's folders, and clears Mark.Live. The app must not run.
-func (d *Dir) SetAside(hasOwnWrites bool) error {
+// SetAside empties the app's folders, and clears Mark.Live. The app must not run. If another node has the data now,
+// a copy of the settings stays. sharedItems is the app's option shared, if the node has loaded the app.
+func (d *Dir) SetAside(hasOwnWrites bool, sharedItems []string) error {
 	unlock := d.lockWithReserve()
 	defer unlock()
 	r := d.Record()
@@ -58,6 +59,9 @@ func (d *Dir) SetAside(hasOwnWrites bool) error {
 			names, err := listData(p.data)
 			return errors.Join(err, d.moveAside(p, r.Clearing, names))
 		})
+	}
+	if err == nil && r.Clearing != "" && !d.mustInstall() {
+		err = d.keepSettings(r.Clearing, slices.Concat(sharedItems, r.SharedItems))
 	}
 	if err != nil {
 		return err
