@@ -27,6 +27,11 @@ const jobTimeout = time.Hour
 func (p *Part) MoveData(
 	ctx context.Context, app, node string, progress func(ops.DataProgress),
 ) (ops.DataResult, error) {
+	end, err := p.upgrades.hold(ctx, app, true)
+	if err != nil {
+		return ops.DataResult{}, err
+	}
+	defer end()
 	v := p.local.Scheduler.View()
 	if err := cmp.Or(p.local.checkNoRollout(app), checkEligible(v, app, node), checkMaster(v)); err != nil {
 		return ops.DataResult{}, err

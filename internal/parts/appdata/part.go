@@ -2,7 +2,6 @@ package appdata
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -75,13 +74,12 @@ type Part struct {
 	local *localNode
 	stop  context.CancelCauseFunc
 	// work counts the goroutines and the requests that may change the disk.
-	work sync.WaitGroup
+	work     sync.WaitGroup
+	upgrades upgradeGate
 
-	// mu guards the fields below, and additions to work.
+	// mu guards keepers, and additions to work.
 	mu      sync.Mutex
 	keepers map[string]*keeper
-	// pauses counts the upgrades that wait for the part.
-	pauses int
 }
 
 // NewPart returns the part, which is not open yet.
@@ -180,32 +178,12 @@ func (p *Part) Close() error {
 	return nil
 }
 
-// PauseForUpgrade implements base.Pauser. It waits for moves and restores.
-func (p *Part) PauseForUpgrade(ctx context.Context) (resume func(), err error) {
-	add := func(n int) {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.pauses += n
-	}
-	add(1)
-	for _, k := range p.allKeepers() {
-		if k.turns.awaitNoChange(ctx) != nil {
-			add(-1)
-			return nil, fmt.Errorf("the data of %s is being moved or restored", k.app)
-		}
-	}
-	return func() { add(-1) }, nil
-}
-
 // beginRequest adds a request to p.work, unless the daemon is about to end.
-func (p *Part) beginRequest(op operation) error {
+func (p *Part) beginRequest() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	switch {
-	case p.local.lifetime.Err() != nil:
+	if p.local.lifetime.Err() != nil {
 		return context.Cause(p.local.lifetime)
-	case p.pauses > 0 && (op == opMove || op == opReceiveMove || op == opRestore):
-		return errors.New("the daemon is being upgraded: try again in a moment")
 	}
 	p.work.Add(1)
 	return nil

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
 
@@ -102,7 +103,18 @@ func (p *Part) serve(ctx context.Context, c call) (response, error) {
 		p.local.Actions.RecordAction(ctx, "data "+string(c.Op)+" "+c.App, rpc.AsFault(err).Text, true)
 		return response{}, err
 	}
-	if err := p.beginRequest(c.Op); err != nil {
+	if h.access == rpc.Admin { // These are the steps of moves and restores.
+		end, err := p.upgrades.hold(ctx, c.App, c.Op == opMove || c.Op == opReceiveMove || c.Op == opRestore)
+		if err != nil {
+			return response{}, err
+		}
+		var linger time.Duration
+		if c.Op == opReceiveMove { // The source needs a moment to follow up with opConfirm.
+			linger = spreadTimeout
+		}
+		defer time.AfterFunc(linger, end)
+	}
+	if err := p.beginRequest(); err != nil {
 		return response{}, err
 	}
 	defer p.work.Done()

@@ -25,6 +25,11 @@ import (
 func (p *Part) RestoreData(
 	ctx context.Context, q ops.DataRestore, archive io.Reader, progress func(ops.DataProgress),
 ) (none ops.DataResult, err error) {
+	end, err := p.upgrades.hold(ctx, q.App, true)
+	if err != nil {
+		return none, err
+	}
+	defer end()
 	if err := checkMaster(p.local.Scheduler.View()); err != nil {
 		return none, err
 	}

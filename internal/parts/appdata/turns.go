@@ -67,23 +67,11 @@ func (t *turns) swap(old, next *turn) *turn {
 	return found
 }
 
-// change returns the turn of the move or restore that runs, or nil.
-func (t *turns) change() *turn {
+// isChanging reports whether a move or a restore has the turn.
+func (t *turns) isChanging() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.current != nil && t.current.kind == changing {
-		return t.current
-	}
-	return nil
-}
-
-func (t *turns) isChanging() bool { return t.change() != nil }
-
-func (t *turns) awaitNoChange(ctx context.Context) error {
-	if other := t.change(); other != nil {
-		other.await(ctx)
-	}
-	return ctx.Err()
+	return t.current != nil && t.current.kind == changing
 }
 
 func (t *turn) await(ctx context.Context) {

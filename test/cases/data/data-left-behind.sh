@@ -1,6 +1,6 @@
 #!/bin/bash
 # The shop writes a database outside shared. No command moves it away from that file unless it is forced, and doctor names the file after it was left behind.
-# A rollback to that version uses links, which data move must also give to the target.
+# A rollback to that version uses links, which data move must also give to the target. An upgrade waits for that move.
 # weight: 3
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
@@ -41,7 +41,11 @@ must 0 sv 1 data save shop "$d/shop.tar.gz"
 target=$(other "$home" "$seat")
 # A node that has missed version 2 has no links in version 1.
 find "$d/$target" -path '*/releases/1/*' -type l -delete
-must 0 sv 1 data move shop "n$target"
+mark
+behind sv 1 data move shop "n$target"
+await "the move does not stop the shop" seen down web
+must 0 sock "$seat" upgrade
+joined 0
 await "the shop does not move" on web "n$target"
 intact "after the move of the earlier version"
 right "the shop leaves its database only by force, and doctor names it"
