@@ -17,13 +17,52 @@ import (
 // folders, which the caller moves from FolderPath to their places. The data must come from Extract, or from a Receiver
 // without a Base. Call Finish only once for each dir.
 func Finish(ctx context.Context, dir string, accounts []Account) (folders []string, err error) {
+	return finishStore(ctx, dir, accounts, false)
+}
+
+// Borrow is like Extract and Finish for the copy in the folder from, but needs almost no space: dir gets hard links to the
+// verified files. The copy stays usable until one of them is changed, so the caller must give it up before that.
+func Borrow(ctx context.Context, from, dir string, accounts []Account) (folders []string, err error) {
+	base, x, err := openStore(from)
+	if err != nil {
+		return nil, err
+	}
+	defer base.close()
+	defer x.close()
+	s, err := createStore(dir, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer s.close()
+	err = x.forEach(func(e entry) error {
+		switch e.Kind {
+		case datafile.Dir:
+			return s.makeDir(e.Path)
+		case datafile.File:
+			if err := os.Link(FolderPath(from, e.Path), FolderPath(dir, e.Path)); err != nil {
+				return err
+			}
+			return base.read(ctx, e, func(int64, []byte) error { return nil })
+		}
+		return nil
+	})
+	if err == nil {
+		err = s.commit(&x)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return finishStore(ctx, dir, accounts, true)
+}
+
+func finishStore(ctx context.Context, dir string, accounts []Account, isBorrowed bool) (folders []string, err error) {
 	s, x, err := openStore(dir)
 	if err != nil {
 		return nil, err
 	}
 	defer s.close()
 	defer x.close()
-	f := finisher{store: s, accounts: accounts, entries: x.newCursor(), mayChown: os.Geteuid() == 0}
+	f := finisher{store: s, accounts: accounts, entries: x.newCursor(), mayChown: os.Geteuid() == 0, isBorrowed: isBorrowed}
 	for range x.Folders {
 		top := f.entries.pop()
 		parent, err := s.data.Open(path.Dir(top.Path))
@@ -46,6 +85,8 @@ type finisher struct {
 	accounts []Account
 	entries  *cursor
 	mayChown bool
+	// isBorrowed permits files that a copy shares.
+	isBorrowed bool
 }
 
 // finishEntry finishes a folder after its contents, because new links need write access and change the folder's time.
@@ -84,7 +125,7 @@ func (f *finisher) apply(parent int, name string, e entry) error {
 		if stat.Mode&unix.S_IFMT != unix.S_IFREG || stat.Size != e.Size {
 			return ErrDamagedCopy
 		}
-		if stat.Nlink > 1 {
+		if stat.Nlink > 1 && !f.isBorrowed {
 			return errors.New("another copy shares the file")
 		}
 	}

@@ -187,3 +187,22 @@ func TestMoveNeedsNoSpaceOnTheSource(t *testing.T) {
 		f.wantLiveData(f.finish(r.Dir))
 	}
 }
+
+func TestBorrowedCopyIsVerifiedAndStaysUsable(t *testing.T) {
+	f := newFixture(t)
+	f.writeSamples()
+	f.copy()
+	borrow := func(dir string) error {
+		_, err := Borrow(t.Context(), f.newest, dir, f.source.Accounts)
+		return err
+	}
+	dir := f.newFolderName()
+	f.must(borrow(dir))
+	f.wantLiveData(f.restoreCopy(f.newest))
+	f.must(Remove(f.newest))
+	f.wantLiveData(FolderPath(dir, "shared"))
+
+	f.copy()
+	f.overwrite(FolderPath(f.newest, "shared/db"), pageSize, "decayed")
+	f.wantError(borrow(f.newFolderName()), ErrDamagedCopy)
+}

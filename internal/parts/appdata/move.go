@@ -237,13 +237,16 @@ func serveReceiveMove(ctx context.Context, k *keeper, c call) (response, error) 
 	if best := k.bestClaim(); !c.Claim.Beats(best) || best.Node != c.Node {
 		return response{}, datadir.ErrOvertaken
 	}
-	receive := func(dir string) (bool, error) {
+	receive := func(dir string) ([]string, error) {
 		receiver := &snapshot.Receiver{Dir: dir, Reserve: doctor.FullDiskLimit}
 		defer receiver.Close()
 		if _, err := receiveTransfer(ctx, c, receiver); err != nil {
-			return true, err
+			return nil, err
 		}
-		return true, k.rollouts.AddLinks(ctx, app, c.Links)
+		if err := k.rollouts.AddLinks(ctx, app, c.Links); err != nil {
+			return nil, err
+		}
+		return snapshot.Finish(ctx, dir, accountsOf(app))
 	}
 	return response{}, k.stage(ctx, app, c.Claim, receive, func(*datadir.Record) error { return context.Cause(ctx) })
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -121,7 +122,9 @@ type restore struct {
 	previous, next sticky.Claim
 	// header is zero if the app starts without data.
 	header datafile.Header
-	// notes says what other nodes have set aside.
+	// borrowedCopy is the number of the local copy that becomes the data, or 0.
+	borrowedCopy int
+	// notes says what else has been set aside.
 	notes []string
 }
 
@@ -141,14 +144,18 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	r.next.BeganEmpty = c.Source == ops.FromNothing
 	isSpread, aside := len(listDataNodes(k.Scheduler.View(), k.app)) > 1, k.lastAside()
 	err = k.stage(ctx, app, r.next,
-		func(dir string) (bool, error) {
-			err := r.fetch(ctx, dir)
+		func(dir string) ([]string, error) {
+			names, err := r.fetch(ctx, dir, accountsOf(app))
 			if err == nil && len(listHolders(k.Scheduler.View(), k.app)) > 0 { // An app that runs nowhere loses nothing.
 				err = k.confirmStart(ctx, k.NodeName)
 			}
-			return !r.next.BeganEmpty, err
+			return names, err
 		},
 		func(record *datadir.Record) error { return r.decide(ctx, record) })
+	if snapshot.IsNoSpace(err) {
+		err = fmt.Errorf("%w; the current data is kept, so both must fit: choose another node with --nodes, or free "+
+			"some space, if need be by restoring with --empty and removing what that sets aside", err)
+	}
 	if err != nil {
 		return response{}, fmt.Errorf("nothing was restored: %w", err)
 	}
@@ -157,6 +164,10 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	k.record(ctx, "data restore replaces the data of %s with %s, on %s", k.app, sourceNames[c.Source], k.NodeName)
 	result := ops.DataResult{Node: k.NodeName, Size: r.header.Bytes}
 	result.Warnings, err = r.restart(ctx, isSpread)
+	if _, err := os.Stat(k.dir.CopyRemains(r.next)); err == nil {
+		r.notes = append(r.notes, fmt.Sprintf("for lack of space, the copy on %s has become the data; the files that "+
+			"differ in its other copies are set aside in %s", k.NodeName, k.dir.CopyRemains(r.next)))
+	}
 	result.Notes = append(k.describeAsideSince(aside), r.notes...)
 	if err != nil {
 		err = errors.New(strings.Join(append([]string{err.Error()}, result.Notes...), "; "))
@@ -164,13 +175,30 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	return response{Result: result}, err
 }
 
-// fetch extracts the snapshot into a new folder.
-func (r *restore) fetch(ctx context.Context, dir string) error {
+// fetch puts the snapshot into a new folder, and returns the names of its top folders. A copy on this node that does not
+// fit on the disk twice becomes the data itself.
+func (r *restore) fetch(ctx context.Context, dir string, accounts []snapshot.Account) ([]string, error) {
+	if r.call.Source == ops.FromNothing {
+		return nil, nil
+	}
+	err := r.extract(ctx, dir)
+	if err == nil {
+		return snapshot.Finish(ctx, dir, accounts)
+	}
+	if !snapshot.IsNoSpace(err) || r.call.Node != r.NodeName {
+		return nil, err
+	}
+	names, borrowErr := snapshot.Borrow(ctx, r.dir.CopyPath(r.call.Copy), dir, accounts)
+	if borrowErr != nil {
+		return nil, fmt.Errorf("%w, and the copy cannot be used in place: %w", err, borrowErr)
+	}
+	r.borrowedCopy = r.call.Copy
+	return names, nil
+}
+
+func (r *restore) extract(ctx context.Context, dir string) error {
 	archive := r.call.in
-	switch r.call.Source {
-	case ops.FromNothing:
-		return nil
-	case ops.FromNewestCopy, ops.FromOlderCopy:
+	if r.call.Source == ops.FromNewestCopy || r.call.Source == ops.FromOlderCopy {
 		r.call.report("reading the copy on "+r.call.Node, 0, 0)
 		in, out := io.Pipe()
 		defer in.Close()
@@ -200,7 +228,7 @@ func (r *restore) decide(ctx context.Context, record *datadir.Record) error {
 		return datadir.ErrOvertaken
 	}
 	r.Marks.setHeld(r.app, true)
-	record.Mark.Known = r.next
+	record.Mark.Known, record.BorrowedCopy = r.next, r.borrowedCopy
 	record.Restored = datadir.Origin{Node: r.header.Node, Time: r.header.Time}
 	if r.previous.Node == "" {
 		record.Temporary = r.next
@@ -264,10 +292,10 @@ func serveYield(ctx context.Context, k *keeper, c call) (response, error) {
 	return r, nil
 }
 
-// stage lets receive create a folder of package snapshot, and stages its content for a claim.
+// stage lets receive create and finish a folder of package snapshot, and stages the named top folders for a claim.
 func (k *keeper) stage(
 	ctx context.Context, app config.App, c sticky.Claim,
-	receive func(dir string) (hasData bool, err error), decide func(*datadir.Record) error,
+	receive func(dir string) (names []string, err error), decide func(*datadir.Record) error,
 ) error {
 	defer k.Marks.publish(k.app)
 	folders, best := foldersOf(app, k.State), k.bestClaim()
@@ -285,11 +313,7 @@ func (k *keeper) stage(
 		return err
 	}
 	defer work.Close()
-	var names []string
-	hasData, err := receive(work.Incoming())
-	if err == nil && hasData {
-		names, err = snapshot.Finish(ctx, work.Incoming(), accountsOf(app))
-	}
+	names, err := receive(work.Incoming())
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -110,6 +111,46 @@ func (d *Dir) DropOlderCopy() error {
 		}
 	}
 	return nil
+}
+
+// CopyRemains returns the folder that gets what is left of the other copies once a claim has taken the files of one.
+func (d *Dir) CopyRemains(c sticky.Claim) string {
+	return filepath.Join(d.home, "set-aside-copies-"+strconv.FormatInt(c.Generation, 10))
+}
+
+// giveUpCopies leaves the files of r.BorrowedCopy to the staged data alone, because the app will change them. The other
+// copies share these files too, so they are set aside with only the files that differ.
+func (d *Dir) giveUpCopies(r Record) error {
+	if r.BorrowedCopy == 0 {
+		return nil
+	}
+	remains := d.CopyRemains(r.Mark.Staged)
+	for _, number := range d.copyNumbers() {
+		if number == r.BorrowedCopy {
+			continue
+		}
+		path := d.CopyPath(number)
+		err := errors.Join(os.MkdirAll(remains, 0o700), removeSameFiles(path, d.CopyPath(r.BorrowedCopy)))
+		if err == nil {
+			err = errors.Join(os.Rename(path, filepath.Join(remains, filepath.Base(path))), disk.SyncDir(remains))
+		}
+		if err != nil {
+			return err
+		}
+		d.store.afterStep()
+	}
+	return errors.Join(d.removeCopy(r.BorrowedCopy), disk.SyncDir(d.home))
+}
+
+// removeSameFiles removes the files below dir that are hard links to those of the same names below other.
+func removeSameFiles(dir, other string) error {
+	return filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		twin, twinErr := os.Lstat(other + strings.TrimPrefix(path, dir))
+		if err == nil && twinErr == nil && os.SameFile(info, twin) {
+			return os.Remove(path)
+		}
+		return err
+	})
 }
 
 // chooseOlderCopies returns the numbers of the copy that is about a day old, and of the one that will replace it.

@@ -2,6 +2,7 @@ package datadir
 
 import (
 	"maps"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -56,5 +57,26 @@ func TestLastCopyBeforeRestoreStays(t *testing.T) {
 	must(t, l.DropOlderCopy())
 	if got, want := l.copyNumbers(), []int{5, 3}; !slices.Equal(got, want) {
 		t.Errorf("on a full disk: got the copies %v, want %v", got, want)
+	}
+}
+
+func TestBorrowedCopyIsGivenUpBeforeTheDataIsLive(t *testing.T) {
+	for steps, hasFinished := 1, false; !hasFinished; steps++ {
+		l := newLab(t)
+		for _, files := range []map[string]string{oldFiles, newFiles} {
+			writeFiles(t, l.IncomingCopy()+"/data", files)
+			must(t, l.AddCopy(Copy{Claim: first, Time: time.Now()}))
+		}
+		must(t, os.Link(l.CopyPath(2)+"/data/only-new", l.CopyPath(1)+"/data/only-new"))
+		must(t, l.stage(second, func(r *Record) error {
+			r.BorrowedCopy = 2
+			return decideNow(r)
+		}))
+		hasFinished = l.interrupt(steps, l.finish)
+		l.finish()
+		l.checkLive()
+		if got := readFiles(l.CopyRemains(second) + "/copy-1/data"); len(l.copyNumbers()) > 0 || !maps.Equal(got, oldFiles) {
+			t.Fatalf("after %d steps, the copies are %v, and %v is set aside", steps, l.copyNumbers(), got)
+		}
 	}
 }

@@ -68,7 +68,7 @@ func (d *Dir) Stage(c sticky.Claim, incoming Folders, decide func(*Record) error
 				"deploy a version that has it", name, d.store.node)
 		}
 	}
-	next.Mark.Staged, next.IsInstalling = c, false
+	next.Mark.Staged, next.IsInstalling, next.BorrowedCopy = c, false, 0
 	err := d.forEachPlace(next.Folders, func(p place) error { return d.stageFolder(p, stagedName(c), incoming[p.name]) })
 	if err == nil {
 		err = decide(&next)
@@ -133,6 +133,9 @@ func (d *Dir) Install(adopt func()) error {
 		return err
 	}
 	r := d.Record()
+	if err := d.giveUpCopies(r); err != nil {
+		return err
+	}
 	err := d.forEachStaged(r, d.installFolder)
 	if err == nil {
 		adopt()
@@ -141,7 +144,7 @@ func (d *Dir) Install(adopt func()) error {
 	if err == nil {
 		err = d.update(func(r *Record) {
 			r.Mark.Live, r.Mark.Staged, r.IsInstalling = r.Mark.Staged, sticky.Claim{}, false
-			r.CopyTime = time.Time{}
+			r.CopyTime, r.BorrowedCopy = time.Time{}, 0
 		})
 	}
 	d.sweep()

@@ -42,6 +42,8 @@ type Record struct {
 	Clearing string `json:"clearing,omitempty"`
 	// IsInstalling is true while the entries of the staged data move into place.
 	IsInstalling bool `json:"installing,omitempty"`
+	// BorrowedCopy is the number of the copy whose files the staged data shares, or 0.
+	BorrowedCopy int `json:"borrowed_copy,omitempty"`
 	// Asides lists the data that was set aside, oldest first.
 	Asides []Aside `json:"asides,omitempty"`
 }
