@@ -119,6 +119,9 @@ type ReplicaStatus struct {
 	// releases do. Otherwise Restarts lists the IDs of the restarts that the node knew when the child began.
 	TracksRestarts bool             `json:"tracks_restarts,omitempty"`
 	Restarts       process.NameList `json:"restarts,omitempty"`
+	// SecretsClock is the clock of the last change of the app's secrets that the node knew when the child began. It is
+	// valid only with TracksRestarts.
+	SecretsClock int64 `json:"secrets_clock,omitempty"`
 	// IsLeaving is true once the node has accepted the order to remove the replica.
 	IsLeaving bool `json:"leaving,omitempty"`
 	// CheckTimeout limits one health check. It is 0 if the replica has none, or its node's release lacks CheckReplica.

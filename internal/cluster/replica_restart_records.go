@@ -131,23 +131,28 @@ func (s *replicaScheduler) noteKnownRestarts(info, old *ProcessInfo) {
 	status := &info.Replica
 	switch {
 	case s.settings.refusesSettings(), info.PID == 0 && !info.isLaunching():
-		status.TracksRestarts = false
-		status.Restarts = ""
+		status.copyRestarts(ReplicaStatus{})
 	case old.isLaunching() && old.Replica.TracksRestarts: // The launch may have read the secrets before a later restart.
-		status.TracksRestarts = true
-		status.Restarts = old.Replica.Restarts
+		status.copyRestarts(old.Replica)
 	case old == nil && info.State != process.Starting: // The child may be older than this daemon; see trackLocalChildren.
 	case old == nil || old.PID != info.PID || info.isLaunching():
 		status.setRestarts(s.settings.current.Restarts(info.Group, info.Program))
+		status.SecretsClock = s.settings.current.SecretsClock(info.Group)
 	case old.Replica.TracksRestarts:
-		status.TracksRestarts = true
-		status.Restarts = old.Replica.Restarts
+		status.copyRestarts(old.Replica)
 	}
 }
 
 // isLaunching reports whether a start waits for nothing but the spawn of its child. The receiver may be nil.
 func (p *ProcessInfo) isLaunching() bool {
 	return p != nil && p.State == process.Starting && p.PID == 0 && p.Waiting == ""
+}
+
+// copyRestarts copies the fields that say what the node knew when the child began.
+func (r *ReplicaStatus) copyRestarts(from ReplicaStatus) {
+	r.TracksRestarts = from.TracksRestarts
+	r.Restarts = from.Restarts
+	r.SecretsClock = from.SecretsClock
 }
 
 func (r *ReplicaStatus) setRestarts(known []settings.Record) {
@@ -167,6 +172,11 @@ func (s *replicaScheduler) trackLocalChildren(p *program, isUpgrade bool) {
 		info := *old
 		info.Replica.setRestarts(matching(s.settings.current.Restarts(info.Group, info.Program),
 			func(r settings.Record) bool { return isUpgrade || r.RestartClock() <= int64(info.Start*1e6) }))
+		for _, r := range s.settings.current.SecretChanges(info.Group) {
+			if r.Clock <= int64(info.Start*1e6) {
+				info.Replica.SecretsClock = max(info.Replica.SecretsClock, r.Clock)
+			}
+		}
 		s.core.handleLocalProcess(info)
 	}
 }

@@ -122,6 +122,7 @@ func hasChanged(current, published cluster.ProcessInfo) bool {
 	current.Replica.Request = published.Replica.Request
 	current.Replica.TracksRestarts = published.Replica.TracksRestarts
 	current.Replica.Restarts = published.Replica.Restarts
+	current.Replica.SecretsClock = published.Replica.SecretsClock
 	current.Replica.IsLeaving = published.Replica.IsLeaving
 	return current != published
 }

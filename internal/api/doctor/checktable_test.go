@@ -111,7 +111,7 @@ var checkTable = []struct {
 			Check: Replicas,
 			Meaning: "Replicas are at risk: the nodes' files differ, a node cannot store counts and stops, ports " +
 				"overlap, `nodes` matches no node, a single replica could move away from its data, all replicas " +
-				"share one host, a replica has missed a change of version or a restart, a surplus copy still serves, " +
+				"share one host, a replica has missed a version, a secret or a restart, a surplus copy still serves, " +
 				"or the cluster has logins but no secret.",
 			Remedy: "Correct the option or the node that the problem names. `rebalance APP` spreads replicas.",
 		},

@@ -50,10 +50,9 @@ func (s *Symptom) judgeSecrets(i *process.Info, now time.Time) []SecretChange {
 
 // recentSecrets returns the secrets of an app that have changed in the suspectPeriod before a time, the latest first.
 func recentSecrets(current settings.Set, app string, before time.Time) (changes []SecretChange) {
-	for _, r := range current.All() { // Unlike List, All includes the removed secrets.
+	for _, r := range current.SecretChanges(app) {
 		at := time.UnixMicro(r.Clock)
-		isVariable := r.Kind == settings.Secret && r.Name != settings.OwnCertificate
-		if r.Application == app && isVariable && precedes(at, before, suspectPeriod) {
+		if precedes(at, before, suspectPeriod) {
 			changes = append(changes, SecretChange{Name: r.Name, Time: at})
 		}
 	}

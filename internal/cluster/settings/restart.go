@@ -23,6 +23,16 @@ func (s Set) Restarts(application, program string) []Record {
 	return slices.DeleteFunc(all, func(r Record) bool { return r.RestartProgram() != program })
 }
 
+// LastRestartAttempt returns the clock of the latest restart of a program, even if it was withdrawn, or 0.
+func (s Set) LastRestartAttempt(application, program string) (clock int64) {
+	for _, r := range s.byApplication[application] {
+		if r.Kind == Restarting && r.RestartProgram() == program {
+			clock = max(clock, r.Clock)
+		}
+	}
+	return clock
+}
+
 // RestartProgram returns the name of the program that a restart concerns.
 func (r Record) RestartProgram() string {
 	program, _, _ := strings.Cut(r.Name, restartSeparator)

@@ -14,6 +14,24 @@ func (s Set) ProgramSecrets(app string) []Record {
 	return slices.DeleteFunc(s.List(app, Secret), func(r Record) bool { return r.Name == OwnCertificate })
 }
 
+// SecretChanges is like ProgramSecrets, but includes the records of removed secrets.
+func (s Set) SecretChanges(app string) (changes []Record) {
+	for _, r := range s.byApplication[app] {
+		if r.Kind == Secret && r.Name != OwnCertificate {
+			changes = append(changes, r)
+		}
+	}
+	return sortByKey(changes)
+}
+
+// SecretsClock returns the highest clock among the SecretChanges of an app, or 0.
+func (s Set) SecretsClock(app string) (clock int64) {
+	for _, r := range s.SecretChanges(app) {
+		clock = max(clock, r.Clock)
+	}
+	return clock
+}
+
 // SecretEnvironment returns the ProgramSecrets of an app as "NAME=value", sorted by name. The strings are not redacted.
 func (s Set) SecretEnvironment(app string) (env []string) {
 	for _, r := range s.ProgramSecrets(app) {

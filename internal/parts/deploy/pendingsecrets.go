@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/settings"
 )
 
 // warnAboutPendingSecrets names the secrets of an app that were set or removed after a running replica had started.
@@ -14,17 +13,15 @@ import (
 func warnAboutPendingSecrets(v *cluster.View, app string) (warnings []string) {
 	for _, program := range v.ProgramsOf(app) {
 		var names []string
-		for _, r := range v.Settings.All() {
+		for _, r := range v.Settings.SecretChanges(app) {
 			lacksChange := func(replica cluster.ReplicaView) bool {
 				return replica.Info != nil && replica.Info.PID != 0 && int64(replica.Info.Start*1e6) < r.Clock
 			}
-			isVariable := r.Application == app && r.Kind == settings.Secret && r.Name != settings.OwnCertificate
-			if isVariable && slices.ContainsFunc(program.Replicas, lacksChange) {
+			if slices.ContainsFunc(program.Replicas, lacksChange) {
 				names = append(names, r.Name)
 			}
 		}
 		if names != nil && !program.Options.IsJob {
-			slices.Sort(names)
 			warnings = append(warnings, fmt.Sprintf("a rollback does not restore secrets, and applies changes that "+
 				"running replicas of %s do not have yet: %s", program.Name, strings.Join(names, ", ")))
 		}

@@ -44,7 +44,12 @@ for n in 1 2 3; do
 		[ "$(stat -c %a "$file")" = 600 ] || wrong "${file#"$d"/} has a secret and the mode $(stat -c %a "$file")"
 	done
 done
+lists_mixed() { sv 3 apps | grep -q "$1.*change of secrets"; }
+! lists_mixed || wrong "apps lists replicas that all have the same secrets"
+must 0 sv 2 restart shop:web_0
+await "apps does not list the replicas with the old secrets" lists_mixed '2 of 3'
 must 0 sv 2 restart shop:web
+await "the warning outlasts the restart" eval '! lists_mixed'
 await "web does not run again" runs web 3
 now "after a restart, not all replicas have the new password" all_have web DB_PASSWORD lion-4Rw
 for p in $(pid_of web); do ! fact "$p" TLS_KEY >/dev/null || wrong "a removed secret is still passed"; done

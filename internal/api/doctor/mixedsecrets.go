@@ -1,0 +1,63 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+)
+
+// mixedSecrets reports the programs whose replicas have older secrets than other replicas, as after a restart that has
+// halted. The cluster does not repair this, because only the user knows which values are right.
+func mixedSecrets(v *cluster.View) (found []Problem) {
+	for _, p := range v.Programs {
+		isRestarting := slices.ContainsFunc(v.Settings.Restarts(p.Name.Group, p.Name.Process),
+			func(r settings.Record) bool { return r.Kind == settings.Restarting })
+		if isRestarting || p.IsRollingOut || p.IsDegraded() || p.Unhealthy > 0 {
+			continue // The replicas are about to change, or the program has a problem that names a suspect secret.
+		}
+		expected := expectedSecretsClock(v, p)
+		outdated := slices.DeleteFunc(secretsClocks(p), func(clock int64) bool { return clock >= expected })
+		if len(outdated) > 0 {
+			found = append(found, Problem{
+				Severity: Warning,
+				Name:     p.Name.String(),
+				App:      p.Name.Group,
+				Check:    Replicas,
+				Problem: fmt.Sprintf("%d of %d replicas started before a change of secrets that others of the app have",
+					len(outdated), p.Running),
+				Hint: "if the secrets are correct, apply them with supervisorctl restart --rolling " + p.Name.String(),
+			})
+		}
+	}
+	return found
+}
+
+// expectedSecretsClock returns the clock of the newest secrets among the replicas of a program. The app's other
+// programs count only if a restart should have applied their secrets to this program too, because a user may restart
+// just the program that needs a secret.
+func expectedSecretsClock(v *cluster.View, p *cluster.ProgramView) (expected int64) {
+	attempt := v.Settings.LastRestartAttempt(p.Name.Group, p.Name.Process)
+	for _, other := range v.ProgramsOf(p.Name.Group) {
+		for _, clock := range secretsClocks(other) {
+			if other == p || clock < attempt {
+				expected = max(expected, clock)
+			}
+		}
+	}
+	return expected
+}
+
+// secretsClocks returns the SecretsClock of each RUNNING replica of a service, except those that missedRestarts reports.
+func secretsClocks(p *cluster.ProgramView) (clocks []int64) {
+	if p.Options.IsJob || p.IsManualTask {
+		return nil
+	}
+	for _, r := range p.RegularReplicas() {
+		if r.Progress == cluster.ReplicaReady && r.Info != nil && r.Info.Replica.TracksRestarts && !r.HasMissedRestart {
+			clocks = append(clocks, r.Info.Replica.SecretsClock)
+		}
+	}
+	return clocks
+}
