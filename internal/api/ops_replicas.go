@@ -54,6 +54,8 @@ type ReplicaResult struct {
 	ops.ProcessResult
 	// Node is the nick of the node that holds the replica, or "" if the replica is pending.
 	Node string `xmlrpc:"node"`
+	// Warning says that the program's page has turned bad in a restart.
+	Warning string `xmlrpc:"warning,omitempty"`
 }
 
 func (o *operations) replicasMethod() rpc.Method {
@@ -131,7 +133,7 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 			if !optionValue[bool](a, hereMember.Name) && o.hasHiddenNodes(ctx) {
 				return delegate[[]ReplicaResult](ctx, o, name, a...)
 			}
-			result, err := o.scheduler.Ask(ctx, cluster.ControlReplicas{
+			return o.controlReplicas(ctx, view, cluster.ControlReplicas{
 				Verb:     verb,
 				Names:    names,
 				IsLocal:  optionValue[bool](a, hereMember.Name),
@@ -139,12 +141,30 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 				IsForced: verb == cluster.VerbRestart && optionValue[bool](a, forceSpareMember.Name),
 				Wait:     true,
 			})
-			if err != nil {
-				return nil, err
-			}
-			return newReplicaResults(view, result.([]cluster.ReplicaOutcome)), nil
 		},
 	}
+}
+
+// controlReplicas carries out a request. Around a restart, it compares the pages of the programs.
+func (o *operations) controlReplicas(
+	ctx context.Context, view *cluster.View, request cluster.ControlReplicas,
+) ([]ReplicaResult, error) {
+	comparePages := func(context.Context, []cluster.ReplicaOutcome) map[process.Namespec]string { return nil }
+	if request.Verb == cluster.VerbRestart && o.rollouts != nil {
+		var programs []process.Namespec
+		for _, name := range request.Names {
+			for p := range replicasNamed(view, name) {
+				programs = append(programs, p.Name)
+			}
+		}
+		comparePages = o.rollouts.WatchPages(ctx, slices.Compact(programs))
+	}
+	result, err := o.scheduler.Ask(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	outcomes := result.([]cluster.ReplicaOutcome)
+	return newReplicaResults(view, outcomes, comparePages(ctx, outcomes)), nil
 }
 
 // permittedReplicaNames returns the value of replicaNamesMember. If the caller may access only a part of a group, it
@@ -174,7 +194,10 @@ func permittedReplicaNames(view *cluster.View, client caller.Caller, a rpc.Args)
 }
 
 // newReplicaResults converts the outcomes of a request. The processes of a job with one replica share one result.
-func newReplicaResults(view *cluster.View, outcomes []cluster.ReplicaOutcome) []ReplicaResult {
+// The warning of a program goes to its last result.
+func newReplicaResults(
+	view *cluster.View, outcomes []cluster.ReplicaOutcome, warnings map[process.Namespec]string,
+) []ReplicaResult {
 	results := []ReplicaResult{}
 	for len(outcomes) > 0 {
 		first, count := outcomes[0], 1
@@ -185,6 +208,9 @@ func newReplicaResults(view *cluster.View, outcomes []cluster.ReplicaOutcome) []
 		result := newProcessResult(first.Name.Group, first.Name.Process, cluster.CombineOutcomes(outcomes[:count]))
 		results = append(results, ReplicaResult{ProcessResult: result, Node: first.Nick})
 		outcomes = outcomes[count:]
+		if len(outcomes) == 0 || outcomes[0].Program != first.Program {
+			results[len(results)-1].Warning = warnings[first.Program]
+		}
 	}
 	return results
 }

@@ -113,7 +113,7 @@ func (b topBackend) act(verb ops.Verb, p top.Process) (lines []string) {
 		switch {
 		case e.Kind == ops.EventRejected && verb == ops.Restart:
 			lines = append(lines, e.Name+" was not restarted: "+e.Text)
-		case e.IsFailure(), verb == ops.Stop && e.Status == rpc.NotRunning:
+		case e.IsFailure(), e.Kind == ops.EventWarning, verb == ops.Stop && e.Status == rpc.NotRunning:
 			lines = append(lines, e.Text)
 		}
 		return nil

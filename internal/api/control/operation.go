@@ -113,6 +113,7 @@ type processResult struct {
 	Node        string `xmlrpc:"node"`
 	Status      int    `xmlrpc:"status"`
 	Description string `xmlrpc:"description"`
+	Warning     string `xmlrpc:"warning"`
 }
 
 func (o *operation) actOnMany(ctx context.Context, a action, method string, args ...any) error {

@@ -14,8 +14,9 @@ import (
 // replicaResult is the result of an action on one replica. The replica is described as it was before the action.
 type replicaResult struct {
 	Replica
-	code int
-	text string
+	code    int
+	text    string
+	warning string
 }
 
 // actWithReplicas performs an action on the replicas that words select, and on the other processes of the groups
@@ -125,7 +126,7 @@ func (o *operation) actOnListed(ctx context.Context, a action, replicas []Replic
 // newReplicaResult converts an element of the result of an action's replicasMethod.
 func newReplicaResult(outcome processResult, selected []Replica) replicaResult {
 	group, name, node := outcome.Group, outcome.Name, outcome.Node
-	result := replicaResult{code: outcome.Status, text: outcome.Description}
+	result := replicaResult{code: outcome.Status, text: outcome.Description, warning: outcome.Warning}
 	i := slices.IndexFunc(selected, func(r Replica) bool {
 		return r.Name == name && r.Program.Group == group && (!r.Program.IsOnAllNodes || r.Node == node)
 	})
@@ -177,6 +178,9 @@ func (o *operation) reportReplicas(a action, words []string, results []replicaRe
 			o.report(stopAction, r.Label(), rpc.Success, "OK")
 		}
 		o.report(a, r.Label(), r.code, r.text)
+		if r.warning != "" {
+			o.emit(ops.Event{Kind: ops.EventWarning, Status: rpc.Success, Text: "warning: " + r.warning})
+		}
 	}
 	if faultCode(err) != 0 {
 		o.report(a, strings.Join(words, " "), ops.StatusIncomplete, faultReason(err))

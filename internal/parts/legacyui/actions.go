@@ -143,6 +143,8 @@ func describeStart(report ops.Report, name, success string) string {
 		switch {
 		case e.Kind == ops.EventRejected:
 			return fmt.Sprintf("ERROR: Process %s: %s", name, e.Text)
+		case e.Kind == ops.EventWarning:
+			success += "; " + e.Text
 		case e.IsFailure(), e.Status == rpc.AlreadyStarted:
 			return startErrorMessage(name, e.Fault())
 		}

@@ -177,7 +177,8 @@ async function restart(name, programs, remark) {
   withNotice(`Restart ${name}`, async () => {
     const { ok, events, error } = await post('ops/restart', [{ names: [name] }]);
     const failures = events.filter((e) => e.status !== success).map((e) => `${e.name}: ${e.text}`);
-    if (!ok) throw new Error([...failures, error].filter(Boolean).join('\n'));
+    const warnings = events.filter((e) => e.kind === 'warning').map((e) => e.text);
+    if (!ok || warnings.length > 0) throw new Error([...failures, ...warnings, error].filter(Boolean).join('\n'));
     return `${plural(events.filter((e) => e.verb === 'start').length, 'replica')} restarted.`;
   });
 }
