@@ -26,12 +26,12 @@ type Outside struct {
 // the app's data lead. stateParent holds the state directories. s.Dir.App must not be nil.
 func (s Switch) FindOutside(ctx context.Context, stateParent string) (Outside, error) {
 	d := s.Dir
-	disposal, err := newDisposal(d.App.Disposable)
+	c, err := classifier{}.withDisposable(d.App.Disposable)
 	if err != nil {
 		return Outside{}, err
 	}
 	top := resolve(d.Path)
-	search := outsideSearch{disposal: disposal, users: append([]int{d.UID}, d.App.Users...)}
+	search := outsideSearch{databases: c.databases, others: c.disposal, users: append([]int{d.UID}, d.App.Users...)}
 	if d.UID < 0 {
 		search.users[0] = os.Geteuid()
 	}
@@ -84,8 +84,9 @@ func resolve(name string) string {
 // An outsideSearch follows links with the daemon's rights. It therefore keeps to the folders in which the app can write,
 // which also leaves out what the app only reads, such as an interpreter or the fonts of the system.
 type outsideSearch struct {
-	disposal
-	users []int
+	// databases and others say which files of these two kinds may be lost.
+	databases, others disposal
+	users             []int
 	// covered has the places that this search or another one has dealt with.
 	covered []string
 	found   Outside
@@ -114,9 +115,9 @@ func (s *outsideSearch) follow(ctx context.Context, link, name string) error {
 func (s *outsideSearch) walk(ctx context.Context, top, name, place string) error {
 	var visit func(e entry, location string, isParentDisposable bool) error
 	visit = func(e entry, location string, isParentDisposable bool) error {
-		isDisposable := e.name != "." && s.covers(e, isParentDisposable)
+		isDisposable := e.name != "." && s.databases.covers(e, isParentDisposable)
 		switch {
-		case isDisposable && (!s.hasNegation || !e.isFolder()), strings.HasPrefix(path.Base(location), ".supvisors-"):
+		case isDisposable && (!s.databases.hasNegation || !e.isFolder()), strings.HasPrefix(path.Base(location), ".supvisors-"):
 		case location != top && slices.Contains(s.covered, location):
 		case e.isFolder():
 			err := e.forEach(ctx, func(child entry) error { return visit(child, location+"/"+child.base, isDisposable) })
@@ -143,7 +144,7 @@ func (s *outsideSearch) noteFile(e entry, location, place string) {
 	case e.mayBeDatabase() && e.isDatabase():
 		place = location
 	case isOfPostgres(e.name):
-	case slices.Contains(s.users, int(e.stat.Uid)):
+	case slices.Contains(s.users, int(e.stat.Uid)) && !s.others.coversPath(e.name, false):
 		list = &s.found.Others
 	default:
 		return
