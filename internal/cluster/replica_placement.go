@@ -14,7 +14,7 @@ func (l *layout) rejectOffer(n *node) string {
 	switch {
 	case offer == nil || offer.IsRetired:
 		return "it does not have the program"
-	case l.hasMissedVersion(n) || l.isSick(n):
+	case l.isSick(n):
 		return "it has missed the new version"
 	case l.isExcluded(n):
 		return "a roll-out removes the program from it"

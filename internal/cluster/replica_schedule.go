@@ -151,7 +151,7 @@ func (s *replicaScheduler) mustLeave(l *layout, r *replica) bool {
 		return !h.info.isActive() && s.rejectNode(l, h.node) != ""
 	case l.isDueToLeaveSickNode(h):
 		return s.hasOtherNode(l, r) || h.node.availability == Draining && !h.node.keepsUnmovable
-	case l.isOverLimit(h.node) || l.hasWrongPort(r) || l.isExcluded(h.node) || l.hasMissedVersion(h.node):
+	case l.isOverLimit(h.node) || l.hasWrongPort(r) || l.isExcluded(h.node):
 		return true
 	case l.availabilityOf(h.node) == Draining:
 		return !h.node.keepsUnmovable || s.hasOtherNode(l, r)

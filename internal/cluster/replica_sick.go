@@ -3,14 +3,18 @@ package cluster
 import "slices"
 
 // The replicas of a node that a roll-out has left out as sick move to nodes with the new version. Those that have no
-// other node keep running the old version.
+// other node keep running the old version, until their node catches up and replaces them. A node that the roll-out could
+// not reach, and that is back before the roll-out ends, counts as sick too.
 
-// isSick reports whether a roll-out has left out a node as sick, and the node has not caught up since. It is false if
+// isSick reports whether a roll-out has left out a node, and the node has not caught up since. It is false if
 // the version removes the program from that node.
 func (l *layout) isSick(n *node) bool {
 	offer := l.offers[n]
-	if l.plan == nil || offer == nil || !slices.Contains(l.plan.Sick, n.id.Nick) || l.isExcluded(n) {
+	if l.plan == nil || offer == nil || l.isExcluded(n) {
 		return false
+	}
+	if !slices.Contains(l.plan.Sick, n.id.Nick) {
+		return l.hasMissedVersion(n)
 	}
 	return !l.plan.IsCommitted || offer.IsOutdated || offer.Version != l.plan.Version
 }

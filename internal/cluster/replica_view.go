@@ -76,6 +76,8 @@ type ReplicaView struct {
 	WillMove bool
 	// HeldBack is a clause that says why a replica with WillMove stays until another replica is repaired, or "".
 	HeldBack string
+	// AwaitsCatchUp is true if a roll-out has left out the replica's node, and no other node can take the replica.
+	AwaitsCatchUp bool
 	// IsRunningTask is true for a run of a manual task, which stays on its node until it ends. It is false in Surplus.
 	IsRunningTask bool
 	// IsSpare is true for the extra replica that serves during a roll-out, a restart or a drain, also in Surplus.
@@ -248,8 +250,10 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 		v.IsSpared = l.offers[h.node] != nil && slices.Contains(l.offers[h.node].Spared, r.name)
 		v.HasMissedRestart = r.missesAny(l.completedRestarts())
 		v.WillMove = h.isLeaving || !r.isStopped && h.info.isActive() && s.mustLeave(l, r)
+		v.AwaitsCatchUp = l.isSick(h.node) && !v.WillMove && !s.hasOtherNode(l, r)
 	} else if n := s.destination(l, r); n != nil {
 		v.Destination = n.id.Nick
+		v.AwaitsCatchUp = l.isSick(n)
 	}
 	return v
 }

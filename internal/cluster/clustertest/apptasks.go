@@ -212,7 +212,12 @@ func findUnsettled(v *cluster.View, ro *rollout.Rollout) (b replicaBacklog) {
 			}
 		}
 		for _, r := range p.Replicas {
-			b.addReplica(v, &change, r)
+			switch {
+			case !r.AwaitsCatchUp:
+				b.addReplica(v, &change, r)
+			case ro.Phase == rollout.Launching && r.Nick != "" && !r.IsStopped:
+				b.changing = append(b.changing, r.Name.Process+": its node has not caught up")
+			}
 		}
 	}
 	return b

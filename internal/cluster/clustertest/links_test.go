@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -94,4 +95,25 @@ func TestConfirmNode(t *testing.T) {
 	l.cutBothWays("n1", "n3")
 	l.cutBothWays("n2", "n3")
 	l.wantFault(cluster.ConfirmNode{Nick: "n3"}, cluster.Failed)
+}
+
+// The first Master has left out n2, which its successor reaches.
+func TestRolloutKeepsUnmovableReplicasOfNodeThatItLeftOut(t *testing.T) {
+	for want, options := range map[string]process.ReplicaOptions{
+		"n1 n3":                      {Count: 2},
+		"n1 n2 n3":                   {Count: 3, MaxPerNode: 1},
+		"n1+n2+n3 n1+n2+n3 n1+n2+n3": {Count: 1, IsOnAllNodes: true},
+	} {
+		t.Run(want, func(t *testing.T) {
+			l := newBudgetLab(t, options)
+			r := rollout.Rollout{Phase: rollout.Changing, Stage: rollout.Starting, LeftOut: []string{"n2"}}
+			r.Nodes = []string{"n1", "n2", "n3"}
+			r.Replicas = []cluster.ReplicaChange{{Program: l.web.name, Before: &options, After: &options}}
+			for _, n := range l.w.nodes {
+				n.step(cluster.LocalReplicaPlans{Plans: r.ReplicaPlans()})
+			}
+			l.wait()
+			l.wantNodes(l.web, want)
+		})
+	}
 }

@@ -36,7 +36,7 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 			plan.Sick = r.Sick
 			// A node that was left out may be up again, but nothing judges its replicas.
 			if r.hasParticipants() {
-				plan.Excluded = slices.Concat(plan.Excluded, r.leftOutAsLost())
+				plan.Sick = slices.Concat(r.Sick, r.leftOutAsLost())
 			}
 			plans = append(plans, plan)
 		default:

@@ -26,6 +26,8 @@ const (
 	// failoverWait is how long after a node's last tick a roll-out still waits for the replicas of that node. By then
 	// the node is lost, or a Master that reaches it has taken over, unless several links are cut.
 	failoverWait = time.Minute
+	// catchUpWait is how long a committed roll-out waits for a node that it has left out to replace a replica.
+	catchUpWait = time.Minute
 )
 
 // replicaBacklog lists the replicas that have not reached the state that a roll-out plans for them. Each entry is a
@@ -113,12 +115,29 @@ func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 		if !p.Options.IsJob {
 			for _, replica := range p.RegularReplicas() {
 				switch {
-				case staysOnSickNode(r, replica):
+				case staysOnSickNode(r, replica), replica.AwaitsCatchUp:
 				case r.Subject.Kind() == rollout.App && lacksMajority(replica):
 					b.addUnleased(&change, replica)
 				default:
 					b.addReplica(v, &change, replica)
 				}
+			}
+		}
+	}
+	return b
+}
+
+// findLeftBehind returns the replicas that keep their version on a node that the roll-out could not reach in time. Unlike
+// a sick node, such a node is expected to catch up as soon as the version is committed.
+func findLeftBehind(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
+	for _, change := range r.Replicas {
+		p := v.Program(change.Program)
+		if p == nil {
+			continue
+		}
+		for _, replica := range p.RegularReplicas() {
+			if replica.AwaitsCatchUp && replica.Nick != "" && !replica.IsStopped && !r.IsSick(replica.Nick) {
+				b.changing = append(b.changing, describeStranded(replica.Name, replica.Nick))
 			}
 		}
 	}
@@ -243,6 +262,10 @@ func (d *driver) settleReplicas(ctx context.Context, r *rollout.Rollout, o *roll
 	}
 	if r.IsFinal && len(r.Failing) > 0 {
 		timeout = stuckGrace // The result is known, and a user may be waiting to go further back.
+	}
+	if r.Phase == rollout.Launching {
+		behind := d.awaitReplicas(ctx, r, min(timeout, catchUpWait), findLeftBehind)
+		o.Failing = append(o.Failing, limitLines(behind.changing)...)
 	}
 	b := d.awaitReplicas(ctx, r, timeout, findUnsettled)
 	if r.Phase == rollout.Changing && r.Checked == 0 { // No other program shows that the version works.

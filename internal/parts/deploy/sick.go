@@ -178,12 +178,15 @@ func findStranded(v *cluster.View, r *rollout.Rollout) (lines []string) {
 		}
 		for _, replica := range p.Replicas {
 			if node := cmp.Or(replica.Nick, replica.Destination); !replica.IsStopped && slices.Contains(behind, node) {
-				lines = append(lines, fmt.Sprintf("%s cannot leave %s, and keeps its version until that node catches up",
-					replica.Name, node))
+				lines = append(lines, describeStranded(replica.Name, node))
 			}
 		}
 	}
 	return lines
+}
+
+func describeStranded(replica process.Namespec, node string) string {
+	return fmt.Sprintf("%s cannot leave %s, and keeps its version until that node catches up", replica, node)
 }
 
 // onlySickNodesLackCounts reports whether the counts of a roll-out apply, and the nodes that cannot store them were

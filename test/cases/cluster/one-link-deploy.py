@@ -9,19 +9,23 @@ import sys
 sys.path.insert(0, os.environ["CONFORMANCE"])
 
 from hosts import CONTROL, cluster, need, right, switch, wait, whole, wrong
-from probes import app, live, picture, runs
+from probes import WEB, app, live, picture, runs
 from visits import cut_link, master
 
+PROGRAMS = WEB + "[program:agent]\ncommand=./probe\nreplicas=all\n"
+
 hosts = cluster()
-hosts[0].must(app("v1"))
+hosts[0].must(app("v1", PROGRAMS))
 first = master(hosts)
 middle, far = (host for host in hosts if host is not first)
 if not CONTROL:
     cut_link(first, far)
 
-text = middle.ctl(app("v2"), limit=150).checked("the deploy")
-if not runs("web", 3, "v2"):
+text = middle.ctl(app("v2", PROGRAMS), limit=150).checked("the deploy")
+if not runs("web", 3, "v2") or [probe.code for probe in live("agent")] != ["v2"] * 3:
     wrong(f"the deploy has ended with 0, but has left {picture()}: {text}")
+if "shop:agent is to be removed" in middle.must("history shop:agent"):
+    wrong(f"the deploy has taken the agent from {far}")
 wait(lambda: os.readlink(f"{far.disk}/srv/shop/current") == "releases/2", f"{far} to get the version")
 
 before = live()
