@@ -301,6 +301,8 @@ func (c *Core) apply(ev Event) {
 		c.handlePeerJoined(ev)
 	case PeerLeft:
 		c.handlePeerLeft(ev)
+	case PeerLinkCut:
+		c.handlePeerLinkCut(ev)
 	case PeerUnresponsive:
 		c.handlePeerUnresponsive(ev)
 	case NameTaken:

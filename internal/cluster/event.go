@@ -36,6 +36,9 @@ type PeerUnresponsive struct {
 	RejectsUs, ReceivesUs bool
 }
 
+// PeerLinkCut reports that the local node cannot connect to a silent peer that still responds to other nodes.
+type PeerLinkCut struct{ Identifier string }
+
 // NameTaken reports that another node uses the name of the local node. Here is the local address, and There is
 // the address of the other node. There is empty when the name is free again.
 type NameTaken struct{ Here, There string }
@@ -135,6 +138,7 @@ func (LocalTick) event()          {}
 func (Timer) event()              {}
 func (PeerJoined) event()         {}
 func (PeerLeft) event()           {}
+func (PeerLinkCut) event()        {}
 func (PeerUnresponsive) event()   {}
 func (NameTaken) event()          {}
 func (PeerReport) event()         {}

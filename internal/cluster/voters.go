@@ -325,18 +325,33 @@ func (c *Core) expireSilentPeers() {
 		if n.silenceReason == "" {
 			limit++ // Without a known error, the peer may just be slow.
 		}
-		if n == c.self || n.state != InstanceRunning || c.self.tick.Counter-n.localTick.Counter <= limit {
-			continue
+		if n != c.self && n.state == InstanceRunning && c.self.tick.Counter-n.localTick.Counter > limit {
+			c.markSilent(n)
 		}
-		run := n.epoch
-		for _, ns := range n.modes.PendingStarts {
-			c.recordPendingStart(ns)
-		}
-		c.markUnresponsive(n)
-		n.silentEpoch = run
-		c.freezeProcessesOf(n)
-		c.loseWaitingCopies(n)
 	}
+}
+
+// handlePeerLinkCut stops waiting for ticks that cannot arrive, unless the user has raised the timeout in order to
+// outlast faults of the network.
+func (c *Core) handlePeerLinkCut(ev PeerLinkCut) {
+	n := c.byID[ev.Identifier]
+	if n == nil || n == c.self || n.state != InstanceRunning || c.cfg.InactivityTicks > minTicks {
+		return
+	}
+	n.silenceReason = cmp.Or(n.silenceReason, "only other nodes can connect to it")
+	c.markSilent(n)
+}
+
+// markSilent marks a RUNNING peer as unresponsive, and assumes that its processes keep running.
+func (c *Core) markSilent(n *node) {
+	run := n.epoch
+	for _, ns := range n.modes.PendingStarts {
+		c.recordPendingStart(ns)
+	}
+	c.markUnresponsive(n)
+	n.silentEpoch = run
+	c.freezeProcessesOf(n)
+	c.loseWaitingCopies(n)
 }
 
 // mustDeferElection reports whether the local node must leave the election to unresponsive peers that gossip

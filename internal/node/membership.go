@@ -320,7 +320,7 @@ func (n *Node) shutDownMembership(s *membership) {
 func requiresMembership(ev cluster.Event) bool {
 	switch ev.(type) {
 	case cluster.PeerJoined, cluster.PeerLeft, cluster.PeerUnresponsive, cluster.NameTaken, cluster.PeerReport,
-		cluster.PeerDelta, cluster.LocalAvailability:
+		cluster.PeerDelta, cluster.PeerLinkCut, cluster.LocalAvailability:
 		return true
 	}
 	return false

@@ -361,6 +361,8 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 			RejectsUs:  errors.Is(ev.Err, gossip.ErrNotConfigured),
 			ReceivesUs: ev.FollowsUs,
 		})
+	case gossip.LinkCut:
+		n.inbox.put(cluster.PeerLinkCut{Identifier: ev.Name})
 	case gossip.AddressChanged:
 		if n.cfg.OnAddressChange != nil {
 			n.cfg.OnAddressChange(ev.Addr)

@@ -117,3 +117,17 @@ func TestRolloutKeepsUnmovableReplicasOfNodeThatItLeftOut(t *testing.T) {
 		})
 	}
 }
+
+func TestConfirmedCutDoesNotWaitForTicks(t *testing.T) {
+	l := newReplicaLab(t)
+	send := l.add("mail:send", process.ReplicaOptions{Count: 3})
+	l.boot()
+	l.cutBothWays("n2", "n3")
+	l.w.Node("n2").step(cluster.PeerLinkCut{Identifier: l.w.Node("n3").id.Identifier})
+	if v := l.w.Node("n2").core.View(); !v.IsHidden(v.Resolve("n3")[0]) {
+		t.Error("n2 still waits for n3")
+	}
+	l.w.RestoreLinks()
+	l.wait()
+	l.wantNodes(send, "n1 n2 n3")
+}

@@ -105,6 +105,8 @@ func describe(e Event) (name, text string) {
 		return e.Name, "failed: " + e.Err.Error()
 	case NameTaken:
 		return "", fmt.Sprintf("taken: %s here, %s there", e.Here, e.There)
+	case LinkCut:
+		return e.Name, "cut"
 	case NameFree:
 		return "", "free"
 	case Joined:

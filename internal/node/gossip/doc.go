@@ -10,7 +10,7 @@
 // Every change is delivered as an [Event] to Config.Notify, which is never called concurrently.
 //
 //   - The events of one peer begin with Joined and end with Left. Updated, StreamUp, StreamDown, StreamFailed,
-//     StreamSnapshot and StreamEntry occur in between. The first stream content after Joined is a
+//     LinkCut, StreamSnapshot and StreamEntry occur in between. The first stream content after Joined is a
 //     StreamSnapshot. An entry that follows snapshot or entry number N has number N+1.
 //   - Notify may block. That delays the streams from peers, which later resume or restart from a snapshot. It
 //     never delays memberlist, this node's log, or the readers of that log.
@@ -52,7 +52,7 @@
 //
 //   - membership.go, config.go and event.go define the API. Start reading there.
 //   - loop.go merges the reports of memberlist (delegate.go) and of the streams (follower.go) into events.
-//   - contact.go, heartbeat.go and witness.go detect failures. name.go handles duplicate node names.
+//   - contact.go, heartbeat.go, witness.go and cutlink.go detect failures. name.go handles duplicate node names.
 //   - log.go, snapshot.go, line.go and serve.go publish this node's log.
 //   - joincheck.go, rejoin.go and multicast.go find and join peers.
 //   - address.go, addresschange.go and hostaddresses.go choose the advertised address and keep it current.

@@ -45,6 +45,9 @@ type StreamFailed struct {
 	FollowsUs bool
 }
 
+// LinkCut reports that this node cannot connect to a silent peer that still responds to other nodes.
+type LinkCut struct{ Name string }
+
 // NameTaken reports that another host uses this node's name. Only the node that started later receives it, and
 // that node must not take part in the cluster until NameFree. Here and There are the addresses of this node and
 // of the other host.
@@ -76,6 +79,7 @@ func (Left) event()           {}
 func (StreamUp) event()       {}
 func (StreamDown) event()     {}
 func (StreamFailed) event()   {}
+func (LinkCut) event()        {}
 func (NameTaken) event()      {}
 func (NameFree) event()       {}
 func (AddressChanged) event() {}

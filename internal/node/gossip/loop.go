@@ -51,6 +51,8 @@ type loop struct {
 
 	// askWitnesses asks other nodes to ping a silent peer.
 	askWitnesses func(peer string)
+	// testLink connects to a peer, and puts a dialFailed into the inbox if that fails.
+	testLink func(p *peer, name string)
 
 	warned onceSet
 	peers  map[string]*peer
@@ -69,6 +71,10 @@ type peer struct {
 	follower   *follower
 	// lastDataAt is when the peer's stream last delivered data.
 	lastDataAt atomic.Pointer[time.Time]
+	// overdue calls testLink when the stream falls silent. It is nil before the first data.
+	overdue *time.Timer
+	// isUnreachable is true from a failure of that test until data or the confirmation of a witness arrives.
+	isUnreachable bool
 
 	// gossipedEpoch is the epoch in the peer's most recent gossip update.
 	gossipedEpoch string
@@ -152,9 +158,11 @@ func (l *loop) handle(message any) {
 			l.applyAction(p, p.ProbeFinished(w.isResponsive), l.cfg.scaleTimeout(l.cfg.Timings.Probe))
 		}
 	case witnessConfirmed:
-		if p := l.peers[w.name]; p != nil && p.follower != nil && p.follower.monitor != nil {
-			p.follower.monitor.recordSignOfLife()
+		if p := l.peers[w.name]; p != nil {
+			l.handleWitnessConfirmed(p)
 		}
+	case dialFailed:
+		l.handleDialFailed(w)
 	case AddressChanged:
 		// Connections from this node's old address no longer work, so all of them are reopened.
 		for _, p := range l.peers {
@@ -235,7 +243,7 @@ func (l *loop) handleFollowerReport(p *peer, message any) {
 	case streamData:
 		p.epoch = w.epoch
 		p.seq = w.line.Seq
-		p.lastDataAt.Store(new(time.Now()))
+		l.noteData(p)
 		if w.line.Snapshot {
 			l.notify(StreamSnapshot{Name: p.name, Epoch: w.epoch, Seq: w.line.Seq, Data: w.line.Data})
 		} else {

@@ -116,6 +116,7 @@ func (m *Membership) Start() error {
 	m.loop.isFollowedBy = m.logServer.isFollowedBy
 	m.loop.probePeer = m.probePeer
 	m.loop.askWitnesses = m.askWitnesses
+	m.loop.testLink = m.testLink
 	settings := m.memberlistConfig()
 	settings.Keyring, err = m.cfg.Keyring.newRing()
 	var list *memberlist.Memberlist
