@@ -109,6 +109,7 @@ type nodeCondition struct {
 	availability   Availability
 	isSilent       bool
 	isHidden       bool
+	isBehindCut    bool
 	isShuttingDown bool
 	keepsUnmovable bool
 	drain          *Drain
@@ -123,6 +124,7 @@ func (s *replicaScheduler) conditionOf(n *node) nodeCondition {
 		availability:   n.availability,
 		isSilent:       n.silentEpoch != "",
 		isHidden:       s.isHidden(n),
+		isBehindCut:    s.isBehindCut(n),
 		isShuttingDown: n.shutdown != nil,
 		keepsUnmovable: n.keepsUnmovable,
 		drain:          n.drain,

@@ -170,6 +170,13 @@ func (s *replicaScheduler) isHidden(n *node) bool {
 	return s.master != nil && n.silentEpoch != "" && s.master.receives(n)
 }
 
+// isBehindCut reports whether the local node receives no updates from n, but one of its peers does. Unlike isHidden, it
+// needs no Master.
+func (s *replicaScheduler) isBehindCut(n *node) bool {
+	return n.silentEpoch != "" &&
+		slices.ContainsFunc(s.nodes, func(peer *node) bool { return peer.state == InstanceRunning && peer.seesRunning(n) })
+}
+
 // dropMovedCopies deletes the last known copy of a replica on a hidden node if a connected node also has a copy of that
 // replica. The Master sees both nodes, so the second copy means that the Master has moved the replica.
 func (s *replicaScheduler) dropMovedCopies(l *layout, copies map[copyID]*replicaCopy) {
@@ -196,11 +203,14 @@ func (v *View) IsHidden(n *InstanceView) bool {
 // AwaitsHandover reports whether the cluster has to elect another Master because of a cut link. That is the case if
 // neither the local node nor the Master reaches some node, but a peer still does. The cluster then elects such a peer.
 func (v *View) AwaitsHandover() bool {
-	return slices.ContainsFunc(v.Instances, func(n *InstanceView) bool {
-		isSilent := n.State == InstanceStopped && n.DownReason.Kind == IsUnresponsive
-		return isSilent && !v.IsHidden(n) && slices.ContainsFunc(v.Instances, func(peer *InstanceView) bool {
-			return peer.State == InstanceRunning && peer.Modes.Instances[n.Identifier] == InstanceRunning
-		})
+	return slices.ContainsFunc(v.Instances, func(n *InstanceView) bool { return v.IsBehindCut(n) && !v.IsHidden(n) })
+}
+
+// IsBehindCut reports whether the local node does not reach a node that one of its peers still reaches.
+func (v *View) IsBehindCut(n *InstanceView) bool {
+	isSilent := n.State == InstanceStopped && n.DownReason.Kind == IsUnresponsive
+	return isSilent && slices.ContainsFunc(v.Instances, func(peer *InstanceView) bool {
+		return peer.State == InstanceRunning && peer.Modes.Instances[n.Identifier] == InstanceRunning
 	})
 }
 

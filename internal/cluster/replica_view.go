@@ -45,6 +45,8 @@ type ProgramView struct {
 	// DegradedSince is when the local node first saw fewer RUNNING replicas than desired, or a job that no node can
 	// run. It is zero if the program is not degraded. The end of a roll-out restarts it.
 	DegradedSince time.Time
+	// MayBeComplete is true if the program is degraded only by replicas with IsBehindCut. A change restarts DegradedSince.
+	MayBeComplete bool
 	// IsUneven is true if a rebalance would move a replica.
 	IsUneven bool
 }
@@ -68,6 +70,8 @@ type ReplicaView struct {
 	Progress ReplicaProgress
 	// Reason is a clause that says why the replica does not run. It is empty if Progress is ReplicaReady.
 	Reason string
+	// IsBehindCut is true if the replica is, or may be, on a node that only other nodes reach. They know its state.
+	IsBehindCut bool
 	// IsStopped is true if the replica should not run until a user starts it.
 	IsStopped bool
 	// IsStoppedHere is true if the replica's last request is a stop of the local node's processes.
@@ -225,9 +229,12 @@ func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 		p.Running = ready
 		isDegraded = ready < desired
 	}
+	p.MayBeComplete = isDegraded && !slices.ContainsFunc(p.RegularReplicas(), func(r ReplicaView) bool {
+		return !r.IsStopped && r.Progress != ReplicaReady && !r.IsBehindCut
+	})
 	switch {
 	case !isDegraded:
-	case previous != nil && previous.IsDegraded() && !previous.IsRollingOut:
+	case previous != nil && previous.IsDegraded() && !previous.IsRollingOut && previous.MayBeComplete == p.MayBeComplete:
 		p.DegradedSince = previous.DegradedSince
 	default:
 		p.DegradedSince = now
@@ -237,6 +244,11 @@ func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 	v := ReplicaView{Name: process.Namespec{Group: l.name.Group, Process: r.name}, Index: r.index, IsStopped: r.isStopped}
 	v.Progress, v.Reason = s.assessReplica(l, r)
+	if h := r.holder(); h != nil {
+		v.IsBehindCut = s.isBehindCut(h.node)
+	} else {
+		v.IsBehindCut = slices.ContainsFunc(s.candidateNodes(l, r), s.isHidden)
+	}
 	v.IsSpare = l.isSpare(r)
 	v.IsRunningTask = l.isRunningTask(r.holder())
 	if r.failedCheck != nil {

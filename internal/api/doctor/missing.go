@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
@@ -14,6 +15,12 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 	m, isMissing := v.MissingProcess(app, p)
 	// Each node reports the lack of a majority once, and not for each process.
 	if !isMissing || m.Repairing || p.Status().BlockedBy == process.Majority {
+		return nil
+	}
+	// The Master may have started the process on a node that this one does not see.
+	if slices.ContainsFunc(v.Instances, func(n *cluster.InstanceView) bool {
+		return v.IsHidden(n) && p.At(n.Identifier) != nil
+	}) {
 		return nil
 	}
 	name := p.Namespec.String()

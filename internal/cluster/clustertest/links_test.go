@@ -131,3 +131,20 @@ func TestConfirmedCutDoesNotWaitForTicks(t *testing.T) {
 	l.wait()
 	l.wantNodes(send, "n1 n2 n3")
 }
+
+func TestProgramMayBeCompleteWhilePeerReachesItsNode(t *testing.T) {
+	l := newReplicaLab(t)
+	send := l.add("mail:send", process.ReplicaOptions{Count: 3})
+	l.boot()
+	l.cutBothWays("n2", "n3")
+	l.w.Run(handoverTime)
+	before := l.w.Node("n2").core.View().Program(send.name)
+	if !before.MayBeComplete {
+		t.Error("n2 misses a replica that n1 sees")
+	}
+	l.cutBothWays("n1", "n3")
+	l.w.Run(handoverTime)
+	if p := l.w.Node("n2").core.View().Program(send.name); p.MayBeComplete || !p.DegradedSince.After(before.DegradedSince) {
+		t.Errorf("after all nodes have lost n3, the program is %+v", p)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
@@ -34,6 +35,8 @@ type decisions struct {
 	queue  chan history.Record
 	master string // nickname of the last known Master, or ""
 	cursor uint64 // cursor position for View.UnreadFacts
+	// behindCut holds the facts about silent nodes that have raised no alarm, because a peer still reached the node.
+	behindCut []cluster.Fact
 }
 
 func newDecisions(deps *resources) *decisions {
@@ -144,13 +147,15 @@ func (d *decisions) recordNodeChanges(v *cluster.View) {
 	if master == nil {
 		return
 	}
-	for _, f := range v.UnreadFacts(&d.cursor) {
+	for _, f := range slices.Concat(d.takeConfirmedSilences(v), v.UnreadFacts(&d.cursor)) {
 		r := history.Record{Kind: history.Master, Name: f.Node.Nick, Text: f.String()}
 		switch {
 		case f.Kind == cluster.ParticipationChanged:
 			r = actionlog.CausedBy(f.DownReason.By, r)
 			r.State = f.State.String()
-			if f.DownReason.IsUnplanned() {
+			if n := v.Instance(f.Node.Identifier); n != nil && f.DownReason.Kind == cluster.IsUnresponsive && v.IsBehindCut(n) {
+				d.behindCut = append(d.behindCut, f)
+			} else if f.DownReason.IsUnplanned() {
 				r.Alarm = config.NotifyNodeLost
 			}
 			if f.DownReason.Kind == cluster.WasLost {
@@ -169,4 +174,21 @@ func (d *decisions) recordNodeChanges(v *cluster.View) {
 			d.deps.History.Add(r)
 		}
 	}
+}
+
+// takeConfirmedSilences removes the nodes that are no longer behind a cut link from d.behindCut. It returns the facts of
+// those that are still silent, and that no peer reaches either.
+func (d *decisions) takeConfirmedSilences(v *cluster.View) (confirmed []cluster.Fact) {
+	var remaining []cluster.Fact
+	for _, f := range d.behindCut {
+		switch n := v.Instance(f.Node.Identifier); {
+		case n == nil || n.DownReason.Kind != cluster.IsUnresponsive:
+		case v.IsBehindCut(n):
+			remaining = append(remaining, f)
+		default:
+			confirmed = append(confirmed, f)
+		}
+	}
+	d.behindCut = remaining
+	return confirmed
 }

@@ -57,3 +57,27 @@ func TestNodesInHistory(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestSilentNodeIsLostOnlyIfNoPeerReachesIt(t *testing.T) {
+	log, err := history.Open("", history.Limits{Bytes: 1 << 20, Days: 1}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	d := newDecisions(&resources{Deps: Deps{History: log}})
+	self := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "n1"}, Modes: cluster.Modes{Master: "n1"}}
+	peer := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "n2"}, State: cluster.InstanceRunning}
+	silent := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "n3"}, State: cluster.InstanceStopped}
+	silent.DownReason.Kind = cluster.IsUnresponsive
+	v := &cluster.View{Self: self, Instances: []*cluster.InstanceView{self, peer, silent}}
+	v.Facts = []cluster.Fact{{Number: 1, Node: silent.Identity, DownReason: silent.DownReason}}
+	for want, state := range []cluster.InstanceState{cluster.InstanceRunning, cluster.InstanceStopped} {
+		peer.Modes.Instances = map[string]cluster.InstanceState{"n3": state}
+		d.recordNodeChanges(v)
+		d.recordNodeChanges(v)
+		alarms := slices.DeleteFunc(log.Select(history.Query{Limit: 10}), func(r history.Record) bool { return r.Alarm == "" })
+		if len(alarms) != want {
+			t.Errorf("while the peer sees the node as %s, got the alarms %v, want %d", state, alarms, want)
+		}
+	}
+}

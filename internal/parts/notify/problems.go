@@ -167,7 +167,9 @@ func problemRecord(p doctor.Problem, event string, view *cluster.View) history.R
 	if p.Name != "" && !slices.Contains(nodeChecks, p.Check) {
 		r.Name, r.Text = p.Name, p.Name+": "+r.Text
 	}
-	isLostNode := func(i *cluster.InstanceView) bool { return i.Nick == p.Name && i.DownReason.IsUnplanned() }
+	isLostNode := func(i *cluster.InstanceView) bool {
+		return i.Nick == p.Name && i.DownReason.IsUnplanned() && !view.IsBehindCut(i)
+	}
 	switch {
 	case slices.Contains(processAlarms, p.Check) && (view == nil || p.At == view.Self.Identifier):
 		r.Repeats = string(p.Check)

@@ -267,6 +267,9 @@ func (s *situation) isKnown(e entry) bool {
 			return false
 		}
 	}
+	if program, _ := s.programs.FindReplicas(process.ParseNamespec(e.Name)); program != nil && program.MayBeComplete {
+		return false
+	}
 	isLocal := slices.Equal(e.Witnesses, []string{s.nodes.self})
 	isCutOff := s.nodes.countLost() > len(s.nodes.running())
 	return isLocal || s.nodes.master != "" && !isCutOff

@@ -34,6 +34,8 @@ if places() != before:
 if not CONTROL:
     wait(lambda: all(middle.name in host.ctl("master", quiet=True).text for host in hosts), f"{middle} to take over")
     wait(lambda: first.sees(2) and far.sees(2), "the end of the election")
+    if "(degraded)" in (text := first.ctl("doctor").text):
+        wrong(f"{first} takes the cut link for a failure of the app: {text}")
 
 old = {probe.pid for probe in live()}
 first.must("restart shop")
