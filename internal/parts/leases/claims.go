@@ -270,10 +270,10 @@ func (d *driver) endLease(name string, c *claim) {
 }
 
 // requestLease makes the core acquire a lease, unless the takeover_check command has to pass first, or the node may
-// have missed a move of the job.
+// have missed a move or a new version of the replica.
 func (d *driver) requestLease(name string, c *claim) {
 	wasWanted := c.isWanted
-	c.isWanted = !d.needsTakeoverCheck(name, c) && !d.mayBeStaleJob(c)
+	c.isWanted = !d.needsTakeoverCheck(name, c) && !d.mayBeStale(c)
 	if c.isWanted {
 		d.core.Acquire(name, c.Due)
 	} else if wasWanted {

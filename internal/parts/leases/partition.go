@@ -1,6 +1,7 @@
 package leases
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -10,7 +11,7 @@ import (
 )
 
 // A partition tracks this node from losing contact with the majority until the node has received the changes it missed.
-// Raft can reconnect long before that, and would grant the lease of a job that the majority has since replaced,
+// Raft can reconnect long before that, and would grant the lease of a program that the majority has since replaced,
 // stopped or removed.
 type partition struct {
 	lease time.Duration
@@ -23,6 +24,11 @@ type partition struct {
 	unheardAt time.Duration
 	// isWaiting is true until one lease duration after unheardAt, which lets the Master's orders take effect.
 	isWaiting bool
+	// isHeard is true once a majority of the voters has sent a tick after cutOffAt.
+	isHeard bool
+	// doubted has the versions that the exclusive services of apps had here during the partition, until they are known
+	// to be current or are replaced.
+	doubted map[process.Namespec]int
 }
 
 // observe updates p from the lease view and the cluster view. mono is a reading of fence.Now, and
@@ -31,13 +37,23 @@ func (p *partition) observe(v *lease.View, view *cluster.View, voters []string, 
 	p.hadMajority = p.hadMajority || v.Majority
 	// A busy or suspended node may never notice that gossip has ended, although the others consider it lost.
 	isLeaderSilent := p.hadMajority && mono-v.LeaderSeenAt >= p.lease/2
-	if isLeaderSilent || v.Joined && !v.Majority && !hasHeardMajority(view, voters, time.Time{}) {
+	isMinority := v.Joined && !v.Majority && !hasHeardMajority(view, voters, time.Time{})
+	if isLeaderSilent || isMinority {
 		p.cutOffAt = now
 	}
+	// A shorter silence may be the election after the loss of the leader, which must not delay a failover.
+	if p.hadMajority && (isMinority || mono-v.LeaderSeenAt >= p.lease) {
+		p.doubtServices(view)
+	}
 	if p.cutOffAt.IsZero() {
+		maps.DeleteFunc(p.doubted, func(name process.Namespec, version int) bool {
+			own := findOwnOffer(view, view.Program(name))
+			return own == nil || !own.IsOutdated && (own.Version != version || !p.holdsBackService(view, name, version))
+		})
 		return
 	}
-	if p.cutOffAt.Equal(now) || !hasHeardMajority(view, voters, p.cutOffAt) {
+	p.isHeard = !p.cutOffAt.Equal(now) && hasHeardMajority(view, voters, p.cutOffAt)
+	if !p.isHeard {
 		p.unheardAt = mono
 	}
 	p.isWaiting = mono-p.unheardAt < p.lease
@@ -63,6 +79,40 @@ func (p *partition) holdsBack(view *cluster.View, name process.Namespec) bool {
 		return own.Version != 0
 	}
 	return !p.cutOffAt.IsZero() && hasOtherVersion(view, program, own)
+}
+
+// doubtServices notes the local version of each exclusive service of an app. A node that knows that it is outdated may
+// already be installing the current version, so it keeps its earlier note.
+func (p *partition) doubtServices(view *cluster.View) {
+	if p.doubted == nil {
+		p.doubted = map[process.Namespec]int{}
+	}
+	for _, program := range view.Programs {
+		own := findOwnOffer(view, program)
+		if own != nil && own.IsExclusive && !own.IsJob && own.Version != 0 && !own.IsOutdated {
+			p.doubted[program.Name] = own.Version
+		}
+	}
+}
+
+// holdsBackService reports whether this node must not start a version of an exclusive service. Unlike a job, a service is
+// down while it waits, so it starts as soon as the peers confirm its version.
+func (p *partition) holdsBackService(view *cluster.View, name process.Namespec, version int) bool {
+	program := view.Program(name)
+	own := findOwnOffer(view, program)
+	switch {
+	case own == nil || version == 0 || p.doubted[name] != version:
+		return false
+	case !p.isHeard:
+		return true
+	case program.IsRollingOut && !own.IsOutdated: // The versions differ on purpose.
+		return p.isWaiting
+	}
+	current := peerVersions(view, program)
+	if len(current) == 0 { // Only the news of a roll-out can show that the version was replaced.
+		return p.isWaiting || own.IsOutdated
+	}
+	return slices.ContainsFunc(current, func(other int) bool { return other != version })
 }
 
 // hasHeardMajority reports whether a majority of the voters has completed the handshake, and has sent a tick at or after
@@ -91,8 +141,15 @@ func findOwnOffer(view *cluster.View, program *cluster.ProgramView) *process.Rep
 
 // hasOtherVersion reports whether a connected node considers another version of the program current.
 func hasOtherVersion(view *cluster.View, program *cluster.ProgramView, own *process.ReplicatedProgram) bool {
-	return slices.ContainsFunc(program.Offers, func(offer cluster.Offer) bool {
-		i := view.Instance(offer.Identifier)
-		return i != nil && hasHandshake(i) && !offer.IsOutdated && offer.Version != own.Version
-	})
+	return slices.ContainsFunc(peerVersions(view, program), func(version int) bool { return version != own.Version })
+}
+
+// peerVersions returns the versions of a program that the connected peers consider current.
+func peerVersions(view *cluster.View, program *cluster.ProgramView) (versions []int) {
+	for _, offer := range program.Offers {
+		if i := view.Instance(offer.Identifier); i != nil && i != view.Self && hasHandshake(i) && !offer.IsOutdated {
+			versions = append(versions, offer.Version)
+		}
+	}
+	return versions
 }

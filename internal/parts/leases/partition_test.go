@@ -113,3 +113,45 @@ func TestElectionDelaysNoJob(t *testing.T) {
 	pt.pass(time.Second, links{raft: true, gossip: true})
 	pt.expect(false, "after an election")
 }
+
+// newServiceTest is like newPartitionTest, but the program is an exclusive service.
+func newServiceTest(t *testing.T) *partitionTest {
+	pt := newPartitionTest(t)
+	for node := range 3 {
+		pt.offer(node).ReplicaOptions = process.ReplicaOptions{IsExclusive: true}
+	}
+	return pt
+}
+
+func (pt *partitionTest) expectService(version int, want bool, when string) {
+	pt.Helper()
+	if got := pt.holdsBackService(pt.view, reportJob, version); got != want {
+		pt.Fatalf("%s, holdsBackService is %v for version %d, want %v", when, got, version, want)
+	}
+}
+
+func TestServiceWaitsForMissedDeploy(t *testing.T) {
+	pt, whole := newServiceTest(t), links{raft: true, gossip: true}
+	pt.pass(time.Minute, links{})
+	pt.pass(time.Minute, links{raft: true})
+	pt.expectService(1, true, "while gossip is slow to reconnect")
+	pt.offer(1).Version, pt.offer(2).Version = 2, 2
+	pt.pass(time.Minute, whole)
+	pt.expectService(1, true, "before the node has learned of the roll-out")
+	pt.offer(0).Version, pt.offer(0).IsOutdated = 2, true
+	pt.pass(time.Minute, whole)
+	pt.expectService(1, true, "during the catch-up")
+	pt.expectService(2, false, "during the catch-up")
+	pt.offer(0).IsOutdated = false
+	pt.pass(time.Second, whole)
+	pt.expectService(1, false, "in a later rollback")
+}
+
+func TestCurrentServiceIsNotDelayed(t *testing.T) {
+	pt := newServiceTest(t)
+	pt.pass(pt.lease*3/4, links{})
+	pt.expectService(1, false, "during a slow election")
+	pt.pass(time.Minute, links{})
+	pt.pass(time.Second, links{raft: true, gossip: true})
+	pt.expectService(1, false, "after the peers have confirmed its version")
+}

@@ -31,12 +31,16 @@ func (p *Part) checkRejoined(c *claim, now time.Duration) (g child.Grant, isHeld
 	return g, true
 }
 
-// mayBeStaleJob reports whether the scheduled run of a replicated job must not request its lease yet.
-func (d *driver) mayBeStaleJob(c *claim) bool {
-	if c.Spec.Replica == nil || c.Due == 0 || c.PID != 0 || c.folder != "" || c.seized {
+// mayBeStale reports whether a replica that waits for its start must not request its lease yet.
+func (d *driver) mayBeStale(c *claim) bool {
+	if c.Spec.Replica == nil || c.PID != 0 || c.folder != "" || c.seized {
 		return false
 	}
-	return d.partition.holdsBack(d.deps.Cluster.View(), process.Namespec{Group: c.Spec.Group, Process: c.Spec.Program})
+	view, name := d.deps.Cluster.View(), process.Namespec{Group: c.Spec.Group, Process: c.Spec.Program}
+	if c.Due != 0 {
+		return d.partition.holdsBack(view, name)
+	}
+	return d.partition.holdsBackService(view, name, c.Spec.Replica.Version)
 }
 
 // followPartition updates d.partition. It must run before the core handles an event, because the first message of a
