@@ -140,6 +140,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/device":            {request: "POST /cluster/device", isForPeers: true},
 	"/cluster/logs":              {request: "GET /cluster/logs", isForPeers: true},
 	"/cluster/problems":          {request: "POST /cluster/problems", isForPeers: true},
+	"/cluster/alarms":            {request: "POST /cluster/alarms", isForPeers: true},
 	"/cluster/notifications":     {request: "POST /cluster/notifications", isForPeers: true},
 	"/cluster/restart":           {request: "GET /cluster/restart", isForPeers: true},
 	"/cluster/data":              {request: "GET /cluster/data", isForPeers: true},

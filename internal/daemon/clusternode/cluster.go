@@ -91,6 +91,9 @@ func Secret(cfg *config.Config) string {
 // Nick returns the name of this node in its cluster.
 func (c *Cluster) Nick() string { return configfiles.LocalNick(c.Options) }
 
+// AlarmPath is the URL path at which a node accepts a history record of the Master for its notification receivers.
+const AlarmPath = "/cluster/alarms"
+
 // PostJSON sends a value to another node as JSON. It returns an *rpc.StatusError if the response status is not 204.
 func (c *Cluster) PostJSON(ctx context.Context, identifier, path string, value any) error {
 	body, err := json.Marshal(value)

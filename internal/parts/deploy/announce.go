@@ -1,11 +1,14 @@
 package deploy
 
 import (
+	"context"
+
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
 )
@@ -27,7 +30,10 @@ func (d *driver) announceResults() {
 				switch {
 				case !hasJustEnded(rolloutFor(known, r.Subject), r, d.deps.NodeName):
 				case now.isActiveMaster:
-					d.deps.History.Add(resultRecord(r))
+					record := d.deps.History.Add(resultRecord(r))
+					if !rollout.IsOfApp(r) && record.Alarm == config.NotifyRolloutFailed {
+						d.shareAlarm(record)
+					}
 					d.keepSettings(&r)
 				case rollout.IsOfApp(r) && d.deps.Scheduler.View().StandsInForMaster(r.Subject.Name()):
 					d.deps.History.Add(resultRecord(r).CopyForApp())
@@ -37,6 +43,21 @@ func (d *driver) announceResults() {
 			return false
 		})
 	})
+}
+
+// shareAlarm sends the record of a failed set or release to the other nodes in the background. They may have receivers
+// that the Master lacks, and the list of problems shows them only the failed roll-outs of apps.
+func (d *driver) shareAlarm(record history.Record) {
+	c := d.peerClient
+	for _, nick := range c.members(c.view()).up {
+		d.spawn(func() {
+			ctx, cancel := context.WithTimeout(d.ctx, peerTimeout)
+			defer cancel()
+			if err := c.cluster.PostJSON(ctx, c.identifier(nick), clusternode.AlarmPath, record); err != nil {
+				d.deps.Log.Info("cannot pass the alarm of a roll-out to another node", "node", nick, "error", err)
+			}
+		})
+	}
 }
 
 // hasJustEnded reports whether a roll-out has ended between the states before and now, as seen by the node

@@ -82,6 +82,8 @@ func (a *announcer) run(ctx context.Context, recorded <-chan struct{}) {
 			if len(a.remote.pending) == 0 && !a.incidents.hasUnknown() {
 				continue
 			}
+		case record := <-a.receiver.masterAlarms:
+			a.remote.alarms = append(a.remote.alarms, record)
 		case <-changed:
 		case <-recorded:
 		case <-a.adopted:

@@ -1,6 +1,10 @@
 package notify
 
 import (
+	"bytes"
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -308,4 +312,23 @@ func TestLongEvidenceKeepsTheCommand(t *testing.T) {
 	if text := newMessage("n1", b, chatText).Text; len(text) > maxText || !strings.HasSuffix(text, "why db") {
 		t.Errorf("got %d bytes: %s", len(text), text)
 	}
+}
+
+func TestFailedSetReachesEachReceiverOnce(t *testing.T) {
+	onStage(t, func(s *stage) {
+		s.nodes["n3"].restart(defaultSection("pager"))
+		s.expect(soon)
+		record := s.nodes["n1"].history.Add(history.Record{Kind: history.Config, Alarm: config.NotifyRolloutFailed})
+		body, err := json.Marshal(record)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		for _, nick := range []string{"n2", "n3"} {
+			request := httptest.NewRequest(http.MethodPost, "/", bytes.NewReader(body))
+			s.nodes[nick].part.Load().serveAlarm(httptest.NewRecorder(), request)
+		}
+		if sent := s.expect(time.Hour, "open deploy/", "open deploy/"); sent[0].Node != "n1" || sent[1].Node != "n3" {
+			s.t.Errorf("%s and %s have sent the messages, want n1 and n3", sent[0].Node, sent[1].Node)
+		}
+	})
 }

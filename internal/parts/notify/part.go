@@ -53,6 +53,7 @@ func (p *Part) Open() error {
 	if deps.Cluster != nil {
 		p.peers = deps.Cluster
 		deps.Handle(peerPath, base.Peer, http.HandlerFunc(p.servePeer))
+		deps.Handle(clusternode.AlarmPath, base.Peer, http.HandlerFunc(p.serveAlarm))
 	}
 	return nil
 }
@@ -62,7 +63,11 @@ func (p *Part) setReceivers(sections []config.Notify) {
 	old := *p.receivers.Load()
 	receivers := make([]*receiver, len(sections))
 	for i, section := range sections {
-		receivers[i] = &receiver{Notify: section, retryNow: make(chan struct{}, 1)}
+		receivers[i] = &receiver{
+			Notify:       section,
+			retryNow:     make(chan struct{}, 1),
+			masterAlarms: make(chan history.Record, maxMasterAlarms),
+		}
 		if j := slices.IndexFunc(old, func(r *receiver) bool { return reflect.DeepEqual(r.Notify, section) }); j >= 0 {
 			receivers[i] = old[j]
 		}

@@ -28,6 +28,8 @@ type receiver struct {
 	lastError atomic.Pointer[error]
 	// retryNow is signaled when a test message reaches a receiver that was failing.
 	retryNow chan struct{}
+	// masterAlarms carries the records from serveAlarm to the announcer.
+	masterAlarms chan history.Record
 	// announcer is nil if the section lists its events.
 	announcer atomic.Pointer[announcer]
 }

@@ -1,11 +1,14 @@
 package notify
 
 import (
+	"encoding/json"
+	"net/http"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/history"
 )
 
 // A failure on another node can end before the next list of problems is collected, and that node may not have the
@@ -15,6 +18,8 @@ import (
 type remoteFailures struct {
 	lastFact uint64
 	pending  []doctor.Problem
+	// alarms has the records that the Master has sent, for failures that leave no fact.
+	alarms []history.Record
 }
 
 // read adds the failures among the new facts of a view, which is nil on a standalone daemon.
@@ -60,5 +65,34 @@ func (r *remoteFailures) addTo(o *observation, s *situation, section config.Noti
 			o.sightings = slices.Insert(o.sightings, 0, one) // The first sighting of a stage decides its delay.
 		}
 	}
-	r.pending = nil
+	for _, record := range r.alarms {
+		one := s.ofAlarm(record)
+		one.alarm, one.owner = nil, "" // The record is not in the history of this node.
+		o.sightings = append(o.sightings, one)
+	}
+	r.pending, r.alarms = nil, nil
+}
+
+// maxMasterAlarms limits the alarms of the Master that wait while an announcer is sending.
+const maxMasterAlarms = 16
+
+// serveAlarm handles clusternode.AlarmPath. If the Master has the same receiver, their ledger prevents a second message.
+func (p *Part) serveAlarm(w http.ResponseWriter, r *http.Request) {
+	var record history.Record
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxPeerBytes)).Decode(&record); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	status := http.StatusNoContent
+	for _, receiver := range *p.receivers.Load() {
+		if !receiver.FollowsProblems || receiver.Groups != nil || !slices.Contains(receiver.When, record.Alarm) {
+			continue
+		}
+		select {
+		case receiver.masterAlarms <- record:
+		default:
+			status = http.StatusServiceUnavailable
+		}
+	}
+	w.WriteHeader(status)
 }
