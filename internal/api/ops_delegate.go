@@ -43,6 +43,25 @@ func (o *operations) hasHiddenNodes(ctx context.Context) bool {
 	return slices.ContainsFunc(v.Instances, v.IsHidden)
 }
 
+// isRepeatable reports whether a request is a restart in turn that only a cut link has kept from succeeding. Such a
+// restart causes no outage, so the Master can do it again. A manual task must not run twice, though.
+func isRepeatable(v *cluster.View, request cluster.ControlReplicas, outcomes []cluster.ReplicaOutcome) bool {
+	isCutShort := false
+	for _, outcome := range outcomes {
+		failure, hasFailed := errors.AsType[*cluster.RequestError](outcome.Err)
+		switch p := v.Program(outcome.Program); {
+		case p == nil || p.IsManualTask:
+			return false
+		case !hasFailed:
+		case outcome.IsBehindCut:
+			isCutShort = true
+		case failure.Reason != cluster.StillRunning:
+			return false
+		}
+	}
+	return isCutShort && request.InTurn && !request.IsLocal
+}
+
 // selectsHiddenNode reports whether a selection has a node that only the Master reaches.
 func (o *operations) selectsHiddenNode(selection string) bool {
 	nodes, _ := o.selectNodes(selection) // The method itself reports an invalid selection.

@@ -130,8 +130,9 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 			if err != nil {
 				return nil, err
 			}
+			askMaster := func() ([]ReplicaResult, error) { return delegate[[]ReplicaResult](ctx, o, name, a...) }
 			if !optionValue[bool](a, hereMember.Name) && o.hasHiddenNodes(ctx) {
-				return delegate[[]ReplicaResult](ctx, o, name, a...)
+				return askMaster()
 			}
 			return o.controlReplicas(ctx, view, cluster.ControlReplicas{
 				Verb:     verb,
@@ -140,14 +141,15 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 				InTurn:   verb == cluster.VerbRestart && optionValue[bool](a, inTurnMember.Name),
 				IsForced: verb == cluster.VerbRestart && optionValue[bool](a, forceSpareMember.Name),
 				Wait:     true,
-			})
+			}, askMaster)
 		},
 	}
 }
 
-// controlReplicas carries out a request. Around a restart, it compares the pages of the programs.
+// controlReplicas carries out a request. Around a restart, it compares the pages of the programs. If a cut link has
+// interrupted the restart and no page has turned bad, it calls askMaster to repeat the request.
 func (o *operations) controlReplicas(
-	ctx context.Context, view *cluster.View, request cluster.ControlReplicas,
+	ctx context.Context, view *cluster.View, request cluster.ControlReplicas, askMaster func() ([]ReplicaResult, error),
 ) ([]ReplicaResult, error) {
 	comparePages := func(context.Context, []cluster.ReplicaOutcome) map[process.Namespec]string { return nil }
 	if request.Verb == cluster.VerbRestart && o.rollouts != nil {
@@ -164,7 +166,11 @@ func (o *operations) controlReplicas(
 		return nil, err
 	}
 	outcomes := result.([]cluster.ReplicaOutcome)
-	return newReplicaResults(view, outcomes, comparePages(ctx, outcomes)), nil
+	warnings := comparePages(ctx, outcomes)
+	if len(warnings) == 0 && isRepeatable(view, request, outcomes) && o.hasHiddenNodes(ctx) {
+		return askMaster()
+	}
+	return newReplicaResults(view, outcomes, warnings), nil
 }
 
 // permittedReplicaNames returns the value of replicaNamesMember. If the caller may access only a part of a group, it

@@ -72,8 +72,11 @@ type requestState struct {
 // default of startretries.
 const startAttempts = 4
 
-// await makes the request wait for a replica.
+// await makes the request wait for a replica, unless the local node could not see it change.
 func (s *requestState) await(r ReplicaView) {
+	if r.isHidden {
+		return
+	}
 	s.isWaiting = true
 	if r.Info != nil {
 		s.steps += len(r.Info.Replica.FailedOn.Names())

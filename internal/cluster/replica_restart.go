@@ -162,7 +162,7 @@ func (r *replicaRestart) observe() (targets []*restartTarget) {
 
 // spareUnreachable abandons the restart of each old child whose node the Master has been unable to send orders to for
 // unreachableTimeout. It returns the other targets. Without this timeout, the request would wait for as long as those
-// replicas may need to start.
+// replicas may need to start. A hidden node is abandoned at once, because no election would bring it within reach.
 func (r *replicaRestart) spareUnreachable(targets []*restartTarget) (others []*restartTarget) {
 	s := r.scheduler
 	for _, t := range targets {
@@ -176,7 +176,7 @@ func (r *replicaRestart) spareUnreachable(targets []*restartTarget) (others []*r
 			continue
 		}
 		t.unreachableSince = earliest(t.unreachableSince, s.core.currentTime())
-		if end := t.unreachableSince.Add(unreachableTimeout); end.After(s.core.currentTime()) {
+		if end := t.unreachableSince.Add(unreachableTimeout); end.After(s.core.currentTime()) && !t.view.isHidden {
 			s.wake(t.layout.program, end)
 			others = append(others, t)
 			continue

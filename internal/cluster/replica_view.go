@@ -94,6 +94,8 @@ type ReplicaView struct {
 	HasMissedRestart bool
 	// CheckFailure is the answer of the last check before a stop, while the replica fails but is not unhealthy yet.
 	CheckFailure string
+	// isHidden is true if the Master reaches the replica's node, and the local node does not.
+	isHidden bool
 }
 
 // IsUnhealthy reports whether the replica runs as it should, but fails a health check. Info.Unhealthy has the reason.
@@ -164,14 +166,14 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 	}
 	for _, h := range surplus {
 		if h.info != nil {
-			v.addSurplus(h, s.isStandIn(l, h))
+			v.addSurplus(h, s.isStandIn(l, h), s.isHidden(h.node))
 		}
 	}
 	v.summarize(l.view, s.core.currentTime())
 	return v
 }
 
-func (p *ProgramView) addSurplus(h *replicaCopy, isStandIn bool) {
+func (p *ProgramView) addSurplus(h *replicaCopy, isStandIn, isHidden bool) {
 	r := ReplicaView{
 		Name:       h.info.Namespec(),
 		Index:      h.info.Index,
@@ -183,6 +185,7 @@ func (p *ProgramView) addSurplus(h *replicaCopy, isStandIn bool) {
 		WillMove:   h.isLeaving,
 		IsSpare:    h.wasAddedAsSpare(),
 		IsStandIn:  isStandIn,
+		isHidden:   isHidden,
 	}
 	if isStandIn {
 		r.Progress = ReplicaStuck
@@ -246,6 +249,7 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 	v.Progress, v.Reason = s.assessReplica(l, r)
 	if h := r.holder(); h != nil {
 		v.IsBehindCut = s.isBehindCut(h.node)
+		v.isHidden = s.isHidden(h.node)
 	} else {
 		v.IsBehindCut = slices.ContainsFunc(s.candidateNodes(l, r), s.isHidden)
 	}

@@ -148,3 +148,19 @@ func TestProgramMayBeCompleteWhilePeerReachesItsNode(t *testing.T) {
 		t.Errorf("after all nodes have lost n3, the program is %+v", p)
 	}
 }
+
+func TestRestartEndsOnceOnlyTheMasterCanFinishIt(t *testing.T) {
+	for _, ends := range [][2]string{{"n1", "n2"}, {"n2", "n1"}, {"n2", "n3"}, {"n3", "n2"}} {
+		for lead := time.Duration(0); lead < 4*time.Second; lead += 500 * time.Millisecond {
+			l := newRestartLab(t, process.ReplicaOptions{Count: 3})
+			hasEnded := false
+			l.w.Node(ends[0]).requestWithCallback(restartInTurn("mail:send"), func(cluster.Reply) { hasEnded = true })
+			l.w.Run(lead)
+			l.cutBothWays(ends[0], ends[1])
+			l.w.Run(handoverTime)
+			if !hasEnded {
+				t.Errorf("a restart that began on %s %v before it lost %s still waits", ends[0], lead, ends[1])
+			}
+		}
+	}
+}
