@@ -23,6 +23,19 @@ func TestPagesWithPHPAreNoStaticSite(t *testing.T) {
 	}
 }
 
+func TestPHPLayouts(t *testing.T) {
+	checkProjects(t, map[string]projectTest{
+		"script beside pages": {
+			uploaded: files{"index.html": "", "contact.php": "", "Procfile": "web: heroku-php-apache2"},
+			has:      []string{"serve.sh .\n"},
+		},
+		"Drupal": {
+			uploaded: files{"web/index.php": "", "web/sites/default/default.settings.php": ""},
+			shared:   []string{"web/sites/default/files/"},
+		},
+	})
+}
+
 func TestFindBelowLinkedFolder(t *testing.T) {
 	folder := writeProject(t, "shop", files{"site/a/a.php": "", "site/old/a.php": "", "site2/a.php": "", ".gitignore": "old/"})
 	must(t, os.Symlink("site", filepath.Join(folder, "public")))
@@ -42,6 +55,10 @@ func TestIgnoredAccessRulesAreNamed(t *testing.T) {
 		"denial with an unknown condition": {
 			uploaded: files{"index.php": "", ".htaccess": "RewriteCond %{TIME_HOUR} ^0\nRewriteRule .* - [F,L]"},
 			says:     `"RewriteCond %{TIME_HOUR} ^0" from .htaccess`,
+		},
+		"redirect to a login": {
+			uploaded: files{"index.php": "", "a/.htaccess": "RewriteCond %{HTTP_COOKIE} !id\r\nRewriteRule .* /in.php [R,L]"},
+			says:     "redirects that depend on the visitor from a/.htaccess",
 		},
 		"blocked visitors": {
 			uploaded: files{"index.php": "", "lists/.htaccess": "Deny from 192.0.2.1"},

@@ -53,6 +53,9 @@ func configurePHP(d *draft) {
 	if p.isFolder("wp-content") {
 		d.share("wp-content/uploads/")
 	}
+	if site := path.Join(findDocumentRoot(p), "sites/default"); p.has(site + "/*settings.php") { // This is Drupal.
+		d.share(site + "/files/")
+	}
 }
 
 // findDocumentRoot returns the folder that visitors may see, or "".
@@ -60,10 +63,12 @@ func findDocumentRoot(p *project) string {
 	if index := p.find(phpIndexFiles...); index != "" {
 		return path.Dir(index)
 	}
-	// Pages that need no build may have their backend in a subfolder, such as api/.
+	// Pages that need no build may have scripts beside them, such as contact.php or api/index.php.
 	page := p.find("public/index.html", "index.html")
-	hasOtherStack := p.has(serverFiles...) || p.has("package.json", "go.mod", "Gemfile") || isHugoSite(p)
-	if page != "" && !hasOtherStack && p.has(path.Join(path.Dir(page), "*/index.php")) {
+	isOtherServer := func(name string) bool { return path.Ext(name) != ".php" }
+	hasOtherStack := slices.ContainsFunc(p.glob(serverFiles...), isOtherServer) ||
+		p.has("package.json", "go.mod", "Gemfile") || isHugoSite(p)
+	if page != "" && !hasOtherStack && len(p.findBelow(path.Dir(page), "*.php")) > 0 {
 		return path.Dir(page)
 	}
 	return ""

@@ -66,6 +66,10 @@ func usePHPServer(d *draft, root string) string {
 			d.addTask("Move the rule with %q from %s to %s/nginx.conf. nginx cannot test that condition, "+
 				"so it denies the rule's paths to all visitors.", condition, name, phpServerFolder)
 		}
+		if redirectsSomeVisitors(text) {
+			d.addTask("Move the redirects that depend on the visitor from %s to %s/nginx.conf. nginx ignores them, "+
+				"so it serves their paths to all visitors.", name, phpServerFolder)
+		}
 		if regexp.MustCompile(`(?im)^\s*(Require\s+not\s|Deny\s+from\s+\S*[\d.:=])`).MatchString(text) {
 			d.addTask("Move the list of blocked visitors from %s to %s/nginx.conf, because nginx ignores it.", name, phpServerFolder)
 		}
@@ -90,6 +94,17 @@ func needsApache(text string) bool {
 		}
 	}
 	return false
+}
+
+// redirectsSomeVisitors reports whether the text of an .htaccess has a redirect that may guard files, such as one that
+// sends visitors without a cookie to a login page.
+func redirectsSomeVisitors(text string) bool {
+	const (
+		condition  = `^\s*RewriteCond\s+\S*(COOKIE|AUTHORIZATION|REFERER|REMOTE_).*\n`
+		otherLines = `(\s*(#|RewriteCond\s).*\n)*`
+		redirect   = `\s*RewriteRule\s.*[\[,](R|redirect)(=[^4][^\],]*)?[\],]`
+	)
+	return regexp.MustCompile(`(?im)` + condition + otherLines + redirect).MatchString(text)
 }
 
 // findUntestableCondition returns a line of an .htaccess that restricts a denial in a way that htaccess.awk cannot
