@@ -15,12 +15,23 @@ var (
 	builtInCaches = []string{
 		"__pycache__/", "tmp/", "cache/", ".cache/", "/*.log", "*.pid", "*.lock", "celerybeat-schedule*",
 	}
-	// builtInMixed covers no database. A server that runs from .next/standalone, for example, keeps its data there.
+	// builtInMixed covers no database, because some apps keep theirs among packages, build results or logs.
 	builtInMixed = []string{packagesFolder, ".next/", "storage/framework/", "log/", "logs/"}
 )
 
 // packagesFolder holds installed packages, some of which come with databases.
 const packagesFolder = "node_modules/"
+
+// standaloneFolder is a copy of a Next.js project, in which the server runs and stores its uploads.
+const standaloneFolder = ".next/standalone"
+
+// covers is like disposal.covers, but the built-in pattern .next/ does not extend to standaloneFolder.
+func (c classifier) covers(e entry, isParentDisposable bool) bool {
+	if e.isFolder() && strings.HasSuffix(e.name, standaloneFolder) {
+		return c.databases.coversPath(e.name, true)
+	}
+	return c.disposal.covers(e, isParentDisposable)
+}
 
 // disposal decides which files may be lost. Unlike in .gitignore, a negated pattern also takes back a file inside a
 // matching folder, because a pattern without effect would lose data.

@@ -21,6 +21,8 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 		name            string
 		disposable      []string
 		isOfOlderDaemon bool
+		// built names one more file that the prepare command writes.
+		built string
 		// The app writes both trees. The removal of the version must keep only the first.
 		kept, lost fileTree
 		want       Written
@@ -46,6 +48,14 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 			{Top: "media/", Count: 2, Example: "media/2026/a", SharedItems: []string{"media/"}},
 			{Top: "public/", Count: 1, Example: "public/uploads/c", SharedItems: []string{"public/uploads/"}},
 		}},
+	}, {
+		name: "uploads of a standalone Next.js server", disposable: []string{"/admin/.next/"},
+		built: ".next/standalone/server.js",
+		kept:  fileTree{".next/standalone/uploads/a": "A"},
+		lost:  fileTree{".next/standalone/.next/server/a.html": "x", "admin/.next/standalone/a": "x"},
+		want: Written{Groups: []WrittenGroup{{
+			Top: ".next/", Count: 1, Example: ".next/standalone/uploads/a", SharedItems: []string{".next/standalone/uploads/"},
+		}}},
 	}, {
 		name: "database with companions",
 		kept: fileTree{"a/store": database("A"), "a/store-wal": "rows", "a/store-shm": "index"},
@@ -76,6 +86,10 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 			l := newLab(t)
 			l.dir.TemplateTargets = []string{path.Join(l.dir.Path, folder, "site.conf")}
 			l.check(l.build(Switch{Dir: l.dir, To: 1}))
+			if tt.built != "" {
+				l.check(l.write(path.Join(folder, tt.built), "built"))
+				l.check(l.dir.Seal(t.Context(), 1))
+			}
 			if tt.isOfOlderDaemon {
 				l.check(l.dir.Records.removeBaseline(folder))
 			}
