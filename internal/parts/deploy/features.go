@@ -130,16 +130,23 @@ func (u featureUse) describeLack(node string) string {
 		path.Base(u.pos.File), u.pos.Line, u.feature, node, consequence)
 }
 
-// warnAboutOlderNodes names the nodes of an app that delete written files with their version, and check no page.
+// warnAboutOlderNodes names the nodes of an app whose release guards neither written files nor the front page.
 func (t *draftOrder) warnAboutOlderNodes(c clusterStatus) {
 	for _, node := range t.Nodes {
-		hasCode := t.preflights[node].Keep != nil
-		if hasCode && !slices.Contains(c.nodes[node].Features, writtenFilesFeature) {
-			t.warnings.add(node, "this older release of supvisors still prunes the files that the app has written "+
-				"outside its shared paths: upgrade the node")
-			if len(t.preflights[node].DomainNames) > 0 {
-				t.warnings.add(node, "this older release of supvisors does not check the front page: upgrade the node")
-			}
+		if slices.Contains(c.nodes[node].Features, writtenFilesFeature) {
+			continue
+		}
+		warn := func(flaw string) { t.warnings.add(node, "this older release of supvisors "+flaw+": upgrade the node") }
+		preflight := t.preflights[node]
+		hasCode := preflight.Keep != nil
+		if hasCode {
+			warn("still prunes the files that the app has written outside its shared paths")
+		}
+		if hasCode && len(preflight.DomainNames) > 0 {
+			warn("does not check the front page")
+		}
+		if len(preflight.Replicas.Removed) > 0 {
+			warn("does not check whether the programs that leave it have a database there")
 		}
 	}
 }

@@ -57,7 +57,7 @@ func (t *draftOrder) checkLeftData(programs []*cluster.ProgramView) {
 		losesData := len(left) == len(users) && t.DataNode == "" && options.Sticky != config.StickyNever
 		for _, node := range left {
 			data := t.preflights[node].Data
-			add(node, data.StrayDatabases, "keep such a file in a path of shared=, "+move+
+			add(node, data.StrayDatabases, "share its path, or move it from HOME to a shared folder; then "+move+
 				"; or list it in disposable if it may be lost")
 			if losesData {
 				add(node, data.Databases, move+"; or set sticky=false to leave that data behind")

@@ -190,7 +190,8 @@ func (d Dir) FindDroppedHomes(ctx context.Context, used config.App) (messages []
 		// The deploy deletes nothing there, so a folder that cannot be read need not stop it.
 		if names, _ := d.findHomeDatabases(ctx, home); len(names) > 0 {
 			messages = append(messages, fmt.Sprintf("user: the app has written %s, but this version has another HOME: "+
-				"stop the app and move the data to a path of shared=, or set disposable=%s to leave it behind",
+				"first deploy a shared folder, then stop the app and move the data there; "+
+				"or set disposable=%s to leave it behind",
 				Written{Folder: home, Databases: names}.DescribeDatabases(), d.extendDisposable(names)))
 		}
 	}

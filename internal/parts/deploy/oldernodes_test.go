@@ -1,0 +1,25 @@
+package deploy
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func TestOlderNodeThatLosesProgramIsNamed(t *testing.T) {
+	var leaving preflightResult
+	leaving.Replicas.Removed = []process.Namespec{{Group: "shop", Process: "web"}}
+	order := draftOrder{
+		Request:    rollout.Request{Nodes: []string{"new", "old", "unused"}},
+		preflights: map[string]preflightResult{"new": leaving, "old": leaving},
+	}
+	var upgraded nodeStatus
+	upgraded.Features = append(upgraded.Features, writtenFilesFeature)
+	order.warnAboutOlderNodes(clusterStatus{nodes: map[string]nodeStatus{"new": upgraded}})
+	got := order.warnings.lines()
+	if len(got) != 1 || !strings.HasPrefix(got[0], "old: ") || !strings.Contains(got[0], "have a database there") {
+		t.Errorf("got the warnings %q, want one about the database on the old node", got)
+	}
+}
