@@ -156,7 +156,8 @@ bench:
 
 # what takes too long for each change. It goes on after a failure, and takes hours
 nightly:
-	$(MAKE) --keep-going test test-all race e2e nemesis apps stacks ansible upgrade-test systemd platforms sim planted fuzz bench vulncheck SEEDS=1700; \
+	$(MAKE) --keep-going test test-all race e2e nemesis apps stacks ansible upgrade-test packages-test systemd platforms \
+		cross-client sim planted fuzz bench vulncheck SEEDS=1700; \
 		status=$$?; $(MAKE) sim-new && exit $$status
 
 # builds and vets the client for macOS and Windows. Its tests need Linux, so an overlay hides them from go vet
