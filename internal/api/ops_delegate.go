@@ -43,8 +43,8 @@ func (o *operations) hasHiddenNodes(ctx context.Context) bool {
 	return slices.ContainsFunc(v.Instances, v.IsHidden)
 }
 
-// isRepeatable reports whether a request is a restart in turn that only a cut link has kept from succeeding. Such a
-// restart causes no outage, so the Master can do it again. A manual task must not run twice, though.
+// isRepeatable reports whether a request is a rolling restart that failed only because of a cut link. Such a restart
+// causes no outage, so the Master can repeat it, unless it includes a manual task, which must not run twice.
 func isRepeatable(v *cluster.View, request cluster.ControlReplicas, outcomes []cluster.ReplicaOutcome) bool {
 	isCutShort := false
 	for _, outcome := range outcomes {

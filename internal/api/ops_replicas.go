@@ -146,8 +146,8 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 	}
 }
 
-// controlReplicas carries out a request. Around a restart, it compares the pages of the programs. If a cut link has
-// interrupted the restart and no page has turned bad, it calls askMaster to repeat the request.
+// controlReplicas carries out a request. For a restart, it compares each program's front page before and after. If a
+// cut link has interrupted the restart and no page has begun to fail, it calls askMaster to repeat the request.
 func (o *operations) controlReplicas(
 	ctx context.Context, view *cluster.View, request cluster.ControlReplicas, askMaster func() ([]ReplicaResult, error),
 ) ([]ReplicaResult, error) {

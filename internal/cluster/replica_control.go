@@ -127,7 +127,7 @@ type control struct {
 	before map[controlledID]ReplicaView
 	// restart is nil for the other verbs.
 	restart *replicaRestart
-	// hasSucceeded is true while a restart has replaced a replica, and has left out only those that are out of reach.
+	// hasSucceeded is true while a restart has replaced at least one replica, and has skipped only unreachable replicas.
 	hasSucceeded bool
 }
 

@@ -72,7 +72,8 @@ type requestState struct {
 // default of startretries.
 const startAttempts = 4
 
-// await makes the request wait for a replica, unless the local node could not see it change.
+// await makes the request wait for a replica. It skips a replica whose node only the Master reaches, because the local
+// node receives no updates about that replica.
 func (s *requestState) await(r ReplicaView) {
 	if r.isHidden {
 		return

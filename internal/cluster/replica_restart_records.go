@@ -24,8 +24,8 @@ func (s *replicaScheduler) beginRestartRecords(ctl *control) (records []settings
 	return records
 }
 
-// hasSucceededWithinReach reports whether the stored restart should stay in force. A replica that is out of reach fails
-// the command, but may still run on a node that is away, and the restart is stored for just that case. At least one
+// hasSucceededWithinReach reports whether the stored restart should stay in force. An unreachable replica makes the
+// command fail, but the stored restart is still needed to replace that replica when its node returns. At least one
 // replica must have restarted, because otherwise nothing shows that a new child works.
 func (r *replicaRestart) hasSucceededWithinReach(outcomes []ReplicaOutcome) bool {
 	failures := matching(outcomes, func(o ReplicaOutcome) bool { return o.Err != nil || o.Progress != ReplicaReady })
@@ -148,7 +148,7 @@ func (p *ProcessInfo) isLaunching() bool {
 	return p != nil && p.State == process.Starting && p.PID == 0 && p.Waiting == ""
 }
 
-// copyRestarts copies the fields that say what the node knew when the child began.
+// copyRestarts copies the fields that record which restarts and secrets the node knew when the child started.
 func (r *ReplicaStatus) copyRestarts(from ReplicaStatus) {
 	r.TracksRestarts = from.TracksRestarts
 	r.Restarts = from.Restarts

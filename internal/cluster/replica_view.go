@@ -45,7 +45,8 @@ type ProgramView struct {
 	// DegradedSince is when the local node first saw fewer RUNNING replicas than desired, or a job that no node can
 	// run. It is zero if the program is not degraded. The end of a roll-out restarts it.
 	DegradedSince time.Time
-	// MayBeComplete is true if the program is degraded only by replicas with IsBehindCut. A change restarts DegradedSince.
+	// MayBeComplete is true if the program is degraded only by replicas with IsBehindCut, which may in fact be running.
+	// DegradedSince is reset whenever this field changes.
 	MayBeComplete bool
 	// IsUneven is true if a rebalance would move a replica.
 	IsUneven bool
@@ -70,7 +71,8 @@ type ReplicaView struct {
 	Progress ReplicaProgress
 	// Reason is a clause that says why the replica does not run. It is empty if Progress is ReplicaReady.
 	Reason string
-	// IsBehindCut is true if the replica is, or may be, on a node that only other nodes reach. They know its state.
+	// IsBehindCut is true if the replica is, or may be, on a node that a cut link separates from the local node. Only the
+	// other nodes know the replica's state.
 	IsBehindCut bool
 	// IsStopped is true if the replica should not run until a user starts it.
 	IsStopped bool

@@ -331,8 +331,8 @@ func (c *Core) expireSilentPeers() {
 	}
 }
 
-// handlePeerLinkCut stops waiting for ticks that cannot arrive, unless the user has raised the timeout in order to
-// outlast faults of the network.
+// handlePeerLinkCut marks the peer as unresponsive at once, because its ticks cannot arrive. It does nothing if the
+// user has raised InactivityTicks to tolerate network faults.
 func (c *Core) handlePeerLinkCut(ev PeerLinkCut) {
 	n := c.byID[ev.Identifier]
 	if n == nil || n == c.self || n.state != InstanceRunning || c.cfg.InactivityTicks > minTicks {

@@ -20,8 +20,9 @@ func Finish(ctx context.Context, dir string, accounts []Account) (folders []stri
 	return finishStore(ctx, dir, accounts, false)
 }
 
-// Borrow is like Extract and Finish for the copy in the folder from, but needs almost no space: dir gets hard links to the
-// verified files. The copy stays usable until one of them is changed, so the caller must give it up before that.
+// Borrow is like Extract and Finish for the copy in the folder from, but needs almost no space: dir gets hard links to
+// the verified files. A change to such a file would corrupt the copy, so the caller must remove the copy before any
+// file changes.
 func Borrow(ctx context.Context, from, dir string, accounts []Account) (folders []string, err error) {
 	base, x, err := openStore(from)
 	if err != nil {
@@ -85,7 +86,7 @@ type finisher struct {
 	accounts []Account
 	entries  *cursor
 	mayChown bool
-	// isBorrowed permits files that a copy shares.
+	// isBorrowed permits files that are hard-linked to a copy; see Borrow.
 	isBorrowed bool
 }
 

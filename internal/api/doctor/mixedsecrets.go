@@ -25,7 +25,7 @@ func mixedSecrets(v *cluster.View) (found []Problem) {
 				Name:     p.Name.String(),
 				App:      p.Name.Group,
 				Check:    Replicas,
-				Problem: fmt.Sprintf("%d of %d replicas started before a change of secrets that others of the app have",
+				Problem: fmt.Sprintf("%d of %d replicas started before a change of secrets that other replicas of the app use",
 					len(outdated), p.Running),
 				Hint: "if the secrets are correct, apply them with supervisorctl restart --rolling " + p.Name.String(),
 			})
@@ -34,8 +34,8 @@ func mixedSecrets(v *cluster.View) (found []Problem) {
 	return found
 }
 
-// expectedSecretsClock returns the clock of the newest secrets among the replicas of a program. The app's other
-// programs count only if a restart should have applied their secrets to this program too, because a user may restart
+// expectedSecretsClock returns the clock of the newest secrets among the replicas of a program. The secrets of the
+// app's other programs count only if they predate the last attempt to restart this program, because a user may restart
 // just the program that needs a secret.
 func expectedSecretsClock(v *cluster.View, p *cluster.ProgramView) (expected int64) {
 	attempt := v.Settings.LastRestartAttempt(p.Name.Group, p.Name.Process)

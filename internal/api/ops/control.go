@@ -60,7 +60,7 @@ const (
 	EventNoProcess EventKind = "no_process" // The user has given the unknown name Name.
 	EventNoGroup   EventKind = "no_group"   // Name is an unknown group.
 	EventNote      EventKind = "note"       // Text reports progress, or a step that was skipped.
-	EventWarning   EventKind = "warning"    // Text reports harm that a successful step has done.
+	EventWarning   EventKind = "warning"    // Text reports a problem that a successful step has caused.
 	EventAdvice    EventKind = "advice"     // Text is an explanation that scripts do not need.
 )
 

@@ -27,7 +27,8 @@ const (
 	hopelessFailures = 10
 	// maxClosedTabs is the highest fraction of requests that visitors may abandon by closing a tab during a long poll.
 	maxClosedTabs = 0.5
-	// A version with doubtful responses must serve minServedShare of the requests that the old one would have served.
+	// minServedShare applies to a version with responses in RequestTally.Doubtful. That version must serve at least this
+	// fraction of the requests that the old version would have served.
 	minServedShare = 0.1
 )
 
@@ -111,14 +112,14 @@ func (t RequestTally) exceedsOldShare(failed, requests uint64) bool {
 	return failed >= minFailures && min(1, float64(failed)/float64(requests)) > toleratedFactor*t.OldShare+toleratedShare
 }
 
-// hasStoppedServing reports whether doubtful responses have replaced nearly all that the previous version served. A mere
-// rise proves nothing, because any visitor can send bad requests or leave a stream.
+// hasStoppedServing reports whether nearly all requests that the previous version would have served now get status 400
+// or stall. A smaller increase proves nothing, because any visitor can send bad requests or close a stream.
 func (t RequestTally) hasStoppedServing(isFinal bool) bool {
 	needed := uint64(hopelessFailures)
 	if isFinal {
 		needed = minFailures
 	}
-	// Long polls are served late, so the requests that are still under way speak for the version.
+	// Long polls are served late, so open requests count in the new version's favor.
 	tolerated := min(toleratedFactor*t.OldDoubtfulShare+toleratedShare, maxClosedTabs)
 	if t.OldServed < needed || float64(t.Doubtful) <= tolerated*float64(t.Ended+uint64(t.Open)) {
 		return false

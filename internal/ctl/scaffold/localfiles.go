@@ -61,8 +61,8 @@ func (d *draft) protectLocalFiles() {
 	}
 }
 
-// nameOmittedVariables names the variables of .env that the imported file lacks. Many frameworks load both files, but
-// the values of .env may be those for development, so the user decides.
+// nameOmittedVariables tells the user which variables of .env the imported file lacks. Many frameworks load both files,
+// but .env may hold development values, so the user decides whether to import them.
 func (d *draft) nameOmittedVariables(imported string) {
 	p := d.project
 	provided := listVariables(p.read(imported))

@@ -149,7 +149,7 @@ func configureDjango(d *draft) {
 		d.prepare = append(d.prepare, python+" manage.py collectstatic --noinput")
 	}
 	if p.mentions(`contrib\.staticfiles`, settings...) && !p.mentions("whitenoise", settings...) {
-		d.addTask("Add WhiteNoise to the project if it has static files, because its server does not serve them.")
+		d.addTask("Add WhiteNoise to the project if it has static files, because the app server does not serve them.")
 	}
 	if media := p.search(`^MEDIA_ROOT\s*=.*BASE_DIR[\s,/]+["'](\w[\w/-]*)["']\)*[ \t]*(?:#.*)?$`, settings...); media != "" {
 		d.share(path.Clean(media) + "/")
@@ -193,7 +193,7 @@ func proposeDjangoServer(d *draft, python, site string, settings []string) {
 	}
 }
 
-// proposeCelery proposes a worker, and a clock if the project has periodic tasks.
+// proposeCelery proposes a worker, and the beat scheduler if the project has periodic tasks.
 func proposeCelery(d *draft, python, site string, settings []string) {
 	p := d.project
 	app := p.find(site+"/celery.py", site+"/celery_app.py")
@@ -209,7 +209,8 @@ func proposeCelery(d *draft, python, site string, settings []string) {
 		d.proposeProgram("beat", celery+" beat --scheduler django_celery_beat.schedulers:DatabaseScheduler")
 	case p.mentions(`(?i)^[^#\n]*(beat_schedule|add_periodic_task)`, code...):
 		d.useRow("Celery beat")
-		// The file has the time of each task's last run. In the version's folder, each deploy would postpone the tasks.
+		// The file has the time of each task's last run. If the file were in the version's folder, each deploy would lose
+		// those times and postpone the tasks.
 		d.proposeProgram("beat", celery+` beat --schedule "$HOME/celerybeat-schedule-$SUPERVISOR_GROUP_NAME"`)
 	}
 }

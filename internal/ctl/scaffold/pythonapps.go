@@ -39,8 +39,8 @@ func createsPythonApp(class string) func(*project) bool {
 	}
 }
 
-// findPythonApp searches the project for an app of the given class, Flask or FastAPI. If several may be the one to
-// serve, it asks the user to check its choice.
+// findPythonApp searches the project for an app of the given class, Flask or FastAPI. If there are several candidates,
+// it chooses the highest rank and asks the user to check that choice.
 func findPythonApp(d *draft, class string) (app pythonApp, isFound bool) {
 	apps := listPythonApps(d.project, class)
 	if len(apps) == 0 {

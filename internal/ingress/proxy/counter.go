@@ -36,7 +36,7 @@ type programStatus struct {
 	status  int
 }
 
-// countResult counts the result of a client's request. f is nil if the status of the response decides.
+// countResult counts the result of a client's request. f is nil if the request counts by its response status alone.
 func (c *counter) countResult(x *exchange, f *failure) {
 	p, status := x.program, x.status
 	var elapsed time.Duration
@@ -99,7 +99,7 @@ func (c *counter) replicaItem(r *replica) *route.ReplicaCounts {
 	return c.replicas.item(replicaVersion{name: r.Name, version: r.Version}, first)
 }
 
-// countStalls counts the responses that hang in their body, first as open and then as timed out.
+// countStalls counts the responses whose body has stalled: as open until the response timeout, and then as timed out.
 func (c *counter) countStalls(answered []*attempt) {
 	for _, a := range answered {
 		switch silence := a.body.silence(); {

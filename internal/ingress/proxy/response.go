@@ -12,16 +12,17 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/route"
 )
 
-// A responseBody decides how a request counts, because a response can still break or hang after a good head. Only the
-// time within Read is held against the replica, so a client that reads slowly fails nothing.
+// A responseBody counts a request as served or failed, because a response can still break or stall after its headers.
+// Only the time spent in Read counts against the replica, so a slow client causes no failure.
 type responseBody struct {
 	io.ReadCloser
 	attempt *attempt
-	// headAt is the age of the exchange when the head arrived.
+	// headAt is the time from the start of the exchange to the arrival of the response headers.
 	headAt time.Duration
 	// hasResumed is true if data has arrived noticeably later than the head, as in a stream or a long download.
 	hasResumed bool
-	// readAt is the age of the exchange, plus 1 ns, when the current Read began. It is 0 between the calls.
+	// readAt is the time from the start of the exchange to the start of the current Read, plus 1 ns so that 0 can mean
+	// that no Read is in progress.
 	readAt    atomic.Int64
 	isCounted atomic.Bool
 }

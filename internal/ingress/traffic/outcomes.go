@@ -21,7 +21,7 @@ type Outcomes struct {
 	// Entered counts the recent requests to all versions, and Slow those of them that were answered after seconds.
 	Entered uint64 `json:"entered"`
 	Slow    uint64 `json:"slow"`
-	// Doubtful has the served and the doubtful requests of route.ReplicaCounts, and counts the latter as failed.
+	// Doubtful has Served plus Doubtful of route.ReplicaCounts as its requests, and Doubtful alone as its failures.
 	Doubtful Baseline `json:"doubtful,omitzero"`
 	// IsEstimate is true if a node has reported only its Baseline. Such a node does not record abandoned requests.
 	IsEstimate bool `json:"-"`

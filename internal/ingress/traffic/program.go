@@ -32,7 +32,7 @@ type version struct {
 	requests series
 	// waits is like requests, but also counts a request as failed if its client left early.
 	waits series
-	// doubtful has the served and the doubtful requests, and counts the latter as failed.
+	// doubtful has Served plus Doubtful of route.ReplicaCounts as its requests, and Doubtful alone as its failures.
 	doubtful    series
 	lastTimeout time.Time
 	replicas    map[string]route.ReplicaCounts

@@ -51,7 +51,8 @@ func (p *program) describeStreak(now time.Time) (f Failures, isLasting bool) {
 	return f, counted >= minStreak && now.Sub(s.first) >= minStreakAge && now.Sub(s.last) <= streakMemory
 }
 
-// addToStreak ignores the failures that may be the last requests to a version that was rolled back.
+// addToStreak adds counts to the streak of v. It skips failures that may belong to the last requests to a version that
+// was rolled back.
 func (p *program) addToStreak(now time.Time, v *version, c route.ProgramCounts) {
 	for _, other := range p.versions {
 		isDraining := other.number > v.number && now.Sub(other.ended) < p.requestTimeout+reportLag

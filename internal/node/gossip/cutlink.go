@@ -6,16 +6,17 @@ import (
 	"time"
 )
 
-// If only the link between two nodes is cut, memberlist reaches the peer through other nodes, and reports nothing. Three
-// observations together tell such a cut from a busy or failed peer: the peer's stream is overdue, its kernel does not
-// answer a connection attempt, and it then responds to a witness.
+// If only the link between two nodes is cut, memberlist reaches the peer through other nodes, and reports nothing.
+// Three observations together distinguish such a cut from a busy or failed peer: the peer's stream is overdue, a
+// connection attempt is neither accepted nor refused, and the peer then responds to a ping from a third node, the
+// witness.
 
 // overdueAfter is how long a stream may carry no entry before its link is tested. A member publishes a tick every five
 // seconds, so a healthy cluster tests no link.
 const overdueAfter = 6 * time.Second
 
-// dialFailed reports that a connection attempt to a peer was not answered. lastDataAt is the peer's value of that field
-// before the attempt.
+// dialFailed reports that a peer has neither accepted nor refused a connection. lastDataAt is the value that
+// peer.lastDataAt had before the attempt.
 type dialFailed struct {
 	peer       *peer
 	lastDataAt *time.Time

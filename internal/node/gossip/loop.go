@@ -73,7 +73,7 @@ type peer struct {
 	lastDataAt atomic.Pointer[time.Time]
 	// overdue calls testLink when the stream falls silent. It is nil before the first data.
 	overdue *time.Timer
-	// isUnreachable is true from a failure of that test until data or the confirmation of a witness arrives.
+	// isUnreachable is set when testLink fails. It is cleared when data arrives, or a witness reaches the peer.
 	isUnreachable bool
 
 	// gossipedEpoch is the epoch in the peer's most recent gossip update.

@@ -28,7 +28,7 @@ type copier struct {
 	*keeper
 	// attempted is the start of the last copy, or its end if it has failed. It has monotonic time, unlike the record.
 	attempted time.Time
-	// failures counts the attempts since the last copy, and refusals those of them that have failed on the receiver.
+	// failures counts the failed attempts since the last copy. refusals counts only the failures on the receiving node.
 	failures, refusals int
 	measured           time.Time
 	// copied is the claim to which the fields above apply.

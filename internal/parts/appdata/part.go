@@ -47,7 +47,8 @@ type Rollouts interface {
 	FindMissingDatabases(ctx context.Context, app string) ([]string, error)
 	// FindDataDatabases returns the paths of those that it has written inside its data.
 	FindDataDatabases(ctx context.Context, app string) ([]string, error)
-	// FindMissingFiles returns the paths of the other files that it has written outside its data, or of their folders.
+	// FindMissingFiles returns the paths of the files, other than databases, that an app has written outside its data. A
+	// folder may stand for the files in it.
 	FindMissingFiles(ctx context.Context, app config.App) ([]string, error)
 	// FindUnlistedLinks returns the shared paths that the version in use does not list, but uses, as after a rollback.
 	// AddLinks makes the version on another node use them too.

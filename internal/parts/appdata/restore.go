@@ -124,7 +124,7 @@ type restore struct {
 	header datafile.Header
 	// borrowedCopy is the number of the local copy that becomes the data, or 0.
 	borrowedCopy int
-	// notes says what else has been set aside.
+	// notes tells the user about data that other nodes have set aside, and about local copies that were set aside.
 	notes []string
 }
 
@@ -153,8 +153,9 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 		},
 		func(record *datadir.Record) error { return r.decide(ctx, record) })
 	if snapshot.IsNoSpace(err) {
-		err = fmt.Errorf("%w; the current data is kept, so both must fit: choose another node with --nodes, or free "+
-			"some space, if need be by restoring with --empty and removing what that sets aside", err)
+		err = fmt.Errorf("%w; the current data is kept, so the disk needs room for the restored data too: "+
+			"choose another node with --nodes, or free some space; "+
+			"as a last resort, restore with --empty and delete the data that is then set aside", err)
 	}
 	if err != nil {
 		return response{}, fmt.Errorf("nothing was restored: %w", err)
@@ -175,8 +176,8 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	return response{Result: result}, err
 }
 
-// fetch puts the snapshot into a new folder, and returns the names of its top folders. A copy on this node that does not
-// fit on the disk twice becomes the data itself.
+// fetch puts the snapshot into a new folder, and returns the names of its top folders. If the source is a local copy
+// and the disk has no room to duplicate it, fetch creates hard links to the copy's files instead.
 func (r *restore) fetch(ctx context.Context, dir string, accounts []snapshot.Account) ([]string, error) {
 	if r.call.Source == ops.FromNothing {
 		return nil, nil
@@ -292,7 +293,8 @@ func serveYield(ctx context.Context, k *keeper, c call) (response, error) {
 	return r, nil
 }
 
-// stage lets receive create and finish a folder of package snapshot, and stages the named top folders for a claim.
+// stage calls receive to create a snapshot folder and finish it, as snapshot.Finish does. It then stages the top
+// folders that receive returns, for a claim.
 func (k *keeper) stage(
 	ctx context.Context, app config.App, c sticky.Claim,
 	receive func(dir string) (names []string, err error), decide func(*datadir.Record) error,

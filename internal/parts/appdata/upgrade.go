@@ -29,8 +29,9 @@ type upgradeHold struct {
 	done chan struct{}
 }
 
-// hold delays upgrades until end has been called and ctx has ended. With the context of a request, that includes the
-// response. While an upgrade waits, hold refuses work that isNew, unless it continues a command for the same app.
+// hold delays upgrades until end has been called and ctx has ended. If ctx belongs to a request, upgrades thus also
+// wait for the response. isNew is true for the first step of a move or restore. While an upgrade waits, hold refuses
+// such a step, unless the same app already has a hold.
 func (g *upgradeGate) hold(ctx context.Context, app string, isNew bool) (end func(), err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -54,7 +54,7 @@ func (o operation) run(ctx context.Context, verb ops.Verb) error {
 	var fault error // fault is the first failure of the name as a whole.
 	o.runner.Observe = func(e ops.Event) error {
 		switch {
-		case e.Kind == ops.EventWarning: // The notice of a success would disappear unread.
+		case e.Kind == ops.EventWarning: // Shown as a failure, because a success notice might vanish unread.
 			failures = append(failures, e.Text)
 		case e.Status == rpc.Success, verb == ops.Restart && !e.IsFailure():
 		case e.Kind == ops.EventNoGroup:

@@ -159,7 +159,8 @@ func (p *Part) FindMissingDatabases(ctx context.Context, name string) (paths []s
 	return slices.Compact(paths), err
 }
 
-// FindMissingFiles is like FindMissingDatabases for the other files, or their folders. It ignores the home folders.
+// FindMissingFiles is like FindMissingDatabases, but for files that are not databases. A folder may stand for the files
+// in it. The home folders are not searched.
 func (p *Part) FindMissingFiles(ctx context.Context, app config.App) (paths []string, err error) {
 	err = p.apps.inPathOf(&app, func(dir appdir.Dir) error {
 		s := p.apps.newSwitch(dir, 0)

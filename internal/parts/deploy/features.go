@@ -146,7 +146,7 @@ func (t *draftOrder) warnAboutOlderNodes(c clusterStatus) {
 			warn("does not check the front page")
 		}
 		if len(preflight.Replicas.Removed) > 0 {
-			warn("does not check whether the programs that leave it have a database there")
+			warn("does not check whether the programs that move off the node have a database there")
 		}
 	}
 }

@@ -57,7 +57,7 @@ func (t *draftOrder) checkLeftData(programs []*cluster.ProgramView) {
 		losesData := len(left) == len(users) && t.DataNode == "" && options.Sticky != config.StickyNever
 		for _, node := range left {
 			data := t.preflights[node].Data
-			add(node, data.StrayDatabases, "share its path, or move it from HOME to a shared folder; then "+move+
+			add(node, data.StrayDatabases, "add its path to shared=, or move it from HOME to a shared folder; then "+move+
 				"; or list it in disposable if it may be lost")
 			if losesData {
 				add(node, data.Databases, move+"; or set sticky=false to leave that data behind")
@@ -66,8 +66,9 @@ func (t *draftOrder) checkLeftData(programs []*cluster.ProgramView) {
 	}
 }
 
-// findDataUsers returns the nodes whose data a program of an app uses. Each eligible node has the processes of a job, so
-// only the services show where the data is. If none of those has a replica, the written data decides.
+// findDataUsers returns the nodes whose data a program of an app uses. Only services show where the data is, because a
+// job has processes on every eligible node. If no service has a replica on a node, the result is the nodes on which the
+// app has written data.
 func (t *draftOrder) findDataUsers(p *cluster.ProgramView, programs []*cluster.ProgramView) []string {
 	holdersOf := func(p *cluster.ProgramView) (nodes []string) {
 		for _, r := range p.Replicas {

@@ -13,8 +13,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A restart applies changed secrets, so it can break a page as a deploy can. Outside a deploy, a bad page fails no
-// start. The restart therefore only compares the pages, and warns its user.
+// A restart applies changed secrets, so it can break a page as a deploy can. Outside a deploy, a failing page does not
+// make a start fail. The restart therefore only compares the pages, and warns the user.
 
 // restartPagePause is the time between two requests to a restarted replica that responds badly.
 const restartPagePause = 250 * time.Millisecond
@@ -40,7 +40,7 @@ func (p *Part) WatchPages(
 	}
 }
 
-// warnOfBrokenPages returns a warning for each program in before of which a restarted replica responds badly.
+// warnOfBrokenPages returns a warning for each program whose page worked before, and fails on a restarted replica.
 func (p *Part) warnOfBrokenPages(
 	ctx context.Context, before pageSeries, outcomes []cluster.ReplicaOutcome,
 ) map[process.Namespec]string {
@@ -71,7 +71,8 @@ func (p *Part) probeGoodPage(ctx context.Context, r cluster.ReplicaView) (series
 	return series.With(*response), response.IsGood()
 }
 
-// probeBadPage matches a replica that responds only badly, until a deploy would reject it or it can no longer be asked.
+// probeBadPage matches a replica whose responses are all bad. It repeats the request until a response is good, enough
+// have failed to reject a deploy, or the replica can no longer be asked.
 func (p *Part) probeBadPage(ctx context.Context, r cluster.ReplicaView) (series rollout.PageSeries, isMatch bool) {
 	for response := p.askReplica(ctx, r); response != nil; response = p.askReplica(ctx, r) {
 		series = series.With(*response)

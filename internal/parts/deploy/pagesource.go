@@ -18,9 +18,9 @@ import (
 // pageTimeout limits one request for a page, unless request_timeout is shorter.
 const pageTimeout = 10 * time.Second
 
-// oldPagePatience is the probe.Visit.Patience for the old version. The new version has pageTimeout, so that a page that
-// was always slow does not fail by chance.
-const oldPagePatience = 2 * time.Second
+// oldPageFollowUpTimeout is the probe.Visit.FollowUpTimeout for the old version. The new version gets the longer
+// pageTimeout, so that a page that was always slow does not fail by chance.
+const oldPageFollowUpTimeout = 2 * time.Second
 
 // fetchPage asks a local replica directly, so that the request counts in no statistic of the ingress.
 func fetchPage(ctx context.Context, spec *process.Spec, entry domain.Entry, limit time.Duration) rollout.PageResponse {
@@ -33,10 +33,10 @@ func fetchPage(ctx context.Context, spec *process.Spec, entry domain.Entry, limi
 
 // visitPage is like fetchPage, but also finds out whether the page loads completely.
 func visitPage(
-	ctx context.Context, deps *Deps, spec *process.Spec, entry domain.Entry, patience time.Duration,
+	ctx context.Context, deps *Deps, spec *process.Spec, entry domain.Entry, followUpTimeout time.Duration,
 ) rollout.PageResponse {
 	timeout := min(spec.RequestTimeout, pageTimeout)
-	visit := probe.Visit{Port: spec.Replica.Port, Entry: entry, Timeout: timeout, Patience: patience}
+	visit := probe.Visit{Port: spec.Replica.Port, Entry: entry, Timeout: timeout, FollowUpTimeout: followUpTimeout}
 	app, _ := deps.Supervisor.Loaded().App(spec.Group)
 	for _, web := range app.WebPrograms {
 		visit.AppEntries = append(visit.AppEntries, web.Domains...)
@@ -55,7 +55,7 @@ type pageQuery struct {
 	// Entry is the first entry in the domain option of the new version. If the replica does not serve that entry, the
 	// node requests the first entry of the replica's own domain option.
 	Entry domain.Entry `json:"entry,omitzero"`
-	// IsVisit asks for rollout.PageResponse.IsComplete. Older nodes ignore it.
+	// IsVisit makes the node load the whole page and set rollout.PageResponse.IsComplete. Older nodes ignore this field.
 	IsVisit bool `json:"visit,omitempty"`
 }
 
@@ -109,7 +109,8 @@ func (o *oldPages) ask(
 	for _, replica := range findOldReplicas(o.deps.Scheduler.View(), program, r.To.Number) {
 		q.Replica, q.Version = replica.Name, replica.Info.Replica.Version
 		for {
-			// One incomplete page ends the visits, so the last response is complete only if all of them were.
+			// After a good but incomplete response, only the status is requested. The last response is therefore complete
+			// only if the good responses before it were.
 			q.IsVisit = !series.Last.IsGood() || series.Last.IsComplete
 			response := o.askNode(ctx, replica.Nick, q)
 			if response == nil {
@@ -147,7 +148,7 @@ func (o *oldPages) askLocal(ctx context.Context, q pageQuery) *rollout.PageRespo
 	}
 	var response rollout.PageResponse
 	if q.IsVisit {
-		response = visitPage(ctx, o.deps, p.Spec, q.Entry, oldPagePatience)
+		response = visitPage(ctx, o.deps, p.Spec, q.Entry, oldPageFollowUpTimeout)
 		response.Fault = "" // The status can still count against the new version.
 	} else {
 		response = fetchPage(ctx, p.Spec, q.Entry, pageTimeout)

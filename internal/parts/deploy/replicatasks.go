@@ -26,7 +26,7 @@ const (
 	// failoverWait is how long after a node's last tick a roll-out still waits for the replicas of that node. By then
 	// the node is lost, or a Master that reaches it has taken over, unless several links are cut.
 	failoverWait = time.Minute
-	// catchUpWait is how long a committed roll-out waits for a node that it has left out to replace a replica.
+	// catchUpWait is how long a committed roll-out waits for a left-out node to catch up and replace its replicas.
 	catchUpWait = time.Minute
 )
 

@@ -26,9 +26,9 @@ type partition struct {
 	isWaiting bool
 	// isHeard is true once a majority of the voters has sent a tick after cutOffAt.
 	isHeard bool
-	// doubted has the versions that the exclusive services of apps had here during the partition, until they are known
-	// to be current or are replaced.
-	doubted map[process.Namespec]int
+	// unconfirmedVersions maps each exclusive service of an app to its local version during the partition. An entry is
+	// deleted once that version is known to be current, or has been replaced.
+	unconfirmedVersions map[process.Namespec]int
 }
 
 // observe updates p from the lease view and the cluster view. mono is a reading of fence.Now, and
@@ -43,10 +43,10 @@ func (p *partition) observe(v *lease.View, view *cluster.View, voters []string, 
 	}
 	// A shorter silence may be the election after the loss of the leader, which must not delay a failover.
 	if p.hadMajority && (isMinority || mono-v.LeaderSeenAt >= p.lease) {
-		p.doubtServices(view)
+		p.recordUnconfirmedVersions(view)
 	}
 	if p.cutOffAt.IsZero() {
-		maps.DeleteFunc(p.doubted, func(name process.Namespec, version int) bool {
+		maps.DeleteFunc(p.unconfirmedVersions, func(name process.Namespec, version int) bool {
 			own := findOwnOffer(view, view.Program(name))
 			return own == nil || !own.IsOutdated && (own.Version != version || !p.holdsBackService(view, name, version))
 		})
@@ -81,16 +81,16 @@ func (p *partition) holdsBack(view *cluster.View, name process.Namespec) bool {
 	return !p.cutOffAt.IsZero() && hasOtherVersion(view, program, own)
 }
 
-// doubtServices notes the local version of each exclusive service of an app. A node that knows that it is outdated may
-// already be installing the current version, so it keeps its earlier note.
-func (p *partition) doubtServices(view *cluster.View) {
-	if p.doubted == nil {
-		p.doubted = map[process.Namespec]int{}
+// recordUnconfirmedVersions records the local version of each exclusive service of an app. If the service is known to
+// be outdated, its earlier entry stays, because the node may already be installing the current version.
+func (p *partition) recordUnconfirmedVersions(view *cluster.View) {
+	if p.unconfirmedVersions == nil {
+		p.unconfirmedVersions = map[process.Namespec]int{}
 	}
 	for _, program := range view.Programs {
 		own := findOwnOffer(view, program)
 		if own != nil && own.IsExclusive && !own.IsJob && own.Version != 0 && !own.IsOutdated {
-			p.doubted[program.Name] = own.Version
+			p.unconfirmedVersions[program.Name] = own.Version
 		}
 	}
 }
@@ -101,7 +101,7 @@ func (p *partition) holdsBackService(view *cluster.View, name process.Namespec, 
 	program := view.Program(name)
 	own := findOwnOffer(view, program)
 	switch {
-	case own == nil || version == 0 || p.doubted[name] != version:
+	case own == nil || version == 0 || p.unconfirmedVersions[name] != version:
 		return false
 	case !p.isHeard:
 		return true

@@ -18,7 +18,7 @@ import (
 type remoteFailures struct {
 	lastFact uint64
 	pending  []doctor.Problem
-	// alarms has the records that the Master has sent, for failures that leave no fact.
+	// alarms has the records that the Master has sent for failures that produce no cluster.Fact.
 	alarms []history.Record
 }
 

@@ -47,8 +47,8 @@ type page struct {
 	// location is empty unless the response is a redirect.
 	location string
 	cookies  []*http.Cookie
-	// hasEnded is true if the whole body has arrived, and hasStalled if none of it arrived in the second half of the wait.
-	// A stream has neither.
+	// hasEnded is true if the whole body has arrived. hasStalled is true if no data arrived in the second half of
+	// loadPage's bodyTime. Both are false for a stream.
 	hasEnded, hasStalled bool
 }
 

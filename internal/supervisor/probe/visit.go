@@ -20,10 +20,11 @@ const maxRedirects = 3
 type Visit struct {
 	Port  int
 	Entry domain.Entry
-	// AppEntries lists the entries of all programs of the app, some of which may take paths away from Entry.
+	// AppEntries lists the domain entries of all programs of the app. An entry with a longer path overrides Entry.
 	AppEntries []domain.Entry
-	// Timeout is that of FetchPage. Patience limits each further wait.
-	Timeout, Patience time.Duration
+	// Timeout limits the first request, as in FetchPage. FollowUpTimeout limits each request that follows a redirect, and
+	// each wait for a body without a declared length.
+	Timeout, FollowUpTimeout time.Duration
 }
 
 // VisitResult describes a visit whose first request got a response.
@@ -38,7 +39,7 @@ type VisitResult struct {
 
 // Run makes the visit. It returns the errors of FetchPage for the first request.
 func (v Visit) Run(ctx context.Context) (VisitResult, error) {
-	p, err := loadPage(ctx, newPageRequest(v.Port, v.Entry), v.Timeout, v.Patience)
+	p, err := loadPage(ctx, newPageRequest(v.Port, v.Entry), v.Timeout, v.FollowUpTimeout)
 	if err != nil {
 		return VisitResult{}, err
 	}
@@ -61,7 +62,7 @@ func (v Visit) Run(ctx context.Context) (VisitResult, error) {
 		for _, c := range cookies {
 			request.AddCookie(c)
 		}
-		p, err = loadPage(ctx, request, v.Patience, v.Patience)
+		p, err = loadPage(ctx, request, v.FollowUpTimeout, v.FollowUpTimeout)
 		if err != nil {
 			result.Fault = fmt.Sprintf("%sno response (%v)", redirect, err)
 			return result, nil

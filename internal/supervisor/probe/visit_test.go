@@ -40,11 +40,11 @@ func newVisit(t *testing.T, page, location string) Visit {
 	}))
 	t.Cleanup(server.Close)
 	return Visit{
-		Port:       server.Listener.Addr().(*net.TCPAddr).Port,
-		Entry:      domain.Entry{Name: "shop.test", Path: page},
-		AppEntries: []domain.Entry{{Name: "shop.test"}, {Name: "shop.test", Path: "/app/api"}},
-		Timeout:    time.Minute,
-		Patience:   time.Minute,
+		Port:            server.Listener.Addr().(*net.TCPAddr).Port,
+		Entry:           domain.Entry{Name: "shop.test", Path: page},
+		AppEntries:      []domain.Entry{{Name: "shop.test"}, {Name: "shop.test", Path: "/app/api"}},
+		Timeout:         time.Minute,
+		FollowUpTimeout: time.Minute,
 	}
 }
 
@@ -73,7 +73,7 @@ func TestVisitFollowsRedirectsWithinItsEntry(t *testing.T) {
 func TestVisitTellsHangFromEvents(t *testing.T) {
 	for page, want := range map[string]string{"/hang": "a body that hangs", "/events": ""} {
 		v := newVisit(t, page, "")
-		v.Patience = 10 * time.Millisecond
+		v.FollowUpTimeout = 10 * time.Millisecond
 		if got, err := v.Run(t.Context()); err != nil || got != (VisitResult{Status: http.StatusOK, Fault: want}) {
 			t.Errorf("%s: got %+v, %v, want the fault %q", page, got, err, want)
 		}

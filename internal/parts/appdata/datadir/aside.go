@@ -33,8 +33,9 @@ func (a Aside) Exists() bool {
 	})
 }
 
-// SetAside empties the app's folders, and clears Mark.Live. The app must not run. If another node has the data now,
-// a copy of the settings stays. sharedItems is the app's option shared, if the node has loaded the app.
+// SetAside empties the app's folders, and clears Mark.Live. The app must not run. If another node has the data now, a
+// copy of the settings files stays in the shared folder; see keepSettings. sharedItems is the app's shared option, or
+// nil if the node has not loaded the app.
 func (d *Dir) SetAside(hasOwnWrites bool, sharedItems []string) error {
 	unlock := d.lockWithReserve()
 	defer unlock()

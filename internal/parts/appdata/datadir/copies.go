@@ -113,13 +113,15 @@ func (d *Dir) DropOlderCopy() error {
 	return nil
 }
 
-// CopyRemains returns the folder that gets what is left of the other copies once a claim has taken the files of one.
+// CopyRemains returns the folder to which giveUpCopies moves the other copies when one copy becomes the data of claim
+// c.
 func (d *Dir) CopyRemains(c sticky.Claim) string {
 	return filepath.Join(d.home, "set-aside-copies-"+strconv.FormatInt(c.Generation, 10))
 }
 
-// giveUpCopies leaves the files of r.BorrowedCopy to the staged data alone, because the app will change them. The other
-// copies share these files too, so they are set aside with only the files that differ.
+// giveUpCopies removes the copy r.BorrowedCopy, because its files are hard-linked to the staged data, which the app
+// will change. The other copies have hard links to these files too, so they are set aside with only the files that
+// differ.
 func (d *Dir) giveUpCopies(r Record) error {
 	if r.BorrowedCopy == 0 {
 		return nil

@@ -95,8 +95,9 @@ func (d *Dir) locked(change func()) {
 	change()
 }
 
-// lockWithReserve locks d.changeMu for a step of a move away from this node, which must succeed on a full disk. Other
-// changes leave the state folder's reserve alone, because a running app might take the freed space.
+// lockWithReserve locks d.changeMu, and frees the state folder's reserved disk space until unlock is called. It is for
+// the steps that move data away from this node, which must succeed on a full disk. Other changes do not free the
+// reserve, because a running app might take that space.
 func (d *Dir) lockWithReserve() (unlock func()) {
 	d.changeMu.Lock()
 	hadReserve := d.store.state.FreeReserve()

@@ -40,7 +40,8 @@ func (d *Dir) keepSettings(aside string, items []string) error {
 	return errors.Join(err, d.moveEntries(staged, p.data, names))
 }
 
-// copySettings copies the settings in a subfolder of parent. In the items, the paths in that folder begin with prefix.
+// copySettings copies the settings in a subfolder of parent. items lists the shared paths, and prefix is the
+// subfolder's path as written in items.
 func copySettings(parent *os.File, folder string, to *os.File, prefix string, items []string) error {
 	from, err := openAt(parent, folder, unix.O_DIRECTORY)
 	if err != nil {
