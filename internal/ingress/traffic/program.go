@@ -13,12 +13,11 @@ const maxEndedVersions = 2
 // A program counts the requests that entered the cluster at this node. Its versions field counts the requests that
 // local replicas received.
 type program struct {
-	created        time.Time
-	isServing      bool
-	requestTimeout time.Duration
-	total          route.ProgramCounts
-	recent         window
-	history        history
+	created   time.Time
+	isServing bool
+	total     route.ProgramCounts
+	recent    window
+	history   history
 	// unavailable has the 503s of the ingress itself.
 	unavailable series
 	failures    failureDetector

@@ -38,7 +38,6 @@ func (r *Recorder) SetTable(table *route.Table) {
 				history: history{},
 			}
 		}
-		p.requestTimeout = routed.RequestTimeout
 		p.setReplicas(routed.Replicas)
 		r.programs[name] = p
 	}

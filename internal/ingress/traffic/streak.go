@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/route"
@@ -51,14 +52,13 @@ func (p *program) describeStreak(now time.Time) (f Failures, isLasting bool) {
 	return f, counted >= minStreak && now.Sub(s.first) >= minStreakAge && now.Sub(s.last) <= streakMemory
 }
 
-// addToStreak adds counts to the streak of v. It skips failures that may belong to the last requests to a version that
-// was rolled back.
+// addToStreak adds counts to the streak of v. It skips the failures of requests that began while another version still
+// served, because requests that hang can outlast their version by minutes.
 func (p *program) addToStreak(now time.Time, v *version, c route.ProgramCounts) {
-	for _, other := range p.versions {
-		isDraining := other.number > v.number && now.Sub(other.ended) < p.requestTimeout+reportLag
-		if isDraining && tallyResponses(c).successes() == 0 {
-			return
-		}
+	t := tallyResponses(c)
+	began := now.Add(-c.DurationSum / time.Duration(max(t.Requests, 1)))
+	servedThen := func(other *version) bool { return other != v && began.Sub(other.ended) < reportLag }
+	if t.successes() > 0 || !slices.ContainsFunc(p.versions, servedThen) {
+		v.streak.add(now, c)
 	}
-	v.streak.add(now, c)
 }

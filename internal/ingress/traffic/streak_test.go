@@ -27,17 +27,22 @@ func TestQuietSiteWhoseRequestsAllFail(t *testing.T) {
 	}
 }
 
-func TestRejectedVersionLeavesNoStreak(t *testing.T) {
-	withRecorder(t, func(t *testing.T, r *Recorder) {
-		r.SetTable(newTable(1, 2))
-		r.Add(newReport(2, 0, 5))
-		table := newTable(1)
-		table.Programs[0].RequestTimeout = time.Minute
-		r.SetTable(table)
-		repeat(r, 1, time.Minute, newReport(2, 0, 5))
-		time.Sleep(minStreakAge)
-		check(t, "problems", len(r.LastingFailures()), 0)
-	})
+func TestEndedVersionLeavesNoStreak(t *testing.T) {
+	for ended, remaining := range map[int]int{1: 2, 2: 1} {
+		withRecorder(t, func(t *testing.T, r *Recorder) {
+			r.SetTable(newTable(1, 2))
+			r.Add(newReport(ended, 0, 5))
+			r.SetTable(newTable(remaining))
+			hung := newReport(ended, 0, 5)
+			hung.Programs[0].DurationSum = 5 * time.Minute
+			repeat(r, 1, time.Minute, hung)
+			time.Sleep(minStreakAge)
+			check(t, "after the old requests", len(r.LastingFailures()), 0)
+			r.Add(newReport(remaining, 0, 3))
+			time.Sleep(minStreakAge)
+			check(t, "after new requests", len(r.LastingFailures()), 1)
+		})
+	}
 }
 
 func TestClosedTabsAreNoStreak(t *testing.T) {
