@@ -69,6 +69,7 @@ func (b *responseBody) countComplete() {
 func (b *responseBody) countIncomplete(err error, waited time.Duration) {
 	a, x := b.attempt, b.attempt.exchange
 	left := &failure{kind: abandoned, waited: waited}
+	isHalfPage := x.bytes > 0 && a.hasMediaType("text/html")
 	switch {
 	case errors.Is(context.Cause(a.ctx), errClosed):
 		b.countByStatus()
@@ -76,11 +77,8 @@ func (b *responseBody) countIncomplete(err error, waited time.Duration) {
 		b.count(b.newFailure(broken, "the response broke off: "+err.Error()), route.ReplicaCounts{Failed: 1})
 	case waited < noticeableWait || b.hasResumed || x.wantsEvents || x.hasUnreadBody():
 		b.countByStatus()
-	case left.isOverdue() && b.hasLength():
+	case left.isOverdue() && (b.hasLength() || isHalfPage):
 		b.count(left, route.ReplicaCounts{Failed: 1, Abandoned: 1})
-	case left.isOverdue() && x.bytes > 0 && a.hasMediaType("text/html"):
-		// The visitor has seen half a page. That may be intended, so a deploy still compares the versions.
-		b.count(left, route.ReplicaCounts{Doubtful: 1})
 	default: // A response that hangs looks like a long poll or an idle stream.
 		b.count(nil, route.ReplicaCounts{Doubtful: 1})
 	}

@@ -33,7 +33,7 @@ func TestBodyDecidesHowResponseCounts(t *testing.T) {
 		"no last chunk":  {first: chunked + chunk, closes: true, failsWith: 502, want: counts{Failed: 1}},
 		"broken error":   {status: 500, first: length, closes: true, failsWith: 500, want: counts{Failed: 1}},
 		"hangs":          {first: length, failsWith: 499, want: counts{Failed: 1, Abandoned: 1}},
-		"half a page":    {first: html + chunk, failsWith: 499, want: counts{Doubtful: 1}},
+		"half a page":    {first: html + chunk, failsWith: 499, want: counts{Failed: 1, Abandoned: 1}},
 		"long poll":      {first: html, want: counts{Doubtful: 1}},
 		"idle stream":    {first: chunked + chunk, want: counts{Doubtful: 1}},
 		"streaming page": {first: html + chunk, later: chunk},

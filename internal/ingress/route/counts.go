@@ -78,8 +78,8 @@ type ReplicaCounts struct {
 	// breaks during the response, the request may have been in an earlier report.
 	Failed uint64 `json:"failed,omitempty"`
 	// Timeouts, Broken and Abandoned count the Failed requests without a response: request_timeout has passed, the
-	// connection has broken, or the client has given up after [AbandonedAfter]. A body of declared length that hangs
-	// counts as no response.
+	// connection has broken, or the client has given up after [AbandonedAfter]. An HTML page or a body with a
+	// Content-Length counts as no response if it hangs.
 	Timeouts  uint64 `json:"timeouts,omitempty"`
 	Broken    uint64 `json:"broken,omitempty"`
 	Abandoned uint64 `json:"abandoned,omitempty"`
