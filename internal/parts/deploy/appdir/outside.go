@@ -49,7 +49,7 @@ func (s Switch) FindOutside(ctx context.Context, stateParent string) (Outside, e
 	managed := append(d.homesInside(false), CurrentLink, VersionsFolder, UnsharedFolder, config.AppLogsFolder)
 	for _, e := range d.entriesOf(".") {
 		if place := path.Join(top, e.Name()); !slices.Contains(managed, e.Name()) {
-			err = errors.Join(err, search.follow(ctx, place, e.Name()))
+			err = errors.Join(err, search.follow(ctx, place, e.Name(), 0))
 		}
 	}
 	// The daemon keeps hidden files of its own in the app's path.
@@ -96,28 +96,51 @@ func (s *outsideSearch) isWritable(folder string) bool {
 	return slices.ContainsFunc(s.users, func(uid int) bool { return safepath.IsWritableFolder(uid, folder) })
 }
 
-// follow searches the file or folder to which a path leads. The disposable patterns know it by name.
-func (s *outsideSearch) follow(ctx context.Context, link, name string) error {
+// maxReadOnlyDepth limits how far the search descends through read-only folders, such as the top of a volume, to find a
+// writable one. Without a limit, a link to /usr would make each search read all of it.
+const maxReadOnlyDepth = 3
+
+// follow searches the file or folder to which a path leads. name is the path against which the disposable patterns are
+// matched. depth counts the read-only folders through which the search has come.
+func (s *outsideSearch) follow(ctx context.Context, link, name string, depth int) error {
 	target := resolve(link)
 	info, err := os.Stat(target)
 	if err != nil || findCovering(s.covered, target) != "" || safepath.IsOnNetwork(target) {
 		return nil
 	}
 	if info.IsDir() && !s.isWritable(target) {
-		return nil
+		return s.followSubfolders(ctx, target, name, depth+1)
 	}
 	s.covered = append(s.covered, target)
 	return s.walk(ctx, target, name, target)
 }
 
-// walk visits a resolved path and all that lies below it. place stands for its files in Outside.Others. It is "" for the
-// app's data, in which only the links matter.
+// followSubfolders searches the subfolders of a folder in which the app cannot write.
+func (s *outsideSearch) followSubfolders(ctx context.Context, folder, name string, depth int) error {
+	if depth > maxReadOnlyDepth || s.databases.coversPath(name, true) {
+		return nil
+	}
+	entries, _ := os.ReadDir(folder) // The app cannot use a folder that the daemon cannot read.
+	for _, e := range entries {
+		if !e.IsDir() {
+			continue
+		}
+		if err := s.follow(ctx, path.Join(folder, e.Name()), path.Join(name, e.Name()), depth); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// walk visits a resolved path and all that lies below it. place is the path that Outside.Others reports for any file
+// below top. place is empty within the app's data, where walk only follows links.
 func (s *outsideSearch) walk(ctx context.Context, top, name, place string) error {
 	var visit func(e entry, location string, isParentDisposable bool) error
 	visit = func(e entry, location string, isParentDisposable bool) error {
 		isDisposable := e.name != "." && s.databases.covers(e, isParentDisposable)
 		switch {
-		case isDisposable && (!s.databases.hasNegation || !e.isFolder()), strings.HasPrefix(path.Base(location), ".supvisors-"):
+		case isDisposable && (!s.databases.hasNegation || !e.isFolder()):
+		case strings.HasPrefix(path.Base(location), ".supvisors-"):
 		case location != top && slices.Contains(s.covered, location):
 		case e.isFolder():
 			err := e.forEach(ctx, func(child entry) error { return visit(child, location+"/"+child.base, isDisposable) })
@@ -125,7 +148,7 @@ func (s *outsideSearch) walk(ctx context.Context, top, name, place string) error
 				return err
 			}
 		case e.stat.Mode&unix.S_IFMT == unix.S_IFLNK:
-			return s.follow(ctx, location, e.name)
+			return s.follow(ctx, location, e.name, 0)
 		case e.isFile() && place != "":
 			s.noteFile(e, location, place)
 		}

@@ -34,6 +34,9 @@ func TestFilesOutsideTheDataAreFound(t *testing.T) {
 	}
 	l.check(os.Symlink("../of-state", far+"state/link"))
 	l.check(os.Symlink("..", far+"folder/deep/up"))
+	// The app cannot write to the top of this volume, unless the test runs as root.
+	l.check(os.Chmod(far+"folder", 0o555))
+	t.Cleanup(func() { os.Chmod(far+"folder", 0o755) })
 
 	s := Switch{Dir: l.dir, From: Usage{Folder: FolderOf(1)}}
 	got, err := s.FindOutside(t.Context(), far)

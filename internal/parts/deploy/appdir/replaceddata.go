@@ -34,8 +34,8 @@ func (s Switch) FindStrayDatabases(ctx context.Context) (paths []string, err err
 	return paths, err
 }
 
-// findHomeDatabases returns the databases in a home folder that are not disposable. Without a baseline, it cannot tell
-// whether the app has written those of installed packages, and leaves them out.
+// findHomeDatabases returns the databases in a home folder that are not disposable. It skips node_modules/, because
+// a home folder has no baseline that shows whether a database came with a package.
 func (d Dir) findHomeDatabases(ctx context.Context, home string) ([]string, error) {
 	parent, err := Open(config.Release{Path: path.Dir(home)}, "")
 	if err != nil {
