@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"golang.org/x/sys/unix"
 )
@@ -34,6 +35,9 @@ func (r Reserve) check(dir string, size int64) error {
 	// Some file systems report no size.
 	if total == 0 || free >= reserved && free-reserved >= uint64(size) {
 		return nil
+	}
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil { // Users cannot find a folder below /proc/self/fd.
+		dir = resolved
 	}
 	return fmt.Errorf("%w in %s: the data needs %d MB more, %d MB are free, and %d MB must stay free",
 		ErrNoSpace, dir, size>>20+1, free>>20, reserved>>20)
