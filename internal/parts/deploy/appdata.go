@@ -239,8 +239,7 @@ func (p *Part) CollectSaves(name string) error {
 		return errors.New("a roll-out has yet to move a file that the app has saved: try again when it has ended")
 	}
 	return p.apps.inPathOf(&app, func(dir appdir.Dir) error {
-		dir.Report = nil
-		return p.apps.newSwitch(dir, 0).Collect(p.ctx, false)
+		return p.apps.newSwitch(dir, 0).CollectSaves(p.ctx)
 	})
 }
 

@@ -2,6 +2,8 @@ package appdir
 
 import (
 	"context"
+	"os"
+	"path"
 	"slices"
 	"strings"
 
@@ -38,6 +40,17 @@ func (e entry) isDatabase() bool {
 	var header [len(sqliteHeader)]byte
 	_, err = unix.Pread(fd, header[:], 0)
 	return err == nil && string(header[:]) == sqliteHeader
+}
+
+// isDatabase reports whether name is a readable database.
+func (d Dir) isDatabase(name string) bool {
+	parent, err := d.root.OpenFile(path.Dir(name), os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return false
+	}
+	defer parent.Close()
+	e, err := lookUp(int(parent.Fd()), name)
+	return err == nil && e.isDatabase()
 }
 
 // isCompanion reports whether a file belongs to a database beside it.

@@ -147,15 +147,8 @@ func (g LinkGuard) hasSameParent(l guardedLink) bool {
 
 // hasDatabase reports whether name is a database, or a folder with one.
 func (d Dir) hasDatabase(ctx context.Context, name string) bool {
-	isFound := false
-	_ = d.inFolder(path.Dir(name), func(parent entry) error { // A folder that cannot be read shows no database.
-		return parent.forEach(ctx, func(e entry) error {
-			isFound = isFound || e.base == path.Base(name) && e.isDatabase()
-			return nil
-		})
-	})
 	contents, _ := d.Measure(ctx, name)
-	return isFound || len(contents.Databases) > 0
+	return d.isDatabase(name) || len(contents.Databases) > 0
 }
 
 // mergeInto moves the files at or below own that target lacks. It returns one of the files that differ from those in

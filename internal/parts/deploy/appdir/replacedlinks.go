@@ -16,6 +16,8 @@ type replacedLinks struct {
 	*liveData
 	// names lists the shared files of the version in use.
 	names []string
+	// isQuiet omits the report of a move that sets nothing aside.
+	isQuiet bool
 }
 
 // SharedFiles returns the items of a shared option that are not folders.
@@ -110,12 +112,15 @@ func (r replacedLinks) supersede(m dataMove) error {
 		return err
 	}
 	text := fmt.Sprintf("moved %s to %s", m.From, m.To)
-	if r.dir.isDuplicate(m.To, m.From) || r.dir.isEarlierSave(m.To) {
+	// A program that has lost its link creates an empty database, which looks like a save.
+	isDatabase := r.dir.isDatabase(m.To)
+	if r.dir.isDuplicate(m.To, m.From) || r.dir.isEarlierSave(m.To) && !isDatabase {
 		if err := r.dir.removeAll(m.To); err != nil {
 			return err
 		}
 	}
-	if r.dir.HasContent(m.To) {
+	setsAside := r.dir.HasContent(m.To)
+	if setsAside {
 		stale, err := r.planSetAside(m.To)
 		if err == nil {
 			err = errors.Join(stale.check(r.dir), r.dir.makeFolder(path.Dir(stale.To)))
@@ -127,11 +132,16 @@ func (r replacedLinks) supersede(m dataMove) error {
 			return err
 		}
 		text += "; the older copy is kept as " + stale.To
+		if isDatabase {
+			text = "warning: " + text + ": if the app lacks data, stop it and put that database back"
+		}
 	}
 	if err := m.run(r.dir); err != nil {
 		return err
 	}
-	r.dir.report(text)
+	if setsAside || !r.isQuiet {
+		r.dir.report(text)
+	}
 	return r.dir.recordSave(m.To)
 }
 

@@ -1,6 +1,8 @@
 package appdir
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"time"
 )
@@ -39,5 +41,20 @@ func TestNewestCopyOfSharedFileWins(t *testing.T) {
 			tt.want["releases/2/db"] = "->shared/db"
 			checkTree(t, links.dir, tt.want)
 		})
+	}
+}
+
+func TestSharedDatabaseIsNeverOverwritten(t *testing.T) {
+	l := newLab(t)
+	var reports []string
+	l.dir.Report = func(text string) { reports = append(reports, text) }
+	s := Switch{Dir: l.dir, From: Usage{Folder: FolderOf(1), Shared: []string{"db"}}}
+	rows, empty := database("rows"), database("")
+	for _, text := range []string{rows, rows, empty, empty} {
+		l.check(errors.Join(l.dir.removeAll("releases/1/db"), l.write("releases/1/db", text), s.CollectSaves(t.Context())))
+	}
+	checkTree(t, l.dir, fileTree{"releases/1/db": "->shared/db", "shared/db": empty, "unshared/shared/db": rows})
+	if len(reports) != 1 || !strings.HasPrefix(reports[0], "warning") {
+		t.Errorf("got the reports %q, want one warning", reports)
 	}
 }

@@ -146,3 +146,11 @@ func (s Switch) Collect(ctx context.Context, hasSuccessor bool) error {
 	}
 	return links.restore("", nil)
 }
+
+// CollectSaves moves the shared files that a halted app has saved to their shared places. It runs for each snapshot,
+// so it reports only what it sets aside.
+func (s Switch) CollectSaves(ctx context.Context) error {
+	links := s.findReplacedLinks(ctx)
+	links.isQuiet = true
+	return links.restore("", nil)
+}
