@@ -109,6 +109,9 @@ func TestRollbackAfterSharedWasWidened(t *testing.T) {
 	if text, err := os.ReadFile(filepath.Join(dir.Path, "releases/1/data/db")); string(text) != "rows" {
 		t.Errorf("the earlier version reads %q, %v, want its rows", text, err)
 	}
+	if dir.Exists(UnsharedFolder) {
+		t.Error("a folder with nothing but shared links was set aside")
+	}
 }
 
 func TestRollbackDoesNotUseDataThatWasSetAside(t *testing.T) {

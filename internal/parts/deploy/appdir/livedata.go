@@ -145,7 +145,7 @@ func (l *liveData) link(folder, item string) (hasSeeded bool, err error) {
 		return false, nil
 	case l.dir.hasOwn(own) && l.dir.HasContent(own) && !l.dir.HasContent(shared):
 		return true, dataMove{From: own, To: shared}.run(l.dir)
-	case l.isLive(folder, path.Clean(item)):
+	case len(l.findLive(folder, path.Clean(item))) > 0:
 		if err := l.setAside(own); err != nil {
 			return false, err
 		}

@@ -149,7 +149,9 @@ func (r replacedLinks) supersede(m dataMove) error {
 func (r replacedLinks) setCopiesAside() (err error) {
 	for _, name := range r.names {
 		for _, own := range r.findCopies(name) {
-			if shared := path.Join(sharedFolder, name); r.dir.isDuplicate(own, shared) {
+			shared := path.Join(sharedFolder, name)
+			err = errors.Join(err, r.dir.recordSaveAtStop(shared))
+			if r.dir.isDuplicate(own, shared) {
 				err = errors.Join(err, r.dir.replaceByLink(own, path.Join(r.dir.Path, shared)), r.dir.recordSave(shared))
 				continue
 			}

@@ -58,3 +58,16 @@ func TestSharedDatabaseIsNeverOverwritten(t *testing.T) {
 		t.Errorf("got the reports %q, want one warning", reports)
 	}
 }
+
+func TestOnlySavesCostTheSpare(t *testing.T) {
+	for _, savesAtStop := range []bool{false, true} {
+		l := newLab(t)
+		l.dir.Shared = []string{"db"}
+		s := Switch{Dir: l.dir, From: Usage{Folder: FolderOf(1), Shared: l.dir.Shared, RestartsSingleProcess: true}}
+		l.check(errors.Join(l.write("unshared/2/db", database("of a rejected version")),
+			l.write("releases/1/db", database("A")), s.Collect(t.Context(), savesAtStop), l.write("shared/db", database("B"))))
+		if got, err := s.Plan(t.Context()); err != nil || got.StopsApp != savesAtStop {
+			t.Errorf("got %+v, %v, want StopsApp = %t", got, err, savesAtStop)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"io"
 	"os"
+	"path"
 
 	"golang.org/x/sys/unix"
 )
@@ -19,6 +20,8 @@ type save struct {
 	Size int64 `json:"size"`
 	// Modified is in nanoseconds since the Unix epoch.
 	Modified int64 `json:"modified"`
+	// AtStop is true if the app has ever saved the file while it was being replaced.
+	AtStop bool `json:"at_stop,omitempty"`
 }
 
 // describeSave returns false unless name is a regular file without companions.
@@ -39,15 +42,36 @@ func (r Records) readSaves() (saves map[string]save) {
 
 func (d Dir) recordSave(shared string) error {
 	saves := d.Records.readSaves()
-	saves[shared], _ = d.describeSave(shared)
+	now, _ := d.describeSave(shared)
+	now.AtStop = saves[shared].AtStop
+	saves[shared] = now
 	return d.changed(d.Records.write(savesFile, saves))
+}
+
+func (d Dir) recordSaveAtStop(shared string) error {
+	saves := d.Records.readSaves()
+	last := saves[shared]
+	last.AtStop = true
+	saves[shared] = last
+	return d.changed(d.Records.write(savesFile, saves))
+}
+
+// maySaveAtStop reports whether the app is known to save a shared file by renaming, which it might do only when it stops.
+func (d Dir) maySaveAtStop(name string) bool {
+	shared := path.Join(sharedFolder, name)
+	last, isRecorded := d.Records.readSaves()[shared]
+	if d.isDatabase(shared) { // A database that has changed in place since had merely lost its link.
+		return last.AtStop || d.isEarlierSave(shared)
+	}
+	return isRecorded || d.Exists(path.Join(UnsharedFolder, shared)) // Older daemons have kept no record.
 }
 
 // isEarlierSave reports whether a shared file has not changed since the app saved it. The app meant to replace that
 // content when it saved the file again.
 func (d Dir) isEarlierSave(shared string) bool {
 	now, isFile := d.describeSave(shared)
-	return isFile && now == d.Records.readSaves()[shared]
+	last := d.Records.readSaves()[shared]
+	return isFile && now.Size == last.Size && now.Modified == last.Modified
 }
 
 // isDuplicate reports whether two regular files without companions have the same content.

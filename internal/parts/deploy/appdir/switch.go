@@ -3,8 +3,6 @@ package appdir
 import (
 	"context"
 	"fmt"
-	"io/fs"
-	"path"
 	"slices"
 )
 
@@ -67,17 +65,7 @@ func (s Switch) findReplacedLinks(ctx context.Context) replacedLinks {
 
 // mustStopFor reports whether the app has to stop while the links of its shared files are restored.
 func (s Switch) mustStopFor(links replacedLinks) bool {
-	// If the app has replaced a link before, it might save its data only when it stops.
-	hasReplacedLink := s.Dir.Records.has(savesFile) || slices.ContainsFunc(links.names, s.Dir.wasSetAside)
-	maySaveAtStop := len(links.names) > 0 && hasReplacedLink && s.From.RestartsSingleProcess
-	return links.hasCopies() || maySaveAtStop
-}
-
-// wasSetAside reports whether UnsharedFolder has a copy of a shared file.
-func (d Dir) wasSetAside(name string) bool {
-	return slices.ContainsFunc(d.entriesOf(UnsharedFolder), func(e fs.DirEntry) bool {
-		return d.Exists(path.Join(UnsharedFolder, e.Name(), name))
-	})
+	return links.hasCopies() || s.From.RestartsSingleProcess && slices.ContainsFunc(links.names, s.Dir.maySaveAtStop)
 }
 
 // A Forecast describes what a Switch would do.
