@@ -38,7 +38,10 @@ func (a *Activation) Run(ctx context.Context) error {
 		if err := a.shareWithEarlier(ctx); err != nil {
 			return err
 		}
-		return a.shareAdded(ctx)
+		if err := a.shareAdded(ctx); err != nil {
+			return err
+		}
+		return a.repairEarlier(ctx)
 	}
 	if a.mustStopFor(links) {
 		return a.WhileStopped(change)
@@ -101,6 +104,11 @@ func (a *Activation) shareAdded(ctx context.Context) error {
 	}
 	return a.WhileStopped(func() error {
 		for _, item := range added {
+			if slices.Contains(a.From.Shared, item) && a.Dir.HasContent(path.Join(sharedFolder, item)) {
+				if err := a.Dir.rejoin(a.From.Folder, item); err != nil {
+					return err
+				}
+			}
 			if err := data.moveToShared(item); err != nil {
 				return err
 			}

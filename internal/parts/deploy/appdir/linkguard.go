@@ -1,7 +1,6 @@
 package appdir
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,8 +12,6 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/supvisors/supvisors/internal/config"
 )
 
 // A LinkGuard notices that a command has removed shared links from the folder of a version, as a build does when it
@@ -113,19 +110,8 @@ func (g LinkGuard) reject(l guardedLink, culprit string) error {
 // because the version needs the new files.
 func (g LinkGuard) findLost(ctx context.Context) []guardedLink {
 	return slices.DeleteFunc(slices.Clone(g.links), func(l guardedLink) bool {
-		return g.leadsOutside(l.own) || g.isRebuiltCache(ctx, l)
+		return g.leadsOutside(l.own) || g.dir.isRebuiltCache(ctx, l.item, l.own, l.target)
 	})
-}
-
-// isRebuiltCache reports whether a disposable folder with files, but without a database, has replaced a link. It is not
-// enough that a parent such as .next/ is disposable.
-func (g LinkGuard) isRebuiltCache(ctx context.Context, l guardedLink) bool {
-	d := g.dir
-	c, err := classifier{}.withDisposable(cmp.Or(d.App, &config.App{}).Disposable)
-	if err != nil || !c.matches(path.Clean(l.item), true, false) || len(d.entriesOf(l.own)) == 0 {
-		return false
-	}
-	return path.Base(l.item)+"/" == packagesFolder || !d.hasDatabase(ctx, l.own) && !d.hasDatabase(ctx, l.target)
 }
 
 // leadsOutside reports whether a path still leads out of the version's folder. A command may point a link to a place of
@@ -149,31 +135,4 @@ func (g LinkGuard) hasSameParent(l guardedLink) bool {
 func (d Dir) hasDatabase(ctx context.Context, name string) bool {
 	contents, _ := d.Measure(ctx, name)
 	return d.isDatabase(name) || len(contents.Databases) > 0
-}
-
-// mergeInto moves the files at or below own that target lacks. It returns one of the files that differ from those in
-// target or cannot move, or "" if there is none.
-func (d Dir) mergeInto(own, target string) (left string) {
-	info, err := d.root.Lstat(own)
-	isCompanion := slices.ContainsFunc(companionSuffixes, func(suffix string) bool { return strings.HasSuffix(own, suffix) })
-	m := dataMove{From: own, To: target}
-	switch {
-	case err != nil || d.isDuplicate(own, target):
-		return ""
-	case info.IsDir() && d.Exists(target):
-		entries := d.entriesOf(own)
-		// The order puts a database before its companions.
-		slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
-		for _, e := range entries {
-			left = cmp.Or(left, d.mergeInto(path.Join(own, e.Name()), path.Join(target, e.Name())))
-		}
-		return left
-	// A companion moves only with its database, and a relative link would lose its target.
-	case isCompanion || info.Mode()&fs.ModeSymlink != 0 || d.Exists(target) || m.check(d) != nil:
-		return own
-	}
-	if err := m.rename(d); err != nil {
-		return own
-	}
-	return ""
 }

@@ -3,6 +3,7 @@ package appdir
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 )
 
@@ -43,12 +44,13 @@ func (s Switch) sources() []string {
 	return folders
 }
 
-// findAdded returns the shared items that the version in use lacks, and the means to move their data.
+// findAdded returns the shared items that the version in use lacks or has replaced by a folder, and the means to move
+// their data.
 func (s Switch) findAdded(ctx context.Context) (added []string, data *liveData) {
 	if len(s.sources()) > 0 {
 		// The order puts a database before its companions.
 		added = slices.DeleteFunc(slices.Sorted(slices.Values(s.Dir.Shared)), func(item string) bool {
-			return slices.Contains(s.From.Shared, item)
+			return slices.Contains(s.From.Shared, item) && !s.canRejoin(ctx, item)
 		})
 	}
 	return added, newLiveData(ctx, s.Dir, added, s.sources()...)
@@ -89,7 +91,10 @@ func (s Switch) Plan(ctx context.Context) (Forecast, error) {
 		f.StopsApp = true
 		text := fmt.Sprintf("shared: the app has written %s, so it stops on this node while the data moves to %s",
 			m.From, m.To)
-		if s.Dir.HasContent(m.To) {
+		rejoins := slices.ContainsFunc(s.From.Shared, func(item string) bool {
+			return slices.Contains(added, item) && m.From == path.Join(s.From.Folder, item)
+		})
+		if s.Dir.HasContent(m.To) && !rejoins {
 			text = fmt.Sprintf("shared: the app has written %s, but will use %s, which exists already; "+
 				"it stops on this node while its own copy moves to %s/%s", m.From, m.To, s.Dir.Path, UnsharedFolder)
 		} else if err := m.check(s.Dir); err != nil {
