@@ -128,8 +128,17 @@ func (r *commandRunner) runCommand(ctx context.Context, c versionCommand, v roll
 	dir.Report = func(text string) { output.emit([]string{text}) }
 	links := dir.GuardLinks(v.Number)
 	defer links.Close()
-	err = r.children.RunOnce(ctx, once)
-	output.flush()
+	run := func() error {
+		defer output.flush()
+		return r.children.RunOnce(ctx, once)
+	}
+	if option == prepareOption { // A migration may delete a database on purpose.
+		contents := links.GuardContents(ctx)
+		err = run()
+		err = errors.Join(err, contents.Release(context.WithoutCancel(ctx)))
+	} else {
+		err = run()
+	}
 	if err == nil || option == afterOption { // The version stays in use after a failure of that command.
 		err = errors.Join(err, links.Restore(ctx, option == prepareOption))
 	}
