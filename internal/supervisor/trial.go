@@ -142,6 +142,9 @@ func (t *Trial) Soak(ctx context.Context, d time.Duration) error {
 // OnSoak makes Soak call f when the processes have passed their first checks, and the soak time begins.
 func (t *Trial) OnSoak(f func()) { t.onSoak = f }
 
+// Reject fails the trial unless err is nil. It may be called from any goroutine.
+func (t *Trial) Reject(err error) { t.fail(err) }
+
 // Failed returns a channel that is closed at the first failure of the trial.
 func (t *Trial) Failed() <-chan struct{} { return t.failed }
 

@@ -107,7 +107,12 @@ func (a *apps) switchShared(t rollout.Task, trial *supervisor.Trial) (resume fun
 				return change()
 			}
 			isStopped = true
-			resume, err = trial.WhileStopped(a.affects(name), change)
+			resume, err = trial.WhileStopped(a.affects(name), func() error {
+				if t.Action == rollout.Rollback {
+					a.local.setAsideUnlinked(t.Rollout.Subject)
+				}
+				return change()
+			})
 			return err
 		},
 	}
@@ -144,6 +149,9 @@ func (a *apps) watchSharedFiles(t rollout.Task, trial *supervisor.Trial) (collec
 		return s.Watch(a.local.ctx, kept)
 	})
 	return func() {
+		if t.Action == rollout.Rollback {
+			a.local.setAsideUnlinked(t.Rollout.Subject)
+		}
 		report := a.reportTo(trial, name)
 		err := a.inRecordedPath(name, func(dir appdir.Dir) error {
 			s.Dir = dir

@@ -31,6 +31,8 @@ type localNode struct {
 	ctx context.Context
 	// switching is held from the change of a pointer file until the configuration has been read again.
 	switching sync.Mutex
+	// linkTrials maps a rollout.Subject to its *linkTrial.
+	linkTrials sync.Map
 }
 
 func newLocalNode(ctx context.Context, deps *Deps) *localNode {

@@ -40,14 +40,16 @@ func (d *driver) awaitPage(ctx context.Context, spec *process.Spec) error {
 	pages := d.newPageTrial(&r)
 	// A rejected version may start again before its rollback reaches this node, and must get no visitors then.
 	isOnTrial := r.Phase == rollout.Changing || r.Phase == rollout.RollingBack
+	links := d.findLinkTrial(r.Subject)
 	if !isOnTrial || spec.App.Version != r.To.Number {
-		pages.judged = nil
+		pages.judged, links = nil, nil
 	}
 	var readyTimeout time.Duration
 	if findWebProgram(d.deps.Supervisor.Loaded(), programOf(spec), spec.App.Version).HasReadyTimeout {
 		readyTimeout = spec.ReadyTimeout
 	}
-	return pages.newCheck(ctx, spec).awaitStart(ctx, readyTimeout)
+	err := pages.newCheck(ctx, spec).awaitStart(ctx, readyTimeout)
+	return cmp.Or(links.inspect(ctx), err)
 }
 
 // newCheck returns the check of a replica. It has the old version's responses only if the program is judged.
@@ -169,6 +171,7 @@ func (t *openTrial) soakAndJudge(ctx context.Context, d time.Duration, onSoak fu
 	hasSoaked := false
 	err := t.soakWithRequests(ctx, d, func() {
 		hasSoaked = true
+		_ = t.links.inspect(ctx) // The soak ends with that error.
 		onSoak()
 		t.setSoaking(true)
 	})

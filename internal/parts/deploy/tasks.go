@@ -31,6 +31,11 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 	}()
 	if t.Action != rollout.Launch && t.Action != rollout.Confirm {
 		d.closeTrial(r.Subject)
+		if t.Action == rollout.Rollback {
+			defer d.endLinkTrial(r.Subject)
+		} else {
+			d.endLinkTrial(r.Subject)
+		}
 	}
 	if reason := d.subjectSkipReason(r.Subject); reason != "" && t.Action != rollout.Launch {
 		return rollout.Outcome{Err: errors.New(reason), Retained: t.Inventory.Retained}

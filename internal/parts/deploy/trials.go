@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -27,8 +28,8 @@ type openTrial struct {
 	requests requestJudge
 	// pages is the zero value in a trial that cannot reject its version.
 	pages pageTrial
-	// links is the zero value unless the version is new.
-	links appdir.LinkGuard
+	// links is nil unless the version is new.
+	links *linkTrial
 	// setSoaking reports the beginning and the end of a soak to the roll-out core.
 	setSoaking func(hasBegun bool)
 }
@@ -64,7 +65,6 @@ func (d *driver) newTrial(
 func (t *openTrial) close() {
 	t.cancel()
 	t.Close()
-	t.links.Close()
 }
 
 // keepWatching keeps monitoring the processes and requests of a trial that has passed, and reports a later failure to
@@ -105,8 +105,7 @@ func (d *driver) closeTrial(subject rollout.Subject) {
 	delete(d.trials, subject)
 	d.mu.Unlock()
 	if trial != nil {
-		// The check keeps a rollback from taking a late, empty file for the newest copy of a shared one.
-		d.recordFailure(d.ctx, subject.Name()+" has run without its data", trial.links.Check(d.ctx))
+		d.setAsideUnlinked(subject)
 		trial.close()
 	}
 }
@@ -142,7 +141,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	trial.requests = d.newRequestJudge(r)
 	trial.pages = d.newPageTrial(r)
 	if !r.ReusesVersion && !r.IsFinal && t.Version.Number > 0 {
-		trial.links = k.guardLinks(t)
+		trial.links = d.beginLinkTrial(r.Subject, k.guardLinks(t), trial.Trial)
 	}
 	spares := &spareTrial{driver: d, rollout: r, trial: trial}
 	spares.register(ctx)
@@ -168,8 +167,12 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	if !stopCancelling() && err == nil {
 		err = ctx.Err()
 	}
-	// A lost link may also be the cause of another failure.
-	if linkErr := trial.links.Check(d.ctx); linkErr != nil {
+	linkErr := trial.links.check(d.ctx)
+	if errors.Is(trial.Err(), appdir.ErrLostLink) {
+		trial.close()
+		return rollout.Outcome{Err: cmp.Or(linkErr, trial.Err())}
+	}
+	if linkErr != nil { // A lost link may also be the cause of another failure.
 		err = errors.Join(linkErr, err)
 	}
 	if err != nil {
@@ -247,7 +250,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	if len(k.targets(r.Subject.Name())) > 0 {
 		d.awaitEndpointsKnown(ctx, r)
 	}
-	if err := errors.Join(d.soak(ctx, k, r, trial), trial.links.Check(ctx)); err != nil {
+	if err := cmp.Or(d.soak(ctx, k, r, trial), trial.links.check(ctx)); err != nil {
 		return rollout.Outcome{Err: err}
 	}
 	// Requests that hang at a spare fail just before it is gone, and so just before this task.

@@ -36,5 +36,7 @@ variant "prepare_once=$build" shared=$db
 refused 'the command has removed the link'
 variant shared=$db
 sed -i 's/^command=/&rm -rf .next \&\& /' v1/supvisors.conf
+before=$(pid_of web)
 refused 'a program has removed the link'
+[[ $(pid_of web) == "$before" ]] || wrong "the old replica was stopped for a version without its data"
 right "no build has cut the shop off from its database"

@@ -80,26 +80,44 @@ func (g LinkGuard) Restore(ctx context.Context, isBuild bool) (err error) {
 	return err
 }
 
+// ErrLostLink is part of the error for a command or a program that runs without its shared data.
+var ErrLostLink = errors.New("has removed the link")
+
 // Check fails if the programs of the version have cut themselves off from their data. It restores no link, because a
 // running program would then put the journal of its new database beside the shared one.
 func (g LinkGuard) Check(ctx context.Context) (err error) {
-	for _, l := range g.findLost(ctx) {
-		if g.hasSameParent(l) && len(g.dir.SharedFiles([]string{l.item})) > 0 {
-			continue // The app may delete a shared file, or save it by renaming.
-		}
-		if g.dir.HasContent(l.target) || g.dir.hasDatabase(ctx, l.own) {
-			err = errors.Join(err, g.reject(l, "a program"))
-		}
+	for _, l := range g.findCutOff(ctx) {
+		err = errors.Join(err, g.reject(l, "a program"))
 	}
 	return err
+}
+
+// Inspect is like Check, but sets nothing aside, and names only one link.
+func (g LinkGuard) Inspect(ctx context.Context) error {
+	if links := g.findCutOff(ctx); len(links) > 0 {
+		return g.explain(links[0], "a program")
+	}
+	return nil
+}
+
+func (g LinkGuard) findCutOff(ctx context.Context) []guardedLink {
+	return slices.DeleteFunc(g.findLost(ctx), func(l guardedLink) bool {
+		// The app may delete a shared file, or save it by renaming.
+		mayBeSaved := g.hasSameParent(l) && len(g.dir.SharedFiles([]string{l.item})) > 0
+		return mayBeSaved || !g.dir.HasContent(l.target) && !g.dir.hasDatabase(ctx, l.own)
+	})
+}
+
+func (g LinkGuard) explain(l guardedLink, culprit string) error {
+	return fmt.Errorf("shared: %s %w %s, and so does not see the data in %s/%s: "+
+		"build in prepare, or keep the data in a shared folder that no command removes",
+		culprit, ErrLostLink, l.item, g.dir.Path, l.target)
 }
 
 // reject returns the error for a lost link. It sets aside a file in the link's place, which the next Activation would
 // otherwise take for the newest copy of the shared file.
 func (g LinkGuard) reject(l guardedLink, culprit string) error {
-	err := fmt.Errorf("shared: %s has removed the link %s, and so does not see the data in %s/%s: "+
-		"build in prepare, or keep the data in a shared folder that no command removes",
-		culprit, l.item, g.dir.Path, l.target)
+	err := g.explain(l, culprit)
 	if g.dir.hasOwnFile(l.own) {
 		return errors.Join(err, (&liveData{dir: g.dir}).setAside(l.own))
 	}
