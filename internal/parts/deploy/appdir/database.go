@@ -2,6 +2,7 @@ package appdir
 
 import (
 	"context"
+	"encoding/binary"
 	"os"
 	"path"
 	"slices"
@@ -15,6 +16,9 @@ const (
 	sqliteHeader  = "SQLite format 3\x00"
 	minSQLitePage = 512
 )
+
+// changeCounterOffset is the position in the header of the number that SQLite raises with each transaction.
+const changeCounterOffset = 24
 
 // indexSuffix names the companion that holds no data. SQLite writes it even for readers, and can rebuild it.
 const indexSuffix = "-shm"
@@ -51,6 +55,30 @@ func (d Dir) isDatabase(name string) bool {
 	defer parent.Close()
 	e, err := lookUp(int(parent.Fd()), name)
 	return err == nil && e.isDatabase()
+}
+
+// isBehind reports whether a database is smaller than another one, or has had fewer transactions. It also returns true
+// if one of them cannot be read.
+func (d Dir) isBehind(name, other string) bool {
+	size, changes, err := d.readProgress(name)
+	otherSize, otherChanges, otherErr := d.readProgress(other)
+	return err != nil || otherErr != nil || size < otherSize || changes < otherChanges
+}
+
+// readProgress returns the size of a database, and the file change counter from its header.
+func (d Dir) readProgress(name string) (size int64, changes uint32, err error) {
+	file, err := d.root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return 0, 0, err
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return 0, 0, err
+	}
+	var counter [4]byte
+	_, err = file.ReadAt(counter[:], changeCounterOffset)
+	return info.Size(), binary.BigEndian.Uint32(counter[:]), err
 }
 
 // isCompanion reports whether a file belongs to a database beside it.

@@ -55,8 +55,8 @@ func (g LinkGuard) Close() {
 }
 
 // Restore puts back the links that a command has removed. The files that the command has created in their place join the
-// shared data, but never replace any. If they conflict with that data, Restore fails, unless isBuild is true: the output
-// of a build only provides the first content, as the archive does, so Restore deletes it with a warning.
+// shared data, but never replace any. If they conflict with that data, Restore fails. If isBuild is true, Restore deletes
+// them with a warning instead, because build output, like the uploaded archive, only supplies initial content.
 func (g LinkGuard) Restore(ctx context.Context, isBuild bool) (err error) {
 	d := g.dir
 	for _, l := range g.findLost(ctx) {

@@ -46,7 +46,7 @@ func (s Switch) FindOutside(ctx context.Context, stateParent string) (Outside, e
 	for _, folder := range data {
 		err = errors.Join(err, search.walk(ctx, folder, ".", ""))
 	}
-	managed := append(d.homesInside(false), CurrentLink, VersionsFolder, UnsharedFolder, config.AppLogsFolder)
+	managed := append(d.homesInside(false), CurrentLink, VersionsFolder, UnsharedFolder, heldFolder, config.AppLogsFolder)
 	for _, e := range d.entriesOf(".") {
 		if place := path.Join(top, e.Name()); !slices.Contains(managed, e.Name()) {
 			err = errors.Join(err, search.follow(ctx, place, e.Name(), 0))

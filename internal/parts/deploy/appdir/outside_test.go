@@ -21,6 +21,7 @@ func TestFilesOutsideTheDataAreFound(t *testing.T) {
 	for _, name := range []string{"file", "folder/deep/db", "index/db", "state/db", "of-state"} {
 		l.check(volume.write(name, database("")))
 	}
+	l.check(l.write(heldFolder+"/shared/data/db", database("")))
 	l.check(volume.write("films/a", "upload"))
 	l.check(volume.write("wal/0001", "rows"))
 	l.check(l.write(".safe-modes", ""))

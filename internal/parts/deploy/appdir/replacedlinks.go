@@ -16,8 +16,8 @@ type replacedLinks struct {
 	*liveData
 	// names lists the shared files of the version in use.
 	names []string
-	// isQuiet omits the report of a move that sets nothing aside.
-	isQuiet bool
+	// isForSnapshot is true for moves that may repeat every few seconds. They report and set aside less.
+	isForSnapshot bool
 }
 
 // SharedFiles returns the items of a shared option that are not folders.
@@ -112,9 +112,11 @@ func (r replacedLinks) supersede(m dataMove) error {
 		return err
 	}
 	text := fmt.Sprintf("moved %s to %s", m.From, m.To)
-	// A program that has lost its link creates an empty database, which looks like a save.
+	// A program that has lost its link creates an empty database, which looks like a save. Keeping the stale
+	// database at every snapshot would fill the disk, so a snapshot keeps it only if the new one has fallen behind.
 	isDatabase := r.dir.isDatabase(m.To)
-	if r.dir.isDuplicate(m.To, m.From) || r.dir.isEarlierSave(m.To) && !isDatabase {
+	mayLoseRows := isDatabase && (!r.isForSnapshot || r.dir.isBehind(m.From, m.To))
+	if r.dir.isDuplicate(m.To, m.From) || r.dir.isEarlierSave(m.To) && !mayLoseRows {
 		if err := r.dir.removeAll(m.To); err != nil {
 			return err
 		}
@@ -139,7 +141,7 @@ func (r replacedLinks) supersede(m dataMove) error {
 	if err := m.run(r.dir); err != nil {
 		return err
 	}
-	if setsAside || !r.isQuiet {
+	if setsAside || !r.isForSnapshot {
 		r.dir.report(text)
 	}
 	return r.dir.recordSave(m.To)

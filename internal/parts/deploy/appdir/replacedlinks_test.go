@@ -44,19 +44,25 @@ func TestNewestCopyOfSharedFileWins(t *testing.T) {
 	}
 }
 
-func TestSharedDatabaseIsNeverOverwritten(t *testing.T) {
+func TestEmptyDatabaseOverwritesNoRows(t *testing.T) {
 	l := newLab(t)
 	var reports []string
 	l.dir.Report = func(text string) { reports = append(reports, text) }
 	s := Switch{Dir: l.dir, From: Usage{Folder: FolderOf(1), Shared: []string{"db"}}}
-	rows, empty := database("rows"), database("")
-	for _, text := range []string{rows, rows, empty, empty} {
+	// The digits are the change counter. Only the last save with rows needs to be kept.
+	rows, empty := database("two rows0003"), database("no rows 0001")
+	for _, text := range []string{database("one row 0002"), rows, rows, empty, empty} {
 		l.check(errors.Join(l.dir.removeAll("releases/1/db"), l.write("releases/1/db", text), s.CollectSaves(t.Context())))
 	}
 	checkTree(t, l.dir, fileTree{"releases/1/db": "->shared/db", "shared/db": empty, "unshared/shared/db": rows})
 	if len(reports) != 1 || !strings.HasPrefix(reports[0], "warning") {
 		t.Errorf("got the reports %q, want one warning", reports)
 	}
+
+	// A deploy keeps the stale database whatever the new one looks like.
+	l.check(errors.Join(l.dir.removeAll(UnsharedFolder), l.dir.removeAll("releases/1/db"), l.write("releases/1/db", rows),
+		s.Collect(t.Context(), false)))
+	checkTree(t, l.dir, fileTree{"releases/1/db": "->shared/db", "shared/db": rows, "unshared/shared/db": empty})
 }
 
 func TestOnlySavesCostTheSpare(t *testing.T) {

@@ -144,6 +144,6 @@ func (s Switch) Collect(ctx context.Context, hasSuccessor bool) error {
 // so it reports only what it sets aside.
 func (s Switch) CollectSaves(ctx context.Context) error {
 	links := s.findReplacedLinks(ctx)
-	links.isQuiet = true
+	links.isForSnapshot = true
 	return links.restore("", nil)
 }
