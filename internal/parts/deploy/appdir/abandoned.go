@@ -44,7 +44,12 @@ func (s Switch) FindAbandoned(ctx context.Context) (found Abandoned, err error) 
 			if g.Count > 1 {
 				files = fmt.Sprintf("%d files in %s, such as %s", g.Count, printable(folder+"/"+g.Top), printable(g.Example))
 			}
-			found.Others = append(found.Others, s.describe(files, w, g.SharedItems))
+			message := s.describe(files, w, g.SharedItems)
+			if s.Dir.App != nil && len(w.Databases) == 0 { // Only a database stops the deploy in time for that advice.
+				message += fmt.Sprintf(". Once another version is in use, you must also copy these files from %s to %s",
+					path.Join(s.Dir.Path, folder), path.Join(s.Dir.Path, sharedFolder))
+			}
+			found.Others = append(found.Others, message)
 		}
 	}
 	return found, nil

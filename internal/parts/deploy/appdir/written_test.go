@@ -145,6 +145,17 @@ func TestAdviceCoversAllData(t *testing.T) {
 	}
 }
 
+func TestWarningSaysHowToRecoverWrittenFiles(t *testing.T) {
+	l := newLab(t)
+	l.check(l.build(Switch{Dir: l.dir, To: 1}))
+	l.check(l.write("releases/1/media/a", "upload"))
+	got, err := Switch{Dir: l.dir, From: Usage{Folder: FolderOf(1)}, To: 2}.FindAbandoned(t.Context())
+	want := fmt.Sprintf("copy these files from %s/releases/1 to %[1]s/shared", l.dir.Path)
+	if err != nil || len(got.Others) != 1 || !strings.Contains(got.Others[0], want) {
+		t.Errorf("got the warnings %q, %v; want %q", got.Others, err, want)
+	}
+}
+
 func TestAdviceNamesDataFolderDespiteSeeds(t *testing.T) {
 	for _, tt := range []struct{ prepared, written, want string }{
 		{"data/pages/wiki/welcome.txt", "data/pages/start.txt", "data/"},
