@@ -32,6 +32,15 @@ func TestPHPLayouts(t *testing.T) {
 		"Drupal": {
 			uploaded: files{"web/index.php": "", "web/sites/default/default.settings.php": ""},
 			shared:   []string{"web/sites/default/files/"},
+			says:     "Commit web/sites/default/settings.php",
+		},
+		"script in a built site": {
+			uploaded: files{
+				"package.json":       `{"scripts": {"build": "vite build"}, "devDependencies": {"vite": "7"}}`,
+				"index.html":         "",
+				"public/contact.php": "",
+			},
+			says: "Move public/contact.php",
 		},
 	})
 }

@@ -11,7 +11,7 @@ import (
 
 var phpIndexFiles = []string{
 	"public/index.php", "web/index.php", "webroot/index.php", "index.php",
-	"public_html/index.php", "htdocs/index.php", "www/index.php",
+	"public_html/index.php", "htdocs/index.php", "www/index.php", "docroot/index.php",
 }
 
 func installComposerPackages(d *draft) {
@@ -55,6 +55,9 @@ func configurePHP(d *draft) {
 	}
 	if site := path.Join(findDocumentRoot(p), "sites/default"); p.has(site + "/*settings.php") { // This is Drupal.
 		d.share(site + "/files/")
+		if settings := site + "/settings.php"; !p.has(settings) || p.git.FindIgnored(settings, false) != "" {
+			d.addTask("Commit %s, or add it to shared. Otherwise each deploy starts without that file.", settings)
+		}
 	}
 }
 

@@ -60,6 +60,9 @@ func (d *draft) proposeSite(row string, s site, commands []string) {
 	d.exclude(makePattern(folder + "/")) // A local build may have left drafts there.
 	fallback := readPathSetting(settings, s.fallbackOption, s.fallback)
 	d.programs = append(d.programs, program{name: webProgram, static: folder + "/", fallback: fallback})
+	if scripts := append(p.findBelow("public", "*.php"), p.findBelow("static", "*.php")...); len(scripts) > 0 {
+		d.addTask("Move %s to an app that runs PHP. A static site responds to it with status 404.", scripts[0])
+	}
 	if s.slashOption != "" && !p.mentions(`trailingSlash\s*[:=]\s*(true|["']always)`, append(s.slashFiles, s.config...)...) {
 		d.addTask("If the site has several pages, add %s to %s. Otherwise the build writes about.html, "+
 			"which is not served as /about.", s.slashOption, cmp.Or(p.find(s.slashFiles...), cmp.Or(s.slashFiles...), p.find(s.config...)))
@@ -133,7 +136,7 @@ func findPages(p *project) string {
 	if index == "" || isTemplate || p.has(serverFiles...) {
 		return ""
 	}
-	if len(p.findBelow(path.Dir(index), "*.php")) > 0 { // Visitors would download the source.
+	if len(p.findBelow(path.Dir(index), "*.php")) > 0 { // The static server would not run them.
 		return ""
 	}
 	return path.Dir(index)

@@ -129,6 +129,8 @@ func (s *site) open(name string) (*file, error) {
 		return nil, errIsFolder
 	case stat.Mode&unix.S_IFMT != unix.S_IFREG:
 		return nil, fmt.Errorf("%w, because it is not a regular file", errRefused)
+	case extensionOf(real) == ".php", extensionOf(real) == ".phtml": // Builds copy such scripts, with their passwords.
+		return nil, fmt.Errorf("%w, because visitors would get the source of a PHP script", errRefused)
 	}
 	readable, err := openDescriptor(descriptorPath(fd), unix.O_RDONLY)
 	if err != nil {

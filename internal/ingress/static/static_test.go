@@ -111,7 +111,7 @@ func TestPrivateFiles(t *testing.T) {
 	a.PrivateFiles = []string{a.Folder + "/prod.env", a.Folder + "/optional.env"}
 	for _, name := range []string{
 		".env", ".git/config", "supvisors.conf", "supvisors.conf.bak", "prod.env", ".well-known/.key", "../../../outside",
-		"../../../shop-staging/a.txt", "../../shared/media/.key",
+		"../../../shop-staging/a.txt", "../../shared/media/.key", "mail.PHP",
 	} {
 		a.write(name, "private")
 	}
@@ -133,7 +133,7 @@ func TestPrivateFiles(t *testing.T) {
 	for name := range strings.FieldsSeq(`.env %2eenv x/../.env x/%2e%2e%2f.env .git/config supvisors.conf supvisors.conf/
 		supvisors%2Econf supvisors.conf%00 supvisors.conf.bak prod.env .well-known/.key .well-known/../.env media/.key
 		deploy/staging.conf ../../../outside env git/config loop app.txt overlay.txt vars.txt up/outside
-		up/shop-staging/a.txt out null fifo`) {
+		up/shop-staging/a.txt out null fifo mail.PHP`) {
 		want["a/"+name] = "404"
 	}
 	checkAll(t, a.start(), want)
