@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"slices"
@@ -29,7 +30,8 @@ type WipeGuard struct {
 }
 
 type guardedFolder struct {
-	item string
+	// item is an element of the shared option, and target is the folder to which its link leads.
+	item, target string
 	// samples has some entries that the pattern * matches.
 	samples, databases []pinnedFile
 }
@@ -61,7 +63,7 @@ func (g LinkGuard) GuardContents(ctx context.Context) WipeGuard {
 
 // pinFolder searches the target of a shared item breadth first.
 func (d Dir) pinFolder(item, target string) guardedFolder {
-	f := guardedFolder{item: item}
+	f := guardedFolder{item: item, target: target}
 	c, err := classifier{}.withDisposable(cmp.Or(d.App, &config.App{}).Disposable)
 	if err != nil {
 		return f
@@ -117,12 +119,28 @@ func (w WipeGuard) isLost(p pinnedFile) bool {
 	return beforeErr != nil || err != nil || now.IsDir() || w.dir.isDatabase(p.name) && now.Size() < before.Size()
 }
 
+// isRotated reports whether a folder had nothing but databases, and now has a database that has a new name, or has not
+// shrunk. An app that rotates its backups leaves such a folder behind.
+func (w WipeGuard) isRotated(f guardedFolder) bool {
+	for _, sample := range f.samples {
+		// The prefix also matches the companions of a database.
+		if !slices.ContainsFunc(f.databases, func(p pinnedFile) bool { return strings.HasPrefix(sample.name, p.name) }) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(w.dir.entriesOf(f.target), func(e fs.DirEntry) bool {
+		name := path.Join(f.target, e.Name())
+		hasShrunk := slices.ContainsFunc(f.databases, func(p pinnedFile) bool { return p.name == name && w.isLost(p) })
+		return w.dir.isDatabase(name) && !hasShrunk
+	})
+}
+
 // Release fails if the build has wiped a folder with a database. It puts that database back, unless a new one has taken
 // its place. Other deleted databases are set aside with a warning, because it is unknown who has deleted them.
 func (w WipeGuard) Release(ctx context.Context) (err error) {
 	for _, f := range w.folders {
 		isAllGone := len(f.samples) > 0 && !slices.ContainsFunc(f.samples, w.survives)
-		isWiped := isAllGone && slices.ContainsFunc(f.samples, w.isLost)
+		isWiped := isAllGone && slices.ContainsFunc(f.samples, w.isLost) && !w.isRotated(f)
 		for _, p := range f.databases {
 			switch {
 			case w.survives(p), !isAllGone && !w.isLost(p), w.dir.isDuplicate(p.name, p.held()):

@@ -47,3 +47,19 @@ func TestBuildCannotWipeASharedDatabase(t *testing.T) {
 		})
 	}
 }
+
+func TestRotatedBackupIsNoWipe(t *testing.T) {
+	l := newLab(t)
+	l.dir.Shared = []string{"out/"}
+	l.check(l.write("shared/out/1.db", database("old")))
+	l.check(Switch{Dir: l.dir, To: 1}.Stage(t.Context()))
+	links := l.dir.GuardLinks(1)
+	defer links.Close()
+	guard := links.GuardContents(t.Context())
+	l.check(l.write("shared/out/2.db", database("new")))
+	l.check(l.dir.removeAll("shared/out/1.db"))
+	l.check(guard.Release(t.Context()))
+	checkTree(t, l.dir, fileTree{
+		"releases/1/out": "->shared/out", "shared/out/2.db": database("new"), "unshared/shared/out/1.db": database("old"),
+	})
+}
