@@ -84,6 +84,14 @@ func findOutwardLinks(app config.App) (links []string) {
 	return links
 }
 
+// listSharedFiles returns the items of an app's shared option that exist as files on this node.
+func listSharedFiles(app config.App) []string {
+	return slices.DeleteFunc(slices.Clone(app.Shared), func(item string) bool {
+		info, err := os.Lstat(filepath.Join(app.Path, config.AppSharedFolder, item))
+		return err != nil || info.IsDir()
+	})
+}
+
 // checkSoleUser returns an error if a program outside an app uses one of its state directories. A move or a restore
 // would take that program's files away.
 func checkSoleUser(app config.App, groups []config.Group) error {

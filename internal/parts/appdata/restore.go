@@ -143,6 +143,7 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	r.next = k.nextClaim(r.previous, k.NodeName)
 	r.next.BeganEmpty = c.Source == ops.FromNothing
 	isSpread, aside := len(listDataNodes(k.Scheduler.View(), k.app)) > 1, k.lastAside()
+	present := listSharedFiles(app)
 	err = k.stage(ctx, app, r.next,
 		func(dir string) ([]string, error) {
 			names, err := r.fetch(ctx, dir, accountsOf(app))
@@ -168,6 +169,12 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	if _, err := os.Stat(k.dir.CopyRemains(r.next)); err == nil {
 		r.notes = append(r.notes, fmt.Sprintf("for lack of space, the copy on %s has become the data; the files that "+
 			"differ in its other copies are set aside in %s", k.NodeName, k.dir.CopyRemains(r.next)))
+	}
+	restored := listSharedFiles(app)
+	missing := slices.DeleteFunc(present, func(item string) bool { return slices.Contains(restored, item) })
+	if len(missing) > 0 && !r.next.BeganEmpty {
+		r.notes = append(r.notes, fmt.Sprintf("the restored data lacks the shared files %s: "+
+			"if the app needs them, copy them from the data that was set aside", strings.Join(missing, ", ")))
 	}
 	result.Notes = append(k.describeAsideSince(aside), r.notes...)
 	if err != nil {

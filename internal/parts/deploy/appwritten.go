@@ -30,6 +30,9 @@ func (a *apps) planWritten(ctx context.Context, dir appdir.Dir, q preflightReque
 	}
 	if q.ReusesVersion {
 		found.Warnings = append(found.Warnings, asWarnings(abandoned, err)...)
+		if a.scheduler.View().DataPlacement(dir.Name).IsSticky() {
+			found.Warnings = append(found.Warnings, describeEndedProtection(used, *dir.App)...)
+		}
 		return nil
 	}
 	dropped, dropErr := s.FindDropped(ctx)

@@ -52,6 +52,20 @@ func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataP
 	return found
 }
 
+// describeEndedProtection returns the warnings for the rollback of a sticky app to a version with weaker options. The
+// user has asked for the earlier code, and may not remember that version's file.
+func describeEndedProtection(used, earlier config.App) (warnings []string) {
+	if earlier.Sticky == config.StickyNever {
+		warnings = append(warnings, "sticky: this version has sticky=false, so a failover or a drain can start the app "+
+			"without its data: deploy it with sticky=true")
+	}
+	if used.CopyEvery > 0 && earlier.CopyEvery == 0 {
+		warnings = append(warnings, "copy_every: this version lacks the option, so the app's data is no longer copied: "+
+			"deploy it with copy_every")
+	}
+	return warnings
+}
+
 func (d dataPreflight) needsDataNode() bool { return d.Sticky == config.StickyAlways || d.BeginsSticky }
 
 // findEligible returns the nodes that could be the app's data node. It also returns the version's options, as reported
