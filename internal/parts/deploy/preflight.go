@@ -209,6 +209,9 @@ func (d *driver) preflightCluster(
 	case first > 0:
 		t.Nodes = slices.Insert(slices.Delete(t.Nodes, first, first+1), 0, o.First)
 	}
+	if err := t.checkCutLinks(d.deps.Scheduler.View(), missing); err != nil {
+		return nil, err
+	}
 	if err := t.planDataNode(d.deps.Scheduler.View(), c); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # The Master loses its link to one host just before a deploy. The deploy ends while the link is still cut, and its status
 # is true. So does a restart through the host at the other end. The return of the link moves nothing.
+# That host refuses to deploy an app that runs only beyond the cut.
 # CONTROL=1 leaves the cut out.
 # needs: root ip unshare setpriv
 # weight: 6
@@ -22,6 +23,8 @@ hosts[0].must(app("m1", WEB.replace("web", "send"), name="mail"))
 senders = {probe.pid for probe in live("send")}
 first = master(hosts)
 middle, far = (host for host in hosts if host is not first)
+pinned = f"[program:lone]\ncommand=./probe\nnodes={first}\n"
+first.must(app("p1", pinned, name="pin"))
 if not CONTROL:
     cut_link(first, far)
 
@@ -35,6 +38,10 @@ wait(lambda: os.readlink(f"{far.disk}/srv/shop/current") == "releases/2", f"{far
 text = restart.result()
 if not runs("send", 3) or senders & {probe.pid for probe in live("send")}:
     wrong(f"the restart has ended with 0, but has left {picture()}: {text}")
+
+result = far.ctl(app("p2", pinned, name="pin"))
+if not CONTROL and (result.status != 1 or "link to this node is cut" not in result.text):
+    wrong(f"a deploy that cannot reach the app's only host is not refused: {result.text}")
 
 before = live()
 switch.heal()
