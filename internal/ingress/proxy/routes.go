@@ -91,6 +91,9 @@ func newRoutes(table route.Table, previous *routes) *routes {
 			rs.addReplica(&replica{Replica: r, program: &program}, table.Node, previous)
 		}
 	}
+	for _, program := range table.Programs {
+		rs.addUnreachableLocations(&program)
+	}
 	rs.appCount = len(apps)
 	for _, locations := range rs.sites {
 		slices.SortFunc(locations, func(a, b *location) int { return cmp.Compare(len(b.path), len(a.path)) })
@@ -119,6 +122,16 @@ func (rs *routes) addReplica(r *replica, localNode string, previous *routes) {
 		l := rs.addLocation(entry, r.program)
 		if l != nil && entry.RedirectTo == "" {
 			l.replicas = append(l.replicas, r)
+		}
+	}
+}
+
+// addUnreachableLocations adds the entries that only unreachable replicas have, so that their requests wait instead of
+// getting 404. These entries may be outdated, so they never change an existing location.
+func (rs *routes) addUnreachableLocations(program *route.Program) {
+	for _, entry := range program.AllEntries() {
+		if !slices.ContainsFunc(rs.sites[entry.Name], func(l *location) bool { return l.path == entry.Path }) {
+			rs.addLocation(entry, program)
 		}
 	}
 }
