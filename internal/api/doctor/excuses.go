@@ -86,7 +86,7 @@ func PendingReplicas(v *cluster.View) (found []Problem) {
 			continue
 		}
 		for _, r := range program.Replicas {
-			if !IsMissing(r) {
+			if !IsMissing(r) || r.IsBehindCut {
 				continue
 			}
 			p := excuse(Degraded, r.Name, "it is down during a roll-out: "+r.Reason)

@@ -26,7 +26,7 @@ func ReplicatedPrograms(v *cluster.View, now time.Time) []Problem {
 func sparedReplicas(v *cluster.View) (found []Problem) {
 	for _, p := range v.Programs {
 		for _, r := range p.Replicas {
-			if r.IsSpared && !p.IsRollingOut {
+			if r.IsSpared && !r.IsBehindCut && !p.IsRollingOut {
 				found = append(found, Problem{
 					Severity: Warning,
 					Name:     r.Name.String(),
@@ -45,7 +45,7 @@ func sparedReplicas(v *cluster.View) (found []Problem) {
 func missedRestarts(v *cluster.View) (found []Problem) {
 	for _, p := range v.Programs {
 		for _, r := range p.Replicas {
-			if r.HasMissedRestart && !p.IsRollingOut {
+			if r.HasMissedRestart && !r.IsBehindCut && !p.IsRollingOut {
 				found = append(found, Problem{
 					Severity: Warning,
 					Name:     r.Name.String(),
@@ -64,7 +64,7 @@ func missedRestarts(v *cluster.View) (found []Problem) {
 func standIns(v *cluster.View) (found []Problem) {
 	for _, p := range v.Programs {
 		for _, r := range p.Surplus {
-			if r.IsStandIn && !p.IsRollingOut {
+			if r.IsStandIn && !isNodeBehindCut(v, r.Identifier) && !p.IsRollingOut {
 				found = append(found, Problem{
 					Severity: Warning,
 					Name:     r.Name.String(),
@@ -77,6 +77,12 @@ func standIns(v *cluster.View) (found []Problem) {
 		}
 	}
 	return found
+}
+
+// isNodeBehindCut reports whether only other nodes reach a node, so that the view's facts about it may be stale.
+func isNodeBehindCut(v *cluster.View, identifier string) bool {
+	n := v.Instance(identifier)
+	return n != nil && v.IsBehindCut(n)
 }
 
 func overlappingPorts(v *cluster.View) (found []Problem) {
@@ -128,7 +134,8 @@ func differingDefinitions(v *cluster.View) (found []Problem) {
 		}
 		var others []string
 		for _, offer := range p.Offers {
-			if offer.ReplicaOptions != p.Definition.ReplicaOptions && !offer.IsOutdated && !offer.IsRetired {
+			differs := offer.ReplicaOptions != p.Definition.ReplicaOptions
+			if differs && !offer.IsOutdated && !offer.IsRetired && !isNodeBehindCut(v, offer.Identifier) {
 				others = append(others, nick(v, offer.Identifier)+" has "+formatReplicaOptions(offer.ReplicaOptions))
 			}
 		}

@@ -159,3 +159,23 @@ func TestLostDataIsNotAlsoDegraded(t *testing.T) {
 	s.pass(DegradedDelay)
 	s.list(0)
 }
+
+func TestStaleFactsBehindCutAreNoProblem(t *testing.T) {
+	v := replicaView()
+	hidden := v.Instances[1]
+	hidden.State, hidden.DownReason.Kind = cluster.InstanceStopped, cluster.IsUnresponsive
+	peer := &cluster.InstanceView{State: cluster.InstanceRunning}
+	peer.Modes.Instances = map[string]cluster.InstanceState{"n2": cluster.InstanceRunning}
+	v.Instances = append(v.Instances, peer)
+
+	p := v.Programs[0]
+	r := &p.Replicas[1]
+	r.Progress, r.IsBehindCut = cluster.ReplicaStuck, true
+	r.HasMissedRestart, r.IsSpared = true, true
+	p.Surplus = []cluster.ReplicaView{{Identifier: "n2", IsStandIn: true}}
+	p.Offers[1].Count++
+	want(t, ReplicatedPrograms(v, time.Now()))
+
+	p.IsRollingOut, p.DegradedSince = true, time.Now()
+	want(t, PendingReplicas(v))
+}
