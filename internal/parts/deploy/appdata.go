@@ -42,6 +42,10 @@ func (a *apps) claimData(ctx context.Context, app config.App, t rollout.Task) er
 	switch {
 	case t.Action == rollout.Adopt:
 		return nil
+	case r.DataGeneration > 0 && r.DataNode != a.local.NodeName:
+		// The data node makes its claim now, and checks for itself. If a third node passes on that claim before the data
+		// node's own mark arrives here, the data seems to be moving.
+		return nil
 	case a.data.Busy(app.Name):
 		return errDataBusy
 	case r.DataNode == a.local.NodeName:
