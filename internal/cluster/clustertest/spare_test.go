@@ -54,6 +54,17 @@ func (l *spareLab) observe() {
 	}
 }
 
+// checkNoStandIn checks that a spare stays a spare while its replica returns. As a stand-in it would keep serving too, but
+// no command would wait for it, and doctor would report it.
+func (l *spareLab) checkNoStandIn() {
+	for _, n := range l.w.liveNodes() {
+		p := n.core.View().Program(l.send.name)
+		if p != nil && slices.ContainsFunc(p.Surplus, func(r cluster.ReplicaView) bool { return r.IsStandIn }) {
+			l.w.violate("%s takes the spare for a stand-in", n.label)
+		}
+	}
+}
+
 func (l *spareLab) hasSpare() bool {
 	return slices.ContainsFunc(l.w.liveNodes(), func(n *Node) bool {
 		return slices.ContainsFunc(n.copiesOf(l.send.name), func(ch *child) bool { return ch.isSpare })
@@ -225,6 +236,10 @@ func TestSpareWithLostMaster(t *testing.T) {
 			t.Parallel()
 			for events, isOver := 0, false; !isOver; events++ {
 				l := newSpareLab(t, process.ReplicaOptions{Count: 1})
+				l.w.onStateChange = func() {
+					l.observe()
+					l.checkNoStandIn()
+				}
 				begin(l)
 				for range events {
 					if !l.w.runNextEvent(l.began + time.Minute) {
@@ -266,11 +281,11 @@ func TestPlantedInSpares(t *testing.T) {
 			Test:    "TestSpareWithLostMaster", Violation: "0 served",
 		},
 		{
-			Fault:   "the spare stops before the replica is back",
+			Fault:   "the spare is given up before the replica is back",
 			File:    "internal/cluster/replica_spare.go",
 			Fix:     "return !slices.ContainsFunc(replicas, s.serves) &&",
 			Without: "return false &&",
-			Test:    "TestSpareWithLostMaster", Violation: "0 served",
+			Test:    "TestSpareWithLostMaster", Violation: "for a stand-in",
 		},
 		{
 			Fault:   "the spare of a lost node's restart stays",

@@ -114,6 +114,26 @@ func TestCancelledVersionStaysWithdrawn(t *testing.T) {
 	}
 }
 
+// TestRollbackEndsDespiteCommittedNode lets n1 and n3 complete a roll-out that a user has cancelled on n2. The network
+// heals before the rollback reaches n1, so n1 is not skipped as lost.
+func TestRollbackEndsDespiteCommittedNode(t *testing.T) {
+	runScenarios(t, 3, func(s *scenario) {
+		n1, n2 := s.host("n1"), s.host("n2")
+		s.begin("n1", 1, "")
+		s.until("n3:2")
+		s.setCut("n2", true)
+		n2.core.Pause(true)
+		r, err := n2.core.Abort(mainSet, caller.Caller{}, s.wallClock(n2))
+		s.applyEffects(n2)
+		s.run()
+		if err != nil || !n1.uses[mainSet].Is(r.To) {
+			t.Fatalf("n1 uses %v, and the cancellation returns %v", n1.uses[mainSet], err)
+		}
+		s.later(n2, time.Minute, func() { n2.core.Pause(false) })
+		s.wantAfterHealing(r.From)
+	})
+}
+
 // TestOlderPeerTakesTheWinner checks that the later command also gets the greater ID, which is all that an older daemon
 // compares.
 func TestOlderPeerTakesTheWinner(t *testing.T) {

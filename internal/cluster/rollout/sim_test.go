@@ -138,7 +138,7 @@ func TestPlanted(t *testing.T) {
 			File:      "internal/cluster/rollout/core.go",
 			Fix:       "c.endOvertakenRollbacks()",
 			Without:   "",
-			Test:      "TestCancelledVersionStaysWithdrawn",
+			Test:      "TestRollbackEndsDespiteCommittedNode",
 			Violation: "does not end",
 		},
 		{
@@ -212,7 +212,7 @@ func TestPlanted(t *testing.T) {
 			File:      node,
 			Fix:       "h.Report = Report{Rollout: r.ID, Phase: r.Phase, Stage: r.Stage, Error: interrupted}",
 			Without:   "_ = r",
-			Violation: "runs twice",
+			Violation: "runs twice|would repeat a command",
 		},
 		{
 			Fault:     "late news replaces a later report",
