@@ -2,6 +2,7 @@
 
 import base64
 import os
+import re
 import sys
 from contextlib import closing, suppress
 from pathlib import Path
@@ -69,12 +70,14 @@ class Lifecycle:
         say(f"{app.name} serves {version} at {servers} after {step}")
 
     def running_versions(self) -> set[str]:
-        """Returns the versions whose folder is the working directory of a process."""
+        """Returns the versions whose folder a process has as its working directory, or in its command, as php-fpm has."""
         versions = set()
         for host in self.hosts:
-            for pid in host.processes():
-                with suppress(FileNotFoundError, ProcessLookupError):
-                    versions.add(Path(f"/proc/{pid}/cwd/VERSION").read_text().strip())
+            for pid, command in host.processes().items():
+                named = [f"{host.disk}{folder}" for folder in re.findall(r"/srv/\w+/releases/\d+", command)]
+                for folder in f"/proc/{pid}/cwd", *named:
+                    with suppress(FileNotFoundError, ProcessLookupError):
+                        versions.add(Path(folder, "VERSION").read_text().strip())
         return versions
 
     def cut_power(self, version: str) -> None:
