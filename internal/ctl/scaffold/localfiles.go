@@ -61,7 +61,7 @@ func (d *draft) protectLocalFiles() {
 	}
 }
 
-// nameOmittedVariables tells the user which variables of .env the imported file lacks. Many frameworks load both files,
+// nameOmittedVariables reports which variables of .env the imported file lacks. Many frameworks load both files,
 // but .env may hold development values, so the user decides whether to import them.
 func (d *draft) nameOmittedVariables(imported string) {
 	p := d.project

@@ -124,7 +124,7 @@ type restore struct {
 	header datafile.Header
 	// borrowedCopy is the number of the local copy that becomes the data, or 0.
 	borrowedCopy int
-	// notes tells the user about data that other nodes have set aside, and about local copies that were set aside.
+	// notes has messages about the data and the copies that were set aside, and about missing shared files.
 	notes []string
 }
 

@@ -33,7 +33,7 @@ func (p *Part) WatchPages(
 			replicas[name] = program.Replicas
 		}
 	}
-	// The limit is short, because the restart may be the cure for a server that hangs.
+	// The limit is short, because the user may be restarting a server that hangs.
 	before := searchPages(ctx, rollout.ShortPageWait, replicas, p.probeGoodPage)
 	return func(ctx context.Context, outcomes []cluster.ReplicaOutcome) map[process.Namespec]string {
 		return p.warnOfBrokenPages(ctx, before, outcomes)

@@ -33,7 +33,7 @@ type VisitResult struct {
 	Status int
 	// IsComplete is true if the last response has ended, and is no server error.
 	IsComplete bool
-	// Fault tells users what went wrong after the first status. It is empty for a complete page and for a stream.
+	// Fault describes a failure after the first status. It is empty for a complete page and for a stream.
 	Fault string
 }
 
