@@ -33,8 +33,8 @@ demo: build
 	bin/demo
 
 # SLOW matches the packages that test whole daemons. Of these, make test runs only the demo.
-SLOW = ^github.com/supvisors/supvisors/(bench|test/(compat|e2e|examples|faults|importpeers|manual|platforms|rules|upgrade))
-DEMO = test/examples/quickstart
+SLOW = ^github.com/supvisors/supvisors/test/(bench|nightly|system)
+DEMO = test/system/examples/quickstart
 # make test also leaves these packages to make test-all: the importers and the further interfaces, on which the rest of the
 # daemon does not build, and the packages whose tests mostly try many inputs, large files or long stories.
 LEAVES = ./internal/cli/importer/... ./rest/agent ./rest/device \
@@ -54,7 +54,7 @@ test: build
 
 # the Go tests that make test leaves out or shortens
 test-all: build
-	$(RUN_TESTS) -- $(TEST_FLAGS) -timeout 20m ./test/e2e $$($(GO) list ./... | grep -E '$(SLOW)' | grep -v $(DEMO)) \
+	$(RUN_TESTS) -- $(TEST_FLAGS) -timeout 20m ./test/system/e2e $$($(GO) list ./... | grep -E '$(SLOW)' | grep -v $(DEMO)) \
 		$(SHORTENED) $(LEAVES) $(BROAD)
 
 # make test-skipped SKIPPED=FILE runs the tests that another user had to skip
@@ -74,7 +74,7 @@ race-short:
 
 # the black-box suites and cases, see test/README.md. With PEER=1, the real Supervisor and Supvisors are tested instead
 conformance: $(if $(PEER),,build)
-	SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl test/run --retry $(if $(PEER),--peer)
+	SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl test/blackbox/run --retry $(if $(PEER),--peer)
 
 # make sim SEEDS=100000, or make sim SEED=42 NODES=5 to replay one story with its transcript
 sim:
@@ -101,52 +101,52 @@ fuzz:
 
 # real daemons on loopback, and what happens to real hosts: kills, freezes, cut networks, full disks. Some of it is for root only
 e2e: build
-	$(GO) test -count=1 -v ./test/examples/... ./test/manual ./test/rules/...
-	E2E=1 $(GO) test -count=1 -timeout 60m -parallel 2 -v ./test/faults
-	E2E=1 $(GO) test -count=1 -v -run AmidUpgrade ./test/e2e
+	$(GO) test -count=1 -v ./test/system/examples/... ./test/system/manual ./test/system/rules/...
+	E2E=1 $(GO) test -count=1 -timeout 60m -parallel 2 -v ./test/nightly/faults
+	E2E=1 $(GO) test -count=1 -v -run AmidUpgrade ./test/system/e2e
 
 # random faults and commands on hosts that cluster init and join have formed, with other seeds each day. It needs root
 nemesis: build
-	test/nemesis/run
+	test/nightly/nemesis/run
 
 APPS ?= django node ruby php go
 
 # takes each app of examples/apps from deploy to undeploy, and counts lost requests. It fails without root or the servers of .ci/install --all-apps
 apps: build
 	@failed=; for app in $(APPS); do for test in "app_init.py $$app" "app_lifecycle.py $$app" "app_requests.py $$app 1" "app_requests.py $$app 3"; do \
-		GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/$$test || failed="$$failed ($$test)"; \
-	done; done; SERVERS=all test/run test/cases/ingress/real-servers.sh || failed="$$failed (real-servers.sh)"; \
-	for test in recipe_databases recipe_ci; do GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/$$test.py || failed="$$failed ($$test)"; done; \
-	test/run test/cases/apps/init-laravel.sh || failed="$$failed (init-laravel.sh)"; \
+		GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/blackbox/conformance/$$test || failed="$$failed ($$test)"; \
+	done; done; SERVERS=all test/blackbox/run test/blackbox/cases/ingress/real-servers.sh || failed="$$failed (real-servers.sh)"; \
+	for test in recipe_databases recipe_ci; do GO=$(GO) SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/blackbox/conformance/$$test.py || failed="$$failed ($$test)"; done; \
+	test/blackbox/run test/blackbox/cases/apps/init-laravel.sh || failed="$$failed (init-laravel.sh)"; \
 	[ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
 
 # deploys a project for each row of init with the real tools of .ci/install --stacks. make stacks STACKS='uv vite' picks some
 stacks: build
-	SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl test/stacks/run $(STACKS)
+	SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl test/nightly/stacks/run $(STACKS)
 
 # drives an app with Ansible's module and Python's supervisorctl. It fails without root or .ci/install --ansible
 ansible: build
-	SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/conformance/app_ansible.py
+	SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl python3 -B test/blackbox/conformance/app_ansible.py
 
 RELEASES ?= 73eea01c f4466b3b 6b3611c5
 
 # upgrades three nodes in place from each of RELEASES, which it builds from the git history and keeps in bin/cache
 upgrade-test: build
-	UPGRADE='$(RELEASES)' PROGRAMS=$(CURDIR)/bin $(GO) test -count=1 -timeout 30m -v ./test/upgrade
+	UPGRADE='$(RELEASES)' PROGRAMS=$(CURDIR)/bin $(GO) test -count=1 -timeout 30m -v ./test/system/upgrade
 
 # the .deb under a real systemd, in a virtual machine. For root on Debian 12
 systemd:
 	$(MAKE) packages ARCH=amd64
-	test/systemd/run bin/dist/*_amd64.deb $(filter-out %/lib.sh,$(wildcard test/systemd/*.sh))
+	test/nightly/systemd/run bin/dist/*_amd64.deb $(filter-out %/lib.sh,$(wildcard test/nightly/systemd/*.sh))
 
 # a short suite on ARM, under gVisor and under system call filters. For root on Debian 12; make platforms ON=arm64 picks one
 platforms: go
-	GO=$(GO) test/platforms/run $(ON)
+	GO=$(GO) test/nightly/platforms/run $(ON)
 
 # the dashboard in a real browser. Its tests are a module of their own
 webui: build
-	cd test/webui && { npm ci --ignore-scripts --no-audit --no-fund || echo 'npm ci did not succeed: axe-core and TypeScript are left out'; }
-	cd test/webui && $(GO) test -count=1 -timeout 60m -parallel 1 ./...
+	cd test/system/webui && { npm ci --ignore-scripts --no-audit --no-fund || echo 'npm ci did not succeed: axe-core and TypeScript are left out'; }
+	cd test/system/webui && $(GO) test -count=1 -timeout 60m -parallel 1 ./...
 
 # the size of the daemon as it is packaged, and a line for each benchmark that lives beside the code
 bench:
@@ -180,7 +180,7 @@ lint: lint-go lint-scripts lint-workflows
 lint-go:
 	@test -z "$$(gofmt -l .)" || { echo 'gofmt -w is needed for:'; gofmt -l .; exit 1; }
 	$(GO) build -modfile=tools/go.mod -o bin/cache/ honnef.co/go/tools/cmd/staticcheck
-	@set -e; for module in . tools test/webui; do \
+	@set -e; for module in . tools test/system/webui; do \
 		echo "== go vet and staticcheck in $$module"; \
 		$(GO) -C $$module vet ./...; \
 		(cd $$module && GOGC=400 GOMEMLIMIT=3GiB "$(CURDIR)/bin/cache/staticcheck" ./...); \
@@ -190,8 +190,8 @@ lint-go:
 LINTER = $(GO) run -modfile=tools/lint/go.mod
 SHFMT = $(LINTER) mvdan.cc/sh/v3/cmd/shfmt
 ACTIONLINT = $(LINTER) github.com/rhysd/actionlint/cmd/actionlint
-TYPED_HARNESS = $(patsubst %,test/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call probes recipe_ci recipe_databases recipe_page visits waiting) test/nemesis/run $(wildcard test/nemesis/*.py)
-SCRIPTS = $(wildcard .ci/* test/cases/*.bash test/cases/*/*.sh test/systemd/* test/platforms/run test/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
+TYPED_HARNESS = $(patsubst %,test/blackbox/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call probes recipe_ci recipe_databases recipe_page visits waiting) test/nightly/nemesis/run $(wildcard test/nightly/nemesis/*.py)
+SCRIPTS = $(wildcard .ci/* test/blackbox/cases/*.bash test/blackbox/cases/*/*.sh test/nightly/systemd/* test/nightly/platforms/run test/nightly/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
 
 lint-scripts:
 	@for tool in $(RUFF) $(MYPY) shellcheck; do \
@@ -199,9 +199,9 @@ lint-scripts:
 	done
 	$(RUFF) check
 	$(RUFF) format --diff
-	$(MYPY) --strict --cache-dir bin/cache/mypy test/runner $(patsubst %,test/bench/bench_%.py,apps data deploy nodes)
+	$(MYPY) --strict --cache-dir bin/cache/mypy test/blackbox/runner $(patsubst %,test/bench/bench_%.py,apps data deploy nodes)
 	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS)
-	$(MYPY) --strict --cache-dir bin/cache/mypy test/stacks/run $(wildcard test/stacks/*.py)
+	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/stacks/run $(wildcard test/nightly/stacks/*.py)
 	@echo shellcheck; shellcheck $(SCRIPTS)
 	@echo shfmt; $(SHFMT) --diff $(SCRIPTS)
 

@@ -30,7 +30,7 @@ mono_ns = time.monotonic_ns
 # ---------------------------------------------------------------- helper binary
 def helper():
     """Path of the compiled C helper (cached by content)."""
-    src = os.path.join(HERE, "bc.c")
+    src = os.path.join(HERE, "testdata", "bc.c")
     h = hashlib.sha1(open(src, "rb").read()).hexdigest()[:12]
     os.makedirs(TMP, exist_ok=True)
     out = os.path.join(TMP, "bc-" + h)

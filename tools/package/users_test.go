@@ -47,7 +47,7 @@ func buildPlayer(t *testing.T, dir string) string {
 	t.Helper()
 	clone := filepath.Dir(filepath.Dir(mustMake(t)[0]))
 	player := filepath.Join(dir, "player")
-	if _, err := goTool(clone, nil, "test", "-trimpath", "-c", "-o", player, "./test/manual"); err != nil {
+	if _, err := goTool(clone, nil, "test", "-trimpath", "-c", "-o", player, "./test/system/manual"); err != nil {
 		t.Fatal(err)
 	}
 	return player

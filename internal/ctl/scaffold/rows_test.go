@@ -16,7 +16,7 @@ func TestRowsAreTestedOrSaySo(t *testing.T) {
 	must(t, err)
 	covered := map[string]bool{}
 	lists := regexp.MustCompile(`(?m)^(?:@project\("|Wrote supvisors.conf .*\(|  - The project also uses: )([^")\n]+)`)
-	for _, path := range append(paths, "../../../test/stacks/projects.py") {
+	for _, path := range append(paths, "../../../test/nightly/stacks/projects.py") {
 		text, err := os.ReadFile(path)
 		must(t, err)
 		for _, match := range lists.FindAllStringSubmatch(string(text), -1) {

@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "write the types of the documents anew")
 
 // TestDocuments checks that the type declarations for the JavaScript code match the Go API documents.
 func TestDocuments(t *testing.T) {
-	const file = "../../../test/webui/types/documents.d.ts"
+	const file = "../../../test/system/webui/types/documents.d.ts"
 	is := documents()
 	if *update {
 		if err := os.WriteFile(file, []byte(is), 0o644); err != nil {

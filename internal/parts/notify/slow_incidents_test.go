@@ -10,7 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
-// TestSlowIncidents has the rows of test/cases/diagnosis/incidents.py that take too long for a real clock.
+// TestSlowIncidents has the rows of test/blackbox/cases/diagnosis/incidents.py that take too long for a real clock.
 func TestSlowIncidents(t *testing.T) {
 	for name, tt := range map[string]struct {
 		find             func(v *cluster.View, began time.Time) []doctor.Problem

@@ -16,7 +16,7 @@
 //
 // By default the daemon is the test binary itself, so that nothing has to be built first and go test -race also checks
 // the daemon. The package's TestMain must then run the daemon's main function if [IsDaemon] reports true, as that of
-// test/e2e does. Set [Host.Binary] to run another daemon, such as a built one, an earlier release or Supervisor.
+// test/system/e2e does. Set [Host.Binary] to run another daemon, such as a built one, an earlier release or Supervisor.
 //
 // # Cleanup
 //

@@ -1,1 +1,0 @@
-"""The implementation of test/run: jobs finds the tests, schedule orders them, execute runs them, and main reports."""
