@@ -5,17 +5,19 @@ import (
 	"time"
 )
 
-// The pause between two checks is as long as the last check took, within these bounds. A cheap condition is noticed
-// quickly, and an expensive one leaves processor time to the processes under test.
+// The pause between two checks is as long as the last check took, or a tenth of the wait so far if that is longer,
+// within these bounds. A condition that holds soon is noticed quickly, and a long wait leaves processor time to the
+// processes under test.
 const (
 	minPause = 5 * time.Millisecond
-	maxPause = 50 * time.Millisecond
+	maxPause = 100 * time.Millisecond
 )
 
 // Poll calls done until it returns true or the timeout expires, and returns its last result. It calls done at least
 // once, and always in the caller's goroutine.
 func Poll(timeout time.Duration, done func() bool) bool {
-	deadline := time.Now().Add(timeout)
+	began := time.Now()
+	deadline := began.Add(timeout)
 	for {
 		start := time.Now()
 		if done() {
@@ -24,7 +26,7 @@ func Poll(timeout time.Duration, done func() bool) bool {
 		if !time.Now().Before(deadline) {
 			return false
 		}
-		<-time.After(min(max(time.Since(start), minPause), maxPause))
+		<-time.After(min(max(time.Since(start), time.Since(began)/10, minPause), maxPause))
 	}
 }
 

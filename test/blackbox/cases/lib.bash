@@ -53,15 +53,17 @@ PATIENCE=60
 
 # soon [SECONDS] COMMAND...: repeats the command until it succeeds, and fails if the time runs out.
 # Pass SECONDS only if the deadline is what the case asserts, or if the command is expected never to succeed.
+# A wait for success backs off to half a second. A shorter wait keeps its pace, so that it misses nothing.
 soon() {
-	local end=$((SECONDS + PATIENCE))
+	local soon_start=$SECONDS soon_limit=$PATIENCE soon_waited
 	if [[ -n $1 && $1 != *[!0-9]* ]]; then
-		end=$((SECONDS + $1))
+		soon_limit=$1
 		shift
 	fi
 	until "$@" >/dev/null 2>&1; do
-		[ $SECONDS -lt $end ] || return 1
-		sleep 0.1
+		soon_waited=$((SECONDS - soon_start))
+		((soon_waited < soon_limit)) || return 1
+		sleep "0.$((soon_limit < PATIENCE || soon_waited < 1 ? 1 : soon_waited < 5 ? soon_waited : 5))"
 	done
 }
 

@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import Any, NamedTuple, NoReturn, TypeVar
 
 from network import Switch
-from waiting import PATIENCE, SLOW, Timeout
+from waiting import PATIENCE, SLOW, Timeout, back_off
 
 T = TypeVar("T")
 
@@ -98,11 +98,17 @@ def wrong(text: str) -> NoReturn:
     sys.exit(1)
 
 
-def soon(seconds: float, test: Callable[[], T], pause: float = 0.3) -> T:
-    """Calls test until its result is true or the time is over, and returns the last result."""
-    deadline = time.monotonic() + seconds * SLOW
-    while not (found := test()) and time.monotonic() < deadline:
-        time.sleep(pause)
+def soon(seconds: float, test: Callable[[], T], pause: float | None = None) -> T:
+    """Calls test until its result is true or the time is over, and returns the last result.
+
+    The calls back off, unless a fixed pause is given.
+    """
+    start = time.monotonic()
+    while not (found := test()) and time.monotonic() < start + seconds * SLOW:
+        if pause:
+            time.sleep(pause)
+        else:
+            back_off(start, 0.3)
     return found
 
 

@@ -15,9 +15,15 @@ class Timeout(AssertionError, TimeoutError):
     """A wait ran out. The runner may repeat such a test, unlike one with a wrong result."""
 
 
+def back_off(start: float, shortest: float) -> None:
+    """Sleeps between two polls for a tenth of the time since start, up to half a second, and at least for shortest."""
+    time.sleep(max(shortest, min((time.monotonic() - start) / 10, 0.5)))
+
+
 def eventually(check: Callable[[], object]) -> None:
     """Repeats check until its assertions hold. If they still fail after PATIENCE, that is a wrong result."""
-    deadline = time.monotonic() + PATIENCE * SLOW
+    start = time.monotonic()
+    deadline = start + PATIENCE * SLOW
     while True:
         try:
             check()
@@ -25,4 +31,4 @@ def eventually(check: Callable[[], object]) -> None:
         except AssertionError:
             if time.monotonic() > deadline:
                 raise
-        time.sleep(0.2)
+        back_off(start, 0.2)
