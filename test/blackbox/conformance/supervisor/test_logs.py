@@ -132,11 +132,13 @@ class Clearing(Case):
 
     def test_clear_log_without_a_file(self):
         d = self.daemon(ECHO)
+        d.wait_log("success: cat")  # A later line could create the file again.
         os.remove(d.log)
         self.assertFault(20, "NO_FILE", d.rpc.clearLog)
 
     def test_read_log_without_a_file(self):
         d = self.daemon(ECHO)
+        d.wait_log("success: cat")  # A later line could create the file again.
         os.remove(d.log)
         self.assertFault(20, "NO_FILE: " + d.log, d.rpc.readLog, 0, 0)
 
