@@ -20,9 +20,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
-      - run: make test test-all SKIPPED="$RUNNER_TEMP/skipped"
-      - name: Run the tests that need root
-        run: sudo env "PATH=$PATH" make test-skipped SKIPPED="$RUNNER_TEMP/skipped"
+      - run: make test test-system ONLY=daemons # as an ordinary user
 
   race:
     runs-on: ubuntu-24.04
@@ -30,7 +28,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
-      - run: make race-short
+      - run: sudo env "PATH=$PATH" make race
 
   lint:
     runs-on: ubuntu-24.04
@@ -47,7 +45,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
-      - run: make cross-client
+      - run: make nightly ONLY=cross-client
 
   client:
     strategy:
@@ -77,20 +75,12 @@ jobs:
       - if: runner.os == 'macOS'
         run: make packages ARCH=amd64
 
-  conformance:
+  test-system:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v4
-      - uses: ./.github/actions/setup
-      - run: sudo env "PATH=$PATH" make conformance
-
-  upgrade:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # The test builds three earlier commits.
+          fetch-depth: 0 # The upgrade test builds an earlier commit.
       - uses: ./.github/actions/setup
-      - run: make upgrade-test
+      - run: sudo env "PATH=$PATH" make test-system

@@ -1,4 +1,4 @@
-# The checks that take too long for a pull request. Each job calls a make target.
+# The checks that take too long for a pull request. Each job runs a part of make nightly.
 name: nightly
 
 on:
@@ -18,22 +18,25 @@ jobs:
       fail-fast: false
       matrix:
         target:
-          - test test-all
+          - long
           - race
-          - e2e
+          - faults
           - nemesis
           - apps
           - stacks
           - ansible
-          - sim SEEDS=1700
+          - sim
           - sim-new SEEDS=5000
           - planted
           - fuzz
           - bench
           - vulncheck
-          - conformance PEER=1
+          - peer
+          - upgrade
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The upgrade test builds earlier commits.
       - uses: ./.github/actions/setup
       - if: matrix.target == 'apps'
         run: sudo .ci/install --all-apps
@@ -41,7 +44,7 @@ jobs:
         run: sudo .ci/install --stacks
       - if: matrix.target == 'ansible'
         run: sudo .ci/install --ansible
-      - run: sudo env "PATH=$PATH" make ${{ matrix.target }}
+      - run: sudo env "PATH=$PATH" make nightly ONLY=${{ matrix.target }}
       - name: Save the inputs that made a fuzz target fail
         if: failure() && matrix.target == 'fuzz'
         uses: actions/upload-artifact@v4
@@ -63,4 +66,4 @@ jobs:
         with:
           go-version: 1.26.x
           check-latest: true
-      - run: make platforms
+      - run: make nightly ONLY=platforms

@@ -21,10 +21,10 @@ jobs:
           go-version: 1.26.x # go.mod has only the minimum, which lacks security fixes
           check-latest: true
 
-      - run: make vulncheck
+      - run: make nightly ONLY=vulncheck
       - name: Check that the tag is the version of the programs
         run: test "$GITHUB_REF_NAME" = "v$(go run ./supvisors version | cut -d ' ' -f 2)"
-      - run: make test test-all
+      - run: make test test-system ONLY="daemons skipped"
       - run: make packages
 
       - name: Publish the image

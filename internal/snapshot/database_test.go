@@ -141,7 +141,7 @@ const (
 
 func TestPostgreSQLUnderWrites(t *testing.T) {
 	if testing.Short() {
-		t.Skip("for make test-all")
+		t.Skip("for make test-system")
 	}
 	servers, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres")
 	if len(servers) == 0 {

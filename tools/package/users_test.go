@@ -58,7 +58,10 @@ func playFirstTutorial(t *testing.T, player, root, bin string) {
 	t.Helper()
 	home := userDir(t)
 	play := exec.Command(player, "-test.v", "-test.run=^TestGettingStarted$")
-	play.Dir = filepath.Join(root, "docs", "start") // The player looks for the page below ../../docs.
+	play.Dir = filepath.Join(root, "test", "system", "manual") // The player finds the page from its own folder.
+	if err := os.MkdirAll(play.Dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
 	play.Env = append(os.Environ(), "PROGRAMS="+bin, "HOME="+home, "TMPDIR="+filepath.Join(home, "tmp"))
 	if os.Getuid() == 0 {
 		play.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: userID, Gid: userID}}

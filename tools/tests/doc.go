@@ -9,7 +9,7 @@
 //
 //	needs root                                          the test is run with sudo
 //	needs promtool: sudo apt-get install prometheus     the test is run after this command
-//	for make e2e                                        this command runs the test
+//	for make test-system                                this command runs the test
 //
 // Any other reason is taken to be a limitation of this machine, and is printed unchanged.
 package main

@@ -16,7 +16,7 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	saveSkipped := flag.String("save-skipped", "", "append the skipped tests to this `file`")
+	saveSkipped := flag.String("save-skipped", "", "write the skipped tests that make test-system should run to this `file`")
 	only := flag.String("only", "", "run only the tests in this `file`, which -save-skipped has written")
 	flag.Parse()
 	var selection []string
@@ -55,7 +55,7 @@ func main() {
 	}
 	r.printSummary(time.Since(start))
 	if *saveSkipped != "" {
-		if err := appendTests(*saveSkipped, r.allSkipped()); err != nil {
+		if err := writeTests(*saveSkipped, r.skippedForSystemRun()); err != nil {
 			log.Fatal(err)
 		}
 	}

@@ -121,6 +121,17 @@ func (r *report) allSkipped() []test {
 	return slices.Concat(slices.Collect(maps.Values(r.skipped))...)
 }
 
+// skippedForSystemRun returns the skipped tests, without those whose reason names another command than make test-system.
+func (r *report) skippedForSystemRun() []test {
+	var tests []test
+	for reason, skipped := range r.skipped {
+		if command, found := strings.CutPrefix(reason, "for "); !found || command == "make test-system" {
+			tests = append(tests, skipped...)
+		}
+	}
+	return tests
+}
+
 // installPattern captures the installation command in a skip reason.
 var installPattern = regexp.MustCompile(`^needs .*: ((?:sudo|pip) .*)$`)
 

@@ -18,7 +18,7 @@ func TestBad(t *testing.T) { t.Run("part", func(t *testing.T) { t.Error("wrong")
 func TestRoot(t *testing.T) { t.Log("a log"); t.Skip("needs root") }
 func TestParts(t *testing.T) { t.Run("one", func(t *testing.T) { t.Skip("needs root") }) }
 func TestTool(t *testing.T) { t.Skip("needs a tool: sudo apt-get install tool") }
-func TestLong(t *testing.T) { t.Skip("for make e2e") }
+func TestLong(t *testing.T) { t.Skip("for make nightly ONLY=faults") }
 func TestKernel(t *testing.T) { t.Skip("the kernel cannot:\nENOSYS") }
 func TestZ(t *testing.T) { panic("the end") }
 `
@@ -34,8 +34,8 @@ failed:
   go test -count=1 -run '^(TestBad|TestZ)$' ./probe
 
 skipped:
-  for make e2e
-    make e2e
+  for make nightly ONLY=faults
+    make nightly ONLY=faults
   needs a tool: sudo apt-get install tool
     sudo apt-get install tool && go test -count=1 -run '^(TestTool)$' ./probe
   needs root

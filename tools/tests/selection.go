@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -22,21 +21,16 @@ func selectTests(tests []test) (pattern string, folders []string) {
 	return "^(" + strings.Join(slices.Compact(names), "|") + ")$", slices.Compact(folders)
 }
 
-// appendTests appends a line "package name" to the file for each test. It creates the file if necessary.
-func appendTests(file string, tests []test) error {
+// writeTests replaces the file by one with a line "package name" for each test.
+func writeTests(file string, tests []test) error {
 	var text strings.Builder
 	for _, t := range tests {
 		fmt.Fprintln(&text, t.pkg, t.name)
 	}
-	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(text.String())
-	return errors.Join(err, f.Close())
+	return os.WriteFile(file, []byte(text.String()), 0o644)
 }
 
-// readTests reads a file that appendTests has written.
+// readTests reads a file that writeTests has written.
 func readTests(file string) ([]test, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -9,11 +9,13 @@ import (
 
 func TestSelectSavedTests(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "skipped")
-	saved := []test{{pkg: "rpc", name: "TestB/one"}, {pkg: "rpc", name: "TestB/two"}, {pkg: "rest", name: "TestA"}}
-	for _, run := range [][]test{saved[:2], saved[2:]} {
-		if err := appendTests(file, run); err != nil {
-			t.Fatal(err)
-		}
+	r := report{skipped: map[string][]test{
+		"needs root":                {{pkg: "rpc", name: "TestB/one"}, {pkg: "rpc", name: "TestB/two"}},
+		"for make test-system":      {{pkg: "rest", name: "TestA"}},
+		"for make nightly ONLY=sim": {{pkg: "rules", name: "TestC"}},
+	}}
+	if err := writeTests(file, r.skippedForSystemRun()); err != nil {
+		t.Fatal(err)
 	}
 	tests, err := readTests(file)
 	if err != nil {

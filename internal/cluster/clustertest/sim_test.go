@@ -58,7 +58,7 @@ func newSim(t testing.TB, nodes int, seed uint64) Sim {
 }
 
 // TestSimulation runs random scenarios with 3 nodes, with 5 nodes, and with 1 to 15 nodes and random rules. A
-// failure message lists the actions that are needed to reproduce it. To replay the whole run, use make sim
+// failure message lists the actions that are needed to reproduce it. To replay the whole run, use make nightly ONLY=sim
 // SEED=N NODES=M.
 func TestSimulation(t *testing.T) {
 	for _, size := range []int{3, 5, 0} {
@@ -99,7 +99,7 @@ func shrink(sim Sim) string {
 // TestReplay prints the transcript of the scenario that the flag -seed selects.
 func TestReplay(t *testing.T) {
 	if *seed == 0 {
-		t.Skip("for make sim SEED=42")
+		t.Skip("for make nightly ONLY=sim SEED=42")
 	}
 	sim := newSim(t, *nodes, *seed)
 	sim.Quiet = false

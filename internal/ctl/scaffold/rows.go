@@ -9,7 +9,7 @@ type row struct {
 	isUntested bool
 }
 
-// rows lists all rows. A test compares it with the projects that "make stacks" and "make apps" deploy.
+// rows lists all rows. A test compares it with the projects that "make nightly" deploys.
 var rows = []row{
 	{name: "Django"},
 	{name: "Channels"},

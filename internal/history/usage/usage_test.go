@@ -298,7 +298,7 @@ var lived = flag.String("past", "", "what a daemon lives through up to now, in J
 // TestPast generates the usage file that an earlier run of a daemon would have left.
 func TestPast(t *testing.T) {
 	if *lived == "" {
-		t.Skip("for make webui")
+		t.Skip("for make test-system ONLY=browser")
 	}
 	var told struct {
 		Dir    string

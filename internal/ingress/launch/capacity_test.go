@@ -42,7 +42,7 @@ func newCrowd(t *testing.T) *crowd {
 	var files syscall.Rlimit
 	switch {
 	case testing.Short():
-		t.Skip("for make test-all")
+		t.Skip("for make test-system")
 	case hasRaceDetector():
 		t.Skip("needs a build without the race detector, which multiplies the memory")
 	case syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) != nil || files.Cur < 16_000:

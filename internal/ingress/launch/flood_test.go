@@ -12,6 +12,9 @@ import (
 
 // TestFloodsStayWithinTheMemoryCap relies on memoryCap: an ingress that exceeds it crashes and is replaced.
 func TestFloodsStayWithinTheMemoryCap(t *testing.T) {
+	if testing.Short() {
+		t.Skip("for make test-system")
+	}
 	if hasRaceDetector() {
 		t.Skip("needs a build without the race detector, which multiplies the memory")
 	}
@@ -29,9 +32,6 @@ func TestFloodsStayWithinTheMemoryCap(t *testing.T) {
 		{name: "unfinished heads", conns: 900, sent: post + fields.String()},
 		{name: "large heads with stalled bodies", conns: 900, sent: post + fields.String() + "\r\n"},
 		{name: "stalled bodies", conns: 900, sent: post + "\r\nx"},
-	}
-	if testing.Short() {
-		floods = floods[len(floods)-1:]
 	}
 	for _, c := range floods {
 		t.Run(c.name, func(t *testing.T) {

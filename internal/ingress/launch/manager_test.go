@@ -64,12 +64,11 @@ func TestIngressHasNoPrivileges(t *testing.T) {
 }
 
 func TestFailedIngressIsReplacedWhileVisitorsWait(t *testing.T) {
-	signals := []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM}
-	if !testing.Short() {
-		signals = append(signals, syscall.SIGSTOP)
-	}
-	for _, sig := range signals {
+	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM, syscall.SIGSTOP} {
 		t.Run(sig.String(), func(t *testing.T) {
+			if sig == syscall.SIGSTOP && testing.Short() {
+				t.Skip("for make test-system")
+			}
 			n := startNode(t)
 			pid := n.Status().PID
 			n.must(syscall.Kill(pid, sig))

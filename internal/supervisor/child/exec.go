@@ -121,6 +121,9 @@ func withGroups(c *syscall.Credential, more []int) *syscall.Credential {
 // child's stderr. The last is an ExecShim that only reports that the arguments are too long. ExecShim inherits
 // all files, and the program only the first three.
 func (j shim) execAttempts(cmd Command, files []uintptr) iter.Seq[*fork.Command] {
+	if cmd.Path == Self() {
+		cmd.Env = withRaceOptions(cmd.Env)
+	}
 	return func(yield func(*fork.Command) bool) {
 		needsShim := j.Refuse != "" || j.Umask >= 0 || j.Share != nil || j.Box != nil || j.Guard != nil ||
 			len(j.Listen) > 0 || j.Attachment != nil || j.Marker != ""

@@ -34,7 +34,7 @@ func TestSimulation(t *testing.T) {
 // TestReplay prints the transcript of the scenario given by -seed.
 func TestReplay(t *testing.T) {
 	if *seed == 0 {
-		t.Skip("for make sim SEED=42")
+		t.Skip("for make nightly ONLY=sim SEED=42")
 	}
 	s := generateScenario(*seed)
 	violation, transcript := s.play(t, false)

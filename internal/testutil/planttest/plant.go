@@ -25,7 +25,7 @@ type Bug struct {
 }
 
 // Find checks that the simulation of the calling package finds each bug. That takes minutes, so it happens only
-// if PLANTED is set, as under "make planted". Otherwise Find only checks that each fix and story still exists.
+// if PLANTED is set, as under "make nightly". Otherwise Find only checks that each fix and story still exists.
 func Find(t *testing.T, bugs []Bug) {
 	mod, err := exec.Command("go", "env", "GOMOD").Output()
 	if err != nil {

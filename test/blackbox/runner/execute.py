@@ -33,6 +33,9 @@ ISOLATE = [
 # A job that is interrupted has this many seconds to stop its daemons.
 GRACE = 30
 
+# A failure quotes this many characters of a race report, which begins with the two conflicting accesses.
+MAX_RACE_REPORT = 3500
+
 # The runner sets this event to end all jobs.
 cancelled = threading.Event()
 
@@ -70,10 +73,20 @@ def run_case(job: Job, prefix: list[str]) -> Result:
     if job.path.suffix == ".py":
         interpreter = source.partition("\n")[0].removeprefix("#!").split()
         command = [*interpreter, str(WORKER), "case", *command]
-    with tempfile.TemporaryDirectory(prefix="case-", ignore_cleanup_errors=True) as folder:
+    # A binary with the race detector writes its reports to a folder that every user can reach.
+    with (
+        tempfile.TemporaryDirectory(prefix="case-", ignore_cleanup_errors=True) as folder,
+        tempfile.TemporaryDirectory(prefix="races-", dir="/tmp") as races,
+    ):
         os.chmod(folder, 0o755)  # Some cases run programs as other users.
-        variables = {"TMPDIR": folder, "CONFORMANCE": str(CONFORMANCE)}
+        os.chmod(races, 0o1777)
+        race_options = f"log_path={races}/report atexit_sleep_ms=0"
+        variables = {"TMPDIR": folder, "CONFORMANCE": str(CONFORMANCE), "GORACE": race_options}
         status, output = run_process([*prefix, *command], variables, job.timeout)
+        report = next(Path(races).iterdir(), None)
+        if report:
+            text = report.read_text(errors="replace")[:MAX_RACE_REPORT]
+            return Result(job.file, "failed", f"{output}\n{text}\nthe race detector has reported a data race")
     if status in (0, EXIT_SKIPPED):
         return Result(job.file, "passed" if status == 0 else "skipped", output)
     return Result(job.file, "failed", output, retryable=status in (None, EXIT_RETRYABLE))

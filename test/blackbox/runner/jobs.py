@@ -86,7 +86,7 @@ def find_jobs(paths: list[Path], keyword: str) -> list[Job]:
     cases = sorted(file for file in CASES.glob("*/**/[!_]*") if file.suffix in (".py", ".sh"))
     for path in paths:
         if not any(file.is_relative_to(path) for file in suites + cases):
-            sys.exit(f"{path} is no suite or case, and contains none: see test/README.md")
+            sys.exit(f"{path} is no suite or case, and contains none: see test/blackbox/README.md")
 
     def select(files: list[Path]) -> list[Path]:
         return [file for file in files if any(file.is_relative_to(path) for path in paths)]

@@ -1,7 +1,7 @@
 // Package faults does to real daemons what happens to real hosts: kills, freezes, cut networks, full disks, lack of descriptors and
 // memory, garbage, other versions. After each fault the cluster must be what it was before, as its nodes see it and as the OS does.
 //
-// Its tests take minutes and want a machine of their own, so they only run when E2E is set, as make e2e does.
+// Its tests take minutes and want a machine of their own, so they only run when E2E is set, as make nightly does.
 package faults
 
 import (

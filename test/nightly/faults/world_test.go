@@ -59,7 +59,7 @@ type host struct {
 func wanted(t *testing.T) {
 	t.Helper()
 	if os.Getenv(enabled) == "" {
-		t.Skip("for make e2e")
+		t.Skip("for make nightly ONLY=faults")
 	}
 }
 

@@ -13,7 +13,7 @@ var isVirtual = flag.Bool("vm", false, "the suite has a virtual machine of its o
 // A program gets the limits whose controller the kernel has, and doctor names the others with their cure.
 func TestCgroupLimits(t *testing.T) {
 	if !*isVirtual {
-		t.Skip("for make platforms")
+		t.Skip("for make nightly ONLY=platforms")
 	}
 	read := func(path string) string {
 		data, err := os.ReadFile(path)

@@ -45,7 +45,7 @@ var clientDependencies = []string{
 	"rules",
 }
 
-// TestClientDependencies keeps the daemon's packages out of supervisorctl. It only reads imports; "make cross-client"
+// TestClientDependencies keeps the daemon's packages out of supervisorctl. It only reads imports; "make nightly"
 // compiles the client for the other systems.
 func TestClientDependencies(t *testing.T) {
 	for _, goos := range []string{"linux", "darwin", "windows"} {

@@ -171,7 +171,7 @@ func TestUpgradesMeet(t *testing.T) {
 // moment of the exec, in which it is lost.
 func TestRestartAmidUpgrade(t *testing.T) {
 	if os.Getenv("E2E") == "" {
-		t.Skip("for make e2e")
+		t.Skip("for make nightly ONLY=faults")
 	}
 	h := daemontest.NewHost(t)
 	h.Write("conf", basics+idle)

@@ -27,7 +27,7 @@ func skipUnlessChosen(t *testing.T, commit string) {
 		}
 	}
 	if !slices.Contains(chosen, commit) {
-		t.Skip("for make upgrade-test RELEASES=" + commit)
+		t.Skip("for make test-system ONLY=upgrade RELEASES=" + commit)
 	}
 }
 

@@ -15,7 +15,7 @@ const tsc = "node_modules/.bin/tsc"
 // TestTypes checks the scripts with TypeScript: their JSDoc types, and what they read of the documents of the daemon.
 func TestTypes(t *testing.T) {
 	if _, err := os.Stat(tsc); errors.Is(err, fs.ErrNotExist) {
-		t.Skipf("there is no TypeScript: %v; npm ci --ignore-scripts brings it; where there is no network, make webui goes on without", err)
+		t.Skipf("there is no TypeScript: %v; npm ci --ignore-scripts brings it; where there is no network, make test-system ONLY=browser goes on without", err)
 	}
 	dir := t.TempDir()
 	for to, from := range map[string]string{"static": "../../../internal/parts/dashboard/static", "types": "types"} {

@@ -43,7 +43,7 @@ func newDisk(t *testing.T) (top string, cutPower func()) {
 // The state and the data have separate journals, so that a sync of one does not save the other.
 func TestRestoreSurvivesPowerCutAfterEachStep(t *testing.T) {
 	if testing.Short() {
-		t.Skip("for make test-all")
+		t.Skip("for make test-system")
 	}
 	stateDisk, cutState := newDisk(t)
 	dataDisk, cutData := newDisk(t)

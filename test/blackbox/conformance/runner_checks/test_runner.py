@@ -75,6 +75,15 @@ class Retry(unittest.TestCase):
             self.assertIn(name, result.stdout.partition("\nfailed:")[2])
 
 
+class Races(unittest.TestCase):
+    def test_a_report_fails_a_case_that_passes_or_times_out(self) -> None:
+        report = 'path=${GORACE#log_path=}; echo "WARNING: DATA RACE" >"${path%% *}.$$"; '
+        result = run({f"cases/a/{end}.sh": SHELL_CASE % (report + end) for end in ("right", "timed_out")})
+        self.assertEqual(result.returncode, 1, result)
+        self.assertIn("0 passed, 2 failed", result.stdout)
+        self.assertIn("WARNING: DATA RACE", result.stdout)
+
+
 class Summary(unittest.TestCase):
     def test_ends_with_the_text_of_each_failure(self) -> None:
         files = {

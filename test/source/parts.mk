@@ -1,0 +1,45 @@
+# The parts of make lint, and make format. test/README.md describes them.
+include test/common.mk
+
+RUFF ?= ruff
+MYPY ?= mypy
+SHFMT = $(LINTER) mvdan.cc/sh/v3/cmd/shfmt
+ACTIONLINT = $(LINTER) github.com/rhysd/actionlint/cmd/actionlint
+TYPED_HARNESS = $(patsubst %,test/blackbox/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call probes recipe_ci recipe_databases recipe_page visits waiting) test/nightly/nemesis/run $(wildcard test/nightly/nemesis/*.py)
+SCRIPTS = $(wildcard .ci/* test/blackbox/cases/*.bash test/blackbox/cases/*/*.sh test/nightly/systemd/* test/nightly/platforms/run test/nightly/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
+
+.PHONY: all go scripts workflows format
+
+all: scripts workflows go
+
+go:
+	$(RUN_TESTS) -- -count=1 ./test/source/...
+	@test -z "$$(gofmt -l .)" || { echo 'gofmt -w is needed for:'; gofmt -l .; exit 1; }
+	$(GO) build -modfile=tools/go.mod -o bin/cache/ honnef.co/go/tools/cmd/staticcheck
+	@set -e; for module in . tools test/system/webui; do \
+		echo "== go vet and staticcheck in $$module"; \
+		$(GO) -C $$module vet ./...; \
+		(cd $$module && GOGC=400 GOMEMLIMIT=3GiB "$(CURDIR)/bin/cache/staticcheck" ./...); \
+	done
+
+scripts:
+	@for tool in $(RUFF) $(MYPY) shellcheck; do \
+		command -v $$tool >/dev/null || { echo "$$tool is missing: see CONTRIBUTING.md"; exit 1; }; \
+	done
+	$(RUFF) check
+	$(RUFF) format --diff
+	$(MYPY) --strict --cache-dir bin/cache/mypy test/blackbox/runner $(patsubst %,test/bench/bench_%.py,apps data deploy nodes)
+	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS)
+	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/stacks/run $(wildcard test/nightly/stacks/*.py)
+	@echo shellcheck; shellcheck $(SCRIPTS)
+	@echo shfmt; $(SHFMT) --diff $(SCRIPTS)
+
+workflows:
+	$(ACTIONLINT)
+	sed -n '/^```yaml$$/,/^```$$/{/^```/!p;}' docs/apps/ci.md | $(ACTIONLINT) -
+
+format:
+	gofmt -w .
+	$(RUFF) check --select I --fix
+	$(RUFF) format
+	@echo shfmt; $(SHFMT) --write $(SCRIPTS)
