@@ -2,31 +2,71 @@ package stats
 
 import (
 	"bufio"
+	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
 )
 
-// TestMeter measures the test process, which must show some CPU and memory usage.
-func TestMeter(t *testing.T) {
-	var m Meter
+// cpuTime returns the CPU time that the test process has used.
+func cpuTime(t *testing.T) time.Duration {
+	t.Helper()
 	var used unix.Rusage
-	for used.Utime.Nano() < 5*time.Second.Nanoseconds()/100 { // the kernel shows hundredths of a second
-		if err := unix.Getrusage(unix.RUSAGE_SELF, &used); err != nil {
-			t.Fatal(err)
-		}
+	if err := unix.Getrusage(unix.RUSAGE_SELF, &used); err != nil {
+		t.Fatal(err)
 	}
-	for range 2 {
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+}
+
+// TestMeter measures the test process twice, and compares the results with the kernel's other counters.
+func TestMeter(t *testing.T) {
+	// A reading lies between two values of each clock, so that the bounds below also hold on a busy machine.
+	type reading struct {
+		Usage
+		before, after       time.Time
+		cpuBefore, cpuAfter time.Duration
+	}
+	var m Meter
+	measureAfterWork := func(work time.Duration) reading {
+		for end := cpuTime(t) + work; cpuTime(t) < end; {
+		}
+		r := reading{before: time.Now(), cpuBefore: cpuTime(t)}
 		uses, err := m.Measure([]Target{{"me", os.Getpid()}, {"nobody", 1 << 30}})
-		if err != nil {
-			t.Fatal(err)
+		if err != nil || len(uses) != 1 {
+			t.Fatalf("Measure returned %+v and %v, want only the test process", uses, err)
 		}
-		if me := uses["me"]; len(uses) != 1 || me.Memory < 1<<20 || me.CPU <= 0 || me.CPU > 10_000 {
-			t.Errorf("%+v", uses)
-		}
+		r.Usage, r.after, r.cpuAfter = uses["me"], time.Now(), cpuTime(t)
+		return r
+	}
+
+	first := measureAfterWork(200 * time.Millisecond)
+	if first.CPU <= 0 || first.CPU > 110*float64(runtime.NumCPU()) {
+		t.Errorf("the load since the start is %.1f%% on %d processors", first.CPU, runtime.NumCPU())
+	}
+
+	second := measureAfterWork(minInterval + 100*time.Millisecond)
+	const rounding = 3 * time.Second / userHZ // /proc counts user time and system time in whole ticks.
+	least := 100 * (second.cpuBefore - first.cpuAfter - rounding).Seconds() / second.after.Sub(first.before).Seconds()
+	most := 100 * (second.cpuAfter - first.cpuBefore + rounding).Seconds() / second.before.Sub(first.after).Seconds()
+	if second.CPU < least || second.CPU > most {
+		t.Errorf("the load since the first measurement is %.1f%%, want %.1f%% to %.1f%%", second.CPU, least, most)
+	}
+
+	statm, err := os.ReadFile("/proc/self/statm")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var totalPages, residentPages int
+	if _, err := fmt.Sscan(string(statm), &totalPages, &residentPages); err != nil {
+		t.Fatal(err)
+	}
+	resident := float64(residentPages * os.Getpagesize())
+	if second.Memory < resident/2 || second.Memory > resident*1.5 {
+		t.Errorf("the memory is %.0f bytes, want about %.0f", second.Memory, resident)
 	}
 }
 

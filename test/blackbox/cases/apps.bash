@@ -166,6 +166,13 @@ sock() {
 	timeout -k 2 75 "$SUPERVISORCTL" -s "unix://$d/$n/s.sock" "$@"
 }
 get() { curl -sf --noproxy '*' -m 10 -u ops:case-password "http://127.0.0.1:$(($1))$2"; }
+# by TOKEN COMMAND...: runs a command whose client logs in with this token.
+by() {
+	local as="-u token -p $1"; shift
+	"$@"
+}
+# can USER COMMAND...: the command succeeds when this Unix user runs it.
+can() { setpriv --reuid "$1" --regid "$(id -g "$1")" --clear-groups "${@:2}" >/dev/null 2>&1; }
 # must STATUSES COMMAND...: the command has to end with one of these statuses (a regular expression). $said is what it has printed.
 must() {
 	local want=$1 status; shift

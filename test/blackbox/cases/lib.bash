@@ -48,6 +48,16 @@ skip() {
 	exit 77
 }
 
+# ends_with STATUS PATTERN COMMAND...: the case fails unless the command exits with this status and its output matches
+# the extended regular expression, in which a dot also matches a newline. $said is the output.
+ends_with() {
+	said=$("${@:3}" 2>&1)
+	local status=$?
+	[[ $status == "$1" && $said =~ $2 ]] && return
+	echo "$said"
+	wrong "expected status $1 and '$2', but '${*:3:3}' ends with $status: $(tail -n 1 <<<"$said")"
+}
+
 # PATIENCE is the number of seconds that a wait for success may take.
 PATIENCE=60
 

@@ -161,7 +161,7 @@ func TestAppSecretsOfOperator(t *testing.T) {
 func TestAppSecretsBeforeFirstDeploy(t *testing.T) {
 	t.Parallel()
 	h := daemontest.NewHost(t)
-	h.Write("conf", basics)
+	h.Write("conf", strings.Replace(basics, "[supervisord]\n", "[supervisord]\nstate_dir=@DIR@/state\n", 1))
 	d := h.Start()
 	change := ops.SecretChange{IsDeployed: true}
 	h.MustCall(&change, "ops.secret_set", "shop", "KEY", "tiger")
@@ -172,6 +172,12 @@ func TestAppSecretsBeforeFirstDeploy(t *testing.T) {
 	if change.IsDeployed || len(list) != 1 || list[0].Name != "KEY" {
 		t.Errorf("the result is %+v, and the secrets after a restart are %+v", change, list)
 	}
+	d.Stop()
+
+	// The first version gets the secret's value instead of the configured one.
+	installShopWithKey(h, "")
+	d = h.Start()
+	awaitKey(h, "tiger")
 	d.Stop()
 }
 

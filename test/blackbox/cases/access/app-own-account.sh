@@ -13,7 +13,6 @@ version() {
 	echo style >"$1/site.css"
 	chmod 666 "$1/site.css"
 }
-can() { setpriv --reuid "$1" --regid "$(id -g "$1")" --clear-groups "${@:2}" >/dev/null 2>&1; }
 refused() {
 	must 1 ship 1 own
 	grep -q "$1" <<<"$said" || wrong "the refusal does not say '$1': $said"

@@ -33,10 +33,14 @@ lost() { at 1 instance_status | grep n2 | grep -qE 'STOPPED|FAILED' && at 1 ssta
 	wait "$node2"
 	soon lost || untried "n1 does not miss n2"
 }
-as="-u token -p $token" at 1 deploy shop "$d/pkg" --soak 0 --without-missing >"$d/deploy" || {
-	grep -qi 'forbidden\|admin' "$d/deploy" && right "the deploy is refused"
-	untried "$(tail -n 1 "$d/deploy")"
-}
-start 2
-soon 20 test -e "$d/root/ran" && wrong "n2 came back and has run the command of an operate token as root"
-right "n2 has not run it as root"
+deploy() { as="-u token -p $token" at 1 deploy shop "$d/pkg" --soak 0 --without-missing; }
+if [ "$CONTROL" ]; then
+	ends_with 1 'would run commands as root, which requires the admin role' deploy
+else
+	ends_with 0 'n2: it is left out: it is down.*release 1 of shop is in use' deploy
+	start 2
+	soon 20 test -e "$d/root/ran" && wrong "n2 came back and has run the command as root"
+	soon grep -q 'it was deployed by .*requires the admin role' "$d/2/d.log" || wrong "n2 does not refuse the release"
+fi
+[ ! -e "$d/root/ran" ] || wrong "n2 has run the command of an operate token as root"
+right "n2 has refused to run the command as root"

@@ -7,5 +7,9 @@
 	printf '[inet_http_server]\nport=*:33218\n'
 	[ "$CONTROL" ] || printf '[user:ann]\npassword=$2b$10$kQ9vTzLr3nW8yXc5Jd2Mhe9WigQYUhmwtEOdi4DYjfKjahadgckDW\nrole=admin\nnodes=web1,web2\n'
 } | conf identifier=web3
-check | grep -qiE 'inet_http_server|user:ann' && right "check tells: $(check | head -n 1)"
-wrong "the port is open to all, and check says: '$(check | head -n 1)'"
+if [ "$CONTROL" ]; then
+	ends_with 0 'note: .*every client that reaches this port may do everything' check
+else
+	ends_with 1 'no \[user:\] section applies to the node web3, so \[inet_http_server\] asks for no login' check
+fi
+right "check reports the open port"

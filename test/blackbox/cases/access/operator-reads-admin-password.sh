@@ -6,10 +6,6 @@
 nodes=1 drop=''
 # version NAME USER: an app in a folder of the case.
 version() { printf "%s\n" "[app:$1]" "user=$2" "path=$d/srv-$1" "[program:$1]" "command=./bin/web" | app "$1"; }
-by() {
-	local as="-u token -p $1"; shift
-	"$@"
-}
 version shop nobody
 sed -i '1a prepare=sh -c "env >prepared"' shop/supvisors.conf
 [ -n "$CONTROL" ] || {

@@ -7,7 +7,6 @@
 { cp -a /etc etc && mount --bind etc /etc && mount -t tmpfs log /var/log && mount -t tmpfs -o mode=755 lib /var/lib; } ||
 	skip "needs an /etc of its own"
 nodes=1 drop='' PATH=$PATH:/usr/sbin
-can() { setpriv --reuid "$1" --regid "$(id -g "$1")" --clear-groups "${@:2}" >/dev/null 2>&1; }
 app shop <<X
 [app:shop]
 path=$d/srv/shop

@@ -21,10 +21,6 @@ bare
 ci=$(sv 1 token create ci --role operate --programs 'shop:*')
 blog=$(sv 1 token create blog --role operate --programs 'blog:*')
 guest=$(sv 1 token create guest --role read)
-by() {
-	local as="-u token -p $1"; shift
-	"$@"
-}
 # shellcheck disable=SC2086 # The variable holds several words.
 put() { printf hush | sock "$1" $as secret set shop TOKEN; }
 await "the case could not be tried: the token does not reach n2" by "$guest" sv 2 pid

@@ -1,7 +1,6 @@
 #!/bin/bash
 # An event listener begins with "from supervisor import childutils", as in Supervisor's documentation. After the switch
-# to this product the Python module is gone. The listener should run, or "supvisors check" should say that it needs the
-# module.
+# to this product the Python module is gone. "supvisors check" should say that it needs the module.
 # needs: root
 . "$(dirname "$0")/../lib.bash"
 [ "$CASE_MOUNTED" ] || {
@@ -17,9 +16,5 @@ while True:
     childutils.listener.ok()
 X
 conf <<<$'[eventlistener:states]\nevents=TICK_60\nstartretries=1\n'"command=python3 $d/listener.py"
-said=$(check)
-grep -qi 'import\|module\|childutils' <<<"$said" && right "$said"
-up
-soon is states 'RUNNING|FATAL'
-is states RUNNING && right "the listener runs"
-wrong "the listener is $(state states), and check says '$said'"
+ends_with 1 'warning: .*/listener\.py imports the Python module supervisor, which is not on this machine' check
+right "check names the missing module"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A script that runs as a program talks to the daemon through supervisor.xmlrpc.SupervisorTransport. After the switch to
-# this product, the Python module is gone. The script should work, or "supvisors check" should say that it needs the module.
+# this product, the Python module is gone. "supvisors check" should say that it needs the module.
 # needs: python3
 . "$(dirname "$0")/../lib.bash"
 cat >"$d/watch" <<X
@@ -17,9 +17,9 @@ command=$d/watch
 startretries=1
 startsecs=2
 X
-said=$(check)
-grep -q 'imports the Python module supervisor' <<<"$said" && right "$said"
-up
-soon is watch 'RUNNING|FATAL'
-is watch RUNNING && right "the script runs"
-wrong "the script is $(state watch), and check says '$said'"
+# An empty virtual environment hides a module that this machine may have.
+python3 -m venv --copies --without-pip "$d/venv" || untried "python3 cannot create a virtual environment"
+PATH=$d/venv/bin:$PATH
+unset PYTHONPATH
+ends_with 1 'warning: .*/watch imports the Python module supervisor, which is not on this machine' check
+right "check names the missing module"

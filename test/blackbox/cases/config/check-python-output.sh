@@ -1,6 +1,6 @@
 #!/bin/bash
-# A Python program prints lines, and its log stays empty for minutes, because Python buffers 8 KB for a pipe. The log
-# should fill at once, or "supvisors check" should name PYTHONUNBUFFERED=1 or "python3 -u".
+# A Python program prints lines, and its log stays empty for minutes, because Python buffers 8 KB for a pipe. "supvisors
+# check" should name PYTHONUNBUFFERED=1 and "python3 -u".
 # Sources: Supervisor/supervisor#227, #893, #1394, 1Panel-dev/1Panel#10655, frappe/pilot#354
 . "$(dirname "$0")/../lib.bash"
 unset PYTHONUNBUFFERED
@@ -10,9 +10,5 @@ conf <<X
 command=/usr/bin/python3 $d/app.py
 stdout_logfile=$d/app.log
 X
-up
-reach app RUNNING
-[ -s "$d/app.log" ] && right "the output is in the log at once"
-said=$(check)
-grep -q 'PYTHONUNBUFFERED\| -u' <<<"$said" && right "$said"
-wrong "the log is empty after 10 lines, and check says '$said'"
+ends_with 0 'note: .*Python buffers 8 KB of output.*PYTHONUNBUFFERED="1", or run python3 -u' check
+right "check says how to turn the buffer off"

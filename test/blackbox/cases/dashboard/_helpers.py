@@ -1,4 +1,4 @@
-"""Nodes and a browser for the cases of the dashboard."""
+"""Nodes and a browser for the cases of the dashboard. Some cases about logs use the nodes too."""
 
 import json
 import os
@@ -65,6 +65,20 @@ def until(f, seconds=PATIENCE):
     while not (v := f()) and time.time() < stop:
         time.sleep(0.2)
     return v
+
+
+def cluster(port, programs, more=""):
+    """Start the nodes n1 to n3 on the three ports after port, and wait for the cluster."""
+    section = (
+        "[rpcinterface:supvisors]\nsynchro_options=LIST\nsupvisors_list="
+        + ",".join(f"<n{i}>127.0.0.1:{port + i}" for i in (1, 2, 3))
+        + "\n"
+        + more
+    )
+    for i in (1, 2, 3):
+        node(f"n{i}", port + i, programs, section)
+    if not until(lambda: "OPERATION" in ctl("n1", "sstate")):
+        untried("the cluster is not complete")
 
 
 class Page:  # Chromium, told by a pipe what to do

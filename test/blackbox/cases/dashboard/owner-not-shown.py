@@ -3,22 +3,9 @@
 # heavy
 import re
 
-from _helpers import Page, ctl, d, end, node, until, untried
+from _helpers import Page, cluster, ctl, d, end, until, untried
 
 P = 33540
-
-
-def cluster(programs, more=""):
-    section = (
-        "[rpcinterface:supvisors]\nsynchro_options=LIST\nsupvisors_list="
-        + ",".join(f"<n{i}>127.0.0.1:{P + i}" for i in (1, 2, 3))
-        + "\n"
-        + more
-    )
-    for i in (1, 2, 3):
-        node(f"n{i}", P + i, programs, section)
-    if not until(lambda: "OPERATION" in ctl("n1", "sstate")):
-        untried("the cluster is not complete")
 
 
 def current_token():
@@ -31,7 +18,7 @@ open(d + "/rules.xml", "w").write(
     '<root><application name="db"><start_sequence>1</start_sequence><partition_policy>QUORUM</partition_policy>'
     '<programs><program name="db"><start_sequence>1</start_sequence></program></programs></application></root>'
 )
-cluster("[program:db]\ncommand=sleep 1000\nautostart=false\n", f"rules_files={d}/rules.xml\n")
+cluster(P, "[program:db]\ncommand=sleep 1000\nautostart=false\n", f"rules_files={d}/rules.xml\n")
 if not until(current_token):
     untried("db has no owner")
 page = Page(f"http://127.0.0.1:{P + 1}/ui/processes/db/db")

@@ -3,25 +3,12 @@
 # heavy
 import re
 
-from _helpers import Page, ctl, end, node, until, untried
+from _helpers import Page, cluster, ctl, end, until, untried
 
 P = 33520
 
 
-def cluster(programs, more=""):
-    section = (
-        "[rpcinterface:supvisors]\nsynchro_options=LIST\nsupvisors_list="
-        + ",".join(f"<n{i}>127.0.0.1:{P + i}" for i in (1, 2, 3))
-        + "\n"
-        + more
-    )
-    for i in (1, 2, 3):
-        node(f"n{i}", P + i, programs, section)
-    if not until(lambda: "OPERATION" in ctl("n1", "sstate")):
-        untried("the cluster is not complete")
-
-
-cluster('[program:web]\ncommand=sh -c "sleep 1.5; exit 1"\nautorestart=true\n')
+cluster(P, '[program:web]\ncommand=sh -c "sleep 1.5; exit 1"\nautorestart=true\n')
 if not until(lambda: ctl("n1", "doctor").count("(flapping)") >= 3 or re.search("n1.*n2.*n3", ctl("n1", "doctor"))):
     untried("web does not flap")
 page = Page(f"http://127.0.0.1:{P + 1}/ui/")

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A fresh checkout joins a folder and a file name for its database, as Flask's tutorial and Kanboard do. After init and two
-# deploys, the data is still served; or the second deploy refuses, or at least names the file. CONTROL=1: the code has the whole path.
+# A fresh checkout joins a folder and a file name for its database, as Flask's tutorial and Kanboard do. After init and
+# two deploys, the data is still served. CONTROL=1: the code has the whole path.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=1 where='os.path.join("instance", "notes.sqlite")'
@@ -24,8 +24,7 @@ bare
 must 0 ship 1 shop
 [ "$(notes /add)" = 1 ] || untried "the app stores nothing"
 echo '# a change' >>shop/app.py
-must '0|1' ship 1 shop
+ends_with 0 'version 2 of shop is in use' ship 1 shop
 count=$(notes /)
-[ "$count" != 1 ] || right "the note has survived the deploy"
-grep -q 'instance/' <<<"$said" || wrong "the second deploy says nothing, and the app has '$count' of 1 notes; init wrote $(grep ^shared shop/supvisors.conf)"
-right "the deploy names the data that it leaves behind"
+[ "$count" = 1 ] || wrong "the app has '$count' of 1 notes; init wrote $(grep ^shared shop/supvisors.conf)"
+right "the note has survived the deploy"

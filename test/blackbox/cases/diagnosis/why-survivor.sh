@@ -1,6 +1,7 @@
 #!/bin/bash
 # The command is a script that starts its server without exec. After "restart", the old server still has its address and
-# the new one fails. "why" or "doctor" should name the process that is left, or the cure (exec, stopasgroup, kill_tree).
+# the new one fails. "why" and "doctor" should name the process that is left, and the cure (exec, stopasgroup,
+# kill_tree).
 # Sources: edgi-govdata-archiving/web-monitoring-processing#207, mozilla/minion-backend#253
 . "$(dirname "$0")/../lib.bash"
 cat >"$d/server.py" <<X
@@ -23,11 +24,8 @@ soon grep -q listening "$d/web.log"
 reach web RUNNING
 first=$(head -n 1 "$d/pids")
 ctl restart web >/dev/null
-soon 10 is web 'FATAL|EXITED|BACKOFF' || right "web runs again"
-kill -0 "$first" 2>/dev/null || right "the first server has ended with its script"
-seen=$(
-	ctl why web
-	ctl doctor
-)
-grep -qE "\b$first\b|stopasgroup|kill_tree|left behind|outlive|\bexec\b" <<<"$seen" && right "the user learns about process $first"
-wrong "web is $(state web) because its old server still has the address. doctor says: $(ctl doctor | head -n 1)"
+reach web FATAL
+advice="process $first .* has outlived its program.*with exec, or set stopasgroup=true or kill_tree=true"
+ends_with 0 "$advice" ctl why web
+ends_with 2 "$advice" ctl doctor
+right "why and doctor name process $first"

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # examples/apps/node has one replica. It should lose no GET, POST or slow request in a deploy that cannot start, a good
-# one, a rollback, a restart and an upgrade in place. "make apps" does more of this, with all examples.
+# one, a rollback, a restart and an upgrade in place. "make nightly" does more of this, with all examples.
 # needs: root ip unshare setpriv
 # weight: 5
 import os

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The same visitors reach real servers through the ingress and through nginx: parallel uploads, slow clients, bodies without a length,
-# and 1,000 requests. The ingress loses no request that nginx keeps. "make apps" sets SERVERS=all, which adds Puma, Node and PHP.
+# and 1,000 requests. The ingress loses no request that nginx keeps. "make nightly" sets SERVERS=all, which adds Puma, Node and PHP.
 # needs: root curl openssl jq ss gunicorn uwsgi_python3 /usr/sbin/nginx
 # weight: 4
 here=$(realpath "$(dirname "$0")")

@@ -36,6 +36,6 @@ finally:
     p.terminate()
     p.wait()
     shutil.rmtree(d)
-ok = said == "accepted" or "16" in said
+ok = said == "<Fault 2: 'INCORRECT_PARAMETERS: the call is too large: the limit is 16 MiB'>"
 print(f"{'right' if ok else 'wrong'}: a call of 17 MiB: {said}")
 sys.exit(not ok)

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-# The daemon is killed (SIGKILL) and started again: each program must run once, or the log must tell of the copy that is
-# left.
+# The daemon is killed (SIGKILL) and started again: each program must run once.
 import os
 import shutil
 import signal
@@ -42,17 +41,12 @@ try:
     p.wait()
     p = go()
     n = copies()
-    told = any(
-        str(o) in line for o in old for line in open(d + "/log").read().split("started with pid")[-1].splitlines()
-    )
     p.terminate()
     p.wait()
 finally:
     for k in copies():
         os.kill(k, signal.SIGKILL)
     shutil.rmtree(d)
-ok = len(n) == 1 or told
-print(
-    f"{'right' if ok else 'wrong'}: {len(n)} copies run after SIGKILL and a new start, the log {'tells' if told else 'says nothing'}"
-)
+ok = len(old) == len(n) == 1
+print(f"{'right' if ok else 'wrong'}: the program had the pids {old}, and has {n} after SIGKILL and a new start")
 sys.exit(not ok)

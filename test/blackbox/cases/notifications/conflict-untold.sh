@@ -22,7 +22,9 @@ cluster
 soon eval 'at 1 status shop:db | grep RUNNING' || untried "db does not run on n1"
 if [ "$CONTROL" ]; then kill -9 "$node2"; else
 	python3 -c "import xmlrpc.client as x; x.ServerProxy('http://127.0.0.1:$((port + 2))').supervisor.startProcess('shop:db')" 2>/dev/null
-	soon 10 eval 'at 1 sstate | grep CONCILIATION' || right "no second copy was started, or it was stopped at once"
+	soon eval 'at 1 sstate | grep CONCILIATION' || wrong "the cluster does not wait in CONCILIATION"
 fi
-soon test -s "$d/told" || timed_out "db runs on two nodes, the cluster waits in CONCILIATION, and nobody was told"
+message='shop:db: it runs more than once: on n1, n2'
+[ -z "$CONTROL" ] || message='n2.* lost'
+soon grep -q "$message" "$d/told" || timed_out "the webhook did not get '$message', but: $(cat "$d/told")"
 right "told: $(head -n 1 "$d/told")"

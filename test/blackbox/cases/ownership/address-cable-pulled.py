@@ -3,42 +3,13 @@
 # CONTROL=1 leaves the trigger out.
 # needs: root ip
 import os
-import sys
-
-sys.path.insert(0, os.environ["CONFORMANCE"])
 import time
 
+from _owner import end, holders, rule, within
 from harness import PATIENCE
-from partition_harness import Net, Timeout, app, ip, prg, pulse, rules, wait_until
+from partition_harness import Net, ip, pulse
 
 CONTROL = bool(os.environ.get("CONTROL"))
-
-
-def end(good, text):
-    print(("right: " if good else "wrong: ") + " ".join(text.split())[:280])
-    sys.exit(0 if good else 1)
-
-
-def rule(nodes="n2,n3,n1", policy="QUORUM"):
-    return rules(
-        app(
-            "db",
-            [prg("db", identifiers=nodes, start_sequence=1, running_failure_strategy="RESTART_PROCESS")],
-            start_sequence=1,
-            partition_policy=policy,
-        )
-    )
-
-
-def within(seconds, test):
-    try:
-        return wait_until(test, seconds, period=0.2)
-    except Timeout:
-        return None
-
-
-def holders(C, address):
-    return [n.nick for n in C if " %s/" % address in ip("-n", n.space, "-o", "addr")]
 
 
 C = Net(programs=pulse("db", address="10.88.0.50/24"), rules=rule(), start=False)

@@ -3,37 +3,11 @@
 # exactly once.
 # needs: root ip
 # weight: 3
-import os
-import sys
 import time
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
+from _owner import end, rule, within
 from harness import PATIENCE
-from partition_harness import Net, Timeout, app, prg, program, rules, wait_until
-
-
-def end(good, text):
-    print(("right: " if good else "wrong: ") + " ".join(text.split())[:280])
-    sys.exit(0 if good else 1)
-
-
-def rule(nodes="n2,n3,n1", policy="QUORUM"):
-    return rules(
-        app(
-            "db",
-            [prg("db", identifiers=nodes, start_sequence=1, running_failure_strategy="RESTART_PROCESS")],
-            start_sequence=1,
-            partition_policy=policy,
-        )
-    )
-
-
-def within(seconds, test):
-    try:
-        return wait_until(test, seconds, period=0.2)
-    except Timeout:
-        return None
-
+from partition_harness import Net, program
 
 C = Net(programs=program("db", "%(here)s/pulse.py db", stopwaitsecs=1), rules=rule())
 C.wait_run("db", ["n2"])

@@ -3,55 +3,10 @@
 # `reread` and `doctor` ask. The network is well. The process under QUORUM must not get a second owner.
 # needs: root ip
 # weight: 3
-import os
-import sys
 import time
 
-sys.path.insert(0, os.environ["CONFORMANCE"])
-from partition_harness import Net, Timeout, app, prg, pulse, rules, wait_until
-
-
-def end(good, text):
-    print(("right: " if good else "wrong: ") + " ".join(text.split())[:280])
-    sys.exit(0 if good else 1)
-
-
-def rule(nodes="n2,n3,n1", policy="QUORUM"):
-    return rules(
-        app(
-            "db",
-            [prg("db", identifiers=nodes, start_sequence=1, running_failure_strategy="RESTART_PROCESS")],
-            start_sequence=1,
-            partition_policy=policy,
-        )
-    )
-
-
-def edit(node, old, new):
-    with open(node.conf) as f:
-        text = f.read()
-    assert old in text, old
-    node.write("supervisord.conf", text.replace(old, new))
-
-
-def within(seconds, test):
-    try:
-        return wait_until(test, seconds, period=0.2)
-    except Timeout:
-        return None
-
-
-def once_only(C, after):
-    pairs = C.twice("db")
-    if pairs:
-        a, b = pairs[0]
-        end(
-            False,
-            "after %s, db ran on %s (token %s) and on %s (token %s) at once"
-            % (after, a.node, a.token, b.node, b.token),
-        )
-    end(True, "after %s, db never ran twice" % after)
-
+from _owner import edit, once_only, rule, within
+from partition_harness import Net, pulse
 
 C = Net(
     nodes=("n1", "n2", "n3", "n4"),

@@ -1,5 +1,6 @@
 #!/bin/bash
-# The next set has a template that its own check refuses. apply must not end with 0. CONTROL=1 makes a change that the check accepts, and expects 0.
+# The next set has a template that its own check refuses. apply must fail and withdraw the set. CONTROL=1 makes a change
+# that the check accepts, and expects 0.
 . "$(dirname "$0")/../lib.bash"
 conf fleet=true </dev/null
 mkdir "$d/set"
@@ -9,11 +10,10 @@ up
 ctl apply --yes --soak 0 "$d/set" >/dev/null
 soon grep -q good "$d/proxy.cfg" || untried "the target is not written"
 echo "${CONTROL:+good }typo {{node}}" >"$d/set/proxy.tmpl"
-said=$(ctl apply --yes --soak 3 "$d/set")
-status=$?
-[ "$CONTROL" ] && [ $status = 0 ] && right "a good template is applied"
-[ $status = 0 ] && {
-	sleep 2
-	wrong "apply ends with 0 and '$(tail -n 1 <<<"$said")', but doctor says: $(ctl doctor | head -n 1)"
-}
-right "apply fails: $(tail -n 2 <<<"$said" | xargs)"
+if [ "$CONTROL" ]; then
+	ends_with 0 'set 2 is in use' ctl apply --yes --soak 3 "$d/set"
+	right "a good template is applied"
+fi
+ends_with 1 'template:proxy is not applied: check: exit status 1.*set 2 is withdrawn; set 1 is in use' \
+	ctl apply --yes --soak 3 "$d/set"
+right "apply withdraws the set"

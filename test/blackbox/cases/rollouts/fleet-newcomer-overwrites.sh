@@ -4,14 +4,11 @@
 # With CONTROL=1 the trigger is left out.
 # weight: 2
 . "$(dirname "$0")/../lib.bash"
-member() {
-	node "$@"
-	sed -i 's/^\[supervisord\]/&\nfleet=true/' "$d/$1/s.conf"
-}
+. "$(dirname "$0")/../rollouts.bash"
 port=31700 nodes=3
 mkdir "$d/set"
 for n in 1 2 3; do
-	member $n </dev/null
+	fleet_node $n </dev/null
 	sed -i 's/^synchro_options=.*/synchro_options=CORE\ncore_identifiers=n1,n2/' "$d/$n/s.conf"
 done
 cp "$d/3/s.conf" "$d/later.conf"

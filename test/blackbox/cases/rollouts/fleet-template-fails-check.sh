@@ -10,5 +10,7 @@ echo valid 1 >"$d/set/t.tmpl"
 ctl apply "$d/set" --yes --soak 0 >/dev/null
 soon grep -q valid "$d/target" || untried "the template is not written"
 echo "$([ "$CONTROL" ] && echo '{{') broken" >"$d/set/t.tmpl"
-ctl apply "$d/set" --yes --soak 3 >"$d/o" || right "apply fails"
-wrong "the template is refused by its check, and apply said: $(tail -n 2 "$d/o" | xargs)"
+failure='template:t is not applied: check: exit status 1.*set 2 is withdrawn; set 1 is in use'
+[ -z "$CONTROL" ] || failure='function "broken" not defined'
+ends_with 1 "$failure" ctl apply "$d/set" --yes --soak 3
+right "apply fails and says why"

@@ -2,13 +2,7 @@
 # A machine is replaced after the last deploy. The other node has the release before, with its archive. deploy --back must work.
 # With CONTROL=1 the trigger is left out.
 . "$(dirname "$0")/../lib.bash"
-# release NAME [BODY]: a folder with the program bin/web.
-release() {
-	mkdir -p "$d/$1/bin"
-	echo "$1" >"$d/$1/version"
-	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
-	chmod +x "$d/$1/bin/web"
-}
+. "$(dirname "$0")/../rollouts.bash"
 port=31760 nodes=2
 for n in $(seq $nodes); do
 	node "$n" <<X

@@ -2,13 +2,7 @@
 # The server of the new release ends with status 0 in the soak, as one does that forks or logs an error and returns. It was RUNNING before, so the node is not good.
 # With CONTROL=1 the trigger is left out.
 . "$(dirname "$0")/../lib.bash"
-# release NAME [BODY]: a folder with the program bin/web.
-release() {
-	mkdir -p "$d/$1/bin"
-	echo "$1" >"$d/$1/version"
-	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
-	chmod +x "$d/$1/bin/web"
-}
+. "$(dirname "$0")/../rollouts.bash"
 mkdir "$d/srv"
 conf <<X
 [release:shop]

@@ -1,14 +1,8 @@
 #!/bin/bash
-# web is FATAL, and a fix is deployed that fails too. deploy must fail, or at least name the process.
+# web is FATAL, and a fix is deployed that fails too. deploy must fail and name the process.
 # With CONTROL=1 the trigger is left out.
 . "$(dirname "$0")/../lib.bash"
-# release NAME [BODY]: a folder with the program bin/web.
-release() {
-	mkdir -p "$d/$1/bin"
-	echo "$1" >"$d/$1/version"
-	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
-	chmod +x "$d/$1/bin/web"
-}
+. "$(dirname "$0")/../rollouts.bash"
 mkdir "$d/srv"
 conf <<X
 [release:shop]
@@ -29,7 +23,9 @@ ctl deploy shop "$d/v1" --soak 0 >"$d/o" || untried "$(tail -n 2 "$d/o" | xargs 
 	ctl restart shop:web >/dev/null
 	reach shop:web FATAL
 }
-ctl deploy shop "$d/v2" --soak 3 >"$d/o" || right "deploy fails"
-grep -q web "$d/o" && right "deploy names the process"
-sleep 2
-wrong "web is $(state shop:web), and deploy said: $(tail -n 2 "$d/o" | xargs)"
+# The process passes through BACKOFF on its way to FATAL, and deploy reports the state that it sees first.
+failure='shop:web is (BACKOFF|FATAL)'
+result="release 2 of shop is in use, but some processes that should run do not:.*$failure"
+[ -z "$CONTROL" ] || result="$failure.*release 2 of shop is withdrawn"
+ends_with 1 "$result" ctl deploy shop "$d/v2" --soak 3
+right "deploy fails and names the process"

@@ -2,13 +2,7 @@
 # An upgrade in place comes while prepare_once runs. The migration must be able to end, or at least be asked to.
 # With CONTROL=1 the trigger is left out.
 . "$(dirname "$0")/../lib.bash"
-# release NAME [BODY]: a folder with the program bin/web.
-release() {
-	mkdir -p "$d/$1/bin"
-	echo "$1" >"$d/$1/version"
-	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
-	chmod +x "$d/$1/bin/web"
-}
+. "$(dirname "$0")/../rollouts.bash"
 mkdir "$d/srv"
 conf <<X
 [release:shop]

@@ -1,14 +1,8 @@
 #!/bin/bash
-# Only n2 can reach the database, so only n2 has prepare_once. deploy must run it, or refuse, or warn.
+# Only n2 can reach the database, so only n2 has prepare_once. deploy must run it.
 # With CONTROL=1 the trigger is left out.
 . "$(dirname "$0")/../lib.bash"
-# release NAME [BODY]: a folder with the program bin/web.
-release() {
-	mkdir -p "$d/$1/bin"
-	echo "$1" >"$d/$1/version"
-	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
-	chmod +x "$d/$1/bin/web"
-}
+. "$(dirname "$0")/../rollouts.bash"
 port=31790 nodes=2
 for n in $(seq $nodes); do
 	node "$n" <<X
@@ -25,7 +19,6 @@ X
 done
 cluster
 release v1
-at 1 deploy shop "$d/v1" --soak 0 >"$d/o" || right "deploy refuses"
-[ -e "$d/migrated" ] && right "the migration ran"
-grep -q prepare_once "$d/o" && right "deploy tells of it"
-wrong "the migration did not run, and deploy said: $(tail -n 1 "$d/o")"
+ends_with 0 'release 1 of shop is in use' at 1 deploy shop "$d/v1" --soak 0
+[ -e "$d/migrated" ] || wrong "the migration did not run"
+right "the migration ran"

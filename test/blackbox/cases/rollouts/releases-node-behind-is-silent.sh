@@ -1,16 +1,10 @@
 #!/bin/bash
-# n2 returns, and its prepare fails once, as when the network is not up yet. It serves the old release.
-# It must try again by itself, or releases or doctor on n1 must tell of it.
+# n2 returns, and its prepare fails once, as when the network is not up yet. It serves the old release. It must try
+# again by itself.
 # With CONTROL=1 the trigger is left out.
 # weight: 2
 . "$(dirname "$0")/../lib.bash"
-# release NAME [BODY]: a folder with the program bin/web.
-release() {
-	mkdir -p "$d/$1/bin"
-	echo "$1" >"$d/$1/version"
-	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
-	chmod +x "$d/$1/bin/web"
-}
+. "$(dirname "$0")/../rollouts.bash"
 port=31810 nodes=2
 for n in $(seq $nodes); do
 	node "$n" <<X
@@ -38,7 +32,5 @@ away v2
 start 2
 soon eval 'settled && at 2 status shop:web | grep -q RUNNING'
 rm -f "$d/2/offline"
-soon 15 grep -q v2 "$d/2/srv/current/version" && right "n2 has caught up"
-at 1 releases >"$d/o" && ! grep -qiE 'differs|behind|prepare' "$d/o" || right "releases tells of it"
-at 1 doctor | grep -qi release && right "doctor tells of it"
-wrong "n2 stays on release 1; on n1, releases ends with 0, and doctor says: $(at 1 doctor | head -n 1)"
+soon grep -q v2 "$d/2/srv/current/version" || wrong "n2 stays on release 1, and doctor says: $(at 1 doctor | head -n 1)"
+right "n2 has caught up"

@@ -4,13 +4,7 @@
 # With CONTROL=1 the trigger is left out.
 # weight: 3
 . "$(dirname "$0")/../lib.bash"
-# release NAME [BODY]: a folder with the program bin/web.
-release() {
-	mkdir -p "$d/$1/bin"
-	echo "$1" >"$d/$1/version"
-	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
-	chmod +x "$d/$1/bin/web"
-}
+. "$(dirname "$0")/../rollouts.bash"
 port=31750 nodes=5
 rules "<application name='shop'><start_sequence>1</start_sequence><programs><program pattern='web'><identifiers>n2,n3,n4,n5</identifiers><start_sequence>1</start_sequence>
 <running_failure_strategy>RESTART_PROCESS</running_failure_strategy></program></programs></application>"
@@ -29,7 +23,6 @@ X
 	mkdir "$d/$n/srv"
 done
 cluster
-copies() { for n in $(seq $nodes); do at "$n" status; done | grep -cE '^shop:web.* (RUNNING|STARTING)'; }
 sleep 3
 for round in 1 2 3 4; do
 	release v$round "[ -e $d/broken ] && exit 1; exec sleep 1000"

@@ -2,13 +2,7 @@
 # web has restart_with=php, and comes first in its group. A good release must be accepted.
 # With CONTROL=1 the trigger is left out.
 . "$(dirname "$0")/../lib.bash"
-# release NAME [BODY]: a folder with the program bin/web.
-release() {
-	mkdir -p "$d/$1/bin"
-	echo "$1" >"$d/$1/version"
-	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
-	chmod +x "$d/$1/bin/web"
-}
+. "$(dirname "$0")/../rollouts.bash"
 mkdir "$d/srv"
 release v0
 mv "$d/v0" "$d/srv/old"

@@ -2,13 +2,7 @@
 # A node is restored from its backup on a new machine, as docs/operate/backups.md says. It must fetch the release, as a node without a backup does.
 # With CONTROL=1 the trigger is left out.
 . "$(dirname "$0")/../lib.bash"
-# release NAME [BODY]: a folder with the program bin/web.
-release() {
-	mkdir -p "$d/$1/bin"
-	echo "$1" >"$d/$1/version"
-	printf '#!/bin/sh\n%s\n' "${2:-exec sleep 1000}" >"$d/$1/bin/web"
-	chmod +x "$d/$1/bin/web"
-}
+. "$(dirname "$0")/../rollouts.bash"
 port=31780 nodes=2
 for n in $(seq $nodes); do
 	node "$n" <<X
