@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
@@ -140,9 +141,7 @@ const (
 )
 
 func TestPostgreSQLUnderWrites(t *testing.T) {
-	if testing.Short() {
-		t.Skip("for make test-system")
-	}
+	slowtest.SkipIfShort(t)
 	servers, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres")
 	if len(servers) == 0 {
 		t.Skip("needs PostgreSQL: sudo apt-get install postgresql")

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // These are limits of docs/reference/ingress.md. The costs below are those of docs/reference/performance.md.
@@ -39,10 +40,9 @@ type crowd struct {
 
 // newCrowd starts an ingress with HTTPS.
 func newCrowd(t *testing.T) *crowd {
+	slowtest.SkipIfShort(t)
 	var files syscall.Rlimit
 	switch {
-	case testing.Short():
-		t.Skip("for make test-system")
 	case hasRaceDetector():
 		t.Skip("needs a build without the race detector, which multiplies the memory")
 	case syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) != nil || files.Cur < 16_000:

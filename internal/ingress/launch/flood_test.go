@@ -8,13 +8,13 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // TestFloodsStayWithinTheMemoryCap relies on memoryCap: an ingress that exceeds it crashes and is replaced.
 func TestFloodsStayWithinTheMemoryCap(t *testing.T) {
-	if testing.Short() {
-		t.Skip("for make test-system")
-	}
+	slowtest.SkipIfShort(t)
 	if hasRaceDetector() {
 		t.Skip("needs a build without the race detector, which multiplies the memory")
 	}

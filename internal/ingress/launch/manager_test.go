@@ -18,6 +18,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/ingress/control"
 	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 func TestIngressRunsOnlyWhileThereAreRoutes(t *testing.T) {
@@ -66,8 +67,8 @@ func TestIngressHasNoPrivileges(t *testing.T) {
 func TestFailedIngressIsReplacedWhileVisitorsWait(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM, syscall.SIGSTOP} {
 		t.Run(sig.String(), func(t *testing.T) {
-			if sig == syscall.SIGSTOP && testing.Short() {
-				t.Skip("for make test-system")
+			if sig == syscall.SIGSTOP {
+				slowtest.SkipIfShort(t)
 			}
 			n := startNode(t)
 			pid := n.Status().PID

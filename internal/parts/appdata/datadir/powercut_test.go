@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/state"
+	"github.com/supvisors/supvisors/internal/testutil/slowtest"
 )
 
 // The ioctl EXT4_IOC_SHUTDOWN with this flag stops a file system without writing its data or its journal.
@@ -42,9 +43,7 @@ func newDisk(t *testing.T) (top string, cutPower func()) {
 
 // The state and the data have separate journals, so that a sync of one does not save the other.
 func TestRestoreSurvivesPowerCutAfterEachStep(t *testing.T) {
-	if testing.Short() {
-		t.Skip("for make test-system")
-	}
+	slowtest.SkipIfShort(t)
 	stateDisk, cutState := newDisk(t)
 	dataDisk, cutData := newDisk(t)
 	interruptRestores(t, func() *lab {

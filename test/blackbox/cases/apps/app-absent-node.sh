@@ -1,5 +1,6 @@
 #!/bin/bash
 # A node misses a deploy, and later an undeploy. It is named, and catches up with the secrets of the app.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=3

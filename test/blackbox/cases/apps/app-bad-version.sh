@@ -1,5 +1,6 @@
 #!/bin/bash
 # A version works on two nodes and fails on the last. All return to the version before, with its configuration and its counts, scale included.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=3

@@ -1,5 +1,6 @@
 #!/bin/bash
 # prepare, prepare_once and after: where, how often, in which order and with which environment. The output of prepare shows while it runs.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=3

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A drain moves one of two replicas, and a deploy begins. The deploy says that it waits, and one replica keeps serving.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=3

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The very first version has a worker that runs and a web that never gets ready. Nothing is left running, and the mended version works.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=3

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A pipeline runs rollback after each failed deploy. That must not replace the good version by an older one.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=1

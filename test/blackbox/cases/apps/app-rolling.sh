@@ -1,6 +1,7 @@
 #!/bin/bash
 # A deploy and a rollback take one replica down at a time, also where a node has two. Replicas stay on their nodes, a stopped one stays stopped,
 # and a proxy with restart_on_deploy=false runs on until its section changes.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=3

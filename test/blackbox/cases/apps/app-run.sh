@@ -1,5 +1,6 @@
 #!/bin/bash
 # run is like a local command, in the program's folder and environment, on a node that the client does not talk to.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=2

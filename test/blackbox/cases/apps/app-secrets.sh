@@ -1,5 +1,6 @@
 #!/bin/bash
 # Secrets are set before the first deploy, reach all programs and commands, count from the next start on, and show nowhere.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=3

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Data that becomes shared survives a migration, a failed deploy, a node that catches up, and a rollback to an older version.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=2

@@ -1,5 +1,6 @@
 #!/bin/bash
 # uploads/ has a .gitkeep in the repository, and config/local.ini a default. What the app writes there outlives versions, pruning and undeploy.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=2

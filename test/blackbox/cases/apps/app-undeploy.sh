@@ -1,5 +1,6 @@
 #!/bin/bash
 # undeploy removes one app from all nodes, for good, and leaves its neighbour alone. A new app of that name gets nothing of the old one.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=3

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The client sends only the changed files of a folder or an archive. A delta has the limits of a whole archive, and cannot use another app's files.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=1

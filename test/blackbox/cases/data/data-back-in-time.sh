@@ -1,5 +1,6 @@
 #!/bin/bash
 # A restore names the shared file that an older archive lacks. A rollback warns that it ends the copies and the stickiness.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 declare said

@@ -2,6 +2,7 @@
 # The shop moves away from a node whose disk has no byte left. The move names an upload that stays behind, and the old node keeps .env.
 # Then the new node dies, and the shop continues from a copy that fills most of its disk.
 # weight: 4
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 declare said

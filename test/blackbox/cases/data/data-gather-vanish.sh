@@ -2,6 +2,7 @@
 # A shop with a database on each of two nodes is restored on one, and then gathered there. Later its data vanishes under the running daemon:
 # the shop waits instead of starting empty, and continues from the copy.
 # weight: 3
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 nodes=2

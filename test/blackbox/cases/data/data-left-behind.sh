@@ -2,6 +2,7 @@
 # The shop writes a database outside shared. No command moves it away from that file unless it is forced, and doctor names the file after it was left behind.
 # A rollback to that version uses links, which data move must also give to the target. An upgrade waits for that move.
 # weight: 3
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 declare said

@@ -2,6 +2,7 @@
 # The shop's only node is off when a deploy admits the others. The deploy says that data may stay there, and doctor names the database after the node's return.
 # Then rebalance refuses to move a replica away from the new database.
 # weight: 3
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 declare said

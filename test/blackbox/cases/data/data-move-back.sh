@@ -2,6 +2,7 @@
 # The shop does not start on the target of a move, and moves back with the rows that it has written there.
 # In a second move, the target loses power just as the shop begins there.
 # weight: 4
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 declare said

@@ -2,6 +2,7 @@
 # A deploy whose option nodes moves the shop away from a database is refused, wherever that file is.
 # After a rollback, a restore onto a node that never ran the sharing version gives the shop its rows and uploads.
 # weight: 3
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 declare said

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The shop loses its database, and later the content of shared, while the mark stays. Neither loss reaches the copy.
 # weight: 3
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 nodes=2

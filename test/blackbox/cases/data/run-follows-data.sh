@@ -1,6 +1,7 @@
 #!/bin/bash
 # A command of a sticky app runs on its data node, whichever node is asked. A snapshot pauses it, and a move ends it.
 # It is refused on another node, and while the data node is lost.
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 nodes=2 said=''

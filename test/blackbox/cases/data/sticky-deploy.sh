@@ -1,6 +1,7 @@
 #!/bin/bash
 # A user makes a spread app sticky. Deploys must keep it with its data, and must fail without its data node.
 # weight: 4
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=3

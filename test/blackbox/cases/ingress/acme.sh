@@ -1,6 +1,7 @@
 #!/bin/bash
 # Three nodes behind round-robin DNS get one certificate for a name, and keep it. A name without DNS holds up neither it nor the deploy.
 # needs: root curl openssl jq ss pebble
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=3

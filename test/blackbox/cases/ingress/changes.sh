@@ -1,6 +1,7 @@
 #!/bin/bash
 # Commands say what a change of a name, a certificate or [ingress] does, and fail if it would break the site or cannot apply.
 # needs: root curl openssl jq ss
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=1

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A program cannot run twice, so its spare fails. No process of the app stops, not even for its template. --force and max_per_node=1 both help.
 # needs: root curl ip ss unshare flock
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=1

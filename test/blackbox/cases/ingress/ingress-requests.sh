@@ -1,6 +1,7 @@
 #!/bin/bash
 # One line gives a program its domain. Requests arrive as they were sent, streams flow, and no other name reaches the app.
 # needs: root curl openssl jq ss
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=1

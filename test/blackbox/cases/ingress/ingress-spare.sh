@@ -1,6 +1,7 @@
 #!/bin/bash
 # A restart and a drain of one replica use a spare. If it cannot start, they end with 1 and leave the replica alone, unless they are forced.
 # needs: root curl openssl jq ss
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=2

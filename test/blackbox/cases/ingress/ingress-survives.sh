@@ -2,6 +2,7 @@
 # A root daemon on port 80, from a binary that only root can read. Requests are not handled as root. They pass an update of [ingress], an upgrade,
 # a reload, a frozen daemon, its crash, its return and a shutdown.
 # needs: root curl openssl jq ss
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=1 drop=

@@ -2,6 +2,7 @@
 # One replica that starts slowly and ends abruptly: deploy, rollback and restart lose no request, and a process is ready at all times.
 # needs: root curl ip ss unshare
 # weight: 2
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=1

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A node without a replica has the result of each command when it ends. It keeps its routes while its daemon restarts.
 # needs: root curl openssl jq ss
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=2

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A stop waits for an open request, also across an upgrade in place. A shutdown stops no program before its requests end.
 # needs: root curl openssl jq ss
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=1

@@ -1,6 +1,7 @@
 #!/bin/bash
 # apps sums the requests of all nodes, the entry node has the metrics, and doctor on any node names the faults of an ingress.
 # needs: root curl openssl jq ss nft
+# race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=2
