@@ -19,7 +19,7 @@ import (
 // daemon.
 type Membership interface {
 	// Drain makes the cluster move its managed processes off this node until Undrain is called. It returns the
-	// processes that were running when the drain began. If isForced is true, a replica moves even if its spare fails.
+	// processes that were running when the drain began. If isForced is true, a replica moves even if its successor fails.
 	Drain(ctx context.Context, isForced bool) (processes []string, err error)
 	// Undrain lets the cluster start processes on this node again. If the node has left the cluster, it
 	// rejoins.

@@ -49,6 +49,8 @@ func (o *operations) locateReplicas(
 			change := ops.ProcessChange{Name: r.Name.String()}
 			isOnItsWay := !hasWaited && r.Progress == cluster.ReplicaChanging
 			switch {
+			case !isHere && hasWaited && r.Gate().HasFailed: // The replica could not return.
+				change.Reason = "it has failed on " + r.Nick + ": " + r.Gate().Reason
 			case !isHere && r.Identifier != "" && (r.Progress == cluster.ReplicaReady || isOnItsWay):
 				change.Node = r.Nick
 			case isHere && node.HasFailedMove(p):

@@ -110,7 +110,7 @@ var (
 	replicaNamesMember = rpc.Param{Name: "names", Kind: rpc.Array, Doc: "replicas, programs with replicas, or group:*"}
 	hereMember         = rpc.Param{Name: "here", Kind: rpc.Boolean, Doc: "only the replicas on this node"}
 	inTurnMember       = rpc.Param{Name: "in_turn", Kind: rpc.Boolean, Doc: "replica by replica, within max_unavailable"}
-	forceSpareMember   = rpc.Param{Name: "force", Kind: rpc.Boolean, Doc: "continue without a spare that has failed"}
+	forceSpareMember   = rpc.Param{Name: "force", Kind: rpc.Boolean, Doc: "continue even if a spare or a front page fails"}
 )
 
 func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc string) rpc.Method {
@@ -135,42 +135,33 @@ func (o *operations) controlMethod(name string, verb cluster.ReplicaVerb, doc st
 				return askMaster()
 			}
 			return o.controlReplicas(ctx, view, cluster.ControlReplicas{
-				Verb:     verb,
-				Names:    names,
-				IsLocal:  optionValue[bool](a, hereMember.Name),
-				InTurn:   verb == cluster.VerbRestart && optionValue[bool](a, inTurnMember.Name),
-				IsForced: verb == cluster.VerbRestart && optionValue[bool](a, forceSpareMember.Name),
-				Wait:     true,
+				Verb:        verb,
+				Names:       names,
+				IsLocal:     optionValue[bool](a, hereMember.Name),
+				InTurn:      verb == cluster.VerbRestart && optionValue[bool](a, inTurnMember.Name),
+				IsForced:    verb == cluster.VerbRestart && optionValue[bool](a, forceSpareMember.Name),
+				Wait:        true,
+				ChecksPages: true,
 			}, askMaster)
 		},
 	}
 }
 
-// controlReplicas carries out a request. For a restart, it compares each program's front page before and after. If a
-// cut link has interrupted the restart and no page has begun to fail, it calls askMaster to repeat the request.
+// controlReplicas carries out a request. If a cut link has interrupted a restart and no page has begun to fail, it calls
+// askMaster to repeat the request.
 func (o *operations) controlReplicas(
 	ctx context.Context, view *cluster.View, request cluster.ControlReplicas, askMaster func() ([]ReplicaResult, error),
 ) ([]ReplicaResult, error) {
-	comparePages := func(context.Context, []cluster.ReplicaOutcome) map[process.Namespec]string { return nil }
-	if request.Verb == cluster.VerbRestart && o.rollouts != nil {
-		var programs []process.Namespec
-		for _, name := range request.Names {
-			for p := range replicasNamed(view, name) {
-				programs = append(programs, p.Name)
-			}
-		}
-		comparePages = o.rollouts.WatchPages(ctx, slices.Compact(programs))
-	}
 	result, err := o.scheduler.Ask(ctx, request)
 	if err != nil {
 		return nil, err
 	}
 	outcomes := result.([]cluster.ReplicaOutcome)
-	warnings := comparePages(ctx, outcomes)
-	if len(warnings) == 0 && isRepeatable(view, request, outcomes) && o.hasHiddenNodes(ctx) {
+	hasBadPage := slices.ContainsFunc(outcomes, func(o cluster.ReplicaOutcome) bool { return o.Gate().HasFailed })
+	if !hasBadPage && isRepeatable(view, request, outcomes) && o.hasHiddenNodes(ctx) {
 		return askMaster()
 	}
-	return newReplicaResults(view, outcomes, warnings), nil
+	return newReplicaResults(view, outcomes), nil
 }
 
 // permittedReplicaNames returns the value of replicaNamesMember. If the caller may access only a part of a group, it
@@ -200,10 +191,7 @@ func permittedReplicaNames(view *cluster.View, client caller.Caller, a rpc.Args)
 }
 
 // newReplicaResults converts the outcomes of a request. The processes of a job with one replica share one result.
-// The warning of a program goes to its last result.
-func newReplicaResults(
-	view *cluster.View, outcomes []cluster.ReplicaOutcome, warnings map[process.Namespec]string,
-) []ReplicaResult {
+func newReplicaResults(view *cluster.View, outcomes []cluster.ReplicaOutcome) []ReplicaResult {
 	results := []ReplicaResult{}
 	for len(outcomes) > 0 {
 		first, count := outcomes[0], 1
@@ -214,8 +202,8 @@ func newReplicaResults(
 		result := newProcessResult(first.Name.Group, first.Name.Process, cluster.CombineOutcomes(outcomes[:count]))
 		results = append(results, ReplicaResult{ProcessResult: result, Node: first.Nick})
 		outcomes = outcomes[count:]
-		if len(outcomes) == 0 || outcomes[0].Program != first.Program {
-			results[len(results)-1].Warning = warnings[first.Program]
+		if first.Err == nil && first.Gate().IsWithheld {
+			results[len(results)-1].Warning = first.Name.String() + " gets no visitors: " + first.Gate().Reason
 		}
 	}
 	return results

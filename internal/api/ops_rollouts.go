@@ -7,10 +7,8 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
-	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/history/crash"
-	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -33,11 +31,6 @@ type Rollouts interface {
 	HasDisplacedSecret(ctx context.Context, app, name string) bool
 	// CheckOwnCertificate returns a fault if a node that is up is too old to serve an app's certificate.
 	CheckOwnCertificate(ctx context.Context) error
-	// WatchPages requests the pages of the programs that have a domain, before their restart. The returned function
-	// takes the outcomes of that restart, and returns a warning for each program whose page has turned bad.
-	WatchPages(
-		ctx context.Context, programs []process.Namespec,
-	) func(context.Context, []cluster.ReplicaOutcome) map[process.Namespec]string
 	// Releases returns the status of the named releases. Without names, it returns all releases that the caller
 	// may access.
 	Releases(ctx context.Context, names []string) (ops.ReleaseStatus, error)

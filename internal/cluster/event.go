@@ -312,6 +312,8 @@ type Order struct {
 	Strategy rules.StartingStrategy `json:"strategy"`
 	// Assignment is set only for the action AddReplica.
 	Assignment *Assignment `json:"assignment,omitempty"`
+	// Succession is set if a restart or a move stops a replica with a domain. Earlier releases ignore it.
+	Succession Succession `json:"succession,omitempty"`
 }
 
 // Cause describes why a process is started or stopped, and which client requested that.

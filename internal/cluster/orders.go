@@ -67,7 +67,7 @@ func (c *Core) handleOrderReceived(ev OrderReceived) {
 		return
 	}
 	switch o.Action {
-	case AddReplica, RemoveReplica:
+	case AddReplica, StopReplica, RemoveReplica:
 		c.replicas.acceptReplicaOrder(o)
 	case StopProcess:
 		if o.Again && o.From != c.cfg.Self {

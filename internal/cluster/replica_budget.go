@@ -74,7 +74,7 @@ func (s *replicaScheduler) budgetFor(l *layout, purpose stopPurpose) *budget {
 			b.returning = append(b.returning, r)
 		case progress == ReplicaChanging && (purpose != forRollout || !s.isReturnOverdue(l, r)):
 			b.returning = append(b.returning, r)
-		case h == nil && purpose == forMove, l.isDroppedByRollout(r):
+		case h == nil && purpose == forMove, l.isDroppedByRollout(r), h.gate().IsTolerated():
 		default:
 			b.broken = append(b.broken, r)
 		}
@@ -159,7 +159,7 @@ func (l *layout) hasFailedInRollout(r *replica) bool {
 	}
 	state := h.info.State
 	return state == process.Backoff || state == process.Exited || state == process.Fatal || h.info.isRetrying() ||
-		h.info.Unhealthy != ""
+		h.info.Unhealthy != "" && !h.info.Gate.IsTolerated()
 }
 
 // hasFailedReturn reports whether a rollback has failed on some node, and a replica of the restored version is down.

@@ -24,7 +24,9 @@ type ControlReplicas struct {
 	// InTurn makes a restart go replica by replica, within the budget of each program. The name of a whole
 	// application then selects none of its jobs, manual tasks and stopped replicas.
 	InTurn bool
-	// IsForced lets a restart in turn continue if its spare fails.
+	// ChecksPages makes a restart fail if a page that was good turns bad.
+	ChecksPages bool
+	// IsForced lets a restart continue if its spare fails, and admits the new replicas whatever their pages are.
 	IsForced bool
 	// respectsLocks makes a restart of all replicas at once wait for update locks.
 	respectsLocks bool

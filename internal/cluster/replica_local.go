@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -89,11 +90,20 @@ func (s *replicaScheduler) acceptReplicaOrder(o Order) {
 	info := s.core.reportedInfo(s.self, o.Namespec)
 	switch {
 	case o.Action == AddReplica && info == nil:
-		s.arriving[o.Namespec] = o.Assignment.ReplicaHistory
-	case o.Action == RemoveReplica && info != nil && info.IsReplica && !info.Replica.IsLeaving:
-		leaving := *info
-		leaving.Replica.IsLeaving = true
-		s.core.handleLocalProcess(leaving)
+		history := o.Assignment.ReplicaHistory
+		if history.IsSpare { // The Master of an earlier release sends no Succession.
+			history.Succession = cmp.Or(history.Succession, MatchSibling)
+		}
+		s.arriving[o.Namespec] = history
+	case info == nil || !info.IsReplica || info.Replica.IsLeaving:
+	case o.Action == RemoveReplica, o.Succession != "":
+		next := *info
+		next.Replica.IsLeaving = o.Action == RemoveReplica
+		if o.Succession != "" {
+			next.Replica.Succession = o.Succession
+			next.Replica.Origin = s.cfg.Self
+		}
+		s.core.handleLocalProcess(next)
 	}
 }
 
@@ -144,7 +154,9 @@ func (s *replicaScheduler) completeReplicaStatus(info *ProcessInfo) {
 		delete(s.arriving, info.Namespec())
 		return
 	}
-	status.ReplicaHistory = old.Replica.ReplicaHistory
+	if status.Origin == "" { // Otherwise the status comes from the Core itself, and has its history.
+		status.ReplicaHistory = old.Replica.ReplicaHistory
+	}
 	status.Request = old.Replica.Request
 	status.IsLeaving = status.IsLeaving || old.Replica.IsLeaving
 	if (info.State.IsRunning() || old.State == process.Running) && request > status.Request {
@@ -154,6 +166,9 @@ func (s *replicaScheduler) completeReplicaStatus(info *ProcessInfo) {
 	if info.State == process.Running {
 		status.IsDisplaced = false
 		status.WasLost = false
+	}
+	if info.State == process.Running && (old.State != process.Running || old.PID != info.PID) {
+		status.Succession = ""
 	}
 	if old.State == process.Running && info.NowMono-old.StartMono >= seconds(stableUptime) || info.isDueForNewRound() {
 		status.FailedOn = ""

@@ -16,8 +16,10 @@ func (s *replicaScheduler) anticipateMoves(l *layout) {
 			continue
 		}
 		delete(l.moving, r.index)
-		switch {
+		switch origin, _ := s.findFailedMove(l, r); {
 		case r.isStopped || h.isReplacing:
+		case origin != nil:
+			l.moving[r.index] = h.historyForReturn()
 		case r.hasEnded() && s.mayRetryElsewhere(l, r):
 			l.moving[r.index] = h.historyAfterFailure()
 		case h.info.isActive() && s.mustLeave(l, r):
@@ -35,5 +37,8 @@ func (l *layout) forgetObsoleteMoves() {
 func (h *replicaCopy) historyAfterFailure() ReplicaHistory {
 	history := h.info.Replica.ReplicaHistory
 	history.FailedOn = process.NewNameList(h.failedNodes()...)
+	if history.Succession == ReturnToOrigin {
+		history.Succession = ""
+	}
 	return history
 }

@@ -38,6 +38,10 @@ type refusal struct {
 
 func (s *replicaScheduler) addCopy(l *layout, r *replica, n *node, history ReplicaHistory) {
 	history.IsSpare = l.isSpare(r)
+	if history.IsSpare {
+		history.Succession = l.successionOf(nil, l.spare.isForced)
+		history.Origin = ""
+	}
 	assignment := &Assignment{Program: l.name.Process, Index: r.index, ReplicaHistory: history}
 	// During a roll-out, only some nodes may have port=auto.
 	if l.options.HasAutoPort && (l.plan == nil || l.offers[n].HasAutoPort) {
@@ -78,6 +82,11 @@ func (r *replica) isStoppedForRestart() bool {
 }
 
 func (s *replicaScheduler) removeCopy(l *layout, h *replicaCopy, cause Cause) {
+	s.moveCopy(l, h, cause, "")
+}
+
+// moveCopy removes a copy, and says how the gate treats the replica on its next node.
+func (s *replicaScheduler) moveCopy(l *layout, h *replicaCopy, cause Cause, next Succession) {
 	// A copy without a process is removed once it has one. A copy that is stopping to leave needs no further order.
 	if h.info == nil || h.info.Replica.IsLeaving && h.info.State == process.Stopping {
 		return
@@ -85,7 +94,7 @@ func (s *replicaScheduler) removeCopy(l *layout, h *replicaCopy, cause Cause) {
 	if cause.Kind == ByConflict && s.isDuplicateLocked(l, h) {
 		return
 	}
-	if s.orderReplica(l, h, Order{Action: RemoveReplica, Cause: cause}, 0) {
+	if s.orderReplica(l, h, Order{Action: RemoveReplica, Cause: cause, Succession: next}, 0) {
 		h.isLeaving = true
 	}
 }

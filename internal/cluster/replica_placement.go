@@ -67,7 +67,7 @@ func (l *layout) plannedNode(r *replica) string {
 	if l.plan == nil || r.only != nil {
 		return ""
 	}
-	if l.isSpare(r) {
+	if l.isSpare(r) && l.spare.node != nil {
 		return l.spare.node.id.Nick
 	}
 	return cmp.Or(l.plan.Added[r.index], l.plan.Pinned[r.index])

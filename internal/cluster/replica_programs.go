@@ -425,7 +425,8 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	s.stopLocalCopies(p.layout)
 	s.abandonRestarts(p.layout)
 	s.reviewClaims(p.layout)
-	s.recordSpareFailure(p.layout)
+	s.recordHaltedDrain(p.layout)
+	p.layout.carrySuccessions()
 	s.recordTaskRuns(p.layout)
 	if s.master == s.self && !s.settings.lacksSettingsOf(p.name.Group) {
 		s.scheduleProgram(p.layout)

@@ -71,6 +71,8 @@ type ReplicaPlan struct {
 	Parallel int `json:"parallel,omitempty"`
 	// IsForced is true if the roll-out ignores the budget of unavailable replicas.
 	IsForced bool `json:"forced,omitempty"`
+	// IsSpareOptional is true if the roll-out continues without a spare that has failed.
+	IsSpareOptional bool `json:"spare_optional,omitempty"`
 }
 
 // ReplicaReport is what a node publishes about its replicated programs and its settings. In a Report it is complete,
@@ -139,6 +141,10 @@ type ReplicaHistory struct {
 	// IsSpare is true if the replica was added as a spare. It stays true if a higher count makes the replica a regular
 	// one, so readers of a View use ReplicaView.IsSpare.
 	IsSpare bool `json:"spare,omitempty"`
+	// Succession lasts until the replica is next RUNNING.
+	Succession Succession `json:"succession,omitempty"`
+	// Origin is the identifier of the node on which a restart or a move has last stopped a replica with a domain.
+	Origin string `json:"origin,omitempty"`
 }
 
 // Assignment describes the replica that an AddReplica order creates.

@@ -28,11 +28,16 @@ type ReplicaMove struct {
 type rebalance struct {
 	by       caller.Caller
 	claimant *claimant
+	spares   requestedSpares
 	// programs lists the programs that are not finished, starting with the current one.
 	programs []process.Namespec
 	// moving is the replica that is on its way, as it was before the move. It is nil between two moves.
 	moving *ReplicaView
 	moves  []ReplicaMove
+	// moveFailure is a clause that says why the moving replica returns to its node, or "".
+	moveFailure string
+	// err is the failure that has halted the rebalance, which then only waits for the removal of its spare.
+	err error
 }
 
 func (s *replicaScheduler) requestRebalance(r Rebalance, by caller.Caller) (*replicaRequest, error) {
@@ -43,6 +48,7 @@ func (s *replicaScheduler) requestRebalance(r Rebalance, by caller.Caller) (*rep
 	}
 	request := &replicaRequest{}
 	b := &rebalance{by: by, claimant: &request.claimant, moves: []ReplicaMove{}}
+	b.spares = newRequestedSpares(s, b.claimant, false)
 	for _, p := range s.programs {
 		if len(r.Applications) == 0 || slices.Contains(r.Applications, p.name.Group) {
 			b.programs = append(b.programs, p.name)
@@ -53,21 +59,32 @@ func (s *replicaScheduler) requestRebalance(r Rebalance, by caller.Caller) (*rep
 }
 
 func (s *replicaScheduler) advanceRebalance(b *rebalance) requestState {
-	var state requestState
-	for len(b.programs) > 0 {
+	state := requestState{err: b.err}
+	for len(b.programs) > 0 && b.err == nil {
 		if l := s.layoutOf(b.programs[0]); l != nil {
 			state = s.rebalanceProgram(b, l)
 		}
 		if state.err != nil {
 			break
 		}
-		s.releaseAll(b.claimant)
+		b.release()
 		b.programs = b.programs[1:]
 		b.moving = nil
 	}
+	if !state.isWaiting {
+		b.err = state.err
+		b.release()
+	}
+	b.spares.awaitRemoval(&state)
 	state.steps += len(b.moves) * len(s.nodes)
 	state.result = slices.Clip(b.moves)
 	return state
+}
+
+// release withdraws the claim and the request for a spare.
+func (b *rebalance) release() {
+	b.spares.set(nil)
+	b.spares.scheduler.releaseAll(b.claimant)
 }
 
 // rebalanceProgram does the next step for one program. The state has no error once the program is balanced.
@@ -76,7 +93,7 @@ func (s *replicaScheduler) rebalanceProgram(b *rebalance, l *layout) requestStat
 		if state := s.followMove(b, l); state.err != nil {
 			return state
 		}
-		s.releaseAll(b.claimant)
+		b.release()
 	}
 	next := s.findUnbalanced(l)
 	switch {
@@ -87,17 +104,24 @@ func (s *replicaScheduler) rebalanceProgram(b *rebalance, l *layout) requestStat
 	case s.master == nil:
 		return requestState{isWaiting: true, err: fault(BadState, "the cluster has no Master")}
 	}
-	for _, r := range l.view.Replicas {
+	for _, r := range l.view.RegularReplicas() {
 		if r.Progress == ReplicaChanging {
-			s.releaseAll(b.claimant)
+			b.release()
 			return waitForReplica(r)
 		}
 	}
 	s.releaseMatching(b.claimant, func(claim *ownClaim) bool { return claim.Replica != next.name })
 	view := s.buildReplicaView(l, next)
-	view.Reason = s.claimStop(b.claimant, l, next)
+	from, to := next.holder().node, s.chooseReplicaNode(l, next, nil)
+	delay, failure := b.spares.require(l, next, to)
+	if failure != "" {
+		return requestState{err: fault(AbnormalTermination, "%s stays on %s, because %s", view.Name, view.Nick, failure)}
+	}
+	view.Reason = delay
 	if view.Reason == "" {
-		from, to := next.holder().node, s.chooseReplicaNode(l, next, nil)
+		view.Reason = s.claimStop(b.claimant, l, next)
+	}
+	if view.Reason == "" {
 		view.Reason = cmp.Or(s.confirmOrders(from, nil), s.confirmOrders(to, nil))
 	}
 	if view.Reason != "" {
@@ -116,15 +140,23 @@ func (s *replicaScheduler) followMove(b *rebalance, l *layout) requestState {
 		return requestState{}
 	}
 	now := s.buildReplicaView(l, r)
+	if origin, failure := s.findFailedMove(l, r); origin != nil {
+		b.moveFailure = failure
+	}
 	switch {
 	case isSameRun(before, now):
-		s.removeCopy(l, r.holder(), Cause{Kind: ByRequest, By: b.by})
+		s.moveCopy(l, r.holder(), Cause{Kind: ByRequest, By: b.by}, l.successionOf(r.holder(), false))
 		now.Reason = cmp.Or(l.refusals[r.holder().node].reason, "it has not left "+now.Nick)
 		return waitForReplica(now)
 	case s.mayStillChange(now):
 		return waitForReplica(now)
 	case now.Progress != ReplicaReady:
 		return requestState{err: fault(AbnormalTermination, "%s does not run after its move: %s", now.Name, now.Reason)}
+	case now.Gate().HasFailed:
+		return requestState{err: fault(AbnormalTermination, "%s has failed on %s: %s", now.Name, now.Nick, now.Gate().Reason)}
+	case now.Identifier == before.Identifier && b.moveFailure != "":
+		return requestState{err: fault(AbnormalTermination, "%s has returned to %s, because %s", now.Name, now.Nick,
+			b.moveFailure)}
 	case now.Identifier == before.Identifier && l.plan != nil:
 		return requestState{err: fault(AbnormalTermination,
 			"a roll-out has begun, and keeps %s on %s: rebalance again when it has ended", now.Name, now.Nick)}

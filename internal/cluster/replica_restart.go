@@ -27,7 +27,7 @@ type replicaRestart struct {
 	claimant  *claimant
 	targets   map[controlledID]*restartTarget
 	lockWaits lockWaits
-	spares    restartSpares
+	spares    requestedSpares
 	// records holds the stored restarts that the request has begun. They get their clocks when they are written.
 	records []settings.Record
 	// haltReason is a clause that says why the restart stops no further replica, or "".
@@ -98,7 +98,7 @@ func newReplicaRestart(s *replicaScheduler, ctl *control, c *claimant) *replicaR
 		claimant:  c,
 		targets:   map[controlledID]*restartTarget{},
 		lockWaits: lockWaits{},
-		spares:    restartSpares{scheduler: s, claimant: c, stages: map[process.Namespec]spareStage{}},
+		spares:    newRequestedSpares(s, c, ctl.IsForced),
 	}
 	for id := range ctl.before {
 		r.targets[id] = &restartTarget{}
@@ -204,6 +204,9 @@ func (t *restartTarget) update(before, now ReplicaView) {
 	}
 }
 
+// hasFailedGate reports whether a new child has not served the page that its predecessor served.
+func (t *restartTarget) hasFailedGate() bool { return !t.isOld && t.view.Gate().HasFailed }
+
 // isSameRun reports whether a replica still runs the child that it had before.
 func isSameRun(before, now ReplicaView) bool {
 	return before.Info != nil && now.Info != nil && before.Identifier == now.Identifier && !now.Info.Replica.IsLeaving &&
@@ -218,6 +221,9 @@ func (r *replicaRestart) stop(t *restartTarget) {
 		return
 	}
 	order := Order{Action: StopReplica, Cause: Cause{Kind: ByRequest, By: r.control.by}}
+	if r.control.ChecksPages {
+		order.Succession = t.layout.successionOf(h, r.control.IsForced)
+	}
 	isSent := r.scheduler.orderReplica(t.layout, h, order, 0)
 	t.isOrdered = t.isOrdered || isSent
 	t.delay = "it has not stopped on " + t.view.Nick
@@ -239,6 +245,9 @@ func (r *replicaRestart) stopInTurn(targets []*restartTarget) {
 			underWay = append(underWay, t)
 		case t.view.IsStopped, !t.isOrdered && t.view.Info != nil && t.view.Info.WaitsForOthers:
 			// A replica that waits for a dependency may need a later stage of this restart.
+		case t.hasFailedGate():
+			r.haltReason = cmp.Or(r.haltReason, "the restart of "+t.view.Name.String()+" has failed")
+		case !t.hasCrashed && t.view.Gate().IsTolerated():
 		case !t.hasCrashed && (s.mayStillChange(t.view) || t.view.IsUnhealthy() || t.view.CheckFailure != ""):
 			underWay = append(underWay, t)
 		case t.hasCrashed, t.view.Progress == ReplicaStuck && (t.isOrdered || t.view.Info != nil):
@@ -317,8 +326,12 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 // awaitsSpare reports whether a replica must wait for its spare before stopping. If the spare has failed, awaitsSpare
 // halts the restart, unless the restart is forced.
 func (r *replicaRestart) awaitsSpare(t *restartTarget) bool {
-	delay, failure := r.spares.require(t.layout, t.replica)
-	if failure != "" && !r.control.IsForced {
+	delay, failure := r.spares.require(t.layout, t.replica, t.replica.holder().node)
+	switch {
+	case failure == "" || r.control.IsForced:
+	case t.layout.spare.holder().gate().IsWithheld:
+		r.haltReason = failure + ". " + gateRemedy
+	default:
 		r.haltReason = failure + SpareCure(failure, ". ") + ". " + forceRemedy
 	}
 	t.delay = cmp.Or(delay, t.delay)
@@ -361,13 +374,16 @@ func (r *replicaRestart) assess(id controlledID, v ReplicaView) ReplicaView {
 			v.Progress = ReplicaStuck
 		}
 		v.Reason = "it was not restarted, because " + t.delay
+	case t.hasFailedGate() && v.Progress == ReplicaReady:
+		v.Progress = ReplicaStuck
+		v.Reason = v.Gate().Reason + ". " + gateRemedy
 	case !r.control.InTurn:
 	case t.hasCrashed && v.Progress != ReplicaStuck:
 		v.Progress = ReplicaStuck
 		v.Reason = "it has crashed after its restart"
 	case v.Progress == ReplicaStuck && t.isOrdered && r.spares.stages[t.layout.name] == spareServing:
 		v.Reason += SpareCure(v.Reason, ". ")
-	case v.IsUnhealthy():
+	case v.IsUnhealthy() && !v.Gate().IsTolerated():
 		v.Progress = ReplicaChanging
 		v.Reason = "it is unhealthy after its restart: " + v.Info.Unhealthy
 	case v.CheckFailure != "":

@@ -69,7 +69,7 @@ func (s *replicaScheduler) hasMissedRestartWork(l *layout) bool {
 			offer := l.offers[h.node]
 			canStart := s.isConnected(h.node) && !l.isBehind(h.node) && offer != nil && !offer.IsDisabled
 			hasWork = hasWork || canStart && (!r.usesBudget() || !budgets.get(forRequest).check(r).isLasting)
-		case r.isStopped, h == nil && s.progressOf(l, r) == ReplicaStuck:
+		case r.isStopped, h == nil && s.progressOf(l, r) == ReplicaStuck, h.gate().IsTolerated():
 		case !s.serves(r):
 			return false
 		}
@@ -99,7 +99,7 @@ func (s *replicaScheduler) beginMissedRestarts() {
 // requestMissedRestarts returns a restart in turn that takes the children of the other replicas for restarted ones.
 func (s *replicaScheduler) requestMissedRestarts(programs []*program) *replicaRequest {
 	ctl := &control{
-		ControlReplicas: ControlReplicas{Verb: VerbRestart, InTurn: true, Wait: true},
+		ControlReplicas: ControlReplicas{Verb: VerbRestart, InTurn: true, Wait: true, ChecksPages: true},
 		before:          map[controlledID]ReplicaView{},
 	}
 	var restarts []settings.Record

@@ -113,11 +113,16 @@ func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 	if h.info != nil && !h.isLeaving {
 		delete(l.moving, r.index)
 	}
-	switch {
+	switch origin, _ := s.findFailedMove(l, r); {
 	case h.info.IsRunOfApp():
 	case h.isLeaving:
 		s.removeCopy(l, h, Cause{Kind: ByScale}) // The first order may have failed.
 	case h.info == nil || h.isReplacing || r.isStopped:
+	case origin != nil:
+		if l.keepsReturned(origin) {
+			l.moving[r.index] = h.historyForReturn()
+			s.removeCopy(l, h, Cause{Kind: ByFailure})
+		}
 	case r.hasEnded() && !s.canLeaveSickNode(l, r):
 		if s.mayRetryElsewhere(l, r) {
 			l.moving[r.index] = h.historyAfterFailure()
@@ -154,7 +159,7 @@ func (s *replicaScheduler) mustLeave(l *layout, r *replica) bool {
 	case l.isOverLimit(h.node) || l.hasWrongPort(r) || l.isExcluded(h.node):
 		return true
 	case l.availabilityOf(h.node) == Draining:
-		return !h.node.keepsUnmovable || s.hasOtherNode(l, r)
+		return !h.node.keepsUnmovable || s.hasOtherNode(l, r) && l.explainHaltedDrain(h.node) == ""
 	case h.info.isActive() || r.only != nil:
 		return false
 	}
@@ -187,6 +192,13 @@ func (s *replicaScheduler) placePending(l *layout) {
 		}
 		history := l.moving[r.index]
 		history.WasLost = history.WasLost || r.wasLost
+		if history.Succession == ReturnToOrigin {
+			if origin := s.byID[history.Origin]; origin != nil && s.canReturn(l, origin) && l.keepsReturned(origin) {
+				s.addCopy(l, r, origin, history)
+				continue
+			}
+			history.Succession = MatchPredecessor
+		}
 		n := s.chooseReplicaNode(l, r, history.FailedOn.Names())
 		if n == nil && history.FailedOn != "" {
 			n = s.chooseReplicaNode(l, r, nil) // The untried node has become unavailable since the move began.
@@ -246,12 +258,15 @@ func (s *replicaScheduler) displaceOne(l *layout) {
 		return
 	}
 	l.moving[next.index] = ReplicaHistory{IsDisplaced: true}
-	s.removeCopy(l, h, cause)
+	s.moveCopy(l, h, cause, l.successionOf(h, h.node.isDrainForced()))
 }
 
-// hasMoveFailed reports whether a replica was taken from a node on which it ran, and cannot start on its new node.
+// hasMoveFailed reports whether a replica was taken from a node on which it ran, and has failed on its new node.
 func (s *replicaScheduler) hasMoveFailed(l *layout) bool {
 	return slices.ContainsFunc(l.replicas, func(r *replica) bool {
+		if origin, _ := s.findFailedMove(l, r); origin != nil {
+			return true
+		}
 		h := r.holder()
 		return h != nil && h.info != nil && h.info.Replica.IsDisplaced && s.progressOf(l, r) == ReplicaStuck
 	})

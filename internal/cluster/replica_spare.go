@@ -10,7 +10,8 @@ import (
 
 // A program with a domain gets one extra replica, the spare, while a command would otherwise leave it without a replica
 // that serves. No node stores that a spare should exist. Each layout derives it from the plan of a roll-out, the
-// published request of a restart, or a draining node, so the spare ends with its cause, whichever node is lost.
+// published request of a restart or a rebalance, or a replica that has to leave its node. So the spare ends with its
+// cause, whichever node is lost.
 
 // SpareCure returns the separator and a sentence to append to the failure of a spare that cannot start beside a
 // replica, or the reverse. It returns "" if the replica's own port was taken, because that has another remedy.
@@ -28,8 +29,10 @@ const forceRemedy = "To continue without a spare, use --force"
 type spare struct {
 	*replica
 	purpose stopPurpose
-	// node is the only node that may get the spare. It is nil for a drain.
+	// node is the only node that may get the spare. It is nil for a replica that has to leave its node.
 	node *node
+	// isForced is true if the command admits the spare whatever its page is.
+	isForced bool
 	// isEnding is true if no command asks for the spare any more. It then stays until the replicas serve.
 	isEnding bool
 }
@@ -97,29 +100,29 @@ func (l *layout) awaitsSpareName(r *replica) bool {
 	return l.isSpare(r) && slices.ContainsFunc(l.surplus, func(h *replicaCopy) bool { return h.name == r.name })
 }
 
-// findWantedSpare returns the spare that a command asks for, or nil. During a roll-out, only its plan decides.
+// findWantedSpare returns the spare that a command asks for, or nil.
 func (s *replicaScheduler) findWantedSpare(l *layout) *spare {
 	if l.plan != nil && l.plan.Spare != nil {
 		if n := s.nodeByNick(l.plan.Spare.Node); n != nil && s.mayHoldReplicas(n) {
 			return l.newSpare(l.plan.Spare.Index, forRollout, n)
 		}
 	}
-	if !s.mayAskForSpare(l) {
-		return nil
+	if request := s.findSpareRequest(l); request != nil {
+		sp := l.newSpare(l.options.Count, forRequest, s.byID[request.Node])
+		sp.isForced = request.IsForced
+		return sp
 	}
-	if n := s.findRequestedNode(l); n != nil {
-		return l.newSpare(l.options.Count, forRequest, n)
-	}
-	if s.findDrainedReplica(l) != nil {
-		return l.newSpare(l.options.Count, forMove, nil)
+	if r := s.findLeavingReplica(l); r != nil {
+		sp := l.newSpare(l.options.Count, forMove, nil)
+		sp.isForced = r.holder().node.isDrainForced()
+		return sp
 	}
 	return nil
 }
 
-// mayAskForSpare reports whether a restart or a drain can get a spare now.
-func (s *replicaScheduler) mayAskForSpare(l *layout) bool {
-	isSupported := s.master == nil || s.master == s.self || s.claims.peers[s.master].KnowsSpares
-	return l.options.AllowsSpare() && l.plan == nil && isSupported
+// supportsSpare reports whether the program can have a spare, and the Master's release would start it.
+func (s *replicaScheduler) supportsSpare(l *layout) bool {
+	return l.options.AllowsSpare() && (s.master == nil || s.master == s.self || s.claims.peers[s.master].KnowsSpares)
 }
 
 // lacksStandIn reports whether only a spare could serve while a replica stops. A replica that is on its way back makes
@@ -144,6 +147,8 @@ func (s *replicaScheduler) explainSpareFailure(l *layout) string {
 	case progress == ReplicaStuck:
 		return fmt.Sprintf("the spare %s cannot start: %s; see supervisorctl crash %s", sp.name, reason, l.name)
 	case progress != ReplicaReady:
+	case sp.holder().gate().IsWithheld:
+		return fmt.Sprintf("the spare %s has failed: %s", sp.describe(), sp.holder().gate().Reason)
 	case sp.holder().info.Unhealthy != "":
 		return fmt.Sprintf("the spare %s is unhealthy (%s)", sp.describe(), sp.holder().info.Unhealthy)
 	case sp.failedCheck != nil && sp.failedCheck.IsLasting:
@@ -156,21 +161,20 @@ func (l *layout) describeSpareWait() string {
 	return "the spare " + l.options.ReplicaName(l.name.Process, l.options.Count) + " does not serve yet"
 }
 
-// checkSpare returns an obstacle if a restart or a drain needs a spare before it can stop the replica. Roll-outs are
-// not checked here, because they wait for their spares themselves.
+// checkSpare returns an obstacle if a replica may stop only when its spare serves. The turns of a roll-out are not checked
+// here, because they wait for their spares themselves.
 func (s *replicaScheduler) checkSpare(l *layout, r *replica, purpose stopPurpose) obstacle {
-	n := r.holder().node
-	failure := l.spareFailureOn(n)
-	switch sp := l.spare; {
-	case sp == nil && failure == "", l.plan != nil, sp != nil && s.serves(sp.replica), !s.lacksStandIn(l, r):
-	case failure != "" && purpose == forMove && !n.drain.IsForced:
-		return obstacle{reason: failure + ". " + forceRemedy, isLasting: true}
-	case sp == nil || sp.isEnding:
-	case purpose == forMove && !n.keepsUnmovable && s.explainSpareFailure(l) != "": // The node has to become empty.
-	default:
-		return obstacle{reason: l.describeSpareWait()}
+	sp := l.spare
+	if sp == nil || sp.isEnding || sp.purpose == forRollout || s.serves(sp.replica) || !s.lacksStandIn(l, r) {
+		return obstacle{}
 	}
-	return obstacle{}
+	switch failure := s.explainSpareFailure(l); {
+	case failure != "" && l.plan != nil:
+		return obstacle{reason: failure, isLasting: true}
+	case failure != "" && purpose == forMove && !r.holder().node.keepsUnmovable: // The node has to become empty.
+		return obstacle{}
+	}
+	return obstacle{reason: l.describeSpareWait()}
 }
 
 // findEndingSpare returns a spare that no command asks for, but that has to stay for now, or nil.

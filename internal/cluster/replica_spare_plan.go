@@ -44,7 +44,7 @@ func (p *changePlanner) planSpare(d *changeDraft, drafts []*changeDraft) {
 	if d.Before == nil || d.After == nil || !d.After.HasDomain || d.Before.IsJob {
 		return
 	}
-	at := slices.IndexFunc(d.targets, d.replacesRunningOn)
+	at := slices.IndexFunc(d.targets, d.replacesServingOn)
 	isUntouched := func(n NodeProposal) bool { return slices.Contains(n.Untouched, d.Program) }
 	if at < 0 || slices.ContainsFunc(p.proposal.Nodes, isUntouched) {
 		return
@@ -77,10 +77,11 @@ func (d *changeDraft) findStandIn() string {
 	return ""
 }
 
-// replacesRunningOn reports whether a node has to stop a RUNNING replica in its turn.
-func (d *changeDraft) replacesRunningOn(n *InstanceView) bool {
+// replacesServingOn reports whether a node has to stop a RUNNING replica in its turn that is not withheld.
+func (d *changeDraft) replacesServingOn(n *InstanceView) bool {
 	return slices.ContainsFunc(d.current.Replicas, func(r ReplicaView) bool {
-		return r.Nick == n.Nick && r.Progress == ReplicaReady && !r.IsSpare && !d.StopsLast(n.Nick, r.Index)
+		return r.Nick == n.Nick && r.Progress == ReplicaReady && !r.IsSpare && !r.Gate().IsWithheld &&
+			!d.StopsLast(n.Nick, r.Index)
 	})
 }
 

@@ -6,11 +6,14 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// SpareRequest is the request of a restart for a spare. Like a StopClaim, it counts only until its node is lost.
+// SpareRequest is the request of a restart or a rebalance for a spare. Like a StopClaim, it counts only until its node
+// is lost.
 type SpareRequest struct {
 	Program process.Namespec `json:"program"`
 	// Node is the identifier of the node that should get the spare.
 	Node string `json:"node"`
+	// IsForced admits the spare whatever its page is.
+	IsForced bool `json:"forced,omitempty"`
 }
 
 // ownSpareRequest is a SpareRequest of the local node.
@@ -38,8 +41,11 @@ func (s *replicaScheduler) setSpareRequests(c *claimant, requests []SpareRequest
 	return true
 }
 
-// findRequestedNode returns the node on which a restart asks for a spare of the program, or nil.
-func (s *replicaScheduler) findRequestedNode(l *layout) *node {
+// findSpareRequest returns a request for a spare of the program that can be fulfilled, or nil.
+func (s *replicaScheduler) findSpareRequest(l *layout) *SpareRequest {
+	if !s.supportsSpare(l) {
+		return nil
+	}
 	for _, asking := range matching(s.nodes, s.isConnected) {
 		report := s.budgetReport(asking)
 		if report == nil {
@@ -47,30 +53,31 @@ func (s *replicaScheduler) findRequestedNode(l *layout) *node {
 		}
 		for _, request := range report.Spares {
 			if n := s.byID[request.Node]; request.Program == l.name && n != nil && s.canTakeSpare(l, n) {
-				return n
+				return &request
 			}
 		}
 	}
 	return nil
 }
 
-// canTakeSpare reports whether the spare of a restart can run on a node.
+// canTakeSpare reports whether a requested spare can run on a node.
 func (s *replicaScheduler) canTakeSpare(l *layout, n *node) bool {
 	hasRoom := l.options.MaxPerNode == 0 || l.active[n] < l.options.MaxPerNode
-	return s.mayAskForSpare(l) && hasRoom && s.rejectNode(l, n) == ""
+	return s.supportsSpare(l) && l.plan == nil && hasRoom && s.rejectNode(l, n) == ""
 }
 
-// restartSpares holds the spares of one rolling restart.
-type restartSpares struct {
+// requestedSpares holds the spares of one rolling restart or rebalance.
+type requestedSpares struct {
 	scheduler *replicaScheduler
 	claimant  *claimant
-	// stages has an entry for each program for which the restart has asked for a spare.
+	isForced  bool
+	// stages has an entry for each program for which the command has asked for a spare.
 	stages map[process.Namespec]spareStage
 	// isStale is true if the requests have changed since the layouts were built.
 	isStale bool
 }
 
-// spareStage says how far the spare of a restart has come. Each stage counts as progress of the request.
+// spareStage says how far a requested spare has come. Each stage counts as progress of the request.
 type spareStage int
 
 const (
@@ -79,10 +86,14 @@ const (
 	spareFailed
 )
 
-// require asks for a spare if the stop of a replica needs one. It returns a clause that says why the stop has to wait
-// for the spare, or one that says how the spare has failed. A failure is returned once, and ends the request.
-func (p *restartSpares) require(l *layout, r *replica) (delay, failure string) {
-	s, n := p.scheduler, r.holder().node
+func newRequestedSpares(s *replicaScheduler, c *claimant, isForced bool) requestedSpares {
+	return requestedSpares{scheduler: s, claimant: c, isForced: isForced, stages: map[process.Namespec]spareStage{}}
+}
+
+// require asks for a spare on n if the stop of a replica needs one. It returns a clause that says why the stop has to
+// wait for the spare, or one that says how the spare has failed. A failure is returned once, and ends the request.
+func (p *requestedSpares) require(l *layout, r *replica, n *node) (delay, failure string) {
+	s := p.scheduler
 	if p.stages[l.name] == spareFailed || !s.canTakeSpare(l, n) || !s.lacksStandIn(l, r) {
 		return "", ""
 	}
@@ -93,7 +104,7 @@ func (p *restartSpares) require(l *layout, r *replica) (delay, failure string) {
 		p.set(others)
 		return "", failure
 	}
-	p.set(append(others, SpareRequest{Program: l.name, Node: n.id.Identifier}))
+	p.set(append(others, SpareRequest{Program: l.name, Node: n.id.Identifier, IsForced: p.isForced}))
 	if l.spare == nil || !s.serves(l.spare.replica) {
 		return l.describeSpareWait(), ""
 	}
@@ -102,19 +113,19 @@ func (p *restartSpares) require(l *layout, r *replica) (delay, failure string) {
 }
 
 // keepFor withdraws the requests for the programs that have no replica among the targets.
-func (p *restartSpares) keepFor(targets []*restartTarget) {
+func (p *requestedSpares) keepFor(targets []*restartTarget) {
 	p.set(matching(p.claimant.spares, func(request SpareRequest) bool {
 		return slices.ContainsFunc(targets, func(t *restartTarget) bool { return t.layout.name == request.Program })
 	}))
 }
 
-func (p *restartSpares) set(requests []SpareRequest) {
+func (p *requestedSpares) set(requests []SpareRequest) {
 	hasChanged := p.scheduler.setSpareRequests(p.claimant, requests)
 	p.isStale = p.isStale || hasChanged
 }
 
-// awaitRemoval makes the restart wait until its spares are gone, unless another command has asked for them too.
-func (p *restartSpares) awaitRemoval(state *requestState) {
+// awaitRemoval makes the command wait until its spares are gone, unless another command has asked for them too.
+func (p *requestedSpares) awaitRemoval(state *requestState) {
 	state.isWaiting = state.isWaiting || p.isStale
 	p.isStale = false
 	for name, stage := range p.stages {

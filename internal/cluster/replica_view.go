@@ -48,6 +48,8 @@ type ProgramView struct {
 	// MayBeComplete is true if the program is degraded only by replicas with IsBehindCut, which may in fact be running.
 	// DegradedSince is reset whenever this field changes.
 	MayBeComplete bool
+	// SpareFailure is a clause that says why the spare for a replica that has to leave its node will not serve, or "".
+	SpareFailure string
 	// IsUneven is true if a rebalance would move a replica.
 	IsUneven bool
 }
@@ -80,7 +82,7 @@ type ReplicaView struct {
 	IsStoppedHere bool
 	// WillMove is true if the replica is leaving its node, or will leave when its turn comes.
 	WillMove bool
-	// HeldBack is a clause that says why a replica with WillMove stays until another replica is repaired, or "".
+	// HeldBack is a clause that says why a replica stays on a node that it should leave, or "".
 	HeldBack string
 	// AwaitsCatchUp is true if a roll-out has left out the replica's node, and no other node can take the replica.
 	AwaitsCatchUp bool
@@ -144,6 +146,9 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 	for _, n := range matching(l.nodes, s.mayHoldReplicas) {
 		v.Offers = append(v.Offers, Offer{Identifier: n.id.Identifier, ReplicatedProgram: l.offers[n]})
 	}
+	if l.spare != nil && l.spare.purpose == forMove {
+		v.SpareFailure = s.explainSpareFailure(l)
+	}
 	surplus := slices.Clip(l.surplus)
 	current := s.budgetsOf(l)
 	for _, r := range l.replicas {
@@ -152,6 +157,8 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 			if found := current.get(forMove).checkMove(r); found.isLasting {
 				view.HeldBack = found.reason
 			}
+		} else if r.holder().isReady() {
+			view.HeldBack = l.explainHaltedDrain(r.holder().node)
 		}
 		v.Replicas = append(v.Replicas, view)
 		if len(r.copies) > 1 {
@@ -279,11 +286,13 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 // assessReplica returns how far a replica is from its desired state, and why it does not run.
 func (s *replicaScheduler) assessReplica(l *layout, r *replica) (ReplicaProgress, string) {
 	h := r.holder()
-	switch {
+	switch origin, failure := s.findFailedMove(l, r); {
 	case h != nil && !s.isConnected(h.node):
 		return ReplicaStuck, "its state is unknown, because " + h.node.id.Nick + " does not respond"
 	case r.isStopped:
 		return assessStopped(r)
+	case origin != nil:
+		return ReplicaChanging, "it returns to " + origin.id.Nick + ", because " + failure
 	case h.isReady():
 		return ReplicaReady, ""
 	case h == nil:

@@ -174,7 +174,8 @@ type ProcessInfo struct {
 	// health check failed.
 	AddressLost bool `json:"address_lost,omitempty"`
 	// IsUnready is true if the process is unhealthy only because it fails its ready_check.
-	IsUnready bool `json:"is_unready,omitempty"`
+	IsUnready bool         `json:"is_unready,omitempty"`
+	Gate      process.Gate `json:"gate,omitzero"`
 
 	// Waiting describes what a STARTING process is waiting for.
 	Waiting string `json:"waiting,omitempty"`
@@ -334,7 +335,7 @@ type Drain struct {
 	By      string   `json:"by,omitempty"`       // By names the user, including the client address.
 	ByLogin string   `json:"by_login,omitempty"` // ByLogin is only the login name of the user.
 	Held    []string `json:"held,omitempty"`     // Held lists the managed processes that were up before the drain.
-	// IsForced is true if a replica moves even though its spare has failed.
+	// IsForced is true if a replica moves even if its spare fails, or its page is bad on the new node.
 	IsForced bool `json:"forced,omitempty"`
 	// FailedSpares is set by the Core of the drained node.
 	FailedSpares []FailedSpare `json:"failed_spares,omitempty"`

@@ -104,7 +104,7 @@ var (
 	withoutSpareFlag = flag{
 		long:        "force",
 		kind:        rpc.Boolean,
-		description: "continue even if the spare (extra) replica fails",
+		description: "continue even if a spare (extra) replica or a front page fails",
 	}
 	expiresFlag = flag{
 		long:        "expires",

@@ -84,6 +84,7 @@ func (c Clock) ProcessInfo(p LocalProcess, now time.Time) cluster.ProcessInfo {
 	info.Outcome = p.Info.Outcome
 	info.Leased = p.Info.Leased
 	info.IsUnready = p.Info.IsUnready
+	info.Gate = p.Info.Gate
 	info.AddressLost = p.Info.Unhealthy.IsAddress
 	if p.Spec.Replica != nil {
 		info.IsReplica = true

@@ -112,8 +112,12 @@ type (
 	ReadyChecked struct{ Err string }
 	// PageAwaited reports that the ready check has passed, but keeps the process STARTING until PageChecked.
 	PageAwaited struct{}
-	// PageChecked ends the wait for the page of a replica. The start fails unless Err is empty.
-	PageChecked struct{ Err string }
+	// PageChecked ends the wait for the page of a replica. The start fails unless Err is empty. For a RUNNING replica,
+	// the event only updates the Gate.
+	PageChecked struct {
+		Gate Gate
+		Err  string
+	}
 	// NotAlive reports that the process failed its alive check too often, or sent no watchdog message within
 	// watchdog_secs.
 	NotAlive struct {

@@ -35,6 +35,9 @@ func (m *Machine) unhealthy() (first Unhealthy) {
 			first = u
 		}
 	}
+	if first == (Unhealthy{}) && m.m.Gate.IsWithheld {
+		return Unhealthy{Reason: m.m.Gate.Reason, Since: m.m.Start}
+	}
 	return first
 }
 

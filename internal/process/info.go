@@ -40,6 +40,7 @@ type Info struct {
 	// IsUnready is true if the process is unhealthy only because it fails its ready_check. It then stays in a service
 	// that has no healthy endpoint.
 	IsUnready bool
+	Gate      Gate
 	// Leased is true if the process has a child and needs a cluster lease to run (partition policy QUORUM).
 	Leased bool
 	// IsExiting is true if the child has exited by itself, and the state will change when its descendants have too.

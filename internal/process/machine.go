@@ -74,6 +74,7 @@ type Snapshot struct {
 	ReadyError string `json:"answer,omitempty"`
 	// AwaitsPage is true from the success of the ready check until PageChecked, or the next change of state.
 	AwaitsPage bool `json:"awaits_page,omitempty"`
+	Gate       Gate `json:"gate,omitzero"`
 	// Status is the text that the program reported through sd_notify (STATUS=).
 	Status string `json:"status,omitempty"`
 	// RunningHooks records which hook commands are currently running.
@@ -330,6 +331,7 @@ func (m *Machine) Info() Info {
 		Outcome:      m.m.Outcome,
 		Unhealthy:    m.unhealthy(),
 		IsUnready:    m.isUnready(),
+		Gate:         m.m.Gate,
 		Rollout:      m.m.Rollout,
 	}
 	isRestarting := m.m.StartAgain && m.m.PendingStart == nil
@@ -561,6 +563,9 @@ func (s *step) changeState(to State, pid int) {
 	}
 	s.m.State = to
 	s.m.AwaitsPage = false
+	if to != Running {
+		s.m.Gate = Gate{}
+	}
 	if to == Running || to == Stopped {
 		s.m.FatalRetries = 0
 	}

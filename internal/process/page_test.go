@@ -33,3 +33,20 @@ func TestStartWaitsForPage(t *testing.T) {
 		}
 	}
 }
+
+func TestWithheldReplicaIsUnhealthyUntilAdmitted(t *testing.T) {
+	s := newStage(t, func(spec *Spec) {
+		withDomain(spec)
+		spec.Ready, spec.ReadyTimeout = Check{Kind: CheckNotify}, time.Minute
+	})
+	withheld := PageChecked{Gate: Gate{Reason: "status 500", IsWithheld: true}}
+	s.play(DoStart{}, ChildSpawned{PID: 12}, PageAwaited{}, withheld)
+	s.m = Restore(s.m.Spec(), s.m.m, s.now)
+	if info := s.m.Info(); info.State != Running || info.Unhealthy.Reason != "status 500" {
+		t.Errorf("the withheld replica is %v with %+v", info.State, info.Unhealthy)
+	}
+	s.play(PageChecked{}, withheld) // The admission lasts for the rest of the run.
+	if info := s.m.Info(); info.State != Running || info.Unhealthy.Reason != "" {
+		t.Errorf("the admitted replica is %v with %+v", info.State, info.Unhealthy)
+	}
+}

@@ -149,7 +149,7 @@ func (s *Spec) StartTimeout() time.Duration {
 	if s.Ready.Kind != NoCheck {
 		d = s.ReadyTimeout
 	}
-	if s.NeedsPage() {
+	if s.HasDomain() {
 		d += s.ReadyTimeout + maxPageVerdict
 	}
 	// A start may have to wait for the post_stop hook of the previous run.

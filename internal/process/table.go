@@ -75,7 +75,7 @@ var table = map[State][kindCount]action{
 		onDependencies: handleDependenciesChecked,
 		onDependents:   ignore,
 		onHook:         handleHookEnded,
-		onReady:        ignore,
+		onReady:        handlePageRechecked,
 		onNotAlive:     handleNotAlive,
 		onAlive:        handleAlive,
 		onRestart:      stopAndStart,

@@ -74,8 +74,8 @@ type Deps struct {
 	AdmitApp func(app string) error
 	// DrainRequests is child.Shared.DrainRequests. It may be nil.
 	DrainRequests func(ctx context.Context, name process.Namespec, pid int)
-	// AwaitPage is child.Shared.AwaitPage. It may be nil.
-	AwaitPage func(context.Context, *process.Spec) error
+	// PageGate is child.Shared.PageGate. It may be nil.
+	PageGate child.PageGate
 	// Syslog receives the output of programs that log to syslog. If it is nil, the system's syslog is used.
 	Syslog io.Writer
 	// SyslogName returns the prefix for the syslog lines of a process. If it is nil, the process name is used.
@@ -292,7 +292,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		AppSecrets:    deps.AppSecrets,
 		AdmitApp:      deps.AdmitApp,
 		DrainRequests: deps.DrainRequests,
-		AwaitPage:     deps.AwaitPage,
+		PageGate:      deps.PageGate,
 		StripANSI:     s.daemon.StripANSI,
 		Syslog:        s.deps.Syslog,
 		SyslogName:    deps.SyslogName,

@@ -158,7 +158,7 @@ func (w *watcher) handleStep(ctx context.Context, now observation) (over bool) {
 	// A process that failed its ready_check before the watch began still gets time to pass the check, because the
 	// change may fix the failure.
 	wasUnready := info.IsUnready && (!same || before.info.IsUnready)
-	isUnhealthy := info.Unhealthy.Reason != "" && !wasUnready
+	isUnhealthy := info.Unhealthy.Reason != "" && !wasUnready && !info.Gate.IsWithheld // The gate fails a start itself.
 	if !changed && !isUnhealthy {
 		w.last.info = info
 		return false

@@ -72,7 +72,7 @@ func (o *operation) actOnReplicas(
 	if a.isInTurn {
 		options = append(options, rpc.Member{Name: "in_turn", Value: true})
 	}
-	if a.isInTurn && o.request.IsForced {
+	if (a.isInTurn || a.followsStop) && o.request.IsForced {
 		options = append(options, rpc.Member{Name: "force", Value: true})
 	}
 	var outcomes []processResult

@@ -58,6 +58,9 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 	if i.Unhealthy.IsAddress {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"repair the network of its host, or move %s to another node", name)
+	} else if i.Gate.IsWithheld {
+		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
+			"supervisorctl logs %s may show why; if its host is at fault, repair or drain that node", name)
 	} else if i.IsUnready {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"supervisorctl logs %s may show why; if it hangs, restart it, "+
@@ -240,6 +243,7 @@ func toProcessInfo(c *cluster.ProcessInfo) *process.Info {
 	i.Unhealthy.IsAddress = c.AddressLost
 	i.Unhealthy.Reason = c.Unhealthy
 	i.IsUnready = c.IsUnready
+	i.Gate = c.Gate
 	i.Outcome = c.Outcome
 	i.Rollout = c.Rollout
 	return i

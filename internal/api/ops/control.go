@@ -40,7 +40,7 @@ type Request struct {
 	IsLocal bool `xmlrpc:"here,omitempty"`
 	// IsRolling restarts one process at a time, and ends at the first failure.
 	IsRolling bool `xmlrpc:"rolling,omitempty"`
-	// IsForced lets a restart continue without a spare that has failed.
+	// IsForced lets a restart continue even if a spare or a front page fails.
 	IsForced bool `xmlrpc:"force,omitempty"`
 	// UsesMaster lets the Master place a managed process that runs nowhere. Otherwise it starts on the server.
 	UsesMaster bool `xmlrpc:"place,omitempty"`

@@ -86,6 +86,7 @@ func (n *Node) spawnChild(ch *child) {
 	}
 	n.afterForChild(ch, up+time.Millisecond, func() {
 		ch.tries = 0
+		n.judgePage(ch)
 		n.setState(ch, process.Running)
 		if p.ExitsAfter > 0 {
 			n.afterForChild(ch, p.ExitsAfter, func() {
@@ -233,6 +234,7 @@ func (n *Node) setState(ch *child, s process.State) {
 	ch.gen++
 	if ch.info.State == process.Running {
 		ch.lastRunningAt = n.w.now
+		ch.clearGate()
 	}
 	if s != process.Starting {
 		ch.waitFor(dependency.Missing{})

@@ -16,6 +16,7 @@ type Node struct {
 	w *World
 	// label is the node's name in transcripts.
 	label string
+	pages pageModel
 	// twin is the other host with the same name, or nil.
 	twin *Node
 	// isDuplicate is true while gossip associates this node's name with its twin.

@@ -100,8 +100,10 @@ func (ch *child) programName() process.Namespec {
 	return process.Namespec{Group: ch.info.Group, Process: ch.info.Program}
 }
 
-// isServing reports whether a replica is RUNNING or, for a job, has an active schedule.
-func (ch *child) isServing() bool { return ch.info.State == process.Running || ch.info.NextRun != 0 }
+// isServing reports whether a replica is RUNNING with a good page or, for a job, has an active schedule.
+func (ch *child) isServing() bool {
+	return ch.info.State == process.Running && !ch.hasBadPage || ch.info.NextRun != 0
+}
 
 // executeReplicaOrder adds, starts, stops or removes a replica.
 func (n *Node) executeReplicaOrder(o cluster.Order) error {
@@ -122,6 +124,7 @@ func (n *Node) executeReplicaOrder(o cluster.Order) error {
 		return n.startReplica(ch)
 	default:
 		ch.isLeaving = ch.isLeaving || o.Action == cluster.RemoveReplica
+		n.recordFinalPage(ch, o)
 		n.stopReplica(ch)
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 // restartInTurn returns the request to restart a program, or an app if the name is GROUP:*.
 func restartInTurn(name string) cluster.ControlReplicas {
 	names := []process.Namespec{process.ParseNamespec(name)}
-	return cluster.ControlReplicas{Verb: cluster.VerbRestart, Names: names, Wait: true, InTurn: true}
+	return cluster.ControlReplicas{Verb: cluster.VerbRestart, Names: names, Wait: true, InTurn: true, ChecksPages: true}
 }
 
 // playRestart restarts an app, in half of the cases while a node drains. The users' stops must hold.

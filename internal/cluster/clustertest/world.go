@@ -188,6 +188,8 @@ type child struct {
 	isReplacing bool
 	// isSpare is true if the Master has added the replica as a spare.
 	isSpare bool
+	// hasBadPage is true if the replica runs, but would fail its visitors.
+	hasBadPage bool
 }
 
 // New returns a world in which every node is down.

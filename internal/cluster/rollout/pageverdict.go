@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 
@@ -17,8 +16,8 @@ const (
 	PageStreak = 5
 	// ShortPageWait is how long a start waits for a good response if bad responses cannot reject the version.
 	ShortPageWait = 5 * time.Second
-	// defaultPageWait is how long a new replica may respond badly if the app's file sets no ready_timeout.
-	defaultPageWait = 30 * time.Second
+	// DefaultPageWait is how long a new replica may respond badly if the app's file sets no ready_timeout.
+	DefaultPageWait = 30 * time.Second
 )
 
 // PageResponse is the result of one request for a page.
@@ -57,6 +56,15 @@ type PageSeries struct {
 	Streak int `json:"streak"`
 }
 
+// SeriesOfServing returns the series of a replica that gets visitors, and has been asked once. That response decides
+// whether the replica works. r is nil if the replica could not be asked.
+func SeriesOfServing(r *PageResponse) PageSeries {
+	if r == nil {
+		return PageSeries{}
+	}
+	return PageSeries{Last: *r, Streak: PageStreak}
+}
+
 // With returns the series after one more response.
 func (s PageSeries) With(r PageResponse) PageSeries {
 	if r.IsGood() != s.Last.IsGood() {
@@ -81,18 +89,8 @@ type PageComparison struct {
 	Old, New PageSeries
 	// IsFirst is true if the previous version did not have the program, or gave it no domain.
 	IsFirst bool
-}
-
-// PlanWait returns how long a starting replica gets no traffic while its responses are bad. isJudged reports whether
-// Judge then decides if the start fails. readyTimeout is 0 unless the app's file sets ready_timeout.
-func (c PageComparison) PlanWait(readyTimeout time.Duration) (limit time.Duration, isJudged bool) {
-	switch {
-	case c.Old.Works():
-		return cmp.Or(readyTimeout, defaultPageWait), true
-	case c.Old.IsBad():
-		return 0, false
-	}
-	return ShortPageWait, false
+	// IsRollback is true if the new version is an earlier one.
+	IsRollback bool
 }
 
 // Judge returns a *PageError if the new version fails where the old one works.
@@ -113,7 +111,7 @@ func (c PageComparison) Notes() []progress.Note {
 	switch {
 	case c.New.IsBad():
 		return progress.Messages("warning: " + text + "; " + c.hint())
-	case c.New.Last.Status == 404 && c.Old.Last.IsGood() && c.Old.Last.Status != 404:
+	case c.New.Last.Status == 404 && c.Old.Last.IsGood() && c.Old.Last.Status != 404 && !c.IsRollback:
 		return progress.Messages("warning: " + text + "; if the page should exist, use rollback " + c.Program.Group)
 	case c.IsFirst:
 		return progress.Messages(text)
@@ -142,8 +140,27 @@ func (e *PageError) Error() string {
 	c := e.Comparison
 	text := fmt.Sprintf("%s has failed %d requests in a row, the last with %s (previous version: %s)",
 		c.URL, c.New.Streak, c.New.Last, c.Old.Last)
-	if c.New.Last.Status == 400 {
+	switch c.New.Last.Status {
+	case 400:
 		text += "; " + hostHint
+	case 0, 502, 503:
+		text += "; if the program needs longer to warm up, raise ready_timeout"
+	}
+	if c.IsRollback {
+		return text + ". To use the version regardless, use rollback --force"
 	}
 	return text + ". To deploy the version regardless, use --soak 0"
+}
+
+// SkipsGate reports whether the user has asked for the replicas of the version to be admitted whatever their pages are.
+func (o *Request) SkipsGate() bool { return o.IsForced || o.Soak == 0 && !o.ReusesVersion }
+
+// JudgedByPages returns the programs whose page can fail the version.
+func (o *Request) JudgedByPages() (programs []process.Namespec) {
+	for _, c := range o.Replicas {
+		if !o.SkipsGate() && c.Before != nil && c.Before.HasDomain && c.After != nil && c.After.HasDomain {
+			programs = append(programs, c.Program)
+		}
+	}
+	return programs
 }

@@ -45,6 +45,7 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 	}
 	for i := range plans {
 		plans[i].IsForced = r.IsForced || r.IsRemoval()
+		plans[i].IsSpareOptional = r.ToleratesFailedSpare()
 		if r.Parallel > 1 {
 			plans[i].Parallel = r.Parallel
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // A program with a domain changes beside a [cluster.Spare]. The spare's node soaks the spare before it stops a replica.
-// The nodes before it have no RUNNING replica to stop, and the nodes after it get no turn until the spare has passed.
+// The nodes before it have no serving replica to stop, and the nodes after it get no turn until the spare has passed.
 
 // FailedSpares names the spares without which a node wants to continue a roll-out.
 type FailedSpares struct {
@@ -79,10 +79,11 @@ func (c *Core) collectFailedSpares(r *Rollout) {
 	}
 }
 
-// describeLostSpares returns a warning for each spare whose node was left out.
+// describeLostSpares returns a warning for each spare whose node is lost. The replicas of a sick node get a spare when
+// they move.
 func (r *Rollout) describeLostSpares() (lines []string) {
 	for _, change := range r.Replicas {
-		if change.Spare != nil && !r.takesPart(change.Spare.Node) {
+		if change.Spare != nil && !r.takesPart(change.Spare.Node) && !r.IsSick(change.Spare.Node) {
 			change.OmitSpare(fmt.Sprintf("%s is left out", change.Spare.Node))
 			lines = append(lines, "warning: "+change.DescribeNoSpare())
 		}

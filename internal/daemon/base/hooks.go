@@ -2,6 +2,7 @@ package base
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -11,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/heartbeat/health"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
 
@@ -42,7 +44,7 @@ type Hooks struct {
 	onCall     []func(api, method string, d time.Duration, fault int)
 
 	syslogName func(process.Namespec) string
-	awaitPage  func(context.Context, *process.Spec) error
+	pageGate   child.PageGate
 	leave      func(ctx context.Context) error
 }
 
@@ -170,27 +172,32 @@ func (h *Hooks) AwaitResult(ctx context.Context) {
 	}
 }
 
-// AddDrain registers a function that waits until a stopping replica has no open requests, or until ctx is done.
+// AddDrain registers a function that delays the stop signal of a replica with a domain, at most until ctx is done.
 func (h *Hooks) AddDrain(drain func(ctx context.Context, name process.Namespec, pid int)) {
 	h.drains = append(h.drains, drain)
 }
 
-// DrainRequests calls the functions that were registered with AddDrain.
+// DrainRequests calls the functions that were registered with AddDrain concurrently, and waits for them.
 func (h *Hooks) DrainRequests(ctx context.Context, name process.Namespec, pid int) {
+	var all sync.WaitGroup
 	for _, drain := range h.drains {
-		drain(ctx, name, pid)
+		all.Go(func() { drain(ctx, name, pid) })
 	}
+	all.Wait()
 }
 
-// SetPageWait registers the function that decides when a starting replica with a domain may get visitors.
-func (h *Hooks) SetPageWait(wait func(context.Context, *process.Spec) error) { h.awaitPage = wait }
+// SetPageGate registers the function that decides whether a replica with a domain gets visitors.
+func (h *Hooks) SetPageGate(gate child.PageGate) { h.pageGate = gate }
 
-// AwaitPage calls the function that was registered with SetPageWait, if any.
-func (h *Hooks) AwaitPage(ctx context.Context, spec *process.Spec) error {
-	if h.awaitPage == nil {
-		return nil
+// RunPageGate calls the function that was registered with SetPageGate. Without one, it admits the replica.
+func (h *Hooks) RunPageGate(
+	ctx context.Context, spec *process.Spec, current process.Gate, report func(process.PageChecked),
+) {
+	if h.pageGate == nil {
+		report(process.PageChecked{})
+		return
 	}
-	return h.awaitPage(ctx, spec)
+	h.pageGate(ctx, spec, current, report)
 }
 
 // OnChange registers f to be called for every change of a local process or group. The function must not block.

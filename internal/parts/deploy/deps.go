@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/node/enroll"
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
@@ -70,6 +71,7 @@ func NewPart(deps Deps) *Part {
 	p := &Part{driver: driver{localNode: local, peerClient: peers, deps: &deps, stop: stop}}
 	p.fetcher = fetcher{peers: peers, snapshot: p.snapshot, openLocal: p.openAnyContent}
 	p.commands = commandRunner{local: local, peers: peers, scheduler: deps.Scheduler, children: deps.Children}
+	p.finalPages = finalPages{deps: &deps, byReplica: map[process.Namespec]finalPage{}}
 	p.oldPages = oldPages{deps: &deps, peers: peers, byProgram: map[string]oldPage{}}
 	p.kinds = p.connectKinds()
 	return p

@@ -44,6 +44,7 @@ type driver struct {
 	fetcher    fetcher
 	commands   commandRunner
 	oldPages   oldPages
+	finalPages finalPages
 
 	mu      sync.Mutex
 	core    *rollout.Core
@@ -236,6 +237,7 @@ func (d *driver) servePeers() {
 	deps.Handle(startPath, base.Peer, jsonHandler(d.handleStart))
 	deps.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
 	deps.Handle(pagePath, base.Peer, jsonHandler(d.oldPages.askLocal))
+	deps.Handle(finalPagePath, base.Peer, jsonHandler(d.finalPages.recall))
 	content := d.contentServer()
 	deps.Handle(contentPath, base.Peer, http.HandlerFunc(content.sendWhole))
 	deps.Handle(deltaPath, base.Peer, http.HandlerFunc(content.sendDelta))

@@ -20,13 +20,12 @@ type linkTrial struct {
 }
 
 // beginLinkTrial takes over a guard, and makes the trial inspect the links before it stops a replica.
-func (l *localNode) beginLinkTrial(subject rollout.Subject, guard appdir.LinkGuard, trial *supervisor.Trial) *linkTrial {
+func (l *localNode) beginLinkTrial(subject rollout.Subject, guard appdir.LinkGuard, trial *supervisor.Trial) {
 	t := &linkTrial{trial: trial, guard: guard}
 	trial.BeforeBatch(func(ctx context.Context, _ []process.Namespec) {
 		_ = t.inspect(ctx) // The trial reports the error.
 	})
 	l.linkTrials.Store(subject, t)
-	return t
 }
 
 func (l *localNode) findLinkTrial(subject rollout.Subject) *linkTrial {

@@ -115,7 +115,8 @@ func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result 
 		}
 		// The trial does not monitor processes that a set leaves unchanged, so check their health here. The
 		// ready_check of a process that an app leaves running says nothing about the new version.
-		if reason := p.Info.Unhealthy.Reason; reason != "" && !p.Info.IsUnready && affects(p.Spec) {
+		isExcused := p.Info.IsUnready || p.Info.Gate.IsWithheld
+		if reason := p.Info.Unhealthy.Reason; reason != "" && !isExcused && affects(p.Spec) {
 			add(&supervisor.UnhealthyError{Info: p.Info, Reason: "it is unhealthy: " + reason})
 		}
 	}

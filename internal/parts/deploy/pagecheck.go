@@ -19,19 +19,6 @@ type pageCheck struct {
 	askOld func(context.Context) rollout.PageSeries
 }
 
-// awaitStart waits until a starting replica may get visitors. It returns an error if the start must fail.
-func (c *pageCheck) awaitStart(ctx context.Context, readyTimeout time.Duration) error {
-	limit, isJudged := c.PlanWait(readyTimeout)
-	if !isJudged {
-		ctx, cancel := context.WithTimeout(ctx, limit)
-		defer cancel()
-		c.poll(ctx, limit, minPagePause)
-		return nil
-	}
-	c.poll(ctx, limit, minPagePause)
-	return c.judge(ctx)
-}
-
 // conclude gives the verdict at the end of a soak. It spaces its requests out, so that a brief fault passes.
 func (c *pageCheck) conclude(ctx context.Context) error {
 	if c.Old.IsBad() { // The old version may have recovered.
@@ -41,32 +28,41 @@ func (c *pageCheck) conclude(ctx context.Context) error {
 		c.New = c.New.With(c.askNew(ctx))
 		return nil
 	}
-	c.poll(ctx, 0, maxPagePause)
-	return c.judge(ctx)
+	c.poll(ctx, rollout.ShortPageWait, maxPagePause)
+	return c.judge(ctx, c.askOld)
 }
 
 // poll asks the replica until it responds well, until it has failed for the given time, or until ctx ends.
 func (c *pageCheck) poll(ctx context.Context, limit, minPause time.Duration) {
 	for began := time.Now(); ctx.Err() == nil; {
-		c.New = c.New.With(c.askNew(ctx))
+		response := c.askNew(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		c.New = c.New.With(response)
 		if !c.New.IsBad() || c.New.Fails() && time.Since(began) >= limit {
 			return
 		}
-		select {
-		case <-time.After(min(max(time.Since(began)/4, minPause), maxPagePause)):
-		case <-ctx.Done():
-		}
+		sleep(ctx, min(max(time.Since(began)/4, minPause), maxPagePause))
 	}
 }
 
 // judge asks both versions again before it rejects the new one, because an outage that hits both may have begun or
 // ended meanwhile.
-func (c *pageCheck) judge(ctx context.Context) error {
+func (c *pageCheck) judge(ctx context.Context, askOld func(context.Context) rollout.PageSeries) error {
 	if c.Judge() != nil {
-		c.Old = c.askOld(ctx)
+		c.Old = askOld(ctx)
 	}
 	if c.Judge() != nil && c.New.Last.Status != 0 { // A request without a response would take another timeout.
 		c.New = c.New.With(c.askNew(ctx))
 	}
 	return c.Judge()
+}
+
+// sleep waits for the given time, or until ctx ends.
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
 }

@@ -1,7 +1,9 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -76,9 +78,57 @@ func TestPageAtStart(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			err := newScriptedCheck(t.Context(), test.old, test.next).awaitStart(t.Context(), test.readyTimeout)
-			if took := time.Since(began); (err != nil) != test.fails || int(took.Seconds()) != test.seconds {
-				t.Errorf("%s: got %v after %v, want failure %v after %d s", name, err, took, test.fails, test.seconds)
+			g := pageGate{pageCheck: newScriptedCheck(t.Context(), test.old, test.next)}
+			g.successorWait = cmp.Or(test.readyTimeout, rollout.DefaultPageWait)
+			if !g.Old.IsBad() {
+				g.loneWait = rollout.ShortPageWait
+			}
+			got := g.awaitStart(t.Context())
+			if took := time.Since(began); got.HasFailed != test.fails || int(took.Seconds()) != test.seconds {
+				t.Errorf("%s: got %v after %v, want failure %v after %d s", name, got, took, test.fails, test.seconds)
+			}
+		})
+	}
+}
+
+// TestGateOutsideCommands lists the seconds at which a replica that has started by itself gains or loses its visitors.
+func TestGateOutsideCommands(t *testing.T) {
+	good, bad := steadyPage(200), steadyPage(500)
+	for name, test := range map[string]struct {
+		sibling, next pageScript
+		want          string
+	}{
+		"good":          {sibling: good, next: good, want: "0s serves"},
+		"all bad":       {sibling: bad, next: bad, want: "5s serves"},
+		"bad":           {sibling: good, next: bad, want: "5s withheld"},
+		"hangs":         {sibling: good, next: steadyPage(0), want: "5s withheld"},
+		"warms up":      {sibling: good, next: changingPage(503, 20, 200), want: "5s withheld, 20s serves"},
+		"sibling fails": {sibling: changingPage(200, 10, 500), next: bad, want: "5s withheld, 10s serves"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+			defer cancel()
+			began := time.Now()
+			g := pageGate{pageCheck: newScriptedCheck(ctx, nil, test.next), loneWait: rollout.ShortPageWait}
+			g.askSiblings = func(context.Context) *rollout.PageResponse {
+				if response := (rollout.PageResponse{Status: test.sibling(time.Since(began))}); response.IsGood() {
+					return &response
+				}
+				return nil
+			}
+			var changes []string
+			report := func(gate process.Gate) {
+				state := "serves"
+				if gate.IsWithheld {
+					state = "withheld"
+				}
+				changes = append(changes, fmt.Sprint(time.Since(began), " ", state))
+			}
+			first := g.awaitStart(ctx)
+			report(first)
+			g.watch(ctx, first, report)
+			if got := strings.Join(changes, ", "); got != test.want || first.HasFailed {
+				t.Errorf("%s: got %s from %+v, want %s", name, got, first, test.want)
 			}
 		})
 	}

@@ -165,16 +165,20 @@ func isStillRunning(deps *Deps, info *process.Info) bool {
 }
 
 // findOldReplicas returns the RUNNING replicas of a program that lack the new version. Healthy replicas come first,
-// because visitors see those. Among them, the local ones come first, because they share this node's outages.
+// because visitors see those. Among them, the local ones come first, because they share this node's outages. For
+// the same reason, a local replica that is withheld and tolerated comes before the remote ones.
 func findOldReplicas(v *cluster.View, program process.Namespec, newVersion int) []cluster.ReplicaView {
 	p := v.Program(program)
 	if p == nil {
 		return nil
 	}
-	var local, remote, unhealthy []cluster.ReplicaView
+	var local, withheld, remote, unhealthy []cluster.ReplicaView
 	for _, r := range slices.Concat(p.Replicas, p.Surplus) {
 		switch {
 		case r.Info == nil || r.Info.State != process.Running || r.Info.Replica.Version == newVersion:
+		case r.Info.Gate.IsTolerated() && r.Nick == v.Self.Nick:
+			withheld = append(withheld, r)
+		case r.Info.Gate != process.Gate{} && r.Nick != v.Self.Nick: // Its bad page excuses none on this host.
 		case r.Info.Unhealthy != "":
 			unhealthy = append(unhealthy, r)
 		case r.Nick == v.Self.Nick:
@@ -183,7 +187,7 @@ func findOldReplicas(v *cluster.View, program process.Namespec, newVersion int) 
 			remote = append(remote, r)
 		}
 	}
-	return slices.Concat(local, remote, unhealthy)
+	return slices.Concat(local, withheld, remote, unhealthy)
 }
 
 // findWebProgram returns the zero value unless cfg has the given version of a program with a domain.

@@ -1,11 +1,10 @@
 package deploy
 
 import (
-	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -27,36 +26,18 @@ type pageTrial struct {
 
 func (d *driver) newPageTrial(r *rollout.Rollout) pageTrial {
 	notes := map[process.Namespec][]progress.Note{}
-	return pageTrial{deps: d.deps, old: &d.oldPages, rollout: r, judged: r.JudgedByRequests, notes: notes}
+	return pageTrial{deps: d.deps, old: &d.oldPages, rollout: r, judged: r.JudgedByPages(), notes: notes}
 }
 
 func programOf(spec *process.Spec) process.Namespec {
 	return process.Namespec{Group: spec.Group, Process: spec.Program}
 }
 
-// awaitPage implements child.Shared.AwaitPage for every start, inside and outside a roll-out.
-func (d *driver) awaitPage(ctx context.Context, spec *process.Spec) error {
-	r := rolloutFor(d.snapshot().Rollouts, rollout.NewSubject(rollout.App, spec.App.Name))
-	pages := d.newPageTrial(&r)
-	// A rejected version may start again before its rollback reaches this node, and must get no visitors then.
-	isOnTrial := r.Phase == rollout.Changing || r.Phase == rollout.RollingBack
-	links := d.findLinkTrial(r.Subject)
-	if !isOnTrial || spec.App.Version != r.To.Number {
-		pages.judged, links = nil, nil
-	}
-	var readyTimeout time.Duration
-	if findWebProgram(d.deps.Supervisor.Loaded(), programOf(spec), spec.App.Version).HasReadyTimeout {
-		readyTimeout = spec.ReadyTimeout
-	}
-	err := pages.newCheck(ctx, spec).awaitStart(ctx, readyTimeout)
-	return cmp.Or(links.inspect(ctx), err)
-}
-
 // newCheck returns the check of a replica. It has the old version's responses only if the program is judged.
 func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec) *pageCheck {
 	program, entry := programOf(spec), spec.Domains[0]
 	c := &pageCheck{
-		PageComparison: rollout.PageComparison{Program: program, URL: entry.URL()},
+		PageComparison: rollout.PageComparison{Program: program, URL: entry.URL(), IsRollback: t.rollout.ReusesVersion},
 		askOld: func(ctx context.Context) rollout.PageSeries {
 			return t.old.ask(ctx, t.rollout, program, rollout.PageSeries{})
 		},
@@ -111,7 +92,8 @@ func (t pageTrial) findNewReplicas(checked []process.Namespec) (replicas []super
 // conclude judges the checked replicas at the end of their soak.
 func (t pageTrial) conclude(ctx context.Context, checked []process.Namespec) error {
 	replicas := slices.DeleteFunc(t.findNewReplicas(checked), func(p supervisor.Process) bool {
-		return !slices.Contains(t.judged, programOf(p.Spec))
+		// The host of a withheld replica may be at fault, so only an old replica on the same host counts against it.
+		return !slices.Contains(t.judged, programOf(p.Spec)) || p.Info.Gate.IsWithheld && !t.hasLocalOldReplica(p.Spec)
 	})
 	checks := make([]*pageCheck, len(replicas))
 	verdicts := make([]error, len(replicas))
@@ -138,15 +120,27 @@ func (t pageTrial) conclude(ctx context.Context, checked []process.Namespec) err
 	return nil
 }
 
+func (t pageTrial) hasLocalOldReplica(spec *process.Spec) bool {
+	v := t.deps.Scheduler.View()
+	old := findOldReplicas(v, programOf(spec), t.rollout.To.Number)
+	return len(old) > 0 && old[0].Nick == v.Self.Nick
+}
+
 // describe returns the notes about the pages of the checked replicas, with at most one note for each program.
 func (t pageTrial) describe(ctx context.Context, checked []process.Namespec) []progress.Note {
 	replicas := t.findNewReplicas(checked)
 	notes := make([][]progress.Note, len(t.rollout.Replicas))
 	var all sync.WaitGroup
 	for i, change := range t.rollout.Replicas {
-		at := slices.IndexFunc(replicas, func(p supervisor.Process) bool { return programOf(p.Spec) == change.Program })
-		if at >= 0 {
-			all.Go(func() { notes[i] = t.describeProgram(ctx, change, replicas[at].Spec) })
+		own := slices.DeleteFunc(slices.Clone(replicas), func(p supervisor.Process) bool {
+			return programOf(p.Spec) != change.Program
+		})
+		if at := slices.IndexFunc(own, func(p supervisor.Process) bool { return p.Info.Gate.IsWithheld }); at >= 0 {
+			info := own[at].Info
+			notes[i] = progress.Messages(fmt.Sprintf("warning: %s gets no visitors: %s; see supervisorctl logs %[1]s",
+				info.Namespec(), info.Gate.Reason))
+		} else if len(own) > 0 {
+			all.Go(func() { notes[i] = t.describeProgram(ctx, change, own[0].Spec) })
 		}
 	}
 	all.Wait()
@@ -164,23 +158,4 @@ func (t pageTrial) describeProgram(ctx context.Context, change cluster.ReplicaCh
 	c := rollout.PageComparison{Program: change.Program, URL: spec.Domains[0].URL(), IsFirst: isFirst}
 	c.New = c.New.With(fetchPage(ctx, spec, spec.Domains[0], rollout.ShortPageWait))
 	return c.Notes()
-}
-
-// soakAndJudge is like soakWithRequests, but also judges the pages at the end of the soak.
-func (t *openTrial) soakAndJudge(ctx context.Context, d time.Duration, onSoak func()) error {
-	hasSoaked := false
-	err := t.soakWithRequests(ctx, d, func() {
-		hasSoaked = true
-		_ = t.links.inspect(ctx) // The soak ends with that error.
-		onSoak()
-		t.setSoaking(true)
-	})
-	if hasSoaked {
-		defer t.setSoaking(false)
-	}
-	if err != nil || !hasSoaked || len(t.pages.judged) == 0 {
-		return err
-	}
-	err = t.pages.conclude(ctx, t.Result().Checked)
-	return cmp.Or(t.Err(), err)
 }

@@ -32,6 +32,7 @@ const (
 	startPath     = "/cluster/rollout/start"
 	processesPath = "/cluster/rollout/processes"
 	pagePath      = "/cluster/rollout/page"
+	finalPagePath = "/cluster/rollout/final-page"
 )
 
 const (

@@ -109,7 +109,11 @@ func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 				b.addUnstopped(v, surplus)
 			}
 		}
-		if spare := p.Spare(); spare != nil {
+		switch spare := p.Spare(); {
+		case spare == nil:
+		case p.SpareFailure != "":
+			b.stuck = append(b.stuck, p.SpareFailure)
+		default:
 			b.addUnstopped(v, *spare)
 		}
 		if !p.Options.IsJob {

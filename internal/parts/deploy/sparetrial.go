@@ -85,8 +85,8 @@ func (s *spareTrial) prove(ctx context.Context, trial *openTrial, changes ...clu
 // proveOptional proves a spare under a trial of its own, so that its failure does not end the task.
 func (s *spareTrial) proveOptional(ctx context.Context, change cluster.ReplicaChange) {
 	trial := s.driver.newTrial(ctx, s.rollout.Subject, false, nil)
+	trial.judges = s.driver.newJudges(s.rollout)
 	trial.requests = s.trial.requests.forProgram(change.Program)
-	trial.pages = s.driver.newPageTrial(s.rollout)
 	err := s.prove(ctx, trial, change)
 	trial.close()
 	if err != nil && ctx.Err() == nil {

@@ -24,12 +24,7 @@ type openTrial struct {
 	*supervisor.Trial
 	began  time.Time
 	cancel context.CancelFunc
-	// requests is the zero value unless real requests judge the version.
-	requests requestJudge
-	// pages is the zero value in a trial that cannot reject its version.
-	pages pageTrial
-	// links is nil unless the version is new.
-	links *linkTrial
+	judges
 	// setSoaking reports the beginning and the end of a soak to the roll-out core.
 	setSoaking func(hasBegun bool)
 }
@@ -138,11 +133,12 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	trial := d.newTrial(ctx, t.Rollout.Subject, r.IsFinal, mustRun)
 	trial.SkipSurplus(func(spec *process.Spec) bool { return r.IsSurplus(d.deps.NodeName, spec) })
 	d.keepServingUntilTurn(t, trial)
-	trial.requests = d.newRequestJudge(r)
-	trial.pages = d.newPageTrial(r)
 	if !r.ReusesVersion && !r.IsFinal && t.Version.Number > 0 {
-		trial.links = d.beginLinkTrial(r.Subject, k.guardLinks(t), trial.Trial)
+		d.beginLinkTrial(r.Subject, k.guardLinks(t), trial.Trial)
+	} else {
+		d.endLinkTrial(r.Subject)
 	}
+	trial.judges = d.newJudges(r)
 	spares := &spareTrial{driver: d, rollout: r, trial: trial}
 	spares.register(ctx)
 	stopCancelling := context.AfterFunc(ctx, trial.cancel)
@@ -238,8 +234,7 @@ func (d *driver) confirm(ctx context.Context, k subjectKind, t rollout.Task) rol
 	if wasRestarted {
 		trial = d.newTrial(ctx, t.Rollout.Subject, false, nil)
 		trial.began = time.UnixMilli(r.ID.StartedAt)
-		trial.requests = d.newRequestJudge(r)
-		trial.pages = d.newPageTrial(r)
+		trial.judges = d.newJudges(r)
 		d.keepWatching(r, trial)
 	}
 	checkedBefore := trial.Result().Checked

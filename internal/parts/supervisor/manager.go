@@ -71,7 +71,7 @@ func (m *Part) Open() (err error) {
 		Inject:        deps.Environment,
 		AppSecrets:    deps.AppSecrets,
 		DrainRequests: deps.DrainRequests,
-		AwaitPage:     deps.AwaitPage,
+		PageGate:      deps.RunPageGate,
 		SyslogName:    deps.SyslogName,
 		Leftovers:     deps.Leftovers,
 		Records:       deps.ChildRecords,

@@ -80,7 +80,7 @@ type Actor struct {
 	activeCheck *activeCheck
 	// drain is nil unless a replica with a domain is STOPPING.
 	drain *requestDrain
-	// cancelPageWait is nil unless a start waits for the page of a replica.
+	// cancelPageWait is nil unless Shared.PageGate is running.
 	cancelPageWait context.CancelFunc
 	// lineCheck searches the output for the pattern of a ready_check. It is nil if no such check is pending.
 	lineCheck *lineCheck

@@ -51,9 +51,8 @@ type Shared struct {
 	// DrainRequests stops routing new requests to a replica's child process, waits until the open requests have ended
 	// or ctx is done, and closes the replica's streams. DrainRequests may be nil.
 	DrainRequests func(ctx context.Context, name process.Namespec, pid int)
-	// AwaitPage waits for a limited time until a starting replica with a domain may get visitors. An error fails the
-	// start. AwaitPage may be nil.
-	AwaitPage func(context.Context, *process.Spec) error
+	// PageGate may be nil, which admits every replica.
+	PageGate PageGate
 	// StripANSI is the strip_ansi option of [supervisord].
 	StripANSI bool
 	// Syslog receives the output of programs that log to syslog, with one Write call per chunk.

@@ -285,7 +285,7 @@ func (a *Actor) restore(saved *Saved) error {
 		a.perform(e)
 	}
 	a.updateChecks()
-	if a.machine.AwaitsRequests() || a.machine.AwaitsPage() {
+	if a.machine.AwaitsRequests() || a.isAtGate() {
 		a.postEvent(process.TimerFired{}) // Any step after Begin resumes these waits.
 	}
 	return nil

@@ -53,6 +53,7 @@ power_cut() {
 
 # ---- The back end. site CODE is app CODE with a web server as bin/web. It listens on 127.0.0.1:$PORT, and a stop signal ends it at once. Its arguments:
 #   delay=S  listens after S seconds     never  ends with 1     sick[=N]  / answers (each Nth time) with 500     rude  / closes without an answer
+#   hung  / never answers     warm=S  / answers with 503 for S seconds
 #   strict   refuses a Host other than the shop's
 # Its pages:  /echo  the request as JSON     /status/N     /hold/KEY  waits for flags/KEY     /stream/KEY  one event, and one more after flags/KEY
 #   /ws  a WebSocket     /drop/KEY  closes without an answer, the first time     /asset/CODE  404 in other versions     any other: "NAME CODE NODE"
@@ -64,6 +65,8 @@ site() {
 			import base64, hashlib, http.server, itertools, json, os, signal, socketserver, sys, time
 			arg, env, pid, turns = dict((a + '=').split('=')[:2] for a in sys.argv[1:]), os.environ, os.getpid(), itertools.count(1)
 			name, node, ready = env.get('SUPERVISOR_PROCESS_NAME', '?'), env.get('CASE_NODE', '?'), False
+			arg.update((a + '=').split('=')[:2] for key in (CODE, node) if os.path.exists(f := f'{D}/flags/args-{key}') for a in open(f).read().split())
+			warm_at = time.monotonic() + float(arg.get('warm', 0))
 			def add(file, text):
 			    fd = os.open(f'{D}/{file}', os.O_WRONLY | os.O_APPEND | (os.O_CREAT if '/' in file else 0), 0o644); os.write(fd, (text + '\n').encode()); os.close(fd)
 			def event(what): add('events', f'{time.time():.3f} {what} {name} {node} {CODE} {pid}')
@@ -85,6 +88,8 @@ site() {
 			        if page == 'hold': wait(key)
 			        if page == '' and 'rude' in arg or page == 'drop' and open(f'{D}/hits').read().split().count(key) == 1: self.close_connection = True
 			        elif page == '' and 'sick' in arg and next(turns) % int(arg['sick'] or 1) == 0: self.answer(500)
+			        elif page == '' and 'hung' in arg: wait('forever')
+			        elif page == '' and time.monotonic() < warm_at: self.answer(503)
 			        elif page == 'status': self.answer(int(key))
 			        elif page == 'asset': self.answer(200 if key == CODE else 404)
 			        elif page == 'echo':
@@ -112,6 +117,12 @@ site() {
 }
 # version CODE [ARGUMENTS [LINES...]]: the shop with one program. Its domain is $domain, or the shop's without TLS. $own goes to [app:shop].
 version() { site "$1" < <(printf '%s\n' "[app:${name:-shop}]" "$own" '[program:web]' "command=./bin/web $2" "domain=${domain:-http://$shop}" "${@:3}"); }
+# from_now_on ARGUMENTS KEY...: the servers that start with these codes, or on these nodes, get further arguments. Others get none.
+from_now_on() {
+	local key
+	rm -f "$d"/flags/args-*
+	for key in "${@:2}"; do echo "$1" >"$d/flags/args-$key"; done
+}
 # launch CODE: the first deploy.
 launch() { must 0 ship 1 "$1"; }
 unset name own domain https host

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The comparison of the front page fails no version that is as good as its predecessor, no first version and no rollback.
+# The comparison of the front page fails no version that is as good as its predecessor, no first version and no forced rollback.
 # needs: root curl ip ss unshare
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
@@ -31,6 +31,6 @@ expect "the slow starter" ' 200' ask 1 /
 touch "$d/flags/outage"
 must 0 ship 1 outage
 must 0 ship 1 login
-must 0 sv 1 rollback shop --soak 1
+must 0 sv 1 rollback shop --soak 1 --force
 now "the rollback to a failing page was undone" runs web 1 outage
 right "all versions passed"

@@ -1,0 +1,65 @@
+#!/bin/bash
+# Each command that replaces a replica meets a successor whose page gives 500, hangs or is good, with one replica and with
+# three. The command ends with 0 only for the good one, and no visitor's request fails.
+# needs: root curl ip ss unshare
+# weight: 16
+# heavy
+if [ $# = 0 ]; then
+	rows=() status=0
+	for count in 1 3; do
+		for page in sick hung good; do
+			(set -o pipefail; "$0" $count $page | sed "s/^/$count, $page: /") &
+			rows+=($!)
+		done
+	done
+	for row in "${rows[@]}"; do wait "$row" || status=$?; done
+	exit $status
+fi
+count=$1 page=$2
+. "$(dirname "$0")/../lib.bash"
+. "$(dirname "$0")/../ingress.bash"
+nodes=2 status=1
+[ "$page" != good ] || status=0
+for code in v1 v2 v3; do version $code '' "replicas=$count" request_timeout=4 ready_timeout=10; done
+placement() { live web | cut -d' ' -f1-3; }
+# play BROKEN COMMAND...: runs a command under traffic, while new replicas of these versions or nodes have the page of this row.
+play() {
+	local before
+	before=$(placement)
+	# shellcheck disable=SC2086 # The variable holds several words.
+	from_now_on "$page" $1
+	traffic 1
+	must $status "${@:2}"
+	clean "${*:2}"
+	calm
+	from_now_on ''
+	[ "$page" = good ] || now "the replicas are not back after '${*:2}'" test "$(placement)" = "$before"
+}
+gates
+form
+launch v1
+must 0 ship 1 v2
+
+play v3 ship 1 v3
+play 'v1' sv 1 rollback shop
+now "version 2 does not run" runs web "$count" v2
+
+home=$(node_of web_0)
+away=$(other "$home")
+play "n$away" sv 1 drain "n$home"
+must 0 sv 1 drain "n$home"
+now "the repeated drain leaves replicas behind" not grep -q " n$home " <(live web)
+must 0 sv 1 undrain "n$home"
+
+if [ "$count" = 1 ]; then # A single replica is always balanced.
+	from_now_on "$page" "n$home"
+	must 0 sv 1 rebalance
+	now "rebalance has moved the only replica" on web "n$away"
+else
+	play "n$home" sv 1 rebalance
+fi
+
+mark
+play 'n1 n2' sv 1 restart shop
+[ "$page" = good ] || now "the restart has continued after a bad page" not seen begin web 2
+right "all commands end with $status, and no request fails"
