@@ -157,5 +157,6 @@ func (f countFilter) apply(counts route.Counts) (kept route.Counts) {
 	}
 	kept.Hops = counts.Hops   // The receiver ignores nodes that are not peers.
 	kept.Paths = counts.Paths // The receiver ignores unknown programs, and cleans and limits the paths.
+	kept.VersionPaths = counts.VersionPaths
 	return kept
 }

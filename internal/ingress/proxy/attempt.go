@@ -76,14 +76,16 @@ func (a *attempt) send(out *http.Request) *failure {
 	case unreachable:
 		p.balancer.noteUnreachable(a.replica)
 	case broken:
-		p.counter.countAttempt(a.replica, route.ReplicaCounts{Requests: 1, Failed: 1, Broken: 1})
+		if !a.isCutByStop() {
+			p.counter.countAttempt(a, f.status(), route.ReplicaCounts{Requests: 1, Failed: 1, Broken: 1})
+		}
 	case timedOut:
-		p.counter.countAttempt(a.replica, route.ReplicaCounts{Requests: 1, Failed: 1, Timeouts: 1})
+		p.counter.countAttempt(a, f.status(), route.ReplicaCounts{Requests: 1, Failed: 1, Timeouts: 1})
 	case abandoned:
 		if f.isOverdue() {
-			p.counter.countAttempt(a.replica, route.ReplicaCounts{Requests: 1, Failed: 1, Abandoned: 1})
+			p.counter.countAttempt(a, f.status(), route.ReplicaCounts{Requests: 1, Failed: 1, Abandoned: 1})
 		} else if f.waited >= noticeableWait {
-			p.counter.countAttempt(a.replica, route.ReplicaCounts{LeftEarly: 1})
+			p.counter.countAttempt(a, f.status(), route.ReplicaCounts{LeftEarly: 1})
 		}
 	}
 	return f
@@ -214,6 +216,13 @@ func (a *attempt) classify(err error) *failure {
 	return &failure{kind: kind, cause: err.Error()}
 }
 
+// isCutByStop reports whether a broken connection is due to a stop of the replica or the ingress. A replica that crashes
+// breaks its connections before it leaves the table.
+func (a *attempt) isCutByStop() bool {
+	cause := context.Cause(a.ctx)
+	return errors.Is(cause, errClosed) || cause == nil && a.exchange.proxy.balancer.isRetired(a.replica)
+}
+
 func (a *attempt) isClientAtFault() bool {
 	return a.exchange.in.Context().Err() != nil || a.flowing != nil && a.flowing.hasFailed.Load()
 }
@@ -238,7 +247,7 @@ func (a *attempt) acceptResponse() {
 	if a.hasServerError() {
 		delta.Failed = 1
 	}
-	a.exchange.proxy.counter.countAttempt(a.replica, delta)
+	a.exchange.proxy.counter.countAttempt(a, a.response.StatusCode, delta)
 	a.exchange.proxy.balancer.noteResponse(a)
 }
 

@@ -136,6 +136,12 @@ func (b *balancer) noteResponse(a *attempt) {
 	}
 }
 
+func (b *balancer) isRetired(r *replica) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return r.load.isRetired
+}
+
 func (b *balancer) noteUnreachable(r *replica) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"sync"
@@ -12,7 +13,7 @@ import (
 // maxCauseLength limits the text of an error, which may quote what a replica has sent.
 const maxCauseLength = 300
 
-// maxPathLists limits the programs whose paths are in one report, which must fit into a message to the daemon.
+// maxPathLists limits the lists of paths in one report, which must fit into a message to the daemon.
 const maxPathLists = 100
 
 // The counter collects the next [route.Counts]. Its keys come from tables and its lists of paths are bounded, so no
@@ -24,6 +25,15 @@ type counter struct {
 	errors   tally[programStatus, route.ErrorCount]
 	hops     tally[string, route.HopResult]
 	paths    tally[programID, route.ProgramPaths]
+
+	versionPaths tally[programVersion, route.VersionPaths]
+	// successes has a set for each program of the table. The sets outlast reports and versions.
+	successes map[programID]*successSet
+}
+
+type programVersion struct {
+	program programID
+	version int
 }
 
 type replicaVersion struct {
@@ -34,6 +44,18 @@ type replicaVersion struct {
 type programStatus struct {
 	program programID
 	status  int
+}
+
+// setPrograms names the programs whose successes the counter remembers.
+func (c *counter) setPrograms(programs []route.Program) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	known := c.successes
+	c.successes = map[programID]*successSet{}
+	for i := range programs {
+		id := idOf(&programs[i])
+		c.successes[id] = cmp.Or(known[id], newSuccessSet())
+	}
 }
 
 // countResult counts the result of a client's request. f is nil if the request counts by its response status alone.
@@ -56,8 +78,12 @@ func (c *counter) countResult(x *exchange, f *failure) {
 		counts.Abandoned++
 	}
 	if class == failedClass {
-		failed := route.FailedPath{Method: x.in.Method, Path: x.in.URL.EscapedPath(), Status: status, Count: 1}
-		c.paths.item(idOf(p), route.ProgramPaths{App: p.App, Program: p.Name}).Failed.Add(failed)
+		c.paths.item(idOf(p), route.ProgramPaths{App: p.App, Program: p.Name}).Failed.Add(newFailedPath(x.in, status))
+		if c.successes[idOf(p)].has(x.in) {
+			counts.Regressed++
+		}
+	} else if status < http.StatusBadRequest {
+		c.successes[idOf(p)].add(x.in)
 	}
 	counts.Classes[class]++
 	counts.Durations[bucket]++
@@ -72,16 +98,27 @@ func (c *counter) countResult(x *exchange, f *failure) {
 	c.errors.item(programStatus{program: idOf(p), status: status}, first).Count++
 }
 
+func newFailedPath(r *http.Request, status int) route.FailedPath {
+	return route.FailedPath{Method: r.Method, Path: r.URL.EscapedPath(), Status: status, Count: 1}
+}
+
 func shorten(cause string) string { return cause[:min(len(cause), maxCauseLength)] }
 
-// countAttempt adds the numbers of delta to those of a replica. A replica on another node is counted there.
-func (c *counter) countAttempt(r *replica, delta route.ReplicaCounts) {
+// countAttempt adds the numbers of delta to those of an attempt's replica, and lists a bad result under the given
+// status. A replica on another node is counted there.
+func (c *counter) countAttempt(a *attempt, status int, delta route.ReplicaCounts) {
+	r := a.replica
 	if !r.isLocal() {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.replicaItem(r).Add(delta)
+	if delta.Failed+delta.LeftEarly+delta.Doubtful > 0 {
+		first := route.VersionPaths{App: r.program.App, Program: r.program.Name, Version: r.Version}
+		paths := c.versionPaths.item(programVersion{program: idOf(r.program), version: r.Version}, first)
+		paths.Failed.Add(newFailedPath(a.exchange.in, status))
+	}
 }
 
 // noteHop records whether the ingress on the node of a replica was reached.
@@ -105,7 +142,7 @@ func (c *counter) countStalls(answered []*attempt) {
 		switch silence := a.body.silence(); {
 		case silence < noticeableWait:
 		case silence < a.replica.responseTimeout():
-			c.countAttempt(a.replica, route.ReplicaCounts{Open: 1, OldestOpen: silence})
+			c.countAttempt(a, 0, route.ReplicaCounts{Open: 1, OldestOpen: silence})
 		default:
 			a.body.countTimeout()
 		}
@@ -124,13 +161,15 @@ func (c *counter) take(unanswered []*attempt) route.Counts {
 			c.programs.items[i].Open++
 		}
 	}
-	paths := c.paths.take()
+	paths, versionPaths := c.paths.take(), c.versionPaths.take()
+	paths = paths[:min(len(paths), maxPathLists)]
 	return route.Counts{
-		Programs: c.programs.take(),
-		Replicas: c.replicas.take(),
-		Errors:   c.errors.take(),
-		Hops:     c.hops.take(),
-		Paths:    paths[:min(len(paths), maxPathLists)],
+		Programs:     c.programs.take(),
+		Replicas:     c.replicas.take(),
+		Errors:       c.errors.take(),
+		Hops:         c.hops.take(),
+		Paths:        paths,
+		VersionPaths: versionPaths[:min(len(versionPaths), maxPathLists-len(paths))],
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"reflect"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -37,7 +38,9 @@ func TestEntryCountsProgramsAndHomeCountsReplicas(t *testing.T) {
 			},
 			{Replicas: []route.ReplicaCounts{
 				{App: "shop", Program: "web", Replica: "a", Version: 1, Requests: 2, Failed: 1, Served: 1},
-			}},
+			}, VersionPaths: []route.VersionPaths{{App: "shop", Program: "web", Version: 1, Failed: route.FailedPaths{
+				{Method: "GET", Path: "/500", Status: 500, Count: 1},
+			}}}},
 			{},
 		}
 		if got := []route.Counts{w.n1.TakeCounts(), w.n2.TakeCounts(), w.n1.TakeCounts()}; !reflect.DeepEqual(got, want) {
@@ -143,4 +146,86 @@ func TestOwnErrorHidesItsCause(t *testing.T) {
 		check(w, "header", response.Header.Get(failureHeader), "")
 		check(w, "causes for the log", len(w.n1.TakeCounts().Errors), 1)
 	})
+}
+
+func TestWaitForReplicaCountsAgainstNoVersion(t *testing.T) {
+	for _, test := range []struct {
+		forReplica, atReplica time.Duration
+		want                  uint64
+	}{
+		{forReplica: 2 * time.Second},
+		{forReplica: 3 * time.Second, want: 1},
+		{forReplica: 2 * time.Second, atReplica: time.Second, want: 1},
+	} {
+		inBubble(t, func(w *world) {
+			c := w.sendHead("GET /hang HTTP/1.1", "Host: shop.test")
+			time.Sleep(test.forReplica)
+			w.publish()
+			if test.atReplica > 0 {
+				w.addReplica(w.shop, "a", w.site)
+				time.Sleep(test.atReplica)
+			}
+			c.Close()
+			synctest.Wait()
+			counts := w.n1.TakeCounts()
+			check(w, "abandoned", append(counts.Programs, route.ProgramCounts{})[0].Abandoned, test.want)
+			check(w, "failures of the replica", append(counts.Replicas, route.ReplicaCounts{})[0].Failed, 0)
+		})
+	}
+}
+
+func TestStopCountsAgainstNoVersion(t *testing.T) {
+	// A visitor whose response has not begun gets 502.
+	for path, failed := range map[string]uint64{"/begun": 0, "/unanswered": 1} {
+		withClock(t, func(w *world) {
+			w.addReplica(w.shop, "a", func(rw http.ResponseWriter, _ *http.Request) {
+				if path == "/begun" {
+					http.NewResponseController(rw).Flush()
+				}
+				time.Sleep(time.Second)
+				panic(http.ErrAbortHandler)
+			})
+			answer := w.start(w.request("GET", "shop.test"+path, nil))
+			w.shop.Replicas = nil
+			w.publish()
+			<-answer
+			synctest.Wait()
+			entry := w.n1.TakeCounts()
+			check(w, "failures of the program", entry.Programs[0].Classes[4], failed)
+			for _, c := range append(entry.Replicas, w.n2.TakeCounts().Replicas...) {
+				check(w, "failures of the replica", c.Failed, 0)
+			}
+		})
+	}
+}
+
+func TestRegressedRequestsHaveSucceededBefore(t *testing.T) {
+	withClock(t, func(w *world) {
+		w.addReplica(w.shop, "a", func(rw http.ResponseWriter, r *http.Request) {
+			rw.WriteHeader(must(strconv.Atoi(r.URL.RawQuery)))
+		})
+		for _, step := range []struct {
+			method, target string
+			want           uint64
+		}{
+			{method: "GET", target: "/cart?200"},
+			{method: "GET", target: "/admin?404"},
+			{method: "GET", target: "/admin?500"},
+			{method: "POST", target: "/cart?500"},
+			{method: "GET", target: "/cart?500", want: 1},
+		} {
+			w.publish()
+			<-w.start(w.request(step.method, "shop.test"+step.target, nil))
+			check(w, step.method+" "+step.target, w.n1.TakeCounts().Programs[0].Regressed, step.want)
+		}
+	})
+}
+
+func TestSuccessSetIsBounded(t *testing.T) {
+	s, r := newSuccessSet(), must(http.NewRequest("GET", "/", nil))
+	for i := range 5 * rememberedSuccesses {
+		r.URL.Path = strconv.Itoa(i)
+		s.add(r)
+	}
+	check(t, "entries", len(s.current)+len(s.previous), 2*rememberedSuccesses)
 }

@@ -12,7 +12,8 @@ type failure struct {
 	kind failureKind
 	// cause is for the daemon's log. Clients never see it.
 	cause string
-	// waited is how long a replica had had the whole request when the client gave up. It is 0 for other failures.
+	// waited is how long a replica had had the whole request when the client gave up. For a whole exchange, it
+	// includes the wait for a replica.
 	waited time.Duration
 }
 

@@ -91,6 +91,7 @@ func (p *Proxy) SetTable(table route.Table) error {
 	defer p.tableMu.Unlock()
 	next, err := newCredentials(table, p.credentials.Load())
 	p.credentials.Store(next)
+	p.counter.setPrograms(table.Programs)
 	p.balancer.setRoutes(newRoutes(table, p.balancer.routes.Load()))
 	return err
 }

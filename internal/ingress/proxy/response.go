@@ -1,8 +1,6 @@
 package proxy
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -71,7 +69,7 @@ func (b *responseBody) countIncomplete(err error, waited time.Duration) {
 	left := &failure{kind: abandoned, waited: waited}
 	isHalfPage := x.bytes > 0 && a.hasMediaType("text/html")
 	switch {
-	case errors.Is(context.Cause(a.ctx), errClosed):
+	case a.isCutByStop():
 		b.countByStatus()
 	case !a.isClientAtFault():
 		b.count(b.newFailure(broken, "the response broke off: "+err.Error()), route.ReplicaCounts{Failed: 1})
@@ -103,9 +101,12 @@ func (b *responseBody) count(f *failure, delta route.ReplicaCounts) {
 	if b.isCounted.Swap(true) {
 		return
 	}
-	x := b.attempt.exchange
+	x, status := b.attempt.exchange, b.attempt.response.StatusCode
+	if f != nil {
+		status = f.status()
+	}
 	if delta != (route.ReplicaCounts{}) {
-		x.proxy.counter.countAttempt(b.attempt.replica, delta)
+		x.proxy.counter.countAttempt(b.attempt, status, delta)
 	}
 	if !x.isHop {
 		x.proxy.counter.countResult(x, f)

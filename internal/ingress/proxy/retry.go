@@ -53,6 +53,7 @@ func (x *exchange) sendForPeer(out *http.Request) (*attempt, *failure) {
 func (x *exchange) sendOrWait(out *http.Request) (*attempt, *failure) {
 	deadline := time.Now().Add(x.program.RequestTimeout)
 	moveDeadline := deadline.Add(maxMoveWait)
+	var waited time.Duration
 	for {
 		routes := x.proxy.balancer.routes.Load()
 		location := x.locate(routes)
@@ -61,6 +62,9 @@ func (x *exchange) sendOrWait(out *http.Request) (*attempt, *failure) {
 		}
 		x.program = location.program
 		a, f := x.sendToBest(out, location.replicas, anyReplica)
+		if f != nil {
+			f.waited += waited // The attempt is counted already, so this wait counts against no version.
+		}
 		pause := time.Until(deadline)
 		if x.program.IsMoving {
 			pause = time.Until(moveDeadline)
@@ -74,7 +78,10 @@ func (x *exchange) sendOrWait(out *http.Request) (*attempt, *failure) {
 			pause = min(pause, retryInterval)
 		}
 		began := time.Now()
-		if f := x.wait(routes, pause); f != nil {
+		f = x.wait(routes, pause)
+		waited += time.Since(began)
+		if f != nil {
+			f.waited = waited
 			return nil, f
 		}
 		if x.program.IsMoving {

@@ -10,7 +10,7 @@ var DurationBounds = [...]time.Duration{
 }
 
 // AbandonedAfter decides whether a request counts as failed when its client gives up. The request counts as failed if
-// the replica had received all of it at least this long before.
+// the client has waited this long for a replica, or for the response of a replica that had received all of the request.
 const AbandonedAfter = 3 * time.Second
 
 // StatusAbandoned stands for a request whose client gave up before the response, as in nginx. No client receives it.
@@ -24,6 +24,8 @@ type Counts struct {
 	Errors   []ErrorCount    `json:"errors,omitempty"`
 	Hops     []HopResult     `json:"hops,omitempty"`
 	Paths    []ProgramPaths  `json:"paths,omitempty"`
+	// VersionPaths has the requests that count as Failed, LeftEarly or Doubtful in Replicas.
+	VersionPaths []VersionPaths `json:"version_paths,omitempty"`
 }
 
 // HopResult says whether the latest request for a replica on another node has reached the ingress there.
@@ -43,6 +45,8 @@ type ProgramCounts struct {
 	Unavailable uint64 `json:"unavailable,omitempty"`
 	// Abandoned counts the requests whose client gave up after [AbandonedAfter]. Classes has them as 5xx.
 	Abandoned uint64 `json:"abandoned,omitempty"`
+	// Regressed counts the failed requests whose method and path have had a status below 400 at this ingress before.
+	Regressed uint64 `json:"regressed,omitempty"`
 	// Open is the number of requests that wait for a replica's response at the time of the report. It is set only
 	// together with Abandoned, and Add ignores it.
 	Open int `json:"open,omitempty"`
@@ -61,6 +65,7 @@ func (c *ProgramCounts) Add(other ProgramCounts) {
 		c.Durations[i] += n
 	}
 	c.Abandoned += other.Abandoned
+	c.Regressed += other.Regressed
 	c.Unavailable += other.Unavailable
 	c.DurationSum += other.DurationSum
 }

@@ -27,6 +27,14 @@ type ProgramPaths struct {
 	Failed  FailedPaths `json:"failed"`
 }
 
+// VersionPaths has the requests that the replicas of one version on this node have not served well.
+type VersionPaths struct {
+	App     string      `json:"app"`
+	Program string      `json:"program"`
+	Version int         `json:"version"`
+	Failed  FailedPaths `json:"failed"`
+}
+
 // A FailedPath counts the requests with one method and path that have failed with one status.
 type FailedPath struct {
 	Method string `json:"method"`

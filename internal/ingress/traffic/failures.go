@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"net/http"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/route"
@@ -13,6 +14,9 @@ const (
 	failingPeriods = 4
 	minFailures    = 5
 )
+
+// manyRequests is the number of requests from which their lasting failure rate needs no confirmation.
+const manyRequests = 20
 
 // hangingShare is the fraction of all requests that may be abandoned without indicating a hang. Visitors also abandon
 // requests by closing a tab during a long poll.
@@ -31,6 +35,23 @@ type Failures struct {
 	Abandoned uint64
 	// Paths has the most frequent failures.
 	Paths []route.FailedPath
+	// IsWidespread is true if a large share of many requests keeps failing. Other failures may be those of a scanner.
+	IsWidespread bool
+	// regressed counts the failed requests that have succeeded before, and lastRegressed is the time of the last one.
+	regressed     uint64
+	lastRegressed time.Time
+}
+
+// HasRegressed reports whether requests fail that have succeeded before. A GET for workingPath has just succeeded, so
+// its failures do not count if they have ended within one period.
+func (f Failures) HasRegressed(workingPath string) bool {
+	count, isBrief := f.regressed, f.lastRegressed.Sub(f.Since) < periodLengths[0]
+	for _, p := range f.Paths {
+		if isBrief && p.Method == http.MethodGet && p.Path == route.CleanPath(workingPath) {
+			count -= min(count, p.Count)
+		}
+	}
+	return count >= minStreak
 }
 
 // A failureDetector distinguishes lasting failures from a burst, such as a rejected deploy causes.
@@ -45,6 +66,8 @@ type failureDetector struct {
 	// were used to detect them.
 	since  time.Time
 	period time.Duration
+	// isWidespread stays true until the failures end, so that a problem does not open and close in turn.
+	isWidespread bool
 }
 
 func (d *failureDetector) add(now time.Time, c route.ProgramCounts) {
@@ -120,5 +143,8 @@ func (d *failureDetector) describe(now time.Time) (f Failures, isLasting bool) {
 		return Failures{}, false
 	}
 	from := now.Add(-min(now.Sub(d.since)+time.Second, recentPeriod))
-	return Failures{Since: d.since, Tally: d.responses.sum(from, now), Abandoned: d.slow.sum(from, now).Failed}, true
+	f = Failures{Since: d.since, Tally: d.responses.sum(from, now), Abandoned: d.slow.sum(from, now).Failed}
+	d.isWidespread = d.isWidespread || f.Requests >= manyRequests
+	f.IsWidespread = d.isWidespread
+	return f, true
 }

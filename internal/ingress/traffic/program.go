@@ -20,8 +20,10 @@ type program struct {
 	history   history
 	// unavailable has the 503s of the ingress itself.
 	unavailable series
-	failures    failureDetector
-	versions    []*version
+	// regressed has route.ProgramCounts.Regressed as its failures.
+	regressed series
+	failures  failureDetector
+	versions  []*version
 }
 
 type version struct {
@@ -35,6 +37,8 @@ type version struct {
 	doubtful    series
 	lastTimeout time.Time
 	replicas    map[string]route.ReplicaCounts
+	// paths covers the same requests as replicas.
+	paths route.FailedPaths
 	// goodLocal covers the local replicas, and goodEntered the requests that entered at this node, which may have none.
 	goodLocal, goodEntered GoodSpell
 	// streak covers the requests that entered at this node while no other version served.
@@ -65,7 +69,7 @@ func (p *program) setReplicas(running []route.Replica) {
 	for _, v := range p.versions {
 		switch {
 		case serves[v.number] && !v.ended.IsZero():
-			v.ended, v.streak = time.Time{}, failureStreak{}
+			v.ended, v.streak, v.paths = time.Time{}, failureStreak{}, nil
 			clear(v.replicas) // A version that is deployed again gets a new verdict.
 		case !serves[v.number] && v.ended.IsZero():
 			v.ended = time.Now()
@@ -83,6 +87,7 @@ func (p *program) add(now time.Time, c route.ProgramCounts) {
 	p.unavailable.add(now, Tally{Requests: c.Unavailable, Failed: c.Unavailable})
 	if p.isServing { // Otherwise a user has stopped the program, or its replicas have a problem of their own.
 		p.failures.add(now, c)
+		p.regressed.add(now, Tally{Failed: c.Regressed})
 		if v := p.soleVersion(now); v != nil {
 			v.goodEntered.add(now, tallyResponses(c))
 			p.addToStreak(now, v, c)

@@ -67,6 +67,13 @@ func (r *Recorder) Add(report route.Counts) {
 			}
 		}
 	}
+	for _, c := range report.VersionPaths {
+		if v := r.programs[process.Namespec{Group: c.App, Process: c.Program}].findVersion(c.Version); v != nil {
+			for _, failed := range c.Failed {
+				v.paths.Add(failed)
+			}
+		}
+	}
 	for _, c := range report.Replicas {
 		if v := r.programs[process.Namespec{Group: c.App, Process: c.Program}].findVersion(c.Version); v != nil {
 			v.add(now, c)
@@ -111,6 +118,8 @@ func (r *Recorder) LastingFailures() map[process.Namespec]Failures {
 		if isLasting && p.isServing {
 			f.Paths = p.recent.findFailingPaths(f.Since, time.Now())
 			f.Good = p.goodSpell(time.Now())
+			f.regressed = p.regressed.sum(f.Since.Add(-time.Second), time.Now()).Failed
+			f.lastRegressed = p.regressed.lastTime()
 			failing[name] = f
 		}
 	}
@@ -123,6 +132,16 @@ func (r *Recorder) Replicas(name process.Namespec, version int) []route.ReplicaC
 	defer r.mu.Unlock()
 	if v := r.programs[name].findVersion(version); v != nil {
 		return slices.Collect(maps.Values(v.replicas))
+	}
+	return nil
+}
+
+// ReplicaPaths returns the requests in Replicas that were not served well.
+func (r *Recorder) ReplicaPaths(name process.Namespec, version int) []route.FailedPath {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if v := r.programs[name].findVersion(version); v != nil {
+		return slices.Clone(v.paths)
 	}
 	return nil
 }
