@@ -16,6 +16,7 @@ type Part struct {
 	router   *router
 	process  *launch.Manager
 	recorder traffic.Recorder
+	alarm    *failureAlarm
 
 	certificates *certificates
 }
@@ -25,6 +26,7 @@ func NewPart(deps Deps) *Part { return &Part{deps: &deps} }
 
 // Open implements base.Part.
 func (p *Part) Open() error {
+	p.alarm = p.newFailureAlarm()
 	p.openProcess()
 	p.openTraffic()
 	p.openRouter(recordedIngress{tableReceiver: p.process, recorder: &p.recorder}, p.process.HasInherited())
@@ -54,6 +56,7 @@ func (p *Part) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { p.router.run(ctx) })
+	work.Go(func() { p.alarm.run(ctx) })
 	work.Go(func() { p.certificates.run(ctx) })
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/ingress/launch"
-	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -19,7 +18,7 @@ import (
 func (p *Part) findProblems() []doctor.Problem {
 	state := p.router.state()
 	return slices.Concat(processProblems(p.process.Status()), hopProblems(p.recorder.UnreachablePeers()),
-		authorityProblems(state.View), requestProblems(state, p.recorder.LastingFailures()))
+		authorityProblems(state.View), requestProblems(state, p.alarm.findConfirmed()))
 }
 
 func processProblems(status launch.Status) (found []doctor.Problem) {
@@ -107,10 +106,7 @@ func requestProblems(c clusterState, failing map[process.Namespec]traffic.Failur
 		if f, ok := failing[program.Name]; ok {
 			facts := doctor.RequestFailures{Node: c.Self.Nick, Since: f.Since, Requests: f.Requests, Failed: f.Failed}
 			facts.Abandoned = f.Abandoned
-			maskSecrets(f.Paths, c.Settings.SecretValues(program.Name.Group))
-			for _, path := range route.MostFrequent(f.Paths, shownPaths) {
-				facts.Paths = append(facts.Paths, path.String())
-			}
+			facts.Paths = describePaths(f.Paths, c.Settings.SecretValues(program.Name.Group))
 			facts.Good, facts.LastGood = f.Good.Requests, f.Good.Last
 			changes := doctor.Facts{View: c.View, Rollouts: c.rollouts, Now: time.Now()}
 			found = append(found, doctor.FailingRequests(program, facts, changes))

@@ -20,7 +20,7 @@ func (p *Part) openProcess() {
 		Spawner:  deps.Children,
 		Log:      deps.Log.Logger,
 		Options:  deps.Supervisor.Loaded().Ingress,
-		OnCounts: p.recorder.Add,
+		OnCounts: p.recordCounts,
 	}
 	if deps.IsExclusive && statedir.IsAvailable(deps.Config) {
 		cfg.Dir = deps.State.Path("")

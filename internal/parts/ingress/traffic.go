@@ -36,6 +36,11 @@ func (p *Part) openTraffic() {
 	}
 }
 
+func (p *Part) recordCounts(report route.Counts) {
+	p.recorder.Add(report)
+	p.alarm.noteCounts()
+}
+
 // recordedIngress shows each table to the recorder before the ingress gets it.
 type recordedIngress struct {
 	tableReceiver
@@ -65,6 +70,12 @@ func (t Traffic) LocalReplicas(
 ) (sums []route.ReplicaCounts, isStale bool) {
 	err := t.refresh(ctx)
 	return t.recorder.Replicas(program, version), err != nil
+}
+
+// LocalPaths implements deploy.Traffic.
+func (t Traffic) LocalPaths(program process.Namespec, version int) []string {
+	secrets := t.deps.Scheduler.View().Settings.SecretValues(program.Group)
+	return describePaths(t.recorder.ReplicaPaths(program, version), secrets)
 }
 
 // Baseline implements deploy.Traffic. It leaves out the nodes that do not respond.

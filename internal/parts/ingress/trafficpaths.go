@@ -46,6 +46,15 @@ func sumFailingPaths(nodes []*nodeTraffic, program process.Namespec, client call
 	return shown
 }
 
+// describePaths masks the secrets in paths, and returns a line for each of the most frequent failures.
+func describePaths(paths []route.FailedPath, secrets []secret.String) (lines []string) {
+	maskSecrets(paths, secrets)
+	for _, path := range route.MostFrequent(paths, shownPaths) {
+		lines = append(lines, path.String())
+	}
+	return lines
+}
+
 // maskSecrets masks the secrets of an app in its paths. The URL of a webhook often contains one.
 func maskSecrets(paths []route.FailedPath, secrets []secret.String) {
 	if len(paths) == 0 {

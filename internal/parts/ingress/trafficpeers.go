@@ -23,9 +23,11 @@ const (
 	maxTrafficBytes = 16 << 20
 )
 
-// A trafficQuery asks for a baseline or, without one, for the summaries of all programs.
+// A trafficQuery asks for a baseline, for a test of a front page, or else for the summaries of all programs.
 type trafficQuery struct {
 	Baseline *baselineQuery `json:"baseline,omitempty"`
+	// FrontPage names the program whose local replicas the node asks. Releases up to 0.3 ignore this field.
+	FrontPage *process.Namespec `json:"front_page,omitempty"`
 	// Charted lists the programs whose last hour is wanted too.
 	Charted []process.Namespec `json:"charted,omitempty"`
 }
@@ -48,6 +50,8 @@ type trafficReport struct {
 	Minutes [][]route.ProgramCounts `json:"minutes,omitempty"`
 	// RequiresLogin is true if the node refuses anonymous callers. Its request paths are then hidden from them.
 	RequiresLogin bool `json:"requires_login,omitempty"`
+	// ServesFrontPage is true if a replica of trafficQuery.FrontPage has responded with a status below 500.
+	ServesFrontPage bool `json:"serves_front_page,omitempty"`
 }
 
 // nodeTraffic is the report of a node, which is empty if the node has not responded.
@@ -59,7 +63,11 @@ type nodeTraffic struct {
 // askNodes returns the reports of all members that may have an ingress. An ingress keeps serving without its daemon, so
 // they include the lost ones.
 func (t Traffic) askNodes(ctx context.Context, q trafficQuery) (nodes []*nodeTraffic) {
-	ctx, cancel := context.WithTimeout(ctx, trafficTimeout)
+	timeout := trafficTimeout
+	if q.FrontPage != nil {
+		timeout += frontPageTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	view := t.deps.Scheduler.View()
 	var all sync.WaitGroup
@@ -109,6 +117,9 @@ func (t Traffic) askPeer(ctx context.Context, identifier string, q trafficQuery)
 }
 
 func (t Traffic) answer(ctx context.Context, q trafficQuery) trafficReport {
+	if q.FrontPage != nil {
+		return trafficReport{ServesFrontPage: t.servesFrontPage(ctx, *q.FrontPage)}
+	}
 	err := t.refresh(ctx)
 	report := trafficReport{IsComplete: err == nil}
 	if b := q.Baseline; b != nil {
