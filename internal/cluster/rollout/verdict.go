@@ -9,7 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A version fails if at least minFailures requests have failed, and their share exceeds toleratedFactor times the old
+// Too many requests have failed if they are at least minFailures, and their share exceeds toleratedFactor times the old
 // share plus toleratedShare. The margins keep a version that is no worse than its predecessor from failing by chance.
 const (
 	minFailures     = 5
@@ -18,11 +18,11 @@ const (
 )
 
 const (
-	// smallSample is the number of requests below which a single timeout fails a soak.
+	// smallSample is the number of requests below which a single timeout is a sign of a bad version.
 	smallSample = 100
-	// These limits apply while the old version serves requests successfully. A new version fails if it has received
-	// severalRequests requests and responded to none, or if hopelessFailures requests have failed and none has
-	// succeeded.
+	// These limits apply while the old version serves requests successfully. A new version is suspect if it has
+	// received severalRequests requests and responded to none, or if hopelessFailures requests have failed and none
+	// has succeeded.
 	severalRequests  = 3
 	hopelessFailures = 10
 	// maxClosedTabs is the highest fraction of requests that visitors may abandon by closing a tab during a long poll.
@@ -49,6 +49,8 @@ type RequestTally struct {
 	OldestOpen time.Duration
 	// IsStale is true if the ingress has not delivered its latest counts.
 	IsStale bool
+	// Paths lists the most frequent requests that have failed, were doubtful or were left early. It may be empty.
+	Paths string
 
 	// Soaked is the number of requests that had begun when the soak time ended. If it is 0, Ended stands in for it.
 	Soaked uint64
@@ -57,6 +59,10 @@ type RequestTally struct {
 
 	// OldShare is the share of failed requests under the previous version, from 0 to 1.
 	OldShare float64
+	// OldEnded and OldFailed count the requests to the previous version on all nodes since the roll-out began.
+	OldEnded, OldFailed uint64
+	// OldIsServing is true if a replica of the previous version still gets requests.
+	OldIsServing bool
 	// OldHasTimeouts and OldHasSuccesses describe the recent requests to the previous version.
 	OldHasTimeouts, OldHasSuccesses bool
 	// OldServed counts the requests that the previous version has served recently. OldDoubtfulShare is the share of
@@ -69,47 +75,80 @@ type RequestTally struct {
 	IgnoresAbandoned bool
 }
 
-// Judge returns a *RequestsError if the requests show that the version is bad.
-func (t RequestTally) Judge(isSoakOver bool) error {
-	isFinal := isSoakOver && !t.IsWaiting
-	failed, ended := t.Failed, t.Ended
-	if !t.countsAbandoned(isFinal) {
-		failed, ended = failed-t.Abandoned, ended-t.Abandoned
+// since returns the tally of the requests that have ended after an earlier tally.
+func (t RequestTally) since(earlier RequestTally) RequestTally {
+	t.OldEnded -= min(t.OldEnded, earlier.OldEnded)
+	t.OldFailed -= min(t.OldFailed, earlier.OldFailed)
+	if t.Ended < earlier.Ended || t.Failed < earlier.Failed { // The counts begin anew if the version had no replica.
+		return t
+	}
+	t.Ended -= earlier.Ended
+	t.Failed -= earlier.Failed
+	t.Timeouts -= min(t.Timeouts, earlier.Timeouts)
+	t.Broken -= min(t.Broken, earlier.Broken)
+	t.Abandoned -= min(t.Abandoned, earlier.Abandoned)
+	t.LeftEarly -= min(t.LeftEarly, earlier.LeftEarly)
+	t.Doubtful -= min(t.Doubtful, earlier.Doubtful)
+	t.Served -= min(t.Served, earlier.Served)
+	t.Ended = max(t.Ended, t.Failed) // A response can break long after it was counted.
+	return t
+}
+
+// signs is a set of the kinds of evidence that a version is bad.
+type signs uint8
+
+const (
+	manyFailures signs = 1 << iota
+	stoppedServing
+	newTimeouts
+)
+
+// findSigns returns the signs of a bad version, and describes the first unless String does so. isOver is true after the
+// end of a soak or a second look, and suspected has the signs that have led to that look.
+func (t RequestTally) findSigns(isOver bool, suspected signs) (found signs, reason string) {
+	add := func(sign signs, text string) {
+		if found == 0 {
+			reason = text
+		}
+		found |= sign
+	}
+	isFinal := isOver && !t.IsWaiting
+	switch failed, ended := t.countFailures(t.countsAbandoned(isFinal)); {
+	case exceedsShare(float64(failed), float64(ended), t.OldShare):
+		add(manyFailures, "")
+	case failed >= hopelessFailures && failed >= ended && t.OldHasSuccesses:
+		add(manyFailures, "none has succeeded, while the previous version has successes")
+	case isFinal && !t.hasResponse() && t.Ended+t.LeftEarly >= severalRequests && t.OldHasSuccesses:
+		add(manyFailures, fmt.Sprintf("it has answered none of %d requests, while the previous version answers",
+			t.Ended+t.LeftEarly))
+	}
+	if t.hasStoppedServing(isFinal) {
+		add(stoppedServing, fmt.Sprintf("%d got status 400 or a response that stalled (previous version: %.1f%%)",
+			t.Doubtful, 100*t.OldDoubtfulShare))
 	}
 	// Timeouts are detected late, so they are compared only with the requests that began during the soak. Quick
 	// responses to later requests would lower the timeout rate.
-	soaked := cmp.Or(t.Soaked, t.Ended)
-	var reason string
-	switch {
-	case t.exceedsOldShare(failed, ended):
-	case failed >= hopelessFailures && failed >= ended && t.OldHasSuccesses:
-		reason = "none has succeeded, while the previous version has successes"
-	case t.hasStoppedServing(isFinal):
-		reason = fmt.Sprintf("%d got status 400 or a response that stalled (previous version: %.1f%%)", t.Doubtful,
-			100*t.OldDoubtfulShare)
-	case isSoakOver && t.Timeouts > 0 && soaked < smallSample && !t.OldHasTimeouts:
-		reason = fmt.Sprintf("%d timed out, while the previous version had no timeout", t.Timeouts)
-	case isSoakOver && t.exceedsOldShare(t.Timeouts, soaked):
-		reason = fmt.Sprintf("%d of the %d requests of the soak timed out", t.Timeouts, soaked)
-	case isFinal && !t.hasResponse() && t.Ended+t.LeftEarly >= severalRequests && t.OldHasSuccesses:
-		reason = fmt.Sprintf("it has answered none of %d requests, while the previous version answers", t.Ended+t.LeftEarly)
-	case isFinal && t.IsStale:
-		reason = "the ingress does not report the latest requests"
-	default:
-		return nil
+	switch soaked := cmp.Or(t.Soaked, t.Ended); {
+	case t.Timeouts > 0 && !t.OldHasTimeouts && (isOver && soaked < smallSample || suspected&newTimeouts != 0):
+		add(newTimeouts, fmt.Sprintf("%d timed out, while the previous version had no timeout", t.Timeouts))
+	case isOver && exceedsShare(float64(t.Timeouts), float64(soaked), t.OldShare):
+		add(newTimeouts, fmt.Sprintf("%d of the %d requests of the soak timed out", t.Timeouts, soaked))
 	}
-	return &RequestsError{Tally: t, Reason: reason}
+	return found, reason
 }
 
-// MayFail reports whether Judge can fail the version. It needs no facts about the previous version.
-func (t RequestTally) MayFail(isSoakOver bool) bool {
-	// For the other fields about the old version, zero is already the strictest value.
-	t.OldHasSuccesses, t.OldServed = true, hopelessFailures
-	return t.Judge(isSoakOver) != nil
+func (t RequestTally) countFailures(countsAbandoned bool) (failed, ended uint64) {
+	if countsAbandoned {
+		return t.Failed, t.Ended
+	}
+	abandoned := min(t.Abandoned, t.Failed)
+	return t.Failed - abandoned, t.Ended - abandoned
 }
 
-func (t RequestTally) exceedsOldShare(failed, requests uint64) bool {
-	return failed >= minFailures && min(1, float64(failed)/float64(requests)) > toleratedFactor*t.OldShare+toleratedShare
+func share(failed, requests uint64) float64 { return min(1, float64(failed)/float64(requests)) }
+
+func exceedsShare(failed, requests, oldShare float64) bool {
+	return failed >= minFailures && min(1, failed/requests) > toleratedFactor*oldShare+toleratedShare
 }
 
 // hasStoppedServing reports whether nearly all requests that the previous version would have served now get status 400
@@ -145,13 +184,13 @@ func (t RequestTally) exceedsClosedTabs(left, requests uint64) bool {
 
 func (t RequestTally) hasResponse() bool { return t.Ended > t.Timeouts+t.Broken+t.Abandoned }
 
-// HasOpenSince reports whether a request may have been open for the given time.
-func (t RequestTally) HasOpenSince(d time.Duration) bool {
+// hasOpenSince reports whether a request may have been open for the given time.
+func (t RequestTally) hasOpenSince(d time.Duration) bool {
 	return t.IsStale || t.Open > 0 && t.OldestOpen >= d
 }
 
-// IsUndecided reports whether the replicas have open requests, have answered none, and have had too few for a verdict.
-func (t RequestTally) IsUndecided() bool {
+// isUndecided reports whether the replicas have open requests, have answered none, and have had too few for a verdict.
+func (t RequestTally) isUndecided() bool {
 	return t.Open > 0 && !t.hasResponse() && t.Ended+t.LeftEarly < severalRequests
 }
 
@@ -178,6 +217,21 @@ func (t RequestTally) String() string {
 		text += fmt.Sprintf("; %d more had no response yet", t.Open)
 	}
 	return text
+}
+
+func (t RequestTally) describePaths() string {
+	if t.Paths == "" {
+		return ""
+	}
+	return " (" + t.Paths + ")"
+}
+
+// joinClauses joins two parts of a message, either of which may be empty.
+func joinClauses(a, b string) string {
+	if a == "" || b == "" {
+		return a + b
+	}
+	return a + "; " + b
 }
 
 // Notes describes a tally that has passed. It warns about timeouts, because a client that hangs sends few requests, so
@@ -218,9 +272,6 @@ type RequestsError struct {
 
 // Error implements error.
 func (e *RequestsError) Error() string {
-	text := e.Tally.String()
-	if e.Reason != "" {
-		text += "; " + e.Reason
-	}
+	text := joinClauses(e.Tally.String(), e.Reason) + e.Tally.describePaths()
 	return text + ". To deploy the version regardless, use --soak 0"
 }

@@ -7,46 +7,46 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-func TestRequestsJudgeVersion(t *testing.T) {
+func TestSignsOfBadVersion(t *testing.T) {
 	tests := []struct {
 		tally                   RequestTally
-		failsAtOnce, failsAtEnd bool
+		showsAtOnce, showsAtEnd bool
 	}{
 		{tally: RequestTally{}},
 		{tally: RequestTally{Ended: 4, Failed: 4}},
-		{tally: RequestTally{Ended: 5, Failed: 5}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 5, Failed: 5}, showsAtOnce: true, showsAtEnd: true},
 		{tally: RequestTally{Ended: 100, Failed: 5}},
-		{tally: RequestTally{Ended: 99, Failed: 5}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 99, Failed: 5}, showsAtOnce: true, showsAtEnd: true},
 		{tally: RequestTally{Ended: 100, Failed: 45, OldShare: 0.2}},
-		{tally: RequestTally{Ended: 100, Failed: 46, OldShare: 0.2}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 100, Failed: 46, OldShare: 0.2}, showsAtOnce: true, showsAtEnd: true},
 		{tally: RequestTally{Ended: 100, Failed: 100, OldShare: 0.5}},
-		{tally: RequestTally{Ended: 1, Failed: 1, Timeouts: 1}, failsAtEnd: true},
-		{tally: RequestTally{Ended: 99, Failed: 1, Timeouts: 1}, failsAtEnd: true},
+		{tally: RequestTally{Ended: 1, Failed: 1, Timeouts: 1}, showsAtEnd: true},
+		{tally: RequestTally{Ended: 99, Failed: 1, Timeouts: 1}, showsAtEnd: true},
 		{tally: RequestTally{Ended: 100, Failed: 1, Timeouts: 1}},
 		{tally: RequestTally{Ended: 2, Failed: 1, Timeouts: 1, OldHasTimeouts: true}},
-		{tally: RequestTally{Ended: 2000, Soaked: 300, Failed: 30, Timeouts: 30}, failsAtEnd: true},
-		{tally: RequestTally{Ended: 10, Failed: 10, OldShare: 0.5, OldHasSuccesses: true}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 2000, Soaked: 300, Failed: 30, Timeouts: 30}, showsAtEnd: true},
+		{tally: RequestTally{Ended: 10, Failed: 10, OldShare: 0.5, OldHasSuccesses: true}, showsAtOnce: true, showsAtEnd: true},
 		{tally: RequestTally{Ended: 11, Failed: 10, OldShare: 0.5, OldHasSuccesses: true}},
-		{tally: RequestTally{Ended: 3, Failed: 3, Abandoned: 2, Broken: 1, OldHasSuccesses: true}, failsAtEnd: true},
-		{tally: RequestTally{LeftEarly: 3, OldHasSuccesses: true}, failsAtEnd: true},
+		{tally: RequestTally{Ended: 3, Failed: 3, Abandoned: 2, Broken: 1, OldHasSuccesses: true}, showsAtEnd: true},
+		{tally: RequestTally{LeftEarly: 3, OldHasSuccesses: true}, showsAtEnd: true},
 		{tally: RequestTally{LeftEarly: 30}},
-		{tally: RequestTally{Ended: 5, Doubtful: 5, OldServed: 5}, failsAtEnd: true},
-		{tally: RequestTally{Ended: 40, Doubtful: 39, Served: 1, OldServed: 50}, failsAtOnce: true, failsAtEnd: true},
-		{tally: RequestTally{Ended: 12, Doubtful: 12, OldServed: 50, OldDoubtfulShare: 0.5}, failsAtEnd: true},
+		{tally: RequestTally{Ended: 5, Doubtful: 5, OldServed: 5}, showsAtEnd: true},
+		{tally: RequestTally{Ended: 40, Doubtful: 39, Served: 1, OldServed: 50}, showsAtOnce: true, showsAtEnd: true},
+		{tally: RequestTally{Ended: 12, Doubtful: 12, OldServed: 50, OldDoubtfulShare: 0.5}, showsAtEnd: true},
 		{tally: RequestTally{Ended: 40, Doubtful: 40}},
 		{tally: RequestTally{Ended: 40, Doubtful: 40, OldServed: 50, OldDoubtfulShare: 0.9}},
 		{tally: RequestTally{Ended: 40, Doubtful: 30, Served: 10, OldServed: 50}},
 		{tally: RequestTally{Ended: 100, Doubtful: 20, OldServed: 50, OldDoubtfulShare: 0.2}},
-		{tally: RequestTally{IsStale: true}, failsAtEnd: true},
-		{tally: RequestTally{Ended: 50, Failed: 10, Abandoned: 10, Open: 5}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 50, Failed: 10, Abandoned: 10, Open: 5}, showsAtOnce: true, showsAtEnd: true},
 		{tally: RequestTally{Ended: 50, Failed: 10, Abandoned: 10, IgnoresAbandoned: true}},
 		{tally: RequestTally{Ended: 50, Failed: 10, Abandoned: 10, SlowShare: 0.8}},
-		{tally: RequestTally{Ended: 50, Failed: 40, Abandoned: 40, SlowShare: 0.8}, failsAtOnce: true, failsAtEnd: true},
+		{tally: RequestTally{Ended: 50, Failed: 40, Abandoned: 40, SlowShare: 0.8}, showsAtOnce: true, showsAtEnd: true},
 		{tally: RequestTally{Ended: 10, Failed: 10, Abandoned: 10, Open: 40, IsWaiting: true, OldHasSuccesses: true}},
 	}
 	for _, test := range tests {
-		atOnce, atEnd := test.tally.Judge(false), test.tally.Judge(true)
-		if (atOnce != nil) != test.failsAtOnce || (atEnd != nil) != test.failsAtEnd {
+		atOnce, _ := test.tally.findSigns(false, 0)
+		atEnd, _ := test.tally.findSigns(true, 0)
+		if (atOnce != 0) != test.showsAtOnce || (atEnd != 0) != test.showsAtEnd {
 			t.Errorf("%v: got %v during the soak, and %v at its end", test.tally, atOnce, atEnd)
 		}
 	}
@@ -55,7 +55,7 @@ func TestRequestsJudgeVersion(t *testing.T) {
 func TestRequestsErrorNamesCountsAndFlag(t *testing.T) {
 	tally := RequestTally{Program: process.Namespec{Group: "shop", Process: "web"}, Ended: 12, Failed: 7, OldShare: 0.012}
 	const want = "shop:web: 7 of 12 requests failed (previous version: 1.2%). To deploy the version regardless, use --soak 0"
-	if err := tally.Judge(false); err == nil || err.Error() != want {
+	if err := (&RequestsError{Tally: tally}); err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }

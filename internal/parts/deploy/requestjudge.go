@@ -13,12 +13,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-const (
-	// judgeInterval is how often a node looks at the requests.
-	judgeInterval = time.Second
-	// timeoutReportDelay is how long it may take until the counts of the ingress show that a request has timed out.
-	timeoutReportDelay = 5 * time.Second
-)
+// judgeInterval is how often a node looks at the requests.
+const judgeInterval = time.Second
 
 // findJudgedPrograms returns the programs whose requests can fail a roll-out. That is of use only if the roll-out can
 // return to replicas that serve the requests better.
@@ -39,8 +35,23 @@ func findJudgedPrograms(v *cluster.View, o *rollout.Request) (programs []process
 type requestJudge struct {
 	programs []process.Namespec
 	source   requestSource
-	// reported holds the number of failed requests in the latest note about each program.
-	reported map[process.Namespec]uint64
+	watches  map[process.Namespec]*programWatch
+}
+
+// A programWatch is shared by the tasks of a roll-out and the goroutine that keeps watching between them.
+type programWatch struct {
+	mu sync.Mutex
+	rollout.RequestWatch
+	// reported is the number of failed requests in the latest note about the program.
+	reported uint64
+}
+
+func newRequestJudge(programs []process.Namespec, source requestSource) requestJudge {
+	j := requestJudge{programs: programs, source: source, watches: map[process.Namespec]*programWatch{}}
+	for _, program := range programs {
+		j.watches[program] = &programWatch{}
+	}
+	return j
 }
 
 // requestSource supplies the facts about a program from which a requestJudge decides.
@@ -52,78 +63,83 @@ type requestSource interface {
 	countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally
 	// addBaseline sets the fields of tally that describe the previous version. It may have to query the other nodes.
 	addBaseline(ctx context.Context, tally *rollout.RequestTally)
-	// announceWait tells the user that the soak waits for the open requests of the programs.
-	announceWait(programs []process.Namespec)
+	// announceWait tells the user what the roll-out is waiting for. It ignores repetitions.
+	announceWait(what string)
 }
 
-// forProgram returns a judge that ignores all other programs.
+// forProgram returns a separate judge that ignores all other programs.
 func (j requestJudge) forProgram(program process.Namespec) requestJudge {
-	j.programs = slices.DeleteFunc(slices.Clone(j.programs), func(p process.Namespec) bool { return p != program })
-	return j
+	isOther := func(p process.Namespec) bool { return p != program }
+	return newRequestJudge(slices.DeleteFunc(slices.Clone(j.programs), isOther), j.source)
 }
 
-// judge returns the failure of the first program whose requests are bad enough to fail it at any time.
-func (j requestJudge) judge(ctx context.Context) error {
-	for _, program := range j.programs {
-		if err := j.judgeTally(ctx, j.source.countRequests(ctx, program), false); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (j requestJudge) judgeTally(ctx context.Context, tally rollout.RequestTally, isSoakOver bool) error {
-	if tally.MayFail(isSoakOver) {
+// step passes the latest counts of a program to its watch, and reports whether a verdict is pending. isAwaited is true
+// if the user has been waiting for that verdict.
+func (j requestJudge) step(ctx context.Context, program process.Namespec, isAwaited bool) (isPending bool, err error) {
+	w := j.watches[program]
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := time.Now()
+	tally := j.source.countRequests(ctx, program)
+	if w.NeedsBaseline(tally) {
 		j.source.addBaseline(ctx, &tally)
 	}
-	return cmp.Or(ctx.Err(), tally.Judge(isSoakOver))
-}
-
-// watch judges the requests at intervals. It returns the first failure, or the error of ctx.
-func (j requestJudge) watch(ctx context.Context) error {
-	for ticks := time.Tick(judgeInterval); ; {
-		if err := j.judge(ctx); err != nil {
-			return err
-		}
-		select {
-		case <-ticks:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+	if ctx.Err() != nil { // The tally may be incomplete.
+		return false, ctx.Err()
 	}
+	timeout, _ := j.source.findTimeout(program)
+	if err := w.Step(now, tally, timeout); err != nil {
+		return false, err
+	}
+	switch {
+	case isAwaited && w.IsLookingAgain():
+		j.source.announceWait("a second look at " + program.String() + ", because requests have failed")
+	case isAwaited && w.IsPending():
+		j.source.announceWait(program.String() + " to answer the open requests")
+	}
+	return w.IsPending(), nil
 }
 
-// conclude gives the verdict at the end of the soak time. It waits for the requests that are open by then, and for
-// later ones while a program is undecided, unless the channel failed is closed. Only an upload that is still
-// arriving can outlast the limit of that wait, which is no fault of the version.
+// watch judges the requests at intervals, until the channel failed is closed. It returns the first failure of the
+// requests, or the error of ctx.
+func (j requestJudge) watch(ctx context.Context, failed <-chan struct{}) error {
+	return j.stepUntil(ctx, failed, false)
+}
+
+// judge returns the verdict on the requests that have ended. It waits for a second look if they call for one.
+func (j requestJudge) judge(ctx context.Context) error { return j.stepUntil(ctx, nil, true) }
+
+// conclude gives the verdict at the end of the soak time, unless the channel failed is closed first. Unlike judge, it
+// always waits for the open requests.
 func (j requestJudge) conclude(ctx context.Context, failed <-chan struct{}) error {
-	began := time.Now()
-	soaked := map[process.Namespec]uint64{}
-	pending, isAnnounced := j.programs, false
-	for ticks := time.Tick(judgeInterval); ; {
-		var undecided []process.Namespec
-		for _, program := range pending {
-			waited := time.Since(began)
-			timeout, _ := j.source.findTimeout(program)
-			hasTime := waited < timeout+timeoutReportDelay
-			tally := j.source.countRequests(ctx, program)
-			soaked[program] = cmp.Or(soaked[program], tally.Ended+uint64(tally.Open))
-			tally.Soaked = soaked[program]
-			tally.IsWaiting = hasTime && tally.HasOpenSince(waited)
-			if err := j.judgeTally(ctx, tally, true); err != nil {
+	for _, w := range j.watches {
+		w.mu.Lock()
+		w.EndSoak(time.Now())
+		w.mu.Unlock()
+	}
+	return j.stepUntil(ctx, failed, true)
+}
+
+// stepUntil implements watch. With endsAtVerdict, it also returns once each program has passed.
+func (j requestJudge) stepUntil(ctx context.Context, failed <-chan struct{}, endsAtVerdict bool) error {
+	var ticks <-chan time.Time
+	if len(j.programs) > 0 {
+		ticks = time.Tick(judgeInterval)
+	}
+	for began, programs := time.Now(), j.programs; ; {
+		var remaining []process.Namespec
+		for _, program := range programs {
+			isPending, err := j.step(ctx, program, endsAtVerdict && time.Since(began) > noticeableWait)
+			if err != nil {
 				return err
 			}
-			if tally.IsWaiting || hasTime && tally.IsUndecided() {
-				undecided = append(undecided, program)
+			if isPending || !endsAtVerdict {
+				remaining = append(remaining, program)
 			}
 		}
-		pending = undecided
-		if len(pending) == 0 {
+		programs = remaining
+		if endsAtVerdict && len(programs) == 0 {
 			return nil
-		}
-		if time.Since(began) > noticeableWait && !isAnnounced {
-			isAnnounced = true
-			j.source.announceWait(pending)
 		}
 		select {
 		case <-ticks:
@@ -139,15 +155,18 @@ func (j requestJudge) conclude(ctx context.Context, failed <-chan struct{}) erro
 // describes the other programs that have a replica of the new version on this node.
 func (j requestJudge) describe(ctx context.Context, hasSoaked bool) (notes []progress.Note) {
 	for _, program := range j.programs {
+		w := j.watches[program]
+		w.mu.Lock()
 		tally := j.source.countRequests(ctx, program)
-		if _, isHere := j.source.findTimeout(program); !(hasSoaked && isHere) && tally.Failed == j.reported[program] {
-			continue
+		if _, isHere := j.source.findTimeout(program); hasSoaked && isHere || tally.Failed != w.reported {
+			w.reported = tally.Failed
+			if tally.Ended > 0 {
+				j.source.addBaseline(ctx, &tally)
+			}
+			notes = append(notes, tally.Notes()...)
 		}
-		j.reported[program] = tally.Failed
-		if tally.Ended > 0 {
-			j.source.addBaseline(ctx, &tally)
-		}
-		notes = append(notes, tally.Notes()...)
+		notes = append(notes, w.TakeWarnings()...)
+		w.mu.Unlock()
 	}
 	return limitNotes(notes)
 }
@@ -161,7 +180,7 @@ func (t *openTrial) soakWithRequests(ctx context.Context, d time.Duration, onSoa
 		onSoak()
 		isJudged = len(t.requests.programs) > 0
 		if isJudged {
-			watcher.Go(func() { endSoak(t.requests.watch(soakCtx)) })
+			watcher.Go(func() { endSoak(t.requests.watch(soakCtx, nil)) })
 		}
 	})
 	err := t.Soak(soakCtx, d)
@@ -178,20 +197,6 @@ func (t *openTrial) soakWithRequests(ctx context.Context, d time.Duration, onSoa
 
 // awaitFailure returns the first failure of the processes or the requests after the soak, or the error of ctx.
 func (t *openTrial) awaitFailure(ctx context.Context) error {
-	var ticks <-chan time.Time
-	if len(t.requests.programs) > 0 {
-		ticks = time.Tick(judgeInterval)
-	}
-	for {
-		select {
-		case <-ticks:
-			if err := t.requests.judge(ctx); err != nil {
-				return err
-			}
-		case <-t.Failed():
-			return t.Err()
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
+	err := t.requests.watch(ctx, t.Failed())
+	return cmp.Or(err, t.Err())
 }

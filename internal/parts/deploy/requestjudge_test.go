@@ -28,7 +28,7 @@ func (s scriptedRequests) addBaseline(_ context.Context, tally *rollout.RequestT
 	tally.OldShare, tally.OldHasSuccesses = s.oldShare, true
 }
 
-func (s scriptedRequests) announceWait([]process.Namespec) {}
+func (s scriptedRequests) announceWait(string) {}
 
 func (s scriptedRequests) countRequests(context.Context, process.Namespec) rollout.RequestTally {
 	if time.Now().Before(s.changesAt) {
@@ -38,7 +38,7 @@ func (s scriptedRequests) countRequests(context.Context, process.Namespec) rollo
 }
 
 func TestSoakContinuesUntilRequestEnds(t *testing.T) {
-	const change, limit = 20 * time.Second, time.Minute + timeoutReportDelay
+	const change, limit, look = 20 * time.Second, 65 * time.Second, 15 * time.Second
 	tests := map[string]struct {
 		later    rollout.RequestTally
 		oldShare float64
@@ -46,22 +46,20 @@ func TestSoakContinuesUntilRequestEnds(t *testing.T) {
 		takes    time.Duration
 	}{
 		"response":          {later: rollout.RequestTally{Ended: 1, Open: 3}, takes: change},
-		"timeout":           {later: rollout.RequestTally{Ended: 1, Failed: 1, Timeouts: 1}, fails: true, takes: change},
-		"errors":            {later: rollout.RequestTally{Ended: 9, Failed: 5}, fails: true, takes: change},
+		"timeout":           {later: rollout.RequestTally{Ended: 1, Failed: 1, Timeouts: 1}, takes: change + look},
+		"errors":            {later: rollout.RequestTally{Ended: 9, Failed: 5}, takes: change + look},
 		"errors as before":  {later: rollout.RequestTally{Ended: 9, Failed: 5}, oldShare: 0.4, takes: change},
 		"client gives up":   {takes: change},
-		"impatient clients": {later: rollout.RequestTally{LeftEarly: 9, Open: 2}, fails: true, takes: change},
-		"diluted timeout":   {later: rollout.RequestTally{Ended: 500, Failed: 1, Timeouts: 1}, fails: true, takes: change},
+		"impatient clients": {later: rollout.RequestTally{LeftEarly: 9}, takes: change + look},
+		"diluted timeout":   {later: rollout.RequestTally{Ended: 500, Failed: 1, Timeouts: 1}, takes: change + look},
 		"endless upload":    {later: rollout.RequestTally{Open: 3, OldestOpen: time.Hour}, takes: limit},
 		"silent ingress":    {later: rollout.RequestTally{IsStale: true}, fails: true, takes: limit},
 	}
 	for name, test := range tests {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			judge := requestJudge{
-				programs: []process.Namespec{{Group: "shop", Process: "web"}},
-				source:   scriptedRequests{changesAt: began.Add(change), later: test.later, oldShare: test.oldShare},
-			}
+			judge := newRequestJudge([]process.Namespec{{Group: "shop", Process: "web"}},
+				scriptedRequests{changesAt: began.Add(change), later: test.later, oldShare: test.oldShare})
 			err := judge.conclude(t.Context(), nil)
 			if _, fails := errors.AsType[*rollout.RequestsError](err); fails != test.fails || time.Since(began) != test.takes {
 				t.Errorf("%s: %v after %v, want failure %t after %v", name, err, time.Since(began), test.fails, test.takes)
@@ -70,9 +68,22 @@ func TestSoakContinuesUntilRequestEnds(t *testing.T) {
 	}
 }
 
+func TestLastJudgementWaitsForSecondLook(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := scriptedRequests{later: rollout.RequestTally{Ended: 9, Failed: 5, Paths: "GET /cart"}}
+		judge := newRequestJudge([]process.Namespec{{Group: "shop", Process: "web"}}, source)
+		go judge.watch(t.Context(), nil)
+		err := judge.judge(t.Context())
+		notes := strings.Join(progress.Lines(judge.describe(t.Context(), false)), "\n")
+		if err != nil || !strings.Contains(notes, "second look (GET /cart)") {
+			t.Errorf("got %v and %q, want a warning with the path", err, notes)
+		}
+	})
+}
+
 func TestLateTimeoutsAreReportedOnce(t *testing.T) {
 	web := process.Namespec{Group: "shop", Process: "web"}
-	judge := requestJudge{programs: []process.Namespec{web}, reported: map[process.Namespec]uint64{}}
+	judge := newRequestJudge([]process.Namespec{web}, nil)
 	for i, step := range []struct {
 		tally rollout.RequestTally
 		want  string

@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -17,6 +18,8 @@ type Traffic interface {
 	// LocalReplicas returns the sums for each replica of a version that has had requests on this node.
 	// isStale is true if the ingress has not delivered its latest counts in time.
 	LocalReplicas(ctx context.Context, program process.Namespec, version int) (sums []route.ReplicaCounts, isStale bool)
+	// LocalPaths describes the most frequent requests that those replicas have not served well.
+	LocalPaths(program process.Namespec, version int) []string
 	// Baseline describes a version's requests in the whole cluster, for a roll-out that began at the given time.
 	Baseline(
 		ctx context.Context, program process.Namespec, version int, since time.Time,
@@ -33,7 +36,7 @@ type rolloutRequests struct {
 
 func (d *driver) newRequestJudge(r *rollout.Rollout) requestJudge {
 	source := rolloutRequests{driver: d, rollout: r, before: d.deps.Scheduler.View()}
-	return requestJudge{programs: r.JudgedByRequests, source: source, reported: map[process.Namespec]uint64{}}
+	return newRequestJudge(r.JudgedByRequests, source)
 }
 
 // findTimeout also considers the old version, because the ingress applies the longer timeout while both serve.
@@ -75,6 +78,7 @@ func (s rolloutRequests) countRequests(ctx context.Context, program process.Name
 		Open:       sum.Open,
 		OldestOpen: sum.OldestOpen,
 		IsStale:    isStale,
+		Paths:      strings.Join(s.driver.deps.Traffic.LocalPaths(program, s.rollout.To.Number), "; "),
 	}
 }
 
@@ -82,6 +86,8 @@ func (s rolloutRequests) addBaseline(ctx context.Context, tally *rollout.Request
 	began := time.UnixMilli(s.rollout.ID.StartedAt)
 	baseline, outcomes := s.driver.deps.Traffic.Baseline(ctx, tally.Program, s.rollout.From.Number, began)
 	tally.OldShare = baseline.Share()
+	tally.OldEnded, tally.OldFailed = baseline.Rollout.Requests, baseline.Rollout.Failed
+	tally.OldIsServing = len(findOldReplicas(s.driver.deps.Scheduler.View(), tally.Program, s.rollout.To.Number)) > 0
 	tally.OldHasTimeouts = outcomes.HasTimeouts
 	tally.OldHasSuccesses = outcomes.HasSuccesses()
 	tally.OldServed = outcomes.Served()
@@ -90,6 +96,6 @@ func (s rolloutRequests) addBaseline(ctx context.Context, tally *rollout.Request
 	tally.IgnoresAbandoned = outcomes.IsEstimate
 }
 
-func (s rolloutRequests) announceWait(programs []process.Namespec) {
-	s.driver.noteWait(s.rollout.Subject, newWait(listProcesses(programs)+" to answer the open requests"))
+func (s rolloutRequests) announceWait(what string) {
+	s.driver.noteWait(s.rollout.Subject, newWait(what))
 }

@@ -9,9 +9,11 @@ ready='ready_check=http://127.0.0.1:%(port)d/health'
 version v1 '' "$ready"
 version v2 '' "$ready" request_timeout=9
 version hung '' "$ready" request_timeout=1
-sed -i "s/if page == 'hold': wait(key)/if page == '': wait('forever')/" "$d/hung/bin/web"
+is_visitor="page == '' and self.headers['User-Agent'] != 'supvisors'" # The deploy's own requests succeed.
+sed -i "s/if page == 'hold': wait(key)/if $is_visitor: wait('forever')/" "$d/hung/bin/web"
 version never never "$ready" startretries=0
-version sick sick "$ready"
+version sick '' "$ready"
+sed -i "s/if page == 'hold': wait(key)/if $is_visitor: return self.answer(500)/" "$d/sick/bin/web"
 gates
 form
 launch v1
@@ -24,6 +26,7 @@ clean "a version that does not start"
 now "it has cost the old replica" test "$(live)" = "$before"
 must 1 sv 1 deploy "$d/sick" --soak 600 # Only a verdict during the soak ends this in time.
 grep -qE '[0-9]+ of [0-9]+ requests' <<<"$said" || wrong "the failure does not count the requests: $(tail -n 1 <<<"$said")"
+! grep -q 'second look' <<<"$said" || wrong "a version that is worse than the old replica does not fail at once: $said"
 now "the failing version has cost the old replica, or still runs" test "$(live)" = "$before"
 must 1 sv 1 deploy "$d/hung" --soak 2
 grep -q 'failed with a timeout' <<<"$said" || wrong "the soak has not waited for the open request: $said"

@@ -1,5 +1,6 @@
 #!/bin/bash
-# A soak waits for the requests that are open at its end, and their failures withdraw the version.
+# A soak waits for the requests that are open at its end, and their failures start a second look.
+# The version is withdrawn when they come again.
 # needs: root curl ip ss unshare
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
@@ -18,7 +19,9 @@ for i in 1 2 3 4 5; do hold 1 "late$i"; done
 release old ' 200'
 await "deploy does not say that it waits" grep -q 'waiting for shop:web to answer the open requests' "$d/behind"
 touch "$d"/flags/late{1..5}
+await "the failures start no second look" grep -q 'waiting for a second look at shop:web' "$d/behind"
+while sleep 0.2; do ask 1 '/hold/late[1-5]'; done >/dev/null &
 joined 1
-grep -qE '5 of [0-9]+ requests failed' <<<"$said" || wrong "the failure does not count the requests: $said"
+grep -qE '[0-9]+ of [0-9]+ requests failed.*second look.*/hold/late1' <<<"$said" || wrong "the failure does not count the requests: $said"
 await "the old version is not back" runs web 1 v1
-right "five failures after the soak withdrew the version"
+right "repeated failures after the soak withdrew the version"

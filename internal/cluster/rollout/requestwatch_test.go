@@ -1,0 +1,126 @@
+package rollout
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// A soakStory describes the visitors of a deploy, in seconds from the beginning of its soak.
+type soakStory struct {
+	soak int
+	// oldStops is the second in which the last old replica stops.
+	oldStops int
+	// visit adds the requests of one second to the total.
+	visit func(second int, total *RequestTally)
+}
+
+// play returns the verdict, its second, and the warning.
+func (s soakStory) play() (second int, warning string, err error) {
+	var w RequestWatch
+	total := RequestTally{Paths: "GET /cart"}
+	for second = 1; err == nil && (second <= s.soak || w.IsPending()); second++ {
+		now, before := time.Unix(int64(second), 0), total
+		s.visit(second, &total)
+		if second >= s.oldStops {
+			total.OldEnded, total.OldFailed = before.OldEnded, before.OldFailed
+		}
+		if second == s.soak {
+			w.EndSoak(now)
+		}
+		known := total
+		if w.NeedsBaseline(total) { // The old version has had five busy minutes without a failure.
+			known.OldIsServing, known.OldHasSuccesses, known.OldServed = second < s.oldStops, true, 1000
+		} else {
+			known.OldEnded, known.OldFailed = 0, 0
+		}
+		err = w.Step(now, known, time.Minute)
+	}
+	for _, note := range w.TakeWarnings() {
+		warning += note.Text
+	}
+	return second - 1, warning, err
+}
+
+// visit gives each version some requests, of which the given numbers fail.
+func (t *RequestTally) visit(requests, newFailed, oldFailed uint64) {
+	t.Ended += requests
+	t.Failed += newFailed
+	t.OldEnded += requests
+	t.OldFailed += oldFailed
+}
+
+func countIf(condition bool, n uint64) uint64 {
+	if condition {
+		return n
+	}
+	return 0
+}
+
+func TestBadMomentFailsNoVersion(t *testing.T) {
+	for name, visit := range map[string]func(age int, t *RequestTally){
+		"outage": func(age int, t *RequestTally) {
+			failed := countIf(age >= 0 && age <= 4, 20)
+			t.visit(20, failed, failed)
+		},
+		"outage while the old replica is busy": func(age int, t *RequestTally) {
+			failed := countIf(age >= 0 && age <= 4, 20)
+			t.visit(20, failed, 0)
+			t.OldEnded -= failed
+		},
+		"scanner at the new replica": func(age int, t *RequestTally) { t.visit(20, countIf(age == 0, 19), 0) },
+		"scanner with status 400": func(age int, t *RequestTally) {
+			t.visit(countIf(age == 0, 20), 0, 0)
+			t.Doubtful = t.Ended
+		},
+		"slow export": func(age int, t *RequestTally) {
+			t.visit(5, countIf(age == 0, 1), 0)
+			t.Timeouts = t.Failed
+		},
+		"scanner, then a slow export": func(age int, t *RequestTally) {
+			t.visit(6, countIf(age == 0, 6)+countIf(age == 8, 1), 0)
+			t.Timeouts += countIf(age == 8, 1)
+		},
+		"impatient visitor": func(age int, t *RequestTally) { t.LeftEarly += countIf(age == 0, 3) },
+	} {
+		for begins := 1; begins <= 10; begins++ {
+			for oldStops := range 30 {
+				story := soakStory{soak: 10, oldStops: oldStops, visit: func(s int, t *RequestTally) { visit(s-begins, t) }}
+				if _, warning, err := story.play(); err != nil || !strings.Contains(warning, "GET /cart") {
+					t.Fatalf("%s in second %d, old replica until %d: got %v and %q", name, begins, oldStops, err, warning)
+				}
+			}
+		}
+	}
+}
+
+func TestLastingFailuresFailVersion(t *testing.T) {
+	for name, test := range map[string]struct {
+		visit func(second int, t *RequestTally)
+		// besideOld and alone are the seconds of the failure. They are 0 if the version passes.
+		besideOld, alone int
+	}{
+		"status 500":   {visit: func(_ int, t *RequestTally) { t.visit(20, 10, 0) }, besideOld: 2, alone: 7},
+		"few visitors": {visit: func(_ int, t *RequestTally) { t.visit(3, 3, 0) }, besideOld: 3, alone: 9},
+		"long outage":  {visit: func(_ int, t *RequestTally) { t.visit(20, 20, 20) }, alone: 7},
+		"visitors give up": {besideOld: 2, alone: 7, visit: func(_ int, t *RequestTally) {
+			t.visit(5, 5, 0)
+			t.Abandoned = t.Failed
+		}},
+		"one client hangs": {besideOld: 12, alone: 12, visit: func(second int, t *RequestTally) {
+			t.visit(30, countIf(second%10 == 2, 1), 0)
+			t.Timeouts = t.Failed
+		}},
+		"status 400": {besideOld: 7, alone: 7, visit: func(_ int, t *RequestTally) {
+			t.visit(20, 0, 0)
+			t.Doubtful = t.Ended
+		}},
+	} {
+		for oldStops, want := range map[int]int{0: test.alone, 1000: test.besideOld} {
+			second, _, err := soakStory{soak: 2, oldStops: oldStops, visit: test.visit}.play()
+			if (err != nil) != (want > 0) || err != nil && second != want {
+				t.Errorf("%s, old replica until %d: got %v in second %d, want second %d", name, oldStops, err, second, want)
+			}
+		}
+	}
+}
