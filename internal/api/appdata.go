@@ -18,9 +18,9 @@ type AppData interface {
 	// SummarizeData describes the data of a sticky app from what is already known, without walking any folder. It
 	// returns false at once for other apps.
 	SummarizeData(ctx context.Context, app string) (ops.Data, bool)
-	// CheckDeparture returns an error if a replica that leaves a node would run without a database that its app has
-	// written there. It returns nil for a sticky app, which the Master keeps in place.
-	CheckDeparture(ctx context.Context, app, node string) error
+	// CheckDeparture returns an error if a replica that leaves a node would run without a guarded file that its app has
+	// written there, and warnings for other written files. It ignores a sticky app, which the Master keeps in place.
+	CheckDeparture(ctx context.Context, app, node string) (warnings []string, err error)
 	// SaveData writes a snapshot to w as a .tar.gz. node may be "" unless the app runs on several nodes.
 	SaveData(ctx context.Context, app, node string, w io.Writer) (ops.DataResult, error)
 	// RestoreData replaces the data, and waits until the app runs. archive is nil unless the source is ops.FromArchive.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -123,9 +124,9 @@ func (o *operations) drain(ctx context.Context, selection string, wait, isForced
 		return nil, err
 	}
 	changes := make([]ops.NodeChange, len(nodes))
-	names := make([][]string, len(nodes))
+	begun := make([]begunDrain, len(nodes))
 	for i, t := range nodes {
-		names[i], err = o.beginDrain(ctx, t, isForced)
+		begun[i], err = o.beginDrain(ctx, t, isForced)
 		if err != nil {
 			changes[i] = failedChange(t, err)
 		}
@@ -135,11 +136,12 @@ func (o *operations) drain(ctx context.Context, selection string, wait, isForced
 			continue
 		}
 		if wait {
-			changes[i] = o.awaitDrain(ctx, t, names[i])
+			changes[i] = o.awaitDrain(ctx, t, begun[i].names)
 		} else {
-			processes := append(o.locateMoved(ctx, t, names[i]), o.locateReplicas(ctx, t, names[i], false)...)
+			processes := append(o.locateMoved(ctx, t, begun[i].names), o.locateReplicas(ctx, t, begun[i].names, false)...)
 			changes[i] = ops.NodeChange{Node: t.name, State: nodeDraining, Processes: processes}
 		}
+		changes[i].Warnings = begun[i].warnings
 	}
 	return changes, ctx.Err()
 }
@@ -152,24 +154,26 @@ func failedChange(t target, err error) ops.NodeChange {
 	return ops.NodeChange{Node: t.name, Processes: []ops.ProcessChange{}, Error: text}
 }
 
-// beginDrain starts to drain a node and returns the names of the processes that must move.
-func (o *operations) beginDrain(ctx context.Context, t target, isForced bool) ([]string, error) {
+// A begunDrain has the names of the processes that must move, and the warnings about the files that stay behind.
+type begunDrain struct{ names, warnings []string }
+
+// beginDrain starts to drain a node.
+func (o *operations) beginDrain(ctx context.Context, t target, isForced bool) (begunDrain, error) {
 	before := o.cluster.View().Instance(t.identifier)
-	names, err := o.markDrained(ctx, t, isForced)
+	begun, err := o.markDrained(ctx, t, isForced)
 	if err == nil && before != nil && before.Drain != nil && len(before.Drain.FailedSpares) > 0 {
 		o.awaitNextAttempt(ctx, before)
 	}
-	return names, err
+	return begun, err
 }
 
-func (o *operations) markDrained(ctx context.Context, t target, isForced bool) (names []string, err error) {
+func (o *operations) markDrained(ctx context.Context, t target, isForced bool) (begun begunDrain, err error) {
 	if t.identifier == o.cluster.View().Self.Identifier {
-		if !isForced {
-			if err := o.checkDrainKeepsData(ctx); err != nil {
-				return nil, err
-			}
+		begun.warnings, err = o.checkDrainKeepsData(ctx, isForced)
+		if err == nil {
+			begun.names, err = o.membership.Drain(ctx, isForced)
 		}
-		return o.membership.Drain(ctx, isForced)
+		return begun, err
 	}
 	args := []any{false}
 	if isForced { // Earlier releases lack the parameter.
@@ -177,13 +181,23 @@ func (o *operations) markDrained(ctx context.Context, t target, isForced bool) (
 	}
 	change, err := o.changeRemoteNode(ctx, t, "ops.drain", args...)
 	for _, p := range change.Processes {
-		names = append(names, p.Name)
+		begun.names = append(begun.names, p.Name)
 	}
-	return names, err
+	begun.warnings = change.Warnings
+	return begun, err
 }
 
-// checkDrainKeepsData returns an error if a drain of this node would move an app away from its database.
-func (o *operations) checkDrainKeepsData(ctx context.Context) error {
+// forcedSurveyTimeout limits the search for the warnings of a forced drain, whose reason may be a disk that hangs.
+const forcedSurveyTimeout = 3 * time.Second
+
+// checkDrainKeepsData returns an error if a drain of this node would move an app away from a guarded file. For other
+// written files, and in a forced drain, it returns warnings.
+func (o *operations) checkDrainKeepsData(ctx context.Context, isForced bool) (warnings []string, err error) {
+	if isForced {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, forcedSurveyTimeout)
+		defer cancel()
+	}
 	v := o.cluster.View()
 	var apps, reasons []string
 	for _, replica := range node.MovableReplicas(v, v.Self.Identifier) {
@@ -194,14 +208,16 @@ func (o *operations) checkDrainKeepsData(ctx context.Context) error {
 			continue
 		}
 		apps = append(apps, replica.Group)
-		if err := o.appData.CheckDeparture(ctx, replica.Group, v.Self.Nick); err != nil {
+		left, err := o.appData.CheckDeparture(ctx, replica.Group, v.Self.Nick)
+		warnings = append(warnings, left...)
+		if err != nil {
 			reasons = append(reasons, err.Error())
 		}
 	}
-	if len(reasons) == 0 {
-		return nil
+	if isForced || len(reasons) == 0 {
+		return append(reasons, warnings...), nil
 	}
-	return fmt.Errorf("the node was not drained, because %s; supervisorctl drain %s --force leaves the data behind",
+	return nil, fmt.Errorf("the node was not drained, because %s; supervisorctl drain %s --force leaves the data behind",
 		strings.Join(reasons, "; "), v.Self.Nick)
 }
 
@@ -393,11 +409,12 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 	if err := o.membership.HandOverAuthority(ctx, t.identifier); err != nil {
 		return failedChange(t, fmt.Errorf("it is not removed, because %w", err))
 	}
-	names, err := o.beginDrain(ctx, t, false)
+	begun, err := o.beginDrain(ctx, t, false)
 	if err != nil {
 		return failedChange(t, err)
 	}
-	change := o.awaitDrain(ctx, t, names)
+	change := o.awaitDrain(ctx, t, begun.names)
+	change.Warnings = begun.warnings
 	if change.Error == "" && change.State != nodeDrained {
 		change.Error = "it is not removed, because these processes still run on it: stop them, or let them run elsewhere"
 	}
@@ -410,20 +427,20 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 			return change
 		}
 	}
+	var remote ops.NodeChange
 	if n == view.Self {
 		err = o.leaveCluster(ctx, n.Nick)
 	} else {
-		var remote ops.NodeChange
 		remote, err = o.changeRemoteNode(ctx, t, "ops.remove_node")
-		change.Warnings = remote.Warnings
+		change.Warnings = append(change.Warnings, remote.Warnings...)
 	}
 	if err != nil {
 		change.Error = err.Error()
 		return change
 	}
 	change.State = nodeRemoved
-	if len(change.Warnings) == 0 {
-		change.Warnings = o.membership.RemovalWarnings(n.Nick, wasHolder)
+	if len(remote.Warnings) == 0 {
+		change.Warnings = append(change.Warnings, o.membership.RemovalWarnings(n.Nick, wasHolder)...)
 	}
 	if listed && (n != view.Self || len(o.configured) > 1) {
 		change.Note = removeFromListHint

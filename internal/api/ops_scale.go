@@ -130,15 +130,18 @@ func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ops.ReplicaMo
 	if o.hasHiddenNodes(ctx) {
 		return delegate[[]ops.ReplicaMove](ctx, o, rebalanceMethod, a...)
 	}
+	warnings := map[departure][]string{}
 	for _, name := range names {
-		if err := o.checkRebalanceKeepsData(ctx, view, name); err != nil {
+		if err := o.checkRebalanceKeepsData(ctx, view, name, warnings); err != nil {
 			return moves, rpc.NewFault(rpc.Failed, "no replica was moved, because "+err.Error())
 		}
 	}
 	result, err := o.scheduler.Ask(ctx, cluster.Rebalance{Applications: names})
 	done, _ := result.([]cluster.ReplicaMove)
 	for _, move := range done {
-		moves = append(moves, ops.ReplicaMove{Name: move.Name.String(), From: move.From, To: move.To})
+		left := departure{app: move.Name.Group, node: move.From}
+		moves = append(moves, ops.ReplicaMove{Name: move.Name.String(), From: move.From, To: move.To, Warnings: warnings[left]})
+		delete(warnings, left)
 	}
 	if err != nil && len(moves) > 0 {
 		fault := rpc.AsFault(asFault(err))
@@ -147,8 +150,14 @@ func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ops.ReplicaMo
 	return moves, err
 }
 
-// checkRebalanceKeepsData returns an error if a node with too many replicas of an app has a database of that app.
-func (o *operations) checkRebalanceKeepsData(ctx context.Context, v *cluster.View, app string) error {
+// A departure names a node that replicas of an app leave.
+type departure struct{ app, node string }
+
+// checkRebalanceKeepsData returns an error if a node with too many replicas of an app has a guarded file of that app. It
+// adds the other written files to warnings.
+func (o *operations) checkRebalanceKeepsData(
+	ctx context.Context, v *cluster.View, app string, warnings map[departure][]string,
+) error {
 	for _, p := range v.ProgramsOf(app) {
 		if o.appData == nil || p.Definition.Version == 0 || p.Options.IsExclusive {
 			continue
@@ -167,9 +176,11 @@ func (o *operations) checkRebalanceKeepsData(ctx context.Context, v *cluster.Vie
 			if !hasTarget {
 				continue
 			}
-			if err := o.appData.CheckDeparture(ctx, app, nick); err != nil {
+			left, err := o.appData.CheckDeparture(ctx, app, nick)
+			if err != nil {
 				return err
 			}
+			warnings[departure{app: app, node: nick}] = left
 		}
 	}
 	return nil

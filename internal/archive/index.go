@@ -53,6 +53,17 @@ func describeContent(r io.Reader) (indexEntry, error) {
 	return indexEntry{size: size, sum: digest(sum.Sum(nil))}, err
 }
 
+// HasFile reports whether the archive has a regular file of that name.
+func (x Index) HasFile(name string) bool {
+	e, isKnown := x.entries[name]
+	return isKnown && e.kind.IsRegular()
+}
+
+// MatchesFile is like Matches for a regular file. Its cost does not depend on the size of the index.
+func (x Index) MatchesFile(root *os.Root, folder, name string) bool {
+	return x.HasFile(name) && x.entries[name].matches(root, path.Join(folder, name))
+}
+
 // Matches reports whether the file or folder folder/name in root has exactly the content that the archive has for
 // name. It ignores times, owners and permissions. A file that cannot be read does not match.
 func (x Index) Matches(root *os.Root, folder, name string) bool {

@@ -61,7 +61,8 @@ type App struct {
 	Exclude     []string
 	Gitignore   GitignoreMode
 	// Disposable has valid patterns, in the syntax of Exclude, of the written files that may be lost.
-	Disposable []string
+	Disposable   []string
+	WrittenFiles WrittenFilesMode
 	// Context names a saved login. The daemon never uses it; see MergedApp.
 	Context string
 	Sticky  StickyMode
@@ -108,8 +109,11 @@ func (a *App) options(*section) []option {
 			"whether deploy leaves out the files that Git ignores; if not set, deploy uploads and names them",
 			&a.Gitignore, parseGitignoreMode).withoutDefault().open(),
 		newOption("disposable", "var/,*.bak",
-			"up to 1000 patterns, as in exclude, of files that the app writes outside shared and that may be lost",
+			"up to 1000 patterns, as in exclude, of files that the app writes and that may be lost; ~/ stands for HOME",
 			&a.Disposable, parseValidPatterns).withoutDefault().open(),
+		newOption(WrittenFilesKey, "warn",
+			"whether a command that would leave a written file behind is refused; with warn, only a database refuses it",
+			&a.WrittenFiles, parseWrittenFilesMode).open(),
 		newOption("sticky", "auto",
 			"whether the app runs only on the node that has its data; with auto, a SQLite database makes it so",
 			&a.Sticky, parseStickyMode),

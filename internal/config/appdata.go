@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -32,6 +31,25 @@ func parseStickyMode(text string) (StickyMode, error) {
 		return StickyAlways, nil
 	}
 	return StickyNever, nil
+}
+
+// WrittenFilesKey is the name of the option whose value is a WrittenFilesMode.
+const WrittenFilesKey = "written_files"
+
+// WrittenFilesMode says what a command does if it would leave behind a written file that is no database.
+type WrittenFilesMode string
+
+// These are the values of the option written_files.
+const (
+	WarnOfWritten WrittenFilesMode = "warn"
+	RefuseWritten WrittenFilesMode = "refuse"
+)
+
+func parseWrittenFilesMode(text string) (WrittenFilesMode, error) {
+	if mode := WrittenFilesMode(strings.ToLower(text)); mode == WarnOfWritten || mode == RefuseWritten {
+		return mode, nil
+	}
+	return "", fmt.Errorf("%s is not a valid value: write warn or refuse", ini.Repr(text))
 }
 
 // minCopyPeriod is the lowest value of the option copy_every. Each copy pauses the app.
@@ -87,10 +105,3 @@ func (a *App) OverlapsState(folder string) bool {
 
 // MayBecomeSticky reports whether a SQLite database makes the app sticky, as far as its file decides that.
 func (a *App) MayBecomeSticky() bool { return a.Sticky == StickyAuto && !a.IsSpread }
-
-// SharesDatabaseName reports whether the option shared names a file with the extension of a SQLite database.
-func (a *App) SharesDatabaseName() bool {
-	return slices.ContainsFunc(a.Shared, func(item string) bool {
-		return slices.Contains([]string{".sqlite", ".sqlite3", ".db"}, path.Ext(item))
-	})
-}

@@ -30,13 +30,14 @@ var appKinds = []string{"program", ProgramDefault, "eventlistener", "template", 
 
 // AppHeader holds the facts of an app file that are the same on every host.
 type AppHeader struct {
-	Name       string
-	Exclude    []string
-	Disposable []string
-	Gitignore  GitignoreMode
-	Soak       time.Duration
-	HasSoak    bool // HasSoak is false if Soak is the default.
-	MaxBytes   int64
+	Name         string
+	Exclude      []string
+	Disposable   []string
+	WrittenFiles WrittenFilesMode
+	Gitignore    GitignoreMode
+	Soak         time.Duration
+	HasSoak      bool // HasSoak is false if Soak is the default.
+	MaxBytes     int64
 	// TemplateSources lists the templates among the app's files, as sorted, clean, relative paths with slashes.
 	TemplateSources []string
 	// ExcludeWarnings describes the doubtful patterns in Exclude.
@@ -106,13 +107,14 @@ func (l *loader) parseAppFile(text []byte) AppHeader {
 	var app App
 	s.vars = nil
 	s.read(slices.DeleteFunc(app.options(s), func(o option) bool {
-		return !slices.Contains([]string{"exclude", "disposable", "gitignore", "soak", "maxbytes"}, o.name)
+		return !slices.Contains([]string{"exclude", "disposable", WrittenFilesKey, "gitignore", "soak", "maxbytes"}, o.name)
 	}))
 	_, hasSoak := s.lookup("soak")
 	return AppHeader{
 		Name:            sectionName(s.name),
 		Exclude:         app.Exclude,
 		Disposable:      app.Disposable,
+		WrittenFiles:    app.WrittenFiles,
 		Gitignore:       app.Gitignore,
 		Soak:            app.Soak,
 		HasSoak:         hasSoak,

@@ -14,6 +14,7 @@ type pathSyntax int
 
 const (
 	patternList pathSyntax = 1 << iota // patternList is the syntax of exclude and disposable.
+	excludeList                        // excludeList is set in addition to patternList, for exclude alone.
 	sharedList
 	plainPaths
 )
@@ -58,9 +59,10 @@ var pathMistakes = []struct {
 	{in: sharedList, expression: `[ \t;]`, advice: "is one path: if you mean several, separate them with commas"},
 	{
 		in:         patternList,
-		expression: `(^!?|/)\.\.?(/|$)|//|^!?~/`,
+		expression: `(^!?|/)\.\.?(/|$)|//`,
 		advice:     "matches nothing: write /NAME for a file at the top of the app's folder",
 	},
+	{in: excludeList, expression: `^!?~/`, advice: "matches nothing: write /NAME for a file at the top of the app's folder"},
 	{in: sharedList, expression: `^~/`, advice: "is not in a home folder: write a path inside the version's folder"},
 	{
 		in:         sharedList,
@@ -73,7 +75,7 @@ var pathMistakes = []struct {
 
 // FindDoubtfulExcludes returns warnings about the option exclude of the named app, which only the client applies.
 func FindDoubtfulExcludes(doc *ini.Document, app string) []Problem {
-	return findPathMistakes(doc, appKind+":"+app, "exclude", patternList)
+	return findPathMistakes(doc, appKind+":"+app, "exclude", patternList|excludeList)
 }
 
 // FindDoubtfulPaths returns warnings about the options of an app file that name files on the nodes.
@@ -97,7 +99,7 @@ func findPathMistakes(doc *ini.Document, section, key string, syntax pathSyntax)
 		text := fmt.Sprintf(format, args...)
 		warnings = append(warnings, Problem{Pos: value.Pos, Section: section, Key: key, Text: text})
 	}
-	if syntax == patternList {
+	if syntax&patternList != 0 {
 		for _, line := range findPastedLines(value.Text) {
 			warn("the line %s is split at commas into the patterns %s: give each pattern its own line, "+
 				"or write ? for a comma in a name", line, strings.Join(splitItems(line), " and "))

@@ -151,6 +151,7 @@ func rebalance(ctx context.Context, c *control, in *invocation) error {
 	}
 	for _, move := range moves {
 		c.printf("%s", console.Sanitize(move.Name+": moved from "+move.From+" to "+move.To))
+		c.printDataWarnings(move.Warnings)
 	}
 	return nil
 }

@@ -299,6 +299,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 	}
 	ingressPart.Connect(rollouts)
 	data.Connect(rollouts)
+	commands.Connect(rollouts.ObserveRun)
 	if node.cluster != nil {
 		node.clusterNode.DelayStarts(rollouts.CaughtUp())
 	}

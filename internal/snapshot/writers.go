@@ -44,6 +44,15 @@ func findWriters() (writers, error) {
 	return w, err
 }
 
+// FindOpenForWriting returns a function that reports whether one of the processes had a file open for writing.
+func FindOpenForWriting(pids []int) func(base string, stat *unix.Stat_t) bool {
+	w := writers{byInode: map[uint64][]writer{}}
+	for _, pid := range pids {
+		_ = w.addDescriptors(pid) // The process may have exited.
+	}
+	return func(base string, stat *unix.Stat_t) bool { return len(w.lookUp(base, stat)) > 0 }
+}
+
 func (w writers) addDescriptors(pid int) error {
 	dir, err := os.Open(fmt.Sprintf("/proc/%d/fd", pid))
 	if err != nil {

@@ -53,6 +53,19 @@ func (s *Supervisor) HasAppProcesses(app string) bool {
 	return s.supervisesApp(app) || len(s.findAppProcesses(app)) > 0
 }
 
+// ListAppPIDs returns the processes of an app on this node, with their descendants. A PID may appear twice.
+func (s *Supervisor) ListAppPIDs(app string) (pids []int) {
+	for _, m := range s.procsOfApp(app) {
+		if pid := m.Info().PID; pid != 0 {
+			pids = append(pids, pid)
+		}
+	}
+	for _, p := range s.findAppProcesses(app) {
+		pids = append(pids, p.PID)
+	}
+	return pids
+}
+
 // AwaitAppGone waits until HasAppProcesses is false. Deps.AdmitApp must refuse the app, and the scheduler and the
 // run part must stop its replicas and commands. AwaitAppGone ends only the processes that those leave behind.
 func (s *Supervisor) AwaitAppGone(ctx context.Context, app string) error {

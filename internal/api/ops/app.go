@@ -68,4 +68,6 @@ type ReplicaMove struct {
 	Name string `xmlrpc:"name"`
 	From string `xmlrpc:"from"`
 	To   string `xmlrpc:"to"`
+	// Warnings names the files that the app has written on the former node.
+	Warnings []string `xmlrpc:"warnings,omitempty"`
 }

@@ -9,7 +9,7 @@ type NodeChange struct {
 	Error     string          `xmlrpc:"error"`
 	// Note describes any step that the operator still has to perform by hand.
 	Note string `xmlrpc:"note"`
-	// Warnings says what a removed node keeps on its disk, and what became of the key of the authority.
+	// Warnings says what a drained or removed node keeps on its disk, and what became of the key of the authority.
 	Warnings []string `xmlrpc:"warnings,omitempty"`
 }
 

@@ -182,7 +182,7 @@ func (c *claimer) findReason(ctx context.Context, app config.App) string {
 		return ""
 	}
 	begin := time.Now()
-	if c.rollouts.HasDatabase(ctx, c.app) {
+	if c.hasDatabase(ctx) {
 		return "its data has a SQLite database"
 	}
 	c.notBefore = time.Now().Add(min(20*time.Since(begin), lastSearch))

@@ -11,20 +11,34 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // This file finds the places in which an app's data folders have too little, or more than the app's own data.
 
-// describeMissing returns a sentence for each database or folder of the app that its snapshots lack.
-func (k *keeper) describeMissing(ctx context.Context) (sentences []string) {
-	paths, err := k.rollouts.FindMissingDatabases(ctx, k.app)
+// hasDatabase reports whether the app has written a SQLite database in its data.
+func (k *keeper) hasDatabase(ctx context.Context) bool {
+	found, _ := k.rollouts.Survey(ctx, k.app, survey.Auto) // The files that were found before an error still count.
+	return len(found.Select(survey.Auto, survey.Refuse)) > 0
+}
+
+// describeWritten returns a sentence for the written files about which a command takes an action.
+func (k *keeper) describeWritten(ctx context.Context, c survey.Command, a survey.Action) []string {
+	found, err := k.rollouts.Survey(ctx, k.app, c)
+	sentences := found.Lines(c, a)
 	if err != nil {
-		sentences = append(sentences, fmt.Sprintf("a database may be missing from the data of %s: %v", k.app, err))
+		sentences = append(sentences, fmt.Sprintf("a file may be missing from the data of %s: %v", k.app, err))
 	}
-	for _, path := range paths {
-		sentences = append(sentences, fmt.Sprintf("the database %s on %s is missing from the data of %s: "+
-			"keep it in a shared path, or list it in disposable", path, k.NodeName, k.app))
-	}
+	return sentences
+}
+
+// describeMissing returns a sentence for each guarded file or folder of the app that its snapshots lack.
+func (k *keeper) describeMissing(ctx context.Context) []string {
+	return append(k.describeWritten(ctx, survey.DataMove, survey.Refuse), k.describeMissingFolders()...)
+}
+
+// describeMissingFolders names the folders that the app's file declares as data, and that its snapshots lack.
+func (k *keeper) describeMissingFolders() (sentences []string) {
 	app, _ := k.Supervisor.Loaded().App(k.app)
 	for _, link := range findOutwardLinks(app) {
 		sentences = append(sentences, fmt.Sprintf("the files behind the link %s on %s are missing from the data of %s: "+
@@ -39,28 +53,6 @@ func (k *keeper) describeMissing(ctx context.Context) (sentences []string) {
 		}
 	}
 	return sentences
-}
-
-// warnOfOtherFiles returns a warning if the app has written files other than databases that its snapshots lack.
-func (k *keeper) warnOfOtherFiles(ctx context.Context) []string {
-	const maxNamed = 5
-	app, isHere := k.Supervisor.Loaded().App(k.app)
-	if !isHere {
-		return nil
-	}
-	paths, err := k.rollouts.FindMissingFiles(ctx, app)
-	if err != nil {
-		return []string{fmt.Sprintf("cannot look for the files that %s has written outside its data: %v", k.app, err)}
-	}
-	if len(paths) == 0 {
-		return nil
-	}
-	if len(paths) > maxNamed {
-		paths = append(paths[:maxNamed], "...")
-	}
-	return []string{fmt.Sprintf("%s has written files outside its data, which stay behind in %q on %s: copy those that "+
-		"you need, and keep such files in a shared path, or list them in disposable",
-		k.app, strings.Join(paths, ", "), k.NodeName)}
 }
 
 // findOutwardLinks returns the shared paths that lead to a local folder or file of the app outside its shared folder. A

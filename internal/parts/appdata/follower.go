@@ -107,7 +107,7 @@ func (f *follower) hasOwnWrites(ctx context.Context) bool {
 	case r.Mark.Known.Is(r.Handover):
 		return false
 	case r.Mark.Live.IsZero() && !r.Mark.Known.Is(r.Temporary):
-		return f.rollouts.HasDatabase(ctx, f.app) // Every eligible node has the files with which versions seed the data.
+		return f.hasDatabase(ctx) // Every eligible node has the files with which versions seed the data.
 	}
 	s, err := f.peers.askStatus(ctx, r.Mark.Known.Node, f.app, quickSurvey)
 	if err != nil || s.Restored.Node != f.NodeName {

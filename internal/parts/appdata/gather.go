@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // gather makes one of the nodes on which an app runs its data node, and stops the app on the others.
@@ -83,6 +84,6 @@ func serveAbandon(ctx context.Context, k *keeper, c call) (r response, err error
 		err = k.setAside(ctx, func(context.Context) bool { return true })
 	}
 	r.Result.Notes = k.describeAsideSince(before)
-	r.Result.Warnings = k.warnOfOtherFiles(ctx)
+	r.Result.Warnings = k.describeWritten(ctx, survey.DataMove, survey.Warn)
 	return r, err
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 	"github.com/supvisors/supvisors/internal/snapshot"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // jobTimeout is how long a move waits for the running jobs of an app.
@@ -98,7 +99,7 @@ func (m move) run(ctx context.Context) (response, error) {
 	case err == nil:
 		m.awaitSetAside(ctx)
 		r.Result.Notes = m.describeAsideSince(aside)
-		warnings = append(warnings, m.warnOfOtherFiles(ctx)...)
+		warnings = append(warnings, m.describeWritten(ctx, survey.DataMove, survey.Warn)...)
 	case r.Error == "":
 		err = fmt.Errorf("%s has the data now, but %s was not seen to start there: %w", target, m.app, err)
 	}
@@ -162,7 +163,7 @@ func (m move) checkComplete(ctx context.Context) error {
 
 // send returns nil once the target has staged all data, and the app is stopped.
 func (m move) send(ctx context.Context, app config.App, next sticky.Claim) error {
-	links, err := m.rollouts.FindUnlistedLinks(ctx, app)
+	links, err := m.rollouts.FindUnlistedLinks(app)
 	if err != nil {
 		return err
 	}

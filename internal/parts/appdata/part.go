@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // stopTimeout is how long a shutdown waits for work that may hang on a disk.
@@ -42,17 +43,11 @@ type Deps struct {
 type Rollouts interface {
 	DeployedApps() []string
 	IsRollingOut(app string) bool
-	HasDatabase(ctx context.Context, app string) bool
-	// FindMissingDatabases returns the paths of the databases that an app has written outside its data.
-	FindMissingDatabases(ctx context.Context, app string) ([]string, error)
-	// FindDataDatabases returns the paths of those that it has written inside its data.
-	FindDataDatabases(ctx context.Context, app string) ([]string, error)
-	// FindMissingFiles returns the paths of the files, other than databases, that an app has written outside its data. A
-	// folder may stand for the files in it.
-	FindMissingFiles(ctx context.Context, app config.App) ([]string, error)
+	// Survey lists the files that an app has written, as far as they can matter to a command.
+	Survey(ctx context.Context, app string, c survey.Command) (survey.Survey, error)
 	// FindUnlistedLinks returns the shared paths that the version in use does not list, but uses, as after a rollback.
 	// AddLinks makes the version on another node use them too.
-	FindUnlistedLinks(ctx context.Context, app config.App) ([]string, error)
+	FindUnlistedLinks(app config.App) ([]string, error)
 	AddLinks(ctx context.Context, app config.App, items []string) error
 	// AdoptData readies replaced data for the version in use.
 	AdoptData(app string) error

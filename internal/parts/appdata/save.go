@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/snapshot"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // SaveData implements api.AppData.
@@ -48,8 +49,8 @@ func serveSave(ctx context.Context, k *keeper, c call) (r response, err error) {
 	}
 	k.record(ctx, "data save exports the data of %s on %s, after a pause of %v", k.app, k.NodeName,
 		taken.Paused.Round(time.Millisecond))
-	r.Result = ops.DataResult{Node: k.NodeName, Size: taken.Bytes, Warnings: k.describeMissing(ctx)}
-	r.Result.Warnings = append(r.Result.Warnings, k.warnOfOtherFiles(ctx)...)
+	r.Result = ops.DataResult{Node: k.NodeName, Size: taken.Bytes, Warnings: k.describeWritten(ctx, survey.DataSave, survey.Warn)}
+	r.Result.Warnings = append(r.Result.Warnings, k.describeMissingFolders()...)
 	if err := k.checkShrinkage(); err != nil {
 		r.Result.Warnings = append(r.Result.Warnings, err.Error())
 	}

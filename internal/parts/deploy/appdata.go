@@ -1,16 +1,13 @@
 package deploy
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
-	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
-	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
@@ -82,7 +79,7 @@ func (a *apps) setMarkAside(name, move string) error {
 }
 
 // measureData sums up the shared folder and the state directories of an app, as far as they can be read.
-func (a *apps) measureData(ctx context.Context, app config.App) (all appdir.Contents) {
+func (a *apps) measureData(ctx context.Context, app config.App) (size int64) {
 	add := func(parent, folder string) {
 		dir, err := appdir.Open(config.Release{Path: parent}, "")
 		if err != nil {
@@ -90,36 +87,13 @@ func (a *apps) measureData(ctx context.Context, app config.App) (all appdir.Cont
 		}
 		defer dir.Close()
 		c, _ := dir.Measure(ctx, folder)
-		all.Bytes += c.Bytes
-		all.Databases = append(all.Databases, c.Databases...)
+		size += c.Bytes
 	}
 	add(app.Path, config.AppSharedFolder)
 	for _, folder := range app.StateDirectories {
 		add(sandbox.StateParent(a.local.State.Path("")), folder.Name)
 	}
-	return all
-}
-
-// findDataDatabases returns the absolute paths of the local databases in an app's data, except for untouched seeds.
-// dir.App is nil on a node that the app has left.
-func (a *apps) findDataDatabases(ctx context.Context, dir appdir.Dir) (paths []string) {
-	shared, _ := dir.Measure(ctx, config.AppSharedFolder) // The files that were found before an error still count.
-	for _, name := range shared.Databases {
-		if dir.App == nil || dir.HasLiveData(ctx, appdir.FolderOf(dir.App.Version), []string{name}) {
-			paths = append(paths, filepath.Join(dir.Path, config.AppSharedFolder, name))
-		}
-	}
-	parent := sandbox.StateParent(a.local.State.Path(""))
-	if state, err := appdir.Open(config.Release{Path: parent}, ""); err == nil {
-		defer state.Close()
-		for _, folder := range cmp.Or(dir.App, &config.App{}).StateDirectories {
-			contents, _ := state.Measure(ctx, folder.Name)
-			for _, name := range contents.Databases {
-				paths = append(paths, filepath.Join(parent, folder.Name, name))
-			}
-		}
-	}
-	return slices.DeleteFunc(paths, safepath.IsOnNetwork)
+	return size
 }
 
 // DeployedApps returns the names of the apps that have a version in the cluster.
@@ -139,59 +113,11 @@ func (p *Part) IsRollingOut(app string) bool {
 	return r.Phase != 0 && (!r.Phase.Ended() || now.Inventories[subject].Unsure)
 }
 
-// HasDatabase reports whether the data of an app on this node has a SQLite database.
-func (p *Part) HasDatabase(ctx context.Context, name string) bool {
-	app, isHere := p.Supervisor.Loaded().App(name)
-	return isHere && len(p.apps.measureData(ctx, app).Databases) > 0
-}
-
-// FindMissingDatabases returns the absolute paths of the databases that an app has written outside its data: in its
-// home folders, in the folders of the versions that run, elsewhere in its path, or behind a link in its data.
-func (p *Part) FindMissingDatabases(ctx context.Context, name string) (paths []string, err error) {
-	app, isHere := p.Supervisor.Loaded().App(name)
-	if !isHere {
-		return nil, nil
-	}
-	err = p.apps.inPathOf(&app, func(dir appdir.Dir) error {
-		s := p.apps.newSwitch(dir, 0)
-		stray, strayErr := s.FindStrayDatabases(ctx)
-		outside, err := s.FindOutside(ctx, sandbox.StateParent(p.apps.local.State.Path("")))
-		paths = append(stray, outside.Databases...)
-		return errors.Join(strayErr, err)
-	})
-	slices.Sort(paths)
-	return slices.Compact(paths), err
-}
-
-// FindMissingFiles is like FindMissingDatabases, but for files that are not databases. A folder may stand for the files
-// in it. The home folders are not searched.
-func (p *Part) FindMissingFiles(ctx context.Context, app config.App) (paths []string, err error) {
-	err = p.apps.inPathOf(&app, func(dir appdir.Dir) error {
-		s := p.apps.newSwitch(dir, 0)
-		written, writtenErr := s.FindWrittenOthers(ctx)
-		outside, err := s.FindOutside(ctx, sandbox.StateParent(p.apps.local.State.Path("")))
-		paths = append(written, outside.Others...)
-		return errors.Join(writtenErr, err)
-	})
-	return paths, err
-}
-
-// FindDataDatabases returns the absolute paths of the databases that an app has written in its data on this node.
-func (p *Part) FindDataDatabases(ctx context.Context, name string) (paths []string, err error) {
-	if app, isHere := p.Supervisor.Loaded().App(name); isHere {
-		err = p.apps.inPathOf(&app, func(dir appdir.Dir) error {
-			paths = p.apps.findDataDatabases(ctx, dir)
-			return nil
-		})
-	}
-	return paths, err
-}
-
 // FindUnlistedLinks returns the shared paths that the version in use does not list, but reaches through links.
-func (p *Part) FindUnlistedLinks(ctx context.Context, app config.App) (items []string, err error) {
-	err = p.apps.inPathOf(&app, func(dir appdir.Dir) (err error) {
-		items, err = p.apps.newSwitch(dir, 0).FindUnlistedLinks(ctx)
-		return err
+func (p *Part) FindUnlistedLinks(app config.App) (items []string, err error) {
+	err = p.apps.inPathOf(&app, func(dir appdir.Dir) error {
+		items = p.apps.newSwitch(dir, 0).FindUnlistedLinks()
+		return nil
 	})
 	return items, err
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // This file keeps the commands of an app near its local data, and warns if that data is on several nodes.
@@ -77,37 +77,18 @@ func findLocalData(cfg *config.Config, name string) (places []string) {
 	return places
 }
 
-// hasWrittenData reports whether the programs of an app have lasting files on this node that were not uploaded.
-// nextShared is the shared option of the coming version.
-func (a *apps) hasWrittenData(name string, nextShared []string) bool {
+// hasWrittenData reports whether the programs of an app have written lasting files on this node. nextShared is the shared
+// option of the coming version.
+func (a *apps) hasWrittenData(name string, nextShared []string) (found bool) {
 	cfg := a.local.Supervisor.Loaded()
 	used, isHere := cfg.App(name)
-	group, hasPrograms := cfg.Group(name)
-	if !isHere || !hasPrograms {
-		return false
+	if _, hasPrograms := cfg.Group(name); isHere && hasPrograms {
+		_ = a.inPathOf(&used, func(dir appdir.Dir) error { // planPath reports a path that cannot be opened.
+			found = a.newSwitch(dir, 0).HasWrittenData(a.local.ctx, slices.Concat(used.Shared, nextShared))
+			return nil
+		})
 	}
-	for _, t := range group.Replicated {
-		if slices.ContainsFunc(t.First.Protection.State, a.hasStateIn) {
-			return true
-		}
-	}
-	dir, err := a.openDir(used.Release)
-	if err != nil {
-		return false
-	}
-	defer dir.Close()
-	current := a.findUsage(dir).Folder
-	return current != "" && dir.HasLiveData(a.local.ctx, current, slices.Concat(used.Shared, nextShared))
-}
-
-// hasStateIn reports whether a state_directory exists and is not empty.
-func (a *apps) hasStateIn(folder string) bool {
-	parent, err := a.openDir(config.Release{Path: sandbox.StateParent(a.local.State.Path(""))})
-	if err != nil {
-		return false
-	}
-	defer parent.Close()
-	return parent.HasContent(folder)
+	return found
 }
 
 // warnAboutLocalData returns a warning for local data that several nodes can have, or that replicas leave behind.

@@ -154,6 +154,7 @@ func planAppSection(node string, old, app config.App) ops.PlanStep {
 	compare("soak", old.Soak.Seconds(), app.Soak.Seconds())
 	compare("sticky", old.Sticky, app.Sticky)
 	compare("user", old.User, app.User)
+	compare(config.WrittenFilesKey, old.WrittenFiles, app.WrittenFiles)
 	return step
 }
 

@@ -23,10 +23,11 @@ import (
 type apps struct {
 	versionStore
 	templateWriter
-	local     *localNode
-	accounts  accountCreator
-	scheduler clusternode.Scheduler
-	data      DataKeeper
+	local        *localNode
+	accounts     accountCreator
+	scheduler    clusternode.Scheduler
+	data         DataKeeper
+	observations observations
 	// stopCommands and tryIngressPorts are the functions of Deps with these names.
 	stopCommands    func(app string)
 	tryIngressPorts func(context.Context) error

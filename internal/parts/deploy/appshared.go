@@ -6,14 +6,20 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // This file connects the roll-out of an app to package appdir, which moves the app's shared data.
 
 // findUsage describes how this node runs an app.
 func (a *apps) findUsage(dir appdir.Dir) appdir.Usage {
-	used, _ := a.local.Supervisor.Loaded().App(dir.Name)
-	usage := appdir.Usage{Shared: used.Shared}
+	used, isHere := a.local.Supervisor.Loaded().App(dir.Name)
+	usage := appdir.Usage{Shared: used.Shared, StateParent: sandbox.StateParent(a.local.State.Path(""))}
+	if isHere {
+		usage.App = &used
+		usage.Commands = a.observations.list(dir.Name)
+		usage.ListPIDs = func() []int { return a.local.Supervisor.ListAppPIDs(dir.Name) }
+	}
 	hasVersion := a.rollouts.snapshot().Inventories[a.subject(dir.Name)].Committed.Number > 0
 	if folder := dir.CurrentFolder(); hasVersion && path.Dir(folder) == appdir.VersionsFolder {
 		usage.Folder = folder

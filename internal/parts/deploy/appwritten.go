@@ -5,76 +5,94 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
-	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
-// This file refuses or reports the loss of the files that an app has written into the folder of a version.
+// This file refuses or reports the loss of the files that an app has written.
 
 // maxUnsharedBytes is the size above which the doctor command names an app's appdir.UnsharedFolder.
 const maxUnsharedBytes = 1e9
 
-// planWritten refuses a deploy that would abandon a written database, and warns about other files. A rollback is never
-// refused, because it may be needed to end an outage.
-func (a *apps) planWritten(ctx context.Context, dir appdir.Dir, q preflightRequest, found *preflightResult) error {
-	s := a.newSwitch(dir, q.Version.Number)
-	abandoned, err := s.FindAbandoned(ctx)
-	used, isUsed := a.local.Supervisor.Loaded().App(dir.Name)
-	if isUsed {
-		abandoned.Databases = append(abandoned.Databases, dir.FindDroppedHomes(ctx, used)...)
+// Survey lists the files that an app has written on this node, as far as they can matter to a command.
+func (p *Part) Survey(ctx context.Context, name string, c survey.Command) (found survey.Survey, err error) {
+	if app, isHere := p.Supervisor.Loaded().App(name); isHere {
+		err = p.apps.inPathOf(&app, func(dir appdir.Dir) (err error) {
+			found, err = p.apps.newSwitch(dir, 0).Survey(ctx, c)
+			return err
+		})
 	}
-	if q.ReusesVersion {
-		found.Warnings = append(found.Warnings, asWarnings(abandoned, err)...)
-		if a.scheduler.View().DataPlacement(dir.Name).IsSticky() {
-			found.Warnings = append(found.Warnings, describeEndedProtection(used, *dir.App)...)
+	found.Node = p.NodeName
+	return found, err
+}
+
+// guardSwitch returns the refusals and the warnings about the files that a version would not get.
+func (a *apps) guardSwitch(ctx context.Context, dir appdir.Dir, to int, c survey.Command) (refusals, warnings []string, err error) {
+	found, err := a.newSwitch(dir, to).Survey(ctx, c)
+	refusals = found.Lines(c, survey.Refuse)
+	for _, m := range found.Explain(c, survey.Warn) {
+		if m.Place == survey.InVersion && dir.App != nil && len(refusals) == 0 && !found.GuardsAllFiles {
+			m.Remedy += ". Once another version is in use, you must also copy these files to " +
+				filepath.Join(dir.Path, config.AppSharedFolder)
 		}
-		return nil
+		warnings = append(warnings, m.Problem+": "+m.Remedy)
 	}
-	dropped, dropErr := s.FindDropped(ctx)
-	state := dir.FindDroppedState(ctx, sandbox.StateParent(a.local.State.Path("")), used.StateDirectories)
-	found.Errors = slices.Concat(found.Errors, abandoned.Databases, dropped.Databases, state)
-	found.Warnings = slices.Concat(found.Warnings, abandoned.Others, dropped.Others)
-	return errors.Join(err, dropErr)
+	if err != nil && c == survey.Rollback {
+		return nil, append(warnings, err.Error()), nil
+	}
+	return refusals, warnings, err
+}
+
+// planWritten adds the refusals and the warnings for a deploy or a rollback.
+func (a *apps) planWritten(ctx context.Context, dir appdir.Dir, q preflightRequest, found *preflightResult) error {
+	command := survey.Deploy
+	if q.ReusesVersion {
+		command = survey.Rollback
+	}
+	refusals, warnings, err := a.guardSwitch(ctx, dir, q.Version.Number, command)
+	if q.ReusesVersion && a.scheduler.View().DataPlacement(dir.Name).IsSticky() {
+		used, _ := a.local.Supervisor.Loaded().App(dir.Name)
+		warnings = append(warnings, describeEndedProtection(used, *dir.App)...)
+	}
+	found.Errors = append(found.Errors, refusals...)
+	found.Warnings = append(found.Warnings, warnings...)
+	return err
 }
 
 // planDeparture warns about the written files of an app that leaves this node.
 func (a *apps) planDeparture(ctx context.Context, name string, found *preflightResult) {
-	var abandoned appdir.Abandoned
-	err := a.inRecordedPath(name, func(dir appdir.Dir) (err error) {
-		abandoned, err = a.newSwitch(dir, 0).FindAbandoned(ctx)
+	err := a.inRecordedPath(name, func(dir appdir.Dir) error {
+		_, warnings, err := a.guardSwitch(ctx, dir, 0, survey.Rollback)
+		found.Warnings = append(found.Warnings, warnings...)
 		return err
 	})
-	found.Warnings = append(found.Warnings, asWarnings(abandoned, err)...)
-}
-
-func asWarnings(abandoned appdir.Abandoned, err error) []string {
-	warnings := slices.Concat(abandoned.Databases, abandoned.Others)
 	if err != nil {
-		warnings = append(warnings, err.Error())
+		found.Warnings = append(found.Warnings, err.Error())
 	}
-	return warnings
 }
 
-// checkWritten runs just before a node switches versions. It fails a deploy if the app has created a database since the
+// checkWritten runs just before a node switches versions. It fails a deploy for a file that the app has written since the
 // preflight check. A catch-up and the rollback of a failed deploy have had no such check, so they get warnings.
 func (a *apps) checkWritten(dir appdir.Dir, t rollout.Task) error {
-	if t.Action == rollout.Try && t.Rollout.ReusesVersion {
-		return nil
-	}
-	abandoned, err := a.newSwitch(dir, t.Version.Number).FindAbandoned(a.local.ctx)
 	switch {
 	case t.Action != rollout.Try:
-		for _, text := range asWarnings(abandoned, err) {
+		_, warnings, err := a.guardSwitch(a.local.ctx, dir, t.Version.Number, survey.Rollback)
+		for _, text := range warnings {
 			dir.Report("warning: " + text)
 		}
+		return err
+	case t.Rollout.ReusesVersion:
 		return nil
-	case len(abandoned.Databases) > 0:
-		return errors.New(abandoned.Databases[0])
+	}
+	refusals, _, err := a.guardSwitch(a.local.ctx, dir, t.Version.Number, survey.Deploy)
+	if len(refusals) > 0 {
+		return errors.New(refusals[0])
 	}
 	return err
 }
@@ -89,7 +107,7 @@ func (a *apps) writtenProblems(ctx context.Context) (found []doctor.Problem) {
 		name := subject.Name()
 		search := func(dir appdir.Dir) error {
 			dir.TemplateTargets = a.targets(name)
-			for _, p := range slices.Concat(findWrittenDatabases(ctx, dir), findLeftDatabases(ctx, dir, inventories[subject]),
+			for _, p := range slices.Concat(a.findFilesAtRisk(ctx, dir), findLeftDatabases(ctx, dir, inventories[subject]),
 				a.findSupersededData(ctx, dir), findUnsharedData(ctx, dir)) {
 				p.Severity, p.Check, p.Name, p.App = doctor.Warning, doctor.Data, name, name
 				p.Instance += " of " + name
@@ -114,14 +132,15 @@ func findLeftDatabases(ctx context.Context, dir appdir.Dir, h rollout.Inventory)
 			continue
 		}
 		// The version may be removed meanwhile. The files that were found before an error still count.
-		written, _ := dir.FindWritten(ctx, appdir.FolderOf(v.Number), dir.SharedFiles(dir.Shared))
-		if len(written.Databases) > 0 {
+		folder := appdir.FolderOf(v.Number)
+		written, _ := appdir.Switch{Dir: dir, From: appdir.Usage{Folder: folder, Shared: dir.Shared}}.Survey(ctx, survey.Rollback)
+		if paths := survey.Paths(written.Findings, survey.WrittenSQLite); len(paths) > 0 {
 			found = append(found, doctor.Problem{
-				Problem: fmt.Sprintf("%s holds %s, which the app %s has written but no longer uses",
-					dir.Path, written.DescribeDatabases(), dir.Name),
+				Problem: fmt.Sprintf("the node has %s, which the app %s has written but no longer uses",
+					survey.DescribeDatabases(paths), dir.Name),
 				Impact:   "the version in use does not see that data",
 				Hint:     leftDataHint,
-				Instance: "database in " + written.Folder,
+				Instance: "database in " + folder,
 			})
 		}
 	}
@@ -137,47 +156,51 @@ func (a *apps) findSupersededData(ctx context.Context, dir appdir.Dir) []doctor.
 	if node == "" || !dir.HasContent(config.AppLogsFolder) {
 		return nil
 	}
-	paths := a.findDataDatabases(ctx, dir)
+	written, _ := a.newSwitch(dir, 0).Survey(ctx, survey.Auto) // The files that were found before an error still count.
+	paths := survey.Paths(written.Findings, survey.WrittenSQLite)
 	if len(paths) == 0 {
 		return nil
 	}
 	return []doctor.Problem{{
 		Problem: fmt.Sprintf("the app %s has left %s behind, and uses its data on %s",
-			dir.Name, appdir.Written{Databases: paths}.DescribeDatabases(), node),
+			dir.Name, survey.DescribeDatabases(paths), node),
 		Impact:   "the live data may lack what the app has written there",
 		Hint:     leftDataHint,
 		Instance: "superseded data",
 	}}
 }
 
-func findWrittenDatabases(ctx context.Context, dir appdir.Dir) []doctor.Problem {
+// findFilesAtRisk names the written files for which a command would be refused.
+func (a *apps) findFilesAtRisk(ctx context.Context, dir appdir.Dir) (found []doctor.Problem) {
 	if dir.App == nil {
 		return nil
 	}
-	written, err := dir.FindWritten(ctx, appdir.FolderOf(dir.App.Version), dir.SharedFiles(dir.Shared))
-	switch {
-	case len(written.Databases) > 0:
-		return []doctor.Problem{{
-			Problem:  fmt.Sprintf("the app %s has written %s outside its shared paths", dir.Name, written.DescribeDatabases()),
-			Impact:   "other versions do not see that data, so the next deploy is refused",
-			Hint:     dir.Advise(written, written.Databases) + "; then deploy",
-			Instance: "written database",
-		}}
-	case err != nil:
-		return []doctor.Problem{{
-			Problem:  fmt.Sprintf("cannot look for the files that the app %s has written: %v", dir.Name, err),
-			Hint:     "check the folder and its disk",
-			Instance: "written files",
-		}}
+	written, err := a.newSwitch(dir, 0).Survey(ctx, survey.Doctor)
+	for _, m := range written.Explain(survey.Doctor, survey.Warn) {
+		p := doctor.Problem{
+			Problem:  m.Problem,
+			Impact:   "saves and copies lack that data, so moving the app is refused",
+			Hint:     m.Remedy,
+			Instance: "written files in " + string(m.Place),
+		}
+		if m.Place == survey.InVersion {
+			p.Impact = "other versions do not see that data, so the next deploy is refused"
+			p.Hint += "; then deploy"
+			p.Instance = "written database"
+		}
+		found = append(found, p)
 	}
-	return nil
+	if err != nil && len(found) == 0 {
+		found = append(found, doctor.Problem{Problem: err.Error(), Hint: "check the folder and its disk", Instance: "written files"})
+	}
+	return found
 }
 
 func findUnsharedData(ctx context.Context, dir appdir.Dir) []doctor.Problem {
 	contents, _ := dir.Measure(ctx, appdir.UnsharedFolder) // The files that were found before an error still count.
 	data := fmt.Sprintf("%.1f GB", float64(contents.Bytes)/1e9)
 	if len(contents.Databases) > 0 {
-		data = appdir.Written{Databases: contents.Databases}.DescribeDatabases()
+		data = survey.DescribeDatabases(contents.Databases)
 	} else if contents.Bytes <= maxUnsharedBytes {
 		return nil
 	}

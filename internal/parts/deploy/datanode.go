@@ -13,7 +13,9 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // This file chooses and checks the data node of a sticky app before a roll-out begins.
@@ -29,8 +31,10 @@ type dataPreflight struct {
 	// HasCopies is true if the version sets copy_every. It is false, however, if sticky=auto will make the app sticky
 	// as soon as the version runs, because the warning that copy_every needs a sticky app would then be wrong.
 	HasCopies bool `json:"has_copies,omitempty"`
-	// Databases has the paths of the databases in the app's data, and StrayDatabases those in its versions and home
-	// folders. Only a node that loses a program reports them.
+	// Left lists the written files of a node that loses a program. It is nil from older daemons.
+	Left *survey.Survey `json:"left,omitempty"`
+	// Databases has the paths of the databases of Left that are in the app's data, and StrayDatabases has the others. Older
+	// daemons send and read only these.
 	Databases      []string `json:"databases,omitempty"`
 	StrayDatabases []string `json:"stray_databases,omitempty"`
 }
@@ -39,7 +43,7 @@ func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataP
 	isOnNetwork := func(item string) bool {
 		return safepath.IsOnNetwork(filepath.Join(app.Path, config.AppSharedFolder, item))
 	}
-	sharesDatabase := app.MayBecomeSticky() && app.SharesDatabaseName() && !slices.ContainsFunc(app.Shared, isOnNetwork)
+	sharesDatabase := app.MayBecomeSticky() && appdir.SharesDatabaseName(app) && !slices.ContainsFunc(app.Shared, isOnNetwork)
 	becomesSticky := sharesDatabase && len(findServiceNodes(a.scheduler.View().ProgramsOf(app.Name))) == 1
 	found := dataPreflight{
 		Sticky:       app.Sticky,
@@ -47,7 +51,7 @@ func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataP
 		HasCopies:    app.CopyEvery > 0 && !becomesSticky,
 	}
 	if isFirst && found.needsDataNode() {
-		found.LeftBytes = a.measureData(ctx, app).Bytes
+		found.LeftBytes = a.measureData(ctx, app)
 	}
 	return found
 }

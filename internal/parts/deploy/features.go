@@ -32,7 +32,15 @@ const (
 	redirectFeature     = "redirect_from"
 )
 
-// ownFeatures lists the features of this daemon.
+// A node announces later abilities by one rising number. Daemons up to release 0.3 send none.
+const (
+	// surveyProtocol adds the option written_files.
+	surveyProtocol = 1
+
+	ownProtocol = surveyProtocol
+)
+
+// ownFeatures lists the features that have a name. The list is closed.
 var ownFeatures = []string{
 	shellFeature, checkHeadersFeature, addedSharedFeature, domainFeature, sharedPathFeature, writtenFilesFeature,
 	stickyFeature, staticFeature, redirectFeature,
@@ -41,7 +49,9 @@ var ownFeatures = []string{
 // A featureUse is a line of a configuration that needs a feature.
 type featureUse struct {
 	feature string
-	pos     ini.Position
+	// protocol is the number that has added the feature, or 0 for one of ownFeatures.
+	protocol int
+	pos      ini.Position
 }
 
 // A configReader is a subjectKind whose versions have configuration files.
@@ -72,7 +82,7 @@ func (d *driver) findMissingFeatures(ctx context.Context, c clusterStatus, q pre
 	missing := map[string][]string{}
 	for node, s := range c.nodes {
 		lacks := func(feature string) bool { return !slices.Contains(s.Features, feature) }
-		if !hasConfig || s.NoSets != "" || isApp && !s.KnowsApps || !slices.ContainsFunc(ownFeatures, lacks) {
+		if !hasConfig || s.NoSets != "" || isApp && !s.KnowsApps || s.Protocol >= ownProtocol && !slices.ContainsFunc(ownFeatures, lacks) {
 			continue
 		}
 		next, err := reader.fetchConfig(ctx, q.Subject, q.Version, q.Source)
@@ -83,7 +93,7 @@ func (d *driver) findMissingFeatures(ctx context.Context, c clusterStatus, q pre
 		doc := parseForNode(next, d.namesOf(node))
 		uses := findFeatureUses(doc)
 		if isApp {
-			uses = append(uses, findSharedPathUses(doc)...)
+			uses = slices.Concat(uses, findSharedPathUses(doc), findWrittenFilesUse(doc, q.Subject.Name()))
 		}
 		// A node of the app reads the whole file, even if the program with the option runs elsewhere.
 		if isApp && doc.Has("app:"+q.Subject.Name()) {
@@ -95,7 +105,7 @@ func (d *driver) findMissingFeatures(ctx context.Context, c clusterStatus, q pre
 			uses = append(uses, findAddedSharedUse(parseForNode(used, d.namesOf(node)), doc, q.Subject.Name())...)
 		}
 		for _, use := range uses {
-			if lacks(use.feature) {
+			if use.protocol > s.Protocol || use.protocol == 0 && lacks(use.feature) {
 				missing[node] = append(missing[node], use.describeLack(node))
 			}
 		}
@@ -232,6 +242,15 @@ func checkSiteOptionsTakeEffect(q preflightRequest, manifest files) error {
 	}
 	return fmt.Errorf("%s: %s: the release of supvisors on the node that has received this version is too old for "+
 		"this option: upgrade that node, and deploy again", use.Pos, use.Option)
+}
+
+// findWrittenFilesUse returns the app's option written_files, if it asks for refusals.
+func findWrittenFilesUse(doc *ini.Document, app string) []featureUse {
+	value, _ := doc.Lookup("app:"+app, config.WrittenFilesKey)
+	if !strings.EqualFold(value.Text, string(config.RefuseWritten)) {
+		return nil
+	}
+	return []featureUse{{feature: config.WrittenFilesKey, protocol: surveyProtocol, pos: value.Pos}}
 }
 
 // findSharedPathUses returns the options of an app that have the placeholder %(shared)s.

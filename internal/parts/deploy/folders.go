@@ -34,10 +34,7 @@ func (r *versionStore) buildFolder(ctx context.Context, dir appdir.Dir, t rollou
 		err = r.unpack(ctx, dir, t)
 	}
 	if err == nil {
-		err = appdir.Switch{Dir: dir, From: r.owner.findUsage(dir), To: v.Number}.Stage(r.local.ctx)
-	}
-	if err == nil {
-		err = r.commands.runCommand(ctx, r.newCommand(dir.Release, dir.App, prepareOption, dir.Prepare), v)
+		err = r.linkAndPrepare(ctx, dir, v)
 	}
 	if err == nil {
 		err = dir.Seal(ctx, v.Number)
@@ -54,6 +51,17 @@ func (r *versionStore) buildFolder(ctx context.Context, dir appdir.Dir, t rollou
 			dir.Path, appdir.FolderOf(v.Number), movedTo))
 	}
 	return dir.Records.ClearIncomplete(v.Number)
+}
+
+// linkAndPrepare links the shared paths of an unpacked version, and runs its prepare command.
+func (r *versionStore) linkAndPrepare(ctx context.Context, dir appdir.Dir, v rollout.Version) error {
+	end := r.owner.observeBuild(ctx, dir)
+	defer end()
+	s := appdir.Switch{Dir: dir, From: r.owner.findUsage(dir), To: v.Number}
+	if err := s.Stage(r.local.ctx); err != nil {
+		return err
+	}
+	return r.commands.runCommand(ctx, r.newCommand(dir.Release, dir.App, prepareOption, dir.Prepare), v)
 }
 
 // discardFolder cleans up after a failed buildFolder. It keeps the archive of a retained release for the next

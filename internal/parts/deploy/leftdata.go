@@ -2,17 +2,17 @@ package deploy
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
-// This file refuses a deploy whose nodes options move a program away from a database.
+// This file refuses a deploy whose nodes options move a program away from the files that it has written.
 
-// planLeftData lists the databases of a node that loses a program of an app. Only the results of all nodes show whether
+// planLeftData lists the written files of a node that loses a program of an app. Only the results of all nodes show whether
 // the deploy abandons them.
 func (a *apps) planLeftData(ctx context.Context, name string, manifest files, found *preflightResult) {
 	used, isHere := a.local.Supervisor.Loaded().App(name)
@@ -21,18 +21,44 @@ func (a *apps) planLeftData(ctx context.Context, name string, manifest files, fo
 	}
 	// The coming version may have no section on this node. Its file has been loaded before, so it parses.
 	header, _ := config.ReadAppHeader(config.AppFile, manifest[config.AppFile])
-	used.Disposable = header.Disposable
+	used.Disposable, used.WrittenFiles = header.Disposable, header.WrittenFiles
+	var left survey.Survey
 	err := a.inPathOf(&used, func(dir appdir.Dir) (err error) {
-		found.Data.Databases = a.findDataDatabases(ctx, dir)
-		found.Data.StrayDatabases, err = a.newSwitch(dir, 0).FindStrayDatabases(ctx)
+		left, err = a.newSwitch(dir, 0).Survey(ctx, survey.Relocate)
 		return err
 	})
 	if err != nil { // A broken disk is a reason to leave the node.
-		found.Warnings = append(found.Warnings, "cannot look for the databases that stay on this node: "+err.Error())
+		found.Warnings = append(found.Warnings, err.Error())
+	}
+	found.Data.Left = &left
+	for _, f := range left.Findings {
+		switch {
+		case f.Kind != survey.WrittenSQLite:
+		case f.Place == survey.InData:
+			found.Data.Databases = append(found.Data.Databases, f.Path)
+		default:
+			found.Data.StrayDatabases = append(found.Data.StrayDatabases, f.Path)
+		}
 	}
 }
 
-// checkLeftData adds an error for each node whose databases the app would lose. A rollback gets warnings instead.
+// readLeft returns Left, or else a survey of the databases that an older daemon has reported.
+func (d dataPreflight) readLeft(app string) survey.Survey {
+	if d.Left != nil {
+		return *d.Left
+	}
+	left := survey.Survey{App: app}
+	for i, path := range slices.Concat(d.StrayDatabases, d.Databases) {
+		f := survey.Finding{Place: survey.InData, Kind: survey.WrittenSQLite, Path: path, Count: 1}
+		if i < len(d.StrayDatabases) {
+			f.Place, f.Remedy = survey.InVersion, "list it in disposable if it may be lost, or keep it in a shared path"
+		}
+		left.Findings = append(left.Findings, f)
+	}
+	return left
+}
+
+// checkLeftData adds an error for each node whose written files the app would lose. A rollback gets warnings instead.
 // programs are those of the version in use.
 func (t *draftOrder) checkLeftData(programs []*cluster.ProgramView) {
 	if len(t.errors.texts) > 0 { // A node with errors has not reported all its programs.
@@ -42,26 +68,17 @@ func (t *draftOrder) checkLeftData(programs []*cluster.ProgramView) {
 	if t.ReusesVersion {
 		messages = &t.warnings
 	}
-	add := func(node string, paths []string, remedy string) {
-		if len(paths) > 0 {
-			messages.add(node, fmt.Sprintf("nodes: the app would run on other nodes without %s: %s",
-				appdir.Written{Databases: paths}.DescribeDatabases(), remedy))
-		}
-	}
-	move := "deploy with both nodes in nodes=, and run supervisorctl data move " + t.Subject.Name() + " NODE"
 	_, options := t.findEligible()
 	for _, p := range programs {
 		users := t.findDataUsers(p, programs)
 		left := slices.DeleteFunc(slices.Clone(users), func(node string) bool { return !t.movesAway(p, node) })
-		// planDataNode guards the data of a sticky app. If some replicas stay, the user has chosen their data.
-		losesData := len(left) == len(users) && t.DataNode == "" && options.Sticky != config.StickyNever
 		for _, node := range left {
-			data := t.preflights[node].Data
-			add(node, data.StrayDatabases, "add its path to shared=, or move it from HOME to a shared folder; then "+move+
-				"; or list it in disposable if it may be lost")
-			if losesData {
-				add(node, data.Databases, move+"; or set sticky=false to leave that data behind")
-			}
+			found := t.preflights[node].Data.readLeft(t.Subject.Name())
+			found.HasOtherNodes = len(left) < len(users)
+			// Once the user has chosen a data node, planDataNode guards the data.
+			found.IsNeverSticky = options.Sticky == config.StickyNever || t.DataNode != ""
+			messages.add(node, found.Lines(survey.Relocate, survey.Refuse)...)
+			t.warnings.add(node, found.Lines(survey.Relocate, survey.Warn)...)
 		}
 	}
 }
@@ -83,7 +100,7 @@ func (t *draftOrder) findDataUsers(p *cluster.ProgramView, programs []*cluster.P
 	}
 	writers := t.findWriters()
 	return slices.DeleteFunc(slices.Clone(t.Nodes), func(node string) bool {
-		return !slices.Contains(writers, node) && len(t.preflights[node].Data.StrayDatabases) == 0
+		return !slices.Contains(writers, node) && len(t.preflights[node].Data.readLeft(t.Subject.Name()).Findings) == 0
 	})
 }
 

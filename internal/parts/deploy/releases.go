@@ -48,6 +48,9 @@ func (r *releases) codePath(name string) string {
 // findUsage returns the zero value, because a release moves no data between its versions.
 func (r *releases) findUsage(appdir.Dir) appdir.Usage { return appdir.Usage{} }
 
+// observeBuild does nothing, because only the folders of a release's versions are guarded.
+func (r *releases) observeBuild(context.Context, appdir.Dir) (end func()) { return func() {} }
+
 func (r *releases) open(name string) (appdir.Dir, error) {
 	section, _ := r.section(name)
 	dir, err := r.openDir(section)

@@ -31,6 +31,8 @@ type nodeStatus struct {
 	KnowsPace bool `json:"knows_pace,omitempty"`
 	// Features is the node's ownFeatures. It is empty in responses from older daemons.
 	Features []string `json:"features,omitempty"`
+	// Protocol is the node's ownProtocol.
+	Protocol int `json:"protocol,omitempty"`
 }
 
 // statusRequest selects the subjects of a nodeStatus. Older daemons ignore it, and describe all subjects.
@@ -66,6 +68,7 @@ func (d *driver) localStatus(ctx context.Context, q statusRequest) nodeStatus {
 	s := nodeStatus{
 		Saved:    q.filter(d.snapshot().Saved),
 		Features: ownFeatures,
+		Protocol: ownProtocol,
 		Differs:  map[rollout.Subject]string{},
 		Links:    map[rollout.Subject]string{},
 	}

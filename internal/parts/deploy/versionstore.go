@@ -20,6 +20,8 @@ import (
 type codeOwner interface {
 	codePath(name string) string
 	findUsage(appdir.Dir) appdir.Usage
+	// observeBuild keeps the files that appear until the call of end from counting as written.
+	observeBuild(context.Context, appdir.Dir) (end func())
 }
 
 // versionStore manages the archives, folders and commands of the versions of releases, or of apps.

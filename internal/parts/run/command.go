@@ -24,6 +24,8 @@ func (p *Part) runLocally(ctx context.Context, s *stream) runstream.Result {
 	if err != nil {
 		return p.recordFailure(ctx, s, err)
 	}
+	endObservation := p.observe(ctx, s.app)
+	defer endObservation()
 	files, err := openStdio(s.request.Terminal, spec.UID)
 	if err != nil {
 		return p.recordFailure(ctx, s, err)

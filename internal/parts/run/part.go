@@ -43,6 +43,8 @@ type Deps struct {
 // Part runs and relays one-off commands.
 type Part struct {
 	deps Deps
+	// observe is set by Connect.
+	observe func(ctx context.Context, app string) (end func())
 
 	mu      sync.Mutex
 	streams map[*stream]struct{}
@@ -53,6 +55,11 @@ type Part struct {
 
 // NewPart returns the part, which is not open yet.
 func NewPart(deps Deps) *Part { return &Part{deps: deps, streams: map[*stream]struct{}{}} }
+
+// Connect sets the function that the part calls before each command. The part calls end when that command has exited.
+func (p *Part) Connect(observe func(ctx context.Context, app string) (end func())) {
+	p.observe = observe
+}
 
 // Open implements base.Part.
 func (p *Part) Open() error {

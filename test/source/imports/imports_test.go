@@ -44,6 +44,7 @@ var imports = []subsystem{
 	{"internal/posix", nil},
 	{"internal/archive", nil},
 	{"internal/snapshot", nil},
+	{"internal/survey", nil},
 	{"internal/runstream", []string{"rpc"}},
 	{"internal/legacy/rpcorder", []string{"internal/cluster", "internal/process", "rpc", "rules"}},
 	{"internal/legacy", nil},
@@ -95,7 +96,7 @@ func daemonLayers(above string) []string {
 		"rpc", "rules", "rest", "internal/legacy", "internal/heartbeat", "internal/process", "internal/listener",
 		"internal/config", "internal/cluster", "internal/auth", "internal/supervisor", "internal/node",
 		"internal/state", "internal/history", "internal/discovery", "internal/api", "internal/daemon", "internal/snapshot",
-		"internal/runstream", "internal/archive", "internal/ingress", "internal/parts", "internal/cli", "internal/entrypoint",
+		"internal/survey", "internal/runstream", "internal/archive", "internal/ingress", "internal/parts", "internal/cli", "internal/entrypoint",
 	}
 	return all[:slices.Index(all, above)]
 }

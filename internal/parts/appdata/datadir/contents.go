@@ -8,11 +8,13 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 const (
-	// A SQLite database begins with sqliteHeader, and a folder of PostgreSQL has postgresFile.
-	sqliteHeader, postgresFile = "SQLite format 3\x00", "PG_VERSION"
+	// postgresFile marks a folder of PostgreSQL.
+	postgresFile = "PG_VERSION"
 	// maxDatabases limits the databases that are watched.
 	maxDatabases = 16
 )
@@ -78,9 +80,9 @@ func isSQLite(parent *os.File, name string) bool {
 		return false
 	}
 	defer file.Close()
-	header := make([]byte, len(sqliteHeader))
+	header := make([]byte, len(survey.SQLiteHeader))
 	_, err = file.ReadAt(header, 0)
-	return err == nil && string(header) == sqliteHeader
+	return err == nil && string(header) == survey.SQLiteHeader
 }
 
 // SetCopied says what the last copy has. The zero value lets any data replace that copy.

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // runAndBoot runs each script in the folder that has app and lib, and boots after it.
@@ -79,7 +81,7 @@ func TestShrinkage(t *testing.T) {
 		"rm -r lib/web/only-old app/shared/db": "",
 	} {
 		l := newLab(t)
-		must(t, os.WriteFile(l.folders["state/web"]+"/a", []byte(strings.Repeat(sqliteHeader, 32)), 0o600))
+		must(t, os.WriteFile(l.folders["state/web"]+"/a", []byte(strings.Repeat(survey.SQLiteHeader, 32)), 0o600))
 		must(t, l.Update(func(r *Record) { r.SetCopied(l.folders.ReadContents()) }))
 		l.runAndBoot(strings.Split(scripts, "|")...)
 		if got, _, _ := strings.Cut(l.DescribeShrinkage(), " /"); got != want {

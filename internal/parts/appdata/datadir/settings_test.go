@@ -3,6 +3,8 @@ package datadir
 import (
 	"maps"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 func TestFormerDataNodeKeepsItsSettings(t *testing.T) {
@@ -12,7 +14,7 @@ func TestFormerDataNodeKeepsItsSettings(t *testing.T) {
 		l, moved := newLab(t), first.Next("n2", "moved")
 		shared := l.folders[Shared]
 		writeFiles(t, shared, settings)
-		writeFiles(t, shared, map[string]string{"app.db": sqliteHeader, "app.db-wal": "rows", "config/other": "x"})
+		writeFiles(t, shared, map[string]string{"app.db": survey.SQLiteHeader, "app.db-wal": "rows", "config/other": "x"})
 		all := readFiles(shared)
 		must(t, l.HandOver(first, moved))
 		hasFinished = l.interrupt(steps, func() { must(t, l.SetAside(false, items)) })

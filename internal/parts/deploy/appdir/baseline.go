@@ -21,14 +21,21 @@ const baselineSuffix = ".baseline"
 
 // A baseline describes the folder of a version at the end of its prepare command.
 type baseline struct {
-	// Files has the sorted stamps of all regular files.
-	Files []byte `json:"files"`
+	fileStates
 	// Disposable is the version's own option of that name. It applies if no other version follows.
 	Disposable []string `json:"disposable,omitempty"`
 	// Generated lists the files that the daemon writes into the folder from templates.
 	Generated []string `json:"generated,omitempty"`
 	// IsOfRelease is true for a [release:x], which cannot declare disposable files. Only its databases count.
 	IsOfRelease bool `json:"of_release,omitempty"`
+}
+
+// fileStates recognizes the files that have not changed since a moment.
+type fileStates struct {
+	// Files has the sorted stamps of the regular files.
+	Files []byte `json:"files"`
+	// Databases has the contents of the SQLite databases by name. Older daemons record none.
+	Databases map[string]databaseContent `json:"databases,omitempty"`
 }
 
 // A stamp identifies the state of a file. It begins with a SHA-256 prefix of the size, the second of the last
@@ -47,7 +54,7 @@ func stampOf(e entry) (s stamp) {
 }
 
 // has reports whether a file is unchanged.
-func (b *baseline) has(e entry) bool {
+func (b *fileStates) has(e entry) bool {
 	s := stampOf(e)
 	want := s[:]
 	if e.stat.Mtim.Nsec == 0 { // A restore with tar drops the nanoseconds.
@@ -59,22 +66,46 @@ func (b *baseline) has(e entry) bool {
 	return isFound
 }
 
+// hasDatabase is like has, but ignores a change of a database's header alone. A reader that selects a journal mode makes
+// such a change.
+func (b *fileStates) hasDatabase(e entry) bool {
+	before, isKnown := b.Databases[e.name]
+	return b.has(e) || isKnown && before.Size == e.stat.Size && before.Sum != "" && before == e.readContent()
+}
+
+// add records a file. The caller must call sort after the last one. earlier may be nil, and saves reading a database again.
+func (b *fileStates) add(e entry, earlier *fileStates) {
+	s := stampOf(e)
+	b.Files = append(b.Files, s[:]...)
+	if !e.mayBeDatabase() || !e.isDatabase() {
+		return
+	}
+	if b.Databases == nil {
+		b.Databases = map[string]databaseContent{}
+	}
+	if earlier != nil && earlier.has(e) {
+		b.Databases[e.name] = earlier.Databases[e.name]
+	} else {
+		b.Databases[e.name] = e.readContent()
+	}
+}
+
+func (b *fileStates) sort() {
+	b.Files = slices.Concat(slices.SortedFunc(slices.Chunk(b.Files, len(stamp{})), bytes.Compare)...)
+}
+
 func baselineFile(folder string) string { return path.Base(folder) + baselineSuffix }
 
 // recordBaseline stores the present state of a version's folder.
 func (d Dir) recordBaseline(ctx context.Context, folder string) error {
-	var stamps []stamp
+	b := baseline{IsOfRelease: d.App == nil, Generated: d.findGenerated()}
 	err := d.inFolder(folder, func(top entry) error {
-		return top.forEachFile(ctx, func(file entry) { stamps = append(stamps, stampOf(file)) })
+		return top.forEachFile(ctx, func(file entry) { b.add(file, nil) })
 	})
 	if err != nil {
 		return err
 	}
-	slices.SortFunc(stamps, func(a, b stamp) int { return bytes.Compare(a[:], b[:]) })
-	b := baseline{IsOfRelease: d.App == nil, Generated: d.findGenerated()}
-	for _, s := range stamps {
-		b.Files = append(b.Files, s[:]...)
-	}
+	b.sort()
 	if d.App != nil {
 		b.Disposable = d.App.Disposable
 	}

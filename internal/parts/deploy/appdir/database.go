@@ -2,20 +2,22 @@ package appdir
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/binary"
+	"encoding/hex"
+	"io"
 	"os"
 	"path"
 	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
-// A SQLite database begins with sqliteHeader, and its size is a multiple of minSQLitePage.
-const (
-	sqliteHeader  = "SQLite format 3\x00"
-	minSQLitePage = 512
-)
+// The size of a SQLite database is a multiple of minSQLitePage. Its first sqliteHeaderSize bytes hold no rows.
+const minSQLitePage, sqliteHeaderSize = 512, 100
 
 // changeCounterOffset is the position in the header of the number that SQLite raises with each transaction.
 const changeCounterOffset = 24
@@ -33,17 +35,49 @@ func (e entry) mayBeDatabase() bool {
 }
 
 func (e entry) isDatabase() bool {
-	if !e.isFile() || e.stat.Size < int64(len(sqliteHeader)) {
+	if !e.isFile() || e.stat.Size < int64(len(survey.SQLiteHeader)) {
 		return false
 	}
-	fd, err := unix.Openat(e.parent, e.base, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	fd, err := e.open()
 	if err != nil {
 		return false
 	}
 	defer unix.Close(fd)
-	var header [len(sqliteHeader)]byte
+	var header [len(survey.SQLiteHeader)]byte
 	_, err = unix.Pread(fd, header[:], 0)
-	return err == nil && string(header[:]) == sqliteHeader
+	return err == nil && string(header[:]) == survey.SQLiteHeader
+}
+
+func (e entry) open() (fd int, err error) {
+	return unix.Openat(e.parent, e.base, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+}
+
+// databaseContent identifies the content of a database without its header.
+type databaseContent struct {
+	Size int64 `json:"size"`
+	// Sum is a SHA-256 in hexadecimal, or "" if the file could not be read.
+	Sum string `json:"sum"`
+}
+
+// maxHashedBytes limits the time for one database. In a larger one, a change of the header counts as a write.
+const maxHashedBytes = 4 << 30
+
+func (e entry) readContent() databaseContent {
+	content := databaseContent{Size: e.stat.Size}
+	if content.Size > maxHashedBytes {
+		return content
+	}
+	fd, err := e.open()
+	if err != nil {
+		return content
+	}
+	file := os.NewFile(uintptr(fd), e.name)
+	defer file.Close()
+	sum := sha256.New()
+	if _, err := io.Copy(sum, io.NewSectionReader(file, sqliteHeaderSize, content.Size)); err == nil {
+		content.Sum = hex.EncodeToString(sum.Sum(nil))
+	}
+	return content
 }
 
 // isDatabase reports whether name is a readable database.
@@ -84,19 +118,17 @@ func (d Dir) readProgress(name string) (size int64, changes uint32, err error) {
 // isCompanion reports whether a file belongs to a database beside it.
 func (e entry) isCompanion() bool {
 	return slices.ContainsFunc(companionSuffixes, func(suffix string) bool {
-		name, hasSuffix := strings.CutSuffix(e.name, suffix)
-		if !hasSuffix || e.base == suffix {
-			return false
-		}
-		database, err := lookUp(e.parent, name)
-		return err == nil && database.mayBeDatabase() && database.isDatabase()
+		base, hasSuffix := strings.CutSuffix(e.base, suffix)
+		database := entry{parent: e.parent, base: base}
+		return hasSuffix && database.readStat() == nil && database.mayBeDatabase() && database.isDatabase()
 	})
 }
 
 // companions returns the files that belong to the database e.
 func (e entry) companions() (found []entry) {
 	for _, suffix := range companionSuffixes {
-		if companion, err := lookUp(e.parent, e.name+suffix); err == nil && companion.isFile() {
+		companion := entry{parent: e.parent, base: e.base + suffix, name: e.name + suffix}
+		if companion.readStat() == nil && companion.isFile() {
 			found = append(found, companion)
 		}
 	}
@@ -124,23 +156,4 @@ func (d Dir) Measure(ctx context.Context, folder string) (c Contents, err error)
 		})
 	})
 	return c, err
-}
-
-// findDatabases returns up to maxNamed wanted databases below a folder that are not disposable, relative to that folder.
-func (d Dir) findDatabases(
-	ctx context.Context, folder string, disposable []string, isWanted func(name string) bool,
-) (names []string, err error) {
-	c := classifier{isPrepared: func(entry) bool { return true }, isPreparedDatabase: func(entry) bool { return false }}
-	c, err = c.withDisposable(disposable)
-	if err != nil {
-		return nil, err
-	}
-	err = d.inFolder(folder, func(top entry) error {
-		return c.search(ctx, top, false, func(name string, kind fileKind) {
-			if kind == writtenDatabase && len(names) < maxNamed && isWanted(name) {
-				names = append(names, name)
-			}
-		})
-	})
-	return names, err
 }

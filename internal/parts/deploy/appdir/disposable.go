@@ -1,12 +1,14 @@
 package appdir
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/archive/gitignore"
+	"github.com/supvisors/supvisors/internal/config"
 )
 
 // The built-in patterns name the caches, logs and locks of common frameworks.
@@ -17,6 +19,11 @@ var (
 	}
 	// builtInMixed covers no database, because some apps keep theirs among packages, build results or logs.
 	builtInMixed = []string{packagesFolder, ".next/", "storage/framework/", "log/", "logs/"}
+	// builtInHome names what package managers and browsers keep in a home folder.
+	builtInHome = []string{
+		"/.npm/", "/.pnpm-store/", "/.local/share/pnpm/", "/.local/state/pnpm/", "/.config/configstore/update-notifier-*",
+		"/.pki/nssdb/", "/.local/share/pki/nssdb/", "cert9.db", "key4.db", "pkcs11.txt", "Crash Reports/",
+	}
 )
 
 // packagesFolder holds installed packages, some of which come with databases.
@@ -24,6 +31,38 @@ const packagesFolder = "node_modules/"
 
 // standaloneFolder is a copy of a Next.js project, in which the server runs and stores its uploads.
 const standaloneFolder = ".next/standalone"
+
+// withDisposable returns c with the built-in patterns and those of a disposable option.
+func (c classifier) withDisposable(option []string) (_ classifier, err error) {
+	c.disposal, err = newDisposal(slices.Concat(builtInCaches, builtInMixed), option)
+	if err == nil {
+		c.databases, err = newDisposal(builtInCaches, option)
+	}
+	return c, err
+}
+
+// patternsForHome returns a disposable option as it applies in a home folder, for which ~/ stands.
+func patternsForHome(option []string) []string {
+	patterns := slices.Clone(builtInHome)
+	for _, p := range option {
+		if sign, name, hasTilde := strings.Cut(p, "~/"); hasTilde && (sign == "" || sign == "!") {
+			p = sign + "/" + cmp.Or(name, "*")
+		}
+		patterns = append(patterns, p)
+	}
+	return patterns
+}
+
+func isNegation(pattern string) bool { return strings.HasPrefix(pattern, "!") }
+
+// SharesDatabaseName reports whether the option shared names a file that has the extension of a SQLite database, and is
+// not disposable.
+func SharesDatabaseName(app config.App) bool {
+	c, err := classifier{}.withDisposable(app.Disposable)
+	return err == nil && slices.ContainsFunc(app.Shared, func(item string) bool {
+		return slices.Contains([]string{".sqlite", ".sqlite3", ".db"}, path.Ext(item)) && !c.databases.coversPath(item, false)
+	})
+}
 
 // covers is like disposal.covers, but the built-in pattern .next/ does not extend to standaloneFolder.
 func (c classifier) covers(e entry, isParentDisposable bool) bool {
@@ -46,7 +85,6 @@ func newDisposal(builtIn, option []string) (disposal, error) {
 	if err != nil {
 		return disposal{}, fmt.Errorf("disposable: %w", err)
 	}
-	isNegation := func(line string) bool { return strings.HasPrefix(line, "!") }
 	return disposal{outside: patterns[1:], inside: patterns, hasNegation: slices.ContainsFunc(option, isNegation)}, nil
 }
 

@@ -11,6 +11,7 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[[]string](t, "state-folders")
 	formattest.Check[baseline](t, "baseline")
 	formattest.Check[map[string]save](t, "saves")
+	formattest.Check[preparedRecord](t, "prepared")
 	formattest.Check[dataMove](t, "move")
 	formattest.Check[[]string](t, "shared-later")
 }

@@ -12,10 +12,11 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // database returns the content of a file that passes for a SQLite database.
-func database(rows string) string { return fmt.Sprintf("%-512s", sqliteHeader+rows) }
+func database(rows string) string { return fmt.Sprintf("%-100s%-412s", survey.SQLiteHeader+rows, rows) }
 
 // shippedFiles is the content of each version's archive in a lab.
 var shippedFiles = fileTree{"app.py": "code", "public/site.css": "style", "media/.gitkeep": "", "geo": database("towns")}

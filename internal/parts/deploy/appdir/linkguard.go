@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // A LinkGuard notices that a command has removed shared links from the folder of a version, as a build does when it
@@ -71,7 +73,7 @@ func (g LinkGuard) Restore(ctx context.Context, isBuild bool) (err error) {
 			}
 			d.report(fmt.Sprintf("warning: shared: the command has replaced the link %s, so the app uses the shared data "+
 				"instead of the command's %s: run migrations in prepare_once, and do not share build results",
-				l.item, printable(left)))
+				l.item, survey.Printable(left)))
 		}
 		if linkErr := d.replaceByLink(l.own, path.Join(d.Path, l.target)); linkErr != nil {
 			err = errors.Join(err, fmt.Errorf("shared: cannot restore the link %s: %w", l.item, linkErr))

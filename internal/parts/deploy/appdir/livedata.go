@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/supvisors/supvisors/internal/archive"
 )
@@ -32,21 +33,13 @@ func newLiveData(ctx context.Context, dir Dir, items []string, sources ...string
 	indexes := map[string]archive.Index{}
 	shipped := func(folder string) archive.Index {
 		if _, isRead := indexes[folder]; !isRead {
-			// Without the archive, all files count as live, which loses nothing.
-			indexes[folder], _ = readIndex(ctx, dir.Records.ArchivePath(NumberOf(folder)), items)
+			indexes[folder] = dir.indexLater(ctx, folder, func(name string) bool {
+				return slices.ContainsFunc(items, func(item string) bool { return strings.HasPrefix(name, path.Clean(item)) })
+			})()
 		}
 		return indexes[folder]
 	}
 	return &liveData{dir: dir, sources: sources, shipped: shipped}
-}
-
-// HasLiveData reports whether any of the items differs from the archive of the version in folder, there or in its
-// shared place.
-func (d Dir) HasLiveData(ctx context.Context, folder string, items []string) bool {
-	data := newLiveData(ctx, d, items)
-	return slices.ContainsFunc(items, func(item string) bool {
-		return data.isLive(folder, path.Clean(item)) || data.differs(sharedFolder, path.Clean(item), folder)
-	})
 }
 
 // isLive reports whether a name in the folder of a version was created or changed after the unpacking.
@@ -177,17 +170,19 @@ func (l *liveData) setAside(own string) error {
 	return nil
 }
 
-func readIndex(ctx context.Context, archivePath string, items []string) (archive.Index, error) {
-	file, err := os.Open(archivePath)
-	if err != nil {
-		return archive.Index{}, err
-	}
-	defer file.Close()
-	contents, err := archive.Open(ctx, file, math.MaxInt64/2) // The size was checked before the unpacking.
-	if err != nil {
-		return archive.Index{}, err
-	}
-	return contents.Index(ctx, func(name string) bool {
-		return slices.ContainsFunc(items, func(item string) bool { return strings.HasPrefix(name, path.Clean(item)) })
+// indexLater returns a function that reads the wanted entries of a version's archive at its first call. Without the
+// archive, the index is empty, so that no file counts as shipped, which loses nothing.
+func (d Dir) indexLater(ctx context.Context, folder string, isWanted func(name string) bool) func() archive.Index {
+	return sync.OnceValue(func() (index archive.Index) {
+		file, err := os.Open(d.Records.ArchivePath(NumberOf(folder)))
+		if err != nil {
+			return index
+		}
+		defer file.Close()
+		// The size was checked before the unpacking.
+		if contents, err := archive.Open(ctx, file, math.MaxInt64/2); err == nil {
+			index, _ = contents.Index(ctx, isWanted)
+		}
+		return index
 	})
 }

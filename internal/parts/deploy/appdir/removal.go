@@ -82,7 +82,7 @@ func (d Dir) sweep(ctx context.Context, c classifier, folder entry, isDisposable
 			return d.sweep(ctx, c, e, c.covers(e, isDisposable))
 		}
 		kind, companions := c.classify(e, isDisposable)
-		if kind != prepared && kind != disposable {
+		if kind.IsWritten() {
 			return nil
 		}
 		for _, file := range append(companions, e) {

@@ -8,49 +8,26 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/supvisors/supvisors/internal/config"
 )
 
 // This file supports the commands that save or replace the shared data as a whole.
 
-// FindStrayDatabases returns the absolute paths of the databases that are neither shared nor disposable, in the folders
-// from which the app runs and in its home folders. s.Dir.App must not be nil.
-func (s Switch) FindStrayDatabases(ctx context.Context) (paths []string, err error) {
-	add := func(folder string, names []string, searchErr error) {
-		for _, name := range names {
-			paths = append(paths, path.Join(folder, name))
+// FindUnlistedLinks returns the shared paths with content that the version in use reaches through links, and that
+// s.Dir.Shared does not cover. After a rollback, a version may have more links than it lists itself.
+func (s Switch) FindUnlistedLinks() (items []string) {
+	if len(s.sources()) == 0 {
+		return nil
+	}
+	for _, item := range s.Dir.findSharedLinks(s.From.Folder, ".") {
+		if findCovering(s.Dir.Shared, item) != "" || !s.Dir.HasContent(path.Join(sharedFolder, item)) {
+			continue
 		}
-		err = errors.Join(err, searchErr)
+		if len(s.Dir.SharedFiles([]string{item})) == 0 {
+			item += "/"
+		}
+		items = append(items, item)
 	}
-	for _, folder := range s.sources() {
-		w, err := s.Dir.FindWritten(ctx, folder, s.Dir.SharedFiles(s.Dir.Shared))
-		add(path.Join(s.Dir.Path, folder), w.Databases, err)
-	}
-	for _, home := range s.Dir.Homes() {
-		names, err := s.Dir.findHomeDatabases(ctx, home.Path)
-		add(home.Path, names, err)
-	}
-	return paths, err
-}
-
-// findHomeDatabases returns the databases in a home folder that are not disposable. It skips node_modules/, because
-// a home folder has no baseline that shows whether a database came with a package.
-func (d Dir) findHomeDatabases(ctx context.Context, home string) ([]string, error) {
-	parent, err := Open(config.Release{Path: path.Dir(home)}, "")
-	if err != nil {
-		return nil, err
-	}
-	defer parent.Close()
-	patterns := append([]string{packagesFolder}, d.App.Disposable...)
-	return parent.findDatabases(ctx, path.Base(home), patterns, func(string) bool { return true })
-}
-
-// FindUnlistedLinks returns the shared paths that the version in use does not list, but reaches through links, as after
-// a rollback. On another node, the version may lack these links. s.Dir.App must not be nil.
-func (s Switch) FindUnlistedLinks(ctx context.Context) (items []string, err error) {
-	items, _, err = s.findUnlisted(ctx)
-	return items, err
+	return items
 }
 
 // AddLinks gives the version in use the links that FindUnlistedLinks has found on another node. It keeps what the app has
@@ -75,12 +52,11 @@ func (s Switch) linkSharedLater(ctx context.Context) error {
 	if err != nil || len(later) == 0 || s.Dir.App == nil {
 		return err
 	}
-	databases, err := s.Dir.findDatabases(ctx, sharedFolder, s.Dir.App.Disposable, func(name string) bool {
-		return findCovering(later, name) != "" && findCovering(s.Dir.Shared, name) == ""
-	})
 	data := newLiveData(ctx, s.Dir, later)
-	for _, name := range databases {
-		item := findCovering(later, name)
+	for _, item := range later {
+		if findCovering(s.Dir.Shared, path.Clean(item)) != "" || !s.Dir.hasDatabase(ctx, path.Join(sharedFolder, item)) {
+			continue
+		}
 		if !s.Dir.crossesLink(path.Join(s.From.Folder, item)) && !data.isLive(s.From.Folder, path.Clean(item)) {
 			err = errors.Join(err, s.Dir.linkShared(s.From.Folder, item))
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"path"
 	"slices"
+
+	"github.com/supvisors/supvisors/internal/config"
 )
 
 // Usage describes how an app runs on the node. The zero value stands for a release, or for an app without a version.
@@ -17,6 +19,13 @@ type Usage struct {
 	Running []string
 	// RestartsSingleProcess is true if the app runs one process besides its jobs, which each deploy restarts.
 	RestartsSingleProcess bool
+	// App is the version in use, or nil. StateParent is the folder that holds its state directories.
+	App         *config.App
+	StateParent string
+	// Commands has the observations of the commands that run at this moment.
+	Commands []*Observation
+	// ListPIDs returns the app's processes. It may be nil.
+	ListPIDs func() []int
 }
 
 // A Switch hands the shared data from the version in use to another version.

@@ -31,8 +31,12 @@ func (e entry) isFile() bool   { return e.stat.Mode&unix.S_IFMT == unix.S_IFREG 
 
 func lookUp(parent int, name string) (entry, error) {
 	e := entry{parent: parent, base: path.Base(name), name: name}
-	err := unix.Fstatat(parent, e.base, &e.stat, unix.AT_SYMLINK_NOFOLLOW)
+	err := e.readStat()
 	return e, err
+}
+
+func (e *entry) readStat() error {
+	return unix.Fstatat(e.parent, e.base, &e.stat, unix.AT_SYMLINK_NOFOLLOW)
 }
 
 // errTooDeep limits the number of open folders in a walk.

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // heldFolder is a folder in the app's path. While a build runs, it has hard links to the shared databases.
@@ -148,10 +149,10 @@ func (w WipeGuard) Release(ctx context.Context) (err error) {
 			case isWiped:
 				err = errors.Join(err, fmt.Errorf("shared: the command has deleted the files in %s, with the SQLite database "+
 					"%s, which %s: build into a folder that is not shared, or list the database in disposable",
-					f.item, printable(p.name), w.keep(ctx, p, true)))
+					f.item, survey.Printable(p.name), w.keep(ctx, p, true)))
 			default:
 				w.dir.report(fmt.Sprintf("warning: shared: the SQLite database %s was deleted or replaced during the command, "+
-					"and %s", printable(p.name), w.keep(ctx, p, false)))
+					"and %s", survey.Printable(p.name), w.keep(ctx, p, false)))
 			}
 		}
 		for _, p := range slices.Concat(f.samples, f.databases) {
@@ -171,7 +172,7 @@ func (w WipeGuard) keep(ctx context.Context, p pinnedFile, mayReturn bool) strin
 	m, fate := dataMove{From: p.held(), To: p.name}, "is back in its place"
 	if !mayReturn || d.Exists(m.To) || m.check(d) != nil {
 		m.To = d.findFreeName(path.Join(UnsharedFolder, p.name))
-		fate = "is kept as " + printable(path.Join(d.Path, m.To))
+		fate = "is kept as " + survey.Printable(path.Join(d.Path, m.To))
 	}
 	if !d.Exists(m.From) {
 		return "could not be kept"

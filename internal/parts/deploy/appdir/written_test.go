@@ -1,19 +1,18 @@
 package appdir
 
 import (
-	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
 	"path"
-	"reflect"
 	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
@@ -25,7 +24,7 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 		built string
 		// The app writes both trees. The removal of the version must keep only the first.
 		kept, lost fileTree
-		want       Written
+		want       []string
 	}{{
 		name: "caches, logs and templates",
 		lost: fileTree{"a/__pycache__/x": "x", "log/x": "x", "x.log": "x", "tmp/db": database(""), "site.conf": "x"},
@@ -39,47 +38,45 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 			".next/cache/db": database(""), ".next/standalone/.next/cache/db": database(""), ".next/server/a.html": "x",
 			"node_modules/.cache/db": database(""), "celerybeat-schedule": database(""), "logs/index": database(""),
 		},
-		want: Written{Databases: []string{".next/standalone/db", "logs/audit", "node_modules/.prisma/db"}},
+		want: []string{"1 sqlite .next/standalone/db", "1 sqlite logs/audit", "1 sqlite node_modules/.prisma/db"},
 	}, {
 		name: "uploads",
 		kept: fileTree{"media/2026/a": "A", "media/b": "B", "public/uploads/c": "C", "app.py": "edit"},
-		want: Written{Groups: []WrittenGroup{
-			{Count: 1, Example: "app.py", SharedItems: []string{"app.py"}},
-			{Top: "media/", Count: 2, Example: "media/2026/a", SharedItems: []string{"media/"}},
-			{Top: "public/", Count: 1, Example: "public/uploads/c", SharedItems: []string{"public/uploads/"}},
-		}},
+		want: []string{"1 file app.py", "2 file media/", "1 file public/uploads/"},
 	}, {
 		name: "uploads of a standalone Next.js server", disposable: []string{"/admin/.next/"},
 		built: ".next/standalone/server.js",
 		kept:  fileTree{".next/standalone/uploads/a": "A"},
 		lost:  fileTree{".next/standalone/.next/server/a.html": "x", "admin/.next/standalone/a": "x"},
-		want: Written{Groups: []WrittenGroup{{
-			Top: ".next/", Count: 1, Example: ".next/standalone/uploads/a", SharedItems: []string{".next/standalone/uploads/"},
-		}}},
+		want:  []string{"1 file .next/standalone/uploads/"},
 	}, {
 		name: "database with companions",
 		kept: fileTree{"a/store": database("A"), "a/store-wal": "rows", "a/store-shm": "index"},
-		want: Written{Databases: []string{"a/store"}},
+		want: []string{"1 sqlite a/store"},
 	}, {
 		name: "shipped database that is only read",
 		lost: fileTree{"geo-wal": "", "geo-shm": "index"},
 	}, {
+		name: "shipped database with another journal mode",
+		lost: fileTree{"geo": strings.Replace(shippedFiles["geo"], "    ", "\x10\x00\x02\x02", 1)},
+	}, {
+		name: "shipped database with other rows",
+		kept: fileTree{"geo": database("rivers")},
+		want: []string{"1 sqlite geo"},
+	}, {
 		name: "shipped database with rows in its log",
 		kept: fileTree{"geo": shippedFiles["geo"], "geo-wal": "rows"},
-		want: Written{Databases: []string{"geo"}},
+		want: []string{"1 sqlite geo"},
 	}, {
 		name: "own patterns", disposable: []string{"/index", "!tmp/db", "!log/"},
 		kept: fileTree{"tmp/db": database("A"), "tmp/db-wal": "rows", "log/x": "x"},
 		lost: fileTree{"index": database("B"), "index-wal": "rows", "tmp/x": "x"},
-		want: Written{
-			Databases: []string{"tmp/db"},
-			Groups:    []WrittenGroup{{Top: "log/", Count: 1, Example: "log/x", SharedItems: []string{"log/"}}},
-		},
+		want: []string{"1 file log/", "1 sqlite tmp/db"},
 	}, {
 		name: "version of an older daemon", isOfOlderDaemon: true,
 		kept: fileTree{"store": database("A"), "store-journal": "rows"},
 		lost: fileTree{"media/a": "A"},
-		want: Written{Databases: []string{"store"}},
+		want: []string{"1 sqlite store"},
 	}} {
 		t.Run(tt.name, func(t *testing.T) {
 			const folder = "releases/1"
@@ -104,10 +101,7 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 				l.check(l.write(path.Join(folder, name), text))
 			}
 			l.dir.App.Disposable = tt.disposable
-			tt.want.Folder = folder
-			if got, err := l.dir.FindWritten(t.Context(), folder, nil); err != nil || !reflect.DeepEqual(got, tt.want) {
-				t.Errorf("got %+v, %v\nwant %+v", got, err, tt.want)
-			}
+			l.wantFindings(l.running(), survey.Deploy, tt.want...)
 			l.check(l.dir.RemoveVersion(t.Context(), folder))
 			checkTree(t, l.dir, remaining)
 			if len(remaining) == 0 && l.dir.Exists(UnsharedFolder) {
@@ -134,25 +128,11 @@ func TestAdviceCoversAllData(t *testing.T) {
 		l.check(l.write("releases/1/"+name, text))
 	}
 	l.dir.Shared = nil
-	s := Switch{Dir: l.dir, From: Usage{Folder: FolderOf(1)}}
-	for want, find := range map[string]func(context.Context) (Abandoned, error){
-		"set shared=a,b,media/,db in": s.FindAbandoned,
-		"set shared=old/ in":          s.FindDropped,
-	} {
-		if got, err := find(t.Context()); err != nil || !strings.Contains(fmt.Sprint(got.Databases), want) {
-			t.Errorf("got the refusals %q, %v; want %q", got.Databases, err, want)
+	got := l.refusals(l.running(), survey.Deploy)
+	for _, want := range []string{"set shared=a,b,db,media/ in", "set shared=old/ in", "disposable=/db,/old/db if"} {
+		if !strings.Contains(fmt.Sprint(got), want) {
+			t.Errorf("got the refusals %q, want %q", got, want)
 		}
-	}
-}
-
-func TestWarningSaysHowToRecoverWrittenFiles(t *testing.T) {
-	l := newLab(t)
-	l.check(l.build(Switch{Dir: l.dir, To: 1}))
-	l.check(l.write("releases/1/media/a", "upload"))
-	got, err := Switch{Dir: l.dir, From: Usage{Folder: FolderOf(1)}, To: 2}.FindAbandoned(t.Context())
-	want := fmt.Sprintf("copy these files from %s/releases/1 to %[1]s/shared", l.dir.Path)
-	if err != nil || len(got.Others) != 1 || !strings.Contains(got.Others[0], want) {
-		t.Errorf("got the warnings %q, %v; want %q", got.Others, err, want)
 	}
 }
 
@@ -177,7 +157,8 @@ func TestDroppedStateDirectoryWithDatabaseIsRefused(t *testing.T) {
 	l.check(errors.Join(l.write("kept/db", database("")), l.write("dropped/db", database("")), l.write("plain/a", "A")))
 	used := []config.StateDirectory{{Name: "kept"}, {Name: "dropped"}, {Name: "plain"}}
 	l.dir.App.StateDirectories = used[:1]
-	got := l.dir.FindDroppedState(t.Context(), l.dir.Path, used)
+	from := Usage{App: &config.App{StateDirectories: used}, StateParent: l.dir.Path}
+	got := l.refusals(Switch{Dir: l.dir, From: from}, survey.Deploy)
 	if len(got) != 1 || !strings.Contains(got[0], "state_directory=dropped") {
 		t.Errorf("got %q, want one refusal for the folder dropped", got)
 	}
@@ -190,11 +171,12 @@ func TestNewUserWithDatabaseInHomeIsRefused(t *testing.T) {
 		l.check(l.write(path.Join(path.Base(listHomes(used)[0]), name), database("")))
 	}
 	*l.dir.App = used
-	if got := l.dir.FindDroppedHomes(t.Context(), used); len(got) > 0 {
+	s := Switch{Dir: l.dir, From: Usage{App: &used}}
+	if got := l.refusals(s, survey.Deploy); len(got) > 0 {
 		t.Errorf("with the same user: got %q, want no refusal", got)
 	}
 	l.dir.App.UID++
-	if got := l.dir.FindDroppedHomes(t.Context(), used); len(got) != 1 || !strings.Contains(got[0], "disposable=/db to") {
+	if got := l.refusals(s, survey.Deploy); len(got) != 1 || !strings.Contains(got[0], "disposable=/db if") {
 		t.Errorf("with another user: got %q, want one refusal for db", got)
 	}
 }
@@ -204,7 +186,7 @@ func TestStampIsStable(t *testing.T) {
 	files, _ := hex.DecodeString("a37b543b2687c65400000007")
 	for nanoseconds, want := range map[int64]bool{7: true, 0: true, 8: false} {
 		file.stat.Mtim = unix.NsecToTimespec(1e18 + nanoseconds)
-		if got := (&baseline{Files: files}).has(file); got != want {
+		if got := (&fileStates{Files: files}).has(file); got != want {
 			t.Errorf("with %d nanoseconds: got %t, want %t", nanoseconds, got, want)
 		}
 	}
@@ -237,7 +219,7 @@ func BenchmarkWrittenFiles(b *testing.B) {
 	for b.Loop() {
 		l.check(l.dir.recordBaseline(b.Context(), FolderOf(1)))
 		for range 2 { // A node searches in the preflight check, and before the switch.
-			_, err := l.dir.FindWritten(b.Context(), FolderOf(1), nil)
+			_, err := l.running().Survey(b.Context(), survey.Deploy)
 			l.check(err)
 		}
 	}

@@ -1,0 +1,162 @@
+package survey
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// A Message describes some findings that have the same remedy. Both fields are clauses.
+type Message struct {
+	Place           Place
+	Problem, Remedy string
+}
+
+// Explain returns the messages about the findings for which a command takes an action. Each remedy has the same line
+// for the option disposable, which covers all of these findings.
+func (s Survey) Explain(c Command, a Action) (messages []Message) {
+	findings := s.Select(c, a)
+	disposable := s.extendDisposable(findings)
+	for len(findings) > 0 {
+		first, count := findings[0], 1
+		for count < len(findings) && findings[count].Place == first.Place && findings[count].Remedy == first.Remedy {
+			count++
+		}
+		m := Message{Place: first.Place, Problem: s.describeProblem(c, findings[:count]), Remedy: s.advise(c, first)}
+		if len(first.Items) > 0 {
+			m.Remedy += ", or set disposable=" + disposable + " if it may be lost"
+		}
+		messages = append(messages, m)
+		findings = findings[count:]
+	}
+	return messages
+}
+
+// Lines is like Explain, but returns each message as one line.
+func (s Survey) Lines(c Command, a Action) (lines []string) {
+	for _, m := range s.Explain(c, a) {
+		lines = append(lines, m.Problem+": "+m.Remedy)
+	}
+	return lines
+}
+
+func (s Survey) describeProblem(c Command, findings []Finding) string {
+	files := Describe(findings)
+	switch place := findings[0].Place; {
+	case c == Relocate:
+		return "nodes: the app would run on other nodes without " + files
+	case c == Doctor:
+		return fmt.Sprintf("the app %s has written %s outside its shared paths", s.App, files)
+	case c == Drain:
+		return fmt.Sprintf("%s has written %s on %s, which other nodes do not have", s.App, files, s.Node)
+	case !c.SwitchesVersion() && findings[0].Kind == WrittenSQLite:
+		return fmt.Sprintf("%s has written %s on %s, which is missing from its data", s.App, files, s.Node)
+	case !c.SwitchesVersion():
+		return fmt.Sprintf("%s has written files outside its data, which stay behind in %q on %s", s.App,
+			listPaths(findings), s.Node)
+	case place == InVersion:
+		return "the app has written " + files + ", which other versions do not see"
+	case place == InHome:
+		return "user: the app has written " + files + ", but this version has another HOME"
+	}
+	return "the app uses " + files + ", which this version does not list"
+}
+
+// advise returns a clause that says how to keep the files of a finding.
+func (s Survey) advise(c Command, f Finding) string {
+	move := "use supervisorctl data move " + s.App + " NODE"
+	if c == Relocate {
+		move = "deploy with both nodes in nodes=, and " + move
+	}
+	remedy := f.Remedy
+	switch {
+	case remedy != "":
+	case f.Place == InData:
+		return move + ", or set sticky=false if each node may have its own data"
+	case f.Place == BehindLink:
+		remedy = "move the data into the folder shared, or mount its volume there"
+	default:
+		remedy = "deploy with a shared folder, stop the app, move the data there and make the app use it"
+	}
+	if c == Drain || c == Relocate {
+		remedy += "; then " + move
+	}
+	return remedy
+}
+
+// maxListed limits the findings that a message names.
+const maxListed = 20
+
+// Describe names the files of some findings in a phrase.
+func Describe(findings []Finding) string {
+	var phrases []string
+	if databases := Paths(findings, WrittenSQLite); len(databases) > 0 {
+		phrases = append(phrases, DescribeDatabases(databases))
+	}
+	if others := listPaths(slices.DeleteFunc(slices.Clone(findings), Finding.isSQLite)); others != "" {
+		phrases = append(phrases, Printable(others))
+	}
+	return strings.Join(phrases, ", and ")
+}
+
+func (f Finding) isSQLite() bool { return f.Kind == WrittenSQLite }
+
+func listPaths(findings []Finding) string {
+	var paths []string
+	for _, f := range findings[:min(len(findings), maxListed)] {
+		if f.Count > 1 {
+			f.Path += fmt.Sprintf(" (one of %d files)", f.Count)
+		}
+		paths = append(paths, f.Path)
+	}
+	if len(findings) > maxListed {
+		paths = append(paths, "...")
+	}
+	return strings.Join(paths, ", ")
+}
+
+// DescribeDatabases names some SQLite databases in a phrase.
+func DescribeDatabases(paths []string) string {
+	if len(paths) == 1 {
+		return "the SQLite database " + Printable(paths[0])
+	}
+	return "the SQLite databases " + Printable(strings.Join(paths[:min(len(paths), maxListed)], ", "))
+}
+
+// extendDisposable returns the value of the option disposable that also covers some findings.
+func (s Survey) extendDisposable(findings []Finding) string {
+	patterns := slices.Clone(s.Disposable)
+	for _, f := range findings {
+		for _, item := range f.Items {
+			pattern := "/" + strings.Map(maskSpecial, item)
+			patterns = slices.DeleteFunc(patterns, func(p string) bool {
+				return p == pattern || p == "!"+item || p == "!"+pattern
+			})
+			patterns = append(patterns, pattern)
+		}
+	}
+	return FormatOption(patterns)
+}
+
+// maskSpecial replaces the characters that have a meaning in a pattern or in the app's file by a wildcard.
+func maskSpecial(r rune) rune {
+	if r <= ' ' || strings.ContainsRune(`,;*[]\"'`+"`\x7f", r) {
+		return '?'
+	}
+	return r
+}
+
+// FormatOption returns a list as the value of an option.
+func FormatOption(items []string) string {
+	return Printable(strings.ReplaceAll(strings.Join(items, ","), "%", "%%"))
+}
+
+// Printable quotes a name that could disturb a terminal or a log. A visitor may have chosen the name.
+func Printable(name string) string {
+	if strconv.CanBackquote(name) && !strings.ContainsFunc(name, unicode.IsControl) {
+		return name
+	}
+	return strconv.Quote(name)
+}

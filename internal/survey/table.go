@@ -1,0 +1,92 @@
+package survey
+
+import "slices"
+
+// A Command is a reason for a survey.
+type Command int
+
+// These are the values of Command. For Deploy and Rollback, the survey has only the files that the coming version
+// would not get.
+const (
+	Deploy Command = iota
+	// Rollback also stands for undeploy, and for a node that catches up. Each of these may have to end an outage.
+	Rollback
+	// Relocate is the part of a deploy that takes a program off the node.
+	Relocate
+	// Drain also stands for remove-node and rebalance.
+	Drain
+	// DataMove also gives the warnings of the list of data and of a copy, which are its refusals.
+	DataMove
+	DataSave
+	Doctor
+	// Auto is the search of sticky=auto. It refuses to let the app leave, by making it sticky.
+	Auto
+)
+
+// An Action is what a command does about a finding.
+type Action int
+
+// These are the values of Action.
+const (
+	Ignore Action = iota
+	Warn
+	Refuse
+)
+
+// A rule has one action for the files that are guarded, and one for the other written files.
+type rule struct{ guarded, other Action }
+
+var (
+	refuse      = rule{guarded: Refuse, other: Warn}
+	refuseOnly  = rule{guarded: Refuse}
+	warn        = rule{guarded: Warn, other: Warn}
+	warnGuarded = rule{guarded: Warn}
+)
+
+// table has the rule of each command for each place. A command ignores the places that it does not list.
+var table = map[Command]map[Place]rule{
+	Deploy:   {InVersion: refuse, InData: refuse, InHome: refuse, BehindLink: refuse},
+	Rollback: {InVersion: warn, InHome: warn},
+	Relocate: {InVersion: refuseOnly, InData: refuse, InHome: refuse, InPath: refuse, BehindLink: refuse},
+	Drain:    {InVersion: refuse, InData: refuse, InHome: refuse, InPath: refuse, BehindLink: refuse},
+	DataMove: {InVersion: refuse, InHome: refuse, InPath: refuse, BehindLink: refuse},
+	DataSave: {InVersion: warn, InHome: warn, InPath: warn, BehindLink: warn},
+	Doctor:   {InVersion: warnGuarded, InHome: warnGuarded, InPath: warnGuarded, BehindLink: warnGuarded},
+	Auto:     {InData: refuseOnly},
+}
+
+// Examines reports whether any file in a place can matter to the command.
+func (c Command) Examines(p Place) bool { return table[c][p] != rule{} }
+
+// SwitchesVersion reports whether only the files that the coming version would not get matter to the command.
+func (c Command) SwitchesVersion() bool { return c == Deploy || c == Rollback }
+
+// Decide returns what a command does about a finding.
+func (s Survey) Decide(c Command, f Finding) Action {
+	leavesData := f.Place == InData && (c == Drain || c == Relocate)
+	switch {
+	case !f.Kind.IsWritten(), leavesData && s.IsNeverSticky:
+		return Ignore
+	case s.isGuarded(c, f):
+		return table[c][f.Place].guarded
+	}
+	return table[c][f.Place].other
+}
+
+// isGuarded reports whether a written file can cause a refusal.
+func (s Survey) isGuarded(c Command, f Finding) bool {
+	switch {
+	case c == Auto:
+		return f.Kind == WrittenSQLite
+	case s.GuardsAllFiles:
+		return f.Kind != ChangedUpload
+	case c == Drain && s.IsNeverSticky, f.Place == InData && s.HasOtherNodes: // The user has chosen to spread the app.
+		return false
+	}
+	return f.Kind == WrittenSQLite || f.Kind == WrittenPostgres
+}
+
+// Select returns the findings for which a command takes an action.
+func (s Survey) Select(c Command, a Action) []Finding {
+	return slices.DeleteFunc(slices.Clone(s.Findings), func(f Finding) bool { return s.Decide(c, f) != a })
+}
