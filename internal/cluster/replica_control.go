@@ -308,7 +308,8 @@ func (ctl *control) judge(before, now ReplicaView) error {
 		return nil
 	}
 	switch {
-	case ctl.Verb == VerbRestart && isSameRun(before, now) && !isAccepted && (ctl.InTurn || now.Progress == ReplicaStuck):
+	case ctl.Verb == VerbRestart && isSameRun(before, now) && !isAccepted && (ctl.InTurn || now.Progress == ReplicaStuck),
+		now.Progress == ReplicaStuck && now.Gate().HasFailed && !isAccepted:
 		return fault(StillRunning, "%s: %s", now.Name, now.Reason)
 	case now.Progress != ReplicaReady && !isAccepted:
 		return fault(AbnormalTermination, "%s: %s", now.Name, now.Reason)
