@@ -51,9 +51,10 @@ var notifyEvents = []string{NotifyFatal, NotifyExited, NotifyFlapping, NotifyUnh
 	NotifyNodeLost, NotifyRefused, NotifyJobFailed, NotifyConflict, NotifyProblem, NotifyRolloutFailed,
 	NotifyRolloutDone, NotifyDegraded, NotifyCertificate}
 
-// failureEvents are the events that always reach a recipient without the option when.
-var failureEvents = []string{NotifyFatal, NotifyFlapping, NotifyUnhealthy, NotifyNodeLost, NotifyJobFailed,
-	NotifyConflict, NotifyRolloutFailed, NotifyDegraded}
+// failureEvents are the events that always reach a recipient without the option when. NotifyNodeLost is not among them,
+// because such a recipient hears only of a loss that lasts.
+var failureEvents = []string{NotifyFatal, NotifyFlapping, NotifyUnhealthy, NotifyJobFailed, NotifyConflict,
+	NotifyRolloutFailed, NotifyDegraded}
 
 // Notify is a [notify:name] section, which describes a recipient of notifications.
 type Notify struct {

@@ -22,7 +22,7 @@ func TestNotify(t *testing.T) {
 		{
 			Name:            "mail",
 			FollowsProblems: true,
-			When: []string{"fatal", "flapping", "unhealthy", "node_lost", "job_failed", "conflict",
+			When: []string{"fatal", "flapping", "unhealthy", "job_failed", "conflict",
 				"rollout_failed", "degraded"},
 			Command:         `mail -s "a b" x`,
 			CommandTemplate: `mail -s "a b" x`,

@@ -49,6 +49,8 @@ type Problem struct {
 	// recovery.
 	Urgent bool `json:"urgent,omitempty" xmlrpc:"-"`
 
+	// IsNodeLost is true if a process counts as failed only because its node is lost.
+	IsNodeLost bool `json:"-" xmlrpc:"-"`
 	// HasFailures is true if the evidence describes failures of the processes, and not only their absence.
 	HasFailures bool `json:"-" xmlrpc:"-"`
 	// Failures counts those failures.

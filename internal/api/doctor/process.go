@@ -49,6 +49,7 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 			problem += ": " + how
 		}
 		add(check, problem, "supervisorctl why %s shows more; supervisorctl start %[1]s tries again", name)
+		found[0].IsNodeLost = i.SpawnErrKind == process.SpawnErrNodeLost
 		suggestRollback(&found[0], i)
 	case i.Culprit == process.Majority:
 		// A missing majority is reported once for the node, not for each process.

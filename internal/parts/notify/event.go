@@ -55,6 +55,8 @@ func (n *notice) toEvent(node string, now time.Time) event {
 	r.Name, r.Alarm, r.Text = p.Name, n.event, n.title
 	if n.alarm != nil {
 		r = *n.alarm
+	} else if p.Check == doctor.Lost && p.Severity == doctor.Error {
+		r.Event = history.EventNodeLost
 	}
 	details := &problemDetails{
 		Key:         n.key,
@@ -73,7 +75,7 @@ func (n *notice) toEvent(node string, now time.Time) event {
 	if p.Change != nil {
 		details.Change = p.Change.Summary
 	}
-	repeatsEvidence := n.hasHeadline && (p.HasFailures && !r.Job || p.Check == doctor.Lost)
+	repeatsEvidence := n.hasHeadline && p.HasFailures && !r.Job
 	return event{Record: r, Problem: details, hasHeadline: n.hasHeadline, repeatsEvidence: repeatsEvidence}
 }
 

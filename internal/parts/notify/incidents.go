@@ -47,7 +47,8 @@ type notice struct {
 	closes *entry
 	// firstSeen is the time of the first sighting, and due the time from which the notice may be sent.
 	firstSeen, due time.Time
-	// isConfirmed is set once the problem has lasted for its delay. It is then sent even if it disappears.
+	// isConfirmed is set once the problem has lasted for its delay. It is then sent even if it disappears, unless
+	// it is doubtful.
 	isConfirmed bool
 	// awaitsDeploy is set if the problem appeared during a deploy of its app.
 	awaitsDeploy bool
@@ -135,7 +136,7 @@ func (in *incidents) observe(o observation, now time.Time) {
 			n.awaitsDeploy = true
 			n.due = latest(n.due, now.Add(deployResultTime))
 		}
-		if !isPresent[id] && (!n.isConfirmed || n.isExplainedBy(failedAt[deployKey(n.app())])) {
+		if !isPresent[id] && (!n.isConfirmed || n.isDoubtful || n.isExplainedBy(failedAt[deployKey(n.app())])) {
 			delete(in.openings, id)
 		}
 	}
@@ -161,6 +162,7 @@ func (in *incidents) noteOpening(s sighting, now time.Time) {
 		in.openings[s.stageID] = n
 	}
 	alarm := cmp.Or(n.alarm, s.alarm)
+	s.isDoubtful = s.isDoubtful || n.isDoubtful // The other nodes return one by one.
 	losesEvidence := n.problem.HasFailures && !s.problem.HasFailures
 	if (s.isListed || !n.isListed) && !losesEvidence {
 		n.sighting = s

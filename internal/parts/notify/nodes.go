@@ -76,3 +76,6 @@ func (n nodes) countLost() (count int) {
 	}
 	return count
 }
+
+// isCutOff reports whether this node has lost most of its cluster.
+func (n nodes) isCutOff() bool { return n.countLost() > len(n.running()) }

@@ -47,7 +47,7 @@ var policies = []policy{
 	{check: doctor.Unstable, subject: programSubject},
 	{check: doctor.Conflict, event: config.NotifyConflict},
 	{check: doctor.Certificate, event: config.NotifyCertificate},
-	{check: doctor.Lost, subject: nodeSubject, event: config.NotifyNodeLost, isImmediate: true},
+	{check: doctor.Lost, subject: nodeSubject, event: config.NotifyNodeLost},
 	{check: doctor.Ports, subject: nodeSubject},
 	{check: doctor.Secret, subject: nodeSubject},
 	{check: doctor.Options, instance: doctor.AbsentInstance, subject: nodeSubject},
@@ -76,8 +76,6 @@ func policyFor(p doctor.Problem) policy {
 // checkOfAlarm returns the check that finds the failure which a history record has announced.
 func checkOfAlarm(r history.Record) doctor.Check {
 	switch {
-	case r.Alarm == config.NotifyNodeLost:
-		return doctor.Lost
 	case r.Alarm == config.NotifyRolloutFailed:
 		return doctor.Deploy
 	case r.Alarm == config.NotifyUnhealthy && r.Event == history.EventMemoryRestart:

@@ -27,29 +27,14 @@ func (r *remoteFailures) read(v *cluster.View, section config.Notify) {
 	if v == nil {
 		return
 	}
-	var losses []doctor.Problem
 	for _, f := range v.UnreadFacts(&r.lastFact) {
-		switch {
-		case f.Node.Identifier == v.Self.Identifier:
-		case f.Kind == cluster.ProcessChanged:
-			p, isFailure := doctor.NewFailure(f)
-			if isFailure && (slices.Contains(section.When, string(p.Check)) || f.Is.Job && p.Check == doctor.Exited) {
-				r.pending = append(r.pending, p)
-			}
-		case f.Kind == cluster.ParticipationChanged && f.DownReason.Kind == cluster.WasLost:
-			losses = append(losses, doctor.Problem{
-				Severity: doctor.Error,
-				Check:    doctor.Lost,
-				Name:     f.Node.Nick,
-				Problem:  f.String(),
-				Since:    f.At,
-				Command:  doctor.WhyCommand(f.Node.Nick),
-			})
+		if f.Kind != cluster.ProcessChanged || f.Node.Identifier == v.Self.Identifier {
+			continue
 		}
-	}
-	// The Master has the losses in its history. If several nodes vanish at once, the fault is probably on this node.
-	if len(losses) == 1 && v.Master() != v.Self {
-		r.pending = append(r.pending, losses...)
+		p, isFailure := doctor.NewFailure(f)
+		if isFailure && (slices.Contains(section.When, string(p.Check)) || f.Is.Job && p.Check == doctor.Exited) {
+			r.pending = append(r.pending, p)
+		}
 	}
 }
 

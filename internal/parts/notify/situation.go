@@ -45,6 +45,9 @@ type sighting struct {
 	// isSilent is true if the sighting keeps an incident open, but opens none.
 	isSilent         bool
 	isProgramFailure bool
+	// isDoubtful is true if this node misses another while it is cut off, so that the fault may be its own. The opening
+	// is then sent only as long as the problem lasts.
+	isDoubtful bool
 }
 
 func (s *sighting) app() string {
@@ -96,9 +99,6 @@ func addAlarm(all []sighting, alarm sighting) []sighting {
 	}
 	s := &all[at]
 	s.alarm, s.stage = cmp.Or(s.alarm, alarm.alarm), cmp.Or(s.stage, alarm.stage)
-	if s.isSilent && alarm.event == config.NotifyNodeLost { // The list already describes the return of the node.
-		s.title, s.hasHeadline = alarm.title, false
-	}
 	s.delay, s.isSilent = 0, false
 	return all
 }
@@ -140,6 +140,7 @@ func (s *situation) ofProblem(p doctor.Problem) sighting {
 		s.assignToProgram(&one)
 	case nodeSubject:
 		one.stageID, one.witness = stageID{key: "node/" + p.Name}, p.Name
+		one.isDoubtful = s.nodes.isCutOff()
 		if p.Instance == doctor.FlappingInstance {
 			one.stage = "flapping"
 		} else if p.Check == doctor.Lost {
@@ -176,7 +177,8 @@ func (s *situation) assignToProgram(one *sighting) {
 		one.key += "@" + one.witness // Without rules, the processes of one name on several nodes are independent.
 	}
 	switch {
-	case one.witness != "" && !s.nodes.isRunning(one.witness): // The cluster gets the time to replace a lost process.
+	case p.IsNodeLost, one.witness != "" && !s.nodes.isRunning(one.witness):
+		// The cluster gets the time to replace a lost process. The list may be older than the return of the node.
 		one.stage, one.witness, one.delay = "", "", problemDelay
 	case p.Check == doctor.Degraded && s.isShortOfNodes(program):
 		one.stage = "node lost"
@@ -271,8 +273,7 @@ func (s *situation) isKnown(e entry) bool {
 		return false
 	}
 	isLocal := slices.Equal(e.Witnesses, []string{s.nodes.self})
-	isCutOff := s.nodes.countLost() > len(s.nodes.running())
-	return isLocal || s.nodes.master != "" && !isCutOff
+	return isLocal || s.nodes.master != "" && !s.nodes.isCutOff()
 }
 
 func (s *situation) isDeploying(app string) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 func withEvidence(p doctor.Problem, cause string) doctor.Problem {
@@ -110,23 +111,59 @@ func TestOpeningWaitsForEvidence(t *testing.T) {
 func TestOverdueOpeningIsSentFromNewList(t *testing.T) {
 	onStage(t, func(s *stage) {
 		n1 := s.nodes["n1"]
-		n1.list.set(doctor.List{Problems: []doctor.Problem{failure(doctor.Lost, "n3", "n2")}})
+		listed := withEvidence(failure(doctor.Fatal, "db", "n2"), "exit status 1")
+		n1.list.set(doctor.List{Problems: []doctor.Problem{listed}})
 		s.expect(headStart - time.Second)
 		// The alarm ends the head start of n2, so the message is overdue at once.
-		described := failure(doctor.Lost, "n3", "n2")
-		described.Problem = "n1 cannot reach n3"
-		n1.list.setNext(described)
-		n1.history.Add(history.Record{Name: "n3", Alarm: config.NotifyNodeLost, Text: "n3 is lost"})
-		s.expectText("open node/n3", described.Problem)
+		n1.list.setNext(withEvidence(listed, "table missing"))
+		n1.history.Add(fatal("db"))
+		s.expectText("open program/db", "table missing")
 	})
 }
 
-func TestLossOfReturningNodeIsSentAsLoss(t *testing.T) {
+func TestOnlyLastingLossIsSent(t *testing.T) {
 	onStage(t, func(s *stage) {
-		s.list(doctor.Problem{Severity: doctor.Warning, Check: doctor.Ports, Name: "n2", Problem: "n2 answers"})
 		s.nodes["n1"].history.Add(history.Record{Name: "n2", Alarm: config.NotifyNodeLost, Text: "n2 is lost"})
-		s.expectText("open node/n2", "n1: n2 is lost")
+		s.list(failure(doctor.Lost, "n2", ""))
+		s.expect(problemDelay - time.Second)
+		s.list(doctor.Problem{Severity: doctor.Warning, Check: doctor.Ports, Name: "n2", Problem: "n2 responds"})
+		s.expect(time.Hour)
+
+		s.list(failure(doctor.Lost, "n2", ""))
+		s.expect(problemDelay)
+		got := s.expect(soon, "open node/n2")[0].Events[0]
+		if got.Alarm != config.NotifyNodeLost || got.Event != history.EventNodeLost {
+			s.t.Errorf("got %+v, want the alarm and the event node_lost", got)
+		}
 		s.list()
-		s.expectText("closed node/n2", "resolved: n2 is lost")
+		s.expect(time.Hour, "closed node/n2")
 	})
+}
+
+func TestProcessOfReturnedNodeIsNotSent(t *testing.T) {
+	onStage(t, func(s *stage) {
+		info := process.Info{Group: "db", Name: "db", State: process.Fatal, SpawnErrKind: process.SpawnErrNodeLost}
+		found := doctor.Process(&info, time.Now())
+		found[0].At = "n2"
+		s.list(doctor.Fold(found, doctor.Facts{View: s.nodes["n1"].View(), Now: time.Now()})...)
+		s.expect(time.Second)
+		s.list()
+		s.expect(time.Hour)
+	})
+}
+
+func TestCutOffNodeSendsLossesOnlyWhileTheyLast(t *testing.T) {
+	for offline, want := range map[string][]string{"": {"open node/n1", "open node/n2"}, "n3": nil} {
+		onStage(t, func(s *stage) {
+			losses := []doctor.Problem{failure(doctor.Lost, "n1", ""), failure(doctor.Lost, "n2", "")}
+			s.change(conditions{master: "n1", cutOff: "n3", offline: offline})
+			s.nodes["n3"].list.set(doctor.List{Problems: losses})
+			s.expect(problemDelay+soon, want...)
+			s.change(conditions{master: "n1"})
+			s.nodes["n3"].list.set(doctor.List{Problems: losses[1:]})
+			s.expect(time.Second)
+			s.list()
+			s.expect(quietTime - time.Second)
+		})
+	}
 }

@@ -15,6 +15,7 @@ func TestSlowIncidents(t *testing.T) {
 	for name, tt := range map[string]struct {
 		find             func(v *cluster.View, began time.Time) []doctor.Problem
 		key, cause, next string
+		delay            time.Duration
 	}{
 		"reboot loop": {
 			find: func(v *cluster.View, began time.Time) []doctor.Problem {
@@ -31,7 +32,7 @@ func TestSlowIncidents(t *testing.T) {
 				}
 				return doctor.Nodes(v, doctor.Peers{Reached: map[string]error{"n3": syscall.EHOSTUNREACH}})
 			},
-			key: "node/n3", cause: "it has not come back", next: "supervisorctl why n3",
+			key: "node/n3", cause: "it has not come back", next: "supervisorctl why n3", delay: problemDelay,
 		},
 		"failed renewal": {
 			find: func(_ *cluster.View, began time.Time) []doctor.Problem {
@@ -48,6 +49,7 @@ func TestSlowIncidents(t *testing.T) {
 			onStage(t, func(s *stage) {
 				began := time.Now()
 				s.list(tt.find(s.nodes["n1"].View(), began)...)
+				s.expect(tt.delay)
 				text := s.expect(soon, "open "+tt.key)[0].Text
 				if !strings.Contains(text, tt.cause) || !strings.Contains(text, "Next: "+tt.next) {
 					s.t.Errorf("got %q, want the cause %q and the next step %q", text, tt.cause, tt.next)

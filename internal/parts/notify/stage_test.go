@@ -138,7 +138,7 @@ func defaultSection(host string) config.Notify {
 		Name:            "ops",
 		URL:             secret.URL("http://" + host + ".invalid"),
 		FollowsProblems: true,
-		When:            []string{config.NotifyFatal, config.NotifyNodeLost, config.NotifyRolloutFailed},
+		When:            []string{config.NotifyFatal, config.NotifyRolloutFailed},
 		Gather:          time.Second,
 	}
 }
