@@ -143,39 +143,9 @@ func describeAbsence(p *Problem, v *cluster.View, i *cluster.InstanceView) {
 			p.Problem += "; " + reason
 		}
 		if process.FlappingUntil(i.Losses, false).After(i.TickAt) {
-			p.Evidence = []string{describeLosses(v, i)}
+			p.Evidence = []string{describeLosses(v.Self.Nick, "it", i.Losses)}
 		}
 	}
-}
-
-// FlappingNodes reports the running nodes that have been lost as often as a flapping program is restarted.
-func FlappingNodes(v *cluster.View, now time.Time) (found []Problem) {
-	for _, i := range v.Instances {
-		until := process.FlappingUntil(i.Losses, false)
-		if i.State != cluster.InstanceRunning || i.KeepUnmovable || !now.Before(until) {
-			continue
-		}
-		found = append(found, Problem{
-			Severity: Warning,
-			Name:     i.Nick,
-			Check:    Lost,
-			Instance: FlappingInstance,
-			Problem:  i.Nick + " is flapping: it is lost again and again",
-			Impact:   "each loss interrupts its programs and its visitors",
-			Evidence: []string{describeLosses(v, i)},
-			Hint:     "look in its system log for reboots, a lack of memory or network faults, and drain it meanwhile",
-			Command:  "supervisorctl drain " + i.Nick,
-			Until:    until,
-			Urgent:   true,
-		})
-	}
-	return found
-}
-
-func describeLosses(v *cluster.View, i *cluster.InstanceView) string {
-	first, last := i.Losses[0], i.Losses[len(i.Losses)-1]
-	return fmt.Sprintf("%s has lost it %d times within %v, last at %s", v.Self.Nick, len(i.Losses),
-		last.Sub(first).Round(time.Second), last.UTC().Format("15:04:05 MST"))
 }
 
 func unixSeconds(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }

@@ -20,7 +20,7 @@ func TestSlowIncidents(t *testing.T) {
 		"reboot loop": {
 			find: func(v *cluster.View, began time.Time) []doctor.Problem {
 				v.Instance("n3").Losses = []time.Time{began.Add(-2 * time.Minute), began.Add(-time.Minute), began}
-				return doctor.FlappingNodes(v, time.Now())
+				return doctor.FlappingNodes(v, map[string]doctor.Losses{"n2": doctor.LossesIn(v)}, time.Now())
 			},
 			key: "node/n3", cause: "3 times within 2m", next: "supervisorctl drain n3",
 		},

@@ -38,7 +38,8 @@ type testNode struct {
 	nick     string
 	views    chan *cluster.View
 
-	own []doctor.Problem
+	own    []doctor.Problem
+	losses doctor.Losses
 	// lossReason is the result of a connection test if the node is lost, and otherwise nil.
 	lossReason              error
 	isFrozen, isDiskHanging bool
@@ -128,6 +129,7 @@ func (n *testNode) makeView() *cluster.View {
 			State:    cluster.InstanceRunning,
 			Modes:    cluster.Modes{Master: n.cluster.master},
 			TickAt:   time.Unix(0, 0),
+			Losses:   n.losses[other.nick],
 		}
 		if other.lossReason != nil {
 			i.State, i.DownReason.Kind = cluster.InstanceStopped, cluster.WasLost

@@ -133,6 +133,7 @@ func (e *exchange) gather(ctx context.Context, d depth, withReports bool) summar
 	}
 	facts.Versions, facts.Commits = e.network.Builds()
 	all.Wait()
+	losses := map[string]doctor.Losses{}
 	for n, i := range v.Instances {
 		r := responses[n]
 		s.Reported = append(s.Reported, r.Report.Problems...)
@@ -142,13 +143,14 @@ func (e *exchange) gather(ctx context.Context, d depth, withReports bool) summar
 		}
 		if r.Rules != nil {
 			facts.Rules[i.Identifier] = *r.Rules
+			losses[i.Identifier] = r.Losses
 		}
 		isMember := i.Availability < cluster.Withdrawn && i.DownReason.Kind != cluster.WasRevoked
 		if isMember && !r.Report.IsComplete {
 			s.Unknown = append(s.Unknown, i.Nick)
 		}
 	}
-	s.Nodes = append(doctor.Nodes(v, facts), doctor.FlappingNodes(v, time.Now())...)
+	s.Nodes = append(doctor.Nodes(v, facts), doctor.FlappingNodes(v, losses, time.Now())...)
 	return s
 }
 
@@ -199,7 +201,7 @@ func (e *exchange) serve(ctx context.Context, identifier string, q request) (r r
 		if findMerger(v).Identifier == identifier {
 			l.seen.adopt(q.Since)
 		}
-		r = response{Report: l.makeReport(ctx, d), Rules: new(e.network.rulesSum())}
+		r = response{Report: l.makeReport(ctx, d), Rules: new(e.network.rulesSum()), Losses: doctor.LossesIn(v)}
 	case topicSummary:
 		if findMerger(v) != v.Self {
 			return r, errNotMerger
@@ -247,6 +249,7 @@ func (e *exchange) isWatched(t topic) bool {
 func (e *exchange) announce(ctx context.Context, t topic, now response) {
 	if t == topicReport {
 		now.Rules = new(e.network.rulesSum())
+		now.Losses = doctor.LossesIn(e.lister.view())
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -256,3 +256,22 @@ func TestPanicOfACheckIsAProblem(t *testing.T) {
 		c.expect(c.nodes[0].Refresh(t.Context()), "n0: versions///panic")
 	})
 }
+
+func TestDeafMasterIsTheFlappingNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestCluster(t, 3)
+		_, stop := c.nodes[0].Watch()
+		defer stop()
+		thrice := []time.Time{time.Now(), time.Now(), time.Now()}
+		c.changeView(func() { c.nodes[0].losses = doctor.Losses{"n1": thrice, "n2": thrice} })
+		time.Sleep(5 * roundInterval)
+		c.expect(c.nodes[0].Latest(), "n0:")
+		c.changeView(func() {
+			for _, n := range c.nodes[1:] {
+				n.losses = doctor.Losses{"n0": thrice}
+			}
+		})
+		time.Sleep(5 * roundInterval)
+		c.expect(c.nodes[0].Latest(), "n0: lost/n0//flapping")
+	})
+}

@@ -36,6 +36,8 @@ type response struct {
 	Summary summary `json:"summary,omitzero"`
 	// Rules accompanies a report. It is the checksum of the node's rules, or nil if that is unknown.
 	Rules *string `json:"rules,omitempty"`
+	// Losses accompanies a report too. It is nil only from an earlier release.
+	Losses doctor.Losses `json:"losses,omitzero"`
 }
 
 // A report has the problems that one node has found by its own checks.

@@ -38,14 +38,14 @@ class Site:
             sections = f"[notify:ops]\nurl=http://{LAPTOP.address}:{port}/\ngather=2\n[dns_server]\n"
             Path(host.disk, "lib/etc/conf.d/site.conf").write_text(sections)
 
-    def form(self) -> None:
+    def form(self, timeouts: str = TIMEOUTS) -> None:
         """Forms the cluster with `cluster init` and `join`."""
         founder = self.hosts[0]
         for host in self.hosts:
             command = "cluster init" if host is founder else f"join {founder.token()}"
             host.tool(f"{command} --yes").checked(f"{command} on {host}")
             with open(f"{host.disk}/lib/etc/conf.d/supvisors-cluster.conf", "a") as conf:
-                conf.write(TIMEOUTS)
+                conf.write(timeouts)
             host.boot()
         need(whole(*self.hosts), "the cluster does not form")
         self.token = self.create_token("on-call")

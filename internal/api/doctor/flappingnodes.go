@@ -1,0 +1,121 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Losses has the last few times at which one node has lost each of the others, by identifier and oldest first.
+type Losses map[string][]time.Time
+
+// LossesIn returns the losses that the node with the given view has seen. The result is never nil.
+func LossesIn(v *cluster.View) Losses {
+	losses := Losses{}
+	for _, i := range v.Instances {
+		if len(i.Losses) > 0 {
+			losses[i.Identifier] = i.Losses
+		}
+	}
+	return losses
+}
+
+// FlappingNodes reports the running nodes that most other nodes have lost as often as a flapping program is restarted.
+// The count of a single node is not enough, because a node whose own network pauses loses its healthy peers.
+//
+// reported has an entry for each other node that has responded, by identifier. The entry is nil if the node's release
+// does not report its losses.
+func FlappingNodes(v *cluster.View, reported map[string]Losses, now time.Time) (found []Problem) {
+	r := lossReports{view: v, own: LossesIn(v), others: reported}
+	for _, i := range v.Instances {
+		if i.State != cluster.InstanceRunning || i.KeepUnmovable {
+			continue
+		}
+		p, isFlapping := r.judgeNode(i, now)
+		if isFlapping && !slices.ContainsFunc(found, func(other Problem) bool { return other.Name == p.Name }) {
+			found = append(found, p)
+		}
+	}
+	return found
+}
+
+// lossReports holds the losses that each node has seen.
+type lossReports struct {
+	view   *cluster.View
+	own    Losses
+	others map[string]Losses
+}
+
+func (r lossReports) seenBy(i *cluster.InstanceView) (losses Losses, hasResponded bool) {
+	if i == r.view.Self {
+		return r.own, true
+	}
+	losses, hasResponded = r.others[i.Identifier]
+	return losses, hasResponded
+}
+
+// judgeNode returns the problem of the node i, if that node or the only link to it is flapping.
+func (r lossReports) judgeNode(i *cluster.InstanceView, now time.Time) (p Problem, isFlapping bool) {
+	// count is the number of nodes that have lost i repeatedly. The problem quotes the last of them.
+	var count int
+	var witness *cluster.InstanceView
+	var times []time.Time
+	for _, other := range r.view.Instances {
+		if losses, _ := r.seenBy(other); now.Before(process.FlappingUntil(losses[i.Identifier], false)) {
+			count++
+			witness, times = other, losses[i.Identifier]
+		}
+	}
+	if count == 0 || 2*count <= r.countWitnesses(i, times[0]) {
+		return Problem{}, false
+	}
+	p = Problem{
+		Severity: Warning,
+		Name:     i.Nick,
+		Check:    Lost,
+		Instance: FlappingInstance,
+		Problem:  i.Nick + " is flapping: it is lost again and again",
+		Impact:   "each loss interrupts its programs and its visitors",
+		Evidence: []string{describeLosses(witness.Nick, i.Nick, times)},
+		Hint:     "look in its system log for reboots, a lack of memory or network faults, and drain it meanwhile",
+		Command:  "supervisorctl drain " + i.Nick,
+		Until:    process.FlappingUntil(times, false),
+		Urgent:   true,
+	}
+	if count > 1 {
+		return p, true
+	}
+	// If two nodes lose each other, only a third could tell which of them is at fault.
+	losses, hasResponded := r.seenBy(i)
+	if slices.ContainsFunc(losses[witness.Identifier], times[0].Before) {
+		a, b := min(i.Nick, witness.Nick), max(i.Nick, witness.Nick)
+		p.Name = a + "," + b
+		p.Problem = fmt.Sprintf("the link between %s and %s is flapping: they lose each other again and again", a, b)
+		p.Impact = "each loss interrupts their programs and their visitors"
+		p.Hint = "look in the system logs of both hosts for a lack of memory or network faults"
+		p.Command = "supervisorctl history"
+	}
+	return p, hasResponded
+}
+
+// countWitnesses returns how many nodes could have reported losses of the node i since a time. That includes a node
+// which has become unreachable meanwhile, because the local node may be the one that is cut off.
+func (r lossReports) countWitnesses(i *cluster.InstanceView, since time.Time) (count int) {
+	for _, other := range r.view.Instances {
+		losses, hasResponded := r.seenBy(other)
+		isOutdated := hasResponded && losses == nil
+		if other != i && !isOutdated && (other.State == cluster.InstanceRunning || other.TickAt.After(since)) {
+			count++
+		}
+	}
+	return count
+}
+
+func describeLosses(witness, lost string, times []time.Time) string {
+	first, last := times[0], times[len(times)-1]
+	return fmt.Sprintf("%s has lost %s %d times within %v, last at %s", witness, lost, len(times),
+		last.Sub(first).Round(time.Second), last.UTC().Format("15:04:05 MST"))
+}
