@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -11,15 +12,20 @@ import (
 )
 
 // A ProofLog remembers which of a node's processes have worked since their last deploy. A job has worked if a run has
-// succeeded, and a service if a run was healthy for provingRun. It is not safe for concurrent use.
+// succeeded, and a service if a run was healthy for provingRun. The proof of a secret outlasts deploys, because they do
+// not change its value. A ProofLog is not safe for concurrent use.
 type ProofLog map[process.Namespec]*proof
 
 type proof struct {
+	// program is the same for all replicas of a program.
+	program process.Namespec
 	// version identifies the code of an app, and rollout that of a release or a set.
 	version int
 	rollout string
 	// goodStart is the start of the latest run that has worked, or zero.
 	goodStart time.Time
+	// earlierGoodStart is the last goodStart of the earlier versions.
+	earlierGoodStart time.Time
 	// judgedStart is the start of the last run that was judged. A run counts only until its first failure.
 	judgedStart time.Time
 	// longestFailed is the length of the longest run that has ended in a failure.
@@ -34,9 +40,12 @@ func (l ProofLog) Record(i *process.Info, from process.State, spec *process.Spec
 		return
 	}
 	p := l[name]
-	if p == nil || p.version != i.Version || i.Version == 0 && p.rollout != i.Rollout.Name {
-		p = &proof{version: i.Version, rollout: i.Rollout.Name}
+	if p == nil {
+		p = &proof{program: process.Namespec{Group: i.Group, Process: spec.Program}}
 		l[name] = p
+	}
+	if p.version != i.Version || i.Version == 0 && p.rollout != i.Rollout.Name {
+		*p = proof{program: p.program, version: i.Version, rollout: i.Rollout.Name, earlierGoodStart: p.lastGoodStart()}
 	}
 	isHealthy := i.State == process.Running && i.Unhealthy.Reason == ""
 	switch {
@@ -48,6 +57,9 @@ func (l ProofLog) Record(i *process.Info, from process.State, spec *process.Spec
 		p.judgeRun(i, spec, now)
 	}
 }
+
+// lastGoodStart returns the start of the latest run that has worked with any version, or zero.
+func (p *proof) lastGoodStart() time.Time { return cmp.Or(p.goodStart, p.earlierGoodStart) }
 
 // judgeRun records a run of a service that has just ended or become unhealthy.
 func (p *proof) judgeRun(i *process.Info, spec *process.Spec, now time.Time) {
@@ -75,17 +87,36 @@ func (l ProofLog) ForgetGroup(group string) {
 	maps.DeleteFunc(l, func(name process.Namespec, _ *proof) bool { return name.Group == group })
 }
 
-// Annotate marks the symptoms of the processes that have worked, and the secrets with which they did.
+// Annotate marks the symptoms of the processes that have worked, and the secrets with which their programs did.
 func (l ProofLog) Annotate(symptoms []Symptom) {
 	for i := range symptoms {
 		s := &symptoms[i]
 		p := l[process.ParseNamespec(s.Process)]
 		// A leak takes time to show, so a long run does not clear its version.
-		if p != nil && p.version == s.Version && !p.goodStart.IsZero() && !s.isAboutMemory() {
+		if p == nil || s.isAboutMemory() {
+			continue
+		}
+		if p.version == s.Version && !p.goodStart.IsZero() {
 			s.HasWorked = true
-			s.clearSecretsBefore(p.goodStart)
+		}
+		for _, sibling := range l { // The first replica to fail in a deploy may be a spare, which has no past.
+			if sibling.program == p.program {
+				s.clearSecretsBefore(sibling.lastGoodStart())
+			}
 		}
 	}
+}
+
+// hasGoodRunWith reports whether a replica has got a secret at least provingRun before the first failure, and is still
+// healthy. A ProofLog does not have such a run yet. The incident must have a symptom.
+func (in *incident) hasGoodRunWith(c SecretChange) bool {
+	return slices.ContainsFunc(in.program.Replicas, func(r cluster.ReplicaView) bool {
+		if r.Info == nil || r.Info.State != process.Running || r.Info.Unhealthy != "" {
+			return false
+		}
+		start := fromUnixSeconds(r.Info.Start)
+		return !in.program.Options.IsJob && c.Time.Before(start) && in.symptoms[0].First.Sub(start) > provingRun
+	})
 }
 
 // clearSecretsBefore marks the secrets that a good run has got as unlikely causes.
@@ -114,9 +145,7 @@ func requestSymptom(program *cluster.ProgramView, f RequestFailures, facts *Fact
 			s.Started = fromUnixSeconds(r.Info.Start)
 		}
 	}
-	if s.HasWorked && earliest(f.LastGood, f.Since).Sub(s.Started) > provingRun {
-		s.clearSecretsBefore(s.Started)
-	}
+	s.clearSecretsBefore(f.GoodStart)
 	// The correction of a secret overwrites the time of the mistake, which must not shift the blame to the version.
 	if latest := recentSecrets(facts.View.Settings, app, facts.Now); latest != nil && latest[0].Time.After(f.Since) {
 		s.HasWorked = f.Good > 0

@@ -47,6 +47,58 @@ func TestProofs(t *testing.T) {
 	}
 }
 
+func TestSecretStaysProvenAcrossDeploys(t *testing.T) {
+	log, start := ProofLog{}, time.Now()
+	now := start.Add(20 * time.Minute)
+	good := process.Info{Group: "shop", Name: "api_0", Version: 2, Start: start, State: process.Stopping}
+	log.Record(&good, process.Running, &process.Spec{Program: "api"}, now)
+	secrets := []SecretChange{{Name: "NEW", Time: start.Add(time.Second)}, {Name: "OLD", Time: start.Add(-time.Second)}}
+	for _, version := range []int{3, 2} {
+		for name, program := range map[string]string{"api_0": "api", "api_1": "api", "mail_0": "mail"} {
+			failed := process.Info{Group: "shop", Name: name, Version: version, Start: now, State: process.Backoff}
+			log.Record(&failed, process.Starting, &process.Spec{Program: program}, now)
+			got := []Symptom{{Process: "shop:" + name, Version: version, Secrets: secrets}}
+			log.Annotate(got)
+			if s := got[0]; s.HasWorked || s.Secrets[0].IsUnlikely || s.Secrets[1].IsUnlikely != (program == "api") {
+				t.Errorf("got %+v, want a proof only for the secret OLD and the program api", s)
+			}
+		}
+	}
+}
+
+func TestRunningReplicaProvesSecret(t *testing.T) {
+	for name, tt := range map[string]struct {
+		// The good replica starts, and the other one fails, so long after the change of the secret.
+		start, failure time.Duration
+		isBlamed       bool
+	}{
+		"long run":  {start: time.Second, failure: 20 * time.Minute},
+		"short run": {start: time.Second, failure: 30 * time.Second, isBlamed: true},
+		"old value": {start: -time.Second, failure: 20 * time.Minute, isBlamed: true},
+	} {
+		s := newStage(t)
+		s.set("shop", settings.Secret, "DB")
+		s.program.Replicas[0].Info.Start = float64(s.Now.Add(tt.start).Unix())
+		s.pass(tt.failure)
+		s.enter(1, "n2", process.Backoff)
+		if p := s.list(1)[0]; (p.Command == "supervisorctl secret set shop DB") != tt.isBlamed {
+			t.Errorf("%s: got %+v, want the secret blamed: %v", name, p, tt.isBlamed)
+		}
+	}
+}
+
+func TestDeployDuringOutageBlamesNoProvenSecret(t *testing.T) {
+	s := newStage(t)
+	s.set("shop", settings.Secret, "DB")
+	f := RequestFailures{GoodStart: s.Now.Add(time.Second), Since: s.Now.Add(20 * time.Minute), Requests: 90, Failed: 90}
+	s.pass(21 * time.Minute)
+	s.Rollouts[0].Clock = s.Now.UnixMicro()
+	s.program.Replicas[0].Info.Start = float64(s.Now.Unix())
+	if p := FailingRequests(s.program, f, s.Facts); p.Command != "supervisorctl logs shop:api" {
+		t.Errorf("got %+v, want the logs", p)
+	}
+}
+
 func TestProvenVersionLeadsToLogs(t *testing.T) {
 	s := newStage(t)
 	s.enter(1, "n2", process.Backoff)
@@ -86,7 +138,10 @@ func TestSuspectOfRequests(t *testing.T) {
 		s.set("shop", settings.Secret, "DB")
 		s.program.Replicas[0].Info.Start = float64(s.Now.Add(tt.start).Unix())
 		s.pass(tt.serves + 2*time.Second)
-		f := RequestFailures{Since: s.Now, Requests: 90, Failed: 30, Good: tt.good, LastGood: s.Now}
+		f := RequestFailures{Since: s.Now, Requests: 90, Failed: 30, Good: tt.good}
+		if tt.serves > 0 {
+			f.GoodStart = fromUnixSeconds(s.program.Replicas[0].Info.Start)
+		}
 		if p := FailingRequests(s.program, f, s.Facts); p.Command != "supervisorctl "+tt.want || p.Change == nil {
 			t.Errorf("%s: got %+v, want %q", name, p, tt.want)
 		}

@@ -16,9 +16,10 @@ type RequestFailures struct {
 	Abandoned uint64
 	// Paths has a line for each of the most frequent failures.
 	Paths []string
-	// Good counts the requests that the version had served well, and LastGood is the time of the last one.
-	Good     uint64
-	LastGood time.Time
+	// Good counts the requests that the version had served well.
+	Good uint64
+	// GoodStart is the start of the latest replica that has served well, with any version, or zero.
+	GoodStart time.Time
 }
 
 // FailingRequests returns the problem of a program that runs, but keeps failing requests.

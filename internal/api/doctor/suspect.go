@@ -200,7 +200,8 @@ func (in *incident) suspectSecret(p *Problem, deploy *suspect) *suspect {
 	var names []string
 	s := &suspect{Change: Change{Kind: ChangeSecret}}
 	for _, c := range in.changedSecrets(p, deploy) {
-		if !c.IsUnlikely || strings.Contains(output, c.Name) {
+		isUnlikely := c.IsUnlikely || p.Check != Requests && in.hasGoodRunWith(c)
+		if !isUnlikely || strings.Contains(output, c.Name) {
 			names = append(names, c.Name)
 			s.Time = c.Time
 		}

@@ -80,6 +80,8 @@ type Replica struct {
 	Port    int `json:"port,omitempty"`
 	PID     int `json:"pid,omitempty"`
 	Version int `json:"version"`
+	// Start is the Unix time at which the process has started. Only the daemon needs it.
+	Start float64 `json:"-"`
 	// Entries are the entries of the replica's version. If there are none, it serves those of the program.
 	Entries   []domain.Entry `json:"entries,omitempty"`
 	IsHealthy bool           `json:"healthy,omitempty"`

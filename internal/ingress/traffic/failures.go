@@ -29,6 +29,8 @@ var periodLengths = [...]time.Duration{10 * time.Second, time.Minute}
 type Failures struct {
 	Since time.Time
 	Good  GoodSpell
+	// GoodStart is the start of the latest replica that has served well, with any version, or zero.
+	GoodStart time.Time
 	// Tally covers the time since then, but at most five minutes unless all requests have failed.
 	Tally
 	// Abandoned counts the failed requests whose visitors gave up.

@@ -24,6 +24,7 @@ type program struct {
 	regressed series
 	failures  failureDetector
 	versions  []*version
+	proof     startProof
 }
 
 type version struct {
@@ -59,6 +60,7 @@ func (p *program) findVersion(number int) *version {
 // setReplicas notes which versions serve.
 func (p *program) setReplicas(running []route.Replica) {
 	p.isServing = len(running) > 0
+	p.proof.setReplicas(running)
 	serves := map[int]bool{}
 	for _, r := range running {
 		serves[r.Version] = true
@@ -88,6 +90,7 @@ func (p *program) add(now time.Time, c route.ProgramCounts) {
 	if p.isServing { // Otherwise a user has stopped the program, or its replicas have a problem of their own.
 		p.failures.add(now, c)
 		p.regressed.add(now, Tally{Failed: c.Regressed})
+		p.proof.add(now, tallyResponses(c))
 		if v := p.soleVersion(now); v != nil {
 			v.goodEntered.add(now, tallyResponses(c))
 			p.addToStreak(now, v, c)

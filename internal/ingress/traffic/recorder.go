@@ -120,6 +120,7 @@ func (r *Recorder) LastingFailures() map[process.Namespec]Failures {
 			f.Good = p.goodSpell(time.Now())
 			f.regressed = p.regressed.sum(f.Since.Add(-time.Second), time.Now()).Failed
 			f.lastRegressed = p.regressed.lastTime()
+			f.GoodStart = p.proof.goodStart
 			failing[name] = f
 		}
 	}

@@ -107,7 +107,7 @@ func requestProblems(c clusterState, failing map[process.Namespec]traffic.Failur
 			facts := doctor.RequestFailures{Node: c.Self.Nick, Since: f.Since, Requests: f.Requests, Failed: f.Failed}
 			facts.Abandoned = f.Abandoned
 			facts.Paths = describePaths(f.Paths, c.Settings.SecretValues(program.Name.Group))
-			facts.Good, facts.LastGood = f.Good.Requests, f.Good.Last
+			facts.Good, facts.GoodStart = f.Good.Requests, f.GoodStart
 			changes := doctor.Facts{View: c.View, Rollouts: c.rollouts, Now: time.Now()}
 			found = append(found, doctor.FailingRequests(program, facts, changes))
 		}

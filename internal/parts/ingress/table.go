@@ -148,6 +148,7 @@ func (a *appRoutes) buildProgram(p *cluster.ProgramView) route.Program {
 			Node:      r.Nick,
 			Port:      r.Info.Replica.Port,
 			PID:       r.Info.PID,
+			Start:     r.Info.Start,
 			Version:   r.Info.Replica.Version,
 			IsHealthy: r.Info.Unhealthy == "",
 		}
