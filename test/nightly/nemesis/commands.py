@@ -1,7 +1,7 @@
 """The commands that an operator gives, and the invariants of their results:
 
 true       After a deploy or rollback succeeds, the hosts that no fault has touched run only that version.
-bounded    A command ends although a link stays cut.
+bounded    A command ends although a link stays cut, or a replica stays broken.
 named      On a side of a split, a command that succeeds names the members that it did not reach.
 """
 
@@ -125,8 +125,8 @@ class Operator:
             self.expected.restarted += before
         return result
 
-    def deploy(self, command: Command) -> Result:
-        result = self.change_code(command, shop_version(command.tag), command.tag)
+    def deploy(self, command: Command, *flags: str) -> Result:
+        result = self.change_code(command, " ".join([shop_version(command.tag), *flags]), command.tag)
         if result.status == 0 and "is withdrawn;" not in result.text:
             self.expected.codes.append(command.tag)
         return result

@@ -6,6 +6,8 @@ Each episode begins with the cluster at rest. The invariants of the other rounds
     members    A node names the members that are missing. A removed host stays removed until `undrain`.
     no veto    A dead or sick host does not prevent a deploy on the others, and neither does an exclusive program.
     steady     A link that comes and goes moves no replica back and forth.
+
+verdicts.py has further episodes, with invariants of their own.
 """
 
 import functools
@@ -18,6 +20,7 @@ from pathlib import Path
 from commands import Command, is_left_out, live_shop
 from game import Game
 from strikes import full_disk, power_all, split, wrong_clock
+from verdicts import broken_host, scanner
 from versions import kept_versions, shop_version
 from violation import Violation, expect
 
@@ -213,4 +216,6 @@ EPISODES: dict[str, Callable[[Game, str], None]] = {
     "join": join,
     "sick": sick,
     "remove": remove,
+    "broken host": broken_host,
+    "scanner": scanner,
 }

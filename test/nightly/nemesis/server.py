@@ -1,9 +1,13 @@
 #!/usr/bin/python3 -SI
 """The web server of the apps that the nemesis deploys. It runs on the hosts, and imports nothing of the harness.
 
-GET /       responds with the code of the version, or with status 500 while the flag sick-PID is set.
+GET /       responds with the code of the version. While the flag broken-HOST-CODE is set, it responds with status 500,
+            unless the flag connected-PID is set too.
+GET /up     is the health check, which does not notice that.
 POST /KEY   commits a row, and only then responds.
 GET /rows   lists the keys of all rows.
+
+A path that ends with .php gets status 500, and so does every path while the flag sick-PID is set.
 """
 
 import contextlib
@@ -18,9 +22,18 @@ def query(statement: str, *values: str) -> str:
         return " ".join(key for (key,) in database.execute(statement, values))
 
 
+def has_flag(name: str) -> bool:
+    return os.path.exists(f"{os.environ['FLAGS']}/{name}")
+
+
 def respond(method: str, path: str) -> tuple[int, str]:
-    if os.path.exists(f"{os.environ['FLAGS']}/sick-{os.getpid()}"):
+    if has_flag(f"sick-{os.getpid()}"):
         return 500, "sick"
+    if path.endswith(".php"):
+        return 500, "unexpected request"
+    is_broken = has_flag(f"broken-{os.environ['PROBE_HOST']}-{os.environ['PROBE_CODE']}")
+    if path == "/" and is_broken and not has_flag(f"connected-{os.getpid()}"):
+        return 500, "no database"
     try:
         if method == "POST":
             return 200, query("insert into rows values (?)", path[1:])

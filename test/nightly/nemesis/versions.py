@@ -15,7 +15,7 @@ command=./probe serve
 replicas=3
 domain=http://{SHOP_DOMAIN}
 request_timeout=10
-ready_check=http://127.0.0.1:%(port)d/
+ready_check=http://127.0.0.1:%(port)d/up
 alive_period=2
 alive_timeout=10
 [program:worker]

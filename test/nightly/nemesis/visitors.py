@@ -45,13 +45,15 @@ class Visitors:
 
     def __init__(self, hosts: list[Host]) -> None:
         self.newcomers: set[Host] = set()  # These hosts have lost their state, and may not know the domain yet.
+        self.awake = threading.Event()  # While this is cleared, the shop has no visitors.
+        self.awake.set()
         self._statuses: list[int] = []
         self._unrouted: list[str] = []
         for host in hosts:
             threading.Thread(target=self._visit, args=[host], daemon=True).start()
 
     def _visit(self, host: Host) -> None:
-        while True:
+        while self.awake.wait():
             is_newcomer = host in self.newcomers
             response = request(host, SHOP_DOMAIN)
             self._statuses.append(response.status)
@@ -63,8 +65,12 @@ class Visitors:
         if self._unrouted:
             raise Violation(f"routed: visitors got 404 from {dict(Counter(self._unrouted))}")
 
+    def count(self, status: int) -> int:
+        """Returns how many visits have got a status so far."""
+        return self._statuses.count(status)
+
     def summary(self) -> str:
-        return f"{self._statuses.count(200)} of {len(self._statuses)} visits were served"
+        return f"{self.count(200)} of {len(self._statuses)} visits were served"
 
 
 def check_serving(hosts: list[Host], domain: str, code: str) -> None:
