@@ -30,6 +30,8 @@ type proof struct {
 	judgedStart time.Time
 	// longestFailed is the length of the longest run that has ended in a failure.
 	longestFailed time.Duration
+	// isAtGate is true while the process runs, but its page has not been good yet.
+	isAtGate bool
 }
 
 // Record records a change of the state or the health of a process, whose previous state was from.
@@ -48,7 +50,10 @@ func (l ProofLog) Record(i *process.Info, from process.State, spec *process.Spec
 		*p = proof{program: p.program, version: i.Version, rollout: i.Rollout.Name, earlierGoodStart: p.lastGoodStart()}
 	}
 	isHealthy := i.State == process.Running && i.Unhealthy.Reason == ""
+	wasAtGate := p.isAtGate
+	p.isAtGate = i.Gate != (process.Gate{})
 	switch {
+	case wasAtGate: // A run without a good page proves nothing, however long it lasts.
 	case spec.RunsOnSchedule():
 		if i.State == process.Exited && i.Expected {
 			p.goodStart = i.Start
@@ -111,7 +116,7 @@ func (l ProofLog) Annotate(symptoms []Symptom) {
 // healthy. A ProofLog does not have such a run yet. The incident must have a symptom.
 func (in *incident) hasGoodRunWith(c SecretChange) bool {
 	return slices.ContainsFunc(in.program.Replicas, func(r cluster.ReplicaView) bool {
-		if r.Info == nil || r.Info.State != process.Running || r.Info.Unhealthy != "" {
+		if r.Info == nil || r.Info.State != process.Running || r.Info.Unhealthy != "" || r.Gate() != (process.Gate{}) {
 			return false
 		}
 		start := fromUnixSeconds(r.Info.Start)

@@ -87,6 +87,31 @@ func TestRunningReplicaProvesSecret(t *testing.T) {
 	}
 }
 
+func TestWaitAtGateProvesNothing(t *testing.T) {
+	for _, isAdmitted := range []bool{false, true} {
+		s, proofs, spec := newStage(t), ProofLog{}, &process.Spec{Program: "api"}
+		s.set("shop", settings.Secret, "DB")
+		i := process.Info{Group: "shop", Name: "api_0", Version: 2, Start: s.Now.Add(time.Second), State: process.Running}
+		i.Gate.IsWithheld, i.Unhealthy.Reason = true, "its page gives status 500"
+		s.pass(2 * provingRun)
+		proofs.Record(&i, process.Starting, spec, s.Now)
+		proofs.Record(&i, process.Running, spec, s.Now)
+		s.logs["n1"].RecordHealth(&i, s.View.Settings, s.Now)
+		got := s.logs["n1"].List(s.Now)
+
+		i.Gate, i.Unhealthy = process.Gate{}, process.Unhealthy{}
+		if isAdmitted {
+			proofs.Record(&i, process.Running, spec, s.Now)
+		}
+		i.State = process.Stopping
+		proofs.Record(&i, process.Running, spec, s.Now.Add(2*provingRun))
+		proofs.Annotate(got)
+		if got[0].HasWorked != isAdmitted || got[0].Secrets[0].IsUnlikely != isAdmitted {
+			t.Errorf("got %+v, want a proof: %v", got[0], isAdmitted)
+		}
+	}
+}
+
 func TestDeployDuringOutageBlamesNoProvenSecret(t *testing.T) {
 	s := newStage(t)
 	s.set("shop", settings.Secret, "DB")

@@ -35,7 +35,8 @@ type SecretChange struct {
 // judgeSecrets returns a copy of s.Secrets with IsUnlikely set. The run i is the first or second to fail in the series,
 // and is not yet recorded in s.
 func (s *Symptom) judgeSecrets(i *process.Info, now time.Time) []SecretChange {
-	isJob := i.Outcome.Result != "" // A failed run of a job proves nothing, however long it took.
+	// A failed run of a job proves nothing, however long it took, and neither does the wait for a good page.
+	canProve := i.Outcome.Result == "" && i.Gate == (process.Gate{}) && i.SpawnErrKind != process.SpawnErrBadPage
 	changes := slices.Clone(s.Secrets)
 	for n, c := range changes {
 		start, end := i.Start, now
@@ -43,7 +44,7 @@ func (s *Symptom) judgeSecrets(i *process.Info, now time.Time) []SecretChange {
 		if s.Count > 0 && (c.Time.Before(s.Started) || c.Time.Before(s.Last) && s.how == i.How) {
 			start, end = s.Started, s.Last
 		}
-		changes[n].IsUnlikely = !c.Time.Before(start) || !isJob && end.Sub(start) > provingRun
+		changes[n].IsUnlikely = !c.Time.Before(start) || canProve && end.Sub(start) > provingRun
 	}
 	return changes
 }
