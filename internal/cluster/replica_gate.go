@@ -8,7 +8,7 @@ import (
 )
 
 // The node of a starting replica compares its page with that of other replicas, and publishes a process.Gate. This
-// file tells that node which starts a restart or a move has caused, and undoes a move whose successor fails.
+// file informs that node if a replica starts because of a restart or a move, and rolls back a move whose successor fails.
 //
 // The order that stops a replica carries a Succession. The holder publishes it, so that it follows the replica to
 // its next node under any Master.

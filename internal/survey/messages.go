@@ -26,7 +26,7 @@ func (s Survey) Explain(c Command, a Action) (messages []Message) {
 		}
 		m := Message{Place: first.Place, Problem: s.describeProblem(c, findings[:count]), Remedy: s.advise(c, first)}
 		if len(first.Items) > 0 {
-			m.Remedy += ", or set disposable=" + disposable + " if it may be lost"
+			m.Remedy += ", or set disposable=" + disposable + " if you can afford to lose that"
 		}
 		messages = append(messages, m)
 		findings = findings[count:]
@@ -52,7 +52,7 @@ func (s Survey) describeProblem(c Command, findings []Finding) string {
 	case c == Drain:
 		return fmt.Sprintf("%s has written %s on %s, which other nodes do not have", s.App, files, s.Node)
 	case !c.SwitchesVersion() && findings[0].Kind == WrittenSQLite:
-		return fmt.Sprintf("%s has written %s on %s, which is missing from its data", s.App, files, s.Node)
+		return fmt.Sprintf("%s has written %s on %s, which is missing from its saves, copies and moves", s.App, files, s.Node)
 	case !c.SwitchesVersion():
 		return fmt.Sprintf("%s has written files outside its data, which stay behind in %q on %s", s.App,
 			listPaths(findings), s.Node)
@@ -61,7 +61,7 @@ func (s Survey) describeProblem(c Command, findings []Finding) string {
 	case place == InHome:
 		return "user: the app has written " + files + ", but this version has another HOME"
 	}
-	return "the app uses " + files + ", which this version does not list"
+	return "the app uses " + files + ", which this version does not list in shared or state_directory"
 }
 
 // advise returns a clause that says how to keep the files of a finding.

@@ -15,7 +15,7 @@ const (
 	Relocate
 	// Drain also stands for remove-node and rebalance.
 	Drain
-	// DataMove also gives the warnings of the list of data and of a copy, which are its refusals.
+	// DataMove also applies when data is listed or copied. Those operations warn of the files that would refuse a move.
 	DataMove
 	DataSave
 	Doctor

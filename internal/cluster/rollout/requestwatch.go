@@ -84,7 +84,7 @@ func (w *RequestWatch) Step(now time.Time, total RequestTally, requestTimeout ti
 	}
 	switch found, reason := t.findSigns(isOver, w.suspected); {
 	case found&w.suspected != 0:
-		return &RequestsError{Tally: t, Reason: joinClauses(reason, "this was a second look after earlier failures")}
+		return &RequestsError{Tally: t, Reason: joinClauses(reason, "requests had failed earlier, and failed again in a second look")}
 	case found != 0: // Each further look adds a kind of sign, so the looks come to an end.
 		w.suspected |= found
 		w.suspicion = joinClauses(t.String(), reason)

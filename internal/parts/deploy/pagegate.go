@@ -128,5 +128,5 @@ func (g *pageGate) describe(hasSibling bool) string {
 	case g.Old.Works():
 		text += fmt.Sprintf(" (before: %s)", g.Old.Last)
 	}
-	return text + ", and no other replica serves well"
+	return text + ", and no other replica has a working front page"
 }

@@ -45,8 +45,8 @@ type sighting struct {
 	// isSilent is true if the sighting keeps an incident open, but opens none.
 	isSilent         bool
 	isProgramFailure bool
-	// isDoubtful is true if this node misses another while it is cut off, so that the fault may be its own. The opening
-	// is then sent only as long as the problem lasts.
+	// isDoubtful is true if this node has lost another while it is cut off, so that the fault may be its own. The
+	// first notification is then sent only as long as the problem lasts.
 	isDoubtful bool
 }
 
