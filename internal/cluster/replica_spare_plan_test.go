@@ -23,6 +23,7 @@ func TestPlanSpare(t *testing.T) {
 		{name: "first replica down", web: options{Count: 4, Port: 8000}, down: 1, want: "shop:web_4 on n2"},
 		{name: "all replicas down", web: options{Count: 4, Port: 8000}, down: 3},
 		{name: "full node", web: options{Count: 3, MaxPerNode: 1}, want: "n1 has reached max_per_node=1"},
+		{name: "full node of two", web: options{Count: 6, MaxPerNode: 2}, want: "n1 has reached max_per_node=2"},
 		{name: "exclusive", web: options{Count: 3, IsExclusive: true}, want: "exclusive=true"},
 		{name: "all nodes", web: options{IsOnAllNodes: true}, want: "replicas=all"},
 		{name: "port of an old replica", web: options{Count: 4, Port: 7996}, want: "uses the spare's port 8000"},
@@ -52,7 +53,11 @@ func TestPlanSpare(t *testing.T) {
 			}})
 		}
 		changes, err := v.PlanReplicas(proposal)
-		got := changes[0].DescribeNoSpare()
+		got := changes[0].NoSpare
+		wantsWarning := got != "" && c.web.MaxPerNode != 1
+		if line := changes[0].DescribeNoSpare(); (line != "") != wantsWarning || wantsWarning && !strings.Contains(line, got) {
+			t.Errorf("%s: got the warning %q for the reason %q", c.name, line, got)
+		}
 		if err != nil {
 			got = err.Error()
 		} else if spare := changes[0].Spare; spare != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -36,6 +37,27 @@ func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result su
 	}
 	lines := slices.Concat(limitLines(result.Notes), limitLines(skipped))
 	return append([]progress.Note{summary}, progress.Messages(lines...)...)
+}
+
+// describeDataSharing returns a note if the first sticky version of an app has programs whose spares will use its data.
+// Only the data node reports it. A static program writes nothing, and several replicas share the data anyway.
+func describeDataSharing(r *rollout.Rollout, node string, programs []*config.ReplicaTemplate) []progress.Note {
+	isFirstSticky := r.From.Number == 0 || r.DataGeneration > 0
+	if r.DataNode != node || !isFirstSticky {
+		return nil
+	}
+	var sections []string
+	for _, t := range programs {
+		hasSpare := t.AllowsSpare() && t.MaxPerNode != 1
+		if t.Name().Group == r.Subject.Name() && hasSpare && t.Count == 1 && !t.First.IsStatic() {
+			sections = append(sections, "[program:"+t.Program+"]")
+		}
+	}
+	if len(sections) == 0 {
+		return nil
+	}
+	return progress.Messages("note: two processes will share the app's data during deploys; " +
+		"to prevent that, set max_per_node=1 in " + listNames(sections))
 }
 
 // newAction returns an action that has the first maxListed names, and counts the others.

@@ -181,8 +181,9 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	d.keepWatching(r, trial)
 	templates := k.writtenTargets(r.Subject.Name())
 	requests := trial.requests.describe(ctx, true)
+	sharing := describeDataSharing(r, d.deps.NodeName, d.deps.Supervisor.Loaded().ReplicaTemplates())
 	return rollout.Outcome{
-		Notes:   slices.Concat(d.describeTrial(k, r.Subject, result, templates), requests, pages, warnings),
+		Notes:   slices.Concat(d.describeTrial(k, r.Subject, result, templates), requests, pages, warnings, sharing),
 		Checked: len(result.Checked) + len(templates),
 	}
 }

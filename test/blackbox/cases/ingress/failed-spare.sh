@@ -28,6 +28,6 @@ must 0 ship 1 v2 --force
 says 'continues without the spare'
 now "--force does not bring the version" runs web 1 v2
 must 0 ship 1 v3
-says 'has no spare'
+[[ $said != *spare* ]] || wrong "the file declines the spare, but deploy mentions it: $said"
 now "max_per_node=1 does not bring the version" runs web 1 v3
 right "a failed spare kept all pids, and both remedies work"
