@@ -28,6 +28,9 @@ var dependencyFiles = []string{
 	"package.json", "Gemfile", "go.mod", "composer.json", "requirements.txt", "pyproject.toml", "Pipfile",
 }
 
+// multiProcessStacks lists the stacks whose apps are built to run several processes on the same data.
+var multiProcessStacks = []string{"Django", "Rails", "Flask", "FastAPI", "PHP"}
+
 // protectLocalFiles keeps passwords and databases out of the upload, and keeps the hosts' data across deploys. The
 // patterns do not depend on .gitignore, and also cover files that the user creates later.
 func (d *draft) protectLocalFiles() {
@@ -59,6 +62,18 @@ func (d *draft) protectLocalFiles() {
 	if d.isSticky {
 		d.assume("The app may keep data on its host, so it runs on one host. To spread it, set sticky=false.")
 	}
+	if d.needsSingleWebProcess() {
+		d.assume("Two processes of web could overwrite each other's data, so a deploy stops the old process first. " +
+			"If they can share the data, remove max_per_node=1.")
+	}
+}
+
+// needsSingleWebProcess reports whether the program web must do without a spare. A server that keeps its state in
+// memory would overwrite the spare's files, and a server that locks its data cannot start twice.
+func (d *draft) needsSingleWebProcess() bool {
+	web := indexOf(d.programs, webProgram)
+	isMultiProcess := func(source string) bool { return slices.Contains(multiProcessStacks, source) }
+	return d.isSticky && web >= 0 && d.programs[web].static == "" && !slices.ContainsFunc(d.report.Sources, isMultiProcess)
 }
 
 // nameOmittedVariables reports which variables of .env the imported file lacks. Many frameworks load both files,

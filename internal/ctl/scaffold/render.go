@@ -46,6 +46,8 @@ func (d *draft) render() []byte {
 	f.addOption("prepare", escapeCommand(strings.Join(d.prepare, " && ")), "Each host runs this before a version starts.")
 	f.addOption("prepare_once", escapeCommand(d.prepareOnce), "One host runs this in each deploy.")
 	f.addOption("shared", escapePercent(strings.Join(d.shared, ",")), "These paths outlive deploys.")
+	f.addOption("written_files", "refuse",
+		"A deploy or drain is refused if it would lose a file that the app wrote. List such files in shared or disposable.")
 	if d.isSticky {
 		f.addOption("sticky", "true", "The app runs only on the host that has its data.")
 		f.addOption("copy_every", "1h", "In a cluster, another host keeps a copy of the data.")
@@ -68,6 +70,10 @@ func (d *draft) render() []byte {
 			f.addOption("environment", strings.Join(d.webEnvironment, ","), "")
 			f.addOption("port", "auto", "The server must listen on $PORT.")
 			f.addOption("domain", escapePercent(d.formatDomains()), "")
+			if d.needsSingleWebProcess() {
+				f.addOption("max_per_node", "1",
+					"Only one web process uses the data, so requests wait during a deploy. Remove this if two can share it.")
+			}
 			if len(d.domains) == 0 {
 				f.addOption("ready_check", "tcp://127.0.0.1:%(port)d",
 					"A URL such as http://127.0.0.1:%(port)d/health also catches a version that listens but fails.")

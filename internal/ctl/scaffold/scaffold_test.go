@@ -281,6 +281,52 @@ func checkProjects(t *testing.T, projects map[string]projectTest) {
 	}
 }
 
+func TestLocalDataIsProtected(t *testing.T) {
+	for name, test := range map[string]struct {
+		project  files
+		isSingle bool
+	}{
+		"Procfile":    {project: files{"Procfile": "web: ./serve\nworker: ./work"}, isSingle: true},
+		"skeleton":    {project: files{}, isSingle: true},
+		"Node":        {project: files{"package.json": "{}", "server.js": ""}, isSingle: true},
+		"Go":          {project: files{"go.mod": "module shop", "main.go": "package main"}, isSingle: true},
+		"Rack":        {project: files{"config.ru": ""}, isSingle: true},
+		"Rails":       {project: files{"config.ru": "", "bin/rails": ""}},
+		"Django":      {project: files{"manage.py": managePy, "Procfile": "web: gunicorn site1.wsgi"}},
+		"Flask":       {project: files{"app.py": "app = Flask(__name__)"}},
+		"FastAPI":     {project: files{"app.py": "app = FastAPI()"}},
+		"PHP":         {project: files{"index.php": ""}},
+		"static site": {project: files{"index.html": ""}},
+		"only worker": {project: files{"Procfile": "worker: ./work"}},
+	} {
+		for _, hasData := range []bool{false, true} {
+			if hasData {
+				test.project["uploads/.gitkeep"] = ""
+			}
+			report, _ := createAndLoad(t, writeProject(t, "shop", test.project))
+			text, err := os.ReadFile(report.Path)
+			must(t, err)
+			doc, err := ini.Parse("", string(text))
+			must(t, err)
+			expect := func(section, option, want string) {
+				if got, _ := doc.Lookup(section, option); got.Text != want {
+					t.Errorf("%s: %s of [%s] is %q, want %q\n%s", name, option, section, got.Text, want, text)
+				}
+			}
+			limit := ""
+			if hasData && test.isSingle {
+				limit = "1"
+			}
+			expect("program:web", "max_per_node", limit)
+			expect("program:worker", "max_per_node", "")
+			expect("app:shop", "written_files", "refuse")
+			if hasData {
+				expect("app:shop", "sticky", "true")
+			}
+		}
+	}
+}
+
 func TestCommandsKeepTheirMeaning(t *testing.T) {
 	run := func(line string) string {
 		out, err := exec.Command("/bin/sh", "-c", line).CombinedOutput()

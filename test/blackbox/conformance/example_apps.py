@@ -58,6 +58,7 @@ class App:
     fault: tuple[str, str]  # a file, and content for it that breaks the server
     replicas = 2  # the number of web servers on three hosts
     survivors = 2  # the number of web servers after the loss of a host that had one
+    is_sticky = False
     has_notes = False
     has_websocket = False
 
@@ -91,7 +92,7 @@ class App:
 
     def spread(self, replicas: int) -> None:
         """Sets the number of web servers, and lets them run on any host, without local data."""
-        self.edit("supvisors.conf", r"^(replicas|sticky)=.*\n", "")
+        self.edit("supvisors.conf", r"^(replicas|sticky|max_per_node)=.*\n", "")
         self.edit("supvisors.conf", "^shared=", "disposable=")
         self.edit("supvisors.conf", "^domain=", f"replicas={replicas}\ndomain=")
 
@@ -221,6 +222,7 @@ class Go(App):
     fault = ("broken.go", f'package main\nfunc init() {{ panic("{FAULT}") }}')
     replicas = 1
     survivors = 0
+    is_sticky = True
     has_notes = True
 
     def build(self, folder: Path) -> None:
