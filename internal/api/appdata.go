@@ -23,6 +23,8 @@ type AppData interface {
 	CheckDeparture(ctx context.Context, app, node string) (warnings []string, err error)
 	// SaveData writes a snapshot to w as a .tar.gz. node may be "" unless the app runs on several nodes.
 	SaveData(ctx context.Context, app, node string, w io.Writer) (ops.DataResult, error)
+	// SaveState is like SaveData for the kept state with a name.
+	SaveState(ctx context.Context, app, name string, w io.Writer) (ops.DataResult, error)
 	// RestoreData replaces the data, and waits until the app runs. archive is nil unless the source is ops.FromArchive.
 	RestoreData(ctx context.Context, request ops.DataRestore, archive io.Reader,
 		progress func(ops.DataProgress)) (ops.DataResult, error)

@@ -59,6 +59,9 @@ type dataStream struct {
 	r          *http.Request
 
 	app, verb, node, source string
+	// state and isForced are the options from and force.
+	state    string
+	isForced bool
 	// hasResponded is true once status 200 has been sent.
 	hasResponded bool
 	// isUploading holds progress back, because HTTP/1 clients stop sending when the response begins.
@@ -93,18 +96,23 @@ func (s *dataStream) serve() {
 func (s *dataStream) admit() error {
 	role, names := rpc.Admin, []string{"node"}
 	if s.verb == "save" {
-		role = rpc.Act
+		role, names = rpc.Act, append(names, "from")
 	}
 	var query url.Values
 	var err error
 	switch {
 	case s.r.Method == http.MethodPut:
-		query, err = parseQueryOptions(s.r.URL.RawQuery, names, nil)
-		s.source = ops.FromArchive
+		query, err = parseQueryOptions(s.r.URL.RawQuery, append(names, "force"), nil)
+		s.source, s.isForced = ops.FromArchive, query.Get("force") == "true"
+		if err == nil && query.Has("force") && !s.isForced && query.Get("force") != "false" {
+			err = rpc.NewFault(rpc.IncorrectParameters, "force must be true or false")
+		}
 	case s.verb == "restore":
-		query, err = readQueryOptions(s.w, s.r, append(names, "source"), nil)
+		query, err = readQueryOptions(s.w, s.r, append(names, "source", "from"), nil)
 		s.source = query.Get("source")
-		if err == nil && !slices.Contains([]string{ops.FromNewestCopy, ops.FromOlderCopy, ops.FromNothing}, s.source) {
+		if s.source == "" && query.Has("from") {
+			s.source = ops.FromState
+		} else if err == nil && !slices.Contains([]string{ops.FromNewestCopy, ops.FromOlderCopy, ops.FromNothing}, s.source) {
 			s.source = ""
 			err = rpc.NewFault(rpc.IncorrectParameters, "source must be newest, older or empty; an archive needs PUT")
 		}
@@ -113,6 +121,11 @@ func (s *dataStream) admit() error {
 		if err == nil && s.verb == "move" && query.Get("node") == "" {
 			err = rpc.NewFault(rpc.IncorrectParameters, "a move needs the name of a node")
 		}
+	}
+	s.state = query.Get("from")
+	hasOtherSource := query.Has("source") || s.verb == "save" && query.Get("node") != ""
+	if err == nil && query.Has("from") && (s.state == "" || hasOtherSource) {
+		err = rpc.NewFault(rpc.IncorrectParameters, "from must name a kept state, and excludes any other source")
 	}
 	if err != nil {
 		return cmp.Or(AuthorizeData(s.r.Context(), role, s.app), err)
@@ -126,6 +139,9 @@ func (s *dataStream) execute() (ops.DataResult, error) {
 	if s.verb == "save" {
 		s.w.Header().Set("Content-Type", "application/gzip")
 		s.w.Header().Set("Trailer", ops.DataResultTrailer)
+		if s.state != "" {
+			return data.SaveState(ctx, s.app, s.state, s)
+		}
 		return data.SaveData(ctx, s.app, s.node, s)
 	}
 	var archive io.Reader
@@ -140,7 +156,8 @@ func (s *dataStream) execute() (ops.DataResult, error) {
 	if s.verb == "move" {
 		return data.MoveData(ctx, s.app, s.node, progress)
 	}
-	return data.RestoreData(ctx, ops.DataRestore{App: s.app, Source: s.source, Node: s.node}, archive, progress)
+	request := ops.DataRestore{App: s.app, Source: s.source, Node: s.node, State: s.state, IsForced: s.isForced}
+	return data.RestoreData(ctx, request, archive, progress)
 }
 
 // startProgress sends the latest progress at intervals. Nothing else may write the response until stop has returned.
@@ -191,7 +208,7 @@ func (s *dataStream) fail(fault *rpc.Fault) {
 
 func (s *dataStream) record(result string, wasRefused bool) {
 	action := "data " + s.verb
-	if details := strings.Fields(s.source + " " + s.node); len(details) > 0 {
+	if details := strings.Fields(fmt.Sprintf("%.100s %s", cmp.Or(s.state, s.source), s.node)); len(details) > 0 {
 		action += " (" + strings.Join(details, ", ") + ")"
 	}
 	s.hooks.RecordAction(s.r.Context(), action, fmt.Sprintf("%.100s", s.app), result, wasRefused)

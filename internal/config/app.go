@@ -5,6 +5,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -68,6 +69,8 @@ type App struct {
 	Sticky  StickyMode
 	// CopyEvery is the period of the copies of the data on another node, or 0.
 	CopyEvery time.Duration
+	// Snapshots is the number of successful deploys that keep their snapshots of the data.
+	Snapshots int
 	// IsSpread is true if a program has several replicas, replicas=all, or its own nodes option.
 	IsSpread bool
 	// StateDirectories lists the folders of the programs that are data, besides AppSharedFolder. None contains another.
@@ -119,6 +122,9 @@ func (a *App) options(*section) []option {
 			&a.Sticky, parseStickyMode),
 		newOption("copy_every", "1h", "how often the data of a sticky app is copied to another node; at least 10 s",
 			&a.CopyEvery, parseCopyPeriod).withoutDefault(),
+		newOption("snapshots", strconv.Itoa(DefaultSnapshots),
+			"how many successful deploys of a sticky app keep the data from before prepare and prepare_once; 0 takes none",
+			&a.Snapshots, rangeParser("snapshots", 0, MaxSnapshots)),
 		manualOption(contextKey, "production",
 			"the saved login that supervisorctl uses for the app, unless a flag or SUPVISORS_LOGIN names a server",
 			&a.Context).withoutDefault().open(),

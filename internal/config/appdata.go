@@ -52,6 +52,9 @@ func parseWrittenFilesMode(text string) (WrittenFilesMode, error) {
 	return "", fmt.Errorf("%s is not a valid value: write warn or refuse", ini.Repr(text))
 }
 
+// DefaultSnapshots and MaxSnapshots are the default and the limit of the option snapshots.
+const DefaultSnapshots, MaxSnapshots = 2, 100
+
 // minCopyPeriod is the lowest value of the option copy_every. Each copy pauses the app.
 const minCopyPeriod = 10 * time.Second
 

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"text/tabwriter"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/client"
@@ -25,13 +26,17 @@ func findDataVerb(word string) *command {
 	from, to := oneNodeFlag, oneNodeFlag
 	from.description = "save the data of this node, if the app runs on several"
 	to.description = "put the data on this node"
+	state := flag{
+		long: "from", kind: rpc.String, placeholder: "NAME",
+		description: "use a snapshot, copy or set-aside data that data APP lists",
+	}
 	verb := commandTable{{commands: []command{
 		{
 			name:            "save",
 			completes:       argFile,
 			summary:         "write a consistent archive of an app's data while the app serves",
 			example:         "shop shop.tar.gz",
-			flags:           []flag{from},
+			flags:           []flag{from, state},
 			minArgs:         2,
 			argCountMessage: "takes an app and a file, or - for standard output",
 			run:             saveData,
@@ -52,7 +57,8 @@ func findDataVerb(word string) *command {
 			summary:   "replace an app's data with an archive, or with the copy on another node",
 			example:   "shop shop.tar.gz",
 			flags: []flag{
-				to,
+				to, state,
+				{long: "force", kind: rpc.Boolean, description: "accept the archive of another app"},
 				{long: "older", kind: rpc.Boolean, description: "use the older copy instead of the newest"},
 				{long: "empty", kind: rpc.Boolean, description: "start the app without any data"},
 				yesFlag, outputFlag,
@@ -75,12 +81,18 @@ func findDataVerb(word string) *command {
 func validateDataVerb(in *invocation) *usageError {
 	text := ""
 	switch node := in.text("nodes"); {
-	case slices.Contains(in.names, ""):
+	case slices.Contains(in.names, ""), in.isSet("from") && in.text("from") == "":
 		text = "an argument is empty"
 	case node == "all" || strings.Contains(node, ","):
 		text = "--nodes must name one node"
 	case in.isSet("older") && in.isSet("empty"), len(in.names) > 1 && (in.isSet("older") || in.isSet("empty")):
 		text = "give only one of a file, --older and --empty"
+	case in.isSet("from") && in.name == "data save" && node != "":
+		text = "give only one of --from and --nodes"
+	case in.isSet("from") && in.name == "data restore" && (len(in.names) > 1 || in.isSet("older") || in.isSet("empty")):
+		text = "give only one of a file, --from, --older and --empty"
+	case in.isSet("force") && len(in.names) < 2:
+		text = "--force applies only to a file"
 	default:
 		return nil
 	}
@@ -104,7 +116,23 @@ func listData(ctx context.Context, c *control, in *invocation) error {
 		c.printf("%s", console.Sanitize(data.App+": "+data.Summary()))
 		c.printDataWarnings(data.Warnings)
 	}
-	return nil
+	if len(list) == 0 {
+		return nil
+	}
+	return c.printDataStates(list[0].States)
+}
+
+func (c *control) printDataStates(states []ops.DataState) error {
+	table := tabwriter.NewWriter(c.out, 0, 0, 2, ' ', 0)
+	for _, s := range states {
+		size := "size unknown"
+		if s.Size >= 0 {
+			size = ops.FormatSize(float64(s.Size))
+		}
+		fmt.Fprintf(table, "  %s\t%s\t%s old\t%s\t%s\n", console.Sanitize(s.Name), console.Sanitize(s.Node),
+			ops.FormatDataAge(s.Age), size, console.Sanitize(s.Reason))
+	}
+	return table.Flush()
 }
 
 func (c *control) printDataWarnings(warnings []string) {
@@ -132,6 +160,8 @@ func restoreData(ctx context.Context, c *control, in *invocation) error {
 	app, source := in.names[0], ops.FromNewestCopy
 	archive := io.Reader(c.console.Input())
 	switch {
+	case in.isSet("from"):
+		source = ops.FromState
 	case in.isSet("older"):
 		source = ops.FromOlderCopy
 	case in.isSet("empty"):
@@ -155,11 +185,17 @@ func restoreData(ctx context.Context, c *control, in *invocation) error {
 	}
 	var events io.ReadCloser
 	var err error
-	if route := dataRoute(app, "restore", in.text("nodes")); source == ops.FromArchive {
+	switch route := dataRoute(app, "restore", in.text("nodes")); source {
+	case ops.FromArchive:
+		if in.isSet("force") { // Older daemons refuse the option.
+			route += "&force=true"
+		}
 		progress := client.NewProgressReader(archive, in.names[1], c.errOut)
 		events, err = c.endpoint().Put(ctx, route, nil, progress)
 		progress.Finish()
-	} else {
+	case ops.FromState:
+		events, err = c.endpoint().Fetch(ctx, http.MethodPost, route+"&from="+url.QueryEscape(in.text("from")), nil)
+	default:
 		events, err = c.endpoint().Fetch(ctx, http.MethodPost, route+"&source="+source, nil)
 	}
 	if err != nil {
@@ -185,6 +221,14 @@ func (c *control) confirmRestore(ctx context.Context, in *invocation, source str
 	case source == ops.FromArchive:
 		replacement = in.names[1]
 	case source == ops.FromNothing:
+	case source == ops.FromState:
+		at := slices.IndexFunc(data.States, func(s ops.DataState) bool { return s.Name == in.text("from") })
+		if at < 0 {
+			return false, ops.NewUnknownStateError(app, in.text("from"))
+		}
+		s := data.States[at]
+		replacement = console.Sanitize(s.Name)
+		c.notef("%s: using %s, %s old (%s)", app, replacement, ops.FormatDataAge(s.Age), console.Sanitize(s.Reason))
 	case len(data.Copies) == 0:
 		return false, fmt.Errorf("no running node has a copy of the data of %s: "+
 			"name an archive from data save, or use --empty to start without data", app)

@@ -18,7 +18,11 @@ import (
 
 func saveData(ctx context.Context, c *control, in *invocation) error {
 	app, path := in.names[0], in.names[1]
-	download := func(to io.Writer) (int64, error) { return c.downloadData(ctx, app, in.text("nodes"), to) }
+	route := dataRoute(app, "save", in.text("nodes"))
+	if in.isSet("from") {
+		route += "&from=" + url.QueryEscape(in.text("from"))
+	}
+	download := func(to io.Writer) (int64, error) { return c.downloadData(ctx, app, route, to) }
 	if path == "-" || path == "/dev/stdout" {
 		if console.ScreenOf(c.out) != nil {
 			return errors.New("the standard output is a terminal: redirect it, or name a file")
@@ -37,8 +41,8 @@ func saveData(ctx context.Context, c *control, in *invocation) error {
 }
 
 // downloadData downloads and verifies a snapshot, and prints the daemon's warnings.
-func (c *control) downloadData(ctx context.Context, app, node string, to io.Writer) (int64, error) {
-	size, trailer, err := c.receiveSnapshot(ctx, dataRoute(app, "save", node), to)
+func (c *control) downloadData(ctx context.Context, app, route string, to io.Writer) (int64, error) {
+	size, trailer, err := c.receiveSnapshot(ctx, route, to)
 	if err != nil {
 		return 0, err
 	}

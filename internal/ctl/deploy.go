@@ -31,7 +31,7 @@ var deployFlags = append([]flag{
 		long:        "force",
 		kind:        rpc.Boolean,
 		isLocal:     true,
-		description: "continue if the spare replica fails, or another prepare_once may be running",
+		description: "take no snapshot; continue despite a failed spare or another prepare_once",
 	},
 	planFlag,
 	outputFlag,

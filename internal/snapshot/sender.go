@@ -48,20 +48,22 @@ func (s Sender) SendStopped(ctx context.Context, source Source) (Result, error) 
 // Copy takes a snapshot and sends it, unless the data equals the receiver's Base. Only the files that have changed
 // take space in source.Work.
 func (s Sender) Copy(ctx context.Context, source Source) (Result, error) {
-	return s.run(ctx, func(t *transfer) (err error) {
-		if t.remote.file != nil {
-			t.result.Unchanged, err = source.matchesIndex(ctx, &t.remote)
-		}
-		if err != nil || t.result.Unchanged {
-			return err
-		}
-		snapshot, err := t.takeChanges(ctx, source)
-		if err != nil {
-			return err
-		}
-		defer snapshot.Close()
-		return t.sendSnapshot(ctx, snapshot)
-	})
+	return s.run(ctx, func(t *transfer) error { return t.copyChanges(ctx, source) })
+}
+
+func (t *transfer) copyChanges(ctx context.Context, source Source) (err error) {
+	if t.remote.file != nil {
+		t.result.Unchanged, err = source.matchesIndex(ctx, &t.remote)
+	}
+	if err != nil || t.result.Unchanged {
+		return err
+	}
+	snapshot, err := t.takeChanges(ctx, source)
+	if err != nil {
+		return err
+	}
+	defer snapshot.Close()
+	return t.sendSnapshot(ctx, snapshot)
 }
 
 // A transfer is the state of one call of a Sender.

@@ -33,6 +33,9 @@ type Source struct {
 	// Pause halts all processes of the app, and returns their IDs. The resume function is called once, at the latest
 	// when ctx ends. It returns an error if the app has run meanwhile. Pause is nil if the app has no processes.
 	Pause func(ctx context.Context) (pids []int, resume func() error, err error)
+
+	// trustsTops is true if the daemon has made the top folders, which the accounts therefore cannot read.
+	trustsTops bool
 }
 
 // Size returns the total size of the files in bytes.
@@ -151,7 +154,11 @@ func (w *walker) walkEntry(ctx context.Context, parent *os.File, name, entryPath
 }
 
 func (w *walker) walkDir(ctx context.Context, f *liveFile) error {
-	dir, err := f.open(w.Accounts)
+	accounts := w.Accounts
+	if w.trustsTops && f.name == "." {
+		accounts = nil
+	}
+	dir, err := f.open(accounts)
 	if err != nil {
 		return err
 	}

@@ -34,6 +34,8 @@ type Data struct {
 	CopyEvery int64 `json:"copy_every" xmlrpc:"copy_every"`
 	// Copies has the copies that a restore can use: first the newest, then the older one.
 	Copies []DataCopy `json:"copies" xmlrpc:"copies"`
+	// States has the kept states on all nodes, newest first. It is set only if the request names the app.
+	States []DataState `json:"states,omitempty" xmlrpc:"states,omitempty"`
 	// Warnings has whole sentences, for example about a database that is missing from the data.
 	Warnings []string `json:"warnings" xmlrpc:"warnings"`
 }
@@ -70,16 +72,43 @@ type DataCopy struct {
 
 // String returns the node and the age of the copy.
 func (c DataCopy) String() string {
-	count, unit := c.Age, "s"
+	return fmt.Sprintf("copy on %s, %s old", c.Node, FormatDataAge(c.Age))
+}
+
+// FormatDataAge returns a number of seconds in the largest unit that gives at least 2.
+func FormatDataAge(seconds int64) string {
 	switch {
-	case c.Age >= 2*86400:
-		count, unit = c.Age/86400, "days"
-	case c.Age >= 2*3600:
-		count, unit = c.Age/3600, "hours"
-	case c.Age >= 2*60:
-		count, unit = c.Age/60, "min"
+	case seconds >= 2*86400:
+		return fmt.Sprint(seconds/86400, " days")
+	case seconds >= 2*3600:
+		return fmt.Sprint(seconds/3600, " hours")
+	case seconds >= 2*60:
+		return fmt.Sprint(seconds/60, " min")
 	}
-	return fmt.Sprintf("copy on %s, %d %s old", c.Node, count, unit)
+	return fmt.Sprint(seconds, " s")
+}
+
+// The values of DataState.Kind.
+const (
+	StateSnapshot = "snapshot"
+	StateCopy     = "copy"
+	StateSetAside = "set-aside"
+)
+
+// A DataState is earlier data of an app that a node keeps, and that a save or a restore can use.
+type DataState struct {
+	Name string `json:"name" xmlrpc:"name"`
+	Kind string `json:"kind" xmlrpc:"kind"`
+	Node string `json:"node" xmlrpc:"node"`
+	// Age is in seconds. Size is in bytes, and is -1 if it is unknown.
+	Age    int64  `json:"age" xmlrpc:"age"`
+	Size   int64  `json:"size" xmlrpc:"size"`
+	Reason string `json:"reason" xmlrpc:"reason"`
+}
+
+// NewUnknownStateError returns the error for a name that no DataState has.
+func NewUnknownStateError(app, name string) error {
+	return fmt.Errorf("no running node keeps %.100q: supervisorctl data %s lists the names", name, app)
 }
 
 // The values of DataRestore.Source.
@@ -88,6 +117,7 @@ const (
 	FromNewestCopy = "newest"
 	FromOlderCopy  = "older"
 	FromNothing    = "empty"
+	FromState      = "state"
 )
 
 // A DataRestore is a request to replace the data of an app.
@@ -96,6 +126,10 @@ type DataRestore struct {
 	Source string `json:"source" xmlrpc:"source"`
 	// Node is the nick of the node that gets the data. The default is the data node, or else the node with the copy.
 	Node string `json:"node,omitempty" xmlrpc:"node,omitempty"`
+	// State is the name of a DataState if the source is FromState.
+	State string `json:"state,omitempty" xmlrpc:"state,omitempty"`
+	// IsForced accepts the archive of another app.
+	IsForced bool `json:"force,omitempty" xmlrpc:"force,omitempty"`
 }
 
 // A DataResult describes a save, a restore or a move that has succeeded.

@@ -3,6 +3,7 @@ package appdata
 import (
 	"context"
 	"errors"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -148,7 +149,10 @@ func (k *keeper) lastAside() string {
 // lastAside.
 func (k *keeper) describeAsideSince(before string) []string {
 	if last := k.lastAside(); last != before {
-		return []string{"the former data of " + k.app + " on " + k.NodeName + " is set aside in " + last}
+		return []string{
+			"the former data of " + k.app + " on " + k.NodeName + " is set aside in " + last,
+			"to return to that data, run " + k.restoreCommand(filepath.Base(last)),
+		}
 	}
 	return nil
 }

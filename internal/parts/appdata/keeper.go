@@ -167,10 +167,14 @@ func (l *localNode) checkNoRollout(app string) error {
 	return nil
 }
 
-// record adds a sentence to the log and the history.
 func (k *keeper) record(ctx context.Context, format string, args ...any) {
+	k.recordFor(ctx, k.app, format, args...)
+}
+
+// recordFor adds a sentence about an app to the log and the history.
+func (l *localNode) recordFor(ctx context.Context, app, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	k.Env.Log.Info(text)
-	r := history.Record{Kind: history.Config, Name: k.app + ":*", Text: text}
-	k.History.Add(actionlog.CausedBy(caller.From(ctx), r))
+	l.Env.Log.Info(text)
+	r := history.Record{Kind: history.Config, Name: app + ":*", Text: text}
+	l.History.Add(actionlog.CausedBy(caller.From(ctx), r))
 }

@@ -61,6 +61,7 @@ type localNode struct {
 	Deps
 	rollouts Rollouts
 	peers    peers
+	pruner   *pruner
 	// lifetime ends when the daemon stops.
 	lifetime context.Context
 }
@@ -82,6 +83,7 @@ type Part struct {
 func NewPart(deps Deps) *Part {
 	p := &Part{local: &localNode{Deps: deps}, keepers: map[string]*keeper{}}
 	p.local.lifetime, p.stop = context.WithCancelCause(context.Background())
+	p.local.pruner = newPruner(p.local)
 	p.local.peers = peers{self: deps.NodeName, cluster: deps.Cluster, scheduler: deps.Scheduler, serve: p.serve}
 	return p
 }
@@ -120,6 +122,12 @@ func (p *Part) noteActivity(app string) {
 // Run implements base.Part. It wakes the keepers of the apps whose marks or programs have changed.
 func (p *Part) Run(ctx context.Context) {
 	defer p.Close()
+	if p.beginRequest() == nil {
+		go func() {
+			defer p.work.Done()
+			p.repeat(p.local.pruner.wake, p.local.pruner.step)
+		}()
+	}
 	watch := p.local.Scheduler.Watch(1)
 	defer watch.Close()
 	previous := &cluster.View{}

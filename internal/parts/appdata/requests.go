@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api"
@@ -31,6 +32,11 @@ const (
 	opYield       operation = "yield"
 	opAbandon     operation = "abandon"
 	opFindLeft    operation = "find-left"
+	opAdvise      operation = "advise"
+	opListStates  operation = "list-states"
+	opExportState operation = "export-state"
+	// opRestoreState is opRestore for a source that older nodes do not know, so that they refuse it.
+	opRestoreState operation = "restore-state"
 )
 
 // A request is the first message of a call.
@@ -45,6 +51,10 @@ type request struct {
 	Copy   int    `json:"copy,omitempty"`
 	// Links has the result of Rollouts.FindUnlistedLinks on the source of a move.
 	Links []string `json:"links,omitempty"`
+	// State and IsForced have the same meaning as in ops.DataRestore.
+	State    string       `json:"state,omitempty"`
+	IsForced bool         `json:"forced,omitempty"`
+	Ended    endedRollout `json:"ended,omitzero"`
 }
 
 // A response is the last message of a call.
@@ -55,7 +65,8 @@ type response struct {
 	Result ops.DataResult `json:"result,omitzero"`
 	Status status         `json:"status,omitzero"`
 	// Missing has the warnings of Result that name a database outside the data, or the result of opFindLeft.
-	Missing []string `json:"missing,omitempty"`
+	Missing []string    `json:"missing,omitempty"`
+	States  []keptState `json:"states,omitempty"`
 }
 
 // A call is a request with its streams. Those that the operation does not use may be nil.
@@ -78,19 +89,23 @@ var handlers = map[operation]struct {
 	access rpc.Access
 	serve  func(context.Context, *keeper, call) (response, error)
 }{
-	opStatus:      {access: rpc.Read, serve: serveStatus},
-	opMeasure:     {access: rpc.Act, serve: serveMeasure},
-	opSave:        {access: rpc.Act, serve: serveSave},
-	opExportCopy:  {access: rpc.Admin, serve: serveExportCopy},
-	opRestore:     {access: rpc.Admin, serve: serveRestore},
-	opClaim:       {access: rpc.Admin, serve: serveClaim},
-	opMove:        {access: rpc.Admin, serve: serveMove},
-	opReceiveMove: {access: rpc.Admin, serve: serveReceiveMove},
-	opReceiveCopy: {access: rpc.Read, serve: serveReceiveCopy},
-	opConfirm:     {access: rpc.Admin, serve: serveConfirm},
-	opYield:       {access: rpc.Read, serve: serveYield},
-	opAbandon:     {access: rpc.Admin, serve: serveAbandon},
-	opFindLeft:    {access: rpc.Read, serve: serveFindLeft},
+	opStatus:       {access: rpc.Read, serve: serveStatus},
+	opMeasure:      {access: rpc.Act, serve: serveMeasure},
+	opSave:         {access: rpc.Act, serve: serveSave},
+	opExportCopy:   {access: rpc.Admin, serve: serveExportCopy},
+	opRestore:      {access: rpc.Admin, serve: serveRestore},
+	opClaim:        {access: rpc.Admin, serve: serveClaim},
+	opMove:         {access: rpc.Admin, serve: serveMove},
+	opReceiveMove:  {access: rpc.Admin, serve: serveReceiveMove},
+	opReceiveCopy:  {access: rpc.Read, serve: serveReceiveCopy},
+	opConfirm:      {access: rpc.Admin, serve: serveConfirm},
+	opYield:        {access: rpc.Read, serve: serveYield},
+	opAbandon:      {access: rpc.Admin, serve: serveAbandon},
+	opFindLeft:     {access: rpc.Read, serve: serveFindLeft},
+	opAdvise:       {access: rpc.Read, serve: serveAdvise},
+	opListStates:   {access: rpc.Read, serve: serveListStates},
+	opExportState:  {access: rpc.Act, serve: serveExportState},
+	opRestoreState: {access: rpc.Admin, serve: serveRestore},
 }
 
 // serve carries out a call on this node.
@@ -104,7 +119,8 @@ func (p *Part) serve(ctx context.Context, c call) (response, error) {
 		return response{}, err
 	}
 	if h.access == rpc.Admin { // These are the steps of moves and restores.
-		end, err := p.upgrades.hold(ctx, c.App, c.Op == opMove || c.Op == opReceiveMove || c.Op == opRestore)
+		isFirstStep := slices.Contains([]operation{opMove, opReceiveMove, opRestore, opRestoreState}, c.Op)
+		end, err := p.upgrades.hold(ctx, c.App, isFirstStep)
 		if err != nil {
 			return response{}, err
 		}

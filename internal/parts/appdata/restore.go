@@ -43,7 +43,7 @@ func (p *Part) RestoreData(
 			return none, errBusy
 		}
 	}
-	c := call{request: request{Op: opRestore, App: q.App, Source: q.Source}, progress: progress}
+	c := call{request: request{Op: opRestore, App: q.App, Source: q.Source, IsForced: q.IsForced}, progress: progress}
 	if archive != nil {
 		borrowed := &borrowedReader{reader: archive}
 		defer borrowed.giveBack()
@@ -60,6 +60,13 @@ func (p *Part) RestoreData(
 		return none, fmt.Errorf("no running node has such a copy of the data of %s: name an archive, or use --empty", q.App)
 	} else if i >= 0 {
 		c.Node, c.Copy = copies[i].Node, copies[i].Number
+	}
+	if q.Source == ops.FromState {
+		s, err := p.local.peers.findState(ctx, q.App, q.State)
+		if err != nil {
+			return none, err
+		}
+		c.Op, c.State, c.Node, c.Copy = opRestoreState, s.Name, s.Node, s.Copy
 	}
 	node, err := chooseRestoreNode(p.local.Scheduler.View(), q, c.Node)
 	if err != nil {
@@ -96,7 +103,7 @@ func (b *borrowedReader) giveBack() {
 	b.reader = strings.NewReader("")
 }
 
-// chooseRestoreNode returns the node that gets the data. copyNode is "" unless a copy is restored.
+// chooseRestoreNode returns the node that gets the data. copyNode is "" unless a kept state is restored.
 func chooseRestoreNode(v *cluster.View, q ops.DataRestore, copyNode string) (string, error) {
 	switch p, nodes := v.DataPlacement(q.App), listDataNodes(v, q.App); {
 	case q.Node != "" && slices.Contains(nodes, q.Node):
@@ -163,7 +170,8 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	}
 	ctx, cancel := k.detach(ctx)
 	defer cancel()
-	k.record(ctx, "data restore replaces the data of %s with %s, on %s", k.app, sourceNames[c.Source], k.NodeName)
+	k.record(ctx, "data restore replaces the data of %s with %s, on %s", k.app,
+		cmp.Or(c.State, sourceNames[c.Source]), k.NodeName)
 	result := ops.DataResult{Node: k.NodeName, Size: r.header.Bytes}
 	result.Warnings, err = r.restart(ctx, isSpread)
 	if _, err := os.Stat(k.dir.CopyRemains(r.next)); err == nil {
@@ -193,7 +201,7 @@ func (r *restore) fetch(ctx context.Context, dir string, accounts []snapshot.Acc
 	if err == nil {
 		return snapshot.Finish(ctx, dir, accounts)
 	}
-	if !snapshot.IsNoSpace(err) || r.call.Node != r.NodeName {
+	if !snapshot.IsNoSpace(err) || r.call.Node != r.NodeName || r.call.Copy == 0 {
 		return nil, err
 	}
 	names, borrowErr := snapshot.Borrow(ctx, r.dir.CopyPath(r.call.Copy), dir, accounts)
@@ -206,22 +214,29 @@ func (r *restore) fetch(ctx context.Context, dir string, accounts []snapshot.Acc
 
 func (r *restore) extract(ctx context.Context, dir string) error {
 	archive := r.call.in
-	if r.call.Source == ops.FromNewestCopy || r.call.Source == ops.FromOlderCopy {
-		r.call.report("reading the copy on "+r.call.Node, 0, 0)
+	if r.call.Source != ops.FromArchive {
+		r.call.report("reading "+cmp.Or(r.call.State, "the copy")+" on "+r.call.Node, 0, 0)
 		in, out := io.Pipe()
 		defer in.Close()
 		archive = in
 		go func() {
 			export := call{request: request{Op: opExportCopy, App: r.app, Copy: r.call.Copy, Node: r.NodeName}, out: out}
+			if r.call.Copy == 0 {
+				export.Op, export.State = opExportState, r.call.State
+			}
 			_, err := r.peers.call(ctx, r.call.Node, export)
 			out.CloseWithError(err)
 		}()
 	}
 	return snapshot.Extract(ctx, archive, dir, doctor.FullDiskLimit, func(h datafile.Header) error {
 		r.header = h
-		if h.App != r.app {
-			return fmt.Errorf("the archive has the data of the app %.100q, and not of %s", h.App, r.app)
+		if h.App == r.app {
+			return nil
 		}
+		if !r.call.IsForced {
+			return fmt.Errorf("the archive has the data of the app %.100q, and not of %s: add --force to use it", h.App, r.app)
+		}
+		r.header.Node = "" // The archive has none of this app's writes, whenever it was made.
 		return nil
 	})
 }

@@ -77,11 +77,16 @@ func (k *keeper) source(app config.App, work string) snapshot.Source {
 }
 
 func (k *keeper) pause(ctx context.Context) (pids []int, resume func() error, err error) {
+	return k.pauseAnd(ctx, func() error { return k.rollouts.CollectSaves(k.app) })
+}
+
+// pauseAnd pauses the app, and then calls collectSaves.
+func (k *keeper) pauseAnd(ctx context.Context, collectSaves func() error) (pids []int, resume func() error, err error) {
 	pids, resume, err = k.Supervisor.PauseApp(ctx, k.app)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := k.rollouts.CollectSaves(k.app); err != nil {
+	if err := collectSaves(); err != nil {
 		return nil, nil, errors.Join(err, resume())
 	}
 	return pids, resume, nil

@@ -165,7 +165,13 @@ func (p *Part) SummarizeData(ctx context.Context, app string) (ops.Data, bool) {
 // ListData implements api.AppData.
 func (p *Part) ListData(ctx context.Context, app string) (list []ops.Data, err error) {
 	if app != "" {
-		return p.measureApp(ctx, app), ctx.Err()
+		list = p.measureApp(ctx, app)
+		for _, s := range p.local.peers.collectStates(ctx, app) {
+			for i := range list {
+				list[i].States = append(list[i].States, s.DataState)
+			}
+		}
+		return list, ctx.Err()
 	}
 	v, apps := p.local.Scheduler.View(), p.local.rollouts.DeployedApps()
 	for _, app := range v.AppsWithDataMarks() {

@@ -14,6 +14,8 @@ const (
 	background workKind = iota
 	// reading is the kind of work that the command "data save" does.
 	reading
+	// urgent is like reading, but interrupts background work, so that a slow copy does not delay a deploy.
+	urgent
 	// changing is a move or a restore. All other work is refused meanwhile.
 	changing
 )
@@ -47,7 +49,7 @@ func (t *turns) take(ctx context.Context, kind workKind) (_ context.Context, end
 		case other.kind == changing:
 			cancel(errBusy)
 		default:
-			if other.kind == background && kind == changing {
+			if other.kind == background && kind >= urgent {
 				other.cancel(errBusy)
 			}
 			other.await(ctx)

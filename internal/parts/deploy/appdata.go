@@ -28,6 +28,7 @@ type DataKeeper interface {
 	// marked data of the app, or has set data of the app aside. It also returns "" while the data is being moved or
 	// restored.
 	FindSuccessor(app string) string
+	SnapshotKeeper
 }
 
 var errDataBusy = errors.New("the app's data is being moved or restored: try again when that has ended")

@@ -95,6 +95,7 @@ func (a *apps) planPath(
 		}
 	}
 	found.Warnings = append(found.Warnings, a.warnAboutClashes(cfg, name)...)
+	found.Warnings = append(found.Warnings, a.warnOfIdleSnapshots(app)...)
 	found.LocalData = findLocalData(cfg, name)
 	found.AbsentShared = a.findAbsentShared(app.Release)
 	found.Data = a.planData(ctx, app, used.Number == 0)
@@ -151,6 +152,7 @@ func planAppSection(node string, old, app config.App) ops.PlanStep {
 	compare("prepare_timeout", old.PrepareTimeout, app.PrepareTimeout)
 	compare("shared", strings.Join(old.Shared, ","), strings.Join(app.Shared, ","))
 	compare("shell", old.Shell, app.Shell)
+	compare("snapshots", old.Snapshots, app.Snapshots)
 	compare("soak", old.Soak.Seconds(), app.Soak.Seconds())
 	compare("sticky", old.Sticky, app.Sticky)
 	compare("user", old.User, app.User)

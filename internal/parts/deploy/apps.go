@@ -147,6 +147,10 @@ func (a *apps) prepare(ctx context.Context, t rollout.Task) error {
 		return err
 	}
 	dir.TemplateTargets = targets
+	if app.Prepare != "" && t.Action == rollout.Prepare && !a.isPrepared(dir, t.Inventory, t.Version) {
+		a.takeSnapshot(ctx, app, t)
+		defer a.warnOfEmptied(ctx, app, t)
+	}
 	return a.prepareFolder(ctx, dir, t)
 }
 
@@ -161,6 +165,13 @@ func (a *apps) migrate(ctx context.Context, t rollout.Task) error {
 	if err := a.scheduler.View().CheckDataNode(app.Name); err != nil {
 		return fmt.Errorf("%s: %w", migrationOption, err)
 	}
+	if app.PrepareOnce != "" && t.Rollout.DataNode != "" {
+		a.takeSnapshot(ctx, app, t)
+		if now := rolloutFor(a.rollouts.snapshot().Rollouts, t.Rollout.Subject); now.Phase == rollout.RollingBack {
+			return errors.New("the deploy has ended before prepare_once began")
+		}
+		defer a.warnOfEmptied(ctx, app, t)
+	}
 	command := a.newCommand(app.Release, &app, migrationOption, app.PrepareOnce)
 	return a.commands.runMigration(ctx, command, t)
 }
@@ -170,6 +181,7 @@ func (a *apps) runAfter(ctx context.Context, t rollout.Task) error {
 	if err != nil {
 		return err
 	}
+	defer a.warnOfEmptied(ctx, app, t)
 	command := a.newCommand(app.Release, &app, afterOption, app.After)
 	return a.commands.runCommand(ctx, command, t.Version)
 }
@@ -262,6 +274,7 @@ func (a *apps) commit(t rollout.Task) error {
 		_, err := a.prune(t)
 		return err
 	}
+	a.data.SettleSnapshots(&t.Rollout)
 	return a.releaseData(t)
 }
 

@@ -67,7 +67,7 @@ func (d *driver) Follow(ctx context.Context, subject rollout.Subject, serial, se
 		const text = "a roll-out from the other side of a network split has taken its place: try again"
 		return describeReplaced(serial, text), nil
 	case r.ID.Serial == serial || serial == 0:
-		return api.RolloutOf(d.withMissingProcesses(ctx, r)), nil
+		return d.describeForFollower(ctx, r), nil
 	case r.ID.Serial < serial: // This node has not learned of the roll-out yet.
 		return ops.Rollout{Serial: serial, State: rollout.Preparing.State()}, nil
 	case now.replaced[subject].ID.Serial == serial && now.replaced[subject].Phase.Ended():

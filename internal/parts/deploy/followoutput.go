@@ -70,7 +70,7 @@ func (p *Part) FollowOutput(
 			return result, err
 		}
 	default:
-		result.Rollout = api.RolloutOf(p.withMissingProcesses(ctx, r))
+		result.Rollout = p.describeForFollower(ctx, r)
 		result.Times = api.TimesOf(r)
 		result.Output, cursor = p.collectOutput(ctx, r, cursor)
 	}

@@ -204,3 +204,7 @@ cut_move() {
 	soon 20 has_all || wrong "$when: $lack"
 	once
 }
+
+# ---- Kept states. advised_state: the name in the first restore command that $said has. states N KIND: the names, newest first.
+advised_state() { grep -oP -m 1 'data restore shop --from \K\S+' <<<"$said"; }
+states() { sv "$1" data shop -o json | jq -r --arg kind "$2" '.[0].states[]? | select(.kind == $kind).name'; }

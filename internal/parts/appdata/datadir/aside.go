@@ -1,9 +1,11 @@
 package datadir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,6 +25,40 @@ type Aside struct {
 	Successor string `json:"successor,omitempty"`
 	// HasOwnWrites is true if the data has writes that its successor lacks.
 	HasOwnWrites bool `json:"own_writes,omitempty"`
+}
+
+// asideLayout is the time layout with which the name of an Aside's folders begins.
+const asideLayout = "set-aside-20060102T150405Z"
+
+// Folder returns the name that all of the Paths have.
+func (a Aside) Folder() string { return filepath.Base(cmp.Or(a.Paths...)) }
+
+// Time returns when the data was set aside.
+func (a Aside) Time() time.Time {
+	name := a.Folder()
+	at, _ := time.Parse(asideLayout, name[:min(len(name), len(asideLayout))]) // The daemon has written the name.
+	return at
+}
+
+// Locate returns the data folders of the Aside. live has the app's present folders, whose names may have several elements.
+func (a Aside) Locate(live Folders) Folders {
+	found := Folders{}
+	for _, path := range a.Paths {
+		names := append(slices.Collect(maps.Keys(live)), Shared)
+		entries, _ := os.ReadDir(filepath.Join(path, "state")) // Most apps have no state directory.
+		for _, e := range entries {
+			name := "state/" + e.Name()
+			if !slices.ContainsFunc(names, func(known string) bool { return strings.HasPrefix(known, name+"/") }) {
+				names = append(names, name)
+			}
+		}
+		for _, name := range names {
+			if _, err := os.Lstat(filepath.Join(path, name)); err == nil {
+				found[name] = filepath.Join(path, name)
+			}
+		}
+	}
+	return found
 }
 
 // Exists reports whether the user has yet to remove the data.
@@ -73,7 +109,7 @@ func (d *Dir) SetAside(hasOwnWrites bool, sharedItems []string) error {
 
 func (d *Dir) beginClearing(hasOwnWrites bool) error {
 	r := d.Record()
-	name := fmt.Sprintf("set-aside-%s-%d", time.Now().UTC().Format("20060102T150405Z"), r.Mark.Known.Generation)
+	name := fmt.Sprintf("%s-%d", time.Now().UTC().Format(asideLayout), r.Mark.Known.Generation)
 	aside := Aside{Successor: r.Mark.Known.ID, HasOwnWrites: hasOwnWrites}
 	err := d.forEachPlace(r.Folders, func(p place) error {
 		if path := filepath.Join(p.work.Name(), name); !slices.Contains(aside.Paths, path) {

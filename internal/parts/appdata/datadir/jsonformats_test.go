@@ -8,6 +8,7 @@ import (
 )
 
 func TestJSONFormats(t *testing.T) {
+	formattest.Check[Snapshot](t, "snapshot")
 	formattest.Check[records](t, "records")
 	formattest.Check[Copy](t, "copy")
 	formattest.Check[sticky.Claim](t, "claim")

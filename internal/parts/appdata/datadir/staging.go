@@ -206,7 +206,9 @@ func (d *Dir) RemoveLeftovers() {
 	if _, err := os.Stat(d.home); err != nil {
 		return
 	}
-	_ = snapshot.Remove(d.IncomingCopy()) // The next transfer tries again, and reports the error.
+	for _, path := range []string{d.IncomingCopy(), d.IncomingSnapshot(), d.droppedSnapshot()} {
+		_ = snapshot.Remove(path) // The next transfer tries again, and reports the error.
+	}
 	if _, err := os.Stat(d.Record().Folders[Shared]); err != nil {
 		return
 	}

@@ -55,12 +55,18 @@ func patternsForHome(option []string) []string {
 
 func isNegation(pattern string) bool { return strings.HasPrefix(pattern, "!") }
 
-// SharesDatabaseName reports whether the option shared names a file that has the extension of a SQLite database, and is
-// not disposable.
-func SharesDatabaseName(app config.App) bool {
+// ListLastingShared returns the items of an app's option shared that are not disposable.
+func ListLastingShared(app config.App) []string {
 	c, err := classifier{}.withDisposable(app.Disposable)
-	return err == nil && slices.ContainsFunc(app.Shared, func(item string) bool {
-		return slices.Contains([]string{".sqlite", ".sqlite3", ".db"}, path.Ext(item)) && !c.databases.coversPath(item, false)
+	return slices.DeleteFunc(slices.Clone(app.Shared), func(item string) bool {
+		return err == nil && c.databases.coversPath(path.Clean(item), strings.HasSuffix(item, "/"))
+	})
+}
+
+// SharesDatabaseName reports whether an item of ListLastingShared has the extension of a SQLite database.
+func SharesDatabaseName(app config.App) bool {
+	return slices.ContainsFunc(ListLastingShared(app), func(item string) bool {
+		return slices.Contains([]string{".sqlite", ".sqlite3", ".db"}, path.Ext(item))
 	})
 }
 

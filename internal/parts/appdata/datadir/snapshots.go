@@ -1,0 +1,114 @@
+package datadir
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/snapshot"
+	"github.com/supvisors/supvisors/internal/state/disk"
+)
+
+// A snapshot is a folder whose name is snapshotPrefix and its number. Its snapshotFile holds a Snapshot.
+const snapshotPrefix, snapshotFile = "snapshot-", "snapshot.json"
+
+// A Snapshot is the data of an app from before a command of a deploy.
+type Snapshot struct {
+	// Number follows the Unix time, so that a name that a deploy has printed never stands for other data.
+	Number int64     `json:"number"`
+	Time   time.Time `json:"time"`
+	Bytes  int64     `json:"bytes"`
+	// Deploy is the start of the roll-out in Unix milliseconds, and Version is the version that it has brought.
+	Deploy  int64 `json:"deploy"`
+	Version int   `json:"version"`
+	// PrecedesMigration is true if the command is prepare_once, and false for prepare.
+	PrecedesMigration bool `json:"precedes_migration,omitempty"`
+	// HasSucceeded is false until the deploy has put its version in use.
+	HasSucceeded bool `json:"succeeded,omitempty"`
+	// HasDeletedFiles is true if the snapshot has the files of a shared path that the deploy has emptied.
+	HasDeletedFiles bool `json:"deleted_files,omitempty"`
+}
+
+// Folder returns the name of the snapshot's folder.
+func (s Snapshot) Folder() string { return snapshotPrefix + strconv.FormatInt(s.Number, 10) }
+
+// SnapshotPath returns the path of a snapshot's folder.
+func (d *Dir) SnapshotPath(s Snapshot) string { return filepath.Join(d.home, s.Folder()) }
+
+// IncomingSnapshot returns the path at which to take a snapshot for AddSnapshot.
+func (d *Dir) IncomingSnapshot() string { return filepath.Join(d.home, "incoming-snapshot") }
+
+// droppedSnapshot returns the path that a snapshot has while it is being deleted.
+func (d *Dir) droppedSnapshot() string { return filepath.Join(d.home, "dropped-snapshot") }
+
+// Snapshots returns the readable snapshots, oldest first.
+func (d *Dir) Snapshots() (all []Snapshot) {
+	entries, _ := os.ReadDir(d.home) // Most apps have no such folder.
+	for _, e := range entries {
+		var s Snapshot
+		data, err := os.ReadFile(filepath.Join(d.home, e.Name(), snapshotFile))
+		if err == nil && json.Unmarshal(data, &s) == nil && s.Folder() == e.Name() {
+			all = append(all, s)
+		}
+	}
+	slices.SortFunc(all, func(a, b Snapshot) int { return cmp.Compare(a.Number, b.Number) })
+	return all
+}
+
+// AddSnapshot keeps the complete IncomingSnapshot, and returns s with its number.
+func (d *Dir) AddSnapshot(s Snapshot) (Snapshot, error) {
+	s.Number = s.Time.Unix()
+	for _, earlier := range d.Snapshots() {
+		s.Number = max(s.Number, earlier.Number+1)
+	}
+	if err := describeSnapshot(d.IncomingSnapshot(), s); err != nil {
+		return s, err
+	}
+	return s, errors.Join(os.Rename(d.IncomingSnapshot(), d.SnapshotPath(s)), disk.SyncDir(d.home))
+}
+
+// UpdateSnapshot stores a changed description.
+func (d *Dir) UpdateSnapshot(s Snapshot) error { return describeSnapshot(d.SnapshotPath(s), s) }
+
+func describeSnapshot(folder string, s Snapshot) error {
+	data, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	return disk.Replace(filepath.Join(folder, snapshotFile), data, 0o600)
+}
+
+// RemoveSnapshot deletes a snapshot. It renames the folder first, so that a half-deleted one is never offered.
+func (d *Dir) RemoveSnapshot(s Snapshot) error {
+	err := errors.Join(snapshot.Remove(d.droppedSnapshot()), os.Rename(d.SnapshotPath(s), d.droppedSnapshot()))
+	return errors.Join(err, snapshot.Remove(d.droppedSnapshot()))
+}
+
+// MeasureSnapshots returns the disk space of all snapshots. A file that several of them share counts once.
+func (d *Dir) MeasureSnapshots() (size int64) {
+	for _, s := range d.Snapshots() {
+		_ = filepath.Walk(d.SnapshotPath(s), func(_ string, info fs.FileInfo, err error) error {
+			if err != nil {
+				return nil // The user may be deleting the folder.
+			}
+			stat := info.Sys().(*syscall.Stat_t)
+			if info.IsDir() {
+				size += stat.Blocks * 512
+			} else {
+				size += stat.Blocks * 512 / max(int64(stat.Nlink), 1)
+			}
+			return nil
+		})
+	}
+	return size
+}
+
+// HasFiles reports whether the data has anything but folders.
+func (f Folders) HasFiles() bool { return !f.isEmpty() }
