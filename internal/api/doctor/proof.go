@@ -115,12 +115,15 @@ func (l ProofLog) Annotate(symptoms []Symptom) {
 // hasGoodRunWith reports whether a replica has got a secret at least provingRun before the first failure, and is still
 // healthy. A ProofLog does not have such a run yet. The incident must have a symptom.
 func (in *incident) hasGoodRunWith(c SecretChange) bool {
+	// If a replica is withheld, a healthy one has just served the page that it fails, so a short run is enough.
+	isCompared := slices.ContainsFunc(in.program.Replicas, func(r cluster.ReplicaView) bool { return r.Gate().IsWithheld })
 	return slices.ContainsFunc(in.program.Replicas, func(r cluster.ReplicaView) bool {
 		if r.Info == nil || r.Info.State != process.Running || r.Info.Unhealthy != "" || r.Gate() != (process.Gate{}) {
 			return false
 		}
 		start := fromUnixSeconds(r.Info.Start)
-		return !in.program.Options.IsJob && c.Time.Before(start) && in.symptoms[0].First.Sub(start) > provingRun
+		isLong := !in.program.Options.IsJob && in.symptoms[0].First.Sub(start) > provingRun
+		return c.Time.Before(start) && (isLong || isCompared)
 	})
 }
 

@@ -87,6 +87,23 @@ func TestRunningReplicaProvesSecret(t *testing.T) {
 	}
 }
 
+func TestSiblingOfWithheldReplicaProvesSecret(t *testing.T) {
+	for siblingStart, isBlamed := range map[time.Duration]bool{-time.Second: true, time.Second: false} {
+		s := newStage(t)
+		s.set("shop", settings.Secret, "DB")
+		s.program.Replicas[0].Info.Start = float64(s.Now.Add(siblingStart).Unix())
+		s.pass(5 * time.Second)
+		withheld := s.program.Replicas[1].Info
+		withheld.Gate.IsWithheld, withheld.Unhealthy = true, "its page gives status 500"
+		info := toProcessInfo(withheld)
+		info.Version, info.Start = 2, s.Now
+		s.logs["n2"].RecordHealth(info, s.View.Settings, s.Now)
+		if p := s.list(1)[0]; (p.Command == "supervisorctl secret set shop DB") != isBlamed {
+			t.Errorf("got %+v, want the secret blamed: %v", p, isBlamed)
+		}
+	}
+}
+
 func TestWaitAtGateProvesNothing(t *testing.T) {
 	for _, isAdmitted := range []bool{false, true} {
 		s, proofs, spec := newStage(t), ProofLog{}, &process.Spec{Program: "api"}
