@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/caller"
@@ -142,6 +143,8 @@ func (s *replicaScheduler) followMove(b *rebalance, l *layout) requestState {
 	now := s.buildReplicaView(l, r)
 	if origin, failure := s.findFailedMove(l, r); origin != nil {
 		b.moveFailure = failure
+	} else if now.Gate().HasFailed && !isSameRun(before, now) { // The Master may have ordered the return already.
+		b.moveFailure = fmt.Sprintf("%s has failed on %s: %s", now.Name, now.Nick, now.Gate().Reason)
 	}
 	switch {
 	case isSameRun(before, now):

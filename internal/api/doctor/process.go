@@ -15,6 +15,9 @@ func Failed(s process.State, expected bool) bool {
 	return s == process.Fatal || s == process.Unknown || s == process.Exited && !expected
 }
 
+// WithheldInstance is the Problem.Instance of a replica that the gate keeps away from visitors.
+const WithheldInstance = "withheld"
+
 // Process returns the problems of a process on one node, the most serious first. The doctor, why and status
 // commands, the web pages and the notifications all use it.
 func Process(i *process.Info, now time.Time) (found []Problem) {
@@ -62,6 +65,7 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 	} else if i.Gate.IsWithheld {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"supervisorctl logs %s may show why; if its host is at fault, repair or drain that node", name)
+		found[len(found)-1].Instance = WithheldInstance
 	} else if i.IsUnready {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"supervisorctl logs %s may show why; if it hangs, restart it, "+

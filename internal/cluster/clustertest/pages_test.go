@@ -115,7 +115,14 @@ func TestRebalanceHaltsAtBadPage(t *testing.T) {
 	l.wait()
 	l.fewest = 6
 	l.breakPages("n4")
-	l.wantFault(cluster.Rebalance{}, cluster.AbnormalTermination)
+	for _, n := range l.w.nodes[:2] { // The Master learns of the failure before the other node.
+		var err error
+		n.requestWithCallback(cluster.Rebalance{}, func(r cluster.Reply) { err = r.Err })
+		l.w.Run(time.Minute)
+		if !strings.Contains(fmt.Sprint(err), "has failed on n4: its page is bad") {
+			t.Errorf("on %s, the rebalance ends with %v, want the page", n.label, err)
+		}
+	}
 	l.wantEnd(5)
 	l.wantServing(6)
 }

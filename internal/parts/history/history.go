@@ -154,6 +154,8 @@ func (h *Part) recordEvent(ev event.Event) {
 		if i.Unhealthy.Reason != "" {
 			text = i.Namespec().String() + " is unhealthy: " + i.Unhealthy.Reason
 			kind = history.EventUnhealthy
+		} else if i.Gate.Reason != "" {
+			text = i.Namespec().String() + " gets visitors: " + i.Gate.Reason
 		}
 		h.log.Add(history.Record{
 			Kind:  history.Process,
@@ -181,7 +183,7 @@ func (h *Part) recordEvent(ev event.Event) {
 
 // alarm returns the problem of a process as a value of the when= option of [notify:x], or "" if there is none.
 func alarm(i *process.Info) string {
-	if found := doctor.Process(i, time.Now()); len(found) > 0 {
+	if found := doctor.Process(i, time.Now()); len(found) > 0 && found[0].Instance != doctor.WithheldInstance {
 		return string(found[0].Check)
 	}
 	if i.State == process.Stopping && i.Cause.Kind == caller.ReasonMemory {
