@@ -8,7 +8,7 @@ the app measures its own pauses. rsync copies the data while nothing writes to i
 an app would have to stop for that time. The bytes of a copy include all other traffic of the nodes in that period.
 
 It needs root, iproute2, rsync and an idle machine. Everything runs in namespaces that end with the script. The files go
-to $TMPDIR, and take about six times the size of the data.
+to $TMPDIR, and take about eight times the size of the data.
 """
 
 import argparse
@@ -23,6 +23,7 @@ import time
 import urllib.request
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -220,8 +221,14 @@ def measure(root: Path, files: int, database_mb: int, uploads_mb: int) -> dict[s
     peak = max(node.memory("VmHWM") for node in nodes) / MB
     shop.deploy("")  # Further copies would slow rsync down.
     rsync_rest, rsync_sent = shop.copy_with_rsync()
+    deploys = []
+    for snapshots in (0, 2, 2):
+        shop.order(100)
+        deploys.append(time_call(partial(shop.deploy, f"prepare=true\nprepare_once=true\nsnapshots={snapshots}")))
     shop.cluster.close()
     return {
+        "snapshots: s added to the first deploy": {"data": deploys[1] - deploys[0], "rsync": rsync_all},
+        "snapshots: s added to a later deploy": {"data": deploys[2] - deploys[0], "rsync": rsync_rest, "target": 5},
         "save: s in all": {"data": statistics.median(saves), "rsync": rsync_all},
         "save: s of the longest pause": {"data": max(pauses), "target": 1},
         "move: s in all": {"data": move, "rsync": rsync_all},

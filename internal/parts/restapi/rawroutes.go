@@ -97,15 +97,17 @@ func dataRoutes() []rest.RawRoute {
 	name := rpc.Param{Name: "name", Kind: rpc.String, Doc: "the name of the app"}
 	target := rpc.Param{Name: "node", Kind: rpc.String, Doc: "the node that gets the data"}
 	source := rpc.Param{
-		Name: "source", Kind: rpc.String, Doc: "the copy to restore, or none; required",
+		Name: "source", Kind: rpc.String, Doc: "the copy to restore, or none; required unless from is given",
 		Values: []string{ops.FromNewestCopy, ops.FromOlderCopy, ops.FromNothing},
 	}
+	from := rpc.Param{Name: "from", Kind: rpc.String, Doc: "the name of a kept state from ops.data"}
+	force := rpc.Param{Name: "force", Kind: rpc.Boolean, Doc: "accept the archive of another app"}
 	events := []string{"application/x-ndjson"}
 	return []rest.RawRoute{
 		{
 			Verb: http.MethodPost, Path: ops.DataPath + "{name}/save", ID: "post_ops_data_save",
 			Doc:      "Download a snapshot of an app's data.",
-			Params:   []rpc.Param{name, {Name: "node", Kind: rpc.String, Doc: "the node, if the app runs on several"}},
+			Params:   []rpc.Param{name, {Name: "node", Kind: rpc.String, Doc: "the node, if the app runs on several"}, from},
 			Produces: []string{"application/gzip"},
 		},
 		{
@@ -116,12 +118,12 @@ func dataRoutes() []rest.RawRoute {
 		{
 			Verb: http.MethodPost, Path: ops.DataPath + "{name}/restore", ID: "post_ops_data_restore",
 			Doc:    "Replace an app's data with its copy on another node.",
-			Params: []rpc.Param{name, target, source}, Produces: events, Line: ops.DataEvent{},
+			Params: []rpc.Param{name, target, source, from}, Produces: events, Line: ops.DataEvent{},
 		},
 		{
 			Verb: http.MethodPut, Path: ops.DataPath + "{name}/restore", ID: "put_ops_data_restore",
 			Doc:    "Replace an app's data with a saved archive.",
-			Params: []rpc.Param{name, target}, HasUpload: true, Produces: events, Line: ops.DataEvent{},
+			Params: []rpc.Param{name, target, force}, HasUpload: true, Produces: events, Line: ops.DataEvent{},
 		},
 	}
 }
