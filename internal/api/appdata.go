@@ -20,7 +20,7 @@ type AppData interface {
 	SummarizeData(ctx context.Context, app string) (ops.Data, bool)
 	// CheckDeparture returns an error if a replica that leaves a node would run without a guarded file that its app has
 	// written there, and warnings for other written files. It ignores a sticky app, which the Master keeps in place.
-	CheckDeparture(ctx context.Context, app, node string) (warnings []string, err error)
+	CheckDeparture(ctx context.Context, app, node string, isForced bool) (warnings []string, err error)
 	// SaveData writes a snapshot to w as a .tar.gz. node may be "" unless the app runs on several nodes.
 	SaveData(ctx context.Context, app, node string, w io.Writer) (ops.DataResult, error)
 	// SaveState is like SaveData for the kept state with a name.

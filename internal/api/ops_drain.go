@@ -199,16 +199,12 @@ func (o *operations) checkDrainKeepsData(ctx context.Context, isForced bool) (wa
 		defer cancel()
 	}
 	v := o.cluster.View()
-	var apps, reasons []string
-	for _, replica := range node.MovableReplicas(v, v.Self.Identifier) {
-		canMove := slices.ContainsFunc(v.ProgramsOf(replica.Group), func(p *cluster.ProgramView) bool {
-			return p.Definition.Version > 0 && len(p.Offers) > 1
-		})
-		if o.appData == nil || !canMove || slices.Contains(apps, replica.Group) {
-			continue
-		}
-		apps = append(apps, replica.Group)
-		left, err := o.appData.CheckDeparture(ctx, replica.Group, v.Self.Nick)
+	if o.appData == nil {
+		return nil, nil
+	}
+	var reasons []string
+	for _, app := range listDepartingApps(v) {
+		left, err := o.appData.CheckDeparture(ctx, app, v.Self.Nick, isForced)
 		warnings = append(warnings, left...)
 		if err != nil {
 			reasons = append(reasons, err.Error())
@@ -219,6 +215,21 @@ func (o *operations) checkDrainKeepsData(ctx context.Context, isForced bool) (wa
 	}
 	return nil, fmt.Errorf("the node was not drained, because %s; supervisorctl drain %s --force leaves the data behind",
 		strings.Join(reasons, "; "), v.Self.Nick)
+}
+
+// listDepartingApps returns the apps that would run on other nodes after a drain of this one: those with a replica that
+// moves, and those that are down or stopped, and may have run here last.
+func listDepartingApps(v *cluster.View) []string {
+	movable := node.MovableReplicas(v, v.Self.Identifier)
+	return slices.DeleteFunc(replicatedApplications(v), func(app string) bool {
+		canMove, runs := false, false
+		for _, p := range v.ProgramsOf(app) {
+			canMove = canMove || p.Definition.Version > 0 && len(p.Offers) > 1 && !p.Options.IsJob && !p.Options.IsOnAllNodes
+			runs = runs || p.Running > 0 && !p.Options.IsJob
+		}
+		moves := slices.ContainsFunc(movable, func(name process.Namespec) bool { return name.Group == app })
+		return !canMove || runs && !moves
+	})
 }
 
 // changeRemoteNode calls a method such as ops.drain on another node, with that node as the method's target.

@@ -176,7 +176,7 @@ func (o *operations) checkRebalanceKeepsData(
 			if !hasTarget {
 				continue
 			}
-			left, err := o.appData.CheckDeparture(ctx, app, nick)
+			left, err := o.appData.CheckDeparture(ctx, app, nick, false)
 			if err != nil {
 				return err
 			}

@@ -14,19 +14,17 @@ type Message struct {
 	Problem, Remedy string
 }
 
-// Explain returns the messages about the findings for which a command takes an action. Each remedy has the same line
-// for the option disposable, which covers all of these findings.
+// Explain returns the messages about the findings for which a command takes an action.
 func (s Survey) Explain(c Command, a Action) (messages []Message) {
 	findings := s.Select(c, a)
-	disposable := s.extendDisposable(findings)
 	for len(findings) > 0 {
 		first, count := findings[0], 1
 		for count < len(findings) && findings[count].Place == first.Place && findings[count].Remedy == first.Remedy {
 			count++
 		}
-		m := Message{Place: first.Place, Problem: s.describeProblem(c, findings[:count]), Remedy: s.advise(c, first)}
+		m := Message{Place: first.Place, Problem: s.describeProblem(c, findings[:count]), Remedy: s.advise(c, a, first)}
 		if len(first.Items) > 0 {
-			m.Remedy += ", or set disposable=" + disposable + " if you can afford to lose that"
+			m.Remedy += ", or set disposable=" + s.extendDisposable(findings[:count]) + " if you can afford to lose that"
 		}
 		messages = append(messages, m)
 		findings = findings[count:]
@@ -65,14 +63,18 @@ func (s Survey) describeProblem(c Command, findings []Finding) string {
 }
 
 // advise returns a clause that says how to keep the files of a finding.
-func (s Survey) advise(c Command, f Finding) string {
+func (s Survey) advise(c Command, a Action, f Finding) string {
 	move := "use supervisorctl data move " + s.App + " NODE"
 	if c == Relocate {
 		move = "deploy with both nodes in nodes=, and " + move
 	}
 	remedy := f.Remedy
 	switch {
+	case a == Warn && (c == Drain || c == Relocate || c == DataMove): // The app moves before the user can act.
+		return "copy the files that the app needs to its new node, and keep such files in a shared path of a sticky app"
 	case remedy != "":
+	case f.Place == InData && s.HasOtherNodes: // data move would set this node's data aside.
+		return "copy the files that the app needs to its other nodes, and set sticky=false"
 	case f.Place == InData:
 		return move + ", or set sticky=false if each node may have its own data"
 	case f.Place == BehindLink:

@@ -16,7 +16,7 @@ const (
 	InHome Place = "home"
 	// InPath is any other folder in the app's path that the daemon does not manage.
 	InPath Place = "path"
-	// BehindLink is the target of a link in the app's data or path.
+	// BehindLink is the target of a link in the app's version, data or path.
 	BehindLink Place = "link"
 )
 
@@ -69,6 +69,8 @@ type Survey struct {
 	// node that decides sets both.
 	Node          string `json:"-"`
 	HasOtherNodes bool   `json:"-"`
+	// IsForced turns all refusals into warnings.
+	IsForced bool `json:"-"`
 }
 
 // Paths returns the Path of each finding of a kind.

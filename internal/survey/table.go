@@ -67,7 +67,7 @@ func (s Survey) Decide(c Command, f Finding) Action {
 	switch {
 	case !f.Kind.IsWritten(), leavesData && s.IsNeverSticky:
 		return Ignore
-	case s.isGuarded(c, f):
+	case s.isGuarded(c, f) && !s.IsForced:
 		return table[c][f.Place].guarded
 	}
 	return table[c][f.Place].other

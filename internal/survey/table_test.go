@@ -29,6 +29,7 @@ func TestTable(t *testing.T) {
 		{command: Drain, survey: Survey{IsNeverSticky: true}, want: "w-www w-www w-www w-www"},
 		{command: Drain, survey: Survey{IsNeverSticky: true, GuardsAllFiles: true}, want: "R-RRR R-RRR R-RRR w-www"},
 		{command: Drain, survey: Survey{HasOtherNodes: true}, want: "RwRRR RwRRR wwwww wwwww"},
+		{command: Drain, survey: Survey{IsForced: true, GuardsAllFiles: true}, want: "wwwww wwwww wwwww wwwww"},
 		{command: DataMove, want: "R-RRR R-RRR w-www w-www"},
 		{command: DataMove, survey: strict, want: "R-RRR R-RRR R-RRR w-www"},
 		{command: DataSave, want: "w-www w-www w-www w-www"},

@@ -12,7 +12,7 @@ import (
 // This file keeps drain and rebalance from moving an app that is not sticky away from the files that it has written.
 
 // CheckDeparture implements api.AppData.
-func (p *Part) CheckDeparture(ctx context.Context, app, node string) (warnings []string, err error) {
+func (p *Part) CheckDeparture(ctx context.Context, app, node string, isForced bool) (warnings []string, err error) {
 	v := p.local.Scheduler.View()
 	if v.DataPlacement(app).IsSticky() || !slices.Contains(listKeepingNodes(v), node) {
 		return nil, nil
@@ -24,7 +24,7 @@ func (p *Part) CheckDeparture(ctx context.Context, app, node string) (warnings [
 	result := make(chan error, 1)
 	go func() { // The local disk may hang.
 		var err error
-		r, err = p.local.peers.call(ctx, node, call{request: request{Op: opFindLeft, App: app}})
+		r, err = p.local.peers.call(ctx, node, call{request: request{Op: opFindLeft, App: app, IsForced: isForced}})
 		result <- err
 	}()
 	select {
@@ -39,9 +39,12 @@ func (p *Part) CheckDeparture(ctx context.Context, app, node string) (warnings [
 }
 
 // serveFindLeft describes the written files that a replica would lack on another node.
-func serveFindLeft(ctx context.Context, k *keeper, _ call) (r response, err error) {
+func serveFindLeft(ctx context.Context, k *keeper, c call) (r response, err error) {
 	found, err := k.rollouts.Survey(ctx, k.app, survey.Drain)
-	found.HasOtherNodes = !slices.Equal(listHolders(k.Scheduler.View(), k.app), []string{k.NodeName})
+	found.HasOtherNodes = slices.ContainsFunc(listHolders(k.Scheduler.View(), k.app), func(nick string) bool {
+		return nick != k.NodeName
+	})
+	found.IsForced = c.IsForced
 	r.Missing = found.Lines(survey.Drain, survey.Refuse)
 	r.Result.Warnings = found.Lines(survey.Drain, survey.Warn)
 	if err != nil { // A broken disk is a reason to leave the node.

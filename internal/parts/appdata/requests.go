@@ -51,7 +51,7 @@ type request struct {
 	Copy   int    `json:"copy,omitempty"`
 	// Links has the result of Rollouts.FindUnlistedLinks on the source of a move.
 	Links []string `json:"links,omitempty"`
-	// State and IsForced have the same meaning as in ops.DataRestore.
+	// State is the name of a kept state. IsForced is the flag --force of a restore or a drain.
 	State    string       `json:"state,omitempty"`
 	IsForced bool         `json:"forced,omitempty"`
 	Ended    endedRollout `json:"ended,omitzero"`

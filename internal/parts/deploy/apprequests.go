@@ -287,6 +287,7 @@ func (p *Part) draftApp(
 	}
 	t.warnings.add(q.Source, uploadWarnings...)
 	t.requireArchive()
+	p.warnOfDataOnSickNodes(ctx, t)
 	t.checkLeftData(p.apps.scheduler.View().ProgramsOf(q.Subject.Name()))
 	if lines := t.errors.lines(); len(lines) > 0 {
 		if len(t.Sick) > 0 { // The errors may be about replicas that need these nodes.

@@ -193,6 +193,7 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
 	readers := trial.PauseReaders()
 	defer readers.Resume()
+	warnOfLateWrites := a.watchLateWrites(t, trial)
 	collectSharedFiles, watchErr := a.watchSharedFiles(t, trial)
 	resume, err := a.switchShared(t, trial)
 	defer resume()
@@ -208,6 +209,7 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 		a.outcomes.Delete(name)
 		return err
 	}
+	defer warnOfLateWrites()
 	if t.Version.Number == 0 {
 		a.stopCommands(name)
 		trial.EndRuns()

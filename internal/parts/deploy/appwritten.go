@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
+	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/survey"
 )
 
@@ -35,6 +36,10 @@ func (p *Part) Survey(ctx context.Context, name string, c survey.Command) (found
 // guardSwitch returns the refusals and the warnings about the files that a version would not get.
 func (a *apps) guardSwitch(ctx context.Context, dir appdir.Dir, to int, c survey.Command) (refusals, warnings []string, err error) {
 	found, err := a.newSwitch(dir, to).Survey(ctx, c)
+	if p := a.scheduler.View().DataPlacement(dir.Name); p.IsSticky() && p.Node != a.local.NodeName {
+		// The app does not use this node's data, which a move or a version has left.
+		found.Findings = slices.DeleteFunc(found.Findings, func(f survey.Finding) bool { return f.Place == survey.InData })
+	}
 	refusals = found.Lines(c, survey.Refuse)
 	for _, m := range found.Explain(c, survey.Warn) {
 		if m.Place == survey.InVersion && dir.App != nil && len(refusals) == 0 && !found.GuardsAllFiles {
@@ -95,6 +100,28 @@ func (a *apps) checkWritten(dir appdir.Dir, t rollout.Task) error {
 		return errors.New(refusals[0])
 	}
 	return err
+}
+
+// watchLateWrites covers the time in which the old version serves beside the spare, when it is too late for a refusal. The
+// caller must call warn after it has updated the programs.
+func (a *apps) watchLateWrites(t rollout.Task, trial *supervisor.Trial) (warn func()) {
+	name := t.Rollout.Subject.Name()
+	used, isHere := a.local.Supervisor.Loaded().App(name)
+	return func() {
+		next, stays := a.local.Supervisor.Loaded().App(name)
+		if !isHere || !stays || t.Action != rollout.Try || t.Rollout.ReusesVersion || trial.Err() != nil {
+			return
+		}
+		_ = a.inPathOf(&next, func(dir appdir.Dir) error { // doctor reports a folder that cannot be read.
+			s := a.newSwitch(dir, next.Version)
+			s.From = appdir.Usage{Folder: appdir.FolderOf(used.Version), Shared: used.Shared}
+			found, err := s.Survey(a.local.ctx, survey.Deploy)
+			for _, m := range found.Explain(survey.Deploy, survey.Refuse) {
+				a.reportTo(trial, name)("warning: during the deploy, " + m.Problem + ": copy what you need, and " + m.Remedy)
+			}
+			return err
+		})
+	}
 }
 
 // writtenProblems searches the folders of all apps for data that is at risk, or was set aside.

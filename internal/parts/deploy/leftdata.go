@@ -83,6 +83,19 @@ func (t *draftOrder) checkLeftData(programs []*cluster.ProgramView) {
 	}
 }
 
+// warnOfDataOnSickNodes names the written files on the nodes that a roll-out leaves out, and whose replicas it moves. It
+// refuses nothing, because one sick host must not block a fix.
+func (d *driver) warnOfDataOnSickNodes(ctx context.Context, t *draftOrder) {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	for _, node := range t.Sick {
+		if d.holdsReplica(node, t.Subject.Name()) && !t.IsRemoval() {
+			warnings, _ := d.deps.Data.CheckDeparture(ctx, t.Subject.Name(), node, true) // The disk may not respond.
+			t.warnings.add(node, warnings...)
+		}
+	}
+}
+
 // findDataUsers returns the nodes whose data a program of an app uses. Only services show where the data is, because a
 // job has processes on every eligible node. If no service has a replica on a node, the result is the nodes on which the
 // app has written data.

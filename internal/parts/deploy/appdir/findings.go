@@ -76,7 +76,7 @@ func (t *tally) finish() (findings []survey.Finding, sharable []string) {
 		}
 		f.Items = slices.Compact(f.Items)
 		if f.Kind != survey.ChangedUpload {
-			sharable = append(sharable, f.Items[:min(len(f.Items), maxNamed)]...)
+			sharable = append(sharable, f.Items...)
 		}
 		// Unlike a shared folder, a disposable one may hold code.
 		for i, item := range f.Items {
@@ -100,6 +100,9 @@ func (d Dir) adviseSharing(items []string) string {
 		if link := findCovering(d.Shared, path.Clean(item)); link != "" {
 			return fmt.Sprintf("a folder has replaced the link %s, so stop the app and move the data to %s/%s/%[1]s",
 				link, d.Path, sharedFolder)
+		}
+		if strings.Contains(item, ",") || len(items) >= maxNamed { // The option cannot name these files.
+			return "add their folder to shared, if it has no code that changes; otherwise make the app write to a shared folder"
 		}
 		if findCovering(shared, path.Clean(item)) == "" {
 			shared = append(shared, item)

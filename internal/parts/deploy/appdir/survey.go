@@ -90,6 +90,7 @@ func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, er
 // the shared paths that the version drops.
 func (w *walker) keepOnlyDropped(items []string) {
 	d := w.Dir
+	w.keepsLinks = true
 	w.sites = slices.DeleteFunc(w.sites, func(at *site) bool {
 		switch {
 		case at.place == survey.InVersion:

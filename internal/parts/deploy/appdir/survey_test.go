@@ -62,7 +62,7 @@ func TestFilesOutsideTheDataAreFound(t *testing.T) {
 	for _, name := range []string{"top.db", "var/db", "backups/db", "shared/data/db", "unshared/1/db", ".supvisors-work/db"} {
 		l.check(l.write(name, database("")))
 	}
-	for _, name := range []string{"file", "folder/deep/db", "index/db", "state/db", "of-state"} {
+	for _, name := range []string{"file", "folder/deep/db", "index/db", "state/db", "of-state", "store/db"} {
 		l.check(volume.write(name, database("")))
 	}
 	l.check(l.write(heldFolder+"/shared/data/db", database("")))
@@ -77,6 +77,7 @@ func TestFilesOutsideTheDataAreFound(t *testing.T) {
 	} {
 		l.check(os.Symlink(target, filepath.Join(top, "shared/data", name)))
 	}
+	l.check(os.Symlink(far+"store", top+"releases/1/store"))
 	l.check(os.Symlink("../of-state", far+"state/link"))
 	l.check(os.Symlink("..", far+"folder/deep/up"))
 	// The app cannot write to the top of this volume, unless the test runs as root.
@@ -85,7 +86,7 @@ func TestFilesOutsideTheDataAreFound(t *testing.T) {
 
 	s := l.running()
 	s.From.StateParent = far
-	l.wantFindings(s, survey.DataMove, "1 file media/", "1 sqlite data/file", "1 file data/films/",
+	l.wantFindings(s, survey.DataMove, "1 file media/", "1 sqlite store/db", "1 sqlite data/file", "1 file data/films/",
 		"1 sqlite data/folder/deep/db", "1 postgres data/pg_wal/", "1 sqlite link", "1 sqlite top.db", "1 sqlite var/db")
 }
 
@@ -139,11 +140,13 @@ func TestPrintedLineEndsEachRefusal(t *testing.T) {
 	for i := range 3 * maxNamed {
 		l.check(l.write(fmt.Sprint("releases/1/public/", i), "written"))
 	}
-	refusals := l.refusals(l.running(), survey.Drain)
-	if len(refusals) != 4 {
-		t.Fatalf("got the refusals %q, want one for each place", refusals)
+	for left := 4; left > 0; left-- {
+		refusals := l.refusals(l.running(), survey.Drain)
+		if len(refusals) != left {
+			t.Fatalf("got the refusals %q, want %d", refusals, left)
+		}
+		_, advice, _ := strings.Cut(refusals[0], "disposable=")
+		l.dir.App.Disposable = strings.Split(strings.Fields(advice)[0], ",")
 	}
-	_, advice, _ := strings.Cut(refusals[0], "disposable=")
-	l.dir.App.Disposable = strings.Split(strings.Fields(advice)[0], ",")
 	l.wantFindings(l.running(), survey.Drain, "1 changed app.py")
 }

@@ -29,6 +29,9 @@ type site struct {
 	isUploaded func(name string) bool
 	// isForeign is true if the daemon has not made the site, so that it may hold the files of others.
 	isForeign bool
+	// mayHoldTools is true behind a link in a version. prepare makes such links to what it installs, and no Observation
+	// covers their targets, so only databases count there.
+	mayHoldTools bool
 	// isShared is true for the shared folder. stateDirectory is the item of that option, or "".
 	isShared       bool
 	stateDirectory string
@@ -55,6 +58,8 @@ type walker struct {
 	// skips leaves out a file or a whole folder. It may be nil.
 	skips func(*site, entry) bool
 	visit func(file) error
+	// keepsLinks is true if the next version takes over, whose prepare is expected to make the same links.
+	keepsLinks bool
 
 	sites   []*site
 	origins *origins
@@ -165,10 +170,13 @@ func (w *walker) walk(at *site, e entry, location string, isParentDisposable boo
 	case e.isFolder():
 		return w.walkFolder(at, e, location, e.name != "." && at.covers(e, isParentDisposable))
 	case e.stat.Mode&unix.S_IFMT == unix.S_IFLNK:
-		if at.place == survey.InVersion || at.place == survey.InHome || !w.wants(survey.BehindLink) {
+		isInVersion := at.place == survey.InVersion
+		if at.place == survey.InHome || !w.wants(survey.BehindLink) || isInVersion && (isParentDisposable || w.keepsLinks) {
 			return nil
 		}
-		return w.follow(site{place: survey.BehindLink, path: location, name: e.name, remedy: at.remedy}, 0)
+		target := site{place: survey.BehindLink, path: location, name: e.name, remedy: at.remedy}
+		target.mayHoldTools = isInVersion || at.mayHoldTools
+		return w.follow(target, 0)
 	case !e.isFile(), !w.wants(at.place), wantsOnlyDatabases && !e.mayBeDatabase():
 		return nil
 	}
@@ -245,7 +253,8 @@ func (w *walker) isWritable(folder string) bool {
 // mayHaveWritten reports whether a file of a foreign site can be the app's own.
 func (w *walker) mayHaveWritten(f file) bool {
 	isDatabase := f.kind == survey.WrittenSQLite || f.kind == survey.WrittenPostgres
-	return !f.kind.IsWritten() || (isDatabase || slices.Contains(w.users, int(f.stat.Uid))) && w.isWritable(path.Dir(f.location))
+	isOwn := !f.site.mayHoldTools && slices.Contains(w.users, int(f.stat.Uid))
+	return !f.kind.IsWritten() || (isDatabase || isOwn) && w.isWritable(path.Dir(f.location))
 }
 
 // resolve returns a path without links, or the path itself if it leads nowhere.

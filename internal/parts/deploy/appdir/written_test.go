@@ -129,7 +129,7 @@ func TestAdviceCoversAllData(t *testing.T) {
 	}
 	l.dir.Shared = nil
 	got := l.refusals(l.running(), survey.Deploy)
-	for _, want := range []string{"set shared=a,b,db,media/ in", "set shared=old/ in", "disposable=/db,/old/db if"} {
+	for _, want := range []string{"set shared=a,b,db,media/ in", "set shared=old/ in", "disposable=/old/db if"} {
 		if !strings.Contains(fmt.Sprint(got), want) {
 			t.Errorf("got the refusals %q, want %q", got, want)
 		}

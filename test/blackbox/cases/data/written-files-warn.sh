@@ -17,6 +17,11 @@ must 0 sv 1 undrain "n$first"
 
 must 0 sv 1 run shop -- python3 -c 'import sqlite3; sqlite3.connect("../../top.db").execute("create table t (x)")' </dev/null
 await "doctor does not name the database" doctor_names 1 top.db
+must 0 sv 1 stop shop
+ends_with 1 'not drained.*top.db' sv 1 drain "n$(other "$first")"
+must 0 sv 1 drain "n$first"
+must 0 sv 1 start shop
+must 0 sv 1 undrain "n$first"
 own="nodes=n$first" version v2
 ends_with 1 'without the SQLite database .*/top.db.*disposable=/top.db ' ship 1 v2
 own="nodes=n$first"$'\ndisposable=/top.db' version v2
