@@ -1,5 +1,9 @@
-"""Serves an app of examples/apps over HTTPS by following its recipe in the manual. Its name is the only argument."""
+"""Serves an app of examples/apps over HTTPS by following its recipe in the manual.
 
+The app is then deployed twice more, and its host is drained. Its name is the only argument.
+"""
+
+import json
 import re
 import subprocess
 import sys
@@ -33,28 +37,53 @@ def follow_recipe(app: App, host: Host) -> None:
             wrong(f"{commands} printed {output}, but the recipe shows {shown}")
 
 
+def use(app: App, host: Host, version: str) -> None:
+    """Checks that the version serves with the app's data, and that doctor then finds no problem of the app."""
+    served = app.request(host, "/version")
+    if served != version:
+        wrong(f"{app.domain} serves {served!r}, not {version}")
+    if host.run("test", "-e", f"/srv/{app.name}/current/.env").status == 0:
+        wrong(".env was uploaded")
+    if app.has_notes:
+        wait(lambda: "v1 kept" in app.request(host, "/notes"), f"the note of v1 in {version}")
+    found, _ = json.JSONDecoder().raw_decode(host.ctl("doctor --nodes all -o json").text)
+    if problems := [p for p in found if app.name in (p.get("app"), p.get("name", "").split(":")[0])]:
+        wrong(f"doctor finds problems in {version}: {problems}")
+
+
+def drain(app: App, hosts: list[Host]) -> Host:
+    """Drains the host of the web server, and returns the other host. Only a sticky app needs a move of its data."""
+    source, target = hosts if app.replica_nodes(hosts[0]) == [hosts[0].name] else hosts[::-1]
+    output = ""
+    if app.is_sticky:
+        refusal = target.ctl(f"drain {source}")
+        if refusal.status != 1 or f"data move {app.name}" not in refusal.text:
+            wrong(f"the drain must ask for a data move, but ended with {refusal.status}: {refusal.text}")
+        output = target.roll_out(f"data move {app.name} {target}")
+    output += target.roll_out(f"drain {source}")
+    if "warning" in output.lower():
+        wrong(f"an example must leave its host without a warning: {output}")
+    wait(lambda: app.replica_nodes(target) == [target.name], f"the web server on {target}")
+    return target
+
+
 def play(name: str) -> NoReturn:
     app = APPS[name](Host(9, disk_mb=128))
     (app.folder / "supvisors.conf").unlink()
     env_file = app.folder / ".env"
     env_file.write_text("".join(f'{key}="{value}"\n' for key, value in app.secrets.items()))
     app.secrets.clear()  # Only secret import may set them.
-    (host,) = app.form_cluster(1)
+    hosts = app.form_cluster(2)
 
-    follow_recipe(app, host)
-    for version in ("v1", "v2"):
-        if version == "v2":
-            app.deploy(host, version)
-        served = app.request(host, "/version")
-        if served != version:
-            wrong(f"{app.domain} serves {served!r}, not {version}")
-        if host.run("test", "-e", f"/srv/{name}/current/.env").status == 0:
-            wrong(".env was uploaded")
-        if app.has_notes:
-            if version == "v1":
-                app.request(host, "/notes", "kept")
-            wait(lambda: "v1 kept" in app.request(host, "/notes"), f"the note of v1 in {version}")
-    right(f"{name} serves HTTPS after init, secret import and deploy")
+    follow_recipe(app, hosts[0])
+    if app.has_notes:
+        app.request(hosts[0], "/notes", "kept")
+    use(app, hosts[0], "v1")
+    for version in ("v2", "v3"):
+        app.deploy(hosts[0], version)
+        use(app, hosts[0], version)
+    use(app, drain(app, hosts), "v3")
+    right(f"{name} serves HTTPS after init, secret import, three deploys and a drain")
 
 
 if __name__ == "__main__":

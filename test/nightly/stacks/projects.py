@@ -13,31 +13,45 @@ from contextlib import closing
 from pathlib import Path
 from typing import NamedTuple
 
+from nodes import Node
+
 LIMIT_SECONDS = 900
+
+WARNING = re.compile(r"^.*\bwarning: .*", re.M)
 
 
 class Site:
     """A project's folder, and its address behind the ingress."""
 
-    def __init__(self, name: str, port: int) -> None:
-        self.name, self.port = name, port
+    def __init__(self, name: str, node: Node) -> None:
+        self.name = name
+        self.node = node  # the node that takes the commands and the requests
+        self.version = 0
         self.domain = f"{name}.example.test"
         self.folder = Path.cwd() / "projects" / name
         self.folder.mkdir(parents=True)
         self.secrets: list[str] = []
 
-    def run(self, script: str, stdin: str = "") -> str:
+    def run(self, script: str, stdin: str = "", status: int = 0) -> str:
+        """Returns the standard output, followed by the standard error."""
         done = subprocess.run(
             ["sh", "-ec", script], cwd=self.folder, input=stdin, capture_output=True, text=True, timeout=LIMIT_SECONDS
         )
-        assert done.returncode == 0, f"{script} ended with {done.returncode}: {(done.stdout + done.stderr)[-2500:]}"
-        return done.stdout
+        output = done.stdout + done.stderr
+        assert done.returncode == status, f"{script} ended with {done.returncode}: {output[-2500:]}"
+        return output
 
-    def control(self, line: str, stdin: str = "") -> str:
-        return self.run(f'supervisorctl -s "unix://$HOME/daemon.sock" {line}', stdin)
+    def control(self, line: str, stdin: str = "", status: int = 0) -> str:
+        return self.run(f"supervisorctl -s {self.node.url} {line}", stdin, status)
+
+    def control_without_warning(self, line: str) -> None:
+        warnings = WARNING.findall(self.control(line))
+        assert not warnings, f"{line} warns in version {self.version}: {warnings}"
 
     def deploy(self) -> None:
-        self.control("deploy --soak 1")
+        self.version += 1
+        self.write("VERSION", str(self.version))
+        self.control_without_warning("deploy --soak 1")
 
     def write(self, name: str, text: str) -> None:
         (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
@@ -48,7 +62,7 @@ class Site:
         headers = {"Host": self.domain, "Accept": "text/html"}
         if body is not None:
             headers |= {"Origin": f"http://{self.domain}", "Content-Type": "application/x-www-form-urlencoded"}
-        with closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)) as connection:
+        with closing(http.client.HTTPConnection("127.0.0.1", self.node.http_port, timeout=120)) as connection:
             connection.request("GET" if body is None else "POST", path, body, headers)
             response = connection.getresponse()
             page = response.read().decode(errors="replace")
@@ -68,7 +82,9 @@ Step = Callable[[Site], None]
 class Project(NamedTuple):
     rows: list[str]
     lay_out: Step
-    visit: Step
+    visit: Step  # runs after each deploy, and after the drain
+    finish: Step | None  # runs once, after the last visit
+    is_sticky: bool
 
 
 PROJECTS: dict[str, Project] = {}
@@ -78,9 +94,11 @@ def visit_front_page(site: Site) -> None:
     site.expect("/", "hello")
 
 
-def project(rows: str, visit: Step = visit_front_page) -> Callable[[Step], Step]:
+def project(
+    rows: str, visit: Step = visit_front_page, finish: Step | None = None, is_sticky: bool = False
+) -> Callable[[Step], Step]:
     def register(lay_out: Step) -> Step:
-        PROJECTS[lay_out.__name__.replace("_", "-")] = Project(rows.split(", "), lay_out, visit)
+        PROJECTS[lay_out.__name__.replace("_", "-")] = Project(rows.split(", "), lay_out, visit, finish, is_sticky)
         return lay_out
 
     return register
@@ -143,6 +161,34 @@ def bun(site: Site) -> None:
     site.write(
         "index.ts", 'import text from "greeting"; Bun.serve({hostname: "127.0.0.1", fetch: () => new Response(text)})'
     )
+
+
+# A browser
+
+# The page uses HTTPS, so that Chromium creates its certificate databases in HOME. A second browser stays open, as in
+# a pool, so that its temporary profile exists during each command. Neither browser can reach another host.
+BROWSER_SERVER = """const pem = require("fs").readFileSync("page.pem")
+const page = require("https").createServer({key: pem, cert: pem},
+    (_, r) => r.end("<html><script>document.write(6 * 7, ' pages')</script>")).listen(0, "127.0.0.1")
+const flags = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking", "--no-proxy-server",
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--ignore-certificate-errors"]
+require("child_process").spawn("chromium", [...flags, "--remote-debugging-pipe"], {stdio: [0, 1, 2, "pipe", "pipe"]})
+require("http").createServer((request, response) => {
+    if (request.url != "/render") return response.end("hello")
+    require("child_process").execFile("chromium", [...flags, "--dump-dom", `https://127.0.0.1:${page.address().port}/`],
+        (error, text) => response.end(String(error ?? text)))
+}).listen(process.env.PORT, "127.0.0.1")"""
+
+
+def visit_rendered_page(site: Site) -> None:
+    site.expect("/render", "42 pages")
+
+
+@project("Node", visit_rendered_page)
+def chromium(site: Site) -> None:
+    site.write("server.js", BROWSER_SERVER)
+    site.run("""npm init -y; npm install
+        openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=page -keyout page.pem -out page.pem""")
 
 
 # Static sites
@@ -268,13 +314,12 @@ def create_app(test_config=None):
 
 
 def visit_notes(site: Site) -> None:
-    site.expect("/", "kept", body="text=kept")
-    site.write("VERSION", "2")
-    site.deploy()
+    if site.version == 1:
+        site.expect("/", "kept", body="text=kept")
     site.expect("/", "kept")
 
 
-@project("Flask, Flask-Migrate, requirements.txt", visit_notes)
+@project("Flask, Flask-Migrate, requirements.txt", visit_notes, is_sticky=True)
 def flask(site: Site) -> None:
     site.write("notes/__init__.py", FLASK_FACTORY)
     site.write("requirements.txt", "flask")
@@ -303,13 +348,12 @@ def poetry(site: Site) -> None:
     site.write("src/shop/__init__.py", FLASK_APP)
 
 
-def visit_and_outdate_lock(site: Site) -> None:
-    visit_front_page(site)
+def outdate_lock(site: Site) -> None:
     site.run("""sed -i 's/^flask = .*/flask = ">=0.5"/' Pipfile""")
-    site.run('! supervisorctl -s "unix://$HOME/daemon.sock" deploy --soak 1')
+    site.control("deploy --soak 1", status=1)
 
 
-@project("Pipenv", visit_and_outdate_lock)
+@project("Pipenv", finish=outdate_lock)
 def pipenv(site: Site) -> None:
     site.run("pipenv install flask")
     site.write("app.py", FLASK_APP)
@@ -339,7 +383,7 @@ def visit_django(site: Site) -> None:
     site.expect("/admin/login/", "csrfmiddlewaretoken")
 
 
-@project("Django", visit_django)
+@project("Django", visit_django, is_sticky=True)
 def django(site: Site) -> None:
     site.run("""python3 -m django startproject shop .
         echo 'ALLOWED_HOSTS = ["*"]\nSTATIC_ROOT = BASE_DIR / "staticfiles"' >>shop/settings.py""")
@@ -362,7 +406,7 @@ def visit_channels(site: Site) -> None:
     visit_django(site)
     headers = {"Host": site.domain, "Connection": "Upgrade", "Upgrade": "websocket"}
     headers |= {"Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
-    with closing(http.client.HTTPConnection("127.0.0.1", site.port, timeout=120)) as connection:
+    with closing(http.client.HTTPConnection("127.0.0.1", site.node.http_port, timeout=120)) as connection:
         connection.request("GET", "/chat", headers=headers)
         assert connection.getresponse().status == 101, "the WebSocket was refused"
     deadline = time.monotonic() + 120
@@ -371,7 +415,7 @@ def visit_channels(site: Site) -> None:
         time.sleep(0.1)
 
 
-@project("Channels, Celery beat", visit_channels)
+@project("Channels, Celery beat", visit_channels, is_sticky=True)
 def django_channels(site: Site) -> None:
     django(site)
     site.run("cat >>shop/asgi.py", stdin=CHANNELS_ROUTER)
@@ -389,11 +433,14 @@ def rack(site: Site) -> None:
 
 def visit_rails(site: Site) -> None:
     site.expect_asset("/")
+
+
+def restart_and_scale(site: Site) -> None:
     site.control("restart --rolling rails-app")
     site.control("scale rails-app:web=2")
 
 
-@project("Rails, Rails' asset pipeline", visit_rails)
+@project("Rails, Rails' asset pipeline", visit_rails, finish=restart_and_scale, is_sticky=True)
 def rails_app(site: Site) -> None:
     site.run("rails new . --minimal --skip-bundle --skip-git --skip-javascript --skip-listen --skip-test")
     site.write("Gemfile", "\n".join(f'gem "{name}"' for name in ("rails", "sqlite3", "puma", "sass-rails")))
