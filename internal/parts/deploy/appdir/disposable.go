@@ -23,6 +23,7 @@ var (
 	builtInHome = []string{
 		"/.npm/", "/.pnpm-store/", "/.local/share/pnpm/", "/.local/state/pnpm/", "/.config/configstore/update-notifier-*",
 		"/.pki/nssdb/", "/.local/share/pki/nssdb/", "cert9.db", "key4.db", "pkcs11.txt", "Crash Reports/",
+		"/.config/*-headless/scoped_dir*/", // Headless Chromium has a temporary profile while it runs.
 	}
 )
 

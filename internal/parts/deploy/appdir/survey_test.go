@@ -118,7 +118,10 @@ func TestWrittenMeansTheSameInEachPlace(t *testing.T) {
 func TestHomeOfOlderDaemonHasOnlyDatabases(t *testing.T) {
 	l := newLab(t)
 	l.dir.App.Disposable = []string{"~/spool/"}
-	for _, name := range []string{"db", ".local/share/pnpm/store/v11/index.db", ".pki/nssdb/cert9.db", "spool/db"} {
+	for _, name := range []string{
+		"db", ".local/share/pnpm/store/v11/index.db", ".pki/nssdb/cert9.db", "spool/db",
+		".config/chromium-headless/scoped_dirBb09dx/Default/History",
+	} {
 		l.check(l.write("home-shop/"+name, database("")))
 	}
 	l.check(l.write("home-shop/.config/shop/settings", "A"))
