@@ -22,6 +22,8 @@ type ReplicaProposal struct {
 	IsRollback bool `json:"rollback,omitempty"`
 	// DataNode is the nick of the data node of an app that becomes sticky with this version, or "".
 	DataNode string `json:"data_node,omitempty"`
+	// LeavesData is true if the app stops being sticky before its replicas start, and cannot run on its data node.
+	LeavesData bool `json:"leaves_data,omitempty"`
 }
 
 // NodeProposal is the part of a ReplicaProposal that one node contributes.
@@ -117,7 +119,9 @@ func (p *changePlanner) draftChange(name process.Namespec) *changeDraft {
 		active:        map[string]int{},
 		stopped:       map[string]int{},
 	}
-	d.data = p.view.DataPlacement(name.Group)
+	if !p.proposal.LeavesData {
+		d.data = p.view.DataPlacement(name.Group)
+	}
 	if nick := p.proposal.DataNode; nick != "" && !d.data.IsSticky() {
 		d.data = sticky.Placement{Claim: sticky.Claim{Node: nick}, State: sticky.Ready}
 	}
@@ -214,7 +218,7 @@ func (p *changePlanner) placeReplicas(d *changeDraft) error {
 			if !moves {
 				d.Added[index] = n.Nick
 			}
-		case existed && !moves:
+		case existed && !moves, p.awaitsData(d):
 			d.Pending = append(d.Pending, index)
 		default:
 			return d.explainNoNode(index)
@@ -223,10 +227,17 @@ func (p *changePlanner) placeReplicas(d *changeDraft) error {
 	return nil
 }
 
+// awaitsData reports whether the version is installed without its lost data node, so that all replicas stay pending.
+func (p *changePlanner) awaitsData(d *changeDraft) bool {
+	return d.data.State == sticky.Lost && p.proposal.DataNode == ""
+}
+
 // checkAnyNode returns an error if a program gets replicas=all, and no node can run it.
 func (p *changePlanner) checkAnyNode(d *changeDraft) error {
 	switch {
 	case p.chooseNode(d) != nil || p.isStopped(d, 0):
+	case p.awaitsData(d):
+		d.Pending = []int{0}
 	case !d.keepsKind():
 		return d.explainNoNode(0)
 	case len(d.Down) > 0:

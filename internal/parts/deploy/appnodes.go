@@ -93,7 +93,7 @@ func (a *apps) hasWrittenData(name string, nextShared []string) (found bool) {
 
 // warnAboutLocalData returns a warning for local data that several nodes can have, or that replicas leave behind.
 func (t *draftOrder) warnAboutLocalData(c clusterStatus) (warnings []string) {
-	if t.DataNode != "" {
+	if t.DataNode != "" || t.awaitsData {
 		return nil
 	}
 	var places nodeMessages

@@ -95,6 +95,13 @@ func (t *draftOrder) planDataNode(v *cluster.View, c clusterStatus) error {
 	isFirst, p := last.Complete().Number == 0, v.DataPlacement(t.Subject.Name())
 	switch eligible, options := t.findEligible(); {
 	case isFirst && options.Sticky == config.StickyNever:
+		t.leavesData = p.IsSticky() && !slices.ContainsFunc(eligible, p.Admits)
+		if t.leavesData {
+			t.warnings.add(p.Node, "with sticky=false, the app starts without the data that it had on this node")
+		}
+		return nil
+	case isFirst && p.State == sticky.Lost:
+		t.planWaitForData(p.Node)
 		return nil
 	case p.IsSticky():
 		t.DataNode = p.Node
@@ -109,7 +116,27 @@ func (t *draftOrder) planDataNode(v *cluster.View, c clusterStatus) error {
 		}
 		t.DataNode, t.DataGeneration = node, p.Generation+1
 	}
-	return t.checkDataNode(p, isFirst)
+	return t.checkDataNode(p)
+}
+
+// planWaitForData installs the version of an undeployed app although its data node is lost, because data restore needs
+// a deployed app. The commands that would use the data do not run.
+func (t *draftOrder) planWaitForData(lost string) {
+	t.awaitsData, t.AfterNodes = true, nil
+	t.warnings.add(lost, fmt.Sprintf("the data of %s on this node is lost or unreachable, so the app will not start yet: "+
+		"bring the data back, or run supervisorctl data restore %[1]s", t.Subject.Name()))
+	const skipped = " does not run without the data: deploy again once the data is back"
+	for _, node := range t.Nodes {
+		s := t.preflights[node]
+		if s.Migrates != nil && *s.Migrates {
+			t.warnings.add(lost, migrationOption+skipped)
+			s.Migrates = new(false)
+			t.preflights[node] = s
+		}
+		if s.HasAfter {
+			t.warnings.add(lost, "the command "+afterOption+skipped)
+		}
+	}
 }
 
 // chooseFirstDataNode picks among the nodes with the most programs. Of those, it prefers the node with the most data,
@@ -168,14 +195,11 @@ func findServiceNodes(programs []*cluster.ProgramView) (nodes []string) {
 }
 
 // checkDataNode returns a fault unless the data node can take the version.
-func (t *draftOrder) checkDataNode(p sticky.Placement, isFirst bool) error {
+func (t *draftOrder) checkDataNode(p sticky.Placement) error {
 	name, node := t.Subject.Name(), t.DataNode
 	refuse := func(reason, remedy, command string) error {
-		other := "run supervisorctl data " + command
-		if isFirst { // The data commands need a deployed app.
-			other = "deploy once with sticky=false to begin without that data"
-		}
-		return failedFault("the data of %s is on %s, %s: %s, or %s", name, node, reason, remedy, other)
+		return failedFault("the data of %s is on %s, %s: %s, or run supervisorctl data %s",
+			name, node, reason, remedy, command)
 	}
 	move := "move " + name + " NODE"
 	switch s, takesPart := t.preflights[node]; {
@@ -199,7 +223,7 @@ func (t *draftOrder) checkDataNode(p sticky.Placement, isFirst bool) error {
 // describeDataNode returns the warnings about the data node and the copies of an app.
 func (t *draftOrder) describeDataNode(c clusterStatus) (warnings []string) {
 	name := t.Subject.Name()
-	if _, options := t.findEligible(); t.DataNode == "" && options.HasCopies {
+	if _, options := t.findEligible(); t.DataNode == "" && !t.awaitsData && options.HasCopies {
 		return []string{"copy_every: only the data of a sticky app is copied: set sticky=true in [app:" + name + "]"}
 	}
 	older := slices.DeleteFunc(slices.Sorted(maps.Keys(c.nodes)), func(node string) bool {

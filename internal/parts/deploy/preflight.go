@@ -137,6 +137,8 @@ type draftOrder struct {
 	skipReasons nodeMessages
 	// hasSickSource is true if a sick node may be able to send the archive for a rollback.
 	hasSickSource bool
+	// If an undeployed app cannot use its data node, its new version either waits for the data or runs without it.
+	awaitsData, leavesData bool
 }
 
 // preflightCluster checks a version on all nodes, and chooses the nodes that take part in its roll-out.

@@ -79,6 +79,7 @@ func (d *driver) draftReplicas(t *draftOrder, master string, isMasterTooOld bool
 		KeepsOptions: !t.Subject.HasConfiguration(),
 		IsRollback:   t.ReusesVersion || t.To.Restores != 0,
 		DataNode:     t.DataNode,
+		LeavesData:   t.leavesData,
 	}
 	for _, node := range t.Nodes {
 		proposal.Nodes = append(proposal.Nodes, t.preflights[node].Replicas.NodeProposal)
