@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"time"
 
@@ -130,7 +131,9 @@ func (c *copier) send(ctx context.Context, node string, source snapshot.Source, 
 		}
 		_ = resume() // No file was read in this pause.
 	}
-	t := c.peers.beginTransfer(ctx, node, request{Op: opReceiveCopy, App: c.app, Node: c.NodeName, Claim: claim})
+	counter := c.dir.Counter(claim)
+	q := request{Op: opReceiveCopy, App: c.app, Node: c.NodeName, Claim: claim, Counter: counter}
+	t := c.peers.beginTransfer(ctx, node, q)
 	defer func() {
 		t.close()
 		if t.wasRefused {
@@ -143,8 +146,11 @@ func (c *copier) send(ctx context.Context, node string, source snapshot.Source, 
 		// Data that has vanished meanwhile must not replace a good copy.
 		err = cmp.Or(c.checkLive(claim), c.checkShrinkage())
 	}
+	if err == nil && (!result.Unchanged || counter == nil) {
+		counter, err = c.dir.RaiseCounter(claim, counter, node)
+	}
 	if err == nil {
-		err = t.finish(result)
+		err = t.finish(result, counter)
 	}
 	if err != nil {
 		return err
@@ -185,6 +191,12 @@ func serveReceiveCopy(ctx context.Context, k *keeper, c call) (r response, err e
 	if err := cmp.Or(checkClaim(), k.dir.MakeHome()); err != nil {
 		return r, err
 	}
+	// This precedes the first response, because the sender may raise its counter even if the transfer then fails.
+	if newest.IsNewerThan(c.Claim, c.Counter) {
+		if err := k.keepCopyAhead(ctx, newest); err != nil {
+			return r, err
+		}
+	}
 	end, err := receiveTransfer(ctx, c, receiver)
 	if snapshot.IsNoSpace(err) {
 		return r, errors.Join(err, k.dir.DropOlderCopy())
@@ -193,15 +205,58 @@ func serveReceiveCopy(ctx context.Context, k *keeper, c call) (r response, err e
 		return r, err
 	}
 	kept := datadir.Copy{
-		Number: newest.Number,
-		Claim:  c.Claim,
-		Origin: datadir.Origin{Node: c.Node, Time: end.Time},
-		Time:   time.Now().Add(-end.Age),
+		Number:  newest.Number,
+		Claim:   c.Claim,
+		Origin:  datadir.Origin{Node: c.Node, Time: end.Time},
+		Time:    time.Now().Add(-end.Age),
+		Counter: end.Counter,
 	}
-	if end.IsUnchanged {
+	if end.IsUnchanged { // A copy that equals the live data is not ahead of it, whatever the counters were.
 		return r, k.dir.RenewCopy(kept)
 	}
 	return r, k.dir.AddCopy(kept)
+}
+
+// keepCopyAhead protects a copy that is newer than the live data. The caller must have the turn.
+func (k *keeper) keepCopyAhead(ctx context.Context, c datadir.Copy) error {
+	if err := k.dir.KeepCopyAhead(c.Number); err != nil {
+		return fmt.Errorf("keep the copy that is newer than the data: %w", err)
+	}
+	k.record(ctx, "%s", k.describeCopyAhead(c))
+	k.changes.send()
+	return nil
+}
+
+// reviewCopies notes the copies that are ahead, and reports whether it has to be called again without an event.
+func (k *keeper) reviewCopies(ctx context.Context) bool {
+	err := k.compareNewestCopy(ctx)
+	ahead := k.dir.CopiesAhead()
+	k.note(func(f *findings) { f.copiesAhead = ahead })
+	return err != nil || len(ahead) > 0
+}
+
+// compareNewestCopy asks the data node for its counter, because its next copy may be hours away, or go to another node.
+func (k *keeper) compareNewestCopy(ctx context.Context) error {
+	// The copy is read first. A copy that arrives after the response would seem to be ahead.
+	copies, p := k.dir.Copies(), k.placement()
+	if len(copies) == 0 || p.State != sticky.Ready || !p.Is(copies[0].Claim) {
+		return nil
+	}
+	s, err := k.peers.askStatus(ctx, p.Node, k.app, quickSurvey)
+	if err != nil || !copies[0].IsNewerThan(s.Known, s.Counter) {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, quickSurvey)
+	defer cancel()
+	ctx, endTurn, err := k.turns.take(ctx, background)
+	if err != nil {
+		return err
+	}
+	defer endTurn()
+	if !reflect.DeepEqual(copies, k.dir.Copies()) || !k.bestClaim().Is(p.Claim) {
+		return errBusy // A copy or a restore had the turn meanwhile.
+	}
+	return k.keepCopyAhead(ctx, copies[0])
 }
 
 // serveExportCopy writes a copy as an archive, for the restore on the call's node.

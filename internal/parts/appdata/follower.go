@@ -33,6 +33,7 @@ func (f *follower) step(ctx context.Context, _ bool) time.Duration {
 	if found := f.found(); !found.copyingSince.IsZero() && found.shrinkage == "" {
 		_ = f.checkShrinkage() // A loss of data is reported as a problem, which the copier checks again.
 	}
+	watchesCopies := f.reviewCopies(ctx)
 	isLost := p.State == sticky.Lost
 	var hint, command string
 	if isLost {
@@ -44,7 +45,7 @@ func (f *follower) step(ctx context.Context, _ bool) time.Duration {
 	switch {
 	case err == nil && !r.Mark.Live.IsZero() && f.rollouts.IsRollingOut(f.app):
 		return firstSearch // The shared folders are watched again as soon as the roll-out has ended.
-	case err != nil, len(asides) > 0, !r.Mark.Live.IsZero(), !r.Mark.Staged.IsZero():
+	case err != nil, len(asides) > 0, watchesCopies, !r.Mark.Live.IsZero(), !r.Mark.Staged.IsZero():
 		return checkInterval
 	case isLost:
 		return 3 * checkInterval

@@ -49,6 +49,8 @@ type findings struct {
 	lostHint, lostCommand string
 	// asides has the data that was set aside with writes of its own, and still exists.
 	asides []datadir.Aside
+	// copiesAhead has the copies on this node that are kept because the data node has returned with older data.
+	copiesAhead []datadir.Copy
 }
 
 func newKeeper(local *localNode, app string) *keeper {

@@ -190,7 +190,7 @@ func (m move) send(ctx context.Context, app config.App, next sticky.Claim) error
 	if err != nil {
 		return err
 	}
-	return t.finish(result)
+	return t.finish(result, nil)
 }
 
 // stopApp lets running jobs end, and stops the app unless the transfer has failed meanwhile.

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
+	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 )
 
 // stalePeriods is the number of periods after which a copy is a problem.
@@ -17,7 +18,7 @@ const stalePeriods = 3
 func (p *Part) problems() (all []doctor.Problem) {
 	v := p.local.Scheduler.View()
 	for _, k := range p.allKeepers() {
-		found := diskProblems(k.app, k.found())
+		found := append(diskProblems(k.app, k.found()), aheadProblems(k)...)
 		if v.DataPlacement(k.app).IsSticky() && slices.Contains(p.local.rollouts.DeployedApps(), k.app) {
 			found = slices.Concat(found, placementProblems(v, k.app, k.found()), copyProblems(v, k))
 		}
@@ -48,6 +49,25 @@ func diskProblems(app string, f findings) (found []doctor.Problem) {
 		})
 	}
 	return found
+}
+
+func aheadProblems(k *keeper) (found []doctor.Problem) {
+	for _, c := range k.found().copiesAhead {
+		path := k.dir.CopyPath(c.Number)
+		found = append(found, doctor.Problem{
+			Severity: doctor.Warning,
+			Problem:  k.describeCopyAhead(c),
+			Hint: fmt.Sprintf("return to that copy with supervisorctl data restore %s --from copy-%d@%s, "+
+				"or take from it what you need; then delete the folder %s on %[3]s", k.app, c.Number, k.NodeName, path),
+			Instance: "newer copy " + path,
+		})
+	}
+	return found
+}
+
+func (k *keeper) describeCopyAhead(c datadir.Copy) string {
+	return fmt.Sprintf("%s has returned with older data of %s, so the newer copy is kept as copy-%d@%s",
+		c.Origin.Node, k.app, c.Number, k.NodeName)
 }
 
 // placementProblems returns the problems of a sticky app that every node sees.

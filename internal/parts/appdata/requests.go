@@ -46,6 +46,8 @@ type request struct {
 	// Node is the other node of a move or a copy.
 	Node  string       `json:"node,omitempty"`
 	Claim sticky.Claim `json:"claim,omitzero"`
+	// Counter is the counter of the data before a copy.
+	Counter sticky.Counter `json:"counter,omitzero"`
 	// Source has the same meaning as ops.DataRestore.Source. Copy is the number of a copy.
 	Source string `json:"source,omitempty"`
 	Copy   int    `json:"copy,omitempty"`

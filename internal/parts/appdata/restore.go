@@ -204,6 +204,9 @@ func (r *restore) fetch(ctx context.Context, dir string, accounts []snapshot.Acc
 	if !snapshot.IsNoSpace(err) || r.call.Node != r.NodeName || r.call.Copy == 0 {
 		return nil, err
 	}
+	if refusal := r.dir.CheckBorrowing(); refusal != nil {
+		return nil, fmt.Errorf("%w, and the copy cannot be used in place: %w", err, refusal)
+	}
 	names, borrowErr := snapshot.Borrow(ctx, r.dir.CopyPath(r.call.Copy), dir, accounts)
 	if borrowErr != nil {
 		return nil, fmt.Errorf("%w, and the copy cannot be used in place: %w", err, borrowErr)

@@ -25,6 +25,7 @@ type status struct {
 	// IsChanging is read before Known. If it is false, no move that has begun earlier can change Known any more.
 	IsChanging bool           `json:"changing,omitempty"`
 	Known      sticky.Claim   `json:"known,omitzero"`
+	Counter    sticky.Counter `json:"counter,omitzero"`
 	Restored   datadir.Origin `json:"restored,omitzero"`
 	Size       int64          `json:"size"`
 	CopyEvery  time.Duration  `json:"copy_every,omitempty"`
@@ -43,7 +44,7 @@ func serveStatus(_ context.Context, k *keeper, _ call) (response, error) {
 	app, _ := k.Supervisor.Loaded().App(k.app)
 	s := status{IsChanging: k.turns.isChanging(), Size: k.found().size, CopyEvery: app.CopyEvery}
 	r := k.dir.Record()
-	s.Known, s.Restored = r.Mark.Known, r.Restored
+	s.Known, s.Counter, s.Restored = r.Mark.Known, k.dir.Counter(r.Mark.Known), r.Restored
 	for _, c := range k.dir.Copies() {
 		age := max(time.Since(c.Time), 0)
 		s.Copies = append(s.Copies, keptCopy{Node: k.NodeName, Number: c.Number, Generation: c.Claim.Generation, Age: age})

@@ -10,6 +10,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/snapshot"
 )
 
@@ -35,6 +36,8 @@ type transferEnd struct {
 	Time        time.Time     `json:"time"`
 	Age         time.Duration `json:"age"`
 	IsUnchanged bool          `json:"unchanged,omitempty"`
+	// Counter is the counter that the data node has stored for a copy. It is nil in a move.
+	Counter sticky.Counter `json:"counter,omitzero"`
 }
 
 // beginTransfer calls a node. The caller must close the result.
@@ -67,9 +70,9 @@ func (t *transfer) exchange(_ context.Context, body []byte) ([]byte, error) {
 }
 
 // finish returns nil once the receiver has durably kept the data.
-func (t *transfer) finish(r snapshot.Result) error {
+func (t *transfer) finish(r snapshot.Result, counter sticky.Counter) error {
 	defer t.limitWait().Stop()
-	end, err := json.Marshal(transferEnd{Time: r.Time, Age: time.Since(r.Time), IsUnchanged: r.Unchanged})
+	end, err := json.Marshal(transferEnd{Time: r.Time, Age: time.Since(r.Time), IsUnchanged: r.Unchanged, Counter: counter})
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -31,6 +32,15 @@ type Copy struct {
 	Origin Origin       `json:"origin"`
 	// Time is when the copy last equalled the live data, by this node's clock.
 	Time time.Time `json:"time"`
+	// Counter is the counter of the data at that time. It is nil if the copy is not to be compared.
+	Counter sticky.Counter `json:"counter,omitzero"`
+	// IsAhead is true if the data node has returned with older data than this copy has. Only the user removes such a copy.
+	IsAhead bool `json:"ahead,omitempty"`
+}
+
+// IsNewerThan reports whether the copy was made after the data had the given claim and counter.
+func (c Copy) IsNewerThan(claim sticky.Claim, counter sticky.Counter) bool {
+	return c.Claim.Is(claim) && counter.IsBehind(c.Counter)
 }
 
 // CopyPath returns the folder of a copy.
@@ -65,6 +75,26 @@ func (d *Dir) copyNumbers() (numbers []int) {
 	return numbers
 }
 
+// CopiesAhead returns the copies with IsAhead, newest first.
+func (d *Dir) CopiesAhead() []Copy {
+	return slices.DeleteFunc(d.Copies(), func(c Copy) bool { return !c.IsAhead })
+}
+
+// KeepCopyAhead sets IsAhead for the copy with a number. That copy and the earlier ones lose their counters, so that no
+// earlier copy takes its place when the user has deleted it.
+func (d *Dir) KeepCopyAhead(number int) error {
+	for _, c := range slices.Backward(d.Copies()) {
+		if c.Number > number {
+			break
+		}
+		c.Counter, c.IsAhead = nil, c.IsAhead || c.Number == number
+		if err := d.describeCopy(d.CopyPath(c.Number), c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // RenewCopy stores that the copy with c's number still equals the live data.
 func (d *Dir) RenewCopy(c Copy) error { return d.describeCopy(d.CopyPath(c.Number), c) }
 
@@ -81,7 +111,11 @@ func (d *Dir) describeCopy(folder string, c Copy) error {
 func (d *Dir) AddCopy(c Copy) error {
 	numbers := d.copyNumbers()
 	c.Number = slices.Max(append(numbers, 0)) + 1
-	kept := append(chooseOlderCopies(d.Copies(), c.Time), chooseFormerCopy(d.Copies(), c.Claim)...)
+	ordinary := slices.DeleteFunc(d.Copies(), func(c Copy) bool { return c.IsAhead })
+	kept := append(chooseOlderCopies(ordinary, c.Time), chooseFormerCopy(ordinary, c.Claim)...)
+	for _, ahead := range d.CopiesAhead() {
+		kept = append(kept, ahead.Number)
+	}
 	err := d.describeCopy(d.IncomingCopy(), c)
 	if err == nil {
 		err = errors.Join(os.Rename(d.IncomingCopy(), d.CopyPath(c.Number)), disk.SyncDir(d.home))
@@ -102,11 +136,12 @@ func (d *Dir) removeCopy(number int) error {
 	return errors.Join(err, snapshot.Remove(d.CopyPath(number)))
 }
 
-// DropOlderCopy makes room for a new copy. It removes the oldest one that is not the last of its generation, if any.
+// DropOlderCopy makes room for a new copy. It removes the oldest one that is neither ahead nor the last of its
+// generation, if any.
 func (d *Dir) DropOlderCopy() error {
 	copies := d.Copies()
 	for i := len(copies) - 1; i > 0; i-- {
-		if copies[i].Claim.Is(copies[i-1].Claim) {
+		if !copies[i].IsAhead && copies[i].Claim.Is(copies[i-1].Claim) {
 			return d.removeCopy(copies[i].Number)
 		}
 	}
@@ -117,6 +152,15 @@ func (d *Dir) DropOlderCopy() error {
 // c.
 func (d *Dir) CopyRemains(c sticky.Claim) string {
 	return filepath.Join(d.home, "set-aside-copies-"+strconv.FormatInt(c.Generation, 10))
+}
+
+// CheckBorrowing returns an error if no copy may become the data, because giveUpCopies would break up a copy that is
+// ahead.
+func (d *Dir) CheckBorrowing() error {
+	if ahead := d.CopiesAhead(); len(ahead) > 0 {
+		return fmt.Errorf("that would consume the newer data in %s", d.CopyPath(ahead[0].Number))
+	}
+	return nil
 }
 
 // giveUpCopies removes the copy r.BorrowedCopy, because its files are hard-linked to the staged data, which the app

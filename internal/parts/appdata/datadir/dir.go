@@ -19,8 +19,18 @@ import (
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
-// claimFile is the file in the folder Shared that has the claim of the data.
-const claimFile = ".supvisors-data"
+const (
+	// claimFile is the file in the folder Shared that has a countedClaim. It is replaced by renaming nextClaimFile.
+	claimFile, nextClaimFile = ".supvisors-data", ".supvisors-data.new"
+	// maxClaimSize is the number of bytes of claimFile that every release reads.
+	maxClaimSize = 4096
+)
+
+// A countedClaim is the mark that the data carries. Older releases read only the claim.
+type countedClaim struct {
+	sticky.Claim
+	Counter sticky.Counter `json:"counter,omitzero"`
+}
 
 // maxMissedGenerations limits how far claimFile may be ahead of the record. The app's user can replace that file, and
 // must not make the generation overflow.
@@ -42,8 +52,9 @@ type Dir struct {
 	// mu guards the fields below, and is never held during I/O.
 	mu     sync.Mutex
 	record Record
-	// found is the content of claimFile, and staged is the claim whose staged data was found.
+	// found and counter are the content of claimFile, and staged is the claim whose staged data was found.
 	found, staged sticky.Claim
+	counter       sticky.Counter
 	// lostFolder is a folder that is missing from the data whose claim is in d.found. It is "" if none is missing.
 	lostFolder string
 }
@@ -132,11 +143,11 @@ func (d *Dir) Check() error {
 	if !isDataNode && r.Mark.Live.IsZero() && r.Mark.Staged.IsZero() {
 		return nil
 	}
-	found, err := r.Folders.ReadClaim()
+	counted, err := r.Folders.readCountedClaim()
 	if err != nil {
 		return err
 	}
-	staged := r.Mark.Staged
+	found, staged := counted.Claim, r.Mark.Staged
 	if !staged.IsZero() {
 		err = d.forEachStaged(r, func(_ place, _ *os.File) error { return nil })
 	}
@@ -160,7 +171,7 @@ func (d *Dir) Check() error {
 	if found.Is(r.Mark.Live) && found.Is(r.Mark.Known) {
 		lost = d.takeInventory()
 	}
-	d.locked(func() { d.found, d.staged, d.lostFolder = found, staged, lost })
+	d.locked(func() { d.found, d.counter, d.staged, d.lostFolder = found, counted.Counter, staged, lost })
 	return nil
 }
 
@@ -232,30 +243,79 @@ func (d *Dir) Displace(folder string) error {
 	return errors.Join(disk.SyncDir(folder), d.update(func(r *Record) { *r = Record{} }))
 }
 
-// writeClaim need not be atomic, because the file counts only once the record has the same claim.
+// Counter returns the counter of the data at the last check, or nil if the data does not have the claim c. It never
+// blocks.
+func (d *Dir) Counter(c sticky.Claim) sticky.Counter {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.found.Is(c) {
+		return nil
+	}
+	return d.counter
+}
+
+// RaiseCounter durably counts a copy to a node, and returns the new counter. It fails unless the data still has the
+// claim c and the counter that the receiver has compared. The mark stays valid after any failure.
+func (d *Dir) RaiseCounter(c sticky.Claim, compared sticky.Counter, receiver string) (sticky.Counter, error) {
+	d.changeMu.Lock()
+	defer d.changeMu.Unlock()
+	found, err := d.Record().Folders.readCountedClaim()
+	if err != nil {
+		return nil, err
+	}
+	if !found.Is(c) || !maps.Equal(found.Counter, compared) {
+		return nil, errors.New("the data was replaced during the copy")
+	}
+	found.Counter = compared.Raise(receiver)
+	return found.Counter, d.replaceClaimFile(found)
+}
+
+// writeClaim marks the data of a new generation. The file counts only once the record has the same claim.
 func (d *Dir) writeClaim(c sticky.Claim) error {
+	if err := d.replaceClaimFile(countedClaim{Claim: c, Counter: sticky.Counter{}}); err != nil {
+		return err
+	}
+	d.locked(func() { d.lostFolder = "" })
+	return nil
+}
+
+func (d *Dir) replaceClaimFile(c countedClaim) error {
+	data, _ := json.Marshal(c) // Encoding this type cannot fail.
+	if len(data) > maxClaimSize {
+		return errors.New("the mark of the data counts copies to too many nodes: reset it with a data move to another node")
+	}
 	shared, err := openData(d.Record().Folders[Shared], true)
 	if err != nil {
 		return err
 	}
 	defer shared.Close()
-	_ = unix.Unlinkat(fd(shared), claimFile, 0) // If the file stays, its creation fails.
-	file, err := openAt(shared, claimFile, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL)
+	_ = unix.Unlinkat(fd(shared), nextClaimFile, 0) // If the file stays, its creation fails.
+	file, err := openAt(shared, nextClaimFile, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL)
 	if err != nil {
-		return err
+		return fmt.Errorf("mark the data: %w", err)
 	}
+	_, err = file.Write(append(data, '\n'))
 	// An app that packs its own folder must be able to read the file.
-	err = errors.Join(json.NewEncoder(file).Encode(c), file.Chmod(0o644), file.Sync(), file.Close(), shared.Sync())
+	err = errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close())
+	d.store.afterStep()
+	if err == nil {
+		err = errors.Join(unix.Renameat(fd(shared), nextClaimFile, fd(shared), claimFile), shared.Sync())
+	}
 	if err != nil {
 		return fmt.Errorf("mark the data: %w", err)
 	}
 	d.store.afterStep()
-	d.locked(func() { d.found, d.lostFolder = c, "" })
+	d.locked(func() { d.found, d.counter = c.Claim, c.Counter })
 	return nil
 }
 
 // ReadClaim returns the claim that the data carries. It is zero if the data or its mark is missing or damaged.
-func (f Folders) ReadClaim() (c sticky.Claim, err error) {
+func (f Folders) ReadClaim() (sticky.Claim, error) {
+	c, err := f.readCountedClaim()
+	return c.Claim, err
+}
+
+func (f Folders) readCountedClaim() (c countedClaim, err error) {
 	shared, err := openData(f[Shared], false)
 	if err != nil {
 		return c, ignoreMissing(err)
@@ -269,9 +329,9 @@ func (f Folders) ReadClaim() (c sticky.Claim, err error) {
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
 		return c, err
 	}
-	data, err := io.ReadAll(io.LimitReader(file, 4096))
+	data, err := io.ReadAll(io.LimitReader(file, maxClaimSize))
 	if json.Unmarshal(data, &c) != nil {
-		c = sticky.Claim{}
+		c = countedClaim{}
 	}
 	return c, err
 }

@@ -27,7 +27,7 @@ const Shared = "shared"
 const workName = ".supvisors-work"
 
 // reservedNames are the entries of a data folder that are not the app's data.
-var reservedNames = []string{claimFile, workName, "lost+found"}
+var reservedNames = []string{claimFile, nextClaimFile, workName, "lost+found"}
 
 // Reserved returns the names that a snapshot must leave out.
 func (f Folders) Reserved() (names []string) {

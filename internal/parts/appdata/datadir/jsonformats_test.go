@@ -3,7 +3,6 @@ package datadir
 import (
 	"testing"
 
-	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/testutil/formattest"
 )
 
@@ -11,5 +10,5 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[Snapshot](t, "snapshot")
 	formattest.Check[records](t, "records")
 	formattest.Check[Copy](t, "copy")
-	formattest.Check[sticky.Claim](t, "claim")
+	formattest.Check[countedClaim](t, "claim")
 }
