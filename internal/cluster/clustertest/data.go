@@ -20,6 +20,7 @@ const stickyApp = "notes"
 //   - An acknowledged write is in the live data or set aside. Without a restore, the app always has it.
 //   - No node starts the app on data that it knows to be outdated.
 //   - The app runs on at most one node, unless a restore has met a fault.
+//   - If the data node returns with an older disk, the app runs, and each write that was copied stays in a copy.
 type Data struct {
 	Story *storytest.Choices
 	Quiet bool
@@ -67,6 +68,9 @@ func (d Data) Run() (*World, error) {
 			s.playChange(mayRestore && choices.OneIn("restores", 2))
 		}
 		err = s.recoverAndCheck()
+	}
+	if err == nil {
+		err = s.playOlderDisk()
 	}
 	return w, err
 }

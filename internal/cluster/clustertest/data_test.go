@@ -46,5 +46,15 @@ func TestPlantedInData(t *testing.T) {
 			if best.Node == "" {`,
 			Test: "TestSimulationData", Violation: "runs twice",
 		},
+		{
+			Fault: "an older disk catches up with a newer copy by sending copies to another node",
+			File:  "internal/cluster/sticky/counter.go", Fix: "next[receiver]++", Without: `next[""]++`,
+			Test: "TestSimulationData", Violation: "replaced a newer copy",
+		},
+		{
+			Fault: "an interrupted copy is taken for an older disk",
+			File:  "internal/cluster/sticky/counter.go", Fix: "c[receiver] < count", Without: "c[receiver] != count",
+			Test: "TestSimulationData", Violation: "has kept its disk",
+		},
 	})
 }
