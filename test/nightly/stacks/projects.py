@@ -157,7 +157,7 @@ def yarn_4(site: Site) -> None:
 @project("Bun")
 def bun(site: Site) -> None:
     write_node_server(site)
-    site.run("rm server.js; bun init -y; bun add ./greeting.tgz")
+    site.run("rm server.js; bun init -y; bun add ./greeting.tgz; echo '!greeting.tgz' >>.gitignore")
     site.write(
         "index.ts", 'import text from "greeting"; Bun.serve({hostname: "127.0.0.1", fetch: () => new Response(text)})'
     )
