@@ -2,6 +2,7 @@ package appdata
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -57,8 +58,8 @@ func aheadProblems(k *keeper) (found []doctor.Problem) {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning,
 			Problem:  k.describeCopyAhead(c),
-			Hint: fmt.Sprintf("return to that copy with supervisorctl data restore %s --from copy-%d@%s, "+
-				"or take from it what you need; then delete the folder %s on %[3]s", k.app, c.Number, k.NodeName, path),
+			Hint: fmt.Sprintf("take from that copy what you need, or run %s to return to it; then delete the folder %s on %s",
+				k.restoreCommand(filepath.Base(path)), path, k.NodeName),
 			Instance: "newer copy " + path,
 		})
 	}
@@ -66,8 +67,8 @@ func aheadProblems(k *keeper) (found []doctor.Problem) {
 }
 
 func (k *keeper) describeCopyAhead(c datadir.Copy) string {
-	return fmt.Sprintf("%s has returned with older data of %s, so the newer copy is kept as copy-%d@%s",
-		c.Origin.Node, k.app, c.Number, k.NodeName)
+	return fmt.Sprintf("%s has returned with older data of %s, so the newer copy is kept as %s",
+		c.Origin.Node, k.app, k.nameState(filepath.Base(k.dir.CopyPath(c.Number))))
 }
 
 // placementProblems returns the problems of a sticky app that every node sees.

@@ -55,6 +55,9 @@ func (k *keeper) listStates() (states []localState) {
 	for _, c := range k.dir.Copies() {
 		s := localState{keptState: keptState{Copy: c.Number}, origin: c.Origin, path: k.dir.CopyPath(c.Number)}
 		reason := "copied from " + c.Origin.Node
+		if c.IsAhead {
+			reason += ", which has returned with older data"
+		}
 		add(s, filepath.Base(s.path), ops.StateCopy, reason, c.Time)
 	}
 	r := k.dir.Record()
