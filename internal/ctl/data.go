@@ -81,15 +81,15 @@ func findDataVerb(word string) *command {
 func validateDataVerb(in *invocation) *usageError {
 	text := ""
 	switch node := in.text("nodes"); {
-	case slices.Contains(in.names, ""), in.isSet("from") && in.text("from") == "":
+	case slices.Contains(in.names, ""), in.flagValues["from"] == "":
 		text = "an argument is empty"
 	case node == "all" || strings.Contains(node, ","):
 		text = "--nodes must name one node"
 	case in.isSet("older") && in.isSet("empty"), len(in.names) > 1 && (in.isSet("older") || in.isSet("empty")):
 		text = "give only one of a file, --older and --empty"
-	case in.isSet("from") && in.name == "data save" && node != "":
+	case in.text("from") != "" && in.name == "data save" && node != "":
 		text = "give only one of --from and --nodes"
-	case in.isSet("from") && in.name == "data restore" && (len(in.names) > 1 || in.isSet("older") || in.isSet("empty")):
+	case in.text("from") != "" && in.name == "data restore" && (len(in.names) > 1 || in.isSet("older") || in.isSet("empty")):
 		text = "give only one of a file, --from, --older and --empty"
 	case in.isSet("force") && len(in.names) < 2:
 		text = "--force applies only to a file"
@@ -160,7 +160,7 @@ func restoreData(ctx context.Context, c *control, in *invocation) error {
 	app, source := in.names[0], ops.FromNewestCopy
 	archive := io.Reader(c.console.Input())
 	switch {
-	case in.isSet("from"):
+	case in.text("from") != "":
 		source = ops.FromState
 	case in.isSet("older"):
 		source = ops.FromOlderCopy

@@ -19,7 +19,7 @@ import (
 func saveData(ctx context.Context, c *control, in *invocation) error {
 	app, path := in.names[0], in.names[1]
 	route := dataRoute(app, "save", in.text("nodes"))
-	if in.isSet("from") {
+	if in.text("from") != "" {
 		route += "&from=" + url.QueryEscape(in.text("from"))
 	}
 	download := func(to io.Writer) (int64, error) { return c.downloadData(ctx, app, route, to) }

@@ -36,8 +36,10 @@ for key in later-1 later-2; do
 done
 await 10 "doctor does not name the newer copy" reported
 folder=$(grep -oE "$d/$via/[^ ]*/copy-[0-9]+" report)
-grep -q "data restore shop --from ${folder##*/}@n$via" report || wrong "doctor does not name the restore: $(cat report)"
+grep -q "data restore shop --from ${folder##*/}-n$via" report || wrong "doctor does not name the restore: $(cat report)"
 holds day "$(find "$folder" -name shop.db)" || wrong "the folder that doctor names: $lack"
+must 0 sv "$via" data restore shop --from "${folder##*/}-n$via" --yes
+intact "after the restore of the newer copy" day
 rm -r "$folder"
 await 20 "the problem outlasts the folder" eval '! reported'
 right "the newer copy outlives the return of an older disk"
