@@ -72,13 +72,13 @@ func findDataVerb(word string) *command {
 	if verb != nil {
 		verb.name = "data " + verb.name
 		verb.wording = plainWording
-		verb.validate = validateDataVerb
+		verb.validate = func(in *invocation) *usageError { return validateDataVerb(in, word) }
 		verb.beginsWithApp = true
 	}
 	return verb
 }
 
-func validateDataVerb(in *invocation) *usageError {
+func validateDataVerb(in *invocation, verb string) *usageError {
 	text := ""
 	switch node := in.text("nodes"); {
 	case slices.Contains(in.names, ""), in.flagValues["from"] == "":
@@ -87,9 +87,9 @@ func validateDataVerb(in *invocation) *usageError {
 		text = "--nodes must name one node"
 	case in.isSet("older") && in.isSet("empty"), len(in.names) > 1 && (in.isSet("older") || in.isSet("empty")):
 		text = "give only one of a file, --older and --empty"
-	case in.text("from") != "" && in.name == "data save" && node != "":
+	case in.text("from") != "" && verb == "save" && node != "":
 		text = "give only one of --from and --nodes"
-	case in.text("from") != "" && in.name == "data restore" && (len(in.names) > 1 || in.isSet("older") || in.isSet("empty")):
+	case in.text("from") != "" && verb == "restore" && (len(in.names) > 1 || in.isSet("older") || in.isSet("empty")):
 		text = "give only one of a file, --from, --older and --empty"
 	case in.isSet("force") && len(in.names) < 2:
 		text = "--force applies only to a file"

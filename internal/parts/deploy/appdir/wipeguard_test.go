@@ -24,7 +24,7 @@ func TestBuildCannotWipeASharedDatabase(t *testing.T) {
 			want: fileTree{db: "new", aside: rows, aside + "-wal": "x"},
 		},
 		{name: "deleted by the app", script: "rm -r out/sub", want: fileTree{other: "A", aside: rows, aside + "-wal": "x"}},
-		{name: "saved by the app", script: "sed -i s/rows/more/ out/sub/db", want: fileTree{db: database("more"), log: "x", other: "A"}},
+		{name: "saved by the app", script: "sed -i s/rows/more/g out/sub/db", want: fileTree{db: database("more"), log: "x", other: "A"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			l := newLab(t)

@@ -44,10 +44,12 @@ for kind in snapshot set-aside copy; do
 	kill_during incoming sv "$via" data restore shop --from "$state" --yes
 	# The restore goes to the node that does not have the state, because a full disk would drop or consume that.
 	target=$(other "${state##*-n}")
-	leave "$target" 20
+	await "the copy is not made" not gives 'warning.*' eval 'sv 1 data shop 2>&1'
+	leave "$target" 5
+	await "snapshots stay on a full disk" not gives "n$target" states 1 snapshot
+	leave "$target" 5
 	ends_with 1 'nothing was restored.*not enough free disk space' sv 1 data restore shop --from "$state" --nodes "n$target" --yes
 	intact "after a restore of $state onto a full disk"
-	[ $kind != copy ] || await "the snapshots stay on a full disk" not gives 'snapshot-.*' states 1 snapshot
 	leave "$target" 2000
 	must 0 sv 1 data restore shop --from "$state" --yes
 	: >answers

@@ -17,6 +17,6 @@ if [ "$CONTROL" ]; then echo environment=A=1; else printf 'numprocs=2\nprocess_n
 ends_with 0 'set 2 is in use' at 1 apply "$d/set" --yes --soak 1
 expected=2
 [ -z "$CONTROL" ] || expected=1
-all_run() { [ "$(copies)" = $expected ]; }
+all_run() { [ "$(copies)" = "$expected" ]; }
 soon all_run || wrong "web has $(copies) of $expected processes"
 right "web runs after the apply"
