@@ -15,9 +15,6 @@ func Failed(s process.State, expected bool) bool {
 	return s == process.Fatal || s == process.Unknown || s == process.Exited && !expected
 }
 
-// WithheldInstance is the Problem.Instance of a replica that the gate keeps away from visitors.
-const WithheldInstance = "withheld"
-
 // Process returns the problems of a process on one node, the most serious first. The doctor, why and status
 // commands, the web pages and the notifications all use it.
 func Process(i *process.Info, now time.Time) (found []Problem) {
@@ -65,7 +62,6 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 	} else if i.Gate.IsWithheld {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"supervisorctl logs %s may show why; if its host is at fault, repair or drain that node", name)
-		found[len(found)-1].Instance = WithheldInstance
 	} else if i.IsUnready {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"supervisorctl logs %s may show why; if it hangs, restart it, "+
@@ -182,7 +178,7 @@ func NewFailure(f cluster.Fact) (p Problem, isFailure bool) {
 		return p, false
 	}
 	before, after := Process(toProcessInfo(f.Was), f.At), Process(toProcessInfo(f.Is), f.At)
-	if len(after) == 0 || len(before) > 0 && before[0].Check == after[0].Check {
+	if len(after) == 0 || after[0].Check == Unhealthy && f.Is.Gate.IsWithheld || len(before) > 0 && before[0].Check == after[0].Check {
 		return p, false
 	}
 	p = after[0]

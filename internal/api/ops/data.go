@@ -108,7 +108,8 @@ type DataState struct {
 
 // NewUnknownStateError returns the error for a name that no DataState has.
 func NewUnknownStateError(app, name string) error {
-	return fmt.Errorf("no running node keeps %.100q: supervisorctl data %s lists the names", name, app)
+	return fmt.Errorf("no running node keeps %.100q: on an upgraded node, supervisorctl data %s lists the names, "+
+		"and history the snapshots that were dropped", name, app)
 }
 
 // The values of DataRestore.Source.

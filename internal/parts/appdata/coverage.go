@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/survey"
 )
@@ -76,11 +77,12 @@ func findOutwardLinks(app config.App) (links []string) {
 	return links
 }
 
-// listSharedFiles returns the items of an app's shared option that exist as files on this node.
+// listSharedFiles returns the items of an app's shared option that are files on this node, or folders with files.
 func listSharedFiles(app config.App) []string {
 	return slices.DeleteFunc(slices.Clone(app.Shared), func(item string) bool {
-		info, err := os.Lstat(filepath.Join(app.Path, config.AppSharedFolder, item))
-		return err != nil || info.IsDir()
+		path := filepath.Join(app.Path, config.AppSharedFolder, item)
+		info, err := os.Lstat(path)
+		return err != nil || info.IsDir() && !(datadir.Folders{item: path}).HasFiles()
 	})
 }
 

@@ -152,7 +152,7 @@ func (k *keeper) describeAsideSince(before string) []string {
 	if last := k.lastAside(); last != before {
 		return []string{
 			"the former data of " + k.app + " on " + k.NodeName + " is set aside in " + last,
-			"to return to that data, run " + k.restoreCommand(filepath.Base(last)),
+			"if you ever need that former data, this rewinds the app to it: " + k.restoreCommand(filepath.Base(last)),
 		}
 	}
 	return nil

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -154,6 +156,9 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	err = k.stage(ctx, app, r.next,
 		func(dir string) ([]string, error) {
 			names, err := r.fetch(ctx, dir, accountsOf(app))
+			if err == nil && r.header.App != k.app {
+				err = adoptStateDirectory(dir, names, foldersOf(app, k.State))
+			}
 			if err == nil && len(listHolders(k.Scheduler.View(), k.app)) > 0 { // An app that runs nowhere loses nothing.
 				err = k.confirmStart(ctx, k.NodeName)
 			}
@@ -242,6 +247,23 @@ func (r *restore) extract(ctx context.Context, dir string) error {
 		r.header.Node = "" // The archive has none of this app's writes, whenever it was made.
 		return nil
 	})
+}
+
+// adoptStateDirectory gives the only state directory in another app's data the name of this app's only one, because two
+// apps must not share that name. It changes names, which lists the top folders in dir.
+func adoptStateDirectory(dir string, names []string, own datadir.Folders) error {
+	ownNames := slices.Sorted(maps.Keys(own)) // Both lists begin with the shared folder.
+	if len(names) != 2 || len(ownNames) != 2 || names[0] != ownNames[0] || names[1] == ownNames[1] {
+		return nil
+	}
+	from, to := snapshot.FolderPath(dir, names[1]), snapshot.FolderPath(dir, ownNames[1])
+	names[1] = ownNames[1]
+	// The detour keeps the new name from leading through the folder itself, which may have links.
+	detour := filepath.Join(dir, "renamed")
+	if err := os.Rename(from, detour); err != nil {
+		return err
+	}
+	return errors.Join(os.RemoveAll(to), os.MkdirAll(filepath.Dir(to), 0o700), os.Rename(detour, to))
 }
 
 // decide commits the restore by making the claim of the staged data the best known claim. The app stays stopped until

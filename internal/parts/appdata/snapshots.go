@@ -39,6 +39,7 @@ func (p *Part) TakeSnapshot(
 	}
 	s := &deploySnapshot{keeper: k, next: next, collectSaves: collectSaves}
 	s.Deploy, s.Version, s.PrecedesMigration = t.Rollout.ID.StartedAt, t.Version.Number, t.Action == rollout.Migrate
+	s.Generation = k.bestClaim().Generation
 	result := make(chan error)
 	go func() { result <- s.take(ctx) }()
 	for {
@@ -218,9 +219,10 @@ func (k *keeper) adviseRestore(s datadir.Snapshot) string {
 // An endedRollout describes a failed deploy or a finished rollback to the data node.
 type endedRollout struct {
 	Deploy     int64 `json:"deploy"`
-	From       int   `json:"from"`
 	To         int   `json:"to"`
 	IsRollback bool  `json:"rollback,omitempty"`
+	// HasMigrated is true if prepare_once is known to have begun.
+	HasMigrated bool `json:"migrated,omitempty"`
 }
 
 // AdviseOnMigration returns a note if a roll-out has ended without undoing a migration for which a snapshot exists.
@@ -230,7 +232,8 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 	}
 	ctx, cancel := context.WithTimeout(caller.With(ctx, caller.Caller{}), 2*quickSurvey)
 	defer cancel()
-	ended := endedRollout{Deploy: r.ID.StartedAt, From: r.From.Number, To: r.To.Number, IsRollback: r.ReusesVersion}
+	ended := endedRollout{Deploy: r.ID.StartedAt, To: r.To.Number, IsRollback: r.ReusesVersion}
+	ended.HasMigrated = r.Times.PrepareOnce > 0
 	// A node that is lost or older offers no snapshot.
 	answer, _ := p.local.peers.call(ctx, r.DataNode, call{request: request{Op: opAdvise, App: r.Subject.Name(), Ended: ended}})
 	return answer.Result.Notes
@@ -239,13 +242,13 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 // serveAdvise names the snapshot from before the first migration that stays in effect.
 func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error) {
 	ended := c.Ended
-	// The list begins after the last deploy whose migration the version in use expects.
+	// The list begins after the last restore, and after the last deploy whose migration the version in use expects.
 	var since []datadir.Snapshot
 	for _, s := range k.dir.Snapshots() {
 		switch {
-		case s.HasSucceeded && (!ended.IsRollback || s.Version <= ended.To):
+		case s.Generation != k.bestClaim().Generation, s.HasSucceeded && (!ended.IsRollback || s.Version <= ended.To):
 			since = nil
-		case s.PrecedesMigration && (!ended.IsRollback || s.HasSucceeded && s.Version <= ended.From):
+		case s.PrecedesMigration && (!ended.IsRollback || s.Version > ended.To):
 			since = append(since, s)
 		}
 	}
@@ -256,12 +259,14 @@ func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error)
 	switch {
 	case ended.IsRollback:
 		r.Result.Notes = []string{"the rollback does not undo prepare_once. " + k.adviseRestore(first)}
-	case last.Deploy == ended.Deploy && k.hasChangedSince(ctx, last):
-		r.Result.Notes = []string{"the data has changed since prepare_once began. " + k.adviseRestore(last)}
-		if first != last {
-			r.Result.Notes = append(r.Result.Notes, fmt.Sprintf("an earlier deploy has failed too: %s has the files from %s",
-				k.nameState(first.Folder()), describeMoment(first)))
-		}
+	case (ended.HasMigrated || last.Deploy == ended.Deploy) && k.hasChangedSince(ctx, first):
+		r.Result.Notes = []string{"the data has changed since prepare_once began. " + k.adviseRestore(first)}
+	default:
+		return r, nil
+	}
+	if first != last {
+		r.Result.Notes = append(r.Result.Notes, fmt.Sprintf("if the data was still good %s, restore %s instead",
+			describeMoment(last), k.nameState(last.Folder())))
 	}
 	return r, nil
 }

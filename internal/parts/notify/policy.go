@@ -38,8 +38,6 @@ type policy struct {
 var policies = []policy{
 	{check: doctor.Fatal, subject: programSubject, event: config.NotifyFatal, isImmediate: true},
 	{check: doctor.Flapping, subject: programSubject, event: config.NotifyFlapping, isImmediate: true},
-	// A withheld replica fails no visitor, and may be warming up.
-	{check: doctor.Unhealthy, instance: doctor.WithheldInstance, subject: programSubject, event: config.NotifyUnhealthy},
 	{check: doctor.Unhealthy, subject: programSubject, event: config.NotifyUnhealthy, isImmediate: true},
 	{check: doctor.Exited, subject: programSubject, event: config.NotifyExited},
 	{check: doctor.Degraded, subject: programSubject, event: config.NotifyDegraded},

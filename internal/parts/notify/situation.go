@@ -189,12 +189,23 @@ func (s *situation) assignToProgram(one *sighting) {
 	default:
 		one.stage = "failing"
 	}
+	if p.Check == doctor.Unhealthy && !p.Urgent && isReplicated && isOnlyWithheld(program) {
+		one.delay = problemDelay
+	}
 	if !p.HasFailures {
 		one.evidenceNode = one.witness
 	}
 	if isReplicated {
 		one.witness = ""
 	}
+}
+
+// isOnlyWithheld reports whether the gate is the only reason why replicas of a program are unhealthy. Such a replica fails
+// no visitor, and may be warming up.
+func isOnlyWithheld(p *cluster.ProgramView) bool {
+	return p != nil && p.Options.HasDomain && !slices.ContainsFunc(p.Replicas, func(r cluster.ReplicaView) bool {
+		return r.IsUnhealthy() && !r.Gate().IsWithheld
+	})
 }
 
 // evidenceWait returns how long to wait for a node's evidence of a failure that was first seen at firstSeen. On a busy

@@ -25,6 +25,8 @@ type Snapshot struct {
 	Number int64     `json:"number"`
 	Time   time.Time `json:"time"`
 	Bytes  int64     `json:"bytes"`
+	// Generation is that of the data, which a restore raises.
+	Generation int64 `json:"generation"`
 	// Deploy is the start of the roll-out in Unix milliseconds, and Version is the version that it has brought.
 	Deploy  int64 `json:"deploy"`
 	Version int   `json:"version"`

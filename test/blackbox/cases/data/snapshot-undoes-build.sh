@@ -10,7 +10,7 @@ nodes=2
 gates
 form
 options=$'shared=data/,uploads/\nsticky=true\nprepare=./bin/build\ncopy_every=1h'
-own=$options store v1
+own=$options store v1 '' state_directory=shop
 script v1/bin/build true
 launch v1
 via=$(other "$(place)")
@@ -36,7 +36,8 @@ must 0 sv 1 data save shop shop.tar.gz --from "$snapshot"
 unpacked shop.tar.gz before || wrong "the archive of the snapshot: $lack"
 ends_with 1 'no running node keeps "../x"' sv 1 data restore shop --from ../x --yes
 
-printf '%s\n' '[app:staging]' shared=data/,uploads/ sticky=true '[program:idle]' 'command=sleep 1000' | app staging
+printf '%s\n' '[app:staging]' shared=data/,uploads/ sticky=true '[program:idle]' 'command=sleep 1000' state_directory=staging |
+	app staging
 launch staging
 ends_with 1 'add --force' sv 1 data restore staging shop.tar.gz --yes
 must 0 sv 1 data restore staging shop.tar.gz --yes --force

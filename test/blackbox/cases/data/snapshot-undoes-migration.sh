@@ -46,7 +46,7 @@ migration second '("notes", "first")' 'm.RemoveField("Note", "text"), m.RunSQL("
 ends_with 1 'database server.*Later writes are set aside.*data restore shop --from' ship 1 site
 snapshot=$(advised_state)
 expect "the site without its column" ' 500' ask 1 /
-for _ in 1 2; do must 1 ship 1 site; done
+for _ in 1 2; do ends_with 1 "--from $snapshot" ship 1 site; done
 must 0 sv 1 data restore shop --from "$snapshot" --yes
 expect "after the restore" '^a,b,c 200' ask 1 /
 
