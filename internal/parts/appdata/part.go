@@ -45,6 +45,8 @@ type Rollouts interface {
 	IsRollingOut(app string) bool
 	// Survey lists the files that an app has written, as far as they can matter to a command.
 	Survey(ctx context.Context, app string, c survey.Command) (survey.Survey, error)
+	// ListLastingShared returns the items of the option shared that are not disposable.
+	ListLastingShared(app config.App) []string
 	// FindUnlistedLinks returns the shared paths that the version in use does not list, but uses, as after a rollback.
 	// AddLinks makes the version on another node use them too.
 	FindUnlistedLinks(app config.App) ([]string, error)

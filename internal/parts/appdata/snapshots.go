@@ -161,9 +161,9 @@ func (p *Part) SettleSnapshots(r *rollout.Rollout) {
 	}
 }
 
-// WarnOfEmptied returns a warning if one of the shared items or a state directory has lost all files that the latest
+// WarnOfEmptied returns a warning if a shared path or a state directory has lost all files that the latest
 // snapshot of a roll-out has, and else "".
-func (p *Part) WarnOfEmptied(ctx context.Context, r *rollout.Rollout, items []string) string {
+func (p *Part) WarnOfEmptied(ctx context.Context, r *rollout.Rollout, app config.App) string {
 	k := p.findKeeper(r.Subject.Name())
 	if k == nil {
 		return ""
@@ -173,15 +173,22 @@ func (p *Part) WarnOfEmptied(ctx context.Context, r *rollout.Rollout, items []st
 		return ""
 	}
 	s := taken[len(taken)-1]
-	emptied := k.findEmptied(s, items)
-	if len(emptied) == 0 {
+	text := k.describeEmptied(s, app)
+	if text == "" {
 		return ""
 	}
 	s.HasDeletedFiles = true
 	_ = k.dir.UpdateSnapshot(s) // After an error, the usual retention applies.
-	text := fmt.Sprintf("the command has emptied %s. %s", strings.Join(emptied, ", "), k.adviseRestore(s))
 	k.record(ctx, "%s", text)
 	return "warning: " + text
+}
+
+func (k *keeper) describeEmptied(s datadir.Snapshot, app config.App) string {
+	emptied := k.findEmptied(s, k.rollouts.ListLastingShared(app))
+	if len(emptied) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the command has emptied %s. %s", strings.Join(emptied, ", "), k.adviseRestore(s))
 }
 
 // findEmptied ignores the hidden files in a folder, because "rm -r *" leaves them.
@@ -221,6 +228,8 @@ type endedRollout struct {
 	Deploy     int64 `json:"deploy"`
 	To         int   `json:"to"`
 	IsRollback bool  `json:"rollback,omitempty"`
+	// WasCutShort is true if the failure is not the data node's, whose last output the user may thus have missed.
+	WasCutShort bool `json:"cut_short,omitempty"`
 	// HasMigrated is true if prepare_once is known to have begun.
 	HasMigrated bool `json:"migrated,omitempty"`
 }
@@ -233,15 +242,22 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 	ctx, cancel := context.WithTimeout(caller.With(ctx, caller.Caller{}), 2*quickSurvey)
 	defer cancel()
 	ended := endedRollout{Deploy: r.ID.StartedAt, To: r.To.Number, IsRollback: r.ReusesVersion}
-	ended.HasMigrated = r.Times.PrepareOnce > 0
+	ended.HasMigrated, ended.WasCutShort = r.Times.PrepareOnce > 0, r.FailedNode != r.DataNode
 	// A node that is lost or older offers no snapshot.
 	answer, _ := p.local.peers.call(ctx, r.DataNode, call{request: request{Op: opAdvise, App: r.Subject.Name(), Ended: ended}})
 	return answer.Result.Notes
 }
 
-// serveAdvise names the snapshot from before the first migration that stays in effect.
+// serveAdvise names the snapshot from before an emptied path, or before the first migration that stays in effect.
 func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error) {
 	ended := c.Ended
+	if taken := k.snapshotsOf(ended.Deploy); ended.WasCutShort && len(taken) > 0 {
+		app, _ := k.Supervisor.Loaded().App(k.app)
+		if text := k.describeEmptied(taken[0], app); text != "" {
+			r.Result.Notes = []string{"warning: " + text}
+			return r, nil
+		}
+	}
 	// The list begins after the last restore, and after the last deploy whose migration the version in use expects.
 	var since []datadir.Snapshot
 	for _, s := range k.dir.Snapshots() {
@@ -265,8 +281,8 @@ func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error)
 		return r, nil
 	}
 	if first != last {
-		r.Result.Notes = append(r.Result.Notes, fmt.Sprintf("if the data was still good %s, restore %s instead",
-			describeMoment(last), k.nameState(last.Folder())))
+		r.Result.Notes = append(r.Result.Notes, fmt.Sprintf("%d migrations have begun since then: if only a later one has "+
+			"done harm, choose its snapshot from supervisorctl data %s", len(since), k.app))
 	}
 	return r, nil
 }

@@ -17,7 +17,7 @@ type SnapshotKeeper interface {
 	// TakeSnapshot does nothing unless this is the data node. It sends its progress and any failure to report.
 	TakeSnapshot(ctx context.Context, next config.App, t rollout.Task, collectSaves func() error, report func(line string))
 	// WarnOfEmptied returns a warning if a shared item has lost all its files since the roll-out's last snapshot, or "".
-	WarnOfEmptied(ctx context.Context, r *rollout.Rollout, items []string) string
+	WarnOfEmptied(ctx context.Context, r *rollout.Rollout, app config.App) string
 	// SettleSnapshots records that a roll-out has succeeded.
 	SettleSnapshots(r *rollout.Rollout)
 	// AdviseOnMigration returns notes if a roll-out has ended without undoing a migration for which a snapshot exists.
@@ -46,10 +46,13 @@ func (a *apps) takeSnapshot(ctx context.Context, next config.App, t rollout.Task
 
 // warnOfEmptied runs after a command of a deploy, whether or not that has succeeded.
 func (a *apps) warnOfEmptied(ctx context.Context, app config.App, t rollout.Task) {
-	if warning := a.data.WarnOfEmptied(ctx, &t.Rollout, appdir.ListLastingShared(app)); warning != "" {
+	if warning := a.data.WarnOfEmptied(ctx, &t.Rollout, app); warning != "" {
 		a.addOutput(t, warning)
 	}
 }
+
+// ListLastingShared returns the items of an app's option shared that are not disposable.
+func (p *Part) ListLastingShared(app config.App) []string { return appdir.ListLastingShared(app) }
 
 // addOutput shows a line among the output of a task's commands.
 func (a *apps) addOutput(t rollout.Task, line string) {
