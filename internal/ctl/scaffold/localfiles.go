@@ -101,14 +101,16 @@ func listVariables(text string) (names []string) {
 }
 
 func (d *draft) shareData(databases []string) {
+	// A static site writes nothing. Its folder data/, which Hugo creates empty, is for sources.
+	runsCommands := slices.ContainsFunc(d.programs, func(p program) bool { return p.static == "" })
 	for _, folder := range dataFolders {
 		// Python's usual .gitignore lists Flask's instance/, which Django never uses.
 		isUnused := folder == "instance" && !d.project.isFolder(folder) && d.project.mentions("DJANGO", "manage.py")
-		if !isUnused && isDataFolder(d.project, folder, databases) {
+		if runsCommands && !isUnused && isDataFolder(d.project, folder, databases) {
 			d.share(folder + "/")
 		}
 	}
-	if slices.ContainsFunc(d.programs, func(p program) bool { return p.static == "" }) {
+	if runsCommands {
 		d.shareWrittenFolders(".")
 		d.shareIgnoredUploads()
 	}

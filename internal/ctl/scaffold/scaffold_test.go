@@ -102,6 +102,11 @@ var projects = map[string]projectTest{
 		},
 		lacks: []string{"program:release", "=old"},
 	},
+	"static site with an empty data folder": {
+		uploaded: files{"hugo.toml": "", "layouts/index.html": "", "data/.gitkeep": ""},
+		has:      []string{"static="},
+		lacks:    []string{"sticky"},
+	},
 	"Procfile without web": {
 		uploaded: files{"Procfile": "worker: ./work"},
 		lacks:    []string{"domain", "port="},
@@ -301,7 +306,7 @@ func TestLocalDataIsProtected(t *testing.T) {
 	} {
 		for _, hasData := range []bool{false, true} {
 			if hasData {
-				test.project["uploads/.gitkeep"] = ""
+				test.project["notes.db"] = ""
 			}
 			report, _ := createAndLoad(t, writeProject(t, "shop", test.project))
 			text, err := os.ReadFile(report.Path)
