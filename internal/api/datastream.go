@@ -125,7 +125,7 @@ func (s *dataStream) admit() error {
 	s.state = query.Get("from")
 	hasOtherSource := query.Has("source") || s.verb == "save" && query.Get("node") != ""
 	if err == nil && query.Has("from") && (s.state == "" || hasOtherSource) {
-		err = rpc.NewFault(rpc.IncorrectParameters, "from must name a kept state, and excludes any other source")
+		err = rpc.NewFault(rpc.IncorrectParameters, "from needs a name from ops.data, and excludes source, and node in a save")
 	}
 	if err != nil {
 		return cmp.Or(AuthorizeData(s.r.Context(), role, s.app), err)

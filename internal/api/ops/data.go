@@ -109,7 +109,7 @@ type DataState struct {
 // NewUnknownStateError returns the error for a name that no DataState has.
 func NewUnknownStateError(app, name string) error {
 	return fmt.Errorf("no running node keeps %.100q: on an upgraded node, supervisorctl data %s lists the names, "+
-		"and history the snapshots that were dropped", name, app)
+		"and supervisorctl history lists the snapshots that were dropped", name, app)
 }
 
 // The values of DataRestore.Source.

@@ -36,7 +36,7 @@ func rateSnapshots(all []datadir.Snapshot, keep int, now time.Time) []worth {
 			}
 		}
 		isFirst, isLast := !hasSameFailure(s, slices.Backward(all[:i])), !hasSameFailure(s, slices.All(all[i+1:]))
-		isCounted := len(laterSuccesses) < keep && (s.HasSucceeded || isFirst || isLast)
+		isCounted := len(laterSuccesses) < keep && !s.WasHarmless && (s.HasSucceeded || isFirst || isLast)
 		mayBeRunning := !s.HasSucceeded && s.Deploy == all[len(all)-1].Deploy
 		isProtected := now.Sub(s.Time) < minRetention && (s.PrecedesMigration || s.HasDeletedFiles || mayBeRunning)
 		switch {
@@ -44,7 +44,7 @@ func rateSnapshots(all []datadir.Snapshot, keep int, now time.Time) []worth {
 			worths[i] = expired
 		case s.HasDeletedFiles && isProtected:
 			worths[i] = ofDeletedFiles
-		case !s.HasSucceeded && !isFirst:
+		case !s.HasSucceeded && !isFirst, s.WasHarmless:
 			worths[i] = ofRetry
 		case !s.HasSucceeded && len(laterSuccesses) == 0:
 			worths[i] = ofFirstFailure
@@ -58,7 +58,7 @@ func rateSnapshots(all []datadir.Snapshot, keep int, now time.Time) []worth {
 // hasSameFailure reports whether others have a failed snapshot for the command of s before they have a successful one.
 func hasSameFailure(s datadir.Snapshot, others iter.Seq2[int, datadir.Snapshot]) bool {
 	for _, other := range others {
-		if other.HasSucceeded || other.PrecedesMigration == s.PrecedesMigration {
+		if other.HasSucceeded || other.PrecedesMigration == s.PrecedesMigration && !other.WasHarmless {
 			return !other.HasSucceeded
 		}
 	}

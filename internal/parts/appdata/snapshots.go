@@ -261,10 +261,14 @@ func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error)
 	// The list begins after the last restore, and after the last deploy whose migration the version in use expects.
 	var since []datadir.Snapshot
 	for _, s := range k.dir.Snapshots() {
+		if s.Deploy == ended.Deploy && s.PrecedesMigration && !s.WasHarmless && !k.hasChangedSince(ctx, s) {
+			s.WasHarmless = true
+			_ = k.dir.UpdateSnapshot(s) // After an error, a later failure advises this snapshot.
+		}
 		switch {
 		case s.Generation != k.bestClaim().Generation, s.HasSucceeded && (!ended.IsRollback || s.Version <= ended.To):
 			since = nil
-		case s.PrecedesMigration && (!ended.IsRollback || s.Version > ended.To):
+		case s.PrecedesMigration && !s.WasHarmless && (!ended.IsRollback || s.Version > ended.To):
 			since = append(since, s)
 		}
 	}
@@ -275,13 +279,13 @@ func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error)
 	switch {
 	case ended.IsRollback:
 		r.Result.Notes = []string{"the rollback does not undo prepare_once. " + k.adviseRestore(first)}
-	case (ended.HasMigrated || last.Deploy == ended.Deploy) && k.hasChangedSince(ctx, first):
+	case ended.HasMigrated || last.Deploy == ended.Deploy:
 		r.Result.Notes = []string{"the data has changed since prepare_once began. " + k.adviseRestore(first)}
 	default:
 		return r, nil
 	}
 	if first != last {
-		r.Result.Notes = append(r.Result.Notes, fmt.Sprintf("%d migrations have begun since then: if only a later one has "+
+		r.Result.Notes = append(r.Result.Notes, fmt.Sprintf("%d migrations may have changed the data: if only a later one has "+
 			"done harm, choose its snapshot from supervisorctl data %s", len(since), k.app))
 	}
 	return r, nil

@@ -64,7 +64,7 @@ func (k *keeper) listStates() (states []localState) {
 	for _, a := range slices.Backward(r.Asides) {
 		reason := "replaced by a move or a restore"
 		if a.HasOwnWrites {
-			reason += ", with writes that its successor lacks"
+			reason += ", with writes that the new data lacks"
 		}
 		if folders := a.Locate(r.Folders); len(folders) > 0 && a.Folder() != r.Clearing {
 			add(localState{folders: folders}, a.Folder(), ops.StateSetAside, reason, a.Time())

@@ -282,7 +282,7 @@ func (d *Dir) writeClaim(c sticky.Claim) error {
 func (d *Dir) replaceClaimFile(c countedClaim) error {
 	data, _ := json.Marshal(c) // Encoding this type cannot fail.
 	if len(data) > maxClaimSize {
-		return errors.New("the mark of the data counts copies to too many nodes: reset it with a data move to another node")
+		return errors.New("the mark of the data has counters for too many nodes: to reset them, use supervisorctl data move")
 	}
 	shared, err := openData(d.Record().Folders[Shared], true)
 	if err != nil {

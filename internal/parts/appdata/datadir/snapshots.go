@@ -34,6 +34,8 @@ type Snapshot struct {
 	PrecedesMigration bool `json:"precedes_migration,omitempty"`
 	// HasSucceeded is false until the deploy has put its version in use.
 	HasSucceeded bool `json:"succeeded,omitempty"`
+	// WasHarmless is true if the deploy has failed, and the data still equalled the snapshot afterwards.
+	WasHarmless bool `json:"harmless,omitempty"`
 	// HasDeletedFiles is true if the snapshot has the files of a shared path that the deploy has emptied.
 	HasDeletedFiles bool `json:"deleted_files,omitempty"`
 }
