@@ -137,6 +137,7 @@ func Canonical(specs []*process.Spec) []*process.Spec {
 	for i, s := range specs {
 		c := *s
 		removeAppDefaults(&c)
+		c.IsTask = false
 		c.Environment = slices.Clone(s.Environment)
 		sort.Slice(c.Environment, func(i, j int) bool { return c.Environment[i].Name < c.Environment[j].Name })
 		all[i] = &c

@@ -199,6 +199,7 @@ func (s section) readReplica(shared *programSpec, index, port int, env []process
 	}
 	spec := s.readProcess(r, env)
 	spec.Name = shared.replicas.ReplicaName(shared.Program, index)
+	spec.IsTask = shared.replicas.BeginsStopped && spec.IsManualTask()
 	s.completeForApp(spec)
 	return spec
 }

@@ -69,7 +69,7 @@ func (j Job) parseSchedule() *schedule.Schedule {
 func (s *Spec) RunsOnSchedule() bool { return s.Schedule != "" && s.Autorestart != RestartAlways }
 
 // IsManualTask reports whether the options describe a task that runs only when a user starts it, such as a reset of a
-// database. The Spec of a replica never has Autostart, so ReplicatedProgram.IsManualTask decides for replicas.
+// database. The Spec of a replica never has Autostart, so IsTask decides for replicas.
 func (s *Spec) IsManualTask() bool {
 	return !s.Autostart && s.Autorestart == RestartNever && s.Schedule == ""
 }

@@ -118,7 +118,9 @@ type Spec struct {
 	Protection Protection `json:"Protection,omitzero"`
 	// Replica is nil unless the process is a replica.
 	Replica *Replica `json:"Replica,omitempty"`
-	App     App      `json:"App,omitzero"`
+	// IsTask is true for a replica of a manual task. Like AppDefaults, it is neither encoded nor hashed.
+	IsTask bool `json:"-"`
+	App    App  `json:"App,omitzero"`
 	// AppDefaults is derived from the options of the program, and is neither encoded nor hashed with the spec.
 	AppDefaults AppDefaults `json:"-"`
 

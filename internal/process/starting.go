@@ -302,9 +302,13 @@ func handleEarlyExit(s *step, ev Event) error {
 	}
 	if s.spec.Ready.Kind == NoCheck {
 		_ = checkStartSecs(s, ev)
-		if s.m.State == Running {
-			return handleExit(s, ev)
-		}
+	}
+	status, _ := ExitText(ev.(ChildExited).Status)
+	if s.m.State == Starting && s.spec.IsTask && !s.m.Overtime && s.spec.Expects(status) {
+		s.enterRunning("the manual task has finished")
+	}
+	if s.m.State == Running {
+		return handleExit(s, ev)
 	}
 	timedOut := s.m.Overtime
 	pid, how := recordExit(s, ev)
@@ -337,9 +341,9 @@ func backOff(s *step) {
 }
 
 // giveUpIfExhausted makes the process FATAL if the number of failed starts exceeds startretries. The retry of
-// a FATAL replica is a single attempt.
+// a FATAL replica is a single attempt, and so is the run of a manual task.
 func giveUpIfExhausted(s *step) {
-	if s.m.Backoff <= s.spec.StartRetries && s.m.FatalRetries == 0 {
+	if s.m.Backoff <= s.spec.StartRetries && s.m.FatalRetries == 0 && !s.spec.IsTask {
 		return
 	}
 	_ = enterFatal(s, nil)

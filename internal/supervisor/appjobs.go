@@ -12,16 +12,17 @@ import (
 // An update does not stop the job of an app. If the new version has the job, a new proc takes over its actor, and with
 // it the current run, the schedule and the last result. Otherwise the job is retired: it begins no further run, and is
 // removed when the current one has ended. A version that has the job again cancels the retirement.
+// An update treats the manual task of an app as a job without a schedule.
 
 // hasRun reports whether m is the job of an app, and has a run that an update lets finish.
 func (m *proc) hasRun() bool {
 	info := m.Info()
-	return m.spec.IsAppJob() && info.State.IsRunning() && !isAwaitingStart(info)
+	return m.spec.FinishesRuns() && info.State.IsRunning() && !isAwaitingStart(info)
 }
 
 // fitsTemplate reports whether t, which may be nil, has a job that can take over from m.
 func (m *proc) fitsTemplate(t *config.ReplicaTemplate) bool {
-	return t != nil && t.IsJob && t.ReplicaName(t.Program, 0) == m.spec.Name &&
+	return t != nil && t.IsJob == isJob(m.spec) && t.First.IsTask == m.spec.IsTask && t.HasReplica(m.spec.Name) &&
 		(!t.HasAutoPort || m.spec.Replica.Port != 0)
 }
 
@@ -34,14 +35,14 @@ func (s *Supervisor) isPaused(m *proc) bool {
 // sparesRun reports whether the update lets a run of m finish. The run cannot finish if another kind of process needs
 // the job's name. Nor can it finish if the sockets change, because the actor owns the sockets.
 func (u *update) sparesRun(m *proc) bool {
-	if !m.spec.IsAppJob() || u.recreate || !u.started.Load() {
+	if !m.spec.FinishesRuns() || u.recreate || !u.started.Load() {
 		return false
 	}
 	if next := u.spec(m.spec.Name); next != nil {
-		return next.IsAppJob() && slices.Equal(next.Sockets, m.spec.Sockets)
+		return next.FinishesRuns() && next.IsTask == m.spec.IsTask && slices.Equal(next.Sockets, m.spec.Sockets)
 	}
 	t := u.template(m.spec.Program)
-	return t == nil || t.ReplicaName(t.Program, 0) != m.spec.Name || m.fitsTemplate(t)
+	return t == nil || !t.HasReplica(m.spec.Name) || m.fitsTemplate(t)
 }
 
 // updateJobs passes on or retires the jobs among the named processes, and returns the names of the processes that are
@@ -49,7 +50,7 @@ func (u *update) sparesRun(m *proc) bool {
 func (u *update) updateJobs(ctx context.Context, names []string) ([]string, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	jobs := slices.DeleteFunc(u.active(names), func(m *proc) bool { return !m.spec.IsAppJob() })
+	jobs := slices.DeleteFunc(u.active(names), func(m *proc) bool { return !m.spec.FinishesRuns() })
 	if len(jobs) == 0 {
 		return names, nil
 	}
@@ -104,7 +105,9 @@ func (s *Supervisor) passOnJob(m *proc, spec *process.Spec) {
 	s.replaceGroups(s.current.Load().replacing(g.withProcs(procs)))
 	s.cancelRemoval(m)
 	next.CheckSchedule()
-	s.jobs.recordRuns(s.work, spec, next.Info())
+	if isJob(spec) {
+		s.jobs.recordRuns(s.work, spec, next.Info())
+	}
 }
 
 // retireJob removes a job now, or when its run has ended. The caller must hold mu.
@@ -127,6 +130,9 @@ func (s *Supervisor) retireJob(ctx context.Context, m *proc) {
 // rememberJob keeps the state of a job that is being removed, because a rollback may bring the job back. The caller
 // must hold mu.
 func (s *Supervisor) rememberJob(m *proc) {
+	if !m.spec.IsAppJob() {
+		return
+	}
 	g := s.current.Load().named(m.spec.Group)
 	g.formerJobs[m.spec.Name] = &process.FormerJob{Options: m.spec.Job, Info: m.Info()}
 	s.jobs.drop(func(name string) bool { return name == m.namespec().String() })
@@ -142,6 +148,7 @@ func (g *group) retiredOffers() (offers []process.ReplicatedProgram) {
 				Program:        m.spec.Program,
 				ReplicaOptions: process.ReplicaOptions{IsExclusive: m.spec.Replica.IsExclusive},
 				Version:        m.spec.App.Version,
+				IsManualTask:   m.spec.IsTask,
 				IsRetired:      true,
 			})
 		}
@@ -195,7 +202,10 @@ func (t *Trial) recordRuns(u *update) {
 		case !m.hasRun():
 		case next == nil:
 			t.recordSkipped(m.namespec(), LeftRetiredJob)
-		case next.App.Version != m.startedSpec().App.Version:
+		case next.App.Version == m.startedSpec().App.Version:
+		case m.spec.IsTask:
+			t.recordSkipped(m.namespec(), LeftRunningTask)
+		default:
 			t.recordSkipped(m.namespec(), LeftRunningJob)
 		}
 	}

@@ -199,7 +199,7 @@ func cancelStartAttempts(ctx context.Context, m *proc) {
 // then.
 func (s *Supervisor) removeStopped(m *proc) {
 	defer logPanic(s.deps.Log.Logger, "remove obsolete process "+m.namespec().String())
-	if m.spec.IsAppJob() {
+	if m.spec.FinishesRuns() {
 		defer s.removeEmptyGroup(m.spec.Group)
 	}
 	for {
@@ -231,9 +231,7 @@ func (s *Supervisor) removeObsolete(m *proc) (done bool) {
 
 // remove takes a stopped process out of its group. The caller must hold mu, and m must be active.
 func (s *Supervisor) remove(m *proc) {
-	if m.spec.IsAppJob() {
-		s.rememberJob(m)
-	}
+	s.rememberJob(m)
 	g := s.current.Load().named(m.spec.Group)
 	s.replaceGroups(s.current.Load().replacing(g.without(m)))
 	s.markRemoved(m)

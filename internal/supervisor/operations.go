@@ -404,7 +404,7 @@ func startOutcome(info process.Info) error {
 func (s *Supervisor) stop(ctx context.Context, m *proc) (waitFunc, error) {
 	watch := m.Watch()
 	m.recordStopRequest(ctx)
-	if restart := pendingRestart(ctx); restart != nil {
+	if restart := pendingRestart(ctx); restart != nil && !m.spec.IsTask { // The scheduler begins each run of a task.
 		s.reserve(&restart.reserved, m)
 	}
 	// A restart inherits a pending start, even if the process is already stopped.

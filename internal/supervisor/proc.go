@@ -103,17 +103,17 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 	m.owner.Store(m)
 	if m.isReplica() {
 		// A replica waits for StartReplica, unless it is a service that has survived a killed daemon.
-		m.stopRequested.Store(!left || isJob(spec))
-		if predecessor, err := s.findReplica(spec.Namespec()); err == nil {
+		m.stopRequested.Store(!left || hasRuns(spec))
+		if predecessor, err := s.findReplica(spec.Namespec()); err == nil && predecessor.spec.IsTask == spec.IsTask {
 			m.stopRequested = predecessor.stopRequested
 		}
 	}
 	if saved != nil {
 		m.obsolete = saved.Obsolete
 		template := findTemplate(g.config.Replicated, spec.Program)
-		m.isRetired.Store(saved.Obsolete && spec.IsAppJob() && !m.fitsTemplate(template))
+		m.isRetired.Store(saved.Obsolete && spec.FinishesRuns() && !m.fitsTemplate(template))
 		m.isLeaving.Store(saved.Obsolete && m.isReplica() && !m.isRetired.Load())
-		m.stopRequested.Store(saved.StopRequested)
+		m.stopRequested.Store(saved.StopRequested || spec.IsTask)
 		if saved.Due != nil {
 			m.pendingStart.Store(&pendingStart{cause: *saved.Due})
 		}
@@ -241,6 +241,9 @@ func (s *Supervisor) handleStateChange(p *pool, m *proc, c process.Change) {
 	}
 	if c.Info.State == process.Starting && !m.isReplica() {
 		m.stopRequested.Store(false)
+	}
+	if m.spec.IsTask { // The run has used up its order, so only another StartReplica starts the task again.
+		m.stopRequested.Store(true)
 	}
 	s.publish(event.StateChanged{Change: c, Spec: m.startedSpec()})
 	if m.spec.EndsDaemon(c.Info) && s.State() == Running {

@@ -103,7 +103,7 @@ func (s *Supervisor) offerPrograms(group string) {
 			ReadAt:         t.ReadAt,
 			Spared:         g.sparedNames(t.Program),
 			IsDisabled:     s.disabled[t.First.QualifiedProgram()],
-			IsManualTask:   t.BeginsStopped && t.First.IsManualTask(),
+			IsManualTask:   t.First.IsTask,
 		}
 		for _, service := range t.First.Services {
 			p.Services = append(p.Services, service.Name)

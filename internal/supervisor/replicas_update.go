@@ -47,7 +47,7 @@ func withHeldReplicas(cfg config.Group, g *group, successors map[*proc]*process.
 	for _, m := range g.procs {
 		next := findTemplate(cfg.Replicated, m.spec.Program)
 		hasSuccessor := keepsReplicas(findTemplate(g.config.Replicated, m.spec.Program), next)
-		if m.spec.IsAppJob() { // A retired job has no active template.
+		if m.spec.IsAppJob() || m.isRetired.Load() { // A retired job or task has no active template.
 			hasSuccessor = m.fitsTemplate(next)
 		}
 		if m.isLeaving.Load() || !hasSuccessor {
@@ -164,7 +164,7 @@ func (u *update) templatesAfter(g *group, old []*proc) (templates []*config.Repl
 	remaining := map[string]int{}
 	for _, m := range g.procs {
 		// A job that has been passed on already has its new form.
-		isPassedOn := m.spec.IsAppJob() && u.unchanged[m.spec.Name]
+		isPassedOn := m.spec.FinishesRuns() && u.unchanged[m.spec.Name]
 		if !isOld[m] && !m.isRetired.Load() && !isPassedOn {
 			remaining[m.spec.Program]++
 		}

@@ -213,6 +213,7 @@ func (s *Supervisor) restore(saved *Saved) error {
 				len(one.Config.Specs))
 		}
 		one.restoreAppDefaults()
+		one.restoreTasks()
 		g, err := s.buildGroup(one.Config, &one)
 		if err != nil {
 			return fmt.Errorf("cannot take over group %s: %w", one.Config.Name, err)
@@ -234,6 +235,23 @@ func (s *Supervisor) restore(saved *Saved) error {
 		}
 	}
 	return nil
+}
+
+// restoreTasks sets Spec.IsTask, which JSON omits. A retired task has no template any more.
+func (g *SavedGroup) restoreTasks() {
+	restore := func(spec *process.Spec) {
+		if spec != nil && isReplica(spec) {
+			t := findTemplate(g.Config.Replicated, spec.Program)
+			spec.IsTask = spec.IsManualTask() && (t == nil || t.BeginsStopped)
+		}
+	}
+	for _, t := range g.Config.Replicated {
+		restore(t.First)
+	}
+	for i, spec := range g.Config.Specs {
+		restore(spec)
+		restore(g.Processes[i].StartedSpec)
+	}
 }
 
 // beginActors resumes the actors that were created from saved or leftover state. They stay paused until Start,

@@ -79,9 +79,12 @@ func (p processState) isStandby() bool {
 
 func isJob(spec *process.Spec) bool { return spec.Schedule != "" }
 
+// hasRuns reports whether a process is a job or the replica of a manual task. A trial neither starts nor judges it.
+func hasRuns(spec *process.Spec) bool { return isJob(spec) || spec.IsTask }
+
 // shouldRun reports whether the configuration wants a process to run without a request.
 func shouldRun(spec *process.Spec) bool {
-	return spec.Autostart || isReplica(spec) || spec.Autorestart == process.RestartAlways
+	return spec.Autostart || isReplica(spec) && !spec.IsTask || spec.Autorestart == process.RestartAlways
 }
 
 // isManualTask reports whether a process runs only when a user starts it.
@@ -143,7 +146,7 @@ func (t *Trial) startsWhenDown(m *proc, before, now processState, configured boo
 // startsReplica is startsWhenDown for a replica, which runs unless it was stopped.
 func startsReplica(m *proc) (bool, LeftReason) {
 	switch {
-	case isJob(m.spec), m.isLeaving.Load():
+	case hasRuns(m.spec), m.isLeaving.Load():
 		return false, ""
 	case m.Info().Disabled:
 		return false, LeftDisabled
