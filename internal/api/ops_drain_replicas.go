@@ -108,7 +108,7 @@ func remainingSurplus(p *cluster.ProgramView, t target) (list []ops.ProcessChang
 			continue
 		}
 		change := ops.ProcessChange{Name: r.Name.String(), Node: t.name, Reason: r.Reason}
-		if p.Options.IsJob || p.IsManualTask {
+		if !p.IsService() {
 			change.Reason = unfinishedRunReason
 		} else if p.Options.IsOnAllNodes {
 			change.Reason = "it has replicas=all, and stops when the other programs have left"

@@ -124,7 +124,7 @@ func (s *replicaScheduler) shouldRunOn(l *layout, n *node) bool {
 	if r.request.Value == "" {
 		return !l.options.BeginsStopped
 	}
-	return r.request.Value == settings.Started && s.findTaskRun(l, r).Value == ""
+	return r.request.Value == settings.Started && !l.isManualTask
 }
 
 // placeEndedReplicas fills in where the replicas among the moves start again after the end of their node.

@@ -171,7 +171,7 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 		for _, v := range matching(l.view.RegularReplicas(), sel.has) {
 			ctl.before[l.controlledID(v)] = v
 			keys = append(keys, s.selectionKey(sel, v.Index))
-			if r.IsLocal && r.Verb == VerbStop && !v.IsStopped {
+			if r.IsLocal && r.Verb == VerbStop && !v.IsStopped && !l.isManualTask {
 				newStops[s.selectionKey(sel, v.Index)] = l.program
 			}
 		}
@@ -181,6 +181,9 @@ func (s *replicaScheduler) requestControl(r ControlReplicas, by caller.Caller) (
 		}
 		if sel.skipsStopped {
 			keys = s.replicaKeys(l, sel)
+		}
+		if r.Verb != VerbStop {
+			request.records = append(request.records, s.pendingRunRecords(l, sel)...)
 		}
 		for _, key := range distinct(keys) {
 			request.records = append(request.records, settings.Record{Key: key, Value: value})
@@ -256,7 +259,7 @@ func (s *replicaScheduler) advanceControl(ctl *control) requestState {
 			if ctl.restart != nil {
 				v = ctl.restart.assess(l.controlledID(v), v)
 			}
-			if (ctl.Wait || ctl.restart != nil) && s.mayStillChange(v) {
+			if (ctl.Wait || ctl.restart != nil) && (s.mayStillChange(v) || v.awaitsRunReport) {
 				state.await(v)
 			} else {
 				state.steps += len(s.nodes)
@@ -297,7 +300,7 @@ func (s *replicaScheduler) mayStillChange(r ReplicaView) bool {
 
 // judge returns the error of the request for one replica, or nil.
 func (ctl *control) judge(before, now ReplicaView) error {
-	isAccepted := !ctl.Wait && now.Progress == ReplicaChanging
+	isAccepted := !ctl.Wait && (now.Progress == ReplicaChanging || now.awaitsRunReport)
 	if ctl.Verb == VerbStop {
 		switch {
 		case now.Progress != ReplicaStopped && !isAccepted:
@@ -311,7 +314,7 @@ func (ctl *control) judge(before, now ReplicaView) error {
 	case ctl.Verb == VerbRestart && isSameRun(before, now) && !isAccepted && (ctl.InTurn || now.Progress == ReplicaStuck),
 		now.Progress == ReplicaStuck && now.Gate().HasFailed && !isAccepted:
 		return fault(StillRunning, "%s: %s", now.Name, now.Reason)
-	case now.Progress != ReplicaReady && !isAccepted:
+	case now.Progress != ReplicaReady && !now.hasSucceeded && !isAccepted:
 		return fault(AbnormalTermination, "%s: %s", now.Name, now.Reason)
 	case ctl.Verb == VerbStart && before.Progress == ReplicaReady:
 		return fault(AlreadyStarted, "%s", now.Name)
@@ -326,7 +329,7 @@ func (ctl *control) judgeLingering(r ReplicaView) error {
 	case VerbStart:
 		return fault(AlreadyStarted, "%s", r.Name)
 	case VerbRestart:
-		if r.Info.Job {
+		if r.Info.Job || r.IsRunningTask {
 			return fault(StillRunning, "%s: it was not restarted, because %s", r.Name, r.Reason)
 		}
 		return fault(StillRunning, "%s: it was not restarted, because %s is drained; undrain it first", r.Name, r.Nick)

@@ -176,7 +176,7 @@ func (s *replicaScheduler) buildLayout(p *program) *layout {
 		r.taskRun = s.findTaskRun(l, r)
 		h := r.holder()
 		awaitsFirstStart := l.options.BeginsStopped && r.request.Value == "" && (h == nil || !h.info.isActive())
-		r.isStopped = r.request.Value == settings.Stopped || awaitsFirstStart || r.isSpentTask()
+		r.isStopped = r.request.Value == settings.Stopped || awaitsFirstStart || s.isIdleTask(l, r)
 		if h != nil {
 			l.countCopy(r, h.node)
 			if h.isLeaving && !r.isStopped {

@@ -69,6 +69,8 @@ func (s *replicaScheduler) checkReplicaOrder(o Order) string {
 		return "the replica is not on this node any more"
 	case s.lastLocalRequest(info).Value == settings.Stopped:
 		return "a user has stopped the replica"
+	case s.hasHadRun(info):
+		return "the manual task has had its run"
 	}
 	return ""
 }

@@ -265,7 +265,8 @@ func (p *changePlanner) keepReplicas(d *changeDraft) (unplaced []int) {
 // isStopped reports whether a replica of the new version waits for a user's start.
 func (p *changePlanner) isStopped(d *changeDraft, index int) bool {
 	request := lastRequestIn(p.view.Settings, d.Program, indexSuffix(index))
-	return request.Value == settings.Stopped || request.Value == "" && d.After.BeginsStopped && d.current.Desired == 0
+	awaitsStart := d.current.IsManualTask || request.Value == "" && d.current.Desired == 0
+	return request.Value == settings.Stopped || d.After.BeginsStopped && awaitsStart
 }
 
 func (d *changeDraft) isFull(nick string) bool {

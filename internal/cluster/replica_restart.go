@@ -42,6 +42,8 @@ type restartTarget struct {
 	view    ReplicaView
 	// isOld is true while the replica has the child that it had when the request arrived.
 	isOld bool
+	// needsRun is true for a running manual task until the restart has asked for the next run.
+	needsRun bool
 	// delay is a clause that says why that child still runs. isSpared is true if the restart leaves it running.
 	delay    string
 	isSpared bool
@@ -100,8 +102,8 @@ func newReplicaRestart(s *replicaScheduler, ctl *control, c *claimant) *replicaR
 		lockWaits: lockWaits{},
 		spares:    newRequestedSpares(s, c, ctl.IsForced),
 	}
-	for id := range ctl.before {
-		r.targets[id] = &restartTarget{}
+	for id, v := range ctl.before {
+		r.targets[id] = &restartTarget{needsRun: v.IsRunningTask}
 	}
 	return r
 }
@@ -109,6 +111,10 @@ func newReplicaRestart(s *replicaScheduler, ctl *control, c *claimant) *replicaR
 // advance orders the stops that are due, and extends the timeout in state while the restart waits for an update lock.
 func (r *replicaRestart) advance(state *requestState) {
 	targets := r.spareUnreachable(r.observe())
+	if r.requestRuns(targets) {
+		state.isWaiting = true // The views do not show the new starts yet.
+		return
+	}
 	if r.control.InTurn {
 		r.stopInTurn(targets)
 		r.spares.awaitRemoval(state)

@@ -93,8 +93,8 @@ func (s *replicaScheduler) restore(saved *savedReplicas) {
 	s.settings.resume()
 	if own := saved.Nodes[s.self.id.Identifier]; own != nil {
 		s.claims.resume(own.Budget)
-		if own.Budget == nil || !own.Budget.KnowsSpares || !own.Budget.KnowsDataMarks {
-			// The previous release has ignored the domains or the marks of its peers.
+		if b := own.Budget; b == nil || !b.KnowsSpares || !b.KnowsDataMarks || b.Protocol < protocolTaskRuns {
+			// The previous release has ignored the domains, the marks or the protocol numbers of its peers.
 			s.askForRepeat()
 		}
 	}

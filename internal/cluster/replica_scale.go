@@ -112,6 +112,9 @@ func (s *replicaScheduler) advanceScale(outcomes []ScaleOutcome) requestState {
 		o.Running = l.view.Running
 		state.steps += o.Running*len(s.nodes) + max(0, o.Before-len(l.view.Surplus))
 		for _, r := range slices.Concat(l.view.RegularReplicas(), l.view.Surplus) {
+			if r.IsRunningTask { // Even a surplus replica finishes its run.
+				continue
+			}
 			if r.Progress != ReplicaReady {
 				o.Failures = append(o.Failures, r)
 			}

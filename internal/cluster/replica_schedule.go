@@ -40,6 +40,9 @@ func (s *replicaScheduler) maintainSettings(l *layout) bool {
 	if l.needsPort() || s.mustYieldPorts(l) {
 		return s.allocatePorts(l)
 	}
+	if l.isManualTask {
+		return false
+	}
 	// Replicas that were up before their program got autostart=false keep their failover. A replica that a user
 	// has started, and whose record a scale has removed, says nothing about the others.
 	for _, r := range l.regularReplicas() {
@@ -64,7 +67,7 @@ func (s *replicaScheduler) removeSurplus(l *layout) {
 			// The real count is not known yet, or the node stops the copy by itself.
 		case l.plan != nil && l.plan.KeepsSurplus && !isDrained:
 		case s.isSpareStillNeeded(l, h): // It has the name of the spare that a roll-out has asked for meanwhile.
-		case h.info.IsRunOfApp(): // The node itself ends the run in an undeploy.
+		case h.info.IsRunOfApp(), l.isRunningTask(h): // The node itself ends the run in an undeploy.
 		case isDrained && !h.isLeaving && s.mustOutlastDrain(l, h):
 			l.awaitsOtherPrograms = true
 		case isDrained && h.isReady() && !l.options.IsJob && s.budgetFor(l, forRollout).isSpent():
@@ -81,11 +84,8 @@ func (s *replicaScheduler) removeSurplus(l *layout) {
 // job or a manual task finishes its run. Any other such program, like a log shipper, stays until the other processes
 // have left.
 func (s *replicaScheduler) mustOutlastDrain(l *layout, h *replicaCopy) bool {
-	if l.options.IsJob {
+	if l.options.IsJob || l.isManualTask {
 		return h.info != nil && h.info.PID != 0
-	}
-	if l.isManualTask {
-		return l.isRunningTask(h)
 	}
 	if h.node.holdsUpdateLock(l.name.Group) {
 		return true
@@ -117,7 +117,7 @@ func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 	case h.info.IsRunOfApp():
 	case h.isLeaving:
 		s.removeCopy(l, h, Cause{Kind: ByScale}) // The first order may have failed.
-	case h.info == nil || h.isReplacing || r.isStopped:
+	case h.info == nil || h.isReplacing || r.isStopped || l.isManualTask && !s.isRunDue(l, r):
 	case origin != nil:
 		if l.keepsReturned(origin) {
 			l.moving[r.index] = h.historyForReturn()
@@ -182,7 +182,7 @@ func (s *replicaScheduler) placePending(l *layout) {
 		return
 	}
 	pending := matching(l.replicas, func(r *replica) bool {
-		return r.holder() == nil && !l.awaitsSpareName(r) && !r.isSpentTask()
+		return r.holder() == nil && !l.awaitsSpareName(r) && !s.mustStayUnplaced(r)
 	})
 	slices.SortStableFunc(pending, func(a, b *replica) int { return trueFirst(!a.isStopped, !b.isStopped) })
 	for _, r := range pending {

@@ -59,7 +59,7 @@ func (c *Core) replicaPartOf(request Request) (ControlReplicas, bool) {
 // roll-out is changing.
 func (s *replicaScheduler) degradedServices() (names []process.Namespec) {
 	for _, p := range s.programViews() {
-		if p.IsDegraded() && !p.Options.IsJob && !p.IsManualTask && !p.IsRollingOut {
+		if p.IsDegraded() && p.IsService() && !p.IsRollingOut {
 			names = append(names, p.Name)
 		}
 	}

@@ -1,13 +1,16 @@
 package cluster
 
 import (
+	"slices"
+
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A user's start of a service holds until a stop, but a start of a manual task asks for one run. That run stays on its
-// node, like the run of a job. A record notes that it has begun, and the Master then assigns the replica to no other
-// node before the next start. A stop would not do as that record: it would end a run whose node was only cut off.
+// A user's start of a service holds until a stop, but a start of a manual task asks for one run. isRunDue alone decides
+// whether that run has yet to begin, and the process manager starts a task only on the resulting order. Between its
+// runs, a task counts as stopped. A TaskRun record notes the run. A stop would not do as that record: it would end a run
+// whose node was only cut off.
 
 // isRunningTask reports whether a copy is a run of a manual task that has not ended. The copy may be nil.
 func (l *layout) isRunningTask(h *replicaCopy) bool {
@@ -39,8 +42,92 @@ func (s *replicaScheduler) findTaskRun(l *layout, r *replica) settings.Record {
 	return settings.Record{}
 }
 
-// isSpentTask reports whether a replica is a manual task that has had its run, and that no node holds any more.
-func (r *replica) isSpentTask() bool { return r.taskRun.Value != "" && r.holder() == nil }
+// isRunDue reports whether the last start of a manual task still waits for its run. A start is meant for the process
+// that the replica had at that time. A later process, as after a reboot, a failover or a scale, gets the run only if
+// the start has found no usable process.
+func (s *replicaScheduler) isRunDue(l *layout, r *replica) bool {
+	if r.request.Value != settings.Started || r.hasEnded() {
+		return false
+	}
+	h := r.holder()
+	hasProcess := h != nil && h.info != nil
+	// An earlier release writes no Pending record, and no second start in a restart.
+	isFromEarlierRelease := s.repeatsTasks(s.byID[r.request.Node])
+	if r.taskRun.Value != "" {
+		return isFromEarlierRelease && hasProcess && r.isStoppedForRestart()
+	}
+	run, _ := s.settings.current.Get(l.taskRunKey(r))
+	return hasProcess && h.info.Replica.Request < r.request.Clock || run.Value == settings.Pending || isFromEarlierRelease
+}
+
+// isIdleTask reports whether a replica of a manual task waits for the next start. A task whose run has failed is not
+// idle, so that the failure stays visible.
+func (s *replicaScheduler) isIdleTask(l *layout, r *replica) bool {
+	hasFailed := r.request.Value == settings.Started && r.hasEnded() && !r.hasSucceeded()
+	return l.isManualTask && !l.isRunningTask(r.holder()) && !s.isRunDue(l, r) && !hasFailed
+}
+
+// hasSucceeded reports whether the run that has followed the last start has ended with an expected exit status.
+func (r *replica) hasSucceeded() bool {
+	if r.request.Value == settings.Started && r.hasEnded() {
+		return r.holder().info.State == process.Exited && r.holder().info.Expected
+	}
+	return r.taskRun.Value == settings.Succeeded
+}
+
+// repeatsTasks reports whether n, which may be nil, is a connected node with a release up to 0.3.
+func (s *replicaScheduler) repeatsTasks(n *node) bool {
+	return n != nil && n != s.self && s.isConnected(n) && s.claims.peers[n].Protocol < protocolTaskRuns
+}
+
+// mustStayUnplaced reports whether an idle task gets no new process, because an earlier release would start it.
+func (s *replicaScheduler) mustStayUnplaced(r *replica) bool {
+	return r.isStopped && r.request.Value == settings.Started && slices.ContainsFunc(s.nodes, s.repeatsTasks)
+}
+
+// hasHadRun reports whether a local replica is a manual task whose last start has had its run. The Master may not
+// know that yet, or may run an earlier release.
+func (s *replicaScheduler) hasHadRun(info *ProcessInfo) bool {
+	l := s.layoutOf(info.programName())
+	return l != nil && !s.distrustsPeers && slices.ContainsFunc(l.replicas, func(r *replica) bool {
+		return r.name == info.Name && (r.only == nil || r.only == s.self) && r.taskRun.Value != "" && !s.isRunDue(l, r)
+	})
+}
+
+// pendingRunRecords returns a Pending record for each selected replica of a manual task that may need a new process for
+// its run. The records must be written before the start.
+func (s *replicaScheduler) pendingRunRecords(l *layout, sel selection) (records []settings.Record) {
+	if !l.isManualTask {
+		return nil
+	}
+	for _, r := range l.regularReplicas() {
+		h := r.holder()
+		needsProcess := h == nil || h.info == nil || h.isLeaving || h.isReplacing || s.mustLeave(l, r) ||
+			l.options.MaxPerNode > 0 && l.active[h.node]+l.stopped[h.node] > l.options.MaxPerNode
+		if needsProcess && sel.has(s.buildReplicaView(l, r)) {
+			records = append(records, settings.Record{Key: l.taskRunKey(r), Value: settings.Pending})
+		}
+	}
+	return records
+}
+
+// requestRuns stores another start for each manual task whose old child has ended, because that child has used up the
+// start that the restart stored first. It reports whether it has stored any.
+func (r *replicaRestart) requestRuns(targets []*restartTarget) bool {
+	var records []settings.Record
+	for _, t := range matching(targets, func(t *restartTarget) bool { return t.needsRun && !t.isOld }) {
+		t.needsRun = false
+		if t.replica.request.Value != settings.Started || t.view.IsRunningTask {
+			continue
+		}
+		pending := settings.Record{Key: t.layout.taskRunKey(t.replica), Value: settings.Pending}
+		start := settings.Record{Key: pending.Key, Value: settings.Started}
+		start.Kind = settings.Run
+		records = append(records, pending, start)
+	}
+	r.scheduler.settings.write(r.control.by, records)
+	return len(records) > 0
+}
 
 // recordTaskRuns notes the runs of a manual task that have begun or succeeded. The holder does that, and so does the
 // Master, because the holder may run an earlier release.
@@ -55,7 +142,7 @@ func (s *replicaScheduler) recordTaskRuns(l *layout) {
 		}
 		run := settings.Record{Key: l.taskRunKey(r), Clock: max(r.request.Clock, r.taskRun.Clock)}
 		switch {
-		case r.hasEnded() && h.info.State == process.Exited && h.info.Expected:
+		case r.hasSucceeded():
 			run.Value = settings.Succeeded
 		case r.taskRun.Value == "" && (h.hasChild() || r.hasEnded()):
 			run.Value = settings.Begun
@@ -67,10 +154,13 @@ func (s *replicaScheduler) recordTaskRuns(l *layout) {
 	}
 }
 
-// explainSpentTask returns why a replica for which isSpentTask is true does not run.
-func (r *replica) explainSpentTask() string {
-	if r.taskRun.Value == settings.Succeeded {
+// explainIdleTask returns why a manual task does not run, although its last request is a start.
+func (r *replica) explainIdleTask() string {
+	switch {
+	case r.hasSucceeded():
 		return "its last run has succeeded"
+	case r.taskRun.Value == "":
+		return "it is a manual task, and waits for its next start"
 	}
 	return "its last run has failed or was lost with its node, and a manual task is not repeated"
 }

@@ -35,7 +35,7 @@ type ProgramView struct {
 	// Surplus lists the copies that exist but should not, such as those that are stopping after a scale.
 	Surplus []ReplicaView
 	// Lingering lists the copies in Surplus that stay for a while, so that users must be able to find them: the last
-	// run of an app's job, and a service with replicas=all that waits for the other programs to leave a drained node.
+	// run of a job or task, and a service with replicas=all that waits for the other programs to leave a drained node.
 	Lingering []ReplicaView
 	// Desired counts the replicas that should run, and Running counts those of them that are RUNNING. Both are 0
 	// for a job. Neither counts the spare.
@@ -86,7 +86,7 @@ type ReplicaView struct {
 	HeldBack string
 	// AwaitsCatchUp is true if a roll-out has left out the replica's node, and no other node can take the replica.
 	AwaitsCatchUp bool
-	// IsRunningTask is true for a run of a manual task, which stays on its node until it ends. It is false in Surplus.
+	// IsRunningTask is true for a run of a manual task, which stays on its node until it ends.
 	IsRunningTask bool
 	// IsSpare is true for the extra replica that serves during a roll-out, a restart or a drain, also in Surplus.
 	IsSpare bool
@@ -100,6 +100,9 @@ type ReplicaView struct {
 	CheckFailure string
 	// isHidden is true if the Master reaches the replica's node, and the local node does not.
 	isHidden bool
+	// hasSucceeded is true for a manual task whose run since the last start has succeeded. awaitsRunReport is true if
+	// the record of that run is known, but the holder has not reported the run.
+	hasSucceeded, awaitsRunReport bool
 }
 
 // IsUnhealthy reports whether the replica runs as it should, but fails a health check. Info.Unhealthy has the reason.
@@ -170,7 +173,7 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 	}
 	if l.isOnEachNode() && len(l.replicas) == 0 && !l.isDrainedEverywhere() {
 		r := &replica{name: l.options.ReplicaName(l.name.Process, 0), request: s.lastRequest(l.name, 0, nil)}
-		r.isStopped = r.request.Value == settings.Stopped || r.request.Value == "" && l.options.BeginsStopped
+		r.isStopped = r.request.Value == settings.Stopped || r.request.Value == "" && l.options.BeginsStopped || l.isManualTask
 		v.Replicas = []ReplicaView{s.buildReplicaView(l, r)}
 	}
 	for _, h := range surplus {
@@ -200,14 +203,12 @@ func (p *ProgramView) addSurplus(h *replicaCopy, isStandIn, isHidden bool) {
 		r.Progress = ReplicaStuck
 		r.Reason = "it stays on " + r.Nick + " until one of the remaining replicas serves"
 	}
-	if p.Options.IsOnAllNodes && !p.Options.IsJob && h.node.availability == Draining && !h.info.isDown() {
+	if p.Options.IsOnAllNodes && p.IsService() && h.node.availability == Draining && !h.info.isDown() {
 		r.Reason = "it stops when the other programs have left the drained node " + r.Nick
-		if p.IsManualTask {
-			r.Reason = "it is removed from " + r.Nick + " when its run has ended"
-		}
 		p.Lingering = append(p.Lingering, r)
 	}
-	if h.info.IsRunOfApp() {
+	r.IsRunningTask = p.IsManualTask && h.info.isActive()
+	if h.info.IsRunOfApp() || r.IsRunningTask {
 		r.Reason = "it is removed from " + r.Nick + " when its run has ended"
 		p.Lingering = append(p.Lingering, r)
 	}
@@ -264,6 +265,7 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 	}
 	v.IsSpare = l.isSpare(r)
 	v.IsRunningTask = l.isRunningTask(r.holder())
+	v.hasSucceeded = l.isManualTask && r.hasSucceeded()
 	if r.failedCheck != nil {
 		v.CheckFailure = r.failedCheck.Reason
 	}
@@ -272,6 +274,7 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 		v.Identifier = h.node.id.Identifier
 		v.Nick = h.node.id.Nick
 		v.Info = h.info
+		v.awaitsRunReport = v.Progress == ReplicaStopped && r.taskRun.Value == settings.Begun && !v.hasSucceeded
 		v.IsSpared = l.offers[h.node] != nil && slices.Contains(l.offers[h.node].Spared, r.name)
 		v.HasMissedRestart = r.missesAny(l.completedRestarts())
 		v.WillMove = h.isLeaving || !r.isStopped && h.info.isActive() && s.mustLeave(l, r)
@@ -338,8 +341,8 @@ func assessStopped(r *replica) (ReplicaProgress, string) {
 			return ReplicaChanging, "it is stopping on " + h.node.id.Nick
 		}
 	}
-	if r.isSpentTask() {
-		return ReplicaStopped, r.explainSpentTask()
+	if r.request.Value == settings.Started {
+		return ReplicaStopped, r.explainIdleTask()
 	}
 	if r.request.Value == "" {
 		return ReplicaStopped, "it has autostart=false, and has not been started"

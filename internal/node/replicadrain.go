@@ -67,7 +67,7 @@ func movingReplicas(
 			}
 		}
 		moving = append(moving, awaitedSpares(p, n, seen)...)
-		staysForOthers := p.Options.IsOnAllNodes && !p.Options.IsJob && !p.IsManualTask && (othersRemain || isLocked)
+		staysForOthers := p.Options.IsOnAllNodes && p.IsService() && (othersRemain || isLocked)
 		for _, r := range p.Surplus {
 			if r.Identifier == n.Identifier && !r.IsStandIn && (r.WillMove || !staysForOthers) {
 				moving = append(moving, r.Name)

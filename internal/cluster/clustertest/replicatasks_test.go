@@ -1,12 +1,15 @@
 package clustertest
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/testutil/planttest"
 )
 
 const taskDuration = 10 * time.Minute
@@ -120,4 +123,75 @@ func TestTaskThatFailsIsNotTriedElsewhere(t *testing.T) {
 	if got := l.view(l.task).Replicas[0]; got.Nick != "n2" || got.Info.State != process.Fatal {
 		t.Errorf("want the task to be FATAL on n2: %+v", got)
 	}
+}
+
+// TestSimulationTasks plays random requests and faults, and counts the runs of a manual task against its requests.
+func TestSimulationTasks(t *testing.T) {
+	t.Parallel()
+	for seed := *first; seed < *first+uint64(max(*seeds/4, 1)) && !t.Failed(); seed++ {
+		t.Run(fmt.Sprintf("-seeds 1 -first %d", seed), func(t *testing.T) {
+			dice := rand.New(rand.NewPCG(seed, 12))
+			options := []process.ReplicaOptions{{Count: 1}, {Count: 2}, {IsOnAllNodes: true}}[dice.IntN(3)]
+			l := newTaskLab(t, options, nil)
+			l.w.upgrades = 211
+			requested := len(l.view(l.task).Replicas)
+			for range 8 {
+				requested += l.playStep(dice)
+				l.wantRuns(requested)
+			}
+		})
+	}
+}
+
+// playStep plays one request or fault, and returns the number of runs that it has asked for.
+func (l *taskLab) playStep(dice *rand.Rand) (runs int) {
+	n := l.w.nodes[dice.IntN(len(l.w.nodes))]
+	request := cluster.ControlReplicas{Names: []process.Namespec{l.task.name}, Wait: true}
+	switch dice.IntN(9) {
+	case 0:
+		runs = len(l.view(l.task).Replicas) - l.countServing(l.task)
+		n.SendRequest(request)
+	case 1:
+		runs = len(l.view(l.task).Replicas)
+		request.Verb = cluster.VerbRestart
+		request.InTurn = dice.IntN(2) == 0
+		n.SendRequest(request)
+	case 2:
+		n.Kill()
+		l.w.Run(time.Minute)
+		n.Start()
+	case 3:
+		l.cutPower()
+		l.bootAll()
+	case 4:
+		l.w.Partition(nil, []string{n.id.Nick})
+		l.w.Run(time.Minute)
+		l.w.Heal()
+	case 5:
+		n.SetAvailability(cluster.Draining)
+		l.w.Run(taskDuration)
+		n.SetAvailability(cluster.Serving)
+	case 6:
+		n.SendRequest(cluster.Scale{Counts: []cluster.ReplicaCount{{Program: l.task.name, Count: 1 + dice.IntN(3)}}})
+		l.w.Run(taskDuration)
+	case 7:
+		for _, ch := range n.copiesOf(l.task.name) {
+			n.Crash(ch.info.Namespec().String())
+		}
+	default:
+		l.w.Run(taskDuration)
+	}
+	l.w.Run(7 * time.Second) // No run ends at the very moment of a later step.
+	return runs
+}
+
+// TestPlantedInTasks is like TestPlanted, for the runs of manual tasks.
+func TestPlantedInTasks(t *testing.T) {
+	planttest.Find(t, []planttest.Bug{{
+		Fault:   "a new replica of a manual task runs for an earlier start",
+		File:    "internal/cluster/replica_tasks.go",
+		Fix:     "hasProcess && h.info.Replica.Request < r.request.Clock",
+		Without: "true",
+		Test:    "TestSimulationTasks", Violation: "the task has begun",
+	}})
 }

@@ -28,7 +28,7 @@ func rankNodes(v *cluster.View, changes []cluster.ReplicaChange) map[string]urge
 	ranks := map[string]urgency{}
 	for _, change := range changes {
 		p := v.Program(change.Program)
-		if p == nil || p.Options.IsJob {
+		if p == nil || !p.IsService() {
 			continue
 		}
 		for _, r := range p.RegularReplicas() {

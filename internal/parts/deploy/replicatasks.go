@@ -72,7 +72,7 @@ func findUnstarted(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 	isLocal := func(o cluster.Offer) bool { return o.Identifier == v.Self.Identifier }
 	for _, change := range r.Replicas {
 		p := v.Program(change.Program)
-		if p == nil || p.Options.IsJob || !slices.ContainsFunc(p.Offers, isLocal) {
+		if p == nil || !p.IsService() || !slices.ContainsFunc(p.Offers, isLocal) {
 			continue
 		}
 		for _, replica := range p.RegularReplicas() {
@@ -105,7 +105,7 @@ func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 			b.stuck = append(b.stuck, "no node has restored the replicas option of "+p.Name.String())
 		}
 		for _, surplus := range p.Surplus {
-			if !surplus.Info.IsRunOfApp() && !surplus.IsStandIn {
+			if !surplus.Info.IsRunOfApp() && !surplus.IsRunningTask && !surplus.IsStandIn {
 				b.addUnstopped(v, surplus)
 			}
 		}
@@ -116,7 +116,7 @@ func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 		default:
 			b.addUnstopped(v, *spare)
 		}
-		if !p.Options.IsJob {
+		if p.IsService() {
 			for _, replica := range p.RegularReplicas() {
 				switch {
 				case staysOnSickNode(r, replica), replica.AwaitsCatchUp:
@@ -136,7 +136,7 @@ func findUnsettled(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 func findLeftBehind(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 	for _, change := range r.Replicas {
 		p := v.Program(change.Program)
-		if p == nil {
+		if p == nil || p.IsManualTask {
 			continue
 		}
 		for _, replica := range p.RegularReplicas() {
