@@ -204,9 +204,9 @@ class Host:
         """Runs a subcommand of supvisors with the host's configuration file."""
         return self.run(self.binary, *shlex.split(line), "-c", CONFIG_FILE)
 
-    def ctl(self, line: str, stdin: str = "", limit: float = 90, quiet: bool = False) -> Result:
+    def ctl(self, line: str, stdin: str = "", limit: float = 90, quiet: bool = False, client: str = CLIENT) -> Result:
         """Runs supervisorctl against the host's socket. The client is not on the host, so it survives a power cut."""
-        command = [CLIENT, "-s", f"unix://{self.disk}.run/supervisor.sock", *shlex.split(line)]
+        command = [client, "-s", f"unix://{self.disk}.run/supervisor.sock", *shlex.split(line)]
         return self._capture(command, "" if quiet else line, stdin, limit)
 
     def must(self, line: str, stdin: str = "") -> str:

@@ -1,7 +1,8 @@
 """Rounds with random commands and timing.
 
 A round runs a command, begins a fault during it, runs another command, and ends the fault. The cluster then has 60 s
-to satisfy the invariants. They are described in invariants.py, commands.py, visitors.py, ledger.py and strikes.py.
+to satisfy the invariants. They are described in invariants.py, commands.py, visitors.py, ledger.py, scripts.py and
+strikes.py.
 """
 
 import random
@@ -9,6 +10,7 @@ import time
 from concurrent import futures
 
 from commands import COMMANDS, Command
+from scripts import Scripts
 from strikes import FAULTS, Target
 from world import World
 
@@ -25,6 +27,7 @@ class Game:
     def __init__(self, seed: int, world: World) -> None:
         self.dice = random.Random(seed)
         self.world = world
+        self.scripts = Scripts(seed, world.hosts)
 
     def draw_command(self, hosts: list[Host], tag: str) -> Command:
         return Command(self.dice.choice(COMMANDS), self.dice.choice(hosts), tag, self.dice.randint(1, 5))

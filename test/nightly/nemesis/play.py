@@ -22,11 +22,12 @@ def play(game: Game, rounds: int, faults: list[str], has_database: bool) -> None
         fault = faults[(number - 1) % len(faults)]
         say(f"round {number}: {fault}")
         try:
-            if fault in EPISODES:
-                EPISODES[fault](game, f"v{number}")
-            else:
-                game.play_round(f"v{number}", fault)
-            world.end_round()
+            with game.scripts.accompany_round():
+                if fault in EPISODES:
+                    EPISODES[fault](game, f"v{number}")
+                else:
+                    game.play_round(f"v{number}", fault)
+                world.end_round()
         except Violation as violation:
             say(f"running: {picture()}")
             for line in ("apps", "releases shop", "doctor --nodes all"):

@@ -9,6 +9,7 @@ from probes import app
 SHOP_DOMAIN = "shop.test"
 LEDGER_DOMAIN = "ledger.test"
 JOB_PERIOD = 4
+TASK_RUNS = Path(FOLDER, "flags", "task-runs")
 
 SHOP_PROGRAMS = f"""[program:web]
 command=./probe serve
@@ -29,6 +30,11 @@ schedule=*/{JOB_PERIOD} * * * * *
 [program:one]
 command=./probe lock
 exclusive=true
+[program:reset]
+command=sh -c 'echo run >>{TASK_RUNS}'
+autostart=false
+autorestart=false
+startsecs=30
 """
 
 LEDGER_PROGRAMS = f"""[program:till]
