@@ -143,7 +143,6 @@ func (f *Folder) prepare(create bool) error {
 	switch {
 	case err == nil:
 		f.loggedErr = ""
-		f.warnIfTmpfs()
 	case !errors.Is(err, fs.ErrNotExist) && f.loggedErr != err.Error():
 		f.loggedErr = err.Error()
 		f.logger.Error("state directory cannot be used: no state is saved; "+
@@ -188,7 +187,8 @@ func (f *Folder) Claim() error {
 	return f.claim(true)
 }
 
-// warnIfTmpfs logs a warning, once, if the directory is on a memory-backed file system.
+// warnIfTmpfs logs a warning, once, if the directory is on a memory-backed file system. It is called after a write
+// of state that must last, so a daemon with only plain programs gets no warning.
 func (f *Folder) warnIfTmpfs() {
 	if f.lock == nil || f.checkedTmpfs {
 		return
@@ -374,8 +374,13 @@ func (f *Folder) KeepCompact(name string, from any) {
 	_ = f.saveOrKeep(name, from, saveMode{keeps: true, isCompact: true})
 }
 
-// saveMode holds the differences between Save, Keep and KeepCompact.
-type saveMode struct{ keeps, isCompact bool }
+// KeepTransient is like Keep, for state that need not survive a restart of the host.
+func (f *Folder) KeepTransient(name string, from any) {
+	_ = f.saveOrKeep(name, from, saveMode{keeps: true, isTransient: true})
+}
+
+// saveMode holds the differences between Save, Keep and its variants.
+type saveMode struct{ keeps, isCompact, isTransient bool }
 
 func (f *Folder) saveOrKeep(name string, from any, mode saveMode) error {
 	if err := checkName(name); err != nil {
@@ -386,6 +391,9 @@ func (f *Folder) saveOrKeep(name string, from any, mode saveMode) error {
 	err := f.save(name, from, mode)
 	if err != nil {
 		f.failed.Store(&err)
+	}
+	if !mode.isTransient {
+		f.warnIfTmpfs()
 	}
 	return err
 }

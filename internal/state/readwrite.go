@@ -31,6 +31,7 @@ func (f *Folder) Read(name string, check func([]byte) error) ([]byte, error) {
 func (f *Folder) Write(name string, data []byte) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	defer f.warnIfTmpfs()
 	return f.write(name, data, true)
 }
 

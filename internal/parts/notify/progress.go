@@ -145,5 +145,5 @@ func (d *progress) keepProblems(event string, reported map[string]string) {
 }
 
 func (d *progress) save() {
-	d.deps.State.Keep(stateFile, d.state)
+	d.deps.State.KeepTransient(stateFile, d.state)
 }

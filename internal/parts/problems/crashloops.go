@@ -56,7 +56,7 @@ func (c *symptomCollector) storeLoops() {
 		return // A crash must not add a second problem to a daemon that runs without a state folder.
 	}
 	c.stored.Symptoms = loops
-	c.deps.State.Keep(loopsFile, c.stored)
+	c.deps.State.KeepTransient(loopsFile, c.stored)
 }
 
 // peerLoops remembers the crash loops of replicas while the node that has seen them is down. The zero value is ready to
