@@ -70,6 +70,14 @@ func (v *View) MissingProcess(app *ApplicationView, p *ProcessView) (Missing, bo
 	return m, true
 }
 
+// LacksRequired reports whether an application runs without the required process p, which is meant to stay down.
+// MissingProcess covers the processes that should run.
+func (v *View) LacksRequired(app *ApplicationView, p *ProcessView) bool {
+	isService := !p.Rules.WaitExit && !p.RunsOnSchedule()
+	staysDown := p.Shown == process.Stopped && !p.Desired && (isService || p.StoppedByUser)
+	return p.Rules.Required && staysDown && app.Major && app.State == ApplicationRunning && !v.isRepairing(p)
+}
+
 // isChanging reports whether a process of the application is stopping, or is starting other than by an
 // automatic restart. This detects configuration updates, which stop and start the processes of a group in order
 // without a cluster job.

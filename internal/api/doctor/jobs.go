@@ -28,8 +28,8 @@ func DescribeOutcome(o process.Outcome) string {
 	return ""
 }
 
-// outcomeProblem describes the failed or missed run in the outcome of a job.
-func outcomeProblem(i *process.Info) Problem {
+// outcomeProblem describes the failed or missed run in the outcome of a job. The command start runs the job.
+func outcomeProblem(i *process.Info, start string) Problem {
 	name, o := i.Namespec().String(), i.Outcome
 	p := Problem{
 		Severity: Error,
@@ -37,7 +37,7 @@ func outcomeProblem(i *process.Info) Problem {
 		App:      i.Group,
 		Check:    Exited,
 		Problem:  DescribeOutcome(o),
-		Hint:     fmt.Sprintf("supervisorctl why %s shows more; supervisorctl start %[1]s tries again", name),
+		Hint:     fmt.Sprintf("supervisorctl why %s shows more; %s %[1]s tries again", name, start),
 		Impact:   "the job's work is not done until a run succeeds",
 		Evidence: []string{name + ": " + o.Reason},
 		Command:  "supervisorctl logs " + name,
@@ -60,7 +60,7 @@ func outcomeProblem(i *process.Info) Problem {
 		}
 	case o.Result == process.RunMissed:
 		p.Check = Missed
-		p.Command = "supervisorctl start " + name
+		p.Command = start + " " + name
 		p.Hint = "remove the cause; then " + p.Command + " runs it at once"
 		p.Evidence = []string{"the last missed run was due at " + time.Unix(o.Time, 0).UTC().Format(time.RFC3339)}
 	}
@@ -100,13 +100,13 @@ func StandaloneProcess(i *process.Info, now time.Time) []Problem {
 	}
 	found = slices.DeleteFunc(found, isFailedState)
 	if i.Outcome.IsProblem() && !isStopped {
-		found = append(found, outcomeProblem(i))
+		found = append(found, outcomeProblem(i, localStart))
 	}
 	return found
 }
 
 // withOutcomes replaces the failures that the states of a job's processes show by the problems of its outcomes.
-func withOutcomes(v *cluster.View, job *cluster.ProcessView, found []Problem) []Problem {
+func withOutcomes(v *cluster.View, job *cluster.ProcessView, start string, found []Problem) []Problem {
 	if !job.RunsOnSchedule() || slices.ContainsFunc(found, isFlapping) {
 		return found
 	}
@@ -124,7 +124,7 @@ func withOutcomes(v *cluster.View, job *cluster.ProcessView, found []Problem) []
 		if !at.Info.Outcome.IsProblem() || job.IsReplica && isStoppedReplica(v, at.Info) {
 			continue
 		}
-		p := outcomeProblem(toProcessInfo(at.Info))
+		p := outcomeProblem(toProcessInfo(at.Info), start)
 		switch {
 		case !isClusterWide:
 			p.At = at.Identifier

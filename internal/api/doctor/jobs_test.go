@@ -47,7 +47,7 @@ func TestFailedRunHasItsNodeBeforeItIsShared(t *testing.T) {
 		info.Outcome = process.Outcome{Result: process.RunFailed, Node: node}
 		job := &cluster.ProcessView{Infos: []cluster.ProcessAt{{Identifier: "n1:9001", Info: info}}}
 		job.Rules.Partition = rules.Quorum
-		if got := withOutcomes(v, job, nil); len(got) != 1 || got[0].At != want {
+		if got := withOutcomes(v, job, localStart, nil); len(got) != 1 || got[0].At != want {
 			t.Errorf("outcome of %q: got %+v, want one problem at %s", node, got, want)
 		}
 	}
@@ -67,14 +67,15 @@ func TestMissKeepsTheAgeOfAFailingJob(t *testing.T) {
 	for i, result := range []process.Result{process.RunSucceeded, process.RunFailed, process.RunMissed, process.RunFailed} {
 		o = process.Outcome{Result: result, Time: int64(100 + i)}.Following(o)
 	}
-	if got := outcomeProblem(&process.Info{Outcome: o}).Since.Unix(); got != 101 {
+	if got := outcomeProblem(&process.Info{Outcome: o}, localStart).Since.Unix(); got != 101 {
 		t.Errorf("got %d, want the time of the first failure", got)
 	}
 }
 
 func TestMissedJobNeedsAMajorityToStart(t *testing.T) {
 	found := []Problem{
-		outcomeProblem(&process.Info{Group: "shop", Name: "job", Outcome: process.Outcome{Result: process.RunMissed}}),
+		outcomeProblem(&process.Info{Group: "shop", Name: "job", Outcome: process.Outcome{Result: process.RunMissed}},
+			localStart),
 		{Severity: Error, Check: Majority, Node: "n1"},
 		{Severity: Error, Check: Lost, Name: "n3", Instance: AbsentInstance, Command: "supervisorctl why n3"},
 	}

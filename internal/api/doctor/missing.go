@@ -24,8 +24,8 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 		return nil
 	}
 	name := p.Namespec.String()
-	hint := fmt.Sprintf("supervisorctl start_process %s %s starts it; stop_process %[2]s records that it should stay down",
-		app.Rules.StartingStrategy, name)
+	hint := fmt.Sprintf("%s %s starts it; stop_process %[2]s records that it should stay down",
+		chooseStartCommand(app, p), name)
 	switch m.Kind {
 	case cluster.MissingBlocked:
 		hint = "get the required process running first; if this one does not follow, " + hint
@@ -41,6 +41,28 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 		Name:     name,
 		Check:    Missing,
 		Problem:  "it should run, but " + m.Reason,
+		Hint:     hint,
+	}}
+}
+
+// requiredProblems reports an application that runs without a required process, which the cluster will not start. That
+// is only a warning, because a user has asked for it.
+func requiredProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView) []Problem {
+	if !v.LacksRequired(app, p) {
+		return nil
+	}
+	name := p.Namespec.String()
+	hint := fmt.Sprintf("%s %s starts it; stop_application %s stops the rest", chooseStartCommand(app, p), name, app.Name)
+	if !slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool {
+		return !at.Info.Disabled && isNodeRunning(v, at.Identifier)
+	}) {
+		hint = "bring back a node that has the program, or enable the program there; then " + hint
+	}
+	return []Problem{{
+		Severity: Warning,
+		Name:     name,
+		Check:    Missing,
+		Problem:  "it is required and stopped, so the application " + app.Name + " has a major failure",
 		Hint:     hint,
 	}}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // Failed reports whether a process is down because of a failure.
@@ -17,7 +18,26 @@ func Failed(s process.State, expected bool) bool {
 
 // Process returns the problems of a process on one node, the most serious first. The doctor, why and status
 // commands, the web pages and the notifications all use it.
-func Process(i *process.Info, now time.Time) (found []Problem) {
+func Process(i *process.Info, now time.Time) []Problem { return processProblems(i, localStart, now) }
+
+// localStart is the command that starts a replica, or a process of the node that receives the command.
+const localStart = "supervisorctl start"
+
+// chooseStartCommand returns the command that starts a process. For a managed process, it also works on a node that
+// does not have the process.
+func chooseStartCommand(app *cluster.ApplicationView, p *cluster.ProcessView) string {
+	if !app.Rules.Managed || p.IsReplica {
+		return localStart
+	}
+	strategy := app.Rules.StartingStrategy
+	if strategy == rules.Local {
+		strategy = rules.Config
+	}
+	return "supervisorctl start_process " + strategy.String()
+}
+
+// processProblems is like Process. Its hints start the process with the command start.
+func processProblems(i *process.Info, start string, now time.Time) (found []Problem) {
 	name := i.Namespec().String()
 	add := func(check Check, problem, hint string, args ...any) {
 		found = append(found, Problem{
@@ -48,7 +68,7 @@ func Process(i *process.Info, now time.Time) (found []Problem) {
 		if how := DescribeExit(i); how != "" {
 			problem += ": " + how
 		}
-		add(check, problem, "supervisorctl why %s shows more; supervisorctl start %[1]s tries again", name)
+		add(check, problem, "supervisorctl why %s shows more; %s %[1]s tries again", name, start)
 		found[0].IsNodeLost = i.SpawnErrKind == process.SpawnErrNodeLost
 		suggestRollback(&found[0], i)
 	case i.Culprit == process.Majority:
@@ -115,7 +135,7 @@ func Programs(v *cluster.View, now time.Time) (found []Problem) {
 func ClusterProcess(
 	v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView, now time.Time,
 ) []Problem {
-	return withOutcomes(v, p, stateProblems(v, app, p, now))
+	return withOutcomes(v, p, chooseStartCommand(app, p), stateProblems(v, app, p, now))
 }
 
 // stateProblems returns the problems that the states of a process on its nodes show.
@@ -160,14 +180,14 @@ func stateProblems(
 			isPlannedShutdown(v, at.Identifier) {
 			continue
 		}
-		for _, problem := range Process(toProcessInfo(at.Info), now) {
+		for _, problem := range processProblems(toProcessInfo(at.Info), chooseStartCommand(app, p), now) {
 			problem.At = at.Identifier
 			found = append(found, problem)
 		}
 	}
 	found = append(found, quorumProblems(v, app, p)...)
 	if len(found) == 0 { // Any other problem already says why the process does not run.
-		return missingProblems(v, app, p)
+		return append(missingProblems(v, app, p), requiredProblems(v, app, p)...)
 	}
 	return found
 }
