@@ -286,7 +286,8 @@ func (g *Gateway) invoke(w http.ResponseWriter, req *http.Request, name string, 
 	}
 	release()
 	g.observe(name, start, err)
-	if err != nil && !errors.Is(err, rpc.ErrTryAgain) && context.Cause(req.Context()) != nil {
+	isAnswerable := err == nil || errors.Is(err, rpc.ErrTryAgain) || rpc.AsFault(err).Code == rpc.ShutdownState
+	if !isAnswerable && context.Cause(req.Context()) != nil {
 		// The server may be shutting down. Abort the connection, so that a waiting client does not mistake an
 		// empty response for success.
 		panic(http.ErrAbortHandler)

@@ -14,6 +14,9 @@ import (
 // A Table is the set of methods that a server offers, including the system.* methods that describe them. Create
 // it with [NewTable]. Set its fields before the first call, and do not change them afterwards.
 type Table struct {
+	// IsEnding, if not nil, reports whether the server is shutting down or reloading. A canceled call then returns
+	// SHUTDOWN_STATE instead of FAILED.
+	IsEnding func() bool
 	// Guard, if not nil, is called before each method, including those inside system.multicall. If it returns
 	// an error, the method is not called and the caller receives that error.
 	Guard func(ctx context.Context, m *Method) error
@@ -178,6 +181,9 @@ func (t *Table) call(ctx context.Context, name string, params []any) (value any,
 	value, err = m.Fn(ctx, args)
 	if err != nil && context.Cause(ctx) == ErrTryAgain {
 		return nil, ErrTryAgain
+	}
+	if err != nil && ctx.Err() != nil && AsFault(err).Code == Failed && t.IsEnding != nil && t.IsEnding() {
+		return nil, NewFault(ShutdownState)
 	}
 	return value, err
 }

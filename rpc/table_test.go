@@ -351,3 +351,27 @@ func TestTurn(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestCallInterruptedByShutdown(t *testing.T) {
+	for isEnding, want := range map[bool]int{true: ShutdownState, false: Failed} {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		table, err := NewTable(Method{
+			Name:   "a.wait",
+			Doc:    "Wait.",
+			Access: Read,
+			Result: Result{Kind: Boolean, Doc: "always true", Type: false},
+			Fn: func(ctx context.Context, _ Args) (any, error) {
+				cancel()
+				return nil, ctx.Err()
+			},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		table.IsEnding = func() bool { return isEnding }
+		if _, err := table.Call(ctx, "a.wait", nil); AsFault(err).Code != want {
+			t.Errorf("IsEnding is %v: got %v, want the fault %d", isEnding, err, want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"strings"
 
@@ -198,14 +199,17 @@ func Table(deps Deps) (*rpc.Table, error) {
 	}
 	o.table, table.Log = table, deps.Log.Logger
 	table.Help = reference.Help
+	table.IsEnding = o.isEnding
 	table.Guard = func(ctx context.Context, m *rpc.Method) error {
-		if ops.TraitsOf(m.Name).NeedsRunningDaemon && deps.Supervisor.State() < supervisor.Running {
+		if ops.TraitsOf(m.Name).NeedsRunningDaemon && o.isEnding() {
 			return asFault(supervisor.ErrShuttingDown)
 		}
 		return nil
 	}
 	return table, nil
 }
+
+func (o *operations) isEnding() bool { return o.sup.State() < supervisor.Running }
 
 type handlerFunc = func(context.Context, rpc.Args) (any, error)
 
@@ -223,6 +227,9 @@ func (o *operations) wrapHandler(m rpc.Method) handlerFunc {
 			fn = confined
 		}
 		value, err := fn(ctx, a)
+		if errors.Is(err, context.Canceled) && o.isEnding() { // A part may stop before the request is canceled.
+			err = supervisor.ErrShuttingDown
+		}
 		if err != nil {
 			return nil, withoutCredentials(o.addGroupHint(ctx, faultFor(ctx, err)))
 		}
