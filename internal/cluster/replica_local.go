@@ -39,6 +39,7 @@ type localStop struct {
 
 // undoStopBeforeRemoval starts the replicas again that were stopped just before their group was removed from the
 // local node. Supervisor's own client updates a group by stopping, removing and adding it, which is no user's stop.
+// During a roll-out, only that roll-out removes programs, so an earlier stop stays.
 func (s *replicaScheduler) undoStopBeforeRemoval(p *program) {
 	stop := p.lastStop
 	p.lastStop = localStop{}

@@ -43,40 +43,51 @@ func (l *loadedConfig) Group(name string) (config.Group, bool) {
 // change the active groups, but later calls of AddGroup and Configured use the new configuration. If the
 // configuration cannot be read or a group is invalid, Reread returns a *config.Error and keeps the old
 // configuration. Otherwise it waits for Deps.AwaitReloaded, so that the caller can start programs at once.
-func (s *Supervisor) Reread() (config.Changes, error) { return s.awaitReloaded(s.Stage()) }
+// The result leaves out the groups that [Rollouts] own.
+func (s *Supervisor) Reread() (config.Changes, error) {
+	return s.reread(s.Stage, anyGroup)
+}
 
 // RereadGroup is like Reread for a single group. It ignores errors and changes in other groups.
 func (s *Supervisor) RereadGroup(name string) (config.Changes, error) {
-	return s.awaitReloaded(s.StageGroup(name))
+	return s.reread(func() error { return s.StageGroup(name) }, func(group string) bool { return group == name })
 }
 
-func (s *Supervisor) awaitReloaded(c config.Changes, err error) (config.Changes, error) {
-	if err == nil && s.deps.AwaitReloaded != nil {
+func (s *Supervisor) reread(stage func() error, wanted func(group string) bool) (config.Changes, error) {
+	// Otherwise a slow read could replace the version that a roll-out has just staged by its predecessor.
+	release := sync.OnceFunc(s.holdVersions())
+	defer release()
+	if err := stage(); err != nil {
+		return config.Changes{}, err
+	}
+	cfg := s.Loaded()
+	isOwned := s.OwnedByFiles(cfg)
+	changes := s.changesOf(cfg, func(group string) bool { return wanted(group) && isOwned(group) })
+	release()
+	if s.deps.AwaitReloaded != nil {
 		s.deps.AwaitReloaded()
 	}
-	return c, err
+	return changes, nil
 }
 
-// Stage is like Reread, but does not wait. It is for a roll-out, which writes the templates in a step of its own.
-func (s *Supervisor) Stage() (config.Changes, error) {
-	return s.reread((*config.Config).BrokenError, anyGroup)
-}
+// Stage reads the configuration like Reread, but neither compares nor waits. It is for a roll-out, which writes the
+// templates in a step of its own.
+func (s *Supervisor) Stage() error { return s.stage((*config.Config).BrokenError) }
 
-// StageGroup is like Stage for a single group. It ignores errors and changes in other groups.
-func (s *Supervisor) StageGroup(name string) (config.Changes, error) {
-	validate := func(cfg *config.Config) error { return cfg.GroupError(name) }
-	return s.reread(validate, func(group string) bool { return group == name })
+// StageGroup is like Stage, but ignores errors in other groups.
+func (s *Supervisor) StageGroup(name string) error {
+	return s.stage(func(cfg *config.Config) error { return cfg.GroupError(name) })
 }
 
 func anyGroup(string) bool { return true }
 
-func (s *Supervisor) reread(validate func(*config.Config) error, wanted func(string) bool) (config.Changes, error) {
+func (s *Supervisor) stage(validate func(*config.Config) error) error {
 	cfg, err := s.deps.Reload()
 	if err == nil {
 		err = validate(cfg)
 	}
 	if err != nil {
-		return config.Changes{}, err
+		return err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -86,22 +97,19 @@ func (s *Supervisor) reread(validate func(*config.Config) error, wanted func(str
 		s.deps.Reloaded(cfg)
 	}
 	s.syncSockets()
-	return s.changes(cfg, wanted), nil
+	return nil
 }
 
-// Changes returns how the groups of a configuration differ from the active ones.
-func (s *Supervisor) Changes(cfg *config.Config) config.Changes { return s.changesOf(cfg, anyGroup) }
+// Changes returns how the groups of a configuration differ from the active ones, apart from those of roll-outs.
+func (s *Supervisor) Changes(cfg *config.Config) config.Changes {
+	return s.changesOf(cfg, s.OwnedByFiles(cfg))
+}
 
 // changesOf is like Changes, but compares only the wanted groups. A comparison builds the spec of each replica, so the
-// deploy of one app must not compare all others.
+// deploy of one app must not compare all others. It calls wanted with mu held.
 func (s *Supervisor) changesOf(cfg *config.Config, wanted func(group string) bool) config.Changes {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.changes(cfg, wanted)
-}
-
-// changes is like changesOf, but does not lock mu. It calls wanted with mu held.
-func (s *Supervisor) changes(cfg *config.Config, wanted func(group string) bool) config.Changes {
 	active := &config.Config{}
 	for _, g := range s.current.Load().byPriority() {
 		if !wanted(g.config.Name) {
@@ -131,8 +139,12 @@ func (s *Supervisor) changes(cfg *config.Config, wanted func(group string) bool)
 }
 
 // AddGroup activates a configured group and starts its processes that have autostart. It returns ErrBadName,
-// ErrAlreadyAdded, ErrShuttingDown, or the error from creating the group's log files or socket.
+// ErrAlreadyAdded, ErrOwnedByRollout, ErrShuttingDown, or the error from creating the group's log files or socket.
 func (s *Supervisor) AddGroup(ctx context.Context, name string) error {
+	// An active group gets ErrAlreadyAdded whoever owns it.
+	if err := s.CheckOwnedByFiles(name); err != nil && s.current.Load().named(name) == nil {
+		return err
+	}
 	g, err := s.addGroup(ctx, name)
 	if err == nil && g != nil {
 		s.autostart(g.byPriority)

@@ -36,7 +36,7 @@ func (s *Supervisor) Plan(cfg *config.Config) ([]Planned, error) {
 	if err := cfg.NodeError(); err != nil {
 		return nil, err
 	}
-	return s.PlanGroups(cfg, anyGroup)
+	return s.PlanGroups(cfg, s.OwnedByFiles(cfg))
 }
 
 // PlanGroups is like Plan, but covers only the groups for which wanted returns true. It ignores errors in other

@@ -15,7 +15,7 @@ import (
 // that process. The results cover the processes that RollGroup has waited for.
 func (s *Supervisor) RollGroup(ctx, daemonCtx context.Context, name string) ([]Result, error) {
 	results := []Result{}
-	u, err := s.newUpdate(s.loaded.Load(), name)
+	u, err := s.newFileUpdate(name)
 	if err != nil {
 		return results, err
 	}

@@ -160,6 +160,8 @@ type Supervisor struct {
 	current      atomic.Pointer[groupSet]
 	// loaded is the most recently read configuration, from which new groups are created.
 	loaded atomic.Pointer[loadedConfig]
+	// rollouts is nil until SetRollouts is called.
+	rollouts atomic.Pointer[Rollouts]
 	// syslog closes the syslog connection if New opened it. Otherwise it is nil.
 	syslog io.Closer
 	// stdout receives the output of event listener result handlers.

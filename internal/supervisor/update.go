@@ -24,7 +24,7 @@ import (
 // that point, ctx is ignored. UpdateGroup returns the errors of AddGroup and RemoveGroup, or the configuration errors
 // of the group.
 func (s *Supervisor) UpdateGroup(ctx context.Context, name string, stopped func()) error {
-	u, err := s.newUpdate(s.loaded.Load(), name)
+	u, err := s.newFileUpdate(name)
 	if err != nil {
 		return err
 	}
@@ -402,7 +402,7 @@ func (s *Supervisor) StartupProcesses() (all []process.Namespec) {
 
 // Stale returns the processes that an update of all groups would stop, because they were changed in or removed
 // from the most recently read configuration.
-func (s *Supervisor) Stale() []process.Namespec { return s.staleIn(anyGroup) }
+func (s *Supervisor) Stale() []process.Namespec { return s.staleIn(s.OwnedByFiles(s.Loaded())) }
 
 // staleIn is like Stale, but covers only the wanted groups.
 func (s *Supervisor) staleIn(wanted func(group string) bool) (all []process.Namespec) {

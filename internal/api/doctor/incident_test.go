@@ -14,7 +14,6 @@ import (
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/internal/supervisor"
 )
 
 // A stage plays incidents of shop:api, whose version 2 was deployed a minute ago.
@@ -340,13 +339,6 @@ func TestFailedFirstDeploy(t *testing.T) {
 	output := []string{"Traceback", "ImportError: redis"}
 	r.From.Number = 0
 	r.Reason = "api_0 is BACKOFF\nlast output: ImportError: redis" + crash.Quote("shop:api_0", output)
-	for phase, want := range map[rollout.Phase]int{rollout.Changing: 0, rollout.RolledBack: 0, rollout.Done: 1} {
-		r.Phase = phase
-		plan := []supervisor.Planned{{Namespec: s.program.Replicas[0].Name, Action: supervisor.RemoveAction}}
-		if got := UnappliedGroups(OmitRollouts(plan, s.Rollouts)); len(got) != want {
-			t.Errorf("in the phase %v: got %+v, want %d warnings", phase, got, want)
-		}
-	}
 	r.Phase = rollout.RolledBack
 	if p := s.list(1)[0]; !slices.Equal(p.Evidence, output) {
 		t.Errorf("got the evidence %q, want %q", p.Evidence, output)

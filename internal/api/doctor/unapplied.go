@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -26,17 +25,6 @@ func UnappliedGroups(plan []supervisor.Planned) (found []Problem) {
 		plan = plan[end:]
 	}
 	return found
-}
-
-// OmitRollouts removes the steps that a roll-out takes by itself from a plan: those of an app that is changing its
-// version, or whose first version was withdrawn. A node that was absent may remove that version late.
-func OmitRollouts(plan []supervisor.Planned, rollouts []rollout.Rollout) []supervisor.Planned {
-	facts := Facts{Rollouts: rollouts}
-	return slices.DeleteFunc(plan, func(step supervisor.Planned) bool {
-		r := facts.findRollout(step.Namespec.Group)
-		return r != nil &&
-			(!r.Phase.Ended() || r.IsWithdrawn() && r.From.Number == 0 && step.Action == supervisor.RemoveAction)
-	})
 }
 
 // unappliedGroup returns the warning for the steps of one group. It names options, but no values, which may be secret.

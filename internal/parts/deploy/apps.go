@@ -261,7 +261,7 @@ func (a *apps) switchTo(t rollout.Task, before *config.Config) error {
 func (a *apps) reread(name string) error {
 	a.rereading.Store(&name)
 	defer a.rereading.Store(nil)
-	if _, err := a.local.Supervisor.StageGroup(name); err != nil {
+	if err := a.local.Supervisor.StageGroup(name); err != nil {
 		return err
 	}
 	return a.local.Supervisor.Loaded().AppError(name)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
@@ -34,6 +35,8 @@ type subjectKind interface {
 	inspect(name string, v rollout.Version) diskDifference
 	// affects returns a function that reports whether a process belongs to the set or the release of that name.
 	affects(name string) func(*process.Spec) bool
+	// hasGroup reports whether a roll-out of the named subject may change a group.
+	hasGroup(name string, g config.Group) bool
 	// targets returns the paths of the files that the templates of the active version generate.
 	targets(name string) []string
 	// writtenTargets returns the paths of the files that the last call of activate generated from templates.

@@ -29,8 +29,9 @@ type localNode struct {
 
 	// ctx is canceled when the daemon stops.
 	ctx context.Context
-	// switching is held from the change of a pointer file until the configuration has been read again.
-	switching sync.Mutex
+	// switching is held from the change of a pointer file until the configuration has been read again. A user's
+	// reread holds the read lock.
+	switching sync.RWMutex
 	// linkTrials maps a rollout.Subject to its *linkTrial.
 	linkTrials sync.Map
 }

@@ -40,6 +40,7 @@ func (p *Part) Open() error {
 		deps.Log.Warn("cannot read the saved state of earlier roll-outs", "error", err)
 	}
 	p.open(saved)
+	deps.Supervisor.SetRollouts(&p.driver)
 	p.signatureReaders = make(chan struct{}, maxSignatureReaders)
 	p.copier = newKeptCopier(&p.driver)
 	p.sets.withdrawLeftoverRules(saved)

@@ -40,6 +40,8 @@ type sets struct {
 	changing sync.Mutex
 	// offered holds the clients' sets, as *files keys with their checksums, until all nodes have fetched them.
 	offered sync.Map
+	// switched holds the result of switchedGroups for the name of each set.
+	switched sync.Map
 
 	// folders keeps removeEmptyFolders from deleting a set's folder just before a file is created in it.
 	// Writers of files hold the read lock.
@@ -221,7 +223,6 @@ func (s *sets) activate(t rollout.Task, trial *supervisor.Trial) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
 	name := t.Rollout.Subject.Name()
-	sup := s.local.Supervisor
 	before := s.local.configuration()
 	former := cmp.Or(s.readPointer(name, configfiles.InUseFile), "0")
 	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
@@ -231,7 +232,7 @@ func (s *sets) activate(t rollout.Task, trial *supervisor.Trial) error {
 		s.outcomes.Delete(name)
 		return errors.Join(err, s.restorePointer(t, former), s.withdrawStaleRules(t.Rollout))
 	}
-	return s.applyLoaded(t, readers, before, s.groupsOf(name, before, sup.Loaded()))
+	return s.applyLoaded(t, readers, before, s.switchedGroups(name))
 }
 
 // restorePointer points the daemon back to the previous set after activate has failed.
@@ -257,8 +258,20 @@ func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
 			return err
 		}
 	}
-	_, err := s.local.Supervisor.Stage()
-	return err
+	if err := s.local.Supervisor.Stage(); err != nil {
+		return err
+	}
+	s.switched.Store(name, s.groupsOf(name, before, s.local.Supervisor.Loaded()))
+	return nil
+}
+
+// switchedGroups returns a predicate for the groups that the switch of a set has affected, until its roll-out has ended.
+// They may be in other files, as when a [group:x] of the node lists a program of the set.
+func (s *sets) switchedGroups(name string) func(group string) bool {
+	if isAffected, found := s.switched.Load(name); found {
+		return isAffected.(func(string) bool)
+	}
+	return func(string) bool { return false }
 }
 
 // groupsOf returns a predicate for the process groups that a change of the named set affects. Changes in other
@@ -304,6 +317,7 @@ func (s *sets) commitRules(t rollout.Task) error {
 
 func (s *sets) prune(t rollout.Task) ([]rollout.Version, error) {
 	name := t.Rollout.Subject.Name()
+	s.switched.Delete(name)
 	retained := t.Inventory.Retained
 	retained = retained[max(0, len(retained)-maxRetainedSets):]
 	entries, _ := os.ReadDir(s.path(name)) // Without the folder there is nothing to remove.

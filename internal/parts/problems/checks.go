@@ -170,9 +170,10 @@ func (m *Part) changedFiles() (found []doctor.Problem) {
 func (m *Part) unappliedGroups(fresh *config.Config) []doctor.Problem {
 	sup := m.deps.Supervisor
 	loaded := sup.Loaded()
+	isOwned := sup.OwnedByFiles(loaded)
 	// PlanGroups fails only for a group with configuration errors, or for a group that an update is just
 	// removing.
-	plan, _ := sup.PlanGroups(loaded, func(group string) bool { return loaded.GroupError(group) == nil })
+	plan, _ := sup.PlanGroups(loaded, func(group string) bool { return isOwned(group) && loaded.GroupError(group) == nil })
 	isUnapplied := map[string]bool{}
 	for _, step := range plan {
 		isUnapplied[step.Namespec.Group] = true
@@ -180,8 +181,5 @@ func (m *Part) unappliedGroups(fresh *config.Config) []doctor.Problem {
 	plan, _ = sup.PlanGroups(fresh, func(group string) bool {
 		return isUnapplied[group] && fresh.GroupError(group) == nil
 	})
-	if m.deps.LastRollouts != nil {
-		plan = doctor.OmitRollouts(plan, m.deps.LastRollouts())
-	}
 	return doctor.UnappliedGroups(plan)
 }

@@ -1,0 +1,72 @@
+package deploy
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// HoldVersions implements supervisor.Rollouts.
+func (d *driver) HoldVersions() (release func()) {
+	d.switching.RLock()
+	return d.switching.RUnlock
+}
+
+// OwnedGroups implements supervisor.Rollouts. A roll-out owns the groups of its subject until it has finished on this
+// node, and those of an app for as long as they have another version than the configuration.
+func (d *driver) OwnedGroups(cfg *config.Config) (owned []string) {
+	saved := d.snapshot().Saved
+	if len(saved.Rollouts) == 0 { // An update of thousands of plain groups makes this call for each of them.
+		return nil
+	}
+	unfinished := findUnfinished(saved)
+	for _, g := range slices.Concat(d.Supervisor.Active(), cfg.Groups) {
+		isOwner := func(s rollout.Subject) bool {
+			k, isKnown := d.kinds[s.Kind()]
+			return isKnown && k.hasGroup(s.Name(), g)
+		}
+		if hasOtherVersion(g, cfg) || slices.ContainsFunc(unfinished, isOwner) {
+			owned = append(owned, g.Name)
+		}
+	}
+	return owned
+}
+
+// findUnfinished returns the subjects whose version this node is changing, or is about to change. The later phases of a
+// roll-out do not count by themselves, because the node may learn of its end after the client.
+func findUnfinished(saved rollout.Saved) (subjects []rollout.Subject) {
+	for _, r := range saved.Rollouts {
+		held := saved.Inventories[r.Subject]
+		if r.Phase <= rollout.Changing || held.Trial != nil || held.Unsure {
+			subjects = append(subjects, r.Subject)
+		}
+	}
+	return subjects
+}
+
+// hasOtherVersion reports whether a group belongs to an app that cfg lacks, or has a process of another version than
+// the app in cfg. A spared replica is such a process.
+func hasOtherVersion(g config.Group, cfg *config.Config) bool {
+	if g.App == "" {
+		return false
+	}
+	app, isInstalled := cfg.App(g.App)
+	return !isInstalled || slices.ContainsFunc(g.Specs, func(s *process.Spec) bool { return s.App.Version != app.Version })
+}
+
+func (a *apps) hasGroup(name string, g config.Group) bool { return g.App == name }
+
+func (s *sets) hasGroup(name string, g config.Group) bool {
+	return strings.HasPrefix(g.Pos.File, s.path(name)+"/") || s.switchedGroups(name)(g.Name)
+}
+
+// hasGroup also covers the groups that the node includes from the release's files, because they change with the link.
+func (r *releases) hasGroup(name string, g config.Group) bool {
+	section, found := r.section(name)
+	isIncluded := strings.HasPrefix(g.Pos.File, filepath.Join(section.Path, "current")+"/")
+	return found && (isIncluded || slices.ContainsFunc(g.Specs, section.Restarts))
+}

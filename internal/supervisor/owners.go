@@ -1,0 +1,55 @@
+package supervisor
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/config"
+)
+
+// Rollouts says which groups belong to roll-outs. Only a Trial changes such a group: Reread, Changes, Plan and Stale
+// leave it out, and updates refuse it. All other groups belong to the configuration files.
+type Rollouts interface {
+	// HoldVersions keeps the roll-outs from switching the configuration to another version until release is called.
+	HoldVersions() (release func())
+	// OwnedGroups returns the groups that roll-outs own, among the active groups and those of cfg. It must not block.
+	OwnedGroups(cfg *config.Config) []string
+}
+
+// SetRollouts connects the roll-outs. Until then, the files own all groups.
+func (s *Supervisor) SetRollouts(r Rollouts) { s.rollouts.Store(&r) }
+
+func (s *Supervisor) holdVersions() (release func()) {
+	if r := s.rollouts.Load(); r != nil {
+		return (*r).HoldVersions()
+	}
+	return func() {}
+}
+
+// OwnedByFiles returns a predicate for the groups that an update to cfg may change. Call it before comparing the
+// groups, so that a roll-out which ends meanwhile does not appear as a change.
+func (s *Supervisor) OwnedByFiles(cfg *config.Config) func(group string) bool {
+	r := s.rollouts.Load()
+	if r == nil {
+		return anyGroup
+	}
+	owned := (*r).OwnedGroups(cfg)
+	return func(group string) bool { return !slices.Contains(owned, group) }
+}
+
+// CheckOwnedByFiles returns ErrOwnedByRollout unless users may add, update or remove a group.
+func (s *Supervisor) CheckOwnedByFiles(group string) error {
+	if !s.OwnedByFiles(s.Loaded())(group) {
+		return fmt.Errorf("%s: %w", group, ErrOwnedByRollout)
+	}
+	return nil
+}
+
+// newFileUpdate prepares a user's update of a group to the most recently read configuration.
+func (s *Supervisor) newFileUpdate(name string) (*update, error) {
+	cfg := s.loaded.Load() // A version that is staged after the check must not become the target.
+	if err := s.CheckOwnedByFiles(name); err != nil {
+		return nil, err
+	}
+	return s.newUpdate(cfg, name)
+}
