@@ -22,6 +22,7 @@ jobs:
           - race
           - faults
           - nemesis
+          - pairs
           - apps
           - stacks
           - ansible

@@ -9,7 +9,7 @@ TIME ?= 1m
 APPS ?= django node ruby php go
 RELEASES ?= f4466b3b 6b3611c5
 
-PARTS = long race sim sim-new planted fuzz faults nemesis apps stacks ansible peer upgrade packages systemd platforms \
+PARTS = long race sim sim-new planted fuzz faults nemesis pairs apps stacks ansible peer upgrade packages systemd platforms \
 	cross-client bench vulncheck
 .PHONY: all $(PARTS)
 
@@ -47,6 +47,9 @@ faults:
 
 nemesis:
 	test/nightly/nemesis/run
+
+pairs:
+	$(BUILT) python3 -B test/blackbox/conformance/pairs.py
 
 apps:
 	@failed=; for app in $(APPS); do for test in "app_init.py $$app" "app_lifecycle.py $$app" "app_requests.py $$app 1" "app_requests.py $$app 3"; do \
