@@ -23,8 +23,10 @@ func TestFindUnfinished(t *testing.T) {
 		"during a catch-up":       {phase: rollout.Done, held: rollout.Inventory{Unsure: true}, want: 1},
 		"at rest":                 {phase: rollout.Done},
 	} {
+		r := rollout.Rollout{Phase: tt.phase}
+		r.Subject = shop
 		got := findUnfinished(rollout.Saved{
-			Rollouts:    []rollout.Rollout{{Subject: shop, Phase: tt.phase}},
+			Rollouts:    []rollout.Rollout{r},
 			Inventories: map[rollout.Subject]rollout.Inventory{shop: tt.held},
 		})
 		if len(got) != tt.want {

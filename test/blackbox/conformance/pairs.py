@@ -174,14 +174,14 @@ def prepare_drain() -> Command:
 def prepare_rebalance() -> Command:
     n1.roll_out("drain n2")
     n1.must("undrain n2")
-    return Command("rebalance shop", lambda: len(places()) == 2 or names() != REPLICAS)
+    return Command("rebalance shop", lambda: sum(probe.host == "n1" for probe in live()) < len(REPLICAS))
 
 
 def prepare_upgrade() -> Command:
     n1.roll_out("rebalance shop")
     # An upgrade waits for a migration, so the flag holds the migration of another app.
     blog = app("blog", "[program:idle]\ncommand=sleep 86400\n", f"nodes=n1\nprepare_once={FOLDER}/hold", name="blog")
-    wait(lambda: n1.apps().get("blog", {}).get("state") != "deploying", "the end of the last migration")
+    wait(lambda: "deploying" not in n1.ctl("apps blog").text, "the end of the last migration")
     flag("hold")
     pool.submit(n1.ctl, blog + " --soak 0", limit=ROLLOUT_PATIENCE)
     wait(HELD.read_text, "the migration")
