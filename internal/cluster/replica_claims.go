@@ -27,17 +27,9 @@ type BudgetReport struct {
 	KnowsSpares bool `json:"knows_spares,omitempty"`
 	// KnowsDataMarks is false if the node runs a release without sticky apps.
 	KnowsDataMarks bool `json:"knows_data_marks,omitempty"`
-	// Protocol is the currentProtocol of the node's release.
+	// Protocol is the CurrentProtocol of the node's release.
 	Protocol int `json:"protocol,omitempty"`
 }
-
-// A release announces new abilities by a higher protocol number. Releases up to 0.3 have the number 0.
-const (
-	// protocolTaskRuns takes the start of a manual task for one run, even if the replica gets a new process.
-	protocolTaskRuns = 1
-
-	currentProtocol = protocolTaskRuns
-)
 
 // StopClaim is a node's request for permission to stop a replica. The replica may be on another node.
 type StopClaim struct {
@@ -180,7 +172,7 @@ func (s *replicaScheduler) budgetReport(n *node) *BudgetReport {
 	if n == s.self {
 		r := &BudgetReport{Grants: append([]StopGrant(nil), s.claims.grants...), KnowsSpares: true, KnowsDataMarks: true}
 		r.KnowsCalls = true
-		r.Protocol = currentProtocol
+		r.Protocol = CurrentProtocol
 		r.Calls = s.claims.calls
 		r.Checks = append(r.Checks, s.claims.checks...)
 		for _, claim := range s.claims.own {
@@ -234,7 +226,7 @@ func (s *replicaScheduler) storeBudgetReport(n *node, r *BudgetReport) {
 // if the previous release lacked budgets.
 func (t *claimTable) resume(saved *BudgetReport) {
 	t.isUnpublished = saved == nil || !saved.KnowsSpares || !saved.KnowsDataMarks || !saved.KnowsCalls ||
-		saved.Protocol != currentProtocol || len(saved.Claims)+len(saved.Checks)+len(saved.Spares)+len(saved.Calls) > 0
+		saved.Protocol != CurrentProtocol || len(saved.Claims)+len(saved.Checks)+len(saved.Spares)+len(saved.Calls) > 0
 	if saved != nil {
 		t.grants = slices.Clone(saved.Grants)
 	}

@@ -93,7 +93,7 @@ func (s *replicaScheduler) restore(saved *savedReplicas) {
 	s.settings.resume()
 	if own := saved.Nodes[s.self.id.Identifier]; own != nil {
 		s.claims.resume(own.Budget)
-		if b := own.Budget; b == nil || !b.KnowsSpares || !b.KnowsDataMarks || b.Protocol < protocolTaskRuns {
+		if b := own.Budget; b == nil || !b.KnowsSpares || !b.KnowsDataMarks || b.Protocol < TaskRunsProtocol {
 			// The previous release has ignored the domains, the marks or the protocol numbers of its peers.
 			s.askForRepeat()
 		}

@@ -77,7 +77,7 @@ func (r *replica) hasSucceeded() bool {
 
 // repeatsTasks reports whether n, which may be nil, is a connected node with a release up to 0.3.
 func (s *replicaScheduler) repeatsTasks(n *node) bool {
-	return n != nil && n != s.self && s.isConnected(n) && s.claims.peers[n].Protocol < protocolTaskRuns
+	return n != nil && n != s.self && s.isConnected(n) && s.claims.peers[n].Protocol < TaskRunsProtocol
 }
 
 // mustStayUnplaced reports whether an idle task gets no new process, because an earlier release would start it.

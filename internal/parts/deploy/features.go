@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/config/ini"
@@ -30,14 +31,6 @@ const (
 	stickyFeature       = "sticky"
 	staticFeature       = "static"
 	redirectFeature     = "redirect_from"
-)
-
-// A node announces later abilities by one rising number. Daemons up to release 0.3 send none.
-const (
-	// surveyProtocol adds the option written_files.
-	surveyProtocol = 1
-
-	ownProtocol = surveyProtocol
 )
 
 // ownFeatures lists the features that have a name. The list is closed.
@@ -82,7 +75,8 @@ func (d *driver) findMissingFeatures(ctx context.Context, c clusterStatus, q pre
 	missing := map[string][]string{}
 	for node, s := range c.nodes {
 		lacks := func(feature string) bool { return !slices.Contains(s.Features, feature) }
-		if !hasConfig || s.NoSets != "" || isApp && !s.KnowsApps || s.Protocol >= ownProtocol && !slices.ContainsFunc(ownFeatures, lacks) {
+		isCurrent := s.Protocol >= cluster.CurrentProtocol && !slices.ContainsFunc(ownFeatures, lacks)
+		if !hasConfig || s.NoSets != "" || isApp && !s.KnowsApps || isCurrent {
 			continue
 		}
 		next, err := reader.fetchConfig(ctx, q.Subject, q.Version, q.Source)
@@ -250,7 +244,7 @@ func findWrittenFilesUse(doc *ini.Document, app string) []featureUse {
 	if !strings.EqualFold(value.Text, string(config.RefuseWritten)) {
 		return nil
 	}
-	return []featureUse{{feature: config.WrittenFilesKey, protocol: surveyProtocol, pos: value.Pos}}
+	return []featureUse{{feature: config.WrittenFilesKey, protocol: cluster.SurveyProtocol, pos: value.Pos}}
 }
 
 // findSharedPathUses returns the options of an app that have the placeholder %(shared)s.

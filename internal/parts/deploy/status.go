@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
@@ -31,7 +32,7 @@ type nodeStatus struct {
 	KnowsPace bool `json:"knows_pace,omitempty"`
 	// Features is the node's ownFeatures. It is empty in responses from older daemons.
 	Features []string `json:"features,omitempty"`
-	// Protocol is the node's ownProtocol.
+	// Protocol is the node's cluster.CurrentProtocol.
 	Protocol int `json:"protocol,omitempty"`
 }
 
@@ -68,7 +69,7 @@ func (d *driver) localStatus(ctx context.Context, q statusRequest) nodeStatus {
 	s := nodeStatus{
 		Saved:    q.filter(d.snapshot().Saved),
 		Features: ownFeatures,
-		Protocol: ownProtocol,
+		Protocol: cluster.CurrentProtocol,
 		Differs:  map[rollout.Subject]string{},
 		Links:    map[rollout.Subject]string{},
 	}

@@ -1,0 +1,12 @@
+package cluster
+
+// A node announces new abilities by one rising protocol number. Releases up to 0.3 send none, which counts as 0.
+const (
+	// SurveyProtocol adds the option written_files.
+	SurveyProtocol = 1
+	// TaskRunsProtocol treats the start of a manual task as one run, even if the replica gets a new process.
+	TaskRunsProtocol = 2
+
+	// CurrentProtocol is the protocol number of this release.
+	CurrentProtocol = TaskRunsProtocol
+)
