@@ -191,7 +191,7 @@ func (p *programs) groupMethods() []rpc.Method {
 			Params: []rpc.Param{groupName},
 			Result: alwaysTrue,
 			Fn: func(ctx context.Context, a rpc.Args) (any, error) {
-				if p.sup.CheckOwnedByFiles(a.String(0)) != nil { // Supervisor's client knows no other refusal.
+				if p.sup.CheckOwnedByFiles(a.String(0)) != nil { // Supervisor's client expects STILL_RUNNING.
 					return nil, withSubject(a.String(0), supervisor.ErrStillRunning)
 				}
 				return true, withSubject(a.String(0), p.sup.RemoveGroup(ctx, a.String(0)))

@@ -27,7 +27,7 @@ type BudgetReport struct {
 	KnowsSpares bool `json:"knows_spares,omitempty"`
 	// KnowsDataMarks is false if the node runs a release without sticky apps.
 	KnowsDataMarks bool `json:"knows_data_marks,omitempty"`
-	// Protocol is the CurrentProtocol of the node's release.
+	// Protocol is the value of CurrentProtocol in the daemon that the node runs.
 	Protocol int `json:"protocol,omitempty"`
 }
 

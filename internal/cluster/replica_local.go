@@ -39,7 +39,7 @@ type localStop struct {
 
 // undoStopBeforeRemoval starts the replicas again that were stopped just before their group was removed from the
 // local node. Supervisor's own client updates a group by stopping, removing and adding it, which is no user's stop.
-// During a roll-out, only that roll-out removes programs, so an earlier stop stays.
+// During a roll-out, only the roll-out removes programs, so replicas that were stopped earlier stay stopped.
 func (s *replicaScheduler) undoStopBeforeRemoval(p *program) {
 	stop := p.lastStop
 	p.lastStop = localStop{}
@@ -71,7 +71,7 @@ func (s *replicaScheduler) checkReplicaOrder(o Order) string {
 	case s.lastLocalRequest(info).Value == settings.Stopped:
 		return "a user has stopped the replica"
 	case s.hasHadRun(info):
-		return "the manual task has had its run"
+		return "the manual task has already run for its last start request"
 	}
 	return ""
 }

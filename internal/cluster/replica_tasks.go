@@ -7,10 +7,10 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A user's start of a service holds until a stop, but a start of a manual task asks for one run. isRunDue alone decides
-// whether that run has yet to begin, and the process manager starts a task only on the resulting order. Between its
-// runs, a task counts as stopped. A TaskRun record notes the run. A stop would not do as that record: it would end a run
-// whose node was only cut off.
+// A start request keeps a service running until a stop request, but runs a manual task only once. isRunDue alone
+// decides whether that run has yet to begin, and the process manager starts a task only when the scheduler then orders
+// the start. Between its runs, a task counts as stopped. A TaskRun record notes the run. A stop request cannot replace
+// that record, because the request would end a run whose node was only disconnected.
 
 // isRunningTask reports whether a copy is a run of a manual task that has not ended. The copy may be nil.
 func (l *layout) isRunningTask(h *replicaCopy) bool {
@@ -42,9 +42,9 @@ func (s *replicaScheduler) findTaskRun(l *layout, r *replica) settings.Record {
 	return settings.Record{}
 }
 
-// isRunDue reports whether the last start of a manual task still waits for its run. A start is meant for the process
-// that the replica had at that time. A later process, as after a reboot, a failover or a scale, gets the run only if
-// the start has found no usable process.
+// isRunDue reports whether a manual task has yet to run for its last start request. The request applies to the process
+// that the replica had when the request was made. A process created later, as after a reboot, a failover or scaling,
+// runs the task only if the request found no usable process.
 func (s *replicaScheduler) isRunDue(l *layout, r *replica) bool {
 	if r.request.Value != settings.Started || r.hasEnded() {
 		return false
@@ -80,13 +80,14 @@ func (s *replicaScheduler) repeatsTasks(n *node) bool {
 	return n != nil && n != s.self && s.isConnected(n) && s.claims.peers[n].Protocol < TaskRunsProtocol
 }
 
-// mustStayUnplaced reports whether an idle task gets no new process, because an earlier release would start it.
+// mustStayUnplaced reports whether an idle task must not be placed on a node, because a node with an earlier release
+// would run the task again.
 func (s *replicaScheduler) mustStayUnplaced(r *replica) bool {
 	return r.isStopped && r.request.Value == settings.Started && slices.ContainsFunc(s.nodes, s.repeatsTasks)
 }
 
-// hasHadRun reports whether a local replica is a manual task whose last start has had its run. The Master may not
-// know that yet, or may run an earlier release.
+// hasHadRun reports whether a local replica is a manual task that has already begun a run for its last start request.
+// The Master may not know about the run yet, or may use an earlier release.
 func (s *replicaScheduler) hasHadRun(info *ProcessInfo) bool {
 	l := s.layoutOf(info.programName())
 	return l != nil && !s.distrustsPeers && slices.ContainsFunc(l.replicas, func(r *replica) bool {
@@ -111,8 +112,8 @@ func (s *replicaScheduler) pendingRunRecords(l *layout, sel selection) (records 
 	return records
 }
 
-// requestRuns stores another start for each manual task whose old child has ended, because that child has used up the
-// start that the restart stored first. It reports whether it has stored any.
+// requestRuns stores a second start request for each manual task whose old child process has ended, because the old run
+// was counted against the restart's first start request. It reports whether it stored any request.
 func (r *replicaRestart) requestRuns(targets []*restartTarget) bool {
 	var records []settings.Record
 	for _, t := range matching(targets, func(t *restartTarget) bool { return t.needsRun && !t.isOld }) {
@@ -160,7 +161,7 @@ func (r *replica) explainIdleTask() string {
 	case r.hasSucceeded():
 		return "its last run has succeeded"
 	case r.taskRun.Value == "":
-		return "it is a manual task, and waits for its next start"
+		return "the manual task runs only when you start it"
 	}
 	return "its last run has failed or was lost with its node, and a manual task is not repeated"
 }

@@ -100,8 +100,8 @@ type ReplicaView struct {
 	CheckFailure string
 	// isHidden is true if the Master reaches the replica's node, and the local node does not.
 	isHidden bool
-	// hasSucceeded is true for a manual task whose run since the last start has succeeded. awaitsRunReport is true if
-	// the record of that run is known, but the holder has not reported the run.
+	// hasSucceeded is true if a manual task has run successfully since its last start request. awaitsRunReport is
+	// true if the TaskRun record of that run has arrived, but the replica's node has not reported the run yet.
 	hasSucceeded, awaitsRunReport bool
 }
 
@@ -173,7 +173,8 @@ func (s *replicaScheduler) buildProgramView(l *layout) *ProgramView {
 	}
 	if l.isOnEachNode() && len(l.replicas) == 0 && !l.isDrainedEverywhere() {
 		r := &replica{name: l.options.ReplicaName(l.name.Process, 0), request: s.lastRequest(l.name, 0, nil)}
-		r.isStopped = r.request.Value == settings.Stopped || r.request.Value == "" && l.options.BeginsStopped || l.isManualTask
+		r.isStopped = r.request.Value == settings.Stopped || r.request.Value == "" && l.options.BeginsStopped ||
+			l.isManualTask
 		v.Replicas = []ReplicaView{s.buildReplicaView(l, r)}
 	}
 	for _, h := range surplus {

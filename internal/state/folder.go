@@ -188,7 +188,7 @@ func (f *Folder) Claim() error {
 }
 
 // warnIfTmpfs logs a warning, once, if the directory is on a memory-backed file system. It is called after a write
-// of state that must last, so a daemon with only plain programs gets no warning.
+// of state that must survive a reboot, so a daemon that stores no such state logs no warning.
 func (f *Folder) warnIfTmpfs() {
 	if f.lock == nil || f.checkedTmpfs {
 		return

@@ -54,7 +54,7 @@ func (s *Supervisor) RereadGroup(name string) (config.Changes, error) {
 }
 
 func (s *Supervisor) reread(stage func() error, wanted func(group string) bool) (config.Changes, error) {
-	// Otherwise a slow read could replace the version that a roll-out has just staged by its predecessor.
+	// Block version changes, so that a slow read cannot overwrite a newly staged version with the previous version.
 	release := sync.OnceFunc(s.holdVersions())
 	defer release()
 	if err := stage(); err != nil {
@@ -141,7 +141,7 @@ func (s *Supervisor) changesOf(cfg *config.Config, wanted func(group string) boo
 // AddGroup activates a configured group and starts its processes that have autostart. It returns ErrBadName,
 // ErrAlreadyAdded, ErrOwnedByRollout, ErrShuttingDown, or the error from creating the group's log files or socket.
 func (s *Supervisor) AddGroup(ctx context.Context, name string) error {
-	// An active group gets ErrAlreadyAdded whoever owns it.
+	// An active group gets ErrAlreadyAdded, even if a roll-out owns the group.
 	if err := s.CheckOwnedByFiles(name); err != nil && s.current.Load().named(name) == nil {
 		return err
 	}

@@ -15,7 +15,7 @@ var (
 	ErrStillRunning        = errors.New("group has processes that run")
 	ErrAbnormalTermination = errors.New("process ended before it was running")
 	ErrShuttingDown        = errors.New("the daemon is shutting down")
-	ErrOwnedByRollout      = errors.New("a roll-out is changing the group; try again when it has ended")
+	ErrOwnedByRollout      = errors.New("a roll-out owns the group until all its processes run the new version")
 )
 
 // ErrNoSchedule is returned by ResumeJob for a process that has no schedule.

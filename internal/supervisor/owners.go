@@ -16,7 +16,8 @@ type Rollouts interface {
 	OwnedGroups(cfg *config.Config) []string
 }
 
-// SetRollouts connects the roll-outs. Until then, the files own all groups.
+// SetRollouts registers r, which decides which groups roll-outs own. Before this call, the configuration files own all
+// groups.
 func (s *Supervisor) SetRollouts(r Rollouts) { s.rollouts.Store(&r) }
 
 func (s *Supervisor) holdVersions() (release func()) {

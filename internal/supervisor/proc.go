@@ -242,7 +242,7 @@ func (s *Supervisor) handleStateChange(p *pool, m *proc, c process.Change) {
 	if c.Info.State == process.Starting && !m.isReplica() {
 		m.stopRequested.Store(false)
 	}
-	if m.spec.IsTask { // The run has used up its order, so only another StartReplica starts the task again.
+	if m.spec.IsTask { // Each StartReplica call allows one run, so the next run needs another call.
 		m.stopRequested.Store(true)
 	}
 	s.publish(event.StateChanged{Change: c, Spec: m.startedSpec()})

@@ -47,7 +47,7 @@ var checkTable = []struct {
 		},
 		{
 			Check:   Missing,
-			Meaning: "A managed process should run and does not, with no repair in progress. Or no node can run a job. A warning names an application that runs without a `required` process.",
+			Meaning: "A managed process should run and does not, with no repair in progress. Or no node can run a job. The check also warns if an application runs without a `required` process.",
 			Remedy:  "Use `start_process`, bring back a node that may run it, or change its rules.",
 		},
 		{

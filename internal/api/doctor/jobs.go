@@ -28,7 +28,8 @@ func DescribeOutcome(o process.Outcome) string {
 	return ""
 }
 
-// outcomeProblem describes the failed or missed run in the outcome of a job. The command start runs the job.
+// outcomeProblem describes the failed or missed run in the outcome of a job. The start argument is the command that the
+// hint suggests for running the job.
 func outcomeProblem(i *process.Info, start string) Problem {
 	name, o := i.Namespec().String(), i.Outcome
 	p := Problem{

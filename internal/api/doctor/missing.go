@@ -45,24 +45,25 @@ func missingProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.P
 	}}
 }
 
-// requiredProblems reports an application that runs without a required process, which the cluster will not start. That
-// is only a warning, because a user has asked for it.
+// requiredProblems reports an application that runs without a required process, which the cluster will not start. The
+// problem is only a warning, because a user has chosen to leave the process stopped.
 func requiredProblems(v *cluster.View, app *cluster.ApplicationView, p *cluster.ProcessView) []Problem {
 	if !v.LacksRequired(app, p) {
 		return nil
 	}
 	name := p.Namespec.String()
-	hint := fmt.Sprintf("%s %s starts it; stop_application %s stops the rest", chooseStartCommand(app, p), name, app.Name)
+	hint := fmt.Sprintf("%s %s starts it; stop_application %s stops the other processes",
+		chooseStartCommand(app, p), name, app.Name)
 	if !slices.ContainsFunc(p.Infos, func(at cluster.ProcessAt) bool {
 		return !at.Info.Disabled && isNodeRunning(v, at.Identifier)
 	}) {
-		hint = "bring back a node that has the program, or enable the program there; then " + hint
+		hint = "bring back a node that has the program, or enable the program on a running node; then " + hint
 	}
 	return []Problem{{
 		Severity: Warning,
 		Name:     name,
 		Check:    Missing,
-		Problem:  "it is required and stopped, so the application " + app.Name + " has a major failure",
+		Problem:  "this required process is stopped, so the application " + app.Name + " has a major failure",
 		Hint:     hint,
 	}}
 }

@@ -36,7 +36,7 @@ func chooseStartCommand(app *cluster.ApplicationView, p *cluster.ProcessView) st
 	return "supervisorctl start_process " + strategy.String()
 }
 
-// processProblems is like Process. Its hints start the process with the command start.
+// processProblems is like Process. The start argument is the command that the hints suggest for starting the process.
 func processProblems(i *process.Info, start string, now time.Time) (found []Problem) {
 	name := i.Namespec().String()
 	add := func(check Check, problem, hint string, args ...any) {

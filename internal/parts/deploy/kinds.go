@@ -35,7 +35,7 @@ type subjectKind interface {
 	inspect(name string, v rollout.Version) diskDifference
 	// affects returns a function that reports whether a process belongs to the set or the release of that name.
 	affects(name string) func(*process.Spec) bool
-	// hasGroup reports whether a roll-out of the named subject may change a group.
+	// hasGroup reports whether a roll-out of the named app, set or release may change the group g.
 	hasGroup(name string, g config.Group) bool
 	// targets returns the paths of the files that the templates of the active version generate.
 	targets(name string) []string

@@ -16,8 +16,8 @@ func (d *driver) HoldVersions() (release func()) {
 	return d.switching.RUnlock
 }
 
-// OwnedGroups implements supervisor.Rollouts. A roll-out owns the groups of its subject until it has finished on this
-// node, and those of an app for as long as they have another version than the configuration.
+// OwnedGroups implements supervisor.Rollouts. A roll-out owns the groups of its app, set or release until the roll-out
+// has finished on this node. An app's groups also stay owned while their version differs from the app's version in cfg.
 func (d *driver) OwnedGroups(cfg *config.Config) (owned []string) {
 	saved := d.snapshot().Saved
 	if len(saved.Rollouts) == 0 { // An update of thousands of plain groups makes this call for each of them.
@@ -36,8 +36,9 @@ func (d *driver) OwnedGroups(cfg *config.Config) (owned []string) {
 	return owned
 }
 
-// findUnfinished returns the subjects whose version this node is changing, or is about to change. The later phases of a
-// roll-out do not count by themselves, because the node may learn of its end after the client.
+// findUnfinished returns the apps, sets and releases whose version this node is changing, or is about to change. A
+// phase after Changing does not by itself count as unfinished, because the client may learn that the roll-out has ended
+// before this node does.
 func findUnfinished(saved rollout.Saved) (subjects []rollout.Subject) {
 	for _, r := range saved.Rollouts {
 		held := saved.Inventories[r.Subject]

@@ -265,8 +265,9 @@ func (s *sets) switchTo(t rollout.Task, before *config.Config) error {
 	return nil
 }
 
-// switchedGroups returns a predicate for the groups that the switch of a set has affected, until its roll-out has ended.
-// They may be in other files, as when a [group:x] of the node lists a program of the set.
+// switchedGroups returns a predicate for the groups that were affected when the named set changed its version. These
+// groups are remembered until the roll-out ends. They may be defined outside the set, as when a [group:x] in the node's
+// own files lists a program of the set.
 func (s *sets) switchedGroups(name string) func(group string) bool {
 	if isAffected, found := s.switched.Load(name); found {
 		return isAffected.(func(string) bool)

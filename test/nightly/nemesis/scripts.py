@@ -23,7 +23,7 @@ CLIENT_CONFIG = Path(FOLDER, "supervisorctl.conf")
 
 
 class Scripts:
-    """The scripts have dice of their own, so that they do not change the commands and faults of a seed."""
+    """The scripts use their own random generator, so that a seed still produces the same commands and faults."""
 
     def __init__(self, seed: int, hosts: list[Host]) -> None:
         self.dice = random.Random(f"scripts {seed}")
