@@ -115,7 +115,8 @@ func (s *replicaScheduler) advanceScale(outcomes []ScaleOutcome) requestState {
 			if r.IsRunningTask { // Even a surplus replica finishes its run.
 				continue
 			}
-			if r.Progress != ReplicaReady {
+			// Scaling does not start a manual task, so its replicas are not expected to run.
+			if r.Progress != ReplicaReady && !(l.isManualTask && r.Index < o.Count) {
 				o.Failures = append(o.Failures, r)
 			}
 			switch {

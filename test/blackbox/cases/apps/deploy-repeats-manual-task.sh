@@ -28,6 +28,8 @@ must 7 sv 1 start shop:bad
 now "a task that has failed is no problem" told 1 'shop["state"] == "degraded"'
 must 0 sv 1 start shop:slow
 ran 'bad-v1 quick-v1 slow-v1'
+must 0 sv 1 scale shop:quick=2
+must 0 sv 1 scale shop:quick=1
 
 slow=$(sv 1 pid shop:slow_0)
 must 0 ship 1 v2
