@@ -26,7 +26,7 @@ test-system: build
 # That needs a C compiler. The tags keep the lookups of names and users as they are in a static binary.
 RACE = -race -tags netgo,osusergo
 race: build
-	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(TEST_FLAGS) -short $(addprefix ./internal/,supervisor supervisor/child \
+	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(TEST_FLAGS) -timeout 30m -short $(addprefix ./internal/,supervisor supervisor/child \
 		supervisor/logfile node node/gossip history/eventlog listener ingress/proxy snapshot/... parts/appdata/... parts/deploy/appdir)
 	CGO_ENABLED=1 $(GO) build $(RACE) -o bin/race/ ./supvisors
 	SUPERVISORD=bin/race/supvisors test/blackbox/run -j 6 $$(grep -rlx '# race' test/blackbox/cases)
