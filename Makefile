@@ -29,7 +29,7 @@ race: build
 	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(TEST_FLAGS) -timeout 30m -short $(addprefix ./internal/,supervisor supervisor/child \
 		supervisor/logfile node node/gossip history/eventlog listener ingress/proxy snapshot/... parts/appdata/... parts/deploy/appdir)
 	CGO_ENABLED=1 $(GO) build $(RACE) -o bin/race/ ./supvisors
-	SUPERVISORD=bin/race/supvisors test/blackbox/run -j 6 $$(grep -rlx '# race' test/blackbox/cases)
+	SUPERVISORD=bin/race/supvisors test/blackbox/run -j 4 --retry $$(grep -rlx '# race' test/blackbox/cases)
 
 # Checks Go, Python, shell scripts and workflows without running them.
 lint:

@@ -13,7 +13,10 @@ launch v1
 home=$(place)
 via=$(other "$home")
 copied() { survives "$via" "$1" && ! find "$d/$via" -name incoming-copy | grep -q .; }
-reported() { sv "$via" doctor >report 2>&1; grep -q 'older data of shop' report; }
+reported() {
+	sv "$via" doctor >report 2>&1
+	grep -q 'older data of shop' report
+}
 
 soon 10 gives ' 200' ask "$via" /
 buy "$via" night-1
