@@ -1,7 +1,7 @@
 #!/bin/bash
 # A build empties the shared uploads. The deploy prints the command that brings them back. The data that this sets aside, and
 # the copy, can be saved and restored by name too. Another app accepts the archive with --force. Old snapshots expire.
-# weight: 5
+# weight: 12
 # race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
