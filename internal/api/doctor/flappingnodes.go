@@ -88,7 +88,7 @@ func (r lossReports) judgeNode(i *cluster.InstanceView, now time.Time) (p Proble
 	if count > 1 {
 		return p, true
 	}
-	// If two nodes lose each other, only a third could tell which of them is at fault.
+	// If two nodes have each lost contact with the other, it takes a third node to determine which one is faulty.
 	losses, hasResponded := r.seenBy(i)
 	if slices.ContainsFunc(losses[witness.Identifier], times[0].Before) {
 		a, b := min(i.Nick, witness.Nick), max(i.Nick, witness.Nick)

@@ -291,7 +291,7 @@ func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error)
 	return r, nil
 }
 
-// hasChangedSince reports whether the live data differs from a snapshot. It returns true if a quick look cannot tell.
+// hasChangedSince reports whether the live data differs from a snapshot. It returns true if that is unknown.
 func (k *keeper) hasChangedSince(ctx context.Context, s datadir.Snapshot) bool {
 	app, isHere := k.Supervisor.Loaded().App(k.app)
 	kept, err := snapshot.OpenCopy(k.dir.SnapshotPath(s))

@@ -63,7 +63,7 @@ type requestSource interface {
 	countRequests(ctx context.Context, program process.Namespec) rollout.RequestTally
 	// addBaseline sets the fields of tally that describe the previous version. It may have to query the other nodes.
 	addBaseline(ctx context.Context, tally *rollout.RequestTally)
-	// announceWait tells the user what the roll-out is waiting for. It ignores repetitions.
+	// announceWait reports to the user what the roll-out is waiting for. A repeated message is not reported again.
 	announceWait(what string)
 }
 

@@ -49,7 +49,7 @@ func (p *Part) newFailureAlarm() *failureAlarm {
 	}
 }
 
-// noteCounts tells the alarm that the ingress has sent a report. It never blocks.
+// noteCounts notifies the alarm that the ingress has reported new request counts. It never blocks.
 func (a *failureAlarm) noteCounts() {
 	select {
 	case a.counted <- struct{}{}:

@@ -10,8 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/survey"
 )
 
-// A written file is a regular file that the app has created or changed, and that is not disposable. What only the upload
-// or prepare has produced is not written. A database and its companions count as one file.
+// A written file is a regular file that the app has created or changed, and that is not disposable. Files that come from
+// the upload or from prepare count only after the app changes them. A database and its journals count as one file.
 
 // companion is the kind of a file that shares the fate of the database beside it.
 const companion survey.Kind = "companion"
