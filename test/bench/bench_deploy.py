@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures what the deploy of a real-sized app to three secured nodes costs, as ratios to rsync --link-dest.
+"""Measures what the deploy of a real-sized app to three secured nodes costs, as ratios to rsync --copy-dest.
 
     SUPERVISORD=bin/supvisors SUPERVISORCTL=bin/supervisorctl test/bench/bench_deploy.py [--files 3000 30000] [--git]
 
@@ -199,7 +199,7 @@ def copy_with_rsync(app: Path, target: Path, version: int, kept: int) -> Figures
     target.mkdir(exist_ok=True)
     flags = ["-az", "--no-whole-file", "--stats", "--no-human-readable"]
     if version > 1:
-        flags.append(f"--link-dest=../{version - 1}")
+        flags.append(f"--copy-dest=../{version - 1}")
     # With a remote shell, rsync works as it does over a network. This one drops the host's name.
     output, cpu = timed("rsync", *flags, "-e", """sh -c 'exec "$@"'""", f"{app}/", f"host:{target}/{version}")
     cpu += timed("rm", "-rf", target / str(version - kept))[1]

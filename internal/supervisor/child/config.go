@@ -73,6 +73,7 @@ type Shared struct {
 	Forwarder *logfile.Forwarder
 
 	latches latch.Pool
+	pacer   pacer
 	changes atomic.Uint64
 	// announcements holds the changes that actors have reported, and have yet to publish.
 	announcements announcements

@@ -41,12 +41,17 @@ type session struct {
 	exited chan struct{}
 	// pendingIO has the bit 1<<Stream set for each ready stream, and exitBit set for an unhandled exit.
 	pendingIO atomic.Uint32
-	status    syscall.WaitStatus
+	// pausedStreams has the bit 1<<Stream set for each stream that the pacer has paused.
+	pausedStreams atomic.Uint32
+	status        syscall.WaitStatus
 	// exitedAt is when the child was reaped. Like status, it is set before exited is closed.
 	exitedAt time.Time
 }
 
-const exitBit = 1 << 3
+const (
+	outputBits = 1<<Stdout | 1<<Stderr
+	exitBit    = 1 << 3
+)
 
 // newSession returns a session that reads all output streams except the discarded ones.
 func newSession(a *Actor, spec *process.Spec, to logs, discard [3]bool) *session {
@@ -59,8 +64,12 @@ func newSession(a *Actor, spec *process.Spec, to logs, discard [3]bool) *session
 	return s
 }
 
-// Ready implements Sink.
-func (s *session) Ready(stream Stream) { s.post(1 << stream) }
+// Ready implements Sink. It ignores a paused stream, which is read when its pause ends.
+func (s *session) Ready(stream Stream) {
+	if s.pausedStreams.Load()&(1<<stream) == 0 {
+		s.post(1 << stream)
+	}
+}
 
 // Exited implements Sink.
 func (s *session) Exited(status syscall.WaitStatus) {
@@ -112,13 +121,24 @@ func (s *session) pump() (ended bool) {
 	if pending&(1<<Stdin) != 0 {
 		s.flushStdin()
 	}
+	if ready := pending & outputBits &^ s.pausedStreams.Load(); ready != 0 {
+		s.readPaused() // An error on stderr must follow the older lines of a paused stdout.
+		s.readStreams(ready)
+	}
+	return pending&exitBit != 0
+}
+
+// readStreams reads each stream whose bit 1<<Stream is set, unless its log is busy.
+func (s *session) readStreams(bits uint32) {
 	for _, stream := range []Stream{Stdout, Stderr} {
-		if out := s.outputs[stream]; pending&(1<<stream) != 0 && out != nil && !out.log.isBusy() &&
-			s.read(stream, turnBudget) {
+		if out := s.outputs[stream]; bits&(1<<stream) == 0 || out == nil || out.log.isBusy() {
+			continue
+		}
+		more := s.read(stream, turnBudget)
+		if more {
 			s.post(1 << stream)
 		}
 	}
-	return pending&exitBit != 0
 }
 
 // read processes about budget bytes at most from a stream, and reports whether more may be available.
@@ -127,7 +147,11 @@ func (s *session) read(stream Stream, budget int) (more bool) {
 	if out == nil {
 		return false
 	}
+	before := out.bytesRead
 	more, err := s.child.Read(stream, budget, out.consume)
+	if err == nil && out.bytesRead > before {
+		out.pace(int(out.bytesRead - before))
+	}
 	if err != nil {
 		out.end()
 		s.child.Close(stream)
@@ -155,6 +179,7 @@ func (s *session) finish() (reason string) {
 	s.hasExited = true
 	s.stdin = nil
 	s.child.Close(Stdin)
+	s.pausedStreams.Store(0)
 	for _, stream := range []Stream{Stdout, Stderr} {
 		if s.read(stream, drainBudget) {
 			s.post(1 << stream)
@@ -187,6 +212,7 @@ func (s *session) close() {
 	if s == nil {
 		return
 	}
+	s.readPaused()
 	for _, out := range s.outputs {
 		// A stream is still open here if a grandchild holds the pipe.
 		if out != nil {

@@ -105,7 +105,7 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 		f := w.file
 		// Unlock first, so that a full pipe does not block Reopen and Close.
 		w.mu.Unlock()
-		return f.Write(p)
+		return writeLines(f, p)
 	}
 	defer w.mu.Unlock()
 	defer w.disk.acquire().release()
