@@ -1,10 +1,13 @@
 package child
 
 import (
+	"slices"
 	"syscall"
 	"testing"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/cgroup"
+	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
 func asAppReplica(spec *process.Spec) {
@@ -70,5 +73,47 @@ func TestUpgradeAmidTreeStop(t *testing.T) {
 	b.await(process.Stopped)
 	if runs(pid) {
 		t.Errorf("%d outlives the stop", pid)
+	}
+}
+
+func TestReplicaNeedsShimOnlyAsFallback(t *testing.T) {
+	cmd := Command{Path: "/web", Args: []string{"web"}, UID: -1, Umask: -1}
+	cmd.marker, cmd.cgroup, cmd.startsInCgroup = "marker", "/cgroup", true
+	attempts := slices.Collect(newShim(cmd).execAttempts(cmd, make([]uintptr, 4)))
+	if first := attempts[0]; first.Path != cmd.Path || first.Cgroup != cmd.cgroup {
+		t.Errorf("the first attempt runs %s in the cgroup %q", first.Path, first.Cgroup)
+	}
+	job, err := readShim(attempts[1].Args[2:])
+	if err != nil || attempts[1].Cgroup != "" || job.Share.Cgroup != cmd.cgroup || job.Marker != cmd.marker {
+		t.Errorf("the second attempt is %+v, %v", attempts[1], err)
+	}
+}
+
+func TestReplicaHasItsCgroupAndMarker(t *testing.T) {
+	for name, tt := range map[string]struct {
+		umask     int
+		wasKilled bool
+	}{
+		"directly":          {umask: -1},
+		"through the shim":  {umask: 0o27},
+		"after cgroup.kill": {umask: -1, wasKilled: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var dir string
+			_, pid := flight(t, realSystem(), "setsid", func(spec *process.Spec) {
+				asAppReplica(spec)
+				spec.Umask = tt.umask
+				dir, _ = realSystem().cgroups.Make(spec.Namespec().String(), process.Cgroup{})
+				if dir != "" && tt.wasKilled {
+					_ = cgroup.Kill(dir) // Old kernels lack cgroup.kill.
+				}
+			})
+			if dir != "" && !slices.Contains(cgroup.Processes(dir), pid) {
+				t.Errorf("the descendant is not in %s", dir)
+			}
+			if leftover.Marker(pid) == "" {
+				t.Error("the descendant has no marker")
+			}
+		})
 	}
 }

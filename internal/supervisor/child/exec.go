@@ -116,29 +116,16 @@ func withGroups(c *syscall.Credential, more []int) *syscall.Credential {
 	return c
 }
 
-// execAttempts yields the commands to try, in order. The first is the program itself, unless it needs setup
-// that package fork cannot do. The second is ExecShim, which performs the setup and explains any failure on the
-// child's stderr. The last is an ExecShim that only reports that the arguments are too long. ExecShim inherits
-// all files, and the program only the first three.
+// execAttempts yields the commands to try, in order. The first is that of tryShortcut, if any. The second is ExecShim,
+// which performs the whole setup and explains any failure on the child's stderr. The last is an ExecShim that only
+// reports that the arguments are too long. ExecShim inherits all files, and the program only the first three.
 func (j shim) execAttempts(cmd Command, files []uintptr) iter.Seq[*fork.Command] {
 	if cmd.Path == Self() {
 		cmd.Env = withRaceOptions(cmd.Env)
 	}
 	return func(yield func(*fork.Command) bool) {
-		needsShim := j.Refuse != "" || j.Umask >= 0 || j.Share != nil || j.Box != nil || j.Guard != nil ||
-			len(j.Listen) > 0 || j.Attachment != nil || j.Marker != ""
-		if !needsShim {
-			program := &fork.Command{
-				Path:  cmd.Path,
-				Args:  cmd.Args,
-				Env:   cmd.Env,
-				Dir:   cmd.Dir,
-				User:  j.Become,
-				Files: files[:3],
-			}
-			if !yield(program) {
-				return
-			}
+		if !j.tryShortcut(cmd, files, yield) {
+			return
 		}
 		if !j.tryShim(cmd, files, yield) {
 			return
@@ -150,6 +137,37 @@ func (j shim) execAttempts(cmd Command, files []uintptr) iter.Seq[*fork.Command]
 		}
 		yield(j.shimCommand(Command{Path: cmd.Path, Args: []string{cmd.Path}}, files))
 	}
+}
+
+// tryShortcut calls try with a command that leaves as much of the setup as possible to package fork, and returns its
+// result. That is usually the program itself. If there is no such command, tryShortcut returns true.
+func (j shim) tryShortcut(cmd Command, files []uintptr, try func(*fork.Command) bool) bool {
+	var cgroup string
+	if cmd.startsInCgroup {
+		cgroup, cmd.cgroup = cmd.cgroup, ""
+		j.Share = resourceSettingsOf(cmd)
+	}
+	tryInCgroup := func(image *fork.Command) bool {
+		image.Cgroup = cgroup
+		return try(image)
+	}
+	needsShim := j.Refuse != "" || j.Umask >= 0 || j.Share != nil || j.Box != nil || j.Guard != nil ||
+		len(j.Listen) > 0 || j.Attachment != nil
+	if needsShim {
+		return cgroup == "" || j.tryShim(cmd, files, tryInCgroup)
+	}
+	files = files[:3]
+	if j.Marker != "" {
+		marker, err := leftover.OpenMarker(j.Marker)
+		if err != nil {
+			return true
+		}
+		defer unix.Close(marker)
+		gap := slices.Repeat([]uintptr{fork.NoFile}, leftover.MarkerFD-len(files))
+		files = slices.Concat(files, gap, []uintptr{uintptr(marker)})
+	}
+	program := &fork.Command{Path: cmd.Path, Args: cmd.Args, Env: cmd.Env, Dir: cmd.Dir, User: j.Become, Files: files}
+	return tryInCgroup(program)
 }
 
 // tryShim calls try with the command that runs ExecShim, and returns its result. A shim that has to switch users does

@@ -21,6 +21,7 @@ const (
 	Timerfd    Feature = "timerfd_create"
 	Netlink    Feature = "socket(AF_NETLINK)"
 	PidfdGetfd Feature = "pidfd_getfd"
+	Clone3     Feature = "clone3"
 )
 
 // featureCalls has a call without side effects for each feature. A call may return a descriptor.
@@ -29,6 +30,10 @@ var featureCalls = map[Feature]func() (fd int, err error){
 	Inotify:    func() (int, error) { return unix.InotifyInit1(unix.IN_CLOEXEC) },
 	Timerfd:    func() (int, error) { return unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_CLOEXEC) },
 	PidfdGetfd: func() (int, error) { return unix.PidfdGetfd(-1, 0, 0) },
+	Clone3: func() (int, error) {
+		_, _, errno := unix.Syscall(unix.SYS_CLONE3, 0, 0, 0) // Without arguments, the call always fails.
+		return -1, errno
+	},
 	Netlink: func() (int, error) {
 		return unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE)
 	},

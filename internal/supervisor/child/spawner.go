@@ -65,6 +65,8 @@ type Command struct {
 	marker string
 	// cgroup is the directory of the cgroup that Spawn created.
 	cgroup string
+	// startsInCgroup makes Spawn try to create the child in its cgroup, which is faster than joining it.
+	startsInCgroup bool
 	// attachment is nil except for an AttachedCommand, whose files replace the pipes.
 	attachment *attachment
 

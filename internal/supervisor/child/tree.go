@@ -220,6 +220,7 @@ func (s *System) trackTree(ctx context.Context, cmd *Command) {
 	if cmd.cgroup == "" && cmd.Owner != "" {
 		if dir, err := s.cgroups.Make(cmd.Owner, process.Cgroup{}); err == nil {
 			cmd.cgroup = dir
+			cmd.startsInCgroup = CheckFeature(ctx, s, Clone3) == nil
 		}
 	}
 	if CheckFeature(ctx, s, Memfd) == nil {

@@ -1,18 +1,18 @@
 #include "textflag.h"
 
-// func clone(flags uintptr, first *call) (result uintptr)
-TEXT ·clone(SB), NOSPLIT, $0-24
-	MOVQ	flags+0(FP), DI
-	MOVQ	first+8(FP), R12
-	MOVQ	$0, SI
+// func clone(number, arg0, arg1 uintptr, first *call) (result uintptr)
+TEXT ·clone(SB), NOSPLIT, $0-40
+	MOVQ	arg0+8(FP), DI
+	MOVQ	arg1+16(FP), SI
+	MOVQ	first+24(FP), R12
 	MOVQ	$0, DX
 	MOVQ	$0, R10
 	MOVQ	$0, R8
-	MOVQ	$56, AX // SYS_CLONE
+	MOVQ	number+0(FP), AX
 	SYSCALL
 	TESTQ	AX, AX
 	JEQ	child
-	MOVQ	AX, result+16(FP)
+	MOVQ	AX, result+32(FP)
 	RET
 child:
 	MOVQ	0(R12), AX

@@ -1,18 +1,18 @@
 #include "textflag.h"
 
-// func clone(flags uintptr, first *call) (result uintptr)
-TEXT ·clone(SB), NOSPLIT, $0-12
-	MOVW	flags+0(FP), R0
-	MOVW	first+4(FP), R8
-	MOVW	$0, R1
+// func clone(number, arg0, arg1 uintptr, first *call) (result uintptr)
+TEXT ·clone(SB), NOSPLIT, $0-20
+	MOVW	arg0+4(FP), R0
+	MOVW	arg1+8(FP), R1
+	MOVW	first+12(FP), R8
 	MOVW	$0, R2
 	MOVW	$0, R3
 	MOVW	$0, R4
-	MOVW	$120, R7 // SYS_CLONE
+	MOVW	number+0(FP), R7
 	SWI	$0
 	CMP	$0, R0
 	BEQ	child
-	MOVW	R0, result+8(FP)
+	MOVW	R0, result+16(FP)
 	RET
 child:
 	MOVW	0(R8), R7

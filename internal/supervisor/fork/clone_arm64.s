@@ -1,17 +1,17 @@
 #include "textflag.h"
 
-// func clone(flags uintptr, first *call) (result uintptr)
-TEXT ·clone(SB), NOSPLIT, $0-24
-	MOVD	flags+0(FP), R0
-	MOVD	first+8(FP), R19
-	MOVD	ZR, R1
+// func clone(number, arg0, arg1 uintptr, first *call) (result uintptr)
+TEXT ·clone(SB), NOSPLIT, $0-40
+	MOVD	arg0+8(FP), R0
+	MOVD	arg1+16(FP), R1
+	MOVD	first+24(FP), R19
 	MOVD	ZR, R2
 	MOVD	ZR, R3
 	MOVD	ZR, R4
-	MOVD	$220, R8 // SYS_CLONE
+	MOVD	number+0(FP), R8
 	SVC
 	CBZ	R0, child
-	MOVD	R0, result+16(FP)
+	MOVD	R0, result+32(FP)
 	RET
 child:
 	MOVD	0(R19), R8

@@ -5,4 +5,4 @@ package fork
 import "syscall"
 
 // clone fails with ENOSYS, because this architecture has no assembly for the child.
-func clone(uintptr, *call) (result uintptr) { return ^uintptr(syscall.ENOSYS - 1) }
+func clone(_, _, _ uintptr, _ *call) (result uintptr) { return ^uintptr(syscall.ENOSYS - 1) }

@@ -14,10 +14,15 @@ import (
 // placeFiles adds the calls that move the files to the descriptors 0, 1, 2 …, and the exec pipe to the next one.
 func (s *script) placeFiles(files []uintptr, execPipe uintptr) {
 	sources := append(slices.Clone(files), execPipe)
-	free := max(slices.Max(sources)+1, uintptr(len(sources)))
+	free := uintptr(len(sources))
+	for _, fd := range sources {
+		if fd != NoFile {
+			free = max(free, fd+1)
+		}
+	}
 	for target, fd := range sources {
 		// This descriptor is itself a target, so it is moved away before another file overwrites it.
-		if int(fd) < len(sources) && int(fd) != target {
+		if fd != NoFile && int(fd) < len(sources) && int(fd) != target {
 			s.addRequired(unix.SYS_DUP3, fd, free, unix.O_CLOEXEC)
 			sources[target] = free
 			free++
@@ -26,6 +31,8 @@ func (s *script) placeFiles(files []uintptr, execPipe uintptr) {
 	for target, fd := range sources {
 		isExecPipe := target == len(files)
 		switch {
+		case fd == NoFile:
+			s.addOptional(unix.SYS_CLOSE, uintptr(target))
 		case int(fd) != target && isExecPipe:
 			s.addRequired(unix.SYS_DUP3, fd, uintptr(target), unix.O_CLOEXEC)
 		case int(fd) != target:

@@ -21,11 +21,18 @@ type Command struct {
 	Dir string
 	// User is the credential of the program. nil keeps the user of this process.
 	User *syscall.Credential
-	// Files become the descriptors 0, 1, 2 and so on of the program.
+	// Files become the descriptors 0, 1, 2 and so on of the program. NoFile leaves a descriptor closed.
 	Files []uintptr
+	// Cgroup, unless it is "", is the folder of the cgroup in which the child is created. That needs Linux 5.7 and
+	// clone3. The cgroup must have no memory limit, because the kernel would kill this process together with a child
+	// that still shares its memory.
+	Cgroup string
 	// LeadsSession also makes the program the leader of a new session, which has no controlling terminal.
 	LeadsSession bool
 }
+
+// NoFile is a gap in Command.Files.
+const NoFile = ^uintptr(0)
 
 // Child is a process that Start has created. Its exec may still be pending.
 type Child struct {
@@ -83,7 +90,7 @@ func startWithClone(cmd *Command) (*Child, error) {
 	child := &Child{execPipe: pipe[0], script: scripts.Get().(*script)}
 	err = child.script.write(cmd, &limit, uintptr(pipe[1]))
 	if err == nil {
-		child.PID, err = runScript(child.script)
+		child.PID, err = runScript(child.script, cmd.Cgroup)
 	}
 	if err != nil {
 		unix.Close(pipe[0])
@@ -93,15 +100,12 @@ func startWithClone(cmd *Command) (*Child, error) {
 	return child, nil
 }
 
-// runScript creates a process that runs the script, and returns its pid.
-func runScript(s *script) (pid int, err error) {
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	all, previous := ^uint64(0), uint64(0)
-	setSignalMask(&all, &previous) // The child must not run a signal handler of this process.
-	result := clone(unix.CLONE_VM|uintptr(unix.SIGCHLD), &s.calls[0])
-	setSignalMask(&previous, nil)
-
+// runScript creates a process that runs the script, and returns its pid. cgroup may be "".
+func runScript(s *script, cgroup string) (pid int, err error) {
+	if cgroup != "" {
+		return runScriptInCgroup(s, cgroup)
+	}
+	result := cloneWithoutSignals(unix.SYS_CLONE, unix.CLONE_VM|uintptr(unix.SIGCHLD), 0, s)
 	errno := errnoOf(result)
 	switch errno {
 	case 0:
@@ -112,8 +116,21 @@ func runScript(s *script) (pid int, err error) {
 	return 0, errno
 }
 
+// cloneWithoutSignals calls clone with all signals blocked, because the child must not run a handler of this process.
+func cloneWithoutSignals(number, arg0, arg1 uintptr, s *script) (result uintptr) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	all, previous := ^uint64(0), uint64(0)
+	setSignalMask(&all, &previous)
+	defer setSignalMask(&previous, nil)
+	return clone(number, arg0, arg1, &s.calls[0])
+}
+
 // startWithForkExec is the fallback. It returns after the exec.
 func startWithForkExec(cmd *Command) (*Child, error) {
+	if cmd.Cgroup != "" {
+		return nil, Unsupported()
+	}
 	LowerFileLimit() // ForkExec cannot set a limit for the child alone.
 	pid, err := syscall.ForkExec(cmd.Path, cmd.Args, &syscall.ProcAttr{
 		Dir:   cmd.Dir,
@@ -159,7 +176,7 @@ func awaitEOF(pipe int, timeout time.Duration) bool {
 }
 
 // Err returns why the child could not execute its program. It returns nil if the exec succeeded, or if the child was
-// killed before. Await must have returned true, or the child must have been reaped.
+// killed on its way there. Await must have returned true, or the child must have been reaped.
 func (c *Child) Err() error {
 	c.finished.Do(c.finish)
 	return c.err

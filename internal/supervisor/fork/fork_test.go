@@ -89,6 +89,25 @@ func TestProgramGetsWhatWasAsked(t *testing.T) {
 	}
 }
 
+func TestGapsInFilesAreClosed(t *testing.T) {
+	const script = "cd /proc/self/fd; test ! -e 0 -a ! -e 3 -a -e 4"
+	files := []uintptr{NoFile, 1, 2, NoFile, 0}
+	c := start(t, &Command{Path: "/bin/sh", Args: []string{"sh", "-c", script}, Files: files})
+	if status := wait(t, c); !c.Await(time.Minute) || status != 0 {
+		t.Errorf("the child ended with %v", status)
+	}
+}
+
+func TestRefusedCgroupFailsOnlyItsStart(t *testing.T) {
+	before := Unsupported() == nil
+	if _, err := Start(&Command{Path: "/bin/true", Args: []string{"true"}, Cgroup: t.TempDir()}); err == nil {
+		t.Error("a child was created in a folder that is no cgroup")
+	}
+	if before && Unsupported() != nil {
+		t.Error("later starts use the fallback")
+	}
+}
+
 func TestErrTellsWhyThereIsNoProgram(t *testing.T) {
 	dir := t.TempDir()
 	for _, cmd := range []Command{

@@ -10,27 +10,33 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A marker is an empty file in memory that a program inherits as descriptor markerFD. It identifies descendants that
+// A marker is an empty file in memory that a program inherits as descriptor MarkerFD. It identifies descendants that
 // have lost their parent, lead a session and overwrite their environment, as the backends of PostgreSQL do.
 const (
-	markerFD     = 213 // Shell scripts do not use this number.
+	MarkerFD     = 213 // Shell scripts do not use this number.
 	markerPrefix = "supvisors-tree-"
 )
 
+// OpenMarker creates a marker for a child. The caller must close the descriptor.
+func OpenMarker(name string) (fd int, err error) {
+	fd, err = unix.MemfdCreate(markerPrefix+name, unix.MFD_CLOEXEC)
+	return fd, os.NewSyscallError("memfd_create", err)
+}
+
 // Mark gives this process a marker, which survives fork and exec.
 func Mark(name string) error {
-	fd, err := unix.MemfdCreate(markerPrefix+name, unix.MFD_CLOEXEC)
+	fd, err := OpenMarker(name)
 	if err != nil {
-		return os.NewSyscallError("memfd_create", err)
+		return err
 	}
 	defer unix.Close(fd)
-	_, err = unix.FcntlInt(uintptr(fd), unix.F_DUPFD, markerFD)
+	_, err = unix.FcntlInt(uintptr(fd), unix.F_DUPFD, MarkerFD)
 	return os.NewSyscallError("fcntl", err)
 }
 
 // Marker returns the name of the marker of a process. It returns "" if the process has none or may not be inspected.
 func Marker(pid int) string {
-	link, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", pid, markerFD))
+	link, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", pid, MarkerFD))
 	name, isMarker := strings.CutPrefix(link, "/memfd:"+markerPrefix)
 	if !isMarker {
 		return ""

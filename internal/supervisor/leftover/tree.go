@@ -33,7 +33,7 @@ type Lineage struct {
 // DescendantsOf returns the descendants of a process by following parent pids.
 func DescendantsOf(pid int) []Process {
 	// Most programs have no children, which most kernels can tell without a scan of all processes.
-	if _, err := os.Stat("/proc/thread-self/children"); err == nil && len(Children(pid)) == 0 {
+	if canListChildren() && len(Children(pid)) == 0 {
 		return nil
 	}
 	known, children := scanProcesses()
@@ -44,7 +44,29 @@ func DescendantsOf(pid int) []Process {
 // unrelated returns true. A process that has left the process group and hides its environment is found only
 // through Seen, Marker or Pipes.
 func (k Lineage) Descendants(unrelated func(pid int) bool) []Process {
+	if k.isExtinct(unrelated) {
+		return nil
+	}
 	return k.Scanner.Descendants([]Lineage{k}, unrelated)
+}
+
+// isExtinct reports whether it is certain, without a scan of all processes, that no descendant is left. That is the
+// usual case, and a restart waits for the answer.
+func (k Lineage) isExtinct(unrelated func(pid int) bool) bool {
+	isAlive := func(p Process) bool { return Alive(p.PID, p.Started) }
+	if k.Parent != os.Getpid() || !canListChildren() || slices.ContainsFunc(k.Seen, isAlive) {
+		return false
+	}
+	children := Children(k.Parent)
+	// The kernel may skip a child if the list changes while it is read. A second reading then differs.
+	return slices.Equal(children, Children(k.Parent)) &&
+		!slices.ContainsFunc(children, func(pid int) bool { return !unrelated(pid) })
+}
+
+// canListChildren reports whether the kernel supports Children.
+func canListChildren() bool {
+	_, err := os.Stat("/proc/thread-self/children")
+	return err == nil
 }
 
 // Descendants is like [Lineage.Descendants] for several children.

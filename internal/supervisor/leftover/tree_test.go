@@ -1,6 +1,7 @@
 package leftover
 
 import (
+	"os"
 	"os/exec"
 	"syscall"
 	"testing"
@@ -22,6 +23,32 @@ func TestNamedAmidExec(t *testing.T) {
 	for range 2000 {
 		if !kin.matchesEnvironment(cmd.Process.Pid) {
 			t.Fatal("a process is not known in the middle of an exec")
+		}
+	}
+}
+
+func TestOnlyPossibleDescendantsCauseScan(t *testing.T) {
+	if !canListChildren() {
+		t.Skip("the kernel does not list children")
+	}
+	cmd := exec.CommandContext(t.Context(), "sleep", "1000")
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { cmd.Wait() })
+	child, self, _ := Lookup(cmd.Process.Pid)
+	for name, tt := range map[string]struct {
+		kin       Lineage
+		orphan    int
+		isExtinct bool
+	}{
+		"only other programs": {kin: Lineage{Parent: self}, isExtinct: true},
+		"an orphan":           {kin: Lineage{Parent: self}, orphan: child.PID},
+		"a known descendant":  {kin: Lineage{Parent: self, Seen: []Process{child}}},
+		"another subreaper":   {kin: Lineage{Parent: os.Getppid()}},
+	} {
+		if got := tt.kin.isExtinct(func(pid int) bool { return pid != tt.orphan }); got != tt.isExtinct {
+			t.Errorf("%s: isExtinct returns %v", name, got)
 		}
 	}
 }
