@@ -65,7 +65,7 @@ func BenchmarkIngressCost(b *testing.B) {
 	if _, err := os.Stat(caddyPath); err != nil {
 		b.Skip("needs Caddy: sudo apt-get install caddy")
 	}
-	site, ports := startSite(b), porttest.Free(b, 2)
+	site, ports := startSite(b, ""), porttest.Free(b, 2)
 	nginx := fmt.Sprintf(nginxScript, b.TempDir(), fmt.Sprintf(nginxProxy, ports[0], site.replicaPort))
 	caddy := fmt.Sprintf(caddyScript, b.TempDir(), ports[1], "reverse_proxy 127.0.0.1:"+site.replicaPort)
 	compareServers(b, []server{
@@ -122,7 +122,7 @@ func BenchmarkIngressStatic(b *testing.B) {
 	if _, err := os.Stat(caddyPath); err != nil {
 		b.Skip("needs Caddy: sudo apt-get install caddy")
 	}
-	site, caddyPort, folder := startEmptySite(b), porttest.Free(b, 1)[0], b.TempDir()
+	site, caddyPort, folder := startEmptySite(b, ""), porttest.Free(b, 1)[0], b.TempDir()
 	page := filepath.Join(folder, "index.html")
 	if err := os.WriteFile(page, []byte(strings.Repeat("x", pageSize)), 0o644); err != nil {
 		b.Fatal(err)
@@ -143,7 +143,7 @@ func BenchmarkIngressStatic(b *testing.B) {
 //
 //	make build && go test -run '^$' -bench IngressDeploy -benchtime 10x ./test/bench
 func BenchmarkIngressDeploy(b *testing.B) {
-	site := startSite(b)
+	site := startSite(b, "")
 	var clients sync.WaitGroup
 	var isDone atomic.Bool
 	var requests atomic.Int64
@@ -169,28 +169,23 @@ type site struct {
 	port, replicaPort, appFile string
 }
 
-func startSite(b *testing.B) site {
-	if _, err := os.Stat(nginxPath); err != nil {
-		b.Skip("needs nginx: sudo apt-get install nginx-light")
-	}
-	s := startEmptySite(b)
-	script := filepath.Join(b.TempDir(), "web")
+func startSite(b *testing.B, ingressOptions string) site {
 	block := fmt.Sprintf("server { listen 127.0.0.1:$PORT; return 200 %s; }", strings.Repeat("x", pageSize))
-	if err := os.WriteFile(script, fmt.Appendf(nil, nginxScript, b.TempDir(), block), 0o644); err != nil {
-		b.Fatal(err)
-	}
+	script := writeNginxScript(b, block)
+	s := startEmptySite(b, ingressOptions)
 	s.appFile = fmt.Sprintf("soak=1\n[program:web]\ncommand=sh %s\nport=%s\ndomain=http://shop.test\n", script, s.replicaPort)
 	s.deploy(1, s.appFile)
 	return s
 }
 
 // startEmptySite starts the node, and deploys no app.
-func startEmptySite(b *testing.B) site {
+func startEmptySite(b *testing.B, ingressOptions string) site {
 	s := site{port: porttest.Free(b, 1)[0], replicaPort: porttest.Range(b, 2)}
 	b.Setenv("APP_PATH", b.TempDir())
 	nodes := startCluster(b, 1, func(int) string {
 		return "cluster_secret=the-secret-of-the-benchmark-cluster\n[supervisord]\nfleet=true\n" +
-			"[unix_http_server]\nfile=%(here)s/sock\n[ingress]\nhttps=none\nacme=none\nhttp=127.0.0.1:" + s.port + "\n"
+			"[unix_http_server]\nfile=%(here)s/sock\n[ingress]\nhttps=none\nacme=none\nhttp=127.0.0.1:" + s.port + "\n" +
+			ingressOptions
 	})
 	s.appCluster = appCluster{b: b, node: nodes[0]}
 	return s
