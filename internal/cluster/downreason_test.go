@@ -186,7 +186,7 @@ func TestFactsAreBounded(t *testing.T) {
 	l := operation(t, "", nil)
 	first := l.c.View()
 	was := slices.Clone(first.Facts)
-	for range 3 * maxFacts {
+	for range 3 * minFacts {
 		l.wait(time.Second)
 		l.step(PeerLeft{"n2", "it does not respond", false})
 		l.join("n2")
@@ -194,7 +194,7 @@ func TestFactsAreBounded(t *testing.T) {
 	}
 	var read uint64
 	v := l.c.View()
-	if n := len(v.UnreadFacts(&read)); n < maxFacts || n > 2*maxFacts || len(v.UnreadFacts(&read)) > 0 {
+	if n := len(v.UnreadFacts(&read)); n < minFacts || n > 2*minFacts || len(v.UnreadFacts(&read)) > 0 {
 		t.Errorf("%d facts", n)
 	}
 	if len(was) != len(first.Facts) || was[0].Number != first.Facts[0].Number {

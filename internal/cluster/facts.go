@@ -100,10 +100,11 @@ func (f Fact) String() string {
 	return f.Node.Nick + " " + f.DownReason.String()
 }
 
-// A View contains at least the latest maxFacts facts, and all facts younger than factRetention. A consumer that
-// skips some Views can therefore catch up.
+// A View contains the facts that are younger than factRetention, so that a consumer that skips some Views can catch up.
+// It contains at least minFacts. Only a burst since the previous tick can take it far beyond maxFacts.
 const (
-	maxFacts      = 200
+	minFacts      = 200
+	maxFacts      = 10_000
 	factRetention = 30 * time.Second
 )
 
@@ -115,9 +116,16 @@ func (c *Core) recordFact(f Fact) {
 	c.facts = append(c.facts, f)
 }
 
-// dropFacts discards old facts once the history has grown to twice maxFacts.
+// dropFacts discards the facts that a View no longer has to contain, once there are enough to be worth a copy.
 func (c *Core) dropFacts() {
-	if old := len(c.facts) - maxFacts; old >= maxFacts && c.now.Sub(c.facts[old].At) > factRetention {
+	old := 0
+	for kept := len(c.facts); kept > minFacts; kept-- {
+		if age := c.now.Sub(c.facts[old].At); age < tickPeriod || age <= factRetention && kept <= maxFacts {
+			break
+		}
+		old++
+	}
+	if old >= minFacts {
 		c.facts = slices.Clone(c.facts[old:])
 	}
 }

@@ -61,3 +61,24 @@ func TestFactsOfEachKind(t *testing.T) {
 		})
 	}
 }
+
+func TestFactsUnderSteadyLoad(t *testing.T) {
+	const retainedTicks = int(factRetention/tickPeriod) + 1
+	for perTick, want := range map[int]int{
+		minFacts:        retainedTicks * minFacts,
+		maxFacts / 2:    maxFacts,
+		maxFacts + 1000: maxFacts + 1000, // No consumer has seen these yet.
+	} {
+		var c Core
+		for range 2 * retainedTicks {
+			c.now = c.now.Add(tickPeriod)
+			for range perTick {
+				c.recordFact(Fact{})
+			}
+			c.dropFacts()
+		}
+		if len(c.facts) != want {
+			t.Errorf("with %d facts for each tick, %d are kept, want %d", perTick, len(c.facts), want)
+		}
+	}
+}

@@ -147,7 +147,7 @@ func (c *Core) pruneRecords() {
 		}
 	}
 	slices.SortFunc(orphans, func(a, b Record) int {
-		return cmp.Or(cmp.Compare(a.Clock, b.Clock), cmp.Compare(a.Name.String(), b.Name.String()))
+		return cmp.Or(cmp.Compare(a.Clock, b.Clock), compareNames(a.Name, b.Name))
 	})
 	for _, r := range orphans[:max(0, len(orphans)-maxOrphanRecords)] {
 		delete(c.records.byName, r.Name)

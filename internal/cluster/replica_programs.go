@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"maps"
 	"reflect"
 	"slices"
 	"time"
@@ -416,7 +417,7 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 		s.setView(p, nil)
 		s.reviewClaims(&layout{program: p})
 		if len(p.procs) == 0 && !p.isChanged {
-			s.programs = without(s.programs, p)
+			s.dropProgram(p)
 		}
 		return
 	}
@@ -435,6 +436,15 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 		p.missed.noticedAt = noDeadline
 	}
 	s.setView(p, s.buildProgramView(p.layout))
+}
+
+// dropProgram forgets a program that no node has any more. The last program of an application takes along the replicas
+// that the local node has agreed to add, but failed to.
+func (s *replicaScheduler) dropProgram(p *program) {
+	s.programs = without(s.programs, p)
+	maps.DeleteFunc(s.arriving, func(name process.Namespec, _ ReplicaHistory) bool {
+		return len(s.ofApplication(name.Group)) == 0
+	})
 }
 
 // countUnstarted replaces the share of a program in replicaScheduler.unstarted.

@@ -168,6 +168,8 @@ func (n *Node) applyEffect(ctx context.Context, e cluster.Effect) {
 			s.members.Resync(e.Identifier)
 		}
 	case cluster.Forget:
+		n.closeSender(e.Identifier)
+		n.pool.Retire(e.Identifier)
 		if s := n.membership.Load(); s != nil {
 			s.members.Forget(e.Identifier)
 		}

@@ -37,7 +37,7 @@ type orderSender struct {
 type deliverFunc func(ctx context.Context, orders []cluster.Order, onResult func(cluster.Order, error))
 
 // sendOrder queues an order for delivery, and creates the orderSender for the target node if necessary. The
-// sender for a peer lives as long as the membership, and the sender for this node as long as the driver.
+// sender for a peer lives as long as both nodes are members, and the sender for this node as long as the driver.
 func (n *Node) sendOrder(driverCtx context.Context, o cluster.Order) {
 	p, s := n.senders[o.To], n.membership.Load()
 	switch {
@@ -114,13 +114,20 @@ func (p *orderSender) collectBatch(o cluster.Order) []cluster.Order {
 	return orders
 }
 
+// closeSender closes the order queue of a node, if it has one.
+func (n *Node) closeSender(identifier string) {
+	if p := n.senders[identifier]; p != nil {
+		close(p.queue)
+		delete(n.senders, identifier)
+	}
+}
+
 // closeSenders closes the order queues of all peers, and also this node's own queue if all is true. Orders that
 // are already queued are still processed. It returns the closed senders.
 func (n *Node) closeSenders(all bool) (closed []*orderSender) {
 	for identifier, p := range n.senders {
 		if all || identifier != n.cfg.Core.Self {
-			close(p.queue)
-			delete(n.senders, identifier)
+			n.closeSender(identifier)
 			closed = append(closed, p)
 		}
 	}

@@ -115,16 +115,17 @@ func (n *Node) FollowSamples(ctx context.Context, handle func(header string, bod
 		case <-ctx.Done():
 			return
 		case v := <-views.C:
+			for identifier, stop := range following {
+				if i := v.Instance(identifier); i == nil || i.State != cluster.InstanceRunning {
+					stop()
+					delete(following, identifier)
+				}
+			}
 			for _, i := range v.Instances {
-				stop, known := following[i.Identifier]
-				switch running := i.State == cluster.InstanceRunning && i.Identifier != v.Self.Identifier; {
-				case running && !known:
+				if i.State == cluster.InstanceRunning && i.Identifier != v.Self.Identifier && following[i.Identifier] == nil {
 					peer, cancel := context.WithCancel(ctx)
 					following[i.Identifier] = cancel
 					group.Go(func() { n.followSamples(peer, i.Identifier, handle) })
-				case !running && known:
-					stop()
-					delete(following, i.Identifier)
 				}
 			}
 		}

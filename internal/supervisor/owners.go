@@ -12,8 +12,9 @@ import (
 type Rollouts interface {
 	// HoldVersions keeps the roll-outs from switching the configuration to another version until release is called.
 	HoldVersions() (release func())
-	// OwnedGroups returns the groups that roll-outs own, among the active groups and those of cfg. It must not block.
-	OwnedGroups(cfg *config.Config) []string
+	// OwnedByRollouts returns a predicate for the groups that roll-outs own now. It applies to active groups and to those
+	// of cfg. Neither function may block.
+	OwnedByRollouts(cfg *config.Config) func(config.Group) bool
 }
 
 // SetRollouts registers r, which decides which groups roll-outs own. Before this call, the configuration files own all
@@ -34,13 +35,28 @@ func (s *Supervisor) OwnedByFiles(cfg *config.Config) func(group string) bool {
 	if r == nil {
 		return anyGroup
 	}
-	owned := (*r).OwnedGroups(cfg)
-	return func(group string) bool { return !slices.Contains(owned, group) }
+	isOfRollout := (*r).OwnedByRollouts(cfg)
+	excluded := map[string]bool{}
+	for _, g := range slices.Concat(s.Active(), cfg.Groups) {
+		if isOfRollout(g) {
+			excluded[g.Name] = true
+		}
+	}
+	return func(group string) bool { return !excluded[group] }
 }
 
-// CheckOwnedByFiles returns ErrOwnedByRollout unless users may add, update or remove a group.
+// CheckOwnedByFiles returns ErrOwnedByRollout unless users may add, update or remove a group. It looks at no other
+// group, because an update calls it for each of thousands.
 func (s *Supervisor) CheckOwnedByFiles(group string) error {
-	if !s.OwnedByFiles(s.Loaded())(group) {
+	r := s.rollouts.Load()
+	if r == nil {
+		return nil
+	}
+	cfg := s.loaded.Load()
+	isOfRollout := (*r).OwnedByRollouts(cfg.Config)
+	active := s.current.Load().named(group)
+	configured, isConfigured := cfg.Group(group)
+	if active != nil && isOfRollout(active.config) || isConfigured && isOfRollout(configured) {
 		return fmt.Errorf("%s: %w", group, ErrOwnedByRollout)
 	}
 	return nil

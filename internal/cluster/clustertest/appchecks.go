@@ -117,7 +117,7 @@ func (s *appStory) checkSuccess(master *appDriver) {
 	for _, p := range next.content().programs {
 		for _, name := range next.desired(p) {
 			runsOn := func(n *Node) bool {
-				ch := n.findConfigured(process.Namespec{Group: appName, Process: name})
+				ch := n.findConfigured(process.Namespec{Group: s.subject.Name(), Process: name})
 				return ch != nil && ch.isServing() && ch.info.Replica.Version == r.To.Number
 			}
 			if !slices.ContainsFunc(s.liveNodes(), runsOn) {

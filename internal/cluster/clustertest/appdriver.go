@@ -64,8 +64,13 @@ func (d *appDriver) peer(nick string) *rolloutNode {
 
 // handleSaved marks the outdated programs, and passes the roll-out's plans to the cluster core.
 func (d *appDriver) handleSaved(saved rollout.Saved) {
+	for _, r := range saved.Rollouts {
+		if r.Subject == d.story.subject {
+			d.latest = r
+		}
+	}
 	d.outdated = nil
-	if d.latest.IsOutdated(d.label, saved.Inventories[appSubject]) {
+	if d.latest.IsOutdated(d.label, saved.Inventories[d.story.subject]) {
 		for _, s := range d.sections {
 			d.outdated = append(d.outdated, s.Program)
 		}
@@ -121,7 +126,7 @@ func (d *appDriver) activate(r *routine, task rollout.Task) {
 	}
 	d.offerPrograms()
 	stale, _ := divide(d.procs, func(ch *child) bool {
-		return ch.info.Replica.Version != d.inUse.Number && !ch.isLeaving && !stopsLast(ch)
+		return ch.info.IsReplica && ch.info.Replica.Version != d.inUse.Number && !ch.isLeaving && !stopsLast(ch)
 	})
 	serving, down := divide(stale, (*child).isServing)
 	d.replaceReplicas(r, down)

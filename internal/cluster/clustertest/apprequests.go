@@ -140,7 +140,7 @@ func (s *appStory) drawVersion() rollout.Version {
 	v := &appVersion{}
 	web := storytest.Value(s.choices, "web name", "web", "web", "web", "www")
 	for _, name := range []string{web, "worker"}[:1+s.choices.IntN("extra programs", 2)] {
-		p := process.ReplicatedProgram{Group: appName, Program: name}
+		p := process.ReplicatedProgram{Group: s.subject.Name(), Program: name}
 		switch old := s.model.content().find(name); {
 		case old != nil && s.choices.OneIn("program is unchanged", 2):
 			p = *old
@@ -164,7 +164,7 @@ func (s *appStory) drawVersion() rollout.Version {
 // drawRollout returns the request for a deploy, a rollback or an undeploy, without its nodes.
 func (s *appStory) drawRollout() rollout.Request {
 	m := &s.model
-	request := rollout.Request{Subject: appSubject, Soak: rolloutSoak}
+	request := rollout.Request{Subject: s.subject, Soak: rolloutSoak}
 	request.Parallel = storytest.Value(s.choices, "parallel", 1, 1, 1, 2)
 	earlier := slices.DeleteFunc(slices.Clone(m.kept), m.inUse.Is)
 	switch kind := s.choices.IntN("kind of roll-out", 10); {
@@ -222,7 +222,7 @@ func (s *appStory) begin(master *appDriver, request rollout.Request) (err error)
 		return err
 	}
 	master.dispatch(func(c *rollout.Core) {
-		s.round.rollout, err = c.Start(request, rollout.Epoch(c.Saved().Rollouts, appSubject), master.clock())
+		s.round.rollout, err = c.Start(request, rollout.Epoch(c.Saved().Rollouts, s.subject), master.clock())
 	})
 	if err != nil {
 		return err
@@ -232,6 +232,6 @@ func (s *appStory) begin(master *appDriver, request rollout.Request) (err error)
 	s.model.byNumber[r.To.Number] = v
 	counts, _ := r.DescribeReplicas()
 	s.logf(master.Node, "ROLLS OUT %s on %v: %q, flawed %q, final %t",
-		appSubject.Title(r.To), r.Nodes, counts, v.flawed, r.IsFinal)
+		s.subject.Title(r.To), r.Nodes, counts, v.flawed, r.IsFinal)
 	return nil
 }

@@ -25,8 +25,6 @@ const (
 	roundLimit = 5 * time.Minute
 )
 
-var appSubject = rollout.NewSubject(rollout.App, appName)
-
 // appVersion is the content of one version of the app.
 type appVersion struct {
 	programs []process.ReplicatedProgram
@@ -50,6 +48,7 @@ func (v *appVersion) find(program string) *process.ReplicatedProgram {
 type appStory struct {
 	*World
 	choices *storytest.Choices
+	subject rollout.Subject
 	drivers []*appDriver
 	actors  []*routine
 	// versions is keyed by hash. The key "" holds the state without the app.
@@ -60,12 +59,10 @@ type appStory struct {
 	round  appRound
 }
 
-// Run runs the scenario, and returns the final world and the first failed check.
-func (a Apps) Run() (*World, error) {
-	choices := a.Story.Begin(rand.New(rand.NewPCG(a.Story.Seed, 17)))
-	w := New(replicaConfig(a.Story.Seed, storytest.Value(choices, "nodes", 1, 2, 3, 3, 3, 4), nil))
+// newAppStory boots all nodes of a world.
+func newAppStory(w *World, choices *storytest.Choices) *appStory {
 	s := &appStory{World: w, choices: choices, versions: map[string]*appVersion{"": {}}, model: newAppModel()}
-	w.quiet = a.Quiet
+	s.subject = rollout.NewSubject(rollout.App, appName)
 	w.onSpawn = s.spawn
 	w.onStateChange = s.checkAvailability
 	for _, n := range w.nodes {
@@ -74,6 +71,15 @@ func (a Apps) Run() (*World, error) {
 		s.drivers = append(s.drivers, d)
 		d.boot()
 	}
+	return s
+}
+
+// Run runs the scenario, and returns the final world and the first failed check.
+func (a Apps) Run() (*World, error) {
+	choices := a.Story.Begin(rand.New(rand.NewPCG(a.Story.Seed, 17)))
+	w := New(replicaConfig(a.Story.Seed, storytest.Value(choices, "nodes", 1, 2, 3, 3, 3, 4), nil))
+	w.quiet = a.Quiet
+	s := newAppStory(w, choices)
 	defer s.killRoutines()
 	s.play()
 	for i := 0; i < appRounds && w.Violation == ""; i++ {
@@ -126,12 +132,17 @@ func (s *appStory) play(actors ...func(*routine)) {
 	s.lastActivity = s.now
 	end := s.now + roundLimit
 	for !s.isAtRest() && s.runNextEvent(end) {
-		for hasMoved := true; hasMoved && s.Violation == ""; {
-			hasMoved = slices.ContainsFunc(s.drivers, (*appDriver).poll) || slices.ContainsFunc(s.actors, (*routine).poll)
-		}
+		s.pollRoutines()
 	}
 	s.checkRest()
 	s.round = appRound{}
+}
+
+// pollRoutines runs the drivers and the actors until all of them wait.
+func (s *appStory) pollRoutines() {
+	for hasMoved := true; hasMoved && s.Violation == ""; {
+		hasMoved = slices.ContainsFunc(s.drivers, (*appDriver).poll) || slices.ContainsFunc(s.actors, (*routine).poll)
+	}
 }
 
 func (s *appStory) isAtRest() bool {
@@ -159,6 +170,9 @@ func (s *appStory) pickDriver() *appDriver {
 
 // spawn gives a replica the behavior of its version.
 func (s *appStory) spawn(n *Node, ch *child) {
+	if !ch.info.IsReplica {
+		return
+	}
 	v := s.model.byNumber[ch.info.Replica.Version]
 	ch.launched = s.now
 	ch.prog = new(appBehavior)

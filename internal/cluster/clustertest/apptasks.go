@@ -124,7 +124,7 @@ func (d *appDriver) storeCounts(r *routine, ro *rollout.Rollout) error {
 		}
 	}
 	if ro.IsRemoval() {
-		request.Records = []settings.Record{{Key: settings.Key{Application: appName, Kind: settings.Reset}}}
+		request.Records = []settings.Record{{Key: settings.Key{Application: d.story.subject.Name(), Kind: settings.Reset}}}
 	}
 	if len(request.Records) == 0 {
 		return nil

@@ -22,5 +22,6 @@
 //   - apps.go and the other app*.go files test the roll-outs of apps together with their replicas.
 //   - histories.go and the history*.go files test which commands and settings survive joins, power cuts and splits.
 //   - data.go and datahost.go test the moves and restores of a sticky app.
+//   - steady_test.go holds a load for a day, and sizes_test.go measures whether the cores grow meanwhile.
 //   - script.go, commands.go and show.go run the handwritten scripts in testdata.
 package clustertest

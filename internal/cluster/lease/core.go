@@ -114,7 +114,7 @@ type Core struct {
 
 	// histories holds all process histories that this node knows, including those in the ledger.
 	histories Histories
-	// interrupted maps a job's name to the token of the last lease under which the job did not finish.
+	// interrupted maps a job's name to the token of a lease under which the job did not finish, until its release.
 	interrupted map[string]int64
 
 	out Effects
@@ -291,6 +291,9 @@ func (c *Core) applyRequest(index uint64, q *request) {
 	for _, s := range q.Steps {
 		before := g.Records[s.Name].Stamp
 		granted := g.apply(index, q, s)
+		if s.Verb == release && c.interrupted[s.Name] == s.Token {
+			delete(c.interrupted, s.Name)
+		}
 		// Count the lease from the time at which the request arrived. If that time cannot be used,
 		// observeLedger falls back to the current time.
 		if at, known := g.arrived[q.id()]; granted && known && g.seen[s.Name].stamp == before {

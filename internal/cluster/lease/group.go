@@ -138,6 +138,14 @@ func (g *group) transferLeadership() {
 	g.node.TransferLeader(best)
 }
 
+// recordSender remembers the latest Raft ID of a node, which gets a new one with each restart.
+func (g *group) recordSender(id uint64, nick string) {
+	if g.nicks[id] != nick {
+		maps.DeleteFunc(g.nicks, func(_ uint64, other string) bool { return other == nick })
+		g.nicks[id] = nick
+	}
+}
+
 func (g *group) nickOf(id uint64) string {
 	for nick, m := range g.Members {
 		if m.ID == id {

@@ -107,7 +107,7 @@ func (c *Core) deliver(m Message) {
 	if g == nil || g.number != m.Group || g.id != inner.GetTo() {
 		return
 	}
-	g.nicks[inner.GetFrom()] = m.From
+	g.recordSender(inner.GetFrom(), m.From)
 	if g.node.Step(inner) != nil {
 		return
 	}

@@ -18,3 +18,14 @@ func TestEncode(t *testing.T) {
 		t.Errorf("a message of n2 passes as one of %s", got.From)
 	}
 }
+
+func TestRestartsOfAPeerLeaveOneID(t *testing.T) {
+	g := newGroup(1, 1, ledger{})
+	g.recordSender(2, "n2")
+	for id := range uint64(10) {
+		g.recordSender(10+id, "n3")
+	}
+	if len(g.nicks) != 2 || g.nickOf(2) != "n2" || g.nickOf(19) != "n3" {
+		t.Errorf("the senders are %v, want the latest IDs of n2 and n3", g.nicks)
+	}
+}

@@ -260,6 +260,24 @@ func (c *Core) SetMembers(master string, up []string) {
 	}
 }
 
+// ForgetNode drops what a node has sent, because it has left the cluster for good. Its reports for running roll-outs
+// still count, so a later call drops those.
+func (c *Core) ForgetNode(node string) {
+	delete(c.updates, node)
+	delete(c.received, node)
+	delete(c.unsupported, node)
+	delete(c.foreign, node)
+	maps.DeleteFunc(c.reports, func(sender string, reports map[Subject]Report) bool {
+		for subject, report := range reports {
+			if r := c.rollouts[subject]; r != nil && r.ID == report.Rollout && !r.Phase.Ended() {
+				return false
+			}
+		}
+		_, isMember := c.updates[sender]
+		return !isMember
+	})
+}
+
 // Receive handles an update from another node. It refuses a partial update whose base is not the last update from that
 // node. The sender must then try again.
 func (c *Core) Receive(n Update) (isAccepted bool) {

@@ -128,3 +128,13 @@ func TestUrgentMessagesGrowLinearly(t *testing.T) {
 		t.Errorf("a deploy needs %d messages for each of 30 nodes, want about %d, as for 3 nodes", large, small)
 	}
 }
+
+func TestForgottenNodeLeavesNothing(t *testing.T) {
+	c := New(Config{Self: "n1", NewID: func() string { return "id" }}, Saved{})
+	c.Receive(Update{From: "n2"})
+	c.MarkUnsupported("n2")
+	c.ForgetNode("n2")
+	if left := len(c.updates) + len(c.reports) + len(c.received) + len(c.unsupported) + len(c.foreign); left > 0 {
+		t.Errorf("%d entries are left", left)
+	}
+}

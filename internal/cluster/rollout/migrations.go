@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -138,8 +139,11 @@ func (c *Core) suspectMigration(r *Rollout) {
 	c.out.Save = c.out.Save || isNew
 }
 
-// forgetEndedMigrations drops the migrations that cannot be running any more.
+// forgetEndedMigrations drops the migrations that cannot be running any more, and the witnesses of ended roll-outs.
 func (c *Core) forgetEndedMigrations() {
+	maps.DeleteFunc(c.migrations.witnessed, func(w witness, _ ID) bool {
+		return c.rollouts[w.subject] == nil || c.rollouts[w.subject].Phase.Ended()
+	})
 	before := len(c.migrations.open)
 	c.migrations.open = slices.DeleteFunc(c.migrations.open, c.hasMigrationEnded)
 	c.out.Save = c.out.Save || len(c.migrations.open) < before

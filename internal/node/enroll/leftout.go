@@ -13,9 +13,23 @@ import (
 // does not trust.
 func (k *Manager) noteAuthorityOf(address string, callErr error) {
 	if unknown, ok := errors.AsType[x509.UnknownAuthorityError](callErr); ok && unknown.Cert != nil {
+		k.forgetFormerAddresses()
 		k.estranged.Store(address, unknown.Cert)
 	} else {
 		k.estranged.Delete(address)
+	}
+}
+
+// forgetFormerAddresses drops the certificates that were seen at addresses which no member has any more.
+func (k *Manager) forgetFormerAddresses() {
+	isInUse := map[string]bool{}
+	for _, m := range k.Shared().Nodes {
+		isInUse[m.Address] = true
+	}
+	for address := range k.estranged.Range {
+		if !isInUse[address.(string)] {
+			k.estranged.Delete(address)
+		}
 	}
 }
 

@@ -267,6 +267,7 @@ func (m *Membership) Resync(name string) { m.loop.inbox.put(resync{name}) }
 func (m *Membership) Forget(name string) {
 	m.rejoiner.forget(name)
 	m.cfg.known.remove(name)
+	m.cfg.Keyring.forgetSkew(name)
 }
 
 // Members returns the known peers, sorted by name. The slice is shared and must not be modified.

@@ -198,6 +198,12 @@ func (t *Keyring) VerifyResponse(resp *http.Response) error {
 	return nil
 }
 
+func (t *Keyring) forgetSkew(peer string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.skews, peer)
+}
+
 // responseKeys returns the keys that signed the response to a request, or nil if no known key did.
 func (t *Keyring) responseKeys(request, response http.Header) *keys {
 	return t.findKeys(func(k *keys) bool {

@@ -291,6 +291,7 @@ func (a *apps) prune(t rollout.Task) ([]rollout.Version, error) {
 	if t.Rollout.IsRemoval() && used.Number == 0 && !isHeld {
 		a.holders.Delete(name)
 		a.seeds.Delete(name)
+		a.unavailable.Delete(name)
 		a.formerSums.Delete(name)
 		a.resources.Delete(name)
 		a.outcomes.Delete(name)

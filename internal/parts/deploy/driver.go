@@ -146,6 +146,7 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 	if e.Save {
 		d.stored.save(now.Saved)
 		d.publishReplicaState(now.Saved)
+		d.forgetFinished(now)
 		d.wake()
 	}
 	before := d.latest.Swap(now)
@@ -164,11 +165,16 @@ func (d *driver) dispatch(event func(*rollout.Core)) bool {
 		d.work.Go(func() {
 			defer cancel()
 			outcome := d.runTask(ctx, t)
-			d.dispatch(func(c *rollout.Core) { c.Finished(t.Rollout.Subject, outcome) })
+			d.dispatch(func(c *rollout.Core) {
+				delete(d.cancels, t.Rollout.Subject)
+				c.Finished(t.Rollout.Subject, outcome)
+			})
 		})
 	}
 	for _, subject := range e.Cancel {
-		d.cancels[subject]()
+		if cancel := d.cancels[subject]; cancel != nil {
+			cancel()
+		}
 	}
 	return true
 }
@@ -214,8 +220,9 @@ func (d *driver) followCluster() {
 	for seen, now := (members{master: "?"}), d.members(d.view()); ; {
 		if now.master != seen.master || !slices.Equal(now.up, seen.up) {
 			d.dispatch(func(c *rollout.Core) { c.SetMembers(now.master, now.up) })
-			seen = now
 		}
+		d.forgetNodes(seen, now)
+		seen = now
 		select {
 		case v := <-views:
 			now = d.members(v)

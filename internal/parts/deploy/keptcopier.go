@@ -19,11 +19,17 @@ type keptCopier struct {
 	// failures maps a subject to the error of its last attempt.
 	failures sync.Map
 	// handled holds the roll-out after which each subject was last examined. Only run uses it.
-	handled map[rollout.Subject]rollout.Rollout
+	handled map[rollout.Subject]keptState
+}
+
+// keptState is the part of a roll-out that decides which earlier versions exist.
+type keptState struct {
+	id                   rollout.ID
+	maxNumber, displaced int
 }
 
 func newKeptCopier(d *driver) *keptCopier {
-	return &keptCopier{driver: d, wanted: make(chan struct{}, 1), handled: map[rollout.Subject]rollout.Rollout{}}
+	return &keptCopier{driver: d, wanted: make(chan struct{}, 1), handled: map[rollout.Subject]keptState{}}
 }
 
 // run examines each subject once after each roll-out, and retries failures with backoff, until the daemon stops.
@@ -66,14 +72,14 @@ func (k *keptCopier) copySettled(now *snapshot) {
 	for _, r := range now.Rollouts {
 		h := now.Inventories[r.Subject]
 		last, wasHandled := k.handled[r.Subject]
-		isHandled := last.ID == r.ID && last.MaxNumber == r.MaxNumber && len(last.Displaced) == len(r.Displaced)
-		if isHandled || !r.IsSettled(h) || d.subjectSkipReason(r.Subject) != "" || len(d.members(d.view()).up) == 0 {
+		state := keptState{id: r.ID, maxNumber: r.MaxNumber, displaced: len(r.Displaced)}
+		if state == last || !r.IsSettled(h) || d.subjectSkipReason(r.Subject) != "" || len(d.members(d.view()).up) == 0 {
 			continue
 		}
-		k.handled[r.Subject] = r
+		k.handled[r.Subject] = state
 		// A node that has seen each roll-out since it last asked its peers knows all versions.
 		_, hasFailed := k.failures.Load(r.Subject)
-		mayLackVersions := !wasHandled || hasFailed || r.ID.Serial != last.ID.Serial+1
+		mayLackVersions := !wasHandled || hasFailed || r.ID.Serial != last.id.Serial+1
 		var peers clusterStatus
 		if mayLackVersions && h.Committed.Number > 0 && len(h.Retained) < r.MaxNumber {
 			peers = status()

@@ -16,24 +16,18 @@ func (d *driver) HoldVersions() (release func()) {
 	return d.switching.RUnlock
 }
 
-// OwnedGroups implements supervisor.Rollouts. A roll-out owns the groups of its app, set or release until the roll-out
-// has finished on this node. An app's groups also stay owned while their version differs from the app's version in cfg.
-func (d *driver) OwnedGroups(cfg *config.Config) (owned []string) {
+// OwnedByRollouts implements supervisor.Rollouts. A roll-out owns the groups of its app, set or release until it has
+// finished on this node. An app's groups also stay owned while their version differs from the app's version in cfg.
+func (d *driver) OwnedByRollouts(cfg *config.Config) func(config.Group) bool {
 	saved := d.snapshot().Saved
-	if len(saved.Rollouts) == 0 { // An update of thousands of plain groups makes this call for each of them.
-		return nil
-	}
 	unfinished := findUnfinished(saved)
-	for _, g := range slices.Concat(d.Supervisor.Active(), cfg.Groups) {
+	return func(g config.Group) bool {
 		isOwner := func(s rollout.Subject) bool {
 			k, isKnown := d.kinds[s.Kind()]
 			return isKnown && k.hasGroup(s.Name(), g)
 		}
-		if hasOtherVersion(g, cfg) || slices.ContainsFunc(unfinished, isOwner) {
-			owned = append(owned, g.Name)
-		}
+		return len(saved.Rollouts) > 0 && hasOtherVersion(g, cfg) || slices.ContainsFunc(unfinished, isOwner)
 	}
-	return owned
 }
 
 // findUnfinished returns the apps, sets and releases whose version this node is changing, or is about to change. A

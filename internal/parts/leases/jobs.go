@@ -1,6 +1,7 @@
 package leases
 
 import (
+	"maps"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -56,6 +57,7 @@ func (d *driver) updateJobs(v *lease.View) {
 	if j.policy != policy || j.view != view {
 		d.placeJobs(policy, view)
 		d.clearRemovedOutcomes(view)
+		policy.forgetRemoved(view)
 	}
 	for ns, notified := range j.notified {
 		now := d.Ownership(ns)
@@ -107,9 +109,22 @@ func (d *driver) placeJobs(policy *policy, view *cluster.View) {
 	j.policy = policy
 	j.view = view
 	j.notified = notified
+	maps.DeleteFunc(j.attempts, func(ns process.Namespec, _ catchUpAttempt) bool {
+		_, isJob := notified[ns]
+		return !isJob
+	})
 	policy.placements.Store(&placements)
 	for _, ns := range withNewRules {
 		d.deps.supervisor.CheckLease(ns)
+	}
+}
+
+// forgetRemoved drops the cached rules of the processes that no node has any more.
+func (p *policy) forgetRemoved(view *cluster.View) {
+	for ns := range p.leased.Range {
+		if view.Process(ns.(process.Namespec)) == nil {
+			p.leased.Delete(ns)
+		}
 	}
 }
 

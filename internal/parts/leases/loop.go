@@ -129,6 +129,7 @@ func (d *driver) step(event func()) {
 	}
 	if fence.Now()-d.votersCheckedAt >= lease.TickPeriod(d.lease) {
 		d.followVoters()
+		d.senders.dropForgotten(d.deps.Cluster.View())
 	}
 	d.syncClaims()
 	e := d.core.Effects(now())

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/node/gossip"
@@ -94,6 +95,9 @@ func (s *senders) send(messages []lease.Message) {
 	for _, m := range messages {
 		queue := s.queues[m.To]
 		if queue == nil {
+			if !hasNick(s.deps.Cluster.View(), m.To) {
+				continue
+			}
 			queue = make(chan lease.Message, maxQueuedMessages)
 			s.queues[m.To] = queue
 			s.work.Go(func() { s.serve(m.To, queue) })
@@ -103,6 +107,20 @@ func (s *senders) send(messages []lease.Message) {
 		default:
 		}
 	}
+}
+
+// dropForgotten ends the goroutines for the nodes that have left the cluster for good.
+func (s *senders) dropForgotten(view *cluster.View) {
+	for nick, queue := range s.queues {
+		if !hasNick(view, nick) {
+			close(queue)
+			delete(s.queues, nick)
+		}
+	}
+}
+
+func hasNick(view *cluster.View, nick string) bool {
+	return slices.ContainsFunc(view.Instances, func(i *cluster.InstanceView) bool { return i.Nick == nick })
 }
 
 func (s *senders) serve(nick string, queue chan lease.Message) {
