@@ -10,12 +10,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/listener/peercred"
+	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/rest"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -199,12 +199,12 @@ func (a *Authenticator) identifyPeer(r *http.Request) caller.Caller {
 }
 
 // accountNames caches the names of system users by UID. Entries are never refreshed.
-var accountNames sync.Map
+var accountNames recent.Map[int, string]
 
 // lookUpAccountName returns the name of a system user, or the UID in decimal if the user has no name.
 func lookUpAccountName(uid int) string {
 	if name, known := accountNames.Load(uid); known {
-		return name.(string)
+		return name
 	}
 	name := strconv.Itoa(uid)
 	if account, err := user.LookupId(name); err == nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/recent"
 )
 
 // matchesLogin reports whether a client's user name and password match the configured ones.
@@ -48,7 +49,7 @@ type passwordChecker struct {
 	// mu is held during each bcrypt comparison.
 	mu sync.Mutex
 	// verified maps a bcrypt hash to the salted SHA-256 digest of the password that matched it.
-	verified sync.Map
+	verified recent.Map[string, [sha256.Size]byte]
 	salt     [32]byte
 }
 
@@ -65,8 +66,7 @@ func (h *passwordChecker) matches(given, configured string) bool {
 		return matchesPassword(given, configured)
 	}
 	sum := sha256.Sum256(append(h.salt[:], given...))
-	if known, ok := h.verified.Load(configured); ok {
-		right := known.([32]byte)
+	if right, ok := h.verified.Load(configured); ok {
 		if subtle.ConstantTimeCompare(right[:], sum[:]) == 1 {
 			return true
 		}

@@ -134,7 +134,7 @@ func (s *Supervisor) rememberJob(m *proc) {
 		return
 	}
 	g := s.current.Load().named(m.spec.Group)
-	g.formerJobs[m.spec.Name] = &process.FormerJob{Options: m.spec.Job, Info: m.Info()}
+	g.formerJobs.Store(m.spec.Name, &process.FormerJob{Options: m.spec.Job, Info: m.Info()})
 	s.jobs.drop(func(name string) bool { return name == m.namespec().String() })
 }
 

@@ -45,7 +45,7 @@ func (s *Supervisor) resolveAutoLogs(configured *process.Spec) (*process.Spec, e
 			continue
 		}
 		key := replicaLogKey(&spec, l.channel)
-		if path := s.replicaLogs[key]; path != "" && isReplica(&spec) {
+		if path := s.replicaLogs.Get(key); path != "" && isReplica(&spec) {
 			l.File = path
 			l.Auto = true
 			continue
@@ -58,7 +58,7 @@ func (s *Supervisor) resolveAutoLogs(configured *process.Spec) (*process.Spec, e
 		}
 		l.Auto = true
 		if isReplica(&spec) {
-			s.replicaLogs[key] = l.File
+			s.replicaLogs.Store(key, l.File)
 		}
 	}
 	return &spec, nil

@@ -92,6 +92,7 @@ func (s *Supervisor) stage(validate func(*config.Config) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.loaded.Store(newLoadedConfig(cfg))
+	s.forgetUnconfigured()
 	s.followReadTimes()
 	if s.deps.Reloaded != nil {
 		s.deps.Reloaded(cfg)
@@ -208,6 +209,7 @@ func (s *Supervisor) RemoveGroup(ctx context.Context, name string) error {
 	}
 	s.replaceGroups(s.current.Load().without(g))
 	g.close()
+	s.releaseLogs(g.procs...)
 	s.syncSockets()
 	s.markRemoved(g.procs...)
 	s.resumeRemovedJobs(g.procs)

@@ -17,9 +17,9 @@ func (s *Supervisor) recordForcedStop(m *proc, before, now process.Info) {
 // TakeForcedStops returns the processes of an app that have needed SIGKILL to stop since the last call, sorted by
 // program and number. They may have been replaced or removed since.
 func (s *Supervisor) TakeForcedStops(app string) (specs []*process.Spec) {
-	for name, value := range s.forcedStops.Range {
-		if spec := value.(*process.Spec); spec.App.Name == app {
-			s.forcedStops.Delete(name)
+	for name, spec := range s.forcedStops.Snapshot() {
+		if spec.App.Name == app {
+			s.forcedStops.LoadAndDelete(name)
 			specs = append(specs, spec)
 		}
 	}

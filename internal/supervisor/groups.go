@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
 )
@@ -88,7 +89,7 @@ type group struct {
 	socket     child.Socket // socket is nil unless the group is a FastCGI program.
 	sequence   int          // sequence orders the groups by their time of activation.
 	// formerJobs has the removed jobs of an app by name. All copies of the group share it, and Supervisor.mu guards it.
-	formerJobs map[string]*process.FormerJob
+	formerJobs *recent.Map[string, *process.FormerJob]
 }
 
 // withProcs returns a copy of the group that has the given processes, which must be in configuration order.

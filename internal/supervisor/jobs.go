@@ -157,14 +157,19 @@ func (j *jobs) save() {
 
 // drop deletes and saves the state of the jobs for which gone returns true.
 func (j *jobs) drop(gone func(name string) bool) {
+	j.forget(gone)
+	j.save()
+}
+
+// forget is like drop, but leaves the write to the next save.
+func (j *jobs) forget(gone func(name string) bool) {
 	j.mu.Lock()
-	for name := range maps.Clone(j.byName) {
+	defer j.mu.Unlock()
+	for name := range j.byName {
 		if gone(name) {
 			j.set(name, Job{})
 		}
 	}
-	j.mu.Unlock()
-	j.save()
 }
 
 // planRuns computes the next run of each job in list without starting its schedule. It is called before the

@@ -246,6 +246,7 @@ func (s *Supervisor) remove(m *proc) {
 func (s *Supervisor) discard(g *group, m *proc) {
 	m.obsolete = false
 	g.drop(m)
+	s.releaseLogs(m)
 	s.publish(event.ProcessRemoved{Info: m.Info()})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
@@ -18,7 +19,7 @@ import (
 // buildGroup creates a group and the actors of its processes. If saved is not nil, they continue from the saved
 // state.
 func (s *Supervisor) buildGroup(cfg config.Group, saved *SavedGroup) (*group, error) {
-	g := &group{config: cfg, formerJobs: map[string]*process.FormerJob{}}
+	g := &group{config: cfg, formerJobs: new(recent.Map[string, *process.FormerJob])}
 	if cfg.Listener != nil {
 		var err error
 		g.pool, err = newPool(cfg, s.daemon.Identifier, s.deps.Bus, s.eventFilter(cfg.App), s.deps.Log.Logger, &s.stdout)
@@ -139,8 +140,7 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 	}
 	if spec.IsAppJob() {
 		cfg.IsPaused = func() bool { return s.isPaused(m.owner.Load()) }
-		cfg.FormerJob = g.formerJobs[spec.Name]
-		delete(g.formerJobs, spec.Name)
+		cfg.FormerJob, _ = g.formerJobs.LoadAndDelete(spec.Name)
 	}
 	if started != spec {
 		cfg.NextSpec = spec

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 
@@ -89,7 +88,7 @@ func (s *Supervisor) Freeze(ctx context.Context) (Saved, error) {
 	s.background.Wait()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	saved := Saved{Loaded: s.loaded.Load().Save(), ReplicaLogs: s.replicaLogs}
+	saved := Saved{Loaded: s.loaded.Load().Save(), ReplicaLogs: s.replicaLogs.Snapshot()}
 	for program, on := range s.disabled {
 		if on {
 			saved.Disabled = append(saved.Disabled, program)
@@ -203,7 +202,9 @@ func (s *Supervisor) restore(saved *Saved) error {
 	for _, program := range saved.Disabled {
 		s.disabled[program] = true
 	}
-	maps.Copy(s.replicaLogs, saved.ReplicaLogs)
+	for key, path := range saved.ReplicaLogs {
+		s.replicaLogs.Store(key, path)
+	}
 	s.sockets.restore(saved.Sockets, s.deps.Log.Logger)
 	var fresh []*group
 	for _, one := range saved.Groups {

@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/internal/supervisor/address"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -153,10 +154,10 @@ type Supervisor struct {
 	// jobHolds has one entry for each call of HoldJobs that has not been released. The value is the app's name.
 	jobHolds sync.Map
 	// forcedStops maps a namespec to the *process.Spec that TakeForcedStops will return.
-	forcedStops sync.Map
+	forcedStops recent.Map[process.Namespec, *process.Spec]
 	// removedStops maps a namespec to the inheritedStop of a process that a Trial has removed. A rollback uses
 	// it to keep the restored process stopped.
-	removedStops sync.Map
+	removedStops recent.Map[process.Namespec, inheritedStop]
 	current      atomic.Pointer[groupSet]
 	// loaded is the most recently read configuration, from which new groups are created.
 	loaded atomic.Pointer[loadedConfig]
@@ -207,8 +208,8 @@ type Supervisor struct {
 	disabled map[string]bool
 	// updates holds the updates in progress.
 	updates map[*update]bool
-	// replicaLogs has the paths of the AUTO log files of all replicas that this node has held; see replicaLogKey.
-	replicaLogs map[string]string
+	// replicaLogs has the paths of the AUTO log files of the replicas that this node has held; see replicaLogKey.
+	replicaLogs recent.Map[string, string]
 	// autoLogs creates the AUTO log files.
 	autoLogs diskQueue
 	// memoryTimer triggers the next memory check. It is nil if no program has memory_restart.
@@ -233,7 +234,6 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		disableMu:        newLock(),
 		disabled:         map[string]bool{},
 		updates:          map[*update]bool{},
-		replicaLogs:      map[string]string{},
 		offers:           newOffers(deps.Replicas),
 		prober:           probe.New(),
 		files:            deps.Files,

@@ -245,7 +245,7 @@ func (r *replacement) inheritStop(m *proc, states map[string]processState, stops
 	case r.cfg.Managed(m.namespec()):
 		r.record(func(result *TrialResult) { result.Added = append(result.Added, m.namespec()) })
 	case wasRemoved && r.cfg.Lenient:
-		stop = removed.(inheritedStop)
+		stop = removed
 	case r.wasProgramStopped(m.spec):
 		stop = inheritedStop{stopped: true, byUser: true}
 	}

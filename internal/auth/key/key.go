@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
 
@@ -82,7 +83,7 @@ type Keys struct {
 
 	mu          sync.Mutex
 	generations map[Scope]int
-	cache       map[Scope]string
+	cache       recent.Map[Scope, string]
 }
 
 // Open loads the node's secret, or creates one, and writes the operator's key files to dir unless dir is empty.
@@ -93,7 +94,7 @@ func Open(folder Folder, dir string) (*Keys, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("keys: %w", err)
 	}
-	k := &Keys{folder: folder, dir: dir, generations: s.Generations, cache: map[Scope]string{}}
+	k := &Keys{folder: folder, dir: dir, generations: s.Generations}
 	if k.generations == nil {
 		k.generations = map[Scope]int{}
 	}
@@ -127,12 +128,12 @@ func (k *Keys) Key(s Scope) string {
 
 // deriveKey computes the key of a scope, or returns it from the cache. The caller holds k.mu.
 func (k *Keys) deriveKey(s Scope) string {
-	key, ok := k.cache[s]
+	key, ok := k.cache.Load(s)
 	if !ok {
 		mac := hmac.New(sha256.New, k.secret)
 		mac.Write([]byte(string(s) + "\x00" + strconv.Itoa(k.generations[s])))
 		key = hex.EncodeToString(mac.Sum(nil))
-		k.cache[s] = key
+		k.cache.Store(s, key)
 	}
 	return key
 }
@@ -147,7 +148,7 @@ func (k *Keys) Regenerate(s Scope) (string, error) {
 		return "", err
 	}
 	k.generations = next
-	delete(k.cache, s)
+	k.cache.LoadAndDelete(s)
 	return k.deriveKey(s), k.writeKeyFile(s)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -35,7 +36,7 @@ type tokenList struct {
 // Part sets up authentication for the node, and replicates the API tokens to the other nodes.
 type Part struct {
 	deps       *Deps
-	stalePeers sync.Map // identifiers of the peers to which sending the tokens failed
+	stalePeers recent.Map[string, bool] // identifiers of the peers to which sending the tokens failed
 
 	exposures exposures
 }
@@ -76,11 +77,11 @@ func (a *Part) Open() error {
 // Master sends them to every node, because it may have been elected to bridge a cut link.
 func (a *Part) Run(ctx context.Context) {
 	a.exposures.logNew(a.deps.supervisor.Loaded())
-	sentAsMaster := map[string]bool{}
+	var sentAsMaster recent.Map[string, bool]
 	a.deps.topology.WatchPeers(ctx, func(i *cluster.InstanceView, fresh bool) {
 		isMaster := a.isMaster()
-		isNewMaster := isMaster && !sentAsMaster[i.Identifier]
-		sentAsMaster[i.Identifier] = isMaster
+		isNewMaster := isMaster && !sentAsMaster.Get(i.Identifier)
+		sentAsMaster.Store(i.Identifier, isMaster)
 		if _, isStale := a.stalePeers.LoadAndDelete(i.Identifier); fresh || isStale || isNewMaster {
 			if all := a.deps.gate.Tokens.All(); len(all) > 0 {
 				go a.syncPeer(i.Identifier, all)

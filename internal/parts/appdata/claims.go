@@ -20,7 +20,9 @@ func (p *Part) Claim(ctx context.Context, app config.App) error {
 	if app.Sticky != config.StickyAlways {
 		reason = "it shares a database"
 	}
-	return p.keeper(app.Name).claim(ctx, app, reason)
+	k := p.acquireKeeper(app.Name)
+	defer p.releaseKeeper(k)
+	return k.claim(ctx, app, reason)
 }
 
 // Release ends the stickiness of an app. Its data stays in place.
@@ -28,7 +30,9 @@ func (p *Part) Release(ctx context.Context, app string) error {
 	if !p.local.Scheduler.View().DataPlacement(app).IsSticky() {
 		return nil
 	}
-	return p.keeper(app).release(ctx)
+	k := p.acquireKeeper(app)
+	defer p.releaseKeeper(k)
+	return k.release(ctx)
 }
 
 // Busy reports whether the data of an app is being moved or restored.
@@ -68,7 +72,7 @@ func (k *keeper) claim(ctx context.Context, app config.App, reason string) error
 				folders[datadir.Shared], k.app)
 		}
 		if err == nil && k.rollouts.IsRollingOut(k.app) {
-			defer k.changes.send()
+			defer k.changes.wake()
 			return k.unwatchShared()
 		}
 		return err

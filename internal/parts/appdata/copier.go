@@ -223,7 +223,7 @@ func (k *keeper) keepCopyAhead(ctx context.Context, c datadir.Copy) error {
 		return fmt.Errorf("keep the copy that is newer than the data: %w", err)
 	}
 	k.record(ctx, "%s", k.describeCopyAhead(c))
-	k.changes.send()
+	k.changes.wake()
 	return nil
 }
 

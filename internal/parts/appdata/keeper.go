@@ -23,8 +23,10 @@ type keeper struct {
 	app   string
 	dir   *datadir.Dir
 	turns turns
-	// changes wakes the follower, and activity wakes the claimer and the copier.
-	changes, activity signal
+	// users counts the requests and steps that use the keeper. Part.mu guards it.
+	users int
+	// changes runs the follower, and activity runs the claimer and the copier.
+	changes, activity worker
 	// claimMu is held while the node makes or releases the first claim.
 	claimMu sync.Mutex
 
@@ -58,8 +60,6 @@ func newKeeper(local *localNode, app string) *keeper {
 		localNode: local,
 		app:       app,
 		dir:       local.Marks.store.Dir(app),
-		changes:   make(signal, 1),
-		activity:  make(signal, 1),
 		findings:  findings{size: -1},
 	}
 }
@@ -141,8 +141,8 @@ func (k *keeper) beginChange(ctx context.Context) (app config.App, end func(), e
 	end = sync.OnceFunc(func() {
 		k.Marks.setHeld(k.app, false)
 		endTurn()
-		k.changes.send()
-		k.activity.send()
+		k.changes.wake()
+		k.activity.wake()
 	})
 	app, err = k.loadApp()
 	if err == nil {

@@ -107,7 +107,11 @@ func (m *Marks) publish(app string) {
 // setHeld keeps an app stopped on its data node, or lets it start again.
 func (m *Marks) setHeld(app string, isHeld bool) {
 	m.mu.Lock()
-	m.held[app] = isHeld
+	if isHeld {
+		m.held[app] = true
+	} else {
+		delete(m.held, app)
+	}
 	m.mu.Unlock()
 	m.publish(app)
 }

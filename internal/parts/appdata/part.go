@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -86,6 +85,7 @@ func NewPart(deps Deps) *Part {
 	p := &Part{local: &localNode{Deps: deps}, keepers: map[string]*keeper{}}
 	p.local.lifetime, p.stop = context.WithCancelCause(context.Background())
 	p.local.pruner = newPruner(p.local)
+	p.local.pruner.worker.step = p.asWork(p.local.pruner.step)
 	p.local.peers = peers{self: deps.NodeName, cluster: deps.Cluster, scheduler: deps.Scheduler, serve: p.serve}
 	return p
 }
@@ -116,20 +116,15 @@ func (p *Part) Open() error {
 
 func (p *Part) noteActivity(app string) {
 	if k := p.findKeeper(app); k != nil {
-		k.activity.send()
-		k.changes.send()
+		k.activity.wake()
+		k.changes.wake()
 	}
 }
 
 // Run implements base.Part. It wakes the keepers of the apps whose marks or programs have changed.
 func (p *Part) Run(ctx context.Context) {
 	defer p.Close()
-	if p.beginRequest() == nil {
-		go func() {
-			defer p.work.Done()
-			p.repeat(p.local.pruner.wake, p.local.pruner.step)
-		}()
-	}
+	p.local.pruner.worker.wake()
 	watch := p.local.Scheduler.Watch(1)
 	defer watch.Close()
 	previous := &cluster.View{}
@@ -148,9 +143,7 @@ func (p *Part) Run(ctx context.Context) {
 			for _, app := range v.AppsWithDataMarks() {
 				if v.DataPlacement(app) != previous.DataPlacement(app) ||
 					!maps.Equal(v.DataMarks(app), previous.DataMarks(app)) {
-					k := p.keeper(app)
-					k.changes.send()
-					k.activity.send()
+					p.wakeKeeper(app)
 				}
 			}
 			previous = v
@@ -161,9 +154,15 @@ func (p *Part) Run(ctx context.Context) {
 func (p *Part) followApps(apps []config.App) {
 	for _, app := range apps {
 		if app.Sticky == config.StickyAlways || app.MayBecomeSticky() {
-			p.keeper(app.Name)
+			p.wakeKeeper(app.Name)
+		} else {
+			p.noteActivity(app.Name)
 		}
-		p.noteActivity(app.Name)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, app := range p.local.Marks.store.Apps() {
+		p.forgetIfGone(app)
 	}
 }
 
@@ -195,58 +194,16 @@ func (p *Part) beginRequest() error {
 	return nil
 }
 
-// keeper returns the keeper of an app, and starts it if it is new.
-func (p *Part) keeper(app string) *keeper {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if k := p.keepers[app]; k != nil {
-		return k
-	}
-	k := newKeeper(p.local, app)
-	p.keepers[app] = k
-	if p.local.lifetime.Err() == nil {
-		p.work.Go(func() {
-			k.removeLeftovers()
-			p.repeat(k.changes, (&follower{keeper: k}).step)
-		})
-		claims, copies := &claimer{keeper: k}, &copier{keeper: k}
-		p.work.Go(func() {
-			p.repeat(k.activity, func(ctx context.Context, isWoken bool) time.Duration {
-				return min(claims.step(ctx, isWoken), copies.step(ctx))
-			})
-		})
-	}
-	return k
-}
-
-// A step returns the delay never if it needs to run again only after an event.
-const never time.Duration = 1<<63 - 1
-
-// repeat calls step after each signal, and after the delay that step has returned.
-func (p *Part) repeat(wake signal, step func(ctx context.Context, isWoken bool) time.Duration) {
-	ctx := p.local.lifetime
-	p.local.Env.AwaitOpen(ctx)
-	for isWoken := true; ctx.Err() == nil; {
-		select {
-		case <-time.After(step(ctx, isWoken)):
-			isWoken = false
-		case <-wake:
-			isWoken = true
-		case <-ctx.Done():
+// asWork returns a step that runs only between the start and the stop of the daemon, and that Close waits for.
+func (p *Part) asWork(step func(ctx context.Context, isWoken bool) time.Duration) func(bool) time.Duration {
+	return func(isWoken bool) time.Duration {
+		p.local.Env.AwaitOpen(p.local.lifetime)
+		if p.beginRequest() != nil {
+			return never
 		}
+		defer p.work.Done()
+		return step(p.local.lifetime, isWoken)
 	}
-}
-
-func (p *Part) findKeeper(app string) *keeper {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.keepers[app]
-}
-
-func (p *Part) allKeepers() []*keeper {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Collect(maps.Values(p.keepers))
 }
 
 // A signal wakes one goroutine. It has a buffer of one.

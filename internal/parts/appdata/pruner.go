@@ -22,7 +22,7 @@ const snapshotShare = 0.25
 // A pruner removes the snapshots of all apps that have expired, or whose space is needed.
 type pruner struct {
 	*localNode
-	wake signal
+	worker worker
 
 	// mu guards the fields below, and is held while snapshots are removed.
 	mu sync.Mutex
@@ -46,7 +46,7 @@ type ratedSnapshot struct {
 }
 
 func newPruner(local *localNode) *pruner {
-	return &pruner{localNode: local, wake: make(signal, 1), readers: map[string]int{}}
+	return &pruner{localNode: local, readers: map[string]int{}}
 }
 
 // hold keeps the snapshot at a path until release is called. isBase is true if the caller takes the next snapshot.

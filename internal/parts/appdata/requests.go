@@ -138,7 +138,9 @@ func (p *Part) serve(ctx context.Context, c call) (response, error) {
 	defer p.work.Done()
 	ctx, cancel := p.local.bind(ctx)
 	defer cancel()
-	r, err := h.serve(ctx, p.keeper(c.App), c)
+	k := p.acquireKeeper(c.App)
+	defer p.releaseKeeper(k)
+	r, err := h.serve(ctx, k, c)
 	r.Result.App = c.App
 	return r, explainEnd(ctx, err)
 }

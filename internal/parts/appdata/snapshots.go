@@ -93,7 +93,7 @@ func (s *deploySnapshot) take(ctx context.Context) error {
 		return err
 	}
 	s.pruner.step(ctx, true)
-	s.pruner.wake.send()
+	s.pruner.worker.wake()
 	if _, err := os.Stat(s.dir.SnapshotPath(s.Snapshot)); err != nil {
 		return errOverBudget
 	}

@@ -75,8 +75,21 @@ func (p *Part) Run(ctx context.Context) {
 	defer context.AfterFunc(ctx, removals.Close)()
 	for range removals.C {
 		for _, s := range p.allSockets() {
-			s.closeUnless(p.isNeeded)
+			p.dropUnlessNeeded(s)
 		}
+	}
+}
+
+// dropUnlessNeeded closes and forgets a socket that no listener needs. It keeps one that a start has asked for meanwhile.
+func (p *Part) dropUnlessNeeded(s *socket) {
+	p.mu.Lock()
+	finished := s.finishedOpens
+	p.mu.Unlock()
+	isClosed := s.closeUnless(p.isNeeded)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if isClosed && s.begunOpens == finished {
+		delete(p.sockets, s.address)
 	}
 }
 
@@ -121,8 +134,13 @@ func (p *Part) openSocket(spec *process.Spec, address listener.Unix) {
 		s = &socket{address: address, handler: p.handler, log: p.deps.Log.Logger}
 		p.sockets[address] = s
 	}
+	s.begunOpens++
 	p.mu.Unlock()
-	if err := s.open(p.ctx); err != nil {
+	err := s.open(p.ctx)
+	p.mu.Lock()
+	s.finishedOpens++
+	p.mu.Unlock()
+	if err != nil {
 		p.deps.Log.Error("event listener cannot call the daemon: repair the app's folder, or set serverurl",
 			"process", spec.Namespec().String(), "socket", address.Path, "error", err)
 	}

@@ -23,6 +23,8 @@ type socket struct {
 	address listener.Unix
 	handler http.Handler
 	log     *slog.Logger
+	// begunOpens and finishedOpens count the calls of open. Part.mu guards them.
+	begunOpens, finishedOpens int
 
 	mu      sync.Mutex
 	server  *http.Server // server is nil while the socket is closed.
@@ -56,12 +58,13 @@ func (s *socket) open(ctx context.Context) error {
 }
 
 // closeUnless closes the socket unless it is needed. The check holds the lock, so a concurrent open is never undone.
-func (s *socket) closeUnless(isNeeded func(listener.Unix) bool) {
+func (s *socket) closeUnless(isNeeded func(listener.Unix) bool) (isClosed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.server != nil && !isNeeded(s.address) {
 		s.shutDown()
 	}
+	return s.server == nil
 }
 
 // shutDown closes the socket and lets the responses in progress finish. The caller holds mu.

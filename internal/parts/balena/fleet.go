@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -29,7 +30,7 @@ const (
 type uuidCache struct {
 	mu sync.Mutex
 	// known is keyed by node identifier.
-	known map[string]uuidEntry
+	known recent.Map[string, uuidEntry]
 }
 
 // uuidEntry is the cached UUID of one peer, with the time of the last request.
@@ -121,7 +122,7 @@ func (d *Device) nodes(identifiers []string) []device.Node {
 	for _, identifier := range identifiers {
 		n := device.Node{
 			Identifier: identifier,
-			UUID:       d.fleet.known[identifier].uuid,
+			UUID:       d.fleet.known.Get(identifier).uuid,
 			Local:      identifier == d.identifier(),
 		}
 		if n.Local {
@@ -155,7 +156,7 @@ func (d *Device) refreshUUIDs(identifiers []string) {
 func (f *uuidCache) needsRefresh(identifier string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	e, known := f.known[identifier]
+	e, known := f.known.Load(identifier)
 	return !known || time.Since(e.asked) > uuidMaxAge || e.uuid == "" && time.Since(e.asked) > uuidRetryInterval
 }
 
@@ -163,10 +164,7 @@ func (f *uuidCache) needsRefresh(identifier string) bool {
 func (f *uuidCache) put(identifier, uuid string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.known == nil {
-		f.known = map[string]uuidEntry{}
-	}
-	f.known[identifier] = uuidEntry{uuid: cmp.Or(uuid, f.known[identifier].uuid), asked: time.Now()}
+	f.known.Store(identifier, uuidEntry{uuid: cmp.Or(uuid, f.known.Get(identifier).uuid), asked: time.Now()})
 }
 
 // requestUUID returns the UUID of a peer, or "" if the peer does not serve the device API or does not respond

@@ -13,7 +13,8 @@ import (
 // These constants limit the size of the history.
 const (
 	maxMoments   = 5000
-	maxSequences = 10 // per application
+	maxSequences = 10  // per application
+	minPruned    = 100 // see history.forgetRemoved
 )
 
 // history records what happened between cluster Views: timeline events, start and stop sequences, and the time
@@ -30,6 +31,8 @@ type history struct {
 	crashed map[process.Namespec]bool
 	// lastExits describes the last exit of each process, which its node forgets at the next start.
 	lastExits map[process.Namespec]string
+	// pruneAt is the total size of the three maps above at which removed processes are next dropped from them.
+	pruneAt int
 
 	moments   []Moment
 	next      uint64
@@ -116,7 +119,25 @@ func (h *history) update(v *cluster.View, now float64) (n additions) {
 		}
 	}
 	t.closeSequences()
+	h.forgetRemoved(v)
 	return n
+}
+
+// forgetRemoved drops the processes that are not in the View. It waits until the maps have doubled, so that its cost
+// for each change is constant.
+func (h *history) forgetRemoved(v *cluster.View) {
+	size := func() int { return len(h.starts) + len(h.crashed) + len(h.lastExits) }
+	if size() < max(h.pruneAt, minPruned) {
+		return
+	}
+	keepProcessesOf(v, h.starts)
+	keepProcessesOf(v, h.crashed)
+	keepProcessesOf(v, h.lastExits)
+	h.pruneAt = 2 * size()
+}
+
+func keepProcessesOf[V any](v *cluster.View, m map[process.Namespec]V) {
+	maps.DeleteFunc(m, func(ns process.Namespec, _ V) bool { return v.Process(ns) == nil })
 }
 
 // restoreProcess reconstructs the history of a process from before tracking began. The argument end is its last

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -484,5 +485,34 @@ func TestWhoDidIt(t *testing.T) {
 	l.info("n2", "loose", func(i *cluster.ProcessInfo) { i.State, i.By = process.Stopping, "ops from 10.0.0.7" })
 	if m := l.past.moments[len(l.past.moments)-1]; m.User != "ops from 10.0.0.7" || m.Process != "loose" {
 		t.Errorf("%+v", m)
+	}
+}
+
+func TestRemovedProcessesAreForgotten(t *testing.T) {
+	l := newLab(t, "", "loose")
+	l.process("n2", "loose", process.Starting, process.Running)
+	for i := range 2 * minPruned {
+		name := fmt.Sprint("batch", i)
+		l.info("n3", name, func(*cluster.ProcessInfo) {})
+		l.process("n3", name, process.Starting, process.Running, process.Exited)
+		l.delta("n3", cluster.Delta{Removed: new(process.ParseNamespec(name))})
+	}
+	if size := len(l.past.starts) + len(l.past.lastExits) + len(l.past.crashed); size > minPruned {
+		t.Errorf("the history has %d entries, want at most %d", size, minPruned)
+	}
+	if l.past.starts[process.ParseNamespec("loose")] != 1 {
+		t.Error("a configured process is forgotten")
+	}
+}
+
+func TestUnopenedDashboardForgetsRemovedProcesses(t *testing.T) {
+	d := Dashboard{queue: changeQueue{lastExits: map[process.Namespec]process.Info{}}}
+	for _, name := range []string{"a", "b", "c"} {
+		d.queue.add(&process.Info{Group: name, Name: name, State: process.Exited})
+	}
+	d.HandleEvent(event.GroupRemoved{Group: "a"})
+	d.HandleEvent(event.ProcessRemoved{Info: process.Info{Group: "b", Name: "b"}})
+	if exits := d.queue.startQueueing(); len(exits) != 1 || exits[process.ParseNamespec("c")].Name != "c" {
+		t.Errorf("exits = %v, want only that of c", exits)
 	}
 }

@@ -39,6 +39,10 @@ func (d *Dashboard) HandleEvent(ev event.Event) {
 		d.queue.add(&ev.Info)
 	case event.HealthChanged:
 		d.queue.add(&ev.Info)
+	case event.ProcessRemoved:
+		d.queue.remove(func(ns process.Namespec) bool { return ns == ev.Info.Namespec() })
+	case event.GroupRemoved:
+		d.queue.remove(func(ns process.Namespec) bool { return ns.Group == ev.Group })
 	case event.ProcessLog, event.ProcessCommunication, event.RemoteCommunication, event.Tick:
 	default:
 		d.queue.add(nil)
@@ -68,6 +72,18 @@ func (h *changeQueue) add(change *process.Info) {
 	}
 	if first {
 		wakeUp(h.wake)
+	}
+}
+
+// remove queues the removal of processes.
+func (h *changeQueue) remove(isRemoved func(process.Namespec) bool) {
+	h.add(nil)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for ns := range h.lastExits {
+		if isRemoved(ns) {
+			delete(h.lastExits, ns)
+		}
 	}
 }
 

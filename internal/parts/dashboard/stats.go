@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
 )
 
@@ -20,7 +21,7 @@ type gauges struct {
 
 	mu      sync.Mutex
 	pending map[string]*Stats
-	hosts   map[string]stats.HostSample // the latest host sample of each node
+	hosts   recent.Map[string, stats.HostSample] // the latest host sample of each node
 }
 
 func newGauges(irix bool) *gauges {
@@ -29,7 +30,6 @@ func newGauges(irix bool) *gauges {
 		changed: make(chan struct{}, 1),
 		change:  make(chan struct{}, 1),
 		pending: map[string]*Stats{},
-		hosts:   map[string]stats.HostSample{},
 	}
 }
 
@@ -109,7 +109,7 @@ func (g *gauges) host(h stats.HostSample) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.pendingSample(h.Identifier)
-	g.hosts[h.Identifier] = h
+	g.hosts.Store(h.Identifier, h)
 }
 
 // fill copies the host statistics from h into s.
@@ -149,7 +149,7 @@ func (g *gauges) take() (all []Stats) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, s := range g.pending {
-		s.fill(g.hosts[s.Node])
+		s.fill(g.hosts.Get(s.Node))
 		if !g.irix {
 			s.scaleToAllCores(len(s.CPU) - 1)
 		}

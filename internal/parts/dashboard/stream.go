@@ -20,6 +20,8 @@ import (
 const (
 	// ringSize is the number of events that are kept for slow or reconnecting clients.
 	ringSize = 4096
+	// ringBytes limits their size, apart from the newest event. One event may describe thousands of processes.
+	ringBytes = 8 << 20
 	// keepTime is how long events are still buffered after the last client disconnects, so that it can
 	// reconnect and resume.
 	keepTime = time.Minute
@@ -51,6 +53,7 @@ type stream struct {
 	mu   sync.Mutex
 	next uint64
 	ring []message
+	size int           // the bytes of data in ring
 	more chan struct{} // closed and replaced for each new event
 	done chan struct{} // closed when the dashboard shuts down
 	all  map[string]*client
@@ -82,9 +85,14 @@ func (s *stream) publish(event string, document any) {
 	m := message{event: event, data: encode(document), hasProblems: change.Problems != nil}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.ring) == ringSize {
-		s.ring = slices.Delete(s.ring, 0, ringSize/8)
+	for len(s.ring) == ringSize || s.size > ringBytes {
+		oldest := s.ring[:max(1, len(s.ring)/8)]
+		for _, dropped := range oldest {
+			s.size -= len(dropped.data)
+		}
+		s.ring = slices.Delete(s.ring, 0, len(oldest))
 	}
+	s.size += len(m.data)
 	s.ring = append(s.ring, m)
 	s.advance()
 }
@@ -93,7 +101,7 @@ func (s *stream) publish(event string, document any) {
 func (s *stream) invalidate() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ring = nil
+	s.ring, s.size = nil, 0
 	s.advance()
 }
 

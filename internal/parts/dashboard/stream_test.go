@@ -603,3 +603,17 @@ func TestTooManyPages(t *testing.T) {
 		t.Error("refused after one has left")
 	}
 }
+
+func TestStreamKeepsFewLargeEvents(t *testing.T) {
+	s := newStream("epoch")
+	s.clients.Add(1)
+	for range 6 {
+		s.publish("change", strings.Repeat("x", ringBytes/4))
+	}
+	if _, _, ok := s.read(2); ok {
+		t.Error("the stream keeps more than ringBytes")
+	}
+	if list, _, _ := s.read(3); len(list) != 4 {
+		t.Errorf("got %d events, want the last 4", len(list))
+	}
+}

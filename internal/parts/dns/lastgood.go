@@ -21,7 +21,7 @@ var errTargetRetained = errors.New(
 // services. That is possible only for a file that this daemon has not written yet, because it does not know the
 // endpoints in that file.
 func (t *Templates) mustKeep(target string, services []string) bool {
-	if t.owned[target] || !slices.ContainsFunc(services, t.snapshot.MayLack) {
+	if t.owned.Get(target) || !slices.ContainsFunc(services, t.snapshot.MayLack) {
 		return false
 	}
 	hasEndpoints := func(name string) bool { return len(t.snapshot.Services[name]) > 0 }

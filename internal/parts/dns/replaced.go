@@ -22,7 +22,7 @@ type generatedText struct {
 // written it. Content that the daemon has generated since its start needs no copy.
 func (t *Templates) keepForeignContent(app, name string, file *target) error {
 	sum := sha256.Sum256(file.text)
-	if app == "" || len(file.text) == 0 || t.generated[name].sum == sum {
+	if app == "" || len(file.text) == 0 || t.generated.Get(name).sum == sum {
 		return nil
 	}
 	folder := t.deps.State.Path(filepath.Join(replacedFolder, app))

@@ -44,7 +44,7 @@ func (t *Templates) SaveTarget(target, folder string) error {
 // restoreTarget rolls a target file back to the state that SaveTarget backed up. It does nothing if there is no
 // backup.
 func (t *Templates) restoreTarget(target, folder string) error {
-	if app := t.generated[target].app; app != "" {
+	if app := t.generated.Get(target).app; app != "" {
 		file, err := findTarget(target)
 		if err == nil {
 			err = t.keepForeignContent(app, target, file)

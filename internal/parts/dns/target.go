@@ -27,7 +27,7 @@ func (t *Templates) write(ctx context.Context, tmpl *render.Template) (err error
 	defer func() {
 		if err == nil {
 			t.applied.record(tmpl.Name, tmpl.Target, text)
-			t.generated[tmpl.Target] = generatedText{app: tmpl.App.Name, sum: sha256.Sum256(text)}
+			t.generated.Store(tmpl.Target, generatedText{app: tmpl.App.Name, sum: sha256.Sum256(text)})
 		}
 	}()
 	file, err := findTarget(tmpl.Target)
@@ -38,7 +38,7 @@ func (t *Templates) write(ctx context.Context, tmpl *render.Template) (err error
 	if file.info != nil && !isSame && t.mustKeep(tmpl.Target, services) {
 		return errTargetRetained
 	}
-	t.owned[tmpl.Target] = true
+	t.owned.Store(tmpl.Target, true)
 	if isSame {
 		return nil
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/discovery"
 	"github.com/supvisors/supvisors/internal/discovery/render"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 )
@@ -54,9 +55,9 @@ type Templates struct {
 	// snapshot is the discovery snapshot from which renderedServices was derived.
 	snapshot *discovery.Snapshot
 	// owned holds the paths of the files whose content this daemon has generated.
-	owned map[string]bool
+	owned recent.Map[string, bool]
 	// generated is keyed by the path of the target.
-	generated map[string]generatedText
+	generated recent.Map[string, generatedText]
 	// peerTimer fires peerTimeout after startup, and is nil from then on.
 	peerTimer <-chan time.Time
 }
@@ -69,8 +70,6 @@ func (t *Templates) open(deps *Deps) (err error) {
 	t.changed = make(chan struct{}, 1)
 	t.calls = make(chan func(context.Context))
 	t.done = make(chan struct{})
-	t.generated = map[string]generatedText{}
-	t.owned = map[string]bool{}
 	if deps.Cluster != nil {
 		t.peerTimer = time.After(peerTimeout)
 	}

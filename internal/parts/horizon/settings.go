@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rest/agent"
 )
@@ -28,7 +29,7 @@ type settings struct {
 
 	mu sync.Mutex
 	// changed has the time of the last change of each group's environment. It is guarded by mu.
-	changed map[string]time.Time
+	changed recent.Map[string, time.Time]
 }
 
 // loadSettings reads settingsFile, and adds the attribute for the CPU architecture if it is missing.
@@ -95,9 +96,6 @@ func (a *Agent) Edit(ctx context.Context, change func(*agent.Settings) error) er
 func (a *Agent) markChangedGroups(before, after agent.Settings) (groups []string) {
 	a.settings.mu.Lock()
 	defer a.settings.mu.Unlock()
-	if a.settings.changed == nil {
-		a.settings.changed = map[string]time.Time{}
-	}
 	for _, name := range groupNames(a.sup.Groups()) {
 		app := a.application(name)
 		inject := a.options.Injects(name)
@@ -105,7 +103,7 @@ func (a *Agent) markChangedGroups(before, after agent.Settings) (groups []string
 		now := after.Environment(app, inject)
 		if !maps.Equal(old, now) {
 			// The new settings are already stored, so a process that starts after this time has them.
-			a.settings.changed[name] = time.Now()
+			a.settings.changed.Store(name, time.Now())
 			groups = append(groups, name)
 		}
 	}
@@ -115,7 +113,7 @@ func (a *Agent) markChangedGroups(before, after agent.Settings) (groups []string
 // hasStaleEnv reports whether a running process of the group was started before its environment changed.
 func (a *Agent) hasStaleEnv(g supervisor.Group) bool {
 	a.settings.mu.Lock()
-	changed := a.settings.changed[g.Name]
+	changed := a.settings.changed.Get(g.Name)
 	a.settings.mu.Unlock()
 	return slices.ContainsFunc(g.Processes, func(p supervisor.Process) bool {
 		return p.Info.PID != 0 && p.Info.Start.Before(changed)

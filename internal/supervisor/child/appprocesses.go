@@ -3,6 +3,7 @@ package child
 import (
 	"cmp"
 	"context"
+	"maps"
 	"os"
 	"slices"
 	"sync"
@@ -22,6 +23,8 @@ const maxExitedTrees = 32
 type AppProcesses struct {
 	system *System
 	name   string
+	// requestedAt is when System.App has last returned this value.
+	requestedAt time.Time
 
 	mu    sync.Mutex
 	trees []appTree
@@ -44,8 +47,29 @@ type appTree struct {
 
 // App returns the processes of an app.
 func (s *System) App(name string) *AppProcesses {
-	app, _ := s.apps.LoadOrStore(name, &AppProcesses{system: s, name: name})
-	return app.(*AppProcesses)
+	s.appsMu.Lock()
+	defer s.appsMu.Unlock()
+	if s.apps == nil {
+		s.apps = map[string]*AppProcesses{}
+	}
+	if s.apps[name] == nil {
+		s.apps[name] = &AppProcesses{system: s, name: name}
+	}
+	s.apps[name].requestedAt = time.Now()
+	return s.apps[name]
+}
+
+// appGrace is how long an app stays known after a call of App, because a first deploy runs commands before the app is
+// configured.
+const appGrace = time.Minute
+
+// ForgetApps drops the apps for which isGone returns true, unless they are still in use.
+func (s *System) ForgetApps(isGone func(name string) bool) {
+	s.appsMu.Lock()
+	defer s.appsMu.Unlock()
+	maps.DeleteFunc(s.apps, func(name string, p *AppProcesses) bool {
+		return isGone(name) && time.Since(p.requestedAt) > appGrace && !p.HasChildren() && !p.isPaused()
+	})
 }
 
 // admission returns Command.admit for a process. The event listeners of an app run on all of its nodes.

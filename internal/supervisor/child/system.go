@@ -35,8 +35,9 @@ type System struct {
 	limitWarning sync.Once
 	// withheld has the names from WithholdFromApps as its keys.
 	withheld sync.Map
-	// apps maps the name of an app to its *AppProcesses.
-	apps sync.Map
+	// appsMu guards apps, which is keyed by name, and AppProcesses.requestedAt.
+	appsMu sync.Mutex
+	apps   map[string]*AppProcesses
 
 	// subreaperErr is set if the daemon could not become a subreaper, so that it does not inherit orphans.
 	subreaperErr error

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+
+	"github.com/supvisors/supvisors/internal/recent"
 )
 
 // Disks limits the number of threads that block on each disk. Every blocked write occupies a thread, and the Go
@@ -15,7 +17,7 @@ type Disks struct {
 	mu      sync.Mutex
 	devices map[uint64]*disk
 	// folders maps each directory in which a log was opened to its disk.
-	folders map[string]*disk
+	folders recent.Map[string, *disk]
 }
 
 // maxThreads is how many threads may wait for one disk.
@@ -66,7 +68,7 @@ func (d *disk) release() {
 }
 
 // NewDisks returns an empty Disks. All logs of a daemon share it.
-func NewDisks() *Disks { return &Disks{devices: map[uint64]*disk{}, folders: map[string]*disk{}} }
+func NewDisks() *Disks { return &Disks{devices: map[uint64]*disk{}} }
 
 // Open is like New, but applies the per-disk thread limit and gives new files the owner and permissions in
 // access. If d is nil, there is no limit.
@@ -86,7 +88,12 @@ func (d *Disks) diskForPath(path string) *disk {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return getOrAddDisk(d.folders, filepath.Dir(path))
+	on := d.folders.Get(filepath.Dir(path))
+	if on == nil {
+		on = newDisk()
+		d.folders.Store(filepath.Dir(path), on)
+	}
+	return on
 }
 
 // diskForFile returns the disk of an open log file.
@@ -96,16 +103,16 @@ func (d *Disks) diskForFile(path string, info os.FileInfo) *disk {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	on := getOrAddDisk(d.devices, uint64(info.Sys().(*syscall.Stat_t).Dev))
-	d.folders[filepath.Dir(path)] = on
-	return on
+	device := uint64(info.Sys().(*syscall.Stat_t).Dev)
+	if d.devices[device] == nil {
+		d.devices[device] = newDisk()
+	}
+	d.folders.Store(filepath.Dir(path), d.devices[device])
+	return d.devices[device]
 }
 
-func getOrAddDisk[K comparable](disks map[K]*disk, key K) *disk {
-	if disks[key] == nil {
-		d := &disk{}
-		d.slotFreed.L = &d.mu
-		disks[key] = d
-	}
-	return disks[key]
+func newDisk() *disk {
+	d := &disk{}
+	d.slotFreed.L = &d.mu
+	return d
 }

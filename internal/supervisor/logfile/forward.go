@@ -18,6 +18,8 @@ const (
 	maxMessage = 8000
 	// closeTimeout is how long Close may spend sending the remaining lines.
 	closeTimeout = time.Second
+	// maxIdle is the time without a line after which a server gives way to a new one.
+	maxIdle = 10 * time.Minute
 )
 
 // A Forwarder sends lines to syslog servers in RFC 5424 format, as UDP datagrams or as newline-terminated
@@ -125,6 +127,7 @@ func (f *Forwarder) enqueue(to string, message []byte) bool {
 	}
 	s := f.servers[to]
 	if s == nil {
+		f.dropIdleServers()
 		s = newServer(f, to)
 		f.servers[to] = s
 	}
@@ -152,6 +155,17 @@ func (f *Forwarder) Freeze() map[string][][]byte {
 		}
 	}
 	return unsent
+}
+
+// dropIdleServers disconnects from the servers that no program seems to use any more. The caller must hold mu.
+func (f *Forwarder) dropIdleServers() {
+	for name, s := range f.servers {
+		if !s.isRunning && len(s.waiting) == 0 && time.Since(s.idleSince) > maxIdle {
+			s.logLostCount()
+			s.disconnect()
+			delete(f.servers, name)
+		}
+	}
 }
 
 // shutdown rejects further lines, waits until the queues are empty or stop is called, and returns the servers.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 	"unicode/utf8"
 
@@ -281,4 +282,22 @@ func TestForwardToNobody(t *testing.T) {
 	if log.count("tcp:"+server.LocalAddr().String()+" are lost\" lost=1") != 1 {
 		t.Error("the last line is lost silently")
 	}
+}
+
+func TestForwardDropsIdleServers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, _ := newForwarder(t, nil)
+		for range 5 {
+			server, err := net.ListenPacket("udp", "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer server.Close()
+			f.Send("udp:"+server.LocalAddr().String(), "p", 42, began, []byte("line"))
+			time.Sleep(maxIdle * 2 / 3)
+		}
+		if len(f.servers) != 2 {
+			t.Errorf("%d servers are connected, want the last 2", len(f.servers))
+		}
+	})
 }

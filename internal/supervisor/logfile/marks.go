@@ -41,10 +41,17 @@ const (
 type TimeIndex struct {
 	dir    string
 	logger *slog.Logger
+	// maxUnused is maxUnusedLogs, except in tests.
+	maxUnused int
 
 	mu sync.Mutex
-	// logs is keyed by the path of the log.
-	logs map[string]*LogIndex
+	// logs has the logs that have got a mark since their last release, by path.
+	logs map[string]*logMarks
+	// discarded has the paths whose marks the next sweep deletes.
+	discarded []string
+	// sweepTimer is nil unless a sweep is scheduled or running. needsSweep is true if a release awaits a sweep.
+	sweepTimer *time.Timer
+	needsSweep bool
 	// cutoff is the time of the last call of Cutoff. Marks that are added afterwards always get a later time.
 	cutoff           time.Time
 	isFlushScheduled bool
@@ -60,19 +67,25 @@ type TimeIndex struct {
 
 // OpenTimeIndex returns the index stored in dir. The directory is created on the first write.
 func OpenTimeIndex(dir string, logger *slog.Logger) *TimeIndex {
-	return &TimeIndex{dir: dir, logger: logger, logs: map[string]*LogIndex{}}
+	return &TimeIndex{dir: dir, logger: logger, maxUnused: maxUnusedLogs, logs: map[string]*logMarks{}}
 }
 
-// A LogIndex holds the marks of one log.
+// A LogIndex adds the marks of one log. It stays valid after the log was released.
 type LogIndex struct {
 	index *TimeIndex
 	path  string
+}
+
+// logMarks is what the index holds in memory for a log in use.
+type logMarks struct {
+	LogIndex
 	// last is the most recent mark, whether or not it has been written.
 	last      Mark
 	unwritten []Mark
 	// count is the number of marks on disk, or -1 if unknown. TimeIndex.fileMu guards it.
-	count  int
-	forced bool
+	count      int
+	forced     bool
+	isReleased bool
 }
 
 // ForLog returns the index of one log. If m is nil, it returns nil, on which Add does nothing.
@@ -80,14 +93,7 @@ func (m *TimeIndex) ForLog(path string) *LogIndex {
 	if m == nil {
 		return nil
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	l := m.logs[path]
-	if l == nil {
-		l = &LogIndex{index: m, path: path, count: -1}
-		m.logs[path] = l
-	}
-	return l
+	return &LogIndex{index: m, path: path}
 }
 
 // Add records that the output starting at the given file and offset was read from process pid at the given
@@ -98,6 +104,17 @@ func (l *LogIndex) Add(file uint64, offset int64, at time.Time, pid int) {
 	}
 	l.index.mu.Lock()
 	defer l.index.mu.Unlock()
+	marks := l.index.logs[l.path]
+	if marks == nil {
+		marks = &logMarks{LogIndex: *l, count: -1}
+		l.index.logs[l.path] = marks
+	}
+	marks.add(file, offset, at, pid)
+}
+
+// add does the work of Add. The caller must hold TimeIndex.mu.
+func (l *logMarks) add(file uint64, offset int64, at time.Time, pid int) {
+	l.isReleased = false
 	if l.last.File == file && l.last.PID == pid && !l.forced && at.Sub(l.last.Time) < markInterval || l.index.closed {
 		return
 	}
@@ -146,17 +163,18 @@ func (l *LogIndex) Time() time.Time {
 	l.index.mu.Lock()
 	defer l.index.mu.Unlock()
 	// A stale last mark means that marks are not being added for this log.
-	if now.Sub(l.last.Time) > time.Second {
+	marks := l.index.logs[l.path]
+	if marks == nil || now.Sub(marks.last.Time) > time.Second {
 		return now
 	}
-	return l.last.Time
+	return marks.last.Time
 }
 
 // Flush writes the buffered marks to disk.
 func (m *TimeIndex) Flush() {
 	m.fileMu.Lock()
 	defer m.fileMu.Unlock()
-	fresh := map[*LogIndex][]Mark{}
+	fresh := map[*logMarks][]Mark{}
 	m.mu.Lock()
 	m.isFlushScheduled = false
 	for _, l := range m.logs {
@@ -175,7 +193,7 @@ func (m *TimeIndex) Flush() {
 	m.failing = failed != nil
 }
 
-// Close flushes the marks and deletes the index files of logs that do not exist anymore.
+// Close flushes the marks, and deletes the marks that no reader needs.
 func (m *TimeIndex) Close() {
 	m.Flush()
 	m.mu.Lock()
@@ -183,17 +201,12 @@ func (m *TimeIndex) Close() {
 	if m.timer != nil && m.timer.Stop() {
 		m.pending.Done()
 	}
+	if m.sweepTimer != nil && m.sweepTimer.Stop() {
+		m.pending.Done()
+	}
 	m.mu.Unlock()
 	m.pending.Wait()
-	// Glob fails only for a malformed pattern.
-	names, _ := filepath.Glob(filepath.Join(m.dir, "*.times"))
-	for _, name := range names {
-		data, err := os.ReadFile(name)
-		path, _, _ := bytes.Cut(data, []byte("\n"))
-		if _, gone := os.Stat(string(path)); err == nil && errors.Is(gone, os.ErrNotExist) {
-			os.Remove(name)
-		}
-	}
+	m.sweep()
 }
 
 func (m *TimeIndex) name(path string) string {
@@ -202,7 +215,7 @@ func (m *TimeIndex) name(path string) string {
 }
 
 // write appends the fresh marks to the file, which begins with the path of the log.
-func (l *LogIndex) write(fresh []Mark) error {
+func (l *logMarks) write(fresh []Mark) error {
 	name := l.index.name(l.path)
 	if l.count < 0 {
 		l.count = len(readMarks(name, l.path))

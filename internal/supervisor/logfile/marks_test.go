@@ -4,7 +4,10 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -56,5 +59,60 @@ func TestManyMarks(t *testing.T) {
 	if len(marks) > maxMarks || len(marks) < maxMarks/2 || marks[0].Offset != 0 || marks[len(marks)-1].Offset != n-1 ||
 		marks[len(marks)-100].Offset != n-100 {
 		t.Errorf("%d marks, from %+v to %+v", len(marks), marks[0], marks[len(marks)-1])
+	}
+}
+
+func TestMarksOfRemovedProcesses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir() + "/"
+		m := OpenTimeIndex(dir+"marks", slog.New(slog.DiscardHandler))
+		defer m.Close()
+		want := map[string]int{"released": 1, "discarded": 0, "shared": 2, "gone": 0, "gone-in-use": 1}
+		for name := range want {
+			m.ForLog(dir+name).Add(1, 0, time.Now(), 1)
+			if strings.HasPrefix(name, "gone") {
+				continue
+			}
+			if err := os.WriteFile(dir+name, nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		otherWriter := m.ForLog(dir + "shared")
+		m.Release(dir + "released")
+		m.Release(dir + "shared")
+		m.Release(dir + "gone")
+		m.Discard(dir + "discarded")
+		time.Sleep(2 * sweepDelay)
+		otherWriter.Add(1, 10, time.Now(), 2)
+		for name, count := range want {
+			if got := len(m.Read(dir + name)[1]); got != count {
+				t.Errorf("%s has %d marks, want %d", name, got, count)
+			}
+		}
+		if len(m.logs) != 2 {
+			t.Errorf("%d logs are in memory, want the 2 in use", len(m.logs))
+		}
+	})
+}
+
+func TestOldestUnusedLogLosesItsMarks(t *testing.T) {
+	dir := t.TempDir() + "/"
+	m := OpenTimeIndex(dir+"marks", slog.New(slog.DiscardHandler))
+	for i := range 10 {
+		path := dir + strconv.Itoa(i)
+		if err := os.WriteFile(path, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		m.ForLog(path).Add(1, 0, time.Now(), 1)
+	}
+	m.Close()
+	if err := os.Chtimes(m.name(dir+"7"), time.Time{}, time.Unix(1, 0)); err != nil {
+		t.Fatal(err)
+	}
+	m = OpenTimeIndex(m.dir, m.logger)
+	m.maxUnused = 9
+	m.Close()
+	if got := len(m.listFiles()); got != m.maxUnused || len(m.Read(dir+"7")) > 0 {
+		t.Errorf("%d logs have marks, want the newest %d", got, m.maxUnused)
 	}
 }

@@ -39,6 +39,8 @@ type server struct {
 	waiting   [][]byte
 	size      int
 	isRunning bool
+	// idleSince is when the run goroutine has last ended.
+	idleSince time.Time
 	// lost counts the messages dropped since the last recovery.
 	lost int
 	// isLosing is set from the warning about a loss until the recovery is logged.
@@ -126,7 +128,7 @@ func (s *server) nextBatch() (batch []byte, more bool) {
 	s.f.mu.Lock()
 	defer s.f.mu.Unlock()
 	if len(s.waiting) == 0 || s.f.ctx.Err() != nil {
-		s.isRunning = false
+		s.isRunning, s.idleSince = false, time.Now()
 		return nil, false
 	}
 	if s.network == "udp" {

@@ -104,6 +104,9 @@ func (k *Manager) forget(r *Run) (names []string) {
 			slices.Contains(next.spec.Protection.Runtime, name) {
 			names = append(names, name)
 		}
+		if k.runtime[name] == 0 {
+			delete(k.runtime, name)
+		}
 	}
 	return names
 }

@@ -52,6 +52,8 @@ type Dir struct {
 	// mu guards the fields below, and is never held during I/O.
 	mu     sync.Mutex
 	record Record
+	// isStored is true once a write of the record has begun.
+	isStored bool
 	// found and counter are the content of claimFile, and staged is the claim whose staged data was found.
 	found, staged sticky.Claim
 	counter       sticky.Counter
@@ -93,6 +95,7 @@ func (d *Dir) Update(change func(*Record)) error {
 func (d *Dir) update(change func(*Record)) error {
 	r := d.Record()
 	change(&r)
+	d.locked(func() { d.isStored = true })
 	if err := d.store.save(d.app, r); err != nil {
 		return err
 	}

@@ -260,3 +260,15 @@ func TestMountInsideTheDataIsRefused(t *testing.T) {
 }
 
 func inodeOf(info fs.FileInfo) uint64 { return info.Sys().(*syscall.Stat_t).Ino }
+
+func TestOnlyAppsWithoutRecordAreForgotten(t *testing.T) {
+	top := t.TempDir()
+	l := newLabIn(t, top+"/state", top)
+	for range 2 {
+		must(t, l.store.Dir("review").SetFolders(Folders{Shared: top + "/review"}))
+		if l.store.Forget("shop") || !l.store.Forget("review") || len(l.store.Apps()) != 1 {
+			t.Errorf("apps = %q, want only shop", l.store.Apps())
+		}
+		l.boot()
+	}
+}

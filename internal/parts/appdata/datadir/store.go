@@ -76,7 +76,8 @@ func Load(folder *state.Folder, node string) (*Store, error) {
 	err := folder.Load(recordsFile, &file)
 	s := &Store{state: folder, node: node, afterStep: func() {}, saved: file.Apps, dirs: map[string]*Dir{}}
 	for app, r := range file.Apps {
-		s.Dir(app).record = r
+		d := s.Dir(app)
+		d.record, d.isStored = r, true
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
@@ -99,6 +100,20 @@ func (s *Store) Dir(app string) *Dir {
 		s.dirs[app] = &Dir{store: s, app: app, home: s.state.Path(filepath.Join(state.AppDataFolder, app))}
 	}
 	return s.dirs[app]
+}
+
+// Forget drops the Dir of an app, unless the node has stored a record for it. It reports whether the Dir is gone.
+func (s *Store) Forget(app string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	isStored := false
+	if d := s.dirs[app]; d != nil {
+		d.locked(func() { isStored = d.isStored })
+	}
+	if !isStored {
+		delete(s.dirs, app)
+	}
+	return !isStored
 }
 
 func (s *Store) save(app string, r Record) error {
