@@ -22,6 +22,7 @@ jobs:
           - race
           - faults
           - nemesis
+          - steady
           - pairs
           - apps
           - stacks

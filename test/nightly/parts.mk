@@ -6,10 +6,11 @@ FIRST ?= 1
 SEED ?= 0
 NODES ?= 5
 TIME ?= 1m
+MINUTES ?= 20
 APPS ?= django node ruby php go
 RELEASES ?= f4466b3b 6b3611c5
 
-PARTS = long race sim sim-new planted fuzz faults nemesis pairs apps stacks ansible peer upgrade packages systemd platforms \
+PARTS = long race sim sim-new planted fuzz faults nemesis steady pairs apps stacks ansible peer upgrade packages systemd platforms \
 	cross-client bench vulncheck
 .PHONY: all $(PARTS)
 
@@ -47,6 +48,9 @@ faults:
 
 nemesis:
 	test/nightly/nemesis/run
+
+steady:
+	$(BUILT) python3 -B test/blackbox/conformance/steady.py $(MINUTES)
 
 pairs:
 	$(BUILT) python3 -B test/blackbox/conformance/pairs.py

@@ -9,6 +9,7 @@ import socketserver
 import ssl
 import subprocess
 import threading
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -75,16 +76,22 @@ def _serve_webhook(alerts: list[dict[str, Any]]) -> int:
     return server.server_address[1]
 
 
-def get(host: Host, path: str, token: str) -> str:
-    """Returns the body of a response from the host's port."""
+@contextlib.contextmanager
+def open_response(host: Host, path: str, token: str) -> Iterator[http.client.HTTPResponse]:
+    """Yields a successful response from the host's port."""
     context = ssl.create_default_context(cafile=next(Path(host.state).rglob("ca.crt")))
     connection = http.client.HTTPSConnection(host.name, 9001, timeout=PATIENCE * SLOW, context=context)
     with inside(LAPTOP.space), contextlib.closing(connection):
         connection.request("GET", path, headers={"Authorization": f"Bearer {token}"})
         response = connection.getresponse()
-        body = response.read().decode()
-    assert response.status == 200, f"{path} on {host} has the status {response.status}: {body}"
-    return body
+        assert response.status == 200, f"{path} on {host} has the status {response.status}: {response.read().decode()}"
+        yield response
+
+
+def get(host: Host, path: str, token: str) -> str:
+    """Returns the body of a response from the host's port."""
+    with open_response(host, path, token) as response:
+        return response.read().decode()
 
 
 def doctor(host: Host) -> list[dict[str, Any]]:
