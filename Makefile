@@ -25,8 +25,10 @@ test-system: build
 # Runs the packages in which the most goroutines share state, and the cases with a line "# race", under the race detector.
 # That needs a C compiler. The tags keep the lookups of names and users as they are in a static binary.
 RACE = -race -tags netgo,osusergo
+# These tests take minutes under the race detector because of their bulk data. Only make nightly runs them with it.
+BULK_TESTS = ^Test(BetweenFiles|Packed|LongLines|MaxRead|FileIsBounded)$$
 race: build
-	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(TEST_FLAGS) -timeout 30m -short $(addprefix ./internal/,supervisor supervisor/child \
+	CGO_ENABLED=1 $(RUN_TESTS) -- $(RACE) $(TEST_FLAGS) -timeout 30m -short -skip '$(BULK_TESTS)' $(addprefix ./internal/,supervisor supervisor/child \
 		supervisor/logfile node node/gossip history/eventlog listener ingress/proxy snapshot/... parts/appdata/... parts/deploy/appdir)
 	CGO_ENABLED=1 $(GO) build $(RACE) -o bin/race/ ./supvisors
 	SUPERVISORD=bin/race/supvisors test/blackbox/run -j 4 --retry $$(grep -rlx '# race' test/blackbox/cases)
