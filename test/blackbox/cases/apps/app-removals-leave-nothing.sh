@@ -11,7 +11,8 @@ files=$d/batch.conf
 command=sh -c 'echo out; exec sleep 1000'
 X
 form
-goroutines() { get $((port + 1)) /metrics | sed -n 's/^go_goroutines //p'; }
+# A scrape may start the checks for problems, so the least of several counts.
+goroutines() { for _ in {1..5}; do get $((port + 1)) /metrics; done | sed -n 's/^go_goroutines //p' | sort -n | head -n 1; }
 is_level() { [ "$(goroutines)" -le $((before + 4)) ]; }
 has_times() { [ "$(find "$d" -name '*.times' | wc -l)" = "$1" ]; }
 
