@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
+	"github.com/supvisors/supvisors/internal/ctl/scaffold"
 )
 
 func (u *upload) warnf(format string, args ...any) {
@@ -52,6 +53,7 @@ func (u *upload) selectAppFiles(
 		return isExcluded
 	})
 	u.warnOfEmptySubmodules(emptySubmodules)
+	u.warnings = append(u.warnings, scaffold.CheckPHPServer(u.folder, files, appFile.Content)...)
 	switch header.Gitignore {
 	case config.WarnOfIgnored:
 		u.warnOfLocalFiles(files, tree, appFile, header.Name)

@@ -51,7 +51,7 @@ type draft struct {
 	startScript string
 	// buildsOnHosts is true if prepare runs the project's build script.
 	buildsOnHosts bool
-	// needsPHPServer is true if a command needs the files for php-fpm and nginx.
+	// needsPHPServer is true if a command needs the files for php-fpm and Apache.
 	needsPHPServer bool
 	// excluded and restored hold patterns for the option exclude; those in restored lack their "!".
 	excluded, restored []string

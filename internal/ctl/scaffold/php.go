@@ -101,7 +101,7 @@ func replacePHPServer(d *draft, command string) string {
 	root = cmp.Or(strings.Trim(root, `"'`), findDocumentRoot(d.project))
 	if root == "" || !fs.ValidPath(path.Clean(root)) || !d.project.isFolder(path.Clean(root)) ||
 		regexp.MustCompile(`\bcd\s`).MatchString(before) {
-		d.addTask("Name the document root in the Procfile, as in web: heroku-php-nginx public/, and run init again.")
+		d.addTask("Name the document root in the Procfile, as in web: heroku-php-apache2 public/, and run init again.")
 		return skeletonCommand
 	}
 	d.assume("php-fpm replaces the Procfile's %s, which is made for Heroku or for development.", server)

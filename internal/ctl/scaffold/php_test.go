@@ -11,7 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 )
 
-var updatePHPExample = flag.Bool("update-php", false, "copy the files for php-fpm and nginx to examples/apps/php")
+var updatePHPExample = flag.Bool("update-php", false, "copy the files for php-fpm and Apache to examples/apps/php")
 
 func readText(t *testing.T, elements ...string) string {
 	t.Helper()
@@ -81,7 +81,7 @@ func TestPHPServerFilesAreUploadedDespiteGitignore(t *testing.T) {
 }
 
 func TestSecondInitKeepsEditedPHPServerFiles(t *testing.T) {
-	const edited, removed = phpServerFolder + "/nginx.conf", phpServerFolder + "/serve.sh"
+	const edited, removed = phpServerFolder + "/httpd.conf", phpServerFolder + "/serve.sh"
 	folder := writeProject(t, "shop", files{"public/index.php": "", "data/.keep": ""})
 	first, _ := createAndLoad(t, folder)
 	must(t, os.WriteFile(filepath.Join(folder, edited), []byte("mine"), 0o644))
@@ -115,7 +115,7 @@ func TestPHPProjectsAreDescribed(t *testing.T) {
 	for want, content := range map[string]files{
 		"Symfony are untested":             {"composer.json": composer, "symfony.lock": ""},
 		"the hosts do not run Composer":    {"composer.json": composer, "vendor/autoload.php": ""},
-		"Move the rewrites":                {"index.php": "", ".htaccess": "RewriteRule ^(.*)$ index.php?url=$1 [L]"},
+		"to a .user.ini":                   {"index.php": "", ".htaccess": "php_value memory_limit 1G"},
 		"Move the settings of site.conf":   {"index.php": "", "Procfile": "web: heroku-php-nginx -C site.conf"},
 		"wp-content/uploads/":              {"index.php": "", "wp-content/index.php": ""},
 		"secret set shop APP_KEY":          {"index.php": "", "artisan": "", ".env": "APP_KEY=\nA=1"},

@@ -16,4 +16,9 @@ hidden() {
 		[[ $got != *private* ]] || wrong "$path shows its content"
 	done
 }
+# denied PATH...: an .htaccess refuses these paths.
+denied() {
+	local path
+	for path; do expect "$path" ' 403' ask 1 "$path"; done
+}
 logged() { sv 1 logs -n 200 shop | grep -q "$1"; }

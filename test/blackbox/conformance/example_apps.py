@@ -213,7 +213,7 @@ class PHP(App):
     fault = ("public/index.php", f'<?php throw new Exception("{FAULT}");')
 
     def set_up(self) -> None:
-        require("/usr/sbin/nginx")
+        require("/usr/sbin/apache2")
         require("/usr/sbin/php-fpm*")
 
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs one replica of a PHP app: php-fpm, and an nginx on $PORT. The argument is the document root.
+# Runs one replica of a PHP app: php-fpm, and Apache on $PORT. The argument is the document root.
 # supervisorctl init has written the files of this folder. You may edit them.
 set -euo pipefail
 
@@ -29,16 +29,15 @@ find_fpm() {
 
 missing=()
 fpm=$(find_fpm) || missing+=(php-fpm)
-nginx=$(find_program nginx) || missing+=(nginx)
-[ ${#missing[@]} = 0 ] ||
-	fail "This host lacks ${missing[*]}. On Debian and Ubuntu, run: apt install ${missing[*]/nginx/nginx-light}"
+apache=$(find_program apache2 httpd) || missing+=(apache2-bin)
+find / -maxdepth 0 -xtype d &>/dev/null || missing+=(findutils)
+[ -e /etc/mime.types ] || missing+=(media-types)
+[ ${#missing[@]} = 0 ] || fail "This host lacks ${missing[*]}. On Debian and Ubuntu, run: apt install ${missing[*]}"
 
 here=$(cd "$(dirname "$0")" && pwd -P)
 app=$(dirname "$here")
 root=$(cd "${1:?name the document root, such as public}" && pwd -P)
 [[ $root/ == "$app"/* ]] || fail "The document root $1 is shared, so its scripts would not run. Share only its data folders."
-layout=public
-[ "$root" != "$app" ] || layout=project
 
 # The replicas of a host share sessions and temporary files, which outlive deploys. Each replica has a folder for the rest.
 export SUPVISORS_PHP_STATE=$HOME/.supvisors-php/${SUPERVISOR_GROUP_NAME:-app}
@@ -46,94 +45,53 @@ run=$SUPVISORS_PHP_STATE/${PORT:?set port=auto}
 rm -rf "$run"
 (umask 077 && mkdir -p "$run" "$SUPVISORS_PHP_STATE"/{sessions,tmp})
 find "$SUPVISORS_PHP_STATE/tmp" -type f -mtime +10 -delete 2>/dev/null || true
-cd "$run" # The path of a socket must be short, so both servers use a relative one.
+cd "$run"
+touch empty.txt
+socket=$run/php-fpm.sock
+[ ! -d /proc/self/cwd ] || socket=/proc/self/cwd/php-fpm.sock # The path of a socket must be short.
 
-cp "$here/nginx.conf" .
-cat >replica.conf <<-X
-	root "$root";
-	set \$root "$root";
-	set \$layout $layout;
-X
-printf '"~^\\Q%s/\\E" 0;\n' "$app" >version.map
-nginx_options=(-p "$run/" -c nginx.conf)
-[ $EUID != 0 ] || nginx_options+=(-g 'user root root;')
+command=("$apache" -D FOREGROUND -d "$app" -f "$here/httpd.conf")
+[ "$root" != "$app" ] || command+=(-D ROOT_IS_PROJECT)
+! grep -Eiqs '^\s*ErrorDocument\s+404\s' "$root/.htaccess" || command+=(-D OWN_404_PAGE)
+for modules in "${apache%/*}"/../{lib/apache2/modules,lib{64,}/httpd/modules,lib{,exec}/apache2,modules}; do
+	[ ! -d "$modules" ] || break
+done
+for name in mpm_event unixd version access_compat alias auth_{basic,digest} authn_{core,file} authz_{core,groupfile,host,user} \
+	deflate dir env expires filter headers log_debug macro mime negotiation proxy proxy_fcgi remoteip rewrite sed setenvif; do
+	# A module without a file is built in.
+	[ ! -e "$modules/mod_$name.so" ] || command+=(-C "LoadModule ${name}_module $modules/mod_$name.so")
+done
+# Apache does not serve with root's privileges. A user namespace drops them, and keeps the app's files readable.
+if [ $EUID = 0 ]; then
+	unshare --user true || fail "Apache does not run as root. Set another user in the app file."
+	command=(unshare --user "${command[@]}")
+fi
 
-# find_links TEST... prints the links below the document root that pass the test. Each shared path is a link.
-find_links() { find "$root" -type l -exec test "$@" {} \; -print || true; }
-
-# find_htaccess_folders prints parents before their children. Shared folders may be huge, so it reads only their top.
-find_htaccess_folders() {
-	{
-		find "$root" -name .htaccess ! -path '*[[:cntrl:]]*' || true
-		find_links -d | while IFS= read -r link; do
-			find -H "$link" -maxdepth 3 -name .htaccess ! -path '*[[:cntrl:]]*' || true
-		done
-	} | sed 's|/\.htaccess$||' | LC_ALL=C sort -u
-}
-
-# find_bare_scripts prints the scripts without an extension, whose source nginx would serve like any other file.
-find_bare_scripts() {
-	local file start
-	{ find "$root"/* \( -name vendor -o -name node_modules -o -name '*[[:cntrl:]"\\]*' \) -prune -o \
-		-type f ! -name '*.*' -print || true; } | while IFS= read -r file; do
-			LC_ALL=C read -r -n 2 start <"$file" || continue
-			[[ $start != '#!' && $start != '<?' ]] || echo "$file"
-		done
-}
-
-# translate FOLDER prints the access rules of the .htaccess in the standard input, each after its rank.
-translate() { FOLDER=${1#"$root"} LC_ALL=C awk -f "$here/htaccess.awk"; }
-
-deny_file() { echo "3 if (\$file ~ \"^\\Q${1#"$root"}\\E\$\") { set \$is_denied 1; }"; }
-
-# write_rules sorts the rules in the standard input by their rank, and keeps their order within a rank.
-write_rules() {
-	{
-		echo "set \$is_denied 0;"
-		LC_ALL=C sort -s -k1,1n | cut -b3-
-		echo "set \$redirect_status 200;"
-	} >rules.conf
-}
-
-# list_rules prints the access rules of all folders. A rule that nginx rejects closes its folder, and not the site.
-list_rules() {
-	local folder rules
-	find_htaccess_folders | while IFS= read -r folder; do
-		if ! rules=$(translate "$folder" <"$folder/.htaccess") || ! are_valid "$rules"; then
-			echo "The rules of $folder/.htaccess cannot be used, so its folder is closed." >&2
-			rules=$(translate "$folder" <<<'RewriteRule ^ - [F]')
-		fi
-		echo "$rules"
-	done
-	[ $layout = public ] || find_bare_scripts | while IFS= read -r script; do
-		deny_file "$script"
-	done
-	# In the project's own folder, a single shared file is a database or holds settings.
-	[ $layout = public ] || find_links ! -d | while IFS= read -r link; do
-		[[ $(readlink -f "$link") == "$app"/* ]] || deny_file "$link"
+# quote TEXT prints a regular expression that matches the text.
+quote() {
+	local LC_ALL=C i
+	for ((i = 0; i < ${#1}; i++)); do
+		if [[ ${1:i:1} == [[:alnum:]/] ]]; then printf %s "${1:i:1}"; else printf '\\x%02x' "'${1:i:1}"; fi
 	done
 }
 
-are_valid() {
-	write_rules <<<"$1"
-	echo 'listen unix:test.sock;' >listen.conf
-	"$nginx" "${nginx_options[@]}" -t -q >&2
-}
+# A path is shared if it is a link that leads out of the version's folder. The first alternative matches nothing.
+shared='(?!)'
+while IFS= read -r -d '' link; do
+	shared+="|$(quote "${link#"$root"}")"
+done < <(find -L "$root" -xtype l -exec bash -c '[[ $(readlink -m "$1")/ != "$2"/* ]]' - {} "$app" \; -prune -print0)
 
-rules=$(list_rules)
-write_rules <<<"$rules"
-echo "listen 127.0.0.1:$PORT;" >listen.conf
-
-# stop ends nginx, and then php-fpm. With SIGQUIT, each first finishes its requests.
+# stop ends Apache, and then php-fpm. With these signals, each first finishes its requests.
 # shellcheck disable=SC2317 # The trap calls it.
 stop() {
 	trap '' TERM INT QUIT
-	for pid in $nginx_pid $fpm_pid; do
-		! kill -QUIT "$pid" 2>/dev/null || wait "$pid" || true
-	done
+	local signal=WINCH
+	[ -s httpd.pid ] || signal=TERM # Apache ignores SIGWINCH while it starts.
+	! kill -"$signal" "$apache_pid" 2>/dev/null || wait "$apache_pid" || true
+	! kill -QUIT "$fpm_pid" 2>/dev/null || wait "$fpm_pid" || true
 	rm -rf "$run"
 }
-nginx_pid='' fpm_pid=''
+apache_pid='' fpm_pid=''
 trap stop EXIT
 trap 'exit 0' TERM INT QUIT
 
@@ -144,9 +102,11 @@ until [ -s php-fpm.pid ]; do
 	kill -0 $fpm_pid 2>/dev/null || fail "php-fpm did not start."
 	sleep 0.05
 done
-"$nginx" "${nginx_options[@]}" &
-nginx_pid=$!
+# Apache would log the directives for mod_php and for folder listings at every request.
+SERVE_ROOT=$root SERVE_ROOT_PATTERN=$(quote "$root") SERVE_SHARED_PATTERN=$shared SERVE_RUN=$run SERVE_SOCKET=$socket \
+TMPDIR=$run "${command[@]}" 2> >(grep --line-buffered -aEiv 'Unknown directive (php_|Index)|Command line:' >&2) &
+apache_pid=$!
 
 wait -n || true
 kill -0 $fpm_pid 2>/dev/null || fail "php-fpm has exited."
-fail "nginx has exited."
+fail "Apache has exited."

@@ -2,7 +2,7 @@
 # A Laravel project with SQLite deploys with the file that init writes, and keeps its database. The stand-in for artisan
 # refuses a missing database file, as Laravel 8 does. init-laravel.sh runs the real framework.
 # shellcheck disable=SC2016 # The quoted text is PHP.
-# needs: root curl ip ss unshare php /usr/sbin/nginx
+# needs: root curl ip ss unshare php /usr/sbin/apache2
 cases=$(realpath "$(dirname "$0")/..")
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"

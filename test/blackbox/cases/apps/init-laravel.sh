@@ -2,7 +2,7 @@
 # A project with the layout of "laravel new" runs every command that init writes for Laravel, and keeps its database,
 # uploads and sessions in a deploy. Composer installs a local package that loads the framework from Debian. "make nightly" runs this.
 # shellcheck disable=SC2016 # The quoted text is PHP.
-# needs: root curl ip ss unshare php /usr/sbin/nginx composer npm
+# needs: root curl ip ss unshare php /usr/sbin/apache2 composer npm
 # weight: 3
 cases=$(realpath "$(dirname "$0")/..")
 . "$(dirname "$0")/../lib.bash"

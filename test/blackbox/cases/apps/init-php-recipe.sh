@@ -2,7 +2,7 @@
 # With the files that init writes, a PHP project serves its assets and scripts, takes uploads, knows its visitors and
 # secrets, logs its errors, and keeps its sessions in a deploy. Scripts in shared folders neither run nor show.
 # shellcheck disable=SC2016 # The quoted text is PHP.
-# needs: root curl ip ss unshare php /usr/sbin/nginx openssl
+# needs: root curl ip ss unshare php /usr/sbin/apache2 openssl
 # weight: 3
 cases=$(realpath "$(dirname "$0")/..")
 . "$(dirname "$0")/../lib.bash"
@@ -45,12 +45,14 @@ launch shop
 expect "the front page" '^front 200' tls 1 /
 show='/api.php?show=HTTPS,SERVER_PORT,REMOTE_ADDR'
 expect "a visitor with HTTPS" '^on 443 127.0.0.7 200' tls 1 "$show" --interface 127.0.0.7
+expect "a redirect with HTTPS" "^301 https://$shop/admin/" tls 1 /admin -w '%{http_code} %header{location}'
+expect "a token" '^Bearer a https 200' tls 1 '/api.php?show=HTTP_AUTHORIZATION,REQUEST_SCHEME' -H 'Authorization: Bearer a'
 host=plain.example.test
 expect "a visitor's own headers" '^none 80 127.0.0.1 200' ask 1 "$show" -H 'X-Forwarded-For: 192.0.2.1' -H 'X-Forwarded-Proto: https'
 expect "a style sheet" '^body\{\} +text/css' ask 1 /app.css -w ' %{content_type}'
 expect "a module" ' text/javascript' ask 1 /app.mjs -w ' %{content_type}'
 expect "PATH_INFO" '^/api.php /a b/c.php 200' ask 1 '/api.php/a%20b/c.php?show=SCRIPT_NAME,PATH_INFO'
-expect "a folder" '^/admin/\?a=1' ask 1 '/admin?a=1' -o /dev/null -w '%header{location}'
+expect "a folder" "^http://$host/admin/\?a=1" ask 1 '/admin?a=1' -o /dev/null -w '%header{location}'
 expect "the script of a folder" '^ran 200' ask 1 /admin/ -X PUT
 expect "the page of a folder" '^manual +200' ask 1 /manual/
 expect "a route of the API" '^ran 200' ask 1 /api/users/7
@@ -65,9 +67,10 @@ await "the log lacks the error" logged 'the cause'
 
 head -c 30000000 /dev/zero >photo.jpg
 expect "an upload of 30 MB" '^stored 200' ask 1 /api.php -F f=@photo.jpg
+expect "a chunked upload" '^stored 200' ask 1 /api.php -F f=@photo.jpg -H 'Transfer-Encoding: chunked'
 expect "an uploaded script" '^stored 200' ask 1 /api.php -F f=@shop/lib/tool.php
 hidden /uploads/tool.php /uploads/tool.php/a /media/seed.php /old.php.bak /old.PHP
-expect "an upload as a script" '^front 200' ask 1 /uploads/photo.jpg/a.php
+expect "an upload as a script" ' 404' ask 1 /uploads/photo.jpg/a.php
 expect "a new session" '^visit 1 200' ask 1 '/api.php?count' -c jar
 
 put public/index.php '<?php echo "second";'
