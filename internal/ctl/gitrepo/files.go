@@ -18,6 +18,8 @@ import (
 // Files describes the files of a folder as Git sees them.
 type Files struct {
 	*gitignore.Tree
+	// Tracked has the paths in Git's index.
+	Tracked []string
 	// EmptySubmodules has the paths of the submodules that are not checked out.
 	EmptySubmodules []string
 	// GitErr is the first failure of Git. The Tree then judges the remaining files by the ignore files alone.
@@ -126,6 +128,7 @@ func (r *repository) readListedPaths(ctx context.Context) error {
 	for _, record := range tracked {
 		_, name, _ := strings.Cut(record, "\t")
 		add(name, strings.HasPrefix(record, submoduleMode))
+		r.files.Tracked = append(r.files.Tracked, path.Join(r.prefix, name))
 	}
 	for _, record := range untracked {
 		add(strings.CutSuffix(record, "/")) // Only a nested repository has a final slash.

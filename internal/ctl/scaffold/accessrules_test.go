@@ -27,11 +27,6 @@ func TestPHPLayouts(t *testing.T) {
 			uploaded: files{"index.html": "", "contact.php": "", "Procfile": "web: heroku-php-apache2"},
 			has:      []string{"serve.sh .\n"},
 		},
-		"Drupal": {
-			uploaded: files{"web/index.php": "", "web/sites/default/default.settings.php": ""},
-			shared:   []string{"web/sites/default/files/"},
-			says:     "Commit web/sites/default/settings.php",
-		},
 		"script in a built site": {
 			uploaded: files{
 				"package.json":       `{"scripts": {"build": "vite build"}, "devDependencies": {"vite": "7"}}`,

@@ -15,6 +15,16 @@ var (
 	DependencyFolders = []string{"node_modules", "vendor", "venv", ".venv"}
 )
 
+// IsGeneratedFolder reports whether folders with this name hold only dependencies, or what a build tool has written.
+func IsGeneratedFolder(name string) bool {
+	names := []string{"build", "builds", "dist", "out", "target", "_site", "__pycache__", ".next", ".nuxt", ".output", ".svelte-kit"}
+	return slices.Contains(names, name) || slices.Contains(DependencyFolders, name) || isToolCache(name)
+}
+
+func isToolCache(name string) bool {
+	return strings.HasPrefix(name, ".") && strings.HasSuffix(name, "cache")
+}
+
 // restoreBuildResults brings back the files that the commands run, and that Git ignores. Other ignored files that a
 // command names may hold passwords or data, so the user decides about those.
 func (d *draft) restoreBuildResults() {

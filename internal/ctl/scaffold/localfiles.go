@@ -1,22 +1,18 @@
 package scaffold
 
 import (
-	"fmt"
-	"io/fs"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 )
 
 // maxSharedPaths is the limit of the option shared.
 const maxSharedPaths = 100
-
-// dataFolders lists the folders in which apps usually write their data.
-var dataFolders = []string{"data", "instance", "storage", "uploads", "public/uploads"}
 
 // unsharableName matches the paths that the syntax of the option shared cannot express.
 var unsharableName = sync.OnceValue(func() *regexp.Regexp {
@@ -31,10 +27,13 @@ var dependencyFiles = []string{
 // multiProcessStacks lists the stacks whose apps are built to run several processes on the same data.
 var multiProcessStacks = []string{"Django", "Rails", "Flask", "FastAPI", "PHP"}
 
-// protectLocalFiles keeps passwords and databases out of the upload, and keeps the hosts' data across deploys. The
-// patterns do not depend on .gitignore, and also cover files that the user creates later.
+// protectLocalFiles keeps passwords and local databases out of the upload, whatever .gitignore says, and keeps the
+// hosts' data across deploys.
 func (d *draft) protectLocalFiles() {
 	found := d.project.survey
+	d.shareData()
+	d.excludeDatabases()
+	d.excluded = slices.DeleteFunc(d.excluded, d.project.excludesTrackedFile)
 	for _, folder := range found.virtualEnvs {
 		d.exclude(makePattern(folder))
 	}
@@ -47,18 +46,7 @@ func (d *draft) protectLocalFiles() {
 		d.addTask("Check that the values in %s are those for production.", name)
 		d.nameOmittedVariables(name)
 	}
-	// The patterns with a hyphen match SQLite's -wal, -shm and -journal files.
-	for _, extension := range databaseExtensions {
-		d.exclude("*"+extension, "*"+extension+"-*")
-	}
-	for _, name := range found.databases {
-		if !isDatabaseName(name) {
-			pattern := makePattern(name)
-			d.exclude(pattern, pattern+"-wal", pattern+"-shm", pattern+"-journal")
-		}
-	}
-	d.shareData(found.listDatabases())
-	d.isSticky = len(d.shared) > 0 || found.hasSQLiteInCode || d.project.mentions(`(?i)sqlite`, dependencyFiles...)
+	d.isSticky = len(d.shared) > 0 || found.usesSQLite || d.project.mentions(`(?i)sqlite`, dependencyFiles...)
 	if d.isSticky {
 		d.assume("The app may keep data on its host, so it runs on one host. To spread it, set sticky=false.")
 	}
@@ -100,61 +88,50 @@ func listVariables(text string) (names []string) {
 	return names
 }
 
-func (d *draft) shareData(databases []string) {
-	// A static site writes nothing. Its folder data/, which Hugo creates empty, is for sources.
-	runsCommands := slices.ContainsFunc(d.programs, func(p program) bool { return p.static == "" })
-	for _, folder := range dataFolders {
-		// Python's usual .gitignore lists Flask's instance/, which Django never uses.
-		isUnused := folder == "instance" && !d.project.isFolder(folder) && d.project.mentions("DJANGO", "manage.py")
-		if runsCommands && !isUnused && isDataFolder(d.project, folder, databases) {
-			d.share(folder + "/")
+// excludeDatabases leaves out the databases that Git does not track, and those that a local run may create in a shared
+// path. A pattern for the whole project would also drop a database that is committed later.
+func (d *draft) excludeDatabases() {
+	p := d.project
+	for _, name := range slices.Concat(d.shared, p.survey.databases) {
+		switch pattern := makePattern(name); {
+		case slices.Contains(p.git.Tracked, name):
+		case !strings.HasSuffix(name, "/"):
+			d.exclude(pattern, pattern+"-wal", pattern+"-shm", pattern+"-journal")
+			d.assume("Databases that Git does not track are not uploaded, so they start empty on the hosts.")
+		case !ignoresContents(p, path.Clean(name)):
+			d.exclude(pattern+"**/*.db", pattern+"**/*.db-*", pattern+"**/*.sqlite*")
 		}
-	}
-	if runsCommands {
-		d.shareWrittenFolders(".")
-		d.shareIgnoredUploads()
-	}
-	for _, name := range databases {
-		d.share(name)
-	}
-	if len(d.shared) > maxSharedPaths {
-		d.project.fail(fmt.Errorf("the project has more than %d databases, the limit of the option shared: "+
-			"move them into the folder data/, and run init again", maxSharedPaths))
-	}
-	if len(d.shared) == 0 && d.isPlainPHP() {
-		d.addTask("Check where the app writes its settings, uploads and other data, and list those paths in shared. " +
-			"init found none, and each deploy starts without the files that shared does not list.")
-		return
-	}
-	if len(d.shared) == 0 {
-		d.assume("No data was found. If the app writes any in its folder, " +
-			"list the paths in shared, so that they outlive deploys.")
-		return
-	}
-	d.assume("These shared paths outlive deploys. Add any others in which the app keeps data: %s",
-		strings.Join(d.shared, ", "))
-	if len(databases) > 0 {
-		d.assume("The hosts start with empty databases. Local database files are not uploaded.")
 	}
 }
 
-// isDataFolder reports whether a folder is meant for data, and has no code. Later deploys do not update a shared folder.
-func isDataFolder(p *project, folder string, databases []string) bool {
-	if p.isFile(folder) || !p.isFolder(path.Dir(folder)) || p.git.FindIgnored(path.Dir(folder)+"/any", false) != "" {
-		return false
-	}
-	entries, _ := fs.ReadDir(p.files, folder) // The app may create the folder when it starts.
-	for _, entry := range entries {
-		name := folder + "/" + entry.Name()
-		isDatabase := slices.ContainsFunc(databases, func(db string) bool { return strings.HasPrefix(name+"-", db+"-") })
-		// Files such as .gitkeep, .htaccess and web.config only keep the folder in Git, or close it to visitors.
-		isPlaceholder := strings.HasPrefix(entry.Name(), ".") || entry.Name() == "web.config"
-		if !isDatabase && !isPlaceholder && p.git.FindIgnored(name, entry.IsDir()) == "" {
-			return false
+// excludesTrackedFile reports whether a pattern would leave out a file that Git tracks, other than a placeholder.
+func (p *project) excludesTrackedFile(pattern string) bool {
+	parsed, _ := gitignore.Parse([]string{pattern}) // Create reports an invalid pattern.
+	return slices.ContainsFunc(p.git.Tracked, func(file string) bool {
+		for name := file; name != "."; name = path.Dir(name) {
+			if parsed.Match(name, name != file) {
+				return !isPlaceholder(p, file)
+			}
 		}
+		return false
+	})
+}
+
+// shareData adds to the paths that the stacks have shared. It follows only conventions, because the daemon observes
+// what else the app writes.
+func (d *draft) shareData() {
+	// A static site writes nothing. Its folder data/, which Hugo creates empty, is for sources.
+	if slices.ContainsFunc(d.programs, func(p program) bool { return p.static == "" }) {
+		d.shareFolders(".")
 	}
-	hasDatabase := slices.ContainsFunc(databases, func(db string) bool { return path.Dir(db) == folder })
-	return hasDatabase || p.isFolder(folder) || p.git.FindIgnored(folder+"/any", false) != ""
+	for _, name := range d.project.survey.namedDatabases {
+		d.share(name)
+	}
+	d.shared = d.shared[:min(len(d.shared), maxSharedPaths)]
+	if len(d.shared) > 0 {
+		d.assume("These shared paths outlive deploys, and only the first deploy fills them: %s", strings.Join(d.shared, ", "))
+	}
+	d.assume("If the app writes files outside shared, the next deploy is refused, and prints the line to add.")
 }
 
 // isShared reports whether a shared folder contains a file, or a folder with a final slash.
@@ -164,14 +141,10 @@ func (d *draft) isShared(name string) bool {
 	})
 }
 
-// share adds a file, or a folder with a final slash, to the option shared, unless a shared folder contains it.
+// share adds a file, or a folder with a final slash, to the option shared, if that is necessary and possible.
 func (d *draft) share(name string) {
-	if d.isShared(name) {
+	if d.isShared(name) || unsharableName().MatchString(name) {
 		return
-	}
-	if unsharableName().MatchString(name) {
-		d.project.fail(fmt.Errorf("the option shared cannot list the database %q: "+
-			"give it a name without punctuation, and run init again", name))
 	}
 	if strings.HasSuffix(name, "/") {
 		d.shared = slices.DeleteFunc(d.shared, func(other string) bool { return strings.HasPrefix(other, name) })

@@ -50,15 +50,6 @@ func configurePHP(d *draft) {
 	if p.has("artisan") {
 		configureLaravel(d)
 	}
-	if p.isFolder("wp-content") {
-		d.share("wp-content/uploads/")
-	}
-	if site := path.Join(findDocumentRoot(p), "sites/default"); p.has(site + "/*settings.php") { // This is Drupal.
-		d.share(site + "/files/")
-		if settings := site + "/settings.php"; !p.has(settings) || p.git.FindIgnored(settings, false) != "" {
-			d.addTask("Commit %s, or add it to shared. Otherwise each deploy starts without that file.", settings)
-		}
-	}
 }
 
 // findDocumentRoot returns the folder that visitors may see, or "".

@@ -117,7 +117,6 @@ func TestPHPProjectsAreDescribed(t *testing.T) {
 		"the hosts do not run Composer":    {"composer.json": composer, "vendor/autoload.php": ""},
 		"to a .user.ini":                   {"index.php": "", ".htaccess": "php_value memory_limit 1G"},
 		"Move the settings of site.conf":   {"index.php": "", "Procfile": "web: heroku-php-nginx -C site.conf"},
-		"wp-content/uploads/":              {"index.php": "", "wp-content/index.php": ""},
 		"secret set shop APP_KEY":          {"index.php": "", "artisan": "", ".env": "APP_KEY=\nA=1"},
 		"Do not import APP_DEBUG=true":     {"index.php": "", "artisan": "", ".env": "APP_DEBUG=true"},
 		"touch database/database.sqlite &": {"index.php": "", "artisan": "", "database/.gitignore": ""},

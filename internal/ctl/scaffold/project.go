@@ -12,7 +12,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/supvisors/supvisors/internal/archive/gitignore"
 	"github.com/supvisors/supvisors/internal/ctl/gitrepo"
 )
 
@@ -25,7 +24,7 @@ type project struct {
 	// name is the last element of the folder's absolute path.
 	name  string
 	files fs.FS
-	git   *gitignore.Tree
+	git   gitrepo.Files
 	// survey is the result of the one walk through the whole folder.
 	survey *survey
 	// err is the first problem that prevents a correct app file.
@@ -44,7 +43,7 @@ func openProject(ctx context.Context, folder string) (*project, error) {
 		folder: folder,
 		name:   filepath.Base(absolute),
 		files:  os.DirFS(folder),
-		git:    gitrepo.ListFiles(ctx, folder).Tree, // If Git fails, deploy says so.
+		git:    gitrepo.ListFiles(ctx, folder), // If Git fails, deploy says so.
 	}
 	p.survey = surveyFiles(p)
 	return p, nil

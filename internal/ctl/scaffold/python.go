@@ -154,8 +154,8 @@ func configureDjango(d *draft) {
 	if media := p.search(`^MEDIA_ROOT\s*=.*BASE_DIR[\s,/]+["'](\w[\w/-]*)["']\)*[ \t]*(?:#.*)?$`, settings...); media != "" {
 		d.share(path.Clean(media) + "/")
 	}
-	if name := p.search(`^[^#\n]*\bNAME\b.*BASE_DIR[\s,/]+["'](db\.sqlite3)["']`, settings...); name != "" {
-		d.share(name) // This is the database of Django's project template.
+	if name := p.search(`^[^#\n]*\bNAME\b.*BASE_DIR[\s,/]+["'](\w[\w-]*\.(?:db|sqlite3?))["']`, settings...); name != "" {
+		d.share(name)
 	}
 	if p.mentions(`^DEBUG\s*=\s*True`, settings...) {
 		d.addTask("Make sure that Django's DEBUG is off on the hosts, because its error pages show the settings.")

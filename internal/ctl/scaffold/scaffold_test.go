@@ -130,9 +130,9 @@ var projects = map[string]projectTest{
 		uploaded: files{"db/schema.sql": "", "data/words.txt": "", "config.sqlite.js": ""},
 		local: files{
 			"db/100% a.db": "", "db/100% a.db-wal": "", "data/my store": sqliteMagic, "data/my store-wal": "",
-			"storage/dev.sqlite": "", "tests/a.db": "", "Thumbs.db": "", ".env.production": "DB=sqlite:///live.db",
+			"storage/dev.sqlite": "", "tests/a.db": "", ".env.production": "DB=sqlite:///live.db",
 		},
-		shared: []string{"storage/", "data/my store", "db/100% a.db", "live.db"},
+		shared: []string{"storage/", "live.db"},
 	},
 	"Django": {
 		uploaded: files{
@@ -196,7 +196,6 @@ var projects = map[string]projectTest{
 		local:    files{"feed.db": ""},
 		has:      []string{`GIN_MODE="release"`},
 		says:     "runs on one host",
-		shared:   []string{"feed.db"},
 	},
 	"Rails": {
 		uploaded: files{
@@ -224,7 +223,7 @@ var projects = map[string]projectTest{
 	},
 	"Flask with an ignored instance folder": {
 		uploaded: files{"app.py": "join(app.instance_path, 'flaskr.sqlite')", ".gitignore": "instance/\ndb.sqlite3\n"},
-		says:     "Add any others",
+		says:     "outlive deploys",
 		shared:   []string{"instance/"},
 	},
 	"PHP with an empty data folder": {
@@ -384,7 +383,6 @@ func TestBadProjectGetsNoFile(t *testing.T) {
 		"Procfile:1: the line is not UTF":  {"Procfile": "\xff\xfew\x00"},
 		"both become the program a-b":      {"Procfile": "a.b: x\na-b: y"},
 		"package.json: ":                   {"package.json": "{"},
-		"cannot list the database":         {"a,b.db": ""},
 	} {
 		folder := writeProject(t, "shop", content)
 		if _, err := Create(t.Context(), Options{Folder: folder}); err == nil || !strings.Contains(err.Error(), want) {

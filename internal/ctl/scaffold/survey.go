@@ -41,10 +41,10 @@ type survey struct {
 	// files omits dependencies and caches.
 	files                            []string
 	envFiles, virtualEnvs, databases []string
-	// namedDatabases holds the paths that the settings give in full. A fresh checkout lacks those files.
+	// namedDatabases holds the paths that a framework's settings give in full. A fresh checkout lacks those files.
 	namedDatabases []string
-	// hasSQLiteInCode is true if the code seems to open a database, wherever that may lie.
-	hasSQLiteInCode bool
+	// usesSQLite is true if the app seems to open a database, wherever that may lie.
+	usesSQLite bool
 }
 
 func surveyFiles(p *project) *survey {
@@ -58,8 +58,7 @@ func surveyFiles(p *project) *survey {
 		case p.isFile(name + "/pyvenv.cfg"):
 			s.virtualEnvs = append(s.virtualEnvs, name)
 			return fs.SkipDir
-		case entry.Name() == ".git" || slices.Contains(DependencyFolders, entry.Name()) ||
-			strings.HasPrefix(entry.Name(), ".") && strings.HasSuffix(entry.Name(), "cache"):
+		case entry.Name() == ".git" || slices.Contains(DependencyFolders, entry.Name()) || isToolCache(entry.Name()):
 			return fs.SkipDir
 		}
 		return nil
@@ -90,12 +89,13 @@ func (s *survey) addFile(p *project, name string) {
 	case slices.Contains([]string{procfileName, ".gitignore", "config/database.yml", prismaSchema}, name):
 		s.addNamedDatabases(p, name)
 	case slices.Contains(sourceExtensions, path.Ext(name)):
-		if !s.hasSQLiteInCode && !testPath().MatchString(name) {
+		if !s.usesSQLite && !testPath().MatchString(name) {
 			text, _ := p.readHead(name, maxFileBytes) // An unreadable file gives no hints.
-			s.hasSQLiteInCode = sqliteInCode().MatchString(text)
+			s.usesSQLite = sqliteInCode().MatchString(text)
 		}
 	case isDatabaseName(name) || p.startsWith(name, sqliteMagic):
 		s.databases = append(s.databases, name)
+		s.usesSQLite = s.usesSQLite || !testPath().MatchString(name) && path.Base(name) != ".coverage"
 	}
 }
 
@@ -112,27 +112,18 @@ func (s *survey) addNamedDatabases(p *project, file string) {
 		if isModule || isInAnyFolder || !fs.ValidPath(name) || !isDatabaseName(name) || p.isFolder(name) {
 			continue
 		}
-		// Before version 7, Prisma's schema has the URL, whose path is relative to the schema.
-		if strings.Contains(match[0], "file:") && p.mentions(`^\s*url\s*=`, prismaSchema) {
-			name = path.Join(path.Dir(prismaSchema), name)
-		}
-		s.namedDatabases = appendNew(s.namedDatabases, name)
-	}
-}
-
-// listDatabases returns the databases that the app may write on the hosts.
-func (s *survey) listDatabases() []string {
-	found := slices.DeleteFunc(slices.Clone(s.databases), func(name string) bool {
-		return testPath().MatchString(name) || path.Base(name) == ".coverage"
-	})
-	all := slices.Clone(found)
-	for _, name := range s.namedDatabases {
-		// A setting may be relative to another folder, so an existing file takes precedence.
-		if !slices.ContainsFunc(found, func(file string) bool { return strings.HasSuffix("/"+file, "/"+name) }) {
-			all = append(all, name)
+		s.usesSQLite = true
+		switch {
+		case strings.Contains(match[0], "file:") && p.isFile(prismaSchema):
+			// Before version 7, Prisma's schema has the URL, whose path is relative to the schema.
+			if p.mentions(`^\s*url\s*=`, prismaSchema) {
+				name = path.Join(path.Dir(prismaSchema), name)
+			}
+			s.namedDatabases = appendNew(s.namedDatabases, name)
+		case file == "config/database.yml", isEnvFile(file) && !slices.Contains(p.git.Tracked, name):
+			s.namedDatabases = appendNew(s.namedDatabases, name)
 		}
 	}
-	return all
 }
 
 func isEnvFile(name string) bool {

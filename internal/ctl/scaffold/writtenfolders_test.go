@@ -6,11 +6,11 @@ func TestFoldersWithIgnoredContentsAreShared(t *testing.T) {
 	checkProjects(t, map[string]projectTest{
 		"placeholder": {
 			uploaded: files{"index.php": "", ".gitignore": "content/*\n!content/.keep", "content/.keep": ""},
-			says:     "Git ignores new files in content/",
+			says:     "only the first deploy fills them: content/",
 			shared:   []string{"content/"},
 		},
 		"nested rules": {
-			uploaded: files{"index.php": "", "data/index.html": "", "data/users/.gitignore": "*/", "data/terms.html": ""},
+			uploaded: files{"index.php": "", "data/index.html": "", "data/users/.gitignore": "*/", "data/terms.example.html": ""},
 			shared:   []string{"data/"},
 		},
 		"settings with defaults, plugins and fixtures": {
@@ -18,14 +18,12 @@ func TestFoldersWithIgnoredContentsAreShared(t *testing.T) {
 				"index.php": "", "conf/defaults.php": "", "lib/plugins/.keep": "", "engine/a.php": "", "cache/.keep": "",
 				".gitignore": "/conf/*\n/lib/plugins/*\n/engine/*\n/cache/*\n!defaults.php\n!a.php\n!.keep",
 			},
-			local:  files{"lib/auth/_test/a.sqlite3": ""},
-			says:   "such as conf/defaults.php",
-			shared: []string{"conf/"},
+			local: files{"lib/auth/_test/a.sqlite3": ""},
 		},
 		"uploads among assets": {
 			uploaded: files{
-				"package.json": "{}", "server.js": "", "public/a.css": "", "public/photos/.keep": "", "config/.keep": "",
-				"app/assets/builds/.keep": "", ".gitignore": "public/photos/*\nconfig/*\napp/assets/builds/*\n!.keep",
+				"package.json": "{}", "server.js": "", "public/a.css": "", "public/photos/.keep": "", "config/a.yml": "",
+				"app/assets/builds/.keep": "", ".gitignore": "public/photos/*\nconfig/*\napp/assets/builds/*\n!.keep\n!a.yml",
 			},
 			shared: []string{"public/photos/"},
 		},
@@ -36,6 +34,13 @@ func TestFoldersWithIgnoredContentsAreShared(t *testing.T) {
 			},
 			shared: []string{"static/uploads/"},
 		},
+		"code beside data": {
+			uploaded: files{
+				"index.php": "", "data/towns.json": "", "data/pages/start.txt": "", "views/uploads/new.erb": "",
+				"site/uploads/.keep": "", ".gitignore": "data/pages/*\n!start.txt",
+			},
+			shared: []string{"data/pages/", "site/uploads/"},
+		},
 		"comment after MEDIA_ROOT": {
 			uploaded: files{
 				"manage.py": managePy, "site1/wsgi.py": "", "requirements.txt": "Django",
@@ -43,7 +48,7 @@ func TestFoldersWithIgnoredContentsAreShared(t *testing.T) {
 			},
 			shared: []string{"media/"},
 		},
-		"nothing found in PHP": {uploaded: files{"index.php": ""}, says: "Check where the app writes"},
+		"nothing found in PHP": {uploaded: files{"index.php": ""}, says: "prints the line to add"},
 	})
 }
 
