@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -45,6 +46,43 @@ func (c *Contents) Compare(ctx context.Context, older *Contents, maxNames int) (
 	return d, err
 }
 
+// ListChangedFiles returns the wanted files and links that older contents lack, or have with another sum. It returns
+// at most maxNames names, and counts all of them in total.
+func (c *Contents) ListChangedFiles(
+	ctx context.Context, older *Contents, isWanted func(name string) bool, maxNames int,
+) (names []string, total int, err error) {
+	changed, oldSums := c.sumsByName(), older.sumsByName()
+	maps.DeleteFunc(changed, func(name, sum digest) bool { return oldSums[name] == sum })
+	err = readEntries(ctx, c.archive, func(e entry) error {
+		if len(changed) == 0 {
+			return fs.SkipAll
+		}
+		name := c.unpackedName(e.name)
+		key := digestOf(name)
+		if _, isChanged := changed[key]; isChanged && isWanted(name) {
+			total++
+			if len(names) < maxNames {
+				names = append(names, shortenName(name))
+			}
+		}
+		delete(changed, key)
+		return ctx.Err()
+	})
+	if errors.Is(err, fs.SkipAll) {
+		err = nil
+	}
+	return names, total, err
+}
+
+// shortenName returns a copy of limited length, because the name may be part of a large header.
+func shortenName(name string) string {
+	const maxNameBytes = 1024
+	if len(name) > maxNameBytes {
+		return name[:maxNameBytes] + "..."
+	}
+	return strings.Clone(name)
+}
+
 // entryState holds what Compare needs to know of a file, a link or a folder.
 type entryState struct {
 	sum         digest
@@ -78,14 +116,10 @@ func (c *Contents) statesByName() map[digest]entryState {
 // collectNames finds the name for each digest in lists, appends it to that digest's list, and deletes the digest. It
 // reads the archive again, because the names of all files could take too much memory.
 func (c *Contents) collectNames(ctx context.Context, lists map[digest]*[]string, maxNames int) error {
-	const maxNameBytes = 1024
 	collect := func(name string) {
 		key := digestOf(name)
 		if list := lists[key]; list != nil && len(*list) < maxNames {
-			if len(name) > maxNameBytes {
-				name = name[:maxNameBytes] + "..."
-			}
-			*list = append(*list, strings.Clone(cmp.Or(name, "./"))) // The name may be part of a large header.
+			*list = append(*list, shortenName(cmp.Or(name, "./")))
 		}
 		delete(lists, key)
 	}

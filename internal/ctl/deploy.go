@@ -159,6 +159,7 @@ func (c *control) deployVersion(ctx context.Context, in *invocation, options rpc
 	}
 
 	u.commit = c.findCommit(ctx, u)
+	u.isPlan = in.isSet("plan")
 	raw, err := c.sendWhenFree(ctx, u, options, wait)
 	local, isLocal := errors.AsType[*packError](err)
 	switch {

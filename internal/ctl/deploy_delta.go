@@ -21,6 +21,7 @@ type uploadBase struct {
 	knowsDeltas bool
 	sum         string
 	signature   *delta.Signature // signature is nil if the whole upload must be sent.
+	ignoredSum  string           // ignoredSum is the value of ops.IgnoredHeader.
 }
 
 // fetchUploadBase asks the node for the base of a delta. It ignores errors: if one persists, the upload reports it.
@@ -34,7 +35,7 @@ func (c *control) fetchUploadBase(ctx context.Context, u *upload) uploadBase {
 	}
 	defer response.Body.Close()
 	sum := response.Header.Get(ops.BaseHeader)
-	base := uploadBase{knowsDeltas: sum != "", sum: sum}
+	base := uploadBase{knowsDeltas: sum != "", sum: sum, ignoredSum: response.Header.Get(ops.IgnoredHeader)}
 	if base.knowsDeltas && sum != ops.NoBase {
 		base.signature, _ = delta.ReadSignature(response.Body)
 	}
@@ -55,6 +56,7 @@ func (c *control) requestSignature(ctx context.Context, u *upload) (*http.Respon
 // sendDeltaOrWhole sends what the node lacks of an upload, and the whole upload if the node cannot use that.
 func (c *control) sendDeltaOrWhole(ctx context.Context, u *upload, options rpc.Map) (any, error) {
 	base := c.fetchUploadBase(ctx, u)
+	c.reportIgnored(u, base)
 	r, err := c.sendUploadOnce(ctx, u, base, options)
 	if base.signature != nil && isFault(err, rpc.NoFile) {
 		c.notef("cannot upload only the changes, because the node cannot use its kept version; "+

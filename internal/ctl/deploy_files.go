@@ -41,10 +41,11 @@ func (u *upload) selectAppFiles(
 	folder, err := archive.ScanFolder(ctx, u.folder, func(name string, isDir bool) bool {
 		isExcluded := filter.IsExcluded(name, isDir) || name == appFile.Name
 		switch {
-		case name == appFile.Name:
-		case isExcluded && tree.Listing.IsIgnoredByUser(name) && !exclude.Match(name, isDir):
+		case name == appFile.Name, isExcluded && exclude.Match(name, isDir):
+		case isExcluded && tree.Listing.IsIgnoredByUser(name):
 			ignoredByUser = append(ignoredByUser, name)
 		case isExcluded:
+			u.ignored.add(u.folder, name, isDir)
 		case !isDir:
 			files = append(files, name)
 		case slices.Contains(repository.EmptySubmodules, name):

@@ -54,6 +54,9 @@ type upload struct {
 
 	// warnings concern the choice of files, which only the client knows.
 	warnings []string
+	ignored  ignoredPaths
+	// isPlan is true if the daemon only says what the upload would change.
+	isPlan bool
 
 	cleanups []func() error
 }
@@ -194,6 +197,9 @@ func (c *control) sendUploadOnce(ctx context.Context, u *upload, base uploadBase
 	header := http.Header{}
 	if !u.commit.IsZero() {
 		header.Set(ops.CommitHeader, u.commit.EncodeHeader())
+	}
+	if len(u.ignored.names) > 0 {
+		header.Set(ops.IgnoredHeader, u.ignored.sum())
 	}
 	progress := client.NewProgressReader(content, u.name, c.errOut)
 	r, err := c.put(ctx, u.urlPath()+"?"+query.Encode(), header, progress)

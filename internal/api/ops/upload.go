@@ -4,6 +4,10 @@ package ops
 // unknown parameters.
 const CommitHeader = "Supvisors-Commit"
 
+// IgnoredHeader carries the SHA-256 of the list of paths that an app's upload lacks because Git ignores them. With a
+// signature, the node returns that of the version in use, or NoBase. The paths themselves stay on the client.
+const IgnoredHeader = "Supvisors-Ignored"
+
 // These names belong to the upload of a delta. The client gets the signature of a kept version, the base, and then
 // sends the delta in place of the archive. The fault NO_FILE asks for the whole archive. Older daemons refuse both the
 // request for the signature and the parameters.

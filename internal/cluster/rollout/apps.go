@@ -10,6 +10,8 @@ type AppVersion struct {
 	// ManifestSum identifies the configuration, and CodeSum the content of all other files.
 	ManifestSum string `json:"manifest_sum,omitempty"`
 	CodeSum     string `json:"code_sum,omitempty"`
+	// IgnoredSum identifies the list of paths that the client has left out because Git ignores them. It may be empty.
+	IgnoredSum string `json:"ignored_sum,omitempty"`
 	// AdminSum is the ManifestSum of the last version of an admin, which limits what operators may deploy.
 	AdminSum string `json:"admin_sum,omitempty"`
 	// FirstNumber is the number of the app's first version. Lower numbers belong to an undeployed app of that name.

@@ -211,6 +211,7 @@ func (p *Part) checkAppUpload(ctx context.Context, name string, q uploadQuery, u
 	}
 	sum := app.manifest.sum()
 	version := rollout.Version{File: q.file, App: rollout.AppVersion{ManifestSum: sum, AdminSum: sum, CodeSum: app.codeSum}}
+	version.App.IgnoredSum = q.ignoredSum
 	request := preflightRequest{Subject: p.apps.subject(name), Version: version, Source: p.deps.NodeName}
 	endOffer := p.apps.offerManifest(app.manifest)
 	t, err := p.draftApp(ctx, c, request, q.RolloutOptions, lintUpload(ctx, app, p.deps.Supervisor.Loaded())...)
@@ -220,13 +221,8 @@ func (p *Part) checkAppUpload(ctx context.Context, name string, q uploadQuery, u
 	}
 	t.Warnings = append(t.Warnings, describeAbsentShared(t.findAbsentShared(), app.contents.Has)...)
 	draft := &appDraft{draftOrder: t, status: c, upload: u, endOffer: endOffer}
-	if q.isPlan {
-		last := rolloutFor(c.rollouts, t.Subject)
-		draft.fileChanges, err = p.apps.compareFiles(ctx, app, last.Complete())
-		if err != nil {
-			t.Warnings = append(t.Warnings,
-				"the files that differ are unknown: cannot read the version in use: "+err.Error())
-		}
+	if err := p.apps.compareFiles(ctx, draft, app, q.isPlan); err != nil {
+		t.Warnings = append(t.Warnings, "the files that differ are unknown: cannot read the version in use: "+err.Error())
 	}
 	return draft, nil
 }

@@ -47,6 +47,7 @@ func (a *apps) newSwitch(dir appdir.Dir, to int) appdir.Switch {
 func (a *apps) planShared(dir appdir.Dir, number int, found *preflightResult) error {
 	forecast, err := a.newSwitch(dir, number).Plan(a.local.ctx)
 	found.Replicas.MovesFiles = forecast.StopsApp
+	found.FilledShared = forecast.Filled
 	found.Warnings = append(found.Warnings, forecast.Warnings...)
 	return err
 }

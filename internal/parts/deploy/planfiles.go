@@ -15,22 +15,31 @@ import (
 // maxPlannedFiles limits each of the three lists of files in a plan.
 const maxPlannedFiles = 1000
 
-// compareFiles returns how an upload differs from the archive of the version in use. It lists nothing for a new app.
-func (a *apps) compareFiles(ctx context.Context, app appArchive, used rollout.Version) (ops.FileChanges, error) {
-	if used.Number == 0 || app.sum == used.Sum {
-		return ops.FileChanges{}, nil
+// compareFiles compares an upload with the archive of the version in use. It warns of the changes that shared paths
+// hide, and sets the fileChanges of a plan. It reads that archive only if necessary.
+func (a *apps) compareFiles(ctx context.Context, draft *appDraft, app appArchive, isPlan bool) error {
+	last := rolloutFor(draft.status.rollouts, draft.Subject)
+	used := last.Complete()
+	filled := draft.findFilledShared(app.contents)
+	mayHideChanges := len(filled) > 0 && app.codeSum != used.App.CodeSum
+	if used.Number == 0 || app.sum == used.Sum || !isPlan && !mayHideChanges {
+		return nil
 	}
 	kept, err := a.fetchTemporaryCopy(ctx, app.Name, used)
 	if err != nil {
-		return ops.FileChanges{}, err
+		return err
 	}
 	defer kept.file.Close()
 	older, err := archive.Open(ctx, kept.file, math.MaxInt64/2) // The size was checked at the upload.
-	if err != nil {
-		return ops.FileChanges{}, err
+	if err == nil && mayHideChanges {
+		err = draft.warnOfHiddenChanges(ctx, app.contents, older, filled)
+	}
+	if err != nil || !isPlan {
+		return err
 	}
 	difference, err := app.contents.Compare(ctx, older, maxPlannedFiles)
-	return ops.FileChanges(difference), err
+	draft.fileChanges = ops.FileChanges(difference)
+	return err
 }
 
 // changesCode reports whether anything but the app file differs. That includes the modes and folders which the stored

@@ -89,6 +89,8 @@ type preflightResult struct {
 	HasWrittenData *bool `json:"has_written_data,omitempty"`
 	// AbsentShared lists the shared paths without a final slash that the node should have, but lacks.
 	AbsentShared []string `json:"absent_shared,omitempty"`
+	// FilledShared lists the shared paths of an app that have content on the node, which a new version does not replace.
+	FilledShared []string `json:"filled_shared,omitempty"`
 
 	Data dataPreflight `json:"data,omitzero"`
 	// DiskError says why a disk of the node cannot take the version, or is "".

@@ -78,6 +78,38 @@ func (t *draftOrder) warnAboutAbsentShared(ctx context.Context, u *upload, maxBy
 	}
 }
 
+// findFilledShared returns the shared paths of an upload that already have content on a node, without final slashes.
+func (t *draftOrder) findFilledShared(upload *archive.Contents) (filled []string) {
+	for _, node := range t.CodeNodes {
+		for _, item := range t.preflights[node].FilledShared {
+			if name := path.Clean(item); upload.Has(name) && !slices.Contains(filled, name) {
+				filled = append(filled, name)
+			}
+		}
+	}
+	return filled
+}
+
+// warnOfHiddenChanges names the new and changed files of an upload that lie in the filled shared paths.
+func (t *draftOrder) warnOfHiddenChanges(ctx context.Context, upload, older *archive.Contents, filled []string) error {
+	const maxNames = 30
+	isHidden := func(name string) bool {
+		return slices.ContainsFunc(filled, func(shared string) bool { return strings.HasPrefix(name+"/", shared+"/") })
+	}
+	names, total, err := upload.ListChangedFiles(ctx, older, isHidden, maxNames)
+	if err != nil || total == 0 {
+		return err
+	}
+	list := strings.ReplaceAll(escapeControls(strings.Join(names, ", ")), "\n", `\n`)
+	if total > len(names) {
+		list += fmt.Sprintf(" and %d more", total-len(names))
+	}
+	t.Warnings = append(t.Warnings, "shared: these new or changed files are not installed, because a shared path "+
+		"keeps its content: "+list+"; if they are code, share only the paths that the app writes; "+
+		"otherwise copy them to the app's shared folder, or name them in exclude")
+	return nil
+}
+
 // describeDoubtfulShared returns the configuration's warnings about the option shared of a release.
 func (r *releases) describeDoubtfulShared(name string) (warnings []string) {
 	for _, p := range r.local.Supervisor.Loaded().Warnings {

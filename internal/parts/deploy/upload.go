@@ -60,6 +60,7 @@ func (p *Part) serveUpload(w http.ResponseWriter, r *http.Request) {
 	q, err := parseUploadQuery(r.URL.RawQuery)
 	if err == nil {
 		q.commit, err = parseCommitHeader(r.Header)
+		q.ignoredSum, _ = parseSum(r.Header.Get(ops.IgnoredHeader)) // Without it, the next client prints its list.
 	}
 	// For a read-only user, the permission error takes precedence over errors in the query.
 	if fault := rpc.Permit(r.Context(), rpc.Act); fault != nil {
@@ -203,6 +204,8 @@ type uploadQuery struct {
 	repackedFrom string
 	// commit comes from a header of the request. The node cannot verify it either.
 	commit git.Commit
+	// ignoredSum is the value of ops.IgnoredHeader, or "".
+	ignoredSum string
 }
 
 func parseUploadQuery(rawQuery string) (q uploadQuery, err error) {

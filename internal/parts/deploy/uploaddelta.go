@@ -50,6 +50,8 @@ func (p *Part) serveSignature(w http.ResponseWriter, r *http.Request, store *ver
 	<-p.signatureReaders
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set(ops.BaseHeader, id)
+	last := rolloutFor(store.rollouts.snapshot().Rollouts, store.subject(name))
+	w.Header().Set(ops.IgnoredHeader, cmp.Or(last.Complete().App.IgnoredSum, ops.NoBase))
 	_ = rpc.Write(w, signature) // An error means that the client has disconnected.
 }
 

@@ -84,6 +84,8 @@ type Forecast struct {
 	Warnings []string
 	// StopsApp is true if data has to move while the app is stopped.
 	StopsApp bool
+	// Filled lists the shared items that have content or get live data, and so take no files from the coming version.
+	Filled []string
 }
 
 // Plan warns about the live data that would move, and fails if that data cannot move. It changes nothing.
@@ -96,6 +98,11 @@ func (s Switch) Plan(ctx context.Context) (Forecast, error) {
 	}
 	f.Warnings = warnings
 	added, data := s.findAdded(ctx)
+	for _, item := range s.Dir.Shared {
+		if s.Dir.HasContent(path.Join(sharedFolder, item)) || slices.Contains(added, item) && len(data.plan(item)) > 0 {
+			f.Filled = append(f.Filled, item)
+		}
+	}
 	for _, m := range data.plan(added...) {
 		f.StopsApp = true
 		text := fmt.Sprintf("shared: the app has written %s, so it stops on this node while the data moves to %s",
