@@ -30,7 +30,6 @@ find_fpm() {
 missing=()
 fpm=$(find_fpm) || missing+=(php-fpm)
 apache=$(find_program apache2 httpd) || missing+=(apache2-bin)
-find / -maxdepth 0 -xtype d &>/dev/null || missing+=(findutils)
 [ -e /etc/mime.types ] || missing+=(media-types)
 [ ${#missing[@]} = 0 ] || fail "This host lacks ${missing[*]}. On Debian and Ubuntu, run: apt install ${missing[*]}"
 
@@ -75,11 +74,16 @@ quote() {
 	done
 }
 
-# A path is shared if it is a link that leads out of the version's folder. The first alternative matches nothing.
-shared='(?!)'
+# A file is shared if its path crosses a link, unless that link is known to stay within the version's folder. Apache can
+# neither resolve links nor loop, so each such link gets a mark, and the condition has a term for each depth.
 while IFS= read -r -d '' link; do
-	shared+="|$(quote "${link#"$root"}")"
-done < <(find -L "$root" -xtype l -exec bash -c '[[ $(readlink -m "$1")/ != "$2"/* ]]' - {} "$app" \; -prune -print0)
+	[[ $(readlink -f "$link")/ != "$app"/* ]] || mkdir -p "links$link/.internal"
+done < <(find "$root" -name node_modules -prune -o -type l -print0)
+root_pattern=$(quote "$root")
+is_shared="%{REQUEST_FILENAME} =~ m,^$root_pattern(/[^/]+){17},"
+for depth in {1..16}; do
+	is_shared+=" || (%{REQUEST_FILENAME} =~ m,^($root_pattern(/[^/]+){$depth}), && -L \$1 && ! -e '$run/links\$1/.internal')"
+done
 
 # stop ends Apache, and then php-fpm. With these signals, each first finishes its requests.
 # shellcheck disable=SC2317 # The trap calls it.
@@ -103,8 +107,8 @@ until [ -s php-fpm.pid ]; do
 	sleep 0.05
 done
 # Apache would log the directives for mod_php and for folder listings at every request.
-SERVE_ROOT=$root SERVE_ROOT_PATTERN=$(quote "$root") SERVE_SHARED_PATTERN=$shared SERVE_RUN=$run SERVE_SOCKET=$socket \
-TMPDIR=$run "${command[@]}" 2> >(grep --line-buffered -aEiv 'Unknown directive (php_|Index)|Command line:' >&2) &
+SERVE_ROOT=$root SERVE_ROOT_PATTERN=$root_pattern SERVE_IS_SHARED="($is_shared)" SERVE_RUN=$run SERVE_SOCKET=$socket \
+	TMPDIR=$run "${command[@]}" 2> >(grep --line-buffered -aEiv 'Unknown directive (php_|Index)|Command line:' >&2) &
 apache_pid=$!
 
 wait -n || true

@@ -34,6 +34,7 @@ put plugin.php '<?php
 mkdir("uploads/a/b/c/paid", 0777, true);
 file_put_contents("uploads/a/b/c/paid/.htaccess", "deny from all");
 foreach (["a.php", "a.jpg", "a.svg", "a/b/c/paid/book.pdf"] as $name) copy("source.php", "uploads/$name");
+symlink("uploads", "media");
 copy("open/.htaccess", "uploads/.htaccess");'
 put open/.htaccess 'Allow from all
 DirectoryIndex .secret a.php
@@ -69,9 +70,14 @@ expect "an unchanged page" '^ 304' ask 1 /how-to.php.html --compressed --etag-co
 for path in / /tag/.net/ /dav/.file /a%2Fb; do expect "$path" '^front 200' ask 1 $path --compressed; done
 for path in /open/ /open/a /plain/a.php /test/; do expect "$path" '^ran 200' ask 1 $path; done
 
-hidden /config.yml /settings /open/{.secret,a.db.old} /run /uploads/{,a.php,a.php/b,a.jpg/b.php}
+hidden /config.yml /settings /open/{.secret,a.db.old} /run /media/a.php /uploads/{,a.php,a.php/b,a.jpg/b.php}
 expect "a script with another handler" '^ 200' ask 1 /source.php
 expect "an upload with PHP's handler" '^<\?php.* 200' ask 1 /uploads/a.jpg
-for path in /uploads/a.svg /picture; do expect "$path" ' sandbox' ask 1 $path -w '%header{content-security-policy}'; done
+for path in /{uploads,media}/a.svg /picture; do expect "$path" ' sandbox' ask 1 $path -w '%header{content-security-policy}'; done
 ! logged php_value || wrong "each request logs the php_value line"
+
+put .htaccess "ErrorDocument 404 missing"
+sed -i -e s/app:shop/app:site/ -e "s/$shop/site.example.test/" shop/supvisors.conf
+launch shop
+host=site.example.test expect "the page for missing files" "^missing 404" ask 1 /absent
 right "the rules apply, and the protections hold"
