@@ -74,8 +74,8 @@ func hasCode(p *project, folder string) bool {
 			return strings.HasPrefix(name+"-", database+"-") && !slices.Contains(p.git.Tracked, name)
 		})
 		top, _, _ := strings.Cut(name, "/")
-		isFirstContent := slices.Contains(dataFolders, top) && ignoresContents(p, path.Dir(name)) &&
-			!slices.Contains(sourceExtensions, path.Ext(name))
+		isFirstContent := slices.Contains(dataFolders, top) && !slices.Contains(sourceExtensions, path.Ext(name)) &&
+			(ignoresContents(p, folder) || ignoresContents(p, path.Dir(name)))
 		return !isLocalDatabase && !isFirstContent && !isPlaceholder(p, name)
 	})
 }

@@ -36,8 +36,8 @@ func TestFoldersWithIgnoredContentsAreShared(t *testing.T) {
 		},
 		"code beside data": {
 			uploaded: files{
-				"index.php": "", "data/towns.json": "", "data/pages/start.txt": "", "views/uploads/new.erb": "",
-				"site/uploads/.keep": "", ".gitignore": "data/pages/*\n!start.txt",
+				"index.php": "", "data/towns.json": "", "data/pages/wiki/start.txt": "", "views/uploads/new.erb": "",
+				"site/uploads/.keep": "", ".gitignore": "data/pages/*\n!wiki/",
 			},
 			shared: []string{"data/pages/", "site/uploads/"},
 		},
