@@ -73,7 +73,7 @@ for path in /open/ /open/a /plain/a.php /test/; do expect "$path" '^ran 200' ask
 hidden /config.yml /settings /open/{.secret,a.db.old} /run /media/a.php /uploads/{,a.php,a.php/b,a.jpg/b.php}
 expect "a script with another handler" '^ 200' ask 1 /source.php
 expect "an upload with PHP's handler" '^<\?php.* 200' ask 1 /uploads/a.jpg
-for path in /{uploads,media}/a.svg /picture; do expect "$path" ' sandbox' ask 1 $path -w '%header{content-security-policy}'; done
+for path in /{uploads,media}/a.svg /picture; do expect "$path" ' sandbox' ask 1 "$path" -w '%header{content-security-policy}'; done
 ! logged php_value || wrong "each request logs the php_value line"
 
 put .htaccess "ErrorDocument 404 missing"
