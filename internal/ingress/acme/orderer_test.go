@@ -173,7 +173,7 @@ func TestPausesSurviveChangesOfNode(t *testing.T) {
 	})
 }
 
-func TestOnlyFirstOrdersBackOff(t *testing.T) {
+func TestFailingOrdersBackOff(t *testing.T) {
 	for _, isRenewal := range []bool{false, true} {
 		inWorld(t, func(t *testing.T, w *world) {
 			w.orderOn("n1")
@@ -194,8 +194,18 @@ func TestOnlyFirstOrdersBackOff(t *testing.T) {
 				return len(w.orders)
 			}
 			first, following := count(day+time.Hour), count(2*day)
-			if want := map[bool]int{false: 2, true: 96}[isRenewal]; first < 50 || following != want {
-				t.Errorf("%d orders on the first day and %d on the next two, want at least 50 and %d", first, following, want)
+			least, want := 50, 2
+			if isRenewal {
+				least, want = 15, 12
+			}
+			if first < least || following != want {
+				t.Errorf("%d orders on the first day and %d on the next two, want at least %d and %d", first, following, least, want)
+			}
+			if isRenewal {
+				count(26 * day)
+				if last, expired := count(day), count(3*day); last < 10 || expired != 3 {
+					t.Errorf("%d orders on the last day and %d on the next three, want at least 10 and 3", last, expired)
+				}
 			}
 			w.state.Needs = []Need{{Name: shop, Deploy: 2}}
 			if got := count(time.Second); got != 1 {

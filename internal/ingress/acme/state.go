@@ -12,14 +12,16 @@ const (
 	takeoverDelay = 5 * time.Second
 	// inquiryPeriod is the time between two requests for the renewal information (ARI) of a certificate.
 	inquiryPeriod = 6 * time.Hour
-	// longRetryDelay is the pause between orders for a name's first certificate, once these orders have been failing
+	// longRetryDelay is the pause between orders for a name without a valid certificate, once they have been failing
 	// for longRetryDelay. Let's Encrypt blocks a name whose orders keep failing at a higher rate.
 	longRetryDelay = 24 * time.Hour
+	// maxRenewalDelay is the longest pause between orders for a name whose certificate is still valid.
+	maxRenewalDelay = 4 * time.Hour
 	// orderRetention is how long the last order of a name that is out of use is remembered.
 	orderRetention = 2 * longRetryDelay
 )
 
-// retryDelays holds the pauses after failed orders. The last one repeats.
+// retryDelays holds the shortest pauses after failed orders. The last one repeats.
 var retryDelays = []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute, 30 * time.Minute}
 
 // A Need is a name that some node serves over HTTPS.
@@ -95,7 +97,7 @@ func (s State) orderTime(n Need) (time.Time, bool) {
 		return time.Time{}, false
 	}
 	last := s.Records.get(orderKind, s.Authority, n.Name)
-	at := later(s.retryTime(n, last.record, current.certificate == nil), last.Order.RetryAfter)
+	at := later(s.retryTime(n, last.record, current.certificate), last.Order.RetryAfter)
 	if current.certificate != nil && !s.Records.isExposed(current.record) {
 		at = later(at, earlier(current.renewalTime(), last.adviceFor(current)))
 	}
@@ -120,7 +122,8 @@ func (r storedRecord) adviceFor(current storedRecord) time.Time {
 }
 
 // retryTime returns the earliest time to repeat the last order for a name. It ignores the order's RetryAfter.
-func (s State) retryTime(n Need, last record, isFirst bool) time.Time {
+// current is nil if the name has no certificate.
+func (s State) retryTime(n Need, last record, current *Certificate) time.Time {
 	switch o := last.Order; {
 	case slices.Contains(s.Peers, o.Node):
 		return last.Time.Add(orderTimeout + takeoverDelay)
@@ -128,16 +131,24 @@ func (s State) retryTime(n Need, last record, isFirst bool) time.Time {
 		return time.Time{}
 	case o.Node != "" && o.Attempts == 1:
 		return last.Time.Add(takeoverDelay)
-	case isFirst: // Interrupted orders count too, because the daemon may crash again and again.
+	case current == nil || current.hasExpired(last.Time):
+		// Interrupted orders count too, because the daemon may crash again and again.
 		return last.Time.Add(last.backoff())
 	default:
-		return last.Time.Add(last.retryDelay())
+		return last.Time.Add(last.renewalDelay(current.Leaf.NotAfter))
 	}
 }
 
 // retryDelay returns the pause after a failed attempt. There must have been one.
 func (r record) retryDelay() time.Duration {
 	return retryDelays[min(r.Order.Attempts, len(retryDelays))-1]
+}
+
+// renewalDelay is like retryDelay, but grows with the time for which the orders have been failing. It shrinks again just
+// before the certificate expires, so that a late repair still prevents an outage.
+func (r record) renewalDelay(expiry time.Time) time.Duration {
+	failing := r.Time.Sub(earlier(r.Order.FirstAttempt, r.Time))
+	return max(r.retryDelay(), min(failing/4, expiry.Sub(r.Time)/4, maxRenewalDelay))
 }
 
 // backoff is like retryDelay, but slows down after a day of failures.
