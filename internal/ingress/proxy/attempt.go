@@ -234,7 +234,11 @@ func (a *attempt) acceptResponse() {
 		a.isStream = true
 		// The transport has handed the connection over, and no longer watches the context.
 		context.AfterFunc(a.ctx, func() { body.Close() })
-		a.response.Body = tunnel{ReadWriteCloser: body.(io.ReadWriteCloser), buffers: &a.exchange.proxy.copyBuffers}
+		t := tunnel{ReadWriteCloser: body.(io.ReadWriteCloser), buffers: &a.exchange.proxy.copyBuffers}
+		a.response.Body = t
+		if strings.EqualFold(a.response.Header.Get("Upgrade"), "websocket") {
+			a.response.Body = webSocket{tunnel: t, attempt: a, sent: make(chan struct{})}
+		}
 	} else {
 		a.isStream = a.hasMediaType(eventStreamType)
 		a.response.Body = &a.body
