@@ -13,13 +13,14 @@ const maxMessageLines = 10
 var (
 	// exceptionLine matches the line in which common languages name the cause of a crash.
 	exceptionLine = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(Error|Exception)(:|\)$)|^(panic|(PHP )?[Ff]atal error):|panicked at` +
+		return regexp.MustCompile(`(Error|Exception)(:([^:]|$)|\)$)|^(panic|(PHP )?[Ff]atal error):|panicked at` +
 			`|^(\w+(\.|::))+[A-Z][a-z]\w*: ` + // a qualified class, such as psycopg2.errors.UndefinedTable
 			`|:\d+:in .*\([A-Z][\w:]*\)$`) // Ruby
 	})
 	// frameLine matches a stack frame of the languages that print the cause first.
 	frameLine = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^\s*(from|at) .*(:\d|\)$)|^\s+(from|at) |^#\d+ |:\d+:in .[^']*'$`)
+		return regexp.MustCompile(`^\s*(from|at) .*(:\d|\)$)|^\s+(from|at) |^#\d+ |:\d+:in .[^']*'$` +
+			`|^(Stack trace:|\[stacktrace\])`) // PHP and Laravel print these labels after the cause.
 	})
 	colorCode = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\x1b\\[[0-9;]*m") })
 )

@@ -13,6 +13,7 @@ func TestCauseOfLongTraces(t *testing.T) {
 		"Node":    "TypeError: CAUSE\n" + frames("    at load (a.js:1:2)") + "Node.js v22",
 		"Go":      "panic: CAUSE\n\ngoroutine 1:\n" + frames("main.f()\n\t/a.go:1"),
 		"Python":  "Traceback:\n" + frames("  File \"a.py\", line 1\n    f()") + "DoesNotExist: CAUSE\nbye",
+		"Laravel": "production.ERROR: CAUSE\n[stacktrace]\n" + frames("#1 /a.php(1): ViewException::wrap()") + `"}`,
 		"unnamed": "CAUSE\n" + frames("\tfrom a.rb:1"),
 	} {
 		output := strings.Split("booting\n"+text+"\nEND", "\n")

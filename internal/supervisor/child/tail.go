@@ -139,8 +139,13 @@ func (t *tail) keepHeading(kept []byte, dropped ...[]byte) {
 	}
 }
 
-// startsWithFrame reports whether text begins with a stack frame of Ruby, Java, JavaScript or .NET.
+// startsWithFrame reports whether text begins with a stack frame of Ruby, Java, JavaScript, .NET or PHP. The
+// label that PHP and Laravel print between the cause and the frames counts as a frame.
 func startsWithFrame(text []byte) bool {
+	isNumbered := len(text) > 1 && text[0] == '#' && '0' <= text[1] && text[1] <= '9'
+	if isNumbered || bytes.HasPrefix(text, []byte("Stack trace:")) || bytes.HasPrefix(text, []byte("[stacktrace]")) {
+		return true
+	}
 	rest := bytes.TrimLeft(text, " \t")
 	return len(rest) < len(text) && (bytes.HasPrefix(rest, []byte("from ")) || bytes.HasPrefix(rest, []byte("at ")))
 }

@@ -22,3 +22,13 @@ func TestTailKeepsHeadingOfLongTrace(t *testing.T) {
 		}
 	}
 }
+
+func TestTailKeepsHeadingOfPHPTrace(t *testing.T) {
+	for _, label := range []string{"Stack trace:", "[stacktrace]"} {
+		var kept tail
+		kept.consume(Stderr, []byte("no key\n"+label+"\n"+strings.Repeat("#12 /a.php(1): f()\n", 70)+"exiting\n"))
+		if got := kept.lines(); got[0] != "no key" {
+			t.Errorf("with %s: got %q", label, got)
+		}
+	}
+}
