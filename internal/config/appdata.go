@@ -63,10 +63,13 @@ func parseCopyPeriod(text string) (time.Duration, error) {
 		return 0, nil
 	}
 	period, err := process.ParseSeconds(text)
-	if err == nil && period < minCopyPeriod {
-		err = fmt.Errorf("%s is less than %v: write a period such as 1h", ini.Repr(text), minCopyPeriod)
+	if err != nil {
+		return 0, fmt.Errorf("%s is not a duration: write a period such as 90s, 10m, 1h or 1d", ini.Repr(text))
 	}
-	return period, err
+	if period < minCopyPeriod {
+		return 0, fmt.Errorf("%s is less than %v: write a period such as 1h", ini.Repr(text), minCopyPeriod)
+	}
+	return period, nil
 }
 
 // A StateDirectory is an item of the option state_directory of an app's program.

@@ -18,6 +18,7 @@ func TestOptionsForData(t *testing.T) {
 		web + "state_directory=a/b,c,a,c/d": "auto 0s true [c a]",
 		web + "replicas=2\nstate_directory=s%(process_num)d": "[s0 s1]",
 		"sticky=host1" + web:  "write true, false or auto",
+		"copy_every=1H" + web: "such as 90s, 10m, 1h or 1d",
 		"copy_every=9s" + web: "less than 10s",
 	} {
 		cfg := loadApps(t, 1, "", map[string]string{"shop": text})

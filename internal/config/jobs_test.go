@@ -58,7 +58,7 @@ func TestJobProblems(t *testing.T) {
 		"schedule_timezone=Mars/Olympus": `"Mars/Olympus" is not a time zone such as Europe/Paris or UTC`,
 		"overlap=maybe":                  `"maybe" is not one of skip, wait, replace, allow`,
 		"catch_up=maybe":                 `not a valid boolean value: 'maybe'`,
-		"time_limit=-1":                  `"-1" is not a number of seconds of at least 0, such as 90 or 0.5`,
+		"time_limit=-1":                  `"-1" is not a duration of at least 0 s, such as 90, 0.5, 10m or 1h`,
 	} {
 		key, _, _ := strings.Cut(option, "=")
 		wrong, _ := problems(t, daemon+program+option+"\n")

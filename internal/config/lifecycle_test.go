@@ -167,21 +167,21 @@ func TestInvalidLifecycleOptions(t *testing.T) {
 	for option, want := range map[string]string{
 		"ready_check=ftp://127.0.0.1/":             `ftp:// is not one of tcp://, unix://, http://, https://`,
 		"ready_check=%(nope":                       "Format string '%(nope' for 'program:p.ready_check' is badly formatted: incomplete format key",
-		"ready_timeout=soon":                       `"soon" is not a number of seconds of at least 0.1, such as 90 or 0.5`,
+		"ready_timeout=soon":                       `"soon" is not a duration of at least 0.1 s, such as 90, 0.5, 10m or 1h`,
 		"alive_check=log:fine":                     `log:fine works only in ready_check: use watchdog_secs if the program reports its own health`,
 		"liveness_check_script=http://h/ -H A:b":   `"http://h/ -H A:b" has text after the address: write only the address, or use a command such as curl`,
-		"alive_period=0":                           `"0" is not a number of seconds of at least 0.1, such as 90 or 0.5`,
-		"alive_timeout=3ms":                        `"3ms" is not a number of seconds of at least 0.1, such as 90 or 0.5`,
+		"alive_period=0":                           `"0" is not a duration of at least 0.1 s, such as 90, 0.5, 10m or 1h`,
+		"alive_timeout=3ms":                        `"3ms" is not a duration of at least 0.1 s, such as 90, 0.5, 10m or 1h`,
 		"alive_failures=few":                       `invalid literal for int() with base 10: 'few'`,
 		"alive_failures=0":                         `0 is too small: the minimum is 1`,
 		"alive_action=explode":                     `"explode" is not one of restart, stop, none`,
-		"watchdog_secs=-2":                         `"-2" is not a number of seconds of at least 0, such as 90 or 0.5`,
+		"watchdog_secs=-2":                         `"-2" is not a duration of at least 0 s, such as 90, 0.5, 10m or 1h`,
 		"depends_on=p(finished)":                   `"p(finished)": only (exited) may follow a name`,
-		"restart_delay=fast":                       `"fast" is not a number of seconds of at least 0, such as 90 or 0.5`,
+		"restart_delay=fast":                       `"fast" is not a duration of at least 0 s, such as 90, 0.5, 10m or 1h`,
 		"restart_limit=5/0":                        `"5/0" is not a number of restarts and of seconds, such as 5/600`,
-		"retry_fatal=-1":                           `"-1" is not a number of seconds of at least 0, such as 90 or 0.5`,
+		"retry_fatal=-1":                           `"-1" is not a duration of at least 0 s, such as 90, 0.5, 10m or 1h`,
 		"pre_start='x":                             `No closing quotation`,
-		"hook_timeout=long":                        `"long" is not a number of seconds of at least 0.1, such as 90 or 0.5`,
+		"hook_timeout=long":                        `"long" is not a duration of at least 0.1 s, such as 90, 0.5, 10m or 1h`,
 		"env_files=-":                              `there is no path after the minus sign`,
 		"address=10.0.0.50":                        `"10.0.0.50" is not an IP address with a prefix length: write 10.0.0.50/24 or fd00::50/64@eth0, and commas between addresses`,
 		"address=127.0.0.2/8":                      `127.0.0.2 cannot move between hosts: use a unicast address that is neither loopback nor link-local`,
@@ -223,7 +223,7 @@ func TestLifecycleErrorNamesPosition(t *testing.T) {
 		if !errors.As(err, &bad) {
 			t.Fatal(err)
 		}
-		want := fmt.Sprintf(`"soon" is not a number of seconds of at least 0.1, such as 90 or 0.5 (%s/supervisord.conf:5: [%s] ready_timeout)`, dir, section)
+		want := fmt.Sprintf(`"soon" is not a duration of at least 0.1 s, such as 90, 0.5, 10m or 1h (%s/supervisord.conf:5: [%s] ready_timeout)`, dir, section)
 		if got := bad.Explained(); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
@@ -247,7 +247,7 @@ func TestUnusedDefaultIsValidated(t *testing.T) {
 		"]\nready_timeout=soon\nrestart_delay=%(ENV_OF_A_PROGRAM)s\n[program:q]\ncommand=x\nready_timeout=5\nrestart_delay=1\n[program:p]\nrestart_delay=1\n")
 	same(t, "errors", wrong, nil)
 	same(t, "warnings", warnings,
-		[]string{`6: [program-default] ready_timeout: "soon" is not a number of seconds of at least 0.1, such as 90 or 0.5`})
+		[]string{`6: [program-default] ready_timeout: "soon" is not a duration of at least 0.1 s, such as 90, 0.5, 10m or 1h`})
 }
 
 // TestTwoNames sets an option under both its own name and an alias.

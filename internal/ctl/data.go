@@ -110,7 +110,11 @@ func listData(ctx context.Context, c *control, in *invocation) error {
 		return c.printJSON(raw)
 	}
 	if len(list) == 0 {
-		c.notef("There is no data. An app keeps data in the paths of its option shared, and in state_directory.")
+		finding := "There is no data."
+		if len(in.names) == 0 { // The daemon leaves out the apps of which the user may access only some programs.
+			finding = "No app to which you have full access has data."
+		}
+		c.notef("%s An app keeps data in the paths of its option shared, and in state_directory.", finding)
 	}
 	for _, data := range list {
 		c.printf("%s", console.Sanitize(data.App+": "+data.Summary()))
@@ -209,6 +213,10 @@ func restoreData(ctx context.Context, c *control, in *invocation) error {
 func (c *control) confirmRestore(ctx context.Context, in *invocation, source string) (bool, error) {
 	app := in.names[0]
 	list, err := fetch[[]ops.Data](ctx, c, "ops.data", appOption(app))
+	if isFault(err, rpc.Forbidden) { // The fault may name the role for ops.data, which is too low for a restore.
+		return false, rpc.NewFault(rpc.Forbidden,
+			"data restore requires a login with the role admin, and access to all programs and nodes of "+app)
+	}
 	if err != nil {
 		return false, err
 	}

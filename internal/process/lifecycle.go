@@ -98,7 +98,7 @@ func parseSeconds(s string, least float64) (time.Duration, error) {
 	n, err := timespec.ParseSeconds(s)
 	// The comparison is negated so that NaN is rejected too.
 	if err != nil || !(n >= least && n <= most) {
-		return 0, fmt.Errorf("%q is not a number of seconds of at least %v, such as 90 or 0.5", s, least)
+		return 0, fmt.Errorf("%q is not a duration of at least %v s, such as 90, 0.5, 10m or 1h", s, least)
 	}
 	return time.Duration(math.Round(n * float64(time.Second))), nil
 }

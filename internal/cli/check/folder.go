@@ -81,11 +81,12 @@ func checkOwnTemplates(dir string, templates []config.Template) []config.Problem
 	return nil
 }
 
-// noteShared explains the shared option, unless the app is limited to one name without a wildcard.
+// noteShared explains the shared option, unless the app is sticky or limited to one name without a wildcard.
 func noteShared(v config.Variant) []config.Problem {
 	section := "app:" + v.App.Name
 	nodes, isLimited := v.Document.Lookup(section, ini.NodesKey)
-	if v.App.Shared == nil || isLimited && !strings.ContainsAny(nodes.Text, ", \t\n*?[!") {
+	hasOneNode := isLimited && !strings.ContainsAny(nodes.Text, ", \t\n*?[!")
+	if v.App.Shared == nil || v.App.Sticky == config.StickyAlways || hasOneNode {
 		return nil
 	}
 	shared, _ := v.Document.Lookup(section, "shared")
@@ -94,7 +95,7 @@ func noteShared(v config.Variant) []config.Problem {
 		Section: section,
 		Key:     "shared",
 		Text: "each node has its own copy of these files, and the app can run on several nodes: " +
-			"keep common data in a database or on a network disk, or name one node in nodes",
+			"keep common data in a database or on a network disk, set sticky=true, or name one node in nodes",
 	}}
 }
 

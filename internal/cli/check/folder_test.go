@@ -36,3 +36,15 @@ func TestCheckFolder(t *testing.T) {
 		}
 	}
 }
+
+func TestStickyAppGetsNoNoteAboutSeveralNodes(t *testing.T) {
+	const text = "[app:shop]\nuser=1234\nshared=log/\nsticky=true\n[program:web]\ncommand=./web\n"
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "supvisors.conf"), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if status := Main([]string{dir}, &out, &out); status != 0 || strings.Contains(out.String(), "several nodes") {
+		t.Errorf("got status %d and %q", status, &out)
+	}
+}

@@ -50,6 +50,8 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	if !isDataNode {
 		return never
 	}
+	v := c.Scheduler.View()
+	c.note(func(f *findings) { f.trackMembers(v, c.app) })
 	if !c.copied.Is(p.Claim) {
 		if c.turns.isChanging() || c.rollouts.IsRollingOut(c.app) { // The app may not have created its files yet.
 			return firstSearch
@@ -117,6 +119,20 @@ func copyDelay(period time.Duration, failures int) time.Duration {
 // listCopyNodes returns the other nodes that could take the place of the local one.
 func listCopyNodes(v *cluster.View, app string) []string {
 	return slices.DeleteFunc(listEligible(v, app), func(nick string) bool { return nick == v.Self.Nick })
+}
+
+// trackMembers updates aloneAt.
+func (f *findings) trackMembers(v *cluster.View, app string) {
+	if !hasOtherMembers(v) {
+		f.aloneAt = time.Now()
+	} else if len(listCopyNodes(v, app)) > 0 {
+		f.aloneAt = time.Time{}
+	}
+}
+
+// lacksCopyNode reports whether no node can keep a copy, although new members have had the time to install the app.
+func lacksCopyNode(v *cluster.View, app string, f findings) bool {
+	return len(listCopyNodes(v, app)) == 0 && time.Since(f.aloneAt) >= joinGrace
 }
 
 func (c *copier) send(ctx context.Context, node string, source snapshot.Source, claim sticky.Claim) error {

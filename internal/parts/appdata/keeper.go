@@ -43,6 +43,8 @@ type findings struct {
 	dutyErr, copyErr error
 	// copyingSince is when this daemon became responsible for the copy. It is zero while it is not.
 	copyingSince time.Time
+	// aloneAt is when this node last found that it was the only member. It is zero once another node can keep a copy.
+	aloneAt time.Time
 	// shrinkage says what the live data has lost since the last copy, or is "".
 	shrinkage string
 	// missing has a sentence for each database that the last copy lacks.

@@ -16,6 +16,9 @@ import (
 // stalePeriods is the number of periods after which a copy is a problem.
 const stalePeriods = 3
 
+// joinGrace is how long the first nodes that join a single server may take to install its apps.
+const joinGrace = 5 * time.Minute
+
 func (p *Part) problems() (all []doctor.Problem) {
 	v := p.local.Scheduler.View()
 	for _, k := range p.allKeepers() {
@@ -135,9 +138,9 @@ func copyProblems(v *cluster.View, k *keeper) (found []doctor.Problem) {
 	add := func(instance, text, hint string) {
 		found = append(found, doctor.Problem{Severity: doctor.Warning, Problem: text, Hint: hint, Instance: instance})
 	}
-	if len(listCopyNodes(v, k.app)) == 0 && !k.rollouts.IsRollingOut(k.app) {
+	if lacksCopyNode(v, k.app, f) && !k.rollouts.IsRollingOut(k.app) {
 		add("no copy node", "no other eligible node is running that could keep the copy of the data of "+k.app,
-			"start such a node, or admit one in the app's option nodes")
+			"wait if a node is still installing the app; otherwise start such a node, or admit one in the app's option nodes")
 	}
 	if f.shrinkage != "" {
 		add("shrunk", fmt.Sprintf("%s has lost %s, so the last copy is kept, and no new one is made", k.app, f.shrinkage),

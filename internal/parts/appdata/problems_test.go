@@ -26,3 +26,25 @@ func TestCutLinkIsNoLossOfDataNode(t *testing.T) {
 		}
 	}
 }
+
+func TestNewMemberGetsTimeToInstallApp(t *testing.T) {
+	self := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "n1", Nick: "n1"}}
+	joined := &cluster.InstanceView{Identity: cluster.Identity{Identifier: "n2", Nick: "n2"}}
+	v := &cluster.View{Self: self, Instances: []*cluster.InstanceView{self}}
+	var f findings
+	f.trackMembers(v, "shop")
+	v.Instances = append(v.Instances, joined)
+	f.trackMembers(v, "shop")
+	if lacksCopyNode(v, "shop", f) {
+		t.Error("a node is missed just after a join")
+	}
+	if !lacksCopyNode(v, "shop", findings{aloneAt: f.aloneAt.Add(-joinGrace)}) {
+		t.Error("no node is missed after joinGrace")
+	}
+	joined.State, joined.KnowsDataMarks = cluster.InstanceRunning, true
+	f.trackMembers(v, "shop")
+	joined.State = cluster.InstanceStopped
+	if !lacksCopyNode(v, "shop", f) {
+		t.Error("a node that was eligible is not missed")
+	}
+}

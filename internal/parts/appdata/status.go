@@ -71,7 +71,7 @@ func serveMeasure(ctx context.Context, k *keeper, _ call) (r response, err error
 		warnings = append(warnings, err.Error())
 	} else if app.CopyEvery > 0 && !hasOtherMembers(k.Scheduler.View()) {
 		warnings = append(warnings, "copy_every needs a second node: on a single server, use supervisorctl data save")
-	} else if app.CopyEvery > 0 && len(listCopyNodes(k.Scheduler.View(), k.app)) == 0 {
+	} else if app.CopyEvery > 0 && lacksCopyNode(k.Scheduler.View(), k.app, k.found()) {
 		warnings = append(warnings, "no other eligible node is running that could keep a copy")
 	} else if err := k.found().copyErr; err != nil {
 		warnings = append(warnings, "the last copy has failed: "+err.Error())
