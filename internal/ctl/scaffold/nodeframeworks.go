@@ -52,7 +52,7 @@ var nodeFrameworks = []nodeFramework{
 	{
 		row: "Next.js' export", dependency: "next", variant: hasText(`^[^/\n]*\boutput\s*:\s*["']export["']`, nextConfig...),
 		usualStart: nextStart, caches: []string{"/.next/"},
-		site: site{folder: "out", config: nextConfig, folderOption: "distDir", slashOption: "trailingSlash: true"},
+		site: site{folder: "out", config: nextConfig, folderOption: "distDir", baseOption: "basePath"},
 	},
 	{
 		// "next start" also works with output: "standalone". The standalone server is not used, because it would run in
@@ -74,8 +74,7 @@ var nodeFrameworks = []nodeFramework{
 		row: "SvelteKit's adapter-static", dependency: "@sveltejs/kit",
 		variant: importsPackage("@sveltejs/adapter-static", svelteConfig), caches: []string{"/.svelte-kit/"},
 		site: site{
-			folder: "build", config: svelteConfig, folderOption: "pages", fallbackOption: "fallback",
-			slashOption: "export const trailingSlash = 'always'", slashFiles: []string{"src/routes/+layout.*"},
+			folder: "build", config: svelteConfig, folderOption: "pages", fallbackOption: "fallback", baseOption: "base",
 		},
 	},
 	{
@@ -93,19 +92,31 @@ var nodeFrameworks = []nodeFramework{
 		advice: "This Astro project has an adapter, so it needs a server. " +
 			"Set command in [program:web] so that it starts the server that the adapter builds.",
 	},
-	{row: "Astro", commands: `astro\b`, site: site{folder: "dist", config: astroConfig, folderOption: "outDir"}},
+	{
+		row: "Astro", commands: `astro\b`,
+		site: site{folder: "dist", config: astroConfig, folderOption: "outDir", baseOption: "base"},
+	},
 	{
 		row: "Eleventy", dependency: "@11ty/eleventy", commands: `eleventy\b`, build: "eleventy",
-		site: site{folder: "_site", config: []string{".eleventy.*js", "eleventy.config.*"}, folderOption: "output"},
+		site: site{
+			folder: "_site", config: []string{".eleventy.*js", "eleventy.config.*"}, folderOption: "output",
+			baseOption: "pathPrefix",
+		},
 	},
 	{row: "Angular", commands: `ng\b`, site: site{findFolder: findAngularFolder, fallback: "index.html"}},
 	{
 		row: "Create React App", commands: `(react-scripts|craco|react-app-rewired)\b`,
-		site: site{folder: "build", config: []string{"package.json"}, folderOption: "BUILD_PATH", fallback: "index.html"},
+		site: site{
+			folder: "build", config: []string{"package.json"}, folderOption: "BUILD_PATH", fallback: "index.html",
+			baseOption: "homepage",
+		},
 	},
 	{
 		row: "Docusaurus", commands: `docusaurus\b`,
-		site: site{folder: "build", config: []string{"docusaurus.config.*"}, folderOption: "out-dir"},
+		site: site{
+			folder: "build", config: []string{"docusaurus.config.*"}, folderOption: "out-dir",
+			baseOption: "baseUrl",
+		},
 	},
 	{row: "Gatsby", commands: `gatsby\b`, site: site{folder: "public"}},
 	{
@@ -114,11 +125,17 @@ var nodeFrameworks = []nodeFramework{
 	},
 	{
 		row: "Vue CLI", commands: `vue-cli-service\b`,
-		site: site{folder: "dist", config: []string{"vue.config.*"}, folderOption: "outputDir|dest", fallback: "index.html"},
+		site: site{
+			folder: "dist", config: []string{"vue.config.*"}, folderOption: "outputDir|dest", fallback: "index.html",
+			baseOption: "publicPath",
+		},
 	},
 	{
 		row: "Vite", commands: `vite\b`, variant: hasFile("index.html"),
-		site: site{folder: "dist", config: []string{"vite.config.*"}, folderOption: "outDir", fallback: "index.html"},
+		site: site{
+			folder: "dist", config: []string{"vite.config.*"}, folderOption: "outDir", fallback: "index.html",
+			baseOption: "base",
+		},
 	},
 }
 

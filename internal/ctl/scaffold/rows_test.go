@@ -145,7 +145,7 @@ var rowProjects = map[string]projectTest{
 	},
 	"Next.js' export": {
 		uploaded: nodeProject("next build", "next start", "next", "next.config.ts", "{output: 'export'}"),
-		has:      []string{"static=out/\n"}, says: "trailingSlash: true to next.config.ts",
+		has:      []string{"static=out/\n"},
 	},
 	"Next.js with its own server": {
 		uploaded: nodeProject("next build", "node server.js", "next"), has: []string{"command=npm start\n"},

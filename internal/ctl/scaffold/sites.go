@@ -1,7 +1,6 @@
 package scaffold
 
 import (
-	"cmp"
 	"io/fs"
 	"path"
 	"regexp"
@@ -32,10 +31,8 @@ type site struct {
 	config []string
 	// folderOption and fallbackOption are regular expressions for the names of the settings that change the defaults.
 	folderOption, fallbackOption string
-	// slashOption is the setting that makes the generator write about/index.html instead of about.html. The user must
-	// add the setting to a file in slashFiles, or in config if slashFiles is empty.
-	slashOption string
-	slashFiles  []string
+	// baseOption is the setting that builds the site for a path other than the root.
+	baseOption string
 }
 
 // proposeSite serves what a generator builds. commands lists the commands of the build.
@@ -63,19 +60,25 @@ func (d *draft) proposeSite(row string, s site, commands []string) {
 	if scripts := append(p.findBelow("public", "*.php"), p.findBelow("static", "*.php")...); len(scripts) > 0 {
 		d.addTask("Move %s to an app that runs PHP. A static site responds to it with status 404.", scripts[0])
 	}
-	if s.slashOption != "" && !p.mentions(`trailingSlash\s*[:=]\s*(true|["']always)`, append(s.slashFiles, s.config...)...) {
-		d.addTask("If the site has several pages, add %s to %s. Otherwise the build writes about.html, "+
-			"which is not served as /about.", s.slashOption, cmp.Or(p.find(s.slashFiles...), cmp.Or(s.slashFiles...), p.find(s.config...)))
+	if s.baseOption != "" {
+		d.checkBase(settings, s.baseOption)
 	}
-	// These two settings are the prefix of each asset's address. Other generators use only the path of a full URL.
-	assetURL := regexp.MustCompile(`\b(base|publicPath)"?\s*[:= ]\s*["']?((?:https?:)?//[\w.:/-]+)`)
-	if match := assetURL.FindStringSubmatch(settings); match != nil {
-		d.addTask("Remove the setting %s. Otherwise visitors load the site's assets from %s", match[1], match[2])
-		return
-	}
-	basePath := regexp.MustCompile(`(?i)\b(base|basePath|baseUrl|pathPrefix|publicPath|homepage)"?\s*[:=]\s*["']?(https?://[^/\s]+)?(/\w[\w./-]*)`)
-	if match := basePath.FindStringSubmatch(settings); match != nil {
-		d.addTask("The setting %s builds the site for the path %s. Remove it, or add that path to domain.", match[1], match[3])
+}
+
+// checkBase adds a task if an option builds the site for another address.
+func (d *draft) checkBase(settings, option string) {
+	setting := regexp.MustCompile(`(?i)(?:--` + option + ` |\b` + option + `"?\s*[:=])\s*["']?((?:https?:)?//[\w.:-]+)?(/\w[\w./-]*)?`)
+	for _, match := range setting.FindAllStringSubmatch(settings, -1) {
+		origin, folder := match[1], match[2]
+		// These two settings are the prefix of each asset's address. Other generators use only the path of a full URL.
+		if origin != "" && (option == "base" || option == "publicPath") {
+			d.addTask("Remove the setting %s. Otherwise visitors load the site's assets from %s", option, origin+folder)
+			return
+		}
+		if folder != "" {
+			d.addTask("The setting %s builds the site for the path %s. Remove it, or add that path to domain.", option, folder)
+			return
+		}
 	}
 }
 
@@ -115,7 +118,7 @@ func configureHugo(d *draft) {
 	}
 	d.prepare = append(d.prepare, build)
 	d.buildsOnHosts = true
-	d.proposeSite("Hugo", site{folder: "public", config: hugoConfig, folderOption: "publish[Dd]ir"}, nil)
+	d.proposeSite("Hugo", site{folder: "public", config: hugoConfig, folderOption: "publish[Dd]ir", baseOption: "baseURL"}, nil)
 }
 
 func isJekyllSite(p *project) bool { return p.has("_config.yml") && usesGem(p, "jekyll|github-pages") }
@@ -126,7 +129,9 @@ func configureJekyll(d *draft) {
 	}
 	d.prepare = append(d.prepare, "JEKYLL_ENV=production bundle exec jekyll build")
 	d.buildsOnHosts = true
-	d.proposeSite("Jekyll", site{folder: "_site", config: []string{"_config.yml"}, folderOption: "destination"}, nil)
+	d.proposeSite("Jekyll", site{
+		folder: "_site", config: []string{"_config.yml"}, folderOption: "destination", baseOption: "baseurl",
+	}, nil)
 }
 
 // findPages returns the folder of a site that needs no build and no server, or "".

@@ -1,6 +1,7 @@
 package static
 
 import (
+	"cmp"
 	"path"
 	"strings"
 )
@@ -54,6 +55,7 @@ var contentTypes = map[string]string{
 	".png":         "image/png",
 	".rss":         "application/rss+xml",
 	".svg":         "image/svg+xml",
+	".svgz":        "image/svg+xml",
 	".tar":         "application/x-tar",
 	".tgz":         "application/gzip",
 	".tif":         "image/tiff",
@@ -72,9 +74,17 @@ var contentTypes = map[string]string{
 	".xhtml":       "application/xhtml+xml",
 	".xml":         "application/xml",
 	".xsl":         "application/xml",
+	".xslt":        "application/xml",
 	".yaml":        "application/yaml",
 	".yml":         "application/yaml",
 	".zip":         "application/zip",
+}
+
+func contentTypeOf(name string) string {
+	if path.Base(name) == "apple-app-site-association" { // Apple prescribes both the name and the type.
+		return contentTypes[".json"]
+	}
+	return cmp.Or(contentTypes[extensionOf(name)], "application/octet-stream")
 }
 
 func extensionOf(name string) string { return strings.ToLower(path.Ext(name)) }

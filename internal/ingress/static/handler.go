@@ -1,7 +1,6 @@
 package static
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"io"
@@ -9,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +18,10 @@ const (
 	indexPage    = "index.html"
 	notFoundPage = "/404.html"
 )
+
+// immutableFolders lists the folders that Astro, Next.js and SvelteKit reserve for files whose names change with their
+// content. A name that merely looks like a hash is not enough, because no deploy can correct a browser's copy.
+var immutableFolders = []string{"/_astro/", "/_next/static/", "/_app/immutable/"}
 
 // A handler responds to the requests for a site.
 type handler struct {
@@ -79,10 +83,10 @@ func (h *handler) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusMovedPermanently)
 		return
 	}
-	if h.isUpload(f, prefix) && mayHaveScripts(contentTypes[extensionOf(f.name)]) {
+	if h.isUpload(f, prefix) && mayHaveScripts(contentTypeOf(f.name)) {
 		w.Header().Set("Content-Security-Policy", "sandbox")
 	}
-	if err := h.serveFile(w, r, f); err != nil {
+	if err := h.serveFile(w, r, f, prefix); err != nil {
 		h.serveError(w, r, err)
 	}
 }
@@ -109,60 +113,62 @@ func (h *handler) findPrefix(host, requestPath string) (longest string) {
 	return longest
 }
 
-// openPage opens the file with a name, or the index page if the name is that of a folder.
+// openPage opens the first that exists of NAME, NAME/index.html and NAME.html. A final slash admits only the index page,
+// because the relative links of the others would break.
 func (h *handler) openPage(name string, hasSlash bool) (f *file, isIndex bool, err error) {
 	f, err = h.site.open(name)
-	switch {
-	case err == nil && hasSlash:
+	if err == nil && hasSlash {
 		f.Close()
 		return nil, false, errMissing
-	case !errors.Is(err, errIsFolder):
-		return f, false, err
 	}
-	f, err = h.site.open(path.Join(name, indexPage))
-	return f, true, err
+	if errors.Is(err, errIsFolder) {
+		isIndex = true
+		f, err = h.site.open(path.Join(name, indexPage))
+	}
+	if !errors.Is(err, errMissing) || hasSlash || name == "/" {
+		return f, isIndex, err
+	}
+	f, err = h.site.open(name + ".html")
+	if errors.Is(err, errIsFolder) {
+		err = errMissing
+	}
+	return f, false, err
 }
 
 // isRoute reports whether a path without a file may be a route of a single-page app. A missing asset must get 404, so
 // that browsers do not take a page for a script, and so that the ingress asks the other version during a deploy.
+// Browsers name text/html only when they open a page.
 func isRoute(name string, r *http.Request) bool {
-	extension := extensionOf(name)
-	switch {
-	case strings.HasPrefix(name+"/", "/"+wellKnown+"/"), contentTypes[extension] != "":
+	if strings.HasPrefix(name+"/", "/"+wellKnown+"/") {
 		return false
-	case extension == "":
-		return true
 	}
-	return strings.Contains(r.Header.Get("Accept"), "text/html") // A route such as /users/j.doe may have a dot.
+	return extensionOf(name) == "" || accepts(r, "Accept", "text/html")
 }
 
 // serveFile returns an error only before it has begun the response.
-func (h *handler) serveFile(w *response, r *http.Request, f *file) error {
-	tag, err := h.cache.findTag(f)
+func (h *handler) serveFile(w *response, r *http.Request, f *file, prefix string) error {
+	copies := h.openPrecompressed(f, prefix)
+	for _, c := range copies {
+		defer c.Close()
+	}
+	if len(copies) > 0 || isWorthCompressing(f) {
+		w.Header().Add("Vary", "Accept-Encoding")
+	}
+	chosen, err := h.chooseRepresentation(r, f, copies)
 	if err != nil {
 		return err
 	}
-	contentType := cmp.Or(contentTypes[extensionOf(f.name)], "application/octet-stream")
-	var content io.ReadSeeker = f.newReader()
-	etag := `"` + tag + `"`
-	if isCompressible(contentType) && f.id.size >= minCompressedSize && f.id.size <= maxCompressedSize {
-		w.Header().Add("Vary", "Accept-Encoding")
-		if acceptsGzip(r) && r.Header.Get("Range") == "" {
-			compressed, err := h.cache.compress(f)
-			if err != nil {
-				return err
-			}
-			content = bytes.NewReader(compressed)
-			w.isCompressed = true
-			etag = `W/"` + tag + `-gzip"` // The tag is weak, because another release may compress differently.
-		}
+	w.encoding = chosen.encoding
+	if chosen.tag != "" {
+		w.Header().Set("ETag", chosen.formatETag())
 	}
-	if tag != "" {
-		w.Header().Set("ETag", etag)
+	isInFolder := func(folder string) bool { return strings.HasPrefix(f.name, folder) }
+	if slices.ContainsFunc(immutableFolders, isInFolder) && !h.isUpload(f, prefix) {
+		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
 	}
-	w.Header().Set("Content-Type", contentType)
+	w.Header().Set("Content-Type", contentTypeOf(f.name))
 	// The modification time is no validator: archives may give all files the same time, and a rollback turns it back.
-	http.ServeContent(w, r, "", time.Time{}, content)
+	http.ServeContent(w, r, "", time.Time{}, chosen.content)
 	return nil
 }
 
@@ -189,11 +195,13 @@ func (h *handler) serveError(w *response, r *http.Request, err error) {
 	_, _ = io.CopyN(w, page, page.id.size) // After an error, the server closes the connection.
 }
 
-func acceptsGzip(r *http.Request) bool {
-	for item := range strings.SplitSeq(strings.ToLower(r.Header.Get("Accept-Encoding")), ",") {
-		coding, weight, _ := strings.Cut(strings.ReplaceAll(item, " ", ""), ";q=")
-		if coding == "gzip" {
-			return weight == "" || strings.Trim(weight, "0.") != ""
+// accepts reports whether a header such as Accept names a value with a weight above 0. Wildcards do not count.
+func accepts(r *http.Request, header, value string) bool {
+	for item := range strings.SplitSeq(strings.ToLower(strings.Join(r.Header.Values(header), ",")), ",") {
+		name, parameters, _ := strings.Cut(item, ";")
+		if strings.TrimSpace(name) == value {
+			_, weight, _ := strings.Cut(parameters, "q=")
+			return weight == "" || strings.Trim(weight, "0. \t") != ""
 		}
 	}
 	return false
@@ -202,15 +210,15 @@ func acceptsGzip(r *http.Request) bool {
 // A response renews its write deadline whenever it makes progress.
 type response struct {
 	http.ResponseWriter
-	// isCompressed adds Content-Encoding to a successful response. http.ServeContent would omit the length if the
+	// encoding is the Content-Encoding of a successful response. http.ServeContent would omit the length if the
 	// header were set earlier.
-	isCompressed bool
+	encoding string
 }
 
 // WriteHeader implements http.ResponseWriter.
 func (w *response) WriteHeader(status int) {
-	if w.isCompressed && status == http.StatusOK {
-		w.Header().Set("Content-Encoding", "gzip")
+	if w.encoding != "" && (status == http.StatusOK || status == http.StatusPartialContent) {
+		w.Header().Set("Content-Encoding", w.encoding)
 	}
 	w.ResponseWriter.WriteHeader(status)
 }

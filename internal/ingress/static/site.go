@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -100,8 +101,9 @@ func isDotName(name string) bool { return strings.HasPrefix(name, ".") && name !
 type file struct {
 	*os.File
 	// name is the path in the site under which the file was opened.
-	name string
-	id   contentID
+	name     string
+	id       contentID
+	modified time.Time
 }
 
 // open opens a clean path in the site, which begins with a slash.
@@ -136,7 +138,12 @@ func (s *site) open(name string) (*file, error) {
 	if err != nil {
 		return nil, classifyError(err)
 	}
-	f := &file{File: os.NewFile(uintptr(readable), real), name: name, id: newContentID(&stat)}
+	f := &file{
+		File:     os.NewFile(uintptr(readable), real),
+		name:     name,
+		id:       newContentID(&stat),
+		modified: time.Unix(stat.Mtim.Unix()),
+	}
 	if isOverlay(f) {
 		f.Close()
 		return nil, fmt.Errorf("%w, because it configures an app", errRefused)

@@ -105,6 +105,48 @@ func TestPagesAndPrefixes(t *testing.T) {
 	})
 }
 
+func TestPagesWithoutExtension(t *testing.T) {
+	a := newTestApp(t)
+	for name := range strings.FieldsSeq(`about.html v1.2.html blog.html blog/post.html both.html both/index.html plain
+		plain.html folder.html/a.txt .env`) {
+		a.write(name, name)
+	}
+	a.link("env.html", ".env")
+	for fallback, missing := range map[string]string{"": "404", "index.html": "home"} {
+		a.Fallback = fallback
+		checkAll(t, a.start(), map[string]string{
+			"a/about": "about.html", "a/v1.2": "v1.2.html", "a/blog": "blog.html", "a/blog/post": "blog/post.html",
+			"a/both": "/both/", "a/plain": "plain", "a/env": "404", "a/about/": missing, "a/folder": missing,
+		})
+	}
+}
+
+func TestOnlyReservedFoldersAreImmutable(t *testing.T) {
+	a := newTestApp(t)
+	a.Fallback = "index.html"
+	a.write("_astro/a.js", "script")
+	a.write("assets/a-20240101.js", "script")
+	h := a.start()
+	for name, want := range map[string]bool{
+		"_astro/a.js": true, "_astro/gone.js": false, "_astro/route": false, "assets/a-20240101.js": false,
+	} {
+		if got := get(h, "a/"+name).Header().Get("Cache-Control"); strings.Contains(got, "immutable") != want {
+			t.Errorf("%s has Cache-Control: %s", name, got)
+		}
+	}
+}
+
+func TestFindHiddenPages(t *testing.T) {
+	a := newTestApp(t)
+	for _, folder := range []string{"tags/.net", "tags/go", ".well-known", ".venv/lib/docs", "../.other"} {
+		a.write(folder+"/index.html", "page")
+	}
+	a.link("up", "..")
+	if got := FindHiddenPages(t.Context(), a.Folder, os.Open); len(got) != 1 || got[0] != "tags/.net" {
+		t.Errorf("got %q, want only tags/.net", got)
+	}
+}
+
 func TestPrivateFiles(t *testing.T) {
 	a := newTestApp(t)
 	a.Folder = filepath.Dir(a.Folder)
@@ -156,8 +198,14 @@ func TestFallbackAndErrorPage(t *testing.T) {
 	a.write("assets/a.js", "script")
 	h := a.start()
 	checkAll(t, h, map[string]string{"a/cart/7": "home", "a/assets/": "home", "a/assets/b.js": "404", "a/b.bin": "404"})
-	checkAll(t, h, map[string]string{"a/users/j.doe": "home", "a/assets/b.js": "404", "a/.well-known/none": "404"},
+	checkAll(t, h, map[string]string{"a/users/j.doe": "home", "a/npm/chart.js": "home", "a/.well-known/none": "404"},
 		"Accept", "text/html,*/*")
+	for accept, want := range map[string]string{"*/*": "404", "text/html;q=0": "404", "a/b, Text/HTML; q=0.1": "home"} {
+		checkAll(t, h, map[string]string{"a/b.js": want}, "Accept", accept)
+		if got := get(h, "a/b.js", "Accept", accept).Header().Get("Vary"); got != "Accept" {
+			t.Errorf("%s gives Vary: %s", accept, got)
+		}
+	}
 	w := get(h, "a/b.js", "If-None-Match", "*", "Range", "bytes=0-0")
 	if w.Code != 404 || w.Body.String() != "lost" || w.Header().Get("Content-Type") != "text/html; charset=utf-8" {
 		t.Errorf("a missing file gives %d %q with %v", w.Code, w.Body, w.Header())
@@ -181,7 +229,7 @@ func TestUploadsRunNoScripts(t *testing.T) {
 	a := newTestApp(t)
 	a.must(os.MkdirAll(a.AppPath+"/shared/media", 0o755))
 	a.link("media", a.AppPath+"/shared/media")
-	for _, name := range []string{"index.html", "a.HTM", "a.svg", "a.xml", "a.xhtml", "a.pdf"} {
+	for _, name := range []string{"index.html", "a.HTM", "a.svg", "a.xml", "a.xhtml", "a.pdf", "b.html", "a.svgz"} {
 		a.write("media/"+name, "upload")
 	}
 	a.Locations = []string{"app.test/files", "site.test"}
@@ -193,7 +241,7 @@ func TestUploadsRunNoScripts(t *testing.T) {
 		shared: {
 			"app.test/files/": "sandbox", "app.test/files/a.HTM": "sandbox", "app.test/files/a.svg": "sandbox",
 			"app.test/files/a.xml": "sandbox", "app.test/files/a.xhtml": "sandbox", "app.test/files/a.pdf": "",
-			"site.test/": "", "site.test/a.svg": "",
+			"app.test/files/b": "sandbox", "app.test/files/a.svgz": "sandbox", "site.test/": "", "site.test/a.svg": "",
 		},
 	} {
 		for target, want := range targets {
@@ -230,6 +278,7 @@ func TestHeaders(t *testing.T) {
 	for name, want := range map[string]string{
 		"a.MJS": "text/javascript; charset=utf-8", "a.wasm": "application/wasm", "a.svg": "image/svg+xml",
 		"a.webmanifest": "application/manifest+json", "a.woff2": "font/woff2", "upload": "application/octet-stream",
+		"a.xslt": "application/xml", "a.svgz": "image/svg+xml", "apple-app-site-association": "application/json",
 	} {
 		a.write(name, "<html>")
 		got := get(h, "a/"+name).Header()
@@ -286,6 +335,51 @@ func TestCompression(t *testing.T) {
 	checkAll(t, h, map[string]string{"a/a.css": text}, "Accept-Encoding", "gzip; q=0.0", "If-None-Match", header.Get("ETag"))
 	if w := get(h, "a/a.css", "Accept-Encoding", "gzip", "Range", "bytes=0-3"); w.Body.String() != "body" {
 		t.Errorf("a range gives %d %q", w.Code, w.Body)
+	}
+}
+
+func TestPrecompressedFiles(t *testing.T) {
+	a := newTestApp(t)
+	for name := range strings.FieldsSeq(`a.js a.js.br a.js.zst a.js.gz index.html.gz edited.js edited.js.gz gone.js.gz
+		out.js ../../../../outside`) {
+		a.write(name, name)
+	}
+	a.must(os.Chtimes(a.Folder+"/a.js", time.Time{}, time.Unix(1, 500)))
+	a.must(os.Chtimes(a.Folder+"/edited.js", time.Time{}, time.Unix(2, 0)))
+	a.link("out.js.gz", "../../../../outside")
+	a.write("../../../shared/a.txt", "upload")
+	a.write("../../../shared/a.txt.gz", "another upload")
+	a.link("media", a.AppPath+"/shared")
+	h := a.start()
+	checkAll(t, h, map[string]string{
+		"a/": "index.html.gz", "a/edited.js": "edited.js", "a/gone.js": "404", "a/out.js": "out.js", "a/media/a.txt": "upload",
+	}, "Accept-Encoding", "gzip")
+
+	var otherTags []string
+	for accepted, want := range map[string]string{
+		"": ":a.js", "gzip, zstd, br": "br:a.js.br", "zstd": "zstd:a.js.zst", "br;q=0, gzip": "gzip:a.js.gz",
+	} {
+		w := get(h, "a/a.js", "Accept-Encoding", accepted, "If-None-Match", strings.Join(otherTags, ","))
+		header := w.Header()
+		if header.Get("Content-Encoding")+":"+summarize(w) != want || header.Get("Vary") != "Accept-Encoding" ||
+			header.Get("Content-Type") != contentTypes[".js"] {
+			t.Errorf("%q gives %q with %v, want %q", accepted, summarize(w), header, want)
+		}
+		checkAll(t, h, map[string]string{"a/a.js": "304"}, "Accept-Encoding", accepted, "If-None-Match", header.Get("ETag"))
+		otherTags = append(otherTags, header.Get("ETag"))
+	}
+	w := get(h, "a/a.js", "Accept-Encoding", "br", "Range", "bytes=2-")
+	if w.Body.String() != "js" || w.Header().Get("Content-Encoding") != "" {
+		t.Errorf("a range gives %q with %v", w.Body, w.Header())
+	}
+}
+
+func TestGzippedSVGIsNotCompressedAgain(t *testing.T) {
+	a, image := newTestApp(t), strings.Repeat("x", minCompressedSize)
+	a.write("a.svgz", image)
+	w := get(a.start(), "a/a.svgz", "Accept-Encoding", "gzip")
+	if w.Body.String() != image || w.Header().Get("Content-Encoding") != "gzip" {
+		t.Errorf("got %q with %v", w.Body, w.Header())
 	}
 }
 

@@ -4,12 +4,17 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/ingress/static"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
 )
 
@@ -33,7 +38,10 @@ func (d *driver) warnAboutChecks(ctx context.Context, checked []process.Namespec
 	warnings := make([][]string, len(specs))
 	var inspections sync.WaitGroup
 	for i, spec := range specs {
-		inspections.Go(func() { warnings[i] = append(warnAboutRedirects(ctx, spec), d.warnAboutRefusals(ctx, spec)...) })
+		inspections.Go(func() {
+			warnings[i] = slices.Concat(
+				warnAboutRedirects(ctx, spec), d.warnAboutRefusals(ctx, spec), warnAboutHiddenPages(ctx, spec))
+		})
 	}
 	inspections.Wait()
 	return limitLines(slices.Concat(warnings...))
@@ -68,6 +76,25 @@ func (d *driver) warnAboutRefusals(ctx context.Context, spec *process.Spec) (war
 						"make the program listen there, or correct the port of the service", e.Name, address, service.Name))
 			}
 		}
+	}
+	return warnings
+}
+
+// warnAboutHiddenPages searches the folder of a static program, which prepare may have built, with the rights of the
+// program's user. It skips shared data, which is no part of the version.
+func warnAboutHiddenPages(ctx context.Context, spec *process.Spec) (warnings []string) {
+	if !spec.IsStatic() {
+		return nil
+	}
+	site, siteErr := filepath.EvalSymlinks(spec.Static.Folder)
+	version, versionErr := filepath.EvalSymlinks(spec.App.Folder)
+	if siteErr != nil || versionErr != nil || !strings.HasPrefix(site+"/", version+"/") {
+		return nil
+	}
+	open := func(name string) (*os.File, error) { return safepath.OpenAs(spec.UID, name) }
+	for _, folder := range static.FindHiddenPages(ctx, site, open) {
+		warnings = append(warnings, fmt.Sprintf("warning: %s does not serve %.200q, because the name of the folder "+
+			"begins with a dot: rename the folder if visitors should see it", spec.QualifiedProgram(), folder+"/index.html"))
 	}
 	return warnings
 }

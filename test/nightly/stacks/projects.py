@@ -253,12 +253,12 @@ def nextjs(site: Site) -> None:
 
 def visit_exported_pages(site: Site) -> None:
     site.expect_asset("/")
-    site.expect("/about/", "hello")
+    site.expect("/about", "hello")
 
 
 @project("Next.js' export", visit_exported_pages)
 def nextjs_export(site: Site) -> None:
-    create_next_app(site, 'output: "export", trailingSlash: true')
+    create_next_app(site, 'output: "export"')
 
 
 def create_sveltekit_app(site: Site, adapter: str) -> None:
@@ -284,7 +284,7 @@ def sveltekit(site: Site) -> None:
 @project("SvelteKit's adapter-static", visit_exported_pages)
 def sveltekit_static(site: Site) -> None:
     create_sveltekit_app(site, "static")
-    site.write("src/routes/+layout.js", "export const prerender = true\nexport const trailingSlash = 'always'")
+    site.write("src/routes/+layout.js", "export const prerender = true")
 
 
 # Python. The index of wheels.py has Flask, FastAPI and gunicorn. The other libraries are those of the host.
