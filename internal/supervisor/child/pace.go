@@ -83,6 +83,12 @@ func (p *pacer) resumeAll() {
 
 // pace pauses the stream after a read of size bytes, if the stream is talkative and nothing waits for its output.
 func (o *output) pace(size int) {
+	// A program that alternates between its streams is not paced, because its lines would get out of order.
+	for _, other := range o.session.outputs {
+		if other != nil && other != o {
+			other.rate.streak = 0
+		}
+	}
 	// The pipes of a hook command or of an exited child may be closed at any time, so output must not collect in them.
 	if o.isUrgent || o.actor.lineCheck != nil || o.isHook || o.session.hasExited {
 		return

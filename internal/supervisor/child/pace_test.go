@@ -146,3 +146,16 @@ func TestPausedOutputIsReadFirst(t *testing.T) {
 		})
 	}
 }
+
+func TestAlternatingStreamsKeepTheirOrder(t *testing.T) {
+	withTalker(t, nil, func(k *talker) {
+		for range 100 {
+			time.Sleep(time.Millisecond)
+			k.say(Stderr, "err\n")
+			k.say(Stdout, "out\n")
+		}
+		if !k.hasLogged(strings.Repeat("err\nout\n", 100)) {
+			k.t.Errorf("the log is %q", k.output.String())
+		}
+	})
+}

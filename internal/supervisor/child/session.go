@@ -179,6 +179,7 @@ func (s *session) finish() (reason string) {
 	s.hasExited = true
 	s.stdin = nil
 	s.child.Close(Stdin)
+	s.readPaused()
 	s.pausedStreams.Store(0)
 	for _, stream := range []Stream{Stdout, Stderr} {
 		if s.read(stream, drainBudget) {

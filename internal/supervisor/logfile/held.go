@@ -27,7 +27,7 @@ func (w *Writer) hold(p []byte, cause error) (int, error) {
 func (w *Writer) writeHeld() error {
 	held := w.held
 	w.held = nil
-	if len(held) == 0 || w.isStream { // A write to a pipe could wait while the caller holds the lock.
+	if len(held) == 0 || w.stream != nil { // A write to a pipe could wait while the caller holds the lock.
 		return nil
 	}
 	n, err := w.write(w.file, held)

@@ -35,7 +35,7 @@ func (w *Writer) Rotate() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	defer w.disk.acquire().release()
-	if w.isStream {
+	if w.stream != nil {
 		return nil
 	}
 	info, err := w.file.Stat()
@@ -115,7 +115,7 @@ func (w *Writer) reopenIfMoved() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	defer w.disk.acquire().release()
-	if w.isStream {
+	if w.stream != nil {
 		return nil
 	}
 	current, err := w.file.Stat()

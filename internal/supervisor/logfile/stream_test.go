@@ -10,7 +10,7 @@ import (
 )
 
 func TestLinesStayWholeInSharedPipe(t *testing.T) {
-	const names, chunks, linesPerChunk = "abcdefgh", 20, 300
+	const names, chunks, linesPerChunk = "abcdefgh", 20, 5
 	reader, pipe, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -22,7 +22,7 @@ func TestLinesStayWholeInSharedPipe(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		chunk := []byte(strings.Repeat(strings.Repeat(string(name), 99)+"\n", linesPerChunk))
+		chunk := []byte(strings.Repeat(strings.Repeat(string(name), 9999)+"\n", linesPerChunk))
 		writers.Go(func() {
 			defer w.Close()
 			for range chunks {
@@ -35,7 +35,7 @@ func TestLinesStayWholeInSharedPipe(t *testing.T) {
 	pipe.Close()
 	whole := 0
 	for lines := bufio.NewScanner(reader); lines.Scan(); {
-		if line := lines.Text(); line != "" && line == strings.Repeat(line[:1], 99) {
+		if line := lines.Text(); line != "" && line == strings.Repeat(line[:1], 9999) {
 			whole++
 		}
 	}
@@ -45,7 +45,7 @@ func TestLinesStayWholeInSharedPipe(t *testing.T) {
 	}
 }
 
-func TestLongLineGetsItsOwnWrite(t *testing.T) {
+func TestWritesEndAtLineEnds(t *testing.T) {
 	long := strings.Repeat("x", 2*atomicWriteSize)
 	for text, want := range map[string]string{long: long, long + "\nshort\n": long + "\n", "short\n" + long: "short\n"} {
 		if got := string(leadingLines([]byte(text))); got != want {

@@ -24,9 +24,9 @@ type Writer struct {
 
 	mu   sync.Mutex
 	file *os.File
-	// isStream is set for pipes, devices and inherited descriptors, which are never rotated or removed.
-	isStream bool
-	id       uint64
+	// stream is set for pipes, devices and inherited descriptors, which are never rotated or removed.
+	stream *stream
+	id     uint64
 	// size is the size of a regular file in bytes, not counting writes by other processes.
 	size int64
 	// limit is the size that triggers the next rotation. It exceeds maxBytes after a failed rotation.
@@ -77,7 +77,7 @@ func (w *Writer) SetWriteFunc(write func(*os.File, []byte) (int, error)) { w.wri
 // Compress enables compression of rotated files. Call it before the first Write. Files that were rotated before
 // Close are still compressed afterwards.
 func (w *Writer) Compress(c *Compressor) {
-	if !w.isStream {
+	if w.stream == nil {
 		w.compressor = c
 		c.register(w)
 	}
@@ -91,7 +91,7 @@ func (w *Writer) Path() string { return w.path }
 func (w *Writer) MayWait() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.isStream
+	return w.stream != nil
 }
 
 // Write appends one chunk and then rotates the file if it has reached its size limit. A removed file is
@@ -101,11 +101,10 @@ func (w *Writer) MayWait() bool {
 // stays in use for another maxBytes.
 func (w *Writer) Write(p []byte) (n int, err error) {
 	w.mu.Lock()
-	if w.isStream {
-		f := w.file
+	if s := w.stream; s != nil {
 		// Unlock first, so that a full pipe does not block Reopen and Close.
 		w.mu.Unlock()
-		return writeLines(f, p)
+		return s.write(p)
 	}
 	defer w.mu.Unlock()
 	defer w.disk.acquire().release()
@@ -126,7 +125,7 @@ func (w *Writer) Recreate() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	defer w.disk.acquire().release()
-	if w.isStream {
+	if w.stream != nil {
 		return nil
 	}
 	w.lastCheck = time.Time{}
@@ -162,9 +161,9 @@ func (w *Writer) Mark(l *LogIndex, pid int) {
 	w.mu.Lock()
 	id := w.id
 	size := w.size
-	stream := w.isStream
+	isStream := w.stream != nil
 	w.mu.Unlock()
-	if !stream {
+	if !isStream {
 		l.Add(id, size, time.Now(), pid)
 	}
 }
@@ -184,7 +183,7 @@ func (w *Writer) Clear() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	defer w.disk.acquire().release()
-	if w.isStream {
+	if w.stream != nil {
 		return nil
 	}
 	if err := safepath.Remove(w.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -205,7 +204,15 @@ func (w *Writer) Close() error {
 	if len(w.held) > 0 {
 		err = w.open()
 	}
-	return errors.Join(err, w.file.Close())
+	return errors.Join(err, w.closeFile())
+}
+
+// closeFile closes the current file, which interrupts a blocked Write.
+func (w *Writer) closeFile() error {
+	if w.stream != nil {
+		w.stream.abandon()
+	}
+	return w.file.Close()
 }
 
 // open opens the path and makes it the current file. If opening fails, the Writer is unchanged.
@@ -231,9 +238,12 @@ func (w *Writer) open() error {
 		return fmt.Errorf("open log: %w", err)
 	}
 	if w.file != nil {
-		w.file.Close()
+		w.closeFile()
 	}
-	w.file, w.isStream = f, inherited || !info.Mode().IsRegular()
+	w.file, w.stream = f, nil
+	if inherited || !info.Mode().IsRegular() {
+		w.stream = newStream(f, info)
+	}
 	if inherited && info.Mode().IsRegular() {
 		enableAppend(fd)
 	}
