@@ -66,7 +66,7 @@ func (o *operations) locateReplicas(
 				change.Reason = cmp.Or(move.Reason, r.Reason, notMovedReason)
 			case r.Progress == cluster.ReplicaStuck && r.Info != nil && p.Running == 0 && p.Options.AllowsSpare() &&
 				p.Options.MaxPerNode != 1: // The replica may have failed beside its spare.
-				change.Reason = r.Reason + cluster.SpareCure(r.Reason, ". ")
+				change.Reason = r.Reason + o.adviseOnConflict(ctx, r, r.Info)
 			default:
 				change.Reason = r.Reason
 			}

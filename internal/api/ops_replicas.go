@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -160,6 +161,13 @@ func (o *operations) controlReplicas(
 	hasBadPage := slices.ContainsFunc(outcomes, func(o cluster.ReplicaOutcome) bool { return o.Gate().HasFailed })
 	if !hasBadPage && isRepeatable(view, request, outcomes) && o.hasHiddenNodes(ctx) {
 		return askMaster()
+	}
+	for i, outcome := range outcomes {
+		if failure, ok := errors.AsType[*cluster.RequestError](outcome.Err); ok && outcome.FailedTwin != nil {
+			advised := *failure
+			advised.Text += o.adviseOnConflict(ctx, outcome.ReplicaView, outcome.FailedTwin)
+			outcomes[i].Err = &advised
+		}
 	}
 	return newReplicaResults(view, outcomes), nil
 }

@@ -81,7 +81,6 @@ func RolloutOf(r rollout.Rollout) ops.Rollout {
 		Serial:     r.ID.Serial,
 		User:       r.By.User,
 		Node:       r.Node(),
-		Text:       r.Cause(),
 		State:      r.State(),
 		Failing:    r.Failing,
 		Withdrawn:  r.IsWithdrawn(),
@@ -99,10 +98,13 @@ func RolloutOf(r rollout.Rollout) ops.Rollout {
 	if r.Subject.Kind() == rollout.Set {
 		result.Set = r.To.Number
 	}
-	if result.Text == "" || r.IsResultUnknown() {
-		result.Text = result.Lines[len(result.Lines)-1]
+	if failure := r.DescribeFailure(); failure.Cause != "" {
+		result.Failure = &failure
+		result.Text = crash.Summarize(failure)
 	}
-	result.Text = crash.RemoveQuotes(result.Text)
+	if result.Text == "" || r.IsResultUnknown() {
+		result.Text = crash.RemoveQuotes(result.Lines[len(result.Lines)-1])
+	}
 	return result
 }
 

@@ -45,19 +45,37 @@ func (o *operations) explain(ctx context.Context, name string, localOnly bool) (
 	return e.render(name, time.Now()), nil
 }
 
-// A ProcessExplainer returns the state of a process of this node, and the lines with which ops.why describes that
-// state. Both are empty if the process does not exist. It does not authorize its caller.
-type ProcessExplainer func(context.Context, process.Namespec) (state string, summary []string)
+// A ProcessExplainer returns the summary of a process of this node, or the zero value if the process does not exist.
+// It does not authorize its caller.
+type ProcessExplainer func(context.Context, process.Namespec) ProcessSummary
+
+// A ProcessSummary holds the lines with which ops.why describes the state of a process.
+type ProcessSummary struct {
+	State string
+	// Headline names the state and its reasons.
+	Headline string
+	// Output has the exception and the last line of the output, each with a label.
+	Output []string
+	Advice []string
+}
+
+// Lines returns all lines of the summary.
+func (s ProcessSummary) Lines() []string {
+	if s.Headline == "" {
+		return nil
+	}
+	return slices.Concat([]string{s.Headline}, s.Output, s.Advice)
+}
 
 // NewProcessExplainer returns the ProcessExplainer of a daemon.
 func NewProcessExplainer(deps Deps) ProcessExplainer { return newOperations(deps).explainProcess }
 
-func (o *operations) explainProcess(ctx context.Context, ns process.Namespec) (state string, summary []string) {
+func (o *operations) explainProcess(ctx context.Context, ns process.Namespec) ProcessSummary {
 	p, err := o.sup.Process(ns)
 	if err != nil {
-		return "", nil
+		return ProcessSummary{}
 	}
-	return p.Info.State.String(), o.summarize(ctx, &p, time.Now())
+	return o.summarize(ctx, &p, time.Now())
 }
 
 // explainWithProblems begins the explanation of an app or a program with its open problems. For a process or a node,
@@ -112,9 +130,9 @@ func (o *operations) explainWithProblems(ctx context.Context, name string) (e ex
 // not exist on this node.
 func (o *operations) describeLocally(ctx context.Context, ns process.Namespec) (e explanation, exists bool) {
 	e = explanation{name: ns.String(), causes: o.findCauses(ctx, ns.String())}
-	state, summary := o.explainProcess(ctx, ns)
-	e.setState(state, summary...)
-	return e, state != ""
+	summary := o.explainProcess(ctx, ns)
+	e.setState(summary.State, summary.Lines()...)
+	return e, summary.State != ""
 }
 
 // explainEverywhere explains a process of this daemon, which is the only node.
@@ -272,7 +290,7 @@ func stateSince(i *process.Info) time.Time {
 
 // summarize returns the first lines of the ops.why text for a local process: its state, the reasons and its
 // last output.
-func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now time.Time) []string {
+func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now time.Time) ProcessSummary {
 	i := &p.Info
 	text := i.Namespec().String() + " is " + i.State.String()
 	if since := stateSince(i); !since.IsZero() {
@@ -321,29 +339,29 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 	if len(reasons) > 0 {
 		text += ": " + strings.Join(reasons, ", ")
 	}
-	lines := []string{text}
+	s := ProcessSummary{State: i.State.String(), Headline: text}
 	label, output := o.lastOutput(ctx, i, last)
 	if words := crash.LastLine(output); words != "" {
 		if at := crash.FindCause(output); at >= 0 && output[at] != words && last != nil {
-			lines = append(lines, "exception: "+output[at])
+			s.Output = append(s.Output, "exception: "+output[at])
 		}
-		lines = append(lines, label+": "+words)
+		s.Output = append(s.Output, label+": "+words)
 	}
 	if hint := doctor.DenialHint(&p.Spec.Protection, slices.Concat(output, []string{i.SpawnErr})); hint != "" {
-		lines = append(lines, hint)
+		s.Advice = append(s.Advice, hint)
 	}
 	if lost := o.sup.LogProblem(i.Namespec()); lost != "" {
-		lines = append(lines, "its output is lost: "+lost)
+		s.Advice = append(s.Advice, "its output is lost: "+lost)
 	}
 	for _, problem := range doctor.UnenforcedLimits(p) {
-		lines = append(lines, problem.Problem+": "+problem.Hint)
+		s.Advice = append(s.Advice, problem.Problem+": "+problem.Hint)
 	}
 	for _, p := range doctor.Survivors(o.sup.Survivors()) {
 		if p.Name == i.Namespec().String() {
-			lines = append(lines, p.Problem+": "+p.Hint)
+			s.Advice = append(s.Advice, p.Problem+": "+p.Hint)
 		}
 	}
-	return lines
+	return s
 }
 
 // explainNode implements ops.why for the name of a node.

@@ -47,6 +47,8 @@ type restartTarget struct {
 	// delay is a clause that says why that child still runs. isSpared is true if the restart leaves it running.
 	delay    string
 	isSpared bool
+	// failedSpare is the last state of the replica's spare, if its failure has halted the restart.
+	failedSpare *ProcessInfo
 	// unreachableSince is the time at which the restart found that the Master cannot send orders to the node of the old
 	// child. It is zero while the Master can.
 	unreachableSince time.Time
@@ -338,7 +340,8 @@ func (r *replicaRestart) awaitsSpare(t *restartTarget) bool {
 	case t.layout.spare.holder().gate().IsWithheld:
 		r.haltReason = failure + ". " + gateRemedy
 	default:
-		r.haltReason = failure + SpareCure(failure, ". ") + ". " + forceRemedy
+		r.haltReason = failure + ". " + forceRemedy
+		t.failedSpare = t.layout.spare.holder().info
 	}
 	t.delay = cmp.Or(delay, t.delay)
 	return delay != "" || failure != ""
@@ -380,6 +383,7 @@ func (r *replicaRestart) assess(id controlledID, v ReplicaView) ReplicaView {
 			v.Progress = ReplicaStuck
 		}
 		v.Reason = "it was not restarted, because " + t.delay
+		v.FailedTwin = t.failedSpare
 	case t.hasFailedGate() && v.Progress == ReplicaReady:
 		v.Progress = ReplicaStuck
 		v.Reason = v.Gate().Reason + ". " + gateRemedy
@@ -388,7 +392,7 @@ func (r *replicaRestart) assess(id controlledID, v ReplicaView) ReplicaView {
 		v.Progress = ReplicaStuck
 		v.Reason = "it has crashed after its restart"
 	case v.Progress == ReplicaStuck && t.isOrdered && r.spares.stages[t.layout.name] == spareServing:
-		v.Reason += SpareCure(v.Reason, ". ")
+		v.FailedTwin = v.Info
 	case v.IsUnhealthy() && !v.Gate().IsTolerated():
 		v.Progress = ReplicaChanging
 		v.Reason = "it is unhealthy after its restart: " + v.Info.Unhealthy

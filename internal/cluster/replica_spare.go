@@ -3,25 +3,12 @@ package cluster
 import (
 	"fmt"
 	"slices"
-	"strings"
-
-	"github.com/supvisors/supvisors/internal/process"
 )
 
 // A program with a domain gets one extra replica, the spare, while a command would otherwise leave it without a replica
 // that serves. No node stores that a spare should exist. Each layout derives it from the plan of a roll-out, the
 // published request of a restart or a rebalance, or a replica that has to leave its node. So the spare ends with its
 // cause, whichever node is lost.
-
-// SpareCure returns the separator and a sentence to append to the failure of a spare that cannot start beside a
-// replica, or the reverse. It returns "" if the replica's own port was taken, because that has another remedy.
-func SpareCure(failure, separator string) string {
-	if strings.Contains(failure, process.PortInUse) {
-		return ""
-	}
-	return separator + "If the program cannot run twice on one host, because it has a pid file or another fixed port, " +
-		"set max_per_node=1"
-}
 
 const forceRemedy = "To continue without a spare, use --force"
 

@@ -98,6 +98,8 @@ type ReplicaView struct {
 	HasMissedRestart bool
 	// CheckFailure is the answer of the last check before a stop, while the replica fails but is not unhealthy yet.
 	CheckFailure string
+	// FailedTwin is the replica or its spare, if one has failed beside the other. Only the outcome of a restart has it.
+	FailedTwin *ProcessInfo
 	// isHidden is true if the Master reaches the replica's node, and the local node does not.
 	isHidden bool
 	// hasSucceeded is true if a manual task has run successfully since its last start request. awaitsRunReport is

@@ -12,6 +12,7 @@
 //   - internal/process completes a Snapshot and a Cause while it restores them. The results have its own types
 //     SpawnErrKind and WaitKind.
 //   - internal/cluster has the methods that complete a ProcessInfo and a Drain.
+//   - internal/cluster/rollout splits the text of a failure into its cause, output and advice.
 //   - internal/history derives the Event of a Record while it reads the history.
 //   - internal/node connects rpcorder to the unexported parts of a Node that sign requests and carry out orders.
 //   - internal/config/envfile compares the old syntax of environment files with the current syntax. This would

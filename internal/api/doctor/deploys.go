@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -47,10 +48,11 @@ func failedDeploys(f Facts) (found []Problem) {
 
 func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
 	title := r.Subject.Title(r.To)
-	failure, hints := crash.CutAfterQuotes(r.Cause())
-	lines := crash.Unquote(failure)
+	failure := r.DescribeFailure()
+	lines := strings.Split(failure.Cause, "\n")
 	p.Problem = fmt.Sprintf("the roll-out of %s has failed: %s", title, shorten(lines[0]))
-	p.Evidence = append(Excerpt(lines[1:]), Excerpt(hints)...)
+	output := excerpt(failure.Output, shortenIndented)
+	p.Evidence, p.QuotedLines = slices.Concat(output, Excerpt(lines[1:])), len(output)
 	p.Impact = r.Subject.Title(r.From) + " stays in use"
 	p.Hint = "remove the cause and deploy again; the next successful roll-out ends this warning"
 	p.Command = "supervisorctl releases " + p.Name
@@ -68,6 +70,11 @@ func describeFailedDeploy(p Problem, r *rollout.Rollout) Problem {
 		p.Impact = "no version is in use"
 		p.Hint += ", as does removing the app with supervisorctl undeploy " + p.Name
 	}
+	for _, advice := range failure.Advice {
+		p.Advice = append(p.Advice, shorten(advice))
+		p.Hint += "; " + shorten(advice)
+	}
+	lines = append(lines, failure.Output...)
 	cause := lines[max(0, crash.FindCause(lines))]
 	p.Summary = formatHeadline("the roll-out of "+title+" has failed", p.Impact, shorten(cause))
 	if r.Clock != 0 { // Earlier releases store no time.

@@ -57,6 +57,10 @@ type Problem struct {
 	Failures int `json:"-" xmlrpc:"-"`
 	// Cause sums up the evidence of a crash in one line. Like the evidence, it may quote the output of a program.
 	Cause string `json:"-" xmlrpc:"-"`
+	// QuotedLines is the number of leading lines of Evidence that come from the output of a failed roll-out.
+	QuotedLines int `json:"-" xmlrpc:"-"`
+	// Advice has the parts of Hint that are specific to the failure of a roll-out.
+	Advice []string `json:"-" xmlrpc:"-"`
 
 	// Shared is true if several nodes may find this problem, although its check is not cluster-wide.
 	Shared bool `json:"shared,omitempty" xmlrpc:"-"`

@@ -20,15 +20,17 @@ var colorCode = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile
 
 // Excerpt returns the last lines of some output. If an earlier line names an exception, the excerpt begins with that
 // line, because stack traces and the messages of a server's shutdown often follow the cause.
-func Excerpt(output []string) (lines []string) {
+func Excerpt(output []string) []string { return excerpt(output, shorten) }
+
+func excerpt(output []string, format func(string) string) (lines []string) {
 	for _, line := range output {
-		if line = shorten(line); line != "" {
+		if line = format(line); line != "" {
 			lines = append(lines, line)
 		}
 	}
 	first := max(0, len(lines)-excerptLines)
-	if i := crash.FindCause(output); i >= 0 && first > 0 && !slices.Contains(lines[first:], shorten(output[i])) {
-		lines[first] = shorten(output[i])
+	if i := crash.FindCause(output); i >= 0 && first > 0 && !slices.Contains(lines[first:], format(output[i])) {
+		lines[first] = format(output[i])
 	}
 	return slices.Clone(lines[first:])
 }
@@ -43,6 +45,13 @@ func summarizeCrash(exit string, output []string) string {
 		return exit
 	}
 	return exit + "; last output: " + output[len(output)-1]
+}
+
+// shortenIndented is like shorten, but keeps the indentation of a line that is not blank.
+func shortenIndented(line string) string {
+	text := strings.TrimLeft(line, " \t")
+	indent := strings.ReplaceAll(strings.TrimSuffix(line, text), "\t", "    ")
+	return strings.TrimRight(indent[:min(len(indent), excerptWidth)]+shorten(text), " ")
 }
 
 // shorten returns a text as one printable line of limited length.

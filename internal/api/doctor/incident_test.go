@@ -336,12 +336,12 @@ func TestFailedDeploy(t *testing.T) {
 func TestFailedFirstDeploy(t *testing.T) {
 	s := newStage(t)
 	r := &s.Rollouts[0]
-	output := []string{"Traceback", "ImportError: redis"}
+	output := []string{"Traceback", "  import redis", "ImportError: redis"}
 	r.From.Number = 0
-	r.Reason = "api_0 is BACKOFF\nlast output: ImportError: redis" + crash.Quote("shop:api_0", output)
+	r.Reason = "api_0 is BACKOFF\nlast output: ImportError: redis" + crash.Quote("shop:api_0", output) + "\ninstall it"
 	r.Phase = rollout.RolledBack
-	if p := s.list(1)[0]; !slices.Equal(p.Evidence, output) {
-		t.Errorf("got the evidence %q, want %q", p.Evidence, output)
+	if p := s.list(1)[0]; !slices.Equal(p.Evidence, output) || !strings.HasSuffix(p.Hint, "install it") {
+		t.Errorf("got the evidence %q and the hint %q, want %q and the advice", p.Evidence, p.Hint, output)
 	}
 }
 

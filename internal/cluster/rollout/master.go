@@ -190,7 +190,7 @@ func (c *Core) advance(r *Rollout) {
 		case !r.needsLaunch():
 			c.beginAfterCommand(r)
 		case report.isCurrent(r):
-			r.Reason = report.Error
+			r.Reason, r.Failure = report.Error, report.Failure
 			r.addReport(c.cfg.Self, report)
 			c.beginAfterCommand(r)
 		}
@@ -221,7 +221,7 @@ func (c *Core) countDoneOrRollBack(r *Rollout, nodes []string) (done int) {
 		case slices.Contains(r.LeftOut, node), hasReported && (report.Error == "" || r.IsFinal):
 			done++
 		case hasReported:
-			r.startRollback(node, report.Error)
+			r.rollBackAfter(node, report)
 			return -1
 		case !c.isUp(node):
 			r.startRollback(node, "the node was lost")
@@ -243,7 +243,7 @@ func (c *Core) advanceOrRollBack(r *Rollout) {
 		}
 		report := c.reportOf(node, r.Subject)
 		if report.Rollout == r.ID && report.Phase == Changing && report.Stage != Starting && report.Error != "" {
-			r.startRollback(node, report.Error)
+			r.rollBackAfter(node, report)
 			return
 		}
 	}
@@ -289,7 +289,7 @@ func (c *Core) awaitStarts(r *Rollout) {
 	switch {
 	case !report.isCurrent(r):
 	case report.Error != "" && !r.IsFinal:
-		r.startRollback("", report.Error)
+		r.rollBackAfter("", report)
 	default:
 		r.addReport(c.cfg.Self, report)
 		r.Stage = Confirming

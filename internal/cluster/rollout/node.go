@@ -68,6 +68,8 @@ type Report struct {
 	Failing []string `json:"failing,omitempty"`
 	// IsSick is true if Error is the fault of the node, and not of the version.
 	IsSick bool `json:"sick,omitempty"`
+	// Failure has the parts of Error. It is zero if Error is only a cause, or comes from an older daemon.
+	Failure progress.Failure `json:"failure,omitzero"`
 }
 
 // isCurrent reports whether the report belongs to the current phase and stage of the roll-out.
@@ -354,7 +356,8 @@ func (c *Core) ProcessFailed(subject Subject, id ID, err error) {
 		return
 	}
 	// A report for the last stage covers all earlier stages, so the node gets no further task in this phase.
-	h.Report = Report{Rollout: id, Phase: Changing, Round: r.Round, Stage: Confirming, Error: err.Error()}
+	h.Report = Report{Rollout: id, Phase: Changing, Round: r.Round, Stage: Confirming}
+	h.Report.setError(err)
 	c.inventories[subject] = h
 	c.out.Save = true
 	c.notify(c.master)
@@ -391,7 +394,7 @@ func (c *Core) report(r *Rollout, h Inventory, o Outcome) {
 		Checked:  o.Checked,
 	}
 	if o.Err != nil {
-		h.Report.Error = o.Err.Error()
+		h.Report.setError(o.Err)
 		h.Report.IsSick = o.IsSick
 	}
 	c.inventories[r.Subject] = h

@@ -27,7 +27,7 @@ func (r *Rollout) ProgressNotes() []progress.Note {
 		}
 	}
 	if r.Reason != "" {
-		notes = append(notes, progress.Message(r.Reason).On(r.FailedNode))
+		notes = append(notes, r.failureNote())
 	}
 	for _, node := range slices.Backward(r.Nodes[:r.StartedNodes]) {
 		if r.Phase < Committing && r.takesPart(node) && r.isRollbackDue(node) {

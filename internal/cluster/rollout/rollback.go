@@ -19,6 +19,7 @@ func (r *Rollout) startRollback(failedNode, reason string) {
 	r.Round = 0
 	r.FailedNode = failedNode
 	r.Reason = reason
+	r.Failure = progress.Failure{}
 	r.Failing = nil
 }
 

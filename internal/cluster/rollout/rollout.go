@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/git"
 	"github.com/supvisors/supvisors/internal/process"
 )
@@ -289,6 +290,8 @@ type Rollout struct {
 	FailedNode string `json:"culprit,omitempty"`
 	// Reason explains why the rollback started, or which application failed to start.
 	Reason string `json:"text,omitempty"`
+	// Failure has the parts of Reason, if a report had them. Older daemons drop it, so readers use DescribeFailure.
+	Failure progress.Failure `json:"failure,omitzero"`
 	// RollbackErrors has one line for each node on which the rollback failed.
 	RollbackErrors string `json:"stuck,omitempty"`
 
@@ -376,7 +379,7 @@ func (r *Rollout) compare(o *Rollout) int {
 		cmp.Compare(o.NodesAhead, r.NodesAhead), slices.Compare(r.EarlyReturns, o.EarlyReturns),
 		slices.Compare(r.Sick, o.Sick), slices.Compare(r.DroppedSpares, o.DroppedSpares),
 		cmp.Compare(r.doubtProgress(), o.doubtProgress()), slices.Compare(r.Uninformed, o.Uninformed),
-		r.Times.compare(o.Times),
+		r.Times.compare(o.Times), cmp.Compare(r.Failure.Cause, o.Failure.Cause),
 	)
 }
 

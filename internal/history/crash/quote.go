@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 )
 
 // These constants limit a quotation, which all nodes store and send as a part of a roll-out.
@@ -13,30 +15,42 @@ const (
 	maxQuotedBytes = 8 << 10
 )
 
-// quoteMargin begins each quoted line, so that output cannot pass for a message of the daemon.
-const quoteMargin = "| "
-
-// Quote returns a heading and the last lines of some output, with the beginning of a long trace, to be appended to a
-// message. It returns "" if the output is blank. The caller must have masked the secrets.
-func Quote(source string, output []string) string {
+// QuotedLines returns the last lines of some output in printable form, with the beginning of a long trace. It returns
+// nil if the output is blank. The caller must have masked the secrets.
+func QuotedLines(output []string) []string {
 	if LastLine(output) == "" {
-		return ""
+		return nil
 	}
 	output = selectLines(output)
 	// Long lines are shortened instead of dropping early lines, because the cause often comes first.
 	for width := maxQuotedBytes; ; width /= 2 {
-		var b strings.Builder
+		var lines []string
 		for _, line := range output {
 			line = strings.Map(replaceUnprintable, colorCode().ReplaceAllString(line, ""))
 			if len(line) > width {
 				line = strings.ToValidUTF8(line[:width], "") + "…"
 			}
-			b.WriteString("\n" + quoteMargin + line)
+			lines = append(lines, line)
 		}
-		if b.Len() <= maxQuotedBytes {
-			return fmt.Sprintf("\nthe last lines of %s:%s", source, b.String())
+		if len(addMargins(lines)) <= maxQuotedBytes {
+			return lines
 		}
 	}
+}
+
+// Quote returns a heading and the QuotedLines of some output, to be appended to a message. It returns "" if the output
+// is blank.
+func Quote(source string, output []string) string {
+	lines := QuotedLines(output)
+	if lines == nil {
+		return ""
+	}
+	return fmt.Sprintf("\nthe last lines of %s:%s", source, addMargins(lines))
+}
+
+func addMargins(lines []string) string {
+	const separator = "\n" + progress.QuoteMargin
+	return separator + strings.Join(lines, separator)
 }
 
 func replaceUnprintable(r rune) rune {
@@ -50,7 +64,7 @@ func replaceUnprintable(r rune) rune {
 func RemoveQuotes(message string) string {
 	var kept []string
 	lines := strings.Split(message, "\n")
-	isQuoted := func(line string) bool { return strings.HasPrefix(line, quoteMargin) }
+	isQuoted := func(line string) bool { return strings.HasPrefix(line, progress.QuoteMargin) }
 	for i, line := range lines {
 		// The line before a quoted line is the heading.
 		if !slices.ContainsFunc(lines[i:min(i+2, len(lines))], isQuoted) {
@@ -60,29 +74,16 @@ func RemoveQuotes(message string) string {
 	return strings.Join(kept, "\n")
 }
 
-// Unquote returns the lines of a message without the headings and margins of Quote, for callers that add a margin of
-// their own. It omits a line that only repeats a quoted line after a label.
-func Unquote(message string) (kept []string) {
-	lines := strings.Split(message, "\n")
-	for i, line := range lines {
-		text, isQuoted := strings.CutPrefix(line, quoteMargin)
-		isBeforeQuote := i+1 < len(lines) && strings.HasPrefix(lines[i+1], quoteMargin)
-		_, value, hasLabel := strings.Cut(line, ": ")
-		isRepeated := hasLabel && slices.Contains(lines, quoteMargin+value)
-		if i == 0 || isQuoted || !isBeforeQuote && !isRepeated {
-			kept = append(kept, text)
-		}
+// Summarize returns a failure as one line, for lists and logs: its cause, and the most telling line of its output.
+func Summarize(f progress.Failure) string {
+	text := strings.NewReplacer(":\n", ": ", "\n", "; ").Replace(f.Cause)
+	label, line := "; last output: ", LastLine(f.Output)
+	if i := FindCause(f.Output); i >= 0 && f.Output[i] != line {
+		label, line = "; exception: ", f.Output[i]
 	}
-	return kept
-}
-
-// CutAfterQuotes splits a message after its last quoted line. The lines that follow it are hints.
-func CutAfterQuotes(message string) (before string, hints []string) {
-	lines := strings.Split(message, "\n")
-	for i, line := range slices.Backward(lines) {
-		if strings.HasPrefix(line, quoteMargin) {
-			return strings.Join(lines[:i+1], "\n"), lines[i+1:]
-		}
+	line = strings.TrimSpace(line)
+	if strings.Contains(text, line) {
+		return text
 	}
-	return message, nil
+	return text + label + line
 }

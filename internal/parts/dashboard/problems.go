@@ -40,6 +40,7 @@ type ProblemRow struct {
 	Since     float64     `json:"since"`
 	Impact    string      `json:"impact"`
 	Evidence  []string    `json:"evidence"`
+	Quoted    int         `json:"quoted"` // the number of leading lines of Evidence that quote a failed roll-out
 	Change    *LastChange `json:"change"` // null if no change is related
 	Command   string      `json:"command"`
 
@@ -82,6 +83,7 @@ func newProblemRow(p doctor.Problem) ProblemRow {
 		Since:     node.Wall(p.Since),
 		Impact:    p.Impact,
 		Evidence:  list(p.Evidence),
+		Quoted:    p.QuotedLines,
 		Command:   p.Command,
 
 		Origin:        p.Origin.Node,

@@ -78,7 +78,7 @@ func resultRecord(r rollout.Rollout) history.Record {
 	record := history.Record{Kind: history.Config, Event: history.EventRolloutEnded, Alarm: config.NotifyRolloutFailed}
 	text := crash.RemoveQuotes(lines[len(lines)-1])
 	if r.Reason != "" {
-		text += "; " + crash.RemoveQuotes(r.Cause())
+		text += "; " + crash.Summarize(r.DescribeFailure())
 	}
 	if r.State() == rollout.Done.State() {
 		record.Alarm = config.NotifyRolloutDone

@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -143,7 +144,7 @@ func (r *commandRunner) runCommand(ctx context.Context, c versionCommand, v roll
 		err = errors.Join(err, links.Restore(ctx, option == prepareOption))
 	}
 	if failure, ok := errors.AsType[*child.OutputError](err); ok {
-		err = fmt.Errorf("%w%s", err, describeMissingTool(r.local.NodeName, failure.Output))
+		err = progress.WithAdvice(err, describeMissingTool(r.local.NodeName, failure.Output))
 	}
 	logErr := log.close()
 	if logErr != nil {
@@ -155,5 +156,5 @@ func (r *commandRunner) runCommand(ctx context.Context, c versionCommand, v roll
 	case logErr != nil || log.written == 0:
 		return fmt.Errorf("%s: %w", option, err)
 	}
-	return fmt.Errorf("%s: %w\nthat node has the output in %s", option, err, log.path)
+	return progress.WithAdvice(fmt.Errorf("%s: %w", option, err), "that node has the output in "+log.path)
 }

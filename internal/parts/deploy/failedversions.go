@@ -41,7 +41,7 @@ type failedVersion struct {
 func mergeFailed(known []failedVersion, r *rollout.Rollout) []failedVersion {
 	all := slices.DeleteFunc(slices.Clone(known), func(v failedVersion) bool { return v.Clock < r.Ancestry.RemovedAt })
 	if r.IsWithdrawn() && !r.ReusesVersion {
-		cause := r.Cause()
+		cause := r.DescribeFailure().String()
 		all = append(all, failedVersion{
 			FailedVersion: api.FailedVersion{
 				Number:      r.To.Number,

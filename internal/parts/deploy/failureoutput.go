@@ -3,18 +3,46 @@ package deploy
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/api"
+	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
+// explainFailure replaces the error for a process that failed a trial with the diagnosis of the ops.why method
+// and the last lines of output. It returns other errors unchanged.
+func (d *driver) explainFailure(err error) error {
+	bad, ok := errors.AsType[*supervisor.UnhealthyError](err)
+	if !ok {
+		return err
+	}
+	quoted, f := d.quoteFailure(bad)
+	summary := api.ProcessSummary{Headline: err.Error()}
+	if bad.Reason == "" {
+		summary = d.deps.explainProcess(d.ctx, bad.Info.Namespec())
+		exit := doctor.DescribeExit(&bad.Info)
+		// If the process has been started again or removed, the diagnosis may not mention the original failure.
+		if summary.State == "" || summary.State != bad.Info.State.String() && !strings.Contains(summary.Headline, exit) {
+			summary.Headline = strings.TrimSpace(strings.TrimSuffix(bad.Error()+": "+exit, ": ") + "\n" + summary.Headline)
+		}
+	}
+	f.Cause = summary.Headline
+	f.Advice = slices.Concat(summary.Advice, f.Advice)
+	return &progress.FailureError{Err: errors.New(strings.Join(summary.Lines(), "\n") + quoted), Failure: f}
+}
+
 // quoteFailure returns the lines that follow the message about a failed process: the end of its output and of its
-// failed check, and the command that shows more. It must be called before a rollback replaces the process.
-func (d *driver) quoteFailure(failure *supervisor.UnhealthyError) string {
+// failed check, and the advice. It returns them both as a text and as a Failure without a cause. It must be called before
+// a rollback replaces the process.
+func (d *driver) quoteFailure(failure *supervisor.UnhealthyError) (text string, f progress.Failure) {
 	info := &failure.Info
 	name := info.Namespec()
 	ctx, cancel := context.WithTimeout(d.ctx, outputTimeout)
@@ -25,15 +53,22 @@ func (d *driver) quoteFailure(failure *supervisor.UnhealthyError) string {
 	if report != nil {
 		output = report.Output // The process may have been started again.
 	}
-	text := crash.Quote(name.String(), output)
+	text = crash.Quote(name.String(), output)
+	f.Output = crash.QuotedLines(output)
 	if failed := d.deps.Supervisor.FailedCommand(name); failed != nil && !failed.Ended.Before(info.Start) {
 		text += crash.Quote("its "+failed.Option, failed.Output)
-		output = slices.Concat(output, []string{"[" + failed.Option + "]"}, failed.Output)
+		heading := []string{"[" + failed.Option + "]"}
+		output = slices.Concat(output, heading, failed.Output)
+		if lines := crash.QuotedLines(failed.Output); lines != nil {
+			f.Output = slices.Concat(f.Output, heading, lines)
+		}
 	}
 	if text == "" {
-		return ""
+		return "", f
 	}
-	text += describeMissingTool(d.deps.NodeName, output)
+	if advice := describeMissingTool(d.deps.NodeName, output); advice != "" {
+		f.Advice = append(f.Advice, advice)
+	}
 	command := "crash "
 	switch p, err := d.deps.Supervisor.Process(name); {
 	case report != nil:
@@ -47,7 +82,8 @@ func (d *driver) quoteFailure(failure *supervisor.UnhealthyError) string {
 	if !d.isStandalone() {
 		command += " --nodes " + d.deps.NodeName
 	}
-	return text + "\nto see more, run: supervisorctl " + command
+	f.Advice = append(f.Advice, "to see more, run: supervisorctl "+command)
+	return text + "\n" + strings.Join(f.Advice, "\n"), f
 }
 
 // findCrash returns the crash report of the run that info describes, or nil.
@@ -64,11 +100,14 @@ func (d *driver) findCrash(info *process.Info) *crash.Report {
 	return nil
 }
 
-// quoteCheck returns the last lines of a template's failed check, unless the error already has the only line.
-func quoteCheck(err error) string {
+// quoteCheck adds the last lines of a template's failed check to its error, unless that already has the only line.
+func quoteCheck(err error) error {
 	failure, ok := errors.AsType[*child.OutputError](err)
 	if !ok || len(failure.Output) < 2 {
-		return ""
+		return err
 	}
-	return crash.Quote("the check", failure.Output)
+	return &progress.FailureError{
+		Err:     fmt.Errorf("%w%s", err, crash.Quote("the check", failure.Output)),
+		Failure: progress.Failure{Cause: err.Error(), Output: crash.QuotedLines(failure.Output)},
+	}
 }

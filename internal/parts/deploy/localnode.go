@@ -6,6 +6,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/auth"
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/daemon/base"
@@ -71,7 +72,7 @@ func (l *localNode) recordResult(ctx context.Context, text, failure string, err 
 		return
 	}
 	if err != nil {
-		text = base.OneLine(failure + ": " + crash.RemoveQuotes(err.Error()))
+		text = failure + ": " + crash.Summarize(progress.FailureOf(err))
 		l.Log.Error(text)
 	} else {
 		l.Log.Info(text)

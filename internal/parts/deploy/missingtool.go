@@ -24,12 +24,12 @@ var missingToolLine = sync.OnceValue(func() *regexp.Regexp {
 		`|^\S*env: (?:can't execute )?['‘]?(` + name + `)['’]?: (?:No such file|Permission denied)`)
 })
 
-// describeMissingTool returns a further line for a failure whose output shows that the node lacks a tool, or "". Only
+// describeMissingTool returns the advice for a failure whose output shows that the node lacks a tool, or "". Only
 // the output has the tool's name, because a script or a launcher such as npm may have called the tool.
 func describeMissingTool(node string, output []string) string {
 	for _, line := range slices.Backward(output) {
 		if match := missingToolLine().FindStringSubmatch(strings.TrimSpace(line)); match != nil {
-			return fmt.Sprintf("\nthe host %s cannot find %s: install it there, in a folder of PATH that the app's user can read",
+			return fmt.Sprintf("the host %s cannot find %s: install it there, in a folder of PATH that the app's user can read",
 				node, cmp.Or(match[1:]...))
 		}
 	}

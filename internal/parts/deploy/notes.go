@@ -120,7 +120,8 @@ func (d *driver) describeFailing(k subjectKind, subject rollout.Subject, result 
 				reason += ": " + exit
 			}
 			if len(lines) == 0 { // One quotation for each node keeps the report small.
-				reason += d.quoteFailure(failure)
+				quoted, _ := d.quoteFailure(failure)
+				reason += quoted
 			}
 			lines = append(lines, d.deps.NodeName+": "+reason)
 		}

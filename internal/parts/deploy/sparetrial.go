@@ -1,10 +1,10 @@
 package deploy
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -110,33 +111,42 @@ func (s *spareTrial) drop(ctx context.Context, change cluster.ReplicaChange, rea
 	})
 }
 
-// explain adds the remedies to a failure of the task that has to do with a spare.
-func (s *spareTrial) explain(err error) error {
-	if bad, ok := errors.AsType[*supervisor.UnhealthyError](cmp.Or(s.trial.Err(), err)); ok && s.isFaultOfVersion(bad) {
-		return err // The version would fail without a spare too.
+// advise adds the ways to do without a spare to the failure of the task. They stop the replica that serves, so they need
+// evidence that an address, a pid file or a lock is in use.
+func (s *spareTrial) advise(err error) error {
+	bad, ok := errors.AsType[*supervisor.UnhealthyError](s.trial.Err())
+	if !ok || bad.IsBadPage || !s.hasSpare(&bad.Info) {
+		return err
 	}
-	if bad, ok := errors.AsType[*supervisor.UnhealthyError](s.trial.Err()); ok && s.isFailedStartBesideSpare(bad) {
-		err = fmt.Errorf("%w%s", err, cluster.SpareCure(bad.Info.SpawnErr, "\n"))
+	switch output := progress.FailureOf(err).Output; {
+	case strings.Contains(bad.Info.SpawnErr, process.PortInUse): // The cause says how to free the replica's own port.
+	case crash.ShowsConflict(output), len(output) == 0 && s.isRefusedByFlock(&bad.Info):
+		err = progress.WithAdvice(err, crash.ConflictAdvice)
+	default:
+		return err
 	}
-	if _, isVerdict := errors.AsType[*rollout.RequestsError](err); s.isProving && !isVerdict {
-		err = fmt.Errorf("%w\nThe spare did not pass its checks, so no serving replica of its program was replaced. "+
-			"To continue without a spare, use --force", err)
+	if s.isProving {
+		err = progress.WithAdvice(err, "To continue without a spare, use --force")
 	}
 	return err
 }
 
-// isFaultOfVersion reports whether the new version would also fail without a spare: the deploy has rejected its page,
-// or a static program has failed for a reason other than a port in use.
-func (s *spareTrial) isFaultOfVersion(bad *supervisor.UnhealthyError) bool {
-	p, err := s.driver.deps.Supervisor.Process(bad.Info.Namespec())
-	return bad.IsBadPage || err == nil && p.Spec.IsStatic() && !strings.Contains(bad.Info.SpawnErr, process.PortInUse)
+// hasSpare reports whether the program of a process has a spare on this node.
+func (s *spareTrial) hasSpare(info *process.Info) bool {
+	program := process.Namespec{Group: info.Group, Process: info.Program}
+	isOwn := func(change cluster.ReplicaChange) bool { return change.Program == program }
+	return slices.ContainsFunc(s.rollout.SparesOn(s.driver.deps.NodeName), isOwn)
 }
 
-func (s *spareTrial) isFailedStartBesideSpare(bad *supervisor.UnhealthyError) bool {
-	program := process.Namespec{Group: bad.Info.Group, Process: bad.Info.Program}
-	isOwn := func(change cluster.ReplicaChange) bool { return change.Program == program }
-	hasFailedStart := bad.Info.State == process.Backoff || bad.Info.State == process.Fatal
-	return hasFailedStart && slices.ContainsFunc(s.rollout.SparesOn(s.driver.deps.NodeName), isOwn)
+// isRefusedByFlock reports whether the command of a process is flock(1), and has ended with the status 1. That is all
+// that flock says about a lock in use.
+func (s *spareTrial) isRefusedByFlock(info *process.Info) bool {
+	p, err := s.driver.deps.Supervisor.Process(info.Namespec())
+	if err != nil {
+		return false
+	}
+	executable, _, _ := strings.Cut(p.Spec.Command, " ")
+	return path.Base(executable) == "flock" && info.ShellStatus == 1
 }
 
 // hasStartedSpare reports whether the Master has started the spare of a change. It may have failed since.

@@ -119,7 +119,7 @@ func (s *templateWriter) writeAndCheck(ctx context.Context, name string, checked
 	}
 	for _, t := range checked {
 		if err := failed[t.Name]; err != nil {
-			err = fmt.Errorf("template:%s is not applied: %w%s", t.Name, err, quoteCheck(err))
+			err = fmt.Errorf("template:%s is not applied: %w", t.Name, quoteCheck(err))
 			outcome.err = errors.Join(outcome.err, err)
 		} else {
 			outcome.written = append(outcome.written, t.Target)

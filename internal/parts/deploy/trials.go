@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
@@ -173,7 +171,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	}
 	if err != nil {
 		trial.close()
-		return rollout.Outcome{Err: spares.explain(err)}
+		return rollout.Outcome{Err: spares.advise(err)}
 	}
 	result := trial.Result()
 	warnings := progress.Messages(d.warnAboutChecks(ctx, result.Checked)...)
@@ -341,25 +339,4 @@ func (d *driver) processesThatShouldRun() map[process.Namespec]bool {
 		}
 	}
 	return set
-}
-
-// explainFailure replaces the error for a process that failed a trial with the diagnosis of the ops.why method
-// and the last lines of output. It returns other errors unchanged.
-func (d *driver) explainFailure(err error) error {
-	bad, ok := errors.AsType[*supervisor.UnhealthyError](err)
-	if !ok {
-		return err
-	}
-	quoted := d.quoteFailure(bad)
-	if bad.Reason != "" {
-		return errors.New(err.Error() + quoted)
-	}
-	state, summary := d.deps.explainProcess(d.ctx, bad.Info.Namespec())
-	text := strings.Join(summary, "\n")
-	exit := doctor.DescribeExit(&bad.Info)
-	// If the process has been started again, the diagnosis may not mention the original failure.
-	if state != bad.Info.State.String() && !strings.Contains(text, exit) {
-		text = strings.TrimSuffix(bad.Error()+": "+exit, ": ") + "\n" + text
-	}
-	return errors.New(strings.TrimSpace(text) + quoted)
 }

@@ -41,6 +41,9 @@ type problemDetails struct {
 	Command  string   `json:"command,omitempty"`
 	// Description is the text of the problem in the command doctor.
 	Description string `json:"description,omitempty"`
+
+	// advice has the parts of Hint that a message shows even if there is a Command.
+	advice []string
 }
 
 // toEvent describes a notice. If the history of this node has an alarm for it, the event is that record.
@@ -68,6 +71,7 @@ func (n *notice) toEvent(node string, now time.Time) event {
 		Since:       history.FormatTime(cmp.Or(p.Since, n.firstSeen)),
 		Impact:      p.Impact,
 		Evidence:    p.Evidence,
+		advice:      p.Advice,
 		Hint:        p.Hint,
 		Command:     p.Command,
 		Description: p.Problem,
@@ -120,6 +124,9 @@ func (e *event) detailLines(maxEvidence int) (lines []string) {
 		if line = strings.TrimSpace(line); !slices.Contains(lines, "  | "+line) {
 			add("| ", line)
 		}
+	}
+	for _, advice := range p.advice {
+		add("Advice: ", advice)
 	}
 	add("Last change: ", p.Change)
 	add("Next: ", cmp.Or(p.Command, p.Hint))

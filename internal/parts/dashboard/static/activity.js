@@ -38,7 +38,8 @@ function Row({ events }) {
     ? [processPath(e.process, { tab: 'events' }), `${e.process} restarted ${plural(events.length, 'time')} on ${nodes}`]
     : [pagePath(e.app ? ['apps', e.app] : ['history']), sanitize(e.text)];
   return html`<li><span class=${colour}><${Icon} name=${icon} /></span>
-    <span class="grow"><a href=${href}>${text}</a>${e.login && html` <small>by ${e.login}</small>`}</span>
+    <span class="grow oneline" title=${text}>
+      <a href=${href}>${text}</a>${e.login && html` <small>by ${e.login}</small>`}</span>
     <small class="n">${formatTime(e.time).slice(-8, -3)}</small></li>`;
 }
 

@@ -41,10 +41,18 @@ function Progress({ r, isFailing }) {
 const Output = ({ label, lines }) => lines.length > 0
   && html`<pre class="tail" tabindex="0" role="log" aria-label=${label}>${cleanOutput(lines.join('\n'))}</pre>`;
 
-/** @param {{ r: Doc.Rollout, title: string, output?: Doc.OutputLine[], isFailing?: boolean }} props */
-export const Rollout = ({ r, title, output = [], isFailing }) => html`<div class="rollout">
+/** @param {{ failure: Doc.Failure, tone: string }} props */
+const FailureNote = ({ failure: { cause, output, advice }, tone }) => html`<div class="note sentence ${tone}">
+  <p>${cleanOutput(cause)}</p>
+  ${output.length > 0 && html`<pre class="evidence">${cleanOutput(output.join('\n'))}</pre>`}
+  ${advice.map((text) => html`<p>${cleanOutput(text)}</p>`)}</div>`;
+
+/**
+ * Rollout shows one roll-out. failure has the parts of its failure that the page does not show elsewhere, or is null.
+ * @param {{ r: Doc.Rollout, title: string, failure?: Doc.Failure, output?: Doc.OutputLine[], isFailing?: boolean }} props
+ */
+export const Rollout = ({ r, title, failure = r.failure, output = [], isFailing }) => html`<div class="rollout">
   <${RolloutFacts} r=${r} title=${title} /><${Progress} r=${r} isFailing=${isFailing} />
-  ${r.cause && html`<p class="note sentence ${r.state === 'failed' ? 'bad' : 'warn'}">
-    ${cleanOutput(r.cause)}</p>`}
-  <${Output} label=${title} lines=${r.lines} />
+  ${failure && html`<${FailureNote} failure=${failure} tone=${r.state === 'failed' ? 'bad' : 'warn'} />`}
+  <${Output} label=${title} lines=${r.lines.filter((line) => line !== r.cause)} />
   <${Output} label="Output of the commands" lines=${output.map((line) => `${line.node} | ${line.text}`)} /></div>`;

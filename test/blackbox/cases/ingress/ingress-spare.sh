@@ -8,7 +8,7 @@ nodes=2
 site v1 <<-X
 	[app:shop]
 	[program:web]
-	command=sh -c 'test ! -e $d/flags/broken-%(process_num)d && exec ./bin/web'
+	command=sh -c '! cat $d/flags/broken-%(process_num)d 2>/dev/null && exec ./bin/web'
 	domain=http://$shop
 	startretries=0
 X
@@ -28,6 +28,9 @@ alone restart n1
 
 touch "$d/flags/broken-1"
 old=$(pid_of web)
+must 1 sv 2 restart shop
+[[ $said == *'spare web_1'* && $said != *max_per_node* ]] || wrong "the restart names no spare, or guesses a cure: $said"
+echo 'bind: Address already in use' >"$d/flags/broken-1"
 must 1 sv 2 restart shop
 [[ $said == *'spare web_1'*max_per_node=1* ]] || wrong "the restart names no spare and no cure: $said"
 must 1 sv 2 drain n1

@@ -5,7 +5,7 @@ import { html, Head, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink,
 import { useStore, findApp, nick, now, addSequence, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
 import { copyStyle, copyDisplayState, isFailed, appHealth, appProblem, isUp, processStyle, stateStyle,
-  displayState, appDisplayState, hasRules, problemsOfApp } from '../facts.js';
+  displayState, appDisplayState, hasRules } from '../facts.js';
 import { OwnProblems, UnknownProblems } from '../problem.js';
 import { AppButtons, ActionButton } from '../jobs.js';
 import { AppWhyButton, HistoryEntry, WhyButton } from '../ops.js';
@@ -14,7 +14,7 @@ import { useLive } from '../live.js';
 import { useDeployments, usePrograms } from '../apps.js';
 import { RollbackButton, RollingRestartButton, isAppService } from '../appactions.js';
 import { AppCharts } from './appcharts.js';
-import { LatestRollout, Secrets } from './deployment.js';
+import { LatestRollout, Secrets, problemsWithOutput } from './deployment.js';
 import { DataLine } from './data.js';
 import { Domains } from './domains.js';
 import { Replicas } from './replicas.js';
@@ -36,7 +36,7 @@ export function ApplicationPage({ args: [name], query }) {
   const rollback = d && html`<${RollbackButton} d=${d} />`;
   const version = d?.current && html`<b class="version">version ${d.current.number}</b>
     <${Commit} commit=${d.current.commit} />`;
-  const panels = html`<${OwnProblems} problems=${problemsOfApp(name)} /><${UnknownProblems} />
+  const panels = html`<${OwnProblems} problems=${problemsWithOutput(name, d?.rollout.failure)} /><${UnknownProblems} />
     ${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
     ${programs[0]?.data && html`<${DataLine} name=${name} initial=${programs[0].data} />`}
     ${programs.some((p) => p.domains) && html`<${Domains} name=${name} programs=${programs} />`}

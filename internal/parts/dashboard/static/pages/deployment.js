@@ -1,12 +1,30 @@
 // This module has the parts of an application's page that only apps and releases have.
 import { html, Icon, NodeLink, Panel, formatTime, plural } from '../ui.js';
 import { get } from '../router.js';
-import { activeProblems } from '../facts.js';
+import { activeProblems, problemsOfApp } from '../facts.js';
 import { useLive } from '../live.js';
 import { sanitize } from '../ops.js';
 import { Rollout } from '../rollout.js';
 
 /** @import { Deployment } from '../apps.js' */
+
+/**
+ * problemsWithOutput returns the problems of an app. That of a failed deploy has the whole output instead of an excerpt,
+ * because the page shows the output nowhere else.
+ * @type {(name: string, failure?: Doc.Failure) => Doc.ProblemRow[]}
+ */
+export const problemsWithOutput = (name, failure) => problemsOfApp(name).map((w) =>
+  (w.quoted && failure ? { ...w, evidence: [...failure.output, ...w.evidence.slice(w.quoted)] } : w));
+
+/**
+ * untoldFailure returns the parts of a failure that the app's problems lack, or null. A problem shortens a long cause.
+ * @type {(name: string, failure?: Doc.Failure) => Doc.Failure}
+ */
+function untoldFailure(name, failure) {
+  const problem = problemsOfApp(name).find((w) => w.check === 'deploy');
+  if (!problem || !failure) return failure || null;
+  return problem.text.endsWith(failure.cause) ? null : { cause: failure.cause, output: [], advice: [] };
+}
 
 /** @param {{ d: Deployment }} props */
 export function LatestRollout({ d: { name, rollout, differences, versions, processes } }) {
@@ -20,7 +38,8 @@ export function LatestRollout({ d: { name, rollout, differences, versions, proce
     more=${version && html`<small>version first deployed ${formatTime(version.since)}</small>`}>
     ${failing > 0 && html`<p class="note warn">
       This roll-out has ended. ${plural(failing, 'process has', 'processes have')} a problem now.</p>`}
-    <${Rollout} r=${rollout} title=${`Version ${rollout.number}`} output=${value?.output} isFailing=${failing > 0} />
+    <${Rollout} r=${rollout} title=${`Version ${rollout.number}`} output=${value?.output} isFailing=${failing > 0}
+      failure=${untoldFailure(name, rollout.failure)} />
     ${!isRunning && differences.map((x) => html`<p class="note warn">
       <${NodeLink} id=${x.node} />: ${sanitize(x.text)}</p>`)}<//>`;
 }

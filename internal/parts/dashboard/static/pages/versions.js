@@ -43,6 +43,7 @@ function statusOf({ kept, failure }) {
 function VersionRow({ d, v }) {
   const [label, style] = statusOf(v);
   const nodes = v.kept?.nodes || [];
+  const isExplainedAbove = d.rollout.failure && d.rollout.number === v.number;
   return html`<li><b class="version ${v.failure ? 'withdrawn' : ''}">v${v.number}</b>
     <div class="grow">${formatTime(v.since)}${v.user && ` by ${v.user}`}<br />
       <${Commit} commit=${v.commit} />
@@ -51,7 +52,7 @@ function VersionRow({ d, v }) {
         ${v.kept?.former_number > 0 && `, deployed as v${v.kept.former_number} during a network split`}</small></div>
     ${label && html`<${State} word=${style} as=${label} />`}
     ${v.kept && !nodes.length && html`<${RollbackButton} d=${d} to=${v.kept} />`}
-    ${v.failure && html`<details><summary>${cleanOutput(v.failure.cause.split('\n')[0])}</summary>
+    ${v.failure && !isExplainedAbove && html`<details><summary>${cleanOutput(v.failure.cause.split('\n')[0])}</summary>
       <pre class="tail" tabindex="0">${cleanOutput(v.failure.cause)}</pre></details>`}</li>`;
 }
 
