@@ -121,9 +121,10 @@ var checkTable = []struct {
 			Remedy:  "Give each app its own, and deploy again.",
 		},
 		{
-			Check:   Data,
-			Meaning: "An app has a database outside its shared paths, or data of it was set aside.",
-			Remedy:  "Follow the hint. See [local data](../apps/local-data.md).",
+			Check: Data,
+			Meaning: "An app has a database outside its shared paths, data of it was set aside, or its data node is missing. " +
+				"If a node has only not heard from the data node yet, that is a warning for 2 minutes.",
+			Remedy: "Follow the hint. See [local data](../apps/local-data.md).",
 		},
 		{
 			Check:   Requests,

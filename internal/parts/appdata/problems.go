@@ -19,6 +19,9 @@ const stalePeriods = 3
 // joinGrace is how long the first nodes that join a single server may take to install its apps.
 const joinGrace = 5 * time.Minute
 
+// firstContactGrace is how long a node without a Master may wait to hear from a data node before that is an error.
+const firstContactGrace = 2 * time.Minute
+
 func (p *Part) problems() (all []doctor.Problem) {
 	v := p.local.Scheduler.View()
 	for _, k := range p.allKeepers() {
@@ -78,20 +81,7 @@ func (k *keeper) describeCopyAhead(c datadir.Copy) string {
 func placementProblems(v *cluster.View, app string, f findings) (found []doctor.Problem) {
 	// If only the link to the data node is cut, the app still serves, and the problem of that link has the remedy.
 	if p := v.DataPlacement(app); p.State == sticky.Lost && f.lostHint != "" && !isBehindCutLink(v, p.Node) {
-		what, remedy := "is lost", "bring "+p.Node+" back with its data"
-		if _, isReachable := v.DataMarks(app)[p.Node]; isReachable {
-			what, remedy = "has lost the data or its mark", "put back the files that supervisorctl data "+app+" names"
-		}
-		found = append(found, doctor.Problem{
-			Severity: doctor.Error,
-			Problem:  fmt.Sprintf("%s waits for its data node %s, which %s", app, p.Node, what),
-			Impact:   "the app runs nowhere, and its visitors get 503",
-			Hint:     remedy + ", or " + f.lostHint,
-			Command:  f.lostCommand,
-			Instance: "lost",
-			Urgent:   true,
-			Shared:   true,
-		})
+		found = append(found, lossProblem(v, app, p.Node, f))
 	}
 	var older []string
 	for _, n := range v.Instances {
@@ -110,6 +100,43 @@ func placementProblems(v *cluster.View, app string, f findings) (found []doctor.
 		})
 	}
 	return found
+}
+
+// lossProblem describes an app whose data the local node does not find on its data node. Only a node that has seen the
+// loss raises the alarm at once, because a node that has just started or joined misses all its peers.
+func lossProblem(v *cluster.View, app, nick string, f findings) doctor.Problem {
+	what, remedy := "is lost", "bring "+nick+" back with its data"
+	_, isReachable := v.DataMarks(app)[nick]
+	if isReachable {
+		what, remedy = "has lost the data or its mark", "put back the files that supervisorctl data "+app+" names"
+	}
+	isSeen, isMissedByMaster := false, v.Master() != nil
+	for _, n := range v.Instances {
+		if n.Nick == nick && n.NickOwner == "" {
+			isSeen = !n.TickAt.IsZero() && n.DownReason.Kind != cluster.Present
+			isMissedByMaster = isMissedByMaster && v.Master().Modes.Instances[n.Identifier] != cluster.InstanceRunning
+		}
+	}
+	if !isReachable && !isSeen && !isMissedByMaster {
+		return doctor.Problem{
+			Severity: doctor.Warning,
+			Problem:  fmt.Sprintf("%s has not heard from %s, the data node of %s", v.Self.Nick, nick, app),
+			Hint:     "wait a few seconds; if " + nick + " is down, bring it back, or see supervisorctl data " + app,
+			Instance: "lost",
+			Grace:    firstContactGrace,
+			Shared:   true,
+		}
+	}
+	return doctor.Problem{
+		Severity: doctor.Error,
+		Problem:  fmt.Sprintf("%s waits for its data node %s, which %s", app, nick, what),
+		Impact:   "the app runs nowhere, and its visitors get 503",
+		Hint:     remedy + ", or " + f.lostHint,
+		Command:  f.lostCommand,
+		Instance: "lost",
+		Urgent:   isReachable || isSeen,
+		Shared:   true,
+	}
 }
 
 // isBehindCutLink reports whether the Master reaches a node that the local node does not.

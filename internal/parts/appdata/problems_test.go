@@ -2,7 +2,9 @@ package appdata
 
 import (
 	"testing"
+	"time"
 
+	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
 )
 
@@ -23,6 +25,37 @@ func TestCutLinkIsNoLossOfDataNode(t *testing.T) {
 		v.Instance("data").DownReason.Kind = cluster.IsUnresponsive
 		if got := isBehindCutLink(v, "data"); got != want {
 			t.Errorf("while the Master sees the data node as %v, isBehindCutLink returns %v", seenByMaster, got)
+		}
+	}
+}
+
+func TestOnlyWitnessOfLossAlertsAtOnce(t *testing.T) {
+	for name, tt := range map[string]struct {
+		master       string
+		seenByMaster cluster.InstanceState
+		tickAt       time.Time
+		down         cluster.DownKind
+		want         doctor.Severity
+		isUrgent     bool
+	}{
+		"just joined":           {want: doctor.Warning},
+		"not admitted yet":      {down: cluster.IsUnresponsive, want: doctor.Warning},
+		"in the handshake":      {tickAt: time.Now(), want: doctor.Warning},
+		"reached by the Master": {master: "master", seenByMaster: cluster.InstanceRunning, want: doctor.Warning},
+		"missed by the Master":  {master: "master", seenByMaster: cluster.InstanceStopped, want: doctor.Error},
+		"seen to fail":          {tickAt: time.Now(), down: cluster.WasLost, want: doctor.Error, isUrgent: true},
+	} {
+		v := &cluster.View{}
+		for _, nick := range []string{"local", "master", "data"} {
+			v.Instances = append(v.Instances, &cluster.InstanceView{Identity: cluster.Identity{Identifier: nick, Nick: nick}})
+		}
+		v.Self = v.Instance("local")
+		v.Self.Modes.Master = tt.master
+		v.Instance("master").Modes.Instances = map[string]cluster.InstanceState{"data": tt.seenByMaster}
+		v.Instance("data").TickAt, v.Instance("data").DownReason.Kind = tt.tickAt, tt.down
+		p := lossProblem(v, "shop", "data", findings{})
+		if p.Severity != tt.want || p.Urgent != tt.isUrgent || (p.Grace > 0) != (tt.want == doctor.Warning) {
+			t.Errorf("%s: got %+v", name, p)
 		}
 	}
 }
