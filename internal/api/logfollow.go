@@ -43,6 +43,7 @@ func (s *logStream) follow(
 	if err := logs.Each(ctx, before, yield); err != nil {
 		return err
 	}
+	s.positions.advance(logs.Node, timestampAfter(f.After))
 	if err := live(); err != nil {
 		return err
 	}
@@ -50,7 +51,9 @@ func (s *logStream) follow(
 	if errors.Is(err, context.Canceled) && context.Cause(ctx) == rpc.ErrTryAgain {
 		end := s.marks.Cutoff()
 		err = f.Drain(end, logs.Node, yield)
-		s.setResumeTime(logs.Node, timestampAfter(end))
+		if err == nil && f.HasYieldedAll(end) {
+			s.positions.advance(logs.Node, timestampAfter(end))
+		}
 	}
 	return err
 }
@@ -58,7 +61,7 @@ func (s *logStream) follow(
 // tap returns a callback that passes process output to f, if the caller may read the output of that process.
 func (s *logStream) tap(
 	client caller.Caller, logs *output.Logs, f *output.Follower,
-) func(process.Namespec, event.Channel, int, []byte) {
+) func(process.Namespec, event.Channel, int, time.Time, []byte) {
 	type stream struct{ name, stream string }
 	marks := map[stream]*logfile.LogIndex{}
 	for _, source := range logs.Sources {
@@ -68,16 +71,18 @@ func (s *logStream) tap(
 			marks[key] = s.marks.ForLog(source.Path)
 		}
 	}
-	return func(ns process.Namespec, c event.Channel, pid int, data []byte) {
+	return func(ns process.Namespec, c event.Channel, pid int, stamp time.Time, data []byte) {
 		name := ns.String()
 		if !client.MayAccess(name) {
 			return
 		}
-		p := output.Chunk{Name: name, Stream: "stdout", PID: pid, Data: data}
+		p := output.Chunk{Name: name, Stream: "stdout", PID: pid, At: stamp, IsFormatted: !stamp.IsZero(), Data: data}
 		if c == event.Stderr {
 			p.Stream = "stderr"
 		}
-		p.At = marks[stream{name: name, stream: p.Stream}].Time()
+		if !p.IsFormatted {
+			p.At = marks[stream{name: name, stream: p.Stream}].Time()
+		}
 		f.Add(p)
 	}
 }

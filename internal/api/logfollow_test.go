@@ -74,14 +74,14 @@ func (f *follower) read(line func(output.Line)) {
 	f.query.Set("resume", resume)
 }
 
-func newLoggingDaemon(t *testing.T) *daemon {
+func newLoggingDaemon(t *testing.T, options ...string) *daemon {
 	log, err := history.Open(t.TempDir(), history.Limits{}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(log.Close)
 	log.SetNode("n1")
-	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n",
+	d := newDaemon(t, "[program:cat]\ncommand=PLAY cat\nstartsecs=0\nstdout_logfile=DIR/out\n"+strings.Join(options, "\n"),
 		func(d *daemon) { d.deps.History = log })
 	d.sup.Wait("cat", process.Running)
 	return d
@@ -157,4 +157,55 @@ func TestFollowSilence(t *testing.T) {
 	if strings.Join(got, ",") != "ERROR while nobody reads" {
 		t.Errorf("%q", got)
 	}
+}
+
+// replacingRecorder replaces the server as soon as that has written to the client.
+type replacingRecorder struct {
+	*httptest.ResponseRecorder
+	replace context.CancelCauseFunc
+}
+
+func (r replacingRecorder) Write(p []byte) (int, error) {
+	r.replace(rpc.ErrTryAgain)
+	return r.ResponseRecorder.Write(p)
+}
+
+// A client that is still catching up when the server is replaced continues with the next line.
+func TestFollowOverChangesInBacklog(t *testing.T) {
+	d := newLoggingDaemon(t, "log_format=time")
+	var burst, want strings.Builder
+	for i := range 9000 {
+		fmt.Fprintf(&burst, "%d\n", i)
+		fmt.Fprintf(&want, "n1 cat | %d\n", i)
+	}
+	d.want(true, "supervisor.sendProcessStdin", "cat", burst.String())
+	d.waitText("out", " 8999\n")
+	got, query := "", url.Values{"follow": {"true"}, "since": {"1h"}}
+	for range 2 {
+		limited, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		ctx, replace := context.WithCancelCause(limited)
+		w := replacingRecorder{ResponseRecorder: httptest.NewRecorder(), replace: replace}
+		Logs(d.table, d.deps).ServeHTTP(w, httptest.NewRequestWithContext(ctx, "GET", LogsPath+"?"+query.Encode(), nil))
+		cancel()
+		got += w.Body.String()
+		query.Set("resume", w.Result().Trailer.Get(rpc.ResumeTrailer))
+	}
+	if got != want.String() {
+		t.Errorf("got %d bytes, want %d", len(got), want.Len())
+	}
+}
+
+func TestFollowedLineHasTimeOfFile(t *testing.T) {
+	d := newLoggingDaemon(t, "log_format=time")
+	d.want(true, "supervisor.sendProcessStdin", "cat", "stored\n")
+	d.waitText("out", "stored")
+	f := newFollower(d, url.Values{"n": {"1"}})
+	f.read(func(l output.Line) {
+		d.waitText("out", l.Time+" "+l.Text)
+		if l.Text == "stored" {
+			d.want(true, "supervisor.sendProcessStdin", "cat", "live\n")
+		} else {
+			(<-f.change)(rpc.ErrTryAgain)
+		}
+	})
 }

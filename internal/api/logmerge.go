@@ -2,6 +2,7 @@ package api
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -28,6 +29,8 @@ type nodeLines struct {
 	// live lines.
 	next   *output.Line
 	isDone bool
+	// began is the node's time at the start of the stream. All older lines precede the separator.
+	began string
 	// resume returns the time from which a new request should continue after the stream has ended. It returns
 	// "" if the stream cannot be resumed.
 	resume func() string
@@ -50,7 +53,6 @@ func (s *logStream) writeMerged(ctx context.Context, targets []target, query url
 	if len(q.Names) > 0 {
 		query.Set(namesMember.Name, rpc.JoinList(patternsForPeers(q.Names)))
 	}
-	start := s.resumeTime(s.history.Node())
 	if s.follows {
 		query.Set("follow", "true")
 	}
@@ -78,7 +80,7 @@ func (s *logStream) writeMerged(ctx context.Context, targets []target, query url
 	if err := s.out.Flush(); err != nil {
 		return err
 	}
-	return s.followNodes(ctx, all, start, connect)
+	return s.followNodes(ctx, all, s.began, connect)
 }
 
 // patternsForPeers turns the literal names in a list into patterns, which a node accepts even if it has no such process.
@@ -127,16 +129,13 @@ func (s *logStream) openNodeLines(ctx, open context.Context, t target, query url
 			json:       true,
 			follows:    s.follows,
 			out:        bufio.NewWriterSize(w, 64<<10),
-			resume:     url.Values{},
 		}
 		go func() {
 			err := local.writeLocal(ctx, q)
-			if err == nil {
-				err = local.out.Flush()
-			}
-			w.CloseWithError(err)
+			w.CloseWithError(cmp.Or(err, local.flush()))
 		}()
-		body, n.resume = r, func() string { return local.resumeTime(s.history.Node()) }
+		body, n.resume = r, func() string { return local.positions.resume(s.history.Node()) }
+		n.began = s.began
 	} else {
 		go s.cancelWhenLost(ctx, cancel, t)
 		resp, err := s.requestLines(ctx, t, query)
@@ -145,7 +144,8 @@ func (s *logStream) openNodeLines(ctx, open context.Context, t target, query url
 			return nil, err
 		}
 		s.unread.Delete(t.name)
-		s.setResumeTime(t.name, parseResumeTime(resp.Header))
+		n.began = parseResumeTime(resp.Header)
+		s.positions.begin(t.name, startOf(q, n.began))
 		body, n.resume = resp.Body, func() string { return parseResumeTime(resp.Trailer) }
 	}
 	stop := context.AfterFunc(open, func() { body.Close() })
@@ -163,7 +163,8 @@ func (s *logStream) openNodeLines(ctx, open context.Context, t target, query url
 
 // requestLines asks a peer for its log lines, from its resume time on if it has one.
 func (s *logStream) requestLines(ctx context.Context, peer target, query url.Values) (*http.Response, error) {
-	if since := s.resumeTime(peer.name); since != "" {
+	since := s.positions.resume(peer.name)
+	if since != "" {
 		query = maps.Clone(query)
 		query.Set("since", since)
 		query.Del("n")

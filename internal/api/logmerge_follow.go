@@ -65,9 +65,7 @@ func (s *logStream) reachablePeers(names ...any) (peers []target) {
 
 // rejoin forwards the lines of a node that has returned or joined, beginning with those that the client has missed.
 func (s *logStream) rejoin(ctx context.Context, t target, start string, connect connectFunc) error {
-	if s.resumeTime(t.name) == "" {
-		s.setResumeTime(t.name, start)
-	}
+	s.positions.begin(t.name, start)
 	n, err := connect(t)
 	if err != nil {
 		return s.reportUnread(t.name, err)
@@ -97,22 +95,19 @@ func (s *logStream) cancelWhenLost(request context.Context, cancel context.Cance
 func (s *logStream) copyLines(ctx context.Context, n *nodeLines, connect connectFunc) error {
 	t := n.target
 	for {
-		last := ""
 		for ; !n.isDone; n.read() {
+			if len(n.scan.Bytes()) == 0 { // This is the separator between existing and live lines.
+				s.positions.advance(t.name, n.began)
+			}
 			if n.next == nil {
-				// Skip the separator between existing and live lines.
 				continue
 			}
 			if err := s.write(n.next); err != nil {
 				return err
 			}
-			last = max(last, n.next.Time)
-		}
-		if at, err := time.Parse(output.TimeFormat, last); err == nil {
-			s.setResumeTime(t.name, timestampAfter(at))
 		}
 		since := n.resume()
-		s.setResumeTime(t.name, since)
+		s.positions.advance(t.name, since)
 		n.close()
 		if ctx.Err() != nil {
 			return nil

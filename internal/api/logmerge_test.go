@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -53,5 +54,25 @@ func TestLogsMethodNamesUnreadNodes(t *testing.T) {
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("with the programs %q: got %+v, %v", programs, got, err)
 		}
+	}
+}
+
+func TestPeerStreamEndsBetweenLinesOfOneTime(t *testing.T) {
+	d, w, _ := newOpsWorld(t)
+	const at = "2020-01-01T00:00:00.000000Z"
+	const line = `{"time":"` + at + `","node":"n2","name":"two","text":"same"}` + "\n"
+	w.lines = []*http.Response{{
+		StatusCode: http.StatusOK,
+		Header:     http.Header{rpc.ResumeTrailer: {"n2=2021-01-01T00:00:00.000000Z"}},
+		Body:       io.NopCloser(strings.NewReader(line + line)),
+		Trailer:    http.Header{rpc.ResumeTrailer: {"n2=" + at + "&n2=2"}},
+	}, {
+		StatusCode: http.StatusOK,
+		Body:       io.NopCloser(strings.NewReader(line + line + line)),
+	}}
+	response := httptest.NewRecorder()
+	Logs(d.table, d.deps).ServeHTTP(response, httptest.NewRequest("GET", LogsPath+"?nodes=n2&n=9&follow=true", nil))
+	if got := response.Body.String(); strings.Count(got, "same") != 3 || !strings.Contains(w.asked[1], url.QueryEscape(at)) {
+		t.Errorf("got %q after the requests %q", got, w.asked)
 	}
 }

@@ -59,8 +59,11 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 		// This header stops a reverse proxy from buffering the stream.
 		w.Header().Set("X-Accel-Buffering", "no")
 		if s.follows {
-			s.setResumeTime(o.history.Node(), timestampAfter(o.marks.Cutoff()))
-			w.Header().Set(rpc.ResumeTrailer, s.resume.Encode())
+			s.began = timestampAfter(o.marks.Cutoff())
+			s.positions.begin(o.history.Node(), startOf(q, s.began))
+			header := s.positions.values()
+			header.Set(o.history.Node(), s.began)
+			w.Header().Set(rpc.ResumeTrailer, header.Encode())
 		}
 		if len(targets) == 0 {
 			if s.peer {
@@ -75,11 +78,12 @@ func Logs(table *rpc.Table, deps Deps) http.Handler {
 			writeHTTPFault(w, rejection)
 			return
 		}
-		if context.Cause(r.Context()) == rpc.ErrTryAgain {
-			w.Header().Set(http.TrailerPrefix+rpc.ResumeTrailer, s.resume.Encode())
+		isReplaced := context.Cause(r.Context()) == rpc.ErrTryAgain
+		if err == nil || isReplaced {
+			err = s.flush()
 		}
-		if err == nil {
-			err = s.out.Flush()
+		if isReplaced {
+			w.Header().Set(http.TrailerPrefix+rpc.ResumeTrailer, s.positions.values().Encode())
 		}
 		if err != nil && r.Context().Err() == nil {
 			// Aborting the connection shows the client that the response is incomplete.
@@ -105,35 +109,20 @@ type logStream struct {
 	nodes []any
 	// unread has a key for each node that was already reported to the client as unreadable.
 	unread sync.Map
+	// began is the time at which a followed stream began.
+	began     string
+	positions logPositions
 
-	// mu guards out and resume while several goroutines forward live lines from different nodes.
+	// mu guards out while several goroutines forward live lines from different nodes.
 	mu  sync.Mutex
 	out *bufio.Writer
 	// flushesEachLine is true once the existing lines were sent and the stream follows new output.
 	flushesEachLine bool
-	// resume maps each node to the time from which the client's next request should continue.
-	resume url.Values
 }
 
 // timestampAfter returns the log timestamp that is one microsecond later than t.
 func timestampAfter(t time.Time) string {
 	return t.Add(time.Microsecond).UTC().Format(output.TimeFormat)
-}
-
-// setResumeTime records the time from which the client's next request should read the logs of a node. It
-// ignores an empty since.
-func (s *logStream) setResumeTime(node, since string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if since != "" {
-		s.resume.Set(node, since)
-	}
-}
-
-func (s *logStream) resumeTime(node string) string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.resume.Get(node)
 }
 
 // readQuery returns the query of the request, with one value for each name.
@@ -161,12 +150,11 @@ func (s *logStream) parseStreamOptions(query url.Values) error {
 		}
 	}
 	s.json, s.follows = s.peer || query.Get("format") == "json", query.Get("follow") == "true"
-	var err error
-	s.resume, err = url.ParseQuery(query.Get("resume"))
-	if err != nil {
+	if err := s.positions.parse(query.Get("resume")); err != nil {
 		return rpc.NewFault(rpc.IncorrectParameters, "resume: "+err.Error())
 	}
-	if since := s.resume.Get(s.history.Node()); since != "" {
+	since := s.positions.resume(s.history.Node())
+	if since != "" {
 		query.Set("since", since)
 		query.Del("n")
 	}
@@ -227,6 +215,10 @@ func (s *logStream) writeLocal(ctx context.Context, q output.Query) error {
 func (s *logStream) write(l *output.Line) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	isNew := !s.follows || s.positions.add(l)
+	if !isNew {
+		return nil
+	}
 	var line []byte
 	if s.json {
 		// Encoding a log line as JSON cannot fail.
@@ -239,4 +231,10 @@ func (s *logStream) write(l *output.Line) error {
 		err = s.out.Flush()
 	}
 	return err
+}
+
+func (s *logStream) flush() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.out.Flush()
 }

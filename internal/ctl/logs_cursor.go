@@ -11,9 +11,8 @@ import (
 // logCursor records how far "logs -f" has printed, so that a new request repeats no line. Each node has its own
 // position, because the lines of different nodes arrive out of order, and their clocks differ.
 type logCursor struct {
-	// start is the time at which the first response began. Older lines were read from the log files.
-	start time.Time
-	// oldest is the position of the nodes that have sent no line: just after the oldest printed line, or else start.
+	// oldest is the position of the nodes that have sent no line: just after the oldest printed line, or else the time
+	// at which the first response began.
 	oldest    time.Time
 	positions map[string]*logPosition
 	// duplicates counts the printed lines that the current response is going to send again.
@@ -35,11 +34,10 @@ func (c *logCursor) begin(header string) {
 		return
 	}
 	c.positions = map[string]*logPosition{}
-	c.start = time.Now()
+	c.oldest = time.Now()
 	for _, serverTime := range parseResumeTimes(header) {
-		c.start = serverTime
+		c.oldest = serverTime
 	}
-	c.oldest = c.start
 }
 
 // end records the positions that a daemon sends in the trailer of a response before it is upgraded.
@@ -58,13 +56,10 @@ func (c *logCursor) add(line ops.LogLine) (isNew bool) {
 	at, err := time.Parse(time.RFC3339Nano, line.Time)
 	switch {
 	case err != nil: // The line has no time.
-	case at.Before(c.start):
+	case at.Before(c.oldest):
 		// The flag -n may have cut off earlier lines with the same time, which must not appear later.
-		next := at.Add(time.Microsecond)
-		c.advance(line.Node, next)
-		if next.Before(c.oldest) {
-			c.oldest = next
-		}
+		c.oldest = at.Add(time.Microsecond)
+		c.advance(line.Node, c.oldest)
 	default:
 		position := c.advance(line.Node, at)
 		if position.since.Equal(at) {

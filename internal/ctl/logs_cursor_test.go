@@ -19,6 +19,8 @@ func TestFollowedLogsContinueAfterFailover(t *testing.T) {
 	log := []ops.LogLine{
 		{Node: "n1", Time: at(5), Text: "cut-off"}, // The first response omits this line, as with -n.
 		{Node: "n1", Time: at(5), Text: "old"},
+		{Node: "n1", Time: at(6), Text: "stored"},
+		{Node: "n1", Time: at(6), Text: "stored"},
 		{Node: "n2", Time: at(20), Text: "same"},
 		{Node: "n2", Time: at(20), Text: "same"},
 		{Node: "n1", Time: at(30), Text: "ahead"},
@@ -52,7 +54,7 @@ func TestFollowedLogsContinueAfterFailover(t *testing.T) {
 	})
 	t.Setenv(loginVariable, text)
 	got := runWithoutFile(t, "logs", "-f", "--no-prefix")
-	if want := "old\nsame\nsame\nahead\nsame\nbehind\nerror:"; !strings.HasPrefix(got.out, want) {
+	if want := "old\nstored\nstored\nsame\nsame\nahead\nsame\nbehind\nerror:"; !strings.HasPrefix(got.out, want) {
 		t.Errorf("got %+v, want an output that begins with %q", got, want)
 	}
 }

@@ -369,7 +369,7 @@ func (s *Supervisor) hooks(p *pool, m *proc) child.Hooks {
 		s.publish(event.ProcessCommunication{Source: source(pid), Channel: channel(stream), Data: slices.Clone(data)})
 	}}
 	protocol := m.spec.Listener
-	h.Log = func(stream child.Stream, pid int, data []byte) {
+	h.Log = func(stream child.Stream, pid int, stamp time.Time, data []byte) {
 		spec := m.owner.Load().spec
 		// An event listener's stdout carries the listener protocol, so it produces no log events.
 		enabled := [...]bool{
@@ -381,7 +381,7 @@ func (s *Supervisor) hooks(p *pool, m *proc) child.Hooks {
 		}
 		if taps := s.taps.Load(); taps != nil && !(protocol && stream == child.Stdout) {
 			for _, t := range *taps {
-				t.handle(m.spec.Namespec(), channel(stream), pid, data)
+				t.handle(m.spec.Namespec(), channel(stream), pid, stamp, data)
 			}
 		}
 	}

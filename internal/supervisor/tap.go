@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"slices"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
@@ -9,12 +10,12 @@ import (
 
 // tap is a subscriber to the output of all processes.
 type tap struct {
-	handle func(ns process.Namespec, c event.Channel, pid int, data []byte)
+	handle func(ns process.Namespec, c event.Channel, pid int, stamp time.Time, data []byte)
 }
 
 // Tap calls f with the output of all processes as it is read, until stop is called. f must not block, and data
-// is valid only during the call.
-func (s *Supervisor) Tap(f func(ns process.Namespec, c event.Channel, pid int, data []byte)) (stop func()) {
+// is valid only during the call. See child.Hooks.Log for stamp.
+func (s *Supervisor) Tap(f func(ns process.Namespec, c event.Channel, pid int, stamp time.Time, data []byte)) (stop func()) {
 	t := &tap{f}
 	s.updateTaps(func(taps []*tap) []*tap { return append(slices.Clone(taps), t) })
 	return func() {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/address"
@@ -139,7 +140,8 @@ type Hooks struct {
 	// Raw receives all output exactly as it was read. Event listeners use it for the protocol on their stdout.
 	Raw func(s Stream, data []byte)
 	// Log receives the output that goes to the stream's log, even if no log is configured (PROCESS_LOG events).
-	Log func(s Stream, pid int, data []byte)
+	// stamp is the time that log_format gives the lines which begin in data. It is zero for a raw log.
+	Log func(s Stream, pid int, stamp time.Time, data []byte)
 	// Capture receives the text between the capture tokens (PROCESS_COMMUNICATION events).
 	Capture func(s Stream, pid int, data []byte)
 }

@@ -23,7 +23,8 @@ type lineSplitter struct {
 	partial SavedLine
 }
 
-func (l *lineSplitter) consume(data []byte) {
+// consume emits the lines that data completes, and returns the time of those that begin in it.
+func (l *lineSplitter) consume(data []byte) time.Time {
 	now := time.Now()
 	for len(data) > 0 {
 		piece, rest, ended := bytes.Cut(data, []byte("\n"))
@@ -45,6 +46,7 @@ func (l *lineSplitter) consume(data []byte) {
 			l.end()
 		}
 	}
+	return now
 }
 
 // end emits the incomplete last line, if there is one.

@@ -62,7 +62,7 @@ func TestFormattedLog(t *testing.T) {
 		c.Node, c.Spec.Command = "n1", `/bin/sh -c "printf 'one\ntwo'; printf bye >&2"`
 		c.Spec.Stdout.Format, c.Spec.Stderr.Format = process.FormatJSON, process.FormatTime
 		c.Spec.Stdout.Copies = []string{filepath.Join(filepath.Dir(c.Spec.Stdout.File), "copy")}
-		c.Hooks.Log = func(_ Stream, _ int, data []byte) { raw <- string(data) }
+		c.Hooks.Log = func(_ Stream, _ int, _ time.Time, data []byte) { raw <- string(data) }
 		c.Spec.Hooks[process.PostStop], c.Spec.HookTimeout = "/bin/echo after", time.Minute
 	})
 	b.start()

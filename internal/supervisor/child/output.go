@@ -107,9 +107,13 @@ func (o *output) write(data []byte) {
 	if len(data) == 0 {
 		return
 	}
+	var stamp time.Time
 	if o.lines != nil {
 		o.text = o.text[:0]
-		o.lines.consume(data)
+		at := o.lines.consume(data)
+		if o.log.format != process.FormatRaw {
+			stamp = at
+		}
 	}
 	o.log.write(data, o.text, o.session.pid)
 	a := o.actor
@@ -117,7 +121,7 @@ func (o *output) write(data []byte) {
 		a.cfg.Logger.Debug(ini.Repr(a.machine.Spec().Name) + " " + o.stream.String() + " output:\n" + readable(data))
 	}
 	if a.cfg.Hooks.Log != nil {
-		a.cfg.Hooks.Log(o.stream, o.session.pid, data)
+		a.cfg.Hooks.Log(o.stream, o.session.pid, stamp, data)
 	}
 }
 

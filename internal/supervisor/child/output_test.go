@@ -29,7 +29,7 @@ func hear() (hooks Hooks, heard func() string) {
 	}
 	return Hooks{
 			Raw:     func(s Stream, p []byte) { add("raw %s %q", s, p) },
-			Log:     func(s Stream, pid int, p []byte) { add("log %s %d %q", s, pid, p) },
+			Log:     func(s Stream, pid int, _ time.Time, p []byte) { add("log %s %d %q", s, pid, p) },
 			Capture: func(s Stream, pid int, p []byte) { add("capture %s %d %q", s, pid, p) },
 		}, func() string {
 			mu.Lock()
@@ -107,7 +107,7 @@ func TestLastWordsBeforeTheEnd(t *testing.T) {
 	var order []string
 	onStage(t, func(s *stage, c *Config) {
 		s.spec.Stdout.CaptureBytes, s.spec.Stderr.EventsEnabled = 100, true
-		c.Hooks.Log = func(_ Stream, pid int, p []byte) { order = append(order, fmt.Sprintf("%d %q", pid, p)) }
+		c.Hooks.Log = func(_ Stream, pid int, _ time.Time, p []byte) { order = append(order, fmt.Sprintf("%d %q", pid, p)) }
 		c.Notify = func(ch process.Change) { order = append(order, ch.Info.State.String()) }
 	}, func(s *stage) {
 		s.start()

@@ -24,7 +24,7 @@ func withTalker(t *testing.T, change func(*process.Spec), story func(*talker)) {
 	onStage(t, func(s *stage, cfg *Config) {
 		k.stage = s
 		cfg.Crashed = func(Crash) {}
-		cfg.Hooks.Log = func(_ Stream, _ int, data []byte) {
+		cfg.Hooks.Log = func(_ Stream, _ int, _ time.Time, data []byte) {
 			k.reads.Add(1)
 			k.output.Write(data)
 		}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -36,7 +37,7 @@ func TestBusyChildGetsAWidePipe(t *testing.T) {
 				c.Spec.Command = "dd status=none bs=" + strconv.Itoa(wideSize) + " if=" + source
 				tt.log.File = c.Spec.Stdout.File
 				c.Spec.Stdout = tt.log
-				c.Hooks.Log = func(_ Stream, _ int, data []byte) {
+				c.Hooks.Log = func(_ Stream, _ int, _ time.Time, data []byte) {
 					largest.Store(max(largest.Load(), int64(len(data))))
 				}
 			})

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
@@ -226,4 +227,24 @@ func TestFollower(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "came too fast") {
 		t.Errorf("what is lost is told: %v", err)
 	}
+}
+
+func TestDrainToSlowReader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, end := NewFollower(Query{}), begin.Add(time.Second)
+		f.Add(Chunk{Name: "b", At: end, Data: []byte("three\n")})
+		f.Add(Chunk{Name: "a", At: begin, IsFormatted: true, Data: []byte("one\ntw")})
+		f.Add(Chunk{Name: "a", At: begin.Add(time.Millisecond), IsFormatted: true, Data: []byte("o\n")})
+		for i, want := range []string{formatTime(begin) + "one", formatTime(begin) + "two", formatTime(end) + "three"} {
+			got := ""
+			err := f.Drain(end, "n1", func(l *Line) error {
+				got += l.Time + l.Text
+				time.Sleep(drainTimeout)
+				return nil
+			})
+			if err != nil || got != want || f.HasYieldedAll(end) != (i == 2) {
+				t.Errorf("got %q, %v, want %q; HasYieldedAll is %v", got, err, want, f.HasYieldedAll(end))
+			}
+		}
+	})
 }
