@@ -69,6 +69,8 @@ type command struct {
 	findVerb func(word string) *command
 	// beginsWithApp is set if the first argument is an app. The field completes then describes the others.
 	beginsWithApp bool
+	// folderApp says whether the app of the current folder replaces a missing first argument.
+	folderApp folderAppUse
 	// strategies lists the valid values of the first argument. It is nil if the command takes no strategy.
 	strategies []string
 	// firstPatternArg is the position, counted from 1, of the first argument that may be a pattern of process
@@ -117,6 +119,8 @@ type command struct {
 	wording errorWording
 	// run executes the command.
 	run func(ctx context.Context, c *control, in *invocation) error
+	// addAdvice is called once after the command has run on all its nodes, unless advice is hidden. It may be nil.
+	addAdvice func(ctx context.Context, c *control, in *invocation)
 }
 
 // commandTable holds all commands, grouped by topic.

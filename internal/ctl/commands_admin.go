@@ -47,6 +47,7 @@ var daemonTopic = topic{
 			flags:                    []flag{outputFlag, clientFlag},
 			argCountMessage:          "accepts no arguments",
 			run:                      version,
+			addAdvice:                adviseProductVersion,
 			originalRejectsExtraArgs: true,
 		},
 	},

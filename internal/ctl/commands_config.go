@@ -75,6 +75,7 @@ var configurationTopic = topic{
 			check:           checkDaemon,
 			wording:         rolloutWording,
 			run:             rollback,
+			folderApp:       folderAppConfirmed,
 			validate:        (*invocation).validateRolloutFlags,
 		},
 		{
@@ -88,6 +89,7 @@ var configurationTopic = topic{
 			check:           checkDaemon,
 			wording:         rolloutWording,
 			run:             undeploy,
+			folderApp:       folderAppSuggested,
 		},
 		{
 			name:      "releases",
@@ -147,6 +149,7 @@ var configurationTopic = topic{
 			example:   "shop",
 			flags:     []flag{nodesFlag},
 			run:       remove,
+			addAdvice: adviseUndeploy,
 			maxArgs:   unlimited,
 		},
 	},

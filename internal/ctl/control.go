@@ -176,7 +176,7 @@ func (c *control) runLine(ctx context.Context, line string) error {
 	}
 	if cmd == nil {
 		c.fail(exitGeneric, "*** Unknown syntax: %s", whole)
-		c.suggestCommands(first)
+		c.suggestCommands(whole)
 		return nil
 	}
 	c.cachedProcesses = nil
@@ -209,6 +209,7 @@ func (c *control) runLine(ctx context.Context, line string) error {
 	if err != nil {
 		c.reportError(cmd, err)
 	}
+	c.suggestEquivalent(cmd, whole)
 	c.suggestLogin(cmd, err)
 	return nil
 }
@@ -263,6 +264,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	c.locations = nil
 	c.replicas = nil
 	c.explainedNames = map[string]bool{}
+	c.assumeFolderApp(in)
 	usageErr := in.findUsageError()
 	if usageErr == nil && cmd.readInput != nil {
 		defer in.input.close()
@@ -272,7 +274,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	}
 	if usageErr == nil {
 		isDecided := c.enterAppContext(in)
-		if !isDecided && c.refuseSweepingCommand(in) {
+		if !isDecided && c.refuseAmbiguousCommand(in) {
 			return nil
 		}
 	}
@@ -283,6 +285,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	if usageErr != nil {
 		err := c.reportUsageError(ctx, cmd, usageErr)
 		c.suggest(cmd, in.flagHint)
+		c.suggestFolderApp(in)
 		return err
 	}
 	changes, outer := &changeLog{}, c.changes // A command such as secret dispatches a further command.
@@ -302,6 +305,12 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	}
 	if c.sawUnknownName && err == nil {
 		c.suggestNames(ctx, in)
+	}
+	_, isAnswered := errors.AsType[*rpc.Fault](err)
+	if cmd.addAdvice != nil && !c.hidesAdvice && (err == nil || isAnswered) {
+		ctx, cancel := context.WithTimeout(ctx, suggestionTimeout)
+		defer cancel()
+		cmd.addAdvice(ctx, c, in)
 	}
 	return err
 }

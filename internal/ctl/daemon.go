@@ -1,13 +1,16 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"strings"
 	"syscall"
 
+	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/build"
+	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -64,6 +67,17 @@ func version(ctx context.Context, c *control, in *invocation) error {
 		return err
 	}
 	return c.printText(text)
+}
+
+// adviseProductVersion adds the daemon's own version on a terminal. It prints nothing if the daemon is Supervisor.
+func adviseProductVersion(ctx context.Context, c *control, in *invocation) {
+	if in.isSet("client") || c.printsJSON || c.exitStatus != exitSuccess || console.ScreenOf(c.out) == nil {
+		return
+	}
+	if host, err := fetch[ops.HostInfo](ctx, c, "ops.host"); err == nil {
+		c.advisef("That is the compatible version of Supervisor. %s runs supvisors %s.",
+			cmp.Or(c.serverNode, "The server"), host.Version)
+	}
 }
 
 // validateOpen checks the argument of open, with the same message as Supervisor.

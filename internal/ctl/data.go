@@ -74,6 +74,7 @@ func findDataVerb(word string) *command {
 		verb.wording = plainWording
 		verb.validate = func(in *invocation) *usageError { return validateDataVerb(in, word) }
 		verb.beginsWithApp = true
+		verb.folderApp = folderAppSuggested
 	}
 	return verb
 }

@@ -101,11 +101,15 @@ func readDeployInput(ctx context.Context, c *control, in *invocation) (ok bool, 
 	case isUpload && len(in.names) == 1:
 		in.input.upload, err = c.openUpload(path)
 		if errors.Is(err, fs.ErrNotExist) {
-			return false, c.failDeploy(exitInvalidArgs, fmt.Errorf("there is no folder or archive %s; if this is "+
-				"the name of a release, add an archive, a folder, --back or --follow", path))
+			status = exitInvalidArgs
+			err = fmt.Errorf("there is no folder or archive %s; if this is "+
+				"the name of a release, add an archive, a folder, --back or --follow", path)
 		}
 		if err == nil {
 			in.input.app, err = in.input.upload.readAppFile(ctx, in.texts("file"))
+		}
+		if err != nil && in.texts("file") == nil && isMistakenForPath(path) {
+			err = fmt.Errorf("%s is the app of the current folder: write deploy without a name", path)
 		}
 	case isUpload:
 		in.input.upload, err = c.openUpload(in.names[1])
@@ -117,6 +121,13 @@ func readDeployInput(ctx context.Context, c *control, in *invocation) (ok bool, 
 		return false, c.failDeploy(status, err)
 	}
 	return true, nil
+}
+
+// isMistakenForPath reports whether a word is the name of the current folder's app, and not the path of another app.
+// Many projects have a subfolder with their own name.
+func isMistakenForPath(word string) bool {
+	_, err := os.Stat(filepath.Join(word, config.AppFile))
+	return err != nil && word == readFolderApp()
 }
 
 // relocateResponse replaces the positions in a merged file, which the user has never seen, with those in its sources.

@@ -16,7 +16,8 @@ import (
 )
 
 // awaitAddresses waits for the certificates of a deployed app, and returns the lines that say where the app serves. A
-// failure does not change the exit status. Scripts get only the domains, without the port of the ingress.
+// failure does not change the exit status. For scripts, the lines lack the port of the ingress, which is printed on
+// standard error instead.
 func (c *control) awaitAddresses(ctx context.Context, app string, began time.Time) (lines []string) {
 	var result ops.AppDomains
 	hide := c.showActivity("Waiting for the app's domains and certificates, if it has any", began)
@@ -38,6 +39,8 @@ func (c *control) awaitAddresses(ctx context.Context, app string, began time.Tim
 		line := d.URL
 		if isTerminal {
 			line = d.URLWithPort()
+		} else if d.Port != 0 {
+			c.notef("visitors open %s", d.URLWithPort())
 		}
 		if d.Problem != "" {
 			line += " (" + d.Problem + ")"

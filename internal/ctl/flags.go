@@ -167,6 +167,8 @@ type invocation struct {
 	*command
 	// names holds the positional arguments.
 	names []string
+	// isAppAssumed is set if the app in names comes from the current folder instead of the command line.
+	isAppAssumed bool
 	// rawNames holds the positional arguments before patterns were expanded.
 	rawNames []string
 	// flagValues holds the values of the given flags by their long names.
@@ -291,7 +293,7 @@ func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
 // addUnknownFlag handles a word that begins with a dash, but is no flag of the command. cause is the error of the
 // parser, or nil.
 func (in *invocation) addUnknownFlag(word string, cause error) error {
-	in.flagHint = cmp.Or(in.flagHint, flagHint(cause))
+	in.flagHint = cmp.Or(in.flagHint, in.unknownFlagHint(word, cause))
 	switch {
 	case in.family == familyNative:
 		return fmt.Errorf("option %s not recognized", word)

@@ -120,15 +120,20 @@ func (c *control) explainCommand(words []string) {
 const maxSuggested = 12
 
 // suggestCommands prints alternatives for an unknown command, unless the commands come from a file or pipe.
-func (c *control) suggestCommands(word string) {
+func (c *control) suggestCommands(line string) {
 	if len(c.args) == 0 && (c.console == nil || !c.console.InputIsTerminal()) {
 		return
 	}
+	word, _, _ := strings.Cut(line, " ")
 	for _, plugin := range config.Plugins {
 		if instead := plugin.Commands[word]; instead != "" {
 			c.advisef("%s is a command of a plugin, which is not needed here. Write: %s", word, instead)
 			return
 		}
+	}
+	if hint := c.commands.equivalentHint(line); hint != "" {
+		c.advisef("%s", hint)
+		return
 	}
 	all := c.commands.names(func(cmd *command) bool { return cmd.summary != "" })
 	similar := []string{pattern.Nearest(word, all)}

@@ -11,14 +11,14 @@ import (
 
 // dailyCommands are the commands that "help" lists on a terminal.
 var dailyCommands = []string{
-	"init", "deploy", "rollback", "secret", "scale", "run",
+	"login", "init", "deploy", "rollback", "secret", "data", "scale", "run",
 	"apps", "nodes", "status", "logs", "why", "doctor",
 	"start", "stop", "restart", "update",
 }
 
 const dailyFooter = `
 "help COMMAND" explains a command. "help all" lists all other commands too, such
-as login, top, history, crashes, plan and upgrade.
+as top, history, crashes, plan and upgrade.
 `
 
 // dailyOverview lists the commands of daily use, each with its summary.

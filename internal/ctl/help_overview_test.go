@@ -22,6 +22,12 @@ func TestHelpOnTerminalFitsOneScreen(t *testing.T) {
 	}
 }
 
+func TestHelpFlagListsLoginAndData(t *testing.T) {
+	if got := runWith(t, "", "--help").out; !strings.Contains(got, "\n  login ") || !strings.Contains(got, "\n  data ") {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestHelpAllListsEveryCommand(t *testing.T) {
 	got := runWith(t, "", "-s", newFake(t, nil).url, "help", "all").out
 	checkHelpWidth(t, got)

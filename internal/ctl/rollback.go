@@ -29,6 +29,9 @@ func rollback(ctx context.Context, c *control, in *invocation) error {
 	if err != nil {
 		return err
 	}
+	if confirmed, err := c.confirmFolderApp(ctx, in); !confirmed {
+		return err
+	}
 	options = append(options, rpc.Member{Name: "number", Value: number})
 	return c.runRollback(ctx, in, name, func() (ops.Rollout, error) {
 		return fetch[ops.Rollout](ctx, c, "ops.rollback", name, options)

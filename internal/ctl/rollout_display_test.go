@@ -36,7 +36,10 @@ func heldRolloutServer(t *testing.T) (url string, end chan struct{}) {
 func TestRolloutKeepsLinesForScripts(t *testing.T) {
 	url, end := heldRolloutServer(t)
 	close(end)
-	want := result{out: "begun\nn1 | migrated\nn3: good\nended\nhttps://shop.test/api\n"}
+	want := result{
+		out:    "begun\nn1 | migrated\nn3: good\nended\nhttps://shop.test/api\n",
+		errOut: "visitors open https://shop.test:8443/api\n",
+	}
 	if got := runWith(t, "", "-s", url, "rollback", "shop"); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

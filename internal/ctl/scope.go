@@ -138,6 +138,10 @@ func (c *control) dispatchToCluster(ctx context.Context, in *invocation) error {
 	case s == scopeProcess:
 		c.requireNodes(in, "the name all means the processes of one node", nodeNames(nodes))
 	default:
+		if hint := c.undeployHint(ctx, in); hint != "" {
+			c.failOnStderr(exitInvalidArgs, "%s: %s", in.name, hint)
+			return nil
+		}
 		c.requireNodes(in, "this command acts on one node", nodeNames(nodes))
 	}
 	return nil

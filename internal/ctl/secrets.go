@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,6 +43,7 @@ func findSecretVerb(word string) *command {
 			argCountMessage: "takes one app",
 			flags:           []flag{outputFlag},
 			run:             listSecrets,
+			folderApp:       folderAppAssumed,
 		},
 		{
 			name:            "rm",
@@ -57,6 +59,7 @@ func findSecretVerb(word string) *command {
 		verb.name = "secret " + verb.name
 		verb.wording = plainWording
 		verb.beginsWithApp = true
+		verb.folderApp = cmp.Or(verb.folderApp, folderAppSuggested)
 	}
 	return verb
 }

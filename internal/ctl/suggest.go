@@ -57,8 +57,8 @@ func (c *control) suggestNames(ctx context.Context, in *invocation) {
 	}
 }
 
-// nameArguments returns the arguments of a command that name apps, groups or processes, and their kind.
-func (in *invocation) nameArguments() (words []string, kind argumentKind) {
+// splitNameArguments returns the arguments of a command that are names or patterns, and their kind.
+func (in *invocation) splitNameArguments() (words []string, kind argumentKind) {
 	words, kind = in.names, in.completes
 	switch {
 	case in.firstPatternArg > 0:
@@ -78,6 +78,12 @@ func (in *invocation) nameArguments() (words []string, kind argumentKind) {
 	case strings.HasSuffix(in.name, "_application"):
 		kind = argGroup
 	}
+	return words, kind
+}
+
+// nameArguments returns the arguments of a command that name apps, groups or processes, and their kind.
+func (in *invocation) nameArguments() ([]string, argumentKind) {
+	words, kind := in.splitNameArguments()
 	if !slices.Contains([]argumentKind{argProcess, argCount, argGroup, argApplication, argRelease}, kind) {
 		return nil, kind
 	}
@@ -208,7 +214,32 @@ func findMisspelled(word string, names []string) string {
 }
 
 // flagSynonyms maps the long flags of other tools to ours.
-var flagSynonyms = map[string]string{"dry-run": "plan", "tail": "n", "lines": "n", "timestamps": "time", "host": "nodes"}
+var flagSynonyms = map[string]string{
+	"dry-run": "plan", "tail": "n", "lines": "n", "num": "n", "timestamps": "time", "host": "nodes", "hosts": "nodes",
+	"err": "stderr", "out": "stdout", "format": "output", "confirm": "yes", "config-file": "file",
+}
+
+// unknownFlagHint returns what the user may have meant by an unknown flag of a command, or "". cause is the error of
+// the parser, or nil.
+func (in *invocation) unknownFlagHint(word string, cause error) string {
+	name, _, _ := strings.Cut(word, "=")
+	namesApp := name == "-a" || name == "--app"
+	switch {
+	case in.name == "run":
+		const dashes = "Write -- before a command that has flags: run APP -- COMMAND"
+		if len(in.names) > 1 {
+			return dashes
+		}
+		return cmp.Or(flagHint(cause), dashes)
+	case namesApp && in.name == "deploy":
+		return name + ": the name of the app is in supvisors.conf"
+	case (namesApp || name == "--unit") && (in.beginsWithApp || in.completes != argNone && in.completes != argFile):
+		return name + ": write a name as an argument, as in: " + in.exampleLine()
+	case name == "--destination", name == "--remote", name == "-d" && in.name == "deploy":
+		return name + ": choose a cluster with supervisorctl --context NAME " + in.name
+	}
+	return flagHint(cause)
+}
 
 // flagHint returns what the user may have meant by the unknown long flag that err reports, or "".
 func flagHint(err error) string {

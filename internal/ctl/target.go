@@ -31,7 +31,7 @@ type target struct {
 	// isDefault is true unless the user has named the target. The context of an app file then takes precedence.
 	isDefault bool
 	// skippedFile is the configuration file in the current folder that the client skipped in favour of the current
-	// context, or "". The user may have meant the daemon of that file; see refuseSweepingCommand.
+	// context, or "". The user may have meant the daemon of that file; see refuseAmbiguousCommand.
 	skippedFile string
 	// skippedContext names the current context if the client uses a file in the current folder instead, or is "".
 	skippedContext string

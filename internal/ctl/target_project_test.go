@@ -99,3 +99,39 @@ func TestContextWarnsOfLocalNames(t *testing.T) {
 		}
 	}
 }
+
+func TestProcessesOfSkippedFileNeedContext(t *testing.T) {
+	cluster := logInToFake(t)
+	enterFolder(t, map[string]string{
+		"supervisord.conf": "[supervisord]\n[include]\nfiles=conf.d/*.ini\n[group:shop]\nprograms=web\n" +
+			"[program:web]\nuser=only-in-container\n[program:cron]\n[program:pool]\nnumprocs=%(ENV_NONE_SUCH)s\n",
+		"conf.d/mail.ini":      "[program:mail]\nnumprocs=2\nprocess_name=m%(process_num)02d\n",
+		"etc/supervisord.conf": "[include]\nfiles=%(ENV_NONE_SUCH)s/*\n[eventlistener:watch]\n",
+	})
+	isRefused := func(line string) bool {
+		cluster.takeCalls()
+		got := runWithoutFile(t, strings.Fields(line)...)
+		return got.exit == exitInvalidArgs && strings.Contains(got.errOut, "--context prod") && cluster.takeCalls() == nil
+	}
+	for _, line := range []string{
+		"stop shop:*", "stop shop:", "stop shop", "restart blog shop:web", "start cron:*", "signal HUP cron", "clear sh*",
+		"stop mail:m01", "stop pool:p7", "stop watch", "remove shop", "add cron", "update shop", "fg cron",
+		"stop_application shop", "restart_process CONFIG shop:web", "disable web", "start_args cron -v",
+	} {
+		if !isRefused(line) || isRefused("--context prod "+line) {
+			t.Errorf("%s must be refused without --context, and only then", line)
+		}
+	}
+	for _, line := range []string{
+		"status shop:*", "tail cron", "stop blog:*", "stop blog:web", "stop shop:worker", "stop mail:m02",
+		"stop s* !shop:web", "signal cron blog", "start_args blog cron", "rollback shop", "scale shop:web=2",
+	} {
+		if isRefused(line) {
+			t.Errorf("%s was refused", line)
+		}
+	}
+	write(t, "conf.d/mail.ini", "[program:mail]\na mistake\n")
+	if !isRefused("stop mail") {
+		t.Error("a mistake in an included file has sent the command to the context")
+	}
+}

@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -19,4 +20,25 @@ func undeploy(ctx context.Context, c *control, in *invocation) error {
 		return err
 	}
 	return c.showRollout(ctx, r, showOptions{subject: releaseSubject(name), began: time.Now()})
+}
+
+// undeployHint returns a hint if the command is remove, and names a deployed app. Otherwise it returns "".
+func (c *control) undeployHint(ctx context.Context, in *invocation) string {
+	if in.name != "remove" {
+		return ""
+	}
+	apps, _ := fetch[[]ops.App](ctx, c, "ops.apps") // An error only means that there is no hint.
+	for _, app := range apps {
+		if app.Version > 0 && slices.Contains(in.names, app.Name) {
+			return app.Name + " is a deployed app. To remove it from all nodes, write: undeploy " + app.Name
+		}
+	}
+	return ""
+}
+
+// adviseUndeploy names undeploy to a user who has tried to remove an app as a group.
+func adviseUndeploy(ctx context.Context, c *control, in *invocation) {
+	if c.exitStatus != exitInvalidArgs && !c.sawUnknownName { // Both errors come with their own hints.
+		c.suggest(in.command, c.undeployHint(ctx, in))
+	}
 }

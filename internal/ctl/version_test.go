@@ -22,3 +22,14 @@ func TestVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestVersionNamesProductOnlyOnTerminal(t *testing.T) {
+	replies := liveReplies()
+	replies["supervisor.getSupervisorVersion"] = "4.3.0"
+	replies["ops.host"] = map[string]any{"version": "0.9.1"}
+	url := newFake(t, replies).url
+	startTerminal(t, "xterm", "-s", url, "version").expect("supvisors 0.9.1")
+	if got := runWith(t, "", "-s", url, "version"); got != (result{out: "4.3.0\n"}) {
+		t.Errorf("in a pipe: got %+v", got)
+	}
+}

@@ -109,3 +109,16 @@ func TestOptionsAreKnown(t *testing.T) {
 		}
 	}
 }
+
+func TestMisplacedOptionOfProgram(t *testing.T) {
+	for _, tt := range []struct{ section, key, want string }{
+		{section: "app:x", key: "memory_max", want: "it belongs to [program:x]"},
+		{section: "group:x", key: "directory", want: "it belongs to [program:x]"},
+		{section: "program:x", key: "memory-max", want: "write memory_max"},
+		{section: "program:x", key: "copy_every", want: "it belongs to [app:x]"},
+	} {
+		if got := suggestOption(tt.section, tt.key); got != tt.want {
+			t.Errorf("%+v: got %q", tt, got)
+		}
+	}
+}

@@ -92,8 +92,8 @@ func suggestOption(section, key string) string {
 		if text := unsupportedOptions[key]; text != "" {
 			return text
 		}
-		for _, other := range []string{"fcgi-program", "eventlistener"} {
-			if slices.Contains(known[other], key) {
+		for _, other := range []string{"program", "fcgi-program", "eventlistener"} {
+			if slices.Contains(known[other], key) && !slices.Contains(known[kind], key) {
 				return "it belongs to [" + other + ":x]"
 			}
 		}
@@ -101,8 +101,12 @@ func suggestOption(section, key string) string {
 	if name := nearest(key, known[kind]); name != "" {
 		return "write " + name
 	}
-	// Try [supervisord] first, because a misplaced option most likely belongs there.
-	for _, other := range append([]string{"supervisord"}, slices.Sorted(maps.Keys(known))...) {
+	// The sections to which a misplaced option most likely belongs come first. An app file has no [supervisord].
+	likely := []string{"supervisord", "program"}
+	if kind == "app" || kind == "group" {
+		likely = []string{"program", "supervisord"}
+	}
+	for _, other := range append(likely, slices.Sorted(maps.Keys(known))...) {
 		if other == config.ProgramDefault || !slices.Contains(known[other], key) {
 			continue
 		}
@@ -119,6 +123,8 @@ var named = map[string]bool{
 	"program":       true,
 	"eventlistener": true,
 	"fcgi-program":  true,
+	"app":           true,
+	"release":       true,
 	"group":         true,
 	"user":          true,
 	"notify":        true,

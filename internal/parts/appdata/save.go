@@ -15,10 +15,20 @@ import (
 	"github.com/supvisors/supvisors/internal/survey"
 )
 
+// chooseSaveNode returns the only node with data of an app. It does not ask the user to choose among empty folders.
+func (p *Part) chooseSaveNode(ctx context.Context, app string) (string, error) {
+	v := p.local.Scheduler.View()
+	mayHaveData := func(d ops.Data) bool { return d.Size != 0 || len(d.Warnings) > 0 }
+	if nodes := listDataNodes(v, app); len(nodes) > 1 && !slices.ContainsFunc(p.measureApp(ctx, app), mayHaveData) {
+		return "", fmt.Errorf("%s has no data to save on %s: its data folders are empty", app, strings.Join(nodes, ", "))
+	}
+	return findDataNode(v, app)
+}
+
 // SaveData implements api.AppData.
 func (p *Part) SaveData(ctx context.Context, app, node string, w io.Writer) (_ ops.DataResult, err error) {
 	if node == "" {
-		node, err = findDataNode(p.local.Scheduler.View(), app)
+		node, err = p.chooseSaveNode(ctx, app)
 	}
 	if err != nil {
 		return ops.DataResult{}, err
