@@ -19,6 +19,8 @@ type Folder struct {
 	entries []entry
 	// hasModes is false if the file system has no Unix permissions.
 	hasModes bool
+	// conversions is nil unless UndoConversions was called.
+	conversions map[string]Conversion
 }
 
 // ScanFolder lists a folder without reading its files, and refuses what Check would refuse in its archive. It leaves
@@ -94,6 +96,7 @@ func (f *Folder) Pack(to io.Writer, extra ...File) error {
 }
 
 func (f *Folder) packEntry(w *writer, e entry) error {
+	conversion := f.conversions[e.name]
 	if e.mode.IsRegular() {
 		file, err := os.Open(filepath.Join(f.path, e.name))
 		if err != nil {
@@ -108,9 +111,18 @@ func (f *Folder) packEntry(w *writer, e entry) error {
 		e.size = info.Size()
 		e.modified = info.ModTime()
 		e.content = file
+		if conversion.HasCRLF {
+			e.content, e.size, err = convertToLF(file, e.size)
+			if err != nil {
+				return err
+			}
+		}
 	}
 	if !f.hasModes {
 		e = withGuessedMode(e)
+	}
+	if conversion.IsExecutable && e.mode.IsRegular() && e.mode&0o100 == 0 {
+		e.mode |= (e.mode & 0o444) >> 2 // All who may read the file may execute it.
 	}
 	return w.add(e)
 }

@@ -57,11 +57,11 @@ func (c *control) checkServer(
 ) (bool, error) {
 	var version string
 	err := c.call(ctx, method, &version)
-	c.isUnreachable = errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ENOENT)
+	c.isUnreachable = isConnectionRefused(err) || errors.Is(err, syscall.ENOENT)
 	switch {
 	case isFault(err, rpc.UnknownMethod):
 		c.fail(exitUnimplemented, "%s", unknownMethodText)
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case isConnectionRefused(err):
 		c.fail(exitPrivileges, "%s%s refused connection", prefix, c.serverURL)
 	case errors.Is(err, syscall.ENOENT):
 		c.fail(exitNotRunning, "%s%s no such file", prefix, c.serverURL)

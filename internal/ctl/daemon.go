@@ -24,7 +24,7 @@ func shutdown(ctx context.Context, c *control, _ *invocation) error {
 	switch {
 	case isFault(err, rpc.ShutdownState):
 		c.printf("ERROR: already shutting down")
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case isConnectionRefused(err):
 		c.fail(exitGeneric, "ERROR: %s refused connection (already shut down?)", c.serverURL)
 	case errors.Is(err, syscall.ENOENT):
 		c.fail(exitGeneric, "ERROR: %s no such file (already shut down?)", c.serverURL)

@@ -45,7 +45,7 @@ func (u *upload) readAppFolder(ctx context.Context, app *appFile) (archive.Size,
 	if err != nil {
 		return archive.Size{}, fmt.Errorf("%s: exclude: %w", app.ExcludePos, err)
 	}
-	folder, err := u.selectAppFiles(ctx, app.file, app.AppHeader, excluded)
+	folder, err := u.selectAppFiles(ctx, app, excluded)
 	if err != nil {
 		return archive.Size{}, err
 	}

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,8 @@ type appFile struct {
 	config.MergedApp
 	// file goes into the archive as supvisors.conf, whatever the names of its sources are.
 	file archive.File
+	// sources has the paths of the merged files. It is nil for the file of an archive.
+	sources []string
 	// disclosures holds the warnings about the file that the roll-out withholds from other users.
 	disclosures ops.Disclosures
 }
@@ -52,7 +55,21 @@ func readAppFile(paths []string, folder string) (*appFile, error) {
 	}
 	merged.Warnings = append(merged.Warnings, findDroppedModes(layers, folder)...)
 	file.Content = merged.Text
-	return &appFile{MergedApp: merged, file: file}, nil
+	return &appFile{MergedApp: merged, file: file, sources: paths}, nil
+}
+
+// undoConversions gives the uploaded file LF line ends if Git would do so for one of its sources. The keys of
+// conversions are relative to folder, which is absolute.
+func (a *appFile) undoConversions(folder string, conversions map[string]archive.Conversion) {
+	for _, source := range a.sources {
+		name, err := filepath.Abs(source)
+		if err == nil {
+			name, err = filepath.Rel(folder, name)
+		}
+		if err == nil && conversions[filepath.ToSlash(name)].HasCRLF {
+			a.file.Content = bytes.ReplaceAll(a.Text, []byte("\r\n"), []byte("\n"))
+		}
+	}
 }
 
 func readAppLayer(path string) (layer config.AppLayer, info fs.FileInfo, err error) {

@@ -23,10 +23,11 @@ func (u *upload) warnf(format string, args ...any) {
 }
 
 // selectAppFiles lists the files of the folder that the options exclude and gitignore keep, except the app file. It
-// records warnings even if it fails, because they often explain the failure.
+// undoes Git's conversions, also in app. It records warnings even if it fails, because they often explain the failure.
 func (u *upload) selectAppFiles(
-	ctx context.Context, appFile archive.File, header config.AppHeader, exclude gitignore.Patterns,
+	ctx context.Context, app *appFile, exclude gitignore.Patterns,
 ) (*archive.Folder, error) {
+	appFile, header := app.file, app.AppHeader
 	for _, problem := range header.ExcludeWarnings {
 		u.warnf("%s", problem.String())
 	}
@@ -37,7 +38,8 @@ func (u *upload) selectAppFiles(
 	if skipsIgnored {
 		filter = gitignore.NewFilter(u.folder, exclude, tree)
 	}
-	var files, ignoredByUser, emptySubmodules []string
+	excludeInAnyCase := exclude.IgnoringCase()
+	var files, ignoredByUser, emptySubmodules, missedByCase []string
 	folder, err := archive.ScanFolder(ctx, u.folder, func(name string, isDir bool) bool {
 		isExcluded := filter.IsExcluded(name, isDir) || name == appFile.Name
 		switch {
@@ -51,8 +53,20 @@ func (u *upload) selectAppFiles(
 		case slices.Contains(repository.EmptySubmodules, name):
 			emptySubmodules = append(emptySubmodules, name)
 		}
+		if !isExcluded && excludeInAnyCase.Match(name, isDir) {
+			missedByCase = append(missedByCase, name)
+		}
 		return isExcluded
 	})
+	if err == nil {
+		conversions := u.findConversions(ctx, repository)
+		app.undoConversions(u.folder, conversions)
+		err = folder.UndoConversions(conversions)
+	}
+	if len(missedByCase) > 0 {
+		u.warnf("exclude misses these paths only by letter case, so they are uploaded: %s; add each as it is spelled, "+
+			"or with ! before it if the app needs it", listPaths(missedByCase))
+	}
 	u.warnOfEmptySubmodules(emptySubmodules)
 	u.warnings = append(u.warnings, scaffold.CheckPHPServer(u.folder, files, appFile.Content)...)
 	switch header.Gitignore {
@@ -84,6 +98,16 @@ func (u *upload) selectAppFiles(
 		}
 	}
 	return folder, nil
+}
+
+// findConversions asks Git how the checkout differs from what it would store. A failure is only a warning.
+func (u *upload) findConversions(ctx context.Context, repository gitrepo.Files) map[string]archive.Conversion {
+	conversions, err := repository.FindConversions(ctx)
+	if err != nil && ctx.Err() == nil {
+		u.warnf("files may be uploaded with Windows line ends, and links as text files, because Git cannot say how it "+
+			"would store them: %v", err)
+	}
+	return conversions
 }
 
 // warnOfEmptySubmodules warns about submodules that are not checked out. The uploaded version lacks their files,

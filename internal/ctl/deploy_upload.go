@@ -137,8 +137,12 @@ func (u *upload) prepareRelease(ctx context.Context, name string, mayRepeat bool
 		if err != nil {
 			return err
 		}
+		repository := gitrepo.ListFiles(ctx, u.folder)
+		if err := folder.UndoConversions(u.findConversions(ctx, repository)); err != nil {
+			return err
+		}
 		u.setPacker(func(to io.Writer) error { return folder.Pack(to) })
-		u.warnOfEmptySubmodules(gitrepo.ListFiles(ctx, u.folder).EmptySubmodules)
+		u.warnOfEmptySubmodules(repository.EmptySubmodules)
 	}
 	if mayRepeat {
 		return u.spool()

@@ -19,6 +19,17 @@ type pyError struct{ class, text string }
 
 func (e pyError) Error() string { return e.text }
 
+// Windows has its own numbers for the errors of sockets. No other system uses numbers this high.
+const (
+	winsockReset    syscall.Errno = 10054
+	winsockTimedOut syscall.Errno = 10060
+	winsockRefused  syscall.Errno = 10061
+)
+
+func isConnectionRefused(err error) bool {
+	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, winsockRefused)
+}
+
 // errnoClasses maps system errors to Python's exception classes. All other system errors are an OSError.
 var errnoClasses = map[syscall.Errno]string{
 	syscall.ECONNREFUSED: "ConnectionRefusedError",
@@ -28,6 +39,9 @@ var errnoClasses = map[syscall.Errno]string{
 	syscall.EACCES:       "PermissionError",
 	syscall.EPERM:        "PermissionError",
 	syscall.ETIMEDOUT:    "TimeoutError",
+	winsockRefused:       "ConnectionRefusedError",
+	winsockReset:         "ConnectionResetError",
+	winsockTimedOut:      "TimeoutError",
 }
 
 // formatException formats an error as Supervisor's client prints the corresponding Python exception.

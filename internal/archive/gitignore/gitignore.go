@@ -17,6 +17,7 @@ type pattern struct {
 	suffix      string
 	isNegated   bool
 	needsFolder bool
+	ignoresCase bool
 	// isBareName is true if the pattern has no folder, and so applies to the last component of any path.
 	isBareName bool
 	// parents matches the folders above the matching paths, with a final slash. It is nil for a bare name.
@@ -52,8 +53,26 @@ func compile(line string) (p pattern, err error) {
 	return p, nil
 }
 
+// IgnoringCase returns a copy of the patterns for which Match ignores letter case.
+func (ps Patterns) IgnoringCase() Patterns {
+	ps = slices.Clone(ps)
+	for i, p := range ps {
+		// Only an expression at the size limit of package regexp can fail. Its pattern stays exact.
+		if path, err := regexp.Compile("(?i)" + p.path.String()); err == nil {
+			ps[i].path = path
+			ps[i].ignoresCase = true
+		}
+	}
+	return ps
+}
+
+func (p pattern) matchesSuffix(path string) bool {
+	end := path[max(0, len(path)-len(p.suffix)):]
+	return end == p.suffix || p.ignoresCase && strings.EqualFold(end, p.suffix)
+}
+
 func (p pattern) matches(path string, isDir bool) bool {
-	if p.needsFolder && !isDir || !strings.HasSuffix(path, p.suffix) {
+	if p.needsFolder && !isDir || !p.matchesSuffix(path) {
 		return false
 	}
 	if p.isBareName {

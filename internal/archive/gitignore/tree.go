@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -21,6 +22,8 @@ type Tree struct {
 	top     string
 	folder  string
 	folders map[string]folderRules
+
+	ignoresCase bool
 }
 
 // folderRules decides about the entries of one folder.
@@ -38,13 +41,18 @@ type ignoreFile struct {
 
 // NewTree returns the Tree of a folder. Inside a repository, the ignore files of the parent folders apply too, unless
 // they ignore the folder as a whole: such a folder is a build result that the user has chosen on purpose.
+// On Windows and macOS, the patterns ignore letter case, as Git's do there by default.
 func NewTree(folder string) *Tree {
+	return newTree(folder, runtime.GOOS == "windows" || runtime.GOOS == "darwin")
+}
+
+func newTree(folder string, ignoresCase bool) *Tree {
 	folder, err := filepath.Abs(folder)
 	if err == nil {
 		folder, err = filepath.EvalSymlinks(folder)
 	}
-	alone := &Tree{Err: err, top: folder, folder: ".", folders: map[string]folderRules{}}
-	t := &Tree{Err: err, top: folder, folder: ".", folders: map[string]folderRules{}}
+	alone := &Tree{Err: err, top: folder, folder: ".", folders: map[string]folderRules{}, ignoresCase: ignoresCase}
+	t := &Tree{Err: err, top: folder, folder: ".", folders: map[string]folderRules{}, ignoresCase: ignoresCase}
 	for !isRepository(t.top) {
 		parent := filepath.Dir(t.top)
 		if parent == t.top {
@@ -114,6 +122,9 @@ func (t *Tree) appendFile(files []ignoreFile, dir, file string) []ignoreFile {
 	t.Warnings = append(t.Warnings, warnings...)
 	if len(patterns) == 0 {
 		return files
+	}
+	if t.ignoresCase {
+		patterns = patterns.IgnoringCase()
 	}
 	return append(slices.Clip(files), ignoreFile{dir: dir, patterns: patterns})
 }

@@ -77,6 +77,19 @@ func TestTreeAgreesWithGit(t *testing.T) {
 	}
 }
 
+func TestTreeIgnoresCase(t *testing.T) {
+	folder := t.TempDir()
+	writeFile(t, filepath.Join(folder, ".gitignore"), "secrets/\n*.pem\n!public.pem\n")
+	for name, want := range map[string]string{"Secrets/a": "Secrets/", "Key.PEM": "Key.PEM", "Public.PEM": "", "m": ""} {
+		if got := newTree(folder, true).FindIgnored(name, false); got != want {
+			t.Errorf("%s is ignored as %q, want %q", name, got, want)
+		}
+		if got := newTree(folder, false).FindIgnored(name, false); got != "" {
+			t.Errorf("%s is ignored as %q, although letter case counts", name, got)
+		}
+	}
+}
+
 func TestFilter(t *testing.T) {
 	// Each entry of files is a path, with an optional content after "=". The filter is for the folder app.
 	const built = "app/.gitignore=dist,mods,*.map,.env app/dist/a.map app/dist/js/a app/mods/dist/a app/src/.env"

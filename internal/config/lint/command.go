@@ -3,8 +3,10 @@ package lint
 import (
 	"errors"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -32,7 +34,7 @@ func checkCommand(p *program) {
 		return
 	}
 	for _, check := range []func(*program) bool{(*program).checkTruncatedByComment, (*program).checkTypography,
-		(*program).checkShellBuiltin,
+		(*program).checkShellBuiltin, func(p *program) bool { return p.checkWindowsPath(text) },
 		(*program).checkShellSyntax, (*program).checkUnquotedScript} {
 		if check(p) {
 			return // After one syntax problem, further checks would be unreliable.
@@ -82,6 +84,26 @@ func (p *program) checkTypography() bool {
 			return p.warn(p.key,
 				"a backslash at the end of a line adds a newline to the next argument: remove the backslash, "+
 					"because indentation alone continues the command")
+		}
+	}
+	return false
+}
+
+// windowsPath matches an unquoted path with backslashes between its folders.
+var windowsPath = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[\pL\w./-]+(\\[\pL\w./-]+)+$`)
+})
+
+// checkWindowsPath warns of backslashes in the program of a simple command, or in the script of an interpreter. It
+// needs the command's text, because the words have lost their backslashes.
+func (p *program) checkWindowsPath(command string) bool {
+	for field := range strings.FieldsSeq(command) {
+		if windowsPath().MatchString(field) {
+			return p.warn(p.key, "%s has a backslash, which does not separate folders on Linux: write %s",
+				field, strings.ReplaceAll(field, `\`, "/"))
+		}
+		if field != "exec" && !slices.Contains(interpreters, path.Base(field)) {
+			break
 		}
 	}
 	return false

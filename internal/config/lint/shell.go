@@ -98,7 +98,7 @@ func (p *program) checkShellCommand() {
 	for i, text := range script.Commands {
 		command := *p
 		command.words, _ = split(strings.ReplaceAll(text, "\\\n", ""))
-		if len(command.words) == 0 {
+		if len(command.words) == 0 || p.checkWindowsPath(text) {
 			continue
 		}
 		name := command.words[0].text

@@ -24,6 +24,9 @@ type Files struct {
 	EmptySubmodules []string
 	// GitErr is the first failure of Git. The Tree then judges the remaining files by the ignore files alone.
 	GitErr error
+
+	// repositories has those that Git has listed.
+	repositories []*repository
 }
 
 // ListFiles asks Git which files of a folder it ignores, also in submodules and nested repositories. Git is not asked
@@ -49,7 +52,9 @@ func ListFiles(ctx context.Context, folder string) Files {
 	for pending := []string{"."}; len(pending) > 0; pending = pending[1:] {
 		r := repository{files: &files, dir: filepath.Join(folder, pending[0]), prefix: pending[0]}
 		err := r.list(ctx)
-		if err != nil && r.prefix != "." {
+		if err == nil {
+			files.repositories = append(files.repositories, &r)
+		} else if r.prefix != "." {
 			err = fmt.Errorf("%s: %w", r.prefix, err)
 		}
 		files.GitErr = cmp.Or(files.GitErr, err)
@@ -66,6 +71,7 @@ type repository struct {
 	files *Files
 	// dir is the absolute path in which Git runs. prefix is the same folder, relative to that of ListFiles.
 	dir, prefix string
+	index       []indexEntry
 	// isFile and isRepository have the paths that Git lists, and holdsListed has the folders above those.
 	isFile, isRepository, holdsListed map[string]bool
 	// nested has the submodules and nested repositories that were found, with the prefix.
@@ -107,9 +113,28 @@ func (r *repository) list(ctx context.Context) error {
 	return nil
 }
 
-func (r *repository) readListedPaths(ctx context.Context) error {
-	const submoduleMode = "160000 "
-	tracked, err := queryGit(ctx, r.dir, "", "ls-files", "-z", "--stage")
+// indexEntry is a tracked path, relative to the folder in which Git has run.
+type indexEntry struct{ name, mode string }
+
+// These are modes of an indexEntry.
+const (
+	executableMode = "100755"
+	linkMode       = "120000"
+	submoduleMode  = "160000"
+)
+
+func readIndex(ctx context.Context, dir string) ([]indexEntry, error) {
+	records, err := queryGit(ctx, dir, "", "ls-files", "-z", "--stage")
+	index := make([]indexEntry, len(records))
+	for i, record := range records {
+		index[i].mode, _, _ = strings.Cut(record, " ")
+		_, index[i].name, _ = strings.Cut(record, "\t")
+	}
+	return index, err
+}
+
+func (r *repository) readListedPaths(ctx context.Context) (err error) {
+	r.index, err = readIndex(ctx, r.dir)
 	if err != nil {
 		return err
 	}
@@ -125,10 +150,9 @@ func (r *repository) readListedPaths(ctx context.Context) error {
 			r.holdsListed[dir] = true
 		}
 	}
-	for _, record := range tracked {
-		_, name, _ := strings.Cut(record, "\t")
-		add(name, strings.HasPrefix(record, submoduleMode))
-		r.files.Tracked = append(r.files.Tracked, path.Join(r.prefix, name))
+	for _, e := range r.index {
+		add(e.name, e.mode == submoduleMode)
+		r.files.Tracked = append(r.files.Tracked, path.Join(r.prefix, e.name))
 	}
 	for _, record := range untracked {
 		add(strings.CutSuffix(record, "/")) // Only a nested repository has a final slash.
@@ -207,6 +231,10 @@ func queryGit(ctx context.Context, dir, input string, args ...string) ([]string,
 	ctx, cancel := context.WithTimeoutCause(ctx, Timeout, ErrTimeout)
 	defer cancel()
 	output, err := runGitWithInput(ctx, dir, input, args...)
+	return splitRecords(output), err
+}
+
+func splitRecords(output string) []string {
 	fields := strings.Split(output, "\x00")
-	return fields[:len(fields)-1], err
+	return fields[:len(fields)-1]
 }

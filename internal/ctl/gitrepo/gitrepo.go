@@ -35,19 +35,18 @@ func ReadHead(ctx context.Context, folder string) (none git.Commit, err error) {
 	if err != nil {
 		return none, err
 	}
-	changes, err := runGit(ctx, folder, "status", "--porcelain", "--untracked-files=normal",
-		"--ignore-submodules=none", "--", ".")
+	isDirty, err := hasChanges(ctx, folder)
 	if err != nil {
 		return none, err
 	}
-	if changes == "" {
+	if !isDirty {
 		// An ignored folder has no changes either, but the commit says nothing about its files.
 		committed, err := runGit(ctx, folder, "ls-tree", "--name-only", hash)
 		if err != nil || committed == "" {
 			return none, err
 		}
 	}
-	return git.NewCommit(hash, readSubject(ctx, folder, hash), changes != ""), nil
+	return git.NewCommit(hash, readSubject(ctx, folder, hash), isDirty), nil
 }
 
 // AddSubject returns the commit with the subject that the repository of a folder has for it, if any.
