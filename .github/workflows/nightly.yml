@@ -27,6 +27,7 @@ jobs:
           - apps
           - stacks
           - ansible
+          - windows
           - sim
           - sim-new SEEDS=5000
           - planted
@@ -46,6 +47,8 @@ jobs:
         run: sudo .ci/install --stacks
       - if: matrix.target == 'ansible'
         run: sudo .ci/install --ansible
+      - if: matrix.target == 'windows'
+        run: sudo .ci/install --windows
       - run: sudo env "PATH=$PATH" make nightly ONLY=${{ matrix.target }}
       - name: Save the inputs that made a fuzz target fail
         if: failure() && matrix.target == 'fuzz'

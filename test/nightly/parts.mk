@@ -11,7 +11,7 @@ APPS ?= django node ruby php go
 RELEASES ?= f4466b3b 6b3611c5
 
 PARTS = long race sim sim-new planted fuzz faults nemesis steady pairs apps stacks ansible peer upgrade packages systemd platforms \
-	cross-client bench vulncheck
+	windows cross-client bench vulncheck
 .PHONY: all $(PARTS)
 
 all: $(PARTS)
@@ -84,6 +84,11 @@ systemd:
 
 platforms:
 	GO=$(GO) test/nightly/platforms/run $(ON)
+
+windows:
+	GOOS=windows GOARCH=amd64 $(GO) build -o bin/windows/ ./supervisorctl ./test/nightly/windows/gitrelay
+	$(GO) build -o bin/windows/ ./test/nightly/windows/gitrelay
+	$(BUILT) test/nightly/windows/run
 
 # The client's tests need Linux, so an overlay hides them from go vet. Nothing runs these builds, so they are not optimized.
 cross-client: export GOFLAGS += '-gcflags=all=-N -l -dwarf=false'
