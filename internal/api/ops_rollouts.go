@@ -81,6 +81,7 @@ func RolloutOf(r rollout.Rollout) ops.Rollout {
 		Serial:     r.ID.Serial,
 		User:       r.By.User,
 		Node:       r.Node(),
+		Text:       r.Cause(),
 		State:      r.State(),
 		Failing:    r.Failing,
 		Withdrawn:  r.IsWithdrawn(),
@@ -100,11 +101,13 @@ func RolloutOf(r rollout.Rollout) ops.Rollout {
 	}
 	if failure := r.DescribeFailure(); failure.Cause != "" {
 		result.Failure = &failure
-		result.Text = crash.Summarize(failure)
+		result.Summary = crash.Summarize(failure)
 	}
 	if result.Text == "" || r.IsResultUnknown() {
-		result.Text = crash.RemoveQuotes(result.Lines[len(result.Lines)-1])
+		result.Text = result.Lines[len(result.Lines)-1]
+		result.Summary = ""
 	}
+	result.Text = crash.RemoveQuotes(result.Text)
 	return result
 }
 

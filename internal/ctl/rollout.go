@@ -171,7 +171,7 @@ func (c *control) printRolloutState(r ops.Rollout) {
 	if state == "" || state == "done" {
 		return
 	}
-	text := "roll-out " + strconv.Itoa(r.Number) + " of " + r.Name + ": " + state + ": " + r.Text
+	text := "roll-out " + strconv.Itoa(r.Number) + " of " + r.Name + ": " + state + ": " + cmp.Or(r.Summary, r.Text)
 	if page, isTerminal := c.terminalPage(); isTerminal {
 		page.Paragraphs(text)
 	} else {

@@ -20,7 +20,7 @@ type Rollout struct {
 	User   string `xmlrpc:"user"`
 	// Node is the node that is being updated, or the node on which the roll-out failed.
 	Node string `xmlrpc:"node"`
-	// Text is the reason for a rollback in one line, or otherwise the last progress line.
+	// Text is the reason for a rollback, or otherwise the last progress line.
 	Text  string `xmlrpc:"text"`
 	State string `xmlrpc:"state"`
 	// Withdrawn is true if the nodes are rolling back or have rolled back.
@@ -40,6 +40,8 @@ type Rollout struct {
 	Notes []progress.Note `xmlrpc:"notes,omitempty"`
 	// Failure has the parts of Cause. It is nil if nothing has failed. An older daemon omits it.
 	Failure *progress.Failure `xmlrpc:"failure,omitempty"`
+	// Summary is the failure in one line. Unless it is empty, lists show it instead of Text.
+	Summary string `xmlrpc:"summary,omitempty"`
 }
 
 // SetNotes sets Notes, and derives Lines from them.
