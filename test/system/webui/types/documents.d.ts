@@ -8,7 +8,7 @@ interface Application { name: string; managed: boolean; state: string; since: nu
 interface Job { id: number; action: string; target: string; node: string; strategy: string; args: string; signal: string; user: string; began: number; ended: number; state: string; text: string; tail: string; }
 interface Moment { id: number; time: number; kind: string; level: string; text: string; node: string; app: string; process: string; user: string; asked: string; }
 interface LastChange { kind: string; time: number; summary: string; }
-interface ProblemRow { key: string; check: string; failure: boolean; name: string; app: string; processes: string[]; node: string; at: string; text: string; hint: string; since: number; impact: string; evidence: string[]; change: LastChange; command: string; origin: string; requires_login: boolean; consequences: ProblemRow[]; }
+interface ProblemRow { key: string; check: string; failure: boolean; name: string; app: string; processes: string[]; node: string; at: string; text: string; hint: string; since: number; impact: string; evidence: string[]; quoted: number; change: LastChange; command: string; origin: string; requires_login: boolean; consequences: ProblemRow[]; }
 interface ProblemList { items: ProblemRow[]; unknown: string[]; known: boolean; }
 interface Snapshot { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; jobs: Job[]; moments: Moment[]; problems: ProblemList; }
 interface Change { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; gone: string[]; problems: ProblemList; }
@@ -45,7 +45,8 @@ interface NodeSet { node: string; name: string; set: number; sum: string; since:
 interface NodeProgress { node: string; state: string; }
 interface Action { verb: string; names: string[]; omitted: number; }
 interface Note { node: string; text: string; kind: string; process: string; actions: Action[]; display: string; }
-interface Rollout { name: string; number: number; commit: Commit; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; phase: string; notes: Note[]; }
+interface Failure { cause: string; output: string[]; advice: string[]; }
+interface Rollout { name: string; number: number; commit: Commit; set: number; serial: number; user: string; node: string; text: string; state: string; withdrawn: boolean; lines: string[]; failing: string[]; cause: string; progress: NodeProgress[]; rollback_to: number; phase: string; notes: Note[]; failure: Failure; summary: string; }
 interface FleetStatus { nodes: NodeSet[]; rollout: Rollout; }
 interface AppReplica { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; }
 interface Domain { url: string; expires: number; problem: string; port: number; }
