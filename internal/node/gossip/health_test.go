@@ -50,7 +50,7 @@ func TestReaderThatIsBehind(t *testing.T) {
 		}
 		defer resp.Body.Close()
 		behind := func() uint64 {
-			for range ringSize {
+			for range maxLogEntries {
 				s.node.publish(t)
 			}
 			synctest.Wait()
@@ -58,7 +58,7 @@ func TestReaderThatIsBehind(t *testing.T) {
 		}
 		// The network buffers absorb some of the first batch.
 		first := behind()
-		if second := behind(); first == 0 || second != first+ringSize {
+		if second := behind(); first == 0 || second != first+maxLogEntries {
 			t.Errorf("%d behind, then %d", first, second)
 		}
 		read := make(chan struct{})

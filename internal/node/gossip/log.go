@@ -6,13 +6,17 @@ import (
 	"time"
 )
 
-// ringSize is the number of entries that a Log retains for readers that lag behind or reconnect.
-const ringSize = 8192
+// retention is how long a Log retains an entry for readers that lag behind or reconnect. It leaves time for a write to
+// fail, and for the reader to come back.
+const retention = 4 * writeTimeout
 
-// ringBytes limits the size of those entries together, because some are large, such as the secrets of apps.
-const ringBytes = 2 * maxLine
+// maxLogEntries limits the number of those entries.
+const maxLogEntries = 8192
 
-// Log holds the numbered entries that a node publishes to its peers. It retains up to 8,192 entries, each
+// maxLogBytes limits the size of those entries together, because some are large, such as the secrets of apps.
+const maxLogBytes = 2 * maxLine
+
+// Log holds the numbered entries that a node publishes to its peers. It retains the recent entries, each
 // encoded once for all readers. Append never waits for a reader. A reader that needs an older entry receives a
 // snapshot first.
 type Log struct {
@@ -22,11 +26,11 @@ type Log struct {
 
 	// mu guards the fields below.
 	mu sync.Mutex
-	// ring holds the encoded line of entry n at index n % ringSize.
-	ring [ringSize][]byte
-	// size is the number of bytes in the ring.
+	// entries holds the entries from first to head.
+	entries []logEntry
+	// size is the number of bytes in their lines.
 	size int
-	// first is the number of the oldest entry in the ring, or head+1 if the ring is empty.
+	// first is the number of the oldest entry, or head+1 if there is none.
 	first uint64
 	// head is the number of the newest entry.
 	head uint64
@@ -37,6 +41,12 @@ type Log struct {
 	change chan struct{}
 	// flushTimer wakes the readers for delayed entries. It is nil if no entry is delayed.
 	flushTimer *time.Timer
+}
+
+// logEntry is an encoded line with the time at which it was appended.
+type logEntry struct {
+	line []byte
+	at   time.Time
 }
 
 // NewLog returns an empty log whose first entry will have the number seq+1.
@@ -64,17 +74,13 @@ func (l *Log) AppendWithin(delay time.Duration, seq uint64, data json.RawMessage
 	defer l.mu.Unlock()
 	if seq != l.head+1 {
 		l.first = seq
-		clear(l.ring[:])
+		l.entries = nil
 		l.size = 0
 	}
-	l.size += len(b) - len(l.ring[seq%ringSize])
-	l.ring[seq%ringSize] = b
+	l.entries = append(l.entries, logEntry{line: b, at: time.Now()})
+	l.size += len(b)
 	l.head = seq
-	l.first = max(l.first, seq-min(seq, ringSize-1))
-	for ; l.size > ringBytes && l.first < seq; l.first++ {
-		l.size -= len(l.ring[l.first%ringSize])
-		l.ring[l.first%ringSize] = nil
-	}
+	l.dropOldEntries()
 	if delay == 0 {
 		l.wakeReaders()
 	} else if l.flushTimer == nil {
@@ -85,6 +91,19 @@ func (l *Log) AppendWithin(delay time.Duration, seq uint64, data json.RawMessage
 		})
 	}
 	return nil
+}
+
+// dropOldEntries applies the limits of age, number and size. The newest entry always stays.
+func (l *Log) dropOldEntries() {
+	for ; l.first < l.head; l.first++ {
+		oldest := l.entries[0]
+		if time.Since(oldest.at) <= retention && len(l.entries) <= maxLogEntries && l.size <= maxLogBytes {
+			return
+		}
+		l.size -= len(oldest.line)
+		l.entries[0] = logEntry{}
+		l.entries = l.entries[1:]
+	}
 }
 
 // Head returns the number of the newest entry.
@@ -152,7 +171,7 @@ func (l *Log) read(next uint64) page {
 	}
 	var p page
 	for n := next; n <= l.head && len(p.lines) < pageLines; n++ {
-		p.lines = append(p.lines, l.ring[n%ringSize])
+		p.lines = append(p.lines, l.entries[n-l.first].line)
 	}
 	if len(p.lines) > 0 {
 		return p

@@ -46,12 +46,12 @@ func TestLogKeepsTheLastEntries(t *testing.T) {
 	if l.Head() != 0 || !l.canResume("A", 1) || l.canResume("A", 2) || l.canResume("B", 1) || l.canResume("A", 0) {
 		t.Error("empty log")
 	}
-	appendN(t, l, 1, ringSize)
-	if !l.canResume("A", 1) || !l.canResume("A", ringSize+1) || l.canResume("A", ringSize+2) {
+	appendN(t, l, 1, maxLogEntries)
+	if !l.canResume("A", 1) || !l.canResume("A", maxLogEntries+1) || l.canResume("A", maxLogEntries+2) {
 		t.Error("full log")
 	}
-	appendN(t, l, ringSize+1, ringSize+10)
-	if l.canResume("A", 10) || !l.canResume("A", 11) || l.Head() != ringSize+10 {
+	appendN(t, l, maxLogEntries+1, maxLogEntries+10)
+	if l.canResume("A", 10) || !l.canResume("A", 11) || l.Head() != maxLogEntries+10 {
 		t.Error("log that has forgotten ten entries")
 	}
 	if p := l.read(10); !p.needsSnapshot || p.lines != nil {
@@ -267,7 +267,7 @@ func TestSharedSnapshot(t *testing.T) {
 
 func TestLogLimitsItsSize(t *testing.T) {
 	log := NewLog("e", 0, nil)
-	entry, _ := json.Marshal(make([]byte, ringBytes/3))
+	entry, _ := json.Marshal(make([]byte, maxLogBytes/3))
 	for seq := range uint64(3) {
 		if err := log.Append(seq+1, entry); err != nil {
 			t.Fatal(err)
@@ -276,4 +276,21 @@ func TestLogLimitsItsSize(t *testing.T) {
 	if !log.read(1).needsSnapshot || log.read(2).needsSnapshot {
 		t.Errorf("the oldest entry is %d, want 2", log.first)
 	}
+}
+
+func TestLogDropsOldEntries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := NewLog("A", 0, nil)
+		appendN(t, l, 1, 3)
+		time.Sleep(retention)
+		appendN(t, l, 4, 4)
+		if !l.canResume("A", 1) {
+			t.Error("an entry was dropped within its retention")
+		}
+		time.Sleep(time.Second)
+		appendN(t, l, 5, 5)
+		if got := seqs(t, l.read(4).lines); !l.read(3).needsSnapshot || !slices.Equal(got, []uint64{4, 5}) {
+			t.Errorf("the log begins at %d and ends with %d, want only the entries 4 and 5", l.first, got)
+		}
+	})
 }

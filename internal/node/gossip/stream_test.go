@@ -171,12 +171,12 @@ func TestOverflowOfTheRing(t *testing.T) {
 		s.expect("up A", "snapshot A 1")
 		s.breakAll()
 		s.expect("down: *")
-		for range ringSize + 1 {
+		for range maxLogEntries + 1 {
 			s.node.publish(t)
 		}
-		s.expect("up A", fmt.Sprint("snapshot A ", ringSize+2))
+		s.expect("up A", fmt.Sprint("snapshot A ", maxLogEntries+2))
 		s.node.publish(t)
-		s.expect(fmt.Sprint("entry A ", ringSize+3))
+		s.expect(fmt.Sprint("entry A ", maxLogEntries+3))
 	})
 }
 
@@ -332,7 +332,7 @@ func TestSlowReader(t *testing.T) {
 		slow := s.open(t, "slow:1")
 		defer slow.Body.Close()
 		s.expect("up A", "snapshot A 0")
-		for range 3 * ringSize {
+		for range 3 * maxLogEntries {
 			startedAt := time.Now()
 			s.node.publish(t)
 			if d := time.Since(startedAt); d != 0 {
@@ -385,7 +385,7 @@ func TestReaderThatNeverReadsIsCutOff(t *testing.T) {
 		resp := s.open(t, "stuck:1")
 		defer resp.Body.Close()
 		startedAt := time.Now()
-		for range ringSize {
+		for range maxLogEntries {
 			s.node.publish(t)
 		}
 		for s.count() > 0 && time.Since(startedAt) < time.Hour {
@@ -522,7 +522,7 @@ func TestSnapshotFails(t *testing.T) {
 	})
 	// If every snapshot is older than the retained entries, the server must give up instead of looping forever.
 	streamBubble(t, nil, func(t *testing.T, s *streamTest) {
-		for range ringSize + 10 {
+		for range maxLogEntries + 10 {
 			s.node.publish(t)
 		}
 		s.node.log.snapshots.take = func(context.Context) (uint64, json.RawMessage, error) {

@@ -13,6 +13,7 @@ import (
 // These constants limit the size of the history.
 const (
 	maxMoments   = 5000
+	maxRecorded  = 500 // per node; see history.dropRecorded
 	maxSequences = 10  // per application
 	minPruned    = 100 // see history.forgetRemoved
 )
@@ -83,6 +84,9 @@ type additions struct {
 func (h *history) addEvent(n *additions, m Moment) {
 	m.ID = h.next
 	h.next++
+	if m.ID%maxRecorded == 0 {
+		h.dropRecorded()
+	}
 	if len(h.moments) >= maxMoments {
 		h.moments = slices.Delete(h.moments, 0, maxMoments/10)
 	}
@@ -90,6 +94,24 @@ func (h *history) addEvent(n *additions, m Moment) {
 	if n != nil {
 		n.moments = append(n.moments, m)
 	}
+}
+
+// dropRecorded keeps only the latest of the events that each node also has in its persistent history. The timeline
+// needs these copies only while that node is down, to show what happened there last.
+func (h *history) dropRecorded() {
+	remaining := map[string]int{}
+	for i := range h.moments {
+		if m := &h.moments[i]; m.recorded {
+			remaining[m.Node]++
+		}
+	}
+	h.moments = slices.DeleteFunc(h.moments, func(m Moment) bool {
+		if !m.recorded || remaining[m.Node] <= maxRecorded {
+			return false
+		}
+		remaining[m.Node]--
+		return true
+	})
 }
 
 // update records the changes since the previous View. For the first View it only records the initial states.

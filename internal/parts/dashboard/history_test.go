@@ -516,3 +516,18 @@ func TestUnopenedDashboardForgetsRemovedProcesses(t *testing.T) {
 		t.Errorf("exits = %v, want only that of c", exits)
 	}
 }
+
+func TestRestartsOnOneNodeDoNotFillTheHistory(t *testing.T) {
+	h := newHistory(nil)
+	h.addEvent(nil, Moment{Node: "busy"})
+	h.addEvent(nil, Moment{Node: "quiet", recorded: true})
+	for range maxMoments {
+		h.addEvent(nil, Moment{Node: "busy", recorded: true})
+	}
+	if len(h.moments) > 2*maxRecorded || h.moments[0].ID != 1 || h.moments[1].ID != 2 {
+		t.Errorf("%d events are kept, beginning with %+v", len(h.moments), h.moments[:2])
+	}
+	if got, want := h.latest(maxRecorded)[0].ID, h.next-maxRecorded; got != want {
+		t.Errorf("the latest events begin with %d, want %d", got, want)
+	}
+}

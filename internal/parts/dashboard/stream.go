@@ -25,6 +25,8 @@ const (
 	// keepTime is how long events are still buffered after the last client disconnects, so that it can
 	// reconnect and resume.
 	keepTime = time.Minute
+	// maxEventAge limits the age of the buffered events. It leaves time for a write to fail, and for the client to resume.
+	maxEventAge = writeTimeout + keepTime
 	// heartbeat is the interval of the keep-alive comments on an idle stream.
 	heartbeat = 15 * time.Second
 	// writeTimeout limits each write to a client.
@@ -41,6 +43,7 @@ type message struct {
 	data  []byte
 	// hasProblems is set if the event has the list of problems, which is filtered for every user.
 	hasProblems bool
+	published   time.Time
 }
 
 // stream numbers the server-sent events and buffers the latest ones. Its random epoch is part of each event ID,
@@ -82,11 +85,14 @@ func (s *stream) publish(event string, document any) {
 		return
 	}
 	change, _ := document.(Change)
-	m := message{event: event, data: encode(document), hasProblems: change.Problems != nil}
+	m := message{event: event, data: encode(document), hasProblems: change.Problems != nil, published: time.Now()}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(s.ring) == ringSize || s.size > ringBytes {
+	for len(s.ring) > 0 {
 		oldest := s.ring[:max(1, len(s.ring)/8)]
+		if len(s.ring) < ringSize && s.size <= ringBytes && time.Since(oldest[len(oldest)-1].published) <= maxEventAge {
+			break
+		}
 		for _, dropped := range oldest {
 			s.size -= len(dropped.data)
 		}

@@ -617,3 +617,17 @@ func TestStreamKeepsFewLargeEvents(t *testing.T) {
 		t.Errorf("got %d events, want the last 4", len(list))
 	}
 }
+
+func TestStreamDropsOldEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStream("A")
+		s.clients.Add(1)
+		for range 100 {
+			time.Sleep(maxEventAge / 10)
+			s.publish("change", Change{})
+		}
+		if _, _, ok := s.read(s.head() - 11); !ok || len(s.ring) != 11 {
+			t.Errorf("%d events are buffered, want the last 11", len(s.ring))
+		}
+	})
+}
