@@ -45,6 +45,8 @@ type Folder struct {
 	// ignored lists the files that must be neither read nor written. The key is the file name, and the value is
 	// the reason.
 	ignored map[string]error
+	// lastCompact describes the last file that writeCompact has written.
+	lastCompact compactFile
 	// needsSync is true if the directory was just created and its parent has not been synced.
 	needsSync bool
 	// checkedTmpfs is true once warnIfTmpfs has checked the file system type.
@@ -370,6 +372,7 @@ func (f *Folder) Save(name string, from any) error { return f.saveOrKeep(name, f
 func (f *Folder) Keep(name string, from any) { _ = f.saveOrKeep(name, from, saveMode{keeps: true}) }
 
 // KeepCompact is like Keep, but does not indent the JSON. That halves the size of a large, deeply nested file.
+// The struct must not have a field "version".
 func (f *Folder) KeepCompact(name string, from any) {
 	_ = f.saveOrKeep(name, from, saveMode{keeps: true, isCompact: true})
 }
@@ -418,6 +421,9 @@ func (f *Folder) save(name string, from any, mode saveMode) error {
 	if err != nil {
 		return fmt.Errorf("save %s: %w", f.Path(name), err)
 	}
+	if mode.isCompact && f.isLastCompact(name, from) {
+		return f.writeCompact(name, from, fresh)
+	}
 	var object, old map[string]json.RawMessage
 	if err := json.Unmarshal(fresh, &object); err != nil {
 		return fmt.Errorf("save %s: not an object: %w", f.Path(name), err)
@@ -427,7 +433,11 @@ func (f *Folder) save(name string, from any, mode saveMode) error {
 		old, err = parseObject(data)
 		return err
 	})
-	keepUnknown(object, old, from)
+	delete(old, "version")
+	hasUnknown := keepUnknown(object, old, from)
+	if mode.isCompact && !hasUnknown {
+		return f.writeCompact(name, from, fresh)
+	}
 	object["version"] = json.RawMessage(fmt.Sprint(FormatVersion))
 	var data bytes.Buffer
 	encoder := json.NewEncoder(&data)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -103,7 +102,11 @@ func readRegular(path string) ([]byte, error) {
 	if !info.Mode().IsRegular() && !info.IsDir() {
 		return nil, &fs.PathError{Op: "read", Path: path, Err: fs.ErrNotExist}
 	}
-	return io.ReadAll(file)
+	// The size is only a hint, which may be absurd if the file is damaged.
+	const maxSizeHint = 16 << 20
+	data := bytes.NewBuffer(make([]byte, 0, min(info.Size(), maxSizeHint)+bytes.MinRead))
+	_, err = data.ReadFrom(file)
+	return data.Bytes(), err
 }
 
 // restore moves a damaged file aside, replaces it with its second copy, and returns the content of the copy.

@@ -9,17 +9,17 @@ import (
 // keepUnknown preserves JSON fields that a Go type does not know. The map "object" is the JSON encoding of the
 // value "from", and "old" is the JSON that was stored before. Each field of "old" that the value's type does
 // not declare is copied to "object", also within nested structs. Declared fields that were omitted because they
-// are empty are not copied.
-func keepUnknown(object, old map[string]json.RawMessage, from any) {
-	mergeUnknown(object, old, reflect.TypeOf(from))
+// are empty are not copied. The result is true if a field was copied.
+func keepUnknown(object, old map[string]json.RawMessage, from any) bool {
+	return mergeUnknown(object, old, reflect.TypeOf(from))
 }
 
-func mergeUnknown(object, old map[string]json.RawMessage, t reflect.Type) {
+func mergeUnknown(object, old map[string]json.RawMessage, t reflect.Type) (hasCopied bool) {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
 	if t.Kind() != reflect.Struct || len(old) == 0 {
-		return
+		return false
 	}
 	known := knownFields(t)
 	for name, value := range old {
@@ -27,6 +27,7 @@ func mergeUnknown(object, old map[string]json.RawMessage, t reflect.Type) {
 		field, ok := known[strings.ToLower(name)]
 		if !ok {
 			object[name] = value
+			hasCopied = true
 			continue
 		}
 		if kind := field.kind.Kind(); kind == reflect.Map || kind == reflect.Slice {
@@ -35,12 +36,13 @@ func mergeUnknown(object, old map[string]json.RawMessage, t reflect.Type) {
 		var inner, oldInner map[string]json.RawMessage
 		if json.Unmarshal(object[field.name], &inner) == nil && inner != nil &&
 			json.Unmarshal(value, &oldInner) == nil {
-			mergeUnknown(inner, oldInner, field.kind)
+			hasCopied = mergeUnknown(inner, oldInner, field.kind) || hasCopied
 			if merged, err := json.Marshal(inner); err == nil {
 				object[field.name] = merged
 			}
 		}
 	}
+	return hasCopied
 }
 
 type knownField struct {

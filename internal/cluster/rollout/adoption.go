@@ -127,7 +127,7 @@ func (c *Core) moveApps(n Update) {
 			c.move.Adopted = append(c.move.Adopted, name)
 			subject := NewSubject(App, name)
 			adopted, _ := c.rollouts[subject].yieldClaims(n.Rollouts)
-			c.rollouts[subject] = &adopted
+			c.setRollout(subject, &adopted)
 			continue
 		}
 		c.move.Displaced = append(c.move.Displaced, name)
@@ -137,7 +137,7 @@ func (c *Core) moveApps(n Update) {
 
 // displace gives up the roll-out of a local app, and marks its files unless the cluster uses the very same version.
 func (c *Core) displace(subject Subject, cluster []Rollout) {
-	delete(c.rollouts, subject)
+	c.setRollout(subject, nil)
 	var theirs Rollout
 	if at := slices.IndexFunc(cluster, func(r Rollout) bool { return r.Subject == subject }); at >= 0 {
 		theirs = cluster[at]
@@ -145,7 +145,7 @@ func (c *Core) displace(subject Subject, cluster []Rollout) {
 	h := c.inventories[subject]
 	if h.InUse().Number == 0 { // The mark of a sticky app outlives its undeploy.
 		h.HasForeignMark, h.NeedsPrune = true, true
-		c.inventories[subject] = h
+		c.setInventory(subject, h)
 		return
 	}
 	if h.IsDisplaced() || h.InUse().isSameDeploy(theirs.Complete()) {
@@ -159,7 +159,7 @@ func (c *Core) displace(subject Subject, cluster []Rollout) {
 	}
 	h.Report = Report{}
 	h.Behind = ""
-	c.inventories[subject] = h
+	c.setInventory(subject, h)
 }
 
 // isSameDeploy is like Is, but tells apart two deploys of one archive in different clusters.

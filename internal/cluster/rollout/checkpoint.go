@@ -21,6 +21,7 @@ type Changes struct {
 func (s Saved) ChangesSince(checkpoint Saved) Changes {
 	changes := Changes{Saved: s}
 	changes.Rollouts = nil
+	changes.stamps = nil
 	changes.Inventories = map[Subject]Inventory{}
 	unmatched := make(map[Subject]*Rollout, len(checkpoint.Rollouts))
 	for i := range checkpoint.Rollouts {
@@ -28,13 +29,17 @@ func (s Saved) ChangesSince(checkpoint Saved) Changes {
 	}
 	for i := range s.Rollouts {
 		r := &s.Rollouts[i]
-		if !reflect.DeepEqual(r, unmatched[r.Subject]) {
+		if !s.hasSameStamp(&checkpoint, r.Subject) && !reflect.DeepEqual(r, unmatched[r.Subject]) {
 			changes.Rollouts = append(changes.Rollouts, *r)
 		}
 		delete(unmatched, r.Subject)
 	}
 	changes.Dropped = slices.Sorted(maps.Keys(unmatched))
-	for subject, h := range s.Inventories {
+	for subject := range s.Inventories {
+		if s.hasSameStamp(&checkpoint, subject) {
+			continue
+		}
+		h := s.Inventories[subject]
 		if old, isKnown := checkpoint.Inventories[subject]; !isKnown || !reflect.DeepEqual(old, h) {
 			changes.Inventories[subject] = h
 		}

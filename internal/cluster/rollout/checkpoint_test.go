@@ -2,6 +2,8 @@ package rollout
 
 import (
 	"encoding/json"
+	"fmt"
+	"reflect"
 	"slices"
 	"testing"
 )
@@ -10,12 +12,24 @@ import (
 func (w *world) save(h *host) {
 	saved := h.core.Saved()
 	changes := saved.ChangesSince(h.checkpoint)
-	h.disk, _ = json.Marshal(changes.Apply(h.checkpoint))
+	stored := changes.Apply(h.checkpoint)
+	h.disk, _ = json.Marshal(stored)
+	w.checkStored(h, stored)
 	if changes.Outdate(h.checkpoint) {
 		h.checkpoint = saved
 		h.checkpoints++
 	}
 	w.checkCheckpoint(h, saved)
+}
+
+// checkStored checks that no change of a subject has bypassed its stamp.
+func (w *world) checkStored(h *host, stored Saved) {
+	for subject, r := range h.core.rollouts {
+		if !reflect.DeepEqual(r, stored.rolloutOf(subject)) ||
+			!reflect.DeepEqual(h.core.inventories[subject], stored.Inventories[subject]) {
+			w.violate("%s has stored an outdated state of %s", h.name, subject)
+		}
+	}
 }
 
 // checkCheckpoint checks that an older daemon, which reads only the checkpoint, could take over after a crash.
@@ -56,5 +70,25 @@ func TestDeployNeedsOneCheckpoint(t *testing.T) {
 		if got := h.checkpoint.Inventories[subject].Committed.Sum; h.checkpoints != 1 || got != "next" {
 			t.Errorf("%s has written %d checkpoints, the last with %q, want one with the new version", h.name, h.checkpoints, got)
 		}
+	}
+}
+
+func TestUnchangedSubjectsAreNeitherCopiedNorCompared(t *testing.T) {
+	const apps = 500
+	c := &Core{rollouts: map[Subject]*Rollout{}, inventories: map[Subject]Inventory{}}
+	for i := range apps {
+		subject := NewSubject(App, fmt.Sprint("review", i))
+		c.setRollout(subject, &Rollout{Request: Request{Subject: subject}, Phase: Done})
+		c.setInventory(subject, Inventory{})
+	}
+	checkpoint := c.Saved()
+	c.setInventory(NewSubject(App, "review1"), Inventory{Repair: true})
+	c.setRollout(NewSubject(App, "review2"), nil)
+	var changes Changes
+	if n := testing.AllocsPerRun(5, func() { changes = c.Saved().ChangesSince(checkpoint) }); n > apps/10 {
+		t.Errorf("finding the changes among %d apps takes %.0f allocations", apps, n)
+	}
+	if len(changes.Rollouts) != 0 || len(changes.Inventories) != 1 || len(changes.Dropped) != 1 {
+		t.Errorf("changes = %+v, want one inventory and one dropped roll-out", changes)
 	}
 }

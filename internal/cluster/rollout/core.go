@@ -37,6 +37,9 @@ type Saved struct {
 	Move        identity.Move         `json:"move,omitzero"`
 	// Migrations lists the prepare_once commands that may be running.
 	Migrations []Migration `json:"migrations,omitempty"`
+
+	// stamps is nil unless the state comes from Core.Saved.
+	stamps map[Subject]*stamp
 }
 
 // Update is the only message that nodes exchange about roll-outs. Each update stands for the sender's full state
@@ -149,6 +152,10 @@ type Core struct {
 	migrations migrationLog
 
 	out Effects
+
+	// stamps and shared follow the changes to rollouts and inventories; see subjects.go.
+	stamps map[Subject]*stamp
+	shared Saved
 }
 
 // New returns the Core for a starting node, initialized from the state that the node saved on disk.
@@ -184,19 +191,17 @@ func New(cfg Config, saved Saved) *Core {
 			inventory.Report = Report{}
 			c.resumed[subject] = true
 		}
-		c.inventories[subject] = inventory
+		c.setInventory(subject, inventory)
 	}
 	c.out = Effects{}
 	return c
 }
 
-// Saved returns a snapshot of the state to persist. Later calls on the Core do not modify the snapshot.
+// Saved returns a snapshot of the state to persist. Later calls on the Core do not modify the snapshot. Nor may the
+// caller, because snapshots share the parts that have not changed.
 func (c *Core) Saved() Saved {
-	s := Saved{Inventories: maps.Clone(c.inventories), Identity: c.identity, Move: c.move}
-	s.Rollouts = slices.Grow(s.Rollouts, len(c.rollouts))
-	for _, subject := range c.subjects() {
-		s.Rollouts = append(s.Rollouts, *c.rollouts[subject])
-	}
+	s := c.subjectSnapshot()
+	s.Identity, s.Move = c.identity, c.move
 	s.Migrations = slices.Clone(c.migrations.open)
 	return s
 }
@@ -371,7 +376,7 @@ func (c *Core) merge(r Rollout) {
 		r = merged
 	}
 	stored := new(r)
-	c.rollouts[r.Subject] = stored
+	c.setRollout(r.Subject, stored)
 	c.recordMigration(stored)
 	c.out.Save = true
 	c.propagateStep(known, stored)

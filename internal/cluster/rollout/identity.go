@@ -162,7 +162,11 @@ func (c *Core) shouldJoin(n Update) bool {
 // versions, so that no rollback can return to them.
 func (c *Core) joinCluster(n Update) {
 	c.moveApps(n)
-	maps.DeleteFunc(c.rollouts, func(subject Subject, _ *Rollout) bool { return subject.Kind() != App })
+	for subject := range c.rollouts {
+		if subject.Kind() != App {
+			c.setRollout(subject, nil)
+		}
+	}
 	clear(c.reports)
 	for subject, inventory := range c.inventories {
 		if subject.Kind() == App {
@@ -172,7 +176,7 @@ func (c *Core) joinCluster(n Update) {
 		inventory.Report = Report{}
 		inventory.Behind = ""
 		inventory.NeedsPrune = true
-		c.inventories[subject] = inventory
+		c.setInventory(subject, inventory)
 	}
 	c.identity = Identity{ID: n.Identity.ID, Shared: n.Identity.ID != ""}
 	c.out.Save = true

@@ -291,7 +291,7 @@ func (c *Core) startTask(t Task) {
 	h.Unsure = t.Action == Rollback || t.Action == Adopt
 	h.NeedsPrune = h.NeedsPrune || t.Action <= Try || t.Action == Adopt
 	c.tasks[r.Subject] = t
-	c.inventories[r.Subject] = h
+	c.setInventory(r.Subject, h)
 	c.out.Start = append(c.out.Start, t)
 	c.out.Save = true
 }
@@ -333,7 +333,7 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 		h.NeedsPrune = false
 		h.HasForeignMark = h.HasForeignMark && (o.Err != nil || !t.Inventory.HasForeignMark)
 	}
-	c.inventories[subject] = h
+	c.setInventory(subject, h)
 	c.out.Save = true
 	if h.Behind != wasBehind || t.Action == Migrate && subject.Kind() != Set {
 		c.notifyAll()
@@ -358,7 +358,7 @@ func (c *Core) ProcessFailed(subject Subject, id ID, err error) {
 	// A report for the last stage covers all earlier stages, so the node gets no further task in this phase.
 	h.Report = Report{Rollout: id, Phase: Changing, Round: r.Round, Stage: Confirming}
 	h.Report.setError(err)
-	c.inventories[subject] = h
+	c.setInventory(subject, h)
 	c.out.Save = true
 	c.notify(c.master)
 }
@@ -397,7 +397,7 @@ func (c *Core) report(r *Rollout, h Inventory, o Outcome) {
 		h.Report.setError(o.Err)
 		h.Report.IsSick = o.IsSick
 	}
-	c.inventories[r.Subject] = h
+	c.setInventory(r.Subject, h)
 	c.out.Save = true
 	c.notify(c.master)
 }
@@ -411,7 +411,7 @@ func (c *Core) Repair(subject Subject) {
 		return
 	}
 	h.Repair = true
-	c.inventories[subject] = h
+	c.setInventory(subject, h)
 	c.out.Save = true
 }
 
@@ -422,7 +422,7 @@ func (c *Core) Retry() { c.retry(func(Inventory) bool { return true }) }
 func (c *Core) RetrySubject(subject Subject) {
 	if h := c.inventories[subject]; h.Behind != "" {
 		h.MayRetry = true
-		c.inventories[subject] = h
+		c.setInventory(subject, h)
 	}
 }
 

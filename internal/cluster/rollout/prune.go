@@ -8,6 +8,6 @@ func (c *Core) RequestPrune(subject Subject) {
 		return
 	}
 	inventory.NeedsPrune = true
-	c.inventories[subject] = inventory
+	c.setInventory(subject, inventory)
 	c.out.Save = true
 }

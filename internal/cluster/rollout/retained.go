@@ -32,7 +32,7 @@ func (c *Core) Retain(subject Subject, since ID, versions []Version) bool {
 	if r == nil || r.ID != since || !r.IsSettled(h) {
 		return false
 	}
-	c.inventories[subject] = h.WithRetained(versions)
+	c.setInventory(subject, h.WithRetained(versions))
 	c.out.Save = true
 	return true
 }

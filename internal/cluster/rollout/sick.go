@@ -55,7 +55,7 @@ func (c *Core) forgetObsoleteCatchUp(r *Rollout) {
 	}
 	h.Behind = ""
 	h.MayRetry = false
-	c.inventories[r.Subject] = h
+	c.setInventory(r.Subject, h)
 	c.out.Save = true
 	c.notifyAll()
 }

@@ -105,9 +105,9 @@ func (s *snapshot) replacedBy(next []rollout.Rollout) map[rollout.Subject]rollou
 	for i := range next {
 		ids[next[i].Subject] = next[i].ID
 	}
-	for _, r := range s.Rollouts {
-		if ids[r.Subject] != r.ID {
-			replaced[r.Subject] = r
+	for i := range s.Rollouts {
+		if r := &s.Rollouts[i]; ids[r.Subject] != r.ID {
+			replaced[r.Subject] = *r
 		}
 	}
 	return replaced

@@ -134,12 +134,13 @@ func (d *driver) keepServingUntilTurn(t rollout.Task, trial *openTrial) {
 
 // watchRollbacks runs reportDownNodes for each rollback that this node has just begun to lead. The caller must hold mu.
 func (d *driver) watchRollbacks(before, now *snapshot) {
-	for _, r := range now.Rollouts {
+	for i := range now.Rollouts {
+		r := &now.Rollouts[i]
 		if !now.isActiveMaster || r.Phase != rollout.RollingBack {
 			continue
 		}
 		if old := rolloutFor(before.Rollouts, r.Subject); !before.isActiveMaster || old.ID != r.ID || old.Phase != r.Phase {
-			d.work.Go(func() { d.reportDownNodes(&r) })
+			d.work.Go(func() { d.reportDownNodes(new(*r)) })
 		}
 	}
 }
