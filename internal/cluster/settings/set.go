@@ -2,6 +2,7 @@ package settings
 
 import (
 	"maps"
+	"reflect"
 	"slices"
 )
 
@@ -72,6 +73,12 @@ func (s Set) CoversApplication(other Set, application string, ignored ...Kind) b
 		}
 	}
 	return true
+}
+
+// HasSameRecords reports whether two Sets have the same records for an application. That takes constant time if one Set
+// derives from the other without a change to the application, because they then share one map.
+func (s Set) HasSameRecords(other Set, application string) bool {
+	return reflect.DeepEqual(s.byApplication[application], other.byApplication[application])
 }
 
 // Merge returns a Set that also covers the given records, and the names of the applications that have changed.

@@ -95,3 +95,16 @@ func TestLineageForgetsItsOldestMember(t *testing.T) {
 		t.Errorf("the original has become %v", full.Members)
 	}
 }
+
+func TestHasSameRecords(t *testing.T) {
+	key := Key{Application: "shop", Kind: Secret, Name: "TOKEN"}
+	first := NewSet([]Record{{Key: key, Secret: "a", Clock: 1}})
+	unrelated, _ := first.Merge([]Record{{Key: Key{Application: "mail", Kind: Reset}, Clock: 2}})
+	removed, _ := first.Merge([]Record{{Key: key, IsRemoved: true, Clock: 2}})
+	if !first.Of("shop").HasSameRecords(unrelated, "shop") || !first.HasSameRecords(NewSet(first.All()), "shop") {
+		t.Error("the same records count as different")
+	}
+	if first.HasSameRecords(removed, "shop") || first.HasSameRecords(unrelated, "mail") {
+		t.Error("different records count as the same")
+	}
+}

@@ -38,7 +38,7 @@ func newCertificateState(c clusterState) certificateState {
 		return s
 	}
 	s.Self = c.Self.Nick
-	s.Claims, s.Deploys = c.describeClaims()
+	s.Claims, s.Deploys = c.describeClaims(), c.summary.deploys
 	orderer := c.Master()
 	hasAuthority := map[string]bool{}
 	for _, node := range c.Instances {
@@ -102,12 +102,12 @@ func (c clusterState) describeDeploy(app string) acme.Need {
 			return acme.Need{Deploy: r.Clock, IsDeploying: isDeploying, AwaitsPorts: isDeploying && c.lacksIngress(r.CodeNodes)}
 		}
 	}
-	return acme.Need{}
+	return acme.Need{Deploy: c.summary.deploys[app]}
 }
 
-// describeClaims returns the Claims and the Deploys of an acme.State.
-func (c clusterState) describeClaims() (claims map[string]acme.Claim, deploys map[string]int64) {
-	claims, deploys = map[string]acme.Claim{}, map[string]int64{}
+// describeClaims returns the Claims of an acme.State.
+func (c clusterState) describeClaims() map[string]acme.Claim {
+	claims := map[string]acme.Claim{}
 	claimants := rollout.DomainClaimants(c.rollouts)
 	for i := range c.rollouts {
 		r := &c.rollouts[i]
@@ -115,14 +115,13 @@ func (c clusterState) describeClaims() (claims map[string]acme.Claim, deploys ma
 		if r.Subject != rollout.NewSubject(rollout.App, app) {
 			continue
 		}
-		deploys[app] = r.Clock
 		for _, claim := range slices.Concat(r.Claims, r.FromClaims) { // A name in both lists has one clock.
 			if apps := claimants[claim.Name]; len(apps) > 0 && apps[0] == app {
 				claims[claim.Name] = acme.Claim{App: app, Since: claim.Clock}
 			}
 		}
 	}
-	return claims, deploys
+	return claims
 }
 
 // lacksIngress reports whether one of the nodes is up, but has not reported any domain.

@@ -41,10 +41,11 @@ func (s *certificateStore) decodeRecords(current settings.Set) acme.Records {
 	const app = settings.Certificates
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.decodedFrom.CoversApplication(current, app) && current.CoversApplication(s.decodedFrom, app) {
+	previous := s.decodedFrom
+	s.decodedFrom = current.Of(app)
+	if current.HasSameRecords(previous, app) {
 		return s.records
 	}
-	s.decodedFrom = current.Of(app)
 	slots := acme.Slots{}
 	for _, r := range s.decodedFrom.All() {
 		if r.Kind == settings.Secret && !strings.HasPrefix(r.Name, wrappingKeyPrefix) {

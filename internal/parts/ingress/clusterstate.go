@@ -13,7 +13,9 @@ import (
 // clusterState is a snapshot of the facts from which every node derives its routes.
 type clusterState struct {
 	*cluster.View
+	// rollouts holds the roll-outs that are running or have a domain. summary also covers the others.
 	rollouts []rollout.Rollout
+	summary  rolloutSummary
 }
 
 func (c clusterState) isRollingOut(app string) bool {

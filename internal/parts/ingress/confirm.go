@@ -37,10 +37,8 @@ type appliedRoutes struct {
 func (c clusterState) digest() string {
 	var facts []string
 	add := func(values ...any) { facts = append(facts, fmt.Sprintln(values...)) }
-	for _, r := range c.rollouts {
-		if len(r.Claims)+len(r.FromClaims) > 0 {
-			add("rollout", r.Subject.Name(), r.ID.Serial, r.Phase.Ended())
-		}
+	if c.summary.facts != "" {
+		facts = append(facts, c.summary.facts)
 	}
 	for _, p := range c.webPrograms() {
 		add("program", p.Name.String(), p.Definition.Version, c.isDown(p))

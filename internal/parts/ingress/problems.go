@@ -108,7 +108,7 @@ func requestProblems(c clusterState, failing map[process.Namespec]traffic.Failur
 			facts.Abandoned = f.Abandoned
 			facts.Paths = describePaths(f.Paths, c.Settings.SecretValues(program.Name.Group))
 			facts.Good, facts.GoodStart = f.Good.Requests, f.GoodStart
-			changes := doctor.Facts{View: c.View, Rollouts: c.rollouts, Now: time.Now()}
+			changes := doctor.Facts{View: c.View, Rollouts: c.summary.all, Now: time.Now()}
 			found = append(found, doctor.FailingRequests(program, facts, changes))
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 // Rollouts provides the last roll-out of each app.
 type Rollouts interface {
+	// LastRollouts returns a slice that is never modified.
 	LastRollouts() []rollout.Rollout
 	// Watch calls changed for each change of a roll-out, until ctx is done.
 	Watch(ctx context.Context, changed func(ops.Rollout))
@@ -33,6 +34,7 @@ type router struct {
 	deps     *Deps
 	ingress  tableReceiver
 	rollouts Rollouts
+	index    rolloutIndex
 	// describeHTTPS, unless it is nil, returns the names of a table that need certificates.
 	describeHTTPS func(*route.Table) cluster.HTTPSReport
 	// additions complete each table, for example with certificates. They must not block, or call sync.
@@ -157,7 +159,8 @@ func (r *router) drain(ctx context.Context, name process.Namespec, pid int) {
 }
 
 func (r *router) state() clusterState {
-	return clusterState{rollouts: r.rollouts.LastRollouts(), View: r.deps.Scheduler.View()}
+	active, summary := r.index.read(r.rollouts.LastRollouts())
+	return clusterState{rollouts: active, summary: summary, View: r.deps.Scheduler.View()}
 }
 
 // observe returns the current state and its revision. A state that returns after another one gets a new revision,
