@@ -39,8 +39,8 @@ class Tolerance(NamedTuple):
 
 # In a full run, the halves are about 50 rounds and 1,500 restarts apart.
 TOLERANCES = {
-    # The log that a node keeps for its peers gains 2 MB meanwhile, because it reaches its limit only after the run.
-    "heap kB": Tolerance(0.1, 3000),
+    # The records of the 50 apps that are undeployed meanwhile are exempt, and take about 20 kB each.
+    "heap kB": Tolerance(0.1, 1000),
     "goroutines": Tolerance(0, 10),
     "descriptors": Tolerance(0, 8),
     "series": Tolerance(0, 40),
