@@ -181,9 +181,10 @@ func (s *steadyLoad) measure() {
 // isRecordOfRemoval reports whether an entry records an undeploy. It stays, so that no returning node revives the app.
 func (s *steadyLoad) isRecordOfRemoval(field string, key, value reflect.Value) bool {
 	switch field {
-	case "rollout.Core.rollouts", "rollout.Core.inventories", "rollout.Core.reports[]", "rollout.Update.Reports":
+	case "rollout.Core.rollouts", "rollout.Core.inventories", "rollout.Core.reports[]", "rollout.Update.Reports",
+		"rollout.Core.stamps", "rollout.Saved.stamps", "rollout.Saved.Inventories":
 		return s.undeployed[rollout.Subject(key.String())]
-	case "rollout.Update.Rollouts":
+	case "rollout.Update.Rollouts", "rollout.Saved.Rollouts":
 		return s.undeployed[rollout.Subject(value.FieldByName("Subject").String())]
 	case "settings.Set.byApplication":
 		return value.Len() == 1 && value.MapKeys()[0].FieldByName("Kind").String() == string(settings.Reset)
