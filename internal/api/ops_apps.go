@@ -105,7 +105,7 @@ func listApps(view *cluster.View, list doctor.List, client caller.Caller, names 
 			apps = append(apps, app)
 		case !isNamed:
 		case list.HasFailedDeploy(name): // Its first version was withdrawn, so nothing serves.
-			app.State, app.Programs = "degraded", []ops.AppProgram{}
+			app.Programs = []ops.AppProgram{}
 			apps = append(apps, app)
 		case !client.MayAccessAll(name):
 			return nil, outOfScopeFault(name)
@@ -149,7 +149,8 @@ func newApp(name string, programs []*cluster.ProgramView, list doctor.List, clie
 		app.Programs = append(app.Programs, program)
 	}
 	problems := list.OfApp(name)
-	app.State = doctor.AppState(visible, problems)
+	health := doctor.JudgeApp(visible, problems)
+	app.Health, app.State = string(health), health.State()
 	app.Problems = newProblems(problems)
 	return app
 }

@@ -98,7 +98,7 @@ func TestWhyAndAppsKnowAFailedFirstDeploy(t *testing.T) {
 	view := &cluster.View{}
 	list := doctor.List{Problems: doctor.Fold(nil, doctor.Facts{View: view, Rollouts: []rollout.Rollout{failed}})}
 	apps, err := listApps(view, list, caller.Caller{}, []string{"shop"})
-	if err != nil || apps[0].State != "degraded" || len(apps[0].Problems) != 1 {
+	if err != nil || apps[0].State != "degraded" || apps[0].Health != "down" || len(apps[0].Problems) != 1 {
 		t.Errorf("apps: got %+v, %v", apps, err)
 	}
 

@@ -13,7 +13,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// showApps prints the applications with replicas. The exit status is 1 if one of them is degraded.
+// showApps prints the applications with replicas. The exit status is 1 if one of them is degraded or down.
 func showApps(ctx context.Context, c *control, in *invocation) error {
 	apps, raw, err := fetchRaw[[]ops.App](ctx, c, "ops.apps", listOption("names", in.names))
 	if err != nil {

@@ -97,7 +97,7 @@ var checkTable = []struct {
 		{
 			Check: Deploy,
 			Meaning: "An app's last deploy or migration has failed, or a release's rollback. This warning does not " +
-				"change the exit status of `doctor`. Only a failed first deploy makes the app `degraded`.",
+				"change the exit status of `doctor`. Only a failed first deploy makes the app `down`.",
 			Remedy: "Correct the app and deploy again. A successful roll-out ends the warning.",
 		},
 		{

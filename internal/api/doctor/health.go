@@ -20,16 +20,16 @@ var healthByCheck = map[Check]string{
 }
 
 // Health returns one word for the condition of a program, and the key of the problem that determines it, if any. Like
-// [AppState], it also counts a missing or unhealthy replica that is too recent to be in the list.
+// [JudgeApp], it also counts a missing or unhealthy replica that is too recent to be in the list.
 func (l List) Health(p *cluster.ProgramView) (health, problemKey string) {
 	if problems := l.OfProgram(p); len(problems) > 0 {
 		return cmp.Or(healthByCheck[problems[0].Check], string(problems[0].Severity)), problems[0].Key()
 	}
 	isUnknown := func(r cluster.ReplicaView) bool { return slices.Contains(l.Unknown, r.Nick) }
 	hasProcess := func(r cluster.ReplicaView) bool { return r.Info != nil && r.Info.PID != 0 }
-	switch state := AppState([]*cluster.ProgramView{p}, nil); {
-	case state != "ok":
-		return state, ""
+	switch verdict := JudgeApp([]*cluster.ProgramView{p}, nil); {
+	case verdict != AppOK:
+		return verdict.State(), ""
 	case l.Time.IsZero(), slices.ContainsFunc(p.Replicas, isUnknown):
 		return "unknown", ""
 	case !p.Options.IsJob:

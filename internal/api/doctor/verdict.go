@@ -17,30 +17,6 @@ func (p Problem) IsVisibleTo(client caller.Caller) bool {
 		p.App != "" && client.MayAccessAll(p.App)
 }
 
-// AppState returns the state of an app with the given programs and problems: the first that applies of deploying,
-// degraded, stopped and ok. A missing replica degrades the app at once, although it becomes an error only later.
-func AppState(programs []*cluster.ProgramView, problems []Problem) string {
-	isDegraded := slices.ContainsFunc(problems, func(p Problem) bool { return p.Severity == Error })
-	shouldRun := false
-	for _, p := range programs {
-		if p.IsRollingOut {
-			return "deploying"
-		}
-		isDegraded = isDegraded || p.IsDegraded() || p.Unhealthy > 0
-		for _, r := range p.Replicas {
-			shouldRun = shouldRun || !r.IsStopped
-			isDegraded = isDegraded || r.IsSpared || r.HasMissedRestart
-		}
-	}
-	switch {
-	case isDegraded:
-		return "degraded"
-	case !shouldRun:
-		return "stopped"
-	}
-	return "ok"
-}
-
 // OfProgram returns the problems of a replicated program and of its replicas.
 func (l List) OfProgram(program *cluster.ProgramView) []Problem {
 	names := map[string]bool{program.Name.String(): true}

@@ -11,7 +11,9 @@ type App struct {
 	Commit *git.Commit `xmlrpc:"commit,omitempty"`
 	// Deployed is the Unix time of the first roll-out of the version, or 0 if it is unknown.
 	Deployed int64 `xmlrpc:"deployed,omitempty"`
-	// State is the first that applies of deploying, degraded, stopped and ok.
+	// Health is the first that applies of deploying, down, degraded, stopped and ok. Earlier releases do not send it.
+	Health string `xmlrpc:"health,omitempty"`
+	// State is like Health, but has degraded in place of down.
 	State    string       `xmlrpc:"state"`
 	Programs []AppProgram `xmlrpc:"programs"`
 	// Data is the Data.Summary of a sticky app.

@@ -128,7 +128,7 @@ var traits = map[string]Traits{
 	"ops.undeploy":       {StoresSettings: true},
 	"ops.secret_list":    {IsReadOnly: true},
 	// The base64 values of XML-RPC can carry any bytes.
-	"ops.secret_set":    {UsesXML: true, CarriesSecret: true, StoresSettings: true},
+	"ops.secret_set":    {UsesXML: true, CarriesSecret: true, StoresSettings: true, IsDashboardAction: true},
 	"ops.secret_import": {UsesXML: true, CarriesSecret: true, StoresSettings: true},
 	"ops.secret_remove": {StoresSettings: true},
 

@@ -65,6 +65,9 @@ func (p Page) appSummary(app App) {
 			if health == "unhealthy" && program.Unhealthy > 0 {
 				health = fmt.Sprintf("%d unhealthy", program.Unhealthy)
 			}
+			if health == "degraded" && app.Health == "down" && program.Running == program.Unhealthy {
+				health = app.Health
+			}
 			services = append(services, []string{program.Name, ratio, health, details})
 		}
 	}
@@ -111,16 +114,14 @@ func (p Page) headline(app App) string {
 }
 
 func (app App) verdict() string {
-	problems := count(len(app.Problems), "problem")
+	health := cmp.Or(app.Health, app.State)
 	switch {
-	case len(app.Problems) > 0 && (app.State == "ok" || app.State == "degraded"):
-		return problems
 	case len(app.Problems) > 0:
-		return app.State + ", " + problems
-	case app.State == "ok" && len(app.Unknown) > 0:
-		return "partly unknown"
+		return health + ", " + count(len(app.Problems), "problem")
+	case health == "ok" && len(app.Unknown) > 0:
+		return health + ", partly unknown"
 	}
-	return app.State
+	return health
 }
 
 // details returns the last cell of a program's row, which has the facts that best explain its health.

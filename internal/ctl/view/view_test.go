@@ -58,6 +58,9 @@ func TestLayouts(t *testing.T) {
 	busy := ops.App{Name: "py", State: "ok", Programs: []ops.AppProgram{{Name: "web", Traffic: &ops.Traffic{
 		Summary: "4010 requests in the last 59 s, 1 failed (0.2%), median 2 ms, 95% within 17 ms",
 	}}}}
+	dead := ops.App{Name: "py", Health: "down", State: "degraded", Programs: []ops.AppProgram{
+		{Name: "web", Desired: 1, Health: "degraded"},
+	}}
 	releases := []Release{
 		{Name: "shop", Number: 2, User: "root", Deployed: now.Unix(), Commit: *troubledShop().Commit,
 			Usage: "in use on frankfurt1, frankfurt2, frankfurt3, frankfurt4"},
@@ -68,7 +71,7 @@ func TestLayouts(t *testing.T) {
 		want  string
 	}{
 		{write: func(p Page) { p.Apps([]App{troubledShop()}) }, want: `
-shop  v6 (a1b2c3d "Add currency"), deployed 4 min ago: 1 problem
+shop  v6 (a1b2c3d "Add currency"), deployed 4 min ago: degraded, 1 problem
   web     1/1  healthy    162 MB
   worker  2/2  crashing   4 failures since 10:29
   report  job  scheduled  next run 10:33
@@ -76,10 +79,15 @@ worker: ValueError: order 4812 has no address
 Next: supervisorctl why shop:worker
 `},
 		{write: func(p Page) { p.Apps([]App{silent}) }, want: `
-shop: partly unknown
+shop: ok, partly unknown
   web  2/2  unknown  memory unknown
 unknown: there may be further problems on n2
 Next: supervisorctl nodes
+`},
+		{write: func(p Page) { p.Apps([]App{{App: dead}}) }, want: `
+py: down
+  web  0/1  down
+Next: supervisorctl why py:web
 `},
 		{write: func(p Page) { p.Problems(problems) }, want: `
 error (behind): n7 cannot take version 2

@@ -132,6 +132,7 @@ func (o scope) filterSnapshot(s *Snapshot) *Snapshot {
 	if s != nil && !o.isUnrestricted() {
 		s.Nodes, s.Applications = filter(o, s.Nodes, o.filterNode), filter(o, s.Applications, o.filterApplication)
 		s.Jobs, s.Moments = filter(o, s.Jobs, o.allowsJob), filter(o, s.Moments, o.allowsEvent)
+		s.Health = o.filterHealth(s.Health)
 	}
 	if s != nil {
 		o.filterProblems(&s.Problems)
@@ -207,6 +208,7 @@ func (o scope) filterMessage(m message) (message, bool) {
 		return filterDocument(m, func(c *Change) bool {
 			c.Nodes, c.Applications = filter(o, c.Nodes, o.filterNode), filter(o, c.Applications, o.filterApplication)
 			c.Gone = filter(o, c.Gone, func(name *string) bool { return o.MayAccessSome(*name) })
+			c.Health = o.filterHealth(c.Health)
 			if c.Problems != nil {
 				o.filterProblems(c.Problems)
 			}

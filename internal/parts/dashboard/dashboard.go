@@ -49,6 +49,8 @@ type Config struct {
 	// Replicas returns the View of the scheduler, which also has the replicated programs of a standalone supervisor. It
 	// may be nil.
 	Replicas func() *cluster.View
+	// WatchReplicas subscribes to the Views of Replicas. It is nil in a cluster, where Node delivers the same Views.
+	WatchReplicas func(size int) *node.Watch
 	// RulesRead returns the rules files and the problems found in them. It may be nil.
 	RulesRead func() (files []string, problems []rules.Problem)
 	MainLog   func() (path string, err error)
@@ -80,8 +82,8 @@ type Dashboard struct {
 	queue         changeQueue   // used only for a standalone supervisor
 	searches      chan struct{} // semaphore that limits concurrent log searches
 
-	// mu guards past, view, published, noMajority, problems and pendingSequences. The fields stream, jobs and
-	// stats have their own locks.
+	// mu guards past, view, published, noMajority, found, problems, health and pendingSequences. The fields stream,
+	// jobs and stats have their own locks.
 	mu        sync.Mutex
 	past      *history
 	view      *cluster.View // the latest View that was applied
@@ -91,7 +93,9 @@ type Dashboard struct {
 	stats     *gauges
 
 	noMajority       string
+	found            doctor.List // the source of problems
 	problems         ProblemList
+	health           HealthByApp
 	pendingSequences []*Sequence // long sequences that the next flush publishes
 
 	// showTimeout limits how long a job waits for its effect to appear in the View, which can lag behind the
@@ -119,6 +123,7 @@ func newDashboard(cfg Config, first *cluster.View) *Dashboard {
 		stream:      newStream(rand.Text()[:8]),
 		ready:       make(chan struct{}),
 		problems:    newProblemList(doctor.List{}),
+		health:      HealthByApp{},
 		showTimeout: 2 * time.Second,
 		searches:    make(chan struct{}, maxSearches),
 	}
@@ -153,6 +158,8 @@ func (d *Dashboard) Run(ctx context.Context) {
 	}
 	views, stop := d.watchViews(viewQueue)
 	defer stop()
+	replicasChanged, stopReplicas := d.watchReplicas()
+	defer stopReplicas()
 	flush := time.NewTimer(0)
 	defer flush.Stop()
 	pending := true
@@ -173,6 +180,7 @@ func (d *Dashboard) Run(ctx context.Context) {
 			due = nil
 			d.applyQueuedChanges()
 		case <-d.stats.changed:
+		case <-replicasChanged:
 		case <-flush.C:
 			pending = false
 			d.flush()
@@ -253,6 +261,7 @@ func (d *Dashboard) flush() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.publishChange()
+	d.publishHealth()
 	for _, s := range d.pendingSequences {
 		d.stream.publish("sequence", s.ordered())
 	}
@@ -334,6 +343,7 @@ func (d *Dashboard) snapshot() *Snapshot {
 		Jobs:         d.jobs.list(),
 		Moments:      d.past.latest(snapshotMoments),
 		Problems:     d.problems,
+		Health:       d.health,
 	}
 	for i, n := range d.view.Instances {
 		all.Nodes[i] = s.node(n)

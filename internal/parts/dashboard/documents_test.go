@@ -98,6 +98,8 @@ func documents() string {
 		ops.ReleaseStatus{},
 		ops.RolloutOutput{},
 		ops.SecretInfo{},
+		ops.SecretChange{},
+		ops.Data{},
 		ops.Owner{},
 		ops.Voting{},
 		discovery.Endpoint{},

@@ -354,8 +354,11 @@ func mayAutoRestart(info *cluster.ProcessInfo) bool {
 
 // describeStateChange completes the event for a process that entered a new state.
 func describeStateChange(m Moment, info *cluster.ProcessInfo) Moment {
-	m.User = info.By
-	m.login = info.ByLogin
+	// A process that was lost with its node still names the user who started it.
+	if info.SpawnErrKind != process.SpawnErrNodeLost {
+		m.User = info.By
+		m.login = info.ByLogin
+	}
 	m.recorded = true
 	switch info.State {
 	case process.Running:

@@ -14,6 +14,7 @@ type Snapshot struct {
 	Jobs         []Job         `json:"jobs"`         // oldest first
 	Moments      []Moment      `json:"moments"`      // the latest timeline events, oldest first
 	Problems     ProblemList   `json:"problems"`
+	Health       HealthByApp   `json:"health"`
 }
 
 // Change holds the objects that changed since the previous snapshot or Change. Each object fully replaces its
@@ -25,6 +26,7 @@ type Change struct {
 	Applications []Application `json:"applications,omitempty"`
 	Gone         []string      `json:"gone,omitempty"` // names of applications that are not configured any more
 	Problems     *ProblemList  `json:"problems,omitempty"`
+	Health       HealthByApp   `json:"health,omitzero"`
 }
 
 // Cluster holds the cluster-wide state and settings.

@@ -19,6 +19,7 @@ var opsQueries = map[string]func(url.Values) []any{
 	"token_list":     withJoinTokens,
 	"fleet":          noArguments,
 	"apps":           flags,
+	"data":           flags,
 	"replicas":       flags,
 	"releases":       flags,
 	"rollout_output": flags,

@@ -43,6 +43,8 @@ func (p *Part) Open() error {
 		cfg.RulesRead = func() ([]string, []rules.Problem) { return c.Rules.Paths(), *c.Rules.Problems() }
 		cfg.Period = o.StatsPeriods[0]
 		cfg.Irix = o.IrixMode
+	} else {
+		cfg.WatchReplicas = deps.Scheduler.Watch
 	}
 	cfg.Versions = deps.Versions
 	cfg.Usage = p.newUsageRecorder(deps)

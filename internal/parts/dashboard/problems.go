@@ -156,14 +156,16 @@ func (d *Dashboard) watchProblems() (changed <-chan struct{}, stop func()) {
 	return d.cfg.Problems.Watch()
 }
 
-// publishProblems updates d.problems, and sends them to the clients if they have changed. The caller holds d.mu.
+// publishProblems updates d.problems and d.health, and sends the clients what has changed. The caller holds d.mu.
 func (d *Dashboard) publishProblems() {
 	if d.cfg.Problems == nil {
 		return
 	}
-	problems := newProblemList(d.cfg.Problems.Latest())
+	d.found = d.cfg.Problems.Latest()
+	problems := newProblemList(d.found)
 	if !reflect.DeepEqual(problems, d.problems) {
 		d.problems = problems
 		d.stream.publish("change", Change{Now: now(), Problems: &problems})
 	}
+	d.publishHealth()
 }

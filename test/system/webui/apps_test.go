@@ -174,6 +174,9 @@ func TestApps(t *testing.T) {
 		tb.until("but no button that acts", `!T.find('main button:not([data-do=why], [aria-pressed])')`)
 		tb = open(t, "max", "ui/")
 		tb.until("another user sees nothing of it", `T.find('.totals', '0 deploys') && !T.find('body', 'store')`)
+		if health := get[string](tb, `fetch('ui/api/snapshot').then((r) => r.json()).then((s) => JSON.stringify(s.health))`); health != "{}" {
+			t.Errorf("a user of other programs gets the health %s", health)
+		}
 		if status := get[int](tb, `fetch('ui/api/users').then((r) => r.status)`); status != 403 {
 			t.Errorf("the list of users has the status %d for an operator, want 403", status)
 		}

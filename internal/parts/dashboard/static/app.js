@@ -115,8 +115,10 @@ function Header() {
   const { cluster } = state;
   const c = countStates();
   const problems = failures().length;
+  const down = [...state.health.values()].filter((word) => word === 'down').length;
   let alarm = null;
   if (cluster.no_majority) alarm = ['cross', 'bad', 'no majority'];
+  else if (problems && down) alarm = ['cross', 'bad', `${plural(down, 'app')} down`];
   else if (problems) alarm = ['alert', 'warn', 'degraded'];
   else if (!areProblemsKnown()) alarm = ['what', 'idle', 'unknown'];
   else if (awaitedNames().length) alarm = ['half', 'busy', 'starting'];

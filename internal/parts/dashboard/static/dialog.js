@@ -26,10 +26,12 @@ export function Dialogs() {
 }
 
 // formField draws one form field. If f has no value, typed input survives a redraw. The browser refuses to submit
-// input that does not match f.pattern.
+// input that does not match f.pattern. A secret gets a masked text area, because a password field drops line ends.
 export const formField = (f) => html`<label class="field"><span>${f.label}</span>${f.options
   ? html`<select name=${f.name}>
     ${f.options.map(([v, text = v]) => html`<option value=${v} selected=${v === f.value}>${text}</option>`)}</select>`
+  : f.isSecret ? html`<textarea class="secret" name=${f.name} required autocomplete="off" autocapitalize="off"
+    autocorrect=${false} spellcheck=${false} />`
   : html`<input name=${f.name} value=${f.value} autocomplete="off" spellcheck=${false}
     ...${f.pattern && { pattern: f.pattern, required: true, title: f.hint }} />`}
   ${f.hint && html`<small>${f.hint}</small>`}</label>`;

@@ -15,6 +15,7 @@ const stateStyles = {
   SHUTTING_DOWN: ['square', 'warn'], SHUTDOWN: ['square', 'warn'], OFF: ['square', 'idle'],
   done: ['check', 'good'], failed: ['cross', 'bad'], running: ['half', 'busy'], asked: ['half', 'busy'],
   SCHEDULED: ['clock', 'good'], BLOCKED: ['alert', 'warn'], back: ['undo', 'warn'], degraded: ['alert', 'warn'],
+  ok: ['dot', 'good'], down: ['cross', 'bad'], deploying: ['half', 'busy'],
   info: ['dot', 'idle'], good: ['check', 'good'], warn: ['alert', 'warn'], bad: ['cross', 'bad'],
 };
 export const stateStyle = (word) => stateStyles[word] || ['half', 'busy'];
@@ -86,10 +87,19 @@ export const awaitedNames = () => [...new Set([...state.processes.values()].filt
 /** @type {(p: Doc.Process) => boolean} */
 export const isIdleJob = (p) => ['STOPPED', 'EXITED'].includes(p.state) && p.at.some((c) => c.next_run > 0)
   && !isFailed(p);
+// isIdleCopy is like isIdleJob, for one node.
+/** @type {(c: Doc.Copy) => boolean} */
+export const isIdleCopy = (c) => ['STOPPED', 'EXITED'].includes(c.state) && c.next_run > 0 && !isFailedCopy(c);
 // isBlockedJob reports whether an idle job could not run now, because no majority can grant its lease.
 export const isBlockedJob = (/** @type {Doc.Process} */ p) => p.exclusive && !!state.cluster.no_majority && isIdleJob(p);
+
+// healthOf returns the daemon's word for an app: ok, degraded, down, stopped or deploying. An application without
+// replicas has none, and shows the state and the operational status of Supvisors.
+export const healthOf = (/** @type {string} */ name) => state.health.get(name);
+
 /** @param {Doc.Application} a */
 export function appDisplayState(a) {
+  if (healthOf(a.name)) return healthOf(a.name);
   if (state.rollouts.get(a.name)?.state === 'running') return 'DEPLOYING';
   return a.state === 'STOPPED' && a.processes.every(isIdleJob) ? 'SCHEDULED' : a.state;
 }
@@ -169,8 +179,10 @@ export function hostLoad(n) {
 }
 
 // appProblem returns the worst problem of an application as [icon, colour, text], or null if there is none.
+// It also returns null for an app, whose word covers its problems.
 /** @param {Doc.Application} a */
 export function appProblem(a) {
+  if (healthOf(a.name)) return null;
   if (a.major) return ['cross', 'bad', 'major failure'];
   if (a.minor) return ['alert', 'warn', 'minor failure'];
   const problems = problemsOfApp(a.name).filter((w) => w.failure);
@@ -182,9 +194,10 @@ export function appProblem(a) {
   return [...stateStyle(check.toUpperCase()), `${problems.filter((w) => w.check === check).length} ${check}`];
 }
 
-// appHealth returns the overall health of an application as [icon, colour, text].
+// appStatus returns the operational status of an application as [icon, colour, text].
 /** @type {(a: Doc.Application) => string[]} */
-export function appHealth(a) {
+export function appStatus(a) {
+  if (healthOf(a.name)) return [...stateStyle(healthOf(a.name)), ''];
   const isComplete = !a.processes.some((p) => p.awaited) && state.problems.known;
   return appProblem(a) || [...stateStyle(appDisplayState(a)), a.state === 'RUNNING' && isComplete ? 'operational' : ''];
 }
@@ -223,6 +236,9 @@ export const isAdmin = !readOnly && ['', 'admin'].includes(currentUser.may);
 
 // isRestricted is true if the user has access to only some programs.
 export const isRestricted = 'confined' in document.documentElement.dataset;
+
+// mayOperateApp reports whether the user has the role, the login and the access that an app's data and secrets need.
+export const mayOperateApp = (/** @type {string} */ name) => !readOnly && !isAnonymous && !findApp(name)?.partial;
 
 // startBlocker returns the reason why the cluster cannot start processes at the moment, or "" if it can.
 export function startBlocker() {

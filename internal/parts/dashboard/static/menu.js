@@ -2,7 +2,7 @@
 import { html, Icon, State } from './ui.js';
 import { findApp, state, useStore } from './store.js';
 import { pagePath, useRoute } from './router.js';
-import { appDisplayState, appProblem, countStates, currentUser, hasRules, isAdmin, isLost,
+import { appDisplayState, appProblem, countStates, currentUser, hasRules, healthOf, isAdmin, isLost,
   nodeDisplayState } from './facts.js';
 import { deployedNames } from './apps.js';
 
@@ -21,9 +21,11 @@ export function Menu() {
     ${count > 0 && html`<span class="n muted">${count}</span>`}<//>`;
   const app = (/** @type {string} */ name) => {
     const a = findApp(name);
+    const word = a ? appDisplayState(a) : healthOf(name);
+    const problem = a && appProblem(a);
     return html`<${Item} key=${name} path=${['apps', name]} name=${name} icon="box"
       isCurrent=${page === 'apps' && args[0] === name}>
-      ${a && html`<${State} word=${appDisplayState(a)} kind=${appProblem(a)} as=${appProblem(a)?.[2]} />`}<//>`;
+      ${word && html`<${State} word=${word} kind=${problem} as=${problem?.[2]} />`}<//>`;
   };
   const node = (/** @type {Doc.Node} */ n) => html`<${Item} key=${n.id} path=${['nodes', n.nick]} name=${n.nick}
     icon=${n.id === state.cluster.master ? 'star' : 'server'}

@@ -2,9 +2,9 @@
 import { useLayoutEffect, useRef } from './vendor/standalone.module.js';
 import { html, Button, AppLink, Empty, Failure, NodeLink, ProcessLink, State, megabytes, formatDuration, formatTime,
   useFetch } from './ui.js';
-import { findApp, nick, findNode, findProcess, notify, useStore } from './store.js';
+import { findApp, nick, findNode, findProcess, notify, state, useStore } from './store.js';
 import { get, joinNames, pagePath } from './router.js';
-import { appHealth, stateStyle, appProblem, displayState } from './facts.js';
+import { appStatus, stateStyle, appProblem, displayState, healthOf } from './facts.js';
 import { stripAnsi } from './ansi.js';
 
 /**
@@ -53,8 +53,8 @@ export const WhyButton = ({ name, word, colour = stateStyle(word)[1], full = fal
   && html`<${Button} bare=${!full} icon="what" name="why" label=${full ? 'Why?' : `Why is ${name} ${word}?`}
   onClick=${() => { subject = { name, word }; notify('why'); }} />`;
 
-export const AppWhyButton = ({ a }) => html`<${WhyButton} name=${a.name} word=${a.state + (appProblem(a)
-  ? ` (${appProblem(a)[2]})` : '')} colour=${appHealth(a)[1]} />`;
+export const AppWhyButton = ({ a }) => html`<${WhyButton} name=${a.name} word=${healthOf(a.name)
+  || a.state + (appProblem(a) ? ` (${appProblem(a)[2]})` : '')} colour=${appStatus(a)[1]} />`;
 
 /** @type {{ name: string, word: string } | null} */
 let subject = null;
@@ -72,10 +72,11 @@ function Reason({ name, word }) {
   useLayoutEffect(() => { ref.current.showModal(); }, []);
   const a = !findProcess(name) && !findNode(name) && findApp(name);
   const unhealthy = a ? a.processes.filter((p) => stateStyle(displayState(p))[1] !== 'good') : [];
+  const isDeployedApp = healthOf(name) && state.rollouts.has(name); // The daemon explains such an app as a whole.
   const past = findProcess(name) ? { name } : a ? { app: name } : { node: name };
   return html`<dialog class="why" ref=${ref} aria-labelledby="why" onClose=${() => { subject = null; notify('why'); }}
     onClick=${(e) => e.target.closest('a') && ref.current.close()}>
-    <h2 id="why">Why is ${name} ${word}?</h2>${a ? html`${a.verdict && html`<p>${a.verdict}</p>`}
+    <h2 id="why">Why is ${name} ${word}?</h2>${a && !isDeployedApp ? html`${a.verdict && html`<p>${a.verdict}</p>`}
       ${unhealthy.slice(0, maxExplained).map((p) => html`<${Causes} key=${p.name} name=${p.name} />`)}
       ${unhealthy.length > maxExplained && html`<p>and ${unhealthy.length - maxExplained} more</p>`}`
       : html`<${Causes} name=${name} />`}

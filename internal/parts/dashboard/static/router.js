@@ -109,3 +109,14 @@ export const get = (name, query) => readResponse(fetch(apiURL(name, query), { ca
 export const post = (name, body) => readResponse(fetch(apiURL(name), {
   method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body),
 }));
+
+// postForArchive returns the archive that a REST route of the daemon sends.
+export async function postForArchive(path, query) {
+  const request = fetch(new URL(path + queryString(query), root), { method: 'POST' });
+  const r = await request.catch(() => null);
+  if (!r?.ok) return readResponse(request); // This throws the reason.
+  if (r.headers.get('Content-Type') !== 'application/gzip') throw new Error('The response is no archive. Sign in again.');
+  return r.blob().catch(() => {
+    throw new Error('The download broke off, or is too large for the browser. Use supervisorctl data save.');
+  });
+}

@@ -9,12 +9,13 @@ import { apiURL, get, post } from './router.js';
  *   sequences: Map<string, Doc.Sequence[]>, samples: Map<string, Doc.Stats[]>, sets: Map<string, Doc.Rollout>,
  *   rollouts: Map<string, Doc.Rollout>,
  *   problems: Doc.ProblemList, problemsByName: Map<string, Doc.ProblemRow[]>,
- *   connection: string, lastContact: number, skew: number }}
+ *   health: Map<string, string>, connection: string, lastContact: number, skew: number }}
  */
 export const state = {
   ready: false, cluster: /** @type {Doc.Cluster} */ ({}), nodes: [], apps: [], processes: new Map(), jobs: new Map(),
   moments: [], problems: { items: [], unknown: [], known: false }, sequences: new Map(),
   problemsByName: new Map(), // This holds the problems of each process and program.
+  health: new Map(), // This holds the daemon's word for each application that has replicas.
   samples: new Map(), // This holds the latest samples of each node.
   sets: new Map(), // This holds the latest roll-out of each set, by name.
   rollouts: new Map(), // This holds the latest roll-out of each app and release, by name.
@@ -120,12 +121,17 @@ function setProblems(problems) {
   }
 }
 
+// Each node lists the others in the order in which it met them. Sorting gives the same pages on all nodes.
+/** @type {(a: Doc.Node, b: Doc.Node) => number} */
+const byNick = (a, b) => a.nick.localeCompare(b.nick, 'en', { numeric: true });
+
 /** @param {Doc.Snapshot} s */
 function applySnapshot(s) {
   state.ready = true;
   state.skew = s.now - Date.now() / 1000;
   state.cluster = s.cluster;
-  state.nodes = s.nodes;
+  state.nodes = s.nodes.sort(byNick);
+  state.health = new Map(Object.entries(s.health || {})); // A node of an earlier release sends none.
   setProblems(s.problems);
   state.apps = s.applications.map(reuseUnchanged);
   state.jobs = new Map(s.jobs.map((j) => [j.id, j]));
@@ -140,10 +146,12 @@ function applyChange(c) {
   state.skew = c.now - Date.now() / 1000;
   if (c.cluster) state.cluster = c.cluster;
   if (c.problems) setProblems(c.problems);
+  if (c.health) state.health = new Map(Object.entries(c.health));
   if (c.nodes) {
     const fresh = new Map(c.nodes.map((n) => [n.id, n]));
     state.nodes = state.nodes.map((n) => fresh.get(n.id) || n);
     state.nodes.push(...c.nodes.filter((n) => !state.nodes.includes(n)));
+    state.nodes.sort(byNick);
   }
   if (c.applications || c.gone) {
     const fresh = new Map((c.applications || []).map((a) => [a.name, reuseUnchanged(a)]));

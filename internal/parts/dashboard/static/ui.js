@@ -34,7 +34,7 @@ const icons = {
   square: 'M4 4h8v8H4z', check: 'M3 8.5l3.5 3.5L13 4.5', cross: 'M4 4l8 8M12 4l-8 8',
   what: 'M5.5 6a2.5 2.5 0 1 1 3.5 2.3q-1 .5-1 1.7M8 12.5v.5',
   alert: 'M8 2.5L14 13H2zM8 6.5v3M8 11v.5', start: 'FM5 3l8 5-8 5z', stop: 'FM4 4h8v8H4z', log: 'M3 4h10M3 8h10M3 12h6',
-  menu: 'M2 4h12M2 8h12M2 12h12',
+  menu: 'M2 4h12M2 8h12M2 12h12', download: 'M8 2v8M4.5 7L8 10.5 11.5 7M3 13.5h10',
   theme: 'M8 2.5a5.5 5.5 0 1 1 0 11 5.5 5.5 0 1 1 0-11V13.5',
   star: 'FM8 2l1.8 3.9 4.2.5-3.1 2.9.8 4.2L8 11.4l-3.7 2.1.8-4.2L2 6.4l4.2-.5z',
   loud: 'M2 6h3l4-3v10L5 10H2zM11 6q2 2 0 4M13 4q4 4 0 8', mute: 'M2 6h3l4-3v10L5 10H2zM11.5 6.5l3 3M14.5 6.5l-3 3',

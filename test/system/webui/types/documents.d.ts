@@ -10,8 +10,8 @@ interface Moment { id: number; time: number; kind: string; level: string; text: 
 interface LastChange { kind: string; time: number; summary: string; }
 interface ProblemRow { key: string; check: string; failure: boolean; name: string; app: string; processes: string[]; node: string; at: string; text: string; hint: string; since: number; impact: string; evidence: string[]; quoted: number; change: LastChange; command: string; origin: string; requires_login: boolean; consequences: ProblemRow[]; }
 interface ProblemList { items: ProblemRow[]; unknown: string[]; known: boolean; }
-interface Snapshot { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; jobs: Job[]; moments: Moment[]; problems: ProblemList; }
-interface Change { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; gone: string[]; problems: ProblemList; }
+interface Snapshot { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; jobs: Job[]; moments: Moment[]; problems: ProblemList; health: Record<string, string>; }
+interface Change { now: number; cluster: Cluster; nodes: Node[]; applications: Application[]; gone: string[]; problems: ProblemList; health: Record<string, string>; }
 interface Step { process: string; number: number; node: string; began: number; ended: number; state: string; text: string; retries: number; }
 interface Sequence { app: string; kind: string; began: number; ended: number; steps: Step[]; }
 interface Stats { node: string; time: number; cpu: number[]; memory: number; processes: Record<string, number[]>; network: Record<string, number[]>; disk: Record<string, number[]>; usage: Record<string, number>; }
@@ -57,7 +57,7 @@ interface Traffic { seconds: number; requests: number; failed: number; abandoned
 interface AppProgram { name: string; desired: number; running: number; replicas: AppReplica[]; unhealthy: number; health: string; problem: string; next_run: number; domains: Domain[]; traffic: Traffic; }
 interface Suspect { kind: string; time: number; summary: string; }
 interface Problem { severity: string; node: string; name: string; check: string; problem: string; cure: string; app: string; processes: string[]; impact: string; evidence: string[]; cause: string; failures: number; command: string; key: string; since: number; change: Suspect; cluster_wide: boolean; }
-interface App { name: string; version: number; commit: Commit; deployed: number; state: string; programs: AppProgram[]; data: string; problems: Problem[]; unknown: string[]; }
+interface App { name: string; version: number; commit: Commit; deployed: number; health: string; state: string; programs: AppProgram[]; data: string; problems: Problem[]; unknown: string[]; }
 interface ReplicaInfo { name: string; node: string; state: string; pid: number; port: number; version: number; reason: string; spare: boolean; description: string; }
 interface ReplicatedProgram { group: string; name: string; job: boolean; all: boolean; uneven: boolean; bare_name: boolean; manual_task: boolean; server: string; nodes: string[]; replicas: ReplicaInfo[]; }
 interface Release { name: string; number: number; file: string; sum: string; since: number; user: string; nodes: string[]; former_number: number; commit: Commit; }
@@ -67,6 +67,10 @@ interface OutputLine { node: string; text: string; }
 interface RolloutTimes { prepare: number; prepare_once: number; starts: number; soak: number; after: number; }
 interface RolloutOutput { rollout: Rollout; output: OutputLine[]; cursor: string; times: RolloutTimes; }
 interface SecretInfo { name: string; changed: string; by: string; }
+interface SecretChange { deployed: boolean; covered: string[]; }
+interface DataCopy { node: string; age: number; }
+interface DataState { name: string; kind: string; node: string; age: number; size: number; reason: string; }
+interface Data { app: string; node: string; state: string; generation: number; size: number; copy_every: number; copies: DataCopy[]; states: DataState[]; warnings: string[]; }
 interface Owner { name: string; node: string; token: number; until: number; }
 interface Voting { voters: string[]; problem: string; }
 interface Endpoint { service: string; address: string; port: number; name: string; node: string; }

@@ -4,8 +4,8 @@ import { html, Head, Icon, State, Since, Strategy, Table, NodeLink, ProcessLink,
   Panel, formatDuration, formatTime } from '../ui.js';
 import { useStore, findApp, nick, now, addSequence, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
-import { copyStyle, copyDisplayState, isFailed, appHealth, appProblem, isUp, processStyle, stateStyle,
-  displayState, appDisplayState, hasRules } from '../facts.js';
+import { copyStyle, copyDisplayState, isFailed, appStatus, appProblem, isUp, processStyle, stateStyle,
+  displayState, appDisplayState, hasRules, healthOf } from '../facts.js';
 import { OwnProblems, UnknownProblems } from '../problem.js';
 import { AppButtons, ActionButton } from '../jobs.js';
 import { AppWhyButton, HistoryEntry, WhyButton } from '../ops.js';
@@ -14,10 +14,11 @@ import { useLive } from '../live.js';
 import { useDeployments, usePrograms } from '../apps.js';
 import { RollbackButton, RollingRestartButton, isAppService } from '../appactions.js';
 import { AppCharts } from './appcharts.js';
-import { LatestRollout, Secrets, problemsWithOutput } from './deployment.js';
-import { DataLine } from './data.js';
+import { LatestRollout, problemsWithOutput } from './deployment.js';
+import { Data } from './data.js';
 import { Domains } from './domains.js';
 import { Replicas } from './replicas.js';
+import { Secrets } from './secrets.js';
 import { AppFile, Versions, useVersions } from './versions.js';
 import { NodesOf, describeProcess } from './processes.js';
 
@@ -38,17 +39,19 @@ export function ApplicationPage({ args: [name], query }) {
     <${Commit} commit=${d.current.commit} />`;
   const panels = html`<${OwnProblems} problems=${problemsWithOutput(name, d?.rollout.failure)} /><${UnknownProblems} />
     ${loaded.error && html`<p class="note warn">${loaded.error}</p>`}
-    ${programs[0]?.data && html`<${DataLine} name=${name} initial=${programs[0].data} />`}
     ${programs.some((p) => p.domains) && html`<${Domains} name=${name} programs=${programs} />`}
     ${programs.length > 0 && html`<${Replicas} programs=${programs} />`}
+    ${isApp && d && html`<div class="panels">
+      ${programs.length > 0 && html`<${Data} d=${d} summary=${programs[0].data} />`}<${Secrets} name=${name} /></div>`}
     ${(isApp || programs.length > 0) && html`<${AppCharts} name=${name} a=${a} versions=${versions} query=${query} />`}
     ${d && html`<div class="panels">
-      <div class="stack"><${LatestRollout} d=${d} />${programs.length > 0 && html`<${Secrets} name=${name} />`}</div>
+      <${LatestRollout} d=${d} />
       <${Versions} d=${d} versions=${versions} error=${error || versionsError} /></div>`}
     ${isApp && versions.length > 0 && html`<${AppFile} d=${d} versions=${versions} query=${query} />`}`;
   // A release need not have a group of its name, and an app that is scaled to 0 has no processes.
   if (!a) {
-    return html`<${Head} kind="beside" title=${name} acts=${rollback}>${version}<//>${panels}
+    return html`<${Head} kind="beside" title=${name} acts=${rollback}>${version}
+      ${healthOf(name) && html`<${State} word=${healthOf(name)} />`}<//>${panels}
       ${d?.processes.length > 0 && html`<${Processes} name=${name} processes=${d.processes} query=${query} />`}`;
   }
   const strategy = query.strategy || a.strategy;
@@ -82,12 +85,13 @@ export function ApplicationPage({ args: [name], query }) {
     <${RecentEvents} app=${name} />`;
 }
 
-// AppState shows the state and the health of an app. An app is RUNNING while any of its processes runs, so a problem
-// takes the place of that state.
+// AppState shows the health of an app, or else the state and the status of an application. An application is RUNNING
+// while any of its processes runs, so a problem takes the place of that state.
 function AppState({ a }) {
-  const health = appHealth(a);
+  if (healthOf(a.name)) return html`<${State} word=${healthOf(a.name)} /><${AppWhyButton} a=${a} />`;
+  const status = appStatus(a);
   const word = appDisplayState(a);
-  const badge = health[2] && html`<${State} word="" kind=${health} as=${health[2]} />`;
+  const badge = status[2] && html`<${State} word="" kind=${status} as=${status[2]} />`;
   if (word === 'RUNNING' && appProblem(a)) return html`${badge}<${AppWhyButton} a=${a} />`;
   return html`<${State} word=${word} /><${AppWhyButton} a=${a} />
     ${a.since > 0 && word !== 'DEPLOYING' && html`<span>for <${Since} t=${a.since} /></span>`}${badge}`;

@@ -1,5 +1,5 @@
 // This module has the parts of an application's page that only apps and releases have.
-import { html, Icon, NodeLink, Panel, formatTime, plural } from '../ui.js';
+import { html, NodeLink, Panel, formatTime, plural } from '../ui.js';
 import { get } from '../router.js';
 import { activeProblems, problemsOfApp } from '../facts.js';
 import { useLive } from '../live.js';
@@ -42,14 +42,4 @@ export function LatestRollout({ d: { name, rollout, differences, versions, proce
       failure=${untoldFailure(name, rollout.failure)} />
     ${!isRunning && differences.map((x) => html`<p class="note warn">
       <${NodeLink} id=${x.node} />: ${sanitize(x.text)}</p>`)}<//>`;
-}
-
-// Secrets lists the names of an app's secrets. No method returns their values.
-export function Secrets({ name }) {
-  /** @type {{ value?: Doc.SecretInfo[], error?: string }} */
-  const { value, error } = useLive(() => get('ops/secret_list', { name }), ['rollouts']);
-  return html`<${Panel} title="Secrets" error=${error}>
-    <ul class="rows">${value?.map((s) => html`<li key=${s.name}><${Icon} name="key" /><code class="grow">${s.name}</code>
-      <small>${formatTime(Date.parse(s.changed) / 1000)}${s.by && ` by ${s.by}`}</small></li>`)}</ul>
-    ${value?.length === 0 && html`<p class="muted">Add one with <code>supervisorctl secret set</code>.</p>`}<//>`;
 }

@@ -6,9 +6,10 @@ import { html, Button, Head, NotFound, State, Icon, Bar, Spark, Since, Table, Ta
   useMedia } from '../ui.js';
 import { useStore, useWatch, findNode, now, findProcess, state } from '../store.js';
 import { get, pagePath, updateQuery } from '../router.js';
-import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, isFailed, appHealth, hostLoad, isUp,
+import { isAdmin, isRestricted, copyAt, copyStyle, copyDisplayState, isIdleJob, isFailed, appStatus, hostLoad, isUp,
   processStyle, isLost, isMissing, nodeDisplayState, plannedNode, readOnly, isServing, stateStyle,
-  appProblem, appDisplayState, displayState, exclusiveJobNode, hasRules } from '../facts.js';
+  appProblem, appDisplayState, displayState, exclusiveJobNode, hasRules, appOf, isBlockedJob,
+  isIdleCopy } from '../facts.js';
 import { AppButtons, ActionButtons, runAction } from '../jobs.js';
 import { Chart } from '../chart.js';
 import { NodeConfig } from '../config.js';
@@ -48,18 +49,31 @@ function Chips({ a, n }) {
     node: n.nick })}>and ${list.length - maxChips} more</a></li>`}</ul>`;
 }
 
+// describeFate says what has become of a process of a lost node. Failure strategies apply only to managed processes.
+/** @param {Doc.Process} [p] */
+function describeFate(p) {
+  if (!p) return 'is not configured any more';
+  if (p.on.length) return `is ${p.state === 'RUNNING' ? 'up' : p.state} on ${nodeNames(p.on)}`;
+  if (p.replica || !appOf(p)?.managed) return 'runs nowhere';
+  return html`<${State} word=${p.state}
+    kind=${processStyle(p)} />, its running_failure_strategy is ${p.running_failure_strategy}`;
+}
+
+// describeUp returns a text such as "1 of 1 up, 1 job scheduled". A job that waits for its next run is not down.
+/** @type {<T>(list: T[], isRunning: (x: T) => boolean, isIdle: (x: T) => boolean) => string} */
+function describeUp(list, isRunning, isIdle) {
+  const idle = list.filter(isIdle).length;
+  return [idle < list.length && `${list.filter(isRunning).length} of ${list.length - idle} up`,
+    idle > 0 && `${plural(idle, 'job')} scheduled`].filter(Boolean).join(', ');
+}
+
 // LostNode lists the processes that ran on a lost node, and where each of them is now.
 const LostNode = ({ n }) => html`<div class="went">
   <p><b>Lost ${n.since > 0 && html`at ${formatTime(n.since)}, `}<${Since} t=${n.since} /> ago</b></p>
   ${n.missed && html`<p>${n.missed}</p>`}
   ${n.held.length === 0 ? html`<p>It ran no processes.</p>`
-    : html`<p>It ran ${plural(n.held.length, 'process', 'processes')}:</p><ul>${n.held.map((name) => {
-    const p = findProcess(name);
-    return html`<li key=${name}><${ProcessLink} name=${name} /> ${!p ? 'is not configured any more'
-      : p.on.length ? `is ${p.state === 'RUNNING' ? 'up' : p.state} on ${nodeNames(p.on)}`
-      : html`<${State} word=${p.state}
-        kind=${processStyle(p)} />, its running_failure_strategy is ${p.running_failure_strategy}`}</li>`;
-  })}</ul>`}</div>`;
+    : html`<p>It ran ${plural(n.held.length, 'process', 'processes')}:</p><ul>${n.held.map((name) =>
+    html`<li key=${name}><${ProcessLink} name=${name} /> ${describeFate(findProcess(name))}</li>`)}</ul>`}</div>`;
 
 // Meter shows a labelled percentage. If full is set, the bar turns red above 90%.
 const Meter = ({ name, value, full, title, children }) =>
@@ -130,11 +144,11 @@ function NodeTable({ nodes }) {
         n.locks.length > 0 && `update locks: ${n.locks.join(', ')}`].filter(Boolean).join('; ')}</td></tr>`)}<//>`;
 }
 
-const AppTable = ({ apps }) => html`<${Table} label="Applications" heads=${['Application', 'State', 'Status', 'Up',
+const AppTable = ({ apps }) => html`<${Table} label="Applications" heads=${['Application', 'State', 'Status', 'Processes',
   'Actions']}>${apps.map((a) => html`<tr key=${a.name} data-row><th scope="row"><${AppLink} name=${a.name} /></th>
     <td><${State} word=${appDisplayState(a)} /><${AppWhyButton} a=${a} /></td>
-    <td>${appHealth(a)[2] && html`<${State} word="" kind=${appHealth(a)} as=${appHealth(a)[2]} />`} ${a.verdict}</td>
-    <td class="n">${a.processes.filter((p) => p.state === 'RUNNING').length} of ${a.processes.length}</td>
+    <td>${appStatus(a)[2] && html`<${State} word="" kind=${appStatus(a)} as=${appStatus(a)[2]} />`} ${a.verdict}</td>
+    <td class="n">${describeUp(a.processes, (p) => p.state === 'RUNNING', isIdleJob)}</td>
     <td class="tools"><${AppButtons} a=${a} bare /></td></tr>`)}<//>`;
 
 const views = [['', 'Automatic'], ['map', 'Map'], ['cards', 'Nodes as cards'], ['nodes', 'Table of nodes'],
@@ -208,6 +222,7 @@ function NodeProcesses({ n, away: downReason }) {
   if (!apps.length) {
     return html`<${Empty}>No program is configured here. Add one to its configuration, then choose Update.<//>`;
   }
+  const isIdle = (/** @type {Doc.Process} */ p) => isServing(n) && isIdleCopy(copyAt(p, n.id));
   const group = (a, list, k, label, icon) =>
     html`<${Button} mutates bare icon=${icon} label=${`${label} group ${a.name} on ${n.nick}`} disabledBy=${downReason
       || nodeDisabledReason(k, list, n.id)} onClick=${() => runAction({ action: `${k}_group`, target: a.name,
@@ -219,15 +234,16 @@ function NodeProcesses({ n, away: downReason }) {
     <${Table} label=${`Processes of ${n.nick}`} heads=${['Process', 'State', 'PID', 'Uptime', 'Details', 'Actions']}>
     ${apps.flatMap(([a, list]) => [
       html`<tr class="group" key=${a.name}><th scope="rowgroup" colspan="5"><${AppLink} name=${a.name} /> <span
-        class="muted">${list.filter((p) => isUp(copyAt(p, n.id).state)).length} of ${list.length} up</span></th>
+        class="muted">${describeUp(list, (p) => isUp(copyAt(p, n.id).state), isIdle)}</span></th>
         <td class="tools">${group(a, list, 'start', 'Start', 'start')}${group(a, list, 'stop', 'Stop', 'stop')}
         ${group(a, list, 'restart', 'Restart', 'redo')}</td></tr>`,
       ...list.map((p) => {
         const c = copyAt(p, n.id);
+        const word = isIdle(p) ? (isBlockedJob(p) ? 'BLOCKED' : 'SCHEDULED') : copyDisplayState(c);
         return html`<tr key=${p.name} data-row><th scope="row"><${ProcessLink} name=${p.name} as=${p.process}
-          query=${{ node: n.nick }} /></th><td><${State} word=${copyDisplayState(c)} kind=${copyStyle(c)} />
-          <${WhyButton} name=${p.name} word=${`${copyDisplayState(c)} on ${n.nick}`} colour=${(copyStyle(c)
-            || stateStyle(copyDisplayState(c)))[1]} /></td><td class="n">${c.pid || ''}</td>
+          query=${{ node: n.nick }} /></th><td><${State} word=${word} kind=${copyStyle(c)} />
+          <${WhyButton} name=${p.name} word=${`${word} on ${n.nick}`} colour=${(copyStyle(c)
+            || stateStyle(word))[1]} /></td><td class="n">${c.pid || ''}</td>
           <td><${Since} t=${isUp(c.state) ? c.started : 0} /></td>
           <td>${[c.error, c.how, c.restarts > 0 && `restarted automatically ${plural(c.restarts, 'time')}`,
             c.disabled && 'disabled', p.conflict && isUp(c.state) && 'conflict'].filter(Boolean).join(', ')}</td>

@@ -1,12 +1,14 @@
 // This module compares, for each program, how many processes run with how many should.
 import { html, AppLink, Panel, State } from '../ui.js';
 import { findProcess, state } from '../store.js';
-import { activeProblems, appProblem, isBlockedJob, isFailed, isFailedCopy, isIdleJob, isUp, problemsOf } from '../facts.js';
+import { activeProblems, appStatus, healthOf, isBlockedJob, isFailed, isFailedCopy, isIdleJob, isUp,
+  problemsOf } from '../facts.js';
 import { namespec } from '../apps.js';
 
 /**
  * @import { Deployment, Program } from '../apps.js'
- * @typedef {{ name: string, group?: string, running: number, desired: number, processes: Doc.Process[] }} Tally
+ * @typedef {{ name: string, group?: string, running: number, desired: number, processes: Doc.Process[],
+ *   replicas?: Doc.AppReplica[] }} Tally
  */
 
 const maxApps = 12, maxPrograms = 8;
@@ -32,17 +34,18 @@ function tallyProcesses(a, name, processes) {
 }
 
 /** Count shows a text such as "3 of 3". @param {Tally} props */
-export function Count({ group, name, running, desired, processes }) {
+export function Count({ group, name, running, desired, processes, replicas = [] }) {
   const hasProblem = processes.some((p) => activeProblems(p).length)
     || problemsOf(namespec(group, name)).some((w) => w.failure);
   if (desired > 0) {
     let level = running === desired ? 'good' : 'STARTING';
-    if (hasProblem) level = running > 0 ? 'warn' : 'bad';
+    if (hasProblem || (running === 0 && healthOf(group) === 'down')) level = running > 0 ? 'warn' : 'bad';
     return html`<${State} word=${level} as=${`${running} of ${desired}`} />`;
   }
   if (processes.some(isFailed)) return html`<${State} word="failed" />`;
   if (processes.some(isBlockedJob)) return html`<${State} word="BLOCKED" as="blocked" />`;
   if (hasProblem) return html`<${State} word="failed" />`;
+  if (replicas.length > 0 && replicas.every((r) => r.state === 'PENDING')) return html`<${State} word="pending" />`;
   const word = processes.some(isIdleJob) ? 'SCHEDULED' : processes[0]?.state || 'STOPPED';
   return html`<${State} word=${word} as=${word.toLowerCase()} />`;
 }
@@ -52,6 +55,7 @@ function Row({ a, programs, d }) {
   const plain = Map.groupBy(a.processes.filter((p) => !p.replica), (p) => p.program || p.process);
   const tallies = [...programs.map(tallyReplicas), ...[...plain].map(([name, all]) => tallyProcesses(a, name, all))];
   return html`<li><div class="subject"><b><${AppLink} name=${a.name} /></b>
+      ${healthOf(a.name) && html`<small><${State} word=${healthOf(a.name)} /></small>`}
       ${d?.current && html`<small>version ${d.current.number}${d.name !== a.name && ` of ${d.name}`}</small>`}
       ${d?.rollout.state === 'back' && html`<small class="warn">version ${d.rollout.number} rolled back</small>`}</div>
     <div class="tallies">${tallies.slice(0, maxPrograms).map((t) =>
@@ -61,7 +65,8 @@ function Row({ a, programs, d }) {
 
 /** @param {{ deployments: Deployment[], programs: Program[], error?: string }} props */
 export function Running({ deployments, programs, error }) {
-  const apps = state.apps.toSorted((a, b) => Number(!appProblem(a)) - Number(!appProblem(b)));
+  const urgency = (/** @type {Doc.Application} */ a) => ['warn', 'bad'].indexOf(appStatus(a)[1]);
+  const apps = state.apps.toSorted((a, b) => urgency(b) - urgency(a));
   const more = html`<a href="ui/processes">${apps.length > maxApps ? `All ${apps.length}` : 'All processes'}</a>`;
   return html`<${Panel} title="What is running" error=${error} more=${more}><ul class="rows">
     ${apps.slice(0, maxApps).map((a) => html`<${Row} key=${a.name} a=${a}

@@ -1,0 +1,85 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+)
+
+// AppHealth is the one word that all front ends show for the condition of an app.
+type AppHealth string
+
+// An app has the first of these values that applies.
+const (
+	AppDeploying AppHealth = "deploying"
+	AppDown      AppHealth = "down"
+	AppDegraded  AppHealth = "degraded"
+	AppStopped   AppHealth = "stopped"
+	AppOK        AppHealth = "ok"
+)
+
+// State returns the word that scripts read in the member state and in piped text, where down counts as degraded.
+func (h AppHealth) State() string {
+	if h == AppDown {
+		return string(AppDegraded)
+	}
+	return string(h)
+}
+
+// JudgeApp returns the health of an app with the given programs and problems. A missing replica counts at once,
+// although it becomes an error only later. An app has no programs if its first deploy has failed.
+func JudgeApp(programs []*cluster.ProgramView, problems []Problem) AppHealth {
+	isDegraded := slices.ContainsFunc(problems, func(p Problem) bool { return p.Severity == Error })
+	shouldRun := false
+	for _, p := range programs {
+		if p.IsRollingOut {
+			return AppDeploying
+		}
+		isDegraded = isDegraded || p.IsDegraded() || p.Unhealthy > 0
+		for _, r := range p.Replicas {
+			shouldRun = shouldRun || !r.IsStopped
+			isDegraded = isDegraded || r.IsSpared || r.HasMissedRestart
+		}
+	}
+	switch {
+	case len(programs) == 0, isDegraded && isDown(programs):
+		return AppDown
+	case isDegraded:
+		return AppDegraded
+	case !shouldRun:
+		return AppStopped
+	}
+	return AppOK
+}
+
+// isDown reports whether none of an app's main programs serves. Among the programs that should run, these are the ones
+// with a domain, or else the services, or else the jobs. A running worker thus does not hide a dead site.
+func isDown(programs []*cluster.ProgramView) bool {
+	var sites, services, jobs []*cluster.ProgramView
+	for _, p := range programs {
+		shouldRun := slices.ContainsFunc(p.Replicas, func(r cluster.ReplicaView) bool { return !r.IsStopped })
+		switch {
+		case !shouldRun, p.IsManualTask:
+		case p.Options.IsJob:
+			jobs = append(jobs, p)
+		case p.Options.HasDomain:
+			sites = append(sites, p)
+		default:
+			services = append(services, p)
+		}
+	}
+	for _, main := range [][]*cluster.ProgramView{sites, services, jobs} {
+		if len(main) > 0 {
+			return !slices.ContainsFunc(main, mayServe)
+		}
+	}
+	return false
+}
+
+// mayServe reports whether any copy of a program serves, including a spare, or may do so behind a cut link.
+func mayServe(p *cluster.ProgramView) bool {
+	serves := func(r cluster.ReplicaView) bool {
+		return r.Progress == cluster.ReplicaReady && !r.IsUnhealthy() || r.IsStandIn || r.IsBehindCut && !r.IsStopped
+	}
+	return slices.ContainsFunc(p.Replicas, serves) || slices.ContainsFunc(p.Surplus, serves) || len(p.Lingering) > 0
+}
