@@ -95,7 +95,7 @@ func (t commandTable) equivalentHint(line string) string {
 	switch ours := t.findEquivalent(splitForeignLine(line)); {
 	case ours == "":
 		return ""
-	case strings.HasPrefix(ours, "supvisors "):
+	case strings.Fields(ours)[0] == "supvisors":
 		return "Did you mean " + ours + "? That is a command of the daemon's executable."
 	default:
 		return "Did you mean " + ours + "?"

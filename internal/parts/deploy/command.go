@@ -82,6 +82,7 @@ func (r *commandRunner) describeCommand(ctx context.Context, c versionCommand, n
 		Dir:     filepath.Join(c.section.Path, appdir.FolderOf(number)),
 		Limit:   time.Duration(c.section.PrepareTimeout) * time.Second,
 	}
+	o.IsBackground = c.option == prepareOption // A migration may hold locks for which the programs wait.
 	if c.option == migrationOption {
 		o.Grace = rollout.MigrationGrace
 	}
@@ -145,6 +146,9 @@ func (r *commandRunner) runCommand(ctx context.Context, c versionCommand, v roll
 	}
 	if failure, ok := errors.AsType[*child.OutputError](err); ok {
 		err = progress.WithAdvice(err, describeMissingTool(r.local.NodeName, failure.Output))
+	}
+	if errors.Is(err, child.ErrOutOfMemory) {
+		err = progress.WithAdvice(err, "give "+r.local.NodeName+" more memory, or build in CI and upload the result")
 	}
 	logErr := log.close()
 	if logErr != nil {

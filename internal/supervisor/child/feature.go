@@ -22,6 +22,7 @@ const (
 	Netlink    Feature = "socket(AF_NETLINK)"
 	PidfdGetfd Feature = "pidfd_getfd"
 	Clone3     Feature = "clone3"
+	Priority   Feature = "setpriority"
 )
 
 // featureCalls has a call without side effects for each feature. A call may return a descriptor.
@@ -33,6 +34,11 @@ var featureCalls = map[Feature]func() (fd int, err error){
 	Clone3: func() (int, error) {
 		_, _, errno := unix.Syscall(unix.SYS_CLONE3, 0, 0, 0) // Without arguments, the call always fails.
 		return -1, errno
+	},
+	Priority: func() (int, error) {
+		// Both calls have an invalid target, so they always fail.
+		_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, 0, 0, 0)
+		return -1, unix.Setpriority(-1, 0, 0)
 	},
 	Netlink: func() (int, error) {
 		return unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE)

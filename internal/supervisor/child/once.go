@@ -39,6 +39,8 @@ type Once struct {
 	// Grace is the time between SIGTERM and SIGKILL when the command is cancelled. If it is 0, only SIGKILL is
 	// sent.
 	Grace time.Duration
+	// IsBackground makes the command yield the processor, the disk and memory to the programs.
+	IsBackground bool
 	// Output, if not nil, receives stdout and stderr as they arrive. It must not retain data.
 	Output func(data []byte)
 	// Secrets lists values to mask in the output and in the error. If there are any, Output receives whole lines.
@@ -91,7 +93,11 @@ func (s *System) RunOnce(ctx context.Context, o Once) error {
 		end = append(end, data...)
 		end = slices.Delete(end, 0, max(0, len(end)-maxRetainedOutput))
 	})
-	err = runToEnd(ctx, s, cmd, o.Grace, output.write)
+	if o.IsBackground {
+		err = s.runInBackground(ctx, o.Section+":"+o.Option, cmd, o.Grace, output.write)
+	} else {
+		err = runToEnd(ctx, s, cmd, o.Grace, output.write)
+	}
 	output.flush()
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("timed out after %v", o.Limit)

@@ -27,11 +27,14 @@ type resourceSettings struct {
 	Nice        *int            `json:"nice,omitempty"`
 	OOMScoreAdj *int            `json:"oom_score_adj,omitempty"`
 	CPUs        []int           `json:"cpus,omitempty"`
+
+	Background *backgroundSettings `json:"background,omitempty"`
 }
 
 // resourceSettingsOf returns the settings for cmd, or nil if cmd inherits all of them from the daemon.
 func resourceSettingsOf(cmd Command) *resourceSettings {
-	if cmd.cgroup == "" && len(cmd.Limits) == 0 && cmd.Nice == nil && cmd.OOMScoreAdj == nil && len(cmd.CPUs) == 0 {
+	if cmd.cgroup == "" && len(cmd.Limits) == 0 && cmd.Nice == nil && cmd.OOMScoreAdj == nil && len(cmd.CPUs) == 0 &&
+		cmd.background == nil {
 		return nil
 	}
 	return &resourceSettings{
@@ -40,6 +43,7 @@ func resourceSettingsOf(cmd Command) *resourceSettings {
 		Nice:        cmd.Nice,
 		OOMScoreAdj: cmd.OOMScoreAdj,
 		CPUs:        cmd.CPUs,
+		Background:  cmd.background,
 	}
 }
 
@@ -71,12 +75,14 @@ func (s *resourceSettings) apply() error {
 		return nil
 	}
 	if s.Cgroup != "" {
-		if err := os.WriteFile(filepath.Join(s.Cgroup, "cgroup.procs"), []byte("0"), 0); err != nil {
+		err := os.WriteFile(filepath.Join(s.Cgroup, "cgroup.procs"), []byte("0"), 0)
+		if err != nil && s.Background == nil { // A background command still has its own priorities.
 			return &setupError{fmt.Sprintf("couldn't join cgroup: %v", err)}
 		}
 	}
 	// The nice value and the CPU affinity apply per thread, so the same thread must later call exec.
 	runtime.LockOSThread()
+	s.Background.apply()
 	if s.Nice != nil {
 		if err := unix.Setpriority(unix.PRIO_PROCESS, 0, *s.Nice); err != nil {
 			return newSetupError("nice", err)

@@ -67,6 +67,8 @@ type Command struct {
 	cgroup string
 	// startsInCgroup makes Spawn try to create the child in its cgroup, which is faster than joining it.
 	startsInCgroup bool
+	// background is nil for a command with the normal priority.
+	background *backgroundSettings
 	// attachment is nil except for an AttachedCommand, whose files replace the pipes.
 	attachment *attachment
 

@@ -35,7 +35,7 @@ var allowedSearches = map[string][]string{
 
 	// The stack traces of other languages.
 	"internal/history/crash/trace.go":   {`  File "`},
-	"internal/supervisor/child/tail.go": {"at ", "from "},
+	"internal/supervisor/child/tail.go": {"at ", "from ", "Stack trace:"},
 
 	// Shell words in imported files.
 	"internal/cli/importer/compose/compose.go": {"exec "},
