@@ -21,6 +21,8 @@ const (
 	Doctor
 	// Auto is the search of sticky=auto. It refuses to let the app leave, by making it sticky.
 	Auto
+	// Spare is the note of a deploy that two processes will share files that the app's file does not declare.
+	Spare
 )
 
 // An Action is what a command does about a finding.
@@ -53,6 +55,7 @@ var table = map[Command]map[Place]rule{
 	DataSave: {InVersion: warn, InHome: warn, InPath: warn, BehindLink: warn},
 	Doctor:   {InVersion: warnGuarded, InHome: warnGuarded, InPath: warnGuarded, BehindLink: warnGuarded},
 	Auto:     {InData: refuseOnly},
+	Spare:    {InHome: warnGuarded},
 }
 
 // Examines reports whether any file in a place can matter to the command.

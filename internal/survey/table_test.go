@@ -38,6 +38,8 @@ func TestTable(t *testing.T) {
 		{command: Doctor, survey: strict, want: "w-www w-www w-www -----"},
 		{command: Auto, want: "-R--- ----- ----- -----"},
 		{command: Auto, survey: strict, want: "-R--- ----- ----- -----"},
+		{command: Spare, want: "--w-- --w-- ----- -----"},
+		{command: Spare, survey: strict, want: "--w-- --w-- --w-- -----"},
 	} {
 		var words []string
 		for _, kind := range []Kind{WrittenSQLite, WrittenPostgres, WrittenFile, ChangedUpload, Prepared, Disposable} {

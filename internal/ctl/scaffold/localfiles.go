@@ -50,18 +50,20 @@ func (d *draft) protectLocalFiles() {
 	if d.isSticky {
 		d.assume("The app may keep data on its host, so it runs on one host. To spread it, set sticky=false.")
 	}
-	if d.needsSingleWebProcess() {
+	if d.isSticky && d.mayNeedSingleWebProcess() {
 		d.assume("Two processes of web could overwrite each other's data, so a deploy stops the old process first. " +
 			"If they can share the data, remove max_per_node=1.")
+	} else if len(d.domains) > 0 && d.mayNeedSingleWebProcess() {
+		d.assume("web keeps no data in files, so a deploy runs it twice. Otherwise set max_per_node=1 in [program:web].")
 	}
 }
 
-// needsSingleWebProcess reports whether the program web must do without a spare. A server that keeps its state in
+// mayNeedSingleWebProcess reports whether web must do without a spare if it has data. A server that keeps its state in
 // memory would overwrite the spare's files, and a server that locks its data cannot start twice.
-func (d *draft) needsSingleWebProcess() bool {
+func (d *draft) mayNeedSingleWebProcess() bool {
 	web := indexOf(d.programs, webProgram)
 	isMultiProcess := func(source string) bool { return slices.Contains(multiProcessStacks, source) }
-	return d.isSticky && web >= 0 && d.programs[web].static == "" && !slices.ContainsFunc(d.report.Sources, isMultiProcess)
+	return web >= 0 && d.programs[web].static == "" && !slices.ContainsFunc(d.report.Sources, isMultiProcess)
 }
 
 // nameOmittedVariables reports which variables of .env the imported file lacks. Many frameworks load both files,

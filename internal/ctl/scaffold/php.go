@@ -26,12 +26,13 @@ func installComposerPackages(d *draft) {
 		d.prepare = append(d.prepare, "touch .env") // Symfony does not start without this file.
 	}
 	d.requireTools("php")
-	if p.has("vendor/autoload.php") && p.git.FindIgnored("vendor/autoload.php", false) == "" {
-		d.assume("Git does not ignore vendor/, so it is uploaded, and the hosts do not run Composer.")
+	vendor := path.Clean(cmp.Or(p.search(`"vendor-dir"\s*:\s*"(?:\./)?(\w[\w/-]*)"`, "composer.json"), "vendor")) + "/"
+	if p.has(vendor+"autoload.php") && p.git.FindIgnored(vendor+"autoload.php", false) == "" {
+		d.assume("Git does not ignore %s, so it is uploaded, and the hosts do not run Composer.", vendor)
 		return
 	}
 	d.requireTools("composer")
-	d.exclude("/vendor/")
+	d.exclude("/" + vendor)
 	d.prepare = append(d.prepare, "composer install --no-dev --no-interaction --optimize-autoloader")
 }
 

@@ -53,7 +53,8 @@ func usePHPServer(d *draft, root string) string {
 	}
 	if root == "." {
 		d.assume("Visitors get the project's files, except dot files, databases, settings, tests, tools and what "+
-			".htaccess denies. Folders such as vendor/ and data/ serve only assets. %s/httpd.conf has the list.", phpServerFolder)
+			".htaccess denies. Folders such as vendor/ and data/ serve only assets, and data/media(s)/ and data/upload(s)/ "+
+			"also documents. %s/httpd.conf has the list.", phpServerFolder)
 	}
 	d.assume("Scripts in shared folders do not run. Uploads may be up to 128 MB. Each host has its own PHP sessions.")
 	for _, name := range p.findBelow(root, ".htaccess") {

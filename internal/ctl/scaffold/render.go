@@ -70,7 +70,7 @@ func (d *draft) render() []byte {
 			f.addOption("environment", strings.Join(d.webEnvironment, ","), "")
 			f.addOption("port", "auto", "The server must listen on $PORT.")
 			f.addOption("domain", escapePercent(d.formatDomains()), "")
-			if d.needsSingleWebProcess() {
+			if d.isSticky && d.mayNeedSingleWebProcess() {
 				f.addOption("max_per_node", "1",
 					"Only one web process uses the data, so requests wait during a deploy. Remove this if two can share it.")
 			}

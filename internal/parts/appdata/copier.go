@@ -32,6 +32,8 @@ type copier struct {
 	// failures counts the failed attempts since the last copy. refusals counts only the failures on the receiving node.
 	failures, refusals int
 	measured           time.Time
+	// version is the app's version at the last step.
+	version int
 	// copied is the claim to which the fields above apply.
 	copied sticky.Claim
 }
@@ -68,6 +70,13 @@ func (c *copier) step(ctx context.Context) time.Duration {
 	if app.CopyEvery == 0 || c.Cluster == nil {
 		return measureInterval
 	}
+	if c.version != app.Version && len(c.found().missing) > 0 { // The new version may share what the last copy lacks.
+		if c.rollouts.IsRollingOut(c.app) {
+			return firstSearch
+		}
+		c.attempted = time.Time{}
+	}
+	c.version = app.Version
 	return min(c.copyIfDue(ctx, app.CopyEvery), measureInterval)
 }
 

@@ -42,11 +42,16 @@ func (p *Part) TakeSnapshot(
 	s.Generation = k.bestClaim().Generation
 	result := make(chan error)
 	go func() { result <- s.take(ctx) }()
+	var reported string
 	for {
 		select {
 		case <-time.After(slowSnapshot):
-			report(fmt.Sprintf("taking a snapshot of the data: %s of %s",
-				ops.FormatSize(float64(s.done.Load())), ops.FormatSize(float64(s.total.Load()))))
+			line := fmt.Sprintf("taking a snapshot of the data: %s of %s",
+				ops.FormatSize(float64(s.done.Load())), ops.FormatSize(float64(s.total.Load())))
+			if line != reported {
+				report(line)
+				reported = line
+			}
 		case err := <-result:
 			if err != nil && ctx.Err() == nil {
 				text := fmt.Sprintf("the snapshot of the data of %s %s is skipped: %v", k.app, describeMoment(s.Snapshot), err)

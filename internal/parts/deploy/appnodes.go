@@ -162,7 +162,7 @@ func (t *draftOrder) warnAboutUnseenData(v *cluster.View, last rollout.Rollout, 
 
 // adviseNode tells the user how to keep an app on one node. It names fallback if no node has written data.
 func adviseNode(app string, writers []string, fallback string) string {
-	advice := "set sticky=true in [app:" + app + "]; "
+	advice := "set sticky=true in [app:" + app + "], with copy_every=1h for a backup on another node; "
 	if len(writers) > 1 {
 		return advice + "compare the data on " + listNames(writers) + ", and choose one with data move or nodes="
 	}

@@ -33,8 +33,8 @@ type apps struct {
 	tryIngressPorts func(context.Context) error
 	// offeredManifests holds the manifests of uploads, as *files keys with their checksums.
 	offeredManifests sync.Map
-	// seeds maps the name of an app to the shared paths that its latest activation has seeded, as a []string.
-	seeds sync.Map
+	// additions maps the name of an app to the appdir.Additions of its latest activation.
+	additions sync.Map
 	// resources caches a manifestResources for the name of each app.
 	resources sync.Map
 	// rereading names the app for which reread is running, or is nil.
@@ -290,7 +290,7 @@ func (a *apps) prune(t rollout.Task) ([]rollout.Version, error) {
 	a.settleOwners(t, isHeld)
 	if t.Rollout.IsRemoval() && used.Number == 0 && !isHeld {
 		a.holders.Delete(name)
-		a.seeds.Delete(name)
+		a.additions.Delete(name)
 		a.unavailable.Delete(name)
 		a.formerSums.Delete(name)
 		a.resources.Delete(name)

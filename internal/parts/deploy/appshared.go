@@ -123,10 +123,10 @@ func (a *apps) switchShared(t rollout.Task, trial *supervisor.Trial) (resume fun
 			return err
 		},
 	}
-	seeds, _ := a.seeds.Load(name)
-	activation.Seeds, _ = seeds.([]string)
+	additions, _ := a.additions.Load(name)
+	activation.Additions, _ = additions.(appdir.Additions)
 	err = activation.Run(a.local.ctx)
-	a.seeds.Store(name, activation.Seeds)
+	a.additions.Store(name, activation.Additions)
 	return resume, err
 }
 

@@ -22,14 +22,18 @@ import (
 const maxUnsharedBytes = 1e9
 
 // Survey lists the files that an app has written on this node, as far as they can matter to a command.
-func (p *Part) Survey(ctx context.Context, name string, c survey.Command) (found survey.Survey, err error) {
-	if app, isHere := p.Supervisor.Loaded().App(name); isHere {
-		err = p.apps.inPathOf(&app, func(dir appdir.Dir) (err error) {
-			found, err = p.apps.newSwitch(dir, 0).Survey(ctx, c)
+func (p *Part) Survey(ctx context.Context, name string, c survey.Command) (survey.Survey, error) {
+	return p.apps.survey(ctx, name, c)
+}
+
+func (a *apps) survey(ctx context.Context, name string, c survey.Command) (found survey.Survey, err error) {
+	if app, isHere := a.local.Supervisor.Loaded().App(name); isHere {
+		err = a.inPathOf(&app, func(dir appdir.Dir) (err error) {
+			found, err = a.newSwitch(dir, 0).Survey(ctx, c)
 			return err
 		})
 	}
-	found.Node = p.NodeName
+	found.Node = a.local.NodeName
 	return found, err
 }
 

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // maxListed is how many names or lines one node reports for one purpose. All nodes store and send these reports.
@@ -39,25 +41,41 @@ func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result su
 	return append([]progress.Note{summary}, progress.Messages(lines...)...)
 }
 
-// describeDataSharing returns a note if the first sticky version of an app has programs whose spares will use its data.
-// Only the data node reports it. A static program writes nothing, and several replicas share the data anyway.
-func describeDataSharing(r *rollout.Rollout, node string, programs []*config.ReplicaTemplate) []progress.Note {
-	isFirstSticky := r.From.Number == 0 || r.DataGeneration > 0
-	if r.DataNode != node || !isFirstSticky {
+// describeDataSharing returns a note if an app has programs whose spares will use its data, and isDataNews agrees.
+// A static program writes nothing, and several replicas share the data anyway.
+func (d *driver) describeDataSharing(ctx context.Context, r *rollout.Rollout, former config.App) []progress.Note {
+	a, isApp := d.kinds[r.Subject.Kind()].(*apps)
+	if !isApp {
 		return nil
 	}
 	var sections []string
-	for _, t := range programs {
+	for _, t := range d.deps.Supervisor.Loaded().ReplicaTemplates() {
 		hasSpare := t.AllowsSpare() && t.MaxPerNode != 1
 		if t.Name().Group == r.Subject.Name() && hasSpare && t.Count == 1 && !t.First.IsStatic() {
 			sections = append(sections, "[program:"+t.Program+"]")
 		}
 	}
-	if len(sections) == 0 {
+	if len(sections) == 0 || !a.isDataNews(ctx, r, former) {
 		return nil
 	}
-	return progress.Messages("note: two processes will share the app's data during deploys; " +
-		"to prevent that, set max_per_node=1 in " + listNames(sections))
+	return progress.Messages("note: two processes will share the app's data during deploys, so an app that keeps its " +
+		"state in memory loses writes; to prevent that, set max_per_node=1 in " + listNames(sections))
+}
+
+// isDataNews reports whether the user may not know yet that an app has data on this node. That holds for its first sticky
+// version, for the first that shares what it has written, and while it keeps guarded files in HOME. former is the version
+// that r has replaced.
+func (a *apps) isDataNews(ctx context.Context, r *rollout.Rollout, former config.App) bool {
+	name := r.Subject.Name()
+	if r.DataNode != "" {
+		return r.DataNode == a.local.NodeName && (r.From.Number == 0 || r.DataGeneration > 0)
+	}
+	app, _ := a.local.Supervisor.Loaded().App(name)
+	if r.From.Number > 0 && len(former.Shared) == 0 && len(app.Shared) > 0 && a.hasWrittenData(name, nil) {
+		return true
+	}
+	found, _ := a.survey(ctx, name, survey.Spare) // The files that were found before an error still count.
+	return len(found.Select(survey.Spare, survey.Warn)) > 0
 }
 
 // newAction returns an action that has the first maxListed names, and counts the others.

@@ -136,6 +136,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	} else {
 		d.endLinkTrial(r.Subject)
 	}
+	former, _ := d.deps.Supervisor.Loaded().App(r.Subject.Name())
 	trial.judges = d.newJudges(r)
 	spares := &spareTrial{driver: d, rollout: r, trial: trial}
 	spares.register(ctx)
@@ -179,7 +180,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	d.keepWatching(r, trial)
 	templates := k.writtenTargets(r.Subject.Name())
 	requests := trial.requests.describe(ctx, true)
-	sharing := describeDataSharing(r, d.deps.NodeName, d.deps.Supervisor.Loaded().ReplicaTemplates())
+	sharing := d.describeDataSharing(ctx, r, former)
 	return rollout.Outcome{
 		Notes:   slices.Concat(d.describeTrial(k, r.Subject, result, templates), requests, pages, warnings, sharing),
 		Checked: len(result.Checked) + len(templates),

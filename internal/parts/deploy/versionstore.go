@@ -199,6 +199,10 @@ func (r *versionStore) pruneFolders(dir appdir.Dir, t rollout.Task, retained []r
 			return !slices.ContainsFunc(recorded, h.isSameProcess)
 		})
 	}
+	if t.Rollout.Subject.Kind() == rollout.App && len(unwanted) > 0 {
+		needed := dir.FindNeededVersions(r.local.ctx)
+		unwanted = slices.DeleteFunc(unwanted, func(folder string) bool { return slices.Contains(needed, folder) })
+	}
 	r.addRuns(found, name, unwanted)
 	return r.removeUnused(dir, unwanted, found)
 }

@@ -3,6 +3,7 @@ package appdir
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -21,13 +22,23 @@ type Activation struct {
 	HasSpare bool
 	// WhileStopped stops the app unless it has done so before, and calls change.
 	WhileStopped func(change func() error) error
-	// Seeds lists the shared paths that the previous activation has filled from its archive. Run replaces the list.
+	// Additions is that of the previous activation. Run replaces it.
+	Additions
+}
+
+// Additions lists what an activation has put into the shared folder, and what the failure of its version takes out again.
+type Additions struct {
+	// Seeds lists the shared paths that were filled from the version's archive.
 	Seeds []string
+	// scripts lists the moves of live data with scripts, which may not work behind a link.
+	scripts []dataMove
 }
 
 // Run gives the app's data to the version that takes over.
 func (a *Activation) Run(ctx context.Context) error {
 	links := a.findReplacedLinks(ctx)
+	scripts := a.scripts
+	a.scripts = nil
 	change := func() error {
 		if err := a.leaveUnshared(); err != nil {
 			return err
@@ -41,7 +52,10 @@ func (a *Activation) Run(ctx context.Context) error {
 		if err := a.shareAdded(ctx); err != nil {
 			return err
 		}
-		return a.repairEarlier(ctx)
+		if err := a.repairEarlier(ctx); err != nil {
+			return err
+		}
+		return a.returnScripts(ctx, scripts)
 	}
 	if a.mustStopFor(links) {
 		return a.WhileStopped(change)
@@ -74,6 +88,31 @@ func (a *Activation) leaveUnshared() error {
 		}
 	}
 	return nil
+}
+
+// returnScripts undoes some moves of a failed deploy, which may have broken the earlier version too.
+func (a *Activation) returnScripts(ctx context.Context, moves []dataMove) error {
+	for _, m := range moves {
+		if !a.UndoesFailure || !a.Dir.linksTo(m.From, m.To) || !a.Dir.hasOwn(m.To) {
+			continue
+		}
+		if err := a.WhileStopped(func() error { return a.Dir.takeBack(m.To, m.From) }); err != nil {
+			return err
+		}
+		a.Dir.report(fmt.Sprintf("moved %s back to %s/%s%s", m.To, a.Dir.Path, m.From, a.Dir.adviseOnScripts(ctx, m)))
+	}
+	return nil
+}
+
+// noteScripts remembers the coming moves of an item that returnScripts may have to undo.
+func (a *Activation) noteScripts(ctx context.Context, data *liveData, item string) {
+	for _, name := range data.findLive(a.From.Folder, path.Clean(item)) {
+		m := dataMove{From: path.Join(a.From.Folder, name), To: path.Join(sharedFolder, name)}
+		isNew := findCovering(a.From.Shared, name) == "" && !a.Dir.HasContent(m.To)
+		if isNew && slices.ContainsFunc(a.Dir.listSettings(ctx, a.From.Folder, name), isScript) {
+			a.scripts = append(a.scripts, m)
+		}
+	}
 }
 
 // takeBack moves data from the path aside back to the path own, where an earlier move has left a link.
@@ -109,6 +148,7 @@ func (a *Activation) shareAdded(ctx context.Context) error {
 					return err
 				}
 			}
+			a.noteScripts(ctx, data, item)
 			if err := data.moveToShared(item); err != nil {
 				return err
 			}

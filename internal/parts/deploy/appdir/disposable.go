@@ -15,7 +15,9 @@ import (
 var (
 	// builtInCaches also covers databases, because these names say that the content is temporary.
 	builtInCaches = []string{
-		"__pycache__/", "tmp/", "cache/", ".cache/", "/*.log", "*.pid", "*.lock", "celerybeat-schedule*",
+		"__pycache__/", "tmp/", "cache/", ".cache/", "/*.log", "*.pid", "celerybeat-schedule*",
+		// The lock of an installer is meant to last: without it, any visitor can install the app again.
+		"*.lock", "!*install*.lock", "!*setup*.lock", "!**/install*/*.lock", "!**/setup/*.lock",
 	}
 	// builtInMixed covers no database, because some apps keep theirs among packages, build results or logs.
 	builtInMixed = []string{packagesFolder, ".next/", "storage/framework/", "log/", "logs/"}

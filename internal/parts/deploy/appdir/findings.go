@@ -19,12 +19,14 @@ type tally struct {
 	// unsharable has the folders that also hold code or a shared item. Sharing such a folder would hide files of later
 	// versions.
 	unsharable folderSet
+	// withCode has the folders with a prepared file that is not like an upload.
+	withCode folderSet
 	// crowded has the folders with more written files than a message can name.
 	crowded map[string]bool
 }
 
 func newTally(at *site, shared []string) *tally {
-	t := &tally{site: at, unsharable: folderSet{}, crowded: map[string]bool{}}
+	t := &tally{site: at, unsharable: folderSet{}, withCode: folderSet{".": true}, crowded: map[string]bool{}}
 	if at.place == survey.InHome {
 		shared = []string{".config/*", ".local/share/*", ".local/state/*"} // Many tools have a folder in these.
 	}
@@ -40,6 +42,9 @@ func topFolder(name string) string { return name[:strings.IndexByte(name, '/')+1
 func (t *tally) add(f file) {
 	if f.kind == survey.Prepared && !strings.HasPrefix(f.base, ".") { // .gitkeep only holds a place.
 		t.unsharable.addParents(findSeededFolder(f.name))
+		if !isLikeUpload(f.name) && f.stat.Size > 0 {
+			t.withCode.addParents(f.name)
+		}
 	}
 	if !f.kind.IsWritten() {
 		return
@@ -65,13 +70,23 @@ func (t *tally) add(f file) {
 	}
 }
 
-// finish returns the findings with the widest items that cover no prepared file. It also returns the items that the
+// widen returns the item that stands for a written file. More uploads will follow the first, so it stands for its folder
+// even if that came with sample pictures.
+func (t *tally) widen(name string) string {
+	item, folder := t.unsharable.widestOutside(name), path.Dir(name)
+	if item == name && t.site.place == survey.InVersion && isLikeUpload(name) && !t.withCode[folder] {
+		return folder + "/"
+	}
+	return item
+}
+
+// finish returns the findings with the widest items that cover no code. It also returns the items that the
 // option shared needs for these findings.
 func (t *tally) finish() (findings []survey.Finding, sharable []string) {
 	for _, f := range t.findings {
 		if f.Kind != survey.WrittenSQLite || f.Count > 1 {
 			for i, name := range f.Items {
-				f.Items[i] = t.unsharable.widestOutside(name)
+				f.Items[i] = t.widen(name)
 			}
 		}
 		f.Items = slices.Compact(f.Items)
@@ -105,7 +120,8 @@ func (d Dir) adviseSharing(items []string) string {
 			return "add their folder to shared, if it has no code that changes; otherwise make the app write to a shared folder"
 		}
 		if findCovering(shared, path.Clean(item)) == "" {
-			shared = append(shared, item)
+			isCovered := func(other string) bool { return findCovering([]string{item}, other) != "" }
+			shared = append(slices.DeleteFunc(shared, isCovered), item)
 		}
 	}
 	return fmt.Sprintf("set shared=%s in [app:%s] to keep such data", survey.FormatOption(shared), d.Name)
@@ -116,7 +132,14 @@ var (
 	// versionedExtensions lists the extensions of code, and of the settings and tables that come with code.
 	versionedExtensions = strings.Fields(`.php .inc .py .rb .erb .js .mjs .cjs .jsx .ts .tsx .go .pl .lua .sh .jar .class
 		.so .dll .wasm .css .twig .tpl .sql .json .yml .yaml .toml .xml .ini .conf .csv .db .sqlite .sqlite3 .mmdb`)
+	uploadExtensions = strings.Fields(`.png .jpg .jpeg .gif .webp .avif .svg .ico .mp3 .mp4 .m4a .ogg .wav .webm .pdf .zip
+		.doc .docx .xls .xlsx .ppt .pptx .odt .ods .odp .epub`)
 )
+
+// isLikeUpload reports whether a file is a picture, a recording or a document.
+func isLikeUpload(name string) bool {
+	return slices.Contains(uploadExtensions, strings.ToLower(path.Ext(name)))
+}
 
 // findSeededFolder returns the topmost folder for data of which a prepared file is only the first content, such as a
 // sample page. It returns the file itself if later versions must be able to replace it, as they must with code.

@@ -96,7 +96,7 @@ func (s Switch) Plan(ctx context.Context) (Forecast, error) {
 	if err != nil {
 		return f, err
 	}
-	f.Warnings = warnings
+	f.Warnings = append(warnings, s.Dir.warnOfNamedVersions(ctx)...)
 	added, data := s.findAdded(ctx)
 	for _, item := range s.Dir.Shared {
 		if s.Dir.HasContent(path.Join(sharedFolder, item)) || slices.Contains(added, item) && len(data.plan(item)) > 0 {
@@ -116,7 +116,7 @@ func (s Switch) Plan(ctx context.Context) (Forecast, error) {
 		} else if err := m.check(s.Dir); err != nil {
 			return f, err
 		}
-		f.Warnings = append(f.Warnings, text)
+		f.Warnings = append(f.Warnings, text+s.Dir.adviseOnScripts(ctx, m))
 	}
 	return f, nil
 }

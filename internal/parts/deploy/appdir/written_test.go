@@ -40,6 +40,15 @@ func TestWrittenFilesAreReportedAndOutliveTheirVersion(t *testing.T) {
 		},
 		want: []string{"1 sqlite .next/standalone/db", "1 sqlite logs/audit", "1 sqlite node_modules/.prisma/db"},
 	}, {
+		name: "locks",
+		kept: fileTree{"%%setup.lock": "x", "install/done.lock": "x", "public/installed.lock": "x"},
+		lost: fileTree{"scheduler.lock": "x", "tmp/install.lock": "x"},
+		want: []string{"1 file %%setup.lock", "1 file install/", "1 file public/installed.lock"},
+	}, {
+		name: "uploads beside samples and beside code", built: "site/images/samples/a.png",
+		kept: fileTree{"site/images/b.png": "B", "public/c.png": "C"},
+		want: []string{"1 file public/c.png", "1 file site/images/"},
+	}, {
 		name: "uploads",
 		kept: fileTree{"media/2026/a": "A", "media/b": "B", "public/uploads/c": "C", "app.py": "edit"},
 		want: []string{"1 file app.py", "2 file media/", "1 file public/uploads/"},

@@ -61,11 +61,12 @@ put blog/.htaccess $'RewriteCond %{REQUEST_FILENAME} !-f\nRewriteRule ^ index.ph
 put wiki/.htaccess $'RewriteEngine off\nFallbackResource /wiki/index.php'
 for folder in blog wiki users; do put $folder/index.php "<?php echo '$folder';"; done
 private=(drafts/a.html vendor/a/a.php vendor/a/README.txt data/users.json .user.txt assets/.hidden/a.txt config.yml composer.json
-	dump.sql Makefile tst/Bootstrap.php tests/a.js bin/administration cli/user.php tools/import rules/night.txt)
+	dump.sql Makefile tst/Bootstrap.php tests/a.js bin/administration cli/user.php tools/import rules/night.txt
+	data/{backup.zip,bills/a.pdf,medias/index.xml} storage/uploads/a.pdf)
 closed=(app/a.php app/a.css 'my files (1)/a.txt' uploads/a.csv assets/notes.txt conf/a.txt blog/a.txt
 	rules/{bills/a.pdf,wages.php,'old list.txt',users.csv,staff.txt})
 public=(assets/app.css assets/my-notes.txt assets/conf/a.txt app/open/a.txt 'my files (1)/a.png' uploads/a.txt vendor/a/a.js
-	robots.txt .well-known/security.txt rules/{bills/a.css,bills/sample.pdf,pasta.txt,members/open/a.css})
+	data/medias/a.{pdf,zip,mp3} robots.txt .well-known/security.txt rules/{bills/a.css,bills/sample.pdf,pasta.txt,members/open/a.css})
 for file in "${private[@]}" "${closed[@]}" odd/a.txt rules/{past,members}/a.txt; do put "$file" '"private"'; done
 put tools/import
 for file in "${public[@]}"; do put "$file" static; done

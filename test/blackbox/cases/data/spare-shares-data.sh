@@ -1,6 +1,6 @@
 #!/bin/bash
 # The first sticky version of an app says once that a spare will share its data, and names only the programs for which
-# max_per_node=1 prevents that. Other versions do not say it.
+# max_per_node=1 prevents that. So does a version that writes in HOME, or first shares what the app has written.
 # weight: 4
 # needs: root curl ip ss unshare
 . "$(dirname "$0")/../lib.bash"
@@ -29,4 +29,14 @@ version v1 '' '[program:worker]' 'command=sleep 1000' '[program:assets]' static=
 	'[program:pair]' command=./bin/web replicas=2 "domain=$domain/pair"
 expect_notes 1 "a first version"
 [[ $said != *warning* ]] || wrong "the first version warns: $(grep warning <<<"$said")"
-right "only the first sticky version has the note"
+
+name=flows domain=http://flows.example.test own=written_files=refuse
+for file in "\$HOME/flows" data/flows; do
+	version v1
+	script v1/bin/start "mkdir -p data && date >$file && exec ./bin/web"
+	sed -i 's|^command=./bin/web|command=./bin/start|' v1/supvisors.conf
+	expect_notes 1 "a version that writes $file"
+	own+=$'\ndisposable=~/flows\nshared=data/'
+done
+expect_notes 0 "the second version that shares data/"
+right "only a version with news about its data has the note"
