@@ -100,6 +100,9 @@ func (d *draft) excludeDatabases() {
 		case !strings.HasSuffix(name, "/"):
 			d.exclude(pattern, pattern+"-wal", pattern+"-shm", pattern+"-journal")
 			d.assume("Databases that Git does not track are not uploaded, so they start empty on the hosts.")
+			if d.needsPHPServer && !isDatabaseName(name) {
+				d.share(name) // Apache hides a database only if it has such a name, or is shared.
+			}
 		case !ignoresContents(p, path.Clean(name)):
 			d.exclude(pattern+"**/*.db", pattern+"**/*.db-*", pattern+"**/*.sqlite*")
 		}

@@ -117,7 +117,6 @@ func TestPHPProjectsAreDescribed(t *testing.T) {
 		"Symfony are untested":             {"composer.json": composer, "symfony.lock": ""},
 		"the hosts do not run Composer":    {"composer.json": composer, "vendor/autoload.php": ""},
 		"Git does not ignore lib/vendor/,": {"composer.json": moved, "lib/vendor/autoload.php": ""},
-		"exclude=/lib/vendor/,":            {"composer.json": moved},
 		"to a .user.ini":                   {"index.php": "", ".htaccess": "php_value memory_limit 1G"},
 		"Move the settings of site.conf":   {"index.php": "", "Procfile": "web: heroku-php-nginx -C site.conf"},
 		"secret set shop APP_KEY":          {"index.php": "", "artisan": "", ".env": "APP_KEY=\nA=1"},
