@@ -19,10 +19,10 @@ type logPositions struct {
 
 type logPosition struct {
 	since string
-	// written counts the lines with exactly the time since that the client has, because many lines can share a time.
-	// repeated is how many of them the node is going to send again.
+	// written counts the lines sent to the client whose timestamp equals since. Many lines can share a timestamp.
+	// repeated is the number of those lines that the node is going to send again.
 	written, repeated int
-	// start applies while since is empty.
+	// start is the time from which the log resumes if since is still empty.
 	start string
 }
 

@@ -438,8 +438,8 @@ func (s *replicaScheduler) reviewProgram(p *program) {
 	s.setView(p, s.buildProgramView(p.layout))
 }
 
-// dropProgram forgets a program that no node has any more. The last program of an application takes along the replicas
-// that the local node has agreed to add, but failed to.
+// dropProgram forgets a program that no node has any more. If the application has no other program, dropProgram also
+// forgets the replicas that the local node agreed to add but failed to add.
 func (s *replicaScheduler) dropProgram(p *program) {
 	s.programs = without(s.programs, p)
 	maps.DeleteFunc(s.arriving, func(name process.Namespec, _ ReplicaHistory) bool {

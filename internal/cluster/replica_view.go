@@ -98,7 +98,8 @@ type ReplicaView struct {
 	HasMissedRestart bool
 	// CheckFailure is the answer of the last check before a stop, while the replica fails but is not unhealthy yet.
 	CheckFailure string
-	// FailedTwin is the replica or its spare, if one has failed beside the other. Only the outcome of a restart has it.
+	// FailedTwin is the process that failed while a replica and its spare ran side by side. It may be either of the two,
+	// and is set only in the outcome of a restart.
 	FailedTwin *ProcessInfo
 	// isHidden is true if the Master reaches the replica's node, and the local node does not.
 	isHidden bool

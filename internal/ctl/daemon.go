@@ -75,7 +75,7 @@ func adviseProductVersion(ctx context.Context, c *control, in *invocation) {
 		return
 	}
 	if host, err := fetch[ops.HostInfo](ctx, c, "ops.host"); err == nil {
-		c.advisef("That is the compatible version of Supervisor. %s runs supvisors %s.",
+		c.advisef("The daemon is compatible with that version of Supervisor. %s runs supvisors %s.",
 			cmp.Or(c.serverNode, "The server"), host.Version)
 	}
 }

@@ -58,8 +58,8 @@ func readAppFile(paths []string, folder string) (*appFile, error) {
 	return &appFile{MergedApp: merged, file: file, sources: paths}, nil
 }
 
-// undoConversions gives the uploaded file LF line ends if Git would do so for one of its sources. The keys of
-// conversions are relative to folder, which is absolute.
+// undoConversions converts the uploaded app file to LF line endings if Git would convert any file that was merged into
+// it. The keys of conversions are relative to folder, which is absolute.
 func (a *appFile) undoConversions(folder string, conversions map[string]archive.Conversion) {
 	for _, source := range a.sources {
 		name, err := filepath.Abs(source)

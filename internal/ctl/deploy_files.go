@@ -64,7 +64,7 @@ func (u *upload) selectAppFiles(
 		err = folder.UndoConversions(conversions)
 	}
 	if len(missedByCase) > 0 {
-		u.warnf("exclude misses these paths only by letter case, so they are uploaded: %s; add each as it is spelled, "+
+		u.warnf("these paths are uploaded because exclude is case-sensitive: %s; add each as it is spelled, "+
 			"or with ! before it if the app needs it", listPaths(missedByCase))
 	}
 	u.warnOfEmptySubmodules(emptySubmodules)

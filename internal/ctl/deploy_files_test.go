@@ -50,7 +50,7 @@ func TestDeployWarnsOfFiles(t *testing.T) {
 		{options: "exclude=*.{a,b}", want: "supvisors.conf:2"},
 		{options: "exclude=.env *.o", want: "is one pattern"},
 		{options: `exclude=".env"`, want: "remove the quotes"},
-		{options: "exclude=*.KEY,Venv/", want: "only by letter case, so they are uploaded: venv, z.key;"},
+		{options: "exclude=*.KEY,Venv/", want: "uploaded because exclude is case-sensitive: venv, z.key;"},
 		{options: "gitignore=false\nexclude=*.KEY,!z.key"},
 		{options: "gitignore=true\nexclude=*.KEY"},
 		{options: "exclude=./.env", want: "matches nothing"},

@@ -102,7 +102,8 @@ func (t commandTable) equivalentHint(line string) string {
 	}
 }
 
-// suggestEquivalent prints a hint if one of our commands has failed with an argument that it has in another tool.
+// suggestEquivalent prints a hint if a command has failed with an argument that belongs to another tool's command of the
+// same name.
 func (c *control) suggestEquivalent(cmd *command, line string) {
 	if words := splitForeignLine(line); c.exitStatus != exitSuccess && len(words) > 1 && !cmdline.IsFlag(words[1]) {
 		c.suggest(cmd, c.commands.equivalentHint(line))

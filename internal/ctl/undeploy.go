@@ -36,7 +36,7 @@ func (c *control) undeployHint(ctx context.Context, in *invocation) string {
 	return ""
 }
 
-// adviseUndeploy names undeploy to a user who has tried to remove an app as a group.
+// adviseUndeploy suggests the undeploy command to a user who has tried to remove an app as if it were a group.
 func adviseUndeploy(ctx context.Context, c *control, in *invocation) {
 	if c.exitStatus != exitInvalidArgs && !c.sawUnknownName { // Both errors come with their own hints.
 		c.suggest(in.command, c.undeployHint(ctx, in))

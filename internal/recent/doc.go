@@ -1,3 +1,3 @@
-// Package recent provides a map of limited size. It suits caches, and facts that have to outlive their program, file or
-// peer, so that no event says when to drop them.
+// Package recent provides an LRU map of limited size. The map suits caches, and entries that must outlive the program,
+// file or peer that they describe, because no event signals when to delete such entries.
 package recent

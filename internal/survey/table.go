@@ -21,7 +21,8 @@ const (
 	Doctor
 	// Auto is the search of sticky=auto. It refuses to let the app leave, by making it sticky.
 	Auto
-	// Spare is the note of a deploy that two processes will share files that the app's file does not declare.
+	// Spare is the note, printed by a deploy, that two processes will share files which are not declared in the app
+	// file.
 	Spare
 )
 

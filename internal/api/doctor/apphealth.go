@@ -18,7 +18,7 @@ const (
 	AppOK        AppHealth = "ok"
 )
 
-// State returns the word that scripts read in the member state and in piped text, where down counts as degraded.
+// State returns the value for the JSON field "state" and for piped output. Both report "down" as "degraded".
 func (h AppHealth) State() string {
 	if h == AppDown {
 		return string(AppDegraded)

@@ -265,8 +265,8 @@ func (c *Core) SetMembers(master string, up []string) {
 	}
 }
 
-// ForgetNode drops what a node has sent, because it has left the cluster for good. Its reports for running roll-outs
-// still count, so a later call drops those.
+// ForgetNode drops the state received from a node that has left the cluster permanently. The node's reports are kept
+// while a running roll-out needs them, and a later call drops them.
 func (c *Core) ForgetNode(node string) {
 	delete(c.updates, node)
 	delete(c.received, node)

@@ -2,7 +2,7 @@ package rollout
 
 import "github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 
-// setError makes a report that of a failed task.
+// setError records in the report that its task has failed.
 func (p *Report) setError(err error) {
 	p.Error = err.Error()
 	if f := progress.FailureOf(err); f.Cause != p.Error {

@@ -8,7 +8,8 @@ import (
 // The subject of an undeployed app stays forever. All changes to subjects go through this file, so that the unchanged
 // ones need not be copied for each event, or compared for each save.
 
-// The address of a stamp identifies one state of a subject's roll-out and inventory. The field makes it unique.
+// A stamp identifies, by its address, one state of a subject's roll-out and inventory. The blank field keeps the
+// addresses unique, because values of size zero may share an address.
 type stamp struct{ _ byte }
 
 // setRollout replaces the roll-out of a subject, or drops it if r is nil.

@@ -60,7 +60,7 @@ func hasOwnChanges(ctx context.Context, dir string) (bool, error) {
 	return countUntouched(dir, modified) < len(changes), err
 }
 
-// isCertainChange reports whether a record of git status says more than that the content on disk differs.
+// isCertainChange reports whether a record of git status shows a change other than modified content on disk.
 func isCertainChange(record string) bool {
 	var headMode, indexMode, diskMode string
 	_, err := fmt.Sscanf(record, "1 .M N... %s %s %s", &headMode, &indexMode, &diskMode)

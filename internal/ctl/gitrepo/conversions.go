@@ -17,8 +17,9 @@ const lineEndsTimeout = 2 * time.Minute
 
 var errLineEndsTimeout = errors.New("git ls-files --eol did not finish within 2 minutes")
 
-// FindConversions returns the files that Git's settings make differ from what Git would store, by their relative paths
-// with slashes. An ordinary checkout on Linux or macOS has none. After an error, the result is incomplete.
+// FindConversions returns the files that differ from their stored form because of Git's settings. The keys are relative
+// paths with slashes. An ordinary checkout on Linux or macOS has no such files. After an error, the result is
+// incomplete.
 func (f Files) FindConversions(ctx context.Context) (conversions map[string]archive.Conversion, err error) {
 	if runtime.GOOS == "windows" { // There, a repository that Git could not list probably has conversions.
 		err = f.GitErr

@@ -25,7 +25,7 @@ type Files struct {
 	// GitErr is the first failure of Git. The Tree then judges the remaining files by the ignore files alone.
 	GitErr error
 
-	// repositories has those that Git has listed.
+	// repositories holds the repositories whose files Git has listed.
 	repositories []*repository
 }
 

@@ -66,8 +66,9 @@ func ignoresContents(p *project, folder string) bool {
 	return ignores(false) || ignores(true)
 }
 
-// hasCode reports whether a folder has files that later deploys must update. That is any uploaded file but a
-// placeholder, or the first content of a folder that both its name and Git mark as data.
+// hasCode reports whether a folder has files that later deploys must update. Every uploaded file counts, except
+// placeholders and initial data. Initial data lies in a folder that has a usual name for data and whose contents Git
+// ignores.
 func hasCode(p *project, folder string) bool {
 	return slices.ContainsFunc(p.findBelow(folder, "*"), func(name string) bool {
 		isLocalDatabase := slices.ContainsFunc(p.survey.databases, func(database string) bool {

@@ -122,8 +122,8 @@ func (p *project) excludesTrackedFile(pattern string) bool {
 	})
 }
 
-// shareData adds to the paths that the stacks have shared. It follows only conventions, because the daemon observes
-// what else the app writes.
+// shareData shares data paths beyond those already shared for the detected languages and frameworks. It adds only
+// conventional paths, because the daemon detects any other files that the app writes.
 func (d *draft) shareData() {
 	// A static site writes nothing. Its folder data/, which Hugo creates empty, is for sources.
 	if slices.ContainsFunc(d.programs, func(p program) bool { return p.static == "" }) {

@@ -20,7 +20,8 @@ const (
 )
 
 // immutableFolders lists the folders that Astro, Next.js and SvelteKit reserve for files whose names change with their
-// content. A name that merely looks like a hash is not enough, because no deploy can correct a browser's copy.
+// content. Other files are not treated as immutable even if their names look like hashes, because a deploy cannot
+// invalidate a browser's cache.
 var immutableFolders = []string{"/_astro/", "/_next/static/", "/_app/immutable/"}
 
 // A handler responds to the requests for a site.

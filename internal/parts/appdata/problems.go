@@ -102,8 +102,9 @@ func placementProblems(v *cluster.View, app string, f findings) (found []doctor.
 	return found
 }
 
-// lossProblem describes an app whose data the local node does not find on its data node. Only a node that has seen the
-// loss raises the alarm at once, because a node that has just started or joined misses all its peers.
+// lossProblem describes an app whose data the local node does not find on the app's data node. A node reports an error
+// at once only if it has observed the loss, because a node that has just started or joined has not heard from any peer
+// yet.
 func lossProblem(v *cluster.View, app, nick string, f findings) doctor.Problem {
 	what, remedy := "is lost", "bring "+nick+" back with its data"
 	_, isReachable := v.DataMarks(app)[nick]

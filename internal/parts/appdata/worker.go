@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A step returns the delay never if it needs to run again only after an event.
+// never is the delay that a step returns if it needs to run again only after an event.
 const never time.Duration = 1<<63 - 1
 
 // A worker calls its step after each call of wake, and after the delay that the step has returned. It runs one step at a

@@ -53,7 +53,7 @@ func (d *Dashboard) watchReplicas() (changed <-chan *cluster.View, stop func()) 
 	return watch.C, watch.Close
 }
 
-// filterHealth returns the health of those apps whose programs the user may all access.
+// filterHealth returns the health of each app in which the user may access every program.
 func (o scope) filterHealth(all HealthByApp) HealthByApp {
 	kept := maps.Clone(all)
 	maps.DeleteFunc(kept, func(name string, _ doctor.AppHealth) bool { return !o.MayAccessAll(name) })

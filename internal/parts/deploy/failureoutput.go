@@ -100,7 +100,8 @@ func (d *driver) findCrash(info *process.Info) *crash.Report {
 	return nil
 }
 
-// quoteCheck adds the last lines of a template's failed check to its error, unless that already has the only line.
+// quoteCheck adds the last output lines of a template's failed check to the error. It adds nothing if the output is a
+// single line that the error already contains.
 func quoteCheck(err error) error {
 	failure, ok := errors.AsType[*child.OutputError](err)
 	if !ok || len(failure.Output) < 2 {

@@ -10,8 +10,8 @@ import (
 
 // This file frees what the driver holds in memory for finished roll-outs, removed apps and removed nodes.
 
-// maxFollowedAbsent limits the subjects without a version whose output and previous roll-out stay available to the
-// clients that still follow them. Such a subject was undeployed, or its first deploy has failed.
+// maxFollowedAbsent limits how many subjects without a version keep their output and previous roll-out for clients that
+// still follow them. A subject, such as an app, has no version after an undeploy or a failed first deploy.
 const maxFollowedAbsent = 8
 
 // forgetFinished drops the state of the roll-outs that have finished on this node. The caller must hold mu, and must not

@@ -62,9 +62,9 @@ func (d *driver) describeDataSharing(ctx context.Context, r *rollout.Rollout, fo
 		"state in memory loses writes; to prevent that, set max_per_node=1 in " + listNames(sections))
 }
 
-// isDataNews reports whether the user may not know yet that an app has data on this node. That holds for its first sticky
-// version, for the first that shares what it has written, and while it keeps guarded files in HOME. former is the version
-// that r has replaced.
+// isDataNews reports whether the user may not know yet that an app has data on this node. The result is true for the
+// app's first sticky version, for the first version that shares files which the app has written, and while the app keeps
+// guarded files in HOME. former is the version that r has replaced.
 func (a *apps) isDataNews(ctx context.Context, r *rollout.Rollout, former config.App) bool {
 	name := r.Subject.Name()
 	if r.DataNode != "" {

@@ -111,8 +111,8 @@ func (s *spareTrial) drop(ctx context.Context, change cluster.ReplicaChange, rea
 	})
 }
 
-// advise adds the ways to do without a spare to the failure of the task. They stop the replica that serves, so they need
-// evidence that an address, a pid file or a lock is in use.
+// advise extends the task's error with advice on deploying without a spare. Such a deploy stops the serving replica, so
+// the advice is given only if there is evidence that an address, a pid file or a lock is in use.
 func (s *spareTrial) advise(err error) error {
 	bad, ok := errors.AsType[*supervisor.UnhealthyError](s.trial.Err())
 	if !ok || bad.IsBadPage || !s.hasSpare(&bad.Info) {

@@ -13,8 +13,8 @@ const backgroundWeight = "10"
 
 // MakeBackground is like Make for a cgroup that gets a small share of a busy processor or disk.
 //
-// It enables no controller. Without one, the kernel weighs the processes by their own priorities, whereas enabling one
-// would change the shares of all programs, and has the risk that Subgroup describes.
+// MakeBackground enables no cgroup controller, because doing so would change the shares of all programs, and has the
+// risk that Subgroup describes. Without a controller, the kernel schedules the processes by their own priorities.
 func (g *Groups) MakeBackground(name string) (string, error) {
 	dir, err := g.Make(name, process.Cgroup{})
 	if err != nil {

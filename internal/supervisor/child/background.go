@@ -14,8 +14,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/cgroup"
 )
 
-// A background command, such as a build, yields to the programs. It gets no idle class, in which a busy host would never
-// let it finish.
+// A background command, such as a build, has a lower priority than the programs. It does not use the idle scheduling
+// class, because it would then never finish on a busy host.
 const (
 	// backgroundNice is added to the nice value of the daemon.
 	backgroundNice = 10
@@ -79,7 +79,7 @@ func (b *backgroundSettings) apply() {
 // lowerSessionPriority sets the nice value of this process's session. With autogroups, Linux shares the processor among
 // sessions first, so the nice value of a process counts only within its session.
 func lowerSessionPriority() {
-	// Without root, the whole host may make only one such change in this time.
+	// For users other than root, Linux allows only one such change per interval on the whole host.
 	const interval = 100 * time.Millisecond
 	for range 10 {
 		err := os.WriteFile("/proc/self/autogroup", []byte(strconv.Itoa(backgroundNice)), 0)

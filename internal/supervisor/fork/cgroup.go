@@ -23,8 +23,8 @@ func runScriptInCgroup(s *script, cgroup string) (pid int, err error) {
 		return 0, err
 	}
 	defer unix.Close(folder)
-	// Some kernels kill the child at once if cgroup.kill was ever written in its cgroup or in that of its parent. The
-	// first call keeps this error unless the child gets to make it.
+	// Some kernels kill the child at once if cgroup.kill was ever written in the cgroup of the child or of its parent.
+	// The result of the first system call is therefore preset to ESRCH. A child that survives overwrites the result.
 	s.calls[0].result = ^uintptr(unix.ESRCH - 1)
 	args := &cloneArgs{
 		flags:      unix.CLONE_VM | unix.CLONE_INTO_CGROUP,

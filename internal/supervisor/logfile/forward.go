@@ -18,7 +18,7 @@ const (
 	maxMessage = 8000
 	// closeTimeout is how long Close may spend sending the remaining lines.
 	closeTimeout = time.Second
-	// maxIdle is the time without a line after which a server gives way to a new one.
+	// maxIdle is how long a log server may go without a line before it can be dropped to make room for a new server.
 	maxIdle = 10 * time.Minute
 )
 

@@ -22,15 +22,17 @@ type Activation struct {
 	HasSpare bool
 	// WhileStopped stops the app unless it has done so before, and calls change.
 	WhileStopped func(change func() error) error
-	// Additions is that of the previous activation. Run replaces it.
+	// Additions initially holds the additions of the previous activation. Run replaces them with its own.
 	Additions
 }
 
-// Additions lists what an activation has put into the shared folder, and what the failure of its version takes out again.
+// Additions lists the paths that an activation has added to the shared folder. They are taken out again if the activated
+// version fails.
 type Additions struct {
 	// Seeds lists the shared paths that were filled from the version's archive.
 	Seeds []string
-	// scripts lists the moves of live data with scripts, which may not work behind a link.
+	// scripts lists the moves of live data that contains scripts. A script may fail when it is run through a symbolic
+	// link.
 	scripts []dataMove
 }
 

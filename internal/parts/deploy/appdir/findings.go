@@ -19,7 +19,8 @@ type tally struct {
 	// unsharable has the folders that also hold code or a shared item. Sharing such a folder would hide files of later
 	// versions.
 	unsharable folderSet
-	// withCode has the folders with a prepared file that is not like an upload.
+	// withCode holds the folders in which the prepared version has a file other than a picture, a recording or a
+	// document.
 	withCode folderSet
 	// crowded has the folders with more written files than a message can name.
 	crowded map[string]bool
@@ -70,8 +71,9 @@ func (t *tally) add(f file) {
 	}
 }
 
-// widen returns the item that stands for a written file. More uploads will follow the first, so it stands for its folder
-// even if that came with sample pictures.
+// widen returns the path to report for a file that the app has written. For a file that looks like an upload, widen
+// returns the folder, because more uploads will follow. This applies even if the folder was deployed with sample
+// pictures.
 func (t *tally) widen(name string) string {
 	item, folder := t.unsharable.widestOutside(name), path.Dir(name)
 	if item == name && t.site.place == survey.InVersion && isLikeUpload(name) && !t.withCode[folder] {

@@ -84,8 +84,9 @@ func (d Dir) readSettings(name string) string {
 	return string(text)
 }
 
-// adviseOnScripts returns a clause, with its separator, if a move to sharedFolder changes what a PHP script takes for its
-// own folder. Many scripts still work, so only the deploy can tell.
+// adviseOnScripts returns advice to append to a message, including the separator, if a move to sharedFolder changes the
+// __DIR__ that a PHP script uses. Many scripts still work after the move, so only the deploy shows whether a script
+// breaks.
 func (d Dir) adviseOnScripts(ctx context.Context, m dataMove) string {
 	ownFolder := regexp.MustCompile(`__DIR__|dirname\(\s*__FILE__\s*\)`)
 	item := strings.TrimPrefix(m.To, sharedFolder+"/")
@@ -94,7 +95,7 @@ func (d Dir) adviseOnScripts(ctx context.Context, m dataMove) string {
 		if found := ownFolder.FindString(d.readSettings(path.Join(folder, name))); found != "" {
 			cure := fmt.Sprintf("'%s/%s/'.getenv('SUPERVISOR_RELEASE')", d.Path, VersionsFolder)
 			if name != item { // Behind the link of a folder, ".." leads to sharedFolder, however the path begins.
-				found += " and its steps up to the app's folder"
+				found += " and the parent-folder steps (such as /..) that lead to the app's folder"
 			} else if parent := path.Dir(name); parent != "." {
 				cure += ".'/" + parent + "'"
 			}
@@ -105,8 +106,9 @@ func (d Dir) adviseOnScripts(ctx context.Context, m dataMove) string {
 	return ""
 }
 
-// findNamedVersions returns the folders of the versions through which the settings in some shared items reach these
-// items, each with the name of one such file. It also reads the items that have yet to move to sharedFolder.
+// findNamedVersions searches the settings files in the given shared items for paths that lead to those items through a
+// version's folder. It returns each such folder with the name of one file that refers to it. It also searches the items
+// that have not moved to sharedFolder yet.
 func (d Dir) findNamedVersions(ctx context.Context, items []string) map[string]string {
 	named := map[string]string{}
 	storedPath, err := regexp.Compile(fmt.Sprintf(`(?:%s|%s)/(%s/\d+)/+([^\s"'<,;?]+)`,
