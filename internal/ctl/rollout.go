@@ -171,11 +171,11 @@ func (c *control) printRolloutState(r ops.Rollout) {
 	if state == "" || state == "done" {
 		return
 	}
-	text := "roll-out " + strconv.Itoa(r.Number) + " of " + r.Name + ": " + state + ": " + cmp.Or(r.Summary, r.Text)
+	heading := "roll-out " + strconv.Itoa(r.Number) + " of " + r.Name + ": " + state + ": "
 	if page, isTerminal := c.terminalPage(); isTerminal {
-		page.Paragraphs(text)
+		page.Paragraphs(heading + cmp.Or(r.Summary, r.Text))
 	} else {
-		c.printLines(text)
+		c.printLines(heading + r.Text)
 	}
 }
 

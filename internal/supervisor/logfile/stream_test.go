@@ -3,6 +3,7 @@ package logfile
 import (
 	"bufio"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 	"sync"
@@ -51,5 +52,32 @@ func TestWritesEndAtLineEnds(t *testing.T) {
 		if got := string(leadingLines([]byte(text))); got != want {
 			t.Errorf("the first write of %d bytes has %d, want %d", len(text), len(got), len(want))
 		}
+	}
+}
+
+func TestReopenDuringBlockedWriteLosesNothing(t *testing.T) {
+	const size = 4 << 20
+	reader, pipe, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reader.Close()
+	w, err := New(fmt.Sprintf("/dev/fd/%d", pipe.Fd()), 0, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		defer w.Close()
+		w.Write(make([]byte, size))
+	}()
+	if _, err := reader.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	if err := w.Reopen(); err != nil {
+		t.Fatal(err)
+	}
+	pipe.Close()
+	if rest, err := io.Copy(io.Discard, reader); rest != size-1 {
+		t.Errorf("%d of %d bytes have arrived: %v", rest+1, size, err)
 	}
 }

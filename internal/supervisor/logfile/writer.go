@@ -104,7 +104,7 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 	if s := w.stream; s != nil {
 		// Unlock first, so that a full pipe does not block Reopen and Close.
 		w.mu.Unlock()
-		return s.write(p)
+		return w.writeStream(s, p)
 	}
 	defer w.mu.Unlock()
 	defer w.disk.acquire().release()
@@ -117,6 +117,22 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 		err = w.rotate()
 	}
 	return n, err
+}
+
+// writeStream writes a chunk to s. If Reopen interrupts the write, the rest goes to the new file.
+func (w *Writer) writeStream(s *stream, chunk []byte) (int, error) {
+	n, err := s.write(chunk)
+	if !errors.Is(err, os.ErrClosed) {
+		return n, err
+	}
+	w.mu.Lock()
+	wasReopened := w.stream != s
+	w.mu.Unlock()
+	if !wasReopened {
+		return n, err
+	}
+	rest, err := w.Write(chunk[n:])
+	return n + rest, err
 }
 
 // Recreate creates a new file if the current file was removed. A file that was only moved stays in use until

@@ -95,7 +95,9 @@ func (a *Activation) leaveUnshared() error {
 // returnScripts undoes some moves of a failed deploy, which may have broken the earlier version too.
 func (a *Activation) returnScripts(ctx context.Context, moves []dataMove) error {
 	for _, m := range moves {
-		if !a.UndoesFailure || !a.Dir.linksTo(m.From, m.To) || !a.Dir.hasOwn(m.To) {
+		// If the failed deploy never got to its activation, the moves are those of an earlier deploy, and must stay.
+		isOfFailedDeploy := a.UndoesFailure && strings.HasPrefix(m.From, a.next()+"/")
+		if !isOfFailedDeploy || !a.Dir.linksTo(m.From, m.To) || !a.Dir.hasOwn(m.To) {
 			continue
 		}
 		if err := a.WhileStopped(func() error { return a.Dir.takeBack(m.To, m.From) }); err != nil {

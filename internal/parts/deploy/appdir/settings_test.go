@@ -40,6 +40,24 @@ func TestFailedDeployReturnsScripts(t *testing.T) {
 	}
 }
 
+// The next deploy fails before its activation, so the rollback still gets the additions of the successful deploy.
+func TestLaterFailureLeavesScriptsShared(t *testing.T) {
+	dir := newTestData(t, fileTree{"releases/1/conf/a.php": "<?php"}).dir
+	dir.Shared = []string{"conf/"}
+	deploy := Activation{Switch: Switch{Dir: dir, From: Usage{Folder: FolderOf(1)}, To: 2}, WhileStopped: runDirectly}
+	deployErr := deploy.Run(t.Context())
+	rollback := Activation{
+		Switch:        Switch{Dir: dir, From: Usage{Folder: FolderOf(2), Shared: dir.Shared}, To: 2},
+		UndoesFailure: true, WhileStopped: runDirectly, Additions: deploy.Additions,
+	}
+	if err := errors.Join(deployErr, rollback.Run(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	if !dir.hasOwn("shared/conf/a.php") {
+		t.Error("the script has left the shared folder")
+	}
+}
+
 func TestVersionThatSettingsNameIsNeeded(t *testing.T) {
 	for _, tt := range []struct {
 		file, stored string

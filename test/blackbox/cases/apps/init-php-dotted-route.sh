@@ -71,7 +71,8 @@ for file in "${private[@]}" "${closed[@]}" odd/a.txt rules/{past,members}/a.txt;
 put tools/import
 for file in "${public[@]}"; do put "$file" static; done
 printf 'SQLite format 3\0' >shop/book.store
-put install.php '<?php foreach (["book.store", "assets/a.sqlite-wal"] as $name) file_put_contents($name, "private");'
+put install.php '<?php foreach (["book.store", "assets/a.sqlite-wal"] as $name) file_put_contents($name, "private");
+file_put_contents("assets/orders.dat", "SQLite format 3\0private");'
 must 0 "$SUPERVISORCTL" init shop --domain "http://$shop"
 gates
 form
@@ -91,7 +92,7 @@ expect "a folder with a broken rule" ' 500' ask 1 /odd/a.txt
 expect "a folder that is gone" ' 410' ask 1 /rules/past/a.txt
 expect "a folder with a login" ' 401' ask 1 /rules/members/a.txt
 closed=("${closed[@]// /%20}")
-hidden "${private[@]/#//}" /book.store /assets/a.sqlite-wal /.htaccess /Procfile /supvisors.conf /supvisors-php/{serve.sh,httpd.conf}
+hidden "${private[@]/#//}" /book.store /assets/orders.dat /assets/a.sqlite-wal /.htaccess /Procfile /supvisors.conf /supvisors-php/{serve.sh,httpd.conf}
 denied "${closed[@]/#//}" //app/a.css /assets/../app/a.css /%61pp/a.css /app/a.php/b
 await "the log does not name a refused file" logged 'not served.*/dump.sql'
 right "all routes reach the app, and private files stay private"
