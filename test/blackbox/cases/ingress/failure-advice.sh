@@ -22,10 +22,13 @@ must '0|1' sv 1 doctor
 
 must 1 ship 1 conflict
 [[ $said == *max_per_node=1*--force* ]] || wrong "the deploy has no advice for an address in use: $said"
-for command in 'releases shop' history; do
-	# shellcheck disable=SC2086 # The command has several words.
-	must '0|1' sv 2 $command
-	grep -q 'web_1 is .*Address already in use' <<<"$said" || wrong "$command has no line with the cause: $said"
-	! grep -qE 'Traceback|to see more|max_per_node' <<<"$said" || wrong "$command has more than the cause: $said"
-done
+# has_only_cause COMMAND: $said, the output of the command, has a line with the cause, but neither output nor advice.
+has_only_cause() {
+	grep -q 'web_1 is .*Address already in use' <<<"$said" || wrong "$1 has no line with the cause: $said"
+	! grep -qE 'Traceback|to see more|max_per_node' <<<"$said" || wrong "$1 has more than the cause: $said"
+}
+must '0|1' sv 2 history
+has_only_cause history
+said=$(on_terminal "$SUPERVISORCTL" -s "unix://$d/2/s.sock" releases shop | tr -s ' \n' ' ') # The terminal wraps the line.
+has_only_cause releases
 right "a failure has a cause, output, and only the advice for which there is evidence"
