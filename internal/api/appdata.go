@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"io"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 )
@@ -22,8 +23,11 @@ type AppData interface {
 	// written there, and warnings for other written files. It ignores a sticky app, which the Master keeps in place.
 	CheckDeparture(ctx context.Context, app, node string, isForced bool) (warnings []string, err error)
 	// SaveData writes a snapshot to w as a .tar.gz. node may be "" unless the app runs on several nodes.
-	SaveData(ctx context.Context, app, node string, w io.Writer) (ops.DataResult, error)
-	// SaveState is like SaveData for the kept state with a name.
+	// The archive counts as an export once it is written, or with willConfirm only after ConfirmSave.
+	SaveData(ctx context.Context, app, node string, willConfirm bool, w io.Writer) (ops.DataResult, error)
+	// ConfirmSave records that a client has stored the archive whose header has this node and time.
+	ConfirmSave(ctx context.Context, app, node string, taken time.Time) error
+	// SaveState is like SaveData for the kept state with a name, which does not count as an export.
 	SaveState(ctx context.Context, app, name string, w io.Writer) (ops.DataResult, error)
 	// RestoreData replaces the data, and waits until the app runs. archive is nil unless the source is ops.FromArchive.
 	RestoreData(ctx context.Context, request ops.DataRestore, archive io.Reader,

@@ -44,6 +44,10 @@ func DataHandler(deps Deps, hooks DataHooks) http.Handler {
 		case r.Method == http.MethodPost && slices.Contains([]string{"save", "move", "restore"}, s.verb),
 			r.Method == http.MethodPut && s.verb == "restore":
 			s.serve()
+		case r.Method == http.MethodPost && s.verb == "saved":
+			if err := s.confirmSave(); err != nil {
+				s.fail(RedactedFault(asFault(err)))
+			}
 		default:
 			w.Header().Set("Allow", "POST, PUT")
 			http.Error(w, "POST to save, move or restore, or PUT an archive to restore", http.StatusMethodNotAllowed)
@@ -142,7 +146,11 @@ func (s *dataStream) execute() (ops.DataResult, error) {
 		if s.state != "" {
 			return data.SaveState(ctx, s.app, s.state, s)
 		}
-		return data.SaveData(ctx, s.app, s.node, s)
+		willConfirm := s.r.Header.Get(ops.DataConfirmHeader) == "true"
+		if willConfirm {
+			s.w.Header().Set(ops.DataConfirmHeader, "true")
+		}
+		return data.SaveData(ctx, s.app, s.node, willConfirm, s)
 	}
 	var archive io.Reader
 	if s.source == ops.FromArchive {
@@ -158,6 +166,21 @@ func (s *dataStream) execute() (ops.DataResult, error) {
 	}
 	request := ops.DataRestore{App: s.app, Source: s.source, Node: s.node, State: s.state, IsForced: s.isForced}
 	return data.RestoreData(ctx, request, archive, progress)
+}
+
+// confirmSave serves the request that ops.DataConfirmHeader announces.
+func (s *dataStream) confirmSave() error {
+	ctx := s.r.Context()
+	query, queryErr := readQueryOptions(s.w, s.r, []string{"node", "time"}, nil)
+	node, err := s.operations.admitDataRequest(ctx, rpc.Act, s.app, query.Get("node"))
+	if err := cmp.Or(err, queryErr); err != nil {
+		return err
+	}
+	taken, err := time.Parse(time.RFC3339, query.Get("time"))
+	if err != nil || node == "" {
+		return rpc.NewFault(rpc.IncorrectParameters, "node and time must be those in the archive's header")
+	}
+	return s.operations.appData.ConfirmSave(ctx, s.app, node, taken)
 }
 
 // startProgress sends the latest progress at intervals. Nothing else may write the response until stop has returned.

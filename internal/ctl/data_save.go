@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/client"
@@ -22,7 +23,30 @@ func saveData(ctx context.Context, c *control, in *invocation) error {
 	if in.text("from") != "" {
 		route += "&from=" + url.QueryEscape(in.text("from"))
 	}
-	download := func(to io.Writer) (int64, error) { return c.downloadData(ctx, app, route, to) }
+	var archive receivedArchive
+	download := func(to io.Writer) (_ int64, err error) {
+		archive, err = c.receiveSnapshot(ctx, route, to)
+		return archive.size, err
+	}
+	if err := c.storeArchive(ctx, path, download); err != nil {
+		return err
+	}
+	c.printSaveWarnings(ctx, app, archive.trailer)
+	if archive.needsConfirmation {
+		c.confirmSave(ctx, app, archive.header)
+	}
+	return nil
+}
+
+// A receivedArchive describes the response to a save.
+type receivedArchive struct {
+	size              int64
+	header            datafile.Header
+	trailer           http.Header
+	needsConfirmation bool
+}
+
+func (c *control) storeArchive(ctx context.Context, path string, download func(io.Writer) (int64, error)) error {
 	if path == "-" || path == "/dev/stdout" {
 		if console.ScreenOf(c.out) != nil {
 			return errors.New("the standard output is a terminal: redirect it, or name a file")
@@ -40,12 +64,18 @@ func saveData(ctx context.Context, c *control, in *invocation) error {
 	return err
 }
 
-// downloadData downloads and verifies a snapshot, and prints the daemon's warnings.
-func (c *control) downloadData(ctx context.Context, app, route string, to io.Writer) (int64, error) {
-	size, trailer, err := c.receiveSnapshot(ctx, route, to)
+// confirmSave makes a stored archive count as an export. A failure is only a warning, because the archive is good.
+func (c *control) confirmSave(ctx context.Context, app string, h datafile.Header) {
+	route := dataRoute(app, "saved", h.Node) + "&time=" + url.QueryEscape(h.Time.Format(time.RFC3339Nano))
+	body, err := c.endpoint().Fetch(ctx, http.MethodPost, route, nil)
 	if err != nil {
-		return 0, err
+		c.printDataWarnings([]string{"the archive is complete, but data may not show this export: " + errorReason(err)})
+		return
 	}
+	body.Close()
+}
+
+func (c *control) printSaveWarnings(ctx context.Context, app string, trailer http.Header) {
 	var result ops.DataResult
 	encoded, _ := url.QueryUnescape(trailer.Get(ops.DataResultTrailer)) // An invalid trailer counts as none.
 	if err := json.Unmarshal([]byte(encoded), &result); err != nil {
@@ -58,21 +88,22 @@ func (c *control) downloadData(ctx context.Context, app, route string, to io.Wri
 		}
 	}
 	c.printDataWarnings(result.Warnings)
-	return size, nil
 }
 
-func (c *control) receiveSnapshot(ctx context.Context, route string, to io.Writer) (int64, http.Header, error) {
+// receiveSnapshot downloads and verifies an archive.
+func (c *control) receiveSnapshot(ctx context.Context, route string, to io.Writer) (receivedArchive, error) {
 	status := newDataStatus(c.errOut)
 	defer status.hide()
 	status.latest.Store(&ops.DataProgress{Step: "taking a snapshot"})
-	response, err := c.endpoint().Open(ctx, http.MethodPost, route, nil)
+	willConfirm := http.Header{ops.DataConfirmHeader: {"true"}}
+	response, err := c.endpoint().OpenWithHeader(ctx, http.MethodPost, route, willConfirm, nil)
 	if err != nil {
-		return 0, nil, routeError(err)
+		return receivedArchive{}, routeError(err)
 	}
 	defer response.Body.Close()
 	received := &countingReader{from: response.Body}
 	written := &countingReader{from: io.TeeReader(received, io.MultiWriter(to, status))}
-	_, err = datafile.Verify(written)
+	header, err := datafile.Verify(written)
 	switch {
 	case ctx.Err() != nil:
 		err = ctx.Err()
@@ -83,7 +114,10 @@ func (c *control) receiveSnapshot(ctx context.Context, route string, to io.Write
 	case err != nil:
 		err = errors.New("the download is not an intact archive: check the URL and any proxy, and try again")
 	}
-	return written.size, response.Trailer, err
+	return receivedArchive{
+		size: written.size, header: header, trailer: response.Trailer,
+		needsConfirmation: response.Header.Get(ops.DataConfirmHeader) == "true",
+	}, err
 }
 
 // Write counts the bytes of a download.

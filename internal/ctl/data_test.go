@@ -37,16 +37,16 @@ func TestDataCommands(t *testing.T) {
 			fmt.Fprintf(w, `{"result": {"app": "shop", "node": "n2", "notes": [%q]}}`, r.Method+" "+r.FormValue("source"))
 		}
 	})
-	const age = "copy on n2, 10 min old\n"
+	const age = "copy on n2, 10 min old"
 	for line, want := range map[string]result{
-		"data":                           {out: "shop: data on n1 (lost), size unknown; " + age, errOut: "x.db is missing"},
+		"data":                           {out: "shop: data on n1 (lost), size unknown; " + age + "; last export unknown\n", errOut: "x.db is missing"},
 		"data shop -o json":              {out: `"age": 600`},
 		"data move shop n2":              {out: "shop: the data is on n2\n"},
 		"data move shop n2 -o json":      {out: `"node": "n2"`},
 		"data move shop full":            {errOut: "data move: the disk is full\n", exit: 1},
 		"data move shop cut":             {errOut: "the result is unknown", exit: 4},
-		"data restore shop":              {errOut: age, exit: 2},
-		"data restore shop -y":           {out: "shop: restored on n2\nPOST newest", errOut: age + "warning: n1 is lost"},
+		"data restore shop":              {errOut: age + "\n", exit: 2},
+		"data restore shop -y":           {out: "shop: restored on n2\nPOST newest", errOut: age + "\nwarning: n1 is lost"},
 		"data restore shop -y --empty":   {out: "POST empty"},
 		"data restore shop -y help.txt":  {out: "PUT"},
 		"data restore shop -y --older":   {errOut: "only one copy", exit: 1},

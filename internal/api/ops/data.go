@@ -9,6 +9,17 @@ const DataPath = "/ops/data/"
 // result is long, or if a proxy drops it.
 const DataResultTrailer = "Supvisors-Result"
 
+// DataConfirmHeader is "true" in a save whose client will POST to "/saved" once it has stored the archive, because the
+// daemon cannot see a failure of the last writes. The response repeats the header if the daemon expects that request.
+const DataConfirmHeader = "Supvisors-Confirm"
+
+// The values of Data.ExportState.
+const (
+	ExportDone    = "exported"
+	ExportNever   = "never"
+	ExportUnknown = "unknown"
+)
+
 // The values of Data.State.
 const (
 	// DataFree means that the app is not sticky: each node on which it runs has data of its own.
@@ -34,6 +45,10 @@ type Data struct {
 	CopyEvery int64 `json:"copy_every" xmlrpc:"copy_every"`
 	// Copies has the copies that a restore can use: first the newest, then the older one.
 	Copies []DataCopy `json:"copies" xmlrpc:"copies"`
+	// ExportState says whether a save of the live data has completed. Daemons up to 0.3 omit it.
+	ExportState string `json:"export_state" xmlrpc:"export_state"`
+	// ExportAge is the number of seconds since the snapshot of that save. It is -1 unless the state is ExportDone.
+	ExportAge int64 `json:"export_age" xmlrpc:"export_age"`
 	// States has the kept states on all nodes, newest first. It is set only if the request names the app.
 	States []DataState `json:"states,omitempty" xmlrpc:"states,omitempty"`
 	// Warnings has whole sentences, for example about a database that is missing from the data.
@@ -56,11 +71,19 @@ func (d Data) Summary() string {
 	}
 	switch {
 	case len(d.Copies) > 0:
-		return line + "; " + d.Copies[0].String()
+		line += "; " + d.Copies[0].String()
 	case d.CopyEvery > 0:
-		return line + "; no copy available"
+		line += "; no copy available"
+	default:
+		line += "; no copy"
 	}
-	return line + "; no copy"
+	switch d.ExportState {
+	case ExportDone:
+		return line + "; last exported " + FormatDataAge(d.ExportAge) + " ago"
+	case ExportNever:
+		return line + "; never exported"
+	}
+	return line + "; last export unknown"
 }
 
 // A DataCopy is a snapshot that another node keeps.

@@ -102,13 +102,9 @@ func (e Endpoint) Send(ctx context.Context, method, path string, body io.Reader)
 
 // Put is like Fetch for the upload of a file, with further headers.
 func (e Endpoint) Put(ctx context.Context, path string, header http.Header, body io.Reader) (io.ReadCloser, error) {
-	response, err := e.sendVerified(ctx, http.MethodPut, path, header, body)
+	response, err := e.OpenWithHeader(ctx, http.MethodPut, path, header, body)
 	if err != nil {
 		return nil, err
-	}
-	if response.StatusCode != http.StatusOK {
-		defer response.Body.Close()
-		return nil, readError(response)
 	}
 	return response.Body, nil
 }
@@ -201,7 +197,14 @@ func (e Endpoint) Fetch(ctx context.Context, method, path string, body io.Reader
 // Open is like Send, but converts any status other than 200 into an error: an *rpc.Fault or a plain error if the
 // JSON body has a code or a message, and otherwise an *rpc.StatusError.
 func (e Endpoint) Open(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
-	response, err := e.Send(ctx, method, path, body)
+	return e.OpenWithHeader(ctx, method, path, nil, body)
+}
+
+// OpenWithHeader is like Open, with further headers.
+func (e Endpoint) OpenWithHeader(
+	ctx context.Context, method, path string, header http.Header, body io.Reader,
+) (*http.Response, error) {
+	response, err := e.sendVerified(ctx, method, path, header, body)
 	if err != nil || response.StatusCode == http.StatusOK {
 		return response, err
 	}

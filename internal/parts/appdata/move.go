@@ -170,7 +170,7 @@ func (m move) send(ctx context.Context, app config.App, next sticky.Claim) error
 	if err := m.dir.MakeHome(); err != nil && !snapshot.IsNoSpace(err) { // The sender can work in memory.
 		return err
 	}
-	q := request{Op: opReceiveMove, App: m.app, Node: m.NodeName, Claim: next, Links: links}
+	q := request{Op: opReceiveMove, App: m.app, Node: m.NodeName, Claim: next, Links: links, Export: m.lastExport()}
 	t := m.peers.beginTransfer(ctx, next.Node, q)
 	defer t.close()
 	size, _ := m.measure(ctx, app) // The sender reports files that cannot be read.
@@ -227,6 +227,7 @@ func (k *keeper) awaitSetAside(ctx context.Context) {
 
 // serveReceiveMove stages the data that the source of a move sends.
 func serveReceiveMove(ctx context.Context, k *keeper, c call) (response, error) {
+	export := c.Export.toRecord()
 	ctx, cancel := k.peers.whileRunning(ctx, c.Node)
 	defer cancel(nil)
 	app, end, err := k.beginChange(ctx)
@@ -249,7 +250,10 @@ func serveReceiveMove(ctx context.Context, k *keeper, c call) (response, error) 
 		}
 		return snapshot.Finish(ctx, dir, accountsOf(app))
 	}
-	return response{}, k.stage(ctx, app, c.Claim, receive, func(*datadir.Record) error { return context.Cause(ctx) })
+	return response{}, k.stage(ctx, app, c.Claim, receive, func(r *datadir.Record) error {
+		r.Export = export
+		return context.Cause(ctx)
+	})
 }
 
 // serveConfirm waits until the app runs on the data of a claim. If it does not start, it moves back to the call's node.

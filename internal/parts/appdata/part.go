@@ -74,6 +74,7 @@ type Part struct {
 	// work counts the goroutines and the requests that may change the disk.
 	work     sync.WaitGroup
 	upgrades upgradeGate
+	firstApp sync.Once
 
 	// mu guards keepers, and additions to work.
 	mu      sync.Mutex
@@ -152,6 +153,9 @@ func (p *Part) Run(ctx context.Context) {
 }
 
 func (p *Part) followApps(apps []config.App) {
+	if len(apps) > 0 {
+		p.firstApp.Do(func() { go p.beginRecordingExports() })
+	}
 	for _, app := range apps {
 		if app.Sticky == config.StickyAlways || app.MayBecomeSticky() {
 			p.wakeKeeper(app.Name)

@@ -22,6 +22,7 @@ const (
 	opStatus      operation = "status"
 	opMeasure     operation = "measure"
 	opSave        operation = "save"
+	opConfirmSave operation = "confirm-save"
 	opExportCopy  operation = "export-copy"
 	opRestore     operation = "restore"
 	opClaim       operation = "claim"
@@ -57,6 +58,11 @@ type request struct {
 	State    string       `json:"state,omitempty"`
 	IsForced bool         `json:"forced,omitempty"`
 	Ended    endedRollout `json:"ended,omitzero"`
+	// Export comes from the previous data node in a move or a restore.
+	Export lastExport `json:"export,omitzero"`
+	// WillConfirm is true if a save counts only after opConfirmSave, in which Taken is the time of the snapshot.
+	WillConfirm bool      `json:"will_confirm,omitempty"`
+	Taken       time.Time `json:"taken,omitzero"`
 }
 
 // A response is the last message of a call.
@@ -94,6 +100,7 @@ var handlers = map[operation]struct {
 	opStatus:       {access: rpc.Read, serve: serveStatus},
 	opMeasure:      {access: rpc.Act, serve: serveMeasure},
 	opSave:         {access: rpc.Act, serve: serveSave},
+	opConfirmSave:  {access: rpc.Act, serve: serveConfirmSave},
 	opExportCopy:   {access: rpc.Admin, serve: serveExportCopy},
 	opRestore:      {access: rpc.Admin, serve: serveRestore},
 	opClaim:        {access: rpc.Admin, serve: serveClaim},

@@ -46,6 +46,7 @@ func (p *Part) RestoreData(
 		}
 	}
 	c := call{request: request{Op: opRestore, App: q.App, Source: q.Source, IsForced: q.IsForced}, progress: progress}
+	c.Export = nodes[p.local.Scheduler.View().DataPlacement(q.App).Node].Export
 	if archive != nil {
 		borrowed := &borrowedReader{reader: archive}
 		defer borrowed.giveBack()
@@ -129,6 +130,8 @@ type restore struct {
 	*keeper
 	call           call
 	previous, next sticky.Claim
+	// previousExport is the last export according to the node of the previous claim.
+	previousExport datadir.Export
 	// header is zero if the app starts without data.
 	header datafile.Header
 	// borrowedCopy is the number of the local copy that becomes the data, or 0.
@@ -148,7 +151,7 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 		return response{}, err
 	}
 	defer end()
-	r := &restore{keeper: k, call: c, previous: k.bestClaim()}
+	r := &restore{keeper: k, call: c, previous: k.bestClaim(), previousExport: c.Export.toRecord()}
 	r.next = k.nextClaim(r.previous, k.NodeName)
 	r.next.BeganEmpty = c.Source == ops.FromNothing
 	isSpread, aside := len(listDataNodes(k.Scheduler.View(), k.app)) > 1, k.lastAside()
@@ -280,6 +283,11 @@ func (r *restore) decide(ctx context.Context, record *datadir.Record) error {
 	record.Restored = datadir.Origin{Node: r.header.Node, Time: r.header.Time}
 	if r.previous.Node == "" {
 		record.Temporary = r.next
+	} else if r.previous.Node != r.NodeName {
+		record.Export = r.previousExport
+	}
+	if r.call.Source == ops.FromArchive && r.header.App == r.app {
+		record.Export.Add(r.header.Time)
 	}
 	return nil
 }

@@ -26,14 +26,16 @@ func (p *Part) chooseSaveNode(ctx context.Context, app string) (string, error) {
 }
 
 // SaveData implements api.AppData.
-func (p *Part) SaveData(ctx context.Context, app, node string, w io.Writer) (_ ops.DataResult, err error) {
+func (p *Part) SaveData(
+	ctx context.Context, app, node string, willConfirm bool, w io.Writer,
+) (_ ops.DataResult, err error) {
 	if node == "" {
 		node, err = p.chooseSaveNode(ctx, app)
 	}
 	if err != nil {
 		return ops.DataResult{}, err
 	}
-	r, err := p.local.peers.call(ctx, node, call{request: request{Op: opSave, App: app}, out: w})
+	r, err := p.local.peers.call(ctx, node, call{request: request{Op: opSave, App: app, WillConfirm: willConfirm}, out: w})
 	if nodes := listDataNodes(p.local.Scheduler.View(), app); err == nil && !slices.Contains(nodes, node) {
 		r.Result.Warnings = append(r.Result.Warnings, fmt.Sprintf("%s does not run on %s, so the archive lacks what it "+
 			"has written on %s", app, node, strings.Join(nodes, ", ")))
@@ -64,7 +66,13 @@ func serveSave(ctx context.Context, k *keeper, c call) (r response, err error) {
 	if err := k.checkShrinkage(); err != nil {
 		r.Result.Warnings = append(r.Result.Warnings, err.Error())
 	}
-	return r, taken.WriteArchive(ctx, c.out, k.app, k.NodeName, func(int64) {})
+	if err := taken.WriteArchive(ctx, c.out, k.app, k.NodeName, func(int64) {}); err != nil || c.WillConfirm {
+		return r, err
+	}
+	if err := k.recordExport(taken.Time); err != nil { // The archive is good all the same.
+		r.Result.Warnings = append(r.Result.Warnings, err.Error())
+	}
+	return r, nil
 }
 
 // readLive waits until no other work uses the app's data. It then calls read, provided that the node has the live data

@@ -30,6 +30,7 @@ type status struct {
 	Size       int64          `json:"size"`
 	CopyEvery  time.Duration  `json:"copy_every,omitempty"`
 	Copies     []keptCopy     `json:"copies,omitempty"`
+	Export     lastExport     `json:"export,omitzero"`
 }
 
 // A keptCopy describes a copy without relying on the clock of its node.
@@ -42,7 +43,7 @@ type keptCopy struct {
 
 func serveStatus(_ context.Context, k *keeper, _ call) (response, error) {
 	app, _ := k.Supervisor.Loaded().App(k.app)
-	s := status{IsChanging: k.turns.isChanging(), Size: k.found().size, CopyEvery: app.CopyEvery}
+	s := status{IsChanging: k.turns.isChanging(), Size: k.found().size, CopyEvery: app.CopyEvery, Export: k.lastExport()}
 	r := k.dir.Record()
 	s.Known, s.Counter, s.Restored = r.Mark.Known, k.dir.Counter(r.Mark.Known), r.Restored
 	for _, c := range k.dir.Copies() {
@@ -54,6 +55,7 @@ func serveStatus(_ context.Context, k *keeper, _ call) (response, error) {
 
 // serveMeasure walks the data for its size, and looks for databases outside it.
 func serveMeasure(ctx context.Context, k *keeper, _ call) (r response, err error) {
+	r.Status.Export = k.lastExport()
 	app, isHere := k.Supervisor.Loaded().App(k.app)
 	if !isHere { // The data outlives undeploy.
 		folders := k.dir.Record().Folders
@@ -138,6 +140,7 @@ func (p *Part) describe(ctx context.Context, app string, timeout time.Duration) 
 		return d
 	}
 	nodes := p.local.peers.survey(ctx, app, timeout)
+	d.ExportState, d.ExportAge = nodes[at.Node].Export.describe()
 	for nick, s := range nodes {
 		d.CopyEvery = max(d.CopyEvery, int64(s.CopyEvery.Seconds()))
 		if nick == at.Node && at.State != sticky.Lost {
@@ -198,6 +201,7 @@ func (p *Part) measureApp(ctx context.Context, app string) (list []ops.Data) {
 	for _, d.Node = range listDataNodes(p.local.Scheduler.View(), app) {
 		r, err := p.local.peers.call(ctx, d.Node, call{request: request{Op: opMeasure, App: app}})
 		d.Size, d.Warnings = r.Result.Size, r.Result.Warnings
+		d.ExportState, d.ExportAge = r.Status.Export.describe()
 		if err != nil {
 			d.Size, d.Warnings = -1, append(d.Warnings, "the size is unknown: "+err.Error())
 		}

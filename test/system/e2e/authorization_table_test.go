@@ -118,6 +118,7 @@ var routeRules = map[string]routeRule{
 	"/events":          {request: "GET /events", forLimitedUsers: true},
 	"/ops/run":         {request: "GET /ops/run/other", role: rpc.Act, needsLogin: true},
 	"/ops/data":        {request: "POST /ops/data/other/save", role: rpc.Act, needsLogin: true},
+	"/ops/data saved":  {request: "POST /ops/data/other/saved", role: rpc.Act, needsLogin: true},
 	"/ops/data move":   {request: "POST /ops/data/other/move", role: rpc.Admin, needsLogin: true},
 	"/ops/data copy":   {request: "POST /ops/data/other/restore", role: rpc.Admin, needsLogin: true},
 	"/ops/data file":   {request: "PUT /ops/data/other/restore", role: rpc.Admin, needsLogin: true},

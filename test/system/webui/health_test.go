@@ -59,7 +59,9 @@ func TestAppWithData(t *testing.T) {
 	tb.until("the snapshot is listed", `T.find('.rollout', 'Version 2') && T.find('.rollout .facts', 'done') &&
 		T.find('[aria-label=Data] li', 'before prepare_once of version 2')`)
 	contains(t, "the snapshot", downloadArchive(w, tb, "[data-do=download-state]"), "first []")
+	tb.until("there is no export yet", `T.find('[aria-label=Data] li', 'never exported')`)
 	contains(t, "the live data", downloadArchive(w, tb, "[data-do=download]"), "second [tiger\nlöwe]")
+	tb.until("the download counts", `T.find('[aria-label=Data] li', 'last exported')`)
 	tb.usable("data")
 
 	nick := tb.text("[aria-label=Data] li a")

@@ -165,6 +165,7 @@ func (d *Dir) Check() error {
 		// The state folder was lost, or comes from a backup.
 		r.Mark, r.IsInstalling = sticky.Mark{Known: found, Live: found}, false
 		r.Inventory = r.guessInventory()
+		r.Export.IsUnknown = r.Export.Time.IsZero()
 		d.locked(func() { d.found = sticky.Claim{} }) // The data is not live before its inventory.
 		if err := d.update(func(stored *Record) { *stored = r }); err != nil {
 			return err

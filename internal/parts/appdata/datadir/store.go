@@ -19,6 +19,8 @@ const recordsFile = "data.json"
 // records is the content of recordsFile.
 type records struct {
 	Apps map[string]Record `json:"apps"`
+	// HasExports is false if the file comes from a release that records no exports.
+	HasExports bool `json:"exports,omitempty"`
 }
 
 // A Record is what a node stores about the data of an app.
@@ -35,6 +37,7 @@ type Record struct {
 	Temporary sticky.Claim `json:"temporary,omitzero"`
 	// Restored identifies the snapshot that the node has restored last.
 	Restored Origin `json:"restored,omitzero"`
+	Export   Export `json:"export,omitzero"`
 	// CopyNode has the last copy that this node has sent, which had all writes until CopyTime.
 	CopyNode string    `json:"copy_node,omitempty"`
 	CopyTime time.Time `json:"copy_time,omitzero"`
@@ -61,19 +64,24 @@ type Store struct {
 	// afterStep is called after each change on disk. Tests interrupt the work there.
 	afterStep func()
 
-	// saveMu guards saved.
+	// saveMu guards saved and lacksExports.
 	saveMu sync.Mutex
 	saved  map[string]Record
+	// lacksExports is true until records.HasExports is stored. It is false for an unreadable file, which must stay.
+	lacksExports bool
 
 	// mu guards dirs, and is never held during I/O.
 	mu   sync.Mutex
 	dirs map[string]*Dir
 }
 
-// Load reads the records of the node with a nick. The store is usable, but empty, after an error.
+// Load reads the records of the node with a nick. The store is usable, but has no marks, after an error.
 func Load(folder *state.Folder, node string) (*Store, error) {
 	var file records
 	err := folder.Load(recordsFile, &file)
+	if !file.HasExports {
+		file.markExportsUnknown(folder)
+	}
 	s := &Store{state: folder, node: node, afterStep: func() {}, saved: file.Apps, dirs: map[string]*Dir{}}
 	for app, r := range file.Apps {
 		d := s.Dir(app)
@@ -82,6 +90,7 @@ func Load(folder *state.Folder, node string) (*Store, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
+	s.lacksExports = err == nil && !file.HasExports
 	return s, err
 }
 
@@ -122,10 +131,15 @@ func (s *Store) save(app string, r Record) error {
 	next := map[string]Record{}
 	maps.Copy(next, s.saved)
 	next[app] = r
-	if err := s.state.Save(recordsFile, records{Apps: next}); err != nil {
+	return s.write(next)
+}
+
+// write replaces all records. s.saveMu must be held.
+func (s *Store) write(next map[string]Record) error {
+	if err := s.state.Save(recordsFile, records{Apps: next, HasExports: true}); err != nil {
 		return fmt.Errorf("store the mark of the data: %w", err)
 	}
-	s.saved = next
+	s.saved, s.lacksExports = next, false
 	s.afterStep()
 	return nil
 }

@@ -1,5 +1,5 @@
 // This module shows the live data of an app and its kept states, and downloads them.
-import { useRef } from '../vendor/standalone.module.js';
+import { useRef, useState } from '../vendor/standalone.module.js';
 import { html, Button, NodeLink, Panel, State, formatDuration } from '../ui.js';
 import { get, postForArchive } from '../router.js';
 import { healthOf, mayOperateApp } from '../facts.js';
@@ -20,29 +20,36 @@ function formatSize(/** @type {number} */ bytes) {
 
 /**
  * download saves a file only when the whole archive has arrived, so that no failure can pass for a backup.
- * @param {string} app @param {{ node?: string, from?: string }} source
+ * @param {string} app @param {{ node?: string, from?: string }} source @param {() => void} [onDone]
  */
-function download(app, source) {
+function download(app, source, onDone) {
   withNotice(`Download the data of ${app}`, async () => {
     const archive = await postForArchive(`ops/data/${encodeURIComponent(app)}/save`, source);
     const link = document.createElement('a');
     link.download = `${app}-${source.from || `${source.node}-${new Date().toISOString().slice(0, 10)}`}.tar.gz`;
     link.href = URL.createObjectURL(archive);
     link.click();
+    onDone?.();
     setTimeout(() => URL.revokeObjectURL(link.href), 60000);
     return `The browser has received ${link.download}.`;
   });
 }
 
-/** @param {{ data: Doc.Data }} props */
-function LiveData({ data: { app, node, state, size, copies: [copy] } }) {
+function describeExport(/** @type {Doc.Data} */ data) {
+  if (data.export_state === 'exported') return `last exported ${formatDuration(data.export_age)} ago`;
+  return data.export_state === 'never' ? 'never exported' : 'last export unknown';
+}
+
+/** @param {{ data: Doc.Data, onExport: () => void }} props */
+function LiveData({ data, onExport }) {
+  const { app, node, state, size, copies: [copy] } = data;
   const isAway = state === 'lost' || state === 'moving';
   const protection = copy ? `copy on ${copy.node}, ${formatDuration(copy.age)} old` : 'no copy';
   return html`<li><div class="grow"><b>Live data</b> on <${NodeLink} id=${node} />
       ${isAway && html` <${State} word=${state.toUpperCase()} as=${state} />`}<br />
-      <small>${formatSize(size)}; ${state === 'free' ? 'not sticky' : protection}</small></div>
+      <small>${formatSize(size)}; ${state === 'free' ? 'not sticky' : protection}; ${describeExport(data)}</small></div>
     <${Button} icon="download" name="download" label="Download" disabledBy=${isAway && `The data is ${state}`}
-      onClick=${() => download(app, { node })} /></li>`;
+      onClick=${() => download(app, { node }, onExport)} /></li>`;
 }
 
 /** @param {{ app: string, s: Doc.DataState }} props */
@@ -60,16 +67,18 @@ function DataList({ d: { name, rollout }, summary }) {
     throw e;
   }));
   const isSticky = !!summary;
+  const [exportedAt, setExportedAt] = useState(0);
+  const onExport = () => setExportedAt(Date.now());
   /** @type {{ value?: Doc.Data[], error?: string }} */
   const { value, error } = useLive(load, isSticky ? ['clock'] : [],
-    [rollout.serial, rollout.state, isSticky, isSticky && healthOf(name) === 'down'], listPause);
+    [rollout.serial, rollout.state, isSticky, isSticky && healthOf(name) === 'down', exportedAt], listPause);
   if (!value) return html`<${Panel} title="Data" error=${error}><p>${summary || (!error && 'Loading…')}</p><//>`;
   const live = value.filter((data) => data.state !== 'free' || data.size !== 0);
   const states = value[0]?.states || [];
   return html`<${Panel} title="Data" error=${error}>
     ${[...new Set(value.flatMap((data) => data.warnings))].map((text) => html`<p class="note warn">${sanitize(text)}</p>`)}
     ${live.length === 0 && html`<p class="muted">The app has no data in shared paths or state folders.</p>`}
-    <ul class="rows">${live.map((data) => html`<${LiveData} key=${data.node} data=${data} />`)}
+    <ul class="rows">${live.map((data) => html`<${LiveData} key=${data.node} data=${data} onExport=${onExport} />`)}
       ${states.map((s) => html`<${KeptState} key=${s.name} app=${name} s=${s} />`)}</ul>
     ${states.length > 0 && html`<p><small>
       To return to a kept state:<br /><code>supervisorctl data restore ${name} --from NAME</code></small></p>`}<//>`;

@@ -1,0 +1,76 @@
+package appdata
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+)
+
+// A lastExport describes a datadir.Export without relying on the clock of its node.
+type lastExport struct {
+	// State is a value of ops.Data.ExportState. It is "" if the node is silent, or its release records no exports.
+	State string        `json:"state"`
+	Age   time.Duration `json:"age,omitempty"`
+}
+
+func (k *keeper) lastExport() lastExport {
+	switch e := k.dir.Record().Export; {
+	case e.IsUnknown:
+		return lastExport{State: ops.ExportUnknown}
+	case e.Time.IsZero():
+		return lastExport{State: ops.ExportNever}
+	default:
+		return lastExport{State: ops.ExportDone, Age: max(time.Since(e.Time), 0)}
+	}
+}
+
+// toRecord converts a description that has just arrived.
+func (e lastExport) toRecord() datadir.Export {
+	if e.State == ops.ExportDone {
+		return datadir.Export{Time: time.Now().Add(-e.Age)}
+	}
+	return datadir.Export{IsUnknown: e.State != ops.ExportNever}
+}
+
+// describe returns the values of ops.Data.ExportState and ExportAge.
+func (e lastExport) describe() (state string, age int64) {
+	if e.State == ops.ExportDone {
+		return e.State, int64(e.Age.Seconds())
+	}
+	return cmp.Or(e.State, ops.ExportUnknown), -1
+}
+
+// ConfirmSave implements api.AppData.
+func (p *Part) ConfirmSave(ctx context.Context, app, node string, taken time.Time) error {
+	node = cmp.Or(p.local.Scheduler.View().DataPlacement(app).Node, node) // The data may have moved during the download.
+	s, err := p.local.peers.askStatus(ctx, node, app, fullSurvey)
+	if err != nil || s.Export.State == "" {
+		return err
+	}
+	_, err = p.local.peers.call(ctx, node, call{request: request{Op: opConfirmSave, App: app, Taken: taken}})
+	return err
+}
+
+func serveConfirmSave(_ context.Context, k *keeper, c call) (response, error) {
+	return response{}, k.recordExport(c.Taken)
+}
+
+func (k *keeper) recordExport(taken time.Time) error {
+	if err := k.dir.Update(func(r *datadir.Record) { r.Export.Add(taken) }); err != nil {
+		return fmt.Errorf("record the export: %w", err)
+	}
+	return nil
+}
+
+// beginRecordingExports runs when the node has its first app, so that a daemon without apps writes no file.
+func (p *Part) beginRecordingExports() {
+	if p.beginRequest() != nil {
+		return
+	}
+	defer p.work.Done()
+	_ = p.local.Marks.store.BeginRecordingExports() // After a failure, the next daemon says unknown instead of never.
+}
