@@ -6,7 +6,9 @@ const (
 	SurveyProtocol = 1
 	// TaskRunsProtocol treats the start of a manual task as one run, even if the replica gets a new process.
 	TaskRunsProtocol = 2
+	// WildcardProtocol adds wildcards to the option domain.
+	WildcardProtocol = 3
 
 	// CurrentProtocol is the protocol number of this release.
-	CurrentProtocol = TaskRunsProtocol
+	CurrentProtocol = WildcardProtocol
 )

@@ -42,7 +42,8 @@ func (p *programSpec) webOptions() []option {
 			value: "shop.example.com",
 			kind:  exampleValue,
 			text: "in an app, the names under which the nodes serve the program over HTTPS, as [http://]NAME[/PATH], " +
-				"separated by commas; port then defaults to auto, and ready_check to a connection to that port",
+				"separated by commas, where *.example.com matches one label; " +
+				"port then defaults to auto, and ready_check to a connection to that port",
 			field: funcField{write: p.setDomains, read: func() any { return p.ServedDomains() }},
 		}.openIf(namesOfAdmin()),
 		p.redirectFromOption(),
@@ -120,6 +121,21 @@ func findDomainLines(doc *ini.Document) (lines []domainLine) {
 		}
 	}
 	return lines
+}
+
+// FindWildcard returns the position of the first domain option that takes effect in the stored file of an app, and
+// has a wildcard. It expands no placeholders.
+func FindWildcard(text []byte) (pos ini.Position, ok bool) {
+	doc, err := ini.Parse(AppFile, string(text))
+	if err != nil || !doc.Has(domainMark) {
+		return pos, false
+	}
+	for _, line := range findDomainLines(doc) {
+		if strings.Contains(line.Text, "*.") {
+			return line.Pos, true
+		}
+	}
+	return pos, false
 }
 
 // readWebPrograms reads the entries of all programs, including those of other nodes, and checks them together.

@@ -69,7 +69,7 @@ func TestDomainErrors(t *testing.T) {
 	}
 	const other = "\n[program:api]\ncommand=api\nnodes=other\n"
 	for options, want := range map[string]string{
-		"domain=*.a.test":                                "supvisors.conf:5: [program:web] domain: ",
+		"domain=a.*.test":                                "supvisors.conf:5: [program:web] domain: ",
 		"domain=a.test\nschedule=@daily":                 "domain: a job",
 		"domain=a.test\nrequest_timeout=0":               "request_timeout: ",
 		"domain=n%(process_num)d.test":                   "process_num",
@@ -87,7 +87,7 @@ func TestDomainErrors(t *testing.T) {
 func TestInvalidDomainGivesOnlyItsCause(t *testing.T) {
 	for value, want := range map[string]string{
 		"b.test c.test":              "separate entries with commas",
-		"http://a.test,\n *.b.test":  "is a wildcard",
+		"http://a.test,\n b.*.test":  "is not a valid wildcard",
 		"https://me:hunter2@a.test":  withheldText,
 		"a.test\n password: hunter2": withheldText,
 	} {
@@ -149,6 +149,14 @@ func TestOperatorChangesDomains(t *testing.T) {
 		{"a.test", "a.test" + api + "a.test/api", true},
 		{"a.test, http://a.test/hook", "a.test, http://a.test/hook/v2", true},
 		{"b.test, a.%(ENV_ZONE)s" + zone + "test", "a.%(ENV_ZONE)s" + zone + "test", true},
+		{"*.a.test", "*.a.test/x, b.a.test", true},
+		{"http://*.a.test", "http://b.a.test", true},
+		{"*.a.test", "http://b.a.test", false},
+		{"http://*.a.test, b.a.test", "http://b.a.test", false},
+		{"*.a.test", "a.test", false},
+		{"*.a.test", "c.b.a.test", false},
+		{"*.a.test", "*.b.a.test", false},
+		{"a.test, b.a.test", "*.a.test", false},
 		{"", "a.test", false},
 		{"a.test", "a.test, www.a.test", false},
 		{"a.test", "a.test,\u00a0b.test", false},

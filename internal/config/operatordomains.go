@@ -10,7 +10,7 @@ import (
 // namesOfAdmin is the rule for domain. A name belongs to the whole app, so an entry may move to another program.
 func namesOfAdmin() operatorRule {
 	return operatorRule{
-		text:       "remove entries, change paths",
+		text:       "remove entries, change paths, add names that its wildcards match",
 		permission: "only remove entries and change paths, but not add a name or http://",
 		allows:     allowsDomains,
 	}
@@ -39,6 +39,9 @@ func allowsDomainEntry(c optionChange, item string) bool {
 		return true // The load refuses the entry, and says what is wrong with it.
 	}
 	granted := c.admin.literalDomains[e.Name]
+	if granted == nil { // A wildcard grants all of its names.
+		granted = c.admin.literalDomains[domain.WildcardOf(e.Name)]
+	}
 	return len(granted) > 0 && (!e.IsPlain || allowsPlainHTTP(granted, e.Path))
 }
 

@@ -18,7 +18,7 @@ func (p *programSpec) redirectFromOption() option {
 		value: "www.example.com",
 		kind:  exampleValue,
 		text: "with domain, more names of the app, separated by commas, that get a certificate and redirect to the " +
-			"first name of domain",
+			"first exact name of domain",
 		field:           funcField{read: func() any { return p.Domains[len(p.ServedDomains()):] }},
 		isReadElsewhere: true,
 	}.openIf(rule)
@@ -36,7 +36,7 @@ func (s section) readRedirects(p *programSpec) {
 		s.warnAt(pos, redirectFromKey, obstacle)
 	case p.HasDomain():
 		if v, isExpanded := s.lookupExpanded(redirectFromKey); isExpanded {
-			entries, err := domain.ParseRedirects(v.Text, p.Domains[0])
+			entries, err := domain.ParseRedirects(v.Text, p.Domains)
 			if err != nil {
 				s.failWith(pos, redirectFromKey, err)
 			}
@@ -47,13 +47,13 @@ func (s section) readRedirects(p *programSpec) {
 	}
 }
 
-// parseRedirectLine returns the entries that redirect to the first of the served entries. It returns none if the option
+// parseRedirectLine returns the entries that redirect to one of the served entries. It returns none if the option
 // has no effect, or needs a variable that this node lacks.
 func (a *appLoader) parseRedirectLine(line domainLine, served []domain.Entry) ([]domain.Entry, error) {
 	if !a.scope.HasSiteOptions || len(served) == 0 {
 		return nil, nil
 	}
-	return domain.ParseRedirects(a.expandNames(line.section, line.redirects.Text), served[0])
+	return domain.ParseRedirects(a.expandNames(line.section, line.redirects.Text), served)
 }
 
 // findRedirectClash returns a name that occurs in two entries, of which at least one is in added and at least one is a

@@ -74,6 +74,7 @@ func TestSiteOptionErrors(t *testing.T) {
 		"[program:web]\nstatic=.":                                    "<nil>",
 		webSection + "redirect_from=b.test":                          "redirect_from: it redirects to the first name",
 		served + "redirect_from=*.test":                              "is a wildcard",
+		webSection + "domain=*.a.test\nredirect_from=a.test":         "cannot lead to a wildcard",
 		served + "redirect_from=b.test/x":                            "redirect_from: b.test/x has a path",
 		served + "redirect_from=a.test":                              "a.test is in redirect_from",
 		served + "redirect_from=b.test" + other + "domain=b.test/x":  "b.test is in redirect_from",

@@ -33,3 +33,16 @@ func TestRequireStaticOption(t *testing.T) {
 		t.Error("only the binary that knows static may take over")
 	}
 }
+
+func TestRequireWildcardOption(t *testing.T) {
+	for name, isRefused := range map[string]bool{"a.test": false, "*.a.test": true} {
+		cfg := &config.Config{Apps: []config.App{{WebPrograms: []config.WebProgram{{}}}}}
+		cfg.Apps[0].WebPrograms[0].Domains = []domain.Entry{{Name: name}}
+		if err := requireWildcardOption("/old", "domain\n", cfg); (err != nil) != isRefused {
+			t.Errorf("%s with an old binary: %v", name, err)
+		}
+		if err := requireWildcardOption("/new", "domain\nwildcard\n", cfg); err != nil {
+			t.Errorf("%s with a new binary: %v", name, err)
+		}
+	}
+}

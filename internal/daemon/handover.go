@@ -229,6 +229,9 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 		if err := requireDomainOption(path, string(out), s.Supervisor.Loaded()); err != nil {
 			return err
 		}
+		if err := requireWildcardOption(path, string(out), s.Supervisor.Loaded()); err != nil {
+			return err
+		}
 		if err := requireStaticOption(path, string(out), s.Supervisor.Loaded()); err != nil {
 			return err
 		}
@@ -293,6 +296,7 @@ func CheckUpgrade(args []string, in io.Reader, out io.Writer) int {
 	fmt.Fprintln(out, proxyLoginOption)
 	fmt.Fprintln(out, domainOption)
 	fmt.Fprintln(out, staticOption)
+	fmt.Fprintln(out, wildcardOption)
 	return 0
 }
 

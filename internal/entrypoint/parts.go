@@ -292,6 +292,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Data:         data,
 
 		TryIngressPorts: ingressPart.TryPorts,
+		CheckWildcard:   ingressPart.Certificates().CheckWildcard,
 		Traffic:         ingressPart.Traffic(),
 	})
 	if err := w.opener.Open(rollouts); err != nil {

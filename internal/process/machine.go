@@ -510,7 +510,7 @@ func (m *Machine) waitingFor() string {
 	case m.m.Phase == AwaitPreStart:
 		return PreStart.String()
 	case m.AwaitsPage():
-		return m.spec.Domains[0].URL()
+		return m.spec.MainEntry().URL()
 	case m.m.Phase == NoPhase && m.m.PID != 0 && m.m.Status != "" && m.spec.Ready.Kind != NoCheck:
 		return m.spec.Ready.String() + " (" + m.m.Status + ")"
 	case m.m.Phase == NoPhase && m.m.PID != 0:

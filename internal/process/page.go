@@ -6,7 +6,7 @@ import (
 )
 
 // An open port does not show that a server works. So a replica with a domain stays STARTING after its ready_check has
-// passed, until the owner of the machine has requested the replica's page, which is the first entry of its domain.
+// passed, until the owner of the machine has requested the replica's page, which Web.FrontPage names.
 
 // maxPageVerdict is how long the owner may need beyond ready_timeout to compare the page with the previous version's.
 const maxPageVerdict = 2 * time.Minute

@@ -16,6 +16,18 @@ type Web struct {
 	RequestTimeout time.Duration `json:"request_timeout,omitempty"`
 }
 
+// FrontPage returns the entry that a node requests to find out whether a replica works. A program that has only
+// wildcards has none, because the node cannot know which of their names exist.
+func (w Web) FrontPage() (_ domain.Entry, exists bool) { return domain.FirstExact(w.Domains) }
+
+// MainEntry returns the front page, or else the first wildcard. The program must have a domain.
+func (w Web) MainEntry() domain.Entry {
+	if page, exists := w.FrontPage(); exists {
+		return page
+	}
+	return w.Domains[0]
+}
+
 // HasDomain reports whether the process is a replica that gets requests from the ingress, at Replica.Port.
 func (s *Spec) HasDomain() bool { return len(s.Domains) > 0 }
 

@@ -16,11 +16,12 @@ func (s *Spec) HeadersOf(check Check) []Header {
 	if !s.HasDomain() || check.Kind != CheckHTTP || portOfURL(check.Target) != strconv.Itoa(s.Replica.Port) {
 		return s.CheckHeaders
 	}
-	first := s.Domains[0]
-	return append([]Header{
-		{Name: "Host", Value: secret.String(first.Name)},
-		{Name: "X-Forwarded-Proto", Value: secret.String(first.Scheme())},
-	}, s.CheckHeaders...)
+	var headers []Header
+	if page, hasPage := s.FrontPage(); hasPage {
+		headers = append(headers, Header{Name: "Host", Value: secret.String(page.Name)})
+	}
+	headers = append(headers, Header{Name: "X-Forwarded-Proto", Value: secret.String(s.MainEntry().Scheme())})
+	return append(headers, s.CheckHeaders...)
 }
 
 // portOfURL returns the port of an http or https URL, or "" if the URL is invalid.

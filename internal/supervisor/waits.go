@@ -57,7 +57,7 @@ func describeWait(spec *process.Spec, info process.Info, failure error) Wait {
 		return Wait{Phrase: "to start, which waits for " + info.Waiting}
 	case info.PID == 0:
 		return Wait{Phrase: "to start"}
-	case spec.HasDomain() && info.Waiting == spec.Domains[0].URL():
+	case spec.HasDomain() && info.Waiting == spec.MainEntry().URL():
 		return Wait{Phrase: "to serve " + info.Waiting + " without an error"}
 	case spec.Ready.Kind == process.NoCheck:
 		return Wait{Phrase: fmt.Sprintf("to stay up for %d s (startsecs)", spec.StartSecs)}

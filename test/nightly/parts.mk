@@ -59,7 +59,7 @@ apps:
 	@failed=; for app in $(APPS); do for test in "app_init.py $$app" "app_lifecycle.py $$app" "app_requests.py $$app 1" "app_requests.py $$app 3"; do \
 		GO=$(GO) $(BUILT) python3 -B test/blackbox/conformance/$$test || failed="$$failed ($$test)"; \
 	done; done; SERVERS=all test/blackbox/run test/blackbox/cases/ingress/real-servers.sh || failed="$$failed (real-servers.sh)"; \
-	for test in recipe_backup recipe_databases recipe_ci; do GO=$(GO) $(BUILT) python3 -B test/blackbox/conformance/$$test.py || failed="$$failed ($$test)"; done; \
+	for test in recipe_backup recipe_databases recipe_ci recipe_wildcard; do GO=$(GO) $(BUILT) python3 -B test/blackbox/conformance/$$test.py || failed="$$failed ($$test)"; done; \
 	test/blackbox/run test/blackbox/cases/apps/init-laravel.sh || failed="$$failed (init-laravel.sh)"; \
 	[ -z "$$failed" ] || { echo "FAILED:$$failed"; exit 1; }
 

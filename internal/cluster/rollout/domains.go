@@ -8,11 +8,16 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 )
 
-// A DomainClaim reserves a domain name, with all its paths, for one app.
+// A DomainClaim reserves a domain name or a wildcard, with all its paths, for one app.
 type DomainClaim struct {
 	Name string `json:"name"`
 	// Clock is the timestamp of the command since which the app has had the name. The Master sets it.
 	Clock int64 `json:"clock,omitempty"`
+}
+
+// HasClaim reports whether one of the claims is for exactly that name or wildcard.
+func HasClaim(claims []DomainClaim, name string) bool {
+	return slices.ContainsFunc(claims, func(claim DomainClaim) bool { return claim.Name == name })
 }
 
 // CompleteClaims returns the claims of the version that Complete returns.
@@ -139,4 +144,24 @@ func CheckClaims(all []Rollout, request *Request) error {
 			total, domain.MaxNamesInCluster)
 	}
 	return nil
+}
+
+// A Takeover is a new claim of a name that the wildcard of another app has served so far. It needs an admin.
+type Takeover struct{ Name, Owner string }
+
+// String says to which app the name belongs.
+func (t Takeover) String() string {
+	return fmt.Sprintf("%s belongs to the app %s through %s", t.Name, t.Owner, domain.WildcardOf(t.Name))
+}
+
+// FindTakeovers returns those of the names that an app would take from the wildcards of other apps.
+func FindTakeovers(all []Rollout, app string, names []string) (found []Takeover) {
+	claimants := DomainClaimants(all)
+	for _, name := range names {
+		owners := claimants[domain.WildcardOf(name)]
+		if len(claimants[name]) == 0 && len(owners) > 0 && owners[0] != app {
+			found = append(found, Takeover{Name: name, Owner: owners[0]})
+		}
+	}
+	return found
 }

@@ -95,3 +95,13 @@ func TestMasterGivesNameToOneApp(t *testing.T) {
 		t.Errorf("the second app: %v", err)
 	}
 }
+
+func TestTakeoversFromWildcard(t *testing.T) {
+	all := []Rollout{claimAfter(nil, "shop", 1, "*.a.test"), claimAfter(nil, "blog", 2, "blog.a.test")}
+	names := []string{"a.test", "blog.a.test", "new.a.test", "deep.new.a.test", "*.new.a.test"}
+	for app, want := range map[string][]Takeover{"shop": nil, "blog": {{Name: "new.a.test", Owner: "shop"}}} {
+		if got := FindTakeovers(all, app, names); !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", app, got, want)
+		}
+	}
+}

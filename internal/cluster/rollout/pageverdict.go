@@ -8,8 +8,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A deploy requests the page of a program, which is the first entry of its domain, from the old and the new version.
-// This file decides what the responses mean.
+// A deploy requests the page of a program, which is the first exact entry of its domain, from the old and the new
+// version. This file decides what the responses mean.
 
 const (
 	// PageStreak is the number of consecutive responses that show a version to be good or bad.

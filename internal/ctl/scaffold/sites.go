@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 )
 
 const unknownFolderAdvice = "If the project builds a static site, replace command in [program:web] with static=FOLDER/. " +
@@ -113,8 +114,8 @@ func configureHugo(d *draft) {
 		installNodePackages(d)
 	}
 	build := "hugo"
-	if len(d.domains) > 0 {
-		build += " --baseURL " + console.QuoteWord(d.domains[0].URL())
+	if entry, exists := domain.FirstExact(d.domains); exists {
+		build += " --baseURL " + console.QuoteWord(entry.URL())
 	}
 	d.prepare = append(d.prepare, build)
 	d.buildsOnHosts = true

@@ -137,7 +137,7 @@ func CheckCertificate(text secret.String, now time.Time) error {
 	return nil
 }
 
-// Covers reports whether c, which may be nil, is for a name.
+// Covers reports whether c, which may be nil, is for a name. Only the same wildcard covers a wildcard.
 func (c *Certificate) Covers(name string) bool { return c != nil && c.Leaf.VerifyHostname(name) == nil }
 
 func (c *Certificate) hasExpired(now time.Time) bool { return !now.Before(c.Leaf.NotAfter) }

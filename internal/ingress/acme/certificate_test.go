@@ -58,3 +58,11 @@ func FuzzParseCertificate(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlySameWildcardCoversWildcard(t *testing.T) {
+	for name, want := range map[string]bool{"*.A.test": true, "b.a.test": false, "a.test": false, "*.test": false} {
+		if got := newCertificate(name).Covers("*.a.test"); got != want {
+			t.Errorf("a certificate for %s: Covers = %v, want %v", name, got, want)
+		}
+	}
+}

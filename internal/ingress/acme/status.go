@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 )
 
 // Condition classifies the certificate of a name.
@@ -72,6 +74,8 @@ func (s State) Status(n Need, now time.Time) (status Status) {
 	case distrust != "":
 		status.Condition, status.Problem = Untrusted, distrust
 		return status
+	case chosen.Kind == removedKind && domain.IsWildcard(n.Name):
+		status.Condition, status.Problem = Removed, "the removed certificate serves until "+formatTime(status.Expires)
 	case chosen.Kind == removedKind:
 		status.Condition, status.Problem = Removed, "the removed certificate serves until an ordered one arrives"
 	default:

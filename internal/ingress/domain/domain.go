@@ -24,7 +24,7 @@ const (
 
 // Entry is one entry of the option domain or redirect_from.
 type Entry struct {
-	// Name is a host name in lower case, without a final dot.
+	// Name is a host name or a wildcard such as *.example.com, in lower case and without a final dot.
 	Name string `json:"name"`
 	// Path is empty if the entry covers the whole name. Otherwise it is a clean path that begins with a slash, does
 	// not end with one, and has no percent escapes.
@@ -116,12 +116,13 @@ func parse(text string) (e Entry, err error) {
 }
 
 func checkName(name string) error {
-	labels := strings.Split(name, ".")
+	exact := strings.TrimPrefix(name, wildcardPrefix)
+	labels := strings.Split(exact, ".")
 	_, addressErr := netip.ParseAddr(strings.Trim(name, "[]"))
 	_, port, _ := strings.Cut(name, ":")
 	switch {
-	case strings.Contains(name, "*"):
-		return errors.New("is a wildcard, which is not supported: list each name")
+	case strings.Contains(exact, "*"):
+		return errors.New("is not a valid wildcard: replace only the whole first label, as in *.example.com")
 	case addressErr == nil || isNumber(labels[len(labels)-1]): // Browsers also read 127.1 as an address.
 		return errors.New("is an IP address: use a name such as shop.example.com")
 	case isNumber(port):

@@ -26,7 +26,7 @@ func TestParseList(t *testing.T) {
 
 // invalidLists maps a part of an error to the texts that cause it.
 var invalidLists = map[string][]string{
-	"wildcard":     {"*.example.com", "*", "a.test/api/*"},
+	"wildcard":     {"*.*.a.test", "a.*.test", "a*.test", "*a.test", "*.", "*", "a.test/api/*"},
 	"IP address":   {"192.0.2.1", "http://127.1/x", "[::1]", "2001:db8::1"},
 	"has a port":   {"a.test:8443", "http://a.test:80/x"},
 	"scheme":       {"ftp://a.test", "://a.test"},
@@ -36,7 +36,7 @@ var invalidLists = map[string][]string{
 	"invalid path": {"a.test/x/../y", "a.test//x", "a.test/x?y", "a.test/x%2Fy", "a.test/#x"},
 	"shorter":      {"a.test/" + strings.Repeat("x", maxPathLength)},
 	"not a valid name": {
-		"/api", "http://", ".a.test", "a..test", "-a.test", "a_b.test", "ann@a.test", "a\x00.test",
+		"/api", "*..test", "http://", ".a.test", "a..test", "-a.test", "a_b.test", "ann@a.test", "a\x00.test",
 		strings.Repeat("a", 64) + ".test", strings.Repeat("a.", 125) + "test",
 	},
 }
@@ -66,7 +66,7 @@ func TestParseListLimit(t *testing.T) {
 
 // FuzzParseList checks that Parse and net/url read the URL of each accepted entry as that entry.
 func FuzzParseList(f *testing.F) {
-	f.Add("Shop.example.com., http://a.test/api/~v1/")
+	f.Add("Shop.example.com., http://a.test/api/~v1/, *.A.test/x")
 	for _, texts := range invalidLists {
 		f.Add(texts[0])
 	}

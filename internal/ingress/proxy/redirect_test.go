@@ -11,7 +11,7 @@ import (
 // withRedirect returns the entries of a program with the given domain and redirect_from.
 func withRedirect(served, redirected string) []domain.Entry {
 	entries := must(domain.ParseList(served))
-	return append(entries, must(domain.ParseRedirects(redirected, entries[0]))...)
+	return append(entries, must(domain.ParseRedirects(redirected, entries))...)
 }
 
 // findRedirect returns the target to which a request is redirected, or else the summary of its response.

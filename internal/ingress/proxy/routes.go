@@ -22,7 +22,7 @@ type routes struct {
 	unrouted   []string // host names
 	held       []string // host names
 	appCount   int
-	sites      map[string][]*location // by name, with the longest path first
+	sites      map[string][]*location // by name or wildcard, with the longest path first
 	local      map[string]*replica    // by name
 	peers      map[string]*route.Peer // by node
 	loads      map[processID]*load
@@ -80,6 +80,9 @@ func newRoutes(table route.Table, previous *routes) *routes {
 	}
 	for _, c := range table.Challenges {
 		rs.challenges[resource{name: c.Name, path: challengePrefix + c.Token}] = c.Response
+	}
+	for _, name := range table.ReservedNames() {
+		rs.sites[name] = nil
 	}
 	apps := map[string]bool{}
 	for _, program := range table.Programs {
@@ -166,9 +169,12 @@ func (rs *routes) addLocation(entry domain.Entry, program *route.Program) *locat
 	return l
 }
 
+// siteOf returns the name or the wildcard whose entries apply to a resource.
+func (rs *routes) siteOf(res resource) string { return domain.Match(rs.sites, res.name) }
+
 // find returns the location with the longest path that contains the resource, or nil.
 func (rs *routes) find(res resource) *location {
-	for _, l := range rs.sites[res.name] {
+	for _, l := range rs.sites[rs.siteOf(res)] {
 		if res.isBelow(l.path) {
 			return l
 		}
@@ -179,7 +185,9 @@ func (rs *routes) find(res resource) *location {
 func (r *replica) isLocal() bool { return r.peer == nil }
 
 func (r *replica) serves(res resource) bool {
-	return slices.ContainsFunc(r.Entries, func(e domain.Entry) bool { return e.Name == res.name && res.isBelow(e.Path) })
+	return slices.ContainsFunc(r.Entries, func(e domain.Entry) bool {
+		return (e.Name == res.name || e.Name == domain.WildcardOf(res.name)) && res.isBelow(e.Path)
+	})
 }
 
 // responseTimeout is longer for a hop, so that the replica's own ingress notices a timeout first, and counts it.

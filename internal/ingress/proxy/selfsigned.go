@@ -42,7 +42,8 @@ func (p *Proxy) selfSignedFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	mark, ok := hello.Context().Value(selfSignedKey{}).(*atomic.Bool)
 	// Some clients send the address that they have dialled as the name.
 	isUnnamed := name == "" || net.ParseIP(name) != nil
-	if !ok || c.byName[name] != nil || !isUnnamed && !c.secureNames[name] {
+	site := c.siteOf(hello)
+	if !ok || c.byName[site] != nil || !isUnnamed && !c.secureNames[site] {
 		return nil, nil
 	}
 	mark.Store(true)

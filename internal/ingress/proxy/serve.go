@@ -20,7 +20,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	location := routes.find(x.resource)
 	isHeld := x.isRedirectHeld(routes, location)
 	switch {
-	case x.resource.path == upPath && (routes.isDrained || slices.Contains(routes.unserved, x.resource.name)):
+	case x.resource.path == upPath && (routes.isDrained || slices.Contains(routes.unserved, routes.siteOf(x.resource))):
 		x.answerStatus(http.StatusServiceUnavailable)
 	case x.resource.path == upPath:
 		x.answerStatus(http.StatusOK)
@@ -29,7 +29,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case isSelfSigned(r):
 		w.Header().Set("Connection", "close") // The next connection may get the real certificate.
 		x.answerStatus(http.StatusMisdirectedRequest)
-	case location == nil && slices.Contains(routes.unrouted, x.resource.name):
+	case location == nil && slices.Contains(routes.unrouted, routes.siteOf(x.resource)):
 		x.answerStatus(http.StatusServiceUnavailable)
 	case location == nil:
 		x.answerStatus(http.StatusNotFound)

@@ -8,8 +8,8 @@ import (
 // rememberedSuccesses is the number of different requests after which a successSet may forget a request.
 const rememberedSuccesses = 2048
 
-// A successSet remembers the methods and paths of a program's requests that have succeeded. It keeps their hashes in
-// two generations, so that visitors cannot make it grow. A nil set remembers nothing.
+// A successSet remembers the methods, hosts and paths of a program's requests that have succeeded. It keeps their
+// hashes in two generations, so that visitors cannot make it grow. A nil set remembers nothing.
 type successSet struct {
 	seed              maphash.Seed
 	current, previous map[uint64]bool
@@ -20,7 +20,7 @@ func newSuccessSet() *successSet {
 }
 
 func (s *successSet) hash(r *http.Request) uint64 {
-	return maphash.Comparable(s.seed, [2]string{r.Method, r.URL.Path})
+	return maphash.Comparable(s.seed, [3]string{r.Method, r.Host, r.URL.Path})
 }
 
 func (s *successSet) add(r *http.Request) {

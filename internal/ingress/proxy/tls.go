@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/ingress/route"
 )
 
@@ -24,7 +25,8 @@ type credentials struct {
 	byPEM    map[string]*tls.Certificate // saves parsing them again for the next table
 	identity *tls.Certificate            // for hops; nil without a key
 	peerKeys map[string]bool
-	// secureNames has the names that ask for HTTPS or have a challenge, with or without a certificate.
+	// secureNames has all names and wildcards of the table. It is true for those that ask for HTTPS or have a
+	// challenge, with or without a certificate.
 	secureNames map[string]bool
 }
 
@@ -55,6 +57,9 @@ func newCredentials(table route.Table, previous *credentials) (*credentials, err
 			}
 		}
 	}
+	for _, name := range table.ReservedNames() {
+		c.secureNames[name] = false
+	}
 	for _, program := range table.Programs {
 		for _, e := range program.AllEntries() {
 			c.secureNames[e.Name] = c.secureNames[e.Name] || !e.IsPlain
@@ -72,6 +77,11 @@ func newCredentials(table route.Table, previous *credentials) (*credentials, err
 		errs = append(errs, err)
 	}
 	return c, errors.Join(errs...)
+}
+
+// siteOf returns the name or the wildcard whose certificate applies to a handshake.
+func (c *credentials) siteOf(hello *tls.ClientHelloInfo) string {
+	return domain.Match(c.secureNames, normalizeName(hello.ServerName))
 }
 
 // newIdentity wraps a key in a certificate, because TLS needs one. Peers compare only the key, so neither names nor
@@ -95,7 +105,8 @@ func (p *Proxy) TLSConfig() *tls.Config {
 	config.GetConfigForClient = p.selfSignedFor
 	config.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		// Without a certificate, the client gets the alert "unrecognized name".
-		return p.credentials.Load().byName[normalizeName(hello.ServerName)], nil
+		c := p.credentials.Load()
+		return c.byName[c.siteOf(hello)], nil
 	}
 	return config
 }

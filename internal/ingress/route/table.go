@@ -35,6 +35,9 @@ type Table struct {
 	Challenges   []Challenge   `json:"challenges,omitempty"`
 }
 
+// ReservedNames returns the names that belong to an app although they may have no route. No wildcard serves them.
+func (t Table) ReservedNames() []string { return slices.Concat(t.UnservedNames, t.UnroutedNames) }
+
 // Peer is the ingress of another member of the cluster.
 type Peer struct {
 	Node string `json:"node"`
@@ -89,7 +92,7 @@ type Replica struct {
 
 // Certificate is a certificate for HTTPS.
 type Certificate struct {
-	// Names are the exact TLS names, in lower case, that get this certificate. If several certificates have a name,
+	// Names are the names of the entries that get this certificate. If several certificates have a name,
 	// the first one gets it.
 	Names []string `json:"names"`
 	// PEM holds the chain, with the leaf first, and the private key.

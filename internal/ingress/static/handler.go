@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 )
 
 const (
@@ -102,7 +104,7 @@ func (h *handler) isUpload(f *file, prefix string) bool {
 // findPrefix returns the longest path of an entry that matches whole segments of a request's path, or "".
 func (h *handler) findPrefix(host, requestPath string) (longest string) {
 	name, _, _ := strings.Cut(host, ":")
-	prefixes, isKnown := h.prefixes[strings.ToLower(strings.TrimSuffix(name, "."))]
+	prefixes, isKnown := h.prefixes[domain.Match(h.prefixes, strings.ToLower(strings.TrimSuffix(name, ".")))]
 	if !isKnown { // The request has not come through the ingress.
 		prefixes = h.prefixes[""]
 	}

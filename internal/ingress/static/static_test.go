@@ -91,7 +91,7 @@ func checkAll(t *testing.T, h *handler, want map[string]string, headers ...strin
 
 func TestPagesAndPrefixes(t *testing.T) {
 	a := newTestApp(t)
-	a.Locations = []string{"a.test", "a.test/v2/docs", "b.test/static"}
+	a.Locations = []string{"a.test", "a.test/v2/docs", "b.test/static", "*.c.test"}
 	for _, name := range []string{"blog/index.html", "static/a.css", "a.css", `\b.test/index.html`, "bare/a.txt"} {
 		a.write(name, name)
 	}
@@ -100,7 +100,8 @@ func TestPagesAndPrefixes(t *testing.T) {
 		"a.test/bare": "404", "a.test/bare/": "404", "a.test/none": "404", "a.test/" + strings.Repeat("x", 5000): "404",
 		"a.test/blog?x=1": "/blog/?x=1", "a.test//blog": "/blog/", "a.test/%5Cb.test": "/%5Cb.test/",
 		"a.test/static/a.css": "static/a.css", "B.test.:80/static/a.css": "a.css", "127.0.0.1/static/a.css": "a.css",
-		"b.test/static": "/static/", "b.test/static/": "home", "b.test/static/blog": "/static/blog/",
+		"x.c.test/static/a.css": "static/a.css",
+		"b.test/static":         "/static/", "b.test/static/": "home", "b.test/static/blog": "/static/blog/",
 		"b.test/static/static/a.css": "static/a.css", "b.test/statica.css": "404", "a.test/v2/docs/a.css": "a.css",
 	})
 }

@@ -108,15 +108,18 @@ func (t *draftOrder) warnAboutDroppedDomains(c clusterStatus) []string {
 	last := rolloutFor(c.rollouts, t.Subject)
 	var dropped []string
 	for _, old := range last.CompleteClaims() {
-		if !slices.ContainsFunc(t.Claims, func(claim rollout.DomainClaim) bool { return claim.Name == old.Name }) {
+		if !rollout.HasClaim(t.Claims, old.Name) && !rollout.HasClaim(t.Claims, domain.WildcardOf(old.Name)) {
 			dropped = append(dropped, old.Name)
 		}
 	}
 	if dropped == nil {
 		return nil
 	}
-	return []string{"domain: this version no longer serves " + listNames(dropped) +
-		"; to rename a site, move the old name to redirect_from, where it serves until the new one has a certificate"}
+	text := "domain: this version no longer serves " + listNames(dropped)
+	if !slices.ContainsFunc(dropped, domain.IsWildcard) {
+		text += "; to rename a site, move the old name to redirect_from, where it serves until the new one has a certificate"
+	}
+	return []string{text}
 }
 
 // warnAboutUnservedNodes names the nodes that serve the app's domains, if its nodes option excludes others.

@@ -305,7 +305,7 @@ func (p *Part) draftApp(
 	if err := t.claimDomains(c); err != nil {
 		return nil, err
 	}
-	if q.isOfNewcomer {
+	if q.IsOfNewcomer {
 		return t, nil
 	}
 	return t, t.addAppNodes(c, o)

@@ -28,9 +28,10 @@ type apps struct {
 	scheduler    clusternode.Scheduler
 	data         DataKeeper
 	observations observations
-	// stopCommands and tryIngressPorts are the functions of Deps with these names.
+	// stopCommands, tryIngressPorts and checkWildcard are the functions of Deps with these names.
 	stopCommands    func(app string)
 	tryIngressPorts func(context.Context) error
+	checkWildcard   func(app, wildcard string) error
 	// offeredManifests holds the manifests of uploads, as *files keys with their checksums.
 	offeredManifests sync.Map
 	// additions maps the name of an app to the appdir.Additions of its latest activation.

@@ -42,6 +42,8 @@ type Deps struct {
 	StopCommands func(app string)
 	// TryIngressPorts returns an error if this node cannot open a port of its [ingress] section.
 	TryIngressPorts func(context.Context) error
+	// CheckWildcard returns an error if this node lacks the certificate to serve a wildcard of an app over HTTPS.
+	CheckWildcard func(app, wildcard string) error
 
 	// startGate is the result of CaughtUp. It is set by Open.
 	startGate <-chan struct{}

@@ -91,7 +91,7 @@ func (d *driver) findMissingFeatures(ctx context.Context, c clusterStatus, q pre
 		}
 		// A node of the app reads the whole file, even if the program with the option runs elsewhere.
 		if isApp && doc.Has("app:"+q.Subject.Name()) {
-			uses = append(uses, findSiteOptionUse(next[config.AppFile])...)
+			uses = slices.Concat(uses, findSiteOptionUse(next[config.AppFile]), findWildcardUse(next[config.AppFile]))
 		}
 		if isApp && d.holdsReplica(node, q.Subject.Name()) {
 			// Without the files in use, all paths count as added.
@@ -127,6 +127,8 @@ func (u featureUse) describeLack(node string) string {
 		consequence = "does not know this placeholder"
 	case staticFeature, redirectFeature:
 		consequence = rejectsFile
+	case domainFeature:
+		consequence = rejectsFile + " with a wildcard"
 	case addedSharedFeature:
 		consequence = "would lose what the app has written to an added path"
 	}
@@ -225,6 +227,16 @@ func findSiteOptionUse(text []byte) []featureUse {
 		return nil
 	}
 	return []featureUse{{feature: use.Option, pos: use.Pos}}
+}
+
+// findWildcardUse returns the first domain option with a wildcard in the stored file of an app. If a placeholder hides
+// the wildcard, the older node refuses the entry itself.
+func findWildcardUse(text []byte) []featureUse {
+	pos, hasWildcard := config.FindWildcard(text)
+	if !hasWildcard {
+		return nil
+	}
+	return []featureUse{{feature: domainFeature, protocol: cluster.WildcardProtocol, pos: pos}}
 }
 
 // checkSiteOptionsTakeEffect refuses a new version that uses static or redirect_from but was uploaded through an older

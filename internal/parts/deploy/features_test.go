@@ -3,6 +3,8 @@ package deploy
 import (
 	"slices"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/config"
 )
 
 func TestFeaturesThatANodeNeeds(t *testing.T) {
@@ -30,6 +32,18 @@ func TestFeaturesThatANodeNeeds(t *testing.T) {
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("%q: got %v, want %v", text, got, want)
+		}
+	}
+}
+
+func TestWildcardNeedsNewerNode(t *testing.T) {
+	for entries, want := range map[string]int{"a.test": 0, "a.test, http://*.a.test": 1} {
+		text := []byte("[app:a]\n[program:p]\nnodes=n1\ndomain=" + entries)
+		if uses := findWildcardUse(config.MarkDomains(text)); len(uses) != want {
+			t.Errorf("%s: got %v, want %d uses", entries, uses, want)
+		}
+		if uses := findWildcardUse(text); uses != nil {
+			t.Errorf("%s: got %v for an option without effect", entries, uses)
 		}
 	}
 }

@@ -36,6 +36,14 @@ func (d *driver) judgeStart(
 		r = rollout.Rollout{}
 	}
 	j := d.newJudges(&r)
+	if !hasFrontPage(spec) {
+		var result process.PageChecked
+		if err := j.links.inspect(ctx); err != nil {
+			result.Err = err.Error()
+		}
+		report(result)
+		return
+	}
 	gate := &pageGate{pageCheck: j.pages.newCheck(ctx, spec)}
 	gate.askSiblings = func(ctx context.Context) *rollout.PageResponse {
 		return d.oldPages.askSiblings(ctx, spec, d.listSiblings(spec))

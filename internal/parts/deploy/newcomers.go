@@ -85,6 +85,9 @@ func (p *Part) checkNewcomerVersion(
 	if err := cmp.Or(c.checkCanChange(request.Subject), rollout.CheckClaims(c.rollouts, &request)); err != nil {
 		return nil, err
 	}
+	if takeovers := rollout.FindTakeovers(c.rollouts, v.Name, v.Domains); takeovers != nil {
+		return nil, fmt.Errorf("domain: %s: remove the name, and add it again after the join", takeovers[0])
+	}
 	manifest := files(v.Manifest)
 	if manifest == nil {
 		return []string{"only its name, ports and domains were checked, because this host lacks its " + config.AppFile}, nil
@@ -95,7 +98,7 @@ func (p *Part) checkNewcomerVersion(
 	endOffer := p.apps.offerManifest(manifest)
 	defer endOffer()
 	version := rollout.Version{App: rollout.AppVersion{ManifestSum: manifest.sum(), AdminSum: manifest.sum()}}
-	q := preflightRequest{Subject: request.Subject, Version: version, Source: p.deps.NodeName, isOfNewcomer: true}
+	q := preflightRequest{Subject: request.Subject, Version: version, Source: p.deps.NodeName, IsOfNewcomer: true}
 	t, err := p.draftApp(ctx, c, q, api.RolloutOptions{Parallel: 1})
 	if err != nil {
 		return nil, err

@@ -59,7 +59,7 @@ func (o *oldPages) askSiblings(ctx context.Context, spec *process.Spec, siblings
 		if asked < len(siblings) {
 			r := siblings[asked]
 			asked++
-			q := pageQuery{Replica: r.Name, Version: r.Info.Replica.Version, Entry: spec.Domains[0], IsVisit: true}
+			q := pageQuery{Replica: r.Name, Version: r.Info.Replica.Version, Entry: spec.MainEntry(), IsVisit: true}
 			go func() { responses <- o.askNode(ctx, r.Nick, q) }()
 		}
 		select {
@@ -90,14 +90,14 @@ type finalPage struct {
 // record requests the page of a replica that is about to get its stop signal, if its successor has to match that page.
 func (f *finalPages) record(ctx context.Context, name process.Namespec, _ int) {
 	p, err := f.deps.Supervisor.Process(name)
-	if err != nil || !p.Spec.HasDomain() ||
+	if err != nil || !hasFrontPage(p.Spec) ||
 		findLocalStatus(f.deps.Scheduler.View(), name).Succession != cluster.MatchPredecessor {
 		return
 	}
 	// The limit is short, because the user may be restarting a server that hangs.
 	ctx, cancel := context.WithTimeout(ctx, rollout.ShortPageWait)
 	defer cancel()
-	response := visitPage(ctx, f.deps, p.Spec, p.Spec.Domains[0], oldPageFollowUpTimeout)
+	response := visitPage(ctx, f.deps, p.Spec, p.Spec.MainEntry(), oldPageFollowUpTimeout)
 	response.Fault = "" // The status can still count against the successor.
 	f.mu.Lock()
 	defer f.mu.Unlock()

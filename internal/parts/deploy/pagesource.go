@@ -22,6 +22,11 @@ const pageTimeout = 10 * time.Second
 // pageTimeout, so that a page that was always slow does not fail by chance.
 const oldPageFollowUpTimeout = 2 * time.Second
 
+func hasFrontPage(spec *process.Spec) bool {
+	_, exists := spec.FrontPage()
+	return exists
+}
+
 // fetchPage asks a local replica directly, so that the request counts in no statistic of the ingress.
 func fetchPage(ctx context.Context, spec *process.Spec, entry domain.Entry, limit time.Duration) rollout.PageResponse {
 	status, err := probe.FetchPage(ctx, spec.Replica.Port, entry, min(spec.RequestTimeout, limit))
@@ -52,8 +57,8 @@ func visitPage(
 type pageQuery struct {
 	Replica process.Namespec `json:"replica"`
 	Version int              `json:"version"`
-	// Entry is the first entry in the domain option of the new version. If the replica does not serve that entry, the
-	// node requests the first entry of the replica's own domain option.
+	// Entry is the front page of the new version. If the replica does not serve that entry, the node requests the
+	// replica's own front page.
 	Entry domain.Entry `json:"entry,omitzero"`
 	// IsVisit makes the node load the whole page and set rollout.PageResponse.IsComplete. Older nodes ignore this field.
 	IsVisit bool `json:"visit,omitempty"`
@@ -103,9 +108,7 @@ func (o *oldPages) ask(
 	ctx context.Context, r *rollout.Rollout, program process.Namespec, series rollout.PageSeries,
 ) rollout.PageSeries {
 	var q pageQuery
-	if web := findWebProgram(o.deps.Supervisor.Loaded(), program, r.To.Number); len(web.Domains) > 0 {
-		q.Entry = web.Domains[0]
-	}
+	q.Entry, _ = findWebProgram(o.deps.Supervisor.Loaded(), program, r.To.Number).FrontPage()
 	for _, replica := range findOldReplicas(o.deps.Scheduler.View(), program, r.To.Number) {
 		q.Replica, q.Version = replica.Name, replica.Info.Replica.Version
 		for {
@@ -137,14 +140,20 @@ func (o *oldPages) askNode(ctx context.Context, nick string, q pageQuery) *rollo
 	return response
 }
 
-// askLocal serves pagePath. It returns nil unless the replica was RUNNING during the whole request.
+// askLocal serves pagePath. It returns nil unless the replica has a page, and was RUNNING during the whole request.
 func (o *oldPages) askLocal(ctx context.Context, q pageQuery) *rollout.PageResponse {
 	p, err := o.deps.Supervisor.Process(q.Replica)
 	if err != nil || !p.Spec.HasDomain() || p.Spec.App.Version != q.Version || p.Info.State != process.Running {
 		return nil
 	}
-	if !slices.Contains(p.Spec.Domains, q.Entry) {
-		q.Entry = p.Spec.Domains[0]
+	wildcard := q.Entry
+	wildcard.Name = domain.WildcardOf(q.Entry.Name)
+	switch {
+	case slices.Contains(p.Spec.Domains, q.Entry), slices.Contains(p.Spec.Domains, wildcard):
+	case hasFrontPage(p.Spec):
+		q.Entry = p.Spec.MainEntry()
+	default:
+		return nil
 	}
 	var response rollout.PageResponse
 	if q.IsVisit {

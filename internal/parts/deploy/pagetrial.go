@@ -35,7 +35,7 @@ func programOf(spec *process.Spec) process.Namespec {
 
 // newCheck returns the check of a replica. It has the old version's responses only if the program is judged.
 func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec) *pageCheck {
-	program, entry := programOf(spec), spec.Domains[0]
+	program, entry := programOf(spec), spec.MainEntry()
 	c := &pageCheck{
 		PageComparison: rollout.PageComparison{Program: program, URL: entry.URL(), IsRollback: t.rollout.ReusesVersion},
 		askOld: func(ctx context.Context) rollout.PageSeries {
@@ -93,7 +93,8 @@ func (t pageTrial) findNewReplicas(checked []process.Namespec) (replicas []super
 func (t pageTrial) conclude(ctx context.Context, checked []process.Namespec) error {
 	replicas := slices.DeleteFunc(t.findNewReplicas(checked), func(p supervisor.Process) bool {
 		// The host of a withheld replica may be at fault, so only an old replica on the same host counts against it.
-		return !slices.Contains(t.judged, programOf(p.Spec)) || p.Info.Gate.IsWithheld && !t.hasLocalOldReplica(p.Spec)
+		isExcused := p.Info.Gate.IsWithheld && !t.hasLocalOldReplica(p.Spec)
+		return isExcused || !slices.Contains(t.judged, programOf(p.Spec)) || !hasFrontPage(p.Spec)
 	})
 	checks := make([]*pageCheck, len(replicas))
 	verdicts := make([]error, len(replicas))
@@ -150,12 +151,15 @@ func (t pageTrial) describe(ctx context.Context, checked []process.Namespec) []p
 func (t pageTrial) describeProgram(ctx context.Context, change cluster.ReplicaChange, spec *process.Spec) []progress.Note {
 	isFirst := change.Before == nil || !change.Before.HasDomain
 	switch {
+	case !hasFrontPage(spec):
+		return progress.Messages(fmt.Sprintf("%s: cannot compare pages, because domain has only wildcards; "+
+			"add an exact name to have its front page checked", change.Program))
 	case slices.Contains(t.judged, change.Program):
 		return t.notes[change.Program]
 	case !isFirst && t.rollout.Soak == 0:
 		return nil
 	}
-	c := rollout.PageComparison{Program: change.Program, URL: spec.Domains[0].URL(), IsFirst: isFirst}
-	c.New = c.New.With(fetchPage(ctx, spec, spec.Domains[0], rollout.ShortPageWait))
+	c := rollout.PageComparison{Program: change.Program, URL: spec.MainEntry().URL(), IsFirst: isFirst}
+	c.New = c.New.With(fetchPage(ctx, spec, spec.MainEntry(), rollout.ShortPageWait))
 	return c.Notes()
 }

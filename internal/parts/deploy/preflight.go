@@ -41,9 +41,9 @@ type preflightRequest struct {
 	ReusesVersion bool `json:"again,omitempty"`
 	// ChecksFeatures is true if the sender compares the version with the features of all nodes. Older daemons do not.
 	ChecksFeatures bool `json:"checks_features,omitempty"`
-	// isOfNewcomer is true for an app that a joining host runs already. It needs no place on the present nodes, and no
-	// roll-out follows. The nodes check it like any other version, so they need not know.
-	isOfNewcomer bool
+	// IsOfNewcomer is true for an app that a joining host runs already. It needs no place on the present nodes, and no
+	// roll-out follows.
+	IsOfNewcomer bool `json:"of_newcomer,omitempty"`
 }
 
 // preflightResult describes what a new version would change on one node.
@@ -202,7 +202,7 @@ func (d *driver) preflightCluster(
 	}
 	first := slices.Index(t.Nodes, o.First)
 	switch {
-	case q.isOfNewcomer:
+	case q.IsOfNewcomer:
 		return t, ctx.Err()
 	case len(t.Nodes) == 0:
 		return nil, failedFault("no node takes part in the roll-out; %s", strings.Join(t.skipReasons.lines(), "; "))

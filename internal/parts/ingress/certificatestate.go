@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ingress/acme"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -16,6 +17,7 @@ import (
 const (
 	noAuthorityObstacle = "[ingress] has acme=none"
 	privateNameObstacle = "the default authority issues no certificate for a private name"
+	wildcardObstacle    = "nothing is ordered for a wildcard"
 )
 
 // certificateState is an acme.State with its origin. Its Needs are sorted by name.
@@ -74,6 +76,8 @@ func newCertificateState(c clusterState) certificateState {
 		}
 		need.Name = name
 		switch {
+		case domain.IsWildcard(name):
+			need.Obstacle = wildcardObstacle
 		case !hasAuthority[name]:
 			need.Obstacle = noAuthorityObstacle
 		case s.Authority == config.DefaultACME && acme.IsPrivateName(name):

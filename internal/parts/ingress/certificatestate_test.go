@@ -47,6 +47,7 @@ func TestObstaclesToOrders(t *testing.T) {
 	check(config.DefaultACME, privateNameObstacle, "shop", "a.test", "a.localhost", "a.b.local", "a.internal")
 	check(config.DefaultACME, "", "test.example.com", "a.contest")
 	check("https://ca.test/dir", "", "shop", "a.internal")
+	check(config.DefaultACME, wildcardObstacle, "*.example.com", "*.a.test")
 	check("", noAuthorityObstacle, "example.com")
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
-	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ingress/acme"
 	"github.com/supvisors/supvisors/internal/ingress/domain"
@@ -176,12 +175,12 @@ func certificateProblem(program process.Namespec, n acme.Need, status acme.Statu
 	if status.Condition == acme.Missing {
 		p.Severity, p.Impact = doctor.Error, "browsers cannot open https://"+n.Name
 	}
-	install := "supervisorctl secret set " + program.Group + " " + settings.OwnCertificate + " <both.pem"
+	install := installCommand(program.Group)
 	switch {
 	case status.Condition == acme.Awaited, isInterim && !status.HasObstacle:
 		p.Grace = doctor.DefaultGrace
 		p.Hint = "wait for the authority, which is asked as soon as all nodes of the app have opened their ports"
-	case status.IsOwn:
+	case status.IsOwn, domain.IsWildcard(n.Name):
 		p.Hint, p.Command = "install a new chain with its key", install
 	case status.IsDistrusted:
 		p.Hint = "set acme in [ingress] to a production authority, or name a private root with SSL_CERT_FILE"

@@ -23,6 +23,15 @@ func (c clusterState) isRollingOut(app string) bool {
 	return slices.ContainsFunc(c.rollouts, func(r rollout.Rollout) bool { return r.Subject == subject && !r.Phase.Ended() })
 }
 
+// isChangingClaim reports whether a running roll-out adds a name to an app, or removes it.
+func (c clusterState) isChangingClaim(app, name string) bool {
+	subject := rollout.NewSubject(rollout.App, app)
+	return slices.ContainsFunc(c.rollouts, func(r rollout.Rollout) bool {
+		return r.Subject == subject && !r.Phase.Ended() &&
+			rollout.HasClaim(r.Claims, name) != rollout.HasClaim(r.FromClaims, name)
+	})
+}
+
 // webPrograms returns the programs that have a domain in a version that some node offers or runs.
 func (c clusterState) webPrograms() (programs []*cluster.ProgramView) {
 	isPublished := map[process.Namespec]bool{}

@@ -54,6 +54,24 @@ func (c CertificateStatus) PrepareOwn(r settings.Record) (records []settings.Rec
 	return append(kept, wrapSecret(state.source.Settings, r)...), covered, nil
 }
 
+// CheckWildcard returns an error if this node serves HTTPS, and the app's own certificate does not cover a wildcard.
+// An expired certificate suffices for a wildcard that is served already, because the expiry must not block a fix.
+func (c CertificateStatus) CheckWildcard(app, wildcard string) error {
+	state := c.store.read()
+	own := c.store.ownCertificate(state.source.Settings, app)
+	_, isServed := state.findNeed(wildcard)
+	if c.options.Load().HTTPS == "" || own.Covers(wildcard) && (isServed || time.Now().Before(own.Leaf.NotAfter)) {
+		return nil
+	}
+	return fmt.Errorf("the app has no valid certificate for %s, and %s: run %s, or write http:// before the name",
+		wildcard, wildcardObstacle, installCommand(app))
+}
+
+// installCommand returns the command with which a user installs the certificate of an app.
+func installCommand(app string) string {
+	return "supervisorctl secret set " + app + " " + settings.OwnCertificate + " <both.pem"
+}
+
 // wrapSecret returns r with the value "KEYNAME:CIPHERTEXT", after a new wrapping key if the cluster has none.
 func wrapSecret(current settings.Set, r settings.Record) (records []settings.Record) {
 	keys := slices.DeleteFunc(current.List(settings.Certificates, settings.Secret), func(r settings.Record) bool {

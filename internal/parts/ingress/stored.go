@@ -46,7 +46,7 @@ func addStoredEntries(table *route.Table, c clusterState, local localNode, claim
 // hasServed reports whether a name belongs to a version that has passed its roll-out. A name that only the version on
 // trial has gets no route, and thus no certificate, until a replica serves it.
 func hasServed(r *rollout.Rollout, name string) bool {
-	return slices.ContainsFunc(r.CompleteClaims(), func(claim rollout.DomainClaim) bool { return claim.Name == name })
+	return rollout.HasClaim(r.CompleteClaims(), name)
 }
 
 // isCovered reports whether one of the entries of the same name matches all requests that e matches.

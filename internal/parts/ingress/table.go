@@ -61,6 +61,8 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 	routed := entriesByName(table.Programs)
 	for _, name := range slices.Sorted(maps.Keys(claimants)) {
 		switch {
+		case len(routed[domain.WildcardOf(name)]) > 0 && c.isChangingClaim(claimants[name][0], name):
+			// The wildcard serves the name until its first replica does, and after its last replica has stopped.
 		case !local.hasApp(claimants[name][0]):
 			table.UnservedNames = append(table.UnservedNames, name)
 		case len(routed[name]) == 0:

@@ -105,9 +105,11 @@ func (a *failureAlarm) findConfirmed() map[process.Namespec]traffic.Failures {
 // askFrontPage asks the replicas on all nodes. A node that is unreachable or too old cannot show that the page works.
 func (p *Part) askFrontPage(ctx context.Context, program process.Namespec) (path string, works bool) {
 	if view := p.deps.Scheduler.View().Program(program); view != nil {
-		if entries := currentWeb(view).Domains; len(entries) > 0 {
-			path = entries[0].Path
+		page, hasPage := currentWeb(view).FrontPage()
+		if !hasPage { // Only the requests that have succeeded before can confirm the failures.
+			return "", true
 		}
+		path = page.Path
 	}
 	nodes := p.Traffic().askNodes(ctx, trafficQuery{FrontPage: &program})
 	return path, slices.ContainsFunc(nodes, func(n *nodeTraffic) bool { return n.report.ServesFrontPage })
@@ -117,11 +119,12 @@ func (p *Part) askFrontPage(ctx context.Context, program process.Namespec) (path
 func (t Traffic) servesFrontPage(ctx context.Context, program process.Namespec) bool {
 	for _, p := range t.deps.Supervisor.Processes() {
 		spec := p.Spec
-		isReplica := spec.Group == program.Group && spec.Program == program.Process && spec.HasDomain()
-		if !isReplica || p.Info.State != process.Running {
+		page, hasPage := spec.FrontPage()
+		isReplica := spec.Group == program.Group && spec.Program == program.Process
+		if !isReplica || !hasPage || p.Info.State != process.Running {
 			continue
 		}
-		status, err := probe.FetchPage(ctx, spec.Replica.Port, spec.Domains[0], min(spec.RequestTimeout, frontPageTimeout))
+		status, err := probe.FetchPage(ctx, spec.Replica.Port, page, min(spec.RequestTimeout, frontPageTimeout))
 		if err == nil && status < http.StatusInternalServerError {
 			return true
 		}

@@ -26,7 +26,7 @@ func TestDomainsWithOlderNodes(t *testing.T) {
 	running := []string{"web_0", "web_1", "worker_0", "worker_1"}
 
 	t.Log("a version of the old release keeps running, although its options are invalid")
-	c.ctl(ctl, 0, deployWith("v1", "domain=*.shop.test\nrequest_timeout=never")...)
+	c.ctl(ctl, 0, deployWith("v1", "domain=shop.*.test\nrequest_timeout=never")...)
 	c.awaitApp("v1", running...)
 	c.upgradeWithoutRestarts(ctl, 0, daemon)
 	c.upgradeWithoutRestarts(ctl, 1, daemon)

@@ -14,7 +14,7 @@ as_operator() { as="-u token -p $ci" "$@"; }
 # The back end refuses a foreign Host, so its ready check passes only with the name of the domain.
 version v1 strict 'ready_check=http://127.0.0.1:%(port)d/'
 must 0 checked v1
-for value in '*.example.test' "$shop:8443" "ftp://$shop" 'shop example.test' 192.0.2.1; do
+for value in 'shop.*.test' "$shop:8443" "ftp://$shop" 'shop example.test' 192.0.2.1; do
 	domain=$value version bad
 	must 2 checked bad
 	names "the error for $value" domain

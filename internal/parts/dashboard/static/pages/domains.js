@@ -10,7 +10,8 @@ const refreshPause = 4000;
 /** @param {{ d: Doc.Domain }} props */
 function Domain({ d }) {
   const expiry = d.expires > 0 && `certificate until ${new Date(d.expires * 1000).toISOString().slice(0, 10)}`;
-  return html`<div><a href=${d.url} target="_blank" rel="noreferrer">${d.url}</a>${' '}
+  const isWildcard = d.url.includes('://*.');
+  return html`<div>${isWildcard ? d.url : html`<a href=${d.url} target="_blank" rel="noreferrer">${d.url}</a>`}${' '}
     <small class=${d.problem && 'warn'}>${sanitize(d.problem) || expiry}</small></div>`;
 }
 

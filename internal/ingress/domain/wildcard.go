@@ -1,0 +1,43 @@
+package domain
+
+import "strings"
+
+const wildcardPrefix = "*."
+
+// IsWildcard reports whether the name of an entry stands for all names that have one label in place of its asterisk.
+func IsWildcard(name string) bool { return strings.HasPrefix(name, wildcardPrefix) }
+
+// WildcardOf returns the wildcard that matches a host name, or "" if no wildcard can.
+func WildcardOf(host string) string {
+	label, parent, hasParent := strings.Cut(host, ".")
+	if !hasParent || isInvalidLabel(label) {
+		return ""
+	}
+	return wildcardPrefix + parent
+}
+
+// Match returns the key under which byName has a visitor's host name. An exact name wins over a wildcard, even if its
+// value is zero. If neither is a key, Match returns host. A host with an asterisk is no name, and gives "".
+func Match[V any](byName map[string]V, host string) string {
+	if IsWildcard(host) {
+		return ""
+	}
+	if _, isExact := byName[host]; isExact {
+		return host
+	}
+	wildcard := WildcardOf(host)
+	if _, isListed := byName[wildcard]; isListed {
+		return wildcard
+	}
+	return host
+}
+
+// FirstExact returns the first entry that is neither a wildcard nor a redirect.
+func FirstExact(entries []Entry) (_ Entry, exists bool) {
+	for _, e := range entries {
+		if !IsWildcard(e.Name) && e.RedirectTo == "" {
+			return e, true
+		}
+	}
+	return Entry{}, false
+}
