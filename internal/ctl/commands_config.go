@@ -111,6 +111,7 @@ var configurationTopic = topic{
 			tool:      toolSpec{isAction: true, positional: "names"},
 			flags:     []flag{nodesFlag, rollingFlag},
 			run:       update,
+			addAdvice: adviseDeploy,
 			maxArgs:   unlimited,
 		},
 		{
@@ -120,6 +121,7 @@ var configurationTopic = topic{
 			flags:                    []flag{outputFlag},
 			argCountMessage:          "accepts no arguments",
 			run:                      reread,
+			addAdvice:                adviseDeploy,
 			originalRejectsExtraArgs: true,
 		},
 		{

@@ -38,6 +38,7 @@ var replicasTopic = topic{
 			usageStatus: runstream.StatusFailed,
 			validate:    validateOneOff,
 			run:         runOneOff,
+			addAdvice:   adviseRunInFolderApp,
 			maxArgs:     unlimited,
 		},
 		{

@@ -74,6 +74,8 @@ type control struct {
 	failed bool
 	// sawUnknownName is set if an error was about a name that the daemon does not know.
 	sawUnknownName bool
+	// emptyLogs counts the logs in which tail has found nothing to print.
+	emptyLogs int
 	// explainedNames holds the unknown names for which the daemon has sent a hint. Copies of the control share it.
 	explainedNames map[string]bool
 	// isUnreachable is set if the command could not connect to the daemon.

@@ -2,9 +2,11 @@ package ctl
 
 import (
 	"context"
+	"slices"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
+	"github.com/supvisors/supvisors/internal/ctl/view"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -47,13 +49,27 @@ func runDoctor(ctx context.Context, c *control, in *invocation) error {
 		c.printf("nothing is wrong")
 	}
 	if page, isTerminal := c.terminalPage(); isTerminal {
-		page.Problems(found)
+		page.Problems(c.labelOutages(ctx, found))
 		return nil
 	}
 	for _, p := range found {
 		c.printProblem("", p.Lines(in.nodePrefix(p.Node)))
 	}
 	return nil
+}
+
+// labelOutages applies view.LabelOutage for all apps. It fetches them only if a label may change.
+func (c *control) labelOutages(ctx context.Context, problems []ops.Problem) []ops.Problem {
+	if !slices.ContainsFunc(problems, view.MayUnderstate) {
+		return problems
+	}
+	ctx, cancel := context.WithTimeout(ctx, suggestionTimeout)
+	defer cancel()
+	apps, _ := fetch[[]ops.App](ctx, c, "ops.apps") // After an error, the problems keep their wording.
+	for _, app := range apps {
+		problems = view.LabelOutage(problems, app)
+	}
+	return problems
 }
 
 func (c *control) printProblem(indent string, lines []string) {

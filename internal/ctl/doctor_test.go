@@ -1,6 +1,9 @@
 package ctl
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestDoctor(t *testing.T) {
 	problem := func(severity, name string) map[string]any {
@@ -35,6 +38,23 @@ func TestDoctor(t *testing.T) {
 		})
 		if got := runWith(t, "", append([]string{"-s", server.url, "doctor"}, c.args...)...); got != c.want {
 			t.Errorf("%q: got %+v, want %+v", c.args, got, c.want)
+		}
+	}
+}
+
+func TestDoctorCallsDeadAppDown(t *testing.T) {
+	type object = map[string]any
+	const piped = "warning (degraded) shop:web: it is degraded, 0 of 2"
+	problem := object{"severity": "warning", "name": "shop:web", "check": "degraded", "problem": "it is degraded, 0 of 2"}
+	for health, want := range map[string]string{"down": "(down): shop:web: 0 of 2", "degraded": "it is degraded, 0 of 2"} {
+		server := newFake(t, object{
+			"supervisor.getVersion": apiVersion,
+			"ops.doctor":            []any{problem},
+			"ops.apps":              []any{object{"name": "shop", "health": health, "programs": []any{object{"name": "web"}}}},
+		})
+		startTerminal(t, "xterm", "-s", server.url, "doctor").expect(want)
+		if got := runWith(t, "", "-s", server.url, "doctor"); !strings.HasPrefix(got.out, piped) || got.exit != exitGeneric {
+			t.Errorf("%s: got %+v, want %q with status 1", health, got, piped)
 		}
 	}
 }

@@ -277,7 +277,8 @@ func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
 	given, unread, err := cmdline.Next(word, rest, in.flagSyntax())
 	switch {
 	case word == "-", errors.Is(err, cmdline.ErrUnknownFlag):
-		return rest, in.addUnknownFlag(word, err)
+		in.flagHint = cmp.Or(in.flagHint, in.unknownFlagHint(word, rest, err))
+		return rest, in.addUnknownFlag(word)
 	case err != nil:
 		return rest, err
 	}
@@ -290,10 +291,8 @@ func (in *invocation) parseWord(word string, rest []string) ([]string, error) {
 	return unread, err
 }
 
-// addUnknownFlag handles a word that begins with a dash, but is no flag of the command. cause is the error of the
-// parser, or nil.
-func (in *invocation) addUnknownFlag(word string, cause error) error {
-	in.flagHint = cmp.Or(in.flagHint, in.unknownFlagHint(word, cause))
+// addUnknownFlag handles a word that begins with a dash, but is no flag of the command.
+func (in *invocation) addUnknownFlag(word string) error {
 	switch {
 	case in.family == familyNative:
 		return fmt.Errorf("option %s not recognized", word)

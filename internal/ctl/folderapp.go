@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
@@ -18,6 +19,8 @@ const (
 	folderAppConfirmed              // On a terminal, the command takes the app after the user has confirmed it.
 	folderAppAssumed                // The command takes the app.
 )
+
+const folderAppHint = "For the app of this folder, begin with: "
 
 // readFolderApp returns the name of the app whose file is in the current folder, or "".
 func readFolderApp() string {
@@ -55,6 +58,24 @@ func (c *control) suggestFolderApp(in *invocation) {
 		return
 	}
 	if app := readFolderApp(); app != "" && !slices.Contains(in.names, app) {
-		c.suggest(in.command, "For the app of this folder, begin with: "+in.name+" "+app)
+		c.suggest(in.command, folderAppHint+in.name+" "+app)
+	}
+}
+
+// adviseRunInFolderApp names the app of the current folder if the first argument of run is not an app, nor close to one.
+func adviseRunInFolderApp(ctx context.Context, c *control, in *invocation) {
+	app, word := readFolderApp(), in.names[0]
+	if !c.sawUnknownName || app == "" || strings.Contains(word, ":") {
+		return
+	}
+	if known := c.listNames(ctx, argApplication); known.names[app] && !known.names[word] && known.hintFor(word) == "" {
+		c.advisef("%srun %s --", folderAppHint, app)
+	}
+}
+
+// adviseDeploy suggests deploy to a user who may expect reread or update to read the file of the current folder.
+func adviseDeploy(_ context.Context, c *control, in *invocation) {
+	if app := readFolderApp(); app != "" && (len(in.names) == 0 || slices.Contains(in.names, app)) {
+		c.advisef("%s does not read ./%s. To apply that file to %s, write: deploy", in.name, config.AppFile, app)
 	}
 }

@@ -40,3 +40,23 @@ func TestRollbackConfirmsAppOfFolder(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceInFolderOfApp(t *testing.T) {
+	server := newDaemonWithoutNames(t)
+	enterFolder(t, map[string]string{"supvisors.conf": "[app:django]\n"})
+	for line, want := range map[string]string{
+		"restart":           "begin with: restart django\n",
+		"run -- python3 -V": "begin with: run django --\n",
+		"reread":            "write: deploy\n",
+		"update django":     "write: deploy\n",
+		"update mail":       "",
+		"run django -- ls":  "",
+		"run djnago -- ls":  "",
+	} {
+		got := runWith(t, "", append([]string{"-s", server.url}, strings.Fields(line)...)...)
+		hasAdvice := strings.Contains(got.errOut, folderAppHint) || strings.Contains(got.errOut, "write: deploy")
+		if !strings.HasSuffix(got.errOut, want) || hasAdvice != (want != "") {
+			t.Errorf("%s: got %+v, want the advice %q", line, got, want)
+		}
+	}
+}

@@ -40,6 +40,7 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 			return c.followOnNodes(ctx, strings.Join(nodes, ","), name, channel, "no-prefix")
 		}
 	}
+	c.emptyLogs = 0
 	for _, other := range others {
 		c.printDiagnostic("==> %s <==", console.Sanitize(other))
 		if err := c.tailProcess(ctx, modifier, other, channel); err != nil {
@@ -63,6 +64,12 @@ func (c *control) tailReplicas(ctx context.Context, modifier, name, channel stri
 		if err != nil {
 			return err
 		}
+	}
+	if c.emptyLogs > 0 && c.emptyLogs == len(found)+len(others) {
+		if len(found) > 0 && found[0].Program.HasBareName {
+			name = strings.TrimSuffix(name, ":*") // A shell may reject the asterisk.
+		}
+		c.advisef("%s has no output on %s. To see both stdout and stderr, write: logs %[1]s", name, channel)
 	}
 	return nil
 }

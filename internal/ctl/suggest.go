@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -219,9 +220,9 @@ var flagSynonyms = map[string]string{
 	"err": "stderr", "out": "stdout", "format": "output", "confirm": "yes", "config-file": "file",
 }
 
-// unknownFlagHint returns what the user may have meant by an unknown flag of a command, or "". cause is the error of
-// the parser, or nil.
-func (in *invocation) unknownFlagHint(word string, cause error) string {
+// unknownFlagHint returns what the user may have meant by an unknown flag of a command, or "". rest has the words
+// after the flag. cause is the error of the parser, or nil.
+func (in *invocation) unknownFlagHint(word string, rest []string, cause error) string {
 	name, _, _ := strings.Cut(word, "=")
 	namesApp := name == "-a" || name == "--app"
 	switch {
@@ -231,6 +232,8 @@ func (in *invocation) unknownFlagHint(word string, cause error) string {
 			return dashes
 		}
 		return cmp.Or(flagHint(cause), dashes)
+	case in.name == "logs" && word == "--tail" && !beginsWithCount(rest): // For heroku, the flag means to follow.
+		return word + ": did you mean -f?"
 	case namesApp && in.name == "deploy":
 		return name + ": the name of the app is in supvisors.conf"
 	case (namesApp || name == "--unit") && (in.beginsWithApp || in.completes != argNone && in.completes != argFile):
@@ -239,6 +242,15 @@ func (in *invocation) unknownFlagHint(word string, cause error) string {
 		return name + ": choose a cluster with supervisorctl --context NAME " + in.name
 	}
 	return flagHint(cause)
+}
+
+// beginsWithCount reports whether the first word is a value for the flag --tail of docker or kubectl.
+func beginsWithCount(words []string) bool {
+	if len(words) == 0 {
+		return false
+	}
+	_, err := strconv.Atoi(words[0])
+	return err == nil || words[0] == "all"
 }
 
 // flagHint returns what the user may have meant by the unknown long flag that err reports, or "".

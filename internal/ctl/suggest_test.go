@@ -48,6 +48,9 @@ func TestNamesAndFlagsAfterTypo(t *testing.T) {
 		"stop mail:smtp":             "",
 		"deploy --dry-run":           "--dry-run: did you mean --plan?",
 		"logs --tail 5":              "--tail: did you mean -n?",
+		"logs --tail=5":              "--tail: did you mean -n?",
+		"logs --tail":                "--tail: did you mean -f?",
+		"logs --tail -a shop":        "--tail: did you mean -f?",
 		"logs --folow":               "--folow: did you mean --follow?",
 		"restart --roll web":         "--roll: did you mean --rolling?",
 		"--contxt=prod status":       "--contxt: did you mean --context?",
@@ -109,6 +112,24 @@ func TestExpiredLogin(t *testing.T) {
 			if got.exit != exitGeneric || strings.Count(text, reason) != 1 || !strings.Contains(text, "token create") {
 				t.Errorf("%s: got %+v, want the reason and the way to a new login", command, got)
 			}
+		}
+	}
+}
+
+func TestEmptyTailSuggestsLogs(t *testing.T) {
+	type object = map[string]any
+	replicas := []any{object{"name": "web_0", "node": "n1"}, object{"name": "web_1", "node": "n1"}}
+	for log, want := range map[string]bool{"": true, "hello": false} {
+		server := newFake(t, object{
+			"supervisor.getVersion":           apiVersion,
+			"supervisor.readProcessStdoutLog": log,
+			"ops.on":                          []any{object{"node": "n1", "value": log}},
+			"ops.replicas":                    []any{object{"group": "shop", "name": "web", "server": "n1", "replicas": replicas}},
+			"*":                               []any{},
+		})
+		got := runWith(t, "", "-s", server.url, "tail", "shop:web")
+		if got.exit != exitSuccess || strings.HasSuffix(got.errOut, "logs shop:web\n") != want {
+			t.Errorf("%q: got %+v, want a suggestion = %v", log, got, want)
 		}
 	}
 }

@@ -129,6 +129,9 @@ func (c *control) tailLog(ctx context.Context, modifier, path, owner, channel, m
 	case c.printsJSON:
 		return c.printJSON(text)
 	default:
+		if text == "" {
+			c.emptyLogs++
+		}
 		c.printf("%s", console.FormatTail(text, c.console.IsFullTerminal()))
 	}
 	return nil

@@ -65,7 +65,7 @@ func (p Page) appSummary(app App) {
 			if health == "unhealthy" && program.Unhealthy > 0 {
 				health = fmt.Sprintf("%d unhealthy", program.Unhealthy)
 			}
-			if health == "degraded" && app.Health == "down" && program.Running == program.Unhealthy {
+			if health == "degraded" && isDown(app.App, program) {
 				health = app.Health
 			}
 			services = append(services, []string{program.Name, ratio, health, details})

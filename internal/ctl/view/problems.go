@@ -1,9 +1,11 @@
 package view
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/process"
 )
 
 // Problems writes each problem with its evidence, its fix and its next command.
@@ -59,4 +61,28 @@ func nextLabel(problem ops.Problem) string {
 		return "Next, on " + problem.Node + ":"
 	}
 	return "Next:"
+}
+
+// isDown reports whether an app is down, and no replica of the given program serves.
+func isDown(app ops.App, program ops.AppProgram) bool {
+	return app.Health == "down" && program.Running == program.Unhealthy
+}
+
+// MayUnderstate reports whether the name of a problem's check implies that the program still serves.
+func MayUnderstate(p ops.Problem) bool { return p.Check == "degraded" || p.Check == "unstable" }
+
+// LabelOutage returns a copy of the problems in which the dead programs of an app are called down. The daemon keeps
+// the milder words for scripts.
+func LabelOutage(problems []ops.Problem, app ops.App) []ops.Problem {
+	problems = slices.Clone(problems)
+	for _, program := range app.Programs {
+		name := process.Namespec{Group: app.Name, Process: program.Name}.String()
+		for i, p := range problems {
+			if MayUnderstate(p) && p.Name == name && isDown(app, program) {
+				problems[i].Check = app.Health
+				problems[i].Problem = strings.TrimPrefix(p.Problem, "it is degraded, ")
+			}
+		}
+	}
+	return problems
 }

@@ -32,6 +32,7 @@ func (p Page) Why(name string, e Explanation, app *App) {
 	switch {
 	case app != nil:
 		p.appSummary(*app)
+		problems = LabelOutage(problems, app.App)
 		for _, program := range app.Programs {
 			for _, line := range program.Traffic.FailingPathLines(program.Name, problems) {
 				p.Text(gap, line)

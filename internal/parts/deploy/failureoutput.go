@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -35,8 +36,37 @@ func (d *driver) explainFailure(err error) error {
 		}
 	}
 	f.Cause = summary.Headline
-	f.Advice = slices.Concat(summary.Advice, f.Advice)
+	var spec *process.Spec
+	if p, err := d.deps.Supervisor.Process(bad.Info.Namespec()); err == nil {
+		spec = p.Spec
+	}
+	f.Advice = slices.Concat(adviseOnCheck(bad, spec), summary.Advice, f.Advice)
 	return &progress.FailureError{Err: errors.New(strings.Join(summary.Lines(), "\n") + quoted), Failure: f}
+}
+
+// adviseOnCheck returns the advice for a replica that has failed the check of its page or its port. spec is nil if the
+// replica has been removed.
+func adviseOnCheck(failure *supervisor.UnhealthyError, spec *process.Spec) []string {
+	const soakFlag = "--soak 0"
+	switch {
+	case failure.IsBadPage && strings.Contains(failure.Reason, soakFlag): // Other verdicts do not offer the flag.
+		return []string{"use " + soakFlag + " only if you expect this page to fail: visitors would get the same response"}
+	case spec != nil && mayIgnorePort(spec) && strings.Contains(failure.Info.SpawnErr, spec.Ready.Target):
+		return []string{fmt.Sprintf("the program must listen on its assigned port, here %d: "+
+			"write %%(port)d in its command, or read $PORT in its code", spec.Replica.Port)}
+	}
+	return nil
+}
+
+// mayIgnorePort reports whether a replica is ready once its port is open, and its command does not mention that port.
+func mayIgnorePort(spec *process.Spec) bool {
+	if spec.Replica == nil || spec.Ready.Kind != process.CheckTCP {
+		return false
+	}
+	port := strconv.Itoa(spec.Replica.Port)
+	isMentioned := strings.Contains(spec.Command, port) || strings.Contains(spec.Command, "$PORT") ||
+		strings.Contains(spec.Command, "${PORT")
+	return strings.HasSuffix(spec.Ready.Target, ":"+port) && !isMentioned
 }
 
 // quoteFailure returns the lines that follow the message about a failed process: the end of its output and of its
