@@ -1,7 +1,7 @@
 """Holds a steady load on three hosts, and checks that their daemons and ingresses stay level while it lasts.
 
 Workers restart, jobs run, visitors come and a dashboard is open all the time. Each round adds an update with new names,
-the deploy of a new app, and the undeploy of the previous one. It ends with a scrape and a sample of each host. After a
+the deploy of another app, and the undeploy of the previous one. It ends with a scrape and a sample of each host. After a
 warm-up, the medians of the samples are compared between the two halves of the run.
 
 Usage: steady.py [MINUTES]
@@ -39,12 +39,12 @@ class Tolerance(NamedTuple):
 
 # In a full run, the halves are about 50 rounds and 1,500 restarts apart.
 TOLERANCES = {
-    # The records of the 50 apps that are undeployed meanwhile are exempt, and take about 20 kB each.
+    # The amount is for the records of ten undeployed apps, with the copies that the running deploys hold.
     "heap kB": Tolerance(0.1, 1000),
     "goroutines": Tolerance(0, 10),
     "descriptors": Tolerance(0, 8),
     "series": Tolerance(0, 40),
-    "state files": Tolerance(0, 10),
+    "state files": Tolerance(0, 5),
     "state kB": Tolerance(0.1, 100),
     "CPU ms a round": Tolerance(0.3, 20),
     "ingress kB": Tolerance(0.1, 2000),
@@ -156,17 +156,23 @@ def start_thread(work: Callable[[], None]) -> threading.Thread:
     return thread
 
 
+def name_review_app(number: int) -> str:
+    """Returns the name of a round's app. Each new name leaves the record of a removal, which may stay. So only every
+    fifth name is new, which keeps those records from hiding other growth."""
+    return f"review{number % 5 or number}"
+
+
 def play_round(cluster: Site, number: int) -> None:
     for host in cluster.hosts:
         Path(host.disk, "lib/etc/conf.d/load.conf").write_text((WORKER + BATCH).format(host=host, number=number))
         host.must("update")
     host = cluster.hosts[number % len(cluster.hosts)]
-    name = f"review{number}"
+    name = name_review_app(number)
     host.roll_out(site(name, domain=f"{name}.test", name=name) + " --soak 0")
     if not (answer := visit(host, domain=f"{name}.test", seconds=30)).startswith(f"200 {name}"):
         wrong(f"{name} answers {answer}")
     if number > 0:
-        host.roll_out(f"undeploy review{number - 1} --yes")
+        host.roll_out(f"undeploy {name_review_app(number - 1)} --yes")
     if number % 4 == 3:
         host.roll_out(site(f"v{number}", SHOP) + " --soak 0")
     get(host, "/ui/api/snapshot", cluster.token)
