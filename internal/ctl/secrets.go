@@ -198,7 +198,8 @@ func removeSecret(ctx context.Context, c *control, in *invocation) error {
 	}
 	effect := "running programs keep it until their next start"
 	if name == ownCertificateSecret {
-		effect = "the nodes serve it until its names have an ordered certificate"
+		effect = "the nodes serve it until its names have an ordered certificate; a wildcard gets none, " +
+			"so its next deploy needs a new certificate of yours"
 	}
 	c.printf("%s: %s removed; %s", app, name, effect)
 	return nil

@@ -17,7 +17,8 @@ func (a *apps) planTakeovers(ctx context.Context, name string, cfg *config.Confi
 		if !a.local.isAdminHere(caller.From(ctx)) {
 			return fmt.Errorf("domain: %s: choose another name, or ask an admin to deploy this version", takeover)
 		}
-		found.Warnings = append(found.Warnings, fmt.Sprintf("domain: %s; this version takes it over", takeover))
+		found.Warnings = append(found.Warnings,
+			fmt.Sprintf("domain: %s; this version takes it over, and cannot use the certificate of that app", takeover))
 	}
 	return nil
 }
