@@ -158,8 +158,8 @@ func TestFailedSpareHaltsRestart(t *testing.T) {
 	l.wantEnd(1)
 	l.wantRunning(1, 0)
 	if text := fmt.Sprint(*err); !strings.Contains(text, "the spare send_1 cannot start") ||
-		!strings.Contains(text, "max_per_node=1") {
-		t.Errorf("the error is %q, want the spare and the cure", text)
+		!strings.Contains(text, "--force") || strings.Contains(text, "max_per_node") {
+		t.Errorf("the error is %q, want the spare and --force, but no advice without evidence", text)
 	}
 	err = l.restartFrom("n3", true)
 	l.wantEnd(0)

@@ -159,7 +159,7 @@ other() {
 # shellcheck disable=SC2086 # $as has several flags.
 sv() {
 	local n=$1; shift
-	timeout -k 2 75 "$SUPERVISORCTL" -s "http://127.0.0.1:$((port + n))" $as "$@"
+	timeout -k 2 "${CLIENT_TIMEOUT:-75}" "$SUPERVISORCTL" -s "http://127.0.0.1:$((port + n))" $as "$@"
 }
 sock() {
 	local n=$1; shift

@@ -11,7 +11,7 @@ func TestFailedDeployReturnsScripts(t *testing.T) {
 	const script = "<?php require __DIR__ . '/../lib.php';"
 	for item, advice := range map[string]string{
 		"conf/a.php": "replace __DIR__ by 'PATH/releases/'.getenv('SUPERVISOR_RELEASE').'/conf' in",
-		"conf/":      "up to the app's folder by 'PATH/releases/'.getenv('SUPERVISOR_RELEASE') in",
+		"conf/":      "that lead to the app's folder by 'PATH/releases/'.getenv('SUPERVISOR_RELEASE') in",
 	} {
 		for _, hasFailed := range []bool{true, false} {
 			dir := newTestData(t, fileTree{"releases/1/conf/a.php": script, "releases/1/db": "rows"}).dir
