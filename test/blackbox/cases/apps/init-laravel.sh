@@ -3,13 +3,14 @@
 # uploads and sessions in a deploy. Composer installs a local package that loads the framework from Debian. "make nightly" runs this.
 # shellcheck disable=SC2016 # The quoted text is PHP.
 # needs: root curl ip ss unshare php /usr/sbin/apache2 composer npm
-# weight: 3
+# weight: 20
 cases=$(realpath "$(dirname "$0")/..")
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 # shellcheck source=test/blackbox/cases/php.bash
 . "$cases/php.bash"
 nodes=1
+export CLIENT_TIMEOUT=240 # The build yields the processor to all other cases.
 [ -e /usr/share/php/Illuminate/autoload.php ] && php -m | grep -q pdo_sqlite || skip "needs .ci/install --all-apps"
 put ../framework/composer.json '{"name": "laravel/framework", "version": "8.83.0", "autoload": {"files": ["load.php"]}}'
 put ../framework/load.php '<?php require_once "/usr/share/php/Illuminate/autoload.php";'
