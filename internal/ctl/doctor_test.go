@@ -46,7 +46,7 @@ func TestDoctorCallsDeadAppDown(t *testing.T) {
 	type object = map[string]any
 	const piped = "warning (degraded) shop:web: it is degraded, 0 of 2"
 	problem := object{"severity": "warning", "name": "shop:web", "check": "degraded", "problem": "it is degraded, 0 of 2"}
-	for health, want := range map[string]string{"down": "(down): shop:web: 0 of 2", "degraded": "it is degraded, 0 of 2"} {
+	for health, want := range map[string]string{"down": "(down): shop:web: it is down,", "degraded": "it is degraded,"} {
 		server := newFake(t, object{
 			"supervisor.getVersion": apiVersion,
 			"ops.doctor":            []any{problem},

@@ -80,7 +80,7 @@ func LabelOutage(problems []ops.Problem, app ops.App) []ops.Problem {
 		for i, p := range problems {
 			if MayUnderstate(p) && p.Name == name && isDown(app, program) {
 				problems[i].Check = app.Health
-				problems[i].Problem = strings.TrimPrefix(p.Problem, "it is degraded, ")
+				problems[i].Problem = strings.Replace(p.Problem, p.Check, app.Health, 1)
 			}
 		}
 	}
