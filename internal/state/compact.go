@@ -1,10 +1,12 @@
 package state
 
 import (
-	"bytes"
+	"encoding/json"
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"reflect"
+	"slices"
 )
 
 // compactFile identifies the content of a file that has only the fields of one Go type. The next value of that type has
@@ -26,12 +28,17 @@ func (f *Folder) isLastCompact(name string, from any) bool {
 }
 
 // writeCompact adds the format version to object, which is the JSON encoding of from, and writes it like Keep.
-func (f *Folder) writeCompact(name string, from any, object []byte) error {
-	data := bytes.TrimSuffix(object, []byte("}"))
-	if len(data) > len("{") {
-		data = append(data, ',')
+// The keys are sorted, as in every state file. An encoder would validate the large values once more.
+func (f *Folder) writeCompact(name string, from any, object map[string]json.RawMessage) error {
+	object["version"] = json.RawMessage(fmt.Sprint(FormatVersion))
+	var data []byte
+	separator := '{'
+	for _, key := range slices.Sorted(maps.Keys(object)) {
+		quoted, _ := json.Marshal(key) // Encoding a string cannot fail.
+		data = append(fmt.Appendf(data, "%c%s:", separator, quoted), object[key]...)
+		separator = ','
 	}
-	data = fmt.Appendf(data, "\"version\":%d}\n", FormatVersion)
+	data = append(data, "}\n"...)
 	seed := maphash.MakeSeed()
 	f.lastCompact = compactFile{kind: reflect.TypeOf(from), seed: seed, sum: maphash.Bytes(seed, data)}
 	return f.write(name, data, true)

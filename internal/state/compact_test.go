@@ -12,7 +12,7 @@ func TestKeepCompactParsesOnlyWhatOthersHaveWritten(t *testing.T) {
 		foreign, want string
 		isParsed      bool
 	}{
-		{foreign: `{"version":1}`, want: `{"state":"new","owner":{"name":""},"version":1}`},
+		{foreign: `{"version":1}`, want: `{"owner":{"name":""},"state":"new","version":1}`},
 		{foreign: `{"x":2,"version":1}`, want: `{"owner":{"name":""},"state":"new","version":1,"x":2}`, isParsed: true},
 		{foreign: `{"owner":{"x":2},"version":1}`, want: `{"owner":{"name":"","x":2},"state":"new","version":1}`, isParsed: true},
 		{foreign: `{"version":99}`, want: `{"version":99}`, isParsed: true},

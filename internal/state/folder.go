@@ -372,7 +372,6 @@ func (f *Folder) Save(name string, from any) error { return f.saveOrKeep(name, f
 func (f *Folder) Keep(name string, from any) { _ = f.saveOrKeep(name, from, saveMode{keeps: true}) }
 
 // KeepCompact is like Keep, but does not indent the JSON. That halves the size of a large, deeply nested file.
-// The struct must not have a field "version".
 func (f *Folder) KeepCompact(name string, from any) {
 	_ = f.saveOrKeep(name, from, saveMode{keeps: true, isCompact: true})
 }
@@ -421,12 +420,12 @@ func (f *Folder) save(name string, from any, mode saveMode) error {
 	if err != nil {
 		return fmt.Errorf("save %s: %w", f.Path(name), err)
 	}
-	if mode.isCompact && f.isLastCompact(name, from) {
-		return f.writeCompact(name, from, fresh)
-	}
 	var object, old map[string]json.RawMessage
 	if err := json.Unmarshal(fresh, &object); err != nil {
 		return fmt.Errorf("save %s: not an object: %w", f.Path(name), err)
+	}
+	if mode.isCompact && f.isLastCompact(name, from) {
+		return f.writeCompact(name, from, object)
 	}
 	// If the old file cannot be read, there are no unknown fields to preserve.
 	f.read(name, func(data []byte) (err error) {
@@ -436,7 +435,7 @@ func (f *Folder) save(name string, from any, mode saveMode) error {
 	delete(old, "version")
 	hasUnknown := keepUnknown(object, old, from)
 	if mode.isCompact && !hasUnknown {
-		return f.writeCompact(name, from, fresh)
+		return f.writeCompact(name, from, object)
 	}
 	object["version"] = json.RawMessage(fmt.Sprint(FormatVersion))
 	var data bytes.Buffer
