@@ -30,7 +30,7 @@ export function Dialogs() {
 export const formField = (f) => html`<label class="field"><span>${f.label}</span>${f.options
   ? html`<select name=${f.name}>
     ${f.options.map(([v, text = v]) => html`<option value=${v} selected=${v === f.value}>${text}</option>`)}</select>`
-  : f.isSecret ? html`<textarea class="secret" name=${f.name} required autocomplete="off" autocapitalize="off"
+  : f.isSecret ? html`<textarea class="secret masked" name=${f.name} required autocomplete="off" autocapitalize="off"
     autocorrect=${false} spellcheck=${false} />`
   : html`<input name=${f.name} value=${f.value} autocomplete="off" spellcheck=${false}
     ...${f.pattern && { pattern: f.pattern, required: true, title: f.hint }} />`}
