@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
 
-// releaseLogs tells the time index that removed processes do not use their logs any more. The log files stay.
+// releaseLogs marks the log timestamps of removed processes for cleanup. The log files are not deleted.
 func (s *Supervisor) releaseLogs(list ...*proc) {
 	for _, m := range list {
 		for _, log := range []*process.LogSpec{&m.effectiveSpec.Stdout, &m.effectiveSpec.Stderr} {

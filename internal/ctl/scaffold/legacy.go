@@ -9,7 +9,7 @@ import (
 // usesNginx reports whether the project has the server's files of release 0.3, which translate .htaccess for nginx.
 func usesNginx(p *project) bool { return p.mentions(`htaccess\.awk`, phpServerFolder+"/serve.sh") }
 
-// describeRulesThatNginxIgnores returns a warning for each of the .htaccess files that has such rules, and then the cure.
+// describeRulesThatNginxIgnores warns of each .htaccess with ignored rules. The last warning says how to use Apache.
 func describeRulesThatNginxIgnores(p *project, names []string) (warnings []string) {
 	const maxQuoted = 10
 	for _, name := range names {

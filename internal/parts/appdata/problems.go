@@ -102,9 +102,9 @@ func placementProblems(v *cluster.View, app string, f findings) (found []doctor.
 	return found
 }
 
-// lossProblem describes an app whose data the local node does not find on the app's data node. A node reports an error
-// at once only if it has observed the loss, because a node that has just started or joined has not heard from any peer
-// yet.
+// lossProblem describes an app whose data node is unreachable or has lost the data. The problem is urgent only if the
+// local node has observed the loss. A node that has just started or joined has not contacted its peers yet, so it first
+// reports a warning, unless the Master cannot reach the data node either.
 func lossProblem(v *cluster.View, app, nick string, f findings) doctor.Problem {
 	what, remedy := "is lost", "bring "+nick+" back with its data"
 	_, isReachable := v.DataMarks(app)[nick]

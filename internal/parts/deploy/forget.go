@@ -48,7 +48,7 @@ func (o *oldPages) retain(rollouts map[rollout.ID]bool) {
 	maps.DeleteFunc(o.byProgram, func(_ string, page oldPage) bool { return !rollouts[page.Rollout] })
 }
 
-// forgetNodes tells the core about the nodes that are no longer members.
+// forgetNodes removes the reports of former cluster members from the roll-out core.
 func (d *driver) forgetNodes(before, now members) {
 	if slices.Equal(before.up, now.up) && slices.Equal(before.down, now.down) {
 		return

@@ -50,7 +50,7 @@ func (s *System) runInBackground(
 	return fmt.Errorf("%w (probably %w, because the kernel killed a process meanwhile)", err, ErrOutOfMemory)
 }
 
-// backgroundSettings tell ExecShim to lower its priority. The program and all its descendants inherit the result.
+// backgroundSettings lower the priority of a command. ExecShim applies them, and all descendants inherit them.
 type backgroundSettings struct {
 	// CanSetPriority is false if a seccomp filter forbids the system calls for priorities.
 	CanSetPriority bool `json:"can_set_priority,omitempty"`
