@@ -18,8 +18,9 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// DefaultTimeout is the initial value of [Host.Timeout].
-const DefaultTimeout = time.Minute
+// DefaultTimeout is the initial value of [Host.Timeout]. It only ends a test that hangs. When all suites share two
+// cores, a healthy deploy to three nodes can take over a minute.
+const DefaultTimeout = 4 * time.Minute
 
 // logTailSize is the number of bytes of a log that a failed test prints.
 const logTailSize = 32 << 10

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
@@ -46,7 +45,6 @@ func newSite(t *testing.T) *site {
 	if os.Getuid() == 0 {
 		s.user = must(user.Lookup("nobody"))
 	}
-	s.Timeout = time.Minute // The old managers start slowly on a busy machine.
 	s.check(os.Chmod(s.Dir, 0o755))
 	s.check(os.Mkdir(s.Path(reportFolder), 0o777))
 	s.check(os.Chmod(s.Path(reportFolder), 0o777))

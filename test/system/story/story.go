@@ -24,7 +24,7 @@ import (
 )
 
 // defaultTimeout bounds each wait. It is generous, so that tests pass on a busy machine.
-const defaultTimeout = 60 * time.Second
+const defaultTimeout = 4 * time.Minute
 
 // Story is one run of a README, in a temporary directory and on free ports.
 type Story struct {
@@ -299,7 +299,7 @@ func (s *Story) Run(commands string) (string, error) {
 	}
 	defer os.Remove(out.Name())
 	defer out.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), 5*defaultTimeout) // The first build can take minutes.
+	ctx, cancel := context.WithTimeout(context.Background(), 2*defaultTimeout) // The first build can take minutes.
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", s.shellPrelude+commands)
 	cmd.Dir = s.root
