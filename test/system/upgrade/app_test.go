@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
@@ -35,7 +34,7 @@ schedule=@every 2s
 
 // TestUpgradeWithApp upgrades a cluster that "cluster init" has formed, and operates its app through a saved login.
 func TestUpgradeWithApp(t *testing.T) {
-	startFromEach(t, testUpgradeWithApp, releaseWithDomains, releaseWithApps)
+	startFromEach(t, testUpgradeWithApp, releaseWithData, releaseWithDomains, releaseWithApps)
 }
 
 func testUpgradeWithApp(t *testing.T, released string) {
@@ -93,7 +92,6 @@ func formCluster(t *testing.T, binaries string) cluster {
 // configureCluster prepares three standalone daemons with the binaries in a folder.
 func configureCluster(t *testing.T, binaries string) cluster {
 	c := cluster{Cluster: daemontest.NewCluster(t, 3)}
-	c.Shared.Timeout = 2 * time.Minute
 	c.Shared.Env = []string{"XDG_CONFIG_HOME=" + c.Shared.Path("config"), "SUPVISORS_LOGIN="}
 	for i := range c.Nodes {
 		c.configure(i, binaries)
@@ -122,7 +120,7 @@ func (c cluster) form(binaries string) {
 // configure prepares a standalone daemon with the binaries in a folder.
 func (c cluster) configure(index int, binaries string) {
 	node := c.Nodes[index]
-	node.Binary, node.Timeout = filepath.Join(binaries, "supvisors"), c.Shared.Timeout
+	node.Binary = filepath.Join(binaries, "supvisors")
 	node.Env = []string{"NODE_DIR=" + node.Dir}
 	options := fmt.Sprintf("[supervisord]\nidentifier=node%d\nstate_dir=@DIR@/state\n", index+1)
 	node.Write("conf", strings.Replace(daemontest.BaseConfig, "[supervisord]\n", options, 1)+

@@ -38,13 +38,16 @@ request_timeout=120
 // TestUpgradeWithDomainAndData upgrades the nodes of a shop with a certificate, a SQLite database and uploads, while a
 // visitor places orders.
 func TestUpgradeWithDomainAndData(t *testing.T) {
-	skipUnlessChosen(t, releaseWithDomains)
+	startFromEach(t, testUpgradeWithDomainAndData, releaseWithData, releaseWithDomains)
+}
+
+func testUpgradeWithDomainAndData(t *testing.T, released string) {
 	for _, program := range []string{"pebble", "python3"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("needs %s: sudo apt-get install %[1]s", program)
 		}
 	}
-	released, current := buildRelease(t, releaseWithDomains), t.TempDir()
+	current := t.TempDir()
 	buildtest.Programs(t, current, "supvisors", "supervisorctl")
 	oldCtl, newCtl := filepath.Join(released, "supervisorctl"), filepath.Join(current, "supervisorctl")
 	daemon := filepath.Join(current, "supvisors")

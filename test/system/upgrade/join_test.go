@@ -4,7 +4,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
@@ -18,7 +17,6 @@ func TestOldNewcomerKeepsItsApp(t *testing.T) {
 
 	c := cluster{Cluster: daemontest.NewCluster(t, 2)}
 	defer c.Stop()
-	c.Shared.Timeout = 2 * time.Minute
 	founder, server := c.Nodes[0], c.Nodes[1]
 	c.configure(0, current)
 	c.configure(1, released)

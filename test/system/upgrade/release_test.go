@@ -14,12 +14,13 @@ const (
 	releaseWithSets    = "6b3611c5"
 	releaseWithApps    = "f4466b3b"
 	releaseWithDomains = "73eea01c"
+	releaseWithData    = "bdf2ba0a"
 )
 
 // skipUnlessChosen skips the test unless the variable UPGRADE, which make sets to RELEASES, lists the commit.
 func skipUnlessChosen(t *testing.T, commit string) {
 	t.Helper()
-	known := []string{releaseWithDomains, releaseWithApps, releaseWithSets}
+	known := []string{releaseWithData, releaseWithDomains, releaseWithApps, releaseWithSets}
 	chosen := strings.Fields(os.Getenv("UPGRADE"))
 	for _, name := range chosen {
 		if !slices.Contains(known, name) {

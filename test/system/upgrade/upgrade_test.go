@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/testutil/buildtest"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
@@ -76,7 +75,7 @@ exec sleep 100000
 
 // TestUpgradeFromRelease upgrades three nodes one by one, and uses the cluster while it runs both versions.
 func TestUpgradeFromRelease(t *testing.T) {
-	startFromEach(t, testUpgradeFromRelease, releaseWithDomains, releaseWithSets)
+	startFromEach(t, testUpgradeFromRelease, releaseWithData, releaseWithDomains, releaseWithSets)
 }
 
 func testUpgradeFromRelease(t *testing.T, released string) {
@@ -132,13 +131,12 @@ type cluster struct{ *daemontest.Cluster }
 // startCluster starts three nodes with a binary, and waits until the managed programs run.
 func startCluster(t *testing.T, binary string) cluster {
 	c := cluster{Cluster: daemontest.NewCluster(t, 3)}
-	c.Shared.Timeout = 2 * time.Minute
 	c.Shared.Write("rules.xml", rules)
 	c.Shared.Write("program", program)
 	config := strings.NewReplacer("@SHARED@", c.Shared.Dir, "@LIST@", c.List(),
 		"[supervisord]\n", "[supervisord]\nfleet=true\n")
 	for i, node := range c.Nodes {
-		node.Binary, node.Timeout = binary, c.Shared.Timeout
+		node.Binary = binary
 		node.Write("conf", config.Replace(nodeConfig))
 		if err := os.Mkdir(node.Path("shop"), 0o755); err != nil {
 			t.Fatal(err)
