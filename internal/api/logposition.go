@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"fmt"
 	"net/url"
 	"strconv"
 	"sync"
@@ -114,6 +115,9 @@ func (p *logPositions) parse(text string) error {
 		}
 		at := p.of(node)
 		at.since = since.UTC().Format(output.TimeFormat)
+		if len(at.since) != len(output.TimeFormat) { // Positions are compared as text.
+			return fmt.Errorf("the year of %s is out of range", at.since)
+		}
 		if len(values) > 1 {
 			at.written, err = strconv.Atoi(values[1])
 			if err != nil {

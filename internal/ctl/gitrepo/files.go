@@ -125,12 +125,16 @@ const (
 
 func readIndex(ctx context.Context, dir string) ([]indexEntry, error) {
 	records, err := queryGit(ctx, dir, "", "ls-files", "-z", "--stage")
+	return parseIndex(records), err
+}
+
+func parseIndex(records []string) []indexEntry {
 	index := make([]indexEntry, len(records))
 	for i, record := range records {
 		index[i].mode, _, _ = strings.Cut(record, " ")
 		_, index[i].name, _ = strings.Cut(record, "\t")
 	}
-	return index, err
+	return index
 }
 
 func (r *repository) readListedPaths(ctx context.Context) (err error) {

@@ -13,6 +13,10 @@ type settings map[string]string
 
 func readSettings(ctx context.Context, dir string) (settings, error) {
 	records, err := queryGit(ctx, dir, "", "config", "-z", "--list")
+	return parseSettings(records), err
+}
+
+func parseSettings(records []string) settings {
 	s := settings{}
 	for _, record := range records {
 		key, value, hasValue := strings.Cut(record, "\n")
@@ -21,7 +25,7 @@ func readSettings(ctx context.Context, dir string) (settings, error) {
 		}
 		s[key] = value
 	}
-	return s, err
+	return s
 }
 
 // is reports whether a key is set to one of the values, which must be in lower case.

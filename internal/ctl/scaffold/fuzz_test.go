@@ -49,3 +49,22 @@ func FuzzProjectFiles(f *testing.F) {
 		}
 	})
 }
+
+// FuzzAccessFile checks that the warnings about an .htaccess are single lines, and that comments cause none.
+func FuzzAccessFile(f *testing.F) {
+	f.Add("RewriteCond %{HTTPS} off\r\nRewriteRule ^ \\\n https://a/\n<IfModule !a>\nDeny from a\n</IfModule>")
+	f.Fuzz(func(t *testing.T, rules string) {
+		comments := "#" + strings.NewReplacer("\n", "\n#", "\r", "\r#").Replace(rules)
+		p := &project{folder: writeProject(t, "shop", files{"rules": rules, "comments": comments})}
+		p.files = os.DirFS(p.folder)
+		if got := readDirectives(p, "comments"); got != nil {
+			t.Errorf("the comments have the directives %q", got)
+		}
+		loop := describeHTTPSLoop("rules", readDirectives(p, "rules"))
+		for _, warning := range append(describeRulesThatNginxIgnores(p, []string{"rules"}), loop) {
+			if strings.ContainsAny(warning, "\r\n\x1b") {
+				t.Errorf("the warning %q has a control character", warning)
+			}
+		}
+	})
+}

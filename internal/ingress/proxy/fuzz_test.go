@@ -3,10 +3,12 @@ package proxy
 import (
 	"bufio"
 	"bytes"
+	"encoding/binary"
 	"io"
 	"net/http"
 	"net/http/httputil"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -76,4 +78,39 @@ func FuzzExchange(f *testing.F) {
 			}
 		})
 	})
+}
+
+// FuzzFrameTracker compares the tracker, which gets a stream in pieces, with a parser that sees all of it.
+func FuzzFrameTracker(f *testing.F) {
+	f.Add([]byte("\x81\x01a\x82\x7e\x00\x02ab\x82\x7f\x00\x00\x00\x00\x00\x00\x00\x01a"), uint8(2))
+	f.Add([]byte(restartFrame), uint8(0))
+	f.Fuzz(func(t *testing.T, stream []byte, pieceSize uint8) {
+		var tracker frameTracker
+		for piece := range slices.Chunk(stream, int(pieceSize)+1) {
+			if n, err := tracker.Write(piece); n != len(piece) || err != nil {
+				t.Fatalf("Write(%q) = %d, %v", piece, n, err)
+			}
+		}
+		if got, want := tracker.mayClose(), hasOnlyWholeOpenFrames(stream); got != want {
+			t.Errorf("mayClose() = %v, want %v", got, want)
+		}
+	})
+}
+
+// hasOnlyWholeOpenFrames reports whether a stream consists of whole frames, none of which is a Close frame.
+func hasOnlyWholeOpenFrames(stream []byte) bool {
+	for len(stream) >= 2 && stream[0]&0x0f != 8 {
+		length, rest := uint64(stream[1]&0x7f), stream[2:]
+		switch {
+		case length == 126 && len(rest) >= 2:
+			length, rest = uint64(binary.BigEndian.Uint16(rest)), rest[2:]
+		case length == 127 && len(rest) >= 8:
+			length, rest = binary.BigEndian.Uint64(rest), rest[8:]
+		}
+		if length > uint64(len(rest)) {
+			return false
+		}
+		stream = rest[length:]
+	}
+	return len(stream) == 0
 }
