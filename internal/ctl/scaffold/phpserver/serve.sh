@@ -77,8 +77,12 @@ quote() {
 # A file is shared if its path crosses a link, unless that link is known to stay within the version's folder. Apache can
 # neither resolve links nor loop, so each such link gets a mark, and the condition has a term for each depth.
 while IFS= read -r -d '' link; do
-	[[ $(readlink -f "$link")/ != "$app"/* ]] || mkdir -p "links$link/.internal"
-done < <(find "$root" -name node_modules -prune -o -type l -print0)
+	if [[ $(readlink -f "$link")/ == "$app"/* ]]; then
+		mkdir -p "links$link/.internal"
+	else
+		echo "Use Shared \"${link//[\"\\\$\[[:cntrl:]]/?}\"" # A wildcard replaces each character that Apache would interpret.
+	fi
+done < <(find "$root" -name node_modules -prune -o -type l -print0) >shared.conf
 root_pattern=$(quote "$root")
 is_shared="%{REQUEST_FILENAME} =~ m,^$root_pattern(/[^/]+){17},"
 for depth in {1..16}; do
@@ -106,9 +110,14 @@ until [ -s php-fpm.pid ]; do
 	kill -0 $fpm_pid 2>/dev/null || fail "php-fpm did not start."
 	sleep 0.05
 done
-# Apache would log the directives for mod_php and for folder listings at every request.
+# Any .htaccess can show Apache's variables to visitors, so Apache gets none of the app's.
+for name in $(compgen -e); do
+	[[ $name =~ ^(PATH|PORT|TZ|LD_LIBRARY_PATH|SUPERVISOR_.*)$ ]] || export -n "${name?}"
+done
+# Apache would log these usual directives at every request, although the site does not need them.
+noise='Unknown directive (php_|Index)|(Options|Handler|RemoveType) in \.htaccess forbidden|Command line:'
 SERVE_ROOT=$root SERVE_ROOT_PATTERN=$root_pattern SERVE_IS_SHARED="($is_shared)" SERVE_RUN=$run SERVE_SOCKET=$socket \
-	TMPDIR=$run "${command[@]}" 2> >(grep --line-buffered -aEiv 'Unknown directive (php_|Index)|Command line:' >&2) &
+	TMPDIR=$run "${command[@]}" 2> >(grep --line-buffered -aEiv "$noise" >&2) &
 apache_pid=$!
 
 wait -n || true

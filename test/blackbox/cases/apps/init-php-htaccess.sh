@@ -36,6 +36,7 @@ file_put_contents("uploads/a/b/c/paid/.htaccess", "deny from all");
 foreach (["a.php", "a.jpg", "a.svg", "a/b/c/paid/book.pdf"] as $name) copy("source.php", "uploads/$name");
 symlink("uploads", "media");
 copy("open/.htaccess", "uploads/.htaccess");'
+put upload.php '<?php copy("php://input", "uploads/.htaccess");'
 put open/.htaccess 'Allow from all
 DirectoryIndex .secret a.php
 <If "true">
@@ -75,6 +76,23 @@ expect "a script with another handler" '^ 200' ask 1 /source.php
 expect "an upload with PHP's handler" '^<\?php.* 200' ask 1 /uploads/a.jpg
 for path in /{uploads,media}/a.svg /picture; do expect "$path" ' sandbox' ask 1 "$path" -w '%header{content-security-policy}'; done
 ! logged php_value || wrong "each request logs the php_value line"
+
+# upload RULE... replaces the .htaccess of the shared folder.
+upload() { expect "the upload of $*" '^ 200' ask 1 /upload.php --data-binary "$(printf '%s\n' "$@")"; }
+upload 'SetHandler none' 'Options -Indexes' 'RewriteRule \.jpg$ - [F]' 'RedirectMatch 403 \.svg$'
+denied /uploads/a.{jpg,svg}
+script='fcgi://localhost%{DOCUMENT_ROOT}/uploads/a.php'
+for rule in "$script [P]" "- [H=proxy:unix:/proc/self/cwd/php-fpm.sock|$script]"; do
+	upload "RewriteRule ^ $rule"
+	for path in /uploads/{a.jpg,absent}; do expect "$path with $rule" ' 40[34]' ask 1 "$path"; done
+done
+upload 'RewriteRule ^ - [E=PHP_VALUE:auto_prepend_file=uploads/a.jpg]'
+expect "an upload in PHP's settings" '^front 200' ask 1 /uploads/absent
+upload '<If true>' '<If true>' 'Redirect 0' 'Header unset Content-Security-Policy' '</If>' '</If>'
+for path in /uploads/{a.php,.htaccess}; do expect "$path with another status" '^ [0-9]{3}' ask 1 "$path"; done
+expect "the sandbox" ' sandbox' ask 1 /uploads/a.svg -w '%header{content-security-policy}'
+upload 'RewriteRule ^ /a%{ENV:HOME}z [R]'
+expect "a variable of the app" "^http://$shop/az" ask 1 /uploads/a.jpg -o /dev/null -w '%header{location}'
 
 put .htaccess "ErrorDocument 404 missing"
 sed -i -e s/app:shop/app:site/ -e "s/$shop/site.example.test/" shop/supvisors.conf
