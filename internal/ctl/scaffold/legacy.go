@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 )
 
 // usesNginx reports whether the project has the server's files of release 0.3, which translate .htaccess for nginx.
@@ -29,21 +30,33 @@ func describeRulesThatNginxIgnores(p *project, names []string) (warnings []strin
 		"/ and supvisors.conf out of the project, run supervisorctl init, and move your supvisors.conf back")
 }
 
-// findRulesThatNginxIgnores quotes the directives that the files of 0.3 neither translate nor fulfil by themselves.
-func findRulesThatNginxIgnores(directives []string) (rules []string) {
-	obeyed := regexp.MustCompile(`(?i)^((Order|Satisfy|Require (all|method)|(Allow|Deny) from all|Rewrite(Engine|Base|Cond)|` +
+// obeyedDirective matches the directives that have their effect under nginx.
+var obeyedDirective = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)^((Order|Satisfy|Require (all|method)|(Allow|Deny) from all|Rewrite(Engine|Base|Cond)|` +
 		`IndexIgnore|CGIPassAuth|SetEnvIf(NoCase)? \W*Authorization|Redirect(Match)? (4\d\d|gone))\b|` +
 		`Options( -\w+| All| None| \S*SymLinks\w*)+$|(FallbackResource|DirectoryIndex) \S*index\.php( index\.html?)*$|` +
 		`RewriteRule (\S+ -( |$)|.*[\[,](F|forbidden|G|gone|(R|redirect)=4\d\d)[\],]))`)
-	testsFile := regexp.MustCompile(`(?i)^RewriteCond \S+ "?!?-[fs]\b`)
-	toIndex := regexp.MustCompile(`(?i)^RewriteRule \S+ \S*index\.php( \[((L|END|QSA|NC|PT),?)+\])?$`)
+})
+
+// fileCondition matches a condition that tests whether a file exists.
+var fileCondition = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)^RewriteCond \S+ "?!?-[fs]\b`)
+})
+
+// ruleToIndex matches a rule that only hands a request to index.php.
+var ruleToIndex = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)^RewriteRule \S+ \S*index\.php( \[((L|END|QSA|NC|PT),?)+\])?$`)
+})
+
+// findRulesThatNginxIgnores quotes the directives that the files of 0.3 neither translate nor fulfil by themselves.
+func findRulesThatNginxIgnores(directives []string) (rules []string) {
 	var sparesFiles bool // nginx sends only the paths without a file to index.php.
 	for _, line := range directives {
 		switch {
-		case testsFile.MatchString(line):
+		case fileCondition().MatchString(line):
 			sparesFiles = true
-		case obeyed.MatchString(line):
-		case sparesFiles && toIndex.MatchString(line):
+		case obeyedDirective().MatchString(line):
+		case sparesFiles && ruleToIndex().MatchString(line):
 			sparesFiles = false
 		default:
 			rules = append(rules, fmt.Sprintf("%#q", line))
