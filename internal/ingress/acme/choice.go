@@ -45,7 +45,7 @@ func (s State) choose(n Need, now time.Time) (best storedRecord) {
 	}
 	candidates = append(candidates, s.Records.certificates[n.Name]...)
 	for _, r := range s.Records.removed {
-		if s.appliesTo(r.record, n.Name) {
+		if s.appliesTo(r.record, n.Name) || s.inherits(r.record, n.Name) {
 			candidates = append(candidates, r)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 )
 
 // This file decides how a name is served until its ordered certificate arrives: over plain HTTP, or with a certificate
@@ -30,6 +32,25 @@ type Site struct {
 func (s State) appliesTo(r record, name string) bool {
 	since, isListed := r.Claims[name]
 	return isListed && s.Claims[name] == Claim{App: r.App, Since: since}
+}
+
+// inherits reports whether an app has since claimed a name below a wildcard to which its removed certificate applies.
+func (s State) inherits(r record, name string) bool {
+	claim := s.Claims[name]
+	return claim.App == r.App && claim.Since > r.Claims[name] && s.appliesTo(r, domain.WildcardOf(name))
+}
+
+// addHeirs lists the names that inherit a removed certificate in its record, so that they keep the certificate if the
+// app drops the wildcard.
+func (s State) addHeirs(r record) (_ record, isChanged bool) {
+	r.Claims = maps.Clone(r.Claims)
+	for _, n := range s.Needs {
+		if s.inherits(r, n.Name) {
+			r.Claims[n.Name] = s.Claims[n.Name].Since
+			isChanged = true
+		}
+	}
+	return r, isChanged
 }
 
 // hasLapsed reports whether the claim for which an interim record was made has ended. It returns false if this node has
@@ -108,10 +129,15 @@ func (s State) KeepRemoved(app string, removed, replacement *Certificate, now ti
 	return s.Records.place(record{recordID: id, Time: now, PEM: removed.PEM.Reveal(), App: app, Claims: claims})
 }
 
-// InterimChanges returns the changes that record the plain entries of the sites, and remove the interim records that
-// have served their purpose. Any node may store them.
+// InterimChanges returns the changes that record the plain entries of the sites and the heirs of wildcards, and
+// remove the interim records that have served their purpose. Any node may store them.
 func (s State) InterimChanges(sites []Site, now time.Time) Slots {
 	changes := Slots{}
+	for _, r := range s.Records.removed {
+		if extended, isChanged := s.addHeirs(r.record); isChanged {
+			changes[r.slot] = extended.encode()
+		}
+	}
 	for slot, r := range s.Records.bySlot {
 		if r.Kind == plainKind && s.hasLapsed(r.record, r.Name) || r.Kind == removedKind && !s.mayServe(r, now) {
 			changes[slot] = ""

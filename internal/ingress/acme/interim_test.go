@@ -109,3 +109,22 @@ func TestRemovedCertificateServesUntilOrderSucceeds(t *testing.T) {
 		}
 	})
 }
+
+func TestNewNameInheritsRemovedWildcard(t *testing.T) {
+	const wildcard, exact, foreign = "*.example.test", "a.example.test", "b.example.test"
+	own := newCertificate(wildcard)
+	s := State{Claims: map[string]Claim{wildcard: {App: "shop", Since: 1}}, Deploys: map[string]int64{"shop": 2}}
+	s.Records = withChanges(s.Records, s.KeepRemoved("shop", own, nil, time.Now()))
+	s.Claims[exact], s.Claims[foreign] = Claim{App: "shop", Since: 2}, Claim{App: "blog", Since: 3}
+	s.Needs = []Need{{Name: exact}, {Name: foreign}}
+	for _, stage := range []string{"beside the wildcard", "without the wildcard", "at rest"} {
+		if !s.ServesRemoved(exact, time.Now()) || s.ServesRemoved(foreign, time.Now()) {
+			t.Errorf("%s: the certificate must serve %s, and not %s", stage, exact, foreign)
+		}
+		s.Records = withChanges(s.Records, s.InterimChanges(nil, time.Now()))
+		if changes := s.InterimChanges(nil, time.Now()); len(changes) > 0 {
+			t.Errorf("%s: %d records change again", stage, len(changes))
+		}
+		delete(s.Claims, wildcard)
+	}
+}
