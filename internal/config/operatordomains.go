@@ -10,9 +10,10 @@ import (
 // namesOfAdmin is the rule for domain. A name belongs to the whole app, so an entry may move to another program.
 func namesOfAdmin() operatorRule {
 	return operatorRule{
-		text:       "remove entries, change paths, add names that its wildcards match",
-		permission: "only remove entries and change paths, but not add a name or http://",
-		allows:     allowsDomains,
+		text: "remove entries, change paths, add names that its wildcards match",
+		permission: "only remove entries, change paths and add names that the app's wildcards match, " +
+			"but not add another name, a wildcard or http://",
+		allows: allowsDomains,
 	}
 }
 

@@ -12,7 +12,7 @@ const redirectFromKey = "redirect_from"
 func (p *programSpec) redirectFromOption() option {
 	rule := namesOfAdmin()
 	rule.text = "names that the app has"
-	rule.permission = "only use the names that the app has, and not add http://"
+	rule.permission = "only use the names that the app has or that its wildcards match, and not add http://"
 	return option{
 		name:  redirectFromKey,
 		value: "www.example.com",
