@@ -226,13 +226,7 @@ func (s *session) checkUpgrade(ctx context.Context, path string) error {
 		if err := s.checkLoginOptions(path, string(out)); err != nil {
 			return err
 		}
-		if err := requireDomainOption(path, string(out), s.Supervisor.Loaded()); err != nil {
-			return err
-		}
-		if err := requireWildcardOption(path, string(out), s.Supervisor.Loaded()); err != nil {
-			return err
-		}
-		if err := requireStaticOption(path, string(out), s.Supervisor.Loaded()); err != nil {
+		if err := requireIngressOptions(path, string(out), s.Supervisor.Loaded()); err != nil {
 			return err
 		}
 		return s.checkReopen(ctx)
@@ -294,9 +288,9 @@ func CheckUpgrade(args []string, in io.Reader, out io.Writer) int {
 	}
 	fmt.Fprintln(out, tokensOnlyOption)
 	fmt.Fprintln(out, proxyLoginOption)
-	fmt.Fprintln(out, domainOption)
-	fmt.Fprintln(out, staticOption)
-	fmt.Fprintln(out, wildcardOption)
+	for _, option := range ingressOptions {
+		fmt.Fprintln(out, option.line)
+	}
 	return 0
 }
 
