@@ -17,6 +17,7 @@ const (
 	SpawnErrRefused       SpawnErrKind = "refused"        // The lease was refused, for example to a second owner.
 	SpawnErrTakeoverCheck SpawnErrKind = "takeover_check" // The takeover_check has failed on this node.
 	SpawnErrBadPage       SpawnErrKind = "bad_page"       // A deploy has rejected the page of the replica.
+	SpawnErrNotReady      SpawnErrKind = "not_ready"      // The ready_check has not passed within ready_timeout.
 	SpawnErrOther         SpawnErrKind = "other"
 )
 

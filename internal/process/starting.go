@@ -276,7 +276,7 @@ func handleReadyChecked(s *step, ev Event) error {
 
 // handleReadyTimeout fails a start that did not pass its ready check within ready_timeout.
 func (s *step) handleReadyTimeout() {
-	s.setSpawnErr(SpawnErrOther, fmt.Sprintf("not ready after %v seconds: %s", s.spec.ReadyTimeout.Seconds(),
+	s.setSpawnErr(SpawnErrNotReady, fmt.Sprintf("not ready after %v seconds: %s", s.spec.ReadyTimeout.Seconds(),
 		s.spec.Ready))
 	if s.m.ReadyError != "" {
 		s.m.SpawnErr += ": " + s.m.ReadyError

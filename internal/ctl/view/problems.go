@@ -1,6 +1,7 @@
 package view
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -80,9 +81,24 @@ func LabelOutage(problems []ops.Problem, app ops.App) []ops.Problem {
 		for i, p := range problems {
 			if MayUnderstate(p) && p.Name == name && isDown(app, program) {
 				problems[i].Check = app.Health
-				problems[i].Problem = strings.Replace(p.Problem, p.Check, app.Health, 1)
+				if p.Check == "degraded" { // The text of the other check is about one replica, and stays true.
+					problems[i].Problem = describeOutage(program)
+				}
 			}
 		}
 	}
 	return problems
+}
+
+// describeOutage describes a dead program by the distinct reasons of its replicas.
+func describeOutage(program ops.AppProgram) string {
+	text := fmt.Sprintf("it is down, %d of %d replicas are RUNNING", program.Running, program.Desired)
+	isShown := map[string]bool{}
+	for _, r := range program.Replicas {
+		if r.Reason != "" && !isShown[r.Reason] {
+			isShown[r.Reason] = true
+			text += "; " + r.Name + ": " + r.Reason
+		}
+	}
+	return text
 }

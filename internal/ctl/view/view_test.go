@@ -181,3 +181,18 @@ func TestRatioOmitsUnhealthyReplicas(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestLabelOutage(t *testing.T) {
+	replicas := []ops.AppReplica{{Name: "web_0", Reason: "no node"}, {Name: "web_1", Reason: "no node"}}
+	app := ops.App{Name: "shop", Health: "down", Programs: []ops.AppProgram{{Name: "web", Desired: 2, Replicas: replicas}}}
+	const text = "unknown flag --unstable"
+	for check, want := range map[string]string{
+		"unstable": text,
+		"degraded": "it is down, 0 of 2 replicas are RUNNING; web_0: no node",
+	} {
+		got := LabelOutage([]ops.Problem{{Name: "shop:web", Check: check, Problem: text}}, app)[0]
+		if got.Check != "down" || got.Problem != want {
+			t.Errorf("%s: got (%s) %s, want (down) %s", check, got.Check, got.Problem, want)
+		}
+	}
+}

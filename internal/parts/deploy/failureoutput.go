@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
@@ -40,18 +41,18 @@ func (d *driver) explainFailure(err error) error {
 	if p, err := d.deps.Supervisor.Process(bad.Info.Namespec()); err == nil {
 		spec = p.Spec
 	}
-	f.Advice = slices.Concat(adviseOnCheck(bad, spec), summary.Advice, f.Advice)
+	r := rolloutFor(d.snapshot().Rollouts, rollout.NewSubject(rollout.App, bad.Info.Group))
+	f.Advice = slices.Concat(adviseOnCheck(bad, spec, &r), summary.Advice, f.Advice)
 	return &progress.FailureError{Err: errors.New(strings.Join(summary.Lines(), "\n") + quoted), Failure: f}
 }
 
 // adviseOnCheck returns the advice for a replica that has failed the check of its page or its port. spec is nil if the
 // replica has been removed.
-func adviseOnCheck(failure *supervisor.UnhealthyError, spec *process.Spec) []string {
-	const soakFlag = "--soak 0"
+func adviseOnCheck(failure *supervisor.UnhealthyError, spec *process.Spec, r *rollout.Rollout) []string {
 	switch {
-	case failure.IsBadPage && strings.Contains(failure.Reason, soakFlag): // Other verdicts do not offer the flag.
-		return []string{"use " + soakFlag + " only if you expect this page to fail: visitors would get the same response"}
-	case spec != nil && mayIgnorePort(spec) && strings.Contains(failure.Info.SpawnErr, spec.Ready.Target):
+	case failure.IsBadPage && !r.ReusesVersion: // The flag does not lift the gate of a rollback.
+		return []string{"use --soak 0 only if you expect this page to fail: visitors would get the same response"}
+	case spec != nil && mayIgnorePort(spec) && failure.Info.SpawnErrKind == process.SpawnErrNotReady:
 		return []string{fmt.Sprintf("the program must listen on its assigned port, here %d: "+
 			"write %%(port)d in its command, or read $PORT in its code", spec.Replica.Port)}
 	}

@@ -74,6 +74,7 @@ func TestReadyCheck(t *testing.T) {
 		s.start()
 		s.sleep(time.Minute)
 		if info := s.Info(); info.State != process.Fatal ||
+			info.SpawnErrKind != process.SpawnErrNotReady ||
 			info.SpawnErr != "not ready after 60 seconds: check: exit status 3" {
 			t.Errorf("%s: %s", info.State, info.SpawnErr)
 		}
