@@ -29,13 +29,42 @@ type follower struct {
 	// wantsOutput is true if the follower prints the output of the roll-out's commands, such as prepare.
 	wantsOutput bool
 	// shown holds the progress lines that the user has seen.
-	shown map[string]bool
+	shown  map[string]bool
+	common commonOutput
 
 	// serial identifies the roll-out. seen counts the progress lines, and cursor marks the output, received so far.
 	serial, seen int
 	cursor       string
 	// times is nil until the daemon has sent the times of the roll-out's steps.
 	times *ops.RolloutTimes
+}
+
+// commonOutput holds the lines with which the output of all nodes begins, so that a terminal shows them once.
+type commonOutput struct {
+	lines []string
+	// matched counts the lines that each node has written. It is -1 once the node has written a different line.
+	matched map[string]int
+}
+
+// dropRepeated leaves out the lines of a node for as long as it only repeats another one.
+func (c *commonOutput) dropRepeated(output []ops.OutputLine) (news []ops.OutputLine) {
+	if c.matched == nil {
+		c.matched = map[string]int{}
+	}
+	for _, line := range output {
+		switch n := c.matched[line.Node]; {
+		case n == len(c.lines):
+			c.lines = append(c.lines, line.Text)
+			c.matched[line.Node]++
+		case n >= 0 && c.lines[n] == line.Text:
+			c.matched[line.Node]++
+			continue
+		default:
+			c.matched[line.Node] = -1
+		}
+		news = append(news, line)
+	}
+	return news
 }
 
 // awaitRollout waits for the end of a roll-out that another command has started.
@@ -65,6 +94,9 @@ func (f *follower) follow(ctx context.Context, r ops.Rollout, shown []string) (s
 		r, output, err := f.next(ctx)
 		if err != nil {
 			return "", err
+		}
+		if _, isTerminal := f.terminalPage(); isTerminal {
+			output = f.common.dropRepeated(output)
 		}
 		for _, line := range output {
 			f.printf("%s | %s", console.Sanitize(line.Node), console.Sanitize(line.Text))
