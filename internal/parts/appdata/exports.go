@@ -47,11 +47,14 @@ func (e lastExport) describe() (state string, age int64) {
 // ConfirmSave implements api.AppData.
 func (p *Part) ConfirmSave(ctx context.Context, app, node string, taken time.Time) error {
 	node = cmp.Or(p.local.Scheduler.View().DataPlacement(app).Node, node) // The data may have moved during the download.
-	s, err := p.local.peers.askStatus(ctx, node, app, fullSurvey)
-	if err != nil || s.Export.State == "" {
-		return err
+	ctx, cancel := context.WithTimeout(ctx, fullSurvey)
+	defer cancel()
+	_, err := p.local.peers.call(ctx, node, call{request: request{Op: opConfirmSave, App: app, Taken: taken}})
+	if err != nil {
+		if s, statusErr := p.local.peers.askStatus(ctx, node, app, quickSurvey); statusErr == nil && s.Export.State == "" {
+			return nil // The node's release records no exports.
+		}
 	}
-	_, err = p.local.peers.call(ctx, node, call{request: request{Op: opConfirmSave, App: app, Taken: taken}})
 	return err
 }
 

@@ -46,13 +46,16 @@ func diskProblems(app string, f findings) (found []doctor.Problem) {
 			Instance: "duty",
 		})
 	}
+	var folders []string
 	for _, a := range f.asides {
-		paths := strings.Join(a.Paths, " and ")
+		folders = append(folders, a.Paths...)
+	}
+	if paths := strings.Join(folders, " and "); paths != "" {
 		found = append(found, doctor.Problem{
 			Severity: doctor.Warning,
 			Problem:  fmt.Sprintf("data of %s that was set aside in %s has writes that the live data lacks", app, paths),
 			Hint:     "take from it what you need, and then remove or rename it",
-			Instance: "set aside " + paths,
+			Instance: "set aside",
 		})
 	}
 	return found

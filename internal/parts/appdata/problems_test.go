@@ -1,11 +1,13 @@
 package appdata
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 )
 
 func TestCutLinkIsNoLossOfDataNode(t *testing.T) {
@@ -79,5 +81,12 @@ func TestNewMemberGetsTimeToInstallApp(t *testing.T) {
 	joined.State = cluster.InstanceStopped
 	if !lacksCopyNode(v, "shop", f) {
 		t.Error("a node that was eligible is not missed")
+	}
+}
+
+func TestAllDataThatWasSetAsideIsOneProblem(t *testing.T) {
+	found := diskProblems("shop", findings{asides: []datadir.Aside{{Paths: []string{"/a"}}, {Paths: []string{"/b"}}}})
+	if len(found) != 1 || !strings.Contains(found[0].Problem, "/a and /b") {
+		t.Errorf("got the problems %+v", found)
 	}
 }

@@ -19,6 +19,13 @@ import (
 // snapshotShare limits the snapshots of all apps to this fraction of the space that would be free without them.
 const snapshotShare = 0.25
 
+// The snapshots of an app that take at most smallSnapshots bytes outlast a lack of space for smallGrace. Their removal would
+// hardly help, and a build often fills a disk for only a moment.
+const (
+	smallSnapshots = 10e6
+	smallGrace     = time.Hour
+)
+
 // A pruner removes the snapshots of all apps that have expired, or whose space is needed.
 type pruner struct {
 	*localNode
@@ -32,6 +39,8 @@ type pruner struct {
 	readers map[string]int
 	// writers counts the snapshots that are being taken, whose temporary files must not displace others.
 	writers int
+	// shortSince is when the present lack of space began, or zero.
+	shortSince time.Time
 }
 
 type measuredSnapshots struct {
@@ -113,6 +122,19 @@ func (p *pruner) budget() int64 {
 	return budget
 }
 
+// chooseNext returns the index of the snapshot that has to go now, or -1. p.mu must be held.
+func (p *pruner) chooseNext(all []ratedSnapshot, needsSpace bool, now time.Time) int {
+	if !needsSpace {
+		p.shortSince = time.Time{}
+	} else if p.shortSince.IsZero() {
+		p.shortSince = now
+	}
+	return slices.IndexFunc(all, func(s ratedSnapshot) bool {
+		isSpared := p.sizes[s.app].size <= smallSnapshots && now.Sub(p.shortSince) < smallGrace
+		return s.worth == expired || needsSpace && !isSpared
+	})
+}
+
 // step prunes, and returns the delay until the next look at the disk.
 func (p *pruner) step(ctx context.Context, _ bool) time.Duration {
 	p.mu.Lock()
@@ -120,12 +142,16 @@ func (p *pruner) step(ctx context.Context, _ bool) time.Duration {
 	for {
 		all, used := p.list()
 		if len(all) == 0 {
+			p.shortSince = time.Time{}
 			return never
 		}
 		budget, isLow := p.findBudget(used)
-		s, dir := all[0], p.Marks.store.Dir(all[0].app)
-		needsSpace := isLow || used > budget && p.writers == 0
-		if s.worth != expired && !needsSpace || p.readers[dir.SnapshotPath(s.Snapshot)] > 0 {
+		next := p.chooseNext(all, isLow || used > budget && p.writers == 0, time.Now())
+		if next < 0 {
+			return checkInterval
+		}
+		s, dir := all[next], p.Marks.store.Dir(all[next].app)
+		if p.readers[dir.SnapshotPath(s.Snapshot)] > 0 {
 			return checkInterval
 		}
 		if err := dir.RemoveSnapshot(s.Snapshot); err != nil {

@@ -10,6 +10,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -40,6 +41,12 @@ func (p *Part) TakeSnapshot(
 	s := &deploySnapshot{keeper: k, next: next, collectSaves: collectSaves}
 	s.Deploy, s.Version, s.PrecedesMigration = t.Rollout.ID.StartedAt, t.Version.Number, t.Action == rollout.Migrate
 	s.Generation = k.bestClaim().Generation
+	if used, isHere := k.Supervisor.Loaded().App(k.app); isHere {
+		s.Lacks = slices.DeleteFunc(slices.Clone(next.Shared), func(item string) bool {
+			info, err := os.Lstat(path.Join(used.Folder, item))
+			return err != nil || info.Mode()&os.ModeSymlink != 0 || slices.Contains(used.Shared, item)
+		})
+	}
 	result := make(chan error)
 	go func() { result <- s.take(ctx) }()
 	var reported string
@@ -224,8 +231,11 @@ func (k *keeper) findEmptied(s datadir.Snapshot, items []string) []string {
 
 // adviseRestore returns sentences that end with the command that restores a snapshot.
 func (k *keeper) adviseRestore(s datadir.Snapshot) string {
-	return "A snapshot has the app's files from " + describeMoment(s) + ", but no data of a separate database server. " +
-		"Later writes are set aside if you restore it: " + k.restoreCommand(s.Folder())
+	text := "A snapshot has the app's files from " + describeMoment(s) + ", but no data of a separate database server. "
+	if len(s.Lacks) > 0 {
+		text += "It also lacks " + strings.Join(s.Lacks, ", ") + ", which the app did not share yet. "
+	}
+	return text + "Later writes are set aside if you restore it: " + k.restoreCommand(s.Folder())
 }
 
 // An endedRollout describes a failed deploy or a finished rollback to the data node.
@@ -248,9 +258,28 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 	defer cancel()
 	ended := endedRollout{Deploy: r.ID.StartedAt, To: r.To.Number, IsRollback: r.ReusesVersion}
 	ended.HasMigrated, ended.WasCutShort = r.Times.PrepareOnce > 0, r.FailedNode != r.DataNode
-	// A node that is lost or older offers no snapshot.
-	answer, _ := p.local.peers.call(ctx, r.DataNode, call{request: request{Op: opAdvise, App: r.Subject.Name(), Ended: ended}})
-	return answer.Result.Notes
+	nodes := []string{r.DataNode}
+	if ended.IsRollback { // A move leaves the snapshots on the former data node.
+		nodes = listKeepingNodes(p.local.Scheduler.View())
+	}
+	notes := make([][]string, len(nodes))
+	var calls sync.WaitGroup
+	for i, node := range nodes {
+		calls.Go(func() {
+			// A node that is lost or older offers no snapshot.
+			answer, _ := p.local.peers.call(ctx, node, call{request: request{Op: opAdvise, App: r.Subject.Name(), Ended: ended}})
+			notes[i] = answer.Result.Notes
+		})
+	}
+	calls.Wait()
+	return slices.Concat(notes...)
+}
+
+// isOfLiveData reports whether a snapshot was taken of the data that the app still uses, on this node or on the node to which
+// this one has moved it.
+func (k *keeper) isOfLiveData(s datadir.Snapshot) bool {
+	best := k.bestClaim()
+	return s.Generation == best.Generation || s.Generation == best.Generation-1 && best.Is(k.dir.Record().Handover)
 }
 
 // serveAdvise names the snapshot from before an emptied path, or before the first migration that stays in effect.
@@ -271,7 +300,7 @@ func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error)
 			_ = k.dir.UpdateSnapshot(s) // After an error, a later failure advises this snapshot.
 		}
 		switch {
-		case s.Generation != k.bestClaim().Generation, s.HasSucceeded && (!ended.IsRollback || s.Version <= ended.To):
+		case !k.isOfLiveData(s), s.HasSucceeded && (!ended.IsRollback || s.Version <= ended.To):
 			since = nil
 		case s.PrecedesMigration && !s.WasHarmless && (!ended.IsRollback || s.Version > ended.To):
 			since = append(since, s)
@@ -289,7 +318,7 @@ func serveAdvise(ctx context.Context, k *keeper, c call) (r response, err error)
 	default:
 		return r, nil
 	}
-	if first != last {
+	if len(since) > 1 {
 		r.Result.Notes = append(r.Result.Notes, fmt.Sprintf("%d migrations may have changed the data: if only a later one has "+
 			"done harm, choose its snapshot from supervisorctl data %s", len(since), k.app))
 	}
