@@ -2,7 +2,7 @@ package cluster
 
 // A node announces new abilities by one rising protocol number. Releases up to 0.3 send none, which counts as 0.
 const (
-	// SurveyProtocol adds the option written_files.
+	// SurveyProtocol adds the option written_files, and the snapshots before the commands of a deploy.
 	SurveyProtocol = 1
 	// TaskRunsProtocol treats the start of a manual task as one run, even if the replica gets a new process.
 	TaskRunsProtocol = 2

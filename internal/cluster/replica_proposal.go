@@ -24,6 +24,8 @@ type ReplicaProposal struct {
 	DataNode string `json:"data_node,omitempty"`
 	// LeavesData is true if the app stops being sticky before its replicas start, and cannot run on its data node.
 	LeavesData bool `json:"leaves_data,omitempty"`
+	// LeftBytes is the size of the data that the first version of an app finds on each node, by nick.
+	LeftBytes map[string]int64 `json:"left_bytes,omitempty"`
 }
 
 // NodeProposal is the part of a ReplicaProposal that one node contributes.
@@ -291,6 +293,7 @@ func (d *changeDraft) rejectNode(n *InstanceView) string {
 
 // chooseNode returns the node for one more replica in the order of chooseReplicaNode, or nil. The first replica
 // of a dependency goes to the node that changes first, because that node could not finish its turn without it.
+// Among the nodes with equally many replicas, a first version prefers the one that has most of its data.
 func (p *changePlanner) chooseNode(d *changeDraft) *InstanceView {
 	nodes := matching(d.targets, func(n *InstanceView) bool { return d.rejectNode(n) == "" })
 	switch {
@@ -301,6 +304,7 @@ func (p *changePlanner) chooseNode(d *changeDraft) *InstanceView {
 	}
 	return slices.MinFunc(nodes, func(a, b *InstanceView) int {
 		return cmp.Or(d.active[a.Nick]-d.active[b.Nick], d.stopped[a.Nick]-d.stopped[b.Nick],
+			cmp.Compare(p.proposal.LeftBytes[b.Nick], p.proposal.LeftBytes[a.Nick]),
 			p.processes[a.Identifier]-p.processes[b.Identifier], cmp.Compare(a.Nick, b.Nick))
 	})
 }

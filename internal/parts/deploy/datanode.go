@@ -50,7 +50,7 @@ func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataP
 		BeginsSticky: isFirst && sharesDatabase,
 		HasCopies:    app.CopyEvery > 0 && !becomesSticky,
 	}
-	if isFirst && found.needsDataNode() {
+	if isFirst && (found.needsDataNode() || !slices.ContainsFunc(app.Shared, isOnNetwork)) {
 		found.LeftBytes = a.measureData(ctx, app)
 	}
 	return found
@@ -232,6 +232,12 @@ func (t *draftOrder) describeDataNode(c clusterStatus) (warnings []string) {
 	if t.DataNode != "" && len(older) > 0 {
 		warnings = append(warnings, fmt.Sprintf("sticky: as the Master, the older release of supvisors on %s would "+
 			"ignore where the data of %s is, and could start the app without it: upgrade %[1]s", listNames(older), name))
+	}
+	last := rolloutFor(c.rollouts, t.Subject)
+	migratesData := t.DataNode != "" && t.Migrator != "" && !t.ReusesVersion && last.Complete().Number > 0
+	if migratesData && c.nodes[t.DataNode].Protocol < cluster.SurveyProtocol {
+		warnings = append(warnings, fmt.Sprintf("snapshots: the older release of supvisors on the data node %s takes "+
+			"none before %s: upgrade %[1]s, or run supervisorctl data save before each deploy", t.DataNode, migrationOption))
 	}
 	others := slices.DeleteFunc(t.findWriters(), func(node string) bool { return node == t.DataNode })
 	if t.DataGeneration > 0 && len(others) > 0 {

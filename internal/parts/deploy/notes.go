@@ -68,7 +68,10 @@ func (d *driver) describeDataSharing(ctx context.Context, r *rollout.Rollout, fo
 func (a *apps) isDataNews(ctx context.Context, r *rollout.Rollout, former config.App) bool {
 	name := r.Subject.Name()
 	if r.DataNode != "" {
-		return r.DataNode == a.local.NodeName && (r.From.Number == 0 || r.DataGeneration > 0)
+		// sticky=auto and data move can also make an app sticky between two roll-outs.
+		previous, isKnown := a.rollouts.snapshot().replaced[r.Subject]
+		isNewlySticky := r.From.Number == 0 || r.DataGeneration > 0 || isKnown && previous.DataNode == ""
+		return r.DataNode == a.local.NodeName && isNewlySticky
 	}
 	app, _ := a.local.Supervisor.Loaded().App(name)
 	if r.From.Number > 0 && len(former.Shared) == 0 && len(app.Shared) > 0 && a.hasWrittenData(name, nil) {

@@ -200,6 +200,10 @@ func (d *driver) preflightCluster(
 		t.errors.add(node, mergeLacks(s.Errors, lacking[node])...)
 		t.warnings.add(node, s.Warnings...)
 	}
+	// The first node gets the programs that others depend on, such as a database server, so it should have their data.
+	slices.SortStableFunc(t.Nodes, func(a, b string) int {
+		return cmp.Compare(preflights[b].Data.LeftBytes, preflights[a].Data.LeftBytes)
+	})
 	first := slices.Index(t.Nodes, o.First)
 	switch {
 	case q.IsOfNewcomer:

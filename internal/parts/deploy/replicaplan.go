@@ -80,9 +80,11 @@ func (d *driver) draftReplicas(t *draftOrder, master string, isMasterTooOld bool
 		IsRollback:   t.ReusesVersion || t.To.Restores != 0,
 		DataNode:     t.DataNode,
 		LeavesData:   t.leavesData,
+		LeftBytes:    map[string]int64{},
 	}
 	for _, node := range t.Nodes {
 		proposal.Nodes = append(proposal.Nodes, t.preflights[node].Replicas.NodeProposal)
+		proposal.LeftBytes[node] = t.preflights[node].Data.LeftBytes
 	}
 	if len(t.errors.texts) > 0 { // A node with errors has not reported all its programs.
 		return

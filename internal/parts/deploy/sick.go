@@ -220,7 +220,12 @@ func (d *driver) watchRecovery() {
 	known := map[rollout.Subject]nodeHealth{}
 	for {
 		now, err := d.await(d.ctx, func(now *snapshot) bool {
-			return slices.ContainsFunc(slices.Collect(maps.Values(now.Inventories)), isBehind)
+			for _, h := range now.Inventories {
+				if isBehind(h) {
+					return true
+				}
+			}
+			return false
 		})
 		if err != nil {
 			return

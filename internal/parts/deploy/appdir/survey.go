@@ -90,7 +90,8 @@ func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, er
 // the shared paths that the version drops.
 func (w *walker) keepOnlyDropped(items []string) {
 	d := w.Dir
-	w.keepsLinks = true
+	w.switchesVersion = true
+	all := slices.Clone(w.sites)
 	w.sites = slices.DeleteFunc(w.sites, func(at *site) bool {
 		switch {
 		case at.place == survey.InVersion:
@@ -108,6 +109,13 @@ func (w *walker) keepOnlyDropped(items []string) {
 		at.remedy = "keep state_directory=" + at.stateDirectory
 		return d.App.OverlapsState(at.stateDirectory)
 	})
+	// The app may reach the folders that the coming version does not list only through a link.
+	for _, at := range all {
+		w.covered[resolve(at.path)] = at.stateDirectory != "" || slices.Contains(w.sites, at)
+	}
+	for _, item := range d.Shared {
+		w.covered[resolve(path.Join(d.Path, sharedFolder, item))] = true
+	}
 }
 
 // listHomes returns the home folders that the daemon provides for the users of a version.

@@ -153,3 +153,32 @@ func TestPrintedLineEndsEachRefusal(t *testing.T) {
 	}
 	l.wantFindings(l.running(), survey.Drain, "1 changed app.py")
 }
+
+func TestDeployThatDropsLinkToDatabaseIsRefused(t *testing.T) {
+	for _, folder := range []string{"volume", "home-shop/store", "shared/other"} {
+		l := newLab(t)
+		target := filepath.Join(l.dir.Path, folder)
+		l.check(l.build(Switch{Dir: l.dir, To: 1}))
+		l.check(os.Symlink(target, filepath.Join(l.dir.Path, "releases/1/store")))
+		l.check(errors.Join(l.write(folder+"/db", database("rows")), l.write(folder+"/tool", "built")))
+		s := l.running()
+		s.To = 2
+		l.wantFindings(s, survey.Deploy) // prepare may still make the link.
+
+		l.check(l.build(s))
+		if got := l.refusals(s, survey.Deploy); len(got) != 1 || !strings.Contains(got[0], "keep the link store") {
+			t.Errorf("without the link to %s, got the refusals %q", folder, got)
+		}
+		if item, isShared := strings.CutPrefix(folder, "shared/"); isShared {
+			listing := s
+			listing.Dir.Shared = []string{item + "/"}
+			l.wantFindings(listing, survey.Deploy)
+		}
+		l.dir.App.Disposable = []string{"/store/db"}
+		l.wantFindings(s, survey.Deploy)
+
+		l.dir.App.Disposable = nil
+		l.check(os.Symlink(target, filepath.Join(l.dir.Path, "releases/2/store")))
+		l.wantFindings(s, survey.Deploy)
+	}
+}

@@ -58,8 +58,8 @@ type walker struct {
 	// skips leaves out a file or a whole folder. It may be nil.
 	skips func(*site, entry) bool
 	visit func(file) error
-	// keepsLinks is true if the next version takes over, whose prepare is expected to make the same links.
-	keepsLinks bool
+	// switchesVersion is true if the next version takes over. Of a version's links, only those that it drops then count.
+	switchesVersion bool
 
 	sites   []*site
 	origins *origins
@@ -171,11 +171,14 @@ func (w *walker) walk(at *site, e entry, location string, isParentDisposable boo
 		return w.walkFolder(at, e, location, e.name != "." && at.covers(e, isParentDisposable))
 	case e.stat.Mode&unix.S_IFMT == unix.S_IFLNK:
 		isInVersion := at.place == survey.InVersion
-		if at.place == survey.InHome || !w.wants(survey.BehindLink) || isInVersion && (isParentDisposable || w.keepsLinks) {
+		if at.place == survey.InHome || !w.wants(survey.BehindLink) || isInVersion && isParentDisposable {
 			return nil
 		}
 		target := site{place: survey.BehindLink, path: location, name: e.name, remedy: at.remedy}
 		target.mayHoldTools = isInVersion || at.mayHoldTools
+		if isInVersion && w.switchesVersion {
+			return w.followIfDropped(target)
+		}
 		return w.follow(target, 0)
 	case !e.isFile(), !w.wants(at.place), wantsOnlyDatabases && !e.mayBeDatabase():
 		return nil
@@ -208,6 +211,19 @@ func (w *walker) walkFolder(at *site, e entry, location string, isDisposable boo
 		return nil
 	}
 	return w.visit(file{entry: e, site: at, location: location, kind: survey.WrittenFile})
+}
+
+// followIfDropped follows a link of the version in use if the next version has none of that name, which is known only after
+// its prepare.
+func (w *walker) followIfDropped(link site) error {
+	if !w.Dir.IsComplete(w.To) || w.Dir.crossesLink(path.Join(w.next(), link.name)) {
+		return nil
+	}
+	if target, _ := os.Readlink(link.path); target == path.Join(w.Dir.Path, sharedFolder, link.name) {
+		return nil // The site of the shared folder reports a dropped shared path.
+	}
+	link.remedy = "keep the link " + survey.Printable(link.name) + " in this version"
+	return w.follow(link, 0)
 }
 
 // maxReadOnlyDepth limits how far a walker descends through read-only folders, such as the top of a volume, to find a

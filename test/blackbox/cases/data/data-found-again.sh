@@ -1,0 +1,30 @@
+#!/bin/bash
+# After an undeploy, an app that is not sticky returns to the node with its files. Once a move has made it sticky, the next
+# deploy says that the spare shares them. A rollback names the snapshot on the former data node, and what that lacks. A state
+# directory that was set aside returns with its mode.
+# weight: 4
+. "$(dirname "$0")/../lib.bash"
+. "$(dirname "$0")/../data.bash"
+nodes=2
+gates
+form
+own=$'shared=uploads/\nnodes=n2' version v1
+launch v1
+must 0 sv 1 run shop -- sh -c 'date >uploads/photo' </dev/null
+must 0 sv 1 undeploy shop --yes
+own=shared=uploads/ version v2 '' state_directory=shop
+launch v2
+now "the app has started without its upload" test -s "/proc/$(pid_of web)/cwd/uploads/photo"
+
+must 0 sv 1 data move shop n2
+date >"$(seat STATE_DIRECTORY)/session"
+mode=$(stat -c %a "$(seat STATE_DIRECTORY)")
+must 0 sv 1 run shop -- sh -c 'mkdir media && date >media/film' </dev/null
+own=$'shared=uploads/,media/\nprepare_once=true' version v3 '' state_directory=shop
+ends_with 0 'note: two processes' ship 1 v3
+must 0 sv 1 data move shop n1
+aside=$(advised_state)
+ends_with 0 'does not undo prepare_once.*lacks media/,.*--from snapshot-[0-9]+-n2' sv 1 rollback shop
+must 0 sv 1 data restore shop --from "$aside" --yes
+now "the state directory has lost the mode $mode" test "$(stat -c %a "$(seat STATE_DIRECTORY)")" = "$mode"
+right "the app has found its files, and the rollback its snapshot"
