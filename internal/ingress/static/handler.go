@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,6 +21,11 @@ const (
 	notFoundPage = "/404.html"
 )
 
+// immutableFolders lists the folders that Astro, Next.js and SvelteKit reserve for files whose names change with their
+// content. Other files are not treated as immutable even if their names look like hashes, because a deploy cannot
+// invalidate a browser's cache.
+var immutableFolders = []string{"/_astro/", "/_next/static/", "/_app/immutable/"}
+
 // A handler responds to the requests for a site.
 type handler struct {
 	site     *site
@@ -28,8 +34,6 @@ type handler struct {
 	prefixes map[string][]string
 	cache    *cache
 	log      *log.Logger
-	// isViteBuild is the result of hasViteEntry.
-	isViteBuild bool
 }
 
 func newHandler(o Options, logger *log.Logger) (*handler, error) {
@@ -38,7 +42,6 @@ func newHandler(o Options, logger *log.Logger) (*handler, error) {
 		return nil, err
 	}
 	h := &handler{site: s, fallback: o.Fallback, prefixes: map[string][]string{}, cache: newCache(), log: logger}
-	h.isViteBuild = hasViteEntry(o.Folder)
 	for _, location := range o.Locations {
 		name, _, _ := strings.Cut(location, "/")
 		for _, key := range []string{name, ""} {
@@ -162,7 +165,8 @@ func (h *handler) serveFile(w *response, r *http.Request, f *file, prefix string
 	if chosen.tag != "" {
 		w.Header().Set("ETag", chosen.formatETag())
 	}
-	if h.isImmutable(f.name) && !h.isUpload(f, prefix) {
+	isInFolder := func(folder string) bool { return strings.HasPrefix(f.name, folder) }
+	if slices.ContainsFunc(immutableFolders, isInFolder) && !h.isUpload(f, prefix) {
 		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
 	}
 	w.Header().Set("Content-Type", contentTypeOf(f.name))

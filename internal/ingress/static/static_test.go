@@ -137,23 +137,6 @@ func TestOnlyReservedFoldersAreImmutable(t *testing.T) {
 	}
 }
 
-func TestChunksOfViteAreImmutable(t *testing.T) {
-	for entry, isVite := range map[string]bool{"index-BxK3_a9Q.js": true, "index-20240101.js": false} {
-		a := newTestApp(t)
-		a.write("assets/"+entry, "script")
-		h := a.start()
-		for name, want := range map[string]bool{
-			"About-D-4fGh1z.js": isVite, "index-n_ryQ3BS.css": isVite,
-			"cookie-Settings.js": false, "a-20240101.js": false, "logo-DarkMode.png": false, "lib/a-n_ryQ3BS.js": false,
-		} {
-			a.write("assets/"+name, "content")
-			if got := get(h, "a/assets/"+name).Header().Get("Cache-Control"); strings.Contains(got, "immutable") != want {
-				t.Errorf("beside %s, %s has Cache-Control: %s", entry, name, got)
-			}
-		}
-	}
-}
-
 func TestFindHiddenPages(t *testing.T) {
 	a := newTestApp(t)
 	for _, folder := range []string{"tags/.net", "tags/go", ".well-known", ".venv/lib/docs", "../.other"} {
