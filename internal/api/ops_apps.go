@@ -97,21 +97,16 @@ func listApps(view *cluster.View, list doctor.List, client caller.Caller, names 
 	isNamed := len(names) > 0
 	if !isNamed {
 		names = replicatedApplications(view)
-		for _, p := range list.Problems {
-			if p.Check == doctor.Deploy && p.App != "" {
-				names = append(names, p.App)
-			}
-		}
 	}
 	apps := []ops.App{}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		switch app := newApp(name, view.ProgramsOf(name), list, client); {
 		case len(app.Programs) > 0:
 			apps = append(apps, app)
+		case !isNamed:
 		case list.HasFailedDeploy(name): // Its first version was withdrawn, so nothing serves.
 			app.Programs = []ops.AppProgram{}
 			apps = append(apps, app)
-		case !isNamed:
 		case !client.MayAccessAll(name):
 			return nil, outOfScopeFault(name)
 		default:

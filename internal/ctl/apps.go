@@ -13,15 +13,14 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// showApps prints the applications with replicas. The exit status is 1 if one of them is degraded or down. An app
-// whose first deploy has failed has never served, so it counts only if the user names it.
+// showApps prints the applications with replicas. The exit status is 1 if one of them is degraded or down.
 func showApps(ctx context.Context, c *control, in *invocation) error {
 	apps, raw, err := fetchRaw[[]ops.App](ctx, c, "ops.apps", listOption("names", in.names))
 	if err != nil {
 		return err
 	}
 	for _, app := range apps {
-		if app.State == "degraded" && (len(app.Programs) > 0 || len(in.names) > 0) {
+		if app.State == "degraded" {
 			c.exitStatus = exitGeneric
 		}
 	}

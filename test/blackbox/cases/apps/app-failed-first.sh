@@ -30,8 +30,6 @@ now "the version was not tried: $(tail -n 1 <<<"$said")" seen begin web
 now "the failed first version has left something running" named '' ''
 quiet 4 "the failed first version starts again"
 ! seen job || wrong "the job of the failed first version goes on"
-await "apps omits the failed app" eval 'sv 1 apps | grep -q "^shop: degraded"'
-must 0 sv 1 apps
 must '1|2' sv 2 rollback shop
 off 1 2 3
 form
