@@ -141,7 +141,7 @@ func (o *operations) drain(ctx context.Context, selection string, wait, isForced
 			processes := append(o.locateMoved(ctx, t, begun[i].names), o.locateReplicas(ctx, t, begun[i].names, false)...)
 			changes[i] = ops.NodeChange{Node: t.name, State: nodeDraining, Processes: processes}
 		}
-		changes[i].Warnings = begun[i].warnings
+		changes[i].Warnings = append(changes[i].Warnings, begun[i].warnings...)
 	}
 	return changes, ctx.Err()
 }
@@ -277,7 +277,14 @@ func (o *operations) awaitDrain(ctx context.Context, t target, names []string) o
 			change.Processes[i].Reason = notMovedReason
 		}
 	}
-	change.Processes = append(change.Processes, o.locateReplicas(ctx, t, names, true)...)
+	replicas := o.locateReplicas(ctx, t, names, true)
+	change.Processes = append(change.Processes, replicas...)
+	pages := o.newPageWarner(o.cluster.View())
+	for _, r := range replicas {
+		if warning := pages.check(ctx, process.ParseNamespec(r.Name), r.Node); warning != "" {
+			change.Warnings = append(change.Warnings, warning)
+		}
+	}
 	if change.State == nodeDrained && slices.ContainsFunc(change.Processes,
 		func(p ops.ProcessChange) bool { return p.Node == t.name }) {
 		change.State = nodeDraining
@@ -425,7 +432,7 @@ func (o *operations) removeNode(ctx context.Context, t target) ops.NodeChange {
 		return failedChange(t, err)
 	}
 	change := o.awaitDrain(ctx, t, begun.names)
-	change.Warnings = begun.warnings
+	change.Warnings = append(change.Warnings, begun.warnings...)
 	if change.Error == "" && change.State != nodeDrained {
 		change.Error = "it is not removed, because these processes still run on it: stop them, or let them run elsewhere"
 	}

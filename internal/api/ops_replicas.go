@@ -169,7 +169,14 @@ func (o *operations) controlReplicas(
 			outcomes[i].Err = &advised
 		}
 	}
-	return newReplicaResults(view, outcomes), nil
+	results := newReplicaResults(view, outcomes)
+	pages := o.newPageWarner(o.scheduler.View())
+	for i, r := range results {
+		if request.IsForced && r.Warning == "" {
+			results[i].Warning = pages.check(ctx, process.Namespec{Group: r.Group, Process: r.Name}, r.Node)
+		}
+	}
+	return results, nil
 }
 
 // permittedReplicaNames returns the value of replicaNamesMember. If the caller may access only a part of a group, it

@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/caller"
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/rpc"
@@ -46,6 +47,8 @@ type Rollouts interface {
 	// HandOverVersions waits until other nodes have copied the versions that only this node keeps. After an error, the
 	// node must not leave its cluster.
 	HandOverVersions(context.Context) error
+	// WarnAboutPage requests the front page of a RUNNING replica, and returns a warning if the page is bad, or else "".
+	WarnAboutPage(context.Context, cluster.ReplicaView) string
 	// LocalVersions returns the state of each configuration set and release as this node knows it. It does not
 	// block.
 	LocalVersions() []LocalVersion

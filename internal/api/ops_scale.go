@@ -138,8 +138,12 @@ func (o *operations) rebalance(ctx context.Context, a rpc.Args) ([]ops.ReplicaMo
 	}
 	result, err := o.scheduler.Ask(ctx, cluster.Rebalance{Applications: names})
 	done, _ := result.([]cluster.ReplicaMove)
+	pages := o.newPageWarner(o.scheduler.View())
 	for _, move := range done {
 		left := departure{app: move.Name.Group, node: move.From}
+		if warning := pages.check(ctx, move.Name, move.To); warning != "" {
+			warnings[left] = append(warnings[left], warning)
+		}
 		moves = append(moves, ops.ReplicaMove{Name: move.Name.String(), From: move.From, To: move.To, Warnings: warnings[left]})
 		delete(warnings, left)
 	}

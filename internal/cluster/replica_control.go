@@ -82,6 +82,9 @@ func (s *replicaScheduler) selectReplicas(r ControlReplicas) ([]selection, error
 			return nil, fault(NotApplicable,
 				"%s is a spare, which runs only during the deploy, restart or drain that needs it", name)
 		}
+		if p := found[0].view; r.Verb != VerbStop && p.Name == name && p.IsManualTask && len(p.Replicas)+len(p.Lingering) == 0 {
+			return nil, fault(NotApplicable, "the manual task %s has no replica to run: scale it up, or undrain a node", name)
+		}
 		isNamed[name] = true
 		for _, p := range found {
 			if (r.skipsTasks || r.InTurn) && name.WholeGroup() && p.view.IsSkippedTask() {

@@ -434,5 +434,6 @@ func (l *layout) unstartedPerNode() map[*node]int {
 
 func (l *layout) isAboutToStart(r *replica) bool {
 	h := r.holder()
-	return h != nil && !r.isStopped && !l.options.IsJob && (h.info == nil || h.info.State == process.Stopped)
+	return h != nil && !r.isStopped && !r.hasFailedEarlier() && !l.options.IsJob &&
+		(h.info == nil || h.info.State == process.Stopped)
 }

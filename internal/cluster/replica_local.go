@@ -70,7 +70,7 @@ func (s *replicaScheduler) checkReplicaOrder(o Order) string {
 		return "the replica is not on this node any more"
 	case s.lastLocalRequest(info).Value == settings.Stopped:
 		return "a user has stopped the replica"
-	case s.hasHadRun(info):
+	case s.hasSpentStartRequest(info):
 		return "the manual task has already run for its last start request"
 	}
 	return ""

@@ -64,6 +64,8 @@ type ReplicaPlan struct {
 	KeepsSurplus bool `json:"keeps_surplus,omitempty"`
 	// EnforcesLimit is true if replicas leave a node that has more than max_per_node, or has missed Version.
 	EnforcesLimit bool `json:"enforces_limit,omitempty"`
+	// IsOnTrial is true while nodes may have a version of an app that will not stay. No manual task begins a run then.
+	IsOnTrial bool `json:"on_trial,omitempty"`
 	// IsCommitted is true once no rollback can follow. A scale is then accepted, and applies when the plan ends.
 	IsCommitted bool `json:"committed,omitempty"`
 	// Parallel is the value of --parallel. The roll-out may make that many replicas unavailable at once, even if the

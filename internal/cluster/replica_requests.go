@@ -60,6 +60,8 @@ type replicaRequest struct {
 // requestState describes how far a request has come.
 type requestState struct {
 	isWaiting bool
+	// awaitsRollout suspends the timeout, because a roll-out has deadlines of its own.
+	awaitsRollout bool
 	// steps grows as the request makes progress.
 	steps int
 	// needs is the longest time that one of the awaited replicas may take.
@@ -79,6 +81,7 @@ func (s *requestState) await(r ReplicaView) {
 		return
 	}
 	s.isWaiting = true
+	s.awaitsRollout = s.awaitsRollout || r.awaitsVerdict
 	if r.Info != nil {
 		s.steps += len(r.Info.Replica.FailedOn.Names())
 		s.needs = max(s.needs, startAttempts*r.Info.startTime()+r.Info.stopTime()+r.Info.Replica.CheckTimeout)
@@ -134,7 +137,7 @@ func (s *replicaScheduler) advanceRequests() {
 	s.beginMissedRestarts()
 	s.requests = slices.DeleteFunc(s.requests, func(r *replicaRequest) bool {
 		state := r.advance()
-		if state.steps > r.steps {
+		if state.steps > r.steps || state.awaitsRollout {
 			r.steps = state.steps
 			r.progressAt = s.core.currentTime()
 		}

@@ -55,9 +55,9 @@ type restartTarget struct {
 	// isOrdered is true once the restart has ordered the stop. worth does not change after that.
 	isOrdered bool
 	worth     worth
-	// hasRun is true once a new child has been RUNNING. hasFailedStart is true if a new child failed before that point,
-	// and hasCrashed is true if a new child failed afterwards.
-	hasRun, hasFailedStart, hasCrashed bool
+	// wasRunning is true once a new child has been RUNNING. hasFailedStart is true if a new child failed before that
+	// point, and hasCrashed is true if a new child failed afterwards.
+	wasRunning, hasFailedStart, hasCrashed bool
 }
 
 // selectServices narrows the selections of a restart in turn. Where the request names only the application of a
@@ -205,10 +205,10 @@ func (t *restartTarget) update(before, now ReplicaView) {
 	switch info := now.Info; {
 	case t.isOld || info == nil || info.Job:
 	case info.State == process.Running:
-		t.hasRun = true
+		t.wasRunning = true
 	case info.State == process.Backoff || info.crashed():
-		t.hasFailedStart = !t.hasRun
-		t.hasCrashed = t.hasRun
+		t.hasFailedStart = !t.wasRunning
+		t.hasCrashed = t.wasRunning
 	}
 }
 
@@ -253,6 +253,7 @@ func (r *replicaRestart) stopInTurn(targets []*restartTarget) {
 			underWay = append(underWay, t)
 		case t.view.IsStopped, !t.isOrdered && t.view.Info != nil && t.view.Info.WaitsForOthers:
 			// A replica that waits for a dependency may need a later stage of this restart.
+		case t.layout.isManualTask && !s.mayStillChange(t.view): // The result of one run says nothing about the others.
 		case t.hasFailedGate():
 			r.haltReason = cmp.Or(r.haltReason, "the restart of "+t.view.Name.String()+" has failed")
 		case !t.hasCrashed && t.view.Gate().IsTolerated():
@@ -315,7 +316,7 @@ func (r *replicaRestart) chooseDue(waiting, underWay []*restartTarget) []*restar
 		return stage
 	}
 	for _, t := range underWay {
-		if !t.isOrdered || t.hasFailedStart || t.hasRun || !next.sharesStage(t) {
+		if !t.isOrdered || t.hasFailedStart || t.wasRunning || !next.sharesStage(t) {
 			return nil // The replica belongs to an earlier stage, or may be about to fail.
 		}
 	}

@@ -133,7 +133,10 @@ func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 		s.removeCopy(l, h, Cause{Kind: ByScale})
 		l.leaving[h.node]++
 	case l.awaitsEarlierRun(r), !l.data.Admits(h.node.id.Nick), s.runsAwayFromData(l):
-	case !l.isBehind(h.node) && !s.hasUnknownNodes():
+	case l.isBehind(h.node), s.hasUnknownNodes(), s.awaitsVerdict(l, r):
+	case l.isManualTask:
+		s.startRun(l, r)
+	default:
 		s.startCopy(l, r)
 	}
 }

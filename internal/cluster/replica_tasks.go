@@ -63,8 +63,41 @@ func (s *replicaScheduler) isRunDue(l *layout, r *replica) bool {
 // isIdleTask reports whether a replica of a manual task waits for the next start. A task whose run has failed is not
 // idle, so that the failure stays visible.
 func (s *replicaScheduler) isIdleTask(l *layout, r *replica) bool {
-	hasFailed := r.request.Value == settings.Started && r.hasEnded() && !r.hasSucceeded()
-	return l.isManualTask && !l.isRunningTask(r.holder()) && !s.isRunDue(l, r) && !hasFailed
+	return l.isManualTask && !l.isRunningTask(r.holder()) && !s.isRunDue(l, r) && !r.hasFailed()
+}
+
+// hasFailed reports whether the run that has followed the last start is known to have failed.
+func (r *replica) hasFailed() bool {
+	return r.request.Value == settings.Started && r.hasEnded() && !r.hasSucceeded() || r.hasFailedEarlier()
+}
+
+// hasFailedEarlier reports whether only the record tells of a failed run, as after a reboot or a failover.
+func (r *replica) hasFailedEarlier() bool {
+	h := r.holder()
+	return r.taskRun.Value == settings.Failed && !r.hasEnded() && (h == nil || !h.info.isActive())
+}
+
+// awaitsVerdict reports whether a run is due, but waits because a roll-out may still withdraw the app's version.
+func (s *replicaScheduler) awaitsVerdict(l *layout, r *replica) bool {
+	return l.isManualTask && l.plan != nil && l.plan.IsOnTrial && !l.isRunningTask(r.holder()) && s.isRunDue(l, r)
+}
+
+// startRun orders the run that is due. If a Pending record lets any process do that run, startRun first replaces the
+// record by a start request, which applies only to the present process. Otherwise another process would repeat the run
+// if the node died before it had reported the spawn.
+func (s *replicaScheduler) startRun(l *layout, r *replica) {
+	if run, _ := s.settings.current.Get(l.taskRunKey(r)); run.Value == settings.Pending {
+		start := settings.Record{Key: run.Key, Value: settings.Started, Clock: r.request.Clock}
+		start.Kind = settings.Run
+		s.settings.writeAt(0, r.request.By, []settings.Record{removalOf(run), start})
+		return
+	}
+	isStoring := func(n *node) bool {
+		return n.settings.storeError == "" && (n == r.holder().node || l.isBehind(n) && !s.isCatchUpOverdue(l, n))
+	}
+	if !slices.ContainsFunc(s.settings.nodesWithout([]settings.Record{r.request}), isStoring) {
+		s.startCopy(l, r)
+	}
 }
 
 // hasSucceeded reports whether the run that has followed the last start has ended with an expected exit status.
@@ -80,15 +113,16 @@ func (s *replicaScheduler) repeatsTasks(n *node) bool {
 	return n != nil && n != s.self && s.isConnected(n) && s.claims.peers[n].Protocol < TaskRunsProtocol
 }
 
-// mustStayUnplaced reports whether an idle task must not be placed on a node, because a node with an earlier release
+// mustStayUnplaced reports whether a task must not be placed on a node, because a node with an earlier release
 // would run the task again.
 func (s *replicaScheduler) mustStayUnplaced(r *replica) bool {
-	return r.isStopped && r.request.Value == settings.Started && slices.ContainsFunc(s.nodes, s.repeatsTasks)
+	isOver := r.isStopped || r.hasFailedEarlier()
+	return isOver && r.request.Value == settings.Started && slices.ContainsFunc(s.nodes, s.repeatsTasks)
 }
 
-// hasHadRun reports whether a local replica is a manual task that has already begun a run for its last start request.
-// The Master may not know about the run yet, or may use an earlier release.
-func (s *replicaScheduler) hasHadRun(info *ProcessInfo) bool {
+// hasSpentStartRequest reports whether a local replica is a manual task that has already begun a run for its last
+// start request. The Master may not know about the run yet, or may use an earlier release.
+func (s *replicaScheduler) hasSpentStartRequest(info *ProcessInfo) bool {
 	l := s.layoutOf(info.programName())
 	return l != nil && !s.distrustsPeers && slices.ContainsFunc(l.replicas, func(r *replica) bool {
 		return r.name == info.Name && (r.only == nil || r.only == s.self) && r.taskRun.Value != "" && !s.isRunDue(l, r)
@@ -130,7 +164,7 @@ func (r *replicaRestart) requestRuns(targets []*restartTarget) bool {
 	return len(records) > 0
 }
 
-// recordTaskRuns notes the runs of a manual task that have begun or succeeded. The holder does that, and so does the
+// recordTaskRuns notes the runs of a manual task that have begun or ended. The holder does that, and so does the
 // Master, because the holder may run an earlier release.
 func (s *replicaScheduler) recordTaskRuns(l *layout) {
 	if !l.isManualTask {
@@ -145,7 +179,9 @@ func (s *replicaScheduler) recordTaskRuns(l *layout) {
 		switch {
 		case r.hasSucceeded():
 			run.Value = settings.Succeeded
-		case r.taskRun.Value == "" && (h.hasChild() || r.hasEnded()):
+		case r.hasEnded() && r.taskRun.Value != settings.Succeeded:
+			run.Value = settings.Failed
+		case r.taskRun.Value == "" && h.hasChild():
 			run.Value = settings.Begun
 		}
 		amended := settings.Record{Key: run.Key, Clock: run.Clock + 1}
@@ -163,5 +199,5 @@ func (r *replica) explainIdleTask() string {
 	case r.taskRun.Value == "":
 		return "the manual task runs only when you start it"
 	}
-	return "its last run has failed or was lost with its node, and a manual task is not repeated"
+	return "its last run was lost with its node, and a manual task is not repeated"
 }

@@ -106,6 +106,8 @@ type ReplicaView struct {
 	// hasSucceeded is true if a manual task has run successfully since its last start request. awaitsRunReport is
 	// true if the TaskRun record of that run has arrived, but the replica's node has not reported the run yet.
 	hasSucceeded, awaitsRunReport bool
+	// awaitsVerdict is true if the run of a manual task waits for a roll-out.
+	awaitsVerdict bool
 }
 
 // IsUnhealthy reports whether the replica runs as it should, but fails a health check. Info.Unhealthy has the reason.
@@ -270,6 +272,7 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 	v.IsSpare = l.isSpare(r)
 	v.IsRunningTask = l.isRunningTask(r.holder())
 	v.hasSucceeded = l.isManualTask && r.hasSucceeded()
+	v.awaitsVerdict = s.awaitsVerdict(l, r)
 	if r.failedCheck != nil {
 		v.CheckFailure = r.failedCheck.Reason
 	}
@@ -298,6 +301,10 @@ func (s *replicaScheduler) assessReplica(l *layout, r *replica) (ReplicaProgress
 		return ReplicaStuck, "its state is unknown, because " + h.node.id.Nick + " does not respond"
 	case r.isStopped:
 		return assessStopped(r)
+	case r.hasFailedEarlier():
+		return ReplicaStuck, "its last run has failed, and a manual task is not repeated"
+	case s.awaitsVerdict(l, r):
+		return ReplicaChanging, "it starts when the roll-out has kept or withdrawn the new version"
 	case origin != nil:
 		return ReplicaChanging, "it returns to " + origin.id.Nick + ", because " + failure
 	case h.isReady():

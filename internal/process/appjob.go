@@ -13,11 +13,11 @@ import (
 // IsAppJob reports whether the process is a job of an app.
 func (s *Spec) IsAppJob() bool { return s.IsInApp() && s.Replica != nil && s.RunsOnSchedule() }
 
-// FinishesRuns reports whether the process is a job or a manual task of an app. A deploy lets its run finish.
-func (s *Spec) FinishesRuns() bool { return s.IsAppJob() || s.IsInApp() && s.IsTask }
+// KeepsRunInDeploy reports whether the process is a job or a manual task of an app. A deploy lets its run finish.
+func (s *Spec) KeepsRunInDeploy() bool { return s.IsAppJob() || s.IsInApp() && s.IsTask }
 
 // OutlastsDeploys reports whether a deploy may give the process another spec instead of replacing it.
-func (s *Spec) OutlastsDeploys() bool { return s.App.SectionSum != "" || s.FinishesRuns() }
+func (s *Spec) OutlastsDeploys() bool { return s.App.SectionSum != "" || s.KeepsRunInDeploy() }
 
 // NextRunSpec returns the configuration of a job's schedule and of its next run.
 func (m *Machine) NextRunSpec() *Spec {
@@ -30,7 +30,7 @@ func (m *Machine) NextRunSpec() *Spec {
 // RestoreNextSpec is like SetNextSpec for a restored machine, whose next run was already planned for spec.
 func (m *Machine) RestoreNextSpec(spec *Spec, now time.Time) {
 	m.nextSpec = spec
-	if spec.FinishesRuns() {
+	if spec.KeepsRunInDeploy() {
 		m.useSchedule(spec, now)
 	}
 }
@@ -44,7 +44,7 @@ func (m *Machine) useSchedule(spec *Spec, now time.Time) {
 // followDeploy applies the schedule of a job's new version. The part of an interval that has passed still counts.
 func (s *step) followDeploy() {
 	before, plan, next := s.NextRunSpec(), s.plan, s.nextSpec
-	if next == nil || next == before || !next.FinishesRuns() {
+	if next == nil || next == before || !next.KeepsRunInDeploy() {
 		return
 	}
 	s.useSchedule(next, s.now)

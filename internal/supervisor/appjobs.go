@@ -14,10 +14,10 @@ import (
 // removed when the current one has ended. A version that has the job again cancels the retirement.
 // An update treats the manual task of an app as a job without a schedule.
 
-// hasRun reports whether m is the job of an app, and has a run that an update lets finish.
-func (m *proc) hasRun() bool {
+// hasRunToFinish reports whether m is a job or a manual task of an app, and has a run that an update lets finish.
+func (m *proc) hasRunToFinish() bool {
 	info := m.Info()
-	return m.spec.FinishesRuns() && info.State.IsRunning() && !isAwaitingStart(info)
+	return m.spec.KeepsRunInDeploy() && info.State.IsRunning() && !isAwaitingStart(info)
 }
 
 // fitsTemplate reports whether t, which may be nil, has a job that can take over from m.
@@ -35,11 +35,11 @@ func (s *Supervisor) isPaused(m *proc) bool {
 // sparesRun reports whether the update lets a run of m finish. The run cannot finish if another kind of process needs
 // the job's name. Nor can it finish if the sockets change, because the actor owns the sockets.
 func (u *update) sparesRun(m *proc) bool {
-	if !m.spec.FinishesRuns() || u.recreate || !u.started.Load() {
+	if !m.spec.KeepsRunInDeploy() || u.recreate || !u.started.Load() {
 		return false
 	}
 	if next := u.spec(m.spec.Name); next != nil {
-		return next.FinishesRuns() && next.IsTask == m.spec.IsTask && slices.Equal(next.Sockets, m.spec.Sockets)
+		return next.KeepsRunInDeploy() && next.IsTask == m.spec.IsTask && slices.Equal(next.Sockets, m.spec.Sockets)
 	}
 	t := u.template(m.spec.Program)
 	return t == nil || !t.HasReplica(m.spec.Name) || m.fitsTemplate(t)
@@ -50,7 +50,7 @@ func (u *update) sparesRun(m *proc) bool {
 func (u *update) updateJobs(ctx context.Context, names []string) ([]string, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	jobs := slices.DeleteFunc(u.active(names), func(m *proc) bool { return !m.spec.FinishesRuns() })
+	jobs := slices.DeleteFunc(u.active(names), func(m *proc) bool { return !m.spec.KeepsRunInDeploy() })
 	if len(jobs) == 0 {
 		return names, nil
 	}
@@ -169,7 +169,7 @@ func (g *group) resumeJob(program string) {
 // removeEmptyGroup later completes it.
 func (u *update) keepGroupForRuns() {
 	g := u.current.Load().named(u.name)
-	if u.configured != nil || g == nil || !slices.ContainsFunc(g.procs, (*proc).hasRun) {
+	if u.configured != nil || g == nil || !slices.ContainsFunc(g.procs, (*proc).hasRunToFinish) {
 		return
 	}
 	empty := g.config
@@ -199,7 +199,9 @@ func (t *Trial) recordRuns(u *update) {
 	}
 	for _, m := range g.procs {
 		switch next := u.spec(m.spec.Name); {
-		case !m.hasRun():
+		case !m.hasRunToFinish():
+		case next == nil && m.spec.IsTask:
+			t.recordSkipped(m.namespec(), LeftRetiredTask)
 		case next == nil:
 			t.recordSkipped(m.namespec(), LeftRetiredJob)
 		case next.App.Version == m.startedSpec().App.Version:

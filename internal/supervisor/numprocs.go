@@ -199,7 +199,7 @@ func cancelStartAttempts(ctx context.Context, m *proc) {
 // then.
 func (s *Supervisor) removeStopped(m *proc) {
 	defer logPanic(s.deps.Log.Logger, "remove obsolete process "+m.namespec().String())
-	if m.spec.FinishesRuns() {
+	if m.spec.KeepsRunInDeploy() {
 		defer s.removeEmptyGroup(m.spec.Group)
 	}
 	for {

@@ -104,7 +104,7 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 	m.owner.Store(m)
 	if m.isReplica() {
 		// A replica waits for StartReplica, unless it is a service that has survived a killed daemon.
-		m.stopRequested.Store(!left || hasRuns(spec))
+		m.stopRequested.Store(!left || isJobOrTask(spec))
 		if predecessor, err := s.findReplica(spec.Namespec()); err == nil && predecessor.spec.IsTask == spec.IsTask {
 			m.stopRequested = predecessor.stopRequested
 		}
@@ -112,7 +112,7 @@ func (s *Supervisor) newProc(g *group, spec *process.Spec, saved *SavedProcess) 
 	if saved != nil {
 		m.obsolete = saved.Obsolete
 		template := findTemplate(g.config.Replicated, spec.Program)
-		m.isRetired.Store(saved.Obsolete && spec.FinishesRuns() && !m.fitsTemplate(template))
+		m.isRetired.Store(saved.Obsolete && spec.KeepsRunInDeploy() && !m.fitsTemplate(template))
 		m.isLeaving.Store(saved.Obsolete && m.isReplica() && !m.isRetired.Load())
 		m.stopRequested.Store(saved.StopRequested || spec.IsTask)
 		if saved.Due != nil {

@@ -164,7 +164,7 @@ func (u *update) templatesAfter(g *group, old []*proc) (templates []*config.Repl
 	remaining := map[string]int{}
 	for _, m := range g.procs {
 		// A job that has been passed on already has its new form.
-		isPassedOn := m.spec.FinishesRuns() && u.unchanged[m.spec.Name]
+		isPassedOn := m.spec.KeepsRunInDeploy() && u.unchanged[m.spec.Name]
 		if !isOld[m] && !m.isRetired.Load() && !isPassedOn {
 			remaining[m.spec.Program]++
 		}

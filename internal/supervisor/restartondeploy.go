@@ -40,7 +40,7 @@ func (u *update) keepSurvivors(g *group) {
 		return
 	}
 	for _, m := range g.procs {
-		if m.spec.App.SectionSum == "" || m.spec.FinishesRuns() || !m.Info().State.IsRunning() {
+		if m.spec.App.SectionSum == "" || m.spec.KeepsRunInDeploy() || !m.Info().State.IsRunning() {
 			continue
 		}
 		if next := u.spec(m.spec.Name); next != nil && m.configuredSpec().SurvivesDeploy(next) {

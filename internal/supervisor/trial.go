@@ -99,7 +99,7 @@ func (s *Supervisor) NewTrial(ctx context.Context, cfg TrialConfig) *Trial {
 // the result and does not fail the trial.
 func (t *Trial) Include(wanted func(*process.Spec) bool, tolerated func(process.Namespec) bool) {
 	for _, m := range t.s.current.Load().all() {
-		if !wanted(m.spec) || hasRuns(m.spec) || t.hasHandled(m.namespec()) {
+		if !wanted(m.spec) || isJobOrTask(m.spec) || t.hasHandled(m.namespec()) {
 			continue
 		}
 		watch := m.Watch()

@@ -11,7 +11,7 @@ import (
 // replicas.
 
 // hasBudget reports whether the stops of a process are subject to a budget.
-func (m *proc) hasBudget() bool { return m.isReplica() && !hasRuns(m.spec) }
+func (m *proc) hasBudget() bool { return m.isReplica() && !isJobOrTask(m.spec) }
 
 // mergeReplicaSteps reorders the steps of a change. The replicas that are down and need no other process share the
 // first step. The other replicas share one step for each program. replicaOf returns the replica that a step restarts
@@ -97,7 +97,7 @@ func (t *Trial) withinBudget(replicas []*proc, spare func(*proc), change func(ba
 func (t *Trial) awaitLocks(list []*proc) {
 	awaited := map[string]bool{}
 	for _, m := range list {
-		if m.PID() != 0 && !hasRuns(m.spec) && !awaited[m.spec.Group] {
+		if m.PID() != 0 && !isJobOrTask(m.spec) && !awaited[m.spec.Group] {
 			awaited[m.spec.Group] = true
 			t.cfg.WaitUnlocked(t.ctx, m.spec.Group)
 		}

@@ -12,7 +12,7 @@ import (
 //
 // The caller must call resume, even after an error. It starts the processes that have not been replaced.
 func (t *Trial) WhileStopped(wanted func(*process.Spec) bool, change func() error) (resume func(), err error) {
-	list := slices.DeleteFunc(t.s.current.Load().all(), func(m *proc) bool { return !wanted(m.spec) || hasRuns(m.spec) })
+	list := slices.DeleteFunc(t.s.current.Load().all(), func(m *proc) bool { return !wanted(m.spec) || isJobOrTask(m.spec) })
 	for _, m := range list {
 		t.cfg.WaitUnlocked(t.ctx, m.spec.Group)
 		if err := t.checkDependencies(m); err != nil && m.PID() != 0 && !t.cfg.Lenient {

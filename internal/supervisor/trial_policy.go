@@ -79,8 +79,8 @@ func (p processState) isStandby() bool {
 
 func isJob(spec *process.Spec) bool { return spec.Schedule != "" }
 
-// hasRuns reports whether a process is a job or the replica of a manual task. A trial neither starts nor judges it.
-func hasRuns(spec *process.Spec) bool { return isJob(spec) || spec.IsTask }
+// isJobOrTask reports whether a process is a job or the replica of a manual task. A trial neither starts nor judges it.
+func isJobOrTask(spec *process.Spec) bool { return isJob(spec) || spec.IsTask }
 
 // shouldRun reports whether the configuration wants a process to run without a request.
 func shouldRun(spec *process.Spec) bool {
@@ -146,7 +146,7 @@ func (t *Trial) startsWhenDown(m *proc, before, now processState, configured boo
 // startsReplica is startsWhenDown for a replica, which runs unless it was stopped.
 func startsReplica(m *proc) (bool, LeftReason) {
 	switch {
-	case hasRuns(m.spec), m.isLeaving.Load():
+	case isJobOrTask(m.spec), m.isLeaving.Load():
 		return false, ""
 	case m.Info().Disabled:
 		return false, LeftDisabled

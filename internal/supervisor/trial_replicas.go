@@ -55,7 +55,7 @@ func (s *Supervisor) countReplicaRestarts() map[*proc]uint64 {
 // that have already failed. A failure is tolerated if wasDown returns true and the replica is older than the trial.
 func (t *Trial) IncludeReplicas(since time.Time, wanted, wasDown func(*process.Spec) bool) {
 	for _, m := range t.s.current.Load().all() {
-		if !m.isReplica() || hasRuns(m.spec) || m.stopRequested.Load() || !wanted(m.spec) || t.hasHandled(m.namespec()) {
+		if !m.isReplica() || isJobOrTask(m.spec) || m.stopRequested.Load() || !wanted(m.spec) || t.hasHandled(m.namespec()) {
 			continue
 		}
 		watch := m.Watch()

@@ -65,6 +65,7 @@ const (
 	LeftRetiredJob   LeftReason = "retired_job"
 	LeftEndedRun     LeftReason = "ended_run"
 	LeftRunningTask  LeftReason = "running_task"
+	LeftRetiredTask  LeftReason = "retired_task"
 	LeftEndedTask    LeftReason = "ended_task"
 	LeftStopped      LeftReason = "stopped"
 	LeftDisabled     LeftReason = "disabled"
@@ -76,8 +77,9 @@ const (
 var leftReasonTexts = map[LeftReason]string{
 	LeftRunningJob:   "is a running job, and gets the new version at its next run",
 	LeftRetiredJob:   "is a running job, and is removed from this node when its run has ended",
-	LeftEndedRun:     "was a running job, and was stopped because the new version needs its name or its sockets",
+	LeftEndedRun:     "was in a run, and was stopped because the new version needs its name or its sockets",
 	LeftRunningTask:  "is a running manual task, and gets the new version at its next start",
+	LeftRetiredTask:  "is a running manual task, and is removed from this node when its run has ended",
 	LeftEndedTask:    "is a manual task, and is not run again",
 	LeftStopped:      "was stopped on request, and stays stopped",
 	LeftDisabled:     "is disabled, and gets the new version at its next start",

@@ -131,7 +131,7 @@ func (r *replacement) replaceBatch(u *update, names []string, together bool) err
 	states := map[string]processState{}
 	stops := map[string]inheritedStop{}
 	for _, m := range old {
-		if m.hasRun() && !r.endsRuns {
+		if m.hasRunToFinish() && !r.endsRuns {
 			r.recordSkipped(m.namespec(), LeftEndedRun)
 		}
 		states[m.spec.Name] = r.suspend(m, u.spec(m.spec.Name) != nil)

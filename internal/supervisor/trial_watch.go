@@ -211,7 +211,7 @@ func (w *watcher) handleTimeout() (over bool) {
 		return false
 	}
 	// A user who stops a dependency also stops the processes that have restart_with.
-	stoppedAlong := info.Culprit != "" && w.hasRun() && w.trial.stoppedDependency(w.last.process) != nil
+	stoppedAlong := info.Culprit != "" && w.hasSeenRunning() && w.trial.stoppedDependency(w.last.process) != nil
 	if info.State == process.Stopped || stoppedAlong {
 		w.enter(phaseStopped)
 		return false
@@ -228,7 +228,7 @@ func (w *watcher) lacksOnlyMajority() bool {
 		(info.WaitKind == process.WaitForLease || w.wasDown)
 }
 
-func (w *watcher) hasRun() bool {
+func (w *watcher) hasSeenRunning() bool {
 	w.trial.mu.Lock()
 	defer w.trial.mu.Unlock()
 	return !w.runningSince.IsZero()

@@ -19,7 +19,7 @@ type Wait struct {
 func (s *Supervisor) DescribeWaits(wanted func(*process.Spec) bool) map[process.Namespec]Wait {
 	waits := map[process.Namespec]Wait{}
 	for _, m := range s.current.Load().all() {
-		if !wanted(m.spec) || hasRuns(m.spec) {
+		if !wanted(m.spec) || isJobOrTask(m.spec) {
 			continue
 		}
 		if reason := m.budgetWait.Load(); reason != nil {

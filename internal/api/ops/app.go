@@ -70,6 +70,6 @@ type ReplicaMove struct {
 	Name string `xmlrpc:"name"`
 	From string `xmlrpc:"from"`
 	To   string `xmlrpc:"to"`
-	// Warnings names the files that the app has written on the former node.
+	// Warnings names the files that the app has written on the former node, and a bad page on the new one.
 	Warnings []string `xmlrpc:"warnings,omitempty"`
 }

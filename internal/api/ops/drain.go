@@ -10,6 +10,7 @@ type NodeChange struct {
 	// Note describes any step that the operator still has to perform by hand.
 	Note string `xmlrpc:"note"`
 	// Warnings says what a drained or removed node keeps on its disk, and what became of the key of the authority.
+	// It also names the moved replicas whose page is bad.
 	Warnings []string `xmlrpc:"warnings,omitempty"`
 }
 

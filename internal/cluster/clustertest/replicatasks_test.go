@@ -125,6 +125,44 @@ func TestTaskThatFailsIsNotTriedElsewhere(t *testing.T) {
 	}
 }
 
+func TestFailureOfTaskOutlastsItsNode(t *testing.T) {
+	l := newTaskLab(t, process.ReplicaOptions{Count: 1}, nil)
+	l.w.Node("n2").Crash("shop:task_0")
+	l.wantRuns(1)
+	l.w.Node("n2").Kill()
+	l.wantRuns(1)
+	l.cutPower()
+	l.bootAll()
+	l.wantRuns(1)
+	if !l.view(l.task).IsDegraded() {
+		t.Fatal("the failure is forgotten")
+	}
+	l.wantSuccess(cluster.StopProcesses{Namespec: "shop:task", Wait: true})
+	if l.view(l.task).IsDegraded() {
+		t.Error("the failure outlasts a stop")
+	}
+}
+
+func TestTaskWaitsForVerdictOfRollout(t *testing.T) {
+	l := newTaskLab(t, process.ReplicaOptions{Count: 1}, nil)
+	l.w.Run(taskDuration)
+	setPlans := func(plans ...cluster.ReplicaPlan) {
+		for _, n := range l.w.nodes {
+			n.step(cluster.LocalReplicaPlans{Plans: plans})
+		}
+	}
+	setPlans(cluster.ReplicaPlan{Program: l.task.name, Options: l.view(l.task).Options, IsOnTrial: true})
+	var reply *cluster.Reply
+	start := cluster.StartProcesses{Namespec: "shop:task", Wait: true}
+	l.w.Node("n3").requestWithCallback(start, func(r cluster.Reply) { reply = &r })
+	l.wantRuns(1)
+	setPlans()
+	l.wantRuns(2)
+	if reply == nil || reply.Err != nil {
+		t.Errorf("got the reply %+v, want a success", reply)
+	}
+}
+
 // TestSimulationTasks plays random requests and faults, and counts the runs of a manual task against its requests.
 func TestSimulationTasks(t *testing.T) {
 	t.Parallel()
@@ -147,7 +185,7 @@ func TestSimulationTasks(t *testing.T) {
 func (l *taskLab) playStep(dice *rand.Rand) (runs int) {
 	n := l.w.nodes[dice.IntN(len(l.w.nodes))]
 	request := cluster.ControlReplicas{Names: []process.Namespec{l.task.name}, Wait: true}
-	switch dice.IntN(9) {
+	switch dice.IntN(10) {
 	case 0:
 		runs = len(l.view(l.task).Replicas) - l.countServing(l.task)
 		n.SendRequest(request)
@@ -178,11 +216,33 @@ func (l *taskLab) playStep(dice *rand.Rand) (runs int) {
 		for _, ch := range n.copiesOf(l.task.name) {
 			n.Crash(ch.info.Namespec().String())
 		}
+	case 8:
+		runs = l.loseNodeAtSpawn()
 	default:
 		l.w.Run(taskDuration)
 	}
 	l.w.Run(7 * time.Second) // No run ends at the very moment of a later step.
 	return runs
+}
+
+// loseNodeAtSpawn restarts a task that has one replica, and kills its node before any other node learns of the new run.
+// It returns the number of runs that it has asked for.
+func (l *taskLab) loseNodeAtSpawn() (runs int) {
+	if len(l.view(l.task).Replicas) != 1 {
+		return 0
+	}
+	count := l.w.onSpawn
+	l.w.onSpawn = func(n *Node, ch *child) {
+		count(n, ch)
+		l.w.onSpawn = count
+		l.w.Partition(nil, []string{n.id.Nick})
+		l.w.after(0, n.Kill)
+		l.w.after(time.Minute, l.w.Heal)
+		l.w.after(time.Minute, n.Start)
+	}
+	l.w.Node("n1").SendRequest(cluster.RestartProcesses{Namespec: "shop:task"})
+	l.w.Run(2 * time.Minute)
+	return 1
 }
 
 // TestPlantedInTasks is like TestPlanted, for the runs of manual tasks.
@@ -193,5 +253,23 @@ func TestPlantedInTasks(t *testing.T) {
 		Fix:     "hasProcess && h.info.Replica.Request < r.request.Clock",
 		Without: "true",
 		Test:    "TestSimulationTasks", Violation: "the task has begun",
+	}, {
+		Fault:   "a run is repeated if its node dies before it reports the spawn",
+		File:    "internal/cluster/replica_tasks.go",
+		Fix:     "; run.Value == settings.Pending {",
+		Without: "; false {",
+		Test:    "TestSimulationTasks", Violation: "the task has begun",
+	}, {
+		Fault:   "a reboot clears the failure of a manual task",
+		File:    "internal/cluster/replica_tasks.go",
+		Fix:     "run.Value = settings.Failed",
+		Without: "run.Value = settings.Begun",
+		Test:    "TestFailureOfTaskOutlastsItsNode", Violation: "the failure is forgotten",
+	}, {
+		Fault:   "a manual task runs a version that is on trial",
+		File:    "internal/cluster/replica_schedule.go",
+		Fix:     ", s.awaitsVerdict(l, r):",
+		Without: ":",
+		Test:    "TestTaskWaitsForVerdictOfRollout", Violation: "the task has begun",
 	}})
 }

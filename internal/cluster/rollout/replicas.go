@@ -44,6 +44,7 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 		}
 	}
 	for i := range plans {
+		plans[i].IsOnTrial = IsOfApp(*r) && (r.Phase == Changing || r.Phase == RollingBack)
 		plans[i].IsForced = r.IsForced || r.IsRemoval()
 		plans[i].IsSpareOptional = r.ToleratesFailedSpare()
 		if r.Parallel > 1 {

@@ -273,5 +273,5 @@ type RequestsError struct {
 // Error implements error.
 func (e *RequestsError) Error() string {
 	text := joinClauses(e.Tally.String(), e.Reason) + e.Tally.describePaths()
-	return text + ". To deploy the version regardless, use --soak 0"
+	return text + ". Only if you expect these requests to fail, use --soak 0"
 }

@@ -54,7 +54,7 @@ func TestSignsOfBadVersion(t *testing.T) {
 
 func TestRequestsErrorNamesCountsAndFlag(t *testing.T) {
 	tally := RequestTally{Program: process.Namespec{Group: "shop", Process: "web"}, Ended: 12, Failed: 7, OldShare: 0.012}
-	const want = "shop:web: 7 of 12 requests failed (previous version: 1.2%). To deploy the version regardless, use --soak 0"
+	const want = "shop:web: 7 of 12 requests failed (previous version: 1.2%). Only if you expect these requests to fail, use --soak 0"
 	if err := (&RequestsError{Tally: tally}); err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}

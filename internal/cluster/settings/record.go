@@ -21,8 +21,8 @@ const (
 	// mark does not apply if the Run record is newer. The value is the nick of the node.
 	HostStop Kind = "host_stop"
 	// TaskRun notes that the replica of a manual task has had the run that an earlier Run record has asked for. It is
-	// named like the Run record of that replica. The value is Begun or Succeeded. With the value Pending, the record
-	// precedes the Run record instead, and says that the run waits for a node. Releases up to 0.3 ignore that.
+	// named like the Run record of that replica. The value is Begun, Succeeded or Failed. With the value Pending, the
+	// record precedes the Run record instead, and says that the run waits for a node. Releases up to 0.3 ignore that.
 	TaskRun Kind = "task_run"
 	// Restarting records a restart of a whole program that is in progress; see BeginRestart. The value is empty at
 	// first. If the node that accepted the restart abandons it, the value becomes the clock of the restart command.
@@ -51,6 +51,7 @@ const (
 	Pending   = "pending"
 	Begun     = "begun"
 	Succeeded = "succeeded"
+	Failed    = "failed"
 )
 
 // Key identifies a setting.

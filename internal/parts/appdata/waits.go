@@ -158,7 +158,7 @@ func judgeStart(v *cluster.View, app string, c sticky.Claim) (phase startPhase, 
 		for _, r := range p.Replicas {
 			own, why := starting, r.Reason
 			switch {
-			case p.Options.IsJob, r.IsStopped, r.Progress == cluster.ReplicaStopped:
+			case !p.IsService(), r.IsStopped, r.Progress == cluster.ReplicaStopped:
 				own = started
 			case r.Info != nil && r.Info.State == process.Fatal:
 				own, why = failed, cmp.Or(r.Info.SpawnErr, why)

@@ -43,4 +43,8 @@ func TestStoredTaskRuns(t *testing.T) {
 	if len(runs) != 2 || runs[0].Value != settings.Succeeded || runs[1].Value != settings.Begun {
 		t.Errorf("got the records %+v, want a run that has succeeded and one that has begun", runs)
 	}
+	runs = readStoredSettings(t, "testdata/formats/settings.6035e7e.json").List("shop", settings.TaskRun)
+	if len(runs) != 2 || runs[0].Value != settings.Failed || runs[1].Value != settings.Pending {
+		t.Errorf("got the records %+v, want a run that has failed and one that is pending", runs)
+	}
 }

@@ -104,7 +104,7 @@ func describeRuns(result supervisor.TrialResult) []progress.Note {
 		switch l.Reason {
 		case supervisor.LeftRunningJob:
 			lines = append(lines, l.Namespec.String()+" is a running job, and gets the restored version at its next run")
-		case supervisor.LeftRetiredJob, supervisor.LeftEndedRun:
+		case supervisor.LeftRetiredJob, supervisor.LeftRetiredTask, supervisor.LeftEndedRun:
 			lines = append(lines, l.String())
 		}
 	}

@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -166,6 +167,20 @@ func (o *oldPages) askLocal(ctx context.Context, q pageQuery) *rollout.PageRespo
 		return nil
 	}
 	return &response
+}
+
+// WarnAboutPage implements api.Rollouts.
+func (p *Part) WarnAboutPage(ctx context.Context, r cluster.ReplicaView) string {
+	q := pageQuery{Replica: r.Name, Version: r.Info.Replica.Version}
+	response := p.oldPages.askNode(ctx, r.Nick, q)
+	if response == nil { // The cluster may learn that a replica is RUNNING just before its process manager shows it.
+		sleep(ctx, maxPagePause)
+		response = p.oldPages.askNode(ctx, r.Nick, q)
+	}
+	if response == nil || response.IsGood() {
+		return ""
+	}
+	return fmt.Sprintf("the front page of %s on %s gives %s; see supervisorctl logs %[1]s", r.Name, r.Nick, response)
 }
 
 func isStillRunning(deps *Deps, info *process.Info) bool {

@@ -156,8 +156,6 @@ func (t pageTrial) describeProgram(ctx context.Context, change cluster.ReplicaCh
 			"add an exact name to have its front page checked", change.Program))
 	case slices.Contains(t.judged, change.Program):
 		return t.notes[change.Program]
-	case !isFirst && t.rollout.Soak == 0:
-		return nil
 	}
 	c := rollout.PageComparison{Program: change.Program, URL: spec.MainEntry().URL(), IsFirst: isFirst}
 	c.New = c.New.With(fetchPage(ctx, spec, spec.MainEntry(), rollout.ShortPageWait))

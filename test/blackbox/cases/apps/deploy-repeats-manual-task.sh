@@ -29,6 +29,8 @@ now "a task that has failed is no problem" told 1 'shop["state"] == "degraded"'
 must 0 sv 1 start shop:slow
 ran 'bad-v1 quick-v1 slow-v1'
 must 0 sv 1 scale shop:quick=2
+must 0 sv 1 scale shop:quick=0
+must 1 sv 1 start shop:quick
 must 0 sv 1 scale shop:quick=1
 
 slow=$(sv 1 pid shop:slow_0)
@@ -54,6 +56,7 @@ ran 'bad-v2 quick-v2 slow-v2'
 
 slow=$(sv 1 pid shop:slow_0)
 must 0 ship 1 v3
+grep -q 'slow_0 is a running manual task' <<<"$said" || wrong "deploy does not name the run: $said"
 now "the removal of the program has ended the run" alive "$slow"
 touch "$d/end"
 await "the removed task stays" told 1 'len(shop["programs"]) == 3'
