@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/wakeup"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -169,10 +170,7 @@ func (s *Stream) subscribe(types []string) (leave func()) {
 }
 
 func (s *Stream) signalDemand() {
-	select {
-	case s.changed <- struct{}{}:
-	default:
-	}
+	wakeup.Send(s.changed)
 }
 
 // Publish sends an event to all subscribed clients. The header is the event type, and body must be a JSON

@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -343,19 +344,12 @@ func describe(p *cluster.ProcessInfo, wall float64) string {
 	info := process.Info{
 		State:    p.State,
 		PID:      p.PID,
-		Start:    fromWall(p.Start),
-		Stop:     fromWall(p.Stop),
+		Start:    timespec.FromUnix(p.Start),
+		Stop:     timespec.FromUnix(p.Stop),
 		SpawnErr: p.SpawnErr,
-		NextRun:  fromWall(p.NextRun),
+		NextRun:  timespec.FromUnix(p.NextRun),
 	}
-	return info.Description(fromWall(wall), time.Local)
-}
-
-func fromWall(seconds float64) time.Time {
-	if seconds == 0 {
-		return time.Time{}
-	}
-	return time.UnixMicro(int64(seconds * 1e6))
+	return info.Description(timespec.FromUnix(wall), time.Local)
 }
 
 // InnerProcessInfo describes a process on one node in the result of supvisors.get_inner_process_info.

@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
+	"github.com/supvisors/supvisors/internal/wakeup"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -36,10 +37,7 @@ func (s *logStream) follow(
 		return writes
 	}
 	// Wait briefly so that output with an earlier timestamp has reached the files.
-	select {
-	case <-time.After(output.DeliveryDelay):
-	case <-ctx.Done():
-	}
+	wakeup.Sleep(ctx, output.DeliveryDelay)
 	if err := logs.Each(ctx, before, yield); err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -189,7 +190,7 @@ func (c clustered) explainEverywhere(ctx context.Context, o *operations, name st
 	}
 	if clusterProcess != nil && clusterProcess.Explanation() != "" {
 		state := clusterProcess.Shown.String()
-		since := fromEpoch(clusterProcess.Forced)
+		since := timespec.FromUnix(clusterProcess.Forced)
 		e.setState(state, fmt.Sprintf("%s is %s since %s: %s", e.name, state, formatTime(since, now),
 			clusterProcess.Explanation()))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -56,9 +57,9 @@ func (c *absentCopy) headline(p *cluster.ProcessView, loss []history.Record, now
 	case info.SpawnErrKind == process.SpawnErrNodeLost:
 		since = c.node.TickAt
 	case info.State.IsStopped():
-		since, ending = fromEpoch(info.Stop), doctor.DescribeExitAt(c.at)
+		since, ending = timespec.FromUnix(info.Stop), doctor.DescribeExitAt(c.at)
 	default:
-		since = fromEpoch(info.Start)
+		since = timespec.FromUnix(info.Start)
 	}
 	text := p.Namespec.String() + " is " + p.Shown.String()
 	if !since.IsZero() {
@@ -73,14 +74,6 @@ func (c *absentCopy) headline(p *cluster.ProcessView, loss []history.Record, now
 		return text + " does not respond, so this is the last known state"
 	}
 	return text + " " + c.node.DownReason.String()
-}
-
-// fromEpoch converts seconds since the Unix epoch. It returns the zero Time for 0.
-func fromEpoch(seconds float64) time.Time {
-	if seconds == 0 {
-		return time.Time{}
-	}
-	return time.UnixMicro(int64(seconds * 1e6))
 }
 
 // findLoss returns the history record of the current outage of a node, or an empty list. The node that was the

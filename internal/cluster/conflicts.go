@@ -15,12 +15,7 @@ func (p *proc) isInConflict() bool {
 	if len(p.running) < 2 || !p.isManaged() || p.rules.Partition == rules.Quorum {
 		return false
 	}
-	for _, info := range p.infos {
-		if info.Job {
-			return false
-		}
-	}
-	return true
+	return !p.isJob()
 }
 
 func (c *Core) conflicts() (list []*proc) {

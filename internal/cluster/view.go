@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/settings"
-	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/dependency"
 	"github.com/supvisors/supvisors/rules"
@@ -79,8 +78,6 @@ type InstanceView struct {
 	SettingsError string
 	// Ingress is nil if the node has never had a domain.
 	Ingress *IngressReport
-	// DataMarks holds the marks that the node last published, by app.
-	DataMarks map[string]sticky.Mark
 	// KnowsDataMarks is false if the node runs a release without sticky apps, or has not sent a report yet.
 	KnowsDataMarks bool
 }
@@ -210,7 +207,6 @@ func (n *node) buildView() *InstanceView {
 		ConfigMismatch: n.configMismatch,
 		Load:           n.load,
 		Ingress:        n.ingress,
-		DataMarks:      n.dataMarks,
 		KnowsDataMarks: n.knowsDataMarks,
 		SettingsError:  n.settings.storeError,
 		Failure:        n.state == InstanceRunning && n.crashes > 0,

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/wakeup"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -204,10 +205,7 @@ func (c *control) sendWhenFree(ctx context.Context, u *upload, options rpc.Map, 
 		if c.awaitBlockingRollout(waitCtx, u.subject) {
 			continue
 		}
-		select {
-		case <-time.After(delay):
-		case <-waitCtx.Done():
-		}
+		wakeup.Sleep(waitCtx, delay)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/fallback"
+	"github.com/supvisors/supvisors/internal/wakeup"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -135,10 +136,8 @@ func operate(ctx context.Context, c *control, verb ops.Verb, request ops.Request
 // because the report of the operation has all events too.
 func followProgress(ctx context.Context, server *control, id string, show func(ops.Event)) (shown []ops.Event) {
 	for {
-		select {
-		case <-ctx.Done():
+		if !wakeup.Sleep(ctx, progressPause) {
 			return shown
-		case <-time.After(progressPause):
 		}
 		var events []ops.Event
 		options := rpc.Map{{Name: "id", Value: id}, {Name: "seen", Value: len(shown)}}

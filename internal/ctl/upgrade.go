@@ -11,6 +11,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/wakeup"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -91,12 +92,7 @@ func (c *control) upgradeTo(ctx context.Context, path string) (versionChange, er
 	return versionChange{from: before.Version, to: after.Version}, err
 }
 
-func pause(ctx context.Context) {
-	select {
-	case <-time.After(retryInterval):
-	case <-ctx.Done():
-	}
-}
+func pause(ctx context.Context) { wakeup.Sleep(ctx, retryInterval) }
 
 // isUpgrading reports whether the daemon interrupted a call because it is replacing its binary. The call can
 // then be resumed.

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // statusInterval is the minimum time between two STATUS messages. Process states change rapidly during startup.
@@ -99,18 +99,13 @@ func (n *notifier) sendStopping(s *session) {
 
 // sendReloading reports to the service manager that the daemon is restarting or upgrading.
 func (n *notifier) sendReloading(status string) {
-	var now unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // every kernel has that clock
-	n.send("RELOADING=1", fmt.Sprintf("MONOTONIC_USEC=%d", now.Nano()/1000), "STATUS="+status)
+	n.send("RELOADING=1", fmt.Sprintf("MONOTONIC_USEC=%d", posix.Monotonic().Microseconds()), "STATUS="+status)
 }
 
 // markChanged schedules a STATUS message after a process has changed its state. It never blocks.
 func (n *notifier) markChanged() {
 	if n != nil {
-		select {
-		case n.changes <- struct{}{}:
-		default:
-		}
+		wakeup.Send(n.changes)
 	}
 }
 

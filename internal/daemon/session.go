@@ -20,6 +20,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process/schedule"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // session is one run of the daemon with one configuration, from a start or restart until the next restart,
@@ -280,10 +281,7 @@ func (s *session) handleEvent(ev event.Event) {
 		s.process.notify.markChanged()
 	case event.Tick:
 		if ev.Period == event.Every5 {
-			select {
-			case s.tick <- struct{}{}:
-			default:
-			}
+			wakeup.Send(s.tick)
 		}
 	}
 }

@@ -252,7 +252,6 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Gate:       store.access.Gate(),
 		Cluster:    node.cluster,
 		Scheduler:  node.scheduler,
-		NodeName:   node.name,
 		Supervisor: node.manager.Supervisor(),
 		Children:   node.manager.Children(),
 

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"runtime/debug"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // The delay before a worker is restarted after a panic doubles from firstPause to lastPause. It resets to
@@ -39,9 +41,7 @@ func (w *Worker) Supervise(ctx context.Context, work func(context.Context)) {
 		if time.Since(startedAt) > lastPause {
 			pause = firstPause
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !wakeup.Sleep(ctx, pause) {
 			return
 		}
 		w.Set(Added)

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/ingress/proxy"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -39,10 +40,7 @@ func (l *accessLog) add(access proxy.Access) {
 		return
 	}
 	l.lines = append(append(l.lines, line...), '\n')
-	select {
-	case l.added <- struct{}{}:
-	default:
-	}
+	wakeup.Send(l.added)
 }
 
 // take waits for lines and removes them. It returns none only if ctx is done or finished is closed.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // A gossip connection begins with one of these bytes. They cannot be confused with HTTP, which begins with a
@@ -134,9 +135,7 @@ func (s *Split) acceptLoop() {
 			s.log.Warn("cannot accept connections", "address", s.ln.Addr().String(), "error", err)
 		}
 		delay = min(max(2*delay, 5*time.Millisecond), maxAcceptDelay)
-		select {
-		case <-time.After(delay):
-		case <-s.ctx.Done():
+		if !wakeup.Sleep(s.ctx, delay) {
 			return
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -265,10 +266,7 @@ func (b *inbox) put(ev cluster.Event) {
 	b.mu.Lock()
 	b.events = append(b.events, ev)
 	b.mu.Unlock()
-	select {
-	case b.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(b.wake)
 }
 
 // drain removes and returns all queued events.

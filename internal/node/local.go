@@ -4,10 +4,9 @@ import (
 	"context"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -156,11 +155,7 @@ type Clock struct {
 
 // NewClock returns a Clock that is based on the current reading of the system clocks.
 func NewClock() Clock {
-	var ts unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {
-		return Clock{at: time.Now()}
-	}
-	return Clock{at: time.Now(), mono: float64(ts.Sec) + float64(ts.Nsec)/1e9}
+	return Clock{at: time.Now(), mono: posix.Monotonic().Seconds()}
 }
 
 // Mono returns the value in seconds of the system's monotonic clock at t (CLOCK_MONOTONIC, as in Python's

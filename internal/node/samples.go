@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -137,10 +138,7 @@ func (n *Node) followSamples(ctx context.Context, identifier string, handle func
 	for ctx.Err() == nil {
 		err := n.readSamples(ctx, identifier, handle)
 		n.cfg.Logger.Debug("the stream of statistics of a peer ended", "peer", identifier, "error", err)
-		select {
-		case <-time.After(samplePause/2 + rand.N(samplePause)):
-		case <-ctx.Done():
-		}
+		wakeup.Sleep(ctx, samplePause/2+rand.N(samplePause))
 	}
 }
 

@@ -1,5 +1,6 @@
-// Package posix provides the names of signals and the numbers of resource limits on every operating system.
+// Package posix has the small parts of the system's interface that several packages need.
 //
-// supervisorctl shares the packages config and process with the daemon, and must also compile for Windows, where
-// golang.org/x/sys/unix is not available. Code that only the daemon uses imports that package directly.
+// It provides the names of signals and the numbers of resource limits on every operating system, because supervisorctl
+// shares the packages config and process with the daemon, and must also compile for Windows, where
+// golang.org/x/sys/unix is not available.
 package posix

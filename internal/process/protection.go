@@ -85,16 +85,8 @@ func ParseCapabilities(text string) (*uint64, error) {
 	return &bits, nil
 }
 
-// splitLines splits a list at commas and newlines. It trims white space and drops empty items.
-func splitLines(text string) (list []string) {
-	for item := range strings.SplitSeq(strings.ReplaceAll(text, "\n", ","), ",") {
-		item = strings.TrimSpace(item)
-		if item != "" {
-			list = append(list, item)
-		}
-	}
-	return list
-}
+// splitLines is like splitList, but also splits at newlines.
+func splitLines(text string) []string { return splitList(strings.ReplaceAll(text, "\n", ",")) }
 
 // ParsePaths parses a list of absolute paths. It keeps the "-" prefix that marks a path as optional.
 func ParsePaths(text string) ([]string, error) {

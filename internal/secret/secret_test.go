@@ -69,17 +69,17 @@ func TestURLString(t *testing.T) {
 	}
 }
 
-func TestRedactError(t *testing.T) {
+func TestStripURL(t *testing.T) {
 	webhook := URL("https://example.com/" + marker)
 	inner := &url.Error{Op: "Get", URL: webhook.Reveal(), Err: context.Canceled}
-	err := webhook.RedactError(&url.Error{Op: "Post", URL: webhook.Reveal(), Err: inner})
-	if got, want := err.Error(), "https://example.com/***: context canceled"; got != want {
+	err := StripURL(&url.Error{Op: "Post", URL: webhook.Reveal(), Err: inner})
+	if got, want := err.Error(), "context canceled"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want an error that wraps %v", err, context.Canceled)
 	}
-	if err := webhook.RedactError(nil); err != nil {
-		t.Errorf("RedactError(nil) = %v, want nil", err)
+	if err := StripURL(nil); err != nil {
+		t.Errorf("StripURL(nil) = %v, want nil", err)
 	}
 }

@@ -63,12 +63,3 @@ func StripURL(err error) error {
 		err = urlErr.Err
 	}
 }
-
-// RedactError returns the error of a request to u with the redacted address in place of the whole one, for example
-// "https://example.com/***: connection refused". The result wraps the cause. RedactError returns nil if err is nil.
-func (u URL) RedactError(err error) error {
-	if err == nil {
-		return nil
-	}
-	return fmt.Errorf("%v: %w", u, StripURL(err))
-}

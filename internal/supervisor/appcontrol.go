@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -22,9 +23,6 @@ const (
 	// strayGrace is the time between SIGTERM and SIGKILL for a process of an app that nothing supervises.
 	strayGrace = 5 * time.Second
 )
-
-// ErrPauseTooLong means that an app has resumed because MaxPause had passed.
-var ErrPauseTooLong = child.ErrPauseTooLong
 
 // PauseApp halts all processes of an app on this node with their descendants, and returns their pids. New processes
 // wait. The app continues when resume is called, when ctx or the daemon ends, and after MaxPause at the latest. resume
@@ -81,9 +79,7 @@ func (s *Supervisor) AwaitAppGone(ctx context.Context, app string) error {
 				endStrays(strays, terminatedAt)
 			}
 		}
-		select {
-		case <-time.After(appPollPeriod):
-		case <-ctx.Done():
+		if !wakeup.Sleep(ctx, appPollPeriod) {
 			return fmt.Errorf("wait for the processes of %s to end: %w", app, context.Cause(ctx))
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // Jobs is the state of scheduled processes that persists across daemon restarts, keyed by namespec.
@@ -131,10 +132,7 @@ func (j *jobs) recordRuns(ctx context.Context, spec *process.Spec, info process.
 func (j *jobs) saveLoop(ctx context.Context) {
 	for going := true; going; {
 		j.save()
-		select {
-		case <-time.After(saveInterval):
-		case <-ctx.Done():
-		}
+		wakeup.Sleep(ctx, saveInterval)
 		j.mu.Lock()
 		going = j.dirty && ctx.Err() == nil
 		j.saving = going

@@ -35,19 +35,8 @@ func processLimit() (limit unix.Rlimit, err error) {
 
 func setProcessLimit(limit unix.Rlimit) error { return unix.Setrlimit(unix.RLIMIT_NPROC, &limit) }
 
-// LimitError reports that a resource limit cannot be raised to the value of minfds or minprocs.
-type LimitError struct {
-	Option string // Option is "minfds" or "minprocs".
-	Min    uint64
-	Hard   uint64
-	text   string
-}
-
-// Error returns the same message as Supervisor.
-func (e *LimitError) Error() string { return e.text }
-
 // RaiseLimits raises the soft limits of this process, and so those of its children, to at least minfds open files and
-// minprocs processes. It returns a note for the activity log for each limit it had to raise, or a *LimitError.
+// minprocs processes. It returns a note for the activity log for each limit it had to raise. Errors are Supervisor's.
 func RaiseLimits(minfds, minprocs uint64) (notes []string, err error) {
 	for i, min := range []uint64{minfds, minprocs} {
 		note, err := raiseLimit(i, min)
@@ -71,17 +60,12 @@ func raiseLimit(i int, min uint64) (note string, err error) {
 		return "", nil
 	}
 	if err := l.set(unix.Rlimit{Cur: min, Max: max(now.Max, min)}); err != nil {
-		return "", &LimitError{
-			Option: l.option,
-			Min:    min,
-			Hard:   now.Max,
-			text: fmt.Sprintf(
-				"%s is %d as per the \"%s\" command-line argument or config file setting. "+
-					"The current environment will only allow you to open %d %s.  "+
-					"Either raise the number of usable %s in your environment (see README.rst) or lower the %s "+
-					"setting in the config file to allow the process to start.",
-				l.refusal, min, l.option, now.Max, l.things, l.things, l.option),
-		}
+		return "", fmt.Errorf(
+			"%s is %d as per the \"%s\" command-line argument or config file setting. "+
+				"The current environment will only allow you to open %d %s.  "+
+				"Either raise the number of usable %s in your environment (see README.rst) or lower the %s "+
+				"setting in the config file to allow the process to start.",
+			l.refusal, min, l.option, now.Max, l.things, l.things, l.option)
 	}
 	return fmt.Sprintf("Increased %s limit to %d", l.name, min), nil
 }

@@ -1,7 +1,6 @@
 package supervisor
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -98,9 +97,8 @@ func TestLimitsHiddenByTheRuntime(t *testing.T) {
 
 func TestRaiseLimitsBeyondTheSystem(t *testing.T) {
 	_, err := RaiseLimits(1<<40, 1)
-	var limit *LimitError
-	if !errors.As(err, &limit) || limit.Option != "minfds" || limit.Min != 1<<40 {
-		t.Fatalf("got %v", err)
+	if err == nil {
+		t.Fatal("the limit was raised")
 	}
 	const begin = `The minimum number of file descriptors required to run this process is 1099511627776 as per the "minfds" command-line argument`
 	if !strings.HasPrefix(err.Error(), begin) {

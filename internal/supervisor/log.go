@@ -66,11 +66,7 @@ func OpenActivityLog(o config.Supervisord, console io.Writer) (*ActivityLog, err
 	switch o.Logfile {
 	case "":
 	case "syslog":
-		w, err := logfile.NewSyslog("supervisord", "")
-		if err != nil {
-			a.Close()
-			return nil, fmt.Errorf("activity log: %w", err)
-		}
+		w := logfile.NewSyslog()
 		out = append(out, a.addOutput(w, w, nil))
 	default:
 		w, err := logfile.New(o.Logfile, o.LogMaxBytes, o.LogBackups)

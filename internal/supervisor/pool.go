@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // The channel from the event bus to a pool has the capacity buffer_size, clamped to these bounds.
@@ -69,10 +70,7 @@ func (p *pool) do(f func(*dispatcher)) {
 	defer p.mu.Unlock()
 	defer logPanic(p.log, "event listener pool "+p.dispatcher.pool)
 	f(&p.dispatcher)
-	select {
-	case p.activity <- struct{}{}:
-	default:
-	}
+	wakeup.Send(p.activity)
 }
 
 func (p *pool) after(pause time.Duration, wake func()) {

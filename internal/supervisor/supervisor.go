@@ -264,10 +264,7 @@ func New(cfg *config.Config, deps Deps) (*Supervisor, error) {
 		s.disabled[program] = true
 	}
 	if deps.Syslog == nil {
-		syslog, err := logfile.NewSyslog("supervisord", "")
-		if err != nil {
-			return nil, err
-		}
+		syslog := logfile.NewSyslog()
 		s.deps.Syslog = syslog
 		s.syslog = syslog
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // These constants define the growth of memory that counts as a leak.
@@ -25,7 +26,7 @@ func MemoryGrowth(i *process.Info, h usage.History) (Symptom, bool) {
 	s := Symptom{Kind: SymptomGrowth, Process: i.Namespec().String(), Version: i.Version, Count: 1, Started: i.Start}
 	var memory []float64
 	for step, mb := range h.Programs[s.Process].Memory {
-		at := fromUnixSeconds(h.From + float64(step)*h.Step)
+		at := timespec.FromUnix(h.From + float64(step)*h.Step)
 		if mb < 0 || at.Before(i.Start.Add(warmUp)) {
 			continue
 		}

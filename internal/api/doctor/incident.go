@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // incidentPrefix begins the Instance of an incident. The check of such a problem follows the state of the processes, so
@@ -211,7 +212,7 @@ func (in *incident) describe() Problem {
 	}
 	in.symptoms = slices.DeleteFunc(in.symptoms, func(s Symptom) bool { return !in.explains(s, p) })
 	if len(in.symptoms) > 0 {
-		p.Since = earliest(p.Since, in.symptoms[0].First)
+		p.Since = timespec.Earlier(p.Since, in.symptoms[0].First)
 		in.addEvidence(&p)
 	}
 	in.addSuspect(&p)
@@ -220,7 +221,7 @@ func (in *incident) describe() Problem {
 	}
 	// A leak and a failure share their key, but not their beginning.
 	if was, isKnown := in.facts.findPrevious(p); isKnown && (was.Check == Leak) == (p.Check == Leak) {
-		p.Since = earliest(p.Since, was.Since)
+		p.Since = timespec.Earlier(p.Since, was.Since)
 		// A failing replica is not FATAL while another node tries it, which is no improvement.
 		isStillMissing := p.Check == Degraded || p.Check == Unstable && in.program != nil && in.program.IsDegraded()
 		if was.Severity == Error && isStillMissing && len(in.symptoms) > 0 {
@@ -290,12 +291,4 @@ func (in *incident) addEvidence(p *Problem) {
 		p.Evidence = append(p.Evidence, "crash report: "+report)
 		p.Command = report
 	}
-}
-
-// earliest returns the earlier of two times, ignoring a zero time.
-func earliest(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/history/usage"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // A stage plays incidents of shop:api, whose version 2 was deployed a minute ago.
@@ -54,7 +55,7 @@ func (s *stage) enter(index int, node string, state process.State) {
 		r.Progress = cluster.ReplicaReady
 	}
 	p.Running = len(slices.DeleteFunc(slices.Clone(p.Replicas), IsMissing))
-	p.DegradedSince = earliest(p.DegradedSince, s.Now)
+	p.DegradedSince = timespec.Earlier(p.DegradedSince, s.Now)
 	if p.Running == p.Desired {
 		p.DegradedSince = time.Time{}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -258,8 +259,8 @@ func toProcessInfo(c *cluster.ProcessInfo) *process.Info {
 		Restarts:      c.Restarts,
 		Culprit:       c.BlockedBy,
 		SpawnErrKind:  c.SpawnErrKind,
-		FlappingUntil: fromUnixSeconds(c.FlappingUntil),
-		NextRun:       fromUnixSeconds(c.NextRun),
+		FlappingUntil: timespec.FromUnix(c.FlappingUntil),
+		NextRun:       timespec.FromUnix(c.NextRun),
 	}
 	i.Unhealthy.IsAddress = c.AddressLost
 	i.Unhealthy.Reason = c.Unhealthy
@@ -268,14 +269,6 @@ func toProcessInfo(c *cluster.ProcessInfo) *process.Info {
 	i.Outcome = c.Outcome
 	i.Rollout = c.Rollout
 	return i
-}
-
-// fromUnixSeconds converts Unix seconds to a time. It returns the zero time for 0.
-func fromUnixSeconds(seconds float64) time.Time {
-	if seconds == 0 {
-		return time.Time{}
-	}
-	return time.UnixMicro(int64(seconds * 1e6))
 }
 
 func isNodeRunning(v *cluster.View, identifier string) bool {

@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // A ProofLog remembers which of a node's processes have worked since their last deploy. A job has worked if a run has
@@ -121,7 +122,7 @@ func (in *incident) hasGoodRunWith(c SecretChange) bool {
 		if r.Info == nil || r.Info.State != process.Running || r.Info.Unhealthy != "" || r.Gate() != (process.Gate{}) {
 			return false
 		}
-		start := fromUnixSeconds(r.Info.Start)
+		start := timespec.FromUnix(r.Info.Start)
 		isLong := !in.program.Options.IsJob && in.symptoms[0].First.Sub(start) > provingRun
 		return c.Time.Before(start) && (isLong || isCompared)
 	})
@@ -149,8 +150,8 @@ func requestSymptom(program *cluster.ProgramView, f RequestFailures, facts *Fact
 		HasWorked: f.Good > 0 && f.Good*f.Failed >= provingFailures*f.Requests,
 	}
 	for _, r := range program.Replicas {
-		if r.Info != nil && fromUnixSeconds(r.Info.Start).After(s.Started) {
-			s.Started = fromUnixSeconds(r.Info.Start)
+		if r.Info != nil && timespec.FromUnix(r.Info.Start).After(s.Started) {
+			s.Started = timespec.FromUnix(r.Info.Start)
 		}
 	}
 	s.clearSecretsBefore(f.GoodStart)

@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 func TestProofs(t *testing.T) {
@@ -182,7 +183,7 @@ func TestSuspectOfRequests(t *testing.T) {
 		s.pass(tt.serves + 2*time.Second)
 		f := RequestFailures{Since: s.Now, Requests: 90, Failed: 30, Good: tt.good}
 		if tt.serves > 0 {
-			f.GoodStart = fromUnixSeconds(s.program.Replicas[0].Info.Start)
+			f.GoodStart = timespec.FromUnix(s.program.Replicas[0].Info.Start)
 		}
 		if p := FailingRequests(s.program, f, s.Facts); p.Command != "supervisorctl "+tt.want || p.Change == nil {
 			t.Errorf("%s: got %+v, want %q", name, p, tt.want)

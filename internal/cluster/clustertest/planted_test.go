@@ -138,7 +138,7 @@ func TestPlanted(t *testing.T) {
 		},
 		{
 			Fault: "runs of a job on several nodes are a conflict",
-			File:  "internal/cluster/conflicts.go", Fix: "if info.Job {", Without: "if info.Job && false {",
+			File:  "internal/cluster/conflicts.go", Fix: "return !p.isJob()", Without: "return true",
 			Violation: "ends a conflict of the job|without a conflict",
 		},
 		{

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/wakeup"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -142,10 +143,8 @@ func (a *attempt) send(original *http.Request) (response *http.Response, err err
 // any time for a stop or a stream.
 func (a *attempt) watchNode(ctx context.Context, cancel context.CancelCauseFunc) {
 	for misses := 0; ; {
-		select {
-		case <-ctx.Done():
+		if !wakeup.Sleep(ctx, heartbeatInterval) {
 			return
-		case <-time.After(heartbeatInterval):
 		}
 		_, err := a.cluster.probe(ctx, a.address)
 		if errors.Is(err, errSilent) {

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
@@ -27,14 +28,6 @@ const killDelay = 10 * time.Second
 // kernel log's clock.
 func isSameEvent(killed, ended time.Time, up time.Duration) bool {
 	return killed.Sub(ended).Abs() < killDelay+up/2000
-}
-
-// sinceBoot returns the uptime of the host, excluding time spent suspended.
-func sinceBoot() time.Duration {
-	var up unix.Timespec
-	// The call cannot fail, because every Linux kernel has CLOCK_MONOTONIC.
-	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &up)
-	return time.Duration(up.Nano())
 }
 
 // kernelLog reads /dev/kmsg. The file stays open, so that each crash only reads the new messages. The zero
@@ -79,7 +72,7 @@ func (k *kernelLog) readOOMKills() map[int]time.Time {
 	if k.kills == nil || len(k.kills) > maxBuffered {
 		k.kills = map[int]time.Time{}
 	}
-	booted := time.Now().Add(-sinceBoot())
+	booted := time.Now().Add(-posix.Monotonic())
 	var message [maxMessage]byte
 	for {
 		// Each read returns exactly one message.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
@@ -53,7 +54,7 @@ func (r *Report) complete(kills func() map[int]time.Time) {
 	if r.killedAt.IsZero() {
 		return
 	}
-	if at, found := kills()[r.PID]; found && isSameEvent(at, r.killedAt, sinceBoot()) {
+	if at, found := kills()[r.PID]; found && isSameEvent(at, r.killedAt, posix.Monotonic()) {
 		r.Cause = outOfMemory
 		r.Text += "; " + r.Cause
 	}

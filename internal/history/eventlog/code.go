@@ -35,9 +35,7 @@ const (
 	// CodeServiceRestarting means that a Service is restarted on this node at a client's request.
 	CodeServiceRestarting = "restart_service"
 	// CodeConfigurationStarted means that an update of a Service begins.
-	CodeConfigurationStarted  = "start_service_configuration"
-	CodeConfigurationComplete = "service_configuration_complete" // The source is a Service.
-	CodeConfigurationError    = "error_service_configuration"    // This error has a Service as source.
+	CodeConfigurationStarted = "start_service_configuration"
 
 	CodeConfigStateChanging = "start_changing_service_configuration_state"    // The source is a Service.
 	CodeConfigStateChanged  = "changing_service_configuration_state_complete" // The source is a Service.

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -97,10 +98,7 @@ func (r *Recorder) HandleEvent(ev event.Event) {
 		r.forget(func(ns process.Namespec) bool { return ns.Group == ev.Group })
 	case event.Tick:
 		if ev.Period == event.Every60 {
-			select {
-			case r.ticked <- struct{}{}:
-			default:
-			}
+			wakeup.Send(r.ticked)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // maxChainLength limits the work of finding the certificate that fits a key.
@@ -53,7 +54,10 @@ func ParseCertificate(text secret.String) (*Certificate, error) {
 }
 
 func verifyChain(leaf *x509.Certificate, chain []*x509.Certificate) bool {
-	options := x509.VerifyOptions{Intermediates: x509.NewCertPool(), CurrentTime: later(time.Now(), leaf.NotBefore)}
+	options := x509.VerifyOptions{
+		Intermediates: x509.NewCertPool(),
+		CurrentTime:   timespec.Later(time.Now(), leaf.NotBefore),
+	}
 	for _, c := range chain {
 		options.Intermediates.AddCert(c)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // interruptedNode is the value of order.Node for an abandoned order. It never matches the name of a real node.
@@ -59,7 +60,7 @@ func (o *Orderer) keep(ctx context.Context, records ...record) error {
 		if err == nil || ctx.Err() != nil {
 			return err
 		}
-		pause(ctx, storeRetry)
+		wakeup.Sleep(ctx, storeRetry)
 	}
 }
 

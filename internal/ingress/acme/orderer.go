@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"github.com/mholt/acmez/v3/acme"
+
+	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -69,10 +72,7 @@ func NewOrderer(cluster Cluster, transport http.RoundTripper, log *slog.Logger) 
 
 // Refresh makes the Orderer read the State again. It never blocks.
 func (o *Orderer) Refresh() {
-	select {
-	case o.changed <- struct{}{}:
-	default:
-	}
+	wakeup.Send(o.changed)
 }
 
 // Run works until ctx is done. It sets no timer while there is neither a name nor a certificate.
@@ -116,7 +116,7 @@ func (o *Orderer) startDueJobs(ctx context.Context, s State, now time.Time) (nex
 		o.start(ctx, revocationJob, func() error { return o.revoke(ctx, retired) })
 	}
 	due, nextOrder := s.dueOrders(now)
-	next = earlier(next, earlier(nextRevocation, nextOrder))
+	next = timespec.Earlier(next, timespec.Earlier(nextRevocation, nextOrder))
 	for _, n := range due {
 		o.start(ctx, n.Name, func() error { return o.order(ctx, s, n) })
 	}
@@ -124,7 +124,7 @@ func (o *Orderer) startDueJobs(ctx context.Context, s State, now time.Time) (nex
 		return next
 	}
 	if at := s.Records.get(inquiryKind, s.Authority, "").Time.Add(inquiryPeriod); at.After(now) {
-		return earlier(next, at)
+		return timespec.Earlier(next, at)
 	}
 	o.start(ctx, inquiryJob, func() error { return o.inquire(ctx, s) })
 	return next
@@ -151,17 +151,10 @@ func (o *Orderer) start(ctx context.Context, key string, job func() error) {
 		if err := job(); err != nil {
 			o.log.Debug("work on certificates is postponed, because its progress could not be saved "+
 				"in the cluster", "job", key, "error", err)
-			pause(ctx, storeRetry)
+			wakeup.Sleep(ctx, storeRetry)
 		}
 		o.ended <- key
 	})
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }
 
 // errOverwritten means that another node has written the same record at the same time, and has won.
@@ -203,14 +196,14 @@ func (o *Orderer) inquire(ctx context.Context, s State) error {
 				"time stays unchanged", "domain", current.Name, "reason", describeFailure(err))
 			continue
 		}
-		at = later(at, current.Time)
+		at = timespec.Later(at, current.Time)
 		if !at.Before(current.renewalTime()) {
 			continue
 		}
 		records := o.cluster.State().Records
 		last := records.get(orderKind, s.Authority, current.Name)
 		isReplaced := last.Order.Node != "" || records.get(certificateKind, s.Authority, current.Name).PEM != current.PEM
-		if isReplaced || !at.Before(earlier(current.renewalTime(), last.adviceFor(current))) {
+		if isReplaced || !at.Before(timespec.Earlier(current.renewalTime(), last.adviceFor(current))) {
 			continue
 		}
 		last.Order.RenewAt = at

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // These limits keep the records within what nodes can exchange. A name takes two slots, and about 5 KiB.
@@ -91,7 +92,7 @@ type order struct {
 func (r *record) beginAttempt(now time.Time) {
 	r.Time = now
 	r.Order.Attempts++
-	r.Order.FirstAttempt = earlier(r.Order.FirstAttempt, now)
+	r.Order.FirstAttempt = timespec.Earlier(r.Order.FirstAttempt, now)
 }
 
 func fingerprint(data []byte) string { return fmt.Sprintf("%.10x", sha256.Sum256(data)) }

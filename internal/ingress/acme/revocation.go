@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // revocationDelay is how long a revocation may be outstanding without a failure before users learn of it.
@@ -31,12 +33,12 @@ func (s State) dueRevocations(now time.Time) (due []storedRecord, next time.Time
 	for _, r := range s.Records.retired {
 		at := r.Order.RetryAfter
 		if r.Order.Attempts > 0 {
-			at = later(at, r.Time.Add(r.backoff()))
+			at = timespec.Later(at, r.Time.Add(r.backoff()))
 		}
 		switch {
 		case !r.expiry().After(now), !s.mayRevoke(r, now):
 		case at.After(now):
-			next = earlier(next, at)
+			next = timespec.Earlier(next, at)
 		default:
 			due = append(due, r)
 		}

@@ -6,6 +6,9 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // A rotation replaces all keys, because they may have been stolen. The rotation's record holds only a time. Every key
@@ -20,7 +23,7 @@ const accountRetention = 30 * 24 * time.Hour
 func (r Records) rotationTime() time.Time { return r.get(rotationKind, "", "").Time }
 
 // keyTime returns the time for the record of a new key. A slow clock must not make the key look exposed.
-func (r Records) keyTime() time.Time { return later(time.Now(), r.rotationTime()) }
+func (r Records) keyTime() time.Time { return timespec.Later(time.Now(), r.rotationTime()) }
 
 // isExposed reports whether a record is an ordered certificate or an account from before the last rotation.
 func (r Records) isExposed(stored record) bool {
@@ -58,7 +61,7 @@ func (o *Orderer) Rotate(ctx context.Context) error {
 		if !o.cluster.State().Records.rotationTime().Before(at) {
 			return nil
 		}
-		pause(ctx, storeRetry)
+		wakeup.Sleep(ctx, storeRetry)
 		if ctx.Err() != nil {
 			return cmp.Or(err, ctx.Err())
 		}
@@ -67,10 +70,10 @@ func (o *Orderer) Rotate(ctx context.Context) error {
 
 // rotation returns the changes that begin a rotation, and its time.
 func (s State) rotation(now time.Time) (changes Slots, at time.Time) {
-	at = later(now, s.Records.rotationTime())
+	at = timespec.Later(now, s.Records.rotationTime())
 	for _, r := range s.Records.bySlot {
 		if r.Kind == certificateKind || r.Kind == accountKind {
-			at = later(at, r.Time.Add(time.Nanosecond)) // Another node's clock may be ahead.
+			at = timespec.Later(at, r.Time.Add(time.Nanosecond)) // Another node's clock may be ahead.
 		}
 	}
 	records := []record{{recordID: recordID{Kind: rotationKind}, Time: at}}

@@ -3,6 +3,8 @@ package acme
 import (
 	"slices"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 const (
@@ -79,7 +81,7 @@ func (s State) dueOrders(now time.Time) (due []Need, next time.Time) {
 		switch at, isPlanned := s.orderTime(n); {
 		case !isPlanned:
 		case at.After(now):
-			next = earlier(next, at)
+			next = timespec.Earlier(next, at)
 		default:
 			due = append(due, n)
 		}
@@ -97,12 +99,12 @@ func (s State) orderTime(n Need) (time.Time, bool) {
 		return time.Time{}, false
 	}
 	last := s.Records.get(orderKind, s.Authority, n.Name)
-	at := later(s.retryTime(n, last.record, current.certificate), last.Order.RetryAfter)
+	at := timespec.Later(s.retryTime(n, last.record, current.certificate), last.Order.RetryAfter)
 	if current.certificate != nil && !s.Records.isExposed(current.record) {
-		at = later(at, earlier(current.renewalTime(), last.adviceFor(current)))
+		at = timespec.Later(at, timespec.Earlier(current.renewalTime(), last.adviceFor(current)))
 	}
 	if n.Own.Covers(n.Name) {
-		at = later(at, n.Own.Leaf.NotAfter)
+		at = timespec.Later(at, n.Own.Leaf.NotAfter)
 	}
 	return at, true
 }
@@ -110,7 +112,7 @@ func (s State) orderTime(n Need) (time.Time, bool) {
 // renewalTime returns the end of the second third of a certificate's lifetime. A certificate that was already old when
 // it arrived is kept for half of its remaining time, because its successor would be no better.
 func (r storedRecord) renewalTime() time.Time {
-	return later(r.certificate.lastPart(3), r.Time.Add(r.certificate.Leaf.NotAfter.Sub(r.Time)/2))
+	return timespec.Later(r.certificate.lastPart(3), r.Time.Add(r.certificate.Leaf.NotAfter.Sub(r.Time)/2))
 }
 
 // adviceFor returns the order's RenewAt, or zero if RenewAt was meant for an earlier certificate than current.
@@ -147,7 +149,7 @@ func (r record) retryDelay() time.Duration {
 // renewalDelay is like retryDelay, but grows with the time for which the orders have been failing. It shrinks again just
 // before the certificate expires, so that a late repair still prevents an outage.
 func (r record) renewalDelay(expiry time.Time) time.Duration {
-	failing := r.Time.Sub(earlier(r.Order.FirstAttempt, r.Time))
+	failing := r.Time.Sub(timespec.Earlier(r.Order.FirstAttempt, r.Time))
 	return max(r.retryDelay(), min(failing/4, expiry.Sub(r.Time)/4, maxRenewalDelay))
 }
 
@@ -193,7 +195,7 @@ func (s State) obsolete(now time.Time) (removals Slots, next time.Time) {
 	removals = Slots{}
 	for _, r := range s.Records.retired {
 		if r.expiry().After(now) {
-			next = earlier(next, r.expiry())
+			next = timespec.Earlier(next, r.expiry())
 		} else {
 			removals[r.slot] = ""
 		}
@@ -203,7 +205,7 @@ func (s State) obsolete(now time.Time) (removals Slots, next time.Time) {
 	for _, r := range unused {
 		hasRoom := bytes < maxStoredBytes*9/10 && len(s.Records.bySlot)-len(removals) < maxSlots*9/10
 		if (hasRoom || !needsRoom) && r.expiry().After(now) {
-			return removals, earlier(next, r.expiry())
+			return removals, timespec.Earlier(next, r.expiry())
 		}
 		removals[r.slot] = ""
 		bytes -= len(s.Records.slots[r.slot])
@@ -217,22 +219,7 @@ func (r storedRecord) expiry() time.Time {
 		return r.certificate.Leaf.NotAfter
 	}
 	if r.Kind == retiredAccountKind {
-		return earlier(r.Order.FirstAttempt, r.Time).Add(accountRetention)
+		return timespec.Earlier(r.Order.FirstAttempt, r.Time).Add(accountRetention)
 	}
-	return later(r.Time.Add(orderRetention), r.Order.RetryAfter)
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
-
-// earlier returns the earlier of two times, of which a zero one means never.
-func earlier(a, b time.Time) time.Time {
-	if b.IsZero() || !a.IsZero() && a.Before(b) {
-		return a
-	}
-	return b
+	return timespec.Later(r.Time.Add(orderRetention), r.Order.RetryAfter)
 }

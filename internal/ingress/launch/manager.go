@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/listener/loglimit"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // Config holds the dependencies of a Manager.
@@ -298,10 +299,7 @@ func (m *Manager) request(change func(*desiredState)) {
 }
 
 func (m *Manager) wake() {
-	select {
-	case m.wakeups <- struct{}{}:
-	default:
-	}
+	wakeup.Send(m.wakeups)
 }
 
 // update calls change with mu held, and wakes the callers of await.

@@ -11,6 +11,8 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/posix"
 )
 
 // Listener wraps ln so that each connection looks up its user at most once. [User] needs this wrapper for Unix
@@ -99,15 +101,10 @@ func lookUpUser(c net.Conn) (int, error) {
 
 // peerCredentials returns the PID, UID and GID of the peer of a Unix socket, from SO_PEERCRED.
 func peerCredentials(u *net.UnixConn) (cred *unix.Ucred, err error) {
-	raw, err := u.SyscallConn()
-	if err != nil {
-		return nil, err
-	}
-	if failed := raw.Control(func(fd uintptr) {
-		cred, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
-	}); failed != nil {
-		err = failed
-	}
+	err = posix.WithDescriptor(u, func(fd int) (err error) {
+		cred, err = unix.GetsockoptUcred(fd, unix.SOL_SOCKET, unix.SO_PEERCRED)
+		return err
+	})
 	return cred, err
 }
 

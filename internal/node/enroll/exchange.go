@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // Path is the URL path at which nodes synchronize their shared state. JoinPath is where new hosts ask to join.
@@ -223,10 +224,7 @@ func reply(w http.ResponseWriter, response any) {
 
 // announce schedules sending the shared state to some peers. It never blocks.
 func (k *Manager) announce() {
-	select {
-	case k.announceWanted <- struct{}{}:
-	default:
-	}
+	wakeup.Send(k.announceWanted)
 }
 
 // runAnnouncements forwards changes of the shared state to a few random peers until ctx ends. A change thus

@@ -16,6 +16,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 var (
@@ -47,10 +48,7 @@ func (k *Manager) isRetired() bool { return k.IsRemoved() && len(k.Remaining()) 
 
 // CheckKeyFile schedules a check whether a user has added or deleted the CA key. It never blocks.
 func (k *Manager) CheckKeyFile() {
-	select {
-	case k.keyCheckWanted <- struct{}{}:
-	default:
-	}
+	wakeup.Send(k.keyCheckWanted)
 }
 
 // runKeyChecks performs the checks that CheckKeyFile schedules, until ctx ends. A node that was removed in its

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // ErrUnanswered is wrapped by the error of a Join that the cluster may have carried out. The host can repeat it with
@@ -58,9 +59,7 @@ func postJoin(ctx context.Context, t certs.Token, request joinRequest) ([]byte, 
 		if !mayRetry {
 			return data, err
 		}
-		select {
-		case <-time.After(joinRetryPause):
-		case <-ctx.Done():
+		if !wakeup.Sleep(ctx, joinRetryPause) {
 			return nil, fmt.Errorf("%w: %w", ErrUnanswered, err)
 		}
 	}

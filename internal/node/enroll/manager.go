@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/listener"
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // Folder stores files across restarts; *journal.Folder implements it. Reading a missing file returns an error
@@ -201,10 +202,7 @@ func (k *Manager) self() (self certs.Member) {
 
 // requestClaim makes runClaims claim this node's name and address again. It never blocks.
 func (k *Manager) requestClaim() {
-	select {
-	case k.claimWanted <- struct{}{}:
-	default:
-	}
+	wakeup.Send(k.claimWanted)
 }
 
 // store replaces and persists the shared state, calls the changed callback, and disconnects revoked nodes. The caller

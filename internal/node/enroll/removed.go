@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 var errRemoved = errors.New("a node that was removed from the cluster does not participate in gossip")
@@ -64,10 +65,7 @@ func (k *Manager) noticeRemoval(before certs.Shared) {
 		return
 	}
 	k.mustLeave.Store(true)
-	select {
-	case k.leaveWanted <- struct{}{}:
-	default:
-	}
+	wakeup.Send(k.leaveWanted)
 }
 
 // BeforeGossip calls Sync, and returns an error if this node must not begin to gossip with the node at address. A

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // A failed renewal is retried after the certificate's lifetime divided by retryDivisor. A peer that comes back
@@ -44,10 +45,7 @@ func (k *Manager) runRenewals(ctx context.Context) {
 // ClockSet reschedules the next renewal after the wall clock has jumped. Certificates expire by the wall clock,
 // whereas timers use the monotonic clock.
 func (k *Manager) ClockSet() {
-	select {
-	case k.clockChanged <- struct{}{}:
-	default:
-	}
+	wakeup.Send(k.clockChanged)
 }
 
 // renewLocally renews the certificate if this node has the CA key, and reports whether it succeeded.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // inFlightGrace is how long messages that use the old secret may still be in flight during a rotation.
@@ -120,9 +121,7 @@ func (k *Manager) Rotate(ctx context.Context, running map[string]bool) error {
 			return errors.Join(missing, err)
 		}
 		if i == 1 {
-			select {
-			case <-time.After(inFlightGrace):
-			case <-ctx.Done():
+			if !wakeup.Sleep(ctx, inFlightGrace) {
 				return ctx.Err()
 			}
 		}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // addressChangeDelay is the wait after a network change before the addresses are read, because a new address
@@ -54,10 +56,7 @@ func (m *Membership) Tick() {
 		m.address.ticksWithoutFollowers = 0
 	}
 	if m.address.ticksWithoutFollowers > 1 || m.address.needsPolling.Load() {
-		select {
-		case m.address.recheck <- struct{}{}:
-		default:
-		}
+		wakeup.Send(m.address.recheck)
 	}
 }
 
@@ -70,7 +69,7 @@ func (m *Membership) watchAddress() {
 	for {
 		select {
 		case <-changes:
-			wait(m.ctx, addressChangeDelay)
+			wakeup.Sleep(m.ctx, addressChangeDelay)
 		case <-m.address.recheck:
 		case <-m.ctx.Done():
 			return

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // Contact decides whether to believe memberlist when it declares a peer dead. The declaration may be a rumor: a
@@ -66,7 +68,7 @@ func (c *Contact) ProbeFinished(isResponsive bool) ContactAction {
 // probePeer waits for pause, probes a peer that memberlist has declared dead, and sends the result to the event
 // loop.
 func (m *Membership) probePeer(p *peer, at member, pause time.Duration) {
-	wait(m.ctx, pause)
+	wakeup.Sleep(m.ctx, pause)
 	isResponsive := m.isResponsive(m.ctx, at, &p.lastDataAt)
 	if isResponsive && pause > 0 {
 		// The first probe should have made the peer refute its death, but did not. Force a full state exchange.
@@ -89,7 +91,7 @@ func (m *Membership) isResponsive(ctx context.Context, p member, lastDataAt *ato
 	deadline := time.Now().Add(m.cfg.NodeTimeout)
 	for try := 0; try < tries || time.Now().Before(deadline); try++ {
 		if try >= tries {
-			wait(m.ctx, min(m.cfg.Timings.Probe, time.Until(deadline)))
+			wakeup.Sleep(m.ctx, min(m.cfg.Timings.Probe, time.Until(deadline)))
 		}
 		if ctx.Err() != nil || !m.isAllowed(p.name) {
 			return false

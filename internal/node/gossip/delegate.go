@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // These are the messages in the event loop's inbox. They come from memberlist's callbacks, from probes and
@@ -57,10 +59,7 @@ func (i *inbox) put(message any) {
 	i.mu.Lock()
 	i.queue = append(i.queue, message)
 	i.mu.Unlock()
-	select {
-	case i.signal <- struct{}{}:
-	default:
-	}
+	wakeup.Send(i.signal)
 }
 
 func (i *inbox) drain() []any {

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -149,16 +151,7 @@ func (f *follower) run(ctx context.Context) {
 			continue
 		}
 		pause = min(max(2*pause, firstPause), lastPause)
-		wait(ctx, pause*3/4+rand.N(pause/2))
-	}
-}
-
-func wait(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
+		wakeup.Sleep(ctx, pause*3/4+rand.N(pause/2))
 	}
 }
 
@@ -177,7 +170,7 @@ func (f *follower) report(ctx context.Context, message any) bool {
 func (f *follower) isPortClosed(ctx context.Context) bool {
 	for try := range 2 {
 		if try > 0 {
-			wait(ctx, refusedPause)
+			wakeup.Sleep(ctx, refusedPause)
 		}
 		dctx, cancel := context.WithTimeout(ctx, refusedTimeout)
 		c, err := f.dial(dctx, "tcp", f.addr)

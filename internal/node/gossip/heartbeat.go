@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"sync/atomic"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -55,10 +57,7 @@ func newHeartbeatMonitor(timeout time.Duration, askWitnesses func()) *heartbeatM
 
 // recordSignOfLife restarts the timeout. It never blocks.
 func (m *heartbeatMonitor) recordSignOfLife() {
-	select {
-	case m.signsOfLife <- struct{}{}:
-	default:
-	}
+	wakeup.Send(m.signsOfLife)
 }
 
 // waitForTimeout blocks until the peer has been silent for the timeout. It returns false if ctx ends first.

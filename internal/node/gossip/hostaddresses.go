@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // HostAddresses holds the IP addresses that a host knows for itself.
@@ -108,10 +110,7 @@ func watchAddressChanges(ctx context.Context) (<-chan struct{}, error) {
 			// A read error means that the socket's buffer overflowed or that the socket was closed. Neither
 			// needs handling.
 			_, _ = socket.Read(buffer)
-			select {
-			case signals <- struct{}{}:
-			default:
-			}
+			wakeup.Send(signals)
 		}
 	}()
 	return signals, nil

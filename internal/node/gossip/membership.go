@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // label is the memberlist label that marks all gossip messages of this program, regardless of the secret.
@@ -238,10 +240,7 @@ func (m *Membership) setMeta(newMeta *Meta) error {
 }
 
 func (m *Membership) signalMetaChanged() {
-	select {
-	case m.metaChanged <- struct{}{}:
-	default:
-	}
+	wakeup.Send(m.metaChanged)
 }
 
 // runMetaUpdates passes each changed Meta to memberlist until Shutdown. It has its own goroutine because
@@ -253,7 +252,7 @@ func (m *Membership) runMetaUpdates() {
 			if err := m.list.Load().UpdateNode(updateTimeout); err != nil {
 				m.cfg.Logger.Debug("gossip update is late", "error", err)
 			}
-			wait(m.ctx, updatePause)
+			wakeup.Sleep(m.ctx, updatePause)
 		case <-m.ctx.Done():
 			return
 		}
@@ -318,7 +317,7 @@ func (m *Membership) Leave(timeout time.Duration) error {
 	m.wg.Go(func() {
 		for ctx.Err() == nil {
 			m.pingRandomPeers(ctx)
-			wait(ctx, broadcastPingPause)
+			wakeup.Sleep(ctx, broadcastPingPause)
 		}
 	})
 	if err := list.Leave(timeout); err != nil {
@@ -329,10 +328,7 @@ func (m *Membership) Leave(timeout time.Duration) error {
 
 // requestBroadcast makes memberlist send its pending messages without waiting for the next gossip interval.
 func (m *Membership) requestBroadcast() {
-	select {
-	case m.broadcastWanted <- struct{}{}:
-	default:
-	}
+	wakeup.Send(m.broadcastWanted)
 }
 
 // runBroadcasts serves the calls of requestBroadcast until Shutdown, at a rate that falls with the cluster
@@ -346,7 +342,7 @@ func (m *Membership) runBroadcasts() {
 		}
 		if len(m.Members()) > 0 {
 			m.pingRandomPeers(m.ctx)
-			wait(m.ctx, broadcastPause*time.Duration(m.cfg.scaleFactor()*m.cfg.scaleFactor()))
+			wakeup.Sleep(m.ctx, broadcastPause*time.Duration(m.cfg.scaleFactor()*m.cfg.scaleFactor()))
 		}
 	}
 }
@@ -361,7 +357,7 @@ func (m *Membership) pingRandomPeers(ctx context.Context) {
 			// Ping blocks until the peer responds, and the response is not needed.
 			go m.list.Load().Ping(to.Name, net.TCPAddrFromAddrPort(addr))
 		}
-		wait(ctx, broadcastPingPause)
+		wakeup.Sleep(ctx, broadcastPingPause)
 	}
 }
 

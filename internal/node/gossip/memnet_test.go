@@ -12,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // memNet is an in-memory TCP network for synctest. It simulates latency, lost segments that are retransmitted
@@ -106,7 +108,7 @@ func (n *memNet) dialer(host netip.Addr) func(context.Context, string, string) (
 		}
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
-		wait(ctx, n.delay())
+		wakeup.Sleep(ctx, n.delay())
 		if n.cut(host, to.Addr()) {
 			<-ctx.Done()
 		}

@@ -14,6 +14,9 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/posix"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // maxAnnouncement is the maximum size of a multicast datagram in bytes. Supvisors has the same limit.
@@ -55,7 +58,7 @@ func (a *announcer) run(ctx context.Context) {
 		in, out, err := a.open(ctx)
 		if err != nil {
 			a.warnOnce("multicast group cannot be joined", err)
-			wait(ctx, a.cfg.Timings.pause(n))
+			wakeup.Sleep(ctx, a.cfg.Timings.pause(n))
 			continue
 		}
 		a.log.Info("multicast group joined", "group", a.cfg.Multicast.Group)
@@ -69,14 +72,14 @@ func (a *announcer) run(ctx context.Context) {
 		group.Wait()
 		in.Close()
 		out.Close()
-		wait(ctx, a.cfg.Timings.pause(n))
+		wakeup.Sleep(ctx, a.cfg.Timings.pause(n))
 	}
 }
 
 // repeat announces this node until ctx ends.
 func (a *announcer) repeat(ctx context.Context, out *net.UDPConn) {
 	for n := 0; ctx.Err() == nil; n++ {
-		wait(ctx, a.cfg.Timings.pause(n))
+		wakeup.Sleep(ctx, a.cfg.Timings.pause(n))
 		if err := a.announce(out); err != nil {
 			a.warnOnce("this node cannot be announced by multicast, so other nodes may not discover it", err)
 		}
@@ -102,7 +105,7 @@ func (a *announcer) open(ctx context.Context) (in, out *net.UDPConn, err error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	err = withSocket(in, func(fd int) error {
+	err = posix.WithDescriptor(in, func(fd int) error {
 		return unix.SetsockoptIPMreq(fd, unix.IPPROTO_IP, unix.IP_ADD_MEMBERSHIP,
 			&unix.IPMreq{Multiaddr: group, Interface: iface})
 	})
@@ -127,14 +130,6 @@ func openUDP(ctx context.Context, address string, options func(fd int) error) (*
 		return nil, err
 	}
 	return c.(*net.UDPConn), nil
-}
-
-func withSocket(c *net.UDPConn, f func(fd int) error) error {
-	raw, err := c.SyscallConn()
-	if err != nil {
-		return err
-	}
-	return withRaw(raw, f)
 }
 
 func withRaw(raw syscall.RawConn, f func(fd int) error) error {

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 func TestLargeClusterAwaitsSlowHandshake(t *testing.T) {
@@ -15,7 +17,7 @@ func TestLargeClusterAwaitsSlowHandshake(t *testing.T) {
 			dial := cfg.Dial
 			cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
 				if isSlow.Load() {
-					wait(ctx, DefaultTimings().ProbeTimeout*3/2)
+					wakeup.Sleep(ctx, DefaultTimings().ProbeTimeout*3/2)
 				}
 				if err := ctx.Err(); err != nil {
 					return nil, err

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -150,10 +152,7 @@ func (r *rejoiner) handleAnnouncement(name, addr string) {
 		return
 	}
 	r.remember(name, addr)
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(r.wake)
 }
 
 // tryMissingPeers starts a join attempt for each missing peer that has no attempt in progress.
@@ -171,7 +170,7 @@ func (r *rejoiner) tryMissingPeers(ctx context.Context) {
 		delay := time.Duration(started/joinsAtOnce*(r.cfg.scaleFactor()-1)) * joinPause
 		started++
 		r.wg.Go(func() {
-			wait(ctx, delay)
+			wakeup.Sleep(ctx, delay)
 			if err := r.tryPeer(ctx, p); err != nil && ctx.Err() == nil {
 				r.logJoinFailure(p, err)
 			}

@@ -14,6 +14,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -228,7 +230,7 @@ func (s *stream) startHeartbeats() (stop func()) {
 	if s.heartbeat > 0 {
 		sender.Go(func() {
 			for {
-				wait(ctx, s.heartbeat)
+				wakeup.Sleep(ctx, s.heartbeat)
 				if ctx.Err() != nil || s.write([]byte("\n")) != nil {
 					return
 				}

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/auditchain"
 	"github.com/supvisors/supvisors/internal/history/auditlog"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -119,10 +120,7 @@ func (p *Part) handleNewSeal(s auditchain.Seal, first int) {
 		p.state.First = first
 		p.save()
 	}
-	select {
-	case p.sealed <- struct{}{}:
-	default:
-	}
+	wakeup.Send(p.sealed)
 }
 
 // save writes the state file. The caller must hold mu.

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/auth/key"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -111,7 +110,6 @@ type Device struct {
 	probe   *probe
 	files   filesCheck
 	fleet   uuidCache
-	begun   time.Time
 	// isBlinking is true while the blink command runs or the LED blinks.
 	isBlinking atomic.Bool
 
@@ -140,7 +138,6 @@ func New(cfg Config) (*Device, error) {
 		system:   cfg.System,
 		appIDs:   cfg.Options.Apps,
 		mutex:    appMutex{busy: map[string]chan struct{}{}},
-		begun:    time.Now(),
 	}
 	d.log = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	if d.options.DryRun {
@@ -286,6 +283,3 @@ func (d *Device) RegenerateKey(_ context.Context, scope device.Scope) (string, e
 	}
 	return "", &device.BadRequest{Text: "only keys can be regenerated"}
 }
-
-// GlobalKey returns the API key that grants full access.
-func (d *Device) GlobalKey() string { return d.keys.Key(key.Global) }

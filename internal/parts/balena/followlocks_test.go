@@ -89,7 +89,7 @@ func TestRestartOfTheDaemon(t *testing.T) {
 	}
 	defer again.Close()
 	want(t, "uuid", again.uuid, w.uuid)
-	want(t, "global key", again.GlobalKey(), w.GlobalKey())
+	want(t, "global key", again.keys.Key(key.Global), w.keys.Key(key.Global))
 	if scope, ok := again.Scope(given); !ok || scope.App != "web" {
 		t.Error("the key was forgotten")
 	}

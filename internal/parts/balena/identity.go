@@ -51,10 +51,7 @@ func loadUUID(configured, identifier string, folder Folder) (string, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("identity of the device: %w", err)
 	}
-	saved.UUID, err = newUUID(identifier)
-	if err != nil {
-		return "", err
-	}
+	saved.UUID = newUUID(identifier)
 	if err := folder.Save(identityFile, saved); err != nil {
 		return "", fmt.Errorf("identity of the device: %w", err)
 	}
@@ -63,16 +60,14 @@ func loadUUID(configured, identifier string, folder Folder) (string, error) {
 
 // newUUID derives a UUID from /etc/machine-id and the node identifier. Without a machine ID, the UUID is
 // random.
-func newUUID(identifier string) (string, error) {
+func newUUID(identifier string) string {
 	machine, err := os.ReadFile("/etc/machine-id")
 	if err != nil || len(strings.TrimSpace(string(machine))) == 0 {
 		machine = make([]byte, 32)
-		if _, err := rand.Read(machine); err != nil {
-			return "", fmt.Errorf("identity of the device: %w", err)
-		}
+		rand.Read(machine)
 	}
 	sum := sha256.Sum256([]byte(strings.TrimSpace(string(machine)) + "\x00" + identifier))
-	return hex.EncodeToString(sum[:16]), nil
+	return hex.EncodeToString(sum[:16])
 }
 
 func isHex(s string, length int) bool {

@@ -17,7 +17,7 @@ func TestRegenerate(t *testing.T) {
 	})
 	before := w.sup.Wait("web", process.Running).PID
 	file, err := os.ReadFile(w.sup.Path("global.key"))
-	if err != nil || string(file) != w.GlobalKey()+"\n" {
+	if err != nil || string(file) != w.keys.Key(key.Global)+"\n" {
 		t.Fatalf("the file says %q, %v", file, err)
 	}
 	next, err := w.RegenerateKey(t.Context(), device.Scope{Global: true})

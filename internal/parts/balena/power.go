@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/wakeup"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -124,12 +125,12 @@ var errHostStillUp = errors.New("the command succeeded, but the host is still ru
 // starts or stops a process.
 func (d *Device) runPowerCommand(ctx context.Context, e powerAction, op *operation, before []supervisor.Process) {
 	defer op.end()
-	if !sleep(ctx, powerDelay) {
+	if !wakeup.Sleep(ctx, powerDelay) {
 		return
 	}
 	err := d.system.Run(ctx, e.command)
 	if err == nil && !d.options.DryRun {
-		if !sleep(ctx, powerTimeout) {
+		if !wakeup.Sleep(ctx, powerTimeout) {
 			return // The daemon is exiting, as expected.
 		}
 		err = errHostStillUp
@@ -143,17 +144,5 @@ func (d *Device) runPowerCommand(ctx context.Context, e powerAction, op *operati
 	}
 	if err := d.undoPowerAction(ctx, op, before); err != nil {
 		d.log.Error("cannot start the applications again", "error", err)
-	}
-}
-
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

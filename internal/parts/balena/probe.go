@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/heartbeat"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -62,10 +63,7 @@ func newProbe(d *Device) *probe {
 // SetProbe implements device.Device.
 func (d *Device) SetProbe(on bool) {
 	d.probe.on.Store(on)
-	select {
-	case d.probe.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(d.probe.wake)
 }
 
 // Reach returns the result of the last probe round. The caller must not modify the map, which is shared.

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/parts/balena/lock"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -118,10 +119,7 @@ func (u *updater) markStale(group string) {
 }
 
 func (u *updater) kick() {
-	select {
-	case u.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(u.wake)
 }
 
 // run performs updates until ctx ends. An update is triggered by a request, by update_poll_interval, by the

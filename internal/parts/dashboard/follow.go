@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/supvisors/supvisors/internal/supervisor/logfile"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // After reading fewer than smallChunk bytes, a log follower waits logBatchDelay before it reads again.
@@ -152,10 +153,7 @@ func (t *tail) follow(ctx context.Context) error {
 			return err
 		}
 		// Pause, so that a program that writes line by line does not cause one event per line.
-		select {
-		case <-time.After(logBatchDelay):
-		case <-ctx.Done():
-		}
+		wakeup.Sleep(ctx, logBatchDelay)
 		return nil
 	})
 }

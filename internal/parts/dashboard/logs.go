@@ -9,9 +9,7 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
-	"os"
 	"strconv"
-	"syscall"
 	"time"
 	"unicode/utf8"
 
@@ -182,23 +180,6 @@ func (c *LogChunk) put(from int64, data []byte) {
 	}
 }
 
-// openLog opens a log and returns its size. O_NONBLOCK prevents blocking if the path is a FIFO.
-func openLog(path string) (*os.File, int64, error) {
-	file, err := safepath.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return nil, 0, err
-	}
-	info, err := file.Stat()
-	if err == nil && !info.Mode().IsRegular() {
-		err = errors.New("this log is not a readable file")
-	}
-	if err != nil {
-		file.Close()
-		return nil, 0, err
-	}
-	return file, info.Size(), nil
-}
-
 // parseLogPart parses the log range of a query. If the range is invalid, it writes an error response and
 // returns false.
 func parseLogPart(w http.ResponseWriter, q url.Values) (part logPart, ok bool) {
@@ -271,13 +252,13 @@ func (d *Dashboard) sendFile(w http.ResponseWriter, name, channel string) {
 		writeError(w, http.StatusNotFound, faultText(err))
 		return
 	}
-	file, size, err := openLog(path)
+	file, info, err := safepath.OpenRegular(path)
 	if err != nil {
 		writeError(w, http.StatusNotFound, err.Error())
 		return
 	}
 	defer file.Close()
-	send(w, file, size)
+	send(w, file, info.Size())
 }
 
 // send sends size bytes of plain text. If the source has shrunk, the connection closes early, so that the

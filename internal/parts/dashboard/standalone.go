@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/internal/wakeup"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -71,7 +72,7 @@ func (h *changeQueue) add(change *process.Info) {
 		h.needsRescan = true
 	}
 	if first {
-		wakeUp(h.wake)
+		wakeup.Send(h.wake)
 	}
 }
 

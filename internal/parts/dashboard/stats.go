@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/internal/supervisor/stats"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // gauges merges statistics messages into one pending sample per node.
@@ -50,15 +51,7 @@ func (g *gauges) updateDemand(s *stream) {
 		wanted = wanted || c.wantsAny()
 	}
 	if g.wanted.Swap(wanted) != wanted {
-		wakeUp(g.change)
-	}
-}
-
-// wakeUp signals a channel of capacity one without blocking.
-func wakeUp(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
+		wakeup.Send(g.change)
 	}
 }
 
@@ -80,7 +73,7 @@ func (d *Dashboard) Publish(header string, body []byte) {
 			g.process(p)
 		}
 	}
-	wakeUp(g.changed)
+	wakeup.Send(g.changed)
 }
 
 // pendingSample returns the pending sample of a node, creating it if necessary. The caller holds g.mu.

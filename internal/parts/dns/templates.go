@@ -18,6 +18,7 @@ import (
 	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -158,10 +159,7 @@ func (t *Templates) runOnWriter(ctx context.Context, f func(context.Context)) er
 }
 
 func (t *Templates) wake() {
-	select {
-	case t.changed <- struct{}{}:
-	default:
-	}
+	wakeup.Send(t.changed)
 }
 
 // start launches the writer goroutine, and returns a channel that is closed after the first update. It returns

@@ -3,6 +3,8 @@ package events
 import (
 	"sync"
 	"sync/atomic"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // queueLength is how many messages may wait for one client: the default high water mark of ZeroMQ.
@@ -119,10 +121,7 @@ func (h *Hub) want(s *subscriber, wants headerSet) {
 	if headerSet(h.wanted.Swap(uint32(wanted))) == wanted {
 		return
 	}
-	select {
-	case h.changed <- struct{}{}:
-	default:
-	}
+	wakeup.Send(h.changed)
 }
 
 // subscriber is the hub's state for one client.

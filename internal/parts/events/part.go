@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/heartbeat"
 	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // The delay between attempts to open the event port doubles from firstRetry up to lastRetry.
@@ -103,9 +104,7 @@ func (p *Part) serve(ctx context.Context) {
 		}
 		p.log.Error("event interface is not available", "event_link", p.link, "port", p.address.Port, "error", err,
 			"retry", pause)
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !wakeup.Sleep(ctx, pause) {
 			return
 		}
 	}

@@ -62,8 +62,6 @@ type Config struct {
 
 	// Version is the version of the daemon.
 	Version string
-	// OldestVersion is the oldest version whose cluster protocol this daemon supports. It defaults to Version.
-	OldestVersion string
 	// Started is the start time of the daemon.
 	Started time.Time
 	Logger  *slog.Logger

@@ -1,7 +1,6 @@
 package horizon
 
 import (
-	"cmp"
 	"context"
 	"net"
 	"strconv"
@@ -14,7 +13,7 @@ import (
 // Status implements agent.Agent.
 func (a *Agent) Status(context.Context) (agent.Status, error) {
 	s := agent.Status{
-		OldestVersion: cmp.Or(a.cfg.OldestVersion, a.cfg.Version),
+		OldestVersion: a.cfg.Version,
 		Version:       a.cfg.Version,
 		Identifier:    a.sup.Identifier(),
 		Nick:          a.nick(),

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -104,9 +105,7 @@ func (c *confirmer) awaitPeer(ctx context.Context, identifier string) {
 		if err != nil || applied.Digest == c.router.state().digest() {
 			return
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !wakeup.Sleep(ctx, pause) {
 			return
 		}
 	}

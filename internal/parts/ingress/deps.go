@@ -18,7 +18,6 @@ type Deps struct {
 	Gate       *auth.Gate
 	Cluster    *clusternode.Cluster // Cluster is nil for a standalone daemon.
 	Scheduler  clusternode.Scheduler
-	NodeName   string
 	Supervisor *supervisor.Supervisor
 	Children   *child.System
 	// Port is where other nodes connect. It is nil if the daemon has no TCP port.

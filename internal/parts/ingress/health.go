@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // cutGrace is how long a peer must report a program that the local node cannot reach before the local node assumes a
@@ -60,9 +61,7 @@ func (h *health) hasOutlastedGrace(name process.Namespec, since, now time.Time) 
 	if !now.Before(end) {
 		return true
 	}
-	if h.nextVerdict.IsZero() || end.Before(h.nextVerdict) {
-		h.nextVerdict = end
-	}
+	h.nextVerdict = timespec.Earlier(h.nextVerdict, end)
 	return false
 }
 

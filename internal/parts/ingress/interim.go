@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/acme"
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -30,10 +31,7 @@ type interimKeeper struct {
 
 // refresh makes the keeper compare the records with the apps again. It never blocks.
 func (k interimKeeper) refresh() {
-	select {
-	case k.stale <- struct{}{}:
-	default:
-	}
+	wakeup.Send(k.stale)
 }
 
 func (k interimKeeper) run(ctx context.Context) {
@@ -45,7 +43,7 @@ func (k interimKeeper) run(ctx context.Context) {
 		}
 		if err := k.update(ctx); err != nil {
 			k.store.deps.Log.Debug("the schemes of domains are not saved yet", "error", err)
-			pause(ctx, interimRetry)
+			wakeup.Sleep(ctx, interimRetry)
 			k.refresh()
 		}
 	}
@@ -57,7 +55,7 @@ func (k interimKeeper) update(ctx context.Context) error {
 		return nil
 	}
 	earlier := slices.DeleteFunc(state.Peers, func(nick string) bool { return nick > state.Self })
-	pause(ctx, time.Duration(len(earlier))*interimTurn)
+	wakeup.Sleep(ctx, time.Duration(len(earlier))*interimTurn)
 	changes := k.findChanges(k.store.read())
 	if len(changes) == 0 {
 		return nil
@@ -106,13 +104,6 @@ func (c clusterState) knowsHTTPS(name string) bool {
 	return slices.ContainsFunc(c.Instances, func(node *cluster.InstanceView) bool {
 		return node.Ingress != nil && node.Ingress.HTTPS.Serves(name)
 	})
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }
 
 // findPlainPaths takes all entries of a name, and returns the paths of those that ask for HTTPS but stay plain.

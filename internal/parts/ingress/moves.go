@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // arrivalTimeout is how long requests may wait for a replica after the data of a move has arrived. They wait even if
@@ -38,9 +39,7 @@ func (m moves) next(programs []*cluster.ProgramView, now time.Time) moves {
 // firstEnd returns the earliest time at which a wait ends, or zero.
 func (m moves) firstEnd() (first time.Time) {
 	for _, end := range m {
-		if first.IsZero() || !end.IsZero() && end.Before(first) {
-			first = end
-		}
+		first = timespec.Earlier(first, end)
 	}
 	return first
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // Rollouts provides the last roll-out of each app.
@@ -127,10 +128,7 @@ func (r *router) isInCharge() bool {
 
 // refresh makes the router build the table again, because a source other than the view has changed. It never blocks.
 func (r *router) refresh() {
-	select {
-	case r.stale <- struct{}{}:
-	default:
-	}
+	wakeup.Send(r.stale)
 }
 
 // sync is like refresh, but waits until the local ingress has the new table.

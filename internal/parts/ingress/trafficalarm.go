@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -51,10 +52,7 @@ func (p *Part) newFailureAlarm() *failureAlarm {
 
 // noteCounts notifies the alarm that the ingress has reported new request counts. It never blocks.
 func (a *failureAlarm) noteCounts() {
-	select {
-	case a.counted <- struct{}{}:
-	default:
-	}
+	wakeup.Send(a.counted)
 }
 
 func (a *failureAlarm) run(ctx context.Context) {

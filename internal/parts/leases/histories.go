@@ -8,6 +8,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // historyFile is the state file that holds savedHistories. It is separate from leases.json, which changes only
@@ -57,10 +58,7 @@ func (s *historyStore) add(histories lease.Histories) {
 	}
 	s.histories = union
 	s.isSaved = false
-	select {
-	case s.changed <- struct{}{}:
-	default:
-	}
+	wakeup.Send(s.changed)
 }
 
 // save writes all previously added histories to the state folder, which itself reports a failed write.

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
+	"github.com/supvisors/supvisors/internal/wakeup"
 	"github.com/supvisors/supvisors/rules"
 )
 
@@ -95,10 +96,7 @@ func (p *Part) useRules(set *rules.Set) {
 }
 
 func (p *Part) wakeLoop() {
-	select {
-	case p.wakeups <- struct{}{}:
-	default:
-	}
+	wakeup.Send(p.wakeups)
 }
 
 // Run implements base.Part. It keeps renewing leases while the daemon stops its programs.

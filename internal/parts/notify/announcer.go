@@ -10,6 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // turnPause is how long a node waits before it asks for the turn again.
@@ -52,9 +54,9 @@ func (p *Part) announce(ctx context.Context, r *receiver) {
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		h := p.deps.History
-		for last := 0; h.Wait(ctx, last) == nil && sleep(ctx, batchDelay); {
+		for last := 0; h.Wait(ctx, last) == nil && wakeup.Sleep(ctx, batchDelay); {
 			last = h.Last()
-			signal(recorded)
+			wakeup.Send(recorded)
 		}
 	})
 	a.run(ctx, recorded)
@@ -76,7 +78,7 @@ func (a *announcer) run(ctx context.Context, recorded <-chan struct{}) {
 		}
 		select {
 		case <-views:
-			sleep(ctx, batchDelay)
+			wakeup.Sleep(ctx, batchDelay)
 			a.remote.read(a.part.topology.View(), a.receiver.Notify)
 			// The end of an election need not change the list, but can show that an incident is gone.
 			if len(a.remote.pending) == 0 && !a.incidents.hasUnknown() {
@@ -98,9 +100,9 @@ func (a *announcer) run(ctx context.Context, recorded <-chan struct{}) {
 		a.save()
 		observeAt, sendAt := a.incidents.schedule(now)
 		if !sendAt.IsZero() {
-			sendAt = latest(sendAt.Add(max(a.receiver.Gather, batchDelay)), retryAt)
+			sendAt = timespec.Later(sendAt.Add(max(a.receiver.Gather, batchDelay)), retryAt)
 		}
-		wakeAt = earliest(observeAt, sendAt)
+		wakeAt = timespec.Earlier(observeAt, sendAt)
 		// Send only at a deadline, which refreshes the list of problems. The cached list may be older than the failure.
 		if !isDeadline || sendAt.IsZero() || sendAt.After(now) || ctx.Err() != nil {
 			continue
@@ -117,7 +119,7 @@ func (a *announcer) run(ctx context.Context, recorded <-chan struct{}) {
 			pause = min(2*pause, lastRetry)
 		}
 		wakeAt = time.Time{}
-		signal(a.adopted) // The next round computes the new deadlines.
+		wakeup.Send(a.adopted) // The next round computes the new deadlines.
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // masterReportTime is how long the other nodes give the Master to report a degraded program. After that they count
@@ -48,7 +50,7 @@ func (p *Part) watchDegraded(ctx context.Context) {
 		if !next.IsZero() {
 			due = time.After(time.Until(next))
 		}
-		if !sleep(ctx, degradedPause) {
+		if !wakeup.Sleep(ctx, degradedPause) {
 			return
 		}
 	}
@@ -80,9 +82,7 @@ func observeDegraded(t *tracker, view *cluster.View, now time.Time) (report []do
 	})
 	next = t.nextDeadline()
 	for _, due := range deadlines {
-		if next.IsZero() || due.Before(next) {
-			next = due
-		}
+		next = timespec.Earlier(next, due)
 	}
 	return report, next
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 const (
@@ -134,7 +135,7 @@ func (in *incidents) observe(o observation, now time.Time) {
 		n.isDeploying = n.isProgramFailure && o.isDeploying(n.app())
 		if (n.isDeploying || wasDeploying) && now.Sub(n.firstSeen) < maxDeployWait {
 			n.awaitsDeploy = true
-			n.due = latest(n.due, now.Add(deployResultTime))
+			n.due = timespec.Later(n.due, now.Add(deployResultTime))
 		}
 		if !isPresent[id] && (!n.isConfirmed || n.isDoubtful || n.isExplainedBy(failedAt[deployKey(n.app())])) {
 			delete(in.openings, id)
@@ -184,7 +185,7 @@ func (in *incidents) failedDeploys() map[string]time.Time {
 	}
 	for _, n := range in.openings {
 		if n.problem.Check == doctor.Deploy {
-			times[n.key] = latest(times[n.key], n.firstSeen)
+			times[n.key] = timespec.Later(times[n.key], n.firstSeen)
 		}
 	}
 	return times
@@ -214,7 +215,7 @@ func (in *incidents) notices() (all []notice) {
 	isOpening := map[string]bool{}
 	for _, n := range in.openings {
 		held := *n
-		held.due = latest(n.due, n.firstSeen.Add(n.evidenceWait))
+		held.due = timespec.Later(n.due, n.firstSeen.Add(n.evidenceWait))
 		all = append(all, held)
 		isOpening[n.key] = true
 	}
@@ -234,14 +235,14 @@ func (in *incidents) schedule(now time.Time) (observeAt, sendAt time.Time) {
 	defer in.mu.Unlock()
 	for _, n := range in.notices() {
 		if n.due.After(now) {
-			observeAt = earliest(observeAt, n.due)
+			observeAt = timespec.Earlier(observeAt, n.due)
 		}
 		switch {
 		case !n.isConfirmed:
 		case n.owner == in.self || n.alarm != nil:
-			sendAt = earliest(sendAt, n.due)
+			sendAt = timespec.Earlier(sendAt, n.due)
 		default:
-			sendAt = earliest(sendAt, n.due.Add(headStart))
+			sendAt = timespec.Earlier(sendAt, n.due.Add(headStart))
 		}
 	}
 	return observeAt, sendAt
@@ -340,19 +341,4 @@ func withName(list []string, name string) []string {
 		return list
 	}
 	return append(slices.Clip(list), name)
-}
-
-// earliest returns the earlier of two times, where the zero time means never.
-func earliest(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
-}
-
-func latest(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/history"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // batchDelay is how long new history records accumulate before they are read.
@@ -47,7 +48,7 @@ func (p *Part) Open() error {
 	p.setReceivers(deps.Supervisor.Loaded().Notify)
 	deps.OnReread(func(cfg *config.Config) {
 		p.setReceivers(cfg.Notify)
-		signal(p.reread)
+		wakeup.Send(p.reread)
 	})
 	deps.AddProblems(p.failedReceivers)
 	if deps.Cluster != nil {
@@ -144,11 +145,11 @@ func (p *Part) serve(ctx context.Context, n *receiver) {
 		}
 		seen = last
 	}
-	for h.Wait(ctx, seen) == nil && sleep(ctx, batchDelay) {
+	for h.Wait(ctx, seen) == nil && wakeup.Sleep(ctx, batchDelay) {
 		readNewRecords()
 		sent := !waiting.empty()
 		if sent {
-			if !sleep(ctx, n.Gather) {
+			if !wakeup.Sleep(ctx, n.Gather) {
 				return
 			}
 			readNewRecords()
@@ -187,24 +188,4 @@ func (p *Part) logRetry(n *receiver, err error, pause time.Duration) time.Durati
 	wait := max(pause, retryAfter(err))
 	p.log.Warn("notify:"+n.Name+" cannot be reached", "error", err, "again", wait)
 	return wait
-}
-
-// signal sends on c without blocking. It does nothing if a signal is already pending.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -88,7 +89,7 @@ func (p *Part) respond(q peerRequest) (r report) {
 		case a == nil || a.id != q.Receiver:
 		case q.EndsTurn:
 			a.incidents.adopt(report{Ledger: q.Ledger})
-			signal(a.adopted)
+			wakeup.Send(a.adopted)
 		default:
 			r = report{Ledger: a.incidents.ledger(), Recent: a.incidents.recent(q.Closing, time.Now())}
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // probeTimeout is how long doctor waits for a connection to a receiver.
@@ -76,7 +77,7 @@ func (p *Part) SendTest(ctx context.Context, name string) error {
 	wasFailing := r.lastError.Load() != nil
 	err := p.deliver(ctx, r, b)
 	if err == nil && wasFailing {
-		signal(r.retryNow)
+		wakeup.Send(r.retryNow)
 	}
 	return err
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // stagedList is a list of problems that a test sets.
@@ -40,7 +41,7 @@ func (l *stagedList) set(list doctor.List) {
 	l.list = list
 	l.list.Time = time.Now()
 	for _, c := range l.watchers {
-		signal(c)
+		wakeup.Send(c)
 	}
 }
 
@@ -73,7 +74,7 @@ func (l *stagedList) Watch() (<-chan struct{}, func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c := make(chan struct{}, 1)
-	signal(c)
+	wakeup.Send(c)
 	l.watchers = append(l.watchers, c)
 	return c, func() {}
 }
@@ -247,7 +248,7 @@ func (n *stagedNode) Request(ctx context.Context, method, nick, path string, bod
 	if !n.reaches(nick) {
 		return nil, errors.New("no route to host")
 	}
-	if stall := time.Until(n.stage.current().stalledUntil); stall > 0 && !sleep(ctx, stall) {
+	if stall := time.Until(n.stage.current().stalledUntil); stall > 0 && !wakeup.Sleep(ctx, stall) {
 		return nil, ctx.Err()
 	}
 	serve := n.stage.nodes[nick].part.Load().servePeer

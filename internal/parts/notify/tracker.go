@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/timespec"
 )
 
 // startupGrace is how long a problem that an earlier daemon has reported may be missing before it counts as over.
@@ -93,9 +94,7 @@ func (t *tracker) identify(problems []doctor.Problem) map[string]doctor.Problem 
 // nextDeadline returns when observe must be called although nothing has changed, or the zero time.
 func (t *tracker) nextDeadline() (next time.Time) {
 	for _, entry := range t.entries {
-		if !entry.deadline.IsZero() && (next.IsZero() || entry.deadline.Before(next)) {
-			next = entry.deadline
-		}
+		next = timespec.Earlier(next, entry.deadline)
 	}
 	return next
 }

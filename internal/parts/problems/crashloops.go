@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -37,10 +38,7 @@ func (c *symptomCollector) keepLoops(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		select {
-		case <-time.After(loopsPause):
-		case <-ctx.Done():
-		}
+		wakeup.Sleep(ctx, loopsPause)
 	}
 }
 

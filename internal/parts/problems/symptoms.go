@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/history/crash"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // maxSymptoms limits the failures in a report. Problems with older failures lack their evidence.
@@ -62,7 +63,7 @@ func (c *symptomCollector) handleEvent(ev event.Event) {
 		return
 	}
 	if hadSymptoms || len(c.log) > 0 {
-		signal(c.changed)
+		wakeup.Send(c.changed)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -83,19 +84,12 @@ func (r *readers) publish(list doctor.List) {
 	for changed, wasSignaled := range r.watchers {
 		if !isSame || !wasSignaled {
 			r.watchers[changed] = true
-			signal(changed)
+			wakeup.Send(changed)
 		}
 	}
 }
 
-func (r *readers) wake() { signal(r.wakeUp) }
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func (r *readers) wake() { wakeup.Send(r.wakeUp) }
 
 // Run keeps the list current until ctx ends. It does nothing while neither this node nor a peer has a reader.
 func (l *lister) Run(ctx context.Context) {
@@ -130,10 +124,7 @@ func (l *lister) follow(ctx context.Context) {
 			l.peers.announce(ctx, topicSummary, response{Summary: r.summary})
 		}
 		due := time.After(l.untilNextRound())
-		select {
-		case <-time.After(roundInterval):
-		case <-ctx.Done():
-		}
+		wakeup.Sleep(ctx, roundInterval)
 		select {
 		case <-views:
 		case <-l.wakeUp:

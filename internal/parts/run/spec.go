@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rpc"
@@ -64,13 +64,7 @@ func (p *Part) findSpec(ctx context.Context, appName, program string) (*process.
 }
 
 func hasUserOfApp(spec *process.Spec, app config.App) bool {
-	resolve := func(uid int) int {
-		if uid < 0 {
-			return os.Geteuid()
-		}
-		return uid
-	}
-	return resolve(spec.UID) == resolve(app.UID)
+	return posix.EffectiveUID(spec.UID) == posix.EffectiveUID(app.UID)
 }
 
 // buildAppSpec returns the settings for a command that names no program. An operator gets no more than by naming one.

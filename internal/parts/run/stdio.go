@@ -1,13 +1,13 @@
 package run
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/runstream"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 )
@@ -64,7 +64,7 @@ func openTerminal() (master, slave *os.File, err error) {
 		return nil, nil, err
 	}
 	var number uint32
-	err = withDescriptor(master, func(fd int) (err error) {
+	err = posix.WithDescriptor(master, func(fd int) (err error) {
 		number, err = unix.IoctlGetUint32(fd, unix.TIOCGPTN)
 		if err != nil {
 			return err
@@ -88,7 +88,7 @@ func openTerminal() (master, slave *os.File, err error) {
 
 // resize sets the window size. It has no effect on pipes or after the end of the command.
 func (s *stdio) resize(size runstream.Size) {
-	_ = withDescriptor(s.daemon[child.Stdout], func(fd int) error {
+	_ = posix.WithDescriptor(s.daemon[child.Stdout], func(fd int) error {
 		return unix.IoctlSetWinsize(fd, unix.TIOCSWINSZ, &unix.Winsize{Row: size.Rows, Col: size.Columns})
 	})
 }
@@ -114,7 +114,7 @@ func readOutput(file *os.File, send func([]byte)) {
 	// After stopWaiting, Read fails even if there is data.
 	for total := 0; total < maxBufferedOutput; {
 		var n int
-		err := withDescriptor(file, func(fd int) (err error) {
+		err := posix.WithDescriptor(file, func(fd int) (err error) {
 			n, err = unix.Read(fd, buffer)
 			return err
 		})
@@ -124,16 +124,6 @@ func readOutput(file *os.File, send func([]byte)) {
 		send(buffer[:n])
 		total += n
 	}
-}
-
-// withDescriptor calls f with the descriptor of file. Unlike File.Fd, it leaves the file non-blocking.
-func withDescriptor(file *os.File, f func(fd int) error) error {
-	conn, err := file.SyscallConn()
-	if err != nil {
-		return err
-	}
-	controlErr := conn.Control(func(fd uintptr) { err = f(int(fd)) })
-	return cmp.Or(controlErr, err)
 }
 
 // closeFiles closes files, which may be nil or closed already.

@@ -11,6 +11,8 @@ import (
 
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -61,9 +63,7 @@ func (m *monitor) run(ctx context.Context) {
 			return
 		}
 		m.log.Error("cannot watch the addresses of programs, trying again", "error", err)
-		select {
-		case <-time.After(redialPause):
-		case <-ctx.Done():
+		if !wakeup.Sleep(ctx, redialPause) {
 			return
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config/ini"
+	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/supervisor/userpath"
@@ -27,7 +28,7 @@ func isHomeVariable(variable string) bool { return strings.HasPrefix(variable, h
 //
 // HOME is not part of a process.Spec, because it depends on the disk, and because a changed Spec restarts its process.
 func (c *Command) provideHome(app process.App, isProtected bool) error {
-	uid := effectiveUID(c.UID)
+	uid := posix.EffectiveUID(c.UID)
 	var homes []string
 	if i := slices.IndexFunc(c.Env, isHomeVariable); i >= 0 {
 		homes = append(homes, strings.TrimPrefix(c.Env[i], homePrefix))
@@ -54,14 +55,6 @@ func (c *Command) provideHome(app process.App, isProtected bool) error {
 
 func (c *Command) setHome(home string) {
 	c.Env = append(slices.DeleteFunc(c.Env, isHomeVariable), homePrefix+home)
-}
-
-// effectiveUID replaces -1 with the daemon's user.
-func effectiveUID(uid int) int {
-	if uid < 0 {
-		return os.Geteuid()
-	}
-	return uid
 }
 
 // makeHome creates a private folder for a user, unless the folder exists. The user may replace the folder with another

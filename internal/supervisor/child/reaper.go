@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // reaper collects the exit statuses of all children of the daemon. Reaping never overlaps with a fork or with
@@ -163,10 +164,7 @@ func (r *reaper) adopt(pid int, exited exitFunc) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.children[pid] = exited
-	select {
-	case r.childAdded <- struct{}{}:
-	default:
-	}
+	wakeup.Send(r.childAdded)
 }
 
 func (r *reaper) kill(pid int, sig syscall.Signal, group bool) error {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -47,10 +48,7 @@ func (c *commandSink) read(p Child, write func([]byte)) {
 
 // Ready implements Sink.
 func (c *commandSink) Ready(Stream) {
-	select {
-	case c.ready <- struct{}{}:
-	default:
-	}
+	wakeup.Send(c.ready)
 }
 
 // Exited implements Sink. It never blocks, because the channel has a buffer of one.

@@ -2,8 +2,8 @@ package child
 
 import (
 	"fmt"
-	"os"
 
+	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
 )
@@ -19,13 +19,7 @@ type AppSecret struct {
 // RunsAsOtherUser reports whether a program of an app runs as another user than the app's. With a variable such as
 // LD_PRELOAD, an operator of the app would gain the rights of that user.
 func RunsAsOtherUser(spec *process.Spec) bool {
-	effective := func(uid int) int {
-		if uid < 0 {
-			return os.Geteuid()
-		}
-		return uid
-	}
-	return effective(spec.UID) != effective(spec.App.UID)
+	return posix.EffectiveUID(spec.UID) != posix.EffectiveUID(spec.App.UID)
 }
 
 // appSecrets returns the secrets for a command of the process.

@@ -5,14 +5,12 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/posix"
 )
 
 // Now returns CLOCK_MONOTONIC, which all processes of the host share.
-func Now() time.Duration {
-	var now unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // Every kernel has this clock.
-	return time.Duration(now.Nano())
-}
+func Now() time.Duration { return posix.Monotonic() }
 
 // Alarm is a timerfd. Unlike a timer of Go, it takes an absolute time of the clock that Now reads, and it does not wake
 // the process at its former time after it has been postponed.

@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // maxGroups is the number of process groups that a Tripwire covers: one message carries at most 253 descriptors.
@@ -58,10 +60,7 @@ func (t *Tripwire) File() *os.File { return t.holder }
 // Refresh asynchronously extends the Tripwire to the lease's current process groups. It must not be called
 // after Close.
 func (t *Tripwire) Refresh() {
-	select {
-	case t.refresh <- struct{}{}:
-	default:
-	}
+	wakeup.Send(t.refresh)
 }
 
 // Close closes the daemon's copy of the socket. Unless a watchdog is alive, the kernel then kills the groups.

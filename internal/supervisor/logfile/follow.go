@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/safepath"
 )
 
@@ -177,7 +178,7 @@ func (f *Follower) watchFolders() error {
 	}
 	for _, path := range []string{f.path, target} {
 		folder := filepath.Dir(path)
-		if err := f.control(func(fd int) error {
+		if err := posix.WithDescriptor(f.events, func(fd int) error {
 			_, err := unix.InotifyAddWatch(fd, folder, unix.IN_CREATE|unix.IN_MOVED_TO|unix.IN_ONLYDIR)
 			return err
 		}); err != nil {
@@ -201,7 +202,7 @@ func (f *Follower) setFile(c *Content, id uint64) error {
 		return err
 	}
 	name := fmt.Sprintf("/proc/self/fd/%d", c.file.Fd())
-	return f.control(func(fd int) error {
+	return posix.WithDescriptor(f.events, func(fd int) error {
 		if f.watch != 0 {
 			// Removing the watch fails harmlessly if the kernel has already dropped it with the deleted file.
 			unix.InotifyRmWatch(fd, uint32(f.watch))
@@ -209,20 +210,6 @@ func (f *Follower) setFile(c *Content, id uint64) error {
 		f.watch, err = unix.InotifyAddWatch(fd, name, unix.IN_MODIFY|unix.IN_ATTRIB|unix.IN_MOVE_SELF)
 		return err
 	})
-}
-
-// control calls a function with the inotify descriptor. File.Fd is avoided because it switches to blocking
-// mode.
-func (f *Follower) control(call func(fd int) error) error {
-	raw, err := f.events.SyscallConn()
-	if err != nil {
-		return err
-	}
-	var result error
-	if err := raw.Control(func(fd uintptr) { result = call(int(fd)) }); err != nil {
-		return err
-	}
-	return result
 }
 
 // catchUp emits the data between the current position and the end of the file.

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -106,10 +108,7 @@ func (s *server) run() {
 		}
 		if err := s.connect(); err != nil {
 			s.recordError(err)
-			select {
-			case <-time.After(pause):
-			case <-s.f.ctx.Done():
-			}
+			wakeup.Sleep(s.f.ctx, pause)
 			pause = min(2*pause, maxRetryDelay)
 			continue
 		}

@@ -25,8 +25,8 @@ const syslogTimeout = 5 * time.Second
 // Like syslog(3), it blocks while the socket is full, but only for syslogTimeout. It then drops the line, and
 // drops further lines almost immediately until a write succeeds again.
 type Syslog struct {
-	tag, prefix, path string
-	timeout           time.Duration
+	path    string
+	timeout time.Duration
 	// stuck is set after a write has timed out, until a write succeeds.
 	stuck atomic.Bool
 
@@ -36,16 +36,13 @@ type Syslog struct {
 	closed bool
 }
 
-// NewSyslog returns a Syslog that sends messages with the given tag and puts prefix before each line.
-// Supervisor uses the tag "supervisord" and, for a child, the process name and a space as the prefix.
-func NewSyslog(tag, prefix string) (*Syslog, error) {
-	return &Syslog{tag: tag, prefix: prefix, path: "/dev/log", timeout: syslogTimeout}, nil
-}
+// NewSyslog returns a Syslog whose messages have the tag "supervisord", like those of Supervisor.
+func NewSyslog() *Syslog { return &Syslog{path: "/dev/log", timeout: syslogTimeout} }
 
 // Write sends each line of p. It returns the error of the first line that was lost; all lines are tried.
 func (s *Syslog) Write(p []byte) (int, error) {
 	var failed error
-	header := fmt.Appendf(nil, "<%d>%s %s: %s", infoUser, time.Now().Format(time.Stamp), s.tag, s.prefix)
+	header := fmt.Appendf(nil, "<%d>%s supervisord: ", infoUser, time.Now().Format(time.Stamp))
 	for line := range bytes.SplitSeq(bytes.TrimRight(p, "\n"), []byte("\n")) {
 		if err := s.send(append(header, line...)); err != nil && failed == nil {
 			failed = fmt.Errorf("write syslog: %w", err)

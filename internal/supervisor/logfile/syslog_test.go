@@ -28,12 +28,9 @@ func listenSyslog(t *testing.T, path string) *net.UnixConn {
 	return conn
 }
 
-func newSyslog(t *testing.T, path, prefix string) *Syslog {
+func newSyslog(t *testing.T, path string) *Syslog {
 	t.Helper()
-	s, err := NewSyslog("supervisord", prefix)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := NewSyslog()
 	s.path, s.timeout = path, 50*time.Millisecond
 	t.Cleanup(func() { s.Close() })
 	return s
@@ -52,11 +49,11 @@ func receive(t *testing.T, conn *net.UnixConn) string {
 func TestSyslogMessages(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	conn := listenSyslog(t, path)
-	s := newSyslog(t, path, "cat ")
+	s := newSyslog(t, path)
 	long := strings.Repeat("x", 60_000)
 	write(t, s, "one\ntwo\n", "three", "\n", "a\n\nb\n", long)
 	form := regexp.MustCompile(`^<14>[A-Z][a-z]{2} [ 1-3][0-9] [0-9]{2}:[0-9]{2}:[0-9]{2} supervisord: (.*)$`)
-	for _, want := range []string{"cat one", "cat two", "cat three", "cat ", "cat a", "cat ", "cat b", "cat " + long} {
+	for _, want := range []string{"one", "two", "three", "", "a", "", "b", long} {
 		message := receive(t, conn)
 		if m := form.FindStringSubmatch(message); m == nil || m[1] != want {
 			t.Errorf("%.200q, want the line %.200q", message, want)
@@ -67,7 +64,7 @@ func TestSyslogMessages(t *testing.T) {
 // While the syslog daemon is down, writes fail and lines are lost. Writes succeed again when it returns.
 func TestSyslogRestart(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
-	s := newSyslog(t, path, "")
+	s := newSyslog(t, path)
 	if n, err := s.Write([]byte("lost\n")); n != 0 || !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("no syslog: %d, %v", n, err)
 	}
@@ -92,7 +89,7 @@ func TestSyslogRestart(t *testing.T) {
 func TestSyslogThatIsSlow(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	conn := listenSyslog(t, path)
-	s := newSyslog(t, path, "")
+	s := newSyslog(t, path)
 	s.timeout = time.Minute
 	const lines = 3000 // far more than fits into the socket buffer
 	sent := make(chan error)
@@ -144,7 +141,7 @@ func TestSyslogStream(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer listener.Close()
-	s := newSyslog(t, path, "")
+	s := newSyslog(t, path)
 	write(t, s, "one\ntwo")
 	conn, err := listener.Accept()
 	if err != nil {
@@ -159,7 +156,7 @@ func TestSyslogStream(t *testing.T) {
 }
 
 func TestSyslogClosed(t *testing.T) {
-	s := newSyslog(t, "/none", "")
+	s := newSyslog(t, "/none")
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/filewatch"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // daemon simulates one daemon process from its start to its exit, across in-place upgrades. It mirrors the
@@ -69,10 +70,7 @@ func (d *daemon) markExited() {
 }
 
 func (d *daemon) terminate() {
-	select {
-	case d.signals <- struct{}{}:
-	default:
-	}
+	wakeup.Send(d.signals)
 }
 
 // run is the main function of the simulated daemon.

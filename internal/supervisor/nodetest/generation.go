@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/state"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // generation is the daemon between one exec and the next in-place upgrade or kill. After that, its calls have
@@ -39,10 +40,7 @@ var errKilled = errors.New("the daemon was killed")
 // pause sleeps for d. It returns errKilled if the generation has ended.
 func (i *generation) pause(d time.Duration) error {
 	if d > 0 {
-		select {
-		case <-time.After(d):
-		case <-i.ctx.Done():
-		}
+		wakeup.Sleep(i.ctx, d)
 	}
 	if i.ctx.Err() != nil {
 		return errKilled

@@ -4,7 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
+
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // maxWorkers is the maximum number of goroutines that run blocking checks. Further tasks wait for a free
@@ -70,9 +71,7 @@ func (t *Task) withTimeout() (context.Context, context.CancelFunc) {
 	deadline := now().Add(timeout)
 	go func() {
 		for rest := timeout; rest > 0; rest = deadline.Sub(now()) {
-			select {
-			case <-time.After(max(rest, minGranularity)):
-			case <-ctx.Done():
+			if !wakeup.Sleep(ctx, max(rest, minGranularity)) {
 				return
 			}
 		}

@@ -9,9 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/supvisors/supvisors/internal/heartbeat"
+	"github.com/supvisors/supvisors/internal/posix"
 )
 
 // minPeriod is the shortest collecting period. Shorter configured periods are raised to this value.
@@ -128,13 +127,7 @@ func withDefaults(cfg Config) Config {
 	return cfg
 }
 
-func monotonic() float64 {
-	var t unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &t); err != nil {
-		return 0
-	}
-	return time.Duration(t.Nano()).Seconds()
-}
+func monotonic() float64 { return posix.Monotonic().Seconds() }
 
 // Run takes samples until ctx is done. It sleeps on a single timer, indefinitely if nothing is enabled. It
 // first discards the data of any earlier Run, which may have stopped in the middle of a sample.

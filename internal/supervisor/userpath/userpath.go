@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/supvisors/supvisors/internal/posix"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -24,19 +25,12 @@ type Paths struct {
 
 // Of returns the paths of a user of an app. The uid -1 stands for the daemon's user.
 func Of(app process.App, uid int) Paths {
-	uid = effectiveUID(uid)
-	if owner := effectiveUID(app.UID); owner != uid && owner != 0 {
+	uid = posix.EffectiveUID(uid)
+	if owner := posix.EffectiveUID(app.UID); owner != uid && owner != 0 {
 		// The app's user can replace any file in the path, and so plant code in a HOME or pose as the daemon.
 		return Paths{UID: uid, prefix: app.Path() + "."}
 	}
 	return Paths{UID: uid, prefix: app.Path() + "/"}
-}
-
-func effectiveUID(uid int) int {
-	if uid < 0 {
-		return os.Geteuid()
-	}
-	return uid
 }
 
 // userName returns the name of the account, or the ID of a user that has no account.

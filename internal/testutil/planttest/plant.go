@@ -1,6 +1,7 @@
 package planttest
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -59,8 +60,8 @@ func (b Bug) runSimulation(t *testing.T, root string) {
 		// Goroutines that wake at the same virtual time run in any order, so a story may need several tries.
 		args = append(args, "-count=30", "-failfast", "-run", "^TestRegressions$/^"+b.Story+"$")
 	} else {
-		args = append(args, "-count=1", "-run", "^"+orDefault(b.Test, "TestSimulation")+"$", "-brief",
-			"-first", orDefault(b.First, "1"), "-seeds", orDefault(b.Seeds, "1000"))
+		args = append(args, "-count=1", "-run", "^"+cmp.Or(b.Test, "TestSimulation")+"$", "-brief",
+			"-first", cmp.Or(b.First, "1"), "-seeds", cmp.Or(b.Seeds, "1000"))
 	}
 	out, err := exec.Command("go", args...).CombinedOutput()
 	switch found := findViolation(out); {
@@ -124,11 +125,4 @@ func (b Bug) writeOverlay(t *testing.T, root string) string {
 		t.Fatal(err)
 	}
 	return overlay
-}
-
-func orDefault(value, otherwise string) string {
-	if value == "" {
-		return otherwise
-	}
-	return value
 }

@@ -41,6 +41,7 @@ var clientDependencies = []string{
 	"internal/secret",
 	"internal/snapshot/datafile",
 	"internal/timespec",
+	"internal/wakeup",
 	"rpc",
 	"rules",
 }

@@ -31,6 +31,7 @@ var imports = []subsystem{
 	{"internal/caller", []string{"internal/process/pattern"}},
 	{"internal/timespec", nil},
 	{"internal/recent", nil},
+	{"internal/wakeup", nil},
 	{"internal/cmdline", nil},
 	{"internal/git", nil},
 	{"internal/hostport", nil},
@@ -83,7 +84,7 @@ var imports = []subsystem{
 
 // leaves are small packages that every package may import, except rpc, rules and the examples.
 var leaves = []string{
-	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk",
+	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk", "internal/wakeup",
 	"internal/cmdline", "internal/timespec", "internal/hostport", "internal/login", "internal/posix", "internal/recent",
 	"internal/ingress/domain", "internal/ingress/route", "internal/git", "internal/cluster/rollout/progress",
 }

@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/supvisors/supvisors/internal/posix"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // recheckDelay is the time after an inotify event at which the flocks are checked again. The kernel releases a
@@ -80,10 +83,7 @@ func (w *Watch) run() {
 		// If a new directory cannot be watched, keep watching the others.
 		_ = w.watchDirectories()
 		if w.refresh() {
-			select {
-			case w.c <- struct{}{}:
-			default:
-			}
+			wakeup.Send(w.c)
 		}
 	}
 }
@@ -122,21 +122,16 @@ func (w *Watch) watchDirectories() error {
 	if w.locks.cfg.Mode == Exists {
 		mask &^= unix.IN_CLOSE
 	}
-	conn, err := w.inotify.SyscallConn()
-	if err != nil {
-		return err
-	}
-	var failed error
-	err = conn.Control(func(fd uintptr) {
+	return posix.WithDescriptor(w.inotify, func(fd int) (failed error) {
 		for _, dir := range dirs {
-			_, err := unix.InotifyAddWatch(int(fd), dir, mask)
+			_, err := unix.InotifyAddWatch(fd, dir, mask)
 			if err != nil && !errors.Is(err, unix.ENOENT) && !errors.Is(err, unix.ENOTDIR) &&
 				!errors.Is(err, unix.ELOOP) {
 				failed = errors.Join(failed, err)
 			}
 		}
+		return failed
 	})
-	return errors.Join(err, failed)
 }
 
 // nearestExistingDir returns dir if it exists, and otherwise its nearest existing ancestor.

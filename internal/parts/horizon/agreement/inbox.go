@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // inbox holds start commands and stop reasons until the history has processed them. They arrive separately from
@@ -105,10 +106,7 @@ func (a *inbox) start(s start) {
 	a.mu.Lock()
 	a.starts = append(a.starts, s)
 	a.mu.Unlock()
-	select {
-	case a.wake <- struct{}{}:
-	default:
-	}
+	wakeup.Send(a.wake)
 }
 
 // next returns the oldest unprocessed start command, if due returns true for it.
