@@ -35,6 +35,10 @@ type ReplicaChange struct {
 	Down []int `json:"down,omitempty"`
 	// FreesPorts is true if the surplus replicas cannot stop last, because another program needs their ports.
 	FreesPorts bool `json:"frees_ports,omitempty"`
+	// Predecessor is set if another program has served the program's domain in the previous version.
+	Predecessor process.Namespec `json:"predecessor,omitzero"`
+	// Rivals is empty unless the program is added or removed.
+	Rivals []Rival `json:"rivals,omitempty"`
 	// Spare is nil if the program changes without a spare. NoSpare is then a clause that says why, if it needs one.
 	Spare   *Spare `json:"spare,omitempty"`
 	NoSpare string `json:"no_spare,omitempty"`

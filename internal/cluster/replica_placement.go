@@ -51,6 +51,9 @@ func (s *replicaScheduler) rejectTarget(l *layout, r *replica, n *node) string {
 	if refused := l.refusals[n]; refused.action == AddReplica && refused.until.After(s.core.currentTime()) {
 		return refused.reason
 	}
+	if s.mustYield(l, n, r.index) {
+		return "a program of the new version has taken the replica's place"
+	}
 	isPlanned := l.plannedNode(r) == n.id.Nick
 	if limit := l.options.MaxPerNode; limit > 0 && l.countOn(n) >= limit && !r.isStopped && !isPlanned {
 		return fmt.Sprintf("it has reached max_per_node=%d", limit)

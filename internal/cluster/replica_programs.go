@@ -287,6 +287,7 @@ func (s *replicaScheduler) trackReplica(p *proc, n *node, old, info *ProcessInfo
 	}
 	if latest := cmp.Or(info, old); latest != nil && latest.IsReplica {
 		s.confirmOrder(s.findOrAdd(latest.programName()), copyID{node: n, name: p.ns.Process}, info)
+		s.touchRivals(p.ns.Group)
 		if !s.data[p.ns.Group].placement.Admits(n.id.Nick) {
 			s.touchApplications([]string{p.ns.Group}) // The other programs may be waiting for this process to stop.
 		}

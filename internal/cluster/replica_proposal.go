@@ -61,6 +61,7 @@ func (p ReplicaProposal) Programs() []process.Namespec {
 func (v *View) PlanReplicas(proposal ReplicaProposal) ([]ReplicaChange, error) {
 	p := &changePlanner{view: v, proposal: proposal, processes: v.countProcesses()}
 	drafts := mapSlice(proposal.Programs(), p.draftChange)
+	relatePrograms(drafts)
 	var errs []error
 	for _, d := range drafts {
 		if d.After != nil && !d.After.IsJob {
@@ -105,6 +106,10 @@ type changeDraft struct {
 	ReplicaChange
 	// current is empty if the program is new.
 	current ProgramView
+	// web holds the domains of the new version.
+	web process.Web
+	// formerNodes lists the nicks of the nodes on which the program may have run under another name.
+	formerNodes []string
 	// data says where the app may run with the new version.
 	data sticky.Placement
 	// targets lists the nodes that take part and may run the program, in the order in which they change.
@@ -200,6 +205,7 @@ func (p *changePlanner) chooseOptions(d *changeDraft, definition *process.Replic
 		after.Port = numberOf(port)
 	}
 	d.After = &after
+	d.web = definition.Web
 	d.Configured = definition.Count
 	d.Version = definition.Version
 }
@@ -294,6 +300,7 @@ func (d *changeDraft) rejectNode(n *InstanceView) string {
 // chooseNode returns the node for one more replica in the order of chooseReplicaNode, or nil. The first replica
 // of a dependency goes to the node that changes first, because that node could not finish its turn without it.
 // Among the nodes with equally many replicas, a first version prefers the one that has most of its data.
+// A renamed program prefers its former nodes, which may have its files.
 func (p *changePlanner) chooseNode(d *changeDraft) *InstanceView {
 	nodes := matching(d.targets, func(n *InstanceView) bool { return d.rejectNode(n) == "" })
 	switch {
@@ -305,6 +312,7 @@ func (p *changePlanner) chooseNode(d *changeDraft) *InstanceView {
 	return slices.MinFunc(nodes, func(a, b *InstanceView) int {
 		return cmp.Or(d.active[a.Nick]-d.active[b.Nick], d.stopped[a.Nick]-d.stopped[b.Nick],
 			cmp.Compare(p.proposal.LeftBytes[b.Nick], p.proposal.LeftBytes[a.Nick]),
+			trueFirst(slices.Contains(d.formerNodes, a.Nick), slices.Contains(d.formerNodes, b.Nick)),
 			p.processes[a.Identifier]-p.processes[b.Identifier], cmp.Compare(a.Nick, b.Nick))
 	})
 }

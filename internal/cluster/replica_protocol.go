@@ -60,6 +60,9 @@ type ReplicaPlan struct {
 	Excluded []string `json:"excluded,omitempty"`
 	// Sick lists the nicks of the nodes that the replicas leave only if another node can take them.
 	Sick []string `json:"sick,omitempty"`
+	// WaitsFor lists the rivals that must stop before a replica starts, and YieldsTo those for which a replica stops.
+	WaitsFor []Rival `json:"waits_for,omitempty"`
+	YieldsTo []Rival `json:"yields_to,omitempty"`
 	// KeepsSurplus is true while the nodes themselves remove the copies of the program's other form.
 	KeepsSurplus bool `json:"keeps_surplus,omitempty"`
 	// EnforcesLimit is true if replicas leave a node that has more than max_per_node, or has missed Version.

@@ -65,6 +65,8 @@ func (s *replicaScheduler) removeSurplus(l *layout) {
 		switch {
 		case l.definition.IsOutdated && l.plan == nil || h.node.shutdown != nil:
 			// The real count is not known yet, or the node stops the copy by itself.
+		case h.info != nil && s.mustYield(l, h.node, h.info.Index):
+			s.removeCopy(l, h, Cause{Kind: ByScale})
 		case l.plan != nil && l.plan.KeepsSurplus && !isDrained:
 		case s.isSpareStillNeeded(l, h): // It has the name of the spare that a roll-out has asked for meanwhile.
 		case h.info.IsRunOfApp(), l.isRunningTask(h): // The node itself ends the run in an undeploy.
@@ -118,6 +120,8 @@ func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 	case h.isLeaving:
 		s.removeCopy(l, h, Cause{Kind: ByScale}) // The first order may have failed.
 	case h.info == nil || h.isReplacing || r.isStopped || l.isManualTask && !s.isRunDue(l, r):
+	case s.mustYield(l, h.node, r.index):
+		s.removeCopy(l, h, Cause{Kind: ByScale})
 	case origin != nil:
 		if l.keepsReturned(origin) {
 			l.moving[r.index] = h.historyForReturn()
@@ -132,7 +136,7 @@ func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 	case s.mustLeave(l, r):
 		s.removeCopy(l, h, Cause{Kind: ByScale})
 		l.leaving[h.node]++
-	case l.awaitsEarlierRun(r), !l.data.Admits(h.node.id.Nick), s.runsAwayFromData(l):
+	case l.awaitsEarlierRun(r), s.awaitsRival(l, r), !l.data.Admits(h.node.id.Nick), s.runsAwayFromData(l):
 	case l.isBehind(h.node), s.hasUnknownNodes(), s.awaitsVerdict(l, r):
 	case l.isManualTask:
 		s.startRun(l, r)

@@ -87,7 +87,7 @@ type PageComparison struct {
 	Program  process.Namespec
 	URL      string
 	Old, New PageSeries
-	// IsFirst is true if the previous version did not have the program, or gave it no domain.
+	// IsFirst is true if the previous version has no page to compare with.
 	IsFirst bool
 	// IsRollback is true if the new version is an earlier one.
 	IsRollback bool
@@ -158,7 +158,7 @@ func (o *Request) SkipsGate() bool { return o.IsForced || o.Soak == 0 && !o.Reus
 // JudgedByPages returns the programs whose page can fail the version.
 func (o *Request) JudgedByPages() (programs []process.Namespec) {
 	for _, c := range o.Replicas {
-		if !o.SkipsGate() && c.Before != nil && c.Before.HasDomain && c.After != nil && c.After.HasDomain {
+		if !o.SkipsGate() && c.HasOldPage() && c.After != nil && c.After.HasDomain {
 			programs = append(programs, c.Program)
 		}
 	}

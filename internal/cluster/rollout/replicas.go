@@ -45,6 +45,7 @@ func (r *Rollout) ReplicaPlans() []cluster.ReplicaPlan {
 	}
 	for i := range plans {
 		plans[i].IsOnTrial = IsOfApp(*r) && (r.Phase == Changing || r.Phase == RollingBack)
+		r.Replicas[i].KeepRivalsApart(&plans[i], r.Phase == RollingBack)
 		plans[i].IsForced = r.IsForced || r.IsRemoval()
 		plans[i].IsSpareOptional = r.ToleratesFailedSpare()
 		if r.Parallel > 1 {
@@ -63,6 +64,29 @@ func (o *Request) ChangeOf(spec *process.Spec) *cluster.ReplicaChange {
 		return nil
 	}
 	return &o.Replicas[at]
+}
+
+// PredecessorOf returns the program that has served the domain of a program in the previous version. That is normally
+// the program itself.
+func (o *Request) PredecessorOf(program process.Namespec) process.Namespec {
+	for _, c := range o.Replicas {
+		if c.Program == program && c.HasPredecessor() {
+			return c.Predecessor
+		}
+	}
+	return program
+}
+
+// BaselineOf returns the program with whose earlier requests those of a program are compared. A predecessor that keeps
+// a domain does not count, because its requests include those for other entries.
+func (o *Request) BaselineOf(program process.Namespec) process.Namespec {
+	predecessor := o.PredecessorOf(program)
+	for _, c := range o.Replicas {
+		if c.Program == predecessor && c.After != nil && c.After.HasDomain {
+			return program
+		}
+	}
+	return predecessor
 }
 
 // IsSurplus reports whether the Master takes a replica from a node during the roll-out or its rollback, so that the

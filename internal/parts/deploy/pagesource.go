@@ -110,7 +110,7 @@ func (o *oldPages) ask(
 ) rollout.PageSeries {
 	var q pageQuery
 	q.Entry, _ = findWebProgram(o.deps.Supervisor.Loaded(), program, r.To.Number).FrontPage()
-	for _, replica := range findOldReplicas(o.deps.Scheduler.View(), program, r.To.Number) {
+	for _, replica := range findOldReplicas(o.deps.Scheduler.View(), r.PredecessorOf(program), r.To.Number) {
 		q.Replica, q.Version = replica.Name, replica.Info.Replica.Version
 		for {
 			// After a good but incomplete response, only the status is requested. The last response is therefore complete

@@ -123,7 +123,7 @@ func (t pageTrial) conclude(ctx context.Context, checked []process.Namespec) err
 
 func (t pageTrial) hasLocalOldReplica(spec *process.Spec) bool {
 	v := t.deps.Scheduler.View()
-	old := findOldReplicas(v, programOf(spec), t.rollout.To.Number)
+	old := findOldReplicas(v, t.rollout.PredecessorOf(programOf(spec)), t.rollout.To.Number)
 	return len(old) > 0 && old[0].Nick == v.Self.Nick
 }
 
@@ -149,7 +149,7 @@ func (t pageTrial) describe(ctx context.Context, checked []process.Namespec) []p
 }
 
 func (t pageTrial) describeProgram(ctx context.Context, change cluster.ReplicaChange, spec *process.Spec) []progress.Note {
-	isFirst := change.Before == nil || !change.Before.HasDomain
+	isFirst := !change.HasOldPage()
 	switch {
 	case !hasFrontPage(spec):
 		return progress.Messages(fmt.Sprintf("%s: cannot compare pages, because domain has only wildcards; "+

@@ -72,7 +72,8 @@ func findUnstarted(v *cluster.View, r *rollout.Rollout) (b replicaBacklog) {
 	isLocal := func(o cluster.Offer) bool { return o.Identifier == v.Self.Identifier }
 	for _, change := range r.Replicas {
 		p := v.Program(change.Program)
-		if p == nil || !p.IsService() || !slices.ContainsFunc(p.Offers, isLocal) {
+		isRemoved := change.After == nil && r.Phase != rollout.RollingBack
+		if p == nil || isRemoved || !p.IsService() || !slices.ContainsFunc(p.Offers, isLocal) {
 			continue
 		}
 		for _, replica := range p.RegularReplicas() {
@@ -245,10 +246,19 @@ func (d *driver) awaitReplicas(
 	}
 }
 
+// awaitLocalStarts waits until the Master has started the replicas of this node.
+func (d *driver) awaitLocalStarts(ctx context.Context, r *rollout.Rollout) error {
+	timeout := assignTimeout
+	if slices.ContainsFunc(r.Replicas, func(c cluster.ReplicaChange) bool { return len(c.Rivals) > 0 }) {
+		timeout = startTimeout // A rival may be slow to stop.
+	}
+	return d.awaitReplicas(ctx, r, timeout, findUnstarted).err()
+}
+
 // includeReplicas waits until the Master has started the new replicas of this node, and makes the trial judge all
 // replicas that have started here since it began.
 func (d *driver) includeReplicas(ctx context.Context, r *rollout.Rollout, trial *openTrial) error {
-	if err := d.awaitReplicas(ctx, r, assignTimeout, findUnstarted).err(); err != nil {
+	if err := d.awaitLocalStarts(ctx, r); err != nil {
 		return err
 	}
 	counts := func(spec *process.Spec) bool { return r.ChangeOf(spec) != nil && !r.IsSurplus(d.deps.NodeName, spec) }

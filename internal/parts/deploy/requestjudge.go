@@ -23,7 +23,7 @@ func findJudgedPrograms(v *cluster.View, o *rollout.Request) (programs []process
 		return nil
 	}
 	for _, change := range o.Replicas {
-		p := v.Program(change.Program)
+		p := v.Program(o.BaselineOf(change.Program))
 		if p != nil && p.Running > 0 && p.Options.HasDomain && change.After != nil && change.After.HasDomain {
 			programs = append(programs, change.Program)
 		}

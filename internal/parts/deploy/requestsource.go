@@ -84,10 +84,11 @@ func (s rolloutRequests) countRequests(ctx context.Context, program process.Name
 
 func (s rolloutRequests) addBaseline(ctx context.Context, tally *rollout.RequestTally) {
 	began := time.UnixMilli(s.rollout.ID.StartedAt)
-	baseline, outcomes := s.driver.deps.Traffic.Baseline(ctx, tally.Program, s.rollout.From.Number, began)
+	old := s.rollout.BaselineOf(tally.Program)
+	baseline, outcomes := s.driver.deps.Traffic.Baseline(ctx, old, s.rollout.From.Number, began)
 	tally.OldShare = baseline.Share()
 	tally.OldEnded, tally.OldFailed = baseline.Rollout.Requests, baseline.Rollout.Failed
-	tally.OldIsServing = len(findOldReplicas(s.driver.deps.Scheduler.View(), tally.Program, s.rollout.To.Number)) > 0
+	tally.OldIsServing = len(findOldReplicas(s.driver.deps.Scheduler.View(), old, s.rollout.To.Number)) > 0
 	tally.OldHasTimeouts = outcomes.HasTimeouts
 	tally.OldHasSuccesses = outcomes.HasSuccesses()
 	tally.OldServed = outcomes.Served()

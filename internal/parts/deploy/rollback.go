@@ -48,7 +48,7 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) ro
 		if t.Rollout.Phase != rollout.RollingBack {
 			d.startReplacements(ctx, &t.Rollout, before, ranInTrial)
 		} else if err == nil {
-			err = d.awaitReplicas(ctx, &t.Rollout, assignTimeout, findUnstarted).err()
+			err = d.awaitLocalStarts(ctx, &t.Rollout)
 		}
 	}
 	err = errors.Join(err, d.explainFailure(trial.Soak(ctx, 0)))

@@ -58,6 +58,7 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 	}
 	b.established = established
 	addStoredEntries(&table, c, local, claimants)
+	addPredecessors(&table, c, local)
 	routed := entriesByName(table.Programs)
 	for _, name := range slices.Sorted(maps.Keys(claimants)) {
 		switch {
@@ -71,6 +72,18 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 	}
 	b.health.update(&table, c, now)
 	return table
+}
+
+// addPredecessors keeps the programs that a roll-out renames in the table until it ends. The recorder would otherwise
+// forget the requests with which the new version is compared.
+func addPredecessors(table *route.Table, c clusterState, local localNode) {
+	for _, r := range c.rollouts {
+		for _, change := range r.Replicas {
+			if old := change.Predecessor; change.HasPredecessor() && !r.Phase.Ended() && local.hasApp(old.Group) {
+				findOrAddProgram(table, c, old.Group, config.WebProgram{Name: old.Process})
+			}
+		}
+	}
 }
 
 // expiry returns the time at which the last table must be built again although its sources have not changed, or zero.

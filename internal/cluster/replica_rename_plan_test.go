@@ -1,0 +1,48 @@
+package cluster
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/supvisors/supvisors/internal/ingress/domain"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+func TestRelatePrograms(t *testing.T) {
+	type options = process.ReplicaOptions
+	exclusive, single, job := options{IsExclusive: true}, options{MaxPerNode: 1}, options{IsJob: true}
+	tests := []struct {
+		name             string
+		before, after    options
+		oldHost, newHost string
+		wantsPredecessor bool
+		wantRivals       string
+	}{
+		{name: "plain programs may overlap", wantRivals: "[]"},
+		{name: "exclusive programs", before: exclusive, after: exclusive, wantRivals: "[{shop:old false}]"},
+		{name: "only one is exclusive", after: exclusive, wantRivals: "[]"},
+		{name: "jobs", before: job, after: job, wantRivals: "[{shop:old false}]"},
+		{name: "a job replaces no service", before: exclusive, after: job, wantRivals: "[]"},
+		{name: "a worker replaces no site", before: single, after: single, oldHost: "a", wantRivals: "[]"},
+		{name: "the same domain", oldHost: "a", newHost: "a", wantsPredecessor: true, wantRivals: "[]"},
+		{name: "a new limit", after: single, oldHost: "a", newHost: "a", wantsPredecessor: true, wantRivals: "[{shop:old true}]"},
+		{name: "a new domain", before: single, after: single, oldHost: "a", newHost: "b", wantRivals: "[{shop:old true}]"},
+	}
+	webOf := func(host string) process.Web {
+		if host == "" {
+			return process.Web{}
+		}
+		return process.Web{Domains: []domain.Entry{{Name: host}}}
+	}
+	for _, test := range tests {
+		test.before.HasDomain, test.after.HasDomain = test.oldHost != "", test.newHost != ""
+		removed := &changeDraft{ReplicaChange: ReplicaChange{Program: process.ParseNamespec("shop:old"), Before: &test.before}}
+		removed.current.Definition.ReplicatedProgram = &process.ReplicatedProgram{Web: webOf(test.oldHost)}
+		added := &changeDraft{ReplicaChange: ReplicaChange{Program: process.ParseNamespec("shop:new"), After: &test.after}}
+		added.web = webOf(test.newHost)
+		relatePrograms([]*changeDraft{added, removed})
+		if added.HasPredecessor() != test.wantsPredecessor || fmt.Sprint(added.Rivals) != test.wantRivals {
+			t.Errorf("%s: got the predecessor %q and the rivals %v", test.name, added.Predecessor, added.Rivals)
+		}
+	}
+}

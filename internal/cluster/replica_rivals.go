@@ -1,0 +1,78 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster/settings"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// A Rival is a program that must not run beside another one, because a roll-out may be renaming one to the other.
+//
+// A replica of the arriving program starts only when its rival has stopped. A service gives way as soon as that replica
+// has a node. A job keeps its schedule until the roll-out removes it. In a rollback, the programs swap their roles.
+type Rival struct {
+	Program process.Namespec `json:"program"`
+	// IsPerNode is true if replicas conflict on the same node. Otherwise those with the same number do, on any nodes.
+	IsPerNode bool `json:"per_node,omitempty"`
+}
+
+// KeepRivalsApart adds the rivals of the change to one of its plans.
+func (c *ReplicaChange) KeepRivalsApart(plan *ReplicaPlan, isRollback bool) {
+	from, to := c.Before, c.After
+	if isRollback {
+		from, to = to, from
+	}
+	if to != nil {
+		plan.WaitsFor = c.Rivals
+	} else if from != nil && !from.IsJob {
+		plan.YieldsTo = c.Rivals
+	}
+}
+
+// awaitsRival reports whether a replica that has a holder cannot start yet, because a rival runs or is about to.
+func (s *replicaScheduler) awaitsRival(l *layout, r *replica) bool {
+	mayRun := func(p *program, n *node, info *ProcessInfo) bool {
+		_, hasOrder := p.orders[copyID{node: n, name: info.Name}]
+		return hasOrder || info.isActive() || !info.isDown()
+	}
+	return l.plan != nil && s.hasRivalCopy(l.plan.WaitsFor, r.holder().node, r.index, mayRun)
+}
+
+// mustYield reports whether a rival needs the place that the replica with the given number has, or would have, on n.
+func (s *replicaScheduler) mustYield(l *layout, n *node, index int) bool {
+	shouldRun := func(p *program, _ *node, info *ProcessInfo) bool {
+		return s.lastRequest(p.name, info.Index, nil).Value != settings.Stopped
+	}
+	return l.plan != nil && s.hasRivalCopy(l.plan.YieldsTo, n, index, shouldRun)
+}
+
+// hasRivalCopy reports whether a matching copy of the rivals conflicts with the replica with the given number on at.
+func (s *replicaScheduler) hasRivalCopy(
+	rivals []Rival, at *node, index int, matches func(*program, *node, *ProcessInfo) bool,
+) bool {
+	return slices.ContainsFunc(rivals, func(rival Rival) bool {
+		p := s.find(rival.Program)
+		if p == nil {
+			return false
+		}
+		for _, q := range p.procs {
+			for n, info := range q.infos {
+				conflicts := rival.IsPerNode && n == at || !rival.IsPerNode && info.Index == index
+				if conflicts && p.owns(info) && s.mayHoldReplicas(n) && matches(p, n, info) {
+					return true
+				}
+			}
+		}
+		return false
+	})
+}
+
+// touchRivals makes the next reconciliation review the programs of an application that have rivals.
+func (s *replicaScheduler) touchRivals(application string) {
+	for _, p := range s.ofApplication(application) {
+		if plan := s.plans[p.name]; len(plan.WaitsFor)+len(plan.YieldsTo) > 0 {
+			s.touch(p)
+		}
+	}
+}
