@@ -2,11 +2,15 @@ package api
 
 import (
 	"context"
+	"errors"
 	"io"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 )
+
+// ErrUnknownDataResult means that a move or a restore may have taken effect.
+var ErrUnknownDataResult = errors.New("the result is unknown")
 
 // AppData manages the data of apps. Its methods work on any node, and forward to the nodes that have the data.
 //

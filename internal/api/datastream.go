@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -80,6 +81,14 @@ func (s *dataStream) serve() {
 	if err == nil {
 		s.record("begun", false) // Even a request that never ends may reveal or change data.
 		result, err = s.execute()
+	}
+	if errors.Is(err, ErrUnknownDataResult) && !s.isUploading.Load() {
+		// Clients of every release take a response without a result or a fault for an unknown result.
+		text := RedactedFault(err).Text
+		s.record(text, false)
+		s.sendEvent(ops.DataEvent{Message: text})
+		_ = http.NewResponseController(s.w).Flush() // An error means that the client has disconnected.
+		AbortResponse(s.w)
 	}
 	if err != nil {
 		s.fail(RedactedFault(asFault(err)))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/identity"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
@@ -109,4 +110,14 @@ func TestPlanReplicasOnDataNode(t *testing.T) {
 	wantAllOn("n3")
 	v.data = map[string]appData{"mail": {placement: sticky.Placement{Claim: liveOn("n1", 1).Known, State: sticky.Ready}}}
 	wantAllOn("n1")
+}
+
+func TestReturnOfDataGivesReplicasTimeToStart(t *testing.T) {
+	now := time.Now()
+	lost := &ProgramView{Data: sticky.Placement{State: sticky.Lost}, DegradedSince: now.Add(-time.Hour)}
+	p := &ProgramView{Data: sticky.Placement{State: sticky.Moving}, Replicas: []ReplicaView{{Progress: ReplicaChanging}}}
+	p.summarize(lost, now)
+	if !p.DegradedSince.Equal(now) {
+		t.Errorf("the program is degraded since %v, want %v", p.DegradedSince, now)
+	}
 }

@@ -43,7 +43,7 @@ type ProgramView struct {
 	// Unhealthy counts the replicas in Running that fail a health check.
 	Unhealthy int
 	// DegradedSince is when the local node first saw fewer RUNNING replicas than desired, or a job that no node can
-	// run. It is zero if the program is not degraded. The end of a roll-out restarts it.
+	// run. It is zero if the program is not degraded. The end of a roll-out, or of a loss of the data, restarts it.
 	DegradedSince time.Time
 	// MayBeComplete is true if the program is degraded only by replicas with IsBehindCut, which may in fact be running.
 	// DegradedSince is reset whenever this field changes.
@@ -253,6 +253,8 @@ func (p *ProgramView) summarize(previous *ProgramView, now time.Time) {
 	})
 	switch {
 	case !isDegraded:
+	case previous != nil && previous.Data.State == sticky.Lost && p.Data.State != sticky.Lost:
+		p.DegradedSince = now
 	case previous != nil && previous.IsDegraded() && !previous.IsRollingOut && previous.MayBeComplete == p.MayBeComplete:
 		p.DegradedSince = previous.DegradedSince
 	default:

@@ -69,6 +69,8 @@ func (c Command) SwitchesVersion() bool { return c == Deploy || c == Rollback }
 func (s Survey) Decide(c Command, f Finding) Action {
 	leavesData := f.Place == InData && (c == Drain || c == Relocate)
 	switch {
+	case leavesData && s.IsNeverSticky && c == Drain && f.isDatabase():
+		return Warn
 	case !f.Kind.IsWritten(), leavesData && s.IsNeverSticky:
 		return Ignore
 	case s.isGuarded(c, f) && !s.IsForced:
@@ -87,8 +89,10 @@ func (s Survey) isGuarded(c Command, f Finding) bool {
 	case c == Drain && s.IsNeverSticky, f.Place == InData && s.HasOtherNodes: // The user has chosen to spread the app.
 		return false
 	}
-	return f.Kind == WrittenSQLite || f.Kind == WrittenPostgres
+	return f.isDatabase()
 }
+
+func (f Finding) isDatabase() bool { return f.Kind == WrittenSQLite || f.Kind == WrittenPostgres }
 
 // Select returns the findings for which a command takes an action.
 func (s Survey) Select(c Command, a Action) []Finding {

@@ -10,12 +10,16 @@ import (
 func unspreadPrograms(v *cluster.View) (found []Problem) {
 	for _, p := range v.Programs {
 		if holder := soleHolder(p); holder != "" && p.IsUneven && !p.IsRollingOut {
+			hint := "spread them with supervisorctl rebalance " + p.Name.Group
+			if p.Definition.Version > 0 {
+				hint = "if they share local files, such as a SQLite database, set sticky=true; otherwise " + hint
+			}
 			found = append(found, Problem{
 				Severity: Warning,
 				Name:     p.Name.String(),
 				Check:    Replicas,
 				Problem:  fmt.Sprintf("all %d replicas run on one host, %s, although another is free", p.Running, holder),
-				Hint:     "spread them with supervisorctl rebalance " + p.Name.Group,
+				Hint:     hint,
 			})
 		}
 	}

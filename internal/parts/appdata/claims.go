@@ -78,7 +78,7 @@ func (k *keeper) claim(ctx context.Context, app config.App, reason string) error
 		return err
 	}
 	next := k.nextClaim(best, k.NodeName)
-	if err := k.dir.SetFolders(folders); err != nil {
+	if err := k.setFolders(app); err != nil {
 		return err
 	}
 	if err := k.dir.Claim(next); err != nil {

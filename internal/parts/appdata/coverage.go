@@ -10,7 +10,6 @@ import (
 	"syscall"
 
 	"github.com/supvisors/supvisors/internal/config"
-	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/survey"
 )
@@ -80,9 +79,7 @@ func findOutwardLinks(app config.App) (links []string) {
 // listSharedFiles returns the items of an app's shared option that are files on this node, or folders with files.
 func listSharedFiles(app config.App) []string {
 	return slices.DeleteFunc(slices.Clone(app.Shared), func(item string) bool {
-		path := filepath.Join(app.Path, config.AppSharedFolder, item)
-		info, err := os.Lstat(path)
-		return err != nil || info.IsDir() && !(datadir.Folders{item: path}).HasFiles()
+		return !hasFiles(filepath.Join(app.Path, config.AppSharedFolder, item))
 	})
 }
 

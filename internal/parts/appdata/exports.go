@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 )
 
@@ -18,8 +19,10 @@ type lastExport struct {
 }
 
 func (k *keeper) lastExport() lastExport {
-	switch e := k.dir.Record().Export; {
-	case e.IsUnknown:
+	r, p := k.dir.Record(), k.placement()
+	hasLostRecord := p.State == sticky.Lost && !r.Mark.Live.Is(p.Claim)
+	switch e := r.Export; {
+	case e.IsUnknown, e.Time.IsZero() && hasLostRecord:
 		return lastExport{State: ops.ExportUnknown}
 	case e.Time.IsZero():
 		return lastExport{State: ops.ExportNever}

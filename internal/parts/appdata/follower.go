@@ -20,6 +20,9 @@ type follower struct{ *keeper }
 
 func (f *follower) step(ctx context.Context, _ bool) time.Duration {
 	if f.bestClaim().IsZero() && f.dir.Mark().Staged.IsZero() {
+		if app, isHere := f.Supervisor.Loaded().App(f.app); isHere && f.setFolders(app) != nil {
+			return checkInterval
+		}
 		return never
 	}
 	err := f.doDuties(ctx)
@@ -57,7 +60,7 @@ func (f *follower) doDuties(ctx context.Context) error {
 	for ctx.Err() == nil {
 		var checkErr, err error
 		if app, isHere := f.Supervisor.Loaded().App(f.app); isHere {
-			checkErr = f.dir.SetFolders(foldersOf(app, f.State))
+			checkErr = f.setFolders(app)
 			if !f.rollouts.IsRollingOut(f.app) { // See unwatchShared.
 				checkErr = errors.Join(checkErr, f.dir.SetSharedItems(app.Shared))
 			}

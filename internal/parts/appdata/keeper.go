@@ -103,7 +103,7 @@ func (k *keeper) loadApp() (config.App, error) {
 		return app, fmt.Errorf("%s has no version of %s: choose a node that the app's option nodes admits",
 			k.NodeName, k.app)
 	}
-	return app, k.dir.SetFolders(foldersOf(app, k.State))
+	return app, k.setFolders(app)
 }
 
 // checkLive returns an error unless the folders have the data of a claim, and that is the best one.

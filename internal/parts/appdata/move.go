@@ -45,7 +45,7 @@ func (p *Part) MoveData(
 		return ops.DataResult{}, err
 	}
 	c := call{request: request{Op: opMove, App: app, Node: node}, progress: progress}
-	r, err := p.local.peers.call(ctx, source, c)
+	r, err := p.local.peers.callForChange(ctx, source, c)
 	if n := findRunning(v, node); n.Availability == cluster.Draining || n.Availability == cluster.Reserved {
 		r.Result.Warnings = append(r.Result.Warnings, fmt.Sprintf("%s is drained, but has the data of %s now: "+
 			"run supervisorctl undrain %[1]s, or move the app again before you stop that node", node, app))

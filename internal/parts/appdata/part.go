@@ -157,7 +157,7 @@ func (p *Part) followApps(apps []config.App) {
 		p.firstApp.Do(func() { go p.beginRecordingExports() })
 	}
 	for _, app := range apps {
-		if app.Sticky == config.StickyAlways || app.MayBecomeSticky() {
+		if app.Sticky == config.StickyAlways || app.MayBecomeSticky() || len(app.StateDirectories) > 0 {
 			p.wakeKeeper(app.Name)
 		} else {
 			p.noteActivity(app.Name)

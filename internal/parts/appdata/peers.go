@@ -13,6 +13,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
@@ -30,6 +31,7 @@ const progressInterval = 200 * time.Millisecond
 
 var (
 	errNoSecret   = errors.New("the data of apps travels only between nodes that have cluster_secret or TLS: set one up")
+	errCutOff     = errors.New("cut off")
 	errCallerGone = errors.New("the node that made the request has disconnected")
 )
 
@@ -105,13 +107,22 @@ func (p peers) call(ctx context.Context, nick string, c call) (response, error) 
 	r, err := receiveResponse(ctx, conn, c)
 	switch {
 	case err != nil:
-		return r, fmt.Errorf("the request to %s was cut off: %w", nick, err)
+		return r, fmt.Errorf("the request to %s was %w: %w", nick, errCutOff, err)
 	case r.Fault != 0:
 		return r, &rpc.Fault{Code: r.Fault, Text: r.Error + " (on " + nick + ")"}
 	case r.Error != "":
 		return r, fmt.Errorf("%s: %s", nick, r.Error)
 	}
 	return r, nil
+}
+
+// callForChange calls the node that decides a move or a restore. Without its response, the result is unknown.
+func (p peers) callForChange(ctx context.Context, nick string, c call) (response, error) {
+	r, err := p.call(ctx, nick, c)
+	if nick != p.self && errors.Is(err, errCutOff) {
+		err = fmt.Errorf("%w, because %w", api.ErrUnknownDataResult, err)
+	}
+	return r, err
 }
 
 // whileRunning returns a context that ends when a node is lost.

@@ -58,6 +58,8 @@ type request struct {
 	State    string       `json:"state,omitempty"`
 	IsForced bool         `json:"forced,omitempty"`
 	Ended    endedRollout `json:"ended,omitzero"`
+	// Lacks comes from the kept state of a restore.
+	Lacks []string `json:"lacks,omitempty"`
 	// Export comes from the previous data node in a move or a restore.
 	Export lastExport `json:"export,omitzero"`
 	// WillConfirm is true if a save counts only after opConfirmSave, in which Taken is the time of the snapshot.

@@ -69,13 +69,13 @@ func (p *Part) RestoreData(
 		if err != nil {
 			return none, err
 		}
-		c.Op, c.State, c.Node, c.Copy = opRestoreState, s.Name, s.Node, s.Copy
+		c.Op, c.State, c.Node, c.Copy, c.Lacks = opRestoreState, s.Name, s.Node, s.Copy, s.Lacks
 	}
 	node, err := chooseRestoreNode(p.local.Scheduler.View(), q, c.Node)
 	if err != nil {
 		return none, err
 	}
-	r, err := p.local.peers.call(ctx, node, c)
+	r, err := p.local.peers.callForChange(ctx, node, c)
 	return r.Result, err
 }
 
@@ -136,6 +136,8 @@ type restore struct {
 	header datafile.Header
 	// borrowedCopy is the number of the local copy that becomes the data, or 0.
 	borrowedCopy int
+	// uncovered is the value for datadir.Record.Uncovered.
+	uncovered []string
 	// notes has messages about the data and the copies that were set aside, and about missing shared files.
 	notes []string
 }
@@ -161,6 +163,9 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 			names, err := r.fetch(ctx, dir, accountsOf(app))
 			if err == nil && r.header.App != k.app {
 				err = adoptStateDirectory(dir, names, foldersOf(app, k.State))
+			}
+			if err == nil {
+				err = cmp.Or(r.checkArchiveFolders(names), r.findUncovered(app, dir))
 			}
 			if err == nil && len(listHolders(k.Scheduler.View(), k.app)) > 0 { // An app that runs nowhere loses nothing.
 				err = k.confirmStart(ctx, k.NodeName)
@@ -269,6 +274,20 @@ func adoptStateDirectory(dir string, names []string, own datadir.Folders) error 
 	return errors.Join(os.RemoveAll(to), os.MkdirAll(filepath.Dir(to), 0o700), os.Rename(detour, to))
 }
 
+// checkArchiveFolders keeps an archive, which may come from anywhere, from creating state directories unasked.
+func (r *restore) checkArchiveFolders(names []string) error {
+	isOwn := r.header.App == r.app
+	i := slices.IndexFunc(names, func(name string) bool { return r.dir.Record().Folders[name] == "" })
+	if i < 0 || r.call.Source != ops.FromArchive || isOwn && r.call.IsForced {
+		return nil
+	}
+	remedy := "deploy a version that has it"
+	if isOwn {
+		remedy += ", or add --force to create it"
+	}
+	return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: %s", names[i], r.NodeName, remedy)
+}
+
 // decide commits the restore by making the claim of the staged data the best known claim. The app stays stopped until
 // r.restart is called.
 func (r *restore) decide(ctx context.Context, record *datadir.Record) error {
@@ -279,11 +298,11 @@ func (r *restore) decide(ctx context.Context, record *datadir.Record) error {
 		return datadir.ErrOvertaken
 	}
 	r.Marks.setHeld(r.app, true)
-	record.Mark.Known, record.BorrowedCopy = r.next, r.borrowedCopy
+	record.Mark.Known, record.BorrowedCopy, record.Uncovered = r.next, r.borrowedCopy, r.uncovered
 	record.Restored = datadir.Origin{Node: r.header.Node, Time: r.header.Time}
 	if r.previous.Node == "" {
 		record.Temporary = r.next
-	} else if r.previous.Node != r.NodeName {
+	} else if r.previous.Node != r.NodeName || record.Mark.Live.IsZero() {
 		record.Export = r.previousExport
 	}
 	if r.call.Source == ops.FromArchive && r.header.App == r.app {
@@ -296,7 +315,7 @@ func (r *restore) decide(ctx context.Context, record *datadir.Record) error {
 func (r *restore) restart(ctx context.Context, isSpread bool) (warnings []string, err error) {
 	r.call.report("stopping "+r.app, 0, 0)
 	for _, nick := range listKeepingNodes(r.Scheduler.View()) {
-		yield := call{request: request{Op: opYield, App: r.app, Claim: r.next}}
+		yield := call{request: request{Op: opYield, App: r.app, Claim: r.next, State: r.call.State}}
 		yielded, err := r.peers.call(caller.With(ctx, caller.Caller{}), nick, yield)
 		r.notes = append(r.notes, yielded.Result.Notes...)
 		if err != nil {
@@ -337,6 +356,7 @@ func serveYield(ctx context.Context, k *keeper, c call) (response, error) {
 	if !hasHeard {
 		return response{}, errors.New("the node has not heard of the new data node")
 	}
+	k.noteRestored(c.State)
 	if err := k.awaitStop(ctx); err != nil || c.Claim.Node == k.NodeName {
 		return response{}, err
 	}
@@ -378,5 +398,5 @@ func (k *keeper) stage(
 	for _, name := range names {
 		incoming[name] = snapshot.FolderPath(work.Incoming(), name)
 	}
-	return k.dir.Stage(c, incoming, decide)
+	return k.dir.Stage(c, incoming, k.findVacant(names), decide)
 }

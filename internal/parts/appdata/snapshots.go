@@ -42,10 +42,9 @@ func (p *Part) TakeSnapshot(
 	s.Deploy, s.Version, s.PrecedesMigration = t.Rollout.ID.StartedAt, t.Version.Number, t.Action == rollout.Migrate
 	s.Generation = k.bestClaim().Generation
 	if used, isHere := k.Supervisor.Loaded().App(k.app); isHere {
-		s.Lacks = slices.DeleteFunc(slices.Clone(next.Shared), func(item string) bool {
-			info, err := os.Lstat(path.Join(used.Folder, item))
-			return err != nil || info.Mode()&os.ModeSymlink != 0 || slices.Contains(used.Shared, item)
-		})
+		for _, item := range next.Shared {
+			s.Lacks = append(s.Lacks, listUnshared(used, item)...)
+		}
 	}
 	result := make(chan error)
 	go func() { result <- s.take(ctx) }()
@@ -231,11 +230,8 @@ func (k *keeper) findEmptied(s datadir.Snapshot, items []string) []string {
 
 // adviseRestore returns sentences that end with the command that restores a snapshot.
 func (k *keeper) adviseRestore(s datadir.Snapshot) string {
-	text := "A snapshot has the app's files from " + describeMoment(s) + ", but no data of a separate database server. "
-	if len(s.Lacks) > 0 {
-		text += "It also lacks " + strings.Join(s.Lacks, ", ") + ", which the app did not share yet. "
-	}
-	return text + "Later writes are set aside if you restore it: " + k.restoreCommand(s.Folder())
+	return "A snapshot has the app's files from " + describeMoment(s) + ", but no data of a separate database server. " +
+		"Later writes are set aside if you restore it: " + k.restoreCommand(s.Folder())
 }
 
 // An endedRollout describes a failed deploy or a finished rollback to the data node.

@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/config"
@@ -19,12 +22,50 @@ import (
 
 // This file describes an app to package snapshot.
 
+// statePrefix begins the name of a state directory in a snapshot.
+const statePrefix = "state/"
+
+// foldersOf returns the data folders that one version of an app declares.
 func foldersOf(app config.App, stateFolder *state.Folder) datadir.Folders {
 	folders := datadir.Folders{datadir.Shared: filepath.Join(app.Path, config.AppSharedFolder)}
 	for _, d := range app.StateDirectories {
-		folders["state/"+d.Name] = filepath.Join(sandbox.StateParent(stateFolder.Path("")), d.Name)
+		folders[statePrefix+d.Name] = filepath.Join(sandbox.StateParent(stateFolder.Path("")), d.Name)
 	}
 	return folders
+}
+
+// setFolders points k.dir at the folders of the version in use.
+func (k *keeper) setFolders(app config.App) error {
+	return k.dir.SetFolders(foldersOf(app, k.State), k.isTaken)
+}
+
+// isTaken reports whether any program on this node uses a part of the state directory with a name in a snapshot.
+func (k *keeper) isTaken(name string) bool {
+	for _, g := range k.Supervisor.Loaded().Groups {
+		for _, spec := range g.SpecsToCheck() {
+			if slices.ContainsFunc(spec.Protection.State, func(used string) bool { return overlap(statePrefix+used, name) }) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func overlap(a, b string) bool {
+	return strings.HasPrefix(a+"/", b+"/") || strings.HasPrefix(b+"/", a+"/")
+}
+
+// findVacant returns the places for those state directories among names that have neither files nor a program here.
+func (k *keeper) findVacant(names []string) datadir.Folders {
+	vacant := datadir.Folders{}
+	for _, name := range names {
+		folder, isState := strings.CutPrefix(name, statePrefix)
+		path := filepath.Join(sandbox.StateParent(k.State.Path("")), folder)
+		if isState && !k.isTaken(name) && !hasFiles(path) {
+			vacant[name] = path
+		}
+	}
+	return vacant
 }
 
 // accountsOf returns the users of an app, beginning with its own.
@@ -65,11 +106,21 @@ func lookUpAccount(uid, gid int) snapshot.Account {
 
 // source describes the app's data. work is a folder for temporary files.
 func (k *keeper) source(app config.App, work string) snapshot.Source {
-	folders := foldersOf(app, k.State)
+	folders, accounts := foldersOf(app, k.State), accountsOf(app)
+	for name, path := range k.dir.Record().Folders {
+		var stat unix.Stat_t
+		if folders[name] != "" || unix.Stat(path, &stat) != nil {
+			continue
+		}
+		folders[name] = path
+		if stat.Uid != 0 { // The version that declares the folder may have another user.
+			accounts = append(accounts, lookUpAccount(int(stat.Uid), int(stat.Gid)))
+		}
+	}
 	return snapshot.Source{
 		Folders:  folders,
 		Omit:     folders.Reserved(),
-		Accounts: accountsOf(app),
+		Accounts: accounts,
 		Work:     work,
 		Reserve:  doctor.FullDiskLimit,
 		Pause:    k.pause,

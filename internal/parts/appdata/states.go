@@ -32,6 +32,8 @@ type keptState struct {
 	ops.DataState
 	// Copy is the number of a copy, and 0 for the other kinds.
 	Copy int `json:"copy,omitempty"`
+	// Lacks has the same meaning as in datadir.Snapshot.
+	Lacks []string `json:"lacks,omitempty"`
 }
 
 // A localState is a state on this node. It has either a path, or the folders of data that was set aside.
@@ -50,7 +52,8 @@ func (k *keeper) listStates() (states []localState) {
 		states = append(states, s)
 	}
 	for _, s := range slices.Backward(k.dir.Snapshots()) {
-		add(localState{path: k.dir.SnapshotPath(s)}, s.Folder(), ops.StateSnapshot, describeMoment(s), s.Time)
+		state := localState{keptState: keptState{Lacks: s.Lacks}, path: k.dir.SnapshotPath(s)}
+		add(state, s.Folder(), ops.StateSnapshot, describeMoment(s), s.Time)
 	}
 	for _, c := range k.dir.Copies() {
 		s := localState{keptState: keptState{Copy: c.Number}, origin: c.Origin, path: k.dir.CopyPath(c.Number)}
@@ -71,6 +74,21 @@ func (k *keeper) listStates() (states []localState) {
 		}
 	}
 	return states
+}
+
+// noteRestored records that a state has become the live data, which then has all its writes.
+func (k *keeper) noteRestored(state string) {
+	isRestored := func(a datadir.Aside) bool { return k.nameState(a.Folder()) == state }
+	if !slices.ContainsFunc(k.dir.Record().Asides, isRestored) {
+		return
+	}
+	defer k.changes.wake()
+	_ = k.dir.Update(func(r *datadir.Record) { // After an error, doctor keeps naming the folder.
+		r.Asides = slices.Clone(r.Asides)
+		for i, a := range r.Asides {
+			r.Asides[i].HasOwnWrites = a.HasOwnWrites && !isRestored(a)
+		}
+	})
 }
 
 // measure returns the size of the files, or -1.

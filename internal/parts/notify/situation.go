@@ -135,6 +135,7 @@ func (s *situation) ofProblem(p doctor.Problem) sighting {
 		}
 	}
 	one.owner = cmp.Or(one.witness, s.nodes.master, s.list.Merger)
+	one.isDoubtful = p.Check == doctor.Data && p.Shared && s.nodes.isCutOff()
 	switch rule.subject {
 	case programSubject:
 		s.assignToProgram(&one)

@@ -152,6 +152,19 @@ func TestProcessOfReturnedNodeIsNotSent(t *testing.T) {
 	})
 }
 
+func TestLossOfDataNodeIsNotSentAfterSplitHasHealed(t *testing.T) {
+	onStage(t, func(s *stage) {
+		loss := failure(doctor.Data, "shop", "")
+		loss.Shared = true
+		s.change(conditions{master: "n1", cutOff: "n3", offline: "n3"})
+		s.nodes["n3"].list.set(doctor.List{Problems: []doctor.Problem{loss}})
+		s.expect(problemDelay + soon)
+		s.change(conditions{master: "n1"})
+		s.list()
+		s.expect(time.Hour)
+	})
+}
+
 func TestCutOffNodeSendsLossesOnlyWhileTheyLast(t *testing.T) {
 	for offline, want := range map[string][]string{"": {"open node/n1", "open node/n2"}, "n3": nil} {
 		onStage(t, func(s *stage) {

@@ -126,9 +126,6 @@ func (d *Dir) beginClearing(hasOwnWrites bool) error {
 
 // moveAside moves entries of a data folder into a subfolder of its work folder.
 func (d *Dir) moveAside(p place, folder string, names []string) error {
-	if len(names) == 0 {
-		return nil
-	}
 	aside, err := makePrivate(p.work, folder+"/"+p.name)
 	if err != nil {
 		return err

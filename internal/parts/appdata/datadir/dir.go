@@ -123,14 +123,21 @@ func (d *Dir) lockWithReserve() (unlock func()) {
 	}
 }
 
-// SetFolders records where the app's data is. It has no effect while data is staged or is being set aside.
-func (d *Dir) SetFolders(folders Folders) error {
+// SetFolders records where the version in use has its data. A folder of another version remains part of the data while it
+// has files, unless isTaken returns true for its name. SetFolders has no effect while data is staged or is being set aside.
+func (d *Dir) SetFolders(declared Folders, isTaken func(name string) bool) error {
 	d.changeMu.Lock()
 	defer d.changeMu.Unlock()
-	switch r := d.Record(); {
+	r, folders := d.Record(), maps.Clone(declared)
+	for name, path := range r.Folders {
+		if folders[name] == "" && !isTaken(name) && (Folders{name: path}).HasFiles() {
+			folders[name] = path
+		}
+	}
+	switch {
 	case maps.Equal(r.Folders, folders), r.Clearing != "", !r.Mark.Staged.IsZero():
 		return nil
-	case r.Mark.Known.IsZero():
+	case r.Mark.Known.IsZero() && len(folders) == 1 && len(r.Folders) <= 1: // There is no state directory to remember.
 		d.locked(func() { d.record.Folders = folders })
 		return nil
 	}

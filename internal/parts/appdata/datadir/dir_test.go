@@ -87,7 +87,7 @@ func newLabIn(t *testing.T, stateDir, top string) *lab {
 		writeFiles(t, path, oldFiles)
 	}
 	l.boot()
-	must(t, l.SetFolders(l.folders))
+	must(t, l.SetFolders(l.folders, nil))
 	must(t, l.Claim(first))
 	return l
 }
@@ -130,7 +130,7 @@ func (l *lab) stage(c sticky.Claim, decide func(*Record) error) error {
 		incoming[name] = filepath.Join(work.Incoming(), name)
 		writeFiles(l.t, incoming[name], newFiles)
 	}
-	return l.Stage(c, incoming, decide)
+	return l.Stage(c, incoming, nil, decide)
 }
 
 func decideNow(r *Record) error {
@@ -265,10 +265,30 @@ func TestOnlyAppsWithoutRecordAreForgotten(t *testing.T) {
 	top := t.TempDir()
 	l := newLabIn(t, top+"/state", top)
 	for range 2 {
-		must(t, l.store.Dir("review").SetFolders(Folders{Shared: top + "/review"}))
+		must(t, l.store.Dir("review").SetFolders(Folders{Shared: top + "/review"}, nil))
 		if l.store.Forget("shop") || !l.store.Forget("review") || len(l.store.Apps()) != 1 {
 			t.Errorf("apps = %q, want only shop", l.store.Apps())
 		}
 		l.boot()
+	}
+}
+
+func TestUncoveredPathsOutlastInterruptedRestore(t *testing.T) {
+	for steps, hasFinished := 1, false; !hasFinished; steps++ {
+		l := newLab(t)
+		shared, incoming := l.folders[Shared], t.TempDir()+"/shared"
+		want := map[string]string{"db/queue": "rows", "db/queue-wal": "more rows", "media/photos/a": "photo"}
+		writeFiles(t, shared, want)
+		writeFiles(t, incoming, newFiles)
+		must(t, l.Stage(second, Folders{Shared: incoming}, nil, func(r *Record) error {
+			r.Uncovered = []string{"shared/db/queue", "shared/media/photos", "shared/none", "state/web"}
+			return decideNow(r)
+		}))
+		hasFinished = l.interrupt(steps, l.finish)
+		l.finish()
+		maps.Copy(want, newFiles)
+		if got, state := readFiles(shared), readFiles(l.folders["state/web"]); !maps.Equal(got, want) || !maps.Equal(state, oldFiles) {
+			t.Errorf("after a crash at step %d, the data has %v and %v", steps, got, state)
+		}
 	}
 }

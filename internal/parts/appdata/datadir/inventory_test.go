@@ -40,7 +40,7 @@ func TestLostFoldersEndTheLiveMark(t *testing.T) {
 		if isLive := l.Mark().Live.Is(first); isLive != wantsLive {
 			t.Errorf("after %q, live = %v, want %v", scripts, isLive, wantsLive)
 		}
-		must(t, l.Stage(second, nil, decideNow))
+		must(t, l.Stage(second, nil, nil, decideNow))
 		l.finish()
 		l.boot()
 		if !l.Mark().Live.Is(second) {
@@ -50,12 +50,21 @@ func TestLostFoldersEndTheLiveMark(t *testing.T) {
 }
 
 func TestDroppedFolderIsNotMissed(t *testing.T) {
-	l := newLab(t)
-	must(t, l.Check())
-	must(t, l.SetFolders(Folders{Shared: l.folders[Shared]}))
-	l.runAndBoot("rm -r lib")
-	if got := l.LostFolder(); got != "" {
-		t.Errorf("lost folder = %q", got)
+	for _, isTaken := range []bool{false, true} {
+		l := newLab(t)
+		drop := func() {
+			must(t, l.SetFolders(Folders{Shared: l.folders[Shared]}, func(string) bool { return isTaken }))
+			must(t, l.Check())
+		}
+		drop()
+		if _, isData := l.Record().Folders["state/web"]; isData == isTaken {
+			t.Errorf("with isTaken = %v, the folders are %v", isTaken, l.Record().Folders)
+		}
+		l.runAndBoot("rm -r lib")
+		drop()
+		if got := l.LostFolder(); got != "" {
+			t.Errorf("lost folder = %q", got)
+		}
 	}
 }
 

@@ -85,8 +85,5 @@ func copySettingsFolder(from *os.File, name string, to *os.File, prefix string, 
 
 func mayBeSettings(parent *os.File, name string) bool {
 	_, size, err := identify(fd(parent), name)
-	for _, suffix := range []string{"-wal", "-shm", "-journal"} {
-		name = strings.TrimSuffix(name, suffix)
-	}
-	return err == nil && size <= maxSettingsSize && !isSQLite(parent, name)
+	return err == nil && size <= maxSettingsSize && !isSQLite(parent, TrimJournalSuffix(name))
 }

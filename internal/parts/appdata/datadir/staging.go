@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -51,8 +52,9 @@ func (w *Workspace) Close() {
 }
 
 // Stage moves complete and synced folders beside the data folders of the same names, and stores Mark.Staged. A data
-// folder without a counterpart will be empty. decide may change the record in the same write, or refuse.
-func (d *Dir) Stage(c sticky.Claim, incoming Folders, decide func(*Record) error) error {
+// folder without a counterpart will be empty. decide may change the record in the same write, or refuse. added has
+// the state directories that join the app's folders with this data.
+func (d *Dir) Stage(c sticky.Claim, incoming, added Folders, decide func(*Record) error) error {
 	d.changeMu.Lock()
 	defer d.changeMu.Unlock()
 	next := d.Record()
@@ -62,13 +64,15 @@ func (d *Dir) Stage(c sticky.Claim, incoming Folders, decide func(*Record) error
 	if d.mustInstall() {
 		return errors.New("the data of an earlier move or restore is not in place yet: see supervisorctl doctor")
 	}
+	next.Folders = maps.Clone(next.Folders)
+	maps.Copy(next.Folders, added)
 	for name := range incoming {
 		if next.Folders[name] == "" {
 			return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: "+
 				"deploy a version that has it", name, d.store.node)
 		}
 	}
-	next.Mark.Staged, next.IsInstalling, next.BorrowedCopy = c, false, 0
+	next.Mark.Staged, next.IsInstalling, next.BorrowedCopy, next.Uncovered = c, false, 0, nil
 	err := d.forEachPlace(next.Folders, func(p place) error { return d.stageFolder(p, stagedName(c), incoming[p.name]) })
 	if err == nil {
 		err = decide(&next)
@@ -138,13 +142,16 @@ func (d *Dir) Install(adopt func()) error {
 	}
 	err := d.forEachStaged(r, d.installFolder)
 	if err == nil {
+		err = d.forEachPlace(r.Folders, d.returnUncovered)
+	}
+	if err == nil {
 		adopt()
 		err = d.writeClaim(r.Mark.Staged)
 	}
 	if err == nil {
 		err = d.update(func(r *Record) {
 			r.Mark.Live, r.Mark.Staged, r.IsInstalling = r.Mark.Staged, sticky.Claim{}, false
-			r.CopyTime, r.BorrowedCopy = time.Time{}, 0
+			r.CopyTime, r.BorrowedCopy, r.Uncovered = time.Time{}, 0, nil
 		})
 	}
 	d.sweep()
@@ -160,7 +167,9 @@ func (d *Dir) installFolder(p place, staged *os.File) error {
 	taken := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return !exists(p.data, name) || unix.Unlinkat(fd(p.data), name, unix.AT_REMOVEDIR) == nil
 	})
-	err = d.moveAside(p, "set-aside-leftovers", taken)
+	if len(taken) > 0 {
+		err = d.moveAside(p, "set-aside-leftovers", taken)
+	}
 	if err == nil && p.name != Shared && len(names) > 0 { // PostgreSQL insists on the mode of its folder.
 		var info fs.FileInfo
 		info, err = staged.Stat()

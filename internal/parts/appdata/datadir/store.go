@@ -26,7 +26,7 @@ type records struct {
 // A Record is what a node stores about the data of an app.
 type Record struct {
 	Mark sticky.Mark `json:"mark"`
-	// Folders is stored because no configuration names the folders of an undeployed app.
+	// Folders is stored because no configuration names the folders of an undeployed app, or those of its other versions.
 	Folders Folders `json:"folders,omitempty"`
 	// SharedItems has the items of the option shared, which a node needs before it has loaded the app.
 	SharedItems []string  `json:"shared_items,omitempty"`
@@ -47,6 +47,9 @@ type Record struct {
 	IsInstalling bool `json:"installing,omitempty"`
 	// BorrowedCopy is the number of the copy whose files the staged data shares, or 0.
 	BorrowedCopy int `json:"borrowed_copy,omitempty"`
+	// Uncovered lists the paths that the staged data does not replace, by their names in a snapshot. Of a path with a
+	// final slash, only the empty folder stays.
+	Uncovered []string `json:"uncovered,omitempty"`
 	// Asides lists the data that was set aside, oldest first.
 	Asides []Aside `json:"asides,omitempty"`
 }

@@ -61,7 +61,7 @@ func (l *liveData) findLive(folder, name string) (names []string) {
 	if !l.isLive(folder, name) {
 		return nil
 	}
-	if len(l.dir.findSharedLinks(folder, name)) == 0 {
+	if !l.dir.hasSharedLink(folder, name) {
 		return []string{name}
 	}
 	for _, e := range l.dir.entriesOf(path.Join(folder, name)) {

@@ -102,6 +102,10 @@ func TestAddedSharedPathKeepsData(t *testing.T) {
 			"releases/1/data/b": "->shared/data/b", "shared/data/b": "B",
 		},
 	}, {
+		name: "folder around a shared path that has left the node", item: "data/",
+		before: fileTree{"releases/1/data/a": "->shared/data/a"},
+		want:   fileTree{"releases/1/data/a": "->shared/data/a"},
+	}, {
 		name: "planted link", item: "data/a",
 		before: fileTree{"releases/1/data": "->logs", "logs/a": "private"},
 		want:   fileTree{"releases/1/data": "->logs", "logs/a": "private"},

@@ -95,6 +95,9 @@ func (s Switch) AdoptShared(ctx context.Context, later []LaterVersion) error {
 			return err
 		}
 	}
+	if err := s.makeUnlistedFolders(later); err != nil {
+		return err
+	}
 	links := s.findReplacedLinks(ctx)
 	for _, name := range links.names {
 		for _, own := range links.findCopies(name) {
@@ -112,6 +115,20 @@ func (s Switch) AdoptShared(ctx context.Context, later []LaterVersion) error {
 		}
 	}
 	return s.linkSharedLater(ctx) // The record outlives the later version.
+}
+
+// makeUnlistedFolders creates the missing folders behind the links that later versions have left in the version in use.
+func (s Switch) makeUnlistedFolders(later []LaterVersion) (err error) {
+	items, _ := s.Dir.Records.readSharedLater(NumberOf(s.From.Folder)) // linkSharedLater reports the error.
+	for _, v := range later {
+		items = append(items, v.Shared...)
+	}
+	for _, item := range items {
+		if s.Dir.linksTo(path.Join(s.From.Folder, item), path.Join(sharedFolder, item)) {
+			err = errors.Join(err, s.Dir.makeFolder(path.Dir(sharedFolder+"/"+item)))
+		}
+	}
+	return err
 }
 
 // HasReplacedLinks reports whether the newest copy of a shared file may be in the folder of a running version.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -105,6 +106,16 @@ func (d Dir) findSharedLinks(folder, parent string) (names []string) {
 		}
 	}
 	return names
+}
+
+// hasSharedLink reports whether the folder of a version links any path below parent to its shared place. Unlike
+// findSharedLinks, it also searches where the shared folder has nothing, as on a node that the data has left.
+func (d Dir) hasSharedLink(folder, parent string) bool {
+	return slices.ContainsFunc(d.entriesOf(path.Join(folder, parent)), func(e fs.DirEntry) bool {
+		name := path.Join(parent, e.Name())
+		return e.IsDir() && d.hasSharedLink(folder, name) ||
+			e.Type() == fs.ModeSymlink && d.linksTo(path.Join(folder, name), path.Join(sharedFolder, name))
+	})
 }
 
 // linksTo reports whether name is the link that replaceByLink or linkIfMissing creates for a target.

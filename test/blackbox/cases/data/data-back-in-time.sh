@@ -1,5 +1,5 @@
 #!/bin/bash
-# A restore names the shared file that an older archive lacks. A rollback warns that it ends the copies and the stickiness.
+# A restore keeps the shared file that an older archive lacks. A rollback warns that it ends the copies and the stickiness.
 # race
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
@@ -17,7 +17,8 @@ store v2
 echo '{}' >v2/settings.json
 must 0 ship 1 v2
 must 0 sv 1 data restore shop "$d/shop.tar.gz" --yes
-grep -q 'lacks the shared files settings.json:' <<<"$said" || wrong "the restore does not name the missing file: $said"
+grep -q 'does not cover shared/settings.json,' <<<"$said" || wrong "the restore does not name the file: $said"
+now "the restore has removed the file" test -s "$(seat cwd)/settings.json"
 
 must 0 sv 1 rollback shop
 for loss in 'sticky=false' 'no longer copied'; do

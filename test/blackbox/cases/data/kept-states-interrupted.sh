@@ -28,7 +28,7 @@ kill_during() {
 		os.kill(int(sys.argv[2]), signal.SIGSTOP)
 	X
 	blackout "$home"
-	joined 1
+	if [ "$2" = ship ]; then joined 1; else joined 4; fi # The result of the restore is unknown.
 	back "$home"
 	await "the shop does not return" gives ' 200' ask "$via" /
 	intact "after a kill during '${*:2}'"
