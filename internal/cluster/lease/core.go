@@ -97,6 +97,8 @@ type Core struct {
 	nextTick time.Duration
 	// isIdle is true if the next tick has been postponed because the group is healthy.
 	isIdle bool
+	// fasterPeers holds, by nickname, the peers whose Raft clocks run faster because their leases are shorter.
+	fasterPeers map[string]pace
 
 	// wanted maps each process whose lease this node wants to its scheduled run time, or to 0 if the start is
 	// not scheduled.
@@ -139,6 +141,7 @@ func New(cfg Config, saved Saved, held map[string]Held, now Time) *Core {
 	c.lastDirect = map[string]time.Duration{}
 	c.askedForRelay = map[string]time.Duration{}
 	c.nextRelay = map[string]int{}
+	c.fasterPeers = map[string]pace{}
 	maps.Copy(c.held, held)
 	return c
 }

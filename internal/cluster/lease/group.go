@@ -35,6 +35,8 @@ type group struct {
 	seen map[string]sighting
 	// arrived holds the time at which each recent request first entered this node's log.
 	arrived map[requestID]time.Duration
+	// longest is the longest lease duration that a request in this node's log has asked for, committed or not.
+	longest time.Duration
 	// lastResponse holds, for each Raft ID, when that member last responded to this node as the leader.
 	lastResponse map[uint64]time.Duration
 	// isStable is true if no member needs to be added or changed.
@@ -207,8 +209,8 @@ func decodeRequest(e *pb.Entry) (q request) {
 	return q
 }
 
-// recordArrival records the arrival time and the tokens of a request that was appended to the local log. This
-// happens before the entry is acknowledged to the leader, so that a majority knows every granted token.
+// recordArrival records the arrival time, the tokens and the lease duration of a request that was appended to the local
+// log. This happens before the entry is acknowledged to the leader, so that a majority knows them for every grant.
 func (c *Core) recordArrival(q request) {
 	g := c.group
 	maps.DeleteFunc(g.arrived, func(_ requestID, at time.Duration) bool { return at+c.cfg.Lease < c.now.Mono })
@@ -216,7 +218,8 @@ func (c *Core) recordArrival(q request) {
 		g.arrived[q.id()] = c.now.Mono
 	}
 	for _, s := range q.Steps {
-		c.persistLimits(s.Token, c.saved.Longest)
+		g.longest = max(g.longest, q.Lease)
+		c.persistLimits(s.Token, max(c.saved.Longest, g.longest))
 	}
 }
 
@@ -258,7 +261,7 @@ func (c *Core) observeLedger() {
 		c.proposeNow = true
 	}
 	token := g.Floor
-	longest := max(c.cfg.Lease, g.Wait)
+	longest := max(c.cfg.Lease, g.Wait, g.longest)
 	for name, r := range g.Records {
 		token = max(token, r.Token)
 		longest = max(longest, r.Lease)

@@ -60,6 +60,9 @@ type Hello struct {
 	Version  uint64 `json:"version,omitempty"`
 	Reserved uint64 `json:"reserved,omitempty"`
 	Restored bool   `json:"restored,omitempty"`
+
+	// Lease is the sender's Config.Lease. Releases up to 0.3 do not send it.
+	Lease time.Duration `json:"lease,omitempty"`
 }
 
 type receivedHello struct {
@@ -89,6 +92,7 @@ func (c *Core) deliver(m Message) {
 	}
 	if m.Hello != nil {
 		c.respondToHello(m.From, m.Hello)
+		c.recordPace(m.From, m.Hello.Lease)
 		c.hellos[m.From] = receivedHello{Hello: *m.Hello, group: m.Group, at: c.now.Mono}
 		if c.group != nil && c.group.isLeader() {
 			c.leaveIdle()
@@ -213,7 +217,7 @@ func (c *Core) seekGroup() {
 	local := receivedHello{
 		at: c.now.Mono,
 		Hello: Hello{
-			Spare: c.spareID, Voters: c.cfg.Voters, Longest: max(c.saved.Longest, c.cfg.Lease),
+			Spare: c.spareID, Voters: c.cfg.Voters, Lease: c.cfg.Lease, Longest: max(c.saved.Longest, c.cfg.Lease),
 			Former: stored.Nicks, Version: stored.Version, Reserved: stored.Reserved, Restored: c.saved.Restored,
 		},
 	}

@@ -37,7 +37,7 @@ func runScenarios(t *testing.T, size, voters int, story func(w *world, n2 *host)
 // requireLeaseKept checks for the duration d that the owner's lease never gets so close to expiry that the
 // owner would have to stop its process.
 func (w *world) requireLeaseKept(h *host, d time.Duration) {
-	if w.run(d, func() bool { return h.leases["radar"].Until-w.time(h).Mono < w.lease*2/5+200*time.Millisecond }) {
+	if w.run(d, func() bool { return h.leases["radar"].Until-w.time(h).Mono < h.lease*2/5+200*time.Millisecond }) {
 		w.violate("%s has to stop radar", h.name)
 	}
 }

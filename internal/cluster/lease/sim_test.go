@@ -215,5 +215,11 @@ func TestPlanted(t *testing.T) {
 			Fix: "case c.saved.Restored && !isConfirmed:", Without: "case false && !isConfirmed:"},
 		{Fault: "no message takes a detour", File: dir + "relay.go", Violation: "one cut link",
 			Fix: "if !isSilent && !hasAsked {", Without: "if true {"},
+		{Fault: "a leader ignores a shorter lease", File: dir + "timing.go", Violation: "has no majority",
+			Test: "TestUnequalLeasesKeepTheMajority", Fix: " || c.group != nil && c.group.isLeader()", Without: ""},
+		{Fault: "an election ignores a shorter lease", File: dir + "timing.go", Violation: "has to stop",
+			Test: "TestShorterLeaseSurvivesAnElection", Fix: "peer.soughtAt > c.leaderSeenAt || ", Without: ""},
+		{Fault: "a new group forgets a longer lease", File: dir + "group.go", Violation: "runs twice",
+			Test: "TestNewGroupAwaitsLongerLease", Fix: "g.longest = max(g.longest, q.Lease)", Without: ""},
 	})
 }

@@ -29,11 +29,35 @@ const (
 // TickPeriod returns the interval between calls of Tick while a node has pending work.
 func TickPeriod(lease time.Duration) time.Duration { return min(lease/30, 500*time.Millisecond) }
 
+// A pace is the tick period of a peer, with the time at which that peer last looked for a leader.
+type pace struct{ period, soughtAt time.Duration }
+
+// ticks returns the duration of n ticks. A peer with a shorter lease needs earlier heartbeats and elections, so the
+// leader always ticks at that peer's pace, and any other node does while both of them miss the leader. The pace has no
+// effect on when a lease ends.
 func (c *Core) ticks(n float64) time.Duration {
-	return time.Duration(n * float64(TickPeriod(c.cfg.Lease)))
+	period := TickPeriod(c.cfg.Lease)
+	for _, peer := range c.fasterPeers {
+		if peer.soughtAt > c.leaderSeenAt || c.group != nil && c.group.isLeader() {
+			period = min(period, peer.period)
+		}
+	}
+	return time.Duration(n * float64(period))
 }
 
-func (c *Core) leaderTimeout() time.Duration { return c.ticks(silentTicks) }
+// recordPace notes the lease duration in a peer's hello, and shortens a pause of the Raft clock to match it.
+func (c *Core) recordPace(nick string, lease time.Duration) {
+	if lease < time.Second || TickPeriod(lease) >= TickPeriod(c.cfg.Lease) {
+		delete(c.fasterPeers, nick)
+		return
+	}
+	c.fasterPeers[nick] = pace{period: TickPeriod(lease), soughtAt: c.now.Mono}
+	if c.isIdle {
+		c.nextTick = min(c.nextTick, max(c.now.Mono, c.leaderSeenAt+c.ticks(idleTicks))+c.tickJitter())
+	}
+}
+
+func (c *Core) leaderTimeout() time.Duration { return silentTicks * TickPeriod(c.cfg.Lease) }
 
 // Tick advances the Raft clock if a tick is due, and looks for a group if this node has no leader.
 func (c *Core) Tick(now Time) {

@@ -62,6 +62,7 @@ func (q *queue) Pop() any {
 type host struct {
 	name   string
 	voters []string
+	lease  time.Duration
 	// rate is the speed of the host's clock relative to real time.
 	rate float64
 	// wall is the host's Unix time at the start of the simulation.
@@ -96,6 +97,7 @@ func newWorldFor(story *storytest.Choices, size, voters int, lease time.Duration
 	for i := range size {
 		w.hosts = append(w.hosts, &host{
 			name:   fmt.Sprint("n", i+1),
+			lease:  lease,
 			rate:   0.995 + w.rand.Float64()/100,
 			wall:   1_800_000_000,
 			deaf:   map[string]bool{},
@@ -173,7 +175,7 @@ func (w *world) boot(h *host) {
 		Self:   h.name,
 		Voters: h.voters,
 		All:    w.names(),
-		Lease:  w.lease,
+		Lease:  h.lease,
 		Random: w.rand.Uint64,
 	}, h.disk, kept, w.time(h))
 	h.core, h.thaws = core, 0
