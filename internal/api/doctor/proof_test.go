@@ -142,6 +142,20 @@ func TestDeployDuringOutageBlamesNoProvenSecret(t *testing.T) {
 	}
 }
 
+func TestRollbackThatHasHelpedBlamesNoSecret(t *testing.T) {
+	for hasHelped, want := range map[bool]string{true: "doctor", false: "secret set shop DB"} {
+		s := newStage(t)
+		s.set("shop", settings.Secret, "DB")
+		f := RequestFailures{Since: s.Now.Add(time.Minute), Requests: 66, Failed: 37, HasEndedWithVersion: hasHelped}
+		s.pass(2 * time.Minute)
+		s.Rollouts[0].Clock, s.Rollouts[0].IsRollback = s.Now.UnixMicro(), true
+		s.program.Replicas[0].Info.Start = float64(s.Now.Unix())
+		if p := FailingRequests(s.program, f, s.Facts); p.Command != "supervisorctl "+want {
+			t.Errorf("got %+v, want %q", p, want)
+		}
+	}
+}
+
 func TestProvenVersionLeadsToLogs(t *testing.T) {
 	s := newStage(t)
 	s.enter(1, "n2", process.Backoff)

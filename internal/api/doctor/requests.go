@@ -20,6 +20,8 @@ type RequestFailures struct {
 	Good uint64
 	// GoodStart is the start of the latest replica that has served well, with any version, or zero.
 	GoodStart time.Time
+	// HasEndedWithVersion is true if no request has failed since a version stopped serving.
+	HasEndedWithVersion bool
 }
 
 // FailingRequests returns the problem of a program that runs, but keeps failing requests.
@@ -41,6 +43,14 @@ func FailingRequests(program *cluster.ProgramView, f RequestFailures, facts Fact
 	if 2*f.Abandoned > f.Failed {
 		p.Problem = "its requests keep failing: visitors give up without a response"
 		p.Hint = "read the program's log, and check what it waits for, such as a database"
+	}
+	// The failures of a replaced version say nothing about the code and the secrets that run now. The problem stays
+	// open, because it would otherwise close and open again at each roll-out that does not help.
+	r := facts.findRollout(p.App)
+	if f.HasEndedWithVersion && r != nil && !r.IsWithdrawn() && r.Clock > f.Since.UnixMicro() {
+		p.Hint = "no request has failed since " + r.Subject.Title(r.To) + " took over; if none does, this ends by itself"
+		p.Command = "supervisorctl doctor"
+		return p
 	}
 	in := incident{
 		facts:    &facts,

@@ -39,6 +39,8 @@ type Failures struct {
 	Paths []route.FailedPath
 	// IsWidespread is true if a large share of many requests keeps failing. Other failures may be those of a scanner.
 	IsWidespread bool
+	// HasEndedWithVersion is true if no request has failed since a version stopped serving.
+	HasEndedWithVersion bool
 	// regressed counts the failed requests that have succeeded before, and lastRegressed is the time of the last one.
 	regressed     uint64
 	lastRegressed time.Time

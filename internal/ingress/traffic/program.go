@@ -98,6 +98,12 @@ func (p *program) add(now time.Time, c route.ProgramCounts) {
 	}
 }
 
+func (p *program) haveFailuresEndedWithVersion(now time.Time) bool {
+	return slices.ContainsFunc(p.versions, func(v *version) bool {
+		return !v.ended.IsZero() && p.failures.responses.sum(v.ended.Add(reportLag), now).Failed == 0
+	})
+}
+
 func (p *program) clearOpen() {
 	for _, v := range p.versions {
 		for name, c := range v.replicas {

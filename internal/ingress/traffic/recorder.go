@@ -112,6 +112,7 @@ func (r *Recorder) LastingFailures() map[process.Namespec]Failures {
 	failing := map[process.Namespec]Failures{}
 	for name, p := range r.programs {
 		f, isLasting := p.failures.describe(time.Now())
+		f.HasEndedWithVersion = p.haveFailuresEndedWithVersion(time.Now())
 		if !isLasting {
 			f, isLasting = p.describeStreak(time.Now())
 		}

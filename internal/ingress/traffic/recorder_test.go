@@ -203,3 +203,14 @@ func TestMemoryIsBounded(t *testing.T) {
 		check(t, "programs without a table", len(r.Totals()), 0)
 	})
 }
+
+func TestFailuresEndWithVersion(t *testing.T) {
+	withRecorder(t, func(t *testing.T, r *Recorder) {
+		repeat(r, 60, time.Second, newReport(1, 1, 1))
+		check(t, "before the rollback", r.LastingFailures()[web].HasEndedWithVersion, false)
+		r.SetTable(newTable(2))
+		check(t, "after the rollback", r.LastingFailures()[web].HasEndedWithVersion, true)
+		repeat(r, 5, time.Second, newReport(2, 1, 1))
+		check(t, "after further failures", r.LastingFailures()[web].HasEndedWithVersion, false)
+	})
+}

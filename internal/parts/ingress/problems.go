@@ -106,6 +106,7 @@ func requestProblems(c clusterState, failing map[process.Namespec]traffic.Failur
 		if f, ok := failing[program.Name]; ok {
 			facts := doctor.RequestFailures{Node: c.Self.Nick, Since: f.Since, Requests: f.Requests, Failed: f.Failed}
 			facts.Abandoned = f.Abandoned
+			facts.HasEndedWithVersion = f.HasEndedWithVersion
 			facts.Paths = describePaths(f.Paths, c.Settings.SecretValues(program.Name.Group))
 			facts.Good, facts.GoodStart = f.Good.Requests, f.GoodStart
 			changes := doctor.Facts{View: c.View, Rollouts: c.summary.all, Now: time.Now()}
