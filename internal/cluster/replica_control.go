@@ -317,7 +317,7 @@ func (ctl *control) judge(before, now ReplicaView) error {
 	case ctl.Verb == VerbRestart && isSameRun(before, now) && !isAccepted && (ctl.InTurn || now.Progress == ReplicaStuck),
 		now.Progress == ReplicaStuck && now.Gate().HasFailed && !isAccepted:
 		return fault(StillRunning, "%s: %s", now.Name, now.Reason)
-	case now.Progress != ReplicaReady && !now.hasSucceeded && !isAccepted:
+	case now.Progress != ReplicaReady && !now.HasSucceeded && !isAccepted:
 		return fault(AbnormalTermination, "%s: %s", now.Name, now.Reason)
 	case ctl.Verb == VerbStart && before.Progress == ReplicaReady:
 		return fault(AlreadyStarted, "%s", now.Name)

@@ -88,6 +88,8 @@ type ReplicaView struct {
 	AwaitsCatchUp bool
 	// IsRunningTask is true for a run of a manual task, which stays on its node until it ends.
 	IsRunningTask bool
+	// HasSucceeded is true if a manual task has run successfully since its last start request.
+	HasSucceeded bool
 	// IsSpare is true for the extra replica that serves during a roll-out, a restart or a drain, also in Surplus.
 	IsSpare bool
 	// IsSpared is true if the budget has kept the replica out of a rollback or a catch-up of its node.
@@ -103,11 +105,11 @@ type ReplicaView struct {
 	FailedTwin *ProcessInfo
 	// isHidden is true if the Master reaches the replica's node, and the local node does not.
 	isHidden bool
-	// hasSucceeded is true if a manual task has run successfully since its last start request. awaitsRunReport is
-	// true if the TaskRun record of that run has arrived, but the replica's node has not reported the run yet.
-	hasSucceeded, awaitsRunReport bool
 	// awaitsVerdict is true if the run of a manual task waits for a roll-out.
 	awaitsVerdict bool
+	// awaitsRunReport is true if the TaskRun record of a run has arrived, but the replica's node has not reported the
+	// run yet.
+	awaitsRunReport bool
 }
 
 // IsUnhealthy reports whether the replica runs as it should, but fails a health check. Info.Unhealthy has the reason.
@@ -273,8 +275,8 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 	}
 	v.IsSpare = l.isSpare(r)
 	v.IsRunningTask = l.isRunningTask(r.holder())
-	v.hasSucceeded = l.isManualTask && r.hasSucceeded()
 	v.awaitsVerdict = s.awaitsVerdict(l, r)
+	v.HasSucceeded = l.isManualTask && r.hasSucceeded()
 	if r.failedCheck != nil {
 		v.CheckFailure = r.failedCheck.Reason
 	}
@@ -283,7 +285,7 @@ func (s *replicaScheduler) buildReplicaView(l *layout, r *replica) ReplicaView {
 		v.Identifier = h.node.id.Identifier
 		v.Nick = h.node.id.Nick
 		v.Info = h.info
-		v.awaitsRunReport = v.Progress == ReplicaStopped && r.taskRun.Value == settings.Begun && !v.hasSucceeded
+		v.awaitsRunReport = v.Progress == ReplicaStopped && r.taskRun.Value == settings.Begun && !v.HasSucceeded
 		v.IsSpared = l.offers[h.node] != nil && slices.Contains(l.offers[h.node].Spared, r.name)
 		v.HasMissedRestart = r.missesAny(l.completedRestarts())
 		v.WillMove = h.isLeaving || !r.isStopped && h.info.isActive() && s.mustLeave(l, r)

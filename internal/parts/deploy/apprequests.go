@@ -296,6 +296,7 @@ func (p *Part) draftApp(
 		return t, nil
 	}
 	t.warnAboutOlderNodes(c)
+	t.warnAboutRepeatedTasks(c, p.deps.Scheduler.View().ProgramsOf(q.Subject.Name()))
 	t.IsAllAtOnce = last.Complete().Number == 0 && o.First == ""
 	if last.Complete().Number == 0 {
 		if err := checkNameIsFree(p.deps.Scheduler.View(), q.Subject.Name()); err != nil {

@@ -157,6 +157,19 @@ func (t *draftOrder) warnAboutOlderNodes(c clusterStatus) {
 	}
 }
 
+// warnAboutRepeatedTasks names the manual tasks that an older release will run again, because it keeps them started.
+func (t *draftOrder) warnAboutRepeatedTasks(c clusterStatus, programs []*cluster.ProgramView) {
+	for _, p := range programs {
+		for _, r := range p.Replicas {
+			node, isUp := c.nodes[r.Nick]
+			if isUp && node.Protocol < cluster.TaskRunsProtocol && (r.HasSucceeded || r.IsRunningTask) {
+				t.warnings.add(r.Nick, fmt.Sprintf("this older release of supvisors runs the task %s again, which can fail "+
+					"the roll-out: upgrade the node, or run supervisorctl stop %[1]s after each run", r.Name))
+			}
+		}
+	}
+}
+
 // namesOf returns the names of a node that a nodes option can match.
 func (d *driver) namesOf(node string) []string {
 	for _, i := range d.deps.Scheduler.View().Instances {
