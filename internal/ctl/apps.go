@@ -153,7 +153,24 @@ func rebalance(ctx context.Context, c *control, in *invocation) error {
 		c.printf("%s", console.Sanitize(move.Name+": moved from "+move.From+" to "+move.To))
 		c.printDataWarnings(move.Warnings)
 	}
+	c.warnOfNodesBehind(ctx, in.names)
 	return nil
+}
+
+// warnOfNodesBehind names the nodes that a rebalance could not use, because they lack the version of an app.
+func (c *control) warnOfNodesBehind(ctx context.Context, names []string) {
+	apps, _ := fetch[[]ops.App](ctx, c, "ops.apps", listOption("names", names)) // An error only loses the warnings.
+	for _, app := range apps {
+		for _, p := range app.Problems {
+			if isSticky := app.Data != ""; p.Check != "behind" || isSticky {
+				continue
+			}
+			if !p.IsClusterWide {
+				p.Problem = "on " + p.Node + ", " + p.Problem
+			}
+			c.notef("warning: %s; rebalance again when that node has the version", console.Sanitize(p.Problem))
+		}
+	}
 }
 
 // listOption returns the options of an ops method with one member, which is an array.

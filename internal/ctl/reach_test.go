@@ -40,3 +40,17 @@ func TestChangesNameTheMembersThatTheyMiss(t *testing.T) {
 		}
 	}
 }
+
+func TestRebalanceNamesNodeThatIsBehind(t *testing.T) {
+	type object = map[string]any
+	problems := []any{object{"check": "behind", "node": "n4", "problem": "version 6 is missing"}, object{"check": "log"}}
+	server := newFake(t, object{
+		"supervisor.getVersion": "3.0",
+		"ops.rebalance":         []any{},
+		"ops.apps":              []any{object{"problems": problems}, object{"problems": problems, "data": "data on n1"}},
+	})
+	const want = "warning: on n4, version 6 is missing; rebalance again when that node has the version\n"
+	if got := runWith(t, "", "-s", server.url, "rebalance"); got.errOut != want || got.exit != 0 {
+		t.Errorf("got %+v, want status 0 and %q on standard error", got, want)
+	}
+}
