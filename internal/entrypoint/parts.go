@@ -291,6 +291,7 @@ func (w wiring) openServices(store *storageParts, node *nodeParts) error {
 		Data:         data,
 
 		TryIngressPorts: ingressPart.TryPorts,
+		ExpectApp:       ingressPart.ExpectApp,
 		CheckWildcard:   ingressPart.Certificates().CheckWildcard,
 		Traffic:         ingressPart.Traffic(),
 	})

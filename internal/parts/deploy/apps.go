@@ -28,9 +28,10 @@ type apps struct {
 	scheduler    clusternode.Scheduler
 	data         DataKeeper
 	observations observations
-	// stopCommands, tryIngressPorts and checkWildcard are the functions of Deps with these names.
+	// stopCommands, tryIngressPorts, expectApp and checkWildcard are the functions of Deps with these names.
 	stopCommands    func(app string)
 	tryIngressPorts func(context.Context) error
+	expectApp       func(app, manifestSum string)
 	checkWildcard   func(app, wildcard string) error
 	// offeredManifests holds the manifests of uploads, as *files keys with their checksums.
 	offeredManifests sync.Map
@@ -138,6 +139,9 @@ func (a *apps) prepare(ctx context.Context, t rollout.Task) error {
 	app, targets, isHere, err := a.readSectionAndTargets(t)
 	if err != nil || !isHere {
 		return err
+	}
+	if t.Action == rollout.Adopt {
+		a.expectApp(name, t.Version.App.ManifestSum)
 	}
 	dir, err := a.createPath(&app, t)
 	if err != nil {

@@ -144,6 +144,7 @@ func (p *Part) connectKinds() map[string]subjectKind {
 		data:            p.deps.Data,
 		stopCommands:    p.deps.StopCommands,
 		tryIngressPorts: p.deps.TryIngressPorts,
+		expectApp:       p.deps.ExpectApp,
 		checkWildcard:   p.deps.CheckWildcard,
 	}
 	return map[string]subjectKind{rollout.Set: &p.sets, rollout.Release: &p.releases, rollout.App: &p.apps}

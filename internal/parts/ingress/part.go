@@ -51,6 +51,10 @@ func (p *Part) openRouter(ingress tableReceiver, isInherited bool) {
 // Connect provides the roll-outs, which open after this part.
 func (p *Part) Connect(rollouts Rollouts) { p.router.rollouts = rollouts }
 
+// ExpectApp makes this node pass an app's requests to other nodes before it has installed the app, which may take long
+// or fail. That lasts while the cluster uses the given manifest, because the next one may exclude this node.
+func (p *Part) ExpectApp(app, manifestSum string) { p.router.expectApp(app, manifestSum) }
+
 // Run implements base.Part.
 func (p *Part) Run(ctx context.Context) {
 	var work sync.WaitGroup

@@ -67,6 +67,7 @@ func newRouter(deps *Deps, ingress tableReceiver, isInherited bool) *router {
 		ingress:   ingress,
 		stale:     make(chan struct{}, 1),
 		inCharge:  make(chan struct{}),
+		builder:   tableBuilder{expected: map[string]string{}},
 		publisher: publisher{deps: deps, unsaved: make(chan storedKey, 1)},
 	}
 	if !isInherited {
@@ -129,6 +130,13 @@ func (r *router) isInCharge() bool {
 // refresh makes the router build the table again, because a source other than the view has changed. It never blocks.
 func (r *router) refresh() {
 	wakeup.Send(r.stale)
+}
+
+func (r *router) expectApp(app, manifestSum string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.builder.expected[app] = manifestSum
+	r.refresh()
 }
 
 // sync is like refresh, but waits until the local ingress has the new table.

@@ -28,8 +28,10 @@ type tableBuilder struct {
 	// established holds, by app and location, the entries whose requests wait for a replica: those from before the
 	// app's roll-out, and those that a replica has served since. It is nil before the first table.
 	established map[string]map[string]domain.Entry
-	moves       moves
-	health      health
+	// expected maps apps to the manifest sums that were passed to Part.ExpectApp.
+	expected map[string]string
+	moves    moves
+	health   health
 }
 
 // build returns the routes to the apps of the local node, without peers, a key and certificates.
@@ -52,7 +54,7 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 		}
 		programs := app.build(byApp[name], b.established == nil)
 		established[name] = app.established
-		if local.hasApp(name) {
+		if b.serves(c, local, name) {
 			table.Programs = append(table.Programs, programs...)
 		}
 	}
@@ -64,7 +66,7 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 		switch {
 		case len(routed[domain.WildcardOf(name)]) > 0 && c.isChangingClaim(claimants[name][0], name):
 			// The wildcard serves the name until its first replica does, and after its last replica has stopped.
-		case !local.hasApp(claimants[name][0]):
+		case !b.serves(c, local, claimants[name][0]):
 			table.UnservedNames = append(table.UnservedNames, name)
 		case len(routed[name]) == 0:
 			table.UnroutedNames = append(table.UnroutedNames, name)
@@ -84,6 +86,14 @@ func addPredecessors(table *route.Table, c clusterState, local localNode) {
 			}
 		}
 	}
+}
+
+// serves reports whether the local node accepts the requests of an app.
+func (b *tableBuilder) serves(c clusterState, local localNode, app string) bool {
+	sum, isExpected := b.expected[app]
+	return local.hasApp(app) || isExpected && slices.ContainsFunc(c.rollouts, func(r rollout.Rollout) bool {
+		return r.Subject == rollout.NewSubject(rollout.App, app) && r.Complete().App.ManifestSum == sum
+	})
 }
 
 // expiry returns the time at which the last table must be built again although its sources have not changed, or zero.

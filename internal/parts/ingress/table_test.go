@@ -230,3 +230,21 @@ func TestViewIsCompleteWithReportsOfPeers(t *testing.T) {
 		}
 	}
 }
+
+// joiningNode is a local node that has installed no app.
+type joiningNode struct{ shopNode }
+
+func (joiningNode) hasApp(string) bool                             { return false }
+func (joiningNode) installedWeb(string) (int, []config.WebProgram) { return 0, nil }
+
+func TestExpectedAppIsServedBeforeItIsInstalled(t *testing.T) {
+	b := tableBuilder{expected: map[string]string{"shop": "admitting"}}
+	for sum, want := range map[string]bool{"admitting": true, "later": false} {
+		c := shopCluster(rollout.Done, 1, 1)
+		c.rollouts[0].To.App.ManifestSum = sum
+		table := b.build(c, joiningNode{})
+		if (len(table.Programs) == 1) != want || (len(table.UnservedNames) == 0) != want {
+			t.Errorf("%s manifest: got %+v, want a route: %v", sum, table, want)
+		}
+	}
+}
