@@ -3,10 +3,8 @@ package deploy
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -43,12 +41,6 @@ func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result su
 	return append([]progress.Note{summary}, progress.Messages(lines...)...)
 }
 
-// multiProcessServer matches the commands of the stacks that are built to run several processes on the same data. For
-// these, init writes no max_per_node either.
-var multiProcessServer = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`\b(gunicorn|uvicorn|puma|rails|php)\b`)
-})
-
 // describeDataSharing returns a note if an app has programs whose spares will use its data, and isDataNews agrees.
 // A static program writes nothing, and several replicas share the data anyway.
 func (d *driver) describeDataSharing(ctx context.Context, r *rollout.Rollout, former config.App) []progress.Note {
@@ -59,8 +51,7 @@ func (d *driver) describeDataSharing(ctx context.Context, r *rollout.Rollout, fo
 	var sections []string
 	for _, t := range d.deps.Supervisor.Loaded().ReplicaTemplates() {
 		hasSpare := t.AllowsSpare() && t.MaxPerNode != 1
-		canShare := t.First.IsStatic() || multiProcessServer().MatchString(t.First.Command)
-		if t.Name().Group == r.Subject.Name() && hasSpare && t.Count == 1 && !canShare {
+		if t.Name().Group == r.Subject.Name() && hasSpare && t.Count == 1 && !t.First.IsStatic() {
 			sections = append(sections, "[program:"+t.Program+"]")
 		}
 	}

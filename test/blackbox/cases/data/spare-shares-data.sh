@@ -26,7 +26,6 @@ expect_notes 0 "the next version"
 name=blog domain=http://blog.example.test
 version v1 '' '[program:worker]' 'command=sleep 1000' '[program:assets]' static=bin/ "domain=$domain/assets" \
 	'[program:single]' command=./bin/web max_per_node=1 "domain=$domain/single" \
-	'[program:django]' 'command=env SERVER=gunicorn ./bin/web' "domain=$domain/django" \
 	'[program:pair]' command=./bin/web replicas=2 "domain=$domain/pair"
 expect_notes 1 "a first version"
 [[ $said != *warning* ]] || wrong "the first version warns: $(grep warning <<<"$said")"
