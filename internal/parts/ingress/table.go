@@ -28,7 +28,7 @@ type tableBuilder struct {
 	// established holds, by app and location, the entries whose requests wait for a replica: those from before the
 	// app's roll-out, and those that a replica has served since. It is nil before the first table.
 	established map[string]map[string]domain.Entry
-	// expected maps apps to the manifest sums that were passed to Part.ExpectApp.
+	// expected maps the apps that this node lacks to the manifest sums that were passed to Part.ExpectApp.
 	expected map[string]string
 	moves    moves
 	health   health
@@ -44,6 +44,7 @@ func (b *tableBuilder) build(c clusterState, local localNode) route.Table {
 	for _, p := range webPrograms {
 		byApp[p.Name.Group] = append(byApp[p.Name.Group], p)
 	}
+	maps.DeleteFunc(b.expected, func(app, _ string) bool { return local.hasApp(app) })
 	claimants := rollout.DomainClaimants(c.rollouts)
 	established := map[string]map[string]domain.Entry{}
 	for _, name := range slices.Sorted(maps.Keys(byApp)) {
