@@ -101,7 +101,7 @@ func dataRoutes() []rest.RawRoute {
 		Values: []string{ops.FromNewestCopy, ops.FromOlderCopy, ops.FromNothing},
 	}
 	from := rpc.Param{Name: "from", Kind: rpc.String, Doc: "the name of a kept state from ops.data"}
-	force := rpc.Param{Name: "force", Kind: rpc.Boolean, Doc: "accept the archive of another app"}
+	force := rpc.Param{Name: "force", Kind: rpc.Boolean, Doc: "accept the archive of another app, or one with an unknown state directory"}
 	events := []string{"application/x-ndjson"}
 	return []rest.RawRoute{
 		{
