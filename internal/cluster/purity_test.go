@@ -21,6 +21,7 @@ var allowedImports = []string{"cmp", "errors", "fmt", "hash/fnv", "iter", "maps"
 	"github.com/supvisors/supvisors/internal/cluster/settings",
 	"github.com/supvisors/supvisors/internal/cluster/identity",
 	"github.com/supvisors/supvisors/internal/cluster/sticky",
+	"github.com/supvisors/supvisors/internal/ingress/domain",
 	// A hybrid clock is a counter that the cores of one node share. It gets the time from its caller.
 	"github.com/supvisors/supvisors/internal/cluster/hlc",
 	"github.com/supvisors/supvisors/internal/process", "github.com/supvisors/supvisors/rules"}

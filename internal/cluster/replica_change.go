@@ -37,6 +37,8 @@ type ReplicaChange struct {
 	FreesPorts bool `json:"frees_ports,omitempty"`
 	// Predecessor is set if another program has served the program's domain in the previous version.
 	Predecessor process.Namespec `json:"predecessor,omitzero"`
+	// Takeovers lists the URLs that the program gets from other programs or entries.
+	Takeovers []Takeover `json:"takeovers,omitempty"`
 	// Rivals is empty unless the program is added or removed.
 	Rivals []Rival `json:"rivals,omitempty"`
 	// Spare is nil if the program changes without a spare. NoSpare is then a clause that says why, if it needs one.

@@ -57,7 +57,7 @@ func (p ReplicaProposal) Programs() []process.Namespec {
 }
 
 // PlanReplicas fixes the count of each program of a proposal, and the node of each new replica. The error has one
-// line for each program that lacks nodes or ports.
+// line for each program that lacks nodes or ports, or would not serve a URL that it takes over.
 func (v *View) PlanReplicas(proposal ReplicaProposal) ([]ReplicaChange, error) {
 	p := &changePlanner{view: v, proposal: proposal, processes: v.countProcesses()}
 	drafts := mapSlice(proposal.Programs(), p.draftChange)
@@ -65,7 +65,7 @@ func (v *View) PlanReplicas(proposal ReplicaProposal) ([]ReplicaChange, error) {
 	var errs []error
 	for _, d := range drafts {
 		if d.After != nil && !d.After.IsJob {
-			errs = append(errs, p.placeReplicas(d))
+			errs = append(errs, cmp.Or(p.placeReplicas(d), p.checkTakeovers(d)))
 		}
 	}
 	if !proposal.KeepsOptions {
@@ -108,7 +108,8 @@ type changeDraft struct {
 	current ProgramView
 	// web holds the domains of the new version.
 	web process.Web
-	// formerNodes lists the nicks of the nodes on which the program may have run under another name.
+	// formerNodes lists the nicks of the nodes on which the program may have run under another name, or that have
+	// served its URLs.
 	formerNodes []string
 	// data says where the app may run with the new version.
 	data sticky.Placement
@@ -139,6 +140,7 @@ func (p *changePlanner) draftChange(name process.Namespec) *changeDraft {
 	switch {
 	case d.Before != nil && len(d.offered) > 0 && (p.proposal.KeepsOptions || definition == nil):
 		d.After = d.Before
+		d.web = d.oldWeb()
 		d.Configured = d.current.Definition.Count
 		d.IsScaled = d.current.IsScaled
 	case definition != nil:

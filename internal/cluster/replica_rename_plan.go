@@ -10,13 +10,9 @@ import (
 // A renamed program appears as one that is removed and one that is added. This file relates the two, so that the guards
 // of a roll-out outlast the name.
 
-// relatePrograms sets the predecessors, the rivals and the former nodes of all drafts.
+// relatePrograms sets the takeovers, the predecessors, the rivals and the former nodes of all drafts.
 func relatePrograms(drafts []*changeDraft) {
-	for _, d := range drafts {
-		if server := d.findFormerServer(drafts); server != nil && server != d {
-			d.Predecessor = server.Program
-		}
-	}
+	planTakeovers(drafts)
 	for _, added := range drafts {
 		for _, removed := range drafts {
 			if added.mayReplace(removed, drafts) {
@@ -25,21 +21,6 @@ func relatePrograms(drafts []*changeDraft) {
 			}
 		}
 	}
-}
-
-// findFormerServer returns the program that has served the front page of d, or else another of its entries, or nil.
-func (d *changeDraft) findFormerServer(drafts []*changeDraft) *changeDraft {
-	if len(d.web.Domains) == 0 {
-		return nil
-	}
-	for _, entry := range slices.Insert(slices.Clone(d.web.Domains), 0, d.web.MainEntry()) {
-		for _, other := range drafts {
-			if old := other.current.Definition.ReplicatedProgram; old != nil && old.Serves(entry.Location()) {
-				return other
-			}
-		}
-	}
-	return nil
 }
 
 // mayReplace reports whether d may be old under a new name. Unless a domain settles that, any added program may replace
@@ -75,8 +56,3 @@ func (d *changeDraft) keepApartFrom(old *changeDraft) {
 
 // HasPredecessor reports whether the program takes over a domain from another program.
 func (c *ReplicaChange) HasPredecessor() bool { return c.Predecessor != process.Namespec{} }
-
-// HasOldPage reports whether the previous version has a page with which that of the program can be compared.
-func (c *ReplicaChange) HasOldPage() bool {
-	return c.HasPredecessor() || c.Before != nil && c.Before.HasDomain
-}

@@ -28,11 +28,6 @@ func (w Web) MainEntry() domain.Entry {
 	return w.Domains[0]
 }
 
-// Serves reports whether the domain option has an entry with the given name and path.
-func (w Web) Serves(location string) bool {
-	return slices.ContainsFunc(w.Domains, func(e domain.Entry) bool { return e.Location() == location && e.RedirectTo == "" })
-}
-
 // HasDomain reports whether the process is a replica that gets requests from the ingress, at Replica.Port.
 func (s *Spec) HasDomain() bool { return len(s.Domains) > 0 }
 

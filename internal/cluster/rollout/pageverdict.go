@@ -1,10 +1,13 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
 )
 
@@ -18,6 +21,8 @@ const (
 	ShortPageWait = 5 * time.Second
 	// DefaultPageWait is how long a new replica may respond badly if the app's file sets no ready_timeout.
 	DefaultPageWait = 30 * time.Second
+	// maxMovedPages limits the requests for a program that takes over many entries.
+	maxMovedPages = 10
 )
 
 // PageResponse is the result of one request for a page.
@@ -30,13 +35,17 @@ type PageResponse struct {
 	// Fault says why the page did not load despite its status. It is set only for a new replica, and only if the old
 	// version's page is complete.
 	Fault string `json:"-"`
+	// MayLackPage is that of the URL's cluster.Takeover. It is set only for a new replica, and makes status 400 good.
+	MayLackPage bool `json:"-"`
 }
 
 // IsGood reports whether the response shows a working server. A redirect, a demand for a login and a missing page count
 // as good. Status 400 counts as bad, because frameworks send it for a Host header that they do not accept.
 func (r PageResponse) IsGood() bool { return r.hasGoodStatus() && r.Fault == "" }
 
-func (r PageResponse) hasGoodStatus() bool { return r.Status != 0 && r.Status != 400 && r.Status < 500 }
+func (r PageResponse) hasGoodStatus() bool {
+	return r.Status != 0 && (r.Status != 400 || r.MayLackPage) && r.Status < 500
+}
 
 // String describes the response for users.
 func (r PageResponse) String() string {
@@ -111,10 +120,10 @@ func (c PageComparison) Notes() []progress.Note {
 	switch {
 	case c.New.IsBad():
 		return progress.Messages("warning: " + text + "; " + c.hint())
+	case c.IsFirst, c.New.Last.MayLackPage:
+		return progress.Messages(text)
 	case c.New.Last.Status == 404 && c.Old.Last.IsGood() && c.Old.Last.Status != 404 && !c.IsRollback:
 		return progress.Messages("warning: " + text + "; if the page should exist, use rollback " + c.Program.Group)
-	case c.IsFirst:
-		return progress.Messages(text)
 	}
 	return nil
 }
@@ -155,10 +164,37 @@ func (e *PageError) Error() string {
 // SkipsGate reports whether the user has asked for the replicas of the version to be admitted whatever their pages are.
 func (o *Request) SkipsGate() bool { return o.IsForced || o.Soak == 0 && !o.ReusesVersion }
 
+// MovedPages returns the takeovers of a program whose pages are compared.
+func (o *Request) MovedPages(program process.Namespec) (pages []cluster.Takeover) {
+	for _, t := range o.changeOfProgram(program).Takeovers {
+		if !domain.IsWildcard(t.Entry.Name) && t.Entry.RedirectTo == "" && len(pages) < maxMovedPages {
+			pages = append(pages, t)
+		}
+	}
+	return pages
+}
+
+// OldPageOf returns the page with which a URL of a program is compared. Unless the URL has moved, that is the front page
+// of the program or of its predecessor, and Entry is zero.
+func (o *Request) OldPageOf(program process.Namespec, url domain.Entry) cluster.Takeover {
+	for _, page := range o.MovedPages(program) {
+		if page.Entry == url {
+			return page
+		}
+	}
+	return cluster.Takeover{From: cmp.Or(o.changeOfProgram(program).Predecessor, program)}
+}
+
+// HasOldPage reports whether the previous version has a page with which one of the program can be compared.
+func (o *Request) HasOldPage(program process.Namespec) bool {
+	c := o.changeOfProgram(program)
+	return len(c.Takeovers) > 0 || c.Before != nil && c.Before.HasDomain
+}
+
 // JudgedByPages returns the programs whose page can fail the version.
 func (o *Request) JudgedByPages() (programs []process.Namespec) {
 	for _, c := range o.Replicas {
-		if !o.SkipsGate() && c.HasOldPage() && c.After != nil && c.After.HasDomain {
+		if !o.SkipsGate() && o.HasOldPage(c.Program) && c.After != nil && c.After.HasDomain {
 			programs = append(programs, c.Program)
 		}
 	}

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -66,25 +67,22 @@ func (o *Request) ChangeOf(spec *process.Spec) *cluster.ReplicaChange {
 	return &o.Replicas[at]
 }
 
-// PredecessorOf returns the program that has served the domain of a program in the previous version. That is normally
-// the program itself.
-func (o *Request) PredecessorOf(program process.Namespec) process.Namespec {
+// changeOfProgram returns the zero value if the roll-out does not affect the program.
+func (o *Request) changeOfProgram(program process.Namespec) cluster.ReplicaChange {
 	for _, c := range o.Replicas {
-		if c.Program == program && c.HasPredecessor() {
-			return c.Predecessor
+		if c.Program == program {
+			return c
 		}
 	}
-	return program
+	return cluster.ReplicaChange{}
 }
 
 // BaselineOf returns the program with whose earlier requests those of a program are compared. A predecessor that keeps
 // a domain does not count, because its requests include those for other entries.
 func (o *Request) BaselineOf(program process.Namespec) process.Namespec {
-	predecessor := o.PredecessorOf(program)
-	for _, c := range o.Replicas {
-		if c.Program == predecessor && c.After != nil && c.After.HasDomain {
-			return program
-		}
+	predecessor := cmp.Or(o.changeOfProgram(program).Predecessor, program)
+	if after := o.changeOfProgram(predecessor).After; after != nil && after.HasDomain {
+		return program
 	}
 	return predecessor
 }

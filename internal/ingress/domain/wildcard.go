@@ -1,6 +1,9 @@
 package domain
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 const wildcardPrefix = "*."
 
@@ -30,6 +33,20 @@ func Match[V any](byName map[string]V, host string) string {
 		return wildcard
 	}
 	return host
+}
+
+// Route returns the entry that gets the requests for the name and the path of url.
+func Route(entries []Entry, url Entry) (best Entry, exists bool) {
+	name := url.Name
+	if !slices.ContainsFunc(entries, func(e Entry) bool { return e.Name == name }) {
+		name = WildcardOf(name)
+	}
+	for _, e := range entries {
+		if e.Name == name && strings.HasPrefix(url.Path+"/", e.Path+"/") && len(e.Path) >= len(best.Path) {
+			best, exists = e, true
+		}
+	}
+	return best, exists
 }
 
 // FirstExact returns the first entry that is neither a wildcard nor a redirect.

@@ -76,7 +76,7 @@ func NewPart(deps Deps) *Part {
 	p.fetcher = fetcher{peers: peers, snapshot: p.snapshot, openLocal: p.openAnyContent}
 	p.commands = commandRunner{local: local, peers: peers, scheduler: deps.Scheduler, children: deps.Children}
 	p.finalPages = finalPages{deps: &deps, byReplica: map[process.Namespec]finalPage{}}
-	p.oldPages = oldPages{deps: &deps, peers: peers, byProgram: map[string]oldPage{}}
+	p.oldPages = oldPages{deps: &deps, peers: peers, byPage: map[string]oldPage{}}
 	p.kinds = p.connectKinds()
 	return p
 }

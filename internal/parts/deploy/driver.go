@@ -244,6 +244,7 @@ func (d *driver) servePeers() {
 	deps.Handle(startPath, base.Peer, jsonHandler(d.handleStart))
 	deps.Handle(processesPath, base.Peer, jsonHandler(d.localProcesses))
 	deps.Handle(pagePath, base.Peer, jsonHandler(d.oldPages.askLocal))
+	deps.Handle(oldPagePath, base.Peer, jsonHandler(d.oldPages.lookUp))
 	deps.Handle(finalPagePath, base.Peer, jsonHandler(d.finalPages.recall))
 	content := d.contentServer()
 	deps.Handle(contentPath, base.Peer, http.HandlerFunc(content.sendWhole))

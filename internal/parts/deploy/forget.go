@@ -45,7 +45,7 @@ func (d *driver) forgetFinished(now *snapshot) {
 func (o *oldPages) retain(rollouts map[rollout.ID]bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	maps.DeleteFunc(o.byProgram, func(_ string, page oldPage) bool { return !rollouts[page.Rollout] })
+	maps.DeleteFunc(o.byPage, func(_ string, page oldPage) bool { return !rollouts[page.Rollout] })
 }
 
 // forgetNodes removes the reports of former cluster members from the roll-out core.

@@ -12,7 +12,7 @@ func TestUndeployedAppsAreForgotten(t *testing.T) {
 	d := &driver{
 		runningBefore: map[rollout.Subject]map[process.Namespec]bool{},
 		origins:       map[rollout.Subject]trialOrigin{},
-		oldPages:      oldPages{byProgram: map[string]oldPage{}},
+		oldPages:      oldPages{byPage: map[string]oldPage{}},
 	}
 	now := &snapshot{revisions: map[rollout.Subject]*rollout.Rollout{}, replaced: map[rollout.Subject]rollout.Rollout{}}
 	add := func(name string, phase rollout.Phase) rollout.Subject {
@@ -23,7 +23,7 @@ func TestUndeployedAppsAreForgotten(t *testing.T) {
 		now.replaced[r.Subject] = *r
 		d.runningBefore[r.Subject] = map[process.Namespec]bool{}
 		d.origins[r.Subject] = trialOrigin{}
-		d.oldPages.remember(r, process.Namespec{Group: name, Process: "web"}, rollout.PageSeries{})
+		d.oldPages.remember(r, pageID{program: process.Namespec{Group: name, Process: "web"}}, rollout.PageSeries{})
 		d.commands.output.add(r.Subject, r.To, []string{"built"})
 		d.forgetFinished(now)
 		return r.Subject
@@ -34,8 +34,8 @@ func TestUndeployedAppsAreForgotten(t *testing.T) {
 			t.Fatalf("the output of %s is gone before its client could read it", latest)
 		}
 	}
-	if d.runningBefore[running] == nil || len(d.runningBefore) != 1 || len(d.origins) != 1 || len(d.oldPages.byProgram) != 1 {
-		t.Errorf("want only the running trial, got %v, %v and %v", d.runningBefore, d.origins, d.oldPages.byProgram)
+	if d.runningBefore[running] == nil || len(d.runningBefore) != 1 || len(d.origins) != 1 || len(d.oldPages.byPage) != 1 {
+		t.Errorf("want only the running trial, got %v, %v and %v", d.runningBefore, d.origins, d.oldPages.byPage)
 	}
 	if want := maxFollowedAbsent + 1; len(now.replaced) != want || len(d.commands.output.streams) != want {
 		t.Errorf("%d roll-outs and %d outputs are kept, want %d", len(now.replaced), len(d.commands.output.streams), want)

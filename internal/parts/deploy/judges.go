@@ -44,7 +44,7 @@ func (d *driver) judgeStart(
 		report(result)
 		return
 	}
-	gate := &pageGate{pageCheck: j.pages.newCheck(ctx, spec)}
+	gate := &pageGate{pageCheck: j.pages.newCheck(ctx, spec, spec.MainEntry())}
 	gate.askSiblings = func(ctx context.Context) *rollout.PageResponse {
 		return d.oldPages.askSiblings(ctx, spec, d.listSiblings(spec))
 	}
@@ -54,6 +54,9 @@ func (d *driver) judgeStart(
 		err := j.links.inspect(ctx)
 		if isOnTrial && current.HasFailed {
 			err = cmp.Or(err, gate.Judge())
+		}
+		if err == nil && !current.IsWithheld {
+			err = j.pages.judgeMovedPages(ctx, spec, gate.successorWait)
 		}
 		if err != nil {
 			report(process.PageChecked{Err: err.Error()})

@@ -1,10 +1,12 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -58,7 +60,7 @@ func visitPage(
 type pageQuery struct {
 	Replica process.Namespec `json:"replica"`
 	Version int              `json:"version"`
-	// Entry is the front page of the new version. If the replica does not serve that entry, the node requests the
+	// Entry is a page of the new version. If the replica does not serve that URL, the node requests the
 	// replica's own front page.
 	Entry domain.Entry `json:"entry,omitzero"`
 	// IsVisit makes the node load the whole page and set rollout.PageResponse.IsComplete. Older nodes ignore this field.
@@ -76,41 +78,70 @@ type oldPages struct {
 	deps  *Deps
 	peers peerClient
 
-	mu        sync.Mutex
-	byProgram map[string]oldPage
+	mu     sync.Mutex
+	byPage map[string]oldPage
 }
 
-// recall returns the remembered responses of a program.
-func (o *oldPages) recall(r *rollout.Rollout, program process.Namespec) rollout.PageSeries {
+// A pageID names a page of a program. Its entry is zero for a front page that has not moved.
+type pageID struct {
+	program process.Namespec
+	entry   domain.Entry
+}
+
+func (id pageID) key() string {
+	return strings.TrimSpace(id.program.String() + " " + id.entry.Location())
+}
+
+// lookUp serves oldPagePath. It returns the zero value if no responses are remembered under the key.
+func (o *oldPages) lookUp(_ context.Context, key string) oldPage {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if page := o.byProgram[program.String()]; page.Rollout == r.ID {
+	return o.byPage[key]
+}
+
+// recall returns the responses that this node remembers.
+func (o *oldPages) recall(ctx context.Context, r *rollout.Rollout, id pageID) rollout.PageSeries {
+	if page := o.lookUp(ctx, id.key()); page.Rollout == r.ID {
 		return page.Series
 	}
 	return rollout.PageSeries{}
 }
 
-func (o *oldPages) remember(r *rollout.Rollout, program process.Namespec, series rollout.PageSeries) {
+// recallFromEarlierNodes returns the responses that the latest of the earlier turns has seen.
+func (o *oldPages) recallFromEarlierNodes(ctx context.Context, r *rollout.Rollout, id pageID) rollout.PageSeries {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	turn := max(slices.Index(r.Nodes, o.deps.NodeName), 0)
+	for _, nick := range slices.Backward(r.Nodes[:turn]) {
+		page, err := callNode(ctx, o.peers, nick, oldPagePath, o.lookUp, id.key())
+		if err == nil && page.Rollout == r.ID {
+			o.remember(r, id, page.Series)
+			return page.Series
+		}
+	}
+	return rollout.PageSeries{}
+}
+
+func (o *oldPages) remember(r *rollout.Rollout, id pageID, series rollout.PageSeries) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.byProgram[program.String()] = oldPage{Rollout: r.ID, Series: series}
+	o.byPage[id.key()] = oldPage{Rollout: r.ID, Series: series}
 }
 
 // save returns the remembered responses for an upgrade in place.
 func (o *oldPages) save() map[string]oldPage {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return maps.Clone(o.byProgram)
+	return maps.Clone(o.byPage)
 }
 
 // ask extends a series by at least one response, and until the old version has shown whether it works. If no old
 // replica can be asked, it returns the remembered responses.
-func (o *oldPages) ask(
-	ctx context.Context, r *rollout.Rollout, program process.Namespec, series rollout.PageSeries,
-) rollout.PageSeries {
-	var q pageQuery
-	q.Entry, _ = findWebProgram(o.deps.Supervisor.Loaded(), program, r.To.Number).FrontPage()
-	for _, replica := range findOldReplicas(o.deps.Scheduler.View(), r.PredecessorOf(program), r.To.Number) {
+func (o *oldPages) ask(ctx context.Context, r *rollout.Rollout, id pageID, series rollout.PageSeries) rollout.PageSeries {
+	front, _ := findWebProgram(o.deps.Supervisor.Loaded(), id.program, r.To.Number).FrontPage()
+	q := pageQuery{Entry: cmp.Or(id.entry, front)}
+	server := r.OldPageOf(id.program, id.entry).From
+	for _, replica := range findOldReplicas(o.deps.Scheduler.View(), server, r.To.Number) {
 		q.Replica, q.Version = replica.Name, replica.Info.Replica.Version
 		for {
 			// After a good but incomplete response, only the status is requested. The last response is therefore complete
@@ -122,12 +153,16 @@ func (o *oldPages) ask(
 			}
 			series = series.With(*response)
 			if series.IsBad() || series.Works() {
-				o.remember(r, program, series)
+				o.remember(r, id, series)
 				return series
 			}
 		}
 	}
-	return o.recall(r, program)
+	series = o.recall(ctx, r, id)
+	if series.Streak == 0 && server != id.program { // Within a program, the gate compares with the siblings instead.
+		return o.recallFromEarlierNodes(ctx, r, id)
+	}
+	return series
 }
 
 // askNode returns nil if the node is unreachable or too old, or no longer runs the replica.
@@ -147,10 +182,9 @@ func (o *oldPages) askLocal(ctx context.Context, q pageQuery) *rollout.PageRespo
 	if err != nil || !p.Spec.HasDomain() || p.Spec.App.Version != q.Version || p.Info.State != process.Running {
 		return nil
 	}
-	wildcard := q.Entry
-	wildcard.Name = domain.WildcardOf(q.Entry.Name)
-	switch {
-	case slices.Contains(p.Spec.Domains, q.Entry), slices.Contains(p.Spec.Domains, wildcard):
+	switch entry, isServed := domain.Route(p.Spec.ServedDomains(), q.Entry); {
+	case isServed:
+		q.Entry.IsPlain = entry.IsPlain
 	case hasFrontPage(p.Spec):
 		q.Entry = p.Spec.MainEntry()
 	default:

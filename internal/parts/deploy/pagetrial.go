@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
+	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -33,23 +35,28 @@ func programOf(spec *process.Spec) process.Namespec {
 	return process.Namespec{Group: spec.Group, Process: spec.Program}
 }
 
-// newCheck returns the check of a replica. It has the old version's responses only if the program is judged.
-func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec) *pageCheck {
-	program, entry := programOf(spec), spec.MainEntry()
+// newCheck returns the check of a replica's page. It has the old version's responses only if the program is judged.
+func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec, entry domain.Entry) *pageCheck {
+	program := programOf(spec)
+	old := t.rollout.OldPageOf(program, entry)
+	id := pageID{program: program, entry: old.Entry}
 	c := &pageCheck{
 		PageComparison: rollout.PageComparison{Program: program, URL: entry.URL(), IsRollback: t.rollout.ReusesVersion},
 		askOld: func(ctx context.Context) rollout.PageSeries {
-			return t.old.ask(ctx, t.rollout, program, rollout.PageSeries{})
+			return t.old.ask(ctx, t.rollout, id, rollout.PageSeries{})
 		},
 	}
-	c.askNew = func(ctx context.Context) rollout.PageResponse {
+	c.askNew = func(ctx context.Context) (response rollout.PageResponse) {
 		if c.Old.Works() && c.Old.Last.IsComplete {
-			return visitPage(ctx, t.deps, spec, entry, pageTimeout)
+			response = visitPage(ctx, t.deps, spec, entry, pageTimeout)
+		} else {
+			response = fetchPage(ctx, spec, entry, pageTimeout)
 		}
-		return fetchPage(ctx, spec, entry, pageTimeout)
+		response.MayLackPage = old.MayLackPage
+		return response
 	}
 	if slices.Contains(t.judged, program) {
-		c.Old = t.old.recall(t.rollout, program)
+		c.Old = t.old.recall(ctx, t.rollout, id)
 		if c.Old.Streak == 0 {
 			c.Old = c.askOld(ctx)
 		}
@@ -57,11 +64,38 @@ func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec) *pageCheck 
 	return c
 }
 
+// judgeMovedPages judges the URLs that a starting replica takes over, apart from its front page. Each may be bad for the
+// given time.
+func (t pageTrial) judgeMovedPages(ctx context.Context, spec *process.Spec, wait time.Duration) error {
+	for _, page := range t.rollout.MovedPages(programOf(spec)) {
+		c := t.newCheck(ctx, spec, page.Entry)
+		if page.Entry == spec.MainEntry() || !c.Old.Works() {
+			continue
+		}
+		c.poll(ctx, wait, minPagePause)
+		if err := c.judge(ctx, c.askOld); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// listPages returns the pages of all judged programs.
+func (t pageTrial) listPages() (pages []pageID) {
+	for _, program := range t.judged {
+		pages = append(pages, pageID{program: program})
+		for _, moved := range t.rollout.MovedPages(program) {
+			pages = append(pages, pageID{program: program, entry: moved.Entry})
+		}
+	}
+	return pages
+}
+
 // askOldVersion asks the old version before a trial changes anything, and once more before each stop of its replicas.
 func (t pageTrial) askOldVersion(ctx context.Context, trial *supervisor.Trial) {
 	var all sync.WaitGroup
-	for _, program := range t.judged {
-		all.Go(func() { t.old.ask(ctx, t.rollout, program, rollout.PageSeries{}) })
+	for _, id := range t.listPages() {
+		all.Go(func() { t.old.ask(ctx, t.rollout, id, rollout.PageSeries{}) })
 	}
 	all.Wait()
 	trial.BeforeBatch(func(ctx context.Context, replicas []process.Namespec) {
@@ -69,9 +103,12 @@ func (t pageTrial) askOldVersion(ctx context.Context, trial *supervisor.Trial) {
 		if err != nil {
 			return
 		}
-		// A version that does not respond is not asked again, because each timeout would delay its repair.
-		if series := t.old.recall(t.rollout, programOf(p.Spec)); series.Last.Status != 0 {
-			t.old.ask(ctx, t.rollout, programOf(p.Spec), series)
+		for _, id := range t.listPages() {
+			// A version that does not respond is not asked again, because each timeout would delay its repair.
+			series := t.old.recall(ctx, t.rollout, id)
+			if series.Last.Status != 0 && t.rollout.OldPageOf(id.program, id.entry).From == programOf(p.Spec) {
+				t.old.ask(ctx, t.rollout, id, series)
+			}
 		}
 	})
 }
@@ -101,7 +138,7 @@ func (t pageTrial) conclude(ctx context.Context, checked []process.Namespec) err
 	var all sync.WaitGroup
 	for i, p := range replicas {
 		all.Go(func() {
-			checks[i] = t.newCheck(ctx, p.Spec)
+			checks[i] = t.newCheck(ctx, p.Spec, p.Spec.MainEntry())
 			verdicts[i] = checks[i].conclude(ctx)
 		})
 	}
@@ -123,7 +160,7 @@ func (t pageTrial) conclude(ctx context.Context, checked []process.Namespec) err
 
 func (t pageTrial) hasLocalOldReplica(spec *process.Spec) bool {
 	v := t.deps.Scheduler.View()
-	old := findOldReplicas(v, t.rollout.PredecessorOf(programOf(spec)), t.rollout.To.Number)
+	old := findOldReplicas(v, t.rollout.OldPageOf(programOf(spec), spec.MainEntry()).From, t.rollout.To.Number)
 	return len(old) > 0 && old[0].Nick == v.Self.Nick
 }
 
@@ -149,7 +186,7 @@ func (t pageTrial) describe(ctx context.Context, checked []process.Namespec) []p
 }
 
 func (t pageTrial) describeProgram(ctx context.Context, change cluster.ReplicaChange, spec *process.Spec) []progress.Note {
-	isFirst := !change.HasOldPage()
+	isFirst := !t.rollout.HasOldPage(change.Program)
 	switch {
 	case !hasFrontPage(spec):
 		return progress.Messages(fmt.Sprintf("%s: cannot compare pages, because domain has only wildcards; "+

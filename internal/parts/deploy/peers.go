@@ -33,6 +33,7 @@ const (
 	processesPath = "/cluster/rollout/processes"
 	pagePath      = "/cluster/rollout/page"
 	finalPagePath = "/cluster/rollout/final-page"
+	oldPagePath   = "/cluster/rollout/old-page"
 )
 
 const (

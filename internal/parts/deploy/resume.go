@@ -54,7 +54,7 @@ func (d *driver) restoreTrials() {
 	if d.handedOver == nil {
 		return
 	}
-	maps.Copy(d.oldPages.byProgram, d.handedOver.OldPages)
+	maps.Copy(d.oldPages.byPage, d.handedOver.OldPages)
 	for subject, origin := range d.handedOver.Trials {
 		d.origins[subject], d.runningBefore[subject] = origin, map[process.Namespec]bool{}
 		for _, ns := range origin.Ran {

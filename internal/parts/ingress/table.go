@@ -132,6 +132,7 @@ func (a *appRoutes) build(views []*cluster.ProgramView, isFirst bool) (programs 
 	if !isRollingOut {
 		return slices.DeleteFunc(programs, func(p route.Program) bool { return len(p.Entries) == 0 })
 	}
+	a.keepRoutes(programs)
 	isServed := map[string]bool{}
 	for _, p := range programs {
 		for _, r := range p.Replicas {
@@ -185,6 +186,37 @@ func (a *appRoutes) buildProgram(p *cluster.ProgramView) route.Program {
 		program.Replicas = append(program.Replicas, replica)
 	}
 	return program
+}
+
+// keepRoutes leaves each URL that the roll-out moves with its former program, until its successor has a new replica.
+func (a *appRoutes) keepRoutes(programs []route.Program) {
+	replicas := map[process.Namespec][]route.Replica{}
+	for _, p := range programs {
+		replicas[process.Namespec{Group: p.App, Process: p.Name}] = p.Replicas
+	}
+	for _, r := range a.rollouts {
+		isNew := func(replica route.Replica) bool { return replica.Version == r.To.Number }
+		for _, change := range r.Replicas {
+			if slices.ContainsFunc(replicas[change.Program], isNew) {
+				continue
+			}
+			for _, t := range change.Takeovers {
+				a.keepRoute(cmp.Or(a.established[t.Entry.Location()], t.Entry), replicas[t.From])
+			}
+		}
+	}
+}
+
+// keepRoute adds an entry to the replicas, unless one of them still serves it with its own version.
+func (a *appRoutes) keepRoute(entry domain.Entry, replicas []route.Replica) {
+	for _, r := range replicas {
+		if _, isServed := domain.Route(r.Entries, entry); isServed {
+			return
+		}
+	}
+	for i, r := range replicas {
+		replicas[i].Entries = a.owned(append(r.Entries, entry))
+	}
 }
 
 // waitingEntries returns the established entries that no replica serves at the moment, and that a replica of p will.

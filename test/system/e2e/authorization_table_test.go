@@ -159,6 +159,7 @@ var routeRules = map[string]routeRule{
 	"/cluster/rollout/news":       {request: "POST /cluster/rollout/news", isForPeers: true},
 	"/cluster/rollout/output":     {request: "POST /cluster/rollout/output", isForPeers: true},
 	"/cluster/rollout/final-page": {request: "POST /cluster/rollout/final-page", isForPeers: true},
+	"/cluster/rollout/old-page":   {request: "POST /cluster/rollout/old-page", isForPeers: true},
 	"/cluster/rollout/page":       {request: "POST /cluster/rollout/page", isForPeers: true},
 	"/cluster/rollout/processes":  {request: "POST /cluster/rollout/processes", isForPeers: true},
 	"/cluster/rollout/failed":     {request: "POST /cluster/rollout/failed", isForPeers: true},
