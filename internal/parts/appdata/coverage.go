@@ -76,13 +76,6 @@ func findOutwardLinks(app config.App) (links []string) {
 	return links
 }
 
-// listSharedFiles returns the items of an app's shared option that are files on this node, or folders with files.
-func listSharedFiles(app config.App) []string {
-	return slices.DeleteFunc(slices.Clone(app.Shared), func(item string) bool {
-		return !hasFiles(filepath.Join(app.Path, config.AppSharedFolder, item))
-	})
-}
-
 // checkSoleUser returns an error if a program outside an app uses one of its state directories. A move or a restore
 // would take that program's files away.
 func checkSoleUser(app config.App, groups []config.Group) error {

@@ -30,9 +30,7 @@ func (f *follower) step(ctx context.Context, _ bool) time.Duration {
 		f.Env.Log.Error("cannot bring the data of an app in line with its marks", "app", f.app, "error", err)
 	}
 	r, p := f.dir.Record(), f.placement()
-	asides := slices.DeleteFunc(slices.Clone(r.Asides), func(a datadir.Aside) bool {
-		return !a.HasOwnWrites || !a.Exists()
-	})
+	asides := slices.DeleteFunc(slices.Clone(r.Asides), func(a datadir.Aside) bool { return !a.HoldsOwnWrites() })
 	if found := f.found(); !found.copyingSince.IsZero() && found.shrinkage == "" {
 		_ = f.checkShrinkage() // A loss of data is reported as a problem, which the copier checks again.
 	}

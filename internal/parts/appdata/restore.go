@@ -138,7 +138,7 @@ type restore struct {
 	borrowedCopy int
 	// uncovered is the value for datadir.Record.Uncovered.
 	uncovered []string
-	// notes has messages about the data and the copies that were set aside, and about missing shared files.
+	// notes has messages about the data and the copies that were set aside, and about the paths that the source lacks.
 	notes []string
 }
 
@@ -157,7 +157,6 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	r.next = k.nextClaim(r.previous, k.NodeName)
 	r.next.BeganEmpty = c.Source == ops.FromNothing
 	isSpread, aside := len(listDataNodes(k.Scheduler.View(), k.app)) > 1, k.lastAside()
-	present := listSharedFiles(app)
 	err = k.stage(ctx, app, r.next,
 		func(dir string) ([]string, error) {
 			names, err := r.fetch(ctx, dir, accountsOf(app))
@@ -190,12 +189,6 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	if _, err := os.Stat(k.dir.CopyRemains(r.next)); err == nil {
 		r.notes = append(r.notes, fmt.Sprintf("for lack of space, the copy on %s has become the data; the files that "+
 			"differ in its other copies are set aside in %s", k.NodeName, k.dir.CopyRemains(r.next)))
-	}
-	restored := listSharedFiles(app)
-	missing := slices.DeleteFunc(present, func(item string) bool { return slices.Contains(restored, item) })
-	if len(missing) > 0 && !r.next.BeganEmpty {
-		r.notes = append(r.notes, fmt.Sprintf("the restored data lacks the shared files %s: "+
-			"if the app needs them, copy them from the data that was set aside", strings.Join(missing, ", ")))
 	}
 	result.Notes = append(k.describeAsideSince(aside), r.notes...)
 	if err != nil {

@@ -39,6 +39,20 @@ func (k *keeper) setFolders(app config.App) error {
 	return k.dir.SetFolders(foldersOf(app, k.State), k.isTaken)
 }
 
+// ListIdleStateDirectories returns the state directories in an app's data that no program on this node uses.
+func (p *Part) ListIdleStateDirectories(app string) (folders []string) {
+	k := p.findKeeper(app)
+	if k == nil {
+		return nil
+	}
+	for name := range k.dir.Record().Folders {
+		if folder, isState := strings.CutPrefix(name, statePrefix); isState && !k.isTaken(name) {
+			folders = append(folders, folder)
+		}
+	}
+	return folders
+}
+
 // isTaken reports whether any program on this node uses a part of the state directory with a name in a snapshot.
 func (k *keeper) isTaken(name string) bool {
 	for _, g := range k.Supervisor.Loaded().Groups {

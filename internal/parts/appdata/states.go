@@ -32,7 +32,7 @@ type keptState struct {
 	ops.DataState
 	// Copy is the number of a copy, and 0 for the other kinds.
 	Copy int `json:"copy,omitempty"`
-	// Lacks has the same meaning as in datadir.Snapshot.
+	// Lacks has the same meaning as in datadir.Snapshot or datadir.Aside.
 	Lacks []string `json:"lacks,omitempty"`
 }
 
@@ -66,11 +66,11 @@ func (k *keeper) listStates() (states []localState) {
 	r := k.dir.Record()
 	for _, a := range slices.Backward(r.Asides) {
 		reason := "replaced by a move or a restore"
-		if a.HasOwnWrites {
+		if a.HoldsOwnWrites() {
 			reason += ", with writes that the new data lacks"
 		}
 		if folders := a.Locate(r.Folders); len(folders) > 0 && a.Folder() != r.Clearing {
-			add(localState{folders: folders}, a.Folder(), ops.StateSetAside, reason, a.Time())
+			add(localState{keptState: keptState{Lacks: a.Lacks}, folders: folders}, a.Folder(), ops.StateSetAside, reason, a.Time())
 		}
 	}
 	return states

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -13,10 +14,13 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+	"github.com/supvisors/supvisors/internal/safepath"
 	"github.com/supvisors/supvisors/internal/snapshot"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // This file finds the paths that the source of a restore does not cover, and that therefore keep their live content.
+// It also names the folders that lose all their files.
 
 // listUnshared returns the parts of a path whose files are still in the folder of the version in use.
 func listUnshared(used config.App, item string) (parts []string) {
@@ -77,7 +81,61 @@ func (r *restore) findUncovered(app config.App, dir string) error {
 	if len(kept) > 0 {
 		r.notes = append(r.notes, "the restored data does not cover "+strings.Join(kept, ", ")+", whose files stay as they are")
 	}
+	if emptied := listEmptied(live.Folders, dir, r.uncovered); len(emptied) > 0 {
+		r.notes = append(r.notes, "the restored data has no files in "+strings.Join(emptied, ", ")+
+			": if the app needs the former ones, copy them from the data that was set aside")
+	}
 	return nil
+}
+
+// maxEmptied limits the folders that a restore names.
+const maxEmptied = 20
+
+// listEmptied names the topmost folders that have live files, but none in the snapshot in dir. An archive does not show
+// whether such a folder was empty at its time, or was not shared yet.
+func listEmptied(live datadir.Folders, dir string, uncovered []string) (names []string) {
+	skipped := append(live.Reserved(), uncovered...)
+	var visit func(name, location string)
+	visit = func(name, location string) {
+		if len(names) > maxEmptied || slices.Contains(skipped, name) || !hasFiles(location) {
+			return
+		}
+		keepsPart := slices.ContainsFunc(uncovered, func(kept string) bool { return overlap(kept, name) })
+		if name != datadir.Shared && !keepsPart && !hasFiles(snapshot.FolderPath(dir, name)) {
+			names = append(names, survey.Printable(name))
+			return
+		}
+		for _, child := range listSubfolders(location) {
+			visit(path.Join(name, child), path.Join(location, child))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(live)) {
+		visit(name, live[name])
+	}
+	if len(names) > maxEmptied {
+		names[maxEmptied] = "..."
+	}
+	return names
+}
+
+// listSubfolders returns the sorted names of the folders in a folder, as far as it can be read.
+func listSubfolders(location string) (names []string) {
+	folder, err := safepath.OpenDir(location)
+	if err != nil {
+		return nil
+	}
+	defer folder.Close()
+	for err == nil {
+		var entries []fs.DirEntry
+		entries, err = folder.ReadDir(256) // A folder may have millions of files.
+		for _, e := range entries {
+			if e.IsDir() {
+				names = append(names, e.Name())
+			}
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // hasFiles reports whether a path is a file, or a folder with files.

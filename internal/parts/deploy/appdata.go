@@ -28,6 +28,8 @@ type DataKeeper interface {
 	// marked data of the app, or has set data of the app aside. It also returns "" while the data is being moved or
 	// restored.
 	FindSuccessor(app string) string
+	// ListIdleStateDirectories returns the state directories in an app's data that no program on this node uses.
+	ListIdleStateDirectories(app string) []string
 	// CheckDeparture is the method of api.AppData.
 	CheckDeparture(ctx context.Context, app, node string, isForced bool) (warnings []string, err error)
 	SnapshotKeeper

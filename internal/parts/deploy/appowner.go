@@ -63,7 +63,7 @@ func (a *apps) claimPath(dir appdir.Dir, t rollout.Task) error {
 		a.repairOwners(dir.Name)
 		return a.admitNewUser(dir.App, dir.Prepare)
 	}
-	if err := dir.Unlock(); err != nil {
+	if err := errors.Join(dir.Unlock(), a.unlockStateFolders(dir)); err != nil {
 		return err
 	}
 	former, isFound := dir.FormerOwner()
@@ -164,6 +164,22 @@ func findStateUses(cfg *config.Config) (uses []stateUse) {
 func stateFolder(name string) appdir.Folder {
 	first, rest, _ := strings.Cut(name, "/")
 	return appdir.Folder{Base: filepath.Join(sandbox.StateParent(""), first), Name: rest}
+}
+
+// unlockStateFolders opens the state directories that an undeploy has closed. Snapshots need them before the coming version
+// starts, and also need those that it does not list.
+func (a *apps) unlockStateFolders(dir appdir.Dir) (err error) {
+	if !canChangeOwners() {
+		return nil
+	}
+	names := a.data.ListIdleStateDirectories(dir.Name)
+	for _, folder := range dir.App.StateDirectories {
+		names = append(names, folder.Name)
+	}
+	for _, name := range names {
+		err = errors.Join(err, dir.UnlockStateFolder(name, stateFolder(name)))
+	}
+	return err
 }
 
 // claimStateFolders gives each state_directory of a loaded app to its program's user, unless several users share it.

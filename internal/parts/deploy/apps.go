@@ -195,6 +195,9 @@ func (a *apps) activate(t rollout.Task, trial *supervisor.Trial) error {
 	name := t.Rollout.Subject.Name()
 	before := a.local.Supervisor.Loaded()
 	a.recordTargetSums(t)
+	if t.Rollout.IsRemoval() && t.Version.Number == 0 {
+		a.recordLastUse(name)
+	}
 	// Pause first, because the reread of the configuration already makes the daemon render the new templates.
 	readers := trial.PauseReaders()
 	defer readers.Resume()

@@ -39,7 +39,11 @@ func (a *apps) survey(ctx context.Context, name string, c survey.Command) (found
 
 // guardSwitch returns the refusals and the warnings about the files that a version would not get.
 func (a *apps) guardSwitch(ctx context.Context, dir appdir.Dir, to int, c survey.Command) (refusals, warnings []string, err error) {
-	found, err := a.newSwitch(dir, to).Survey(ctx, c)
+	s := a.newSwitch(dir, to)
+	if a.rollouts.snapshot().Inventories[a.subject(dir.Name)].Committed.Number == 0 {
+		s.RecallLastUse(a.data.ListIdleStateDirectories(dir.Name))
+	}
+	found, err := s.Survey(ctx, c)
 	if p := a.scheduler.View().DataPlacement(dir.Name); p.IsSticky() && p.Node != a.local.NodeName {
 		// The app does not use this node's data, which a move or a version has left.
 		found.Findings = slices.DeleteFunc(found.Findings, func(f survey.Finding) bool { return f.Place == survey.InData })
@@ -56,6 +60,18 @@ func (a *apps) guardSwitch(ctx context.Context, dir appdir.Dir, to int, c survey
 		return nil, append(warnings, err.Error()), nil
 	}
 	return refusals, warnings, err
+}
+
+// recordLastUse lets guardSwitch protect the data of an app after its undeploy, which a full disk must not prevent.
+func (a *apps) recordLastUse(name string) {
+	app, isHere := a.local.Supervisor.Loaded().App(name)
+	if !isHere {
+		return
+	}
+	err := a.inPathOf(&app, func(dir appdir.Dir) error { return a.newSwitch(dir, 0).RecordLastUse(a.local.ctx) })
+	if err != nil {
+		a.local.Log.Warn("cannot record where an undeployed app has its data", "app", name, "error", err)
+	}
 }
 
 // planWritten adds the refusals and the warnings for a deploy or a rollback.

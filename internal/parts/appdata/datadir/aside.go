@@ -25,6 +25,8 @@ type Aside struct {
 	Successor string `json:"successor,omitempty"`
 	// HasOwnWrites is true if the data has writes that its successor lacks.
 	HasOwnWrites bool `json:"own_writes,omitempty"`
+	// Lacks lists the shared paths whose files have stayed in the live data, because the successor did not cover them.
+	Lacks []string `json:"lacks,omitempty"`
 }
 
 // asideLayout is the time layout with which the name of an Aside's folders begins.
@@ -69,6 +71,9 @@ func (a Aside) Exists() bool {
 	})
 }
 
+// HoldsOwnWrites is like HasOwnWrites, but false if no file is left.
+func (a Aside) HoldsOwnWrites() bool { return a.HasOwnWrites && a.Locate(nil).HasFiles() }
+
 // SetAside empties the app's folders, and clears Mark.Live. The app must not run. If another node has the data now, a
 // copy of the settings files stays in the shared folder; see keepSettings. sharedItems is the app's shared option, or
 // nil if the node has not loaded the app.
@@ -111,6 +116,9 @@ func (d *Dir) beginClearing(hasOwnWrites bool) error {
 	r := d.Record()
 	name := fmt.Sprintf("%s-%d", time.Now().UTC().Format(asideLayout), r.Mark.Known.Generation)
 	aside := Aside{Successor: r.Mark.Known.ID, HasOwnWrites: hasOwnWrites}
+	if d.mustInstall() {
+		aside.Lacks = r.listKeptItems()
+	}
 	err := d.forEachPlace(r.Folders, func(p place) error {
 		if path := filepath.Join(p.work.Name(), name); !slices.Contains(aside.Paths, path) {
 			aside.Paths = append(aside.Paths, path)

@@ -290,5 +290,20 @@ func TestUncoveredPathsOutlastInterruptedRestore(t *testing.T) {
 		if got, state := readFiles(shared), readFiles(l.folders["state/web"]); !maps.Equal(got, want) || !maps.Equal(state, oldFiles) {
 			t.Errorf("after a crash at step %d, the data has %v and %v", steps, got, state)
 		}
+		if got := l.Record().Asides[0].Lacks; !slices.Equal(got, []string{"db/queue", "media/photos"}) {
+			t.Errorf("after a crash at step %d, the former data lacks %q", steps, got)
+		}
+	}
+}
+
+func TestAsideWithoutFilesHoldsNoWrites(t *testing.T) {
+	a := Aside{Paths: []string{t.TempDir()}, HasOwnWrites: true}
+	must(t, os.MkdirAll(a.Paths[0]+"/shared/uploads", 0o700))
+	if a.HoldsOwnWrites() {
+		t.Error("empty folders count as writes")
+	}
+	writeFiles(t, a.Paths[0]+"/state/web", oldFiles)
+	if !a.HoldsOwnWrites() {
+		t.Error("the files of a state directory do not count as writes")
 	}
 }

@@ -3,6 +3,7 @@ package datadir
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -21,6 +22,17 @@ func TrimJournalSuffix(name string) string {
 		name = strings.TrimSuffix(name, suffix)
 	}
 	return name
+}
+
+// listKeptItems returns the shared paths that will return from the data that is about to be set aside.
+func (r Record) listKeptItems() (items []string) {
+	for _, path := range r.Uncovered {
+		item, isShared := strings.CutPrefix(path, Shared+"/")
+		if _, err := os.Lstat(filepath.Join(r.Folders[Shared], item)); err == nil && isShared && !strings.HasSuffix(item, "/") {
+			items = append(items, item)
+		}
+	}
+	return items
 }
 
 // returnUncovered moves the uncovered paths of a data folder back into it. It can be repeated after a crash.

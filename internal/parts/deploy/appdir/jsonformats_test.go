@@ -12,6 +12,7 @@ func TestJSONFormats(t *testing.T) {
 	formattest.Check[baseline](t, "baseline")
 	formattest.Check[map[string]save](t, "saves")
 	formattest.Check[preparedRecord](t, "prepared")
+	formattest.Check[lastUse](t, "last-use")
 	formattest.Check[dataMove](t, "move")
 	formattest.Check[[]string](t, "shared-later")
 }

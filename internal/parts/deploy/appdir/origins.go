@@ -43,21 +43,26 @@ type preparedRecord map[survey.Place]*fileStates
 
 // readPrepared treats a damaged record like a missing one.
 func (d Dir) readPrepared() preparedRecord {
-	file, err := d.root.OpenFile(preparedFile, os.O_RDONLY|unix.O_NONBLOCK, 0)
-	if err != nil {
-		return preparedRecord{}
-	}
-	defer file.Close()
 	var record preparedRecord
-	// Unlike Read, ReadAt does not block if the app has replaced the file by a FIFO.
-	if json.NewDecoder(io.NewSectionReader(file, 0, maxPreparedBytes)).Decode(&record) != nil || record == nil {
+	if d.readOwnFile(preparedFile, &record) != nil || record == nil {
 		return preparedRecord{}
 	}
 	return record
 }
 
-func (d Dir) writePrepared(record preparedRecord) error {
-	const next = preparedFile + ".tmp"
+// readOwnFile decodes a record that lies in the app's path.
+func (d Dir) readOwnFile(name string, record any) error {
+	file, err := d.root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	// Unlike Read, ReadAt does not block if the app has replaced the file by a FIFO.
+	return json.NewDecoder(io.NewSectionReader(file, 0, maxPreparedBytes)).Decode(record)
+}
+
+func (d Dir) writeOwnFile(name string, record any) error {
+	next := name + ".tmp"
 	_ = d.root.Remove(next) // The file exists only after a failure.
 	file, err := d.root.OpenFile(next, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -66,7 +71,7 @@ func (d Dir) writePrepared(record preparedRecord) error {
 	if err := errors.Join(json.NewEncoder(file).Encode(record), file.Sync(), file.Close()); err != nil {
 		return err
 	}
-	return errors.Join(d.root.Rename(next, preparedFile), d.sync(unix.Fsync))
+	return errors.Join(d.root.Rename(next, name), d.sync(unix.Fsync))
 }
 
 // origins knows which files outside the versions are prepared. Its functions read their sources at the first call.
@@ -193,5 +198,5 @@ func (o *Observation) Finish(ctx context.Context, s Switch) error {
 	if err != nil || reflect.DeepEqual(record, before) {
 		return err
 	}
-	return s.Dir.writePrepared(record)
+	return s.Dir.writeOwnFile(preparedFile, record)
 }

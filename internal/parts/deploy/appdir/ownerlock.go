@@ -3,9 +3,12 @@ package appdir
 import (
 	"errors"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
@@ -58,6 +61,24 @@ func (d Dir) Unlock() (err error) {
 		err = errors.Join(err, folder.unlockAfter(record))
 	}
 	return err
+}
+
+// UnlockStateFolder opens a state_directory if it is locked. The app's user gets it, unless one of its programs owns it.
+func (d Dir) UnlockStateFolder(name string, f Folder) error {
+	wasLocked := false
+	err := f.unlockAfter(func() error {
+		wasLocked = true
+		return d.Records.AddStateFolder(name)
+	})
+	if err != nil || !wasLocked {
+		return err
+	}
+	return f.change("open", func(_ *os.File, info *unix.Stat_t) error {
+		if slices.Contains(d.App.Users, int(info.Uid)) {
+			return nil
+		}
+		return f.GiveTo(d.UID)
+	})
 }
 
 // withHomesBeside returns some folders of the directory, and the home folders beside it.

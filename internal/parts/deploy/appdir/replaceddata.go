@@ -15,10 +15,11 @@ import (
 // FindUnlistedLinks returns the shared paths with content that the version in use reaches through links, and that
 // s.Dir.Shared does not cover. After a rollback, a version may have more links than it lists itself.
 func (s Switch) FindUnlistedLinks() (items []string) {
-	if len(s.sources()) == 0 {
-		return nil
+	links := s.lastLinks
+	if len(s.sources()) > 0 {
+		links = s.Dir.findSharedLinks(s.From.Folder, ".")
 	}
-	for _, item := range s.Dir.findSharedLinks(s.From.Folder, ".") {
+	for _, item := range links {
 		if findCovering(s.Dir.Shared, item) != "" || !s.Dir.HasContent(path.Join(sharedFolder, item)) {
 			continue
 		}

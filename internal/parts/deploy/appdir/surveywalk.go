@@ -161,7 +161,7 @@ func (w *walker) walk(at *site, e entry, location string, isParentDisposable boo
 	wantsOnlyDatabases := isParentDisposable && !at.hasNegation
 	switch {
 	case location == at.path && e.name == ".":
-	case strings.HasPrefix(path.Base(location), ownPrefix), w.skips != nil && w.skips(at, e):
+	case strings.HasPrefix(path.Base(location), ownPrefix), e.name == lockMarker, w.skips != nil && w.skips(at, e):
 		return nil
 	case location != at.path && w.covered[location]:
 		return nil

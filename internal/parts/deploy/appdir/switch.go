@@ -35,6 +35,8 @@ type Switch struct {
 	From Usage
 	// To is the number of the version that takes over. It is 0 if there is none, or if it has no number yet.
 	To int
+	// lastLinks has the shared paths that RecallLastUse has found.
+	lastLinks []string
 }
 
 func (s Switch) next() string { return FolderOf(s.To) }
