@@ -149,6 +149,7 @@ func TestBadLines(t *testing.T) {
 					began := time.Now()
 					w.settled()
 					t.Logf("a node that was killed is back after %s", time.Since(began))
+					w.awaitRest(5 * time.Second) // The Master's last election may still be on its way to the others.
 					w.calm(5 * time.Second)
 				} else {
 					w.flap(20 * time.Second)
@@ -162,6 +163,21 @@ func TestBadLines(t *testing.T) {
 			})
 		}
 	}
+}
+
+// awaitRest waits until the cluster has been at rest for the duration d.
+func (w *world) awaitRest(d time.Duration) {
+	w.t.Helper()
+	since := time.Now()
+	w.until("the cluster stays at rest", func() string {
+		_, lacks := w.restless(w.nodes...)
+		if lacks != "" {
+			since = time.Now()
+		} else if time.Since(since) < d {
+			return "it has only just come to rest"
+		}
+		return lacks
+	})
 }
 
 // calm checks that a settled cluster stays as it is.
