@@ -21,7 +21,7 @@ type Record struct {
 	API string `json:"door,omitempty" xmlrpc:"door"`
 	// Method is the API method that was called.
 	Method string `json:"method,omitempty" xmlrpc:"method"`
-	// Result is "ok" or the fault that the call returned.
+	// Result is "ok" or the fault that the call returned. With EventRolloutEnded, it is ResultCancelled or "".
 	Result string `json:"result,omitempty" xmlrpc:"result"`
 	// Text describes the whole event in one sentence.
 	Text string `json:"text" xmlrpc:"text"`
@@ -44,6 +44,9 @@ type Record struct {
 	// of that record. CopyForApp sets it too.
 	Repeats string `json:"repeats,omitempty" xmlrpc:"-"`
 }
+
+// ResultCancelled marks a roll-out that was undone at a user's request, so that no problem remains.
+const ResultCancelled = "cancelled"
 
 // Kind is the category of a Record.
 type Kind string

@@ -31,7 +31,8 @@ func (d *driver) announceResults() {
 				case !hasJustEnded(rolloutFor(known, r.Subject), r, d.deps.NodeName):
 				case now.isActiveMaster:
 					record := d.deps.History.Add(resultRecord(r))
-					if !rollout.IsOfApp(r) && record.Alarm == config.NotifyRolloutFailed {
+					hasFailed := record.Alarm == config.NotifyRolloutFailed && record.Result != history.ResultCancelled
+					if hasFailed && !rollout.IsOfApp(r) {
 						d.shareAlarm(record)
 					}
 					d.keepSettings(&r)
@@ -82,6 +83,9 @@ func resultRecord(r rollout.Rollout) history.Record {
 	}
 	if r.State() == rollout.Done.State() {
 		record.Alarm = config.NotifyRolloutDone
+	}
+	if r.IsCancelled() && r.Phase == rollout.RolledBack {
+		record.Result = history.ResultCancelled
 	}
 	if rollout.IsOfApp(r) { // The app's own receivers select records by this name.
 		record.Name = r.Subject.Name()

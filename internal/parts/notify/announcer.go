@@ -154,7 +154,7 @@ func (a *announcer) readAlarms() (alarms []history.Record) {
 	filter := recordFilter{groups: r.Groups, when: r.When, names: r.Names, activeAlarms: map[string]string{}}
 	for _, record := range h.Select(history.Query{After: a.lastRecord}) {
 		last = max(last, record.ID)
-		if filter.wants(&record) {
+		if record.Result != history.ResultCancelled && filter.wants(&record) {
 			alarms = append(alarms, record)
 		}
 	}

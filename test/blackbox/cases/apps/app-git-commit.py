@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 # A version keeps its Git commit through a rollback and a power cut. Lists and notifications show it.
+# A cancelled deploy is an event, but no problem.
 # needs: root ip unshare setpriv git
 import os
 import shlex
 import sys
 from pathlib import Path
+from threading import Thread
 
 sys.path.insert(0, os.environ["CONFORMANCE"])
 
@@ -18,7 +20,8 @@ events, problems = Path(FOLDER, "sent-events"), Path(FOLDER, "sent-problems")
 events.touch()
 problems.touch()
 Path(host.disk, "lib/etc/conf.d/notify.conf").write_text(
-    f"[notify:events]\ncommand=tee -a {events}\nwhen=rollout_done\n[notify:problems]\ncommand=tee -a {problems}\n"
+    f"[notify:events]\ncommand=tee -a {events}\nwhen=rollout_done,rollout_failed\n"
+    f"[notify:problems]\ncommand=tee -a {problems}\n"
 )
 host.boot()
 
@@ -50,10 +53,19 @@ if "nothing would change" not in host.must(deploy + " --plan"):
 in_repository(f"git archive HEAD | {shlex.quote(CLIENT)} -s unix:///run/supervisor.sock deploy - --soak 0")
 await_output("apps", f'version 2 (commit {second} "Change nothing")')
 
+cancelled = Thread(target=host.ctl, args=(app("code", WEB) + " --soak 600",))
+cancelled.start()
+await_output("apps", "deploying")
+host.must("rollback shop")
+cancelled.join()
+
 if host.ctl(app("code", WEB, "prepare=false")).status != 1:
     wrong("the broken version has not failed")
 wait(lambda: first in events.read_text(errors="replace"), "the commit in the notification of a deploy")
 wait(lambda: f"{second}-dirty" in problems.read_text(errors="replace"), "the commit in the notification of a failure")
+wait(lambda: "rollback was requested" in events.read_text(errors="replace"), "the event of the cancelled deploy")
+if "rollback was requested" in problems.read_text(errors="replace"):
+    wrong("the cancelled deploy has opened an alert")
 
 host.must("rollback shop 1 --soak 0")
 host.off()
