@@ -88,6 +88,12 @@ func (all Programs) Has(word string) bool {
 	return isKnown
 }
 
+// isManualTask reports whether word is the program name of a manual task.
+func (all Programs) isManualTask(word string) bool {
+	name := process.ParseNamespec(word).String()
+	return slices.ContainsFunc(all, func(p Program) bool { return p.IsManualTask && p.Namespec() == name })
+}
+
 // Names returns the names of all replicas, without duplicates.
 func (all Programs) Names() (names []string) {
 	for _, p := range all {

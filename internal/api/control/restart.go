@@ -188,7 +188,9 @@ func (o *operation) restartInTurn(ctx context.Context, words ...string) error {
 			o.report(stopAction, r.Label(), rpc.NotRunning, ops.WithHint("", r.Reason))
 		}
 	}
-	if err := o.restartEach(ctx, first, jobs); err != nil || len(services) == 0 || o.request.IsRolling && o.hasFailed {
+	// The scheduler refuses a manual task that has no replicas.
+	isDone := len(services) == 0 && (len(selected) > 0 || !o.replicas.isManualTask(first))
+	if err := o.restartEach(ctx, first, jobs); err != nil || isDone || o.request.IsRolling && o.hasFailed {
 		return err
 	}
 	results, err := o.awaitTurns(ctx, words, services, func() ([]replicaResult, error) {
