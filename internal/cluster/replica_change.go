@@ -55,6 +55,11 @@ func (c *ReplicaChange) keepsKind() bool {
 		c.Before.IsOnAllNodes == c.After.IsOnAllNodes && c.Before.IsJob == c.After.IsJob
 }
 
+// Activates reports whether the program gets replicas that start by themselves, and had none of that kind before.
+func (c *ReplicaChange) Activates() bool {
+	return c.After != nil && !c.After.BeginsStopped && (!c.keepsKind() || c.Before.BeginsStopped)
+}
+
 // StopsLast reports whether a replica keeps running the old version on a node until all nodes have changed. It is
 // also true for the spare, which has the new version.
 func (c *ReplicaChange) StopsLast(node string, index int) bool {
@@ -147,6 +152,31 @@ func (c *ReplicaChange) ScaleUpdate(current settings.Set) (settings.Record, bool
 	scale.Configured = c.Configured
 	scale.IsRemoved = !c.IsScaled
 	return scale, true
+}
+
+// DescribeInheritedStop returns a warning if a user's earlier command holds back a program that the change activates,
+// or "". Stops and counts outlive their program, so that no rollback or reverted commit starts what a user has stopped.
+func (c *ReplicaChange) DescribeInheritedStop(v *View) string {
+	if !c.Activates() {
+		return ""
+	}
+	if c.IsScaled && c.After.Count == 0 && c.Configured > 0 {
+		return fmt.Sprintf("%s is still scaled to 0; to run it: supervisorctl scale %[1]s=default", c.Program)
+	}
+	var suffixes []string
+	if isNumbered(*c.After) {
+		for index := range c.After.Count {
+			suffixes = append(suffixes, indexSuffix(index))
+		}
+	} else {
+		suffixes = mapSlice(v.Instances, func(i *InstanceView) string { return nickSuffix(i.Nick) })
+	}
+	for _, suffix := range suffixes {
+		if lastRequestIn(v.Settings, c.Program, suffix).Value == settings.Stopped {
+			return fmt.Sprintf("an earlier stop of %s still applies; to run it: supervisorctl start %[1]s", c.Program)
+		}
+	}
+	return ""
 }
 
 // DescribeCount returns a line such as "shop:web: 3 -> 5", or "" if the count does not change.

@@ -292,8 +292,9 @@ func runKey(program process.Namespec, suffix string) settings.Key {
 	return settings.Key{Application: program.Group, Kind: settings.Run, Name: program.Process + suffix}
 }
 
-func indexSuffix(index int) string { return "/" + strconv.Itoa(index) }
-func nodeSuffix(n *node) string    { return "/@" + n.id.Nick }
+func indexSuffix(index int) string  { return "/" + strconv.Itoa(index) }
+func nickSuffix(nick string) string { return "/@" + nick }
+func nodeSuffix(n *node) string     { return nickSuffix(n.id.Nick) }
 
 // lastRequest returns the latest start or stop that concerns a replica. The node is nil unless the program has a
 // process on each node.
@@ -337,8 +338,10 @@ func (s *replicaScheduler) listReplicas(l *layout) {
 		}
 	}
 	for _, h := range s.listCopies(l) {
-		// A roll-out may turn a job into a service of the same name, or the reverse.
-		isOtherKind := l.plan != nil && h.info != nil && h.info.Job != l.options.IsJob
+		// A roll-out may turn a job into a service of the same name, or the reverse. If the job becomes a manual task,
+		// its last run counts as a run of that task.
+		isOtherKind := l.plan != nil && h.info != nil && h.info.Job != l.options.IsJob &&
+			!(l.definition.IsManualTask && h.info.IsRunOfApp())
 		if r := cmp.Or(l.byID[h.copyID], l.byID[copyID{name: h.name}]); r != nil && !isOtherKind {
 			r.copies = append(r.copies, h)
 		} else {

@@ -124,7 +124,7 @@ func (s *replicaScheduler) lastLocalRequest(info *ProcessInfo) settings.Record {
 
 // localSuffix returns the runKey suffix of a replica on the local node.
 func (s *replicaScheduler) localSuffix(info *ProcessInfo) string {
-	if info.Job || info.isOnAllNodes() {
+	if info.Job && !s.isTask(info) || info.isOnAllNodes() {
 		return nodeSuffix(s.self)
 	}
 	return indexSuffix(info.Index)

@@ -120,6 +120,7 @@ func (s *replicaScheduler) tendReplica(l *layout, r *replica) {
 	case h.isLeaving:
 		s.removeCopy(l, h, Cause{Kind: ByScale}) // The first order may have failed.
 	case h.info == nil || h.isReplacing || r.isStopped || l.isManualTask && !s.isRunDue(l, r):
+	case l.isManualTask && h.info.Job: // The node is about to remove this former job, so the run needs a new process.
 	case s.mustYield(l, h.node, r.index):
 		s.removeCopy(l, h, Cause{Kind: ByScale})
 	case origin != nil:

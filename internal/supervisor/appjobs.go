@@ -33,7 +33,8 @@ func (s *Supervisor) isPaused(m *proc) bool {
 }
 
 // sparesRun reports whether the update lets a run of m finish. The run cannot finish if another kind of process needs
-// the job's name. Nor can it finish if the sockets change, because the actor owns the sockets.
+// the job's name at once, which a manual task does not. Nor can it finish if the sockets change, because the actor owns
+// the sockets.
 func (u *update) sparesRun(m *proc) bool {
 	if !m.spec.KeepsRunInDeploy() || u.recreate || !u.started.Load() {
 		return false
@@ -42,7 +43,7 @@ func (u *update) sparesRun(m *proc) bool {
 		return next.KeepsRunInDeploy() && next.IsTask == m.spec.IsTask && slices.Equal(next.Sockets, m.spec.Sockets)
 	}
 	t := u.template(m.spec.Program)
-	return t == nil || !t.HasReplica(m.spec.Name) || m.fitsTemplate(t)
+	return t == nil || !t.HasReplica(m.spec.Name) || m.fitsTemplate(t) || isJob(m.spec) && t.First.IsTask
 }
 
 // updateJobs passes on or retires the jobs among the named processes, and returns the names of the processes that are

@@ -21,8 +21,9 @@ const maxListed = 10
 
 // describeTrial returns the progress notes that list the processes which this node restarted and checked for a
 // new version.
-func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result supervisor.TrialResult,
+func (d *driver) describeTrial(k subjectKind, r *rollout.Rollout, result supervisor.TrialResult,
 	templates []string) []progress.Note {
+	subject := r.Subject
 	summary := progress.Summarize(
 		newAction(progress.Wrote, templates),
 		newAction(progress.Restarted, processNames(result.Restarted)),
@@ -35,10 +36,23 @@ func (d *driver) describeTrial(k subjectKind, subject rollout.Subject, result su
 	}
 	var skipped []string
 	for _, l := range result.Left {
-		skipped = append(skipped, describeSkipped(l, d.view()))
+		if l.Reason != supervisor.LeftStopped || !d.isActivated(r, l.Namespec) {
+			skipped = append(skipped, describeSkipped(l, d.view()))
+		}
 	}
 	lines := slices.Concat(limitLines(result.Notes), limitLines(skipped))
 	return append([]progress.Note{summary}, progress.Messages(lines...)...)
+}
+
+// isActivated reports whether a roll-out activates the program of a local process. The supervisor takes such a replica
+// for stopped until the Master starts it.
+func (d *driver) isActivated(r *rollout.Rollout, name process.Namespec) bool {
+	p, err := d.deps.Supervisor.Process(name)
+	if err != nil {
+		return false
+	}
+	change := r.ChangeOf(p.Spec)
+	return change != nil && change.Activates()
 }
 
 // describeDataSharing returns a note if an app has programs whose spares will use its data, and isDataNews agrees.

@@ -114,6 +114,11 @@ func (d *driver) draftReplicas(t *draftOrder, master string, isMasterTooOld bool
 	if err := d.planReplicas(&t.Request, proposal); err != nil {
 		t.errors.add("replicas", strings.Split(err.Error(), "\n")...)
 	}
+	for _, change := range t.Replicas {
+		if warning := change.DescribeInheritedStop(view); warning != "" {
+			t.warnings.add("replicas", warning)
+		}
+	}
 }
 
 // proposeForAbsent removes the programs that no node of a roll-out keeps from the other nodes too. A node that has

@@ -182,7 +182,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	requests := trial.requests.describe(ctx, true)
 	sharing := d.describeDataSharing(ctx, r, former)
 	return rollout.Outcome{
-		Notes:   slices.Concat(d.describeTrial(k, r.Subject, result, templates), requests, pages, warnings, sharing),
+		Notes:   slices.Concat(d.describeTrial(k, r, result, templates), requests, pages, warnings, sharing),
 		Checked: len(result.Checked) + len(templates),
 	}
 }

@@ -1,6 +1,7 @@
 #!/bin/bash
 # An app on one server has a quick, a failing and a slow manual task. Each start should be one run, which no deploy,
 # rollback, upgrade or reboot repeats. A running task should outlast a deploy, even one that removes its program.
+# A task that becomes a worker should start, unless a user has stopped it, and the deploy should say which.
 # weight: 4
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
@@ -14,6 +15,10 @@ for v in v1 v2 v3; do
 		[ $v = v3 ] || task slow "until [ -e $d/end ]; do sleep 0.1; done"
 	} | app $v
 done
+{
+	echo '[app:shop]'
+	printf '[program:%s]\ncommand=./bin/web\n' web quick bad
+} | app workers
 # ran RUNS: exactly these runs have begun since the last call.
 has_runs() { [ "$(sort "$d/flags/runs" | xargs)" = "$1" ]; }
 ran() {
@@ -31,6 +36,8 @@ ran 'bad-v1 quick-v1 slow-v1'
 must 0 sv 1 scale shop:quick=2
 must 0 sv 1 scale shop:quick=0
 must 1 sv 1 start shop:quick
+must 1 sv 1 restart shop:quick
+must 1 sv 1 restart --rolling shop:quick
 must 0 sv 1 scale shop:quick=1
 
 slow=$(sv 1 pid shop:slow_0)
@@ -65,6 +72,11 @@ must 0 sv 1 rollback shop
 must 0 sv 1 start shop:slow
 ran slow-v2
 slow=$(sv 1 pid shop:slow_0)
+must 0 sv 1 stop shop:bad
+must 0 ship 1 workers --soak 0
+grep -q 'earlier stop of shop:bad' <<<"$said" || wrong "deploy hides the stop: $said"
+! grep -E 'quick_0 was|stop of shop:quick' <<<"$said" || wrong "deploy claims to skip the new worker"
+await "the wrong workers run" named '(quick|bad)' quick_0
 must 0 sv 1 undeploy shop --yes
 now "the run outlasts the app" dead "$slow"
 ran ''
