@@ -25,8 +25,10 @@ func CopyLocally(ctx context.Context, source Source, to *Receiver, progress func
 	})
 }
 
-// Equals reports whether live data has the content of a snapshot from OpenCopy. It does not pause the app.
+// Equals reports whether live data has the content of a snapshot from OpenCopy. It does not pause the app. Owners and
+// modes do not count, because the daemon itself changes them for a version with another user.
 func (s *Snapshot) Equals(ctx context.Context, live Source) (bool, error) {
+	live.ignoresAccess = true
 	return live.matchesIndex(ctx, &s.index)
 }
 

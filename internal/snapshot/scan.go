@@ -137,6 +137,9 @@ func (s Source) matchesIndex(ctx context.Context, x *index) (bool, error) {
 			// A temporary file that has come and gone is not worth a pause.
 			old.ModTime = f.ModTime
 		}
+		if s.ignoresAccess {
+			old.Mode, old.Owner, old.Group = f.Mode, f.Owner, f.Group
+		}
 		switch {
 		case err != nil, f.isSharedMemory(), f.isUnchangedSince(old):
 			return err

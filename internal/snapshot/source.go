@@ -36,6 +36,8 @@ type Source struct {
 
 	// trustsTops is true if the daemon has made the top folders, which the accounts therefore cannot read.
 	trustsTops bool
+	// ignoresAccess is true if a comparison leaves out owners and modes.
+	ignoresAccess bool
 }
 
 // Size returns the total size of the files in bytes.

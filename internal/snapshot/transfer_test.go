@@ -78,6 +78,22 @@ func (f *fixture) changeAtRandom(random *rand.Rand) {
 	f.write("counter", fmt.Sprint(random.Int()))
 }
 
+func TestEqualsComparesOnlyContent(t *testing.T) {
+	f := newFixture(t)
+	f.write("db", "rows")
+	f.copy()
+	kept, err := OpenCopy(f.newest)
+	f.must(err, os.Chmod(f.path("db"), 0o670))
+	defer kept.Close()
+	if isEqual, err := kept.Equals(t.Context(), f.source); !isEqual {
+		t.Errorf("another mode counts as a change (error %v)", err)
+	}
+	f.write("db", "none")
+	if isEqual, _ := kept.Equals(t.Context(), f.source); isEqual {
+		t.Error("other content counts as no change")
+	}
+}
+
 func TestRandomChanges(t *testing.T) {
 	f := newFixture(t)
 	random := rand.New(rand.NewPCG(1, 2))
