@@ -167,6 +167,17 @@ func TestProvenVersionLeadsToLogs(t *testing.T) {
 	}
 }
 
+func TestFullDiskLeadsToNoRollback(t *testing.T) {
+	for output, want := range map[string]string{"echo: No space left on device": "logs shop:api", "panic": "rollback shop"} {
+		s := newStage(t)
+		s.enter(1, "n2", process.Backoff)
+		s.logs["n2"][s.program.Replicas[1].Name][SymptomCrash].Output = []string{output}
+		if p := s.list(1)[0]; p.Command != "supervisorctl "+want {
+			t.Errorf("got %+v, want %q", p, want)
+		}
+	}
+}
+
 func TestFailedRollbackIsNotAdvisedAgain(t *testing.T) {
 	s := newStage(t)
 	r := &s.Rollouts[0]

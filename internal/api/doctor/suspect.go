@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -160,6 +161,10 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 		s.Summary = fmt.Sprintf("%s was rolled back to version %d%s", in.name.Group, version.Number, byUser(r.By.User))
 		s.secretsAfter = time.UnixMicro(r.FromClock) // The code is old, but it has got the new secrets.
 	case version.Replaces == 0, !r.Phase.Ended(): // During a roll-out, a rollback would cancel it instead.
+	case slices.ContainsFunc(p.Evidence, namesFullDisk):
+		p.Rollback = ""
+		s.command = "supervisorctl logs " + p.Name
+		s.hint = "its output says that a disk was full, which a rollback does not cure: make sure that there is free space"
 	case p.ProvenVersion != 0:
 		s.command, s.hint = adviseLogs(p, r.Subject.Title(version)+" has worked before")
 	case r.IsRollback && r.To.Number == version.Replaces && r.StartedNodes > 0 && r.FromClock <= r.Clock:
@@ -174,6 +179,11 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 	}
 	s.Summary += version.Commit.Suffix()
 	return s
+}
+
+// namesFullDisk reports whether a line of a program's output has the system's text for a full disk.
+func namesFullDisk(line string) bool {
+	return strings.Contains(strings.ToLower(line), syscall.ENOSPC.Error())
 }
 
 // lastFailedStart returns the start of the latest run that has failed. The incident must have a symptom.
