@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"text/tabwriter"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
@@ -155,7 +156,7 @@ func moveData(ctx context.Context, c *control, in *invocation) error {
 	c.beginChange(ops.Traits{})
 	events, err := c.endpoint().Fetch(ctx, http.MethodPost, dataRoute(in.names[0], "move", in.names[1]), nil)
 	if err != nil {
-		return routeError(err)
+		return c.failDataRequest(err)
 	}
 	defer events.Close()
 	return c.showDataChange(ctx, events, "the data is on")
@@ -204,7 +205,7 @@ func restoreData(ctx context.Context, c *control, in *invocation) error {
 		events, err = c.endpoint().Fetch(ctx, http.MethodPost, route+"&source="+source, nil)
 	}
 	if err != nil {
-		return routeError(err)
+		return c.failDataRequest(err)
 	}
 	defer events.Close()
 	return c.showDataChange(ctx, events, "restored on")
@@ -255,13 +256,24 @@ func (c *control) confirmRestore(ctx context.Context, in *invocation, source str
 	return c.requireConfirmation(ctx, in, question)
 }
 
+const unknownDataResult = "data: the result is unknown, because the connection to the node has ended. " +
+	"Check with data and history before you repeat the command"
+
+// failDataRequest handles the error of a move or a restore that got no response. The node may have acted all the same.
+func (c *control) failDataRequest(err error) error {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) {
+		c.failOnStderr(exitStatusUnknown, unknownDataResult)
+		return nil
+	}
+	return routeError(err)
+}
+
 // showDataChange follows the events of a move or a restore, and prints the result. outcome precedes the node's name.
 func (c *control) showDataChange(ctx context.Context, events io.Reader, outcome string) error {
 	last, err := c.awaitLastDataEvent(events)
 	switch {
 	case err != nil:
-		c.failOnStderr(exitStatusUnknown, "data: the result is unknown, because the connection to the node has ended. "+
-			"Check with data and history before you repeat the command")
+		c.failOnStderr(exitStatusUnknown, unknownDataResult)
 		return ctx.Err()
 	case last.Result == nil:
 		return &rpc.Fault{Code: last.Code, Text: last.Message}

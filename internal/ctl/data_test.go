@@ -33,6 +33,9 @@ func TestDataCommands(t *testing.T) {
 		case "full":
 			io.WriteString(w, `{"message": "FAILED: the disk is full", "code": 30}`)
 		case "cut":
+		case "mute":
+			io.Copy(io.Discard, r.Body)
+			panic(http.ErrAbortHandler)
 		default:
 			fmt.Fprintf(w, `{"result": {"app": "shop", "node": "n2", "notes": [%q]}}`, r.Method+" "+r.FormValue("source"))
 		}
@@ -45,6 +48,7 @@ func TestDataCommands(t *testing.T) {
 		"data move shop n2 -o json":      {out: `"node": "n2"`},
 		"data move shop full":            {errOut: "data move: the disk is full\n", exit: 1},
 		"data move shop cut":             {errOut: "the result is unknown", exit: 4},
+		"data move shop mute":            {errOut: "the result is unknown", exit: 4},
 		"data restore shop":              {errOut: age + "\n", exit: 2},
 		"data restore shop -y":           {out: "shop: restored on n2\nPOST newest", errOut: age + "\nwarning: n1 is lost"},
 		"data restore shop -y --empty":   {out: "POST empty"},
@@ -53,6 +57,8 @@ func TestDataCommands(t *testing.T) {
 		"data restore shop -y x --empty": {errOut: "give only one of", exit: 2},
 		"data restore shop -y ":          {errOut: "an argument is empty", exit: 2},
 		"data save shop x --nodes all":   {errOut: "must name one node", exit: 2},
+
+		"data restore shop -y help.txt --nodes mute": {errOut: "the result is unknown", exit: 4},
 	} {
 		got := runWith(t, "", append([]string{"-s", server}, strings.Split(line, " ")...)...)
 		if got.exit != want.exit || !strings.Contains(got.out, want.out) || !strings.Contains(got.errOut, want.errOut) {
