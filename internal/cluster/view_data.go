@@ -25,6 +25,15 @@ func (v *View) CheckDataNode(app string) error {
 	return nil
 }
 
+// HasCurrentVersion reports whether a node has the current version of all programs of an app.
+func (v *View) HasCurrentVersion(app, nick string) bool {
+	isCurrent := func(o Offer) bool {
+		n := v.Instance(o.Identifier)
+		return n != nil && n.Nick == nick && !o.IsOutdated
+	}
+	return !slices.ContainsFunc(v.ProgramsOf(app), func(p *ProgramView) bool { return !slices.ContainsFunc(p.Offers, isCurrent) })
+}
+
 // ChooseDataNode returns the nick of the data node of an app. If the app has none, it chooses among the eligible
 // nicks: a node that is not drained, then the one with the fewest processes. It returns "" if it knows none of them.
 func (v *View) ChooseDataNode(app string, eligible []string) string {

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
@@ -23,6 +25,36 @@ func (p *Part) Claim(ctx context.Context, app config.App) error {
 	k := p.acquireKeeper(app.Name)
 	defer p.releaseKeeper(k)
 	return k.claim(ctx, app, reason)
+}
+
+// Locate looks for the data that an undeployed app has left on this node, so that a deploy of next is planned with its
+// present state. The user may have deleted the data, or moved it to the path of next. Locate returns an error if the data
+// is still in another path.
+func (p *Part) Locate(ctx context.Context, next config.App) error {
+	k := p.acquireKeeper(next.Name)
+	defer p.releaseKeeper(k)
+	best, folders := k.bestClaim(), maps.Clone(k.dir.Record().Folders)
+	if best.Node != k.NodeName || len(folders) == 0 {
+		return nil
+	}
+	formerPath := filepath.Dir(folders[datadir.Shared])
+	folders[datadir.Shared] = foldersOf(next, k.State)[datadir.Shared]
+	found, err := folders.ReadClaim()
+	if err != nil {
+		return err
+	}
+	switch isInFormerPath := k.checkLive(best) == nil; {
+	case isInFormerPath && !found.Is(best):
+		return fmt.Errorf("[app:%s] path: the app has left its data in %s: move that folder to %s, or set path=%[2]s",
+			k.app, formerPath, next.Path)
+	case !isInFormerPath && found.Is(best):
+		err = errors.Join(k.dir.SetFolders(folders, k.isTaken), k.dir.Check())
+		k.Marks.publish(k.app)
+	}
+	awaitView(ctx, k.Scheduler, quickSurvey, func(v *cluster.View) bool {
+		return v.DataMarks(k.app)[k.NodeName].Live == k.dir.Mark().Live
+	})
+	return err
 }
 
 // Release ends the stickiness of an app. Its data stays in place.
@@ -68,7 +100,7 @@ func (k *keeper) claim(ctx context.Context, app config.App, reason string) error
 	if best.Node != "" {
 		found, err := folders.ReadClaim()
 		if err == nil && !found.Is(best) {
-			err = fmt.Errorf("%s does not have the live data of %s: keep the app's path, or see supervisorctl data %[2]s",
+			err = fmt.Errorf("%s does not have the live data of %s: see supervisorctl data %[2]s",
 				folders[datadir.Shared], k.app)
 		}
 		if err == nil && k.rollouts.IsRollingOut(k.app) {

@@ -100,8 +100,8 @@ func (k *keeper) loadApp() (config.App, error) {
 		return app, fmt.Errorf("%s is not deployed: deploy it again to use the data that it has left", k.app)
 	}
 	if !isHere {
-		return app, fmt.Errorf("%s has no version of %s: choose a node that the app's option nodes admits",
-			k.NodeName, k.app)
+		return app, fmt.Errorf("%s has no version of %s: choose a node that the app's option nodes admits, "+
+			"or deploy the app to %[1]s first", k.NodeName, k.app)
 	}
 	return app, k.setFolders(app)
 }

@@ -109,7 +109,7 @@ func (b *borrowedReader) giveBack() {
 // chooseRestoreNode returns the node that gets the data. copyNode is "" unless a kept state is restored.
 func chooseRestoreNode(v *cluster.View, q ops.DataRestore, copyNode string) (string, error) {
 	switch p, nodes := v.DataPlacement(q.App), listDataNodes(v, q.App); {
-	case q.Node != "" && slices.Contains(nodes, q.Node):
+	case q.Node != "" && p.State != sticky.Lost && slices.Contains(nodes, q.Node):
 		return q.Node, nil
 	case q.Node != "":
 		return q.Node, checkEligible(v, q.App, q.Node)
@@ -121,7 +121,8 @@ func chooseRestoreNode(v *cluster.View, q ops.DataRestore, copyNode string) (str
 				return nick, nil
 			}
 		}
-		return "", fmt.Errorf("no running node can run %s: start one that its option nodes admits", q.App)
+		return "", fmt.Errorf("no running node can run %s: deploy it first, to a running node that its option "+
+			"nodes admits; it will wait there for its data", q.App)
 	}
 }
 

@@ -63,12 +63,9 @@ func checkEligible(v *cluster.View, app, nick string) error {
 	if err := checkReachable(v, nick); err != nil {
 		return err
 	}
-	id := findRunning(v, nick).Identifier
-	for _, p := range v.ProgramsOf(app) {
-		if !slices.ContainsFunc(p.Offers, func(o cluster.Offer) bool { return o.Identifier == id && !o.IsOutdated }) {
-			return fmt.Errorf("%s does not have the current version of %s: choose a node that the option nodes admits, "+
-				"or wait until it has caught up", nick, p.Name)
-		}
+	if !v.HasCurrentVersion(app, nick) {
+		return fmt.Errorf("%s does not have the current version of %s: choose a node that the option nodes admits, "+
+			"or wait until it has caught up; if no node has the code, deploy the app first", nick, app)
 	}
 	return nil
 }
@@ -190,7 +187,8 @@ func (k *keeper) awaitStart(ctx context.Context, c sticky.Claim) error {
 			wait = steadyTime
 		}
 		hasChanged := awaitView(ctx, k.Scheduler, wait, func(v *cluster.View) bool {
-			next, _ := judgeStart(v, k.app, c)
+			var next startPhase
+			next, reason = judgeStart(v, k.app, c)
 			return next != phase
 		})
 		switch {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
@@ -18,6 +19,9 @@ type DataKeeper interface {
 	// Claim makes this node the data node of an app, and waits until all running nodes know that. It fails if the app has
 	// another data node.
 	Claim(ctx context.Context, app config.App) error
+	// Locate looks for the data that an undeployed app has left on this node. It fails if the data is in another path than
+	// that of the coming version.
+	Locate(ctx context.Context, next config.App) error
 	// Release ends the stickiness of an app.
 	Release(ctx context.Context, app string) error
 	// Busy reports whether the data of an app is being moved or restored.
@@ -69,7 +73,8 @@ func (a *apps) releaseData(t rollout.Task) error {
 	app, _ := a.local.Supervisor.Loaded().App(name)
 	p := a.scheduler.View().DataPlacement(name)
 	hasFailedClaim := t.Action == rollout.Prune && r.DataGeneration == p.Generation && !r.Complete().Is(r.To)
-	if p.Node != a.local.NodeName || !hasFailedClaim && app.Sticky != config.StickyNever {
+	mayRunAnywhere := app.Sticky == config.StickyNever && p.State != sticky.Lost // Otherwise, it would start without data.
+	if p.Node != a.local.NodeName || !hasFailedClaim && !mayRunAnywhere {
 		return nil
 	}
 	return a.data.Release(a.local.ctx, name)

@@ -107,8 +107,14 @@ func (a *apps) planPath(
 	found.LacksFolder = q.ReusesVersion
 	old, wasHere := a.local.Supervisor.Loaded().App(name)
 	if wasHere && old.Path != app.Path && h.Committed.App.FirstNumber == used.App.FirstNumber {
-		return fmt.Errorf("[app:%s] path: a later version cannot change it from %s to %s: keep it, or undeploy the app first",
+		return fmt.Errorf("[app:%s] path: a later version cannot change it from %s to %s: keep it, or undeploy the app, "+
+			"move the folder %[2]s to %[3]s on each node, set the app's secrets again, which undeploy deletes, and deploy",
 			name, old.Path, app.Path)
+	}
+	if used.Number == 0 && !wasHere && app.Sticky != config.StickyNever {
+		if err := a.data.Locate(ctx, app); err != nil {
+			return err
+		}
 	}
 	if step := planAppSection(a.local.NodeName, old, app); wasHere && len(step.Options) > 0 {
 		found.Steps = append(found.Steps, step)

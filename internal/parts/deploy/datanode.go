@@ -100,7 +100,7 @@ func (t *draftOrder) planDataNode(v *cluster.View, c clusterStatus) error {
 			t.warnings.add(p.Node, "with sticky=false, the app starts without the data that it had on this node")
 		}
 		return nil
-	case isFirst && p.State == sticky.Lost:
+	case p.State == sticky.Lost && (isFirst || len(eligible) > 0 && !t.canRestore(v)):
 		t.planWaitForData(p.Node)
 		return nil
 	case p.IsSticky():
@@ -119,8 +119,15 @@ func (t *draftOrder) planDataNode(v *cluster.View, c clusterStatus) error {
 	return t.checkDataNode(p)
 }
 
-// planWaitForData installs the version of an undeployed app although its data node is lost, because data restore needs
-// a deployed app. The commands that would use the data do not run.
+// canRestore reports whether data restore would find a node with the version in use. Only then may a deploy demand it.
+func (t *draftOrder) canRestore(v *cluster.View) bool {
+	name := t.Subject.Name()
+	return len(v.ProgramsOf(name)) > 0 &&
+		slices.ContainsFunc(t.Nodes, func(node string) bool { return v.HasCurrentVersion(name, node) })
+}
+
+// planWaitForData installs the version although the app's data is lost, because data restore needs a node with the
+// app's code. The commands that would use the data do not run.
 func (t *draftOrder) planWaitForData(lost string) {
 	t.awaitsData, t.AfterNodes = true, nil
 	t.warnings.add(lost, fmt.Sprintf("the data of %s on this node is lost or unreachable, so the app will not start yet: "+

@@ -1,6 +1,7 @@
 #!/bin/bash
 # After undeploy, a lost data node does not block the app's name. A deploy installs the version without its migration, and the app
-# waits for data restore. With sticky=false, the app starts at once.
+# waits for data restore. With sticky=false, the app starts at once. An app whose option nodes admits only the lost node needs
+# no undeploy.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 declare said
@@ -42,4 +43,18 @@ lose_and_undeploy
 must 0 ship "$via" v2
 grep -q 'warning.*starts without the data' <<<"$said" || wrong "the deploy does not name the data that it leaves: $said"
 await 20 "the shop does not serve with sticky=false" gives ' 200' ask "$via" /
+
+back "$home"
+home=$(place)
+via=$(other "$home")
+for i in "$home" "$via"; do own=$'shared=data/,uploads/\nsticky=true\n'"nodes=n$i" store "on-n$i"; done
+must 0 ship "$via" "on-n$home"
+blackout "$home"
+await "n$home does not count as lost" says lost sv "$via" data shop
+soon says OPERATION sv "$via" sstate
+ends_with 1 'deploy .*first' sv "$via" data restore shop --empty --yes
+ends_with 0 'will not start yet' ship "$via" "on-n$via"
+runs web 0 || wrong "the shop runs on its new node without data"
+must 0 sv "$via" data restore shop --empty --yes
+await "the shop does not serve on its new node" gives ' 200' ask "$via" /
 right "the shop runs again without its lost data node"
