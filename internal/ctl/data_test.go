@@ -28,14 +28,15 @@ func serveData(t *testing.T, stream http.HandlerFunc) string {
 
 func TestDataCommands(t *testing.T) {
 	server := serveData(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.FormValue("node") == "mute" {
+			io.Copy(io.Discard, r.Body)
+			panic(http.ErrAbortHandler)
+		}
 		io.WriteString(w, `{"progress": {"step": "copying"}}`+"\n")
 		switch r.FormValue("node") {
 		case "full":
 			io.WriteString(w, `{"message": "FAILED: the disk is full", "code": 30}`)
 		case "cut":
-		case "mute":
-			io.Copy(io.Discard, r.Body)
-			panic(http.ErrAbortHandler)
 		default:
 			fmt.Fprintf(w, `{"result": {"app": "shop", "node": "n2", "notes": [%q]}}`, r.Method+" "+r.FormValue("source"))
 		}
