@@ -83,7 +83,7 @@ func (s *dataStream) serve() {
 		result, err = s.execute()
 	}
 	if errors.Is(err, ErrUnknownDataResult) && !s.isUploading.Load() {
-		// Clients of every release take a response without a result or a fault for an unknown result.
+		// If a response has neither a result nor a fault, clients of every release report the result as unknown.
 		text := RedactedFault(err).Text
 		s.record(text, false)
 		s.sendEvent(ops.DataEvent{Message: text})

@@ -67,7 +67,8 @@ type ReplicaPlan struct {
 	KeepsSurplus bool `json:"keeps_surplus,omitempty"`
 	// EnforcesLimit is true if replicas leave a node that has more than max_per_node, or has missed Version.
 	EnforcesLimit bool `json:"enforces_limit,omitempty"`
-	// IsOnTrial is true while nodes may have a version of an app that will not stay. No manual task begins a run then.
+	// IsOnTrial is true while nodes switch to a new version of an app, or roll it back. No manual task begins a
+	// run during that time.
 	IsOnTrial bool `json:"on_trial,omitempty"`
 	// IsCommitted is true once no rollback can follow. A scale is then accepted, and applies when the plan ends.
 	IsCommitted bool `json:"committed,omitempty"`

@@ -7,8 +7,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A renamed program appears as one that is removed and one that is added. This file relates the two, so that the guards
-// of a roll-out outlast the name.
+// A roll-out sees a renamed program as one removed and one added program. This file pairs the two, so that safety
+// checks, such as exclusive and max_per_node, still apply across the rename.
 
 // relatePrograms sets the takeovers, the predecessors, the rivals and the former nodes of all drafts.
 func relatePrograms(drafts []*changeDraft) {
@@ -23,8 +23,8 @@ func relatePrograms(drafts []*changeDraft) {
 	}
 }
 
-// mayReplace reports whether d may be old under a new name. Unless a domain settles that, any added program may replace
-// any removed one of its kind.
+// mayReplace reports whether the added program d may be the removed program old, renamed. A domain that moves to d or
+// away from old identifies the pair. Otherwise any added program may replace any removed program of its kind.
 func (d *changeDraft) mayReplace(old *changeDraft, drafts []*changeDraft) bool {
 	isAdded, isRemoved := d.Before == nil && d.After != nil, old.Before != nil && old.After == nil
 	succeedsOld := func(other *changeDraft) bool { return other.Predecessor == old.Program }

@@ -9,11 +9,13 @@ import (
 
 // A Rival is a program that must not run beside another one, because a roll-out may be renaming one to the other.
 //
-// A replica of the arriving program starts only when its rival has stopped. A service gives way as soon as that replica
-// has a node. A job keeps its schedule until the roll-out removes it. In a rollback, the programs swap their roles.
+// A replica of the added program starts only when the conflicting replica of the removed program has stopped. A removed
+// service stops as soon as the new replica is assigned to a node. A removed job keeps its schedule until the roll-out
+// deletes the job. In a rollback, the programs swap their roles.
 type Rival struct {
 	Program process.Namespec `json:"program"`
-	// IsPerNode is true if replicas conflict on the same node. Otherwise those with the same number do, on any nodes.
+	// IsPerNode is true if two replicas conflict when they share a node. If it is false, they conflict when they have
+	// the same number, wherever they run.
 	IsPerNode bool `json:"per_node,omitempty"`
 }
 
@@ -39,7 +41,7 @@ func (s *replicaScheduler) awaitsRival(l *layout, r *replica) bool {
 	return l.plan != nil && s.hasRivalCopy(l.plan.WaitsFor, r.holder().node, r.index, mayRun)
 }
 
-// mustYield reports whether a rival needs the place that the replica with the given number has, or would have, on n.
+// mustYield reports whether replica number index must not run on n, because a conflicting replica of a rival should run.
 func (s *replicaScheduler) mustYield(l *layout, n *node, index int) bool {
 	shouldRun := func(p *program, _ *node, info *ProcessInfo) bool {
 		return s.lastRequest(p.name, info.Index, nil).Value != settings.Stopped
@@ -47,7 +49,8 @@ func (s *replicaScheduler) mustYield(l *layout, n *node, index int) bool {
 	return l.plan != nil && s.hasRivalCopy(l.plan.YieldsTo, n, index, shouldRun)
 }
 
-// hasRivalCopy reports whether a matching copy of the rivals conflicts with the replica with the given number on at.
+// hasRivalCopy reports whether any rival has a process that satisfies matches and conflicts with a replica. The
+// parameters at and index are that replica's node and number.
 func (s *replicaScheduler) hasRivalCopy(
 	rivals []Rival, at *node, index int, matches func(*program, *node, *ProcessInfo) bool,
 ) bool {

@@ -9,8 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// A Takeover is a URL that a version routes to another program, or by another entry, than the previous version does.
-// Its page is compared with that of From, and its requests go to From until the successor serves.
+// A Takeover is a URL whose route changes in a new version: a different program or domain entry now serves it. The
+// roll-out compares the new response with the response of From. Requests go to From until the new program serves.
 type Takeover struct {
 	// Entry is the URL. One of the two versions has it as an entry.
 	Entry domain.Entry `json:"entry"`
@@ -78,8 +78,8 @@ func planTakeovers(drafts []*changeDraft) {
 	}
 }
 
-// checkTakeovers returns an error if a URL that is being served would go to a program that stays stopped. No user can
-// start an added program beforehand, so it may take a new path, and it does not block a rollback.
+// checkTakeovers returns an error if a URL that is being served would go to a program that stays stopped. Users cannot
+// start a program before it exists, so a newly added program is exempt in a rollback, and for URLs with MayLackPage.
 func (p *changePlanner) checkTakeovers(d *changeDraft) error {
 	for _, t := range d.Takeovers {
 		isExcused := d.Before == nil && (t.MayLackPage || p.proposal.IsRollback)

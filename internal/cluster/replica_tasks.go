@@ -71,7 +71,8 @@ func (r *replica) hasFailed() bool {
 	return r.request.Value == settings.Started && r.hasEnded() && !r.hasSucceeded() || r.hasFailedEarlier()
 }
 
-// hasFailedEarlier reports whether only the record tells of a failed run, as after a reboot or a failover.
+// hasFailedEarlier reports whether the TaskRun record shows a failed run that the process state no longer shows, as
+// after a reboot or a failover.
 func (r *replica) hasFailedEarlier() bool {
 	h := r.holder()
 	return r.taskRun.Value == settings.Failed && !r.hasEnded() && (h == nil || !h.info.isActive())

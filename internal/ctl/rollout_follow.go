@@ -46,7 +46,8 @@ type commonOutput struct {
 	matched map[string]int
 }
 
-// dropRepeated leaves out the lines of a node for as long as it only repeats another one.
+// dropRepeated omits the lines that another node has already printed. Once a node's output differs, all its later lines
+// are kept.
 func (c *commonOutput) dropRepeated(output []ops.OutputLine) (news []ops.OutputLine) {
 	if c.matched == nil {
 		c.matched = map[string]int{}

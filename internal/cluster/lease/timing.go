@@ -33,8 +33,8 @@ func TickPeriod(lease time.Duration) time.Duration { return min(lease/30, 500*ti
 type pace struct{ period, soughtAt time.Duration }
 
 // ticks returns the duration of n ticks. A peer with a shorter lease needs earlier heartbeats and elections, so the
-// leader always ticks at that peer's pace, and any other node does while both of them miss the leader. The pace has no
-// effect on when a lease ends.
+// leader always uses that peer's tick period. Any other node uses it only if the peer has looked for a leader since this
+// node last saw one. The tick period has no effect on when a lease ends.
 func (c *Core) ticks(n float64) time.Duration {
 	period := TickPeriod(c.cfg.Lease)
 	for _, peer := range c.fasterPeers {

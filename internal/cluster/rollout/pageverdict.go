@@ -35,7 +35,8 @@ type PageResponse struct {
 	// Fault says why the page did not load despite its status. It is set only for a new replica, and only if the old
 	// version's page is complete.
 	Fault string `json:"-"`
-	// MayLackPage is that of the URL's cluster.Takeover. It is set only for a new replica, and makes status 400 good.
+	// MayLackPage is copied from the URL's cluster.Takeover, only for a new replica. If it is true, status 400 counts as
+	// good.
 	MayLackPage bool `json:"-"`
 }
 
@@ -185,7 +186,7 @@ func (o *Request) OldPageOf(program process.Namespec, url domain.Entry) cluster.
 	return cluster.Takeover{From: cmp.Or(o.changeOfProgram(program).Predecessor, program)}
 }
 
-// HasOldPage reports whether the previous version has a page with which one of the program can be compared.
+// HasOldPage reports whether the previous version serves a page to compare with any of the program's pages.
 func (o *Request) HasOldPage(program process.Namespec) bool {
 	c := o.changeOfProgram(program)
 	return len(c.Takeovers) > 0 || c.Before != nil && c.Before.HasDomain

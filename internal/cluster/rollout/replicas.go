@@ -77,8 +77,9 @@ func (o *Request) changeOfProgram(program process.Namespec) cluster.ReplicaChang
 	return cluster.ReplicaChange{}
 }
 
-// BaselineOf returns the program with whose earlier requests those of a program are compared. A predecessor that keeps
-// a domain does not count, because its requests include those for other entries.
+// BaselineOf returns the program whose earlier requests are the baseline for the given program: its predecessor, or else
+// the program itself. A predecessor that keeps a domain is not used, because its statistics include requests for other
+// entries.
 func (o *Request) BaselineOf(program process.Namespec) process.Namespec {
 	predecessor := cmp.Or(o.changeOfProgram(program).Predecessor, program)
 	if after := o.changeOfProgram(predecessor).After; after != nil && after.HasDomain {

@@ -48,7 +48,8 @@ var ruleToIndex = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)^RewriteRule \S+ \S*index\.php( \[((L|END|QSA|NC|PT),?)+\])?$`)
 })
 
-// findRulesThatNginxIgnores quotes the directives that the files of 0.3 neither translate nor fulfil by themselves.
+// findRulesThatNginxIgnores returns, quoted, the .htaccess directives that the nginx setup of release 0.3 neither
+// translates nor already satisfies.
 func findRulesThatNginxIgnores(directives []string) (rules []string) {
 	var sparesFiles bool // nginx sends only the paths without a file to index.php.
 	for _, line := range directives {

@@ -34,7 +34,8 @@ func (s State) appliesTo(r record, name string) bool {
 	return isListed && s.Claims[name] == Claim{App: r.App, Since: since}
 }
 
-// inherits reports whether an app has since claimed a name below a wildcard to which its removed certificate applies.
+// inherits reports whether the removed certificate in r also applies to name. It does if it applies to the wildcard that
+// matches name, and the same app has a newer claim on name than r records.
 func (s State) inherits(r record, name string) bool {
 	claim := s.Claims[name]
 	return claim.App == r.App && claim.Since > r.Claims[name] && s.appliesTo(r, domain.WildcardOf(name))

@@ -7,7 +7,7 @@ import (
 
 const wildcardPrefix = "*."
 
-// IsWildcard reports whether the name of an entry stands for all names that have one label in place of its asterisk.
+// IsWildcard reports whether name is a wildcard, such as *.example.com. The asterisk matches exactly one label.
 func IsWildcard(name string) bool { return strings.HasPrefix(name, wildcardPrefix) }
 
 // WildcardOf returns the wildcard that matches a host name, or "" if no wildcard can.
@@ -19,8 +19,8 @@ func WildcardOf(host string) string {
 	return wildcardPrefix + parent
 }
 
-// Match returns the key under which byName has a visitor's host name. An exact name wins over a wildcard, even if its
-// value is zero. If neither is a key, Match returns host. A host with an asterisk is no name, and gives "".
+// Match returns the key of byName that matches a request's host name. An exact name wins over a wildcard, even if its
+// map value is zero. If no key matches, Match returns host. If host is itself a wildcard, Match returns "".
 func Match[V any](byName map[string]V, host string) string {
 	if IsWildcard(host) {
 		return ""

@@ -27,9 +27,9 @@ func (p *Part) Claim(ctx context.Context, app config.App) error {
 	return k.claim(ctx, app, reason)
 }
 
-// Locate looks for the data that an undeployed app has left on this node, so that a deploy of next is planned with its
-// present state. The user may have deleted the data, or moved it to the path of next. Locate returns an error if the data
-// is still in another path.
+// Locate looks for the data that an undeployed app has left on this node, so that the next deploy is planned with the
+// data's current state. The user may have deleted the data, or moved it to next.Path. Locate returns an error if the
+// data is still in another path.
 func (p *Part) Locate(ctx context.Context, next config.App) error {
 	k := p.acquireKeeper(next.Name)
 	defer p.releaseKeeper(k)

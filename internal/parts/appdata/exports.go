@@ -13,7 +13,8 @@ import (
 
 // A lastExport describes a datadir.Export without relying on the clock of its node.
 type lastExport struct {
-	// State is a value of ops.Data.ExportState. It is "" if the node is silent, or its release records no exports.
+	// State is a value of ops.Data.ExportState. It is "" if the node does not respond, or runs an older release that
+	// does not record exports.
 	State string        `json:"state"`
 	Age   time.Duration `json:"age,omitempty"`
 }
@@ -31,7 +32,7 @@ func (k *keeper) lastExport() lastExport {
 	}
 }
 
-// toRecord converts a description that has just arrived.
+// toRecord converts the age to a time on this node's clock, so it must be called as soon as e has arrived.
 func (e lastExport) toRecord() datadir.Export {
 	if e.State == ops.ExportDone {
 		return datadir.Export{Time: time.Now().Add(-e.Age)}
@@ -78,5 +79,5 @@ func (p *Part) beginRecordingExports() {
 		return
 	}
 	defer p.work.Done()
-	_ = p.local.Marks.store.BeginRecordingExports() // After a failure, the next daemon says unknown instead of never.
+	_ = p.local.Marks.store.BeginRecordingExports() // If this fails, "never exported" becomes "unknown" at a restart.
 }

@@ -19,8 +19,8 @@ import (
 // snapshotShare limits the snapshots of all apps to this fraction of the space that would be free without them.
 const snapshotShare = 0.25
 
-// The snapshots of an app that take at most smallSnapshots bytes outlast a lack of space for smallGrace. Their removal would
-// hardly help, and a build often fills a disk for only a moment.
+// If an app's snapshots take at most smallSnapshots bytes, the pruner keeps them until disk space has been low for
+// smallGrace. Removing them would hardly help, and a build often fills a disk for only a moment.
 const (
 	smallSnapshots = 10e6
 	smallGrace     = time.Hour

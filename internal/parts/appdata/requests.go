@@ -58,7 +58,7 @@ type request struct {
 	State    string       `json:"state,omitempty"`
 	IsForced bool         `json:"forced,omitempty"`
 	Ended    endedRollout `json:"ended,omitzero"`
-	// Lacks comes from the kept state of a restore.
+	// Lacks lists the shared paths that are missing from the snapshot or the set-aside data that is being restored.
 	Lacks []string `json:"lacks,omitempty"`
 	// Export comes from the previous data node in a move or a restore.
 	Export lastExport `json:"export,omitzero"`

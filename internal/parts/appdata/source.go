@@ -53,7 +53,8 @@ func (p *Part) ListIdleStateDirectories(app string) (folders []string) {
 	return folders
 }
 
-// isTaken reports whether any program on this node uses a part of the state directory with a name in a snapshot.
+// isTaken reports whether any program on this node uses all or part of a state directory. name is the directory's name
+// in a snapshot, which begins with statePrefix.
 func (k *keeper) isTaken(name string) bool {
 	for _, g := range k.Supervisor.Loaded().Groups {
 		for _, spec := range g.SpecsToCheck() {
@@ -69,7 +70,8 @@ func overlap(a, b string) bool {
 	return strings.HasPrefix(a+"/", b+"/") || strings.HasPrefix(b+"/", a+"/")
 }
 
-// findVacant returns the places for those state directories among names that have neither files nor a program here.
+// findVacant returns the local paths of the named state directories that contain no files, and that no program on this
+// node uses.
 func (k *keeper) findVacant(names []string) datadir.Folders {
 	vacant := datadir.Folders{}
 	for _, name := range names {

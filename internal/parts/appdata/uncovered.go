@@ -61,7 +61,7 @@ func (r *restore) findUncovered(app config.App, dir string) error {
 	}
 	isElsewhere := r.previous.Node != r.NodeName && r.placement().State == sticky.Ready
 	for _, item := range items {
-		// A live journal would corrupt a restored database, so it counts as a part of that.
+		// A live journal would corrupt a restored database, so a journal is kept only if its database is kept.
 		name := path.Join(datadir.Shared, datadir.TrimJournalSuffix(item))
 		wasUnshared := slices.Contains(r.call.Lacks, item) && !hasFiles(snapshot.FolderPath(dir, name))
 		if !wasUnshared && !isMissing(name) {
@@ -73,7 +73,7 @@ func (r *restore) findUncovered(app config.App, dir string) error {
 		}
 		r.uncovered = append(r.uncovered, name)
 	}
-	slices.Sort(r.uncovered) // A folder must return before its parts.
+	slices.Sort(r.uncovered) // A folder must be moved back before the paths inside it.
 	r.uncovered = slices.Compact(r.uncovered)
 	kept := slices.DeleteFunc(slices.Clone(r.uncovered), func(name string) bool {
 		return !hasFiles(cmp.Or(live.Folders[name], live.Locate(name)))

@@ -166,8 +166,8 @@ func stateFolder(name string) appdir.Folder {
 	return appdir.Folder{Base: filepath.Join(sandbox.StateParent(""), first), Name: rest}
 }
 
-// unlockStateFolders opens the state directories that an undeploy has closed. Snapshots need them before the coming version
-// starts, and also need those that it does not list.
+// unlockStateFolders unlocks the state directories that an undeploy has locked. Snapshots read them before the new
+// version starts, including the directories that the new version does not list.
 func (a *apps) unlockStateFolders(dir appdir.Dir) (err error) {
 	if !canChangeOwners() {
 		return nil

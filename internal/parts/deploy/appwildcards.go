@@ -10,7 +10,8 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 )
 
-// planTakeovers lets only an admin give an app a name below the wildcard of another app, and warns that admin.
+// planTakeovers checks whether the app claims a domain name that another app's wildcard matches. If so, an admin gets a
+// warning, and any other user gets an error.
 func (a *apps) planTakeovers(ctx context.Context, name string, cfg *config.Config, found *preflightResult) error {
 	app, _ := cfg.App(name)
 	for _, takeover := range rollout.FindTakeovers(a.rollouts.snapshot().Rollouts, name, domain.Names(app.Domains())) {

@@ -62,7 +62,8 @@ func (a *apps) guardSwitch(ctx context.Context, dir appdir.Dir, to int, c survey
 	return refusals, warnings, err
 }
 
-// recordLastUse lets guardSwitch protect the data of an app after its undeploy, which a full disk must not prevent.
+// recordLastUse records where an app has data, so that guardSwitch can protect the data after an undeploy. It only logs
+// errors, because a full disk must not prevent the undeploy.
 func (a *apps) recordLastUse(name string) {
 	app, isHere := a.local.Supervisor.Loaded().App(name)
 	if !isHere {

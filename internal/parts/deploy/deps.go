@@ -42,7 +42,8 @@ type Deps struct {
 	StopCommands func(app string)
 	// TryIngressPorts returns an error if this node cannot open a port of its [ingress] section.
 	TryIngressPorts func(context.Context) error
-	// ExpectApp tells the ingress that this node catches up with an app, whose manifest admits the node.
+	// ExpectApp tells the ingress that this node is catching up on an app, and that the app's manifest allows it to run
+	// here.
 	ExpectApp func(app, manifestSum string)
 	// CheckWildcard returns an error if this node lacks the certificate to serve a wildcard of an app over HTTPS.
 	CheckWildcard func(app, wildcard string) error

@@ -50,7 +50,7 @@ func (d *driver) explainFailure(err error) error {
 // replica has been removed.
 func adviseOnCheck(failure *supervisor.UnhealthyError, spec *process.Spec, r *rollout.Rollout) []string {
 	switch {
-	case failure.IsBadPage && !r.ReusesVersion: // The flag does not lift the gate of a rollback.
+	case failure.IsBadPage && !r.ReusesVersion: // In a rollback, --soak 0 does not skip the page check.
 		return []string{"use --soak 0 only if you expect this page to fail: visitors would get the same response"}
 	case spec != nil && mayIgnorePort(spec) && failure.Info.SpawnErrKind == process.SpawnErrNotReady:
 		return []string{fmt.Sprintf("the program must listen on its assigned port, here %d: "+

@@ -107,7 +107,8 @@ func (o *oldPages) recall(ctx context.Context, r *rollout.Rollout, id pageID) ro
 	return rollout.PageSeries{}
 }
 
-// recallFromEarlierNodes returns the responses that the latest of the earlier turns has seen.
+// recallFromEarlierNodes asks the nodes that precede this one in the roll-out, latest first, for the old version's
+// responses. It returns the first series that it finds.
 func (o *oldPages) recallFromEarlierNodes(ctx context.Context, r *rollout.Rollout, id pageID) rollout.PageSeries {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()

@@ -64,8 +64,8 @@ func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec, entry domai
 	return c
 }
 
-// judgeMovedPages judges the URLs that a starting replica takes over, apart from its front page. Each may be bad for the
-// given time.
+// judgeMovedPages checks the URLs that a starting replica takes over, apart from its front page. wait limits how long it
+// polls each URL for a good response.
 func (t pageTrial) judgeMovedPages(ctx context.Context, spec *process.Spec, wait time.Duration) error {
 	for _, page := range t.rollout.MovedPages(programOf(spec)) {
 		c := t.newCheck(ctx, spec, page.Entry)

@@ -188,7 +188,8 @@ func (a *appRoutes) buildProgram(p *cluster.ProgramView) route.Program {
 	return program
 }
 
-// keepRoutes leaves each URL that the roll-out moves with its former program, until its successor has a new replica.
+// keepRoutes handles the URLs that a roll-out moves between programs. It routes each URL to the former program until the
+// new program has a replica of the new version.
 func (a *appRoutes) keepRoutes(programs []route.Program) {
 	replicas := map[process.Namespec][]route.Replica{}
 	for _, p := range programs {

@@ -67,7 +67,7 @@ func (b *backgroundSettings) apply() {
 		const ioprioWhoProcess = 1
 		_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, ioprioWhoProcess, 0, backgroundIOPriority)
 		if priority, err := unix.Getpriority(unix.PRIO_PROCESS, 0); err == nil {
-			nice := 20 - priority // The system call avoids negative results in this way.
+			nice := 20 - priority // The system call returns 20 minus the nice value, which is never negative.
 			_ = unix.Setpriority(unix.PRIO_PROCESS, 0, nice+backgroundNice)
 		}
 	}

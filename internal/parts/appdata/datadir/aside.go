@@ -139,7 +139,8 @@ func (d *Dir) moveAside(p place, folder string, names []string) error {
 		return err
 	}
 	defer aside.Close()
-	// A restore gives a state directory the mode of this folder, whose parent keeps it private.
+	// Keep the state directory's mode on the set-aside folder, because a restore takes the mode from there. The parent
+	// folder still keeps other users out.
 	if info, err := p.data.Stat(); err == nil && p.name != Shared {
 		_ = aside.Chmod(0o700 | info.Mode()&0o055) // After an error, a restore only makes the folder more private.
 	}

@@ -10,8 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A restore replaces only what its source covers. All data is set aside first, and the paths in Record.Uncovered then
-// return, so that they never lie in staged data, which may be deleted.
+// A restore replaces only the paths that its source contains. It first sets all live data aside, and then moves the
+// other paths (Record.Uncovered) back. Those paths never pass through the staged data, because staged data may be
+// deleted.
 
 // journalSuffixes end the names of the files that belong to a SQLite database.
 var journalSuffixes = []string{"-wal", "-shm", "-journal"}
@@ -24,7 +25,7 @@ func TrimJournalSuffix(name string) string {
 	return name
 }
 
-// listKeptItems returns the shared paths that will return from the data that is about to be set aside.
+// listKeptItems returns the shared paths that the restore will move back after it has set the live data aside.
 func (r Record) listKeptItems() (items []string) {
 	for _, path := range r.Uncovered {
 		item, isShared := strings.CutPrefix(path, Shared+"/")
@@ -60,8 +61,8 @@ func (d *Dir) returnUncovered(p place) error {
 	return err
 }
 
-// returnPath moves a path with its journals, unless its place has content. If the path ends with a slash, it only creates
-// the folders. It follows no link.
+// returnPath moves a path back with its SQLite journals, unless the destination has content. If the path ends with a
+// slash, returnPath only creates the folders. It does not follow symbolic links.
 func (d *Dir) returnPath(from, to *os.File, path string) error {
 	name, rest, isParent := strings.Cut(path, "/")
 	info, err := os.Lstat(pin(from, name))

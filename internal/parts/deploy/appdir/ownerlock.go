@@ -63,7 +63,8 @@ func (d Dir) Unlock() (err error) {
 	return err
 }
 
-// UnlockStateFolder opens a state_directory if it is locked. The app's user gets it, unless one of its programs owns it.
+// UnlockStateFolder unlocks a locked state_directory. It then makes the app's user the owner, unless the directory
+// belongs to the user of one of the app's programs.
 func (d Dir) UnlockStateFolder(name string, f Folder) error {
 	wasLocked := false
 	err := f.unlockAfter(func() error {

@@ -58,7 +58,8 @@ type walker struct {
 	// skips leaves out a file or a whole folder. It may be nil.
 	skips func(*site, entry) bool
 	visit func(file) error
-	// switchesVersion is true if the next version takes over. Of a version's links, only those that it drops then count.
+	// switchesVersion is true if the next version replaces the version in use. The walker then follows a link in the old
+	// version's folder only if the next version lacks that link.
 	switchesVersion bool
 
 	sites   []*site
@@ -213,8 +214,8 @@ func (w *walker) walkFolder(at *site, e entry, location string, isDisposable boo
 	return w.visit(file{entry: e, site: at, location: location, kind: survey.WrittenFile})
 }
 
-// followIfDropped follows a link of the version in use if the next version has none of that name, which is known only after
-// its prepare.
+// followIfDropped follows a link of the version in use if the next version has no link of that name. It does nothing
+// until the next version's prepare command has finished, because that command may create the link.
 func (w *walker) followIfDropped(link site) error {
 	if !w.Dir.IsComplete(w.To) || w.Dir.crossesLink(path.Join(w.next(), link.name)) {
 		return nil

@@ -15,8 +15,8 @@ import (
 // lastUseFile holds a lastUse. Like preparedFile, it lies in the app's path.
 const lastUseFile = ownPrefix + "last-use"
 
-// A lastUse lists the places of an app's last version that had written files. Once the versions are gone, nothing tells
-// those files from the first content of a shared path.
+// A lastUse lists the shared paths and state directories that had written files under an app's last version. Once the
+// versions are deleted, those files cannot otherwise be distinguished from the initial content of a shared path.
 type lastUse struct {
 	Shared           []string `json:"shared,omitempty"`
 	StateDirectories []string `json:"state_directories,omitempty"`
@@ -46,8 +46,8 @@ func (s Switch) RecordLastUse(ctx context.Context) error {
 	return errors.Join(err, s.Dir.writeOwnFile(lastUseFile, use))
 }
 
-// RecallLastUse makes the surveys of a first version cover what RecordLastUse has found. The app can change that record,
-// so only the state directories in own count.
+// RecallLastUse makes the first deploy after an undeploy check the paths that RecordLastUse has recorded. The app can
+// modify the record, so RecallLastUse ignores any state directory that the parameter own does not list.
 func (s *Switch) RecallLastUse(own []string) {
 	var use lastUse
 	if s.Dir.App == nil || s.Dir.readOwnFile(lastUseFile, &use) != nil {
