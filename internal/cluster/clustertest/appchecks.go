@@ -159,10 +159,24 @@ func (s *appStory) checkRest() {
 func (s *appStory) checkResult(r *rollout.Rollout) {
 	next := s.model.after(r)
 	flawed := next.content().find(next.content().flawed)
-	isGood := flawed == nil || len(next.desired(*flawed)) == 0
+	isGood := flawed == nil || len(next.desired(*flawed)) == 0 || r.IsFinal && s.predatesFlaw(*flawed, next)
 	if s.round.isCalm && isGood != (r.State() == rollout.Done.State()) {
 		s.violate("the roll-out ends as %s (good version: %t): %s %q", r.State(), isGood, r.Reason, r.Failing)
 	}
+}
+
+// predatesFlaw reports whether all desired replicas of a program have served with the version in use since before it
+// got its flaw. A rollback to that version starts none of them, so the flaw cannot show.
+func (s *appStory) predatesFlaw(p process.ReplicatedProgram, m appModel) bool {
+	for _, n := range s.liveNodes() {
+		for _, ch := range n.copiesOf(p.Name()) {
+			isIntact := ch.isServing() && ch.info.Replica.Version == m.inUse.Number && ch.prog.ExitsAfter == 0
+			if !isIntact && slices.Contains(m.desired(p), ch.info.Name) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // checkVersion checks that a node has the version in use, and nothing of another version. Only the serving replicas
