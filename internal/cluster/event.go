@@ -301,6 +301,9 @@ type Order struct {
 	// Until is when the order expires, in seconds of the sender's monotonic clock (see Tick.Mono). The receiver
 	// must not carry out an expired order. Zero means that the order never expires.
 	Until float64 `json:"until,omitempty"`
+	// Epoch is the run of the receiver for which a StartProcess is meant, or "". A later run refuses the order, because
+	// the sender starts the process elsewhere once it notices the restart. Earlier releases ignore it.
+	Epoch string `json:"epoch,omitempty"`
 	// Again marks a stop as the first half of a restart. The receiver remembers the pending start in case the
 	// sender is lost.
 	Again bool `json:"again,omitempty"`

@@ -30,6 +30,7 @@ func (c *Core) handleOrderFailed(ev OrderFailed) {
 			if o.Action == StopProcess && cmd.proc.runsOn(cmd.node) {
 				// The process keeps running, so it must not be shown as STOPPED.
 				j.current = without(j.current, cmd)
+				j.hasSkippedStop = true
 				continue
 			}
 			c.failCommand(s, j, cmd, ev.Reason)
@@ -38,7 +39,7 @@ func (c *Core) handleOrderFailed(ev OrderFailed) {
 }
 
 // handleOrderReceived accepts or rejects an order. It rejects orders from isolated nodes, orders from an
-// earlier term, expired orders, and all orders after the local node has left the cluster.
+// earlier term or for another epoch, expired orders, and all orders after the local node has left the cluster.
 func (c *Core) handleOrderReceived(ev OrderReceived) {
 	o := ev.Order
 	if n := c.byID[o.From]; n != nil && n.state == InstanceIsolated {
@@ -51,6 +52,12 @@ func (c *Core) handleOrderReceived(ev OrderReceived) {
 			o.Action, o.Namespec, o.From, o.Term,
 			latest)
 		c.emit(Refuse{ID: ev.ID, Reason: "the request is from an earlier election term"})
+		return
+	}
+	if o.Epoch != "" && o.Epoch != c.self.epoch {
+		c.log(Warn, "request to %s %s from %s refused: the sender has not noticed the restart of this instance",
+			o.Action, o.Namespec, o.From)
+		c.emit(Refuse{ID: ev.ID, Reason: "the instance was restarted"})
 		return
 	}
 	if c.isLate(o) {

@@ -72,8 +72,16 @@ func (s *replicaScheduler) checkReplicaOrder(o Order) string {
 		return "a user has stopped the replica"
 	case s.hasSpentStartRequest(info):
 		return "the manual task has already run for its last start request"
+	case s.isOutdatedLocally(info.programName()): // The Master has sent the order before it learned that.
+		return "it has to catch up with a roll-out first"
 	}
 	return ""
+}
+
+// isOutdatedLocally reports whether the local node may lack the version of a program that it should run.
+func (s *replicaScheduler) isOutdatedLocally(name process.Namespec) bool {
+	p := s.find(name)
+	return p != nil && p.offers[s.self] != nil && p.offers[s.self].IsOutdated
 }
 
 func (s *replicaScheduler) checkAssignment(o Order) string {

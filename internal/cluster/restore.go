@@ -142,7 +142,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 			chosenNodes:    mapSlice(s.Among, lookup),
 			rejected:       mapSlice(s.Refused, restoreRejection),
 			stopAfter:      s.StopAfter,
-			hitLockTimeout: s.Kept,
+			hasSkippedStop: s.Kept,
 			isUrgent:       s.Urgent,
 			onlyOn:         s.OnlyOn,
 		}

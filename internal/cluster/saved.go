@@ -275,7 +275,7 @@ func (c *Core) Save(now time.Time) Saved {
 			Among:       mapSlice(j.chosenNodes, identifierOf),
 			Refused:     mapSlice(j.rejected, saveRejection),
 			StopAfter:   j.stopAfter,
-			Kept:        j.hitLockTimeout,
+			Kept:        j.hasSkippedStop,
 			Urgent:      j.isUrgent,
 			OnlyOn:      j.onlyOn,
 		}

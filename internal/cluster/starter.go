@@ -113,6 +113,7 @@ func (c *Core) startGroup(j *job, group []*command) {
 		j.current = append(j.current, cmd)
 		c.sendOrder(n, Order{
 			Action:    StartProcess,
+			Epoch:     n.epoch,
 			Namespec:  p.ns,
 			ExtraArgs: cmd.args,
 			Until:     c.self.monotonicAt(cmd.deadline),

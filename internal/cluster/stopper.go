@@ -180,7 +180,7 @@ func (c *Core) finishStopJob(j *job) {
 			c.startProcess(r.proc, r.strategy, r.args, r.cause)
 		// The application is only partly stopped, so startApplication would skip it. The stopped processes must
 		// still start.
-		case j.hitLockTimeout:
+		case j.hasSkippedStop:
 			c.planStart(r.app, r.strategy, r.cause)
 		default:
 			c.startApplication(r.app, r.strategy, r.cause)
