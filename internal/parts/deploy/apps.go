@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
+	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 )
@@ -97,8 +98,11 @@ func (a *apps) inspect(name string, v rollout.Version) diskDifference {
 		return diskDifference{missing: err.Error()}
 	}
 	defer dir.Close()
-	if !dir.Exists(config.AppLogsFolder) {
-		return diskDifference{missing: dir.Path + "/" + config.AppLogsFolder + " is missing"}
+	// Unlike the programs of a release, those of an app need the version's folder wherever the link points.
+	for _, folder := range []string{config.AppLogsFolder, appdir.FolderOf(v.Number)} {
+		if !dir.Exists(folder) {
+			return diskDifference{missing: dir.Path + "/" + folder + " is missing"}
+		}
 	}
 	return a.inspectFolder(dir, v)
 }

@@ -22,6 +22,7 @@ func (r *versionStore) isPrepared(dir appdir.Dir, h rollout.Inventory, v rollout
 // folders.
 func (r *versionStore) buildFolder(ctx context.Context, dir appdir.Dir, t rollout.Task) error {
 	v := t.Version
+	dir.IsRebuilding = t.Inventory.Committed.Is(v) || slices.ContainsFunc(t.Inventory.Retained, v.Is)
 	movedTo, err := r.freeNumber(dir, t.Inventory, v.Number)
 	if err != nil {
 		return err

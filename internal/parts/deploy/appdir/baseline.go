@@ -8,10 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path"
 	"slices"
 	"sort"
 	"strings"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/state/disk"
 )
@@ -28,6 +30,15 @@ type baseline struct {
 	Generated []string `json:"generated,omitempty"`
 	// IsOfRelease is true for a [release:x], which cannot declare disposable files. Only its databases count.
 	IsOfRelease bool `json:"of_release,omitempty"`
+	// FirstUse is when an older daemon, which recorded no baseline, had prepared an earlier folder of the version.
+	FirstUse time.Time `json:"first_use,omitzero"`
+}
+
+// isPrepared reports whether a file that is not a database is as the upload or prepare has left it.
+func (b *baseline) isPrepared(e entry) bool {
+	// A file that is copied into the folder later may have an old modification time, but has a new status.
+	predatesUse := !time.Unix(e.stat.Ctim.Unix()).After(b.FirstUse)
+	return b.IsOfRelease || predatesUse || b.has(e) || slices.Contains(b.Generated, e.name)
 }
 
 // fileStates recognizes the files that have not changed since a moment.
@@ -91,7 +102,8 @@ func (b *fileStates) add(e entry, earlier *fileStates) {
 }
 
 func (b *fileStates) sort() {
-	b.Files = slices.Concat(slices.SortedFunc(slices.Chunk(b.Files, len(stamp{})), bytes.Compare)...)
+	stamps := slices.SortedFunc(slices.Chunk(b.Files, len(stamp{})), bytes.Compare)
+	b.Files = slices.Concat(slices.CompactFunc(stamps, bytes.Equal)...)
 }
 
 func baselineFile(folder string) string { return path.Base(folder) + baselineSuffix }
@@ -99,6 +111,13 @@ func baselineFile(folder string) string { return path.Base(folder) + baselineSuf
 // recordBaseline stores the present state of a version's folder.
 func (d Dir) recordBaseline(ctx context.Context, folder string) error {
 	b := baseline{IsOfRelease: d.App == nil, Generated: d.findGenerated()}
+	if d.IsRebuilding {
+		if earlier := d.Records.readBaseline(folder); earlier != nil {
+			b.Files, b.FirstUse = earlier.Files, earlier.FirstUse
+		} else if configuration, err := os.Stat(d.Records.path(path.Base(folder))); err == nil { // See predatesUse.
+			b.FirstUse = configuration.ModTime()
+		}
+	}
 	err := d.inFolder(folder, func(top entry) error {
 		return top.forEachFile(ctx, func(file entry) { b.add(file, nil) })
 	})

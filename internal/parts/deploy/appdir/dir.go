@@ -28,6 +28,9 @@ type Dir struct {
 	// TemplateTargets has the absolute paths of the files that the templates of App generate.
 	TemplateTargets []string
 	Records         Records
+	// IsRebuilding is true while a version whose folder is missing is built again. That folder may return, as with a
+	// volume that was not mounted, so the version's baseline has to go on describing it.
+	IsRebuilding bool
 	// Report, if not nil, receives a line for users about each move of data.
 	Report func(text string)
 

@@ -40,6 +40,9 @@ func (d Dir) RemoveFolder(ctx context.Context, folder string) error {
 		}
 		return d.RemoveFolder(ctx, folder)
 	}
+	if d.IsRebuilding {
+		return nil
+	}
 	// A folder that returned after a power cut would count as that of an older daemon, without its baseline.
 	if err := d.syncFolder(VersionsFolder); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

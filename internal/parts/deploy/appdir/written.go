@@ -33,7 +33,7 @@ func (d Dir) newClassifier(ctx context.Context, folder, location string) (c clas
 	if b := d.Records.readBaseline(folder); b != nil {
 		option = b.Disposable
 		c.isPreparedDatabase = b.hasDatabase
-		c.isPrepared = func(e entry) bool { return b.IsOfRelease || b.has(e) || slices.Contains(b.Generated, e.name) }
+		c.isPrepared = b.isPrepared
 	} else {
 		c.isPrepared = d.predatesUse(folder)
 		shipped := d.indexLater(ctx, folder, func(string) bool { return true })

@@ -129,6 +129,29 @@ func TestUploadsOutliveVersionOfOlderDaemon(t *testing.T) {
 	checkTree(t, l.dir, fileTree{"unshared/1/media/a": "A"})
 }
 
+func TestFolderReturnsAfterRebuild(t *testing.T) {
+	for _, isOfOlderDaemon := range []bool{false, true} {
+		l, folder := newLab(t), FolderOf(1)
+		l.check(l.build(Switch{Dir: l.dir, To: 1}))
+		want := fileTree{}
+		if isOfOlderDaemon {
+			l.check(errors.Join(l.dir.Records.removeBaseline(folder), os.Mkdir(l.dir.Records.path("1"), 0o700)))
+		} else {
+			l.check(l.write("releases/1/media/a", "A"))
+			want["unshared/1/media/a"] = "A"
+		}
+		l.check(l.dir.rename(VersionsFolder, "unmounted"))
+		again := l.dir
+		again.IsRebuilding = true
+		for range 2 {
+			l.check(errors.Join(l.build(Switch{Dir: again, To: 1}), again.RemoveFolder(t.Context(), folder)))
+		}
+		l.check(errors.Join(l.dir.removeAll(VersionsFolder), l.dir.rename("unmounted", VersionsFolder)))
+		l.check(l.dir.RemoveVersion(t.Context(), folder))
+		checkTree(t, l.dir, want)
+	}
+}
+
 func TestAdviceCoversAllData(t *testing.T) {
 	l := newLab(t)
 	l.dir.Shared = []string{"old/"}
