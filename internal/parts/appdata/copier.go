@@ -83,7 +83,12 @@ func (c *copier) step(ctx context.Context) time.Duration {
 // copyIfDue sends a copy of the data to another node if a copy is due. It returns the delay until the next call.
 func (c *copier) copyIfDue(ctx context.Context, period time.Duration) time.Duration {
 	if wait := time.Until(c.attempted.Add(copyDelay(period, c.failures))); wait > 0 {
-		return wait
+		if err := c.checkLastCopy(ctx); err != nil {
+			return min(wait, checkInterval)
+		}
+		if c.failures > 0 || !c.found().isCopyLost {
+			return wait
+		}
 	}
 	nodes := listCopyNodes(c.Scheduler.View(), c.app)
 	if len(nodes) == 0 {
@@ -107,6 +112,19 @@ func (c *copier) copyIfDue(ctx context.Context, period time.Duration) time.Durat
 	missing := c.describeMissing(ctx)
 	c.note(func(f *findings) { f.copyErr, f.missing = err, missing })
 	return time.Second // A copy that takes longer than its period must not keep a save from its turn.
+}
+
+// checkLastCopy updates isCopyLost. A node that is down is expected to return with its copy.
+func (c *copier) checkLastCopy(ctx context.Context) error {
+	node := c.dir.Record().CopyNode
+	if !slices.Contains(listKeepingNodes(c.Scheduler.View()), node) {
+		return nil
+	}
+	s, err := c.peers.askStatus(ctx, node, c.app, quickSurvey)
+	if err == nil {
+		c.note(func(f *findings) { f.isCopyLost = len(s.Copies) == 0 })
+	}
+	return err
 }
 
 // chooseNode returns the receiver of the next copy. The node with the last copy gets a second chance after a refusal,
@@ -180,7 +198,7 @@ func (c *copier) send(ctx context.Context, node string, source snapshot.Source, 
 	if err != nil {
 		return err
 	}
-	c.note(func(f *findings) { f.size = result.Bytes })
+	c.note(func(f *findings) { f.size, f.isCopyLost = result.Bytes, false })
 	if c.dir.Record().CopyNode != node {
 		c.record(ctx, "%s keeps the copy of the data of %s from now on", node, c.app)
 	}

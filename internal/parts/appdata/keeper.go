@@ -43,6 +43,8 @@ type findings struct {
 	dutyErr, copyErr error
 	// copyingSince is when this daemon became responsible for the copy. It is zero while it is not.
 	copyingSince time.Time
+	// isCopyLost is true if the node that received the last copy has none any more.
+	isCopyLost bool
 	// aloneAt is when this node last found that it was the only member. It is zero once another node can keep a copy.
 	aloneAt time.Time
 	// shrinkage says what the live data has lost since the last copy, or is "".

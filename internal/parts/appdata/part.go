@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -122,7 +123,7 @@ func (p *Part) noteActivity(app string) {
 	}
 }
 
-// Run implements base.Part. It wakes the keepers of the apps whose marks or programs have changed.
+// Run implements base.Part. It wakes the keepers of the apps whose marks, programs or nodes have changed.
 func (p *Part) Run(ctx context.Context) {
 	defer p.Close()
 	p.local.pruner.worker.wake()
@@ -141,8 +142,10 @@ func (p *Part) Run(ctx context.Context) {
 				loaded = now
 				p.followApps(loaded.Apps)
 			}
+			// A node may return without the copies that it kept.
+			nodesDiffer := !slices.Equal(listKeepingNodes(v), listKeepingNodes(previous))
 			for _, app := range v.AppsWithDataMarks() {
-				if v.DataPlacement(app) != previous.DataPlacement(app) ||
+				if nodesDiffer || v.DataPlacement(app) != previous.DataPlacement(app) ||
 					!maps.Equal(v.DataMarks(app), previous.DataMarks(app)) {
 					p.wakeKeeper(app)
 				}

@@ -161,8 +161,8 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	err = k.stage(ctx, app, r.next,
 		func(dir string) ([]string, error) {
 			names, err := r.fetch(ctx, dir, accountsOf(app))
-			if err == nil && r.header.App != k.app {
-				err = adoptStateDirectory(dir, names, foldersOf(app, k.State))
+			if err == nil && c.Source == ops.FromArchive {
+				err = r.adoptStateDirectory(dir, names, foldersOf(app, k.State))
 			}
 			if err == nil {
 				err = cmp.Or(r.checkArchiveFolders(names), r.findUncovered(app, dir))
@@ -251,12 +251,19 @@ func (r *restore) extract(ctx context.Context, dir string) error {
 	})
 }
 
-// adoptStateDirectory gives the only state directory in another app's data the name of this app's only one, because two
-// apps must not share that name. It changes names, which lists the top folders in dir.
-func adoptStateDirectory(dir string, names []string, own datadir.Folders) error {
+// adoptStateDirectory gives the only state directory in an archive the name of this app's only one, if the archive is
+// another app's or predates a renaming. It changes names, which lists the top folders in dir.
+func (r *restore) adoptStateDirectory(dir string, names []string, own datadir.Folders) error {
 	ownNames := slices.Sorted(maps.Keys(own)) // Both lists begin with the shared folder.
 	if len(names) != 2 || len(ownNames) != 2 || names[0] != ownNames[0] || names[1] == ownNames[1] {
 		return nil
+	}
+	if r.header.App == r.app && r.dir.Record().Folders[names[1]] != "" { // Another version still has its files there.
+		return nil
+	}
+	if !r.call.IsForced {
+		return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: "+
+			"deploy a version that has it, or add --force to restore it as %q", names[1], r.NodeName, ownNames[1])
 	}
 	from, to := snapshot.FolderPath(dir, names[1]), snapshot.FolderPath(dir, ownNames[1])
 	names[1] = ownNames[1]

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A sticky shop gets another path, and its node is later restored onto a blank server. Each time, the printed advice leads to
-# the running shop with its data. deploy and data restore never demand each other.
+# the running shop with its data. deploy and data restore never demand each other. An archive also fits a renamed
+# state directory.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 nodes=1
@@ -8,7 +9,7 @@ gates
 form
 for path in old new; do
 	own=$(printf '%s\n' shared=data/,uploads/ sticky=true "path=$d/1/$path" "prepare_once=touch $d/flags/migrated")
-	store "in-$path"
+	store "in-$path" state state_directory=before
 done
 launch in-old
 buy 1 kept-0
@@ -38,6 +39,16 @@ now "the shop has run without its data" test ! -e flags/migrated -a ! -e 1/new/s
 must 0 sv 1 data restore shop "$d/shop.tgz" --yes
 intact "on the blank server"
 now "the shop has lost its secret" all_have web KEY abcdefgh
+
+state=$(dirname "$(seat files)")
+must 0 sv 1 undeploy shop --yes
+mv "$state/before" "$state/after"
+store in-new state state_directory=after
+launch in-new
+must 0 mv "$state/after/upload-kept-0" "$state/after/misplaced"
+ends_with 1 'add --force to restore it as "state/after"' sv 1 data restore shop "$d/shop.tgz" --yes
+must 0 sv 1 data restore shop "$d/shop.tgz" --yes --force
+intact "in the renamed state directory"
 
 must 0 sv 1 undeploy shop --yes
 rm -r 1/new

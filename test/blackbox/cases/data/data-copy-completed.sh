@@ -1,5 +1,6 @@
 #!/bin/bash
-# A deploy that shares what the last copy lacks ends the warning, long before the next copy is due.
+# A deploy that shares what the last copy lacks ends the warning, long before the next copy is due. Nor does a node that
+# returns without its copy wait for the next one.
 # weight: 3
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
@@ -15,4 +16,11 @@ await "doctor does not name the incomplete copy" doctor_names 1 'copy is incompl
 sed -i 's|^shared=.*|&,settings|' v1/supvisors.conf
 must 0 ship 1 v1
 await "the copy stays incomplete" not doctor_names 1 'copy is incomplete'
-right "the dictated line has ended the warning"
+
+home=$(place)
+holder=$(other "$home")
+blackout "$holder"
+must 0 find "$d/$holder" -name 'copy-[0-9]*' -prune -exec rm -r {} +
+back "$holder"
+await "the lost copy is not replaced" gives 'copy-.*' states "$home" copy
+right "the dictated line has ended the warning, and the lost copy is replaced"
