@@ -9,6 +9,7 @@ import (
 	"path"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 
@@ -32,7 +33,7 @@ func (d Dir) RemoveFolder(ctx context.Context, folder string) error {
 	}
 	if info, err := d.root.Lstat(folder); err == nil && info.IsDir() {
 		target := hidden
-		if d.Records.has(base + incompleteSuffix) { // No program has run from the folder.
+		if d.isUnfinishedBuild(info) { // No program has run from the folder.
 			target = unprepared
 		}
 		if err := d.rename(folder, target); err != nil {
@@ -48,6 +49,17 @@ func (d Dir) RemoveFolder(ctx context.Context, folder string) error {
 		return err
 	}
 	return d.changed(d.Records.removeBaseline(folder))
+}
+
+// isUnfinishedBuild reports whether a version's folder comes from a build that has not ended. A folder that is older
+// than the build's marker does not: it lies on a volume that was not mounted during that build.
+func (d Dir) isUnfinishedBuild(folder fs.FileInfo) bool {
+	marker, err := os.Stat(d.Records.path(folder.Name() + incompleteSuffix))
+	if err != nil {
+		return false
+	}
+	changedAt, _ := folder.Sys().(*syscall.Stat_t).Ctim.Unix()
+	return changedAt >= marker.ModTime().Unix() // Some file systems keep only whole seconds.
 }
 
 // finishRemoval deletes the replaceable files of a folder that has its hidden name, and sets the others aside.

@@ -8,6 +8,7 @@ import (
 	"path"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -150,6 +151,17 @@ func TestFolderReturnsAfterRebuild(t *testing.T) {
 		l.check(l.dir.RemoveVersion(t.Context(), folder))
 		checkTree(t, l.dir, want)
 	}
+}
+
+func TestFolderReturnsDuringRebuild(t *testing.T) {
+	l := newLab(t)
+	l.check(l.build(Switch{Dir: l.dir, To: 1}))
+	l.check(l.write("releases/1/media/a", "A"))
+	l.check(l.dir.Records.MarkIncomplete(1))
+	afterReboot := time.Now().Add(time.Minute)
+	l.check(os.Chtimes(l.dir.Records.path("1"+incompleteSuffix), afterReboot, afterReboot))
+	l.check(l.dir.RemoveVersion(t.Context(), FolderOf(1)))
+	checkTree(t, l.dir, fileTree{"unshared/1/media/a": "A"})
 }
 
 func TestAdviceCoversAllData(t *testing.T) {
