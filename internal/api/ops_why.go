@@ -326,7 +326,7 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 		case doctor.Flapping:
 			reasons = append(reasons, fmt.Sprintf("it is flapping: it was restarted automatically %d times", i.Restarts))
 		case doctor.Unhealthy:
-			reasons = append(reasons, problem.Problem+", since "+formatTime(i.Unhealthy.Since, now))
+			reasons = append(reasons, problem.Problem+", since "+formatTime(cmp.Or(i.Unhealthy.Since, i.Start), now))
 		}
 	}
 	if i.Start.IsZero() && i.State == process.Stopped && !p.Spec.Autostart && p.Spec.Replica == nil {

@@ -25,6 +25,9 @@ type Gate struct {
 // IsTolerated reports whether the replica is withheld, but halts no command, because no good page was lost for it.
 func (g Gate) IsTolerated() bool { return g.IsWithheld && !g.HasFailed }
 
+// FailsVisitors reports whether the replica gets visitors despite its bad page, because no other replica serves well.
+func (g Gate) FailsVisitors() bool { return g.Reason != "" && !g.IsWithheld }
+
 // Gate returns the state of the replica's admission. Unless it is zero, the owner of the machine must keep requesting
 // the page, and report changes with PageChecked.
 func (m *Machine) Gate() Gate { return m.m.Gate }

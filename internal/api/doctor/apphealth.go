@@ -38,7 +38,7 @@ func JudgeApp(programs []*cluster.ProgramView, problems []Problem) AppHealth {
 		isDegraded = isDegraded || p.IsDegraded() || p.Unhealthy > 0
 		for _, r := range p.Replicas {
 			shouldRun = shouldRun || !r.IsStopped
-			isDegraded = isDegraded || r.IsSpared || r.HasMissedRestart
+			isDegraded = isDegraded || r.IsSpared || r.HasMissedRestart || r.Gate().FailsVisitors()
 		}
 	}
 	switch {
@@ -79,7 +79,8 @@ func isDown(programs []*cluster.ProgramView) bool {
 // mayServe reports whether any copy of a program serves, including a spare, or may do so behind a cut link.
 func mayServe(p *cluster.ProgramView) bool {
 	serves := func(r cluster.ReplicaView) bool {
-		return r.Progress == cluster.ReplicaReady && !r.IsUnhealthy() || r.IsStandIn || r.IsBehindCut && !r.IsStopped
+		isWell := r.Progress == cluster.ReplicaReady && !r.IsUnhealthy() && !r.Gate().FailsVisitors()
+		return isWell || r.IsStandIn || r.IsBehindCut && !r.IsStopped
 	}
 	return slices.ContainsFunc(p.Replicas, serves) || slices.ContainsFunc(p.Surplus, serves) || len(p.Lingering) > 0
 }

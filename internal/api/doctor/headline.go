@@ -69,7 +69,7 @@ func (in *incident) summarizeReplicas(p Problem) string {
 		condition = "is down"
 	case p.Cause != "" && p.Failures > 1:
 		condition = "keeps crashing"
-	case serving < program.Desired:
+	case serving < program.Desired, program.Running-program.Unhealthy < program.Desired: // Stand-ins may serve.
 		condition = "is degraded"
 	default:
 		condition = "is unstable"

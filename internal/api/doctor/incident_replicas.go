@@ -106,4 +106,18 @@ func (in *incident) describeReplicas(p *Problem) {
 	p.Processes = slices.Compact(p.Processes)
 }
 
-func (in *incident) servingCount() int { return in.program.Running - in.program.Unhealthy }
+// servingCount returns how many of the desired replicas serve well, or have a surplus copy that stands in for them.
+func (in *incident) servingCount() int {
+	count := in.program.Running - in.program.Unhealthy
+	for _, r := range in.program.RegularReplicas() {
+		if r.Progress == cluster.ReplicaReady && !r.IsUnhealthy() && r.Gate().FailsVisitors() {
+			count--
+		}
+	}
+	for _, r := range in.program.Surplus {
+		if r.IsStandIn && count < in.program.Desired {
+			count++
+		}
+	}
+	return count
+}

@@ -90,8 +90,15 @@ func processProblems(i *process.Info, start string, now time.Time) (found []Prob
 	} else if i.Unhealthy.Reason != "" {
 		add(Unhealthy, "it is unhealthy: "+i.Unhealthy.Reason,
 			"supervisorctl restart %s; with alive_action=restart the daemon restarts it automatically", name)
+	} else if i.Gate.FailsVisitors() {
+		add(Unhealthy, "it is unhealthy: "+i.Gate.Reason, "supervisorctl logs %s may show why", name)
 	}
 	return found
+}
+
+// MayBeWarmingUp reports whether a problem of a process comes from the gate, and so raises no immediate alarm.
+func MayBeWarmingUp(p Problem, i *process.Info) bool {
+	return p.Check == Unhealthy && (i.Gate.IsWithheld || i.Gate.FailsVisitors() && i.Unhealthy.Reason == "")
 }
 
 // suggestRollback replaces the hint of a problem with rollback instructions if the failure began with a
@@ -198,8 +205,9 @@ func NewFailure(f cluster.Fact) (p Problem, isFailure bool) {
 	if f.Was == nil || f.Is == nil || f.State != cluster.InstanceRunning || f.Is.SpawnErrKind == process.SpawnErrNodeLost {
 		return p, false
 	}
-	before, after := Process(toProcessInfo(f.Was), f.At), Process(toProcessInfo(f.Is), f.At)
-	if len(after) == 0 || after[0].Check == Unhealthy && f.Is.Gate.IsWithheld || len(before) > 0 && before[0].Check == after[0].Check {
+	info := toProcessInfo(f.Is)
+	before, after := Process(toProcessInfo(f.Was), f.At), Process(info, f.At)
+	if len(after) == 0 || MayBeWarmingUp(after[0], info) || len(before) > 0 && before[0].Check == after[0].Check {
 		return p, false
 	}
 	p = after[0]

@@ -124,11 +124,12 @@ func (l SymptomLog) RecordState(i *process.Info, spec *process.Spec, current set
 
 // RecordHealth records that a running process has become healthy or unhealthy.
 func (l SymptomLog) RecordHealth(i *process.Info, current settings.Set, now time.Time) {
-	if i.Unhealthy.Reason == "" {
+	reason := cmp.Or(i.Unhealthy.Reason, i.Gate.Reason)
+	if reason == "" {
 		delete(l[i.Namespec()], SymptomUnhealthy)
 		return
 	}
-	l.add(SymptomUnhealthy, i, i.Unhealthy.Reason, current, now)
+	l.add(SymptomUnhealthy, i, reason, current, now)
 }
 
 // RecordRemoval records that a process has left the node. The symptoms of a replica stay until they expire.

@@ -79,7 +79,8 @@ func (d *driver) listSiblings(spec *process.Spec) []cluster.ReplicaView {
 
 // setGateTerms sets the waits of a gate, and the page that the replica has to match, by what has caused the start.
 func (d *driver) setGateTerms(ctx context.Context, g *pageGate, spec *process.Spec, r *rollout.Rollout) {
-	if spec.Ready.Kind != process.CheckHTTP && !g.Old.IsBad() {
+	g.beforeRollout = d.recallRestoredPage(ctx, spec)
+	if spec.Ready.Kind != process.CheckHTTP && !g.Old.IsBad() || g.beforeRollout.Works() {
 		g.loneWait = rollout.ShortPageWait
 	}
 	isOnTrial := r.Phase != 0
@@ -107,6 +108,21 @@ func (d *driver) setGateTerms(ctx context.Context, g *pageGate, spec *process.Sp
 	if g.loneWait == 0 && !g.Old.Works() && !d.mayHaveSiblings(spec) {
 		g.askSiblings = nil
 	}
+}
+
+// recallRestoredPage returns the earlier responses of a replica's version, if a failed roll-out is returning to it.
+func (d *driver) recallRestoredPage(ctx context.Context, spec *process.Spec) rollout.PageSeries {
+	r := rolloutFor(d.snapshot().Rollouts, rollout.NewSubject(rollout.App, spec.App.Name))
+	if r.Phase != rollout.RollingBack || spec.App.Version == r.To.Number {
+		return rollout.PageSeries{}
+	}
+	for _, id := range d.newPageTrial(&r).listPages() {
+		isFront := id == pageID{program: id.program} || id.entry == spec.MainEntry()
+		if isFront && r.OldPageOf(id.program, id.entry).From == programOf(spec) {
+			return d.oldPages.recall(ctx, &r, id)
+		}
+	}
+	return rollout.PageSeries{}
 }
 
 // mayHaveSiblings reports whether the program has another replica, which may be starting at the same time.

@@ -28,6 +28,8 @@ type pageGate struct {
 	loneWait time.Duration
 	// successorWait is how long the start waits otherwise. It is 0 unless a command has started the replica.
 	successorWait time.Duration
+	// beforeRollout is set for a replica that a failed roll-out restores. It says how the version responded before.
+	beforeRollout rollout.PageSeries
 }
 
 // awaitStart waits until a starting replica may enter RUNNING, and returns its gate.
@@ -36,7 +38,7 @@ func (g *pageGate) awaitStart(ctx context.Context) process.Gate {
 	if !mustPass {
 		g.Old = rollout.SeriesOfServing(g.awaitBriefly(ctx))
 		if !g.Old.Works() {
-			return process.Gate{}
+			return g.admitAlone()
 		}
 		if g.successorWait == 0 {
 			return process.Gate{Reason: g.describe(true), IsWithheld: true}
@@ -56,6 +58,16 @@ func (g *pageGate) awaitStart(ctx context.Context) process.Gate {
 		return process.Gate{}
 	}
 	return process.Gate{Reason: g.describe(hasSibling), IsWithheld: hasSibling, HasFailed: mustPass}
+}
+
+// admitAlone returns the gate of a replica that need not wait for a sibling. The return from a failed roll-out never halts,
+// but a page that has turned bad meanwhile is reported and watched.
+func (g *pageGate) admitAlone() process.Gate {
+	if g.New.Last.IsGood() || !g.beforeRollout.Works() {
+		return process.Gate{}
+	}
+	g.Old = g.beforeRollout
+	return process.Gate{Reason: g.describe(false)}
 }
 
 // awaitBriefly waits a few seconds for a good page. If there is none, it returns the good response of a sibling, or nil.

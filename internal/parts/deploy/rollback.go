@@ -52,7 +52,32 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) ro
 		}
 	}
 	err = errors.Join(err, d.explainFailure(trial.Soak(ctx, 0)))
-	return rollout.Outcome{Err: err, Notes: describeRuns(trial.Result())}
+	return rollout.Outcome{Err: err, Notes: append(describeRuns(trial.Result()), d.warnAboutRestoredPages(&t.Rollout)...)}
+}
+
+// warnAboutRestoredPages names the replicas of this node whose page is bad after a rollback, and the secrets that may be why.
+func (d *driver) warnAboutRestoredPages(r *rollout.Rollout) []progress.Note {
+	var lines, secrets []string
+	for _, p := range d.deps.Supervisor.Processes() {
+		if p.Info.Gate.Reason != "" && r.ChangeOf(p.Spec) != nil && p.Spec.App.Version == r.From.Number {
+			lines = append(lines, fmt.Sprintf("warning: %s is unhealthy with the restored version: %s; see supervisorctl doctor",
+				p.Info.Namespec(), p.Info.Gate.Reason))
+		}
+	}
+	if lines == nil {
+		return nil
+	}
+	lines = limitLines(lines)
+	for _, change := range d.deps.Scheduler.View().Settings.SecretChanges(r.Subject.Name()) {
+		if change.Clock > r.FromClock {
+			secrets = append(secrets, change.Name)
+		}
+	}
+	if secrets != nil {
+		lines = append(lines, fmt.Sprintf("warning: a rollback does not restore the secrets that have changed since %s "+
+			"was deployed: %s", r.Subject.Title(r.From), listNames(secrets)))
+	}
+	return progress.Messages(lines...)
 }
 
 // unchangedError marks an error as rollout.ErrUnchanged, and keeps its text.

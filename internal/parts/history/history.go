@@ -183,7 +183,7 @@ func (h *Part) recordEvent(ev event.Event) {
 
 // alarm returns the problem of a process as a value of the when= option of [notify:x], or "" if there is none.
 func alarm(i *process.Info) string {
-	if found := doctor.Process(i, time.Now()); len(found) > 0 && (found[0].Check != doctor.Unhealthy || !i.Gate.IsWithheld) {
+	if found := doctor.Process(i, time.Now()); len(found) > 0 && !doctor.MayBeWarmingUp(found[0], i) {
 		return string(found[0].Check)
 	}
 	if i.State == process.Stopping && i.Cause.Kind == caller.ReasonMemory {

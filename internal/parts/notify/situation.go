@@ -190,7 +190,7 @@ func (s *situation) assignToProgram(one *sighting) {
 	default:
 		one.stage = "failing"
 	}
-	if p.Check == doctor.Unhealthy && !p.Urgent && isReplicated && isOnlyWithheld(program) {
+	if p.Check == doctor.Unhealthy && !p.Urgent && isReplicated && isOnlyAtGate(program) {
 		one.delay = problemDelay
 	}
 	if !p.HasFailures {
@@ -201,9 +201,9 @@ func (s *situation) assignToProgram(one *sighting) {
 	}
 }
 
-// isOnlyWithheld reports whether the gate is the only reason why replicas of a program are unhealthy. Such a replica fails
-// no visitor, and may be warming up.
-func isOnlyWithheld(p *cluster.ProgramView) bool {
+// isOnlyAtGate reports whether the gate is the only reason why replicas of a program are unhealthy. Such a replica
+// may be warming up.
+func isOnlyAtGate(p *cluster.ProgramView) bool {
 	return p != nil && p.Options.HasDomain && !slices.ContainsFunc(p.Replicas, func(r cluster.ReplicaView) bool {
 		return r.IsUnhealthy() && !r.Gate().IsWithheld
 	})
