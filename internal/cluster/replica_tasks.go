@@ -80,6 +80,9 @@ func (r *replica) hasFailedEarlier() bool {
 
 // awaitsVerdict reports whether a run is due, but waits because a roll-out may still withdraw the app's version.
 func (s *replicaScheduler) awaitsVerdict(l *layout, r *replica) bool {
+	if h := r.holder(); h != nil && s.repeatsTasks(h.node) {
+		return false // A node with an earlier release fails its turn in the roll-out unless the task starts.
+	}
 	return l.isManualTask && l.plan != nil && l.plan.IsOnTrial && !l.isRunningTask(r.holder()) && s.isRunDue(l, r)
 }
 
