@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/survey"
@@ -181,4 +182,17 @@ func TestDeployThatDropsLinkToDatabaseIsRefused(t *testing.T) {
 		l.check(os.Symlink(target, filepath.Join(l.dir.Path, "releases/2/store")))
 		l.wantFindings(s, survey.Deploy)
 	}
+}
+
+func TestLinkOfRunningAppRefusesNoDeploy(t *testing.T) {
+	l := newLab(t)
+	l.check(l.build(Switch{Dir: l.dir, To: 1}))
+	record, installedAt := l.dir.Records.path("1"), time.Now().Add(-time.Minute)
+	l.check(errors.Join(os.Mkdir(record, 0o700), os.Chtimes(record, installedAt, installedAt)))
+	l.check(os.Symlink(filepath.Join(l.dir.Path, "volume"), filepath.Join(l.dir.Path, "releases/1/store")))
+	l.check(l.write("volume/db", database("rows")))
+	s := l.running()
+	s.To = 2
+	l.check(l.build(s))
+	l.wantFindings(s, survey.Deploy)
 }

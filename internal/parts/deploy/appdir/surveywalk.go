@@ -178,7 +178,7 @@ func (w *walker) walk(at *site, e entry, location string, isParentDisposable boo
 		target := site{place: survey.BehindLink, path: location, name: e.name, remedy: at.remedy}
 		target.mayHoldTools = isInVersion || at.mayHoldTools
 		if isInVersion && w.switchesVersion {
-			return w.followIfDropped(target)
+			return w.followIfDropped(e, target)
 		}
 		return w.follow(target, 0)
 	case !e.isFile(), !w.wants(at.place), wantsOnlyDatabases && !e.mayBeDatabase():
@@ -216,12 +216,15 @@ func (w *walker) walkFolder(at *site, e entry, location string, isDisposable boo
 
 // followIfDropped follows a link of the version in use if the next version has no link of that name. It does nothing
 // until the next version's prepare command has finished, because that command may create the link.
-func (w *walker) followIfDropped(link site) error {
+func (w *walker) followIfDropped(e entry, link site) error {
 	if !w.Dir.IsComplete(w.To) || w.Dir.crossesLink(path.Join(w.next(), link.name)) {
 		return nil
 	}
 	if target, _ := os.Readlink(link.path); target == path.Join(w.Dir.Path, sharedFolder, link.name) {
 		return nil // The site of the shared folder reports a dropped shared path.
+	}
+	if !w.Dir.predatesUse(w.From.Folder)(e) {
+		return nil // The running app has created the link, which the next version cannot do before it starts.
 	}
 	link.remedy = "keep the link " + survey.Printable(link.name) + " in this version"
 	return w.follow(link, 0)
