@@ -131,6 +131,10 @@ func (b *browser) goodbye(code uint16, reason string) {
 // numbers reads a message and returns the number of its body.
 func (b *browser) numbers() (int, error) {
 	first, payload, err := b.frame()
+	for err == nil && first == wsPing { // On a busy machine, a test can outlast pingInterval.
+		b.say(wsPong, payload)
+		first, payload, err = b.frame()
+	}
 	if err == nil && first != wsText {
 		err = fmt.Errorf("%#x %q", first, payload)
 	}

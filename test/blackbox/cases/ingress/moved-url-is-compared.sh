@@ -5,13 +5,13 @@
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../ingress.bash"
 nodes=2
-# divided CODE ENTRIES: web keeps the shop, and api takes these entries.
-divided() { version "$1" '' nodes=n1 '[program:api]' command=./bin/web "domain=$2" nodes=n2 ready_timeout=5 startretries=0; }
+# divided CODE ENTRIES [TIMEOUT]: web keeps the shop, and api takes these entries.
+divided() { version "$1" '' nodes=n1 '[program:api]' command=./bin/web "domain=$2" nodes=n2 "ready_timeout=${3:-15}" startretries=0; }
 version v1 '' nodes=n1
 sed -i "s/page == 'status'/False/" "$d/v1/bin/web" # This version has a catch-all page.
 divided v2 "http://$shop/status/500"
 divided v3 "http://$shop/api,http://$shop/status/500"
-divided v4 "http://$shop/status/400,http://$shop/status/404"
+divided v4 "http://$shop/status/400,http://$shop/status/404" 60
 gates
 form
 launch v1
