@@ -41,7 +41,12 @@ func TestUpgradeWithStickyApp(t *testing.T) {
 	c.remote(oldCtl, "start", "shop:task")
 	dataNode, copyNode := c.awaitCopy(oldCtl, "v1\n")
 
-	services := c.services()
+	var services []service
+	c.Until("the task has ended, and all other programs run", func() bool {
+		services = c.services()
+		isChanging := func(s service) bool { return s.State != "RUNNING" || s.Name == "task_0" }
+		return len(services) == len(c.Nodes)+1 && !slices.ContainsFunc(services, isChanging)
+	})
 	for i, node := range c.Nodes {
 		t.Logf("upgrading node%d", i+1)
 		c.ctl(oldCtl, i, "upgrade", daemon)
