@@ -148,6 +148,7 @@ func TestTasks(t *testing.T) {
 	t.Run("roles", func(t *testing.T) { testRoles(t, b, w) })
 	t.Run("folded", func(t *testing.T) { testFolded(t, b, w) })
 	t.Run("measures", func(t *testing.T) { testMeasures(t, b, w) })
+	t.Run("late responses", func(t *testing.T) { testLateResponses(t, b, w) })
 	t.Run("loading", func(t *testing.T) { testLoading(t, b, w) })
 
 	task("drain a node", "alice", 3, func(tb *tab) {
@@ -273,6 +274,31 @@ func testMeasures(t *testing.T, b *browser, w *world) {
 	tb.visit(site + "ui/processes")
 	if height := get[float64](tb, `T.row('shop:web').offsetHeight`); height > 65 {
 		t.Errorf("a row on a phone is %v pixels high", height)
+	}
+}
+
+// testLateResponses checks that a late response is shown, unless it is about another process or a newer one has arrived.
+func testLateResponses(t *testing.T, b *browser, w *world) {
+	tb := b.tab(t)
+	tb.as("alice")
+	tb.visit(w.nodes[0].site + "ui/help")
+	got := get[string](tb, `(async () => {
+		const { html, render } = await import('./ui/static/vendor/standalone.module.js');
+		const { useFetch } = await import('./ui/static/ui.js');
+		const box = document.createElement('div'), respond = {}, shown = [];
+		const View = ({ id }) => useFetch(() => new Promise((resolve) => { respond[id] = resolve; }), [id[0]], id[1]).value ?? 'none';
+		const draw = (id) => render(html(['<', ' id=', ' />'], View, id), box);
+		['a1', 'b1', 'b2', 'b3'].forEach(draw);
+		for (const id of ['a1', 'b1', 'b3', 'b2']) {
+			respond[id](id);
+			await new Promise((resolve) => setTimeout(resolve));
+			draw('b3');
+			shown.push(box.textContent);
+		}
+		return shown.join(' ');
+	})()`)
+	if want := "none b1 b3 b3"; got != want {
+		t.Errorf("the page has shown %q, want %q", got, want)
 	}
 }
 

@@ -7,7 +7,7 @@ import { Strip } from './strip.js';
 // shows the time of the last check.
 export function Checks({ p, c }) {
   const { value, reload } = useFetch(() => get('checks', { node: c.node, process: p.name }),
-    [p.name, c.node, c.pid, c.unhealthy]);
+    [p.name, c.node], `${c.pid} ${c.unhealthy}`);
   const list = /** @type {Doc.Check[]} */ (value || []);
   if (!list.length) return null;
   const label = `${list.filter((k) => k.failure).length} of ${plural(list.length,

@@ -93,7 +93,7 @@ function Causes({ name }) {
 
 // useCrashes fetches the crash reports of a process.
 export const useCrashes = (p) => useFetch(() => get('ops/crashes', { names: joinNames([p.name]), nodes: 'all' }),
-  [p.name, p.at.map((c) => `${c.stopped} ${c.restarts}`).join()]);
+  [p.name], p.at.map((c) => `${c.stopped} ${c.restarts}`).join());
 
 // Crashes lists crash reports, of which only one can be expanded at a time.
 /** @param {{ list: Crash[] }} props */

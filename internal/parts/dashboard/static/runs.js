@@ -9,7 +9,7 @@ import { Strip } from './strip.js';
 
 /** @type {(p: Doc.Process, lines?: number) => { value?: Doc.Run[], error?: string }} */
 const useRuns = (p, lines) => useFetch(() => get('runs', { process: p.name, lines }),
-  [p.name, p.at.map((c) => `${c.state} ${c.started} ${c.pid} ${c.next_run}`).join()]);
+  [p.name], p.at.map((c) => `${c.state} ${c.started} ${c.pid} ${c.next_run}`).join());
 
 const formatRunTime = (r) => (!r.ended ? '' : r.ended - r.began < 10 ? `${(r.ended - r.began).toFixed(1)} s`
   : formatDuration(r.ended - r.began));

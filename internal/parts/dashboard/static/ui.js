@@ -165,19 +165,27 @@ export class Memo extends Component {
   render({ draw, ...rest }) { return draw(rest); }
 }
 
-// useFetch calls request whenever args change. It drops late responses to earlier args.
+// useFetch calls request whenever args or revision change. It drops late responses to earlier args. A response to an earlier
+// revision is shown until a newer one arrives, because a crash loop may change the revision faster than the server responds.
 /**
  * @param {() => Promise<any>} request
  * @param {unknown[]} args
+ * @param {string} [revision]
  */
-export function useFetch(request, args) {
+export function useFetch(request, args, revision) {
   const [got, set] = useState(/** @type {{ value?: any, error?: string }} */ ({}));
   const [tries, reload] = useReducer((n) => n + 1, 0);
+  const requests = useRef({ sent: 0, superseded: 0 }).current;
+  useLayoutEffect(() => () => { requests.superseded = requests.sent; }, [...args, tries]);
   useLayoutEffect(() => {
-    let isCurrent = true;
-    request().then((value) => isCurrent && set({ value }), (error) => isCurrent && set({ error: error.message }));
-    return () => { isCurrent = false; };
-  }, [...args, tries]);
+    const number = ++requests.sent;
+    const show = (result) => {
+      if (number <= requests.superseded) return;
+      requests.superseded = number;
+      set(result);
+    };
+    request().then((value) => show({ value }), (error) => show({ error: error.message }));
+  }, [...args, tries, revision]);
   return { ...got, reload };
 }
 
