@@ -1,6 +1,7 @@
 package gitrepo
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,8 @@ func FuzzGitOutput(f *testing.F) {
 	f.Add("a b\tc", "text=auto eol=lf")
 	f.Add("a=b", "two\nlines")
 	f.Add("lfs", "text")
+	f.Add("a", "  ctime: 1:2\n  mtime: 1:2\n  size: 3\tflags: 0\n")
+	missing := filepath.Join(f.TempDir(), "missing")
 	f.Fuzz(func(t *testing.T, name, value string) {
 		if strings.Contains(name+value, "\x00") {
 			return
@@ -27,6 +30,9 @@ func FuzzGitOutput(f *testing.F) {
 		}
 		if !isCertainChange("? "+name) || isCertainChange("1 .M N... 100644 100644 100644 e69de29 e69de29 "+name) {
 			t.Error("the name decides the kind of a change")
+		}
+		if filepath.IsLocal(name) && countUntouched(missing, name+"\x00"+value) != 0 {
+			t.Error("a deleted file counts as untouched")
 		}
 
 		key := "filter." + strings.ReplaceAll(name, "\n", "") + ".clean"

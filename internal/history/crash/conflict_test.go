@@ -29,3 +29,15 @@ func TestShowsConflict(t *testing.T) {
 		}
 	}
 }
+
+// FuzzShowsConflict checks that no earlier output hides a conflict that ends a program.
+func FuzzShowsConflict(f *testing.F) {
+	f.Add("    fcntl.flock(f, LOCK_EX | LOCK_NB)\nBlockingIOError: [Errno 11]")
+	f.Add("Error: open web.pid: permission denied\n    at listen (node:net:1:2)")
+	f.Fuzz(func(t *testing.T, earlier string) {
+		lines := strings.Split(earlier, "\n")
+		if !ShowsConflict(append(lines, "OSError: [Errno 98] Address already in use")) {
+			t.Error("the conflict in the last line is not found")
+		}
+	})
+}

@@ -6,6 +6,8 @@ import (
 	"path"
 	"strings"
 	"testing"
+
+	"github.com/supvisors/supvisors/internal/config"
 )
 
 // openWithFile returns a Dir with the folder of version 1, and a function that replaces the content of one file in it.
@@ -72,6 +74,25 @@ func FuzzStoredPaths(f *testing.F) {
 		named := d.findNamedVersions(t.Context(), []string{"data"})
 		if len(text) <= maxSettingsBytes && (len(named) != 1 || named[version] != "data/a.json") {
 			t.Errorf("the named versions are %q", named)
+		}
+	})
+}
+
+// FuzzLastUse checks that an app cannot claim another app's state directory by changing the record.
+func FuzzLastUse(f *testing.F) {
+	f.Add(`{"shared":["data"],"state_directories":["own","other","../own"]}`)
+	f.Add("null")
+	d, write := openWithFile(f, lastUseFile)
+	d.App = &config.App{}
+	f.Fuzz(func(t *testing.T, text string) {
+		write(t, text)
+		s := Switch{Dir: d}
+		s.RecallLastUse([]string{"own"})
+		if s.From.App == nil {
+			return
+		}
+		if found := s.From.App.StateDirectories; len(found) > 1 || len(found) == 1 && found[0].Name != "own" {
+			t.Errorf("the state directories are %v", found)
 		}
 	})
 }
