@@ -19,6 +19,7 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/survey"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // stopTimeout is how long a shutdown waits for work that may hang on a disk.
@@ -216,9 +217,4 @@ func (p *Part) asWork(step func(ctx context.Context, isWoken bool) time.Duration
 // A signal wakes one goroutine. It has a buffer of one.
 type signal chan struct{}
 
-func (s signal) send() {
-	select {
-	case s <- struct{}{}:
-	default:
-	}
-}
+func (s signal) send() { wakeup.Send(s) }

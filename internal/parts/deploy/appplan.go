@@ -62,7 +62,7 @@ func (a *apps) plan(ctx context.Context, q preflightRequest, found *preflightRes
 	err = a.withDraft(draft, manifest, func(cfg *config.Config) error {
 		found.Warnings = append(found.Warnings, lintOnNode(ctx, name, manifest, cfg, &disclosures)...)
 		err := errors.Join(a.planPath(ctx, q, used, cfg, found), a.planGroups(ctx, name, cfg, found),
-			a.planDomains(ctx, q, manifest, cfg, found), a.planTakeovers(ctx, name, cfg, found),
+			a.planDomains(ctx, q, manifest, cfg, found), a.checkWildcardClaims(ctx, name, cfg, found),
 			a.checkWildcardCertificates(q, cfg))
 		a.planLeftData(ctx, name, manifest, found)
 		former, _ := a.readManifest(name, used.App.ManifestSum) // Without it, all limits count as new.

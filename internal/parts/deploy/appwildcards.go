@@ -10,9 +10,9 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 )
 
-// planTakeovers checks whether the app claims a domain name that another app's wildcard matches. If so, an admin gets a
-// warning, and any other user gets an error.
-func (a *apps) planTakeovers(ctx context.Context, name string, cfg *config.Config, found *preflightResult) error {
+// checkWildcardClaims checks whether the app claims a domain name that another app's wildcard matches. If so, an admin
+// gets a warning, and any other user gets an error.
+func (a *apps) checkWildcardClaims(ctx context.Context, name string, cfg *config.Config, found *preflightResult) error {
 	app, _ := cfg.App(name)
 	for _, takeover := range rollout.FindTakeovers(a.rollouts.snapshot().Rollouts, name, domain.Names(app.Domains())) {
 		if !a.local.isAdminHere(caller.From(ctx)) {

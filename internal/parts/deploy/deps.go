@@ -42,8 +42,7 @@ type Deps struct {
 	StopCommands func(app string)
 	// TryIngressPorts returns an error if this node cannot open a port of its [ingress] section.
 	TryIngressPorts func(context.Context) error
-	// ExpectApp tells the ingress that this node is catching up on an app, and that the app's manifest allows it to run
-	// here.
+	// ExpectApp makes the ingress forward an app's requests to other nodes while this node is still installing the app.
 	ExpectApp func(app, manifestSum string)
 	// CheckWildcard returns an error if this node lacks the certificate to serve a wildcard of an app over HTTPS.
 	CheckWildcard func(app, wildcard string) error

@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // This file prevents the loss of a version when the node that has its only copy leaves the cluster.
@@ -149,10 +150,7 @@ func (k *keptCopier) receiveOffer(_ context.Context, offer keptOffer) (receipt k
 		}
 	}
 	if len(receipt.Pending) > 0 {
-		select {
-		case k.wanted <- struct{}{}:
-		default:
-		}
+		wakeup.Send(k.wanted)
 	}
 	return receipt
 }

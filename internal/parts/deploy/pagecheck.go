@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // The pause between two requests to a new replica is a quarter of the time since the first, within these bounds.
@@ -43,7 +44,7 @@ func (c *pageCheck) poll(ctx context.Context, limit, minPause time.Duration) {
 		if !c.New.IsBad() || c.New.Fails() && time.Since(began) >= limit {
 			return
 		}
-		sleep(ctx, min(max(time.Since(began)/4, minPause), maxPagePause))
+		wakeup.Sleep(ctx, min(max(time.Since(began)/4, minPause), maxPagePause))
 	}
 }
 
@@ -57,12 +58,4 @@ func (c *pageCheck) judge(ctx context.Context, askOld func(context.Context) roll
 		c.New = c.New.With(c.askNew(ctx))
 	}
 	return c.Judge()
-}
-
-// sleep waits for the given time, or until ctx ends.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

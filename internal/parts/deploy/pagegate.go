@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 const (
@@ -83,10 +84,10 @@ func (g *pageGate) awaitBriefly(ctx context.Context) *rollout.PageResponse {
 		g.poll(ctx, math.MaxInt64, minPagePause)
 		cancel()
 	})
-	sleep(ctx, max(g.loneWait, siblingDelay))
+	wakeup.Sleep(ctx, max(g.loneWait, siblingDelay))
 	sibling := g.findSibling(ctx)
 	if sibling != nil {
-		sleep(ctx, rollout.ShortPageWait-time.Since(began))
+		wakeup.Sleep(ctx, rollout.ShortPageWait-time.Since(began))
 	}
 	cancel()
 	polling.Wait()
@@ -107,7 +108,7 @@ func (g *pageGate) findSibling(ctx context.Context) *rollout.PageResponse {
 // sibling serves well, so that a brief outage of the siblings does not admit it for good.
 func (g *pageGate) watch(ctx context.Context, gate process.Gate, report func(process.Gate)) {
 	for began := time.Now(); gate != (process.Gate{}); {
-		sleep(ctx, min(max(time.Since(began)/30, maxPagePause), maxWatchPause))
+		wakeup.Sleep(ctx, min(max(time.Since(began)/30, maxPagePause), maxWatchPause))
 		sibling := g.findSibling(ctx)
 		if sibling != nil {
 			g.Old = rollout.SeriesOfServing(sibling)

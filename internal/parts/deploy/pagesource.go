@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // pageTimeout limits one request for a page, unless request_timeout is shorter.
@@ -209,7 +210,7 @@ func (p *Part) WarnAboutPage(ctx context.Context, r cluster.ReplicaView) string 
 	q := pageQuery{Replica: r.Name, Version: r.Info.Replica.Version}
 	response := p.oldPages.askNode(ctx, r.Nick, q)
 	if response == nil { // The cluster may learn that a replica is RUNNING just before its process manager shows it.
-		sleep(ctx, maxPagePause)
+		wakeup.Sleep(ctx, maxPagePause)
 		response = p.oldPages.askNode(ctx, r.Nick, q)
 	}
 	if response == nil || response.IsGood() {

@@ -68,8 +68,11 @@ func (t pageTrial) newCheck(ctx context.Context, spec *process.Spec, entry domai
 // polls each URL for a good response.
 func (t pageTrial) judgeMovedPages(ctx context.Context, spec *process.Spec, wait time.Duration) error {
 	for _, page := range t.rollout.MovedPages(programOf(spec)) {
+		if page.Entry == spec.MainEntry() {
+			continue
+		}
 		c := t.newCheck(ctx, spec, page.Entry)
-		if page.Entry == spec.MainEntry() || !c.Old.Works() {
+		if !c.Old.Works() {
 			continue
 		}
 		c.poll(ctx, wait, minPagePause)

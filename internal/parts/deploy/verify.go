@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/configfiles"
 	"github.com/supvisors/supvisors/internal/daemon/statedir"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
+	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
 // A diskDifference describes how the files on disk differ from the version that the node has recorded. The zero
@@ -128,10 +129,7 @@ func (d *driver) verifyDisk(q statusRequest) map[rollout.Subject]diskDifference 
 			d.dispatch(func(c *rollout.Core) { d.requestRepair(c, subject, f) })
 		}
 	}
-	select {
-	case d.verified <- struct{}{}:
-	default:
-	}
+	wakeup.Send(d.verified)
 	return found
 }
 
