@@ -258,9 +258,6 @@ func (r *restore) adoptStateDirectory(dir string, names []string, own datadir.Fo
 	if len(names) != 2 || len(ownNames) != 2 || names[0] != ownNames[0] || names[1] == ownNames[1] {
 		return nil
 	}
-	if r.header.App == r.app && r.dir.Record().Folders[names[1]] != "" { // Another version still has its files there.
-		return nil
-	}
 	if !r.call.IsForced {
 		return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: "+
 			"deploy a version that has it, or add --force to restore it as %q", names[1], r.NodeName, ownNames[1])

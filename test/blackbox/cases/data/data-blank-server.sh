@@ -50,6 +50,15 @@ ends_with 1 'add --force to restore it as "state/after"' sv 1 data restore shop 
 must 0 sv 1 data restore shop "$d/shop.tgz" --yes --force
 intact "in the renamed state directory"
 
+must 0 sv 1 data save shop "$d/after.tgz"
+own+=$'\ndisposable=/shop.db*,/upload-*'
+store in-new state state_directory=third
+launch in-new
+ends_with 1 'add --force to restore it as "state/third"' sv 1 data restore shop "$d/after.tgz" --yes
+must 0 sv 1 data restore shop "$d/after.tgz" --yes --force
+intact "beside the former state directory"
+now "the former state directory has lost its files" test -e "$state/after/upload-kept-0"
+
 must 0 sv 1 undeploy shop --yes
 rm -r 1/new
 ends_with 0 'will not start yet.*data restore shop' ship 1 in-new
