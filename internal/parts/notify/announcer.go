@@ -141,7 +141,7 @@ func (a *announcer) observe(ctx context.Context, isDeadline bool) time.Time {
 }
 
 func (a *announcer) situation(list doctor.List) *situation {
-	return &situation{list: list, nodes: a.part.nodes(), programs: a.part.deps.Scheduler.View()}
+	return &situation{list: list, nodes: a.part.nodes(), programs: a.part.deps.Scheduler.View(), sent: a.incidents.ledger()}
 }
 
 // readAlarms returns the new history records of failures that concern the receiver.

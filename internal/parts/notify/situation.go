@@ -54,8 +54,9 @@ func (s *sighting) app() string {
 	return cmp.Or(s.problem.App, process.ParseNamespec(s.problem.Name).Group)
 }
 
-func leakKey(programKey string) string { return "leak/" + programKey }
-func deployKey(app string) string      { return "deploy/" + app }
+func programKey(name process.Namespec) string { return "program/" + name.String() }
+func leakKey(key string) string               { return "leak/" + key }
+func deployKey(app string) string             { return "deploy/" + app }
 
 // A situation assigns problems and alarms to incidents.
 type situation struct {
@@ -63,6 +64,7 @@ type situation struct {
 	nodes nodes
 	// programs is the view of the scheduler.
 	programs *cluster.View
+	sent     ledger
 }
 
 // observation returns what concerns a receiver. All alarms must concern it.
@@ -171,8 +173,10 @@ func (s *situation) assignToProgram(one *sighting) {
 	isReplicated := program != nil || len(p.Processes) > 0
 	if program != nil {
 		name = program.Name
+	} else if removed, ok := s.findRemovedJob(name); ok {
+		name, isReplicated = removed, true
 	}
-	one.key, one.isProgramFailure = "program/"+name.String(), true
+	one.key, one.isProgramFailure = programKey(name), true
 	app := s.programs.Application(name.Group)
 	if !isReplicated && one.witness != "" && (app == nil || !app.Rules.Managed) {
 		one.key += "@" + one.witness // Without rules, the processes of one name on several nodes are independent.
@@ -199,6 +203,15 @@ func (s *situation) assignToProgram(one *sighting) {
 	if isReplicated {
 		one.witness = ""
 	}
+}
+
+// findRemovedJob returns the program of a replica that the view no longer has, if an open incident names that replica.
+// A removed job leaves the view when its last run ends, which may be before the failure of that run is observed.
+func (s *situation) findRemovedJob(replica process.Namespec) (process.Namespec, bool) {
+	name, isNumbered := strings.CutSuffix(strings.TrimRight(replica.Process, "0123456789"), "_")
+	job := process.Namespec{Group: replica.Group, Process: name}
+	e := s.sent[programKey(job)]
+	return job, isNumbered && e.IsOpen && e.Name == replica.String()
 }
 
 // isOnlyAtGate reports whether the gate is the only reason why replicas of a program are unhealthy. Such a replica

@@ -40,6 +40,21 @@ func TestFailureOfInterruptedJobIsSent(t *testing.T) {
 	}
 }
 
+func TestRemovalOfFailingJobIsNoNewIncident(t *testing.T) {
+	onStage(t, func(s *stage) {
+		failed := withEvidence(failure(doctor.Exited, "shop:web_0", "n2"), "table missing")
+		failed.Urgent = true
+		s.list(failed)
+		s.expect(time.Hour, "open program/shop:web")
+		s.change(conditions{master: "n1", isRemoved: true})
+		s.list(failed)
+		s.nodes["n2"].history.Add(fatal("shop:web_0"))
+		s.expect(time.Second)
+		s.list()
+		s.expect(time.Hour, "closed program/shop:web")
+	})
+}
+
 func TestLostNodeRepeatsOnlyWhatItWorsens(t *testing.T) {
 	onStage(t, func(s *stage) {
 		s.list(failure(doctor.Unhealthy, "shop:web", "n2"))

@@ -100,6 +100,8 @@ type conditions struct {
 	stalledUntil time.Time
 	// isStranded is true if no node can take the replica web_1.
 	isStranded bool
+	// isRemoved is true if the program has left the view.
+	isRemoved bool
 }
 
 type stagedNode struct {
@@ -223,6 +225,9 @@ func (n *stagedNode) View() *cluster.View {
 	}}}
 	if now.isStranded {
 		view.Programs[0].Replicas[1].Progress = cluster.ReplicaStuck
+	}
+	if now.isRemoved {
+		view.Programs = nil
 	}
 	for _, name := range []string{"db", "new", "old"} {
 		app := &cluster.ApplicationView{Name: name}
