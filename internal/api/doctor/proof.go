@@ -128,6 +128,22 @@ func (in *incident) hasGoodRunWith(c SecretChange) bool {
 	})
 }
 
+// hasRecovered reports whether each replica that has failed is healthy, in a run that has lasted for provingRun and is
+// too long for a series of failures at regular intervals. A ProofLog does not have such a run yet.
+func (in *incident) hasRecovered() bool {
+	for _, s := range in.symptoms {
+		r := in.findReplica(s.Process, s.At)
+		if r == nil || r.Info == nil || r.Info.State != process.Running || r.IsUnhealthy() || r.Gate() != (process.Gate{}) {
+			return false
+		}
+		goodSince := timespec.Later(timespec.FromUnix(r.Info.Start), s.Last)
+		if in.facts.Now.Sub(goodSince) <= max(provingRun, 2*s.Last.Sub(s.Started)) {
+			return false
+		}
+	}
+	return true
+}
+
 // clearSecretsBefore marks the secrets that a good run has got as unlikely causes.
 func (s *Symptom) clearSecretsBefore(goodStart time.Time) {
 	s.Secrets = slices.Clone(s.Secrets)

@@ -167,6 +167,28 @@ func TestProvenVersionLeadsToLogs(t *testing.T) {
 	}
 }
 
+func TestRecoveryFromFlappingLeadsToLogs(t *testing.T) {
+	for name, tt := range map[string]struct {
+		failedRun, currentRun time.Duration
+		want                  string
+	}{
+		"short run":       {currentRun: 30 * time.Second, want: "rollback shop"},
+		"long run":        {currentRun: 70 * time.Second, want: "logs shop:api"},
+		"regular crashes": {failedRun: 50 * time.Second, currentRun: 70 * time.Second, want: "rollback shop"},
+	} {
+		s := newStage(t)
+		s.enter(1, "n2", process.Exited)
+		s.Symptoms = s.logs["n2"].List(s.Now)
+		s.Symptoms[0].Started = s.Now.Add(-tt.failedRun)
+		s.enter(1, "n2", process.Running)
+		s.pass(tt.currentRun)
+		flapping := Problem{Severity: Error, Check: Flapping, Name: "shop:api_1"}
+		if p := Fold([]Problem{flapping}, s.Facts)[0]; p.Command != "supervisorctl "+tt.want {
+			t.Errorf("%s: got %+v, want %q", name, p, tt.want)
+		}
+	}
+}
+
 func TestFullDiskLeadsToNoRollback(t *testing.T) {
 	for output, want := range map[string]string{"echo: No space left on device": "logs shop:api", "panic": "rollback shop"} {
 		s := newStage(t)

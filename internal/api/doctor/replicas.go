@@ -68,6 +68,7 @@ func standIns(v *cluster.View) (found []Problem) {
 				found = append(found, Problem{
 					Severity: Warning,
 					Name:     r.Name.String(),
+					App:      p.Name.Group,
 					At:       r.Identifier,
 					Check:    Replicas,
 					Problem:  "this copy is surplus, but " + r.Reason,

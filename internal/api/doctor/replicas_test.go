@@ -179,3 +179,12 @@ func TestStaleFactsBehindCutAreNoProblem(t *testing.T) {
 	p.IsRollingOut, p.DegradedSince = true, time.Now()
 	want(t, PendingReplicas(v))
 }
+
+func TestStandInIsListedWithItsApp(t *testing.T) {
+	s := newStage(t)
+	s.program.Surplus = []cluster.ReplicaView{{Name: process.ParseNamespec("shop:api_2"), IsStandIn: true}}
+	list := List{Problems: s.list(1)}
+	if got := list.OfApp("shop"); len(got) != 1 || got[0].Name != "shop:api_2" {
+		t.Errorf("got %+v, want the warning about shop:api_2", got)
+	}
+}

@@ -167,6 +167,9 @@ func (in *incident) suspectDeploy(p *Problem) *suspect {
 		s.hint = "its output says that a disk was full, which a rollback does not cure: make sure that there is free space"
 	case p.ProvenVersion != 0:
 		s.command, s.hint = adviseLogs(p, r.Subject.Title(version)+" has worked before")
+	case p.Check == Flapping && in.hasRecovered():
+		p.Rollback = ""
+		s.command, s.hint = adviseLogs(p, r.Subject.Title(version)+" works again")
 	case r.IsRollback && r.To.Number == version.Replaces && r.StartedNodes > 0 && r.FromClock <= r.Clock:
 		s.command, s.hint = adviseLogs(p, r.Subject.Title(r.To)+" has failed too")
 	default:
