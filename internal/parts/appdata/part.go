@@ -44,6 +44,7 @@ type Deps struct {
 type Rollouts interface {
 	DeployedApps() []string
 	IsRollingOut(app string) bool
+	IsReady() bool
 	// Survey lists the files that an app has written, as far as they can matter to a command.
 	Survey(ctx context.Context, app string, c survey.Command) (survey.Survey, error)
 	// ListLastingShared returns the items of the option shared that are not disposable.

@@ -25,12 +25,15 @@ const firstContactGrace = 2 * time.Minute
 func (p *Part) problems() (all []doctor.Problem) {
 	v := p.local.Scheduler.View()
 	for _, k := range p.allKeepers() {
+		isReady := p.local.rollouts.IsReady()
 		found := append(diskProblems(k.app, k.found()), aheadProblems(k)...)
 		if v.DataPlacement(k.app).IsSticky() && slices.Contains(p.local.rollouts.DeployedApps(), k.app) {
 			found = slices.Concat(found, placementProblems(v, k.app, k.found()), copyProblems(v, k))
 		}
 		for _, problem := range found {
 			problem.Check, problem.Name, problem.App = doctor.Data, k.app, k.app
+			// A node that has just started may still learn that the app was undeployed.
+			problem.Urgent = problem.Urgent && isReady
 			all = append(all, problem)
 		}
 	}

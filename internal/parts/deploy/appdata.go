@@ -116,6 +116,9 @@ func (p *Part) DeployedApps() (names []string) {
 	return names
 }
 
+// IsReady reports whether this node has learned of the roll-outs that it missed while it was down, or has stopped waiting.
+func (p *Part) IsReady() bool { return p.snapshot().isReady }
+
 // IsRollingOut reports whether a roll-out of an app is under way, or this node has yet to catch up with one.
 func (p *Part) IsRollingOut(app string) bool {
 	now, subject := p.snapshot(), p.apps.subject(app)
