@@ -180,12 +180,14 @@ func (s *replicaScheduler) recordTaskRuns(l *layout) {
 			continue
 		}
 		run := settings.Record{Key: l.taskRunKey(r), Clock: max(r.request.Clock, r.taskRun.Clock)}
+		// A report from before the request may show a child that has ended since, as in a restart.
+		isCurrent := h.node == s.self || h.info.Replica.Request >= r.request.Clock || s.repeatsTasks(h.node)
 		switch {
 		case r.hasSucceeded():
 			run.Value = settings.Succeeded
 		case r.hasEnded() && r.taskRun.Value != settings.Succeeded:
 			run.Value = settings.Failed
-		case r.taskRun.Value == "" && h.hasChild():
+		case r.taskRun.Value == "" && h.hasChild() && isCurrent:
 			run.Value = settings.Begun
 		}
 		amended := settings.Record{Key: run.Key, Clock: run.Clock + 1}

@@ -163,6 +163,17 @@ func TestTaskWaitsForVerdictOfRollout(t *testing.T) {
 	}
 }
 
+// In some of these restarts, n3's request for the next run reaches the Master before n2's report of the stop.
+func TestEachRestartRunsTask(t *testing.T) {
+	l := newTaskLab(t, process.ReplicaOptions{Count: 1}, nil)
+	const restarts = 100
+	for range restarts {
+		l.w.Node("n3").SendRequest(cluster.RestartProcesses{Namespec: "shop:task"})
+		l.w.Run(3 * time.Second)
+	}
+	l.wantRuns(1 + restarts)
+}
+
 // TestSimulationTasks plays random requests and faults, and counts the runs of a manual task against its requests.
 func TestSimulationTasks(t *testing.T) {
 	t.Parallel()
@@ -259,6 +270,12 @@ func TestPlantedInTasks(t *testing.T) {
 		Fix:     "; run.Value == settings.Pending {",
 		Without: "; false {",
 		Test:    "TestSimulationTasks", Violation: "the task has begun",
+	}, {
+		Fault:   "the Master takes the old child of a restarted task for the new run",
+		File:    "internal/cluster/replica_tasks.go",
+		Fix:     "isCurrent := h.node == s.self",
+		Without: "isCurrent := true",
+		Test:    "TestEachRestartRunsTask", Violation: "the task has begun",
 	}, {
 		Fault:   "a reboot clears the failure of a manual task",
 		File:    "internal/cluster/replica_tasks.go",
