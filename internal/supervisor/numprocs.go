@@ -236,7 +236,7 @@ func (s *Supervisor) remove(m *proc) {
 	s.replaceGroups(s.current.Load().replacing(g.without(m)))
 	s.markRemoved(m)
 	s.discard(g, m)
-	if m.isRetired.Load() {
+	if m.isRetired.Load() || m.sparing.Load() != nil {
 		s.offerPrograms(m.spec.Group)
 	}
 	s.syncSockets()

@@ -77,3 +77,22 @@ func TestSparedReplicaIsPublishedUntilReplaced(t *testing.T) {
 		}
 	})
 }
+
+func TestLenientTrialSparesSurplusReplicas(t *testing.T) {
+	withReplicas(t, grouped("web run;replicas=3"), nil, func(t *testing.T, w *replicaWorld) {
+		spared := func() string { return strings.Join(w.ReplicatedPrograms()[0].Spared, " ") }
+		w.run(0, 1, 2)
+		w.configure(grouped("web run 2;replicas=1"))
+		trial := w.NewTrial(t.Context(), TrialConfig{Lenient: true})
+		defer trial.Close()
+		trial.SkipSurplus(func(spec *process.Spec) bool { return spec.Index > 0 })
+		trial.Update(allGroups)
+		expectText(t, "spared", spared(), "web_1 web_2")
+
+		w.must(w.RemoveReplica(t.Context(), ns("g:web_2")))
+		time.Sleep(time.Minute)
+		expectText(t, "spared after the removal", spared(), "web_1")
+		trial.ReplaceSpared(ns("g:web_1"))
+		expectText(t, "spared after the replacement", spared(), "")
+	})
+}

@@ -12,7 +12,8 @@ import (
 func (t *Trial) SkipSurplus(isSurplus func(*process.Spec) bool) { t.isSurplus = isSurplus }
 
 // withoutSurplus returns the processes of a batch that the trial replaces or removes now. It returns false if the
-// whole group must stay for now.
+// whole group must stay for now. A lenient trial spares the surplus replicas, because they stay if the others fail, and
+// a scale can then make them regular.
 func (t *Trial) withoutSurplus(u *update, names []string) ([]string, bool) {
 	if t.isSurplus == nil || !u.hasReplicas {
 		return names, true
@@ -21,6 +22,9 @@ func (t *Trial) withoutSurplus(u *update, names []string) ([]string, bool) {
 	for _, m := range u.active(names) {
 		if m.isReplica() && !m.spec.IsTask && t.isSurplus(m.spec) && !u.convertsInPlace(m) {
 			due = slices.DeleteFunc(due, func(name string) bool { return name == m.spec.Name })
+			if t.cfg.Lenient && m.hasBudget() && !u.recreate && u.spec(m.spec.Name) != nil {
+				u.spareReplacement(m)
+			}
 		}
 	}
 	if u.recreate { // Such a group can only change as a whole.

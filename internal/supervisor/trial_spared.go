@@ -93,7 +93,7 @@ func (t *Trial) publishSpared(group string) {
 
 // ReplaceSpared makes up for the change that a spared replica has missed, within the budget.
 func (t *Trial) ReplaceSpared(name process.Namespec) {
-	defer t.publishSpared(name.Group) // The replica may have left this node and returned since it was spared.
+	defer t.publishSpared(name.Group)
 	m, err := t.s.findReplica(name)
 	if err != nil || m.isLeaving.Load() {
 		return

@@ -24,7 +24,8 @@ type appDriver struct {
 	hasStarted bool
 	// outdated lists the programs whose current version the node lacks.
 	outdated []string
-	// spared lists the replicas that were serving when the budget refused their replacement.
+	// spared lists the replicas that were serving when the budget refused their replacement, and the surplus ones
+	// that a lenient trial has skipped.
 	spared []*child
 }
 
@@ -126,8 +127,12 @@ func (d *appDriver) activate(r *routine, task rollout.Task) {
 	}
 	d.offerPrograms()
 	stale, _ := divide(d.procs, func(ch *child) bool {
-		return ch.info.IsReplica && ch.info.Replica.Version != d.inUse.Number && !ch.isLeaving && !stopsLast(ch)
+		return ch.info.IsReplica && ch.info.Replica.Version != d.inUse.Number && !ch.isLeaving
 	})
+	surplus, stale := divide(stale, stopsLast)
+	if d.trial.isLenient {
+		d.spared = append(d.spared, surplus...)
+	}
 	serving, down := divide(stale, (*child).isServing)
 	d.replaceReplicas(r, down)
 	for _, p := range d.content().programs {

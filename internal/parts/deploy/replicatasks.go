@@ -345,6 +345,10 @@ func (d *driver) removeRetiredPrograms(ctx context.Context, k subjectKind, t rol
 	if t.Version.Number == 0 {
 		trial.EndRuns()
 	}
+	// The outdated replicas of the other services may be all that serves, and no budget protects the surplus ones.
+	trial.SkipSurplus(func(spec *process.Spec) bool {
+		return spec.Schedule == "" && !slices.Contains(retired, process.Namespec{Group: spec.Group, Process: spec.Program})
+	})
 	trial.Update(func(group string) bool {
 		return slices.ContainsFunc(retired, func(name process.Namespec) bool { return name.Group == group })
 	})
