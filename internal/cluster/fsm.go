@@ -265,6 +265,8 @@ func (c *Core) nextWorking(gone []*node) State {
 		case Conciliation:
 			return Operation // There is no direct transition from CONCILIATION to ELECTION.
 		case Operation:
+			// The election would repeat finished starts, and a new node could hide their failure with its old version.
+			c.replyToMissingRequests()
 			c.admitCheckedNodes()
 			c.log(Info, "new nodes have joined, so a Master is elected again")
 			return Election

@@ -30,7 +30,7 @@ func (n *Node) execute(o cluster.Order, from *Node) error {
 	if o.Action == cluster.StopProcess {
 		return n.stop(ch, originOf(o))
 	}
-	n.checkRolloutStart(o)
+	n.checkRolloutStart(o, from)
 	if n.isShuttingDown {
 		return fmt.Errorf("start %s: %w", o.Namespec, process.ErrHeld)
 	}

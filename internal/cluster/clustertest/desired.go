@@ -167,13 +167,27 @@ func (n *Node) checkDesiredOrder(o cluster.Order) {
 
 // checkRolloutStart checks that a roll-out never commands the start of a process that is already running on any
 // node.
-func (n *Node) checkRolloutStart(o cluster.Order) {
-	if o.Cause.Kind != cluster.ByRollout {
+func (n *Node) checkRolloutStart(o cluster.Order, from *Node) {
+	if o.Cause.Kind != cluster.ByRollout || n.w.crossesStart(o.Namespec, from, cluster.OriginRollout) {
 		return
 	}
 	if up := n.w.nodesRunning(o.Namespec.String()); len(up) > 0 {
 		n.w.violate("%s is told to start a second copy of %s, which runs on %v", n.label, o.Namespec, up)
 	}
+}
+
+// crossesStart reports whether another node than starter has started a process so recently that the news and the order
+// of starter may have crossed, and a user has asked for one of the two starts. Each node handles the requests of its own
+// clients, so the cluster cannot prevent such a conflict. CheckSettled checks that it resolves it.
+func (w *World) crossesStart(name process.Namespec, starter *Node, origin cluster.Origin) bool {
+	for _, n := range w.liveNodes() {
+		ch := n.findConfigured(name)
+		isRecent := ch != nil && ch.info.State == process.Starting && w.now-ch.launched <= 2*w.cfg.MaxDelay
+		if isRecent && ch.starter != starter && (origin == cluster.OriginUser || ch.info.Origin == cluster.OriginUser) {
+			return true
+		}
+	}
+	return false
 }
 
 // checkWanted compares the model of the desired state with the running children, and with the processes that

@@ -65,7 +65,7 @@ func (s *rolloutRun) checkSpawn(n *Node, ch *child, v *version) {
 	s.spawnedAs[ch] = v
 	s.wasUp[ch] = true
 	delete(s.lostWith, ch.name())
-	if up := s.nodesRunning(ch.name()); len(up) > 1 {
+	if up := s.nodesRunning(ch.name()); len(up) > 1 && !s.crossesStart(ch.info.Namespec(), ch.starter, ch.info.Origin) {
 		s.violate("%s runs twice, on %v", ch.name(), up)
 	}
 	if s.desired[ch.name()] == desiredStopped {

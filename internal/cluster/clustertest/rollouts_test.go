@@ -23,6 +23,20 @@ func TestSimulationRollouts(t *testing.T) {
 	}
 }
 
+// TestRegressionsRollouts plays the seeds that once revealed bugs.
+func TestRegressionsRollouts(t *testing.T) {
+	for seed, about := range map[uint64]string{
+		601:  "a node returns with the old set while a process fails to start with the new one",
+		664:  "the Master reboots in the stage Confirming, and is back before the roll-out continues",
+		824:  "a tolerated process crashes after its node has confirmed",
+		1007: "a user and a roll-out start a process at the same moment",
+	} {
+		if _, err := (Rollouts{Seed: seed, Quiet: true}).Run(); err != nil {
+			t.Errorf("%s: %v", about, err)
+		}
+	}
+}
+
 // TestPlantedRollouts plants bugs in the roll-out and cluster cores, and expects the invariants of Rollouts to
 // detect them.
 func TestPlantedRollouts(t *testing.T) {
@@ -31,6 +45,21 @@ func TestPlantedRollouts(t *testing.T) {
 		master = "internal/cluster/rollout/master.go"
 	)
 	planttest.Find(t, []planttest.Bug{
+		{
+			Fault: "the admission of a node repeats the failed starts of a roll-out",
+			File:  "internal/cluster/fsm.go", Fix: "c.replyToMissingRequests()",
+			Test: "TestRegressionsRollouts", Violation: "does not run",
+		},
+		{
+			Fault: "a roll-out is done although processes have ended with a short reboot",
+			File:  master, Fix: " && c.launched[r.Subject] == r.ID",
+			Test: "TestRegressionsRollouts", Violation: "does not run",
+		},
+		{
+			Fault: "a roll-out is done although a tolerated process has failed in the stage Confirming",
+			File:  master, Fix: "c.addLateFailures(r)",
+			Test: "TestRegressionsRollouts", Violation: "does not run",
+		},
 		{
 			Fault: "a roll-out does not start the processes that it adds",
 			File:  master, Fix: "r.Stage = Starting\n\t}\n}", Without: "r.Stage = Confirming\n\t}\n}",

@@ -95,8 +95,12 @@ func (d *rolloutDriver) runTask(r *routine, task rollout.Task) rollout.Outcome {
 	case rollout.Adopt:
 		d.adopt(r, task)
 	}
+	outcome := rollout.Outcome{Retained: task.Inventory.Retained}
+	if task.Action == rollout.Commit && d.trial != nil {
+		outcome.Failing = d.trial.failing
+	}
 	d.trial = nil
-	return rollout.Outcome{Retained: task.Inventory.Retained}
+	return outcome
 }
 
 func (d *rolloutDriver) try(r *routine, task rollout.Task) error {

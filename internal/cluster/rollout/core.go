@@ -119,6 +119,9 @@ type Core struct {
 	now         time.Time
 	// failedSpares is this node's value for Update.FailedSpares. It is not saved, because it belongs to running tasks.
 	failedSpares map[Subject]FailedSpares
+	// launched names the roll-outs whose managed processes this node has started as the Master. The restart of any
+	// node clears it, because those processes may have ended although no node is lost any more.
+	launched map[Subject]ID
 	// resumed marks the subjects whose Prepare or Try task was interrupted by an in-place upgrade.
 	resumed  map[Subject]bool
 	identity Identity
@@ -168,6 +171,7 @@ func New(cfg Config, saved Saved) *Core {
 		tasks:       map[Subject]Task{},
 		waits:       map[Subject]Waits{},
 		soaks:       map[Subject]ID{},
+		launched:    map[Subject]ID{},
 		stopwatches: map[Subject]*stopwatch{},
 		received:    map[string]bool{},
 		unsupported: map[string]bool{},
@@ -295,6 +299,9 @@ func (c *Core) Receive(n Update) (isAccepted bool) {
 		if !isComplete {
 			return false
 		}
+	}
+	if n.Run != c.updates[n.From].Run {
+		clear(c.launched)
 	}
 	// Ignore an update that arrives after a newer update from the same run of the sender.
 	if known := c.updates[n.From]; n.Run != known.Run || n.Seq >= known.Seq {

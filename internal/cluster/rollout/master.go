@@ -178,10 +178,11 @@ func (c *Core) advance(r *Rollout) {
 		if !slices.ContainsFunc(r.Nodes, func(node string) bool {
 			return c.isPresent(r, node) && !c.reportOf(node, r.Subject).isCurrent(r)
 		}) {
-			// A lost node takes its processes down, so in that case the Master starts the missing processes
-			// again.
+			c.addLateFailures(r)
+			// A lost or restarted node takes its processes down, so in that case the Master starts the missing
+			// processes again.
 			r.Phase = Launching
-			r.Confirmed = r.Confirmed && !c.hasLostNode(r)
+			r.Confirmed = r.Confirmed && !c.hasLostNode(r) && c.launched[r.Subject] == r.ID
 		}
 	case Launching:
 		switch report := c.reportOf(c.cfg.Self, r.Subject); {
@@ -193,6 +194,19 @@ func (c *Core) advance(r *Rollout) {
 			r.Reason, r.Failure = report.Error, report.Failure
 			r.addReport(c.cfg.Self, report)
 			c.beginAfterCommand(r)
+		}
+	}
+}
+
+// addLateFailures adds the tolerated processes that have failed after their nodes had confirmed. It skips a roll-out
+// that is degraded already, because the reports also repeat the earlier failures.
+func (c *Core) addLateFailures(r *Rollout) {
+	if len(r.Failing) > 0 {
+		return
+	}
+	for _, node := range r.Nodes {
+		if report := c.reportOf(node, r.Subject); report.isCurrent(r) && r.takesPart(node) {
+			r.addReport(node, report)
 		}
 	}
 }

@@ -38,6 +38,8 @@ type Inventory struct {
 	Behind      string `json:"-"`
 	BehindOf    ID     `json:"-"`
 	HasNoSource bool   `json:"-"`
+	// failingAtCommit holds Outcome.Failing of the last Commit task, whose report follows the Prune task.
+	failingAtCommit []string
 }
 
 // Trial is a version that a node runs tentatively, until all nodes have proved healthy with it.
@@ -210,7 +212,7 @@ func (c *Core) scheduleTasks() {
 		case action != 0 && !c.paused:
 			c.startTask(Task{Action: action, Version: version, Rollout: *r, Inventory: h})
 		case action == 0 && c.needsIdleReport(r, h):
-			c.report(r, h, Outcome{})
+			c.report(r, h, Outcome{Failing: h.failingAtCommit})
 		}
 	}
 }
@@ -288,6 +290,9 @@ func (c *Core) startTask(t Task) {
 	if t.Action == Try {
 		h.Trial = &Trial{Rollout: r.ID, Version: t.Version}
 	}
+	if t.Action == Launch && r.Phase == Changing && r.Round == 0 {
+		c.launched[r.Subject] = r.ID
+	}
 	h.Unsure = t.Action == Rollback || t.Action == Adopt
 	h.NeedsPrune = h.NeedsPrune || t.Action <= Try || t.Action == Adopt
 	c.tasks[r.Subject] = t
@@ -315,6 +320,9 @@ func (c *Core) Finished(subject Subject, o Outcome) {
 		}
 	case Commit:
 		h.commit(t.Version)
+		if r.Phase == Committing {
+			h.failingAtCommit = o.Failing
+		}
 	case Adopt:
 		if o.Err != nil {
 			h.markBehind(r.ID, o.Err)
@@ -384,6 +392,7 @@ func (h *Inventory) commit(v Version) {
 
 // report stores this node's result for the current stage, and schedules an update to the Master.
 func (c *Core) report(r *Rollout, h Inventory, o Outcome) {
+	h.failingAtCommit = nil
 	h.Report = Report{
 		Rollout:  r.ID,
 		Phase:    r.Phase,

@@ -301,7 +301,7 @@ type Rollout struct {
 	Round int      `json:"round,omitempty"`
 	Lost  []string `json:"lost,omitempty"`
 	// Confirmed is true if the stage Confirming has completed. It is false if the Master was an older daemon or
-	// if a node was lost. In that case, the Master runs the task Launch in the phase Launching.
+	// if a node was lost or restarted. In that case, the Master runs the task Launch in the phase Launching.
 	Confirmed bool `json:"confirmed,omitempty"`
 	// Notes describe which processes the nodes have restarted and checked.
 	Notes []Note `json:"notes,omitempty"`

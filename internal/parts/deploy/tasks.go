@@ -29,6 +29,9 @@ func (d *driver) runTask(ctx context.Context, t rollout.Task) (o rollout.Outcome
 		o.Time = time.Now().Unix()
 		o.IsSick = d.isSickAfter(t, o.Err)
 	}()
+	if t.Action == rollout.Commit {
+		o.Failing = d.describeTolerated(k, r.Subject)
+	}
 	if t.Action != rollout.Launch && t.Action != rollout.Confirm {
 		d.closeTrial(r.Subject)
 		if t.Action == rollout.Rollback {

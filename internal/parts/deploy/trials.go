@@ -91,6 +91,17 @@ func (d *driver) keepWatching(r *rollout.Rollout, trial *openTrial) {
 	})
 }
 
+// describeTolerated lists the failing processes of a subject if its open trial has tolerated a failure.
+func (d *driver) describeTolerated(k subjectKind, subject rollout.Subject) []string {
+	d.mu.Lock()
+	trial := d.trials[subject]
+	d.mu.Unlock()
+	if trial == nil || len(trial.Result().Failing) == 0 {
+		return nil
+	}
+	return d.describeFailing(k, subject, trial.Result())
+}
+
 // closeTrial stops watching the processes of a subject, if a trial is open.
 func (d *driver) closeTrial(subject rollout.Subject) {
 	d.mu.Lock()
