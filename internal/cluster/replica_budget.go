@@ -74,6 +74,8 @@ func (s *replicaScheduler) budgetFor(l *layout, purpose stopPurpose) *budget {
 			b.returning = append(b.returning, r)
 		case progress == ReplicaChanging && (purpose != forRollout || !s.isReturnOverdue(l, r)):
 			b.returning = append(b.returning, r)
+		case purpose == forMove && l.awaitsRollback(h):
+			b.returning = append(b.returning, r)
 		case h == nil && purpose == forMove, l.isDroppedByRollout(r), h.gate().IsTolerated():
 		default:
 			b.broken = append(b.broken, r)
@@ -160,6 +162,16 @@ func (l *layout) hasFailedInRollout(r *replica) bool {
 	state := h.info.State
 	return state == process.Backoff || state == process.Exited || state == process.Fatal || h.info.isRetrying() ||
 		h.info.Unhealthy != "" && !h.info.Gate.IsTolerated()
+}
+
+// awaitsRollback reports whether a copy, which may be nil, is down with the version that the nodes are trying or
+// withdrawing in turn. It is false after the turns, because the roll-out then waits for the moves.
+func (l *layout) awaitsRollback(h *replicaCopy) bool {
+	if l.plan == nil || l.plan.EnforcesLimit || h == nil || h.info == nil || h.isReady() {
+		return false
+	}
+	tried := cmp.Or(l.plan.Version, l.plan.WithdrawnVersion)
+	return tried != 0 && h.info.Replica.Version == tried
 }
 
 // hasFailedReturn reports whether a rollback has failed on some node, and a replica of the restored version is down.

@@ -87,9 +87,7 @@ func (c *ReplicaChange) PlanBefore() ReplicaPlan {
 func (c *ReplicaChange) PlanRollback() ReplicaPlan {
 	plan := c.PlanBefore()
 	plan.KeepsSurplus = !c.keepsKind()
-	if c.Spare != nil {
-		plan.WithdrawnVersion = c.Version
-	}
+	plan.WithdrawnVersion = c.Version
 	plan.Options.HasAutoPort = plan.Options.HasAutoPort || c.keepsKind() && c.After.HasAutoPort
 	return plan
 }

@@ -49,7 +49,7 @@ type ReplicaPlan struct {
 	Configured int `json:"configured,omitempty"`
 	// Spare is nil unless the roll-out asks for a spare. Like an added replica, it waits for Version on its node.
 	Spare *Spare `json:"spare,omitempty"`
-	// WithdrawnVersion is the version of the spare during a rollback, or 0. The spare stays until a replica of another
+	// WithdrawnVersion is the app version that a rollback withdraws, or 0. Its spare stays until a replica of another
 	// version serves.
 	WithdrawnVersion int `json:"withdrawn_version,omitempty"`
 	// DoubtfulVersion is the app version that a rollback restores, once a node has failed to return to it, or else 0.
