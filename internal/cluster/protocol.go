@@ -8,6 +8,8 @@ const (
 	TaskRunsProtocol = 2
 	// WildcardProtocol adds wildcards to the option domain.
 	WildcardProtocol = 3
+	// RetryReportsProtocol clears ProcessInfo.WillRetry when a stop has cancelled the retry.
+	RetryReportsProtocol = 3
 
 	// CurrentProtocol is the protocol number of this release.
 	CurrentProtocol = WildcardProtocol

@@ -221,6 +221,9 @@ func (s *replicaScheduler) stopIfRequested(l *layout, h *replicaCopy) {
 	case request.Value != settings.Stopped:
 	case h.info.isActive():
 		s.orderReplica(l, h, order, 0)
+	case s.hasRetryToCancel(h):
+		l.stopsOfEnded[h.name] = request.Clock
+		s.orderReplica(l, h, order, 0)
 	case (hasEnded || l.isJobPaused(h.node)) && l.stopsOfEnded[h.name] != request.Clock:
 		isSent := s.orderReplica(l, h, order, 0)
 		if isSent {

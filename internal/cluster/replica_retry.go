@@ -19,3 +19,9 @@ func (p *ProcessInfo) isRetrying() bool {
 func (p *ProcessInfo) isDueForNewRound() bool {
 	return p.State == process.Fatal && p.FatalRetries >= retriesPerRound
 }
+
+// hasRetryToCancel reports whether a FATAL copy is known to start again unless its node carries out a stop.
+func (s *replicaScheduler) hasRetryToCancel(h *replicaCopy) bool {
+	return h.info != nil && h.info.WillRetry &&
+		(h.node == s.self || s.claims.peers[h.node].Protocol >= RetryReportsProtocol)
+}

@@ -304,7 +304,7 @@ func (s *replicaScheduler) assessReplica(l *layout, r *replica) (ReplicaProgress
 	case h != nil && !s.isConnected(h.node):
 		return ReplicaStuck, "its state is unknown, because " + h.node.id.Nick + " does not respond"
 	case r.isStopped:
-		return assessStopped(r)
+		return s.assessStopped(r)
 	case r.hasFailedEarlier():
 		return ReplicaStuck, "its last run has failed, and a manual task is not repeated"
 	case s.awaitsVerdict(l, r):
@@ -352,9 +352,10 @@ func (s *replicaScheduler) assessReplica(l *layout, r *replica) (ReplicaProgress
 	return s.assessScheduler("it is about to start on " + nick)
 }
 
-func assessStopped(r *replica) (ReplicaProgress, string) {
+func (s *replicaScheduler) assessStopped(r *replica) (ReplicaProgress, string) {
 	for _, h := range r.copies {
-		if h.isReplacing || h.info.isActive() || !h.info.isDown() {
+		awaitsStop := r.request.Value == settings.Stopped && s.hasRetryToCancel(h)
+		if h.isReplacing || h.info.isActive() || !h.info.isDown() || awaitsStop {
 			return ReplicaChanging, "it is stopping on " + h.node.id.Nick
 		}
 	}

@@ -86,5 +86,5 @@ func (i *Info) Flapping(now time.Time) bool { return now.Before(i.FlappingUntil)
 
 // WillRestart reports whether a process that is down will be started again automatically.
 func (i *Info) WillRestart(s *Spec) bool {
-	return i.Again || i.State == Exited && !i.Disabled && s.Restarts(i.ExitStatus)
+	return i.Again || i.State == Exited && !i.Disabled && !i.StaysDown && s.Restarts(i.ExitStatus)
 }

@@ -48,6 +48,8 @@ type Info struct {
 	// FatalRetries counts the automatic starts of an app's replica since it became FATAL. It returns to 0 when the
 	// replica is RUNNING, or is started on request.
 	FatalRetries int
+	// StaysDown is true if a replica is EXITED or FATAL, and no restart or retry is planned, as after a stop request.
+	StaysDown bool
 
 	// ShellStatus is how a shell would report the end of the last child: its exit code, or 128 plus the number of the
 	// signal. It is 0 if no child has ended.

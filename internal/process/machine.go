@@ -344,6 +344,8 @@ func (m *Machine) Info() Info {
 	}
 	info.IsExiting = m.isExiting()
 	info.FatalRetries = m.m.FatalRetries
+	info.StaysDown = m.spec.Replica != nil &&
+		(info.State == Exited && m.m.RestartAt.IsZero() || info.State == Fatal && m.m.RetryAt.IsZero())
 	info.PendingRun = m.m.PendingRun
 	if m.m.Open.Fault != "" {
 		info.UnreportedMiss = m.m.Open.First.Unix()

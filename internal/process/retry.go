@@ -26,5 +26,5 @@ func fatalDelay(retries int) time.Duration {
 
 // WillRetry reports whether a process is FATAL and will be started again automatically, unless a user stops it.
 func (i *Info) WillRetry(s *Spec) bool {
-	return i.State == Fatal && !i.Disabled && (s.AppDefaults.RetriesFatal || s.RetryFatal > 0)
+	return i.State == Fatal && !i.Disabled && !i.StaysDown && (s.AppDefaults.RetriesFatal || s.RetryFatal > 0)
 }

@@ -355,9 +355,10 @@ func enterFatal(s *step, _ Event) error {
 	s.m.RetryAt = time.Time{}
 	if s.spec.RetryFatal > 0 {
 		s.m.RetryAt = s.now.Add(s.spec.RetryFatal)
+	} else if s.spec.AppDefaults.RetriesFatal {
+		s.m.RetryAt = s.now.Add(fatalDelay(s.m.FatalRetries))
 	}
 	s.changeState(Fatal, 0)
-	s.m.PlanFatalRetry(s.spec, s.now)
 	return nil
 }
 

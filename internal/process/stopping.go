@@ -56,8 +56,14 @@ func handleExit(s *step, ev Event) error {
 		s.reportCrash(pid, ev)
 	}
 	s.postStop(ev, s.m.Expected)
-	if !s.spec.Restarts(s.m.ExitStatus) {
-		return nil
+	return restartIfDue(s, ev)
+}
+
+// planRestart sets the time of the automatic restart that follows an exit, if there is one.
+func (s *step) planRestart() {
+	if s.m.State == Unknown || !s.spec.Restarts(s.m.ExitStatus) {
+		s.m.RestartAt = time.Time{}
+		return
 	}
 	s.m.RestartAt = s.now
 	if s.spec.RestartDelay > 0 {
@@ -68,7 +74,6 @@ func handleExit(s *step, ev Event) error {
 	} else if s.now.Sub(s.m.Start) < quickRun {
 		s.m.RestartAt = s.m.Start.Add(restartPause)
 	}
-	return restartIfDue(s, ev)
 }
 
 // handleExitInUnknown handles the exit of a child that could not be signalled. The process is not restarted.
@@ -80,7 +85,7 @@ func handleExitInUnknown(s *step, ev Event) error {
 
 func enterExited(s *step, ev Event) {
 	pid, how := recordExit(s, ev)
-	s.m.RestartAt = time.Time{}
+	s.planRestart()
 	s.m.Backoff = 0
 	s.m.Killing = false
 	level, verdict := slog.LevelInfo, "expected"

@@ -217,7 +217,7 @@ func (s *Supervisor) handleInfoChange(m *proc, before, now process.Info) {
 	hasNewOutcome := before.Outcome != now.Outcome
 	// If the state has changed too, the state change event already carries the new values.
 	replanned := (before.NextRun != now.NextRun || before.Again != now.Again || before.Leased != now.Leased ||
-		hasNewOutcome) && before.State == now.State
+		before.StaysDown != now.StaysDown || hasNewOutcome) && before.State == now.State
 	waitChanged := before.Waiting != now.Waiting || before.Needy != now.Needy || before.Culprit != now.Culprit
 	// STARTING is announced before the spawn. A restart has to know which replicas have a child already.
 	hasSpawned := now.State == process.Starting && before.PID == 0 && now.PID != 0 && m.isReplica()

@@ -3,11 +3,14 @@ package supervisor
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/supervisor/event"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
@@ -205,4 +208,33 @@ func TestLeftoverReplicas(t *testing.T) {
 		time.Sleep(time.Minute)
 		w.expectSeen("afterwards", "STARTING web_6, offer [], RUNNING web_6")
 	})
+}
+
+func TestStopOfReplicaReportsCancelledStart(t *testing.T) {
+	for _, options := range []string{"missing;startretries=0;retry_fatal=600", "run;autorestart=true;restart_delay=30"} {
+		var willStart atomic.Bool
+		report := func(info process.Info, spec *process.Spec) {
+			willStart.Store(info.WillRetry(spec) || info.WillRestart(spec))
+		}
+		listen := func(_ *config.Config, d *Deps) {
+			d.WaitChanged = report
+			d.Notify = func(ev event.Event) {
+				if changed, ok := ev.(event.StateChanged); ok {
+					report(changed.Info, changed.Spec)
+				}
+			}
+		}
+		withReplicas(t, grouped("web "+options+";replicas=1"), listen, func(t *testing.T, w *replicaWorld) {
+			w.run(0)
+			_ = w.current.Load().all()[0].Signal(t.Context(), syscall.SIGKILL) // The FATAL replica has no child.
+			time.Sleep(time.Second)
+			if !willStart.Load() {
+				t.Errorf("%s: no start is announced", w.states())
+			}
+			w.must(w.StopReplica(t.Context(), ns("g:web_0")))
+			if willStart.Load() {
+				t.Errorf("%s: a start is still announced after the stop", w.states())
+			}
+		})
+	}
 }

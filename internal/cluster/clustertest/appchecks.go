@@ -25,6 +25,8 @@ type appRound struct {
 	ran []*child
 	// isDone is true once a Master has ended the roll-out with the new version.
 	isDone bool
+	// beforeRequest is the model without the request that a user is waiting for, or nil.
+	beforeRequest *appModel
 }
 
 func (s *appStory) noteFault() { s.round.noticedBy = s.now + maxLoss + time.Second }
@@ -41,7 +43,12 @@ func (s *appStory) noteRunning() {
 
 // checkSpawn checks that no stopped replica starts, and that no replica runs twice unless the network has split.
 func (s *appStory) checkSpawn(n *Node, ch *child) {
-	if s.model.isStopped(ch.info.Program, ch.info.Name) && !s.round.mayLackSettings {
+	isStopped := s.model.isStopped(ch.info.Program, ch.info.Name)
+	if before := s.round.beforeRequest; before != nil && ch.info.FatalRetries > 0 {
+		// The timer of a retry may fire while the stop is on its way, but not after the reply.
+		isStopped = isStopped && before.isStopped(ch.info.Program, ch.info.Name)
+	}
+	if isStopped && !s.round.mayLackSettings {
 		s.violate("%s starts the stopped %s", n.label, ch.name())
 	}
 	if ch.info.Name == ch.info.Program || s.round.hasSplit {

@@ -101,6 +101,7 @@ func (s *appStory) operate(r *routine) {
 	}
 	for range s.choices.IntN("requests", 3) {
 		p := storytest.Element(s.choices, "program", m.content().programs...)
+		s.round.beforeRequest = &appModel{stops: maps.Clone(m.stops)}
 		var request cluster.Request
 		if p.IsOnAllNodes || m.count(p) > 0 && s.choices.OneIn("request is no scale", 2) {
 			request = s.drawControl(p)
@@ -110,6 +111,7 @@ func (s *appStory) operate(r *routine) {
 		if err := s.pickDriver().ask(r, request); err != nil {
 			s.violate("%+v fails: %v", request, err)
 		}
+		s.round.beforeRequest = nil
 		r.sleep(restTime)
 	}
 }

@@ -57,6 +57,13 @@ func TestPlantedInApps(t *testing.T) {
 			Test:    "TestSimulationApps", Violation: "down at a time|last serving",
 		},
 		{
+			Fault:   "a drain stops a further replica before a failed deploy is rolled back",
+			File:    "internal/cluster/replica_budget.go",
+			Fix:     "l.awaitsRollback(h):",
+			Without: "false:",
+			Test:    "TestRegressionsApps", Violation: "down at a time",
+		},
+		{
 			Fault:   "a FATAL replica is retried for ever on the one node that cannot start it",
 			File:    "internal/cluster/replica_retry.go",
 			Fix:     "p.FatalRetries >= retriesPerRound",
@@ -64,7 +71,14 @@ func TestPlantedInApps(t *testing.T) {
 			Test:    "TestRetriedReplicaLeavesBrokenNode", Violation: "runs on -, want n2",
 		},
 		{
-			Fault:   "a deploy starts a replica that a user has stopped while it was FATAL",
+			Fault:   "the stop of a FATAL replica is confirmed before its retry is cancelled",
+			File:    "internal/cluster/replica_view.go",
+			Fix:     "awaitsStop := ",
+			Without: "awaitsStop := false && ",
+			Test:    "TestRegressionsApps", Violation: "starts the stopped",
+		},
+		{
+			Fault:   "a deploy starts a replica that a user has stopped after it had failed",
 			File:    "internal/cluster/replica_local.go",
 			Fix:     "case (hasEnded ||",
 			Without: "case (false && hasEnded ||",

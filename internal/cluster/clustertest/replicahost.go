@@ -190,8 +190,9 @@ func (n *Node) planFatalRetry(ch *child) {
 
 func (n *Node) stopReplica(ch *child) {
 	ch.shouldRun = false
-	if ch.info.NextRun != 0 {
+	if ch.info.NextRun != 0 || ch.info.WillRetry {
 		ch.info.NextRun = 0
+		ch.info.WillRetry = false
 		n.reportChild(ch)
 	}
 	n.stop(ch, cluster.OriginCluster)

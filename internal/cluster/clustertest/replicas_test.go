@@ -142,8 +142,8 @@ func TestPlantedInReplicas(t *testing.T) {
 		{
 			Fault:   "a stop of replicas succeeds while they are stopping",
 			File:    "internal/cluster/replica_view.go",
-			Fix:     " || !h.info.isDown() {",
-			Without: " {",
+			Fix:     " || !h.info.isDown()",
+			Without: "",
 			Test:    "TestSimulationReplicas", Violation: "too early",
 		},
 		{
