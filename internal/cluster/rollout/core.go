@@ -360,6 +360,7 @@ func (c *Core) Effects() Effects {
 	}
 	c.forgetEndedWaits()
 	c.forgetEndedMigrations()
+	maps.DeleteFunc(c.launched, func(s Subject, _ ID) bool { return c.rollouts[s] == nil || c.rollouts[s].Phase.Ended() })
 	out := c.out
 	c.out = Effects{}
 	return out
