@@ -78,11 +78,11 @@ func TestPlantedInApps(t *testing.T) {
 			Test:    "TestRegressionsApps", Violation: "starts the stopped",
 		},
 		{
-			Fault:   "a deploy starts a replica that a user has stopped after it had failed",
+			Fault:   "a node starts a replica that a user has stopped after it had failed",
 			File:    "internal/cluster/replica_local.go",
-			Fix:     "case (hasEnded ||",
-			Without: "case (false && hasEnded ||",
-			Test:    "TestSimulationApps", Violation: "starts the stopped",
+			Fix:     "case request.Value != settings.Stopped:",
+			Without: "case request.Value != settings.Stopped, hasEnded:",
+			Test:    "TestStopEndsRetries", Violation: "starts the stopped",
 		},
 	})
 }

@@ -46,8 +46,8 @@ func TestRetriedReplicaLeavesBrokenNode(t *testing.T) {
 func TestStopEndsRetries(t *testing.T) {
 	l, _ := newOutageLab(t)
 	l.w.Run(4 * time.Second)
-	_ = l.ask(cluster.StopProcesses{Namespec: "mail:send", Wait: true}) // A FATAL replica may count as not running.
 	l.w.onSpawn = func(n *Node, _ *child) { t.Errorf("%s starts the stopped replica", n.label) }
+	_ = l.ask(cluster.StopProcesses{Namespec: "mail:send", Wait: true}) // A FATAL replica may count as not running.
 	l.w.Run(3 * time.Minute)
 }
 
