@@ -164,8 +164,9 @@ func (l *layout) hasFailedInRollout(r *replica) bool {
 		h.info.Unhealthy != "" && !h.info.Gate.IsTolerated()
 }
 
-// awaitsRollback reports whether a copy, which may be nil, is down with the version that the nodes are trying or
-// withdrawing in turn. It is false after the turns, because the roll-out then waits for the moves.
+// awaitsRollback reports whether h, which may be nil, is not ready and has the version that is being deployed or rolled
+// back node by node. It returns false once every node has had its turn, because the roll-out then waits for replicas to
+// move.
 func (l *layout) awaitsRollback(h *replicaCopy) bool {
 	if l.plan == nil || l.plan.EnforcesLimit || h == nil || h.info == nil || h.isReady() {
 		return false

@@ -12,8 +12,8 @@ import (
 func (t *Trial) SkipSurplus(isSurplus func(*process.Spec) bool) { t.isSurplus = isSurplus }
 
 // withoutSurplus returns the processes of a batch that the trial replaces or removes now. It returns false if the
-// whole group must stay for now. A lenient trial spares the surplus replicas, because they stay if the others fail, and
-// a scale can then make them regular.
+// whole group must stay for now. A lenient trial marks the surplus replicas as spared, because they keep running if the
+// other replicas fail, and scaling up can then turn them into regular replicas.
 func (t *Trial) withoutSurplus(u *update, names []string) ([]string, bool) {
 	if t.isSurplus == nil || !u.hasReplicas {
 		return names, true

@@ -96,7 +96,8 @@ func processProblems(i *process.Info, start string, now time.Time) (found []Prob
 	return found
 }
 
-// MayBeWarmingUp reports whether a problem of a process comes from the gate, and so raises no immediate alarm.
+// MayBeWarmingUp reports whether a problem comes from the page check that admits a replica to traffic (see
+// process.Gate). Such a problem raises no immediate alert.
 func MayBeWarmingUp(p Problem, i *process.Info) bool {
 	return p.Check == Unhealthy && (i.Gate.IsWithheld || i.Gate.FailsVisitors() && i.Unhealthy.Reason == "")
 }

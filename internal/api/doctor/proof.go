@@ -128,8 +128,9 @@ func (in *incident) hasGoodRunWith(c SecretChange) bool {
 	})
 }
 
-// hasRecovered reports whether each replica that has failed is healthy, in a run that has lasted for provingRun and is
-// too long for a series of failures at regular intervals. A ProofLog does not have such a run yet.
+// hasRecovered reports whether each failed replica has been healthy for longer than provingRun, and for more than twice
+// as long as its failed run lasted. The second limit rules out a replica that fails at regular intervals. A ProofLog
+// does not contain the current run yet.
 func (in *incident) hasRecovered() bool {
 	for _, s := range in.symptoms {
 		r := in.findReplica(s.Process, s.At)

@@ -121,7 +121,7 @@ func (s *replicaStory) playOverlap(n *Node) error {
 		// A restart would also start the stopped replicas, which the model does not expect here.
 		serving := s.countServing(p)
 		if serving > 0 && serving == len(n.core.View().Program(p.name).Replicas) && s.choices.OneIn("restart overlaps", 2) {
-			for index := serving; index < maxCount; index++ { // It still ends the stops of the numbers beyond the count.
+			for index := serving; index < maxCount; index++ { // The restart also clears the stops of removed replicas.
 				p.isStopped[index].write(false)
 			}
 			restart := restartInTurn(p.name.String())

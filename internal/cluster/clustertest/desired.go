@@ -176,9 +176,9 @@ func (n *Node) checkRolloutStart(o cluster.Order, from *Node) {
 	}
 }
 
-// crossesStart reports whether another node than starter has started a process so recently that the news and the order
-// of starter may have crossed, and a user has asked for one of the two starts. Each node handles the requests of its own
-// clients, so the cluster cannot prevent such a conflict. CheckSettled checks that it resolves it.
+// crossesStart reports whether a node other than starter has started the process so recently that starter may not have
+// known, and a user has requested one of the two starts. Each node handles the requests of its own clients, so the
+// cluster cannot prevent such a conflict. CheckSettled checks that the cluster resolves the conflict.
 func (w *World) crossesStart(name process.Namespec, starter *Node, origin cluster.Origin) bool {
 	for _, n := range w.liveNodes() {
 		ch := n.findConfigured(name)

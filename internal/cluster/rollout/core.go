@@ -119,8 +119,8 @@ type Core struct {
 	now         time.Time
 	// failedSpares is this node's value for Update.FailedSpares. It is not saved, because it belongs to running tasks.
 	failedSpares map[Subject]FailedSpares
-	// launched names the roll-outs whose managed processes this node has started as the Master. The restart of any
-	// node clears it, because those processes may have ended although no node is lost any more.
+	// launched names the roll-outs whose managed processes this node has started as the Master. The map is cleared when
+	// any node restarts, because that node may have lost its processes even though it is reachable again.
 	launched map[Subject]ID
 	// resumed marks the subjects whose Prepare or Try task was interrupted by an in-place upgrade.
 	resumed  map[Subject]bool

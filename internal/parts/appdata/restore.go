@@ -251,8 +251,9 @@ func (r *restore) extract(ctx context.Context, dir string) error {
 	})
 }
 
-// adoptStateDirectory gives the only state directory in an archive the name of this app's only one, if the archive is
-// another app's or predates a renaming. It changes names, which lists the top folders in dir.
+// adoptStateDirectory renames the archive's state directory to match the app's, if each has exactly one. The names can
+// differ if the archive is another app's or predates a renaming. The method updates names, which lists the top folders
+// in dir.
 func (r *restore) adoptStateDirectory(dir string, names []string, own datadir.Folders) error {
 	ownNames := slices.Sorted(maps.Keys(own)) // Both lists begin with the shared folder.
 	if len(names) != 2 || len(ownNames) != 2 || names[0] != ownNames[0] || names[1] == ownNames[1] {

@@ -61,8 +61,8 @@ func (g *pageGate) awaitStart(ctx context.Context) process.Gate {
 	return process.Gate{Reason: g.describe(hasSibling), IsWithheld: hasSibling, HasFailed: mustPass}
 }
 
-// admitAlone returns the gate of a replica that need not wait for a sibling. The return from a failed roll-out never halts,
-// but a page that has turned bad meanwhile is reported and watched.
+// admitAlone returns the gate of a replica that need not wait for a sibling. The rollback of a failed roll-out never
+// halts, but if the page worked before the roll-out and fails now, the daemon reports the page and keeps checking it.
 func (g *pageGate) admitAlone() process.Gate {
 	if g.New.Last.IsGood() || !g.beforeRollout.Works() {
 		return process.Gate{}

@@ -345,7 +345,8 @@ func (d *driver) removeRetiredPrograms(ctx context.Context, k subjectKind, t rol
 	if t.Version.Number == 0 {
 		trial.EndRuns()
 	}
-	// The outdated replicas of the other services may be all that serves, and no budget protects the surplus ones.
+	// Skip the other services: their outdated replicas may be the only ones that serve, and no budget limits how many
+	// surplus replicas stop at once.
 	trial.SkipSurplus(func(spec *process.Spec) bool {
 		return spec.Schedule == "" && !slices.Contains(retired, process.Namespec{Group: spec.Group, Process: spec.Program})
 	})

@@ -55,7 +55,8 @@ func (d *driver) rollback(ctx context.Context, k subjectKind, t rollout.Task) ro
 	return rollout.Outcome{Err: err, Notes: append(describeRuns(trial.Result()), d.warnAboutRestoredPages(&t.Rollout)...)}
 }
 
-// warnAboutRestoredPages names the replicas of this node whose page is bad after a rollback, and the secrets that may be why.
+// warnAboutRestoredPages returns warnings that name this node's replicas whose page check fails after a rollback, and
+// the changed secrets that may be the cause.
 func (d *driver) warnAboutRestoredPages(r *rollout.Rollout) []progress.Note {
 	var lines, secrets []string
 	for _, p := range d.deps.Supervisor.Processes() {

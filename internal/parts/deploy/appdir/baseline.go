@@ -36,7 +36,7 @@ type baseline struct {
 
 // isPrepared reports whether a file that is not a database is as the upload or prepare has left it.
 func (b *baseline) isPrepared(e entry) bool {
-	// A file that is copied into the folder later may have an old modification time, but has a new status.
+	// A file that is copied into the folder later may have an old modification time, but its ctime is new.
 	predatesUse := !time.Unix(e.stat.Ctim.Unix()).After(b.FirstUse)
 	return b.IsOfRelease || predatesUse || b.has(e) || slices.Contains(b.Generated, e.name)
 }
