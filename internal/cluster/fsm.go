@@ -265,7 +265,8 @@ func (c *Core) nextWorking(gone []*node) State {
 		case Conciliation:
 			return Operation // There is no direct transition from CONCILIATION to ELECTION.
 		case Operation:
-			// The election would repeat finished starts, and a new node could hide their failure with its old version.
+			// Reply first, because an election plans pending requests again. A process that has failed could then start
+			// on a new node with an old version, which would hide the failure.
 			c.replyToMissingRequests()
 			c.admitCheckedNodes()
 			c.log(Info, "new nodes have joined, so a Master is elected again")

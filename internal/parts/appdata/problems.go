@@ -180,7 +180,7 @@ func copyProblems(v *cluster.View, k *keeper) (found []doctor.Problem) {
 		add("shrunk", fmt.Sprintf("%s has lost %s, so the last copy is kept, and no new one is made", k.app, f.shrinkage),
 			k.adviseOnShrinkage())
 	} else if f.isCopyLost && f.copyErr != nil {
-		add("stale copy", fmt.Sprintf("the copy of the data of %s is gone, and a new one has failed: %v", k.app, f.copyErr),
+		add("stale copy", fmt.Sprintf("the copy of the data of %s is gone, and sending a new one has failed: %v", k.app, f.copyErr),
 			"remove the cause, and use supervisorctl data save meanwhile")
 	} else if age > stalePeriods*app.CopyEvery {
 		text := fmt.Sprintf("the data of %s has had no new copy for %v, despite copy_every=%v",

@@ -30,7 +30,8 @@ type baseline struct {
 	Generated []string `json:"generated,omitempty"`
 	// IsOfRelease is true for a [release:x], which cannot declare disposable files. Only its databases count.
 	IsOfRelease bool `json:"of_release,omitempty"`
-	// FirstUse is when an older daemon, which recorded no baseline, had prepared an earlier folder of the version.
+	// FirstUse is when prepare ended under an older daemon that recorded no baseline. It is set only if the version
+	// has been rebuilt since.
 	FirstUse time.Time `json:"first_use,omitzero"`
 }
 
