@@ -34,9 +34,12 @@ func (e *unresponsiveError) Error() string {
 func (e *unresponsiveError) Unwrap() error { return e.err }
 
 // callAll calls do for every process in list and waits at most actorTimeout. It returns the non-nil errors,
-// each of which names its process. A call that times out yields an *unresponsiveError.
+// each of which names its process. A call that times out yields an *unresponsiveError. It ignores a process that has
+// been removed meanwhile, as an obsolete one is when it stops.
 func callAll(ctx context.Context, list []*proc, do func(*proc, context.Context) error) []error {
-	return slices.DeleteFunc(callAllIndexed(ctx, list, do), func(err error) bool { return err == nil })
+	return slices.DeleteFunc(callAllIndexed(ctx, list, do), func(err error) bool {
+		return err == nil || errors.Is(err, child.ErrClosed)
+	})
 }
 
 // callAllIndexed is like callAll, but returns one entry per process, which is nil on success.

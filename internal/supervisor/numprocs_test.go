@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"errors"
 	"syscall"
 	"testing"
 
@@ -36,4 +37,22 @@ func TestNumprocsWithOrphan(t *testing.T) {
 			expectText(t, "states", w.states(), step.states)
 		}
 	})
+}
+
+// TestUpdateRemovesGroupWithObsoleteProcesses checks the removal of a group while its obsolete processes, which the update
+// has stopped, are removed too. The order of these removals varies, so the test repeats them.
+func TestUpdateRemovesGroupWithObsoleteProcesses(t *testing.T) {
+	conf := section("p", "run", "process_name=p_%(process_num)d", "numprocs=20", "startsecs=0")
+	for range 30 {
+		inWorldOfFile(t, conf, func(t *testing.T, w *world, configure func(string)) {
+			w.Start()
+			_, _, err := w.SetNumprocs(t.Context(), "p", 1)
+			configure("")
+			changes, unread := w.Reread()
+			if err := errors.Join(err, unread, updateAll(t.Context(), w.Supervisor, changes)); err != nil {
+				t.Fatal(err)
+			}
+			expectText(t, "states", w.states(), "")
+		})
+	}
 }

@@ -287,7 +287,8 @@ func (u *update) sequence(m *proc) int {
 // recreateGroup removes the active group, if any, and adds the configured group, if any.
 func (u *update) recreateGroup(ctx context.Context) ([]*proc, error) {
 	if u.current.Load().named(u.name) != nil {
-		if err := u.RemoveGroup(ctx, u.name); err != nil {
+		// The group may have been removed with its last obsolete process.
+		if err := u.RemoveGroup(ctx, u.name); err != nil && !errors.Is(err, ErrBadName) {
 			return nil, err
 		}
 	}
