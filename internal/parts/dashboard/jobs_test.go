@@ -171,6 +171,8 @@ func TestRemoteJobs(t *testing.T) {
 			!strings.HasSuffix(job.Tail, "line 29\nn2 has no database") {
 			t.Errorf("%s: %+v", request, job)
 		}
+		// The job ends at BACKOFF, and a process cannot be started again in that state.
+		nodes[0].shows("app:bad", "FATAL")
 	}
 	job := nodes[0].done(`{"action":"start","target":"app:one","node":"n2"}`)
 	if job.State != "done" {
