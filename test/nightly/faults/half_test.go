@@ -40,13 +40,17 @@ func TestHalfReachable(t *testing.T) {
 	w.kill(old)
 	w.settled(rest...)
 	t.Logf("the loss of the Master is repaired after %s", time.Since(began))
+	// The repair can end before the first request to the unreachable node has failed.
+	w.until("the other nodes log why "+half.name+" takes no part", func() string {
+		for _, h := range rest {
+			if !strings.Contains(h.Read("log"), "event stream cannot be opened node="+half.identifier) {
+				return h.name + " has not logged it"
+			}
+		}
+		return ""
+	})
 	if up := w.programs(half); len(up) > 0 {
 		t.Errorf("who is not heard runs %v", up)
-	}
-	for _, h := range rest {
-		if !strings.Contains(h.Read("log"), "event stream cannot be opened node="+half.identifier) {
-			t.Errorf("%s does not tell why %s takes no part", h.name, half.name)
-		}
 	}
 	began = time.Now()
 	w.must(n.heal(3))
