@@ -35,12 +35,7 @@ planted:
 	PLANTED=1 $(GO) test ./internal/cluster/... ./internal/process ./internal/supervisor/nodetest -count=1 -timeout 0 -run TestPlanted -v
 
 fuzz:
-	@for file in $$(grep -rl '^func Fuzz' --include=*_test.go .); do \
-		for name in $$(sed -n 's/^func \(Fuzz[A-Za-z]*\).*/\1/p' $$file); do \
-			echo "== $$(dirname $$file) $$name"; \
-			$(GO) test $$(dirname $$file) -run '^$$' -fuzz "^$$name$$" -fuzztime $(TIME) -fuzzminimizetime 5x || exit 1; \
-		done; \
-	done
+	GO=$(GO) test/nightly/fuzz/run $(TIME) $(FILES)
 
 faults:
 	E2E=1 $(GO) test -count=1 -timeout 60m -parallel 2 -v ./test/nightly/faults
