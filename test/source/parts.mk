@@ -6,7 +6,7 @@ MYPY ?= mypy
 SHFMT = $(LINTER) mvdan.cc/sh/v3/cmd/shfmt
 ACTIONLINT = $(LINTER) github.com/rhysd/actionlint/cmd/actionlint
 TYPED_HARNESS = $(patsubst %,test/blackbox/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call pairs probes recipe_backup recipe_ci recipe_databases recipe_page recipe_wildcard steady visits waiting) test/nightly/nemesis/run $(wildcard test/nightly/nemesis/*.py)
-SCRIPTS = $(wildcard .ci/* test/blackbox/cases/*.bash test/blackbox/cases/*/*.sh test/nightly/systemd/* test/nightly/windows/run test/nightly/windows/wine test/nightly/platforms/run test/nightly/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
+SCRIPTS = $(wildcard .ci/* test/blackbox/cases/*.bash test/blackbox/cases/*/*.sh test/nightly/fuzz/run test/nightly/systemd/* test/nightly/windows/run test/nightly/windows/wine test/nightly/platforms/run test/nightly/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
 
 .PHONY: all go scripts workflows format
 
