@@ -168,24 +168,27 @@ func TestGuesses(t *testing.T) {
 
 // Concurrent guesses also count towards the limit of ten, and a correct guess is not revealed during a lockout.
 func TestGuessesAtOnce(t *testing.T) {
-	g, rejected := gateOf(users)
-	var telling sync.Mutex
-	g.Record = func(_ context.Context, _, reason string, _ bool) {
-		telling.Lock()
-		defer telling.Unlock()
-		*rejected = append(*rejected, reason)
-	}
-	h := (&Authenticator{Gate: g}).Protect(whoami, Route{AuthorizesItself: true})
-	var codes [maxFailures + 3]int
-	var guessing sync.WaitGroup
-	for i := range codes {
-		guessing.Go(func() { codes[i], _, _ = ask(t, h, "bea:x") })
-	}
-	guessing.Wait()
-	slices.Sort(codes[:])
-	if codes[maxFailures-1] != 401 || codes[maxFailures] != 429 || len(*rejected) != maxFailures+1 {
-		t.Errorf("%d, and %q", codes, *rejected)
-	}
+	// The fake clock keeps all guesses within lockWindow, however long the hashing takes.
+	synctest.Test(t, func(t *testing.T) {
+		g, rejected := gateOf(users)
+		var telling sync.Mutex
+		g.Record = func(_ context.Context, _, reason string, _ bool) {
+			telling.Lock()
+			defer telling.Unlock()
+			*rejected = append(*rejected, reason)
+		}
+		h := (&Authenticator{Gate: g}).Protect(whoami, Route{AuthorizesItself: true})
+		var codes [maxFailures + 3]int
+		var guessing sync.WaitGroup
+		for i := range codes {
+			guessing.Go(func() { codes[i], _, _ = ask(t, h, "bea:x") })
+		}
+		guessing.Wait()
+		slices.Sort(codes[:])
+		if codes[maxFailures-1] != 401 || codes[maxFailures] != 429 || len(*rejected) != maxFailures+1 {
+			t.Errorf("%d, and %q", codes, *rejected)
+		}
+	})
 }
 
 // A port's own logins are locked out like those of users, whichever API receives the guesses.
