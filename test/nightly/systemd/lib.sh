@@ -11,7 +11,9 @@ wrong() {
 # conf: writes the programs of the standard input, and starts the service.
 conf() {
 	cat >/etc/supervisor/conf.d/test.conf
-	systemctl start supervisor || wrong "the service does not start"
+	systemctl start supervisor && return
+	journalctl --no-pager -n 20
+	wrong "the service does not start"
 }
 show() { systemctl show supervisor -p "$1" --value; }
 state() { supervisorctl status "$1" | awk '{print $2}'; }
