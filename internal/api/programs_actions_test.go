@@ -109,7 +109,7 @@ func TestGroupsOfProcesses(t *testing.T) {
 func TestAllProcesses(t *testing.T) {
 	d := newDaemon(t, "[program:b]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\npriority=2\n"+
 
-		"[program:a]\ncommand=/no/such\nautostart=false\npriority=1\n[program:c]\ncommand=PLAY exit 1\nautostart=false\nstartretries=0\npriority=3\n", nil)
+		"[program:a]\ncommand=/no/such\nautostart=false\npriority=1\n[program:c]\ncommand=PLAY exit 1\nautostart=false\nstartsecs=600\nstartretries=0\npriority=3\n", nil)
 	got, err := d.call("supervisor.startAllProcesses")
 	if err != nil {
 		t.Fatal(err)

@@ -32,6 +32,7 @@ stderr_logfile=NONE
 [program:quits]
 command=PLAY exit 3
 autostart=false
+startsecs=600
 startretries=0
 [program:pair]
 command=PLAY idle

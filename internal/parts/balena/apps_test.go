@@ -153,7 +153,7 @@ func TestStartFails(t *testing.T) {
 	w := newWorld(t,
 		programs+
 
-			"[program:bad]\ncommand=PLAY exit 3\nautostart=false\nstartretries=0\n[program:missing]\ncommand=/no/such\nautostart=false\n", nil)
+			"[program:bad]\ncommand=PLAY exit 3\nautostart=false\nstartsecs=600\nstartretries=0\n[program:missing]\ncommand=/no/such\nautostart=false\n", nil)
 	for _, name := range []string{"bad", "missing"} {
 		if _, err := w.StartApp(t.Context(), name); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: %v", name, err)
@@ -195,7 +195,7 @@ func TestRestart(t *testing.T) {
 // TestRestartTellsTheTruth checks that an application is running when its restart reports success.
 func TestRestartTellsTheTruth(t *testing.T) {
 	w := newWorld(t, programs+"[program:manual]\ncommand=PLAY idle\nautostart=false\nstartsecs=0\n"+
-		"[program:bad]\ncommand=PLAY exit 3\nstartsecs=1\nstartretries=100\n", nil)
+		"[program:bad]\ncommand=PLAY exit 3\nstartsecs=600\nstartretries=100\n", nil)
 	// The restart starts the application although none of its processes has autostart.
 	if err := w.RestartApp(t.Context(), "manual", false); err != nil {
 		t.Fatal(err)
