@@ -192,6 +192,13 @@ func fuzzed(t *testing.T, data []byte) {
 				}
 			}
 		}
+		// A node that has left publishes no transitions. When it rejoins, its peers start from a new Report.
+		if !l.c.self.availability.isMember() {
+			state = l.c.Report().Modes.State
+			if state != Off && state != Final {
+				t.Fatalf("the node has left the cluster, but reports the state %s", state)
+			}
+		}
 	}
 	cancelled := map[uint64]bool{}
 	for len(c) > 0 {
