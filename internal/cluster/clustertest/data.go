@@ -185,6 +185,9 @@ func (s *dataStory) recoverAndCheck() error {
 		if h.placement() != p || p.State != sticky.Ready || serving != want {
 			return fmt.Errorf("the app has not recovered: %s runs %d replicas, and sees %+v", h.label, serving, h.placement())
 		}
+		if serving > 0 && !h.hasCurrentData() {
+			return fmt.Errorf("%s runs the app on outdated data: %+v", h.label, h.mark)
+		}
 	}
 	if write := slices.Index(isKept, false); write >= 0 {
 		return fmt.Errorf("an acknowledged write is lost: no node has number %d", write)
