@@ -123,7 +123,8 @@ type unknownNodeError string
 func (e unknownNodeError) Error() string { return "node " + string(e) + " is not configured here" }
 
 func (d guardDelegate) NotifyAlive(n *memberlist.Node) error {
-	if d.allow(n.Name) {
+	// memberlist panics if its own node is missing from its list, so even a revoked node accepts itself.
+	if n.Name == d.self || d.allow(n.Name) {
 		return nil
 	}
 	if !d.isRevoked(n.Name) && d.once.isFirst("stranger", n.Name) {

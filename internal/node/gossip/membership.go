@@ -130,6 +130,9 @@ func (m *Membership) Start() error {
 		return fmt.Errorf("start gossip: %w", err)
 	}
 	m.list.Store(list)
+	// memberlist.Create reads from the transport before it has added this node to its list. If a peer's message about this
+	// node arrived first, memberlist could record the node as dead, delete it, and then panic in Leave or UpdateNode.
+	m.transport.startAccepting()
 	rctx, stopRejoining := context.WithCancel(m.ctx)
 	m.stopRejoining = stopRejoining
 	m.wg.Go(m.loop.run)

@@ -63,10 +63,11 @@ type transport struct {
 	log      *slog.Logger
 	once     *onceSet
 	warnings loglimit.Limiter
-	outlets  [2]*listener.Outlet
 
-	packets chan *memberlist.Packet
-	streams chan net.Conn
+	streamOutlet *listener.Outlet
+	packetOutlet *listener.Outlet
+	packets      chan *memberlist.Packet
+	streams      chan net.Conn
 
 	senders senders
 	ctx     context.Context
@@ -87,7 +88,8 @@ func newTransport(cfg *Config) (*transport, error) {
 		log:          cfg.Logger,
 		once:         &onceSet{},
 		timeout:      cmp.Or(cfg.Timings, DefaultTimings()).Stream,
-		outlets:      [2]*listener.Outlet{cfg.Streams, cfg.Packets},
+		streamOutlet: cfg.Streams,
+		packetOutlet: cfg.Packets,
 		packets:      make(chan *memberlist.Packet, 64),
 		streams:      make(chan net.Conn),
 	}
@@ -98,9 +100,13 @@ func newTransport(cfg *Config) (*transport, error) {
 	}
 	t.ctx, t.stop = context.WithCancel(context.Background())
 	t.senders = senders{transport: t, peers: map[string]*sender{}}
-	t.wg.Go(func() { t.accept(cfg.Streams, listener.StreamByte, maxStreams, t.deliverStream) })
-	t.wg.Go(func() { t.accept(cfg.Packets, listener.PacketByte, maxPacketConns, t.readPackets) })
 	return t, nil
+}
+
+// startAccepting begins to accept incoming connections, which wait until then.
+func (t *transport) startAccepting() {
+	t.wg.Go(func() { t.accept(t.streamOutlet, listener.StreamByte, maxStreams, t.deliverStream) })
+	t.wg.Go(func() { t.accept(t.packetOutlet, listener.PacketByte, maxPacketConns, t.readPackets) })
 }
 
 // accept accepts connections and, if their hello message is valid, calls serve for each on a new goroutine. At
@@ -266,9 +272,8 @@ func (t *transport) StreamCh() <-chan net.Conn { return t.streams }
 // Shutdown ends all gossip connections and stops accepting.
 func (t *transport) Shutdown() error {
 	t.senders.close()
-	for _, o := range t.outlets {
-		o.Close()
-	}
+	t.streamOutlet.Close()
+	t.packetOutlet.Close()
 	t.wg.Wait()
 	return nil
 }

@@ -36,6 +36,7 @@ func newTestTransport(n *memNet, i int, peers ...Peer) *testTransport {
 	if err != nil {
 		panic(err) // Opening a fresh port cannot fail.
 	}
+	t.startAccepting()
 	return &testTransport{t, split}
 }
 
