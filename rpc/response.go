@@ -170,6 +170,19 @@ func (e *responseEncoder) writeResponse(value any) error {
 	return nil
 }
 
+// writeLazyResults encodes a list whose elements are computed one by one. It is separate from writeValue because the
+// loop over an iterator moves the function's result to the heap, which would cost an allocation for every value.
+func (e *responseEncoder) writeLazyResults(results lazyResults, depth int) error {
+	e.writeRaw(arrayStart)
+	for item := range results {
+		if err := e.writeValue(item, depth+1); err != nil {
+			return err
+		}
+	}
+	e.writeRaw(arrayEnd)
+	return nil
+}
+
 // writeValue encodes a value. It encodes lists by element and long strings by chunk, so that they can be
 // streamed.
 func (e *responseEncoder) writeValue(value any, depth int) error {
@@ -181,14 +194,7 @@ func (e *responseEncoder) writeValue(value any, depth int) error {
 			return e.writeText(strings.NewReader(v), int64(len(v)))
 		}
 	case lazyResults:
-		e.writeRaw(arrayStart)
-		for item := range v {
-			if err := e.writeValue(item, depth+1); err != nil {
-				return err
-			}
-		}
-		e.writeRaw(arrayEnd)
-		return nil
+		return e.writeLazyResults(v, depth)
 	}
 	list := reflect.ValueOf(value)
 	if list.Kind() != reflect.Slice || list.Type() == mapType || list.Type().Elem().Kind() == reflect.Uint8 {

@@ -198,9 +198,12 @@ func (o *option) isIneffective(table []option) bool {
 // differ.
 func (o *option) clearDefault() {
 	value := o.get()
+	if o.defaultText() == "" || value.IsZero() {
+		return
+	}
 	given := reflect.ValueOf(value.Interface())
 	o.reset()
-	if o.defaultText() != "" && value.Equal(given) {
+	if value.Equal(given) {
 		value.SetZero()
 	} else {
 		value.Set(given)
