@@ -28,10 +28,13 @@ build v2
 launch v1
 expect "the first visit" 'v1 at /cart/7' browse
 traffic 1
-behind ship 1 v2 --soak 5
+# An old page that is still loading when its version stops cannot get its chunk. So the soak outlasts the visit, and is then canceled.
+behind ship 1 v2 --soak 600
 await "the new version does not serve" gives ' 200' ask 1 /assets/main-v2.js
 expect "during the deploy" 'v[12] at /cart/7' browse
-joined 0
+must 0 sv 1 rollback shop
+joined 1
+must 0 ship 1 v2
 calm
 ! grep -vE '^(200 GET|405 POST) ' answers || wrong "the deploy has lost a request"
 expect "after the deploy" 'v2 at /cart/7' browse
