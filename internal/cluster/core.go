@@ -181,7 +181,9 @@ type Core struct {
 	records recordSet
 	// rollingOut is the set of processes from the last LocalRollouts event. Views share it, so it is never
 	// modified.
-	rollingOut      scope
+	rollingOut scope
+	// participants is the last LocalRollouts.Participants.
+	participants    map[string][]string
 	missingRequests []*missingRequest
 
 	replicas replicaScheduler
@@ -353,6 +355,7 @@ func (c *Core) apply(ev Event) {
 		c.settings.handleSaved(ev)
 	case LocalRollouts:
 		c.rollingOut = parseScope(ev.Scope)
+		c.participants = ev.Participants
 	case LocalAvailability:
 		c.setLocalAvailability(ev.Availability)
 	case LocalShutdown:

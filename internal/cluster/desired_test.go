@@ -107,6 +107,24 @@ func TestNewProcessIsListedUntilStarted(t *testing.T) {
 	}
 }
 
+func TestStartPrefersRolloutParticipants(t *testing.T) {
+	l := startedShop(t)
+	l.stopFor("n1", "shop:web", OriginRollout, "ops")
+	shop := []string{"shop:*"}
+	l.step(LocalRollouts{Scope: shop, Participants: map[string][]string{"shop": {"n3"}}})
+	l.ask(StartMissing{Scope: shop})
+	l.wantOrders("start_process shop:web on n3")
+
+	// The old version on another node must not hide the failure.
+	l.process("n3", "shop:web", process.Starting, process.Backoff, process.Fatal)
+	l.wantOrders()
+
+	// If no participant can run the process, the old version is better than none.
+	l.stand("n3", Draining)
+	l.ask(StartMissing{Scope: shop})
+	l.wantOrders("start_process shop:web on n1")
+}
+
 func TestStartMissingAlso(t *testing.T) {
 	l := startedShop(t)
 	tool := process.ParseNamespec("shop:tool")

@@ -99,9 +99,14 @@ type LocalRefused struct{ Reason string }
 // restarts or shuts down the cluster.
 type LocalDistrust struct{ On bool }
 
-// LocalRollouts lists the processes that running roll-outs may stop and replace, in the format of
-// StartMissing.Scope. While these processes are down, View.Missing reports them as being repaired.
-type LocalRollouts struct{ Scope []string }
+// LocalRollouts describes what the running roll-outs affect.
+type LocalRollouts struct {
+	// Scope lists the processes that the roll-outs may stop and replace, in the format of StartMissing.Scope. While these
+	// processes are down, View.Missing reports them as being repaired.
+	Scope []string
+	// Participants maps an application to the nicks of the nodes that get its new version.
+	Participants map[string][]string
+}
 
 // LocalRemoved reports that a process was removed from the local configuration.
 type LocalRemoved struct{ Namespec process.Namespec }

@@ -265,9 +265,6 @@ func (c *Core) nextWorking(gone []*node) State {
 		case Conciliation:
 			return Operation // There is no direct transition from CONCILIATION to ELECTION.
 		case Operation:
-			// Reply first, because an election plans pending requests again. A process that has failed could then start
-			// on a new node with an old version, which would hide the failure.
-			c.replyToMissingRequests()
 			c.admitCheckedNodes()
 			c.log(Info, "new nodes have joined, so a Master is elected again")
 			return Election

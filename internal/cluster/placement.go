@@ -81,6 +81,16 @@ func configuredFilter(p *proc) filter {
 	}
 }
 
+// participantFilter accepts the nodes with the given nicks, which take part in a roll-out.
+func participantFilter(nicks []string) filter {
+	return func(n *node) string {
+		if !slices.Contains(nicks, n.id.Nick) {
+			return "it does not take part in the running roll-out"
+		}
+		return ""
+	}
+}
+
 // chooseNode returns the best node for the strategy among those that pass the filters and have room for the
 // additional load, or nil. It also returns why nodes were rejected.
 func (c *Core) chooseNode(
@@ -250,7 +260,22 @@ func (c *Core) placeStart(j *job, cmd *command) (*node, rejections) {
 	if cmd.cause.Kind == ByRollout {
 		nodes = j.restrict(nodes)
 	}
-	return c.chooseNode(nodes, strategy, p.rules.ExpectedLoad, triedFilter(cmd), c.runningFilter, configuredFilter(p))
+	return c.chooseStartNode(p.app, nodes, strategy, p.rules.ExpectedLoad, triedFilter(cmd), configuredFilter(p))
+}
+
+// chooseStartNode is like chooseNode, for a start in app. If a node that takes part in the application's roll-out can run
+// the process, it rejects the other nodes, even after failed starts. They would run the old version, and so hide a
+// failure of the new one.
+func (c *Core) chooseStartNode(
+	app *application, nodes []*node, strategy rules.StartingStrategy, load int, untried, configured filter,
+) (*node, rejections) {
+	if nicks, isRollingOut := c.participants[app.name]; isRollingOut {
+		takesPart := participantFilter(nicks)
+		if n, _ := c.chooseNode(nodes, strategy, load, c.runningFilter, configured, takesPart); n != nil {
+			return c.chooseNode(nodes, strategy, load, untried, c.runningFilter, configured, takesPart)
+		}
+	}
+	return c.chooseNode(nodes, strategy, load, untried, c.runningFilter, configured)
 }
 
 // restrict filters nodes by the job's onlyOn setting.
@@ -283,8 +308,8 @@ func (c *Core) placeTogether(j *job) {
 		// A running process gets no reservation. If it exits before its turn, it is placed in the remaining
 		// capacity.
 		if !cmd.proc.state.IsRunning() {
-			cmd.node, _ = c.chooseNode(j.restrict(j.chosenNodes), j.strategy, cmd.proc.rules.ExpectedLoad,
-				triedFilter(cmd), c.runningFilter, configuredFilter(cmd.proc))
+			cmd.node, _ = c.chooseStartNode(j.app, j.restrict(j.chosenNodes), j.strategy, cmd.proc.rules.ExpectedLoad,
+				triedFilter(cmd), configuredFilter(cmd.proc))
 		}
 	}
 }
@@ -301,8 +326,8 @@ func (c *Core) nodesTogether(j *job) ([]*node, rejections) {
 	if j.distribution == rules.SingleNode {
 		known = c.machineFilter(j.app, nodes)
 	}
-	n, rejected := c.chooseNode(j.restrict(c.colocatedNodes(j, nodes)), j.strategy, load, j.untriedFilter,
-		c.runningFilter, known)
+	n, rejected := c.chooseStartNode(j.app, j.restrict(c.colocatedNodes(j, nodes)), j.strategy, load,
+		j.untriedFilter, known)
 	if n == nil {
 		return nil, rejected
 	}

@@ -225,6 +225,7 @@ func (c *Core) clone() *Core {
 	t.cfg.Clock.Observe(c.cfg.Clock.Latest())
 	t.initComponents()
 	t.starter.lowFirst = true
+	t.participants = c.participants
 	t.records.byName = maps.Clone(c.records.byName)
 	nodes := map[*node]*node{}
 	for _, n := range c.nodes {

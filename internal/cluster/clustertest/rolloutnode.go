@@ -145,11 +145,7 @@ func (d *rolloutNode) save() {
 		return
 	}
 	d.latest = saved.Rollouts[0]
-	var affected cluster.LocalRollouts
-	if !d.latest.Phase.Ended() {
-		affected.Scope = d.latest.Scope
-	}
-	d.step(affected)
+	d.step(rollout.Affected(saved.Rollouts))
 	d.driver.handleSaved(saved)
 }
 

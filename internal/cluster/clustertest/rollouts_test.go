@@ -30,6 +30,8 @@ func TestRegressionsRollouts(t *testing.T) {
 		664:  "the Master reboots in the stage Confirming, and is back before the roll-out continues",
 		824:  "a tolerated process crashes after its node has confirmed",
 		1007: "a user and a roll-out start a process at the same moment",
+		2300: "a node that the roll-out has left out returns, and the Master distributes a missing process",
+		4122: "a node that the roll-out has left out returns, and the roll-out starts a missing process",
 	} {
 		if _, err := (Rollouts{Seed: seed, Quiet: true}).Run(); err != nil {
 			t.Errorf("%s: %v", about, err)
@@ -46,8 +48,8 @@ func TestPlantedRollouts(t *testing.T) {
 	)
 	planttest.Find(t, []planttest.Bug{
 		{
-			Fault: "the admission of a node repeats the failed starts of a roll-out",
-			File:  "internal/cluster/fsm.go", Fix: "c.replyToMissingRequests()",
+			Fault: "a process starts with the old version on a node that the roll-out has left out",
+			File:  "internal/cluster/core.go", Fix: "c.participants = ev.Participants",
 			Test: "TestRegressionsRollouts", Violation: "does not run",
 		},
 		{
@@ -62,8 +64,9 @@ func TestPlantedRollouts(t *testing.T) {
 		},
 		{
 			Fault: "a roll-out does not start the processes that it adds",
-			File:  master, Fix: "r.Stage = Starting\n\t}\n}", Without: "r.Stage = Confirming\n\t}\n}",
-			Test: test, Violation: "is done, but .* does not run",
+			File:  master, Fix: "r.Stage = Starting\n\t}\n}",
+			Without: "r.Stage = Confirming\nc.launched[r.Subject] = r.ID\n\t}\n}",
+			Test:    test, Violation: "is done, but .* does not run",
 		},
 		{
 			Fault: "a roll-out is done although processes have ended with a lost node",

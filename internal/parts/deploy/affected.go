@@ -1,21 +1,19 @@
 package deploy
 
-import "slices"
+import (
+	"reflect"
 
-// shareAffectedProcesses passes the managed processes that running roll-outs affect to the cluster core, so
-// that the doctor command does not report them as missing while they restart. It returns when the driver stops.
+	"github.com/supvisors/supvisors/internal/cluster/rollout"
+)
+
+// shareAffectedProcesses tells the cluster core which managed processes the running roll-outs affect; see
+// [cluster.LocalRollouts]. It returns when the driver stops.
 func (d *driver) shareAffectedProcesses() {
-	var shared []string
+	shared := rollout.Affected(nil)
 	_, _ = d.await(d.ctx, func(now *snapshot) bool { // The only error is the end of the driver.
-		var scope []string
-		for _, r := range now.Rollouts {
-			if !r.Phase.Ended() {
-				scope = append(scope, r.Scope...)
-			}
-		}
-		if !slices.Equal(scope, shared) {
-			shared = scope
-			d.setAffected(scope)
+		if affected := rollout.Affected(now.Rollouts); !reflect.DeepEqual(affected, shared) {
+			shared = affected
+			d.setAffected(affected)
 		}
 		return false
 	})

@@ -41,7 +41,7 @@ type topology interface {
 	// the proposed rules has been removed from the disk.
 	unloadProposedRules(isPointerRemoved bool)
 	// setAffected passes the managed processes that running roll-outs affect to the cluster core.
-	setAffected(scope []string)
+	setAffected(affected cluster.LocalRollouts)
 }
 
 func newTopology(deps Deps) topology {
@@ -120,7 +120,7 @@ func (c clustered) unloadProposedRules(isPointerRemoved bool) {
 	}
 }
 
-func (c clustered) setAffected(scope []string) { c.node.SetRollouts(scope) }
+func (c clustered) setAffected(affected cluster.LocalRollouts) { c.node.SetRollouts(affected) }
 
 // standalone is the topology of a daemon without a cluster. It has no peers, no rules and no managed applications.
 type standalone struct{}
@@ -138,4 +138,4 @@ func (standalone) rulesInForce() *rules.Set                            { return 
 func (standalone) isManagedBy(*rules.Set, string) bool                 { return false }
 func (standalone) reloadRules(context.Context) error                   { return nil }
 func (standalone) unloadProposedRules(bool)                            {}
-func (standalone) setAffected([]string)                                {}
+func (standalone) setAffected(cluster.LocalRollouts)                   {}

@@ -1,0 +1,32 @@
+package rollout
+
+import (
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Affected returns the event that tells the cluster core which processes and nodes the running roll-outs affect.
+func Affected(rollouts []Rollout) cluster.LocalRollouts {
+	affected := cluster.LocalRollouts{Participants: map[string][]string{}}
+	for i := range rollouts {
+		r := &rollouts[i]
+		if r.Phase.Ended() {
+			continue
+		}
+		affected.Scope = append(affected.Scope, r.Scope...)
+		if r.Phase == RollingBack {
+			continue // The other nodes still have the version that the rollback restores.
+		}
+		nodes := slices.DeleteFunc(slices.Clone(r.Nodes), func(node string) bool { return !r.takesPart(node) })
+		applications := map[string]bool{}
+		for _, name := range r.Scope {
+			applications[process.ParseNamespec(name).Group] = true
+		}
+		for application := range applications {
+			affected.Participants[application] = append(affected.Participants[application], nodes...)
+		}
+	}
+	return affected
+}
