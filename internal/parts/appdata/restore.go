@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -158,14 +156,17 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 	r.next = k.nextClaim(r.previous, k.NodeName)
 	r.next.BeganEmpty = c.Source == ops.FromNothing
 	isSpread, aside := len(listDataNodes(k.Scheduler.View(), k.app)) > 1, k.lastAside()
+	own := foldersOf(app, k.State)
+	var unused []string
 	err = k.stage(ctx, app, r.next,
 		func(dir string) ([]string, error) {
 			names, err := r.fetch(ctx, dir, accountsOf(app))
 			if err == nil && c.Source == ops.FromArchive {
-				err = r.adoptStateDirectory(dir, names, foldersOf(app, k.State))
+				err = r.adoptStateDirectory(dir, names, own)
 			}
 			if err == nil {
 				err = cmp.Or(r.checkArchiveFolders(names), r.findUncovered(app, dir))
+				unused = r.describeUnused(dir, names, own)
 			}
 			if err == nil && len(listHolders(k.Scheduler.View(), k.app)) > 0 { // An app that runs nowhere loses nothing.
 				err = k.confirmStart(ctx, k.NodeName)
@@ -187,13 +188,14 @@ func serveRestore(ctx context.Context, k *keeper, c call) (response, error) {
 		cmp.Or(c.State, sourceNames[c.Source]), k.NodeName)
 	result := ops.DataResult{Node: k.NodeName, Size: r.header.Bytes}
 	result.Warnings, err = r.restart(ctx, isSpread)
+	result.Warnings = append(result.Warnings, unused...)
 	if _, err := os.Stat(k.dir.CopyRemains(r.next)); err == nil {
 		r.notes = append(r.notes, fmt.Sprintf("for lack of space, the copy on %s has become the data; the files that "+
 			"differ in its other copies are set aside in %s", k.NodeName, k.dir.CopyRemains(r.next)))
 	}
 	result.Notes = append(k.describeAsideSince(aside), r.notes...)
 	if err != nil {
-		err = errors.New(strings.Join(append([]string{err.Error()}, result.Notes...), "; "))
+		err = errors.New(strings.Join(slices.Concat([]string{err.Error()}, unused, result.Notes), "; "))
 	}
 	return response{Result: result}, err
 }
@@ -249,42 +251,6 @@ func (r *restore) extract(ctx context.Context, dir string) error {
 		r.header.Node = "" // The archive has none of this app's writes, whenever it was made.
 		return nil
 	})
-}
-
-// adoptStateDirectory renames the archive's state directory to match the app's, if each has exactly one. The names can
-// differ if the archive is another app's or predates a renaming. The method updates names, which lists the top folders
-// in dir.
-func (r *restore) adoptStateDirectory(dir string, names []string, own datadir.Folders) error {
-	ownNames := slices.Sorted(maps.Keys(own)) // Both lists begin with the shared folder.
-	if len(names) != 2 || len(ownNames) != 2 || names[0] != ownNames[0] || names[1] == ownNames[1] {
-		return nil
-	}
-	if !r.call.IsForced {
-		return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: "+
-			"deploy a version that has it, or add --force to restore it as %q", names[1], r.NodeName, ownNames[1])
-	}
-	from, to := snapshot.FolderPath(dir, names[1]), snapshot.FolderPath(dir, ownNames[1])
-	names[1] = ownNames[1]
-	// The detour keeps the new name from leading through the folder itself, which may have links.
-	detour := filepath.Join(dir, "renamed")
-	if err := os.Rename(from, detour); err != nil {
-		return err
-	}
-	return errors.Join(os.RemoveAll(to), os.MkdirAll(filepath.Dir(to), 0o700), os.Rename(detour, to))
-}
-
-// checkArchiveFolders keeps an archive, which may come from anywhere, from creating state directories unasked.
-func (r *restore) checkArchiveFolders(names []string) error {
-	isOwn := r.header.App == r.app
-	i := slices.IndexFunc(names, func(name string) bool { return r.dir.Record().Folders[name] == "" })
-	if i < 0 || r.call.Source != ops.FromArchive || isOwn && r.call.IsForced {
-		return nil
-	}
-	remedy := "deploy a version that has it"
-	if isOwn {
-		remedy += ", or add --force to create it"
-	}
-	return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: %s", names[i], r.NodeName, remedy)
 }
 
 // decide commits the restore by making the claim of the staged data the best known claim. The app stays stopped until

@@ -58,6 +58,9 @@ ends_with 1 'add --force to restore it as "state/third"' sv 1 data restore shop 
 must 0 sv 1 data restore shop "$d/after.tgz" --yes --force
 intact "beside the former state directory"
 now "the former state directory has lost its files" test -e "$state/after/upload-kept-0"
+must 0 sv 1 data save shop "$d/both.tgz"
+ends_with 0 'does not use the restored files in the state_directory "after"' sv 1 data restore shop "$d/both.tgz" --yes
+intact "after a restore of both state directories"
 
 must 0 sv 1 undeploy shop --yes
 rm -r 1/new

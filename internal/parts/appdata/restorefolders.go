@@ -1,0 +1,69 @@
+package appdata
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+	"github.com/supvisors/supvisors/internal/snapshot"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
+)
+
+// This file matches the state directories in the source of a restore with those of the app.
+
+// adoptStateDirectory renames the archive's state directory to match the app's, if each has exactly one. The names can
+// differ if the archive is another app's or predates a renaming. The method updates names, which lists the top folders
+// in dir.
+func (r *restore) adoptStateDirectory(dir string, names []string, own datadir.Folders) error {
+	ownNames := slices.Sorted(maps.Keys(own)) // Both lists begin with the shared folder.
+	if len(names) != 2 || len(ownNames) != 2 || names[0] != ownNames[0] || names[1] == ownNames[1] {
+		return nil
+	}
+	if !r.call.IsForced {
+		return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: "+
+			"deploy a version that has it, or add --force to restore it as %q", names[1], r.NodeName, ownNames[1])
+	}
+	from, to := snapshot.FolderPath(dir, names[1]), snapshot.FolderPath(dir, ownNames[1])
+	names[1] = ownNames[1]
+	// The detour keeps the new name from leading through the folder itself, which may have links.
+	detour := filepath.Join(dir, "renamed")
+	if err := os.Rename(from, detour); err != nil {
+		return err
+	}
+	return errors.Join(os.RemoveAll(to), os.MkdirAll(filepath.Dir(to), 0o700), os.Rename(detour, to))
+}
+
+// checkArchiveFolders keeps an archive, which may come from anywhere, from creating state directories unasked.
+func (r *restore) checkArchiveFolders(names []string) error {
+	isOwn := r.header.App == r.app
+	i := slices.IndexFunc(names, func(name string) bool { return r.dir.Record().Folders[name] == "" })
+	if i < 0 || r.call.Source != ops.FromArchive || isOwn && r.call.IsForced {
+		return nil
+	}
+	remedy := "deploy a version that has it"
+	if isOwn {
+		remedy += ", or add --force to create it"
+	}
+	return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: %s", names[i], r.NodeName, remedy)
+}
+
+// describeUnused returns a warning for each state directory that has files in the snapshot in dir, and that is not among
+// the app's own folders. Only the user knows whether such a directory was renamed or dropped.
+func (r *restore) describeUnused(dir string, names []string, own datadir.Folders) (warnings []string) {
+	for _, name := range names {
+		folder, isState := strings.CutPrefix(name, statePrefix)
+		if isState && own[name] == "" && hasFiles(snapshot.FolderPath(dir, name)) {
+			warnings = append(warnings, fmt.Sprintf("%s does not use the restored files in the state_directory %q, "+
+				"because its current version lacks that directory: if the app needs these files, deploy a version "+
+				"that has it, or stop the app and copy them from %s on %s into one of its current folders",
+				r.app, folder, filepath.Join(sandbox.StateParent(r.State.Path("")), folder), r.NodeName))
+		}
+	}
+	return warnings
+}
