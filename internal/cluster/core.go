@@ -182,7 +182,7 @@ type Core struct {
 	// rollingOut is the set of processes from the last LocalRollouts event. Views share it, so it is never
 	// modified.
 	rollingOut scope
-	// participants is the last LocalRollouts.Participants.
+	// participants comes from the last LocalRollouts event. Clones of the Core share it, so it is never modified.
 	participants    map[string][]string
 	missingRequests []*missingRequest
 

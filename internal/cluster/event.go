@@ -104,7 +104,8 @@ type LocalRollouts struct {
 	// Scope lists the processes that the roll-outs may stop and replace, in the format of StartMissing.Scope. While these
 	// processes are down, View.Missing reports them as being repaired.
 	Scope []string
-	// Participants maps an application to the nicks of the nodes that get its new version.
+	// Participants maps an application to the nicks of the nodes that get its new version. Placement prefers these
+	// nodes. An application has no entry if it has no running roll-out, or is rolling back.
 	Participants map[string][]string
 }
 

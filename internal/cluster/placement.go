@@ -263,9 +263,9 @@ func (c *Core) placeStart(j *job, cmd *command) (*node, rejections) {
 	return c.chooseStartNode(p.app, nodes, strategy, p.rules.ExpectedLoad, triedFilter(cmd), configuredFilter(p))
 }
 
-// chooseStartNode is like chooseNode, for a start in app. If a node that takes part in the application's roll-out can run
-// the process, it rejects the other nodes, even after failed starts. They would run the old version, and so hide a
-// failure of the new one.
+// chooseStartNode is like chooseNode, but prefers the nodes that take part in app's roll-out. If any participant is
+// eligible, all other nodes are rejected, even if the process has failed to start on every participant. Another node
+// would run the old version, and hide the failure of the new one.
 func (c *Core) chooseStartNode(
 	app *application, nodes []*node, strategy rules.StartingStrategy, load int, untried, configured filter,
 ) (*node, rejections) {

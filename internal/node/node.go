@@ -277,7 +277,7 @@ func (n *Node) Locked(applications []string) {
 // files.
 func (n *Node) SetRules(set *rules.Set) { n.inbox.put(cluster.LocalRules{Rules: set}) }
 
-// SetRollouts notifies the cluster of the processes that active roll-outs affect.
+// SetRollouts notifies the cluster of the processes and nodes that active roll-outs affect.
 func (n *Node) SetRollouts(affected cluster.LocalRollouts) { n.inbox.put(affected) }
 
 // Ask submits a client request to the cluster and waits for the reply, or until ctx ends. The error is a

@@ -17,7 +17,8 @@ func Affected(rollouts []Rollout) cluster.LocalRollouts {
 		}
 		affected.Scope = append(affected.Scope, r.Scope...)
 		if r.Phase == RollingBack {
-			continue // The other nodes still have the version that the rollback restores.
+			// A rollback does not restrict placement, because the nodes outside the roll-out still have the old version.
+			continue
 		}
 		nodes := slices.DeleteFunc(slices.Clone(r.Nodes), func(node string) bool { return !r.takesPart(node) })
 		applications := map[string]bool{}

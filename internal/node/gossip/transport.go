@@ -103,7 +103,7 @@ func newTransport(cfg *Config) (*transport, error) {
 	return t, nil
 }
 
-// startAccepting begins to accept incoming connections, which wait until then.
+// startAccepting begins to accept incoming connections. Connections that arrive earlier wait for this call.
 func (t *transport) startAccepting() {
 	t.wg.Go(func() { t.accept(t.streamOutlet, listener.StreamByte, maxStreams, t.deliverStream) })
 	t.wg.Go(func() { t.accept(t.packetOutlet, listener.PacketByte, maxPacketConns, t.readPackets) })

@@ -40,7 +40,7 @@ type topology interface {
 	// unloadProposedRules takes uncommitted rules out of force. It reads the rules files again only if the pointer to
 	// the proposed rules has been removed from the disk.
 	unloadProposedRules(isPointerRemoved bool)
-	// setAffected passes the managed processes that running roll-outs affect to the cluster core.
+	// setAffected passes the managed processes and the nodes that running roll-outs affect to the cluster core.
 	setAffected(affected cluster.LocalRollouts)
 }
 

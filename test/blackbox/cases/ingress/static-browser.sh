@@ -28,7 +28,8 @@ build v2
 launch v1
 expect "the first visit" 'v1 at /cart/7' browse
 traffic 1
-# An old page that is still loading when its version stops cannot get its chunk. So the soak outlasts the visit, and is then canceled.
+# If v1 stops while the browser is loading its page, the page cannot fetch its scripts. The long soak keeps v1 running
+# during the visit, and a rollback then ends the soak.
 behind ship 1 v2 --soak 600
 await "the new version does not serve" gives ' 200' ask 1 /assets/main-v2.js
 expect "during the deploy" 'v[12] at /cart/7' browse
