@@ -59,10 +59,11 @@ func (r *restore) describeUnused(dir string, names []string, own datadir.Folders
 	for _, name := range names {
 		folder, isState := strings.CutPrefix(name, statePrefix)
 		if isState && own[name] == "" && hasFiles(snapshot.FolderPath(dir, name)) {
+			location := filepath.Join(sandbox.StateParent(r.State.Path("")), folder)
 			warnings = append(warnings, fmt.Sprintf("%s does not use the restored files in the state_directory %q, "+
-				"because its current version lacks that directory: if the app needs these files, deploy a version "+
-				"that has it, or stop the app and copy them from %s on %s into one of its current folders",
-				r.app, folder, filepath.Join(sandbox.StateParent(r.State.Path("")), folder), r.NodeName))
+				"which its current version lacks. If they are obsolete, delete %s on %s. Otherwise stop the app, "+
+				"move all files out of the folder that it uses instead, and put the restored files there",
+				r.app, folder, location, r.NodeName))
 		}
 	}
 	return warnings
