@@ -75,6 +75,9 @@ func (d *driver) startManaged(ctx context.Context, r *rollout.Rollout) rollout.O
 	if len(response.Started) > 0 {
 		outcome.Notes = progress.Messages("as the Master, started " + listNames(response.Started))
 	}
+	if r.Phase == rollout.Changing {
+		outcome.Notes = append(outcome.Notes, progress.Messages(describeUntested(d.view(), r)...)...)
+	}
 	var failures []string
 	if response.Error != "" {
 		failures = append(failures, "the Master cannot start the managed processes: "+response.Error)
@@ -98,6 +101,29 @@ func (d *driver) startManaged(ctx context.Context, r *rollout.Rollout) rollout.O
 		outcome.Err = errors.New(strings.Join(limitLines(failures), "\n"))
 	}
 	return outcome
+}
+
+// describeUntested returns a warning for each managed process of a roll-out that runs on a node outside the roll-out.
+// That node changes to the new version only after the roll-out has succeeded.
+func describeUntested(v *cluster.View, r *rollout.Rollout) (warnings []string) {
+	if v == nil {
+		return nil
+	}
+	scope := newNameSet(r.Scope)
+	for _, application := range v.Applications {
+		for _, p := range application.Processes {
+			if p.IsReplica || !scope.has(p.Namespec) {
+				continue
+			}
+			for _, identifier := range p.Running {
+				if node := v.Instance(identifier); node != nil && !slices.Contains(r.Nodes, node.Nick) {
+					warnings = append(warnings, fmt.Sprintf("warning: %s runs on %s, which is left out, so the process "+
+						"is untested with the new version; check it after the roll-out", fullName(p.Namespec), node.Nick))
+				}
+			}
+		}
+	}
+	return limitLines(warnings)
 }
 
 // namesToRestore returns the processes that must run after a rollback. It omits those that exist only on lost
