@@ -124,7 +124,7 @@ func (e unknownNodeError) Error() string { return "node " + string(e) + " is not
 
 func (d guardDelegate) NotifyAlive(n *memberlist.Node) error {
 	// memberlist panics if its own node is missing from its list, so even a revoked node accepts itself.
-	if n.Name == d.self || d.allow(n.Name) {
+	if d.allow(n.Name) || n.Name == d.self {
 		return nil
 	}
 	if !d.isRevoked(n.Name) && d.once.isFirst("stranger", n.Name) {

@@ -23,7 +23,7 @@ func TestStartWithWaitingGossip(t *testing.T) {
 	bubble(t, 2, func(t *testing.T, c *testCluster) {
 		meet(c)
 		// The messages race with the start, so the test restarts the node many times.
-		for range 100 {
+		for range 400 {
 			c.kill(2)
 			n := c.build(2, "A")
 			c.nodes[2] = n
