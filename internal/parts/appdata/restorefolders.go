@@ -12,7 +12,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 	"github.com/supvisors/supvisors/internal/snapshot"
-	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // This file matches the state directories in the source of a restore with those of the app.
@@ -59,11 +58,10 @@ func (r *restore) describeUnused(dir string, names []string, own datadir.Folders
 	for _, name := range names {
 		folder, isState := strings.CutPrefix(name, statePrefix)
 		if isState && own[name] == "" && hasFiles(snapshot.FolderPath(dir, name)) {
-			location := filepath.Join(sandbox.StateParent(r.State.Path("")), folder)
 			warnings = append(warnings, fmt.Sprintf("%s does not use the restored files in the state_directory %q, "+
 				"which its current version lacks. If they are obsolete, delete %s on %s. Otherwise stop the app, "+
 				"move all files out of the folder that it uses instead, and put the restored files there",
-				r.app, folder, location, r.NodeName))
+				r.app, folder, stateDirectoryPath(r.State, folder), r.NodeName))
 		}
 	}
 	return warnings

@@ -25,11 +25,16 @@ import (
 // statePrefix begins the name of a state directory in a snapshot.
 const statePrefix = "state/"
 
+// stateDirectoryPath returns the local path of the folder that a state_directory option names.
+func stateDirectoryPath(stateFolder *state.Folder, name string) string {
+	return filepath.Join(sandbox.StateParent(stateFolder.Path("")), name)
+}
+
 // foldersOf returns the data folders that one version of an app declares.
 func foldersOf(app config.App, stateFolder *state.Folder) datadir.Folders {
 	folders := datadir.Folders{datadir.Shared: filepath.Join(app.Path, config.AppSharedFolder)}
 	for _, d := range app.StateDirectories {
-		folders[statePrefix+d.Name] = filepath.Join(sandbox.StateParent(stateFolder.Path("")), d.Name)
+		folders[statePrefix+d.Name] = stateDirectoryPath(stateFolder, d.Name)
 	}
 	return folders
 }
@@ -76,7 +81,7 @@ func (k *keeper) findVacant(names []string) datadir.Folders {
 	vacant := datadir.Folders{}
 	for _, name := range names {
 		folder, isState := strings.CutPrefix(name, statePrefix)
-		path := filepath.Join(sandbox.StateParent(k.State.Path("")), folder)
+		path := stateDirectoryPath(k.State, folder)
 		if isState && !k.isTaken(name) && !hasFiles(path) {
 			vacant[name] = path
 		}

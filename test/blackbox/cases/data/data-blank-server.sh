@@ -1,7 +1,7 @@
 #!/bin/bash
 # A sticky shop gets another path, and its node is later restored onto a blank server. Each time, the printed advice leads to
 # the running shop with its data. deploy and data restore never demand each other. An archive also fits a renamed
-# state directory.
+# state directory, but never replaces one that another app now uses.
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../data.bash"
 nodes=1
@@ -61,6 +61,13 @@ now "the former state directory has lost its files" test -e "$state/after/upload
 must 0 sv 1 data save shop "$d/both.tgz"
 ends_with 0 'does not use the restored files in the state_directory "after"' sv 1 data restore shop "$d/both.tgz" --yes
 intact "after a restore of both state directories"
+
+must 0 rm -r "$state/after"
+app blog < <(printf '%s\n' '[app:blog]' '[program:editor]' 'command=sleep 1000' startsecs=0 state_directory=after)
+launch blog
+must 0 touch "$state/after/draft"
+ends_with 1 'the data has the folder "state/after"' sv 1 data restore shop "$d/both.tgz" --yes --force
+now "the restore has changed another app's state directory" test "$(ls "$state/after")" = draft
 
 must 0 sv 1 undeploy shop --yes
 rm -r 1/new
