@@ -7,7 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// Affected returns the event that tells the cluster core which processes and nodes the running roll-outs affect.
+// Affected returns the processes and nodes that the running roll-outs affect, as an event for the cluster core.
 func Affected(rollouts []Rollout) cluster.LocalRollouts {
 	affected := cluster.LocalRollouts{Participants: map[string][]string{}}
 	for i := range rollouts {
@@ -20,7 +20,7 @@ func Affected(rollouts []Rollout) cluster.LocalRollouts {
 			// A rollback does not restrict placement, because the nodes outside the roll-out still have the old version.
 			continue
 		}
-		nodes := slices.DeleteFunc(slices.Clone(r.Nodes), func(node string) bool { return !r.takesPart(node) })
+		nodes := slices.DeleteFunc(slices.Clone(r.Nodes), func(node string) bool { return !r.TakesPart(node) })
 		applications := map[string]bool{}
 		for _, name := range r.Scope {
 			applications[process.ParseNamespec(name).Group] = true

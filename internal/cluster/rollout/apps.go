@@ -46,13 +46,13 @@ func (r *Rollout) numberAppVersion() {
 	}
 }
 
-// takesPart reports whether a node gets the tasks of the roll-out. Any other node catches up afterwards.
-func (r *Rollout) takesPart(node string) bool {
+// TakesPart reports whether a node gets the tasks of the roll-out. Any other node catches up afterwards.
+func (r *Rollout) TakesPart(node string) bool {
 	return slices.Contains(r.Nodes, node) && !slices.Contains(r.LeftOut, node)
 }
 
 // hasParticipants reports whether any node still takes part in the roll-out.
-func (r *Rollout) hasParticipants() bool { return slices.ContainsFunc(r.Nodes, r.takesPart) }
+func (r *Rollout) hasParticipants() bool { return slices.ContainsFunc(r.Nodes, r.TakesPart) }
 
 // failUntried fails a roll-out whose nodes have all been left out, so that none has judged the version.
 func (r *Rollout) failUntried() {
@@ -82,7 +82,7 @@ func (c *Core) leaveOutLost(r *Rollout, nodes []string) {
 		if report.isCurrent(r) {
 			isLost = report.Error == interrupted
 		}
-		if isLost && r.takesPart(node) {
+		if isLost && r.TakesPart(node) {
 			r.LeftOut = append(slices.Clip(r.LeftOut), node)
 		}
 	}

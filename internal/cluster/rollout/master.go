@@ -205,7 +205,7 @@ func (c *Core) addLateFailures(r *Rollout) {
 		return
 	}
 	for _, node := range r.Nodes {
-		if report := c.reportOf(node, r.Subject); report.isCurrent(r) && r.takesPart(node) {
+		if report := c.reportOf(node, r.Subject); report.isCurrent(r) && r.TakesPart(node) {
 			r.addReport(node, report)
 		}
 	}
@@ -252,7 +252,7 @@ func (c *Core) advanceOrRollBack(r *Rollout) {
 	c.leaveOutLost(r, r.Nodes[r.HealthyNodes:r.StartedNodes])
 	c.leaveOutSick(r, r.Nodes[r.HealthyNodes:r.StartedNodes])
 	for _, node := range r.Nodes[:r.StartedNodes] {
-		if r.IsFinal || !r.takesPart(node) {
+		if r.IsFinal || !r.TakesPart(node) {
 			continue
 		}
 		report := c.reportOf(node, r.Subject)
@@ -281,7 +281,7 @@ func (c *Core) startNextNodes(r *Rollout) {
 		return
 	}
 	for _, node := range r.Nodes[r.HealthyNodes:r.StartedNodes] {
-		if r.takesPart(node) {
+		if r.TakesPart(node) {
 			report := c.reportOf(node, r.Subject)
 			if !report.isCurrent(r) {
 				break
@@ -321,7 +321,7 @@ func (c *Core) awaitConfirmations(r *Rollout) {
 		}
 	}
 	for _, node := range r.Nodes {
-		if !r.takesPart(node) {
+		if !r.TakesPart(node) {
 			continue
 		}
 		if report := c.reportOf(node, r.Subject); report.isCurrent(r) {

@@ -235,12 +235,12 @@ func (c *Core) catchUpTask(r *Rollout, h Inventory) (Action, Version) {
 	// The trial version needs a rollback if it belongs to another roll-out, missed the commit, is being rolled
 	// back by the Master, or was cut short by a restart of the daemon.
 	case t.Rollout != r.ID, r.Phase >= Committing, r.isRollbackDue(c.cfg.Self),
-		!t.IsHealthy && !c.ready && !c.resumed[r.Subject], !t.IsHealthy && !r.takesPart(c.cfg.Self):
+		!t.IsHealthy && !c.ready && !c.resumed[r.Subject], !t.IsHealthy && !r.TakesPart(c.cfg.Self):
 		return Rollback, h.Committed
 	default:
 		return 0, Version{}
 	}
-	takesPart := r.Phase <= RollingBack && r.takesPart(c.cfg.Self) && c.hasCaughtUp(r.Subject)
+	takesPart := r.Phase <= RollingBack && r.TakesPart(c.cfg.Self) && c.hasCaughtUp(r.Subject)
 	if h.Committed.Is(complete) && !h.Repair || takesPart || awaitsRetry || !c.cfg.Accepts(r.Subject) {
 		return 0, Version{}
 	}
@@ -255,14 +255,14 @@ func (c *Core) phaseTask(r *Rollout, h Inventory) Action {
 		return Prune
 	case h.Report.covers(r):
 	case r.Stage == Finishing:
-		if r.AfterNode == c.cfg.Self && r.takesPart(c.cfg.Self) {
+		if r.AfterNode == c.cfg.Self && r.TakesPart(c.cfg.Self) {
 			return RunAfter
 		}
 	case r.Stage == Starting, r.Phase == Launching && r.needsLaunch():
 		if c.master == c.cfg.Self {
 			return Launch
 		}
-	case !r.takesPart(c.cfg.Self):
+	case !r.TakesPart(c.cfg.Self):
 	case r.Stage == Confirming:
 		return Confirm
 	case r.Phase == Preparing:

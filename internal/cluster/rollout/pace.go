@@ -37,7 +37,7 @@ func (c *Core) hasBegunSoak(r *Rollout, node string) bool {
 // proves nothing, so the next one becomes the canary.
 func (c *Core) hasCanaryPassed(r *Rollout) bool {
 	return slices.ContainsFunc(r.Nodes[:r.HealthyNodes], func(node string) bool {
-		return r.takesPart(node) && (!r.Pace.OverlapsSoaks || c.hasBegunSoak(r, node) || r.Soak == 0 && r.Checked > 0)
+		return r.TakesPart(node) && (!r.Pace.OverlapsSoaks || c.hasBegunSoak(r, node) || r.Soak == 0 && r.Checked > 0)
 	})
 }
 
@@ -52,7 +52,7 @@ func (c *Core) giveTurns(r *Rollout) {
 	}
 	turns := r.countTurns()
 	for _, node := range r.Nodes[r.HealthyNodes:turns] {
-		isDone := !r.takesPart(node) || c.reportOf(node, r.Subject).isCurrent(r)
+		isDone := !r.TakesPart(node) || c.reportOf(node, r.Subject).isCurrent(r)
 		mayOverlap := isProved && c.hasBegunSoak(r, node)
 		if !isDone && !mayOverlap {
 			free--

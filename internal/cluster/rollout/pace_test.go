@@ -35,7 +35,7 @@ func (w *world) checkPace(r *Rollout) {
 	passed := w.tried[r.To.Sum]
 	unproved, unready := 0, 0
 	for _, node := range r.Nodes[:r.StartedNodes] {
-		if !r.takesPart(node) || r.IsAheadOfTurn(node) || slices.Contains(passed, node) {
+		if !r.TakesPart(node) || r.IsAheadOfTurn(node) || slices.Contains(passed, node) {
 			continue
 		}
 		unproved++

@@ -30,7 +30,7 @@ func (r *Rollout) ProgressNotes() []progress.Note {
 		notes = append(notes, r.failureNote())
 	}
 	for _, node := range slices.Backward(r.Nodes[:r.StartedNodes]) {
-		if r.Phase < Committing && r.takesPart(node) && r.isRollbackDue(node) {
+		if r.Phase < Committing && r.TakesPart(node) && r.isRollbackDue(node) {
 			notes = append(notes, progress.New(progress.KindState, "going back").DisplayedAs("rolling back").On(node))
 		}
 	}
@@ -57,7 +57,7 @@ func (r *Rollout) openingNotes() []progress.Note {
 // turnNotes describes the turn of each node that has begun to change.
 func (r *Rollout) turnNotes() (notes []progress.Note) {
 	for i, node := range r.Nodes[:r.StartedNodes] {
-		if r.takesPart(node) {
+		if r.TakesPart(node) {
 			notes = append(notes, progress.New(progress.KindState, "changing").DisplayedAs("updating").On(node))
 		}
 		for _, note := range r.Notes {
@@ -65,7 +65,7 @@ func (r *Rollout) turnNotes() (notes []progress.Note) {
 				notes = append(notes, note.Note)
 			}
 		}
-		if i < r.HealthyNodes && r.takesPart(node) && !r.IsFinal {
+		if i < r.HealthyNodes && r.TakesPart(node) && !r.IsFinal {
 			notes = append(notes, progress.New(progress.KindState, "good").DisplayedAs("healthy").On(node))
 		}
 	}

@@ -107,7 +107,7 @@ func (r *Rollout) IsOutdated(node string, h Inventory) bool {
 	switch {
 	case h.Trial != nil && h.Trial.Rollout == r.ID && !r.Phase.Ended():
 		return false
-	case r.Phase == Changing && !r.takesPart(node):
+	case r.Phase == Changing && !r.TakesPart(node):
 		return true
 	}
 	return h.Behind != "" || h.Unsure || !h.InUse().Is(r.Complete())

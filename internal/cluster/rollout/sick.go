@@ -20,8 +20,8 @@ func (o *Request) IsSick(node string) bool { return slices.Contains(o.Sick, node
 func (c *Core) leaveOutSick(r *Rollout, nodes []string) {
 	for _, node := range nodes {
 		report := c.reportOf(node, r.Subject)
-		isOtherJudge := func(other string) bool { return other != node && r.takesPart(other) }
-		if !report.isCurrent(r) || !report.IsSick || !r.takesPart(node) || !slices.ContainsFunc(r.CodeNodes, isOtherJudge) {
+		isOtherJudge := func(other string) bool { return other != node && r.TakesPart(other) }
+		if !report.isCurrent(r) || !report.IsSick || !r.TakesPart(node) || !slices.ContainsFunc(r.CodeNodes, isOtherJudge) {
 			continue
 		}
 		r.LeftOut = append(slices.Clip(r.LeftOut), node)

@@ -31,7 +31,7 @@ func (r *Rollout) SparesOn(node string) (changes []cluster.ReplicaChange) {
 
 // wantsSpare reports whether a change has a spare that the roll-out has not given up.
 func (r *Rollout) wantsSpare(change *cluster.ReplicaChange) bool {
-	return change.Spare != nil && r.takesPart(change.Spare.Node) &&
+	return change.Spare != nil && r.TakesPart(change.Spare.Node) &&
 		!slices.Contains(r.DroppedSpares, change.SpareName().String())
 }
 
@@ -83,7 +83,7 @@ func (c *Core) collectFailedSpares(r *Rollout) {
 // they move.
 func (r *Rollout) describeLostSpares() (lines []string) {
 	for _, change := range r.Replicas {
-		if change.Spare != nil && !r.takesPart(change.Spare.Node) && !r.IsSick(change.Spare.Node) {
+		if change.Spare != nil && !r.TakesPart(change.Spare.Node) && !r.IsSick(change.Spare.Node) {
 			change.OmitSpare(fmt.Sprintf("%s is left out", change.Spare.Node))
 			lines = append(lines, "warning: "+change.DescribeNoSpare())
 		}

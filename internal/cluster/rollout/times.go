@@ -120,7 +120,7 @@ func (c *Core) recordTimes(r *Rollout, w *stopwatch) {
 // knowsAllSoaks reports whether the Master has been notified of every soak. Older nodes do not report their soaks.
 func (c *Core) knowsAllSoaks(r *Rollout) bool {
 	isOlder := func(node string) bool {
-		return node != c.cfg.Self && r.takesPart(node) && !c.updates[node].KnowsSoaking
+		return node != c.cfg.Self && r.TakesPart(node) && !c.updates[node].KnowsSoaking
 	}
 	return r.Soak == 0 || !slices.ContainsFunc(r.Nodes, isOlder)
 }

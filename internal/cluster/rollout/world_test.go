@@ -252,7 +252,7 @@ func (w *world) applyEffects(h *host) {
 		w.checkPace(&r)
 		w.checkSpares(&r)
 		if r.Phase >= Committing && slices.ContainsFunc(r.Nodes, func(node string) bool {
-			return !slices.Contains(w.tried[r.To.Sum], node) && r.takesPart(node) && !r.IsFinal
+			return !slices.Contains(w.tried[r.To.Sum], node) && r.TakesPart(node) && !r.IsFinal
 		}) {
 			w.violate("%s is complete, but was good on %v only", r.Subject.Title(r.To), w.tried[r.To.Sum])
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 )
 
-// shareAffectedProcesses tells the cluster core which managed processes and nodes the running roll-outs affect; see
+// shareAffectedProcesses sends the cluster core the managed processes and nodes that the running roll-outs affect; see
 // [cluster.LocalRollouts]. It returns when the driver stops.
 func (d *driver) shareAffectedProcesses() {
 	shared := rollout.Affected(nil)

@@ -116,7 +116,7 @@ func describeUntested(v *cluster.View, r *rollout.Rollout) (warnings []string) {
 				continue
 			}
 			for _, identifier := range p.Running {
-				if node := v.Instance(identifier); node != nil && !slices.Contains(r.Nodes, node.Nick) {
+				if node := v.Instance(identifier); node != nil && !r.TakesPart(node.Nick) {
 					warnings = append(warnings, fmt.Sprintf("warning: %s runs on %s, which is left out, so the process "+
 						"is untested with the new version; check it after the roll-out", fullName(p.Namespec), node.Nick))
 				}
