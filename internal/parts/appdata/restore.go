@@ -363,5 +363,9 @@ func (k *keeper) stage(
 	for _, name := range names {
 		incoming[name] = snapshot.FolderPath(work.Incoming(), name)
 	}
-	return k.dir.Stage(c, incoming, k.findVacant(names), decide)
+	added, err := k.findAddedFolders(names)
+	if err != nil {
+		return err
+	}
+	return k.dir.Stage(c, incoming, added, decide)
 }

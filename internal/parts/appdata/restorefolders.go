@@ -14,7 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/snapshot"
 )
 
-// This file matches the state directories in the source of a restore with those of the app.
+// This file matches the state directories in the source of a move or restore with those of the app.
 
 // adoptStateDirectory renames the archive's state directory to match the app's, if each has exactly one. The names can
 // differ if the archive is another app's or predates a renaming. The method updates names, which lists the top folders
@@ -25,8 +25,11 @@ func (r *restore) adoptStateDirectory(dir string, names []string, own datadir.Fo
 		return nil
 	}
 	if !r.call.IsForced {
-		return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: "+
-			"deploy a version that has it, or add --force to restore it as %q", names[1], r.NodeName, ownNames[1])
+		remedy := fmt.Sprintf("add --force to restore it as %q", ownNames[1])
+		if _, err := r.findAddedFolders(names); err == nil {
+			remedy = "deploy a version that has it, or " + remedy
+		}
+		return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: %s", names[1], r.NodeName, remedy)
 	}
 	from, to := snapshot.FolderPath(dir, names[1]), snapshot.FolderPath(dir, ownNames[1])
 	names[1] = ownNames[1]
@@ -38,12 +41,39 @@ func (r *restore) adoptStateDirectory(dir string, names []string, own datadir.Fo
 	return errors.Join(os.RemoveAll(to), os.MkdirAll(filepath.Dir(to), 0o700), os.Rename(detour, to))
 }
 
+// findAddedFolders returns the local paths of the named state directories that are not yet part of the app's data on this
+// node. Such a directory must be empty and unused, because any files in it may belong to another program.
+func (k *keeper) findAddedFolders(names []string) (datadir.Folders, error) {
+	added := datadir.Folders{}
+	for _, name := range names {
+		folder, isState := strings.CutPrefix(name, statePrefix)
+		if !isState || k.dir.Record().Folders[name] != "" {
+			continue
+		}
+		path := stateDirectoryPath(k.State, folder)
+		switch {
+		case k.isTaken(name):
+			return nil, fmt.Errorf("the data has the folder %q, but a program on %s already uses %s: "+
+				"choose another node, or first give that program a different state_directory", name, k.NodeName, path)
+		case hasFiles(path):
+			return nil, fmt.Errorf("the data has the folder %q, but %s on %s contains files that may belong to another program: "+
+				"choose another node, or rename %s if no program needs those files", name, path, k.NodeName, path)
+		}
+		added[name] = path
+	}
+	return added, nil
+}
+
 // checkArchiveFolders keeps an archive, which may come from anywhere, from creating state directories unasked.
 func (r *restore) checkArchiveFolders(names []string) error {
 	isOwn := r.header.App == r.app
 	i := slices.IndexFunc(names, func(name string) bool { return r.dir.Record().Folders[name] == "" })
 	if i < 0 || r.call.Source != ops.FromArchive || isOwn && r.call.IsForced {
 		return nil
+	}
+	// The remedies below are safe only if the added state directories are empty and unused.
+	if _, err := r.findAddedFolders(names); err != nil {
+		return err
 	}
 	remedy := "deploy a version that has it"
 	if isOwn {
@@ -60,7 +90,8 @@ func (r *restore) describeUnused(dir string, names []string, own datadir.Folders
 		if isState && own[name] == "" && hasFiles(snapshot.FolderPath(dir, name)) {
 			warnings = append(warnings, fmt.Sprintf("%s does not use the restored files in the state_directory %q, "+
 				"which its current version lacks. If they are obsolete, delete %s on %s. Otherwise stop the app, "+
-				"move all files out of the folder that it uses instead, and put the restored files there",
+				"move all files of the app's current state_directory to a backup folder, put the restored files in their place, "+
+				"and start the app",
 				r.app, folder, stateDirectoryPath(r.State, folder), r.NodeName))
 		}
 	}

@@ -75,20 +75,6 @@ func overlap(a, b string) bool {
 	return strings.HasPrefix(a+"/", b+"/") || strings.HasPrefix(b+"/", a+"/")
 }
 
-// findVacant returns the local paths of the named state directories that contain no files, and that no program on this
-// node uses.
-func (k *keeper) findVacant(names []string) datadir.Folders {
-	vacant := datadir.Folders{}
-	for _, name := range names {
-		folder, isState := strings.CutPrefix(name, statePrefix)
-		path := stateDirectoryPath(k.State, folder)
-		if isState && !k.isTaken(name) && !hasFiles(path) {
-			vacant[name] = path
-		}
-	}
-	return vacant
-}
-
 // accountsOf returns the users of an app, beginning with its own.
 func accountsOf(app config.App) (accounts []snapshot.Account) {
 	if os.Geteuid() != 0 {

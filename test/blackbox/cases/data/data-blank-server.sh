@@ -66,8 +66,15 @@ must 0 rm -r "$state/after"
 app blog < <(printf '%s\n' '[app:blog]' '[program:editor]' 'command=sleep 1000' startsecs=0 state_directory=after)
 launch blog
 must 0 touch "$state/after/draft"
-ends_with 1 'the data has the folder "state/after"' sv 1 data restore shop "$d/both.tgz" --yes --force
+ends_with 1 'on n1: add --force to restore it as "state/third"' sv 1 data restore shop "$d/after.tgz" --yes
+ends_with 1 "a program on n1 already uses $state/after" sv 1 data restore shop "$d/both.tgz" --yes
+ends_with 1 "a program on n1 already uses $state/after" sv 1 data restore shop "$d/both.tgz" --yes --force
+must 0 sv 1 undeploy blog --yes
+ends_with 1 "$state/after on n1 contains files.*rename $state/after" sv 1 data restore shop "$d/both.tgz" --yes --force
 now "the restore has changed another app's state directory" test "$(ls "$state/after")" = draft
+must 0 mv "$state/after" "$state/blog"
+must 0 sv 1 data restore shop "$d/both.tgz" --yes --force
+intact "after the other app has vacated the state directory"
 
 must 0 sv 1 undeploy shop --yes
 rm -r 1/new
