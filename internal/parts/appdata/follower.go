@@ -129,7 +129,7 @@ func (k *keeper) setAside(ctx context.Context, hasOwnWrites func(context.Context
 		k.Env.Log.Warn("a shared file stays in the folder of its version", "app", k.app, "error", err)
 	}
 	app, _ := k.Supervisor.Loaded().App(k.app)
-	if err := k.dir.SetAside(hasOwnWrites(ctx), app.Shared); err != nil {
+	if err := k.dir.SetAside(hasOwnWrites(ctx), app.Shared, k.listUsedByOthers()); err != nil {
 		return err
 	}
 	for _, text := range k.describeAsideSince(before) {

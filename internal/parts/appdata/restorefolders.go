@@ -25,11 +25,8 @@ func (r *restore) adoptStateDirectory(dir string, names []string, own datadir.Fo
 		return nil
 	}
 	if !r.call.IsForced {
-		remedy := fmt.Sprintf("add --force to restore it as %q", ownNames[1])
-		if _, err := r.findAddedFolders(names); err == nil {
-			remedy = "deploy a version that has it, or " + remedy
-		}
-		return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: %s", names[1], r.NodeName, remedy)
+		return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: "+
+			"add --force to restore it as %q", names[1], r.NodeName, ownNames[1])
 	}
 	from, to := snapshot.FolderPath(dir, names[1]), snapshot.FolderPath(dir, ownNames[1])
 	names[1] = ownNames[1]
@@ -54,7 +51,7 @@ func (k *keeper) findAddedFolders(names []string) (datadir.Folders, error) {
 		switch {
 		case k.isTaken(name):
 			return nil, fmt.Errorf("the data has the folder %q, but a program on %s already uses %s: "+
-				"choose another node, or first give that program a different state_directory", name, k.NodeName, path)
+				"choose another node, or first move that program and its files to a different state_directory", name, k.NodeName, path)
 		case hasFiles(path):
 			return nil, fmt.Errorf("the data has the folder %q, but %s on %s contains files that may belong to another program: "+
 				"choose another node, or rename %s if no program needs those files", name, path, k.NodeName, path)
@@ -77,7 +74,7 @@ func (r *restore) checkArchiveFolders(names []string) error {
 	}
 	remedy := "deploy a version that has it"
 	if isOwn {
-		remedy += ", or add --force to create it"
+		remedy = "add --force to create it"
 	}
 	return fmt.Errorf("the data has the folder %q, for which the app has no state_directory on %s: %s", names[i], r.NodeName, remedy)
 }

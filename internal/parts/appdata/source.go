@@ -60,15 +60,29 @@ func (p *Part) ListIdleStateDirectories(app string) (folders []string) {
 
 // isTaken reports whether any program on this node uses all or part of a state directory. name is the directory's name
 // in a snapshot, which begins with statePrefix.
-func (k *keeper) isTaken(name string) bool {
+func (k *keeper) isTaken(name string) bool { return len(k.listAppsUsing(name)) > 0 }
+
+// listUsedByOthers returns the names of the app's data folders that a program outside the app also uses on this node.
+func (k *keeper) listUsedByOthers() (names []string) {
+	for name := range k.dir.Record().Folders {
+		if slices.ContainsFunc(k.listAppsUsing(name), func(app string) bool { return app != k.app }) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// listAppsUsing returns the app of each program on this node that uses all or part of the named state directory. The
+// entry is "" for a program that belongs to no app.
+func (k *keeper) listAppsUsing(name string) (apps []string) {
 	for _, g := range k.Supervisor.Loaded().Groups {
 		for _, spec := range g.SpecsToCheck() {
 			if slices.ContainsFunc(spec.Protection.State, func(used string) bool { return overlap(statePrefix+used, name) }) {
-				return true
+				apps = append(apps, spec.App.Name)
 			}
 		}
 	}
-	return false
+	return apps
 }
 
 func overlap(a, b string) bool {

@@ -76,8 +76,9 @@ func (a Aside) HoldsOwnWrites() bool { return a.HasOwnWrites && a.Locate(nil).Ha
 
 // SetAside empties the app's folders, and clears Mark.Live. The app must not run. If another node has the data now, a
 // copy of the settings files stays in the shared folder; see keepSettings. sharedItems is the app's shared option, or
-// nil if the node has not loaded the app.
-func (d *Dir) SetAside(hasOwnWrites bool, sharedItems []string) error {
+// nil if the node has not loaded the app. The folders named in usedByOthers keep their files, unless staged data must
+// be installed in their place.
+func (d *Dir) SetAside(hasOwnWrites bool, sharedItems, usedByOthers []string) error {
 	unlock := d.lockWithReserve()
 	defer unlock()
 	r := d.Record()
@@ -90,14 +91,18 @@ func (d *Dir) SetAside(hasOwnWrites bool, sharedItems []string) error {
 	case found.Is(r.Mark.Known): // The data node uses the same folder, over a network file system.
 		return d.update(func(r *Record) { r.Mark.Live, r.Clearing = sticky.Claim{}, "" })
 	}
-	if r.Clearing == "" && !r.Folders.isEmpty() {
-		if err := d.beginClearing(hasOwnWrites); err != nil {
+	folders := maps.Clone(r.Folders)
+	if !d.mustInstall() {
+		maps.DeleteFunc(folders, func(name, _ string) bool { return slices.Contains(usedByOthers, name) })
+	}
+	if r.Clearing == "" && !folders.isEmpty() {
+		if err := d.beginClearing(folders, hasOwnWrites); err != nil {
 			return err
 		}
 		r = d.Record()
 	}
 	if r.Clearing != "" {
-		err = d.forEachPlace(r.Folders, func(p place) error {
+		err = d.forEachPlace(folders, func(p place) error {
 			names, err := listData(p.data)
 			return errors.Join(err, d.moveAside(p, r.Clearing, names))
 		})
@@ -112,14 +117,14 @@ func (d *Dir) SetAside(hasOwnWrites bool, sharedItems []string) error {
 	return d.update(func(r *Record) { r.Mark.Live, r.Clearing = sticky.Claim{}, "" })
 }
 
-func (d *Dir) beginClearing(hasOwnWrites bool) error {
+func (d *Dir) beginClearing(folders Folders, hasOwnWrites bool) error {
 	r := d.Record()
 	name := fmt.Sprintf("%s-%d", time.Now().UTC().Format(asideLayout), r.Mark.Known.Generation)
 	aside := Aside{Successor: r.Mark.Known.ID, HasOwnWrites: hasOwnWrites}
 	if d.mustInstall() {
 		aside.Lacks = r.listKeptItems()
 	}
-	err := d.forEachPlace(r.Folders, func(p place) error {
+	err := d.forEachPlace(folders, func(p place) error {
 		if path := filepath.Join(p.work.Name(), name); !slices.Contains(aside.Paths, path) {
 			aside.Paths = append(aside.Paths, path)
 		}

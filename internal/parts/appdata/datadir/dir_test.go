@@ -139,7 +139,7 @@ func decideNow(r *Record) error {
 }
 
 func (l *lab) finish() {
-	must(l.t, l.SetAside(true, nil))
+	must(l.t, l.SetAside(true, nil, nil))
 	must(l.t, l.Install(func() {}))
 }
 
@@ -246,7 +246,7 @@ func TestLinksInTheDataAreNotFollowed(t *testing.T) {
 	must(t, os.Symlink(outside, l.folders[Shared]+"/link"))
 	must(t, l.Claim(second))
 	must(t, l.HandOver(second, second.Next("n2", "third")))
-	must(t, l.SetAside(false, nil))
+	must(t, l.SetAside(false, nil, nil))
 	if got := readFiles(outside); !maps.Equal(got, oldFiles) || !l.folders.isEmpty() {
 		t.Errorf("the linked folder has %v, and the data %v", got, readFiles(l.folders[Shared]))
 	}

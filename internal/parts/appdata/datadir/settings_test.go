@@ -17,9 +17,9 @@ func TestFormerDataNodeKeepsItsSettings(t *testing.T) {
 		writeFiles(t, shared, map[string]string{"app.db": survey.SQLiteHeader, "app.db-wal": "rows", "config/other": "x"})
 		all := readFiles(shared)
 		must(t, l.HandOver(first, moved))
-		hasFinished = l.interrupt(steps, func() { must(t, l.SetAside(false, items)) })
+		hasFinished = l.interrupt(steps, func() { must(t, l.SetAside(false, items, nil)) })
 		if !l.Mark().Live.IsZero() {
-			must(t, l.SetAside(false, items))
+			must(t, l.SetAside(false, items, nil))
 		}
 		if got := readFiles(shared); !maps.Equal(got, settings) {
 			t.Fatalf("after %d steps, the shared folder has %v, want %v", steps, got, settings)

@@ -73,6 +73,7 @@ must 0 sv 1 undeploy blog --yes
 ends_with 1 "$state/after on n1 contains files.*rename $state/after" sv 1 data restore shop "$d/both.tgz" --yes --force
 now "the restore has changed another app's state directory" test "$(ls "$state/after")" = draft
 must 0 mv "$state/after" "$state/blog"
+ends_with 1 'on n1: add --force to create it' sv 1 data restore shop "$d/both.tgz" --yes
 must 0 sv 1 data restore shop "$d/both.tgz" --yes --force
 intact "after the other app has vacated the state directory"
 
