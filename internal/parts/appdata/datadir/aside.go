@@ -76,8 +76,8 @@ func (a Aside) HoldsOwnWrites() bool { return a.HasOwnWrites && a.Locate(nil).Ha
 
 // SetAside empties the app's folders, and clears Mark.Live. The app must not run. If another node has the data now, a
 // copy of the settings files stays in the shared folder; see keepSettings. sharedItems is the app's shared option, or
-// nil if the node has not loaded the app. The folders named in usedByOthers keep their files, unless staged data must
-// be installed in their place.
+// nil if the node has not loaded the app. usedByOthers names the folders that programs outside the app also use.
+// SetAside skips these folders, unless this node must install staged data.
 func (d *Dir) SetAside(hasOwnWrites bool, sharedItems, usedByOthers []string) error {
 	unlock := d.lockWithReserve()
 	defer unlock()

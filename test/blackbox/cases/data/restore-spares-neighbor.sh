@@ -20,8 +20,8 @@ must 0 touch "$common/draft"
 ends_with 0 'former data of shop on n1 is set aside' sv 1 data restore shop "$d/shop.tgz" --nodes n2 --yes
 aside=$(advised_state)
 intact "after the restore on n2"
-now "the restore has taken the blog's file" test -e "$common/draft"
+now "the restore has removed the blog's file" test -e "$common/draft"
 ends_with 0 'does not cover state/common' sv 1 data restore shop --from "$aside" --yes
 intact "after the restore was undone"
 now "undoing the restore has emptied the shop's state directory" test -s "$(seat STATE_DIRECTORY)/session"
-right "the shop has left n1 without the blog's files"
+right "the blog's files stay on n1 when the shop is restored on n2"
