@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -74,18 +73,4 @@ func findOutwardLinks(app config.App) (links []string) {
 		}
 	}
 	return links
-}
-
-// checkSoleUser returns an error if a program outside an app uses one of its state directories. A move or a restore
-// would take that program's files away.
-func checkSoleUser(app config.App, groups []config.Group) error {
-	for _, g := range groups {
-		for _, spec := range g.SpecsToCheck() {
-			if i := slices.IndexFunc(spec.Protection.State, app.OverlapsState); i >= 0 && spec.App.Name != app.Name {
-				return fmt.Errorf("%s also uses the state_directory %s of %s: give each its own folder",
-					spec.Namespec(), spec.Protection.State[i], app.Name)
-			}
-		}
-	}
-	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -42,51 +41,6 @@ func foldersOf(app config.App, stateFolder *state.Folder) datadir.Folders {
 // setFolders points k.dir at the folders of the version in use.
 func (k *keeper) setFolders(app config.App) error {
 	return k.dir.SetFolders(foldersOf(app, k.State), k.isTaken)
-}
-
-// ListIdleStateDirectories returns the state directories in an app's data that no program on this node uses.
-func (p *Part) ListIdleStateDirectories(app string) (folders []string) {
-	k := p.findKeeper(app)
-	if k == nil {
-		return nil
-	}
-	for name := range k.dir.Record().Folders {
-		if folder, isState := strings.CutPrefix(name, statePrefix); isState && !k.isTaken(name) {
-			folders = append(folders, folder)
-		}
-	}
-	return folders
-}
-
-// isTaken reports whether any program on this node uses all or part of a state directory. name is the directory's name
-// in a snapshot, which begins with statePrefix.
-func (k *keeper) isTaken(name string) bool { return len(k.listAppsUsing(name)) > 0 }
-
-// listUsedByOthers returns the names of the app's data folders that a program outside the app also uses on this node.
-func (k *keeper) listUsedByOthers() (names []string) {
-	for name := range k.dir.Record().Folders {
-		if slices.ContainsFunc(k.listAppsUsing(name), func(app string) bool { return app != k.app }) {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-// listAppsUsing returns the app of each program on this node that uses all or part of the named state directory. The
-// entry is "" for a program that belongs to no app.
-func (k *keeper) listAppsUsing(name string) (apps []string) {
-	for _, g := range k.Supervisor.Loaded().Groups {
-		for _, spec := range g.SpecsToCheck() {
-			if slices.ContainsFunc(spec.Protection.State, func(used string) bool { return overlap(statePrefix+used, name) }) {
-				apps = append(apps, spec.App.Name)
-			}
-		}
-	}
-	return apps
-}
-
-func overlap(a, b string) bool {
-	return strings.HasPrefix(a+"/", b+"/") || strings.HasPrefix(b+"/", a+"/")
 }
 
 // accountsOf returns the users of an app, beginning with its own.
