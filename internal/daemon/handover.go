@@ -336,6 +336,7 @@ func (p *daemonProcess) execBinary(path string, s *savedState) error {
 		return os.NewSyscallError("dup", err)
 	}
 	defer unix.Close(fd)
+	// From here until exec, a signal that another thread catches is lost. Go cannot block a signal on all threads.
 	// Ignored signals survive exec, so these two cannot kill the new binary before it installs its handlers.
 	signal.Ignore(syscall.SIGHUP, syscall.SIGINT)
 	defer signal.Notify(p.signals, signals.All...)

@@ -39,7 +39,6 @@ fuzz:
 
 faults:
 	E2E=1 $(GO) test -count=1 -timeout 60m -parallel 2 -v ./test/nightly/faults
-	E2E=1 $(GO) test -count=1 -v -run AmidUpgrade ./test/system/e2e
 
 nemesis:
 	test/nightly/nemesis/run

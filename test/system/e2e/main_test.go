@@ -27,6 +27,9 @@ func TestMain(m *testing.M) {
 		if os.Getenv(withTrial) != "" && os.Args[1] != "check" {
 			os.Exit(daemon.Main(os.Args, os.Stdout, os.Stderr, openPartsWithTrial))
 		}
+		if os.Getenv(withSignalGate) != "" && os.Args[1] != "check" {
+			os.Exit(daemon.Main(os.Args, os.Stdout, os.Stderr, openPartsWithSignalGate))
+		}
 		entrypoint.Main()
 	}
 	os.Exit(m.Run())

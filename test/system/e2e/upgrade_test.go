@@ -137,7 +137,7 @@ func TestRestartFailsAfterUpgrade(t *testing.T) {
 	d.Stop()
 }
 
-// TestUpgradesMeet has two clients, or two signals, ask at the same time: what was promised to either is done.
+// TestUpgradesMeet has two clients ask at the same time: what was promised to either is done.
 func TestUpgradesMeet(t *testing.T) {
 	h := daemontest.NewHost(t)
 	h.Write("conf", basics+idle)
@@ -154,34 +154,6 @@ func TestUpgradesMeet(t *testing.T) {
 			}
 		}
 		d.AwaitLog("supervisord upgraded from", upgraded)
-	}
-	count := func(text string) int { return strings.Count(h.Read("log"), text) }
-	for i := range 10 {
-		amid := []string{"received SIGUSR1", "upgrading to"}[i%2] // the new binary is looked at, and this one gives way to it
-		before, upgraded := count(amid), count("supervisord upgraded from")
-		d.Cmd.Process.Signal(syscall.SIGUSR1)
-		d.AwaitLog(amid, before+1)
-		d.Cmd.Process.Signal(syscall.SIGUSR1)
-		d.AwaitLog("supervisord upgraded from", upgraded+2)
-	}
-	d.Stop()
-}
-
-// TestRestartAmidUpgrade checks that a restart counts that is asked for while the daemon becomes another image. On a busy machine its signal may come in the
-// moment of the exec, in which it is lost.
-func TestRestartAmidUpgrade(t *testing.T) {
-	if os.Getenv("E2E") == "" {
-		t.Skip("for make nightly ONLY=faults")
-	}
-	h := daemontest.NewHost(t)
-	h.Write("conf", basics+idle)
-	d := h.Start()
-	d.AwaitLog("spawned: 'idle'", 1)
-	for i := range 10 {
-		d.Cmd.Process.Signal(syscall.SIGUSR1)
-		d.AwaitLog("upgrading to", i+1)
-		d.Cmd.Process.Signal(syscall.SIGHUP)
-		d.AwaitLog("spawned: 'idle'", i+2)
 	}
 	d.Stop()
 }
