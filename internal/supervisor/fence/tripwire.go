@@ -92,22 +92,24 @@ func (t *Tripwire) cover(groups []int) error {
 	defer closeAll(old)
 	var pipes []int
 	defer func() { closeAll(pipes) }()
-	for _, group := range groups {
+	for range groups {
 		var ends [2]int
 		if err := unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {
 			return os.NewSyscallError("pipe", err)
 		}
 		pipes = append(pipes, ends[:]...)
-		fcntlAll(ends[:], unix.F_SETSIG, int(unix.SIGKILL))
-		fcntlAll(ends[:], unix.F_SETOWN, -group)
 	}
+	fcntlAll(pipes, unix.F_SETSIG, int(unix.SIGKILL))
+	fcntlAll(pipes, unix.F_SETFL, unix.O_ASYNC)
 	err = unix.Sendmsg(t.sender, []byte{0}, unix.UnixRights(pipes...), nil, unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL)
 	if err != nil {
 		return os.NewSyscallError("sendmsg", err)
 	}
-	// Arm the pipes only after the socket holds them. Before that, closing the local descriptors would send
-	// SIGKILL.
-	fcntlAll(pipes, unix.F_SETFL, unix.O_ASYNC)
+	// Setting the owner arms a pipe, so it must be the last step. Until the socket holds the pipes, closing the local
+	// descriptors would send SIGKILL. Under gVisor, setting O_ASYNC on a write end would send it too.
+	for i, group := range groups {
+		fcntlAll(pipes[2*i:2*i+2], unix.F_SETOWN, -group)
+	}
 	if len(old) > 0 {
 		discardPipes(holder, old)
 	}

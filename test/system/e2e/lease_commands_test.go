@@ -5,15 +5,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/api/doctor"
-	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
@@ -73,21 +69,6 @@ func awaitStay(h *daemontest.Host, name string) (pid int, token string) {
 func isAlive(pid int) bool {
 	_, _, lives := leftover.Lookup(pid)
 	return lives
-}
-
-// awaitWatchdog waits until the host has exactly one watchdog, which is not the former one. It returns its pid.
-func awaitWatchdog(d *daemontest.Daemon, program, former int) int {
-	d.T.Helper()
-	folder := string(leaseFolder(program))
-	var found []int
-	d.Until("one new watchdog runs", func() bool {
-		found = slices.DeleteFunc(leftover.All(), func(pid int) bool {
-			line, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline")
-			return !strings.HasSuffix(string(line), fence.WatchdogCommand+"\x00"+folder+"\x00")
-		})
-		return len(found) == 1 && found[0] != former
-	})
-	return found[0]
 }
 
 // The commands of a process get its token, and end with the lease even if they begin while it is ending.
@@ -157,7 +138,7 @@ func TestTripwireCoversHelpers(t *testing.T) {
 			for _, name := range []string{"a", "pre-group", "pre-session", "post-group", "post-session"} {
 				pids[name], _ = awaitStay(h, name)
 			}
-			folder := string(leaseFolder(pids["a"]))
+			folder := string(daemontest.LeaseFolder(pids["a"]))
 			t.Cleanup(func() { _ = errors.Join(os.RemoveAll(folder), os.Remove(filepath.Dir(folder))) })
 			var problems []doctor.Problem
 			h.MustCall(&problems, "ops.doctor")
@@ -166,12 +147,12 @@ func TestTripwireCoversHelpers(t *testing.T) {
 					t.Errorf("got %q from doctor, want no such problem while the program runs", p.Problem)
 				}
 			}
-			watchdog := awaitWatchdog(c.Nodes[0], pids["a"], 0)
+			watchdog := c.Nodes[0].AwaitWatchdog(pids["a"], 0)
 			if change != nil {
 				change(c)
-				watchdog = awaitWatchdog(c.Nodes[0], pids["a"], watchdog)
+				watchdog = c.Nodes[0].AwaitWatchdog(pids["a"], watchdog)
 			}
-			awaitRenewals(h, pids["a"])
+			h.AwaitRenewals(pids["a"])
 			if got := awaitRunning(h, "a"); got != pids["a"] {
 				t.Fatalf("pid of the program: got %d, want %d", got, pids["a"])
 			}
@@ -196,26 +177,4 @@ func TestTripwireCoversHelpers(t *testing.T) {
 			})
 		})
 	}
-}
-
-// awaitRenewals waits until the lease of a program was renewed often enough for the tripwire to have been refreshed.
-func awaitRenewals(h *daemontest.Host, program int) {
-	h.T.Helper()
-	folder, seen := leaseFolder(program), map[time.Duration]bool{}
-	h.Until("the lease is renewed", func() bool {
-		if _, until, err := folder.Lease(); err == nil {
-			seen[until] = true
-		}
-		return len(seen) > 4
-	})
-}
-
-// leaseFolder returns the folder of the lease that a program runs under.
-func leaseFolder(program int) fence.Folder {
-	for _, variable := range leftover.Environment(program) {
-		if file, found := strings.CutPrefix(variable, "SUPVISORS_LEASE_FILE="); found {
-			return fence.Folder(filepath.Dir(file))
-		}
-	}
-	return ""
 }

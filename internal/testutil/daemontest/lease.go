@@ -1,0 +1,50 @@
+package daemontest
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/supervisor/fence"
+	"github.com/supvisors/supvisors/internal/supervisor/leftover"
+)
+
+// AwaitWatchdog waits until the host has exactly one watchdog, which is not the former one. It returns its pid.
+func (h *Host) AwaitWatchdog(program, former int) int {
+	h.T.Helper()
+	folder := string(LeaseFolder(program))
+	var found []int
+	h.Until("one new watchdog runs", func() bool {
+		found = slices.DeleteFunc(leftover.All(), func(pid int) bool {
+			line, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline")
+			return !strings.HasSuffix(string(line), fence.WatchdogCommand+"\x00"+folder+"\x00")
+		})
+		return len(found) == 1 && found[0] != former
+	})
+	return found[0]
+}
+
+// AwaitRenewals waits until the lease of a program was renewed often enough for the tripwire to have been refreshed.
+func (h *Host) AwaitRenewals(program int) {
+	h.T.Helper()
+	folder, seen := LeaseFolder(program), map[time.Duration]bool{}
+	h.Until("the lease is renewed", func() bool {
+		if _, until, err := folder.Lease(); err == nil {
+			seen[until] = true
+		}
+		return len(seen) > 4
+	})
+}
+
+// LeaseFolder returns the folder of the lease that a program runs under.
+func LeaseFolder(program int) fence.Folder {
+	for _, variable := range leftover.Environment(program) {
+		if file, found := strings.CutPrefix(variable, "SUPVISORS_LEASE_FILE="); found {
+			return fence.Folder(filepath.Dir(file))
+		}
+	}
+	return ""
+}
