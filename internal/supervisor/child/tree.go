@@ -89,6 +89,7 @@ func (c *osChild) newTree(group, name string) *tree {
 		kin:    leftover.Lineage{Group: group, Name: name, Leader: c.pid, Parent: c.parent, Seen: c.descendants},
 	}
 	t.kin.Marker = c.marker
+	t.kin.Scanner = &c.system.scanner
 	return t
 }
 

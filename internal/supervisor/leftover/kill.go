@@ -75,9 +75,10 @@ func All() (pids []int) {
 // if the kernel was built without CONFIG_PROC_CHILDREN.
 func Children(pid int) []int {
 	var pids []int
-	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid)) // The pattern is valid.
-	for _, file := range files {
-		text, _ := os.ReadFile(file) // The thread may have ended.
+	dir := fmt.Sprintf("/proc/%d/task", pid)
+	threads, _ := os.ReadDir(dir) // The process may have exited.
+	for _, thread := range threads {
+		text, _ := os.ReadFile(filepath.Join(dir, thread.Name(), "children")) // The thread may have ended.
 		for field := range bytes.FieldsSeq(text) {
 			if child, err := strconv.Atoi(string(field)); err == nil {
 				pids = append(pids, child)

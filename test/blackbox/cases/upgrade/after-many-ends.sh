@@ -16,20 +16,24 @@ kill_tree=true
 command=sleep 1000
 startsecs=0
 X
-up
-reach web RUNNING
 upgrade() {
 	local t
 	t=$(date +%s%N)
 	ctl upgrade >/dev/null
 	echo $((($(date +%s%N) - t) / 1000000))
 }
-first=$(upgrade)
 # A burst of load on the machine slows down one upgrade, but a cost per program exit would slow down every upgrade.
+# Each attempt measures its baseline with a new daemon, because the load may have risen since the previous attempt.
 for _ in 1 2 3; do
+	rm -f "$d"/d.log*
+	up
+	reach web RUNNING
+	first=$(upgrade)
 	sleep 14
 	ends=$(cat "$d"/d.log* | grep -c 'exited: flap')
 	last=$(upgrade)
 	[ "$last" -lt $((4 * first + 1500)) ] && right "an upgrade takes $first ms at first, and $last ms after $ends ends"
+	kill "$pid"
+	wait "$pid"
 done
 timed_out "an upgrade takes $first ms at first, and $last ms after $ends ends of programs"
