@@ -42,8 +42,8 @@ func overlap(a, b string) bool {
 	return strings.HasPrefix(a+"/", b+"/") || strings.HasPrefix(b+"/", a+"/")
 }
 
-// checkSoleUser returns an error if a program outside an app uses one of its state directories. A move or a restore
-// would take that program's files away.
+// checkSoleUser returns an error if a program outside an app uses one of the app's state directories. A move or a
+// restore would take that program's files away.
 func checkSoleUser(app config.App, groups []config.Group) error {
 	for _, d := range app.StateDirectories {
 		if uses := listUsesOutside(app.Name, groups, statePrefix+d.Name); len(uses) > 0 {

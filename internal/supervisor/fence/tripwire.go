@@ -105,8 +105,8 @@ func (t *Tripwire) cover(groups []int) error {
 	if err != nil {
 		return os.NewSyscallError("sendmsg", err)
 	}
-	// Setting the owner arms a pipe, so it must be the last step. Until the socket holds the pipes, closing the local
-	// descriptors would send SIGKILL. Under gVisor, setting O_ASYNC on a write end would send it too.
+	// F_SETOWN arms a pipe, so it must come last. If a pipe were armed before the socket held it, closing the local
+	// descriptors would send SIGKILL. gVisor also sends SIGKILL when a write end that has an owner gets O_ASYNC.
 	for i, group := range groups {
 		fcntlAll(pipes[2*i:2*i+2], unix.F_SETOWN, -group)
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 )
 
-// AwaitWatchdog waits until the host has exactly one watchdog, which is not the former one. It returns its pid.
+// AwaitWatchdog waits until exactly one watchdog guards a program's lease, and returns the watchdog's pid. program is
+// the program's pid. former is the pid of a watchdog that must have been replaced, or 0.
 func (h *Host) AwaitWatchdog(program, former int) int {
 	h.T.Helper()
 	folder := string(LeaseFolder(program))
@@ -39,7 +40,7 @@ func (h *Host) AwaitRenewals(program int) {
 	})
 }
 
-// LeaseFolder returns the folder of the lease that a program runs under.
+// LeaseFolder returns the lease folder of the program with the given pid, or "" if the program has no lease.
 func LeaseFolder(program int) fence.Folder {
 	for _, variable := range leftover.Environment(program) {
 		if file, found := strings.CutPrefix(variable, "SUPVISORS_LEASE_FILE="); found {

@@ -23,8 +23,8 @@ const withSignalGate = "SUPVISORS_TEST_SIGNAL_GATE"
 // gateFile names the file that makes a signalGate delay the next handover.
 const gateFile = "gate"
 
-// A signalGate is a part that delays a handover until the session has caught two signals: the one that requested the
-// upgrade, and one more. Without it, the second signal could coincide with exec, and be lost.
+// A signalGate is a part that delays a handover until it has caught two signals: the SIGUSR1 that requested the
+// upgrade, and one more. Without this delay, the second signal could arrive during exec and be lost.
 type signalGate struct {
 	caught chan os.Signal
 }

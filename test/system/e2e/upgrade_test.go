@@ -137,7 +137,8 @@ func TestRestartFailsAfterUpgrade(t *testing.T) {
 	d.Stop()
 }
 
-// TestUpgradesMeet has two clients ask at the same time: what was promised to either is done.
+// TestUpgradesMeet sends upgrade requests from two clients at the same time. The daemon must perform every upgrade that
+// it accepts.
 func TestUpgradesMeet(t *testing.T) {
 	h := daemontest.NewHost(t)
 	h.Write("conf", basics+idle)
