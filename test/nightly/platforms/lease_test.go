@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
+	"github.com/supvisors/supvisors/internal/testutil/leasetest"
 )
 
 // startLeased starts a daemon with a program under QUORUM, and checks that the program survives several lease renewals.
@@ -23,7 +24,7 @@ func startLeased(t *testing.T) (d *daemontest.Daemon, pid int) {
 		t.Error("the program has no fencing token")
 	}
 	pid = awaitState(h, "a", "RUNNING").PID
-	h.AwaitRenewals(pid)
+	leasetest.AwaitRenewals(h, pid)
 	if !isAlive(pid) {
 		t.Fatal("the program has exited although its lease was renewed")
 	}
@@ -51,9 +52,9 @@ func TestLeaseOfFrozenDaemon(t *testing.T) {
 // The kernel kills a program under QUORUM when the daemon and the watchdog die together.
 func TestLeaseOfKilledDaemonAndWatchdog(t *testing.T) {
 	d, pid := startLeased(t)
-	folder := string(daemontest.LeaseFolder(pid))
+	folder := string(leasetest.Folder(pid))
 	t.Cleanup(func() { _ = errors.Join(os.RemoveAll(folder), os.Remove(filepath.Dir(folder))) })
-	watchdog := d.AwaitWatchdog(pid, 0)
+	watchdog := leasetest.AwaitWatchdog(d.Host, pid, 0)
 	d.Signal(syscall.SIGSTOP) // The daemon must not replace the watchdog.
 	if err := syscall.Kill(watchdog, syscall.SIGKILL); err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
 	"github.com/supvisors/supvisors/internal/testutil/daemontest"
+	"github.com/supvisors/supvisors/internal/testutil/leasetest"
 	"github.com/supvisors/supvisors/internal/testutil/wait"
 )
 
@@ -138,7 +139,7 @@ func TestTripwireCoversHelpers(t *testing.T) {
 			for _, name := range []string{"a", "pre-group", "pre-session", "post-group", "post-session"} {
 				pids[name], _ = awaitStay(h, name)
 			}
-			folder := string(daemontest.LeaseFolder(pids["a"]))
+			folder := string(leasetest.Folder(pids["a"]))
 			t.Cleanup(func() { _ = errors.Join(os.RemoveAll(folder), os.Remove(filepath.Dir(folder))) })
 			var problems []doctor.Problem
 			h.MustCall(&problems, "ops.doctor")
@@ -147,12 +148,12 @@ func TestTripwireCoversHelpers(t *testing.T) {
 					t.Errorf("got %q from doctor, want no such problem while the program runs", p.Problem)
 				}
 			}
-			watchdog := c.Nodes[0].AwaitWatchdog(pids["a"], 0)
+			watchdog := leasetest.AwaitWatchdog(c.Nodes[0].Host, pids["a"], 0)
 			if change != nil {
 				change(c)
-				watchdog = c.Nodes[0].AwaitWatchdog(pids["a"], watchdog)
+				watchdog = leasetest.AwaitWatchdog(c.Nodes[0].Host, pids["a"], watchdog)
 			}
-			h.AwaitRenewals(pids["a"])
+			leasetest.AwaitRenewals(h, pids["a"])
 			if got := awaitRunning(h, "a"); got != pids["a"] {
 				t.Fatalf("pid of the program: got %d, want %d", got, pids["a"])
 			}

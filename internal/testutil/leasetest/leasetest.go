@@ -1,4 +1,4 @@
-package daemontest
+package leasetest
 
 import (
 	"os"
@@ -10,13 +10,14 @@ import (
 
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
 	"github.com/supvisors/supvisors/internal/supervisor/leftover"
+	"github.com/supvisors/supvisors/internal/testutil/daemontest"
 )
 
 // AwaitWatchdog waits until exactly one watchdog guards a program's lease, and returns the watchdog's pid. program is
 // the program's pid. former is the pid of a watchdog that must have been replaced, or 0.
-func (h *Host) AwaitWatchdog(program, former int) int {
+func AwaitWatchdog(h *daemontest.Host, program, former int) int {
 	h.T.Helper()
-	folder := string(LeaseFolder(program))
+	folder := string(Folder(program))
 	var found []int
 	h.Until("one new watchdog runs", func() bool {
 		found = slices.DeleteFunc(leftover.All(), func(pid int) bool {
@@ -29,9 +30,9 @@ func (h *Host) AwaitWatchdog(program, former int) int {
 }
 
 // AwaitRenewals waits until the lease of a program was renewed often enough for the tripwire to have been refreshed.
-func (h *Host) AwaitRenewals(program int) {
+func AwaitRenewals(h *daemontest.Host, program int) {
 	h.T.Helper()
-	folder, seen := LeaseFolder(program), map[time.Duration]bool{}
+	folder, seen := Folder(program), map[time.Duration]bool{}
 	h.Until("the lease is renewed", func() bool {
 		if _, until, err := folder.Lease(); err == nil {
 			seen[until] = true
@@ -40,8 +41,8 @@ func (h *Host) AwaitRenewals(program int) {
 	})
 }
 
-// LeaseFolder returns the lease folder of the program with the given pid, or "" if the program has no lease.
-func LeaseFolder(program int) fence.Folder {
+// Folder returns the lease folder of the program with the given pid, or "" if the program has no lease.
+func Folder(program int) fence.Folder {
 	for _, variable := range leftover.Environment(program) {
 		if file, found := strings.CutPrefix(variable, "SUPVISORS_LEASE_FILE="); found {
 			return fence.Folder(filepath.Dir(file))

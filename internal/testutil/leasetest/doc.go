@@ -1,0 +1,2 @@
+// Package leasetest lets tests observe the lease of a program that a real daemon runs.
+package leasetest
