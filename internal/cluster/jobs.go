@@ -27,6 +27,10 @@ type command struct {
 	cause Cause
 	// The fields from strategy to failedOn apply only to starts.
 	strategy rules.StartingStrategy
+	// onlyOn is the nick of the only node on which the process may start. It is empty if the rules choose the node.
+	onlyOn string
+	// isPreparation is true for a step that runs only if its host still needs it. See hoststeps.go.
+	isPreparation bool
 	// ignoreExit is true if the start is complete at RUNNING, even for a wait_exit program.
 	ignoreExit bool
 	args       string

@@ -119,6 +119,8 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 			node:          lookup(s.Node),
 			cause:         s.Cause,
 			strategy:      s.Strategy,
+			onlyOn:        s.OnlyOn,
+			isPreparation: s.Prepares,
 			ignoreExit:    s.IgnoreExit,
 			args:          s.Args,
 			hasStarted:    s.Begun,

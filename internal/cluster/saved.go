@@ -146,6 +146,8 @@ type savedCommand struct {
 	Waiting    bool                   `json:"waiting,omitempty"`
 	Deadline   relativeTime           `json:"deadline"`
 	Failed     []savedRejection       `json:"failed,omitempty"`
+	OnlyOn     string                 `json:"only_on,omitempty"`
+	Prepares   bool                   `json:"prepares,omitempty"`
 }
 
 type savedRejection struct {
@@ -253,6 +255,8 @@ func (c *Core) Save(now time.Time) Saved {
 			Node:       identifierOf(cmd.node),
 			Cause:      cmd.cause,
 			Strategy:   cmd.strategy,
+			OnlyOn:     cmd.onlyOn,
+			Prepares:   cmd.isPreparation,
 			IgnoreExit: cmd.ignoreExit,
 			Args:       cmd.args,
 			Begun:      cmd.hasStarted,
