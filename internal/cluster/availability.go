@@ -99,7 +99,10 @@ func (c *Core) setAvailability(n *node, s Availability) {
 		c.recordFact(Fact{Kind: AvailabilityChanged, Node: n.id, Availability: s})
 	}
 	c.touchNode(n)
-	c.hasNewCapacity = c.hasNewCapacity || s == Serving && before != Serving && n.state == InstanceRunning
+	if s == Serving && before != Serving && n.state == InstanceRunning {
+		c.hasNewCapacity = true
+		c.markDueOn(n)
+	}
 }
 
 // countsAsMissing reports whether the absence of a node matters to synchro_options and

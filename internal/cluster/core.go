@@ -148,6 +148,10 @@ type Core struct {
 	// hasNewCapacity is true if a node accepts processes again and the Master has not yet retried the missing
 	// starts.
 	hasNewCapacity bool
+	// hasDueProcesses is false if no process is due. See duestarts.go.
+	hasDueProcesses bool
+	// groupStops holds, by group, how long the local node waits for the next call of an update. See groupupdates.go.
+	groupStops map[string]time.Time
 	// pendingEnd, if not nil, is emitted as the last effect of the current Step.
 	pendingEnd *End
 	// facts is the recent history of the cluster, which Views expose as View.Facts.
@@ -195,7 +199,7 @@ type Core struct {
 // New returns the Core of a node that knows no peers yet. The first event must be a LocalTick.
 func New(now time.Time, cfg Config) *Core {
 	cfg.Clock = cmp.Or(cfg.Clock, new(hlc.Clock))
-	c := &Core{cfg: cfg, now: now, start: now, byApp: map[string]*application{}}
+	c := &Core{cfg: cfg, now: now, start: now, byApp: map[string]*application{}, groupStops: map[string]time.Time{}}
 	c.initComponents()
 	for _, id := range cfg.Instances {
 		c.addNode(id)
@@ -263,10 +267,11 @@ func isTick(ev Event) bool {
 }
 
 // isIdle reports whether a tick can skip reconciliation: the cluster is working, all nodes agree on the
-// topology, and no job, failure, request or drain is pending.
+// topology, and no job, failure, request, update or drain is pending.
 func (c *Core) isIdle() bool {
 	return (c.state() == Operation || c.state() == Distribution) && c.isTopologyAgreed() && !c.hasJobs() &&
 		len(c.lost)+len(c.recentStarts)+len(c.failures.open)+len(c.pending)+len(c.missingRequests) == 0 &&
+		len(c.sharedModes.Updating) == 0 &&
 		!slices.ContainsFunc(c.runningNodes(), func(n *node) bool { return n.availability == Draining })
 }
 
@@ -319,6 +324,10 @@ func (c *Core) apply(ev Event) {
 		c.reconcileLocalProcesses(ev)
 	case LocalRemoved:
 		c.handleLocalRemoved(ev.Namespec)
+	case LocalGroupStop:
+		c.handleLocalGroupStop(ev.Group)
+	case LocalGroupUpdate:
+		c.handleLocalGroupUpdate(ev)
 	case LocalLocks:
 		c.handleLocalLocks(ev.Applications)
 	case LocalRules:
@@ -430,6 +439,9 @@ func (c *Core) Report() Report {
 			if info := p.infos[c.self]; info != nil {
 				r.Processes = append(r.Processes, *info)
 			}
+			if c.isSuperseded(p) {
+				r.Superseded = append(r.Superseded, p.ns)
+			}
 		}
 	}
 	r.Forced = append(r.Forced, c.self.forced...)
@@ -495,6 +507,7 @@ func (c *Core) handleLocalTick(t Tick) {
 	c.expireAbsences()
 	c.dropFacts()
 	c.reviewRecords()
+	c.expireGroupStops()
 	c.settings.retrySave()
 	if t.Counter%ComparePeriod == 0 {
 		t.Sum = c.self.tickChecksum()
@@ -517,6 +530,7 @@ func (c *Core) handleLocalProcess(info ProcessInfo) {
 		c.replicas.completeReplicaStatus(&info)
 	}
 	c.observeChange(c.self, &info)
+	c.trackLocalStep(info.Namespec(), &info)
 	if !info.State.IsRunning() {
 		// Peers must receive the desired state before the stop, or they would briefly report the process as
 		// missing.
@@ -554,6 +568,10 @@ func (c *Core) handleLocalLocks(applications []string) {
 }
 
 func (c *Core) handleLocalRemoved(ns process.Namespec) {
+	if p := c.find(ns); p != nil && !p.isReplica {
+		c.undoGroupStop(ns.Group)
+	}
+	c.trackLocalStep(ns, nil)
 	c.share(Delta{Removed: &ns})
 	c.removeProcess(c.self, ns)
 }

@@ -20,6 +20,9 @@ func (p *proc) holdsUpSequence() bool {
 // later.
 func (c *Core) deferRest(j *job) {
 	for cmd := range inOrder(nil, j.planned) {
+		if cmd.isPreparation {
+			continue // The start that needs the step plans it again.
+		}
 		if p := cmd.proc; p.state.IsStopped() && p.app.rules.Managed && !p.isJob() && !c.isStoppedByUser(p) {
 			c.amendRecord(p, IntentDeferred)
 		}

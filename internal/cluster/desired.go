@@ -54,12 +54,13 @@ func (p *proc) isJob() bool {
 	return false
 }
 
+func (p *proc) isEnabledOn(n *node) bool { return p.infos[n] != nil && !p.infos[n].Disabled }
+
 // isDisabled reports whether the program of a process is disabled on every node that the rules allow for it.
 func (c *Core) isDisabled(p *proc) bool {
-	isEnabledOn := func(n *node) bool { return p.infos[n] != nil && !p.infos[n].Disabled }
 	for _, info := range p.infos {
 		if info.Disabled {
-			return !slices.ContainsFunc(c.eligibleNodes(p), isEnabledOn)
+			return !slices.ContainsFunc(c.eligibleNodes(p), p.isEnabledOn)
 		}
 	}
 	return false
@@ -130,11 +131,14 @@ func (c *Core) observeChange(n *node, info *ProcessInfo) {
 		if !before.State.IsRunning() && (isOutdated || isUserStart) {
 			c.writeRecord(p.ns, IntentRun)
 		}
+		if !before.State.IsRunning() && isUserStart {
+			c.endGroupStop(p.app.name)
+		}
 	case slices.ContainsFunc(p.upNodes(), func(other *node) bool { return other != n }):
 		// The process is still up on another node, so its desired state does not change.
 	case info.isUserStop():
 		if intent != IntentStop && !c.hasPendingStart(p) {
-			c.writeRecord(p.ns, IntentStop)
+			c.recordUserStop(p, n)
 		}
 	case p.isFinishedBy(info):
 		if intent.wantsRun() {
@@ -216,6 +220,9 @@ func (c *Core) inferApplicationRecord(app *application) {
 	current := c.records.byName[app.placeholder.ns]
 	clock := current.Clock + 1
 	for _, p := range app.procs {
+		if c.records.byName[p.ns].IsTentative {
+			return // The record that confirms or undoes the stop leads to another call.
+		}
 		intent := c.intentOf(p)
 		clock = max(clock, c.records.byName[p.ns].Clock)
 		switch intent {

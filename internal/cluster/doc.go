@@ -72,6 +72,7 @@
 //	pendingstarts.go     starts that the Master takes over from a lost node
 //	deferred.go          start sequences that wait for a required process
 //	done.go              completed wait_exit programs
+//	hoststeps.go         wait_exit programs that prepare a host
 //	predict*.go          dry runs on a copy of the Core
 //
 // Desired state:
@@ -80,6 +81,8 @@
 //	desired.go           which processes should run
 //	manualtasks.go       processes that run only when a user names them
 //	missing.go           processes that should run and do not
+//	duestarts.go         their start when a node returns or creates them
+//	groupupdates.go      updates of a group on the local node
 //	startmissing.go      the StartMissing request
 //
 // Replicas, starting with the overview in replica_programs.go:

@@ -4,19 +4,25 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
-	"github.com/supvisors/supvisors/rules"
 )
 
-// Done records that a wait_exit program has exited as expected. Neither DISTRIBUTION nor the repair of another
-// process runs the program again, even if its node has restarted and forgotten the exit.
+// Done records that a wait_exit program has exited as expected. The cluster remembers that even if the program's node
+// has restarted and forgotten the exit.
 type Done struct {
 	Namespec process.Namespec `json:"namespec"`
 	// Change is the value of ProcessInfo.Change when the program exited.
 	Change uint64 `json:"change"`
 }
 
+// isDone reports whether a wait_exit program has finished for the cluster. A step that is tied to a host may still have
+// to run again there; see hoststeps.go.
 func (c *Core) isDone(p *proc) bool {
-	return p.rules.WaitExit && slices.ContainsFunc(c.self.modes.Done, func(d Done) bool { return d.Namespec == p.ns })
+	if !p.rules.WaitExit {
+		return false
+	}
+	// A process loses its Done record if an update removes it from all nodes at once, but keeps its desired state.
+	wasReplaced := p.rules.StartSequence > 0 && c.records.byName[p.ns].Intent == IntentFinished && p.neverStarted()
+	return wasReplaced || slices.ContainsFunc(c.self.modes.Done, func(d Done) bool { return d.Namespec == p.ns })
 }
 
 // updateDone updates the Done record of a process from its latest status, unless the record is at least as
@@ -62,10 +68,7 @@ func (c *Core) mergeDone() {
 // has stopped start only for a client's request. A restart of the application does not name its scheduled jobs, so
 // those do not run.
 func (c *Core) processesToStart(app *application, cause Cause) []*proc {
-	startsAll := cause.Kind == ByRequest || cause.Kind == ByFailure &&
-		slices.ContainsFunc(c.failures.open, func(p *proc) bool {
-			return p.app == app && p.rules.RunningFailure == rules.RunningFailureRestartApplication
-		})
+	startsAll := cause.Kind == ByRequest || cause.Kind == ByFailure && c.failures.restartsWhole(app)
 	return slices.DeleteFunc(app.sequencedProcs(), func(p *proc) bool {
 		return startsAll && p.runsOnSchedule() || !startsAll && c.isDone(p) ||
 			cause.Kind != ByRequest && c.isStoppedByUser(p)

@@ -27,6 +27,13 @@ func (h *failureHandler) hasWorkFor(app *application) bool {
 		slices.ContainsFunc(h.processes, func(p *proc) bool { return p.app == app })
 }
 
+// restartsWhole reports whether a failed process of the application has the strategy RESTART_APPLICATION.
+func (h *failureHandler) restartsWhole(app *application) bool {
+	return slices.ContainsFunc(h.open, func(p *proc) bool {
+		return p.app == app && p.rules.RunningFailure == rules.RunningFailureRestartApplication
+	})
+}
+
 func (h *failureHandler) addStop(app *application) {
 	h.stop = appendNew(h.stop, app)
 	h.restart = slices.DeleteFunc(h.restart, func(a *application) bool { return a == app })
@@ -261,11 +268,16 @@ func (c *Core) triggerFailures() {
 		return false
 	})
 	h.restart = slices.DeleteFunc(h.restart, func(app *application) bool {
-		if idle(app) {
+		switch {
+		case !idle(app):
+			return false
+		case h.restartsWhole(app):
 			c.restartApplication(app, app.rules.StartingStrategy, Cause{Kind: ByFailure})
-			return true
+		default:
+			// RESTART_PROCESS was promoted only for the sake of the sequence. What has started since keeps running.
+			c.planStart(app, app.rules.StartingStrategy, Cause{Kind: ByFailure})
 		}
-		return false
+		return true
 	})
 	var ready []*proc
 	h.processes = slices.DeleteFunc(h.processes, func(p *proc) bool {

@@ -301,6 +301,7 @@ func (c *Core) nextWorking(gone []*node) State {
 		c.useNewCapacity()
 		c.failOver()
 		c.resumeDeferred()
+		c.startDueProcesses()
 		return Operation
 	default:
 		if c.hasJobs() {
@@ -313,6 +314,7 @@ func (c *Core) nextWorking(gone []*node) State {
 		c.drainNodes() // Draining must not wait, because a conflict may last until a user resolves it.
 		c.failOver()
 		c.resumeDeferred()
+		c.startDueProcesses()
 		return Conciliation
 	}
 }

@@ -62,8 +62,10 @@ type job struct {
 	planned map[int][]*command
 	current []*command
 	// started lists the start commands that have succeeded.
-	started  []*command
-	strategy rules.StartingStrategy
+	started []*command
+	// triedSteps lists the wait_exit programs that the job has started or waited for.
+	triedSteps []stepRun
+	strategy   rules.StartingStrategy
 	// distribution is the application's distribution rule at the time when the job began.
 	distribution rules.Distribution
 	// chosenNodes lists the nodes chosen for an application that must stay on one node or host.
@@ -184,13 +186,13 @@ func (s *sequencer) plan(seq int, j *job) {
 
 // pop makes the jobs with the next sequence number current and returns them. It returns nil while a current job
 // is still active. If the current jobs are only waiting (see isOnlyWaiting), jobs of other applications may
-// overtake them: any stop job, but only urgent start jobs.
-func (s *sequencer) pop() []*job {
+// overtake them: any stop job, but only the start jobs for which mayOvertake returns true.
+func (s *sequencer) pop(mayOvertake func(*job) bool) []*job {
 	if slices.ContainsFunc(s.current, func(j *job) bool { return !j.isOnlyWaiting() }) {
 		return nil
 	}
 	stays := func(j *job) bool {
-		return len(s.current) > 0 && s.lowFirst && !j.isUrgent ||
+		return len(s.current) > 0 && s.lowFirst && !mayOvertake(j) ||
 			slices.ContainsFunc(s.current, func(other *job) bool { return other.app == j.app })
 	}
 	order := sortedKeys(s.planned)
@@ -325,7 +327,7 @@ func (c *Core) advance(
 				ended = true
 			}
 		}
-		next := s.pop()
+		next := s.pop(c.mayOvertake)
 		if next == nil {
 			return ended
 		}

@@ -412,7 +412,8 @@ func TestPlans(t *testing.T) {
 	if got := len(slices.Collect(second.commands())); got != 2 {
 		t.Errorf("%d commands", got)
 	}
-	if len(s.pop()) != 1 || s.pop() != nil || s.current[0] != second {
+	isUrgent := func(j *job) bool { return j.isUrgent }
+	if len(s.pop(isUrgent)) != 1 || s.pop(isUrgent) != nil || s.current[0] != second {
 		t.Error("pop")
 	}
 }

@@ -61,7 +61,7 @@ func (v *View) MissingProcess(app *ApplicationView, p *ProcessView) (Missing, bo
 	case MissingFailedEverywhere:
 		m.Repairing = v.rollingOut.has(p.Namespec) && v.isRepairing(p)
 	case MissingNotStarted, MissingStopped:
-		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || app.isChanging()
+		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || app.isChanging() || v.isUpdating(app)
 	case MissingBlocked:
 		m.Repairing = v.isRepairing(p) || v.rollingOut.has(p.Namespec) || !p.deferred && app.isChanging()
 	default:
@@ -91,6 +91,13 @@ func (a *ApplicationView) isChanging() bool {
 			isMoving := info.State == process.Stopping || info.State == process.Starting && !info.WaitsForOthers
 			return isMoving && !info.Job && info.Restarts == 0
 		})
+	})
+}
+
+// isUpdating reports whether any node is updating the group of an application.
+func (v *View) isUpdating(app *ApplicationView) bool {
+	return slices.ContainsFunc(v.Instances, func(n *InstanceView) bool {
+		return slices.Contains(n.Modes.Updating, app.Name)
 	})
 }
 

@@ -275,6 +275,7 @@ func (c *Core) setInstance(n *node, s InstanceState) {
 	if s == InstanceRunning {
 		c.setLeft(n, false)
 		n.hasJoined = true
+		c.markDueOn(n)
 		c.recordFact(c.participationFact(n))
 	}
 	if s == InstanceChecked {

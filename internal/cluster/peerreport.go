@@ -72,6 +72,7 @@ func (c *Core) handlePeerReport(r *Report) {
 	c.setModes(n, r.Modes)
 	c.logMismatches(n, r.Processes)
 	c.replaceProcesses(n, r.Processes)
+	c.mergeSuperseded(n, r.Superseded)
 	n.forced = slices.Clone(r.Forced)
 	n.locks = slices.Clone(r.Locks)
 	n.keepsUnmovable = r.KeepUnmovable

@@ -43,7 +43,7 @@ func (c *Core) collectPendingStarts() (procs []*proc) {
 			switch {
 			case cmd.cause.Kind == BySequence:
 				add(j.app.placeholder)
-			case !cmd.hasStarted:
+			case !cmd.hasStarted && !cmd.isPreparation:
 				add(cmd.proc)
 			}
 		}

@@ -47,6 +47,7 @@ type proc struct {
 	// frozen.
 	hasJobFromBeforeLoss bool
 	failover             failover
+	downtime             downtime
 	// pendingRound is the last value of Core.pendingRound at which the process had a pending start.
 	pendingRound uint64
 
@@ -195,6 +196,7 @@ func (c *Core) setInfo(p *proc, n *node, info *ProcessInfo) {
 	old := p.infos[n]
 	c.recordProcess(p, n, old, info)
 	c.trackFailover(p, n, old, info)
+	c.trackDowntime(p, n, old, info)
 	c.replicas.trackReplica(p, n, old, info)
 	if old != nil {
 		n.checksum -= old.checksum()
@@ -407,6 +409,16 @@ func (p *ProcessInfo) isNewerThan(q *ProcessInfo) bool {
 		return p.Change > q.Change
 	}
 	return p.Now > q.Now
+}
+
+// latestInfo returns the most recent status that any node has reported for a process.
+func (c *Core) latestInfo(p *proc) (last *ProcessInfo) {
+	for _, n := range c.nodes {
+		if info := p.infos[n]; info != nil && (last == nil || info.isNewerThan(last)) {
+			last = info
+		}
+	}
+	return last
 }
 
 // refreshProcess derives the cluster-wide state of a process from the reports of all nodes.

@@ -19,6 +19,8 @@ type Record struct {
 	Clock int64 `json:"clock"`
 	// Node is the identifier of the writer.
 	Node string `json:"node"`
+	// IsTentative marks a stop that may be the beginning of an update. See groupupdates.go.
+	IsTentative bool `json:"tentative,omitempty"`
 }
 
 // Intent is the desired state of a process or an application.
@@ -60,7 +62,11 @@ func (s *recordSet) sorted() []Record {
 // writeRecord publishes a record with the current time, which supersedes all records that the local node has
 // seen.
 func (c *Core) writeRecord(name process.Namespec, intent Intent) {
-	c.publishRecord(Record{Name: name, Intent: intent, Clock: c.cfg.Clock.Next(int64(c.wallNow() * 1e6))})
+	c.publishRecord(c.newRecord(name, intent))
+}
+
+func (c *Core) newRecord(name process.Namespec, intent Intent) Record {
+	return Record{Name: name, Intent: intent, Clock: c.cfg.Clock.Next(int64(c.wallNow() * 1e6))}
 }
 
 // amendRecord publishes a record that is derived from the current records of a process. When records conflict,
@@ -102,6 +108,9 @@ func (c *Core) storeRecord(r Record) bool {
 	}
 	if p := c.find(r.Name); p != nil {
 		c.touchProcess(p)
+		if p.rules.WaitExit {
+			c.refreshApplication(p.app) // The record may show that the step is done.
+		}
 	} else if app := c.byApp[r.Name.Group]; app != nil {
 		c.touchProcesses(app)
 	}

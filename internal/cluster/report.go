@@ -77,6 +77,12 @@ type Modes struct {
 	Jobs []string `json:"jobs,omitempty"`
 	// Done lists the wait_exit programs that have exited as expected.
 	Done []Done `json:"done,omitempty"`
+	// ReplacedSteps lists the wait_exit programs that have succeeded on this node since it started, and whose status
+	// does not show that any more, because an update has replaced them.
+	ReplacedSteps []process.Namespec `json:"replaced_steps,omitempty"`
+	// Updating names the managed applications whose processes this node is adding or replacing. The Master starts the
+	// new processes afterwards. Releases up to 0.4 do not send it.
+	Updating []string `json:"updating,omitempty"`
 	// Left lists the nodes that left the cluster at a user's request. They do not count as missing.
 	Left []string `json:"left,omitempty"`
 	// Frozen are the processes that the cluster must not start, because lost nodes may run them.
@@ -316,6 +322,9 @@ type Report struct {
 	Tick      Tick          `json:"tick"`
 	Processes []ProcessInfo `json:"processes"`
 	Forced    []Forced      `json:"forced,omitempty"`
+	// Superseded lists the processes whose failure or stop on this node is outdated, because they have run on another
+	// node since. Deltas do not update it.
+	Superseded []process.Namespec `json:"superseded,omitempty"`
 	// Locks lists the applications that hold an update lock on the node.
 	Locks        []string     `json:"locks,omitempty"`
 	Availability Availability `json:"standing,omitempty"`
@@ -399,7 +408,8 @@ func diffModes(a, b *Modes) (d Delta, ok bool) {
 	whole := a.State != b.State || a.Degraded != b.Degraded || a.Discovery != b.Discovery || a.Master != b.Master ||
 		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term ||
 		!slices.Equal(a.Lost, b.Lost) || !slices.Equal(a.Done, b.Done) || !slices.Equal(a.Left, b.Left) ||
-		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen) || !slices.Equal(a.Jobs, b.Jobs)
+		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen) || !slices.Equal(a.Jobs, b.Jobs) ||
+		!slices.Equal(a.ReplacedSteps, b.ReplacedSteps) || !slices.Equal(a.Updating, b.Updating)
 	var seen *SeenInstance
 	if !isSameMap(a.Instances, b.Instances) {
 		kept := 0

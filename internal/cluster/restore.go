@@ -82,6 +82,8 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 				p.args = saved.Args
 				p.updatedAt = at(saved.Heard)
 				p.hasJobFromBeforeLoss = saved.Overtaken
+				p.downtime = saved.Downtime
+				c.hasDueProcesses = c.hasDueProcesses || p.isDue()
 				p.failover = failover{}
 				if f := saved.Failover; f != nil {
 					p.failover = failover{
@@ -145,6 +147,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 			rejected:       mapSlice(s.Refused, restoreRejection),
 			stopAfter:      s.StopAfter,
 			hasSkippedStop: s.Kept,
+			triedSteps:     s.TriedSteps,
 			isUrgent:       s.Urgent,
 			onlyOn:         s.OnlyOn,
 		}
@@ -161,6 +164,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.hasChosenVoters = s.HasChosenVoters
 	c.voters = mapSlice(s.Voters, lookup)
 	c.followDeadline = at(s.FollowDeadline)
+	c.groupStops = mapValues(s.GroupStops, at)
 	c.hasNewCapacity = s.HasNewCapacity
 	c.conciliated = mapSlice(s.Conciliated, find)
 	c.conciliatedAt = at(s.ConciliatedAt)

@@ -11,28 +11,29 @@ import (
 // Saved is the serializable state of a Core, which the daemon hands to its new binary during an upgrade. Times
 // are relative to the call of Save. Pending client requests are not included, so clients have to repeat them.
 type Saved struct {
-	Now               relativeTime       `json:"now"`
-	Start             relativeTime       `json:"start"`
-	ResumedAt         relativeTime       `json:"thawed,omitempty"`
-	Wall              float64            `json:"wall"`
-	LastTickAt        relativeTime       `json:"ticks"`
-	Seq               uint64             `json:"seq"`
-	Shared            Modes              `json:"shared"`
-	SuspendReason     string             `json:"aside,omitempty"`
-	TopologyChangedAt relativeTime       `json:"sight_at"`
-	HasChosenVoters   bool               `json:"judged,omitempty"`
-	Voters            []string           `json:"voters,omitempty"`
-	FollowDeadline    relativeTime       `json:"tell_by"`
-	HasNewCapacity    bool               `json:"returned,omitempty"`
-	Nodes             []savedNode        `json:"nodes"`
-	Applications      []savedApplication `json:"applications"`
-	Starter           savedSequencer     `json:"starter"`
-	Stopper           savedSequencer     `json:"stopper"`
-	AfterStop         []savedRestart     `json:"after_stop,omitempty"`
-	Failures          savedFailures      `json:"failures"`
-	Lost              []savedLoss        `json:"lost,omitempty"`
-	Conciliated       []process.Namespec `json:"conciliated,omitempty"`
-	ConciliatedAt     relativeTime       `json:"conciliated_at"`
+	Now               relativeTime            `json:"now"`
+	Start             relativeTime            `json:"start"`
+	ResumedAt         relativeTime            `json:"thawed,omitempty"`
+	Wall              float64                 `json:"wall"`
+	LastTickAt        relativeTime            `json:"ticks"`
+	Seq               uint64                  `json:"seq"`
+	Shared            Modes                   `json:"shared"`
+	SuspendReason     string                  `json:"aside,omitempty"`
+	TopologyChangedAt relativeTime            `json:"sight_at"`
+	HasChosenVoters   bool                    `json:"judged,omitempty"`
+	Voters            []string                `json:"voters,omitempty"`
+	FollowDeadline    relativeTime            `json:"tell_by"`
+	HasNewCapacity    bool                    `json:"returned,omitempty"`
+	Nodes             []savedNode             `json:"nodes"`
+	Applications      []savedApplication      `json:"applications"`
+	Starter           savedSequencer          `json:"starter"`
+	Stopper           savedSequencer          `json:"stopper"`
+	AfterStop         []savedRestart          `json:"after_stop,omitempty"`
+	Failures          savedFailures           `json:"failures"`
+	Lost              []savedLoss             `json:"lost,omitempty"`
+	Conciliated       []process.Namespec      `json:"conciliated,omitempty"`
+	ConciliatedAt     relativeTime            `json:"conciliated_at"`
+	GroupStops        map[string]relativeTime `json:"group_stops,omitempty"`
 	// Records is nil if an earlier release saved the state.
 	Records        *savedRecords `json:"records,omitempty"`
 	RestoredFrozen []Frozen      `json:"recalled,omitempty"`
@@ -101,6 +102,7 @@ type savedProcess struct {
 	Heard     relativeTime            `json:"heard"`
 	Overtaken bool                    `json:"overtaken,omitempty"`
 	Overlap   relativeTime            `json:"overlap,omitempty"`
+	Downtime  downtime                `json:"downtime,omitzero"`
 	Failover  *savedFailover          `json:"failover,omitempty"`
 }
 
@@ -129,6 +131,7 @@ type savedJob struct {
 	StopAfter   bool                   `json:"stop_after,omitempty"`
 	Kept        bool                   `json:"kept,omitempty"`
 	Urgent      bool                   `json:"urgent,omitempty"`
+	TriedSteps  []stepRun              `json:"tried_steps,omitempty"`
 	OnlyOn      string                 `json:"only_on,omitempty"`
 }
 
@@ -226,6 +229,15 @@ func mapPlanned[T, S any](m map[int][]T, f func(T) S) map[int][]S {
 	return saved
 }
 
+// mapValues returns a new map with the results of applying f to each value.
+func mapValues[T, S any](m map[string]T, f func(T) S) map[string]S {
+	mapped := make(map[string]S, len(m))
+	for key, v := range m {
+		mapped[key] = f(v)
+	}
+	return mapped
+}
+
 func identifierOf(n *node) string {
 	if n == nil {
 		return ""
@@ -281,6 +293,7 @@ func (c *Core) Save(now time.Time) Saved {
 			StopAfter:   j.stopAfter,
 			Kept:        j.hasSkippedStop,
 			Urgent:      j.isUrgent,
+			TriedSteps:  slices.Clone(j.triedSteps),
 			OnlyOn:      j.onlyOn,
 		}
 	}
@@ -297,6 +310,7 @@ func (c *Core) Save(now time.Time) Saved {
 		HasChosenVoters:   c.hasChosenVoters,
 		Voters:            mapSlice(c.voters, identifierOf),
 		FollowDeadline:    since(c.followDeadline),
+		GroupStops:        mapValues(c.groupStops, since),
 		HasNewCapacity:    c.hasNewCapacity,
 		Conciliated:       mapSlice(c.conciliated, namespecOf),
 		ConciliatedAt:     since(c.conciliatedAt),
@@ -390,6 +404,7 @@ func (c *Core) Save(now time.Time) Saved {
 				Assigned:  identifierOf(p.assigned),
 				Args:      p.args,
 				Heard:     since(p.updatedAt),
+				Downtime:  p.downtime,
 				Overtaken: p.hasJobFromBeforeLoss,
 				Overlap:   since(p.overlapSince),
 			}

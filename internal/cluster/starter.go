@@ -8,32 +8,64 @@ import (
 	"github.com/supvisors/supvisors/rules"
 )
 
-// startApplications plans the starts of the state DISTRIBUTION. It covers the applications with a
-// start_sequence that have never run, have a failure, or were only partly started by a lost Master.
+// startApplications plans the starts of the state DISTRIBUTION. As in Supvisors, it runs the whole sequence of the
+// applications with a start_sequence that have never run or have a failure. It also completes those that a lost Master
+// has only partly started. Of all other applications, it starts the due processes.
 func (c *Core) startApplications() {
 	for _, app := range c.apps {
 		if c.needsDistribution(app) {
 			c.planStart(app, app.rules.StartingStrategy, Cause{Kind: BySequence})
+			clearDue(app.sequencedProcs())
+			continue
 		}
+		if c.hasInterruptedSequence(app) {
+			for _, p := range app.procs {
+				c.markDue(p)
+			}
+		}
+		c.planDueStarts(app)
 	}
 }
 
 func (c *Core) needsDistribution(app *application) bool {
-	return app.rules.StartSequence > 0 && (app.neverStarted() || app.major || app.minor || c.isHalfStarted(app))
+	if app.rules.StartSequence <= 0 {
+		return false
+	}
+	isHalfStarted := c.hasInterruptedSequence(app) && slices.ContainsFunc(app.sequencedProcs(), (*proc).neverStarted)
+	return app.neverStarted() || app.major || app.minor || isHalfStarted
 }
 
-func (c *Core) isHalfStarted(app *application) bool {
-	return slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == app.placeholder }) &&
-		slices.ContainsFunc(app.sequencedProcs(), (*proc).neverStarted)
+// hasInterruptedSequence reports whether an election has interrupted an automatic start of the application.
+func (c *Core) hasInterruptedSequence(app *application) bool {
+	return slices.ContainsFunc(c.lost, func(l loss) bool { return l.proc == app.placeholder })
+}
+
+// planProcess adds the start of a process at a position of the job, and returns the command.
+func (j *job) planProcess(p *proc, position int, cause Cause) *command {
+	cmd := &command{proc: p, cause: cause, strategy: j.strategy, args: p.args, ignoreExit: p.rules.StartSequence <= 0}
+	j.planned[position] = append(j.planned[position], cmd)
+	return cmd
+}
+
+// awaitPredecessors makes a job with planned starts wait for the earlier processes of the sequence that are still
+// starting or have yet to exit.
+func (j *job) awaitPredecessors(cause Cause) {
+	last := firstKey(j.planned, false)
+	for _, p := range j.app.sequencedProcs() {
+		isOnItsWay := p.state.IsRunning() && (p.state != process.Running || p.rules.WaitExit)
+		if isOnItsWay && p.rules.StartSequence < last {
+			j.planProcess(p, p.rules.StartSequence, cause)
+		}
+	}
 }
 
 // planStart plans the start sequence of an application.
 func (c *Core) planStart(app *application, strategy rules.StartingStrategy, cause Cause) {
 	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, isUrgent: cause.Kind.isUrgent()}
 	for _, p := range c.processesToStart(app, cause) {
-		seq := p.rules.StartSequence
-		j.planned[seq] = append(j.planned[seq], &command{proc: p, cause: cause, strategy: strategy, args: p.args})
+		j.planProcess(p, p.rules.StartSequence, cause)
 	}
+	c.planRepeatedSteps(j, cause)
 	if len(j.planned) == 0 {
 		if len(app.sequencedProcs()) == 0 {
 			c.log(Warn, "application %s has nothing in its start sequence", app.name)
@@ -84,18 +116,27 @@ func (c *Core) startGroup(j *job, group []*command) {
 		// The process is already up. The rest of the sequence must still wait until it is ready.
 		if p.state.IsRunning() {
 			cmd.node = p.leadingCopy()
+			j.recordStepRun(cmd)
 			j.current = append(j.current, cmd)
 			c.updateStart(j, cmd)
 			continue
 		}
-		if p.state == process.Stopping || cmd.cause.Kind != ByRequest && c.isStoppedByUser(p) {
+		j.recordStepRun(cmd)
+		obeysUserStop := cmd.cause.Kind != ByRequest && !cmd.isPreparation
+		if p.state == process.Stopping || obeysUserStop && c.isStoppedByUser(p) {
 			continue
 		}
 		if cmd.isBlockedByFreeze() {
 			c.postponeFrozenStart(j, p)
 			continue
 		}
+		if cmd.node == nil && !j.staysTogether() {
+			cmd.node = c.updatedNode(cmd)
+		}
 		n, rejected := c.placeStart(j, cmd)
+		if c.isNeedlessPreparation(cmd, n) || n != nil && c.awaitsPreparation(j, cmd, n) {
+			continue
+		}
 		if n != nil && !c.acquireOrderSlot(cmd, n) {
 			cmd.node = n
 			j.current = append(j.current, cmd)
@@ -110,6 +151,7 @@ func (c *Core) startGroup(j *job, group []*command) {
 		}
 		cmd.node = n
 		cmd.isOrderedHere = true
+		j.recordStepRun(cmd)
 		j.current = append(j.current, cmd)
 		c.sendOrder(n, Order{
 			Action:    StartProcess,

@@ -180,22 +180,10 @@ func (c *Core) planMissing(app *application, procs []*proc, cause Cause, nick st
 	c.assignNumbered(app)
 	strategy := app.rules.StartingStrategy
 	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, isUrgent: true, onlyOn: nick}
-	add := func(p *proc) {
-		seq := p.rules.StartSequence
-		cmd := &command{proc: p, cause: cause, strategy: strategy, args: p.args, ignoreExit: seq <= 0}
-		j.planned[seq] = append(j.planned[seq], cmd)
-	}
 	for _, p := range procs {
-		add(p)
+		j.planProcess(p, p.rules.StartSequence, cause)
 	}
-	// The job also waits for earlier processes of the sequence that are still starting or have yet to exit.
-	last := firstKey(j.planned, false)
-	for _, p := range app.sequencedProcs() {
-		isOnItsWay := p.state.IsRunning() && (p.state != process.Running || p.rules.WaitExit)
-		if isOnItsWay && p.rules.StartSequence < last {
-			add(p)
-		}
-	}
+	j.awaitPredecessors(cause)
 	c.starter.plan(app.rules.StartSequence, j)
 }
 

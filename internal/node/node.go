@@ -257,6 +257,20 @@ func (n *Node) Removed(ns process.Namespec) {
 	}
 }
 
+// StoppingGroup notifies the cluster that a client is about to stop a whole group on this node.
+func (n *Node) StoppingGroup(group string) {
+	if !n.IsDormant() {
+		n.inbox.put(cluster.LocalGroupStop{Group: group})
+	}
+}
+
+// UpdatingGroup notifies the cluster that this node begins or has ended an update of a group.
+func (n *Node) UpdatingGroup(group string, hasEnded bool) {
+	if !n.IsDormant() {
+		n.inbox.put(cluster.LocalGroupUpdate{Group: group, HasEnded: hasEnded})
+	}
+}
+
 // AnnounceShutdown notifies the cluster that this node is shutting down or restarting. The node starts no more
 // processes, and its running processes are about to stop.
 func (n *Node) AnnounceShutdown(restart bool, by caller.Caller) {

@@ -104,6 +104,10 @@ func (n *Node) restore(now time.Time, saved *Saved) (err error) {
 			n.inbox.put(cluster.LocalProcess{Info: p})
 		}
 	}
+	// The updates that were in progress have ended with the previous binary.
+	for _, group := range report.Modes.Updating {
+		n.inbox.put(cluster.LocalGroupUpdate{Group: group, HasEnded: true})
+	}
 	return nil
 }
 

@@ -146,11 +146,21 @@ func (s *Supervisor) AddGroup(ctx context.Context, name string) error {
 	if err := s.CheckOwnedByFiles(name); err != nil && s.current.Load().named(name) == nil {
 		return err
 	}
+	defer s.announceUpdate(name)()
 	g, err := s.addGroup(ctx, name)
 	if err == nil && g != nil {
 		s.autostart(g.byPriority)
 	}
 	return err
+}
+
+// announceUpdate tells the cluster, if there is one, that processes of a group are about to be added or replaced. The
+// caller must call end once it has started the processes that it starts itself.
+func (s *Supervisor) announceUpdate(group string) (end func()) {
+	if s.deps.Remote == nil {
+		return func() {}
+	}
+	return s.deps.Remote.UpdatingGroup(group)
 }
 
 // addGroup activates a group and returns it for the caller to start. Before Start it returns nil, because Start

@@ -50,6 +50,11 @@ type RemoteStates interface {
 	Managed(group string) bool
 	// Sequence returns the position of a process in the start sequence of its group, or 0 if it has none.
 	Sequence(process.Namespec) int
+	// StoppingGroup announces that a client is about to stop a whole group, which may be the beginning of an update.
+	StoppingGroup(group string)
+	// UpdatingGroup announces that processes of a group are about to be added or replaced. The cluster starts none of
+	// them before end is called.
+	UpdatingGroup(group string) (end func())
 }
 
 // statuses returns a function that looks up the state of a process. For a process that is stopped on this node,

@@ -96,6 +96,9 @@ func (s *Supervisor) StopGroup(ctx context.Context, name string, wait bool) ([]R
 	if err != nil {
 		return nil, err
 	}
+	if s.deps.Remote != nil {
+		s.deps.Remote.StoppingGroup(name)
+	}
 	return applyUnlessRefused(ctx, s.stopMany, g.byPriority, wait)
 }
 

@@ -18,6 +18,8 @@ func (e *elsewhere) status() dependency.Status {
 }
 func (e *elsewhere) Managed(string) bool           { return false }
 func (e *elsewhere) Sequence(process.Namespec) int { return 0 }
+func (e *elsewhere) StoppingGroup(string)          {}
+func (e *elsewhere) UpdatingGroup(string) func()   { return func() {} }
 
 func (e *elsewhere) Status(process.Namespec) (dependency.Status, bool) {
 	return dependency.Status{}, false

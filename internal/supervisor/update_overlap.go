@@ -15,10 +15,12 @@ import (
 // errSuperseded is the result of an update that has left its remaining processes to a later update.
 var errSuperseded = errors.New("a later update with another configuration has taken over")
 
-// begin announces the update to AddReplica and to other updates, and takes over from the updates that conflict with
-// it. The caller must call end, even after an error.
+// begin announces the update to the cluster, to AddReplica and to other updates, and takes over from the updates that
+// conflict with it. The caller must call end, even after an error.
 func (u *update) begin(ctx context.Context) (end func(), err error) {
+	announceEnd := u.announceUpdate(u.name)
 	end = func() {
+		announceEnd()
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		delete(u.updates, u)

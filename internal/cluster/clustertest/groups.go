@@ -23,7 +23,25 @@ func (n *Node) findConfigured(ns process.Namespec) *child {
 
 // Update removes a process group from the node and adds it again after the time away, like a configuration
 // update.
-func (n *Node) Update(group string, away time.Duration) {
+func (n *Node) Update(group string, away time.Duration) { n.update(group, away, cluster.OriginNode) }
+
+// UpdateAsClient is like Update, but begins with a user's stop of the group, as Supervisor's own client does.
+func (n *Node) UpdateAsClient(group string, away time.Duration) {
+	n.step(cluster.LocalGroupStop{Group: group})
+	n.update(group, away, cluster.OriginUser)
+}
+
+// StopGroup stops the children of a group, like "supervisorctl stop group:*" on the node.
+func (n *Node) StopGroup(group string) {
+	n.step(cluster.LocalGroupStop{Group: group})
+	for _, ch := range n.procs {
+		if ch.prog.Group == group {
+			n.stop(ch, cluster.OriginUser)
+		}
+	}
+}
+
+func (n *Node) update(group string, away time.Duration, origin cluster.Origin) {
 	if n.core == nil || n.frozen {
 		return
 	}
@@ -35,7 +53,7 @@ func (n *Node) Update(group string, away time.Duration) {
 	}
 	n.w.logf(n, "removes %s", group)
 	for _, ch := range members {
-		n.stop(ch, cluster.OriginNode)
+		n.stop(ch, origin)
 	}
 	n.removeWhenStopped(members, away, n.w.now+removeLimit)
 }
@@ -64,6 +82,12 @@ func (n *Node) removeWhenStopped(members []*child, away, until time.Duration) {
 }
 
 func (n *Node) add(members []*child) {
+	if len(members) == 0 {
+		return
+	}
+	group := members[0].prog.Group
+	n.step(cluster.LocalGroupUpdate{Group: group})
+	defer n.step(cluster.LocalGroupUpdate{Group: group, HasEnded: true})
 	for _, ch := range members {
 		n.w.logf(n, "adds %s", ch.info.Namespec())
 		*ch = child{prog: ch.prog, gen: ch.gen + 1, info: n.initialInfo(ch.prog)}

@@ -149,6 +149,37 @@ func TestPlanted(t *testing.T) {
 			Violation: "is in CONCILIATION",
 		},
 		{
+			Fault: "a step that has prepared one host counts for all hosts and all boots",
+			File:  "internal/cluster/starter.go", Fix: "n != nil && c.awaitsPreparation(j, cmd, n)", Without: "false",
+			Test: "TestSimulationReboots", Violation: "has not succeeded there since",
+		},
+		{
+			Fault: "a later application starts without the steps of an earlier one",
+			File:  "internal/cluster/hoststeps.go", Fix: "if mayChangeHost || isNeededNow {",
+			Without: "if mayChangeHost && isNeededNow {",
+			Test:    "TestSimulationReboots", Violation: "has not succeeded there since",
+		},
+		{
+			Fault: "an update makes a node forget that a step has succeeded",
+			File:  "internal/cluster/core.go", Fix: "c.trackLocalStep(ns, nil)", Without: "_ = ns",
+			Test: "TestSimulationReboots", Violation: "although it still counts",
+		},
+		{
+			Fault: "the return of a node starts nothing",
+			File:  "internal/cluster/node.go", Fix: "c.markDueOn(n)", Without: "_ = n",
+			Test: "TestSimulationReboots", Violation: "should run once",
+		},
+		{
+			Fault: "the return of a node retries a program that has failed elsewhere",
+			File:  "internal/cluster/duestarts.go", Fix: " && !c.hasFailedByItself(p)", Without: " && true",
+			Test: "TestSimulationReboots", Violation: "although it is FATAL",
+		},
+		{
+			Fault: "the stop that begins an update counts as a user's stop",
+			File:  "internal/cluster/core.go", Fix: "c.undoGroupStop(ns.Group)", Without: "_ = ns",
+			Test: "TestSimulationReboots", Violation: "should run once",
+		},
+		{
 			Fault: "a core does not compare its processes with the process manager",
 			File:  "internal/cluster/consistency.go", Fix: "c.handleLocalProcess(*info)", Without: "_ = info",
 			Test: "TestLostEvents", Violation: "lost events",

@@ -112,6 +112,23 @@ func (l *localNode) Sequence(ns process.Namespec) int {
 	return 0
 }
 
+// StoppingGroup implements supervisor.RemoteStates.
+func (l *localNode) StoppingGroup(group string) {
+	if n := l.node.Load(); n != nil {
+		n.StoppingGroup(group)
+	}
+}
+
+// UpdatingGroup implements supervisor.RemoteStates.
+func (l *localNode) UpdatingGroup(group string) (end func()) {
+	n := l.node.Load()
+	if n == nil {
+		return func() {}
+	}
+	n.UpdatingGroup(group, false)
+	return func() { n.UpdatingGroup(group, true) }
+}
+
 // watchDependencies rechecks the dependencies of waiting processes whenever the cluster view changes.
 func (l *localNode) watchDependencies(ctx context.Context, n *node.Node) {
 	select {

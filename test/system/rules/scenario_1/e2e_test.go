@@ -132,3 +132,56 @@ func TestRulesByNode(t *testing.T) {
 	}
 	s.Await(t, "the nodes have ended", s.AllExited)
 }
+
+// TestRebootOfEachHost checks that a host's programs return after its reboot, but only once its disk is mounted again.
+func TestRebootOfEachHost(t *testing.T) {
+	s := story.Open(t, "test/system/rules/scenario_1")
+	defer s.KillAll()
+	s.Play(t, "Start the three nodes")
+	s.Play(t, "Mount the disk")
+	awaitEvents(t, s, "run/nfs/journal", "", "works")
+	for host := 1; host <= 3; host++ {
+		node, port := fmt.Sprint("NODE=rocky5", host), fmt.Sprint("6110", host)
+		otherPort := fmt.Sprint("6110", host%3+1)
+		s.KillWith(t, node)
+		moveDisk(t, s, "run/nfs", "run/unmounted")
+		const boot = " bin/supvisors -c test/system/rules/scenario_1/etc/supervisord_distributed.conf"
+		if out, err := s.Run(node + " PORT=" + s.Port(port) + boot); err != nil {
+			t.Fatalf("boot of host %d: %v\n%s", host, err, out)
+		}
+		step := fmt.Sprint("scen1_wait_nfs_mount_", host)
+		s.Await(t, step+" runs again", func() bool {
+			var info []story.Process
+			err := s.Call(t, otherPort, "supvisors.get_process_info", &info, "scen1:"+step)
+			return err == nil && info[0].State == "RUNNING"
+		})
+		for name, home := range homePorts {
+			var info struct {
+				State string `xmlrpc:"statename"`
+			}
+			err := s.Call(t, home, "supervisor.getProcessInfo", &info, "scen1:"+name)
+			if wantsRunning := home != port; err != nil || (info.State == "RUNNING") != wantsRunning {
+				t.Errorf("while host %d waits for its disk, %s is %s (error: %v)", host, name, info.State, err)
+			}
+		}
+		moveDisk(t, s, "run/unmounted", "run/nfs")
+		s.Await(t, "the programs of the host work again", func() bool {
+			events := eventsByProgram(s.Read("run/nfs/journal"))
+			for name, home := range homePorts {
+				if home == port && len(events[name]) < 2 {
+					return false
+				}
+			}
+			return true
+		})
+		s.AwaitOperation(t, otherPort)
+	}
+	awaitEvents(t, s, "run/nfs/journal", "", "works", "works")
+}
+
+func moveDisk(t *testing.T, s *story.Story, from, to string) {
+	t.Helper()
+	if err := os.Rename(s.Path(from), s.Path(to)); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,122 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"github.com/supvisors/supvisors/internal/process"
+)
+
+// Supervisor's own client updates a group with three calls, which stop, remove and add it. The first call looks like a
+// user's stop, but must not change the desired state. So the stop of a whole group is recorded as tentative. The node
+// undoes it if the group is removed next, and confirms it otherwise. Until the group is back or the stop is
+// confirmed, the node lists the group in Modes.Updating.
+
+// LocalGroupStop reports that a client is about to stop a whole group on the local node.
+type LocalGroupStop struct{ Group string }
+
+// LocalGroupUpdate reports that the local node begins to add or replace processes of a group, or has finished doing so
+// and has started those that it starts itself. Several updates of one group may overlap.
+type LocalGroupUpdate struct {
+	Group    string
+	HasEnded bool
+}
+
+func (LocalGroupStop) event()   {}
+func (LocalGroupUpdate) event() {}
+
+const (
+	// removalTimeout is how long after the stop of a group its removal still counts as a part of the same update.
+	removalTimeout = 30 * time.Second
+	// additionTimeout is how long after that removal the Master waits for the group to be added again.
+	additionTimeout = tickPeriod
+)
+
+func (c *Core) handleLocalGroupStop(group string) {
+	c.endGroupStop(group)
+	if app := c.byApp[group]; app != nil && app.rules.Managed {
+		c.groupStops[group] = c.now.Add(removalTimeout)
+		c.beginUpdate(group)
+	}
+}
+
+func (c *Core) handleLocalGroupUpdate(ev LocalGroupUpdate) {
+	switch {
+	case ev.HasEnded:
+		c.endUpdate(ev.Group)
+	case c.cfg.Rules.Application(ev.Group, c.cfg.Starting).Managed:
+		c.endGroupStop(ev.Group)
+		c.beginUpdate(ev.Group)
+	}
+}
+
+// beginUpdate adds a group to Modes.Updating, which has one entry for each update in progress.
+func (c *Core) beginUpdate(group string) {
+	c.self.modes.Updating = append(slices.Clip(c.self.modes.Updating), group)
+}
+
+func (c *Core) endUpdate(group string) {
+	if i := slices.Index(c.self.modes.Updating, group); i >= 0 {
+		c.self.modes.Updating = slices.Delete(slices.Clone(c.self.modes.Updating), i, i+1)
+	}
+}
+
+// undoGroupStop restores the desired state of a group that is being removed just after its stop.
+func (c *Core) undoGroupStop(group string) {
+	if _, isStopped := c.groupStops[group]; isStopped {
+		c.resolveTentativeStops(group, IntentRun)
+		c.groupStops[group] = c.now.Add(additionTimeout)
+	}
+}
+
+// endGroupStop ends the wait for the next call of an update. The stops that have not been undone become final.
+func (c *Core) endGroupStop(group string) {
+	c.resolveTentativeStops(group, IntentStop) // This includes the stops from before a restart of the node.
+	if _, isStopped := c.groupStops[group]; isStopped {
+		delete(c.groupStops, group)
+		c.endUpdate(group)
+	}
+}
+
+// recordUserStop records that a user has stopped a process on the node n.
+func (c *Core) recordUserStop(p *proc, n *node) {
+	_, isGroupStop := c.groupStops[p.app.name]
+	r := c.newRecord(p.ns, IntentStop)
+	r.IsTentative = isGroupStop && n == c.self && c.intentOf(p).wantsRun() && !p.runsOnce()
+	c.publishRecord(r)
+}
+
+// resolveTentativeStops replaces the local node's tentative stops in a group with the given intent. The new records
+// directly follow the stops, so that any later request of a user wins.
+func (c *Core) resolveTentativeStops(group string, intent Intent) {
+	app := c.byApp[group]
+	if app == nil {
+		return
+	}
+	var stopped []process.Namespec
+	var clock int64
+	for _, p := range app.procs {
+		if r := c.records.byName[p.ns]; r.IsTentative && r.Node == c.cfg.Self {
+			stopped = append(stopped, p.ns)
+			clock = max(clock, r.Clock)
+		}
+	}
+	for _, ns := range stopped {
+		c.publishRecord(Record{Name: ns, Intent: intent, Clock: clock + 1})
+	}
+	c.shareRecords()
+}
+
+// expireGroupStops ends the group stops that the next call of an update has not followed in time. The timeout counts
+// from the exit of the last process.
+func (c *Core) expireGroupStops() {
+	isStopping := func(p *proc) bool { return p.infos[c.self] != nil && p.infos[c.self].State == process.Stopping }
+	for _, group := range sortedKeys(c.groupStops) {
+		switch app := c.byApp[group]; {
+		case app != nil && slices.ContainsFunc(app.procs, isStopping):
+			c.groupStops[group] = c.now.Add(removalTimeout)
+		case c.now.After(c.groupStops[group]):
+			c.endGroupStop(group)
+		}
+	}
+}
