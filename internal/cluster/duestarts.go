@@ -161,13 +161,17 @@ func startPosition(startSequence int) int {
 func (c *Core) isBeingChanged(app *application) bool {
 	isUpdating := func(n *node) bool { return slices.Contains(n.modes.Updating, app.name) }
 	isRollingOut := func(p *proc) bool { return c.rollingOut.has(p.ns) }
-	awaitsStrategy := func(l loss) bool {
-		strategy := l.proc.rules.RunningFailure
-		affectsOthers := strategy != rules.RunningFailureContinue && strategy != rules.RunningFailureRestartProcess
-		return l.proc.app == app && l.hasFailed && affectsOthers
-	}
 	return c.hasJob(app) || slices.ContainsFunc(c.runningNodes(), isUpdating) ||
-		slices.ContainsFunc(app.procs, isRollingOut) || slices.ContainsFunc(c.lost, awaitsStrategy)
+		slices.ContainsFunc(app.procs, isRollingOut) || c.awaitsStrategy(app)
+}
+
+// awaitsStrategy reports whether the Master has yet to stop or restart an application because of a failed process.
+func (c *Core) awaitsStrategy(app *application) bool {
+	return slices.ContainsFunc(c.lost, func(l loss) bool {
+		p := l.proc
+		needsRepair := l.hasFailed && p.frozen == nil && len(p.upNodes()) == 0
+		return p.app == app && needsRepair && p.rules.RunningFailure.WholeApplication()
+	})
 }
 
 // isStoppedByStrategy reports whether the strategy STOP_APPLICATION or STOP keeps an application down.

@@ -170,7 +170,8 @@ func (c *Core) dropHandledLosses() {
 func (c *Core) takeOverLost() {
 	for _, n := range c.runningNodes() {
 		for _, ns := range n.modes.Lost {
-			if p := c.find(ns); p != nil {
+			// A forced state shows that a Master has already tried the repair. Its peers list the loss a little longer.
+			if p := c.find(ns); p != nil && p.forced == nil {
 				c.recordLoss(p)
 			}
 		}

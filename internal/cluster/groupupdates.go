@@ -101,6 +101,9 @@ func (c *Core) resolveTentativeStops(group string, intent Intent) {
 			clock = max(clock, r.Clock)
 		}
 	}
+	if len(stopped) == 0 {
+		return
+	}
 	for _, ns := range stopped {
 		c.publishRecord(Record{Name: ns, Intent: intent, Clock: clock + 1})
 	}

@@ -9,11 +9,11 @@ import (
 )
 
 // startApplications plans the starts of the state DISTRIBUTION. As in Supvisors, it runs the whole sequence of the
-// applications with a start_sequence that have never run or have a failure. It also completes those that a lost Master
+// applications with a start_sequence that have never run or lack a process. It also completes those that a lost Master
 // has only partly started. Of all other applications, it starts the due processes.
 func (c *Core) startApplications() {
 	for _, app := range c.apps {
-		if c.needsDistribution(app) {
+		if c.needsDistribution(app) && !c.isLeftToStrategy(app) {
 			c.planStart(app, app.rules.StartingStrategy, Cause{Kind: BySequence})
 			clearDue(app.sequencedProcs())
 			continue
@@ -33,6 +33,26 @@ func (c *Core) needsDistribution(app *application) bool {
 	}
 	isHalfStarted := c.hasInterruptedSequence(app) && slices.ContainsFunc(app.sequencedProcs(), (*proc).neverStarted)
 	return app.neverStarted() || app.major || app.minor || isHalfStarted
+}
+
+// isLeftToStrategy reports whether the failure of an application is a matter for its failure strategies, which an
+// election must neither anticipate nor undo.
+func (c *Core) isLeftToStrategy(app *application) bool {
+	if app.neverStarted() {
+		return false
+	}
+	lost := matching(app.procs, func(p *proc) bool { return p.isDown() && p.lostWithNode() })
+	failed := matching(app.sequencedProcs(), func(p *proc) bool { return p.isDown() && c.hasFailedByItself(p) })
+	switch {
+	case c.awaitsStrategy(app):
+		return true
+	case len(lost)+len(failed) == 0:
+		return false
+	case c.isStoppedByStrategy(app):
+		return true
+	}
+	// A failed service gets one more try, but a failed step, such as a migration, waits for a user.
+	return len(lost) == 0 && slices.ContainsFunc(failed, (*proc).isStep)
 }
 
 // hasInterruptedSequence reports whether an election has interrupted an automatic start of the application.
