@@ -64,7 +64,7 @@ ansible:
 	$(BUILT) python3 -B test/blackbox/conformance/app_ansible.py
 
 peer:
-	test/blackbox/run --retry --peer
+	status=0; test/blackbox/run --retry --peer || status=1; $(BUILT) test/nightly/peer/run.py $(STORIES) && exit $$status
 
 upgrade:
 	$(MAKE) -f test/system/parts.mk upgrade RELEASES='$(RELEASES)'

@@ -32,6 +32,7 @@ scripts:
 	$(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls test/bench/bench_lines.py
 	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS)
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/stacks/run $(wildcard test/nightly/stacks/*.py)
+	MYPYPATH=test/blackbox/conformance $(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls test/nightly/peer
 	@echo shellcheck; shellcheck $(SCRIPTS)
 	@echo shfmt; $(SHFMT) --diff $(SCRIPTS)
 
