@@ -241,6 +241,9 @@ func (c *Core) possibleNodes(p *proc) []*node {
 // placeStart returns the node for a start, or nil and the reasons. If the application stays together, the
 // command either has a reserved node already or is placed within job.chosenNodes.
 func (c *Core) placeStart(j *job, cmd *command) (*node, rejections) {
+	if cmd.onlyOn != "" {
+		return c.placeOnGivenNode(cmd)
+	}
 	p := cmd.proc
 	strategy := cmd.strategy
 	nodes := c.possibleNodes(cmd.proc)
@@ -261,6 +264,23 @@ func (c *Core) placeStart(j *job, cmd *command) (*node, rejections) {
 		nodes = j.restrict(nodes)
 	}
 	return c.chooseStartNode(p.app, nodes, strategy, p.rules.ExpectedLoad, triedFilter(cmd), configuredFilter(p))
+}
+
+// placeOnGivenNode returns the node that a command names, or nil and the reason. As with Supervisor's own methods,
+// neither the rules, the load nor a drain keep the process from that node.
+func (c *Core) placeOnGivenNode(cmd *command) (*node, rejections) {
+	n := c.nodeByNick(cmd.onlyOn)
+	if n == nil {
+		return nil, nil
+	}
+	filters := []filter{triedFilter(cmd), configuredFilter(cmd.proc)}
+	if n.state != InstanceRunning || n.shutdown != nil {
+		filters = append(filters, c.runningFilter)
+	}
+	if reason := firstRejection(n, filters); reason != "" {
+		return nil, rejections{{node: n, reason: reason}}
+	}
+	return n, nil
 }
 
 // chooseStartNode is like chooseNode, but prefers the nodes that take part in app's roll-out. If any participant is
@@ -307,7 +327,7 @@ func (c *Core) placeTogether(j *job) {
 		cmd.node = nil
 		// A running process gets no reservation. If it exits before its turn, it is placed in the remaining
 		// capacity.
-		if !cmd.proc.state.IsRunning() {
+		if !cmd.proc.state.IsRunning() && cmd.onlyOn == "" {
 			cmd.node, _ = c.chooseStartNode(j.app, j.restrict(j.chosenNodes), j.strategy, cmd.proc.rules.ExpectedLoad,
 				triedFilter(cmd), configuredFilter(cmd.proc))
 		}

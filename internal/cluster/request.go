@@ -100,6 +100,8 @@ func (c *Core) dispatchRequest(r Request, by caller.Caller) (*pendingRequest, an
 		return c.requestStopProcesses(r, cause)
 	case RestartProcesses:
 		return c.requestRestartProcesses(r, cause)
+	case RunSequence:
+		return c.requestSequence(r, cause)
 	case TestStartApplication:
 		result, err := c.testStartWithReplicas(process.ParseNamespec(r.Name+":*"), true,
 			func() ([]Prediction, error) { return c.testStartApplication(r) })
@@ -150,6 +152,8 @@ func checkRequest(state State, r Request) error {
 		return nil
 	case StopApplication, StopProcesses:
 		wanted = []State{Operation, Conciliation}
+	case RunSequence:
+		wanted = sequenceStates
 	case Conciliate:
 		wanted = []State{Conciliation}
 	case EndSync:

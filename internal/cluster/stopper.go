@@ -18,6 +18,9 @@ type restart struct {
 	cause    Cause
 	strategy rules.StartingStrategy
 	args     string
+	// isSequenced is true for a start of a RunSequence request. Only such a start has onlyOn; see command.onlyOn.
+	isSequenced bool
+	onlyOn      string
 }
 
 // stopApplications plans the stop of all running processes in the cluster.
@@ -174,8 +177,11 @@ func (c *Core) finishStopJob(j *job) {
 		}
 		return r.app == j.app
 	})
+	var sequenced []restart
 	for _, r := range waiting {
 		switch {
+		case r.isSequenced:
+			sequenced = append(sequenced, r)
 		case r.proc != nil:
 			c.startProcess(r.proc, r.strategy, r.args, r.cause)
 		// The application is only partly stopped, so startApplication would skip it. The stopped processes must
@@ -186,4 +192,5 @@ func (c *Core) finishStopJob(j *job) {
 			c.startApplication(r.app, r.strategy, r.cause)
 		}
 	}
+	c.planSequencedStarts(sequenced)
 }
