@@ -192,7 +192,15 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		if r.Process != "" {
 			p = find(process.Namespec{Group: r.Application, Process: r.Process})
 		}
-		return restart{app: application(r.Application), proc: p, cause: r.Cause, strategy: r.Strategy, args: r.Args}
+		return restart{
+			app:         application(r.Application),
+			proc:        p,
+			cause:       r.Cause,
+			strategy:    r.Strategy,
+			args:        r.Args,
+			isSequenced: r.IsSequenced,
+			onlyOn:      r.OnlyOn,
+		}
 	})
 	c.reviewFrozen()
 	c.running = nil

@@ -165,6 +165,8 @@ type savedRestart struct {
 	Cause       Cause                  `json:"cause"`
 	Strategy    rules.StartingStrategy `json:"strategy"`
 	Args        string                 `json:"args,omitempty"`
+	IsSequenced bool                   `json:"sequenced,omitempty"`
+	OnlyOn      string                 `json:"only_on,omitempty"`
 }
 
 type savedFailures struct {
@@ -348,6 +350,8 @@ func (c *Core) Save(now time.Time) Saved {
 				Cause:       r.cause,
 				Strategy:    r.strategy,
 				Args:        r.args,
+				IsSequenced: r.isSequenced,
+				OnlyOn:      r.onlyOn,
 			}
 		}),
 	}

@@ -125,6 +125,7 @@ type ProcessView struct {
 
 	deferred bool // deferred is true if the desired state is IntentDeferred.
 	blocks   bool // blocks is true if later processes of the start sequence must wait for this one.
+	isDone   bool // isDone is true for a wait_exit program that has finished for the cluster.
 	runsOnce bool // runsOnce is true for a manual task that no roll-out may start.
 }
 
@@ -268,6 +269,7 @@ func (c *Core) buildProcessView(p *proc) *ProcessView {
 	v.StoppedByUser = intent == IntentStop
 	v.deferred = intent == IntentDeferred
 	v.blocks = c.blocksSequence(p)
+	v.isDone = c.isDone(p)
 	v.runsOnce = p.runsOnce()
 	v.IsManualTask = p.isManualTask()
 	switch ids := p.rules.Identifiers; {
