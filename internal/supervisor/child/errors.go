@@ -52,6 +52,18 @@ func (e *CommandError) Fault() string {
 	return "NOT_EXECUTABLE: " + e.Text
 }
 
+// ParseCommandFault reverses CommandError.Fault. It returns nil for any other spawn error.
+func ParseCommandFault(spawnErr string) error {
+	for _, kind := range []error{ErrNotFound, ErrNotExecutable} {
+		e := &CommandError{Kind: kind}
+		if text, isKind := strings.CutPrefix(spawnErr, e.Fault()); isKind {
+			e.Text = text
+			return e
+		}
+	}
+	return nil
+}
+
 // SpawnError reports a start that failed immediately. Text is the spawnerr value that clients see.
 type SpawnError struct {
 	Text string
