@@ -26,9 +26,13 @@ func (o *operations) locateMethod() rpc.Method {
 				if !app.Rules.Managed {
 					continue
 				}
+				isSequenced := view.OrdersStartOf(app.Name) &&
+					rejectWithoutMajority(o.owners, view, cluster.StartApplication{Name: app.Name}) == nil
 				for _, p := range app.Processes {
 					if !p.IsReplica { // ops.replicas has their locations.
-						locations = append(locations, o.locateProcess(view, p))
+						location := o.locateProcess(view, p)
+						location.IsSequenced = isSequenced
+						locations = append(locations, location)
 					}
 				}
 			}

@@ -133,6 +133,7 @@ func methodSets(deps Deps, p *programs, o *operations) []methodSet {
 	sets := []methodSet{
 		{isAvailable: true, methods: append(p.methods(), updateMethods(deps)...)},
 		{isAvailable: deps.Cluster != nil, methods: clusterMethods(deps)},
+		{isAvailable: deps.Cluster != nil, methods: o.sequenceMethods()},
 		{isAvailable: deps.Upgrade != nil, methods: opsMethods(deps)},
 		{isAvailable: deps.History != nil, methods: append(o.methods(), ownerMethods(deps.Owners)...)},
 		{isAvailable: deps.History != nil, methods: controlMethods(o)},

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // startProcesses is the command start_process. It prints the results in the order of the names, as Supvisors does.
@@ -132,10 +133,55 @@ func (s *processStarter) startMissing(ctx context.Context, group string, rejecti
 		return s.reportStartFault(ctx, group, rejection)
 	}
 	slices.Sort(missing)
+	if slices.ContainsFunc(missing, s.isSequenced) {
+		return s.completeSequence(ctx, group, missing, rejection)
+	}
+	// A daemon of an earlier release cannot complete a sequence, so it gets the processes in order.
 	slices.SortStableFunc(missing, func(a, b string) int {
 		return cmp.Compare(s.managed[a].StartSequence, s.managed[b].StartSequence)
 	})
 	return s.start(ctx, missing)
+}
+
+func (s *processStarter) isSequenced(name string) bool { return s.managed[name].IsSequenced }
+
+// completeSequence asks the cluster to start the missing processes of group:*. It prints the rejection if they are all
+// steps that have finished.
+func (s *processStarter) completeSequence(ctx context.Context, group string, missing []string, rejection error) error {
+	request := ops.SequenceRequest{
+		Verb:      ops.Start,
+		Strategy:  rules.StartingStrategy(s.in.strategy).String(),
+		Completes: true,
+	}
+	var replicas []string
+	for _, name := range missing {
+		if s.isSequenced(name) {
+			request.Names = append(request.Names, name)
+		} else {
+			replicas = append(replicas, name)
+		}
+	}
+	if err := s.start(ctx, replicas); err != nil {
+		return err
+	}
+	var events []ops.Event
+	if err := s.call(ctx, ops.SequenceMethod, &events, request); err != nil {
+		return s.reportStartFault(ctx, group, err)
+	}
+	events = slices.DeleteFunc(events, func(e ops.Event) bool {
+		return e.Kind == ops.EventNote || e.Status == rpc.AlreadyStarted
+	})
+	if len(events) == 0 && len(replicas) == 0 {
+		return s.reportStartFault(ctx, group, rejection)
+	}
+	for _, e := range events {
+		if !e.IsFailure() {
+			s.printf("%s %s%s", e.Name, s.in.resultPrefix, pyStr(true))
+		} else if err := s.reportFault(e.Name, e.Fault()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // findJobs returns the names of the processes of group:* that have a schedule on any node.

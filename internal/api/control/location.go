@@ -24,6 +24,8 @@ type Location struct {
 	StartSequence int    `xmlrpc:"start_sequence"`
 	// Doubt explains why Running may be incomplete. It is empty if Running is complete.
 	Doubt string `xmlrpc:"doubt"`
+	// IsSequenced is true if ops.run_sequence can order the starts and stops of the application at present.
+	IsSequenced bool `xmlrpc:"sequenced,omitempty"`
 }
 
 // IsRemote reports whether the process runs, but not on the server.

@@ -28,6 +28,8 @@ type operation struct {
 	movedTo map[string][]string
 	// denied lists the names for which the user lacks the permission. A restart does not try to start them.
 	denied []string
+	// restarted has the results of both halves of a restart if the cluster has carried it out as a whole, or is nil.
+	restarted []ops.Event
 
 	hasFailed bool
 	// observerErr is the first error of Runner.Observe.
@@ -93,6 +95,8 @@ func (o *operation) actOnSelection(ctx context.Context, a action, word string) e
 	switch {
 	case err != nil:
 		return err
+	case routes != nil && o.followsSequence(a, word):
+		return o.actInSequence(ctx, a, word, routes)
 	case routes != nil:
 		return o.actOnRoutes(ctx, a, routes)
 	case word == "all":

@@ -36,7 +36,9 @@ func (o *operation) restart(ctx context.Context, names []string) error {
 	if o.hasFailed && (o.request.IsRolling || o.request.IsLocal) && len(names) == 1 && !IsSelection(names[0]) {
 		return nil
 	}
-	o.recordMoves(ctx)
+	if o.restarted == nil {
+		o.recordMoves(ctx)
+	}
 	// A restart in turn takes long, so the processes that are down now do not wait for it.
 	var stopped, inTurn []string
 	for _, name := range names {

@@ -162,7 +162,8 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 		}
 	}
 	hasReplicas := o.replicas.Has(word)
-	if len(special) == 0 && !hasReplicas && !o.isLimited(a) {
+	isPlain := len(special) == 0 && !hasReplicas && !o.isLimited(a)
+	if isPlain && !o.followsSequence(a, word) {
 		return nil, nil
 	}
 	if isAll && !a.startsProcess && !hasReplicas {
@@ -175,6 +176,9 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 	local, err := LocalMembers(ctx, o.runner.Call, o.node, word, o.replicas)
 	if err != nil {
 		return nil, err
+	}
+	if isPlain && len(local) == 0 { // Supervisor's method reports that the node lacks the group.
+		return nil, nil
 	}
 	// The replicas have stopped already, and the method for the group keeps the stop order of the other processes.
 	if len(special) == 0 && len(local) > 0 && a.groupMethod == stopAction.groupMethod && !a.precedesStart {
@@ -197,7 +201,8 @@ func (o *operation) planRoutes(ctx context.Context, a action, word string) ([]ro
 func (o *operation) sequenceOf(r route) int { return o.locations[r.name].StartSequence }
 
 // actOnRoutes performs an action on many processes in the order of their start sequence, or in reverse order
-// for a stop. Processes with the same sequence number are handled in parallel.
+// for a stop. Processes with the same sequence number are handled in parallel. It starts a sequence only where
+// followsSequence does not apply, as on a server without a Master or of an earlier release.
 func (o *operation) actOnRoutes(ctx context.Context, a action, routes []route) error {
 	if a.processMethod == stopAction.processMethod {
 		slices.Reverse(routes)
@@ -223,20 +228,27 @@ func (o *operation) actOnRoutes(ctx context.Context, a action, routes []route) e
 	return nil
 }
 
-// actInParallel performs an action on all routes concurrently, and reports the results in order. Like
-// Supervisor's methods for many processes, it omits processes that were already started or stopped.
+// actInParallel performs an action on all routes concurrently, and reports the results in order.
 func (o *operation) actInParallel(ctx context.Context, a action, routes []route) error {
 	results := make([]rpc.Fault, len(routes))
 	errs := make([]error, len(routes))
 	InParallel(len(routes), func(i int) { results[i], errs[i] = o.callRoute(ctx, a, routes[i]) })
 	for i, r := range routes {
-		if errs[i] != nil || results[i].Code == rpc.NotRunning || results[i].Code == rpc.AlreadyStarted {
-			continue
+		if errs[i] == nil {
+			o.reportMember(a, r, results[i])
 		}
-		if r.node != o.node {
-			o.announceRoute(a, r)
-		}
-		o.report(a, r.name, results[i].Code, results[i].Text)
 	}
 	return cmp.Or(errs...)
+}
+
+// reportMember reports the result for one of many processes. Like Supervisor's methods for many processes, it omits a
+// process that was already started or stopped.
+func (o *operation) reportMember(a action, r route, result rpc.Fault) {
+	if result.Code == rpc.NotRunning || result.Code == rpc.AlreadyStarted {
+		return
+	}
+	if r.node != o.node {
+		o.announceRoute(a, r)
+	}
+	o.report(a, r.name, result.Code, result.Text)
 }

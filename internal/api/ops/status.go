@@ -62,6 +62,8 @@ type ProcessLocation struct {
 	// Doubt explains why the process may also be running on a node that is not in Running. It is "" if Running
 	// is complete.
 	Doubt string `xmlrpc:"doubt"`
+	// IsSequenced is true if ops.run_sequence can order the starts and stops of the application at present.
+	IsSequenced bool `xmlrpc:"sequenced,omitempty"`
 }
 
 // Namespec returns the full name of the process.

@@ -85,6 +85,9 @@ var traits = map[string]Traits{
 	"ops.restart":  {Delegates: true, UsesXML: true, Scope: ScopeHandler, IsDashboardAction: true},
 	"ops.progress": {IsReadOnly: true, UsesXML: true, Scope: ScopeOpen},
 
+	// The start and stop sequences of managed applications.
+	"ops.run_sequence": {UsesXML: true, Scope: ScopeHandler},
+
 	// Diagnosis.
 	"ops.crash":       {IsReadOnly: true},
 	"ops.crashes":     {IsReadOnly: true},

@@ -55,7 +55,7 @@ var methodRules = func() map[string]methodRule {
 	add(methodRule{role: rpc.Act, forLimitedUsers: true},
 		"supervisor.startAllProcesses", "supervisor.stopAllProcesses", "supervisor.signalAllProcesses",
 		"supervisor.clearAllProcessLogs", "ops.deploy", "ops.scale", "ops.rebalance", "ops.start_replicas",
-		"ops.stop_replicas", "ops.restart_replicas", "ops.rollback", "ops.data")
+		"ops.stop_replicas", "ops.restart_replicas", "ops.rollback", "ops.data", "ops.run_sequence")
 	add(methodRule{role: rpc.Act},
 		"supervisor.startProcess", "supervisor.startProcessGroup", "supervisor.stopProcess",
 		"supervisor.stopProcessGroup", "supervisor.signalProcess", "supervisor.signalProcessGroup",

@@ -1,0 +1,111 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// If a group has a start sequence, an operation only chooses the processes and their nodes. The cluster decides the
+// order, and whether a failure halts the later starts.
+
+// followsSequence reports whether the cluster orders an action on the processes that word selects. It orders both
+// halves of a restart, and a start that the Master places. Any other start keeps the meaning that it has in Supervisor.
+func (o *operation) followsSequence(a action, word string) bool {
+	isPlacedStart := a.startsProcess && o.request.UsesMaster && !o.isOnOneNode()
+	isOrdered := a.precedesStart || a.followsStop || isPlacedStart
+	if word == "all" || !isOrdered {
+		return false
+	}
+	names := o.locations.Names(func(l Location) bool { return Selects(word, shortName(l.Group, l.Name)) })
+	// In a conflict, a command acts on one copy, whereas the cluster would act on all of them.
+	isUnordered := func(name string) bool { return !o.locations[name].IsSequenced || len(o.locations[name].Running) > 1 }
+	return len(names) > 0 && !slices.ContainsFunc(names, isUnordered)
+}
+
+// actInSequence is like actOnRoutes for a group that satisfies followsSequence.
+func (o *operation) actInSequence(ctx context.Context, a action, word string, routes []route) error {
+	others := slices.DeleteFunc(slices.Clone(routes), o.isOrderedByCluster)
+	if a.followsStop && o.restarted != nil {
+		o.reportSequence(a, routes, o.restarted)
+		return o.actOnRoutes(ctx, a, others)
+	}
+	// Schedules end before the other processes stop, and resume after those have started.
+	if a.precedesStart {
+		if err := o.actOnRoutes(ctx, a, others); err != nil {
+			return err
+		}
+		others = nil
+	}
+	ordered := slices.DeleteFunc(slices.Clone(routes), func(r route) bool { return !o.isOrderedByCluster(r) })
+	events, err := o.requestSequence(ctx, a, word, ordered)
+	switch faultCode(err) {
+	case rpc.BadSupvisorsState, rpc.BadName, rpc.UnknownMethod:
+		// The cluster has done nothing, because it has just lost its Master or one of the processes.
+		return o.actOnRoutes(ctx, a, append(ordered, others...))
+	}
+	o.reportSequence(a, ordered, events)
+	return cmp.Or(err, o.actOnRoutes(ctx, a, others))
+}
+
+func (o *operation) isOrderedByCluster(r route) bool {
+	_, isManaged := o.locations.Find(r.name)
+	return isManaged && r.rejection == "" && !o.isUnnamedJob(r.name)
+}
+
+// requestSequence asks the cluster to perform an action on the routes. If a restart concerns nothing but this group,
+// its first half sends one request for both halves. The cluster then completes the restart even if the server is
+// upgraded or lost.
+func (o *operation) requestSequence(ctx context.Context, a action, word string, routes []route) ([]ops.Event, error) {
+	request := ops.SequenceRequest{Verb: a.verb, Completes: a.startsProcess && !a.followsStop}
+	if a.precedesStart && len(o.request.Names) == 1 && !o.replicas.Has(word) {
+		_, starting := restartActions()
+		starts, err := o.planRoutes(ctx, starting, word)
+		if err != nil {
+			return nil, err
+		}
+		request.Verb = ops.Restart
+		routes = starts
+	}
+	for _, r := range routes {
+		l, _ := o.locations.Find(r.name)
+		node := cmp.Or(r.node, l.Server)
+		if r.viaMaster {
+			node = ""
+		}
+		isNeedlessStop := request.Verb == ops.Stop && !slices.Contains(l.Running, node)
+		if o.isOrderedByCluster(r) && !isNeedlessStop {
+			request.Names = append(request.Names, r.name)
+			request.Nodes = append(request.Nodes, node)
+		}
+	}
+	if len(request.Names) == 0 {
+		return nil, nil
+	}
+	var events []ops.Event
+	err := o.runner.Call(ctx, "", ops.SequenceMethod, &events, request)
+	if request.Verb == ops.Restart {
+		o.restarted = events
+	}
+	return events, err
+}
+
+// reportSequence reports those results of a sequence that belong to an action.
+func (o *operation) reportSequence(a action, routes []route, events []ops.Event) {
+	nodes := map[string]string{}
+	for _, r := range routes {
+		nodes[r.name] = r.node
+	}
+	for _, e := range events {
+		switch {
+		case e.Verb != a.verb:
+		case e.Kind == ops.EventNote:
+			o.emit(e)
+		default:
+			o.reportMember(a, route{name: e.Name, node: nodes[e.Name]}, *e.Fault())
+		}
+	}
+}
