@@ -1,14 +1,12 @@
 package dashboard
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"sync"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
-	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rpc"
 )
@@ -42,8 +40,11 @@ func (d *Dashboard) stopApplication(ctx context.Context, r task) error {
 
 // restartApplication stops an application and starts its start_sequence and all other processes that were
 // running. In a cluster it calls Supvisors' methods, as the command restart_application does, because only those apply
-// the stop_sequence and the starting strategy.
+// the stop_sequence and the starting strategy. An app restarts replica by replica instead.
 func (d *Dashboard) restartApplication(ctx context.Context, r task) error {
+	if r.inTurn != nil {
+		return d.restartApp(ctx, r)
+	}
 	if !d.fixed.Clustered {
 		return d.restartGroup(ctx, r)
 	}
@@ -68,10 +69,10 @@ func (d *Dashboard) stopForRestart(ctx context.Context, r task) error {
 	return d.stopApplication(ctx, r)
 }
 
-// startGroup starts a group in the supervisor's priority order. If some processes must stay stopped, it starts
-// the others individually.
+// startGroup starts a group in the supervisor's priority order. If some processes must stay stopped, or if the
+// group has a start sequence, it starts the processes that the Forecast lists.
 func (d *Dashboard) startGroup(ctx context.Context, r task) error {
-	if len(r.Leaves) > len(r.resumes) {
+	if r.completesSequence || len(r.Leaves) > len(r.resumes) {
 		return d.startPlaces(ctx, r, r.Starts)
 	}
 	return d.operate(ctx, ops.Start, r.Target+":*", r.Node)
@@ -83,6 +84,9 @@ func (d *Dashboard) stopGroup(ctx context.Context, r task) error {
 
 // restartGroup restarts a group on one node. Processes that the Forecast does not list stay stopped.
 func (d *Dashboard) restartGroup(ctx context.Context, r task) error {
+	if r.inTurn != nil {
+		return d.restartApp(ctx, r, r.Node)
+	}
 	listed := map[string]bool{}
 	for _, p := range slices.Concat(r.Starts, r.resumes) {
 		listed[p.Process] = true
@@ -94,7 +98,7 @@ func (d *Dashboard) restartGroup(ctx context.Context, r task) error {
 }
 
 func (d *Dashboard) startNode(ctx context.Context, r task) error {
-	if len(r.Leaves) > len(r.resumes) {
+	if r.completesSequence || len(r.Leaves) > len(r.resumes) {
 		return d.startPlaces(ctx, r, r.Starts)
 	}
 	return d.operate(ctx, ops.Start, "all", r.Node)
@@ -111,45 +115,6 @@ func (d *Dashboard) callForMany(ctx context.Context, node, method string, args .
 		return err
 	}
 	return resultsError(value)
-}
-
-// startPlaces first resumes the scheduled jobs of r and then starts the processes in start_sequence order.
-// Processes with the same number start concurrently, and the next number waits for them.
-func (d *Dashboard) startPlaces(ctx context.Context, r task, places []Place) error {
-	v := d.current()
-	number := func(p Place) int {
-		if known := v.Process(process.ParseNamespec(p.Process)); known != nil {
-			return known.Rules.StartSequence
-		}
-		return 0
-	}
-	places = slices.SortedStableFunc(slices.Values(places), func(a, b Place) int {
-		return cmp.Compare(number(a), number(b))
-	})
-	failed := runConcurrently(r.resumes, func(p Place) error {
-		_, err := d.call(ctx, p.Node, "ops.resumeJob", p.Process, p.Node == "")
-		return err
-	})
-	for len(places) > 0 {
-		n := 1
-		for n < len(places) && number(places[n]) == number(places[0]) {
-			n++
-		}
-		errs := runConcurrently(places[:n], func(p Place) error {
-			if p.Node == "" {
-				return d.callChecked(ctx, "", "supvisors.start_process", d.strategy(r.JobRequest), p.Process, "", true)
-			}
-			return d.startOnNode(ctx, p.Node, p.Process)
-		})
-		for i, err := range errs {
-			if err != nil {
-				r.messages[places[i].Process] = faultText(err)
-			}
-		}
-		failed = append(failed, errs...)
-		places = places[n:]
-	}
-	return errors.Join(failed...)
 }
 
 // stopPlaces stops each process on its node, concurrently.

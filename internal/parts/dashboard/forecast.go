@@ -28,6 +28,12 @@ type Forecast struct {
 	resumes []Place
 	// keepsTasks is set if a restart leaves a manual task running.
 	keepsTasks bool
+	// completesSequence is set if the cluster orders some of the starts although usesSequence is false.
+	completesSequence bool
+	// halt is not nil if a required step outside the action has failed, and keeps a process in Leaves.
+	halt error
+	// inTurn has the names with which an app is restarted replica by replica. It is nil for any other action.
+	inTurn []string
 }
 
 // Place identifies a process on a node.
@@ -130,21 +136,25 @@ func (s scenario) startApplication() Forecast {
 	if s.isStandalone {
 		return s.startGroup()
 	}
-	f := Forecast{usesSequence: hasStartSequence(s.app) && s.app.State == cluster.ApplicationStopped}
+	f := Forecast{usesSequence: s.app.HasStartSequence() && s.app.State == cluster.ApplicationStopped}
 	for _, p := range s.app.Processes {
 		place := Place{Process: p.Namespec.String()}
 		switch {
 		case p.IsReplica && len(p.Running) < len(p.Infos):
 			f.Starts = append(f.Starts, place)
 		case len(p.Running) > 0:
-		case hasStartSequence(s.app) && p.Rules.StartSequence <= 0:
+		case s.app.HasStartSequence() && p.Rules.StartSequence <= 0:
 			place.Why = "it has no start_sequence"
 			f.Leaves = append(f.Leaves, place)
 		default:
 			f.Starts = append(f.Starts, place)
 		}
 	}
-	return s.resumingJobs(s.leavingTasks(f))
+	f = s.resumingJobs(s.leavingTasks(f))
+	if f.usesSequence {
+		return f
+	}
+	return s.completingSequences(f)
 }
 
 // isSkippedTask reports whether the start of a whole application leaves the process of a place alone.
@@ -202,11 +212,14 @@ func (s scenario) stopApplication() Forecast {
 // restartApplication runs the start_sequence again. Running processes outside of the sequence restart on their
 // current nodes.
 func (s scenario) restartApplication() Forecast {
+	if f, isApp := s.restartInTurn(""); isApp {
+		return f
+	}
 	if s.isStandalone {
 		return s.restartGroup()
 	}
 	f := s.stopApplication()
-	f.usesSequence = hasStartSequence(s.app)
+	f.usesSequence = s.app.HasStartSequence()
 	for _, p := range s.app.Processes {
 		// In a cluster, the stop ends the schedule of a job on all nodes, even between two runs.
 		isClusterWide := p.IsReplica || !f.usesSequence && p.RunsOnSchedule()
@@ -219,13 +232,18 @@ func (s scenario) restartApplication() Forecast {
 	return s.resumingJobs(s.keepingTasks(f))
 }
 
-func (s scenario) startGroup() Forecast { return s.resumingJobs(s.leavingTasks(s.startable(s.app))) }
+func (s scenario) startGroup() Forecast {
+	return s.completingSequences(s.resumingJobs(s.leavingTasks(s.startable(s.app))))
+}
 
 func (s scenario) stopGroup() Forecast {
 	return Forecast{Stops: runningPlacements(s.app.Processes, s.targetNode())}
 }
 
 func (s scenario) restartGroup() Forecast {
+	if f, isApp := s.restartInTurn(s.targetNode()); isApp {
+		return f
+	}
 	f := s.stopGroup()
 	f.Starts = slices.Clone(f.Stops)
 	// Stopping a group also suspends the schedules of its idle jobs, so those must be resumed.
@@ -238,7 +256,9 @@ func (s scenario) restartGroup() Forecast {
 	return s.resumingJobs(s.keepingTasks(f))
 }
 
-func (s scenario) startNode() Forecast { return s.resumingJobs(s.startable(s.view.Applications...)) }
+func (s scenario) startNode() Forecast {
+	return s.completingSequences(s.resumingJobs(s.startable(s.view.Applications...)))
+}
 
 func (s scenario) stopNode() Forecast { return Forecast{Stops: s.allRunning(s.targetNode())} }
 
@@ -319,13 +339,6 @@ func runningPlacements(list []*cluster.ProcessView, node string) (places []Place
 		}
 	}
 	return places
-}
-
-// hasStartSequence reports whether the rules select the processes that start with the application. If not, all
-// of them start.
-func hasStartSequence(a *cluster.ApplicationView) bool {
-	return a.Rules.Managed && slices.ContainsFunc(a.Processes,
-		func(p *cluster.ProcessView) bool { return p.Rules.StartSequence > 0 })
 }
 
 // serveForecast responds with the combined forecast of several actions, including the nodes that the rules
@@ -453,9 +466,11 @@ func (d *Dashboard) addPredictedStarts(
 		place := Place{Process: p.Namespec.String(), Node: p.Node, Why: p.Reason}
 		if p.Node == "" {
 			f.Leaves = append(f.Leaves, place)
-		} else {
-			f.Starts = append(f.Starts, place)
+			continue
 		}
+		f.Starts = append(f.Starts, place)
+		// The cluster repeats a finished step if the chosen host lacks it.
+		f.Leaves = slices.DeleteFunc(f.Leaves, func(left Place) bool { return left.Process == place.Process })
 	}
 	return nil
 }

@@ -33,6 +33,9 @@ var failedStarts = []int{rpc.AbnormalTermination, rpc.SpawnError, rpc.NotRunning
 // verifyOutcome compares the forecast of a job with the cluster state after it, and returns the result text.
 // The argument err is the error of the job's RPC calls.
 func (d *Dashboard) verifyOutcome(ctx context.Context, r task, before *cluster.View, err error) (string, error) {
+	if r.inTurn != nil { // The scheduler has checked each successor, and its error names the one that has failed.
+		return "restarted " + plural(len(r.Starts), "replica", "replicas") + " in turn", err
+	}
 	var fault *rpc.Fault
 	if err != nil && (len(r.Starts) == 0 ||
 		len(r.Starts) == 1 && errors.As(err, &fault) && !slices.Contains(failedStarts, fault.Code)) {
@@ -47,7 +50,11 @@ func (d *Dashboard) verifyOutcome(ctx context.Context, r task, before *cluster.V
 		settled := true
 		for _, p := range r.Starts {
 			up, isFinal, at := checkStarted(before, now, p)
-			settled = settled && isFinal
+			isHalted := r.completesSequence && r.messages[p.Process] != ""
+			settled = settled && (isFinal || isHalted)
+			if isHalted && infoAt(now, at) != nil && infoAt(now, at).State == process.Stopped {
+				at.Why = r.messages[p.Process] // The strategy STOP may have stopped the process, and not a user.
+			}
 			if !up {
 				missing = append(missing, at)
 			}
