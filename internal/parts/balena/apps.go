@@ -80,7 +80,7 @@ func (d *Device) startSome(
 		if len(elsewhere) == len(list) && len(elsewhere) > 0 {
 			return &device.BadRequest{Text: g.Name + " runs on " + joinNodeNames(elsewhere)}
 		}
-		err = d.sup.StartList(wanted.forStart(ctx), here)
+		err = d.startSelected(wanted.forStart(ctx), wanted, cluster.SequenceComplete, here)
 		started = d.containers(g.Name, elsewhere)
 		return err
 	}); err != nil {
@@ -152,7 +152,7 @@ func (d *Device) restart(ctx context.Context, op *operation, name string, wanted
 	err = d.sup.StopList(ctx, before)
 	op.unlock()
 	if err != nil || len(before) > 0 {
-		return errors.Join(err, d.startAgain(ctx, before))
+		return errors.Join(err, d.startSelected(ctx, wanted, cluster.SequenceStart, d.stillDown(before)))
 	}
 	if auto := filterProcesses(list, func(p supervisor.Process) bool { return p.Spec.Autostart }); len(auto) > 0 {
 		list = auto
@@ -161,7 +161,7 @@ func (d *Device) restart(ctx context.Context, op *operation, name string, wanted
 	if len(here) == 0 && len(elsewhere) > 0 {
 		return &device.BadRequest{Text: name + " runs on " + joinNodeNames(elsewhere)}
 	}
-	return d.sup.StartList(ctx, here)
+	return d.startSelected(ctx, wanted, cluster.SequenceComplete, here)
 }
 
 // containers returns the current container IDs of the processes of a group.

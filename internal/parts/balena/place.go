@@ -32,8 +32,7 @@ func (d *Device) isSingleJob(p *cluster.ProcessView) bool {
 	return program != nil && program.Options.IsJob && !program.Options.IsOnAllNodes
 }
 
-// Place implements device.Placer. If the whole application is stopped, its processes start in the order of its
-// rules.
+// Place implements device.Placer. The processes of a whole application start in the order of its rules.
 func (d *Device) Place(ctx context.Context, app, service string) error {
 	name, view, err := d.application(app)
 	if err != nil {
@@ -46,9 +45,21 @@ func (d *Device) Place(ctx context.Context, app, service string) error {
 	candidates := slices.DeleteFunc(slices.Clone(view.Processes), func(p *cluster.ProcessView) bool {
 		return skipsTasks && d.cluster.View().SkipsTask(p.Namespec)
 	})
+	isOrdered := service == "" && view.Rules.Managed && d.cluster.View().OrdersStartOf(name)
+	sequence := cluster.RunSequence{
+		Mode:        cluster.SequenceComplete,
+		Application: name,
+		Strategy:    view.Rules.StartingStrategy,
+		Wait:        true,
+	}
 	var stopped []string
 	for _, p := range candidates {
-		if len(p.Running) == 0 && (service == "" || p.Namespec.Process == service) {
+		switch {
+		case len(p.Running) > 0, service != "" && p.Namespec.Process != service:
+		case isOrdered && p.FollowsSequence():
+			sequence.Targets = append(sequence.Targets, cluster.SequenceTarget{Process: p.Namespec.Process})
+		case isOrdered && !p.IsReplica: // A job runs only if the client names it.
+		default:
 			stopped = append(stopped, p.Namespec.String())
 		}
 	}
@@ -67,6 +78,9 @@ func (d *Device) Place(ctx context.Context, app, service string) error {
 			})
 		})
 	}
+	if len(sequence.Targets) > 0 {
+		err = cluster.SequenceError(d.cluster.Ask(ctx, sequence))
+	}
 	all.Wait()
-	return errors.Join(failed...)
+	return errors.Join(append(failed, err)...)
 }

@@ -115,7 +115,7 @@ func (d *Device) undoPowerAction(ctx context.Context, op *operation, before []su
 	}
 	op.unlock()
 	op.releaseReplicas(ctx)
-	return d.startAgain(ctx, d.withoutTasks(before))
+	return d.sup.StartList(ctx, d.stillDown(d.withoutTasks(before)))
 }
 
 // errHostStillUp means that the reboot or shutdown command succeeded, but the host is still running.

@@ -1,7 +1,6 @@
 package balena
 
 import (
-	"context"
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/parts/balena/lock"
@@ -57,11 +56,11 @@ func (d *Device) splitByLocation(list []supervisor.Process) (here []supervisor.P
 	return here, elsewhere
 }
 
-// startAgain starts the processes in before that are not RUNNING, with their previous arguments.
-func (d *Device) startAgain(ctx context.Context, before []supervisor.Process) error {
+// stillDown returns the processes in before that are up neither here nor on another node.
+func (d *Device) stillDown(before []supervisor.Process) []supervisor.Process {
 	list, _ := d.splitByLocation(filterProcesses(before, func(p supervisor.Process) bool {
 		now, err := d.sup.Process(p.Spec.Namespec())
 		return err == nil && !isUp(now)
 	}))
-	return d.sup.StartList(ctx, list)
+	return list
 }

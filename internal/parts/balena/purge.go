@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/host"
 	"github.com/supvisors/supvisors/internal/process"
@@ -51,7 +52,8 @@ func (d *Device) Purge(ctx context.Context, app string, force bool) error {
 			})
 		}
 		op.unlock()
-		return errors.Join(err, d.startAgain(ctx, d.withoutTasks(before)))
+		down := d.stillDown(d.withoutTasks(before))
+		return errors.Join(err, d.startSelected(ctx, wholeApp, cluster.SequenceStart, down))
 	})
 }
 

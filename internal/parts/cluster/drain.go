@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
 	"time"
 
@@ -111,6 +112,7 @@ func (p drainer) awaitReplicas(ctx context.Context) error {
 // its host was restarted for maintenance.
 func (p drainer) startAgain(ctx context.Context, names []string) error {
 	v := p.Cluster.View()
+	targets := map[string][]cluster.SequenceTarget{}
 	for _, name := range names {
 		proc := v.Process(process.ParseNamespec(name))
 		if proc == nil || proc.Rules.StartSequence == 0 || len(proc.Running) > 0 {
@@ -120,11 +122,13 @@ func (p drainer) startAgain(ctx context.Context, names []string) error {
 		if here := proc.At(v.Self.Identifier); here == nil || here.Start > 0 {
 			continue
 		}
-		app := v.Application(proc.Namespec.Group)
-		if _, err := p.Cluster.Ask(ctx, cluster.StartProcesses{
-			Strategy: app.Rules.StartingStrategy,
-			Namespec: name,
-		}); err != nil {
+		app := proc.Namespec.Group
+		targets[app] = append(targets[app], cluster.SequenceTarget{Process: proc.Namespec.Process})
+	}
+	for _, name := range slices.Sorted(maps.Keys(targets)) {
+		strategy := v.Application(name).Rules.StartingStrategy
+		request := cluster.RunSequence{Application: name, Targets: targets[name], Strategy: strategy}
+		if _, err := p.Cluster.Ask(ctx, request); err != nil {
 			return fmt.Errorf("it is no longer drained, but %s does not start: %w", name, err)
 		}
 	}

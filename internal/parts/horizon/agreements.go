@@ -1,10 +1,8 @@
 package horizon
 
 import (
-	"cmp"
 	"context"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -107,47 +105,10 @@ func (a *Agent) startAgain(ctx context.Context, group string, ran []supervisor.P
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	strategy := app.Rules.StartingStrategy
-	if isWholeStartSequence(app, ran) {
-		_, err := a.cluster.Ask(ctx, cluster.StartApplication{Strategy: strategy, Name: group, Wait: wait, SkipsReplicas: true})
-		// If part of the application still runs on another node, start the processes one by one below.
-		if !isRejectedFor(err, cluster.AlreadyStarted) {
-			return err
-		}
-	}
-	rank := func(p supervisor.Process) int {
-		if seen := app.Process(p.Spec.Name); seen != nil {
-			return seen.Rules.StartSequence
-		}
-		return 0
-	}
-	sort.SliceStable(ran, func(i, j int) bool { return rank(ran[i]) < rank(ran[j]) })
-	var failed error
+	request := cluster.RunSequence{Application: group, Strategy: app.Rules.StartingStrategy, Wait: wait}
 	for _, p := range ran {
-		_, err := a.cluster.Ask(ctx, cluster.StartProcesses{
-			Strategy:  strategy,
-			Namespec:  p.Spec.Namespec().String(),
-			ExtraArgs: p.Info.ExtraArgs,
-			Wait:      wait,
-		})
-		if err != nil && !isRejectedFor(err, cluster.AlreadyStarted) {
-			failed = cmp.Or(failed, err)
-		}
+		target := cluster.SequenceTarget{Process: p.Spec.Name, ExtraArgs: p.Info.ExtraArgs}
+		request.Targets = append(request.Targets, target)
 	}
-	return failed
-}
-
-// isWholeStartSequence reports whether ran consists of exactly the processes in the application's start
-// sequence.
-func isWholeStartSequence(app *cluster.ApplicationView, ran []supervisor.Process) bool {
-	sequenced := 0
-	for _, p := range app.Processes {
-		if p.Rules.StartSequence > 0 {
-			sequenced++
-			if !slices.ContainsFunc(ran, func(q supervisor.Process) bool { return q.Spec.Name == p.Namespec.Process }) {
-				return false
-			}
-		}
-	}
-	return sequenced == len(ran)
+	return cluster.SequenceError(a.cluster.Ask(ctx, request))
 }

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/recent"
 	"github.com/supvisors/supvisors/internal/supervisor"
 	"github.com/supvisors/supvisors/rest/agent"
@@ -141,6 +142,30 @@ func (a *Agent) restartStaleGroups(ctx context.Context, groups []string) {
 		if a.currentRegistration().state == agent.Unconfiguring {
 			return
 		}
-		a.start(ctx, ran)
+		a.startInPlace(ctx, name, ran)
 	}
+}
+
+// startInPlace starts processes of a group on this node. The cluster orders them if the group has a start sequence.
+func (a *Agent) startInPlace(ctx context.Context, group string, list []supervisor.Process) {
+	view := a.cluster.View()
+	if !view.OrdersStartOf(group) {
+		a.start(ctx, list)
+		return
+	}
+	request := cluster.RunSequence{Application: group}
+	var jobs []supervisor.Process
+	for _, p := range list {
+		if view.Process(p.Spec.Namespec()).FollowsSequence() {
+			request.Targets = append(request.Targets, cluster.SequenceTarget{Process: p.Spec.Name, Node: view.Self.Nick})
+		} else {
+			jobs = append(jobs, p)
+		}
+	}
+	if _, err := a.cluster.Ask(ctx, request); err != nil {
+		a.log.Warn("the cluster cannot start an application in sequence", "application", group, "error", err)
+		a.start(ctx, list)
+		return
+	}
+	a.start(ctx, jobs)
 }

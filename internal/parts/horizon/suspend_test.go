@@ -2,6 +2,7 @@ package horizon
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/supervisortest"
 	"github.com/supvisors/supvisors/rest/agent"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // TestSuspend checks that suspending disables and stops an application. Resuming starts its autostart processes
@@ -127,7 +129,14 @@ func TestCancel(t *testing.T) {
 		})
 		wantList(t, "asked", all, asked)
 	}
-	cancel(false, "cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:false SkipsReplicas:true}")
+	sequence := func(wait bool, names ...string) string {
+		request := cluster.RunSequence{Application: "web", Strategy: rules.LessLoaded, Wait: wait}
+		for _, name := range names {
+			request.Targets = append(request.Targets, cluster.SequenceTarget{Process: name})
+		}
+		return fmt.Sprintf("%T%+v", request, request)
+	}
+	cancel(false, sequence(false, "a", "b"))
 	want(t, "stopped", w.sup.States(), "web:a STOPPED, web:b STOPPED")
 	wantList(t, "reasons", w.history.why(), []string{"web 105 user requested"})
 	cancel(false) // No process is running.
@@ -143,15 +152,13 @@ func TestCancel(t *testing.T) {
 	}
 	start("web:b")
 	w.team.club.took()
-	cancel(true, "cluster.StartProcesses{SkipsTasks:false Strategy:LESS_LOADED Namespec:web:b ExtraArgs: Wait:true}")
+	cancel(true, sequence(true, "b"))
 	wantList(t, "the node is left out only meanwhile", w.team.club.took(),
-		[]string{"RESERVED", "ask cluster.StartProcesses", "SERVING"})
+		[]string{"RESERVED", "ask cluster.RunSequence", "SERVING"})
 	start("web:a", "web:b")
 	w.team.View().Application("web").Process("a").Rules.StartSequence = 2
 	w.team.answer = func(cluster.Request) error { return &cluster.RequestError{Reason: cluster.AlreadyStarted} }
-	cancel(true, "cluster.StartApplication{Strategy:LESS_LOADED Name:web Wait:true SkipsReplicas:true}",
-		"cluster.StartProcesses{SkipsTasks:false Strategy:LESS_LOADED Namespec:web:b ExtraArgs: Wait:true}",
-		"cluster.StartProcesses{SkipsTasks:false Strategy:LESS_LOADED Namespec:web:a ExtraArgs: Wait:true}")
+	cancel(true, sequence(true, "a", "b"))
 	calls := w.team.club.took()
 	want(t, "the last word of the node", calls[len(calls)-1], "SERVING")
 }
@@ -185,7 +192,7 @@ func TestAvoidAndLeave(t *testing.T) {
 	}
 	close(release)
 	supervisortest.Until(t, "the start has failed", func() bool { return !w.cancelling("1") })
-	wantList(t, "calls", w.team.club.took(), []string{"RESERVED", "ask cluster.StartApplication", "DRAINING",
+	wantList(t, "calls", w.team.club.took(), []string{"RESERVED", "ask cluster.RunSequence", "DRAINING",
 		"withdraw false"})
 	w.into(agent.Configured)
 	wantList(t, "calls", w.team.club.took(), []string{"join t0ken as rack RESERVED", "RESERVED", "SERVING"})
