@@ -91,7 +91,7 @@ func TestNamesAndSignatures(t *testing.T) {
 	}
 	for _, name := range []string{"supervisor.reloadGroup", "supvisors.get_rules_problems",
 		"supvisors.get_process_reasons", "supvisors.getState",
-		"supvisors.get_instance_reasons", "supvisors.forget_instance", "supvisors.reread_rules",
+		"supvisors.get_instance_reasons", "supvisors.forget_instance", "supvisors.reread_rules", "ops.run_sequence",
 		"ops.getStaleProcesses", "ops.getBeginningProcesses", "ops.updateGroup"} { // Supervisor lacks these.
 		want[name] = true
 	}
@@ -217,7 +217,8 @@ var rowFaults = map[string]string{
 	"supvisors.test_start_process":         "BAD_NAME: application=x unknown to Supvisors",
 	"supvisors.update_numprocs":            "BAD_NAME: program=x unknown to Supvisors",
 
-	"ops.updateGroup": "BAD_NAME: x",
+	"ops.run_sequence": "INCORRECT_PARAMETERS: the option verb must be start, stop or restart",
+	"ops.updateGroup":  "BAD_NAME: x",
 
 	"system.methodHelp":      "SIGNATURE_UNSUPPORTED",
 	"system.methodSignature": "SIGNATURE_UNSUPPORTED",
