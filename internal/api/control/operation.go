@@ -21,6 +21,8 @@ type operation struct {
 	node string
 	// isOneOfMany is set if the request also runs on other nodes.
 	isOneOfMany bool
+	// merger is shared with the operations that run at the same time on other nodes. It may be nil.
+	merger *sequenceMerger
 
 	selection
 	locations Locations

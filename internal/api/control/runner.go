@@ -100,7 +100,12 @@ func (r Runner) Run(ctx context.Context, verb ops.Verb, request ops.Request, arg
 func (r Runner) runSideBySide(ctx context.Context, verb ops.Verb, operations []*operation, args []any) error {
 	events := make([][]ops.Event, len(operations))
 	errs := make([]error, len(operations))
+	merger := &sequenceMerger{call: r.Call, busy: len(operations)}
 	InParallel(len(operations), func(i int) {
+		if len(operations) <= maxParallelCalls { // Otherwise some operations would wait for others that cannot begin.
+			operations[i].merger = merger
+			defer merger.pause(ctx)
+		}
 		operations[i].runner.Observe = func(e ops.Event) error {
 			events[i] = append(events[i], e)
 			return nil

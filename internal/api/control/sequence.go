@@ -43,8 +43,9 @@ func (o *operation) actInSequence(ctx context.Context, a action, word string, ro
 	ordered := slices.DeleteFunc(slices.Clone(routes), func(r route) bool { return !o.isOrderedByCluster(r) })
 	events, err := o.requestSequence(ctx, a, word, ordered)
 	switch faultCode(err) {
-	case rpc.BadSupvisorsState, rpc.BadName, rpc.UnknownMethod:
-		// The cluster has done nothing, because it has just lost its Master or one of the processes.
+	case rpc.BadSupvisorsState, rpc.BadName, rpc.UnknownMethod, rpc.Forbidden:
+		// The cluster has done nothing. It has just lost its Master or one of the processes, or the user may only
+		// read. Separate calls give each process its own result.
 		return o.actOnRoutes(ctx, a, append(ordered, others...))
 	}
 	o.reportSequence(a, ordered, events)
@@ -85,11 +86,18 @@ func (o *operation) requestSequence(ctx context.Context, a action, word string, 
 	if len(request.Names) == 0 {
 		return nil, nil
 	}
-	var events []ops.Event
-	err := o.runner.Call(ctx, "", ops.SequenceMethod, &events, request)
+	events, err := o.sendSequence(ctx, request)
 	if request.Verb == ops.Restart {
 		o.restarted = events
 	}
+	return events, err
+}
+
+func (o *operation) sendSequence(ctx context.Context, request ops.SequenceRequest) (events []ops.Event, err error) {
+	if o.merger != nil {
+		return o.merger.run(ctx, request)
+	}
+	err = o.runner.Call(ctx, "", ops.SequenceMethod, &events, request)
 	return events, err
 }
 

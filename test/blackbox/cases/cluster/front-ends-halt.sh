@@ -29,7 +29,7 @@ for n in 1 2; do
 done
 form
 
-# The front ends. Each prints its report, and fails if it reports a failure. All processes of erp run on n1.
+# The front ends. Each prints its report, and fails if it reports a failure.
 send() { curl -sS -m 60 --fail-with-body --noproxy '*' -u ops:case-password "${@:3}" "http://127.0.0.1:$(($1))$2"; }
 post() { send "$1" "$2" -H 'Content-Type: application/json' -d "$3"; }
 ended_job() { get port+1 /ui/api/jobs | jq -ec ".. | objects | select(.id == $1 and .state != \"running\")"; }
@@ -51,14 +51,16 @@ cancel_agreement() {
 }
 
 all_see() { for n in 1 2; do sv $n sstatus "erp:$1" | grep -qw "$2" || return 1; done; }
-# prepare STATE: erp is running, or is partly running with a migration that has finished or has failed.
+# prepare STATE: erp is running on n1, is spread with ui on n2, or lacks ui after a migration that has finished or has failed.
 prepare() {
 	chmod +x "$d/bin/db"
 	rm -f "$d/flags/bad-migration"
 	[ "$1" != failed ] || touch "$d/flags/bad-migration"
 	must 0 sv 1 restart_application CONFIG erp
-	[ "$1" != finished ] || must 0 sv 1 stop_process erp:ui
-	await "erp is not $1" all_see ui "$([ "$1" = running ] && echo RUNNING || echo STOPPED)"
+	[[ $1 =~ running|failed ]] || must 0 sv 1 stop_process erp:ui
+	[[ $1 == running ]] || await "ui does not stop" all_see ui STOPPED
+	[[ $1 != spread ]] || must 0 sv 2 start erp:ui
+	[[ $1 =~ finished|failed ]] || await "ui does not run" all_see ui RUNNING
 	rm "$d/flags/migrated"
 }
 
@@ -106,6 +108,9 @@ running  migrate   step.erp:migrate             sv 1 restart erp:*
 running  migrate   step.erp:migrate             sv 2 restart erp:*
 running  migrate   step.erp:migrate             sv 2 restart --nodes n1 erp:*
 running  migrate   step.erp:migrate             sv 2 restart erp:* unknown
+spread   migrate   step.erp:migrate             sv 1 restart erp:*
+spread   migrate   step.erp:migrate             sv 1 restart --nodes all erp:*
+spread   migrate   step.erp:migrate             sv 1 restart --nodes all erp:* unknown
 running  db        db:.ERROR..file.is.not.exec  sv 2 restart erp:*
 running  migrate   step.erp:migrate             operation restart erp:*
 failed   migrate   step.erp:migrate             sv 1 start_process CONFIG erp:*
