@@ -216,6 +216,7 @@ func New(now time.Time, cfg Config) *Core {
 	c.self.coreIdentifiers = append([]string{}, cfg.Core...)
 	m := &c.self.modes
 	m.Term = cfg.Term
+	m.Protocol = CurrentProtocol
 	m.Discovery = cfg.Discovery
 	m.Instances = make(map[string]InstanceState, len(c.nodes))
 	for _, n := range c.nodes {

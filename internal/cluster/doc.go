@@ -65,6 +65,7 @@
 //	orders.go            sending, accepting and rejecting orders
 //	starter.go           start sequences
 //	stopper.go           stop sequences and restarts
+//	sequence*.go         the request with which front ends start or restart a part of an application
 //	placement.go         choice of a node for a start
 //	jobnode.go           choice of a node for a scheduled job
 //	retry.go             retry of a failed start on another node

@@ -176,13 +176,23 @@ func (c *Core) awaitsStrategy(app *application) bool {
 
 // isStoppedByStrategy reports whether the strategy STOP_APPLICATION or STOP keeps an application down.
 func (c *Core) isStoppedByStrategy(app *application) bool {
-	stopsApplication := func(p *proc) bool {
-		if p.rules.Required && p.rules.StartingFailure == rules.StartingFailureStop && c.hasFailedByItself(p) {
+	return stateOf(app.services()) == ApplicationStopped && slices.ContainsFunc(app.procs, c.stopsApplication)
+}
+
+// stopsApplication reports whether a process that is down has a strategy that stops its application for that reason.
+func (c *Core) stopsApplication(p *proc) bool {
+	if !c.isDesired(p) {
+		return false
+	}
+	if p.rules.Required && p.rules.StartingFailure == rules.StartingFailureStop {
+		c.assignNumbered(p.app)
+		hasFailedToStart := c.hasFailedByItself(p) && (p.state == process.Fatal || p.isStep())
+		if hasFailedToStart || !c.hasNodeFor(p) {
 			return true
 		}
-		return p.rules.RunningFailure == rules.RunningFailureStopApplication && c.isDesired(p)
 	}
-	return stateOf(app.services()) == ApplicationStopped && slices.ContainsFunc(app.procs, stopsApplication)
+	// A forced state shows that a start was requested after the failure, and has found no node.
+	return p.rules.RunningFailure == rules.RunningFailureStopApplication && p.forced == nil
 }
 
 // chooseDueStarts returns the due processes that should start now, and the later processes that have waited for them.

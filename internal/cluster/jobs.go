@@ -75,9 +75,6 @@ type job struct {
 	// stopAfter is true if a required program with starting_failure_strategy STOP has failed, so the
 	// application must be stopped after this job.
 	stopAfter bool
-	// hasSkippedStop is true if a process was left running, because its node refused the stop or its application did
-	// not release its update lock in time.
-	hasSkippedStop bool
 	// onlyOn is the nick of the only node on which the job may start processes. It is empty if any node is
 	// allowed.
 	onlyOn string
@@ -347,7 +344,6 @@ func (c *Core) expireCommands(s *sequencer) {
 			if cmd.waitsForLock {
 				c.log(Warn, "process %s on %s: its application still holds an update lock", cmd.proc.ns, cmd.node)
 				j.current = without(j.current, cmd)
-				j.hasSkippedStop = true
 				continue
 			}
 			if info := cmd.waitingInfo(); info != nil {

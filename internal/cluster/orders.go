@@ -30,7 +30,6 @@ func (c *Core) handleOrderFailed(ev OrderFailed) {
 			if o.Action == StopProcess && cmd.proc.runsOn(cmd.node) {
 				// The process keeps running, so it must not be shown as STOPPED.
 				j.current = without(j.current, cmd)
-				j.hasSkippedStop = true
 				continue
 			}
 			c.failCommand(s, j, cmd, ev.Reason)

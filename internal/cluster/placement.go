@@ -295,7 +295,7 @@ func (c *Core) chooseStartNode(
 			return c.chooseNode(nodes, strategy, load, untried, c.runningFilter, configured, takesPart)
 		}
 	}
-	return c.chooseNode(nodes, strategy, load, untried, c.runningFilter, configured)
+	return c.chooseNode(nodes, strategy, load, untried, c.runningFilter, configured, c.preparedFilter(app))
 }
 
 // restrict filters nodes by the job's onlyOn setting.

@@ -46,6 +46,7 @@ func (c *Core) whatIfDrained(r WhatIfDrained) ([]Move, error) {
 func (c *Core) simulateUndrain(n *node) []Move {
 	n.availability = Serving
 	n.keepsUnmovable = false
+	c.markDueOn(n)
 	c.startApplications()
 	moves := c.simulateOrders(nil)
 	if n.drain == nil {

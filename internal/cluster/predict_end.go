@@ -96,6 +96,7 @@ func (c *Core) simulateReturn(n *node, autostart []process.Namespec, moves []Mov
 		}
 	}
 	if c.state().isWorking() {
+		c.markDueOn(n)
 		c.startApplications()
 		moves = c.simulateOrders(moves)
 	}

@@ -10,7 +10,10 @@ const (
 	WildcardProtocol = 3
 	// RetryReportsProtocol clears ProcessInfo.WillRetry when a stop has cancelled the retry.
 	RetryReportsProtocol = 3
+	// DueStartsProtocol makes the Master start what should run when a node accepts processes again. From here on,
+	// Modes.Protocol announces the number too.
+	DueStartsProtocol = 4
 
 	// CurrentProtocol is the protocol number of this release.
-	CurrentProtocol = WildcardProtocol
+	CurrentProtocol = DueStartsProtocol
 )

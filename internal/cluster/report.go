@@ -66,6 +66,8 @@ type Modes struct {
 	Stopping  bool                     `json:"stopping,omitempty"`
 	Term      uint64                   `json:"term"`
 	Instances map[string]InstanceState `json:"instances,omitempty"`
+	// Protocol is the value of CurrentProtocol in the daemon that the node runs. Releases up to 0.4 do not send it.
+	Protocol int `json:"protocol,omitempty"`
 	// Lost lists the processes that went down with their node and that no Master has repaired yet. It is
 	// published because a new Master may have missed the loss, for example if it is the lost node itself after
 	// a restart.
@@ -406,7 +408,7 @@ func (d *Delta) ModesAfter(old Modes) (m Modes, ok bool) {
 // diffModes returns the smallest Delta that turns a into b. The result ok is false if the two Modes are equal.
 func diffModes(a, b *Modes) (d Delta, ok bool) {
 	whole := a.State != b.State || a.Degraded != b.Degraded || a.Discovery != b.Discovery || a.Master != b.Master ||
-		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term ||
+		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term || a.Protocol != b.Protocol ||
 		!slices.Equal(a.Lost, b.Lost) || !slices.Equal(a.Done, b.Done) || !slices.Equal(a.Left, b.Left) ||
 		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen) || !slices.Equal(a.Jobs, b.Jobs) ||
 		!slices.Equal(a.ReplacedSteps, b.ReplacedSteps) || !slices.Equal(a.Updating, b.Updating)

@@ -445,8 +445,8 @@ func (c *Core) requestRestartSequence(r RestartSequence, cause Cause) (*pendingR
 	}
 	for _, app := range matching(c.apps, c.needsDistribution) {
 		c.recordApplicationRequest(app, IntentRun, cause)
+		c.planStart(app, app.rules.StartingStrategy, Cause{Kind: BySequence})
 	}
-	c.startApplications()
 	c.runJobs()
 	if !c.starter.isBusy() {
 		return nil, nil, fault(AbnormalTermination, "failed to trigger start sequence")

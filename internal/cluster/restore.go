@@ -137,19 +137,18 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	restoreJob := func(s savedJob) *job {
 		app := application(s.Application)
 		return &job{
-			app:            app,
-			planned:        mapPlanned(s.Planned, restoreCommand),
-			current:        mapSlice(s.Current, restoreCommand),
-			started:        mapSlice(s.Started, restoreCommand),
-			strategy:       s.Strategy,
-			distribution:   s.Spread,
-			chosenNodes:    mapSlice(s.Among, lookup),
-			rejected:       mapSlice(s.Refused, restoreRejection),
-			stopAfter:      s.StopAfter,
-			hasSkippedStop: s.Kept,
-			triedSteps:     s.TriedSteps,
-			isUrgent:       s.Urgent,
-			onlyOn:         s.OnlyOn,
+			app:          app,
+			planned:      mapPlanned(s.Planned, restoreCommand),
+			current:      mapSlice(s.Current, restoreCommand),
+			started:      mapSlice(s.Started, restoreCommand),
+			strategy:     s.Strategy,
+			distribution: s.Spread,
+			chosenNodes:  mapSlice(s.Among, lookup),
+			rejected:     mapSlice(s.Refused, restoreRejection),
+			stopAfter:    s.StopAfter,
+			triedSteps:   s.TriedSteps,
+			isUrgent:     s.Urgent,
+			onlyOn:       s.OnlyOn,
 		}
 	}
 	c.now = at(s.Now)
@@ -211,7 +210,8 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.replicas.restore(s.Replicas)
 	c.setMembers(cfg.Members)
 	c.prefersHubs = c.mustReachAll()
-	if s.Records == nil || s.Replicas == nil {
+	c.self.modes.Protocol = CurrentProtocol
+	if s.Records == nil || s.Replicas == nil || s.Shared.Protocol < CurrentProtocol {
 		c.resyncPeers()
 	}
 	if s.Records == nil {

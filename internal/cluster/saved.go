@@ -129,7 +129,7 @@ type savedJob struct {
 	Among       []string               `json:"among,omitempty"`
 	Refused     []savedRejection       `json:"refused,omitempty"`
 	StopAfter   bool                   `json:"stop_after,omitempty"`
-	Kept        bool                   `json:"kept,omitempty"`
+	Kept        bool                   `json:"kept,omitempty"` // Only releases up to 0.4 use Kept.
 	Urgent      bool                   `json:"urgent,omitempty"`
 	TriedSteps  []stepRun              `json:"tried_steps,omitempty"`
 	OnlyOn      string                 `json:"only_on,omitempty"`
@@ -293,7 +293,6 @@ func (c *Core) Save(now time.Time) Saved {
 			Among:       mapSlice(j.chosenNodes, identifierOf),
 			Refused:     mapSlice(j.rejected, saveRejection),
 			StopAfter:   j.stopAfter,
-			Kept:        j.hasSkippedStop,
 			Urgent:      j.isUrgent,
 			TriedSteps:  slices.Clone(j.triedSteps),
 			OnlyOn:      j.onlyOn,

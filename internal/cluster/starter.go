@@ -14,7 +14,9 @@ import (
 func (c *Core) startApplications() {
 	for _, app := range c.apps {
 		if c.needsDistribution(app) && !c.isLeftToStrategy(app) {
-			c.planStart(app, app.rules.StartingStrategy, Cause{Kind: BySequence})
+			cause := Cause{Kind: BySequence}
+			procs := slices.DeleteFunc(c.processesToStart(app, cause), c.isFailedOptionalStep)
+			c.planStartOf(app, procs, app.rules.StartingStrategy, cause)
 			clearDue(app.sequencedProcs())
 			continue
 		}
@@ -52,7 +54,13 @@ func (c *Core) isLeftToStrategy(app *application) bool {
 		return true
 	}
 	// A failed service gets one more try, but a failed step, such as a migration, waits for a user.
-	return len(lost) == 0 && slices.ContainsFunc(failed, (*proc).isStep)
+	haltsSequence := func(p *proc) bool { return p.isStep() && p.holdsUpSequence() }
+	return len(lost) == 0 && slices.ContainsFunc(failed, haltsSequence)
+}
+
+// isFailedOptionalStep reports whether a step has failed without halting its sequence.
+func (c *Core) isFailedOptionalStep(p *proc) bool {
+	return p.isStep() && !p.holdsUpSequence() && p.isDown() && c.hasFailedByItself(p)
 }
 
 // hasInterruptedSequence reports whether an election has interrupted an automatic start of the application.
@@ -81,8 +89,13 @@ func (j *job) awaitPredecessors(cause Cause) {
 
 // planStart plans the start sequence of an application.
 func (c *Core) planStart(app *application, strategy rules.StartingStrategy, cause Cause) {
+	c.planStartOf(app, c.processesToStart(app, cause), strategy, cause)
+}
+
+// planStartOf is like planStart for some processes of the start sequence.
+func (c *Core) planStartOf(app *application, procs []*proc, strategy rules.StartingStrategy, cause Cause) {
 	j := &job{app: app, strategy: strategy, planned: map[int][]*command{}, isUrgent: cause.Kind.isUrgent()}
-	for _, p := range c.processesToStart(app, cause) {
+	for _, p := range procs {
 		j.planProcess(p, p.rules.StartSequence, cause)
 	}
 	c.planRepeatedSteps(j, cause)

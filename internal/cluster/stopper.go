@@ -184,12 +184,10 @@ func (c *Core) finishStopJob(j *job) {
 			sequenced = append(sequenced, r)
 		case r.proc != nil:
 			c.startProcess(r.proc, r.strategy, r.args, r.cause)
-		// The application is only partly stopped, so startApplication would skip it. The stopped processes must
-		// still start.
-		case j.hasSkippedStop:
-			c.planStart(r.app, r.strategy, r.cause)
 		default:
-			c.startApplication(r.app, r.strategy, r.cause)
+			// A process may still be up, because it has refused to stop or its node has just returned. The stopped
+			// processes must start nevertheless.
+			c.planStart(r.app, r.strategy, r.cause)
 		}
 	}
 	c.planSequencedStarts(sequenced)

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // availabilityFile records that a user has drained the node or removed it from its cluster. The file does not
@@ -109,13 +110,19 @@ func (p drainer) awaitReplicas(ctx context.Context) error {
 }
 
 // startAgain starts the named processes that no other node took over, and that went down because this daemon or
-// its host was restarted for maintenance.
+// its host was restarted for maintenance. It leaves out those that the Master starts by itself.
 func (p drainer) startAgain(ctx context.Context, names []string) error {
 	v := p.Cluster.View()
+	master := v.Master()
+	hasDueStarts := master != nil && master.Modes.Protocol >= cluster.DueStartsProtocol
 	targets := map[string][]cluster.SequenceTarget{}
 	for _, name := range names {
 		proc := v.Process(process.ParseNamespec(name))
 		if proc == nil || proc.Rules.StartSequence == 0 || len(proc.Running) > 0 {
+			continue
+		}
+		isLeftToMaster := proc.Desired && hasDueStarts && !mayBeStoppedByStrategy(v.Application(proc.Namespec.Group))
+		if proc.StoppedByUser || isLeftToMaster {
 			continue
 		}
 		// A process that has run since the daemon started is skipped, because a user may have stopped it.
@@ -133,6 +140,13 @@ func (p drainer) startAgain(ctx context.Context, names []string) error {
 		}
 	}
 	return nil
+}
+
+// mayBeStoppedByStrategy reports whether the maintenance may have triggered STOP_APPLICATION, which only a user undoes.
+func mayBeStoppedByStrategy(app *cluster.ApplicationView) bool {
+	return slices.ContainsFunc(app.Processes, func(p *cluster.ProcessView) bool {
+		return p.Rules.RunningFailure == rules.RunningFailureStopApplication
+	})
 }
 
 // Leave implements api.Membership. If another part has called Hooks.OverrideLeave, Leave delegates the removal to it.
