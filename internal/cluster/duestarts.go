@@ -62,8 +62,8 @@ func (c *Core) isSuperseded(p *proc) bool {
 	return len(p.running) > 0 || p.downtime.IsRunForgotten || last != own && !last.isClusterStop()
 }
 
-// mergeSuperseded applies Report.Superseded. After its own restart, the local node has no other way to learn that it
-// ran these processes last.
+// mergeSuperseded applies Report.Superseded. A restart makes the local node forget its runs. Only a peer's report then
+// shows that these processes have run since their last known failure or stop.
 func (c *Core) mergeSuperseded(n *node, names []process.Namespec) {
 	for _, ns := range names {
 		if p := c.find(ns); p != nil && len(p.running) == 0 && c.latestInfo(p) == p.infos[n] {
@@ -147,8 +147,8 @@ func clearDue(procs []*proc) {
 // lastPosition comes after every start_sequence.
 const lastPosition = 1<<31 - 1
 
-// startPosition returns the place of a start_sequence among automatic starts. What only users start comes last,
-// because users start it when the sequence has ended.
+// startPosition returns the place of a start_sequence among automatic starts. Applications and processes without a
+// start_sequence come last, because users start them after the sequence has ended.
 func startPosition(startSequence int) int {
 	if startSequence <= 0 {
 		return lastPosition
@@ -179,7 +179,7 @@ func (c *Core) isStoppedByStrategy(app *application) bool {
 	return stateOf(app.services()) == ApplicationStopped && slices.ContainsFunc(app.procs, c.stopsApplication)
 }
 
-// stopsApplication reports whether a process that is down has a strategy that stops its application for that reason.
+// stopsApplication reports whether a failure strategy of p stops the whole application because p is down.
 func (c *Core) stopsApplication(p *proc) bool {
 	if !c.isDesired(p) {
 		return false

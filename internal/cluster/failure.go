@@ -275,7 +275,8 @@ func (c *Core) triggerFailures() {
 		case h.restartsWhole(app):
 			c.restartApplication(app, app.rules.StartingStrategy, Cause{Kind: ByFailure})
 		default:
-			// RESTART_PROCESS was promoted only for the sake of the sequence. What has started since keeps running.
+			// RESTART_PROCESS was promoted to an application restart only so that the processes start in sequence.
+			// Processes that have started since then keep running.
 			c.planStart(app, app.rules.StartingStrategy, Cause{Kind: ByFailure})
 		}
 		return true

@@ -15,8 +15,9 @@ import (
 // LocalGroupStop reports that a client is about to stop a whole group on the local node.
 type LocalGroupStop struct{ Group string }
 
-// LocalGroupUpdate reports that the local node begins to add or replace processes of a group, or has finished doing so
-// and has started those that it starts itself. Several updates of one group may overlap.
+// LocalGroupUpdate reports the beginning or the end of an update that adds or replaces processes of a group on the
+// local node. The node reports the end after it has started the processes that it does not leave to the Master. Several
+// updates of one group may overlap.
 type LocalGroupUpdate struct {
 	Group    string
 	HasEnded bool

@@ -168,8 +168,9 @@ func (c *Core) isNeedlessPreparation(cmd *command, n *node) bool {
 	return !hasFailed
 }
 
-// planRepeatedSteps adds to a job the finished steps that awaitsPreparation would repeat too late or never, because
-// they end the sequence of their application, or because a later application may run on their host.
+// planRepeatedSteps adds finished steps to a job so that they run again. It covers the cases in which awaitsPreparation
+// could repeat a step too late or never: the step ends its sequence, a later application may run on its host, or the
+// whole application may move to another host.
 func (c *Core) planRepeatedSteps(j *job, cause Cause) {
 	// If an election has interrupted the wait for such a step, the new job waits for it again.
 	isResumed := c.hasInterruptedSequence(j.app)
@@ -233,8 +234,9 @@ func (c *Core) preparedFilter(app *application) filter {
 	}
 }
 
-// mayOvertake reports whether a start job may begin while the jobs of earlier applications wait. Only an urgent job
-// may, unless one of its processes has no other host than those that these jobs are preparing.
+// mayOvertake reports whether a start job may begin while the jobs of earlier applications wait. Only an urgent job may
+// begin early. Even an urgent job waits if one of its processes can run only on hosts where the earlier jobs are
+// repeating a step.
 func (c *Core) mayOvertake(j *job) bool {
 	if !j.isUrgent {
 		return false

@@ -28,11 +28,6 @@ func (s *Supervisor) SetNumprocs(
 	if err := ctx.Err(); err != nil {
 		return nil, nil, fmt.Errorf("numprocs of %s: %w", program, err)
 	}
-	for _, g := range s.current.Load().added() {
-		if slices.ContainsFunc(g.procs, func(m *proc) bool { return m.spec.QualifiedProgram() == program }) {
-			defer s.announceUpdate(g.config.Name)()
-		}
-	}
 	fresh, obsolete, err := s.setNumprocsAfterOrphans(ctx, program, n)
 	for _, m := range fresh {
 		added = append(added, m.namespec())
