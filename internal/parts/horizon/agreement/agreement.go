@@ -56,8 +56,10 @@ func (h *History) applyStart(s start) {
 		return
 	}
 	app := h.application(ns.Group)
-	// The cluster's start command supersedes the automatic restart that was expected.
-	if app.expected.restart {
+	// The cluster's start command supersedes the automatic restart that was expected. It may also be the second half
+	// of a requested restart, which continues the agreement.
+	completesRestart := app.expected.isRequested && s.order.Cause.Kind == cluster.ByRequest
+	if app.expected.restart && !completesRestart {
 		h.giveUp(app)
 	}
 	// Close the previous agreement, whose last processes are still stopping.

@@ -230,10 +230,11 @@ func (h *History) handleStopped(app *application, m *member, from process.State)
 			return
 		case m.willRestart, stopCause.willRestart:
 			h.expect(app, expectation{
-				by:      time.Now().Add(restartTimeout),
-				reason:  stopCause.reason,
-				text:    stopCause.text,
-				restart: true,
+				by:          time.Now().Add(restartTimeout),
+				reason:      stopCause.reason,
+				text:        stopCause.text,
+				restart:     true,
+				isRequested: stopCause.willRestart,
 			})
 			return
 		case h.sequenceContinues(app, m):

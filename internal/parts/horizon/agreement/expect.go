@@ -18,6 +18,8 @@ type expectation struct {
 	text   string
 	// restart is true if the expected start is a local restart.
 	restart bool
+	// isRequested is true if a client has asked for that restart. See History.Restarting.
+	isRequested bool
 }
 
 // expect sets or clears the deadline of an application.
