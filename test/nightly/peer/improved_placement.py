@@ -4,6 +4,7 @@ from collections import Counter
 
 from outcome import Copy
 from situation import Situation
+from story import NODES
 
 
 def retries_on_other_nodes(s: Situation, process: str) -> bool:
@@ -26,7 +27,7 @@ def breaks_tie_differently(s: Situation, process: str) -> bool:
     first = next(copy for copy in s.ours.started if s.differs_only_in_node(copy.process))
     loads = _loads_at_start(s, first)
     is_tie = loads[first.node] == loads[s.original.start_nodes(first.process)[0]]
-    return is_tie and (s.application.stays_together or _follows_strategy(s, process))
+    return is_tie and (s.application.stays_together or _has_lowest_load(s, process))
 
 
 def spreads_within_host(s: Situation, process: str) -> bool:
@@ -56,16 +57,6 @@ def joins_running_application(s: Situation, process: str) -> bool:
     return s.differs_only_in_node(process) and home.issuperset(s.ours.start_nodes(process))
 
 
-def counts_returned_node_once(s: Situation, process: str) -> bool:
-    """At the first different choice, a node that has returned has a load, which the original counts twice."""
-    if s.application.stays_together or not s.differs_only_in_node(process):
-        return False
-    first = next(copy for copy in s.ours.started if s.differs_only_in_node(copy.process))
-    loads = _loads_at_start(s, first)
-    returned = [step.node for step in s.steps_so_far if step.action == "return"]
-    return any(loads[node][0] for node in returned) and _follows_strategy(s, process)
-
-
 def resolves_sign_for_single_process(s: Situation, process: str) -> bool:
     return (
         s.step.action == "start_process"
@@ -77,22 +68,20 @@ def resolves_sign_for_single_process(s: Situation, process: str) -> bool:
 
 
 def _loads_at_start(s: Situation, copy: Copy) -> dict[str, tuple[int, int]]:
-    """Returns the load of each live node and of its host, before ours started the program of a copy."""
+    """Returns the load of each node and of its host, before ours started a copy."""
     programs = s.application.processes
     nodes: Counter[str] = Counter()
     hosts: Counter[int] = Counter()
     for process, node in s.running_at_start(copy):
         nodes[node] += programs[process].expected_loading
         hosts[s.story.host_of(node)] += programs[process].expected_loading
-    return {node: (nodes[node], hosts[s.story.host_of(node)]) for node in s.live_nodes}
+    return {node: (nodes[node], hosts[s.story.host_of(node)]) for node in NODES}
 
 
-def _follows_strategy(s: Situation, process: str) -> bool:
-    """Reports whether ours has chosen a node with the lowest or highest load, as the starting strategy demands."""
-    strategy = s.application.starting_strategy
+def _has_lowest_load(s: Situation, process: str) -> bool:
+    """Reports whether ours has started the process on an available node with the lowest load."""
     chosen = s.ours.start_nodes(process)[0]
     loads = _loads_at_start(s, Copy(process, chosen))
-    if strategy in ("LESS_LOADED_NODE", "MOST_LOADED_NODE"):
+    if s.application.starting_strategy == "LESS_LOADED_NODE":
         loads = {node: (host_load, node_load) for node, (node_load, host_load) in loads.items()}
-    best = min if strategy in ("LESS_LOADED", "LESS_LOADED_NODE") else max
-    return loads[chosen] == best((loads[node] for node in s.available_nodes(process)), default=None)
+    return loads[chosen] == min((loads[node] for node in s.available_nodes(process)), default=None)

@@ -20,7 +20,6 @@ IMPROVEMENTS: dict[str, Callable[[Situation, str], bool]] = {
     "a start in a partly running `SINGLE_INSTANCE` or `SINGLE_NODE` application": placement.joins_running_application,
     "`LESS_LOADED` within one machine (`SINGLE_NODE`)": placement.spreads_within_host,
     "`LESS_LOADED` among nodes with equal loads": placement.breaks_tie_differently,
-    "the load of a node that has returned": placement.counts_returned_node_once,
     "`#` and `@`": placement.resolves_sign_for_single_process,
     "an application that `STOP` or `STOP_APPLICATION` has stopped": failures.keeps_stop_by_strategy,
     "a `wait_exit` program that has failed": failures.leaves_failed_task,

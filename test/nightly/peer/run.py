@@ -31,7 +31,7 @@ ATTEMPTS = 3
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
-    add("seeds", nargs="*", type=int, default=range(1, 61), help="default: 1 to 60")
+    add("seeds", nargs="*", type=int, default=range(1, 81), help="default: 1 to 80")
     add("-j", dest="jobs", type=int, default=12, help="stories to play side by side (default: %(default)s)")
     add(
         "--cache",
