@@ -137,8 +137,8 @@ func (c *Core) planSequencedStarts(starts []restart) {
 	}
 }
 
-// isAboutToRun reports whether a process is STARTING and lacks nothing. Such a process outlasts its job if it depends
-// on a later process of the sequence.
+// isAboutToRun reports whether a process is STARTING and all its dependencies are met. A process can still be STARTING
+// after its job has ended if it depends on a later process of the sequence.
 func (c *Core) isAboutToRun(m *sequenceMember) bool {
 	if m.proc.state != process.Starting || c.find(m.proc.ns) != m.proc {
 		return false

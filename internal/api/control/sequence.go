@@ -12,8 +12,9 @@ import (
 // If a group has a start sequence, an operation only chooses the processes and their nodes. The cluster decides the
 // order, and whether a failure halts the later starts.
 
-// followsSequence reports whether the cluster orders an action on the processes that word selects. It orders both
-// halves of a restart, and a start that the Master places. Any other start keeps the meaning that it has in Supervisor.
+// followsSequence reports whether the cluster decides in which order an action handles the selected processes. The
+// cluster does so for both halves of a restart, and for a start whose node the Master chooses. Any other start keeps
+// the meaning that it has in Supervisor.
 func (o *operation) followsSequence(a action, word string) bool {
 	isPlacedStart := a.startsProcess && o.request.UsesMaster && !o.isOnOneNode()
 	isOrdered := a.precedesStart || a.followsStop || isPlacedStart

@@ -53,7 +53,7 @@ func (d *Dashboard) verifyOutcome(ctx context.Context, r task, before *cluster.V
 			isHalted := r.completesSequence && r.messages[p.Process] != ""
 			settled = settled && (isFinal || isHalted)
 			if isHalted && infoAt(now, at) != nil && infoAt(now, at).State == process.Stopped {
-				at.Why = r.messages[p.Process] // The strategy STOP may have stopped the process, and not a user.
+				at.Why = r.messages[p.Process] // The process may have been stopped by the strategy STOP rather than by a user.
 			}
 			if !up {
 				missing = append(missing, at)
