@@ -69,6 +69,7 @@ func (o *operations) locateProcess(view *cluster.View, p *cluster.ProcessView) o
 			lastStart = at.Info.Start
 		}
 	}
+	location.NeedsPlacement = location.Last == "" && p.FollowsSequence() && view.NeedsPlacement(p)
 	return location
 }
 

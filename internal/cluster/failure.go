@@ -232,6 +232,7 @@ func (c *Core) endOnFailure(p *proc) bool {
 func (c *Core) handleCrash(p *proc, ran bool) {
 	switch s := p.rules.RunningFailure; {
 	case s == rules.RunningFailureContinue || s == rules.RunningFailureRestartProcess || c.state().isClosing():
+	case (!ran || p.isStep()) && c.isStartedByPeer(p.app): // That peer applies the starting failure strategy.
 	case !c.isMaster() || !c.state().isWorking() || c.state() == Election:
 		if ran && c.self.availability.isMember() {
 			c.recordLoss(p)
@@ -239,6 +240,13 @@ func (c *Core) handleCrash(p *proc, ran bool) {
 	case !c.endOnFailure(p) && p.forced == nil:
 		c.failures.add(p)
 	}
+}
+
+// isStartedByPeer reports whether another node runs a start job for an application.
+func (c *Core) isStartedByPeer(app *application) bool {
+	return slices.ContainsFunc(c.runningNodes(), func(n *node) bool {
+		return n != c.self && n.modes.Starting && slices.Contains(n.modes.Jobs, app.name)
+	})
 }
 
 // setStandaloneAutorestart re-enables the local autorestart of processes whose crashes the cluster normally

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/rules"
 )
 
 // OrdersStartOf reports whether front ends must start an application with RunSequence. That is the case if the
@@ -57,4 +58,22 @@ func (c Completion) BlockerOf(p *ProcessView) *ProcessView {
 		return c.failed
 	}
 	return nil
+}
+
+// NeedsPlacement reports whether the cluster has to choose the node for a process that has no last node. The local node
+// would be a wrong default if the rules exclude it, or if its host may have lost the effect of a step.
+func (v *View) NeedsPlacement(p *ProcessView) bool {
+	app := v.Application(p.Namespec.Group)
+	names, staysTogether := p.Identifiers, app.Rules.Distribution != rules.AllInstances
+	if staysTogether {
+		names = app.Identifiers
+	}
+	allowsAll := slices.Contains(names, "*")
+	namesSelf := func(name string) bool { return slices.Contains(v.Resolve(name), v.Self) }
+	if !allowsAll && !slices.ContainsFunc(names, namesSelf) {
+		return true
+	}
+	mayBeTied := staysTogether || !allowsAll || len(p.Infos) == 1
+	isEarlierStep := func(q *ProcessView) bool { return q.isDone && q.Rules.StartSequence < p.Rules.StartSequence }
+	return mayBeTied && slices.ContainsFunc(app.Processes, isEarlierStep)
 }

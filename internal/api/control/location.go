@@ -26,6 +26,8 @@ type Location struct {
 	Doubt string `xmlrpc:"doubt"`
 	// IsSequenced is true if ops.run_sequence can order the starts and stops of the application at present.
 	IsSequenced bool `xmlrpc:"sequenced,omitempty"`
+	// NeedsPlacement is true if the process has no last node, and a restart must leave its node to the rules.
+	NeedsPlacement bool `xmlrpc:"unplaced,omitempty"`
 }
 
 // IsRemote reports whether the process runs, but not on the server.

@@ -62,6 +62,8 @@ func (o *operation) routeOf(a action, name string) route {
 		if !o.request.IsLocal {
 			r.rejection += "; try again later, or choose a node with --nodes"
 		}
+	case a.followsStop && !o.isOnOneNode() && l.NeedsPlacement && len(a.args) == 0:
+		r.viaMaster = true
 	case a.followsLastNode && !o.isOnOneNode() && l.Last != here:
 		r.node = l.Last
 	}

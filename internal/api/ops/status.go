@@ -64,6 +64,8 @@ type ProcessLocation struct {
 	Doubt string `xmlrpc:"doubt"`
 	// IsSequenced is true if ops.run_sequence can order the starts and stops of the application at present.
 	IsSequenced bool `xmlrpc:"sequenced,omitempty"`
+	// NeedsPlacement is true if the process has no last node, and a restart must leave its node to the rules.
+	NeedsPlacement bool `xmlrpc:"unplaced,omitempty"`
 }
 
 // Namespec returns the full name of the process.

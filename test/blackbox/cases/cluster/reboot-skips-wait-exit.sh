@@ -33,4 +33,16 @@ soon eval 'at 1 instance_status n2 | grep -q STOPPED' || untried "n1 does not no
 start 2
 soon test -s "$d/starts" || wrong "db does not start after the reboot"
 grep -q bare "$d/starts" && wrong "after the reboot, db has started without its required step mount"
+
+# The same holds if the user stops the application for the reboot, and restarts the database through the other node.
+soon settled || untried "the sequence does not end"
+at 1 stop_application store >/dev/null
+kill "$node2"
+wait "$node2"
+rm "$d/mounted" "$d/starts"
+start 2
+soon settled || untried "n2 does not return"
+said=$(at 1 restart store:db) || wrong "the restart fails: $said"
+at 2 status store:db | grep -q RUNNING || wrong "db does not run on n2: $(at 1 sstatus)"
+soon test -s "$d/starts" && grep -q mounted "$d/starts" || wrong "the restart has started db without mount"
 right "after the reboot, mount has run before db"
