@@ -79,6 +79,7 @@ func (c *Core) leaveCluster() {
 	c.abortJobs()
 	for _, n := range c.nodes {
 		n.isInGossip = false
+		c.forgetDeafness(n)
 		if (n.state.isActive() || n.silentEpoch != "") && n != c.self {
 			c.loseProcesses(n)
 			c.setInstance(n, InstanceStopped)

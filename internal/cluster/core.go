@@ -109,8 +109,8 @@ type Core struct {
 	agreement       agreementCache
 	// hasChosenVoters is true if the local node has chosen its voters since the last topology change.
 	hasChosenVoters bool
-	// prefersHubs is the result that mustReachAll had when the local node last chose its voters. A hub is a node that
-	// is connected to all other nodes; see findHubs.
+	// prefersHubs is true if the local node preferred hubs when it last chose its voters. A hub is a node that is
+	// connected to all other nodes; see findHubs.
 	prefersHubs bool
 	// suspendReason says why a name conflict keeps the local node out of the cluster. It is normally empty.
 	suspendReason string
@@ -297,6 +297,7 @@ func (c *Core) advanceClock(now time.Time) {
 	c.stopper.eachCurrent(later)
 	for _, n := range c.nodes {
 		n.handshakeDeadline = n.handshakeDeadline.Add(pause)
+		n.deafDeadline = time.Time{}
 	}
 }
 
@@ -309,6 +310,8 @@ func (c *Core) apply(ev Event) {
 		c.handlePeerJoined(ev)
 	case PeerLeft:
 		c.handlePeerLeft(ev)
+	case PeerSuspected:
+		c.handlePeerSuspected(ev)
 	case PeerLinkCut:
 		c.handlePeerLinkCut(ev)
 	case PeerUnresponsive:
@@ -416,6 +419,7 @@ func (c *Core) Deadline() (time.Time, bool) {
 		if n.state == InstanceChecking {
 			earlier(n.handshakeDeadline)
 		}
+		earlier(n.deafDeadline)
 	}
 	c.starter.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })
 	c.stopper.eachCurrent(func(cmd *command) { earlier(cmd.deadline) })

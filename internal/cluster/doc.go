@@ -52,6 +52,7 @@
 //	fsm.go               transitions of the cluster state
 //	election.go          choice of the Master, and terms
 //	voters.go            elections with partial connectivity, and unresponsive peers
+//	deafnodes.go         peers that are heard, and do not hear
 //	availability.go      reserving, draining and leaving
 //	shutdown.go          orderly shutdown of one node
 //	downreason.go        why a node is down

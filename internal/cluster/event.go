@@ -36,6 +36,12 @@ type PeerUnresponsive struct {
 	RejectsUs, ReceivesUs bool
 }
 
+// PeerSuspected reports that a peer has been silent for a few seconds, or that it responds again.
+type PeerSuspected struct {
+	Identifier  string
+	IsSuspected bool
+}
+
 // PeerLinkCut reports that the local node cannot connect to a silent peer that still responds to other nodes.
 type PeerLinkCut struct{ Identifier string }
 
@@ -144,6 +150,7 @@ func (LocalTick) event()          {}
 func (Timer) event()              {}
 func (PeerJoined) event()         {}
 func (PeerLeft) event()           {}
+func (PeerSuspected) event()      {}
 func (PeerLinkCut) event()        {}
 func (PeerUnresponsive) event()   {}
 func (NameTaken) event()          {}

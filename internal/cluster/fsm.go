@@ -85,6 +85,7 @@ func (c *Core) nextState() State {
 	if state == Final {
 		return Final
 	}
+	c.loseDeafNodes()
 	gone := c.retireFailedNodes()
 	if state <= Election {
 		c.admitCheckedNodes()

@@ -26,7 +26,7 @@ const (
 	// begins as soon as gossip sees the peer.
 	contactNormal contactState = iota
 	// contactUnresponsive means that the local node has stopped waiting for the peer: its Report or its ticks timed
-	// out, or another node has its nick. The peer stays STOPPED until a Report arrives, even if gossip loses the peer
+	// out, it is deaf, or another node has its nick. The peer stays STOPPED until a Report arrives, even if gossip loses the peer
 	// and finds it again.
 	contactUnresponsive
 	// contactRejected means that the peer failed the handshake and is ISOLATED. The state ends when gossip loses the
@@ -107,6 +107,10 @@ type node struct {
 	hasJoined bool
 	// isInGossip is true while the gossip protocol sees the node as alive.
 	isInGossip bool
+	// isSuspected is the value of the last PeerSuspected event since gossip saw the node join.
+	isSuspected bool
+	// deafDeadline is when the node counts as lost if it stays deaf, or zero. See deafnodes.go.
+	deafDeadline time.Time
 	// contact says whether the local node accepts the node, has stopped waiting for it, or has rejected it.
 	contact contactState
 	// silenceReason is the last known error from fetching the node's Report, or "".
@@ -314,6 +318,7 @@ func (c *Core) handlePeerJoined(ev PeerJoined) {
 		return
 	}
 	n.isInGossip = true
+	n.isSuspected = false
 	if n.state == InstanceStopped {
 		if n.contact != contactUnresponsive {
 			c.setInstance(n, InstanceChecking)
@@ -323,12 +328,20 @@ func (c *Core) handlePeerJoined(ev PeerJoined) {
 	}
 }
 
+func (c *Core) handlePeerSuspected(ev PeerSuspected) {
+	if n := c.byID[ev.Identifier]; n != nil {
+		n.isSuspected = ev.IsSuspected
+		c.touchNode(n)
+	}
+}
+
 func (c *Core) handlePeerLeft(ev PeerLeft) {
 	n := c.byID[ev.Identifier]
 	if n == nil || n == c.self {
 		return
 	}
 	n.isInGossip = false
+	c.forgetDeafness(n)
 	n.hasAnnouncedExit = ev.Ended
 	if n.state == InstanceChecking && !ev.Ended {
 		// Gossip may repeatedly announce a node that no peer can reach. From here on, only a Report from the
@@ -414,6 +427,8 @@ func (c *Core) retireFailedNodes() []*node {
 			c.forgetNode(n)
 		case n.isRevoked:
 			n.problem = reasonRevoked
+		case c.isDeaf(n):
+			n.contact = contactUnresponsive
 		case state == InstanceStopped:
 			c.startHandshake(n)
 		}

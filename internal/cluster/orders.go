@@ -46,6 +46,10 @@ func (c *Core) handleOrderReceived(ev OrderReceived) {
 		c.emit(Refuse{ID: ev.ID, Reason: "the sender is isolated"})
 		return
 	}
+	if n := c.byID[o.From]; n != nil && c.isDeaf(n) {
+		c.emit(Refuse{ID: ev.ID, Reason: "the sender does not receive the updates of this instance"})
+		return
+	}
 	if latest := max(c.self.modes.Term, c.masterTerm()); o.Term < latest {
 		c.log(Warn, "request to %s %s from %s refused: it is from election term %d, and the current term is %d",
 			o.Action, o.Namespec, o.From, o.Term,

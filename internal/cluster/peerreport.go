@@ -17,6 +17,10 @@ func (c *Core) handlePeerReport(r *Report) {
 		if !n.isInGossip || n.contact != contactUnresponsive {
 			return
 		}
+		if c.isDeaf(n) && !hearsAny(&r.Modes, c.localSide()) {
+			return
+		}
+		c.forgetDeafness(n)
 		if n.silentEpoch != "" && n.silentEpoch != r.Epoch {
 			n.contact = contactNormal
 			c.loseContact(n, "it was restarted")
@@ -132,6 +136,10 @@ func (c *Core) checkHandshake(r *Report) string {
 // Report instead.
 func (c *Core) handlePeerDelta(ev PeerDelta) {
 	n := c.byID[ev.Identifier]
+	if n != nil && c.isDeaf(n) {
+		c.watchDeafNode(n, &ev.Delta)
+		return
+	}
 	if n == nil || n == c.self || n.epoch != ev.Epoch || n.state != InstanceChecked && n.state != InstanceRunning {
 		return
 	}

@@ -13,6 +13,8 @@ const (
 	// DueStartsProtocol makes the Master start what should run when a node accepts processes again. From here on,
 	// Modes.Protocol announces the number too.
 	DueStartsProtocol = 4
+	// OneWayLinksProtocol replaces a Master that does not hear all nodes, also in a cluster without apps.
+	OneWayLinksProtocol = 4
 
 	// CurrentProtocol is the protocol number of this release.
 	CurrentProtocol = DueStartsProtocol

@@ -73,6 +73,7 @@ func (c *Core) forgetNode(n *node) {
 	c.voters = without(c.voters, n)
 	delete(c.byID, n.id.Identifier)
 	c.setLeft(n, false)
+	c.forgetDeafness(n)
 	c.running = nil
 	c.self.setModes(c.self.modes.without(n.id.Identifier))
 	c.emit(Forget{Identifier: n.id.Identifier})

@@ -87,6 +87,8 @@ type Modes struct {
 	Updating []string `json:"updating,omitempty"`
 	// Left lists the nodes that left the cluster at a user's request. They do not count as missing.
 	Left []string `json:"left,omitempty"`
+	// Deaf lists the nodes that this node hears, and treats as lost because they do not hear it. See deafnodes.go.
+	Deaf []string `json:"deaf,omitempty"`
 	// Frozen are the processes that the cluster must not start, because lost nodes may run them.
 	Frozen []Frozen `json:"frozen,omitempty"`
 	// Voters lists the nodes that this node accepts as voters in an election. It is set only while the nodes
@@ -411,7 +413,8 @@ func diffModes(a, b *Modes) (d Delta, ok bool) {
 		a.Starting != b.Starting || a.Stopping != b.Stopping || a.Term != b.Term || a.Protocol != b.Protocol ||
 		!slices.Equal(a.Lost, b.Lost) || !slices.Equal(a.Done, b.Done) || !slices.Equal(a.Left, b.Left) ||
 		!slices.Equal(a.Voters, b.Voters) || !slices.Equal(a.Frozen, b.Frozen) || !slices.Equal(a.Jobs, b.Jobs) ||
-		!slices.Equal(a.ReplacedSteps, b.ReplacedSteps) || !slices.Equal(a.Updating, b.Updating)
+		!slices.Equal(a.ReplacedSteps, b.ReplacedSteps) || !slices.Equal(a.Updating, b.Updating) ||
+		!slices.Equal(a.Deaf, b.Deaf)
 	var seen *SeenInstance
 	if !isSameMap(a.Instances, b.Instances) {
 		kept := 0

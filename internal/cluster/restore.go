@@ -59,6 +59,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 		restored.hasIsolatedUs = n.Fences
 		restored.isRevoked = n.Revoked
 		restored.handshakeDeadline = at(n.CheckBy)
+		restored.deafDeadline = at(n.DeafDeadline)
 		restored.downReason = n.downReason()
 		restored.shutdown = n.Ending
 		restored.losses = mapSlice(n.Losses, at)
@@ -209,7 +210,7 @@ func Restore(now time.Time, cfg Config, s Saved) (c *Core, err error) {
 	c.recordedState = c.self.modes.State
 	c.replicas.restore(s.Replicas)
 	c.setMembers(cfg.Members)
-	c.prefersHubs = c.mustReachAll()
+	c.prefersHubs = s.PrefersHubs || c.mustReachAll()
 	c.self.modes.Protocol = CurrentProtocol
 	if s.Records == nil || s.Replicas == nil || s.Shared.Protocol < CurrentProtocol {
 		c.resyncPeers()

@@ -21,6 +21,7 @@ type Saved struct {
 	SuspendReason     string                  `json:"aside,omitempty"`
 	TopologyChangedAt relativeTime            `json:"sight_at"`
 	HasChosenVoters   bool                    `json:"judged,omitempty"`
+	PrefersHubs       bool                    `json:"prefers_hubs,omitempty"`
 	Voters            []string                `json:"voters,omitempty"`
 	FollowDeadline    relativeTime            `json:"tell_by"`
 	HasNewCapacity    bool                    `json:"returned,omitempty"`
@@ -86,7 +87,8 @@ type savedNode struct {
 	Revoked bool         `json:"revoked,omitempty"`
 	CheckBy relativeTime `json:"check_by"`
 
-	Losses []relativeTime `json:"losses,omitempty"`
+	DeafDeadline relativeTime   `json:"deaf_deadline,omitempty"`
+	Losses       []relativeTime `json:"losses,omitempty"`
 }
 
 type savedApplication struct {
@@ -308,6 +310,7 @@ func (c *Core) Save(now time.Time) Saved {
 		Shared:            c.sharedModes,
 		SuspendReason:     c.suspendReason,
 		TopologyChangedAt: since(c.topologyChangedAt),
+		PrefersHubs:       c.prefersHubs,
 		HasChosenVoters:   c.hasChosenVoters,
 		Voters:            mapSlice(c.voters, identifierOf),
 		FollowDeadline:    since(c.followDeadline),
@@ -359,40 +362,41 @@ func (c *Core) Save(now time.Time) Saved {
 	s.Records = &savedRecords{List: c.records.sorted(), Clock: c.cfg.Clock.Latest(), ReviewAt: since(c.records.reviewAt)}
 	for _, n := range c.nodes {
 		s.Nodes = append(s.Nodes, savedNode{
-			Identity:  n.id,
-			State:     n.state,
-			Epoch:     n.epoch,
-			Seq:       n.seq,
-			Modes:     n.modes,
-			Tick:      n.tick,
-			TickAt:    since(n.tickAt),
-			Clock:     n.clock,
-			ClockAt:   since(n.clockAt),
-			LocalTick: n.localTick,
-			Forced:    n.forced,
-			Locks:     n.locks,
-			Core:      n.coreIdentifiers,
-			Standing:  n.availability,
-			Ending:    n.shutdown,
-			Spares:    n.keepsUnmovable,
-			Drain:     n.drain,
-			Found:     n.isDiscovered,
-			Joined:    n.hasJoined,
-			Alive:     n.isInGossip,
-			Unheard:   n.contact == contactUnresponsive,
-			Silence:   n.silenceReason,
-			Refuses:   n.rejectsUs,
-			Listens:   n.receivesUs,
-			Muted:     n.silentEpoch,
-			Absence:   new(n.downReason),
-			Trouble:   n.problem,
-			Differs:   n.configMismatch,
-			Rival:     identifierOf(n.nickOwner),
-			Refused:   n.contact == contactRejected,
-			Fences:    n.hasIsolatedUs,
-			Revoked:   n.isRevoked,
-			CheckBy:   since(n.handshakeDeadline),
-			Losses:    mapSlice(n.losses, since),
+			Identity:     n.id,
+			State:        n.state,
+			Epoch:        n.epoch,
+			Seq:          n.seq,
+			Modes:        n.modes,
+			Tick:         n.tick,
+			TickAt:       since(n.tickAt),
+			Clock:        n.clock,
+			ClockAt:      since(n.clockAt),
+			LocalTick:    n.localTick,
+			Forced:       n.forced,
+			Locks:        n.locks,
+			Core:         n.coreIdentifiers,
+			Standing:     n.availability,
+			Ending:       n.shutdown,
+			Spares:       n.keepsUnmovable,
+			Drain:        n.drain,
+			Found:        n.isDiscovered,
+			Joined:       n.hasJoined,
+			Alive:        n.isInGossip,
+			Unheard:      n.contact == contactUnresponsive,
+			Silence:      n.silenceReason,
+			Refuses:      n.rejectsUs,
+			Listens:      n.receivesUs,
+			Muted:        n.silentEpoch,
+			Absence:      new(n.downReason),
+			Trouble:      n.problem,
+			Differs:      n.configMismatch,
+			Rival:        identifierOf(n.nickOwner),
+			Refused:      n.contact == contactRejected,
+			Fences:       n.hasIsolatedUs,
+			Revoked:      n.isRevoked,
+			DeafDeadline: since(n.deafDeadline),
+			CheckBy:      since(n.handshakeDeadline),
+			Losses:       mapSlice(n.losses, since),
 		})
 	}
 	for _, app := range c.apps {

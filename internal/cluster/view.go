@@ -44,7 +44,10 @@ type View struct {
 type InstanceView struct {
 	Identity
 	State InstanceState
-	Modes Modes
+	// IsSuspected is true if a RUNNING node has been silent for a few seconds. The node may only be slow, so the flag
+	// justifies no start or stop, but requests should prefer other nodes.
+	IsSuspected bool
+	Modes       Modes
 	// Tick is the node's last tick, and TickAt is the local time of its arrival. LocalTick is the local node's
 	// own tick at that time.
 	Tick      Tick
@@ -203,6 +206,7 @@ func (n *node) buildView() *InstanceView {
 		KeepUnmovable:  n.keepsUnmovable,
 		Drain:          n.drain,
 		DownReason:     n.downReason,
+		IsSuspected:    n.isSuspected && n.state == InstanceRunning,
 		Losses:         n.losses,
 		Problem:        n.problem,
 		ConfigMismatch: n.configMismatch,

@@ -30,9 +30,9 @@ func (c *Core) grace() time.Duration { return time.Duration(c.graceTicks()) * ti
 // it, and the election does not wait for them.
 //
 // A Master cannot start replicas on a node that it does not reach, nor send a new version to that node. A hub is a node
-// that reaches all other nodes. In a cluster that runs apps, only the hubs vote, if there are any. When the Master
-// loses a link, a hub therefore becomes the new Master, and no replica has to move. The hub stays the Master when the
-// link works again.
+// that reaches all other nodes. If the cluster runs apps or its Master does not hear all nodes, only the hubs vote, if
+// there are any. When the Master loses a link, a hub therefore becomes the new Master, and no replica has to move. The
+// hub stays the Master when the link works again.
 
 // electors returns the nodes that must agree on a Master.
 func (c *Core) electors() []*node {
@@ -119,7 +119,9 @@ func (c *Core) updateVoters() {
 		return
 	}
 	if c.now.Sub(c.topologyChangedAt) >= disagreementTimeout+c.grace() {
-		if prefersHubs := c.mustReachAll(); !c.hasChosenVoters || prefersHubs != c.prefersHubs {
+		// The Master that does not hear all nodes is replaced, but the preference lasts until the topology changes.
+		prefersHubs := c.mustReachAll() || c.hasChosenVoters && c.prefersHubs || c.isMasterPartlyDeaf()
+		if !c.hasChosenVoters || prefersHubs != c.prefersHubs {
 			c.hasChosenVoters = true
 			c.prefersHubs = prefersHubs
 			c.self.modes.Voters = identifiers(c.chooseVoters())
@@ -286,6 +288,7 @@ func (c *Core) handlePeerUnresponsive(ev PeerUnresponsive) {
 	if n == nil || n == c.self || !n.isInGossip {
 		return
 	}
+	c.forgetDeafness(n)
 	n.silenceReason = ev.Reason
 	n.rejectsUs = ev.RejectsUs
 	n.receivesUs = ev.ReceivesUs
@@ -361,7 +364,7 @@ func (c *Core) markSilent(n *node) {
 func (c *Core) mustDeferElection() bool {
 	rejecting, first := 0, true
 	for _, n := range c.nodes {
-		if n.contact != contactUnresponsive || !n.isInGossip {
+		if n.contact != contactUnresponsive || !n.isInGossip || c.isDeaf(n) {
 			continue
 		}
 		if n.rejectsUs {

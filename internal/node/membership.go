@@ -199,7 +199,11 @@ func (n *Node) checkJoin(ctx context.Context, j JoinOptions) error {
 func (n *Node) CheckPeer(ctx context.Context, identifier string) error {
 	g := n.cfg.Gossip
 	g.Name = n.cfg.Core.Self
-	return gossip.CheckPeer(ctx, g, gossip.Peer{Name: identifier, Addr: identifier})
+	err := gossip.CheckPeer(ctx, g, gossip.Peer{Name: identifier, Addr: identifier})
+	if s := n.membership.Load(); err != nil && s != nil && s.members.IsProbedBy(identifier) {
+		return fmt.Errorf("%w; %w", err, gossip.ErrOneWay)
+	}
+	return err
 }
 
 // Builds returns the version and the Git commit of this node and of each joined peer, keyed by identifier.

@@ -375,6 +375,8 @@ func (n *Node) handleGossipEvent(s *membership, ev gossip.Event) {
 			RejectsUs:  errors.Is(ev.Err, gossip.ErrNotConfigured),
 			ReceivesUs: ev.FollowsUs,
 		})
+	case gossip.Suspicion:
+		n.inbox.put(cluster.PeerSuspected{Identifier: ev.Name, IsSuspected: ev.IsSuspected})
 	case gossip.LinkCut:
 		n.inbox.put(cluster.PeerLinkCut{Identifier: ev.Name})
 	case gossip.AddressChanged:

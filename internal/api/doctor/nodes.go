@@ -15,9 +15,13 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// maxClockSkew is the largest tolerated difference between the clocks of two nodes. It allows for the network
-// delay of a heartbeat.
-const maxClockSkew = 2 * time.Second
+const (
+	// maxClockSkew is the largest tolerated difference between the clocks of two nodes.
+	maxClockSkew = 2 * time.Second
+	// maxTickDelay is how long a tick may take on a bad link. A late tick makes its sender's clock look slow, so a
+	// smaller difference is reported only by the node whose own clock is behind.
+	maxTickDelay = 20 * time.Second
+)
 
 // Peers holds the information that was collected from the other nodes. The maps are keyed by node identifier,
 // and nodes that did not respond have no entry.
@@ -74,9 +78,13 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 				"make the options of [rpcinterface:supvisors] the same on all nodes, and restart supervisord there",
 				"%s is ISOLATED: %s", i.Nick, i.DownReason.Reason)
 			describeAbsence(p, v, i)
+		case slices.Contains(self.Modes.Deaf, i.Identifier):
+			p := add(Error, Ports, i.Nick, advisePort(i, self)+", and to the other nodes",
+				"%s receives no messages from %s, although %s receives those of %s", i.Nick, self.Nick, self.Nick, i.Nick)
+			describeAbsence(p, v, i)
 		case i.State != cluster.InstanceRunning:
 			if err, asked := peers.Reached[i.Identifier]; asked {
-				p := diagnoseAbsentNode(self, i, err)
+				p := diagnoseAbsentNode(v, i, err)
 				describeAbsence(&p, v, i)
 				found = append(found, p)
 			}
@@ -86,8 +94,8 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 					"%s: %s", i.Nick,
 					i.ConfigMismatch)
 			}
-			if apart := time.Duration(
-				(i.Tick.Wall - unixSeconds(i.TickAt)) * float64(time.Second)); apart.Abs() > maxClockSkew {
+			apart := time.Duration((i.Tick.Wall - unixSeconds(i.TickAt)) * float64(time.Second))
+			if apart > maxClockSkew || apart < -maxTickDelay {
 				pair := []string{self.Nick, i.Nick}
 				slices.Sort(pair)
 				add(Warning, Clock, strings.Join(pair, ","), "synchronize the clocks of both hosts with NTP",
@@ -102,8 +110,7 @@ func Nodes(v *cluster.View, peers Peers) (found []Problem) {
 		for _, other := range v.Instances {
 			if state, known := i.Modes.Instances[other.Identifier]; known && i != self &&
 				other.State == cluster.InstanceRunning && state != cluster.InstanceRunning {
-				p := add(Error, Ports, i.Nick, fmt.Sprintf("let %s connect to port %d of %s", i.Nick, other.Port,
-					other.Host), "%s receives no messages from %s", i.Nick, other.Nick)
+				p := add(Error, Ports, i.Nick, advisePort(i, other), "%s receives no messages from %s", i.Nick, other.Nick)
 				p.Instance = "to " + other.Nick
 				p.Command = WhyCommand(i.Nick)
 			}
@@ -148,22 +155,26 @@ func describeAbsence(p *Problem, v *cluster.View, i *cluster.InstanceView) {
 	}
 }
 
+// advisePort returns the advice for a node that cannot connect to another one.
+func advisePort(from, to *cluster.InstanceView) string {
+	return fmt.Sprintf("let %s connect to port %d of %s", from.Nick, to.Port, to.Host)
+}
+
 func unixSeconds(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }
 
 // diagnoseAbsentNode explains why a configured node does not participate in the cluster. err is the result of a
 // connection test.
-func diagnoseAbsentNode(self, i *cluster.InstanceView, err error) Problem {
-	p := Problem{
-		Severity: Error,
-		Name:     i.Nick,
-		Check:    Ports,
-		Hint: fmt.Sprintf("start supervisord there, and let %s connect to port %d of %s", self.Nick, i.Port,
-			i.Host),
+func diagnoseAbsentNode(v *cluster.View, i *cluster.InstanceView, err error) Problem {
+	self := v.Self
+	p := Problem{Severity: Error, Name: i.Nick, Check: Ports, Hint: advisePort(self, i)}
+	isAlive := errors.Is(err, gossip.ErrOneWay) || v.IsBehindCut(i)
+	if !isAlive {
+		p.Hint = "start supervisord there, and " + p.Hint
 	}
-	if self.Modes.Discovery {
+	if !isAlive && self.Modes.Discovery {
 		p.Hint += "; if it is gone for good, run supervisorctl remove-node " + i.Nick
 	}
-	if err != nil && i.DownReason.Kind == cluster.WasLost {
+	if !isAlive && err != nil && i.DownReason.Kind == cluster.WasLost {
 		p.Check = Lost
 	}
 	if errors.Is(err, context.DeadlineExceeded) {

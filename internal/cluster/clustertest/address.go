@@ -27,7 +27,9 @@ func (n *Node) isReachable() bool {
 }
 
 // reaches reports whether node a can open connections to node b.
-func (w *World) reaches(a, b *Node) bool { return w.linked(a, b) && b.isReachable() }
+func (w *World) reaches(a, b *Node) bool {
+	return w.linked(a, b) && b.isReachable() && !slices.Contains(w.wiring.deaf, a)
+}
 
 // ChangeAddress gives the node's host a new IP address. Its connections break, and its peers keep using the old
 // address until the node advertises the new address.

@@ -28,13 +28,31 @@ func (n *Node) CutLink(to *Node) {
 	n.BreakStream(to)
 }
 
-// RestoreLinks undoes all calls of CutLink.
+// Deafen keeps this node from connecting to any peer, as an outbound firewall does. The peers still receive its
+// updates. If losesPeers is false, gossip keeps reporting them to this node as alive.
+func (n *Node) Deafen(losesPeers bool) {
+	for _, peer := range n.w.nodes {
+		if peer != n {
+			n.CutLink(peer)
+		}
+	}
+	if losesPeers {
+		n.w.wiring.deaf = append(n.w.wiring.deaf, n)
+		n.w.gossip()
+	}
+}
+
+// RestoreLinks undoes all calls of CutLink and Deafen.
 func (w *World) RestoreLinks() {
 	w.logf(nil, "all links are back")
 	for _, link := range w.wiring.cutLinks {
 		link[0].BlockStream(link[1], false)
 	}
 	w.wiring.cutLinks = nil
+	if w.wiring.deaf != nil {
+		w.wiring.deaf = nil
+		w.gossip()
+	}
 }
 
 func (n *Node) isCutFrom(to *Node) bool { return slices.Contains(n.w.wiring.cutLinks, [2]*Node{n, to}) }

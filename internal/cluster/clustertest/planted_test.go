@@ -180,6 +180,16 @@ func TestPlanted(t *testing.T) {
 			Test: "TestSimulationReboots", Violation: "should run once",
 		},
 		{
+			Fault: "a node that hears no peer becomes the Master of all",
+			File:  "internal/cluster/fsm.go", Fix: "c.loseDeafNodes()", Without: "_ = c",
+			Test: "TestSimulationOneWay", Violation: "which does not hear it|with the Master",
+		},
+		{
+			Fault: "a deaf node stays out when it hears again",
+			File:  "internal/cluster/peerreport.go", Fix: "c.watchDeafNode(n, &ev.Delta)", Without: "_ = n",
+			Test: "TestSimulationOneWay", Violation: "has Master|views differ|is in",
+		},
+		{
 			Fault: "a core does not compare its processes with the process manager",
 			File:  "internal/cluster/consistency.go", Fix: "c.handleLocalProcess(*info)", Without: "_ = info",
 			Test: "TestLostEvents", Violation: "lost events",

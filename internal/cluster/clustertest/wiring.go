@@ -15,6 +15,8 @@ type wiring struct {
 	lists   map[int][]string
 	// cutLinks holds the pairs in which the first node cannot connect to the second at all.
 	cutLinks [][2]*Node
+	// deaf holds the nodes whose gossip cannot connect to any peer either.
+	deaf []*Node
 }
 
 // BlockStream sets whether this node fails to open the stream of another node, as with an expired certificate.

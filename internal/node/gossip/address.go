@@ -13,11 +13,12 @@ import (
 )
 
 const (
-	dialTimeout = 2 * time.Second
+	// dialTimeout allows for two lost packets and a round trip of two seconds.
+	dialTimeout = 5 * time.Second
 	// ackTimeout is how long sent data may stay unacknowledged before the connection is closed. Without this
 	// limit, TCP's retransmission backoff would keep a connection silent for minutes after a network partition
 	// has healed.
-	ackTimeout = 5 * time.Second
+	ackTimeout = 7 * time.Second
 )
 
 // Dialer returns a dial function for connections between nodes. Such a connection fails when sent data stays

@@ -70,6 +70,9 @@ func (n *testNode) publish(t *testing.T) {
 
 // recorder records the events of a node as strings, each with the time since the start of the cluster.
 type recorder struct {
+	// suspicions is kept apart from events, because suspicions may come and go at any time.
+	suspicions []Suspicion
+
 	mu     sync.Mutex
 	began  time.Time
 	events []recorded
@@ -91,6 +94,10 @@ func (r *recorder) notify(e Event) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if s, ok := e.(Suspicion); ok {
+		r.suspicions = append(r.suspicions, s)
+		return
+	}
 	name, text := describe(e)
 	if strings.HasSuffix(text, "connection refused") {
 		// Ignore this event, because a connection attempt may race with the node's shutdown.

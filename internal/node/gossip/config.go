@@ -62,11 +62,11 @@ type Config struct {
 	Notify func(Event)
 	Logger *slog.Logger
 
-	// InactivityTicks is Supvisors' option inactivity_ticks. A value above the default of 2 extends the wait
-	// for a silent node proportionally.
+	// InactivityTicks is Supvisors' option inactivity_ticks. A value above the default of 2 extends memberlist's part
+	// of the wait for a silent node proportionally.
 	InactivityTicks int
-	// NodeTimeout is how long a peer may be silent before it is reported as Left. If it is 0, only memberlist
-	// detects silent peers.
+	// NodeTimeout is how long a peer may be silent before it is reported as Left. If it is 0, the streams carry no
+	// heartbeats, and defaultNodeTimeout applies.
 	NodeTimeout time.Duration
 	// Timings holds the intervals and timeouts of gossip. The zero value means DefaultTimings().
 	Timings Timings
@@ -105,10 +105,10 @@ type Timings struct {
 	Rejoin time.Duration
 }
 
-// DefaultTimings returns timings that detect a silent node in 2 to 4 s. Some peer probes the node within two
-// probe intervals and suspects it after a third, and the node has a fourth to refute the suspicion. Then each
-// peer pings the node directly once more. Because memberlist probes in random order, detection occasionally
-// takes 5 s in a cluster of three.
+// DefaultTimings returns timings with which memberlist declares a silent node dead in 2 to 4 s. Some peer probes the
+// node within two probe intervals and suspects it after a third, and the node has a fourth to refute the suspicion.
+// Because memberlist probes in random order, that occasionally takes 5 s in a cluster of three. The declaration only
+// begins a direct probe, so it may be wrong on a slow link; see probe.go.
 //
 // The log streams detect a killed node immediately, so a healthy cluster needs little more than one probe per
 // second. Periodic gossip only repeats messages that Membership.pingRandomPeers has already sent. It has the
@@ -119,7 +119,7 @@ func DefaultTimings() Timings {
 		Probe: period, ProbeTimeout: 300 * time.Millisecond,
 		SuspicionMult: 1, SuspicionMaxMult: 2,
 		Gossip: period, PushPull: 30 * time.Second, AwarenessMax: 4,
-		Stream: 3 * time.Second, Rejoin: 10 * time.Second,
+		Stream: 10 * time.Second, Rejoin: 10 * time.Second,
 	}
 }
 

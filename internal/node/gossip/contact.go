@@ -1,15 +1,5 @@
 package gossip
 
-import (
-	"context"
-	"net"
-	"net/netip"
-	"sync/atomic"
-	"time"
-
-	"github.com/supvisors/supvisors/internal/wakeup"
-)
-
 // Contact decides whether to believe memberlist when it declares a peer dead. The declaration may be a rumor: a
 // node that was partitioned has declared all other nodes dead, and spreads that when it reconnects. Therefore
 // this node probes the peer directly, and removes it only if it does not respond.
@@ -63,50 +53,4 @@ func (c *Contact) ProbeFinished(isResponsive bool) ContactAction {
 		return RemovePeer
 	}
 	return KeepPeer
-}
-
-// probePeer waits for pause, probes a peer that memberlist has declared dead, and sends the result to the event
-// loop.
-func (m *Membership) probePeer(p *peer, at member, pause time.Duration) {
-	wakeup.Sleep(m.ctx, pause)
-	isResponsive := m.isResponsive(m.ctx, at, &p.lastDataAt)
-	if isResponsive && pause > 0 {
-		// The first probe should have made the peer refute its death, but did not. Force a full state exchange.
-		if _, err := m.list.Load().Join([]string{at.addr}); err != nil {
-			m.cfg.Logger.Debug("cannot exchange gossip state", "peer", at.name, "error", err)
-		}
-	}
-	m.loop.inbox.put(probeResult{peer: p, isResponsive: isResponsive})
-}
-
-// isResponsive reports whether a peer responds to pings from this node. A peer that is too busy to respond also
-// counts if its log stream delivered data while memberlist suspected it. The pings continue for at least
-// Config.NodeTimeout, so that memberlist does not cut a long timeout short.
-func (m *Membership) isResponsive(ctx context.Context, p member, lastDataAt *atomic.Pointer[time.Time]) bool {
-	to, err := netip.ParseAddrPort(p.addr)
-	if err != nil {
-		return false
-	}
-	tries := 1 + m.cfg.suspicionMult()
-	deadline := time.Now().Add(m.cfg.NodeTimeout)
-	for try := 0; try < tries || time.Now().Before(deadline); try++ {
-		if try >= tries {
-			wakeup.Sleep(m.ctx, min(m.cfg.Timings.Probe, time.Until(deadline)))
-		}
-		if ctx.Err() != nil || !m.isAllowed(p.name) {
-			return false
-		}
-		if _, err := m.list.Load().Ping(p.name, net.TCPAddrFromAddrPort(to)); err == nil {
-			return true
-		}
-		if at := lastDataAt.Load(); at != nil && time.Since(*at) < m.cfg.suspicionWindow(len(m.Members())+1) {
-			return true
-		}
-		// The connection may have broken without an error, so the next ping uses a new connection. A large cluster gives
-		// that connection several pings, because a busy node would never finish its handshake otherwise.
-		if try%m.cfg.scaleFactor() == 0 {
-			m.transport.senders.closeConnection(p.addr)
-		}
-	}
-	return false
 }

@@ -48,7 +48,9 @@ func TestPeerThatOnlyItsStreamProvesAlive(t *testing.T) {
 		if lost() {
 			t.Error("it is lost while it publishes")
 		}
-		if settle(4 * time.Second); !lost() {
+		c.isolate(3)
+		settle(defaultNodeTimeout + 2*time.Second)
+		if !lost() {
 			t.Error("it is not lost when it is silent")
 		}
 	})

@@ -1,6 +1,8 @@
 package gossip
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"syscall"
 	"time"
@@ -12,8 +14,11 @@ import (
 // witness.
 
 // overdueAfter is how long a stream may carry no entry before its link is tested. A member publishes a tick every five
-// seconds, so a healthy cluster tests no link.
-const overdueAfter = 6 * time.Second
+// seconds, so a healthy cluster tests no link. The test ends more than defaultNodeTimeout after the last tick.
+const overdueAfter = 6500 * time.Millisecond
+
+// minLinkTest is the least time that the test of a link waits for a connection, however short Config.NodeTimeout is.
+const minLinkTest = 1500 * time.Millisecond
 
 // dialFailed reports that a peer has neither accepted nor refused a connection. lastDataAt is the value that
 // peer.lastDataAt had before the attempt.
@@ -42,7 +47,10 @@ func (m *Membership) testLink(p *peer, name string) {
 		return
 	}
 	lastDataAt := p.lastDataAt.Load()
-	conn, err := m.cfg.Dial(m.ctx, "tcp", member.Addr)
+	timeout := max(cmp.Or(m.cfg.NodeTimeout, dialTimeout), minLinkTest)
+	ctx, cancel := context.WithTimeout(m.ctx, m.cfg.scaleTimeout(timeout))
+	defer cancel()
+	conn, err := m.cfg.Dial(ctx, "tcp", member.Addr)
 	if err == nil {
 		conn.Close()
 	} else if !errors.Is(err, syscall.ECONNREFUSED) {

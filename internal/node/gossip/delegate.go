@@ -23,6 +23,8 @@ type (
 		peer         *peer
 		isResponsive bool
 	}
+	// probeOverdue reports that a peer has not responded to the first pings of a probe.
+	probeOverdue struct{ peer *peer }
 	// nameConflict reports another host that uses the name of this node.
 	nameConflict struct{ member }
 	checkName    struct{}

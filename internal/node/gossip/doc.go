@@ -10,19 +10,21 @@
 // Every change is delivered as an [Event] to Config.Notify, which is never called concurrently.
 //
 //   - The events of one peer begin with Joined and end with Left. Updated, StreamUp, StreamDown, StreamFailed,
-//     LinkCut, StreamSnapshot and StreamEntry occur in between. The first stream content after Joined is a
+//     Suspicion, LinkCut, StreamSnapshot and StreamEntry occur in between. The first stream content after Joined is a
 //     StreamSnapshot. An entry that follows snapshot or entry number N has number N+1.
 //   - Notify may block. That delays the streams from peers, which later resume or restart from a snapshot. It
 //     never delays memberlist, this node's log, or the readers of that log.
 //
 // # Failure detection
 //
-// The loss of a peer has three stages, and each has one name:
+// The loss of a peer has four stages, and each has one name:
 //
 //   - "Declared dead" is memberlist's opinion, after two to four seconds of silence. It may be a rumor from a
 //     node that was itself partitioned, so this node probes the peer directly until memberlist declares it
-//     alive again. New data on the peer's stream counts as a response.
-//   - "Left" is this node's conclusion, which it reports with a Left event.
+//     alive again. Any data on the peer's stream counts as a response, and so does a late echo.
+//   - "Suspected" means that the first pings of that probe have failed too. This node reports a Suspicion event, so
+//     that requests can avoid the peer.
+//   - "Left" is this node's conclusion after about ten seconds of silence, which it reports with a Left event.
 //   - "Removed" means that this node has deleted its state for the peer and no longer tries to open its stream.
 //     That happens when a peer is declared dead and either has left or fails the probe. The Left event is sent
 //     first if it is still due.
@@ -52,7 +54,8 @@
 //
 //   - membership.go, config.go and event.go define the API. Start reading there.
 //   - loop.go merges the reports of memberlist (delegate.go) and of the streams (follower.go) into events.
-//   - contact.go, heartbeat.go, witness.go and cutlink.go detect failures. name.go handles duplicate node names.
+//   - contact.go, probe.go, echo.go, heartbeat.go, witness.go and cutlink.go detect failures.
+//   - name.go handles duplicate node names.
 //   - log.go, snapshot.go, line.go and serve.go publish this node's log.
 //   - joincheck.go, rejoin.go and multicast.go find and join peers.
 //   - address.go, addresschange.go and hostaddresses.go choose the advertised address and keep it current.

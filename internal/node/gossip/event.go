@@ -45,6 +45,13 @@ type StreamFailed struct {
 	FollowsUs bool
 }
 
+// Suspicion reports that a joined peer has been silent for a few seconds, or that it responds again. It is meant for
+// reactions that cost nothing, because the peer may only be slow. Left ends a suspicion too.
+type Suspicion struct {
+	Name        string
+	IsSuspected bool
+}
+
 // LinkCut reports that this node cannot connect to a silent peer that still responds to other nodes.
 type LinkCut struct{ Name string }
 
@@ -79,6 +86,7 @@ func (Left) event()           {}
 func (StreamUp) event()       {}
 func (StreamDown) event()     {}
 func (StreamFailed) event()   {}
+func (Suspicion) event()      {}
 func (LinkCut) event()        {}
 func (NameTaken) event()      {}
 func (NameFree) event()       {}

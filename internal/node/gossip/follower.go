@@ -21,7 +21,7 @@ const (
 	// silenceTimeout is how long a stream may deliver no data before the follower reopens it.
 	silenceTimeout = 3 * keepAlive
 	// responseTimeout limits the wait for the response headers in a small cluster.
-	responseTimeout = 5 * time.Second
+	responseTimeout = 10 * time.Second
 	// The pause between attempts to open a stream doubles from firstPause up to lastPause.
 	firstPause, lastPause = 100 * time.Millisecond, 5 * time.Second
 	// steadyStream is how long a stream must have been open for the follower to reopen it without a pause.
@@ -29,7 +29,7 @@ const (
 	// refusedPause separates the two refused connection attempts that prove that a peer's port is closed.
 	refusedPause = 50 * time.Millisecond
 	// refusedTimeout limits a connection attempt that checks whether a peer's port is closed.
-	refusedTimeout = 500 * time.Millisecond
+	refusedTimeout = 3 * time.Second
 )
 
 var (
@@ -73,6 +73,8 @@ type follower struct {
 	scheme    string
 	out       chan<- followerReport
 	stop      context.CancelFunc
+	// heardAt records the arrival of each part of the stream.
+	heardAt *timestamp
 	// monitor is nil if Config.NodeTimeout is 0.
 	monitor *heartbeatMonitor
 
@@ -92,6 +94,7 @@ func newFollower(cfg *Config, name, addr, epoch string, next uint64, out chan<- 
 		dial:       cfg.Dial,
 		scheme:     cfg.scheme(),
 		out:        out,
+		heardAt:    new(timestamp),
 		epoch:      epoch,
 		next:       next,
 	}
@@ -206,11 +209,30 @@ func (f *follower) follow(ctx context.Context) (up bool, err error) {
 	f.report(ctx, streamUp{epoch})
 	silence := time.AfterFunc(f.maxSilence(), func() { cancel(errSilence) })
 	defer silence.Stop()
-	err = f.read(ctx, f.monitorStream(ctx, resp, cancel), epoch, silence)
+	onData := func() {
+		f.heardAt.setToNow()
+		silence.Reset(f.maxSilence())
+	}
+	onData()
+	err = f.read(ctx, progressReader{stream: f.monitorStream(ctx, resp, cancel), onData: onData}, epoch)
 	if cause := context.Cause(ctx); cause != nil {
 		err = cause
 	}
 	return true, err
+}
+
+// progressReader calls onData whenever bytes arrive. On a slow link, a single line may take longer than any timeout.
+type progressReader struct {
+	stream io.Reader
+	onData func()
+}
+
+func (r progressReader) Read(p []byte) (int, error) {
+	n, err := r.stream.Read(p)
+	if n > 0 {
+		r.onData()
+	}
+	return n, err
 }
 
 // maxSilence returns how long a stream may be silent before it is reopened. The result leaves the heartbeat
@@ -276,7 +298,7 @@ func (f *follower) open(ctx context.Context) (*http.Response, error) {
 }
 
 // read forwards the lines of the stream to the event loop, in order and without gaps.
-func (f *follower) read(ctx context.Context, body io.Reader, epoch string, silence *time.Timer) error {
+func (f *follower) read(ctx context.Context, body io.Reader, epoch string) error {
 	r := bufio.NewReaderSize(body, 4096)
 	var buf []byte
 	for {
@@ -284,7 +306,6 @@ func (f *follower) read(ctx context.Context, body io.Reader, epoch string, silen
 		if err != nil {
 			return err
 		}
-		silence.Reset(f.maxSilence())
 		if len(b) == 0 {
 			continue
 		}

@@ -69,7 +69,13 @@ type peer struct {
 	// isStreamUp is true from a StreamUp event until the next StreamDown event.
 	isStreamUp bool
 	follower   *follower
-	// lastDataAt is when the peer's stream last delivered data.
+	// heardAt is when the peer last showed a sign of life: any byte of its stream, or a response to a probe.
+	heardAt timestamp
+	// deadSince is when memberlist last declared the peer dead, or when this node last tried to correct that.
+	deadSince timestamp
+	// isSuspected is the value in the last Suspicion event since the peer joined.
+	isSuspected bool
+	// lastDataAt is when the peer's stream last delivered an entry or a snapshot.
 	lastDataAt atomic.Pointer[time.Time]
 	// overdue calls testLink when the stream falls silent. It is nil before the first data.
 	overdue *time.Timer
@@ -151,11 +157,19 @@ func (l *loop) handle(message any) {
 		}
 	case memberDeclaredDead:
 		if p := l.peers[w.name]; p != nil {
+			p.deadSince.setToNow()
 			l.applyAction(p, p.DeclaredDead(), 0)
 		}
 	case probeResult:
 		if p := w.peer; l.peers[p.name] == p {
 			l.applyAction(p, p.ProbeFinished(w.isResponsive), l.cfg.scaleTimeout(l.cfg.Timings.Probe))
+			l.setSuspected(p, false)
+		}
+	case probeOverdue:
+		l.setSuspected(w.peer, true)
+	case echoReceived:
+		if p := l.peers[w.name]; p != nil {
+			p.heardAt.setToNow()
 		}
 	case witnessConfirmed:
 		if p := l.peers[w.name]; p != nil {
@@ -291,6 +305,7 @@ func (l *loop) reportLeft(p *peer, reason LeaveReason) {
 	p.seq = 0
 	if p.IsJoined {
 		p.IsJoined = false
+		p.isSuspected = false
 		l.log.Info("node left", "node", p.name, "reason", reason.String())
 		l.notify(Left{Name: p.name, Reason: reason})
 	}
@@ -334,6 +349,7 @@ func (l *loop) follow(p *peer) {
 	ctx, stop := context.WithCancel(l.ctx)
 	f := newFollower(l.cfg, p.name, p.addr, p.epoch, p.seq+1, l.streams)
 	f.stop, p.follower = stop, f
+	f.heardAt = &p.heardAt
 	if l.cfg.NodeTimeout > 0 {
 		f.monitor = newHeartbeatMonitor(l.cfg.NodeTimeout, func() { l.askWitnesses(f.name) })
 	}

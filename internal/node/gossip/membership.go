@@ -66,6 +66,8 @@ type Membership struct {
 
 	// witnessPings holds a token for each ping that is in progress on behalf of another node.
 	witnessPings chan struct{}
+	// probedAt maps the name of a peer to the time.Time of its last request for an echo.
+	probedAt sync.Map
 
 	ctx           context.Context // Shutdown cancels ctx.
 	stop          context.CancelFunc
@@ -178,9 +180,9 @@ func (m *Membership) memberlistConfig() *memberlist.Config {
 	c.PushPullInterval = t.PushPull
 	c.AwarenessMaxMultiplier = t.AwarenessMax
 	c.TCPTimeout = maxStreamTimeout
-	// memberlist repeats a late ping over a new connection. In a large cluster, those handshakes make further pings late,
-	// and the pings through other nodes serve the same purpose.
-	c.DisableTcpPingsForNode = func(string) bool { return m.cfg.scaleFactor() > 1 }
+	// memberlist would repeat a late ping over a new connection. On a slow link or in a large cluster, those handshakes
+	// make further pings late. Packets travel over TCP anyway.
+	c.DisableTcpPings = true
 	// A dead node may return at a different address.
 	c.DeadNodeReclaimTime = time.Second
 	// The messages are too small to benefit from compression.
@@ -268,6 +270,7 @@ func (m *Membership) Resync(name string) { m.loop.inbox.put(resync{name}) }
 // Forget stops the attempts to rejoin a discovered peer, until that peer is discovered again.
 func (m *Membership) Forget(name string) {
 	m.rejoiner.forget(name)
+	m.probedAt.Delete(name)
 	m.cfg.known.remove(name)
 	m.cfg.Keyring.forgetSkew(name)
 }
@@ -369,11 +372,13 @@ func (m *Membership) exchangeState() {
 	members := slices.Clone(m.Members())
 	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
 	for _, to := range members[:min(len(members), broadcastFanout)] {
-		m.wg.Go(func() {
-			if _, err := m.list.Load().Join([]string{to.Addr}); err != nil {
-				m.cfg.Logger.Debug("cannot exchange gossip state", "peer", to.Name, "error", err)
-			}
-		})
+		m.wg.Go(func() { m.exchangeStateWith(to.Name, to.Addr) })
+	}
+}
+
+func (m *Membership) exchangeStateWith(name, addr string) {
+	if _, err := m.list.Load().Join([]string{addr}); err != nil {
+		m.cfg.Logger.Debug("cannot exchange gossip state", "peer", name, "error", err)
 	}
 }
 

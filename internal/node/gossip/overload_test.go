@@ -5,7 +5,6 @@ import (
 	"net"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/wakeup"
 )
@@ -26,20 +25,16 @@ func TestLargeClusterAwaitsSlowHandshake(t *testing.T) {
 			}
 		}
 		meet(c)
-		m, peer := c.nodes[1].member, member{name: testName(2), addr: testName(2)}
-		skipsStreamPing := m.memberlistConfig().DisableTcpPingsForNode
-		if skipsStreamPing(peer.name) {
-			t.Error("a small cluster does not repeat a late ping")
-		}
+		m, other := c.nodes[1].member, member{name: testName(2), addr: testName(2)}
 		for i := 3; i <= 2*NodesPerScaleStep; i++ {
 			m.cfg.known.add(testName(i))
 		}
-		if !skipsStreamPing(peer.name) {
+		if !m.memberlistConfig().DisableTcpPings {
 			t.Error("a large cluster opens a connection for each late ping")
 		}
 		isSlow.Store(true)
-		m.transport.senders.closeConnection(peer.addr)
-		if !m.isResponsive(t.Context(), peer, new(atomic.Pointer[time.Time])) {
+		m.transport.senders.closeConnection(other.addr)
+		if !m.isResponsive(&peer{}, other) {
 			t.Error("a peer is lost because its handshake takes longer than a ping")
 		}
 	})

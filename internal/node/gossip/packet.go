@@ -16,8 +16,8 @@ import (
 const (
 	// packetQueue is how many packets may wait for the connection to a peer. More are dropped.
 	packetQueue = 64
-	// packetTimeout limits the time to open a connection for packets. Packets delayed for longer are useless.
-	packetTimeout = 2 * time.Second
+	// packetTimeout limits the time to open a connection for packets, including its TLS handshake.
+	packetTimeout = 10 * time.Second
 )
 
 // senders holds one sender per peer address that packets were sent to recently.

@@ -25,6 +25,8 @@ const (
 	// writeTimeout is how long a reader may take to accept one write before it is disconnected. The reader then
 	// resumes or restarts from a snapshot.
 	writeTimeout = 30 * time.Second
+	// maxWriteSize is the most bytes that a stream sends in one write.
+	maxWriteSize = 64 << 10
 	// snapshotTries is how many snapshots in a row a reader may fall behind before it is disconnected.
 	snapshotTries = 3
 )
@@ -254,12 +256,19 @@ func (s *stream) end(bye bool) error {
 	return s.write(b)
 }
 
+// write sends text in parts, each with its own timeout, so that only a reader that makes no progress fails.
 func (s *stream) write(text []byte) error {
-	if err := s.rc.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
-		return err
+	for {
+		if err := s.rc.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
+			return err
+		}
+		n, err := s.w.Write(text[:min(len(text), maxWriteSize)])
+		if err != nil {
+			return err
+		}
+		text = text[n:]
+		if len(text) == 0 {
+			return s.rc.Flush()
+		}
 	}
-	if _, err := s.w.Write(text); err != nil {
-		return err
-	}
-	return s.rc.Flush()
 }

@@ -572,9 +572,7 @@ func FuzzStream(f *testing.F) {
 	f.Fuzz(func(t *testing.T, in []byte) {
 		reports := make(chan followerReport, 1+slices.Max([]int{1, len(in)}))
 		fl := &follower{out: reports}
-		timer := time.NewTimer(time.Hour)
-		defer timer.Stop()
-		if err := fl.read(t.Context(), strings.NewReader(string(in)), "A", timer); err == nil {
+		if err := fl.read(t.Context(), strings.NewReader(string(in)), "A"); err == nil {
 			t.Fatal("a stream ended without an error")
 		}
 		close(reports)

@@ -22,7 +22,7 @@ import (
 
 const (
 	// helloTimeout is how long a new gossip connection may take to prove that it knows the secret.
-	helloTimeout = 5 * time.Second
+	helloTimeout = 10 * time.Second
 	// maxStreams and maxPacketConns limit the number of incoming gossip connections that are open at the same
 	// time.
 	maxStreams     = 128

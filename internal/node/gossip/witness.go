@@ -19,7 +19,7 @@ const (
 
 // witnessMessage asks a node (the witness) to ping a peer whose heartbeats the sender is missing, or confirms
 // that the peer has responded. It prevents a broken link between two nodes from looking like a failed host. It
-// is sent as a memberlist user message, which earlier releases ignore.
+// is sent as a memberlist user message, which earlier releases ignore. See echo.go for a peer that is its own witness.
 type witnessMessage struct {
 	From        string `json:"from"`
 	Peer        string `json:"peer"`
@@ -51,6 +51,14 @@ func (m *Membership) sendWitnessMessage(to Member, message witnessMessage) {
 func (m *Membership) handleWitnessMessage(data []byte) {
 	var message witnessMessage
 	if json.Unmarshal(data, &message) != nil {
+		return
+	}
+	switch message.Peer {
+	case m.cfg.Name:
+		m.sendEcho(message.From)
+		return
+	case message.From:
+		m.loop.inbox.put(echoReceived{name: message.From})
 		return
 	}
 	sender, hasSender := m.findMember(message.From)

@@ -1,0 +1,39 @@
+package gossip
+
+import (
+	"errors"
+	"time"
+)
+
+// memberlist ignores the response to a ping after a fraction of a second, which a far or congested link never meets.
+// So a probe also asks the peer to be its own witness, and that echo counts whenever it arrives. Releases up to 0.4
+// ignore the request.
+
+// ErrOneWay marks a failure to reach a peer whose messages still arrive.
+var ErrOneWay = errors.New("its messages still arrive here")
+
+// echoReceived reports that the named peer has responded to requestEcho.
+type echoReceived struct{ name string }
+
+func (m *Membership) requestEcho(to member) {
+	m.sendWitnessMessage(Member{Name: to.name, Addr: to.addr}, witnessMessage{From: m.cfg.Name, Peer: to.name})
+}
+
+// sendEcho responds to the probe of a peer. The request itself does not keep that peer in the cluster, because a node
+// that accepts no connections can take no orders and serve no requests.
+func (m *Membership) sendEcho(name string) {
+	if !m.isAllowed(name) {
+		return
+	}
+	m.probedAt.Store(name, time.Now())
+	if asker, isMember := m.findMember(name); isMember {
+		m.sendWitnessMessage(asker, witnessMessage{From: m.cfg.Name, Peer: m.cfg.Name, HasAnswered: true})
+	}
+}
+
+// IsProbedBy reports whether the named peer has recently probed this node. That peer is alive, but may not receive the
+// responses.
+func (m *Membership) IsProbedBy(name string) bool {
+	at, ok := m.probedAt.Load(name)
+	return ok && time.Since(at.(time.Time)) < defaultNodeTimeout
+}
