@@ -322,3 +322,28 @@ func TestLostNode(t *testing.T) {
 	want(t, Nodes(v, Peers{Reached: map[string]error{"h4:61000": gossip.ErrSignature}}),
 		"error secret n4: n4 and n1 have different cluster secrets")
 }
+
+func TestOneWayLinkNamesDirectionAndAdvisesNoRemoval(t *testing.T) {
+	v := nodes()
+	v.Self.Modes.Discovery = true
+	v.Self.Modes.Deaf = []string{"h2:61000"}
+	for _, i := range v.Instances[1:3] {
+		i.State, i.DownReason = cluster.InstanceStopped, cluster.DownReason{Kind: cluster.WasLost}
+	}
+	unreached := fmt.Errorf("%w; %w", context.DeadlineExceeded, gossip.ErrOneWay)
+	found := Nodes(v, Peers{Reached: map[string]error{"h2:61000": nil, "h3:61000": unreached}})
+	want(t, found,
+		"error ports n2: n2 receives no messages from n1, although n1 receives those of n2",
+		"error ports n3: n1 cannot reach n3: it does not respond")
+	for _, p := range found {
+		if strings.Contains(p.Hint, "remove-node") {
+			t.Errorf("the advice for the healthy %s is %q", p.Name, p.Hint)
+		}
+	}
+}
+
+func TestLateTickIsNoClockSkew(t *testing.T) {
+	v := nodes()
+	v.Instances[1].Tick.Wall -= 6
+	want(t, Nodes(v, Peers{}))
+}

@@ -127,10 +127,10 @@ func TestSilentNodeIsLost(t *testing.T) {
 		meet(c)
 		c.forget()
 		c.isolate(3)
-		settle(10 * time.Second)
+		settle(20 * time.Second)
 		for _, i := range []int{1, 2} {
 			times := c.expect(i, 3, "down", "left: it does not respond")
-			if times[1] > 6*time.Second {
+			if times[1] < 8*time.Second || times[1] > 14*time.Second {
 				t.Errorf("node %d noticed after %v", i, times[1])
 			}
 		}
@@ -279,9 +279,9 @@ func TestInactivityTicksStretchTheSuspicion(t *testing.T) {
 		})
 		return d
 	}
-	// The suspicion lasts 1 s and 6 s, and starts after up to 4 s, when a probe has failed.
+	// The suspicion lasts 1 s and 6 s, and starts after up to 4 s, when a probe has failed. The direct probe adds 7 s.
 	two, twelve := loss(2), loss(12)
-	if two > 6*time.Second || twelve < 6*time.Second || twelve > 12*time.Second {
+	if two > 14*time.Second || twelve < 12*time.Second || twelve > 20*time.Second {
 		t.Errorf("loss after %v with 2 ticks and after %v with 12", two, twelve)
 	}
 }
