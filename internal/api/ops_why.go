@@ -351,6 +351,9 @@ func (o *operations) summarize(ctx context.Context, p *supervisor.Process, now t
 	if hint := doctor.DenialHint(&p.Spec.Protection, slices.Concat(output, []string{i.SpawnErr})); hint != "" {
 		s.Advice = append(s.Advice, hint)
 	}
+	if i.Cause.Kind.IsLostLease() {
+		s.Advice = append(s.Advice, "it was last stopped because it had lost its lease: "+doctor.LostLeaseHint)
+	}
 	if lost := o.sup.LogProblem(i.Namespec()); lost != "" {
 		s.Advice = append(s.Advice, "its output is lost: "+lost)
 	}

@@ -13,6 +13,7 @@ const (
 	ReasonSchedule   ReasonKind = "schedule"    // A scheduled run is due.
 	ReasonNotAlive   ReasonKind = "not_alive"   // The alive check has failed.
 	ReasonNoLease    ReasonKind = "no_lease"    // The node has no lease for the process.
+	ReasonNewLease   ReasonKind = "new_lease"   // The node has a lease again, after a stop for ReasonNoLease.
 	ReasonUpdate     ReasonKind = "update"      // The configuration of the process is replaced or removed.
 	ReasonMemory     ReasonKind = "memory"      // The process has exceeded memory_restart.
 	ReasonRestart    ReasonKind = "restart"     // The daemon restarts the process for any other reason.
@@ -24,6 +25,9 @@ const (
 func (k ReasonKind) IsAutomaticRestart() bool {
 	return k == ReasonMemory || k == ReasonNoLease || k == ReasonRestart
 }
+
+// IsLostLease reports whether a process was stopped or started again because it had lost its lease.
+func (k ReasonKind) IsLostLease() bool { return k == ReasonNoLease || k == ReasonNewLease }
 
 type reasonKey struct{}
 

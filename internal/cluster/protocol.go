@@ -13,6 +13,8 @@ const (
 	// DueStartsProtocol makes the Master start what should run when a node accepts processes again. From here on,
 	// Modes.Protocol announces the number too.
 	DueStartsProtocol = 4
+	// LongLeaseProtocol lets a lease grow while it is held, which the longer default of ownership_lease needs.
+	LongLeaseProtocol = 4
 
 	// CurrentProtocol is the protocol number of this release.
 	CurrentProtocol = DueStartsProtocol

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"log/slog"
 	"time"
 
@@ -57,7 +58,7 @@ type Supvisors struct {
 	// WaitExitLimit is the longest wait for a program with wait_exit to exit. Zero means no limit.
 	WaitExitLimit time.Duration
 	// OwnershipLease is the lease duration, from 2 to 60 seconds, of a process with the QUORUM partition
-	// policy.
+	// policy. It is zero if the option is not set; see LeaseDuration.
 	OwnershipLease time.Duration
 
 	// Identity makes nodes authenticate each other with certificates that the cluster issues. Each node stores
@@ -89,9 +90,15 @@ type Supvisors struct {
 	Log SupvisorsLog
 }
 
+// defaultLease outlasts a full link or a pause of some seconds, and still leaves time to stop the process.
+const defaultLease = 15 * time.Second
+
+// LeaseDuration returns ownership_lease or its default.
+func (v *Supvisors) LeaseDuration() time.Duration { return cmp.Or(v.OwnershipLease, defaultLease) }
+
 // LeaseStopTime returns the longest time that stopping a process may take within an ownership lease. It covers
 // pre_stop, stop_command and stopwaitsecs together.
-func (v *Supvisors) LeaseStopTime() time.Duration { return v.OwnershipLease * 2 / 5 }
+func LeaseStopTime(lease time.Duration) time.Duration { return lease * 2 / 5 }
 
 // SupvisorsLog configures the log for cluster messages.
 type SupvisorsLog struct {

@@ -35,7 +35,6 @@ func TestSupvisorsDefaults(t *testing.T) {
 		TailLimit:         1024,
 		TailfLimit:        1024,
 		Log:               SupvisorsLog{MaxBytes: 50 << 20, Backups: 10},
-		OwnershipLease:    5 * time.Second,
 	}
 	if !reflect.DeepEqual(c.Supvisors, want) {
 		t.Errorf("got  %+v\nwant %+v", c.Supvisors, want)

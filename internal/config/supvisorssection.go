@@ -132,8 +132,8 @@ func (v *Supvisors) options(s *section) []option {
 			"seconds that a starting cluster waits for missing nodes if synchro_options includes TIMEOUT",
 			&v.SynchroTimeout, secondsParser(rangeParserWithUnit("synchro_timeout", 15, 1200, " (seconds)"))),
 		newOption("inactivity_ticks", strconv.Itoa(defaultInactivityTicks),
-			"how soon a silent node counts as lost, from 2 to 720: 2 means 2 to 4 seconds, "+
-				"and every two further ticks add about a second",
+			"lengthens the wait for a silent node, from 2 to 720; "+
+				"by default such a node is lost after about 10 seconds, and no value shortens that",
 			&v.InactivityTicks, rangeParserWithUnit("inactivity_ticks", 2, 720, "")),
 		newOption("core_identifiers", "one",
 			"the nodes that CORE in synchro_options waits for; they are also preferred as Master",
@@ -157,12 +157,14 @@ func (v *Supvisors) extensionOptions(s *section) []option {
 		newOption("wait_exit_limit", "0",
 			"seconds that a start sequence waits for a program with wait_exit; 0 for no limit",
 			&v.WaitExitLimit, parseSeconds),
-		newOption("ownership_lease", "5",
-			"the duration in seconds of the lease that lets a node run a process with the partition_policy QUORUM",
-			&v.OwnershipLease, secondsParser(rangeParserWithUnit("ownership_lease", 2, 60, " (seconds)"))),
+		newOption("ownership_lease", "15",
+			"the duration in seconds of the lease that lets a node run an exclusive process, "+
+				"or one with the partition_policy QUORUM",
+			&v.OwnershipLease, secondsParser(rangeParserWithUnit("ownership_lease", 2, 60, " (seconds)"))).
+			defaultingTo("15, or 5 while a member runs release 0.4 or earlier"),
 		newOption("node_timeout", "1",
 			"seconds of silence after which a node counts as lost",
-			&v.NodeTimeout, parseNodeTimeout).defaultingTo("inactivity_ticks applies"),
+			&v.NodeTimeout, parseNodeTimeout).defaultingTo("about 10, or longer with inactivity_ticks"),
 		newOption("service_address", "192.0.2.7",
 			"the IP address that service discovery publishes for this node",
 			&v.ServiceAddress, parseServiceAddress).defaultingTo("the address at which other nodes reach this node"),

@@ -9,15 +9,21 @@ import (
 	"github.com/supvisors/supvisors/internal/node/gossip"
 )
 
+// linkOpenTimeout limits the three round trips that open a link: for TCP, TLS and the HTTP upgrade.
+const linkOpenTimeout = 15 * time.Second
+
 // OpenLink opens a one-way message link to a URL path on a peer. The link fails if the peer does not
-// acknowledge a message within timeout, so that messages do not wait for slow TCP retransmissions.
-func (n *Node) OpenLink(identifier, path string, timeout time.Duration) (*gossip.Link, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+// acknowledge a message within ackTimeout plus a few round trips.
+func (n *Node) OpenLink(identifier, path string, ackTimeout time.Duration) (*gossip.Link, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), linkOpenTimeout)
 	defer cancel()
-	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return gossip.Dialer(timeout)(ctx, network, n.dialAddress(identifier))
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return dialLink(ctx, n.dialAddress(identifier), ackTimeout)
 	}
-	transport := &http.Transport{DialContext: dial, DialTLSContext: n.cfg.Gossip.Conns.Dialer(dial, n.cfg.TLS, timeout)}
+	transport := &http.Transport{
+		DialContext:    dial,
+		DialTLSContext: n.cfg.Gossip.Conns.Dialer(dial, n.cfg.TLS, linkOpenTimeout),
+	}
 	defer transport.CloseIdleConnections()
 	client := &http.Client{Transport: upgrader{transport}, CheckRedirect: noRedirect}
 	resp, err := n.sendSigned(ctx, client, http.MethodGet, identifier, path, nil)

@@ -76,6 +76,8 @@ type (
 		Why string
 		// Ago is the time since the child was reaped.
 		Ago time.Duration
+		// IsFenced is true if the child was killed because its lease had ended.
+		IsFenced bool
 	}
 	// SignalRefused reports that the kernel rejected the signal of a Kill effect. It is not sent if the child
 	// had merely exited.

@@ -40,6 +40,8 @@ func (s *step) claimLease() {
 	s.emit(ClaimLease{})
 }
 
+const lostLease = "it has no lease: the lease was lost, as its node could not renew it within ownership_lease"
+
 // handleLeaseChecked continues, delays or cancels a start according to the lease status. If a running process
 // loses its lease, the child is stopped and the process waits for a new lease.
 func (s *step) handleLeaseChecked(response LeaseChecked) error {
@@ -47,7 +49,7 @@ func (s *step) handleLeaseChecked(response LeaseChecked) error {
 	switch {
 	case s.m.PID != 0 && reason != "":
 		if response.Refusal == "" {
-			reason = "it has no lease: it waits for " + reason
+			reason = lostLease + "; it waits for " + reason
 		}
 		s.cause = Cause{Why: reason, Kind: caller.ReasonNoLease}
 		s.log(slog.LevelWarn, "stopping %s: %s", s.spec.Name, reason)
@@ -65,7 +67,7 @@ func (s *step) handleLeaseChecked(response LeaseChecked) error {
 		s.setMissing("", "", "")
 		s.m.BlockedBy = ""
 		if s.m.Cause.Kind == caller.ReasonNoLease { // The reason for the stop is no longer true.
-			s.m.Cause = Cause{Why: "started again after a stop for lack of a lease", Kind: caller.ReasonOther}
+			s.m.Cause = Cause{Why: "started again after a stop for lack of a lease (ownership_lease)", Kind: caller.ReasonNewLease}
 		}
 		s.claimAddresses()
 	default:
@@ -76,6 +78,19 @@ func (s *step) handleLeaseChecked(response LeaseChecked) error {
 		}
 	}
 	return nil
+}
+
+// handleFenced handles the exit of a child whose lease ended before the daemon could stop it, as on a paused host.
+// That counts as a stop for the lost lease, and not as a crash.
+func handleFenced(s *step, ev Event) error {
+	s.cause = Cause{Why: lostLease, Kind: caller.ReasonNoLease}
+	s.log(slog.LevelWarn, "%s was killed: %s", s.spec.Name, lostLease)
+	s.m.StartAgain = true
+	s.m.PendingStart = nil
+	s.m.Hung = false
+	s.m.Overtime = false
+	s.changeState(Stopping, s.m.PID)
+	return enterStopped(s, ev)
 }
 
 // failTakeover makes the process FATAL without retries, because the cluster tries the other nodes first.

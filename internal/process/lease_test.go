@@ -21,6 +21,8 @@ func TestLeases(t *testing.T) {
 		{"stop of a wait", []any{DoStart{}, missing}, []any{DoStop{}, granted}, "→STOPPED"},
 		{"renewal", running, []any{granted}, ""},
 		{"crash", running, []any{exit(1), granted}, "→EXITED, crash, →STARTING, ask for the lease, spawn"},
+		{"killed by the watchdog", running, []any{ChildExited{Status: 9, IsFenced: true}, missing},
+			"→STOPPING, →STOPPED, →STARTING, ask for the lease"},
 		{"end of the lease", running, []any{missing, exit(0), missing},
 			"→STOPPING, kill SIGTERM, →STOPPED, →STARTING, ask for the lease"},
 	} {
@@ -76,7 +78,9 @@ func TestCauseAfterLeaseReturns(t *testing.T) {
 		}
 	}
 	s.play(DoStart{}, granted, ChildSpawned{PID: 12}, time.Second, TimerFired{}, missing, exit(0), missing)
-	check(Starting, "it has no lease: it waits for the lease")
+	check(Starting, lostLease+"; it waits for the lease")
 	s.play(granted, ChildSpawned{PID: 13}, time.Second, TimerFired{})
-	check(Running, "started again after a stop for lack of a lease")
+	check(Running, "started again after a stop for lack of a lease (ownership_lease)")
+	s.play(exit(1), time.Second, TimerFired{}, granted, ChildSpawned{PID: 14})
+	check(Starting, "")
 }

@@ -307,7 +307,7 @@ func handleEarlyExit(s *step, ev Event) error {
 	if s.m.State == Starting && s.spec.IsTask && !s.m.Overtime && s.spec.Expects(status) {
 		s.enterRunning("the manual task has finished")
 	}
-	if s.m.State == Running {
+	if s.m.State == Running || ev.(ChildExited).IsFenced {
 		return handleExit(s, ev)
 	}
 	timedOut := s.m.Overtime

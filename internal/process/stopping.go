@@ -50,6 +50,9 @@ func recordExit(s *step, ev Event) (pid int, how string) {
 }
 
 func handleExit(s *step, ev Event) error {
+	if ev.(ChildExited).IsFenced {
+		return handleFenced(s, ev)
+	}
 	pid := s.m.PID
 	enterExited(s, ev)
 	if !s.m.Expected {

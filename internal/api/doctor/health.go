@@ -23,6 +23,9 @@ var healthByCheck = map[Check]string{
 // [JudgeApp], it also counts a missing or unhealthy replica that is too recent to be in the list.
 func (l List) Health(p *cluster.ProgramView) (health, problemKey string) {
 	if problems := l.OfProgram(p); len(problems) > 0 {
+		if problems[0].Check == Flapping && problems[0].IsLeaseLost {
+			return healthByCheck[Unstable], problems[0].Key()
+		}
 		return cmp.Or(healthByCheck[problems[0].Check], string(problems[0].Severity)), problems[0].Key()
 	}
 	isUnknown := func(r cluster.ReplicaView) bool { return slices.Contains(l.Unknown, r.Nick) }

@@ -215,7 +215,11 @@ func (in *incident) describe() Problem {
 		p.Since = timespec.Earlier(p.Since, in.symptoms[0].First)
 		in.addEvidence(&p)
 	}
-	in.addSuspect(&p)
+	if len(in.symptoms) > 0 && in.findLastSymptom().Kind == SymptomLostLease {
+		in.blameLostLease(&p, in.findLastSymptom())
+	} else {
+		in.addSuspect(&p)
+	}
 	if p.Change == nil && in.facts.findRollout(p.App) == nil { // The process may belong to a release or a set.
 		p.Command = cmp.Or(p.Rollback, p.Command)
 	}
@@ -240,6 +244,9 @@ func (in *incident) describe() Problem {
 func (in *incident) explains(s Symptom, p Problem) bool {
 	if in.program != nil && !slices.Contains(p.Processes, s.Process) {
 		return false
+	}
+	if s.Kind == SymptomLostLease && p.Check != Degraded {
+		return p.Check == Flapping
 	}
 	switch p.Check {
 	case Leak:

@@ -395,3 +395,19 @@ func TestMovingReplicaKeepsSeverityAndOutput(t *testing.T) {
 		}
 	}
 }
+
+func TestLostLeasesAreNoCrashes(t *testing.T) {
+	s := newStage(t)
+	replica := s.program.Replicas[0].Info
+	stop := toProcessInfo(replica)
+	stop.State, stop.Version = process.Stopping, 2
+	stop.Cause = process.Cause{Kind: caller.ReasonNoLease, Why: "no lease"}
+	s.logs["n1"].RecordState(stop, &process.Spec{Replica: &process.Replica{}}, s.View.Settings, s.Now)
+	s.list(0)
+	replica.FlappingUntil = float64(s.Now.Add(time.Minute).Unix())
+	p := s.list(1)[0]
+	if p.Hint != LostLeaseHint || p.Change != nil || !strings.Contains(p.Problem, "losing its lease") ||
+		!strings.HasSuffix(p.Headline(), "no lease") {
+		t.Errorf("got %+v, want a problem that blames the lease", p)
+	}
+}

@@ -50,6 +50,10 @@ func processProblems(i *process.Info, start string, now time.Time) (found []Prob
 		})
 	}
 	switch {
+	case i.State != process.Fatal && i.Flapping(now) && i.Cause.Kind.IsLostLease():
+		add(Flapping, lostLeasesProblem, LostLeaseHint)
+		found[0].Until = i.FlappingUntil
+		found[0].IsLeaseLost = true
 	case i.State != process.Fatal && i.Flapping(now):
 		add(Flapping, "it is flapping: it keeps being restarted automatically",
 			"supervisorctl why %s shows how it exits; set restart_delay to restart it less often", name)

@@ -69,6 +69,7 @@ const (
 	SymptomUnhealthy   SymptomKind = "unhealthy"    // The process fails a health check, and is left running.
 	SymptomNotAlive    SymptomKind = "not_alive"    // A failed health check has stopped or restarted the process.
 	SymptomMemoryLimit SymptomKind = "memory_limit" // The process has exceeded memory_restart.
+	SymptomLostLease   SymptomKind = "lost_lease"   // The process was stopped, because it had lost its lease.
 	SymptomGrowth      SymptomKind = "growth"       // The memory of the process grows steadily.
 )
 
@@ -100,6 +101,10 @@ func (l SymptomLog) RecordState(i *process.Info, spec *process.Spec, current set
 		s = l.add(SymptomNotAlive, i, i.Cause.Why, current, now)
 	case i.State == process.Stopping && reason == caller.ReasonMemory:
 		s = l.add(SymptomMemoryLimit, i, i.Cause.Why, current, now)
+	case i.State == process.Stopping && reason == caller.ReasonNoLease:
+		// A move can cure this failure, so it is not ongoing and does not count towards a crash loop.
+		l.add(SymptomLostLease, i, i.Cause.Why, current, now).IsReplica = spec.Replica != nil
+		l.markRecovered(i.Namespec())
 	case i.State == process.Running:
 		l.markRecovered(i.Namespec())
 	case i.Cause.By.API == caller.Repair, reason == caller.ReasonDaemonEnds, isResumed:

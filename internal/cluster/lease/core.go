@@ -17,9 +17,11 @@ type Config struct {
 	// without that node. First may be empty.
 	First string
 	// All lists every node that may own a process, or is nil if the list is unknown.
-	All    []string
-	Lease  time.Duration
-	Random func() uint64
+	All   []string
+	Lease time.Duration
+	// IsDefault is true if the user has not chosen Lease. FormerDefault then replaces it while a member is older.
+	IsDefault bool
+	Random    func() uint64
 }
 
 // Saved is the lease state that a node persists on disk.
@@ -34,6 +36,10 @@ type Saved struct {
 	Restored bool `json:"restored,omitempty"`
 	// Authority is the fingerprint of the cluster that the voters belong to. Only the driver uses it.
 	Authority string `json:"authority,omitempty"`
+	// OlderMembers lists the members that last ran an OlderRelease. KnowsReleases is false if such a release has
+	// written the state.
+	OlderMembers  []string `json:"older_members,omitempty"`
+	KnowsReleases bool     `json:"knows_releases,omitempty"`
 }
 
 // Time is a reading of the local monotonic clock and wall clock.
@@ -66,6 +72,11 @@ type Core struct {
 	now   Time
 	boot  uint64
 
+	// duration is the lease duration in effect, from which all timeouts derive.
+	duration time.Duration
+	// enrolled is the argument of SetEnrolled.
+	enrolled []string
+
 	// group is nil until the node joins its first Raft group.
 	group *group
 	// spareID is the Raft ID that this node will use in the next group that it joins.
@@ -97,7 +108,7 @@ type Core struct {
 	nextTick time.Duration
 	// isIdle is true if the next tick has been postponed because the group is healthy.
 	isIdle bool
-	// fasterPeers holds, by nickname, the peers whose Raft clocks run faster because their leases are shorter.
+	// fasterPeers holds, by nickname, the peers whose leases are shorter than Config.Lease. Their Raft clocks run faster.
 	fasterPeers map[string]pace
 
 	// wanted maps each process whose lease this node wants to its scheduled run time, or to 0 if the start is
@@ -134,6 +145,10 @@ func New(cfg Config, saved Saved, held map[string]Held, now Time) *Core {
 		wanted:  map[string]int64{},
 		held:    map[string]Held{},
 		pending: map[uint64]time.Duration{},
+	}
+	c.duration = cfg.Lease
+	if cfg.IsDefault { // The inherited leases may be short ones.
+		c.duration = FormerDefault
 	}
 	c.spareID = c.newID()
 	c.leaderSeenAt = now.Mono - c.leaderTimeout() - 1
@@ -198,7 +213,7 @@ func (c *Core) Effects(now Time) Effects {
 	c.now = now
 	// An expired lease is never revived, because its process has already been killed.
 	maps.DeleteFunc(c.held, func(_ string, h Held) bool { return h.Until <= now.Mono })
-	maps.DeleteFunc(c.pending, func(_ uint64, at time.Duration) bool { return at+c.cfg.Lease <= now.Mono })
+	maps.DeleteFunc(c.pending, func(_ uint64, at time.Duration) bool { return at+c.wantedDuration() <= now.Mono })
 	for c.group != nil {
 		c.processReady()
 		if !c.proposeNow {
@@ -208,6 +223,7 @@ func (c *Core) Effects(now Time) Effects {
 		c.lastProposeAt = now.Mono
 		c.propose()
 	}
+	c.adjustDuration()
 	out := c.out
 	out.Wake = c.nextWakeup()
 	c.out = Effects{}
@@ -232,8 +248,8 @@ func (c *Core) propose() {
 	q := request{
 		Node:  c.cfg.Self,
 		Boot:  c.boot,
-		Lease: c.cfg.Lease,
-		Open:  g.Wait > 0 && g.isLeader() && c.now.Mono >= safeExpiry(*g.since, g.Wait),
+		Lease: c.announcedDuration(),
+		Open:  g.Wait > 0 && g.isLeader() && c.now.Mono >= c.grantsAt(),
 	}
 	q.Report = g.Wait > 0 && !slices.Contains(g.Reported, c.cfg.Self)
 	if q.Report {
@@ -307,7 +323,8 @@ func (c *Core) applyRequest(index uint64, q *request) {
 		}
 		h, has := c.held[s.Name]
 		if _, wanted := c.wanted[s.Name]; s.Verb == acquire && wanted && !has || h.Token == s.Token {
-			c.held[s.Name] = Held{Token: s.Token, Until: max(h.Until, requestedAt+c.cfg.Lease)}
+			duration := min(q.Lease, c.wantedDuration())
+			c.held[s.Name] = Held{Token: s.Token, Until: max(h.Until, requestedAt+duration)}
 		}
 	}
 	if !q.onlyRenews() {

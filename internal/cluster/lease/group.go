@@ -39,6 +39,8 @@ type group struct {
 	longest time.Duration
 	// lastResponse holds, for each Raft ID, when that member last responded to this node as the leader.
 	lastResponse map[uint64]time.Duration
+	// splitTerm is the last term in which a voter has refused to vote for this node.
+	splitTerm uint64
 	// isStable is true if no member needs to be added or changed.
 	isStable bool
 }
@@ -261,7 +263,7 @@ func (c *Core) observeLedger() {
 		c.proposeNow = true
 	}
 	token := g.Floor
-	longest := max(c.cfg.Lease, g.Wait, g.longest)
+	longest := max(c.wantedDuration(), g.Wait, g.longest)
 	for name, r := range g.Records {
 		token = max(token, r.Token)
 		longest = max(longest, r.Lease)

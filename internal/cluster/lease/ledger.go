@@ -116,6 +116,7 @@ const (
 func (l *ledger) apply(index uint64, q *request, s step) bool {
 	r, known := l.Records[s.Name]
 	own := r.Node == q.Node && r.Token == s.Token
+	duration := q.Lease
 	switch {
 	case s.Verb == acquire && l.Wait == 0 && s.Stamp == r.Stamp && s.Token > max(r.Token, l.Floor):
 		r.Due = max(r.Due, s.Due)
@@ -124,6 +125,8 @@ func (l *ledger) apply(index uint64, q *request, s step) bool {
 		}
 	// While a new group is still waiting, a node may also renew a lease that an earlier group granted.
 	case s.Verb == renew && (own || !known && l.Wait > 0):
+		// The owner may still rely on a longer renewal, which can have overtaken this one.
+		duration = max(duration, r.Lease)
 		r.Due = max(r.Due, s.Due)
 	case s.Verb == release && own:
 		l.Records[s.Name] = Record{Token: r.Token, Stamp: index, Due: r.Due, Interrupted: s.Interrupted}
@@ -131,7 +134,7 @@ func (l *ledger) apply(index uint64, q *request, s step) bool {
 	default:
 		return false
 	}
-	l.Records[s.Name] = Record{Node: q.Node, Boot: q.Boot, Token: s.Token, Lease: q.Lease, Stamp: index, Due: r.Due}
+	l.Records[s.Name] = Record{Node: q.Node, Boot: q.Boot, Token: s.Token, Lease: duration, Stamp: index, Due: r.Due}
 	return true
 }
 

@@ -47,6 +47,7 @@ func Decode(from string, data []byte) (m Message, err error) {
 }
 
 // Hello is the message that a node without a leader sends to the voters in order to join or found a Raft group.
+// A node also sends it when its lease duration changes.
 type Hello struct {
 	// ID is the sender's Raft ID in its current group.
 	ID     uint64   `json:"id,omitempty"`
@@ -61,7 +62,7 @@ type Hello struct {
 	Reserved uint64 `json:"reserved,omitempty"`
 	Restored bool   `json:"restored,omitempty"`
 
-	// Lease is the sender's Config.Lease. Releases up to 0.3 do not send it.
+	// Lease is the duration in effect on the sender. Releases up to 0.3 do not send it.
 	Lease time.Duration `json:"lease,omitempty"`
 }
 
@@ -97,6 +98,7 @@ func (c *Core) deliver(m Message) {
 		if c.group != nil && c.group.isLeader() {
 			c.leaveIdle()
 			c.reconcileMembers()
+			c.remindOfLeader(m.From)
 		}
 		return
 	}
@@ -119,6 +121,10 @@ func (c *Core) deliver(m Message) {
 	case pb.MsgApp, pb.MsgHeartbeat, pb.MsgSnap:
 		if lead == inner.GetFrom() {
 			c.onLeaderMessage()
+		}
+	case pb.MsgVoteResp:
+		if inner.GetReject() {
+			g.splitTerm = inner.GetTerm()
 		}
 	case pb.MsgAppResp, pb.MsgHeartbeatResp:
 		if lead == g.id {
@@ -210,14 +216,12 @@ const (
 	ticksForResponses = 4
 )
 
-// seekGroup sends hellos to find a Raft group. It founds a new group if a majority of the voters has no working
-// group.
-func (c *Core) seekGroup() {
+func (c *Core) localHello() receivedHello {
 	stored := c.saved.Voters
 	local := receivedHello{
 		at: c.now.Mono,
 		Hello: Hello{
-			Spare: c.spareID, Voters: c.cfg.Voters, Lease: c.cfg.Lease, Longest: max(c.saved.Longest, c.cfg.Lease),
+			Spare: c.spareID, Voters: c.cfg.Voters, Lease: c.duration, Longest: max(c.saved.Longest, c.wantedDuration()),
 			Former: stored.Nicks, Version: stored.Version, Reserved: stored.Reserved, Restored: c.saved.Restored,
 		},
 	}
@@ -225,16 +229,27 @@ func (c *Core) seekGroup() {
 		local.ID = c.group.id
 		local.group = c.group.number
 	}
-	c.hellos[c.cfg.Self] = local
+	return local
+}
+
+func (c *Core) sendHello(nicks []string) {
+	local := c.localHello()
+	for _, nick := range without(nicks, c.cfg.Self) {
+		c.send(Message{To: nick, From: c.cfg.Self, Group: local.group, Hello: &local.Hello})
+	}
+}
+
+// seekGroup sends hellos to find a Raft group. It founds a new group if a majority of the voters has no working
+// group.
+func (c *Core) seekGroup() {
+	c.hellos[c.cfg.Self] = c.localHello()
 	c.pruneHellos()
 	voters := c.newestVoters()
 	isFirstGroup := voters.Nicks == nil
 	if isFirstGroup {
 		voters.Nicks = c.cfg.Voters
 	}
-	for _, nick := range without(union(voters.Nicks, stored.Nicks, c.cfg.Voters), c.cfg.Self) {
-		c.send(Message{To: nick, From: c.cfg.Self, Group: local.group, Hello: &local.Hello})
-	}
+	c.sendHello(union(voters.Nicks, c.saved.Voters.Nicks, c.cfg.Voters))
 	present, obstacle := c.findFounders(voters, isFirstGroup)
 	c.soughtVoters = voters.Nicks
 	c.obstacle = obstacle

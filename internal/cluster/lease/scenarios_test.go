@@ -37,7 +37,10 @@ func runScenarios(t *testing.T, size, voters int, story func(w *world, n2 *host)
 // requireLeaseKept checks for the duration d that the owner's lease never gets so close to expiry that the
 // owner would have to stop its process.
 func (w *world) requireLeaseKept(h *host, d time.Duration) {
-	if w.run(d, func() bool { return h.leases["radar"].Until-w.time(h).Mono < h.lease*2/5+200*time.Millisecond }) {
+	mustStop := func() bool {
+		return h.leases["radar"].Until-w.time(h).Mono < h.core.duration*2/5+h.core.duration/25
+	}
+	if w.run(d, mustStop) {
 		w.violate("%s has to stop radar", h.name)
 	}
 }

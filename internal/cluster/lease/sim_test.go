@@ -196,8 +196,8 @@ func TestPlanted(t *testing.T) {
 		{
 			Fault:     "an owner counts from the answer",
 			File:      dir + "core.go",
-			Fix:       "requestedAt+c.cfg.Lease)",
-			Without:   "requestedAt-requestedAt+c.now.Mono+c.cfg.Lease)",
+			Fix:       "requestedAt+duration)",
+			Without:   "requestedAt-requestedAt+c.now.Mono+duration)",
 			Seeds:     "20000",
 			Violation: "runs twice",
 		},
@@ -221,5 +221,11 @@ func TestPlanted(t *testing.T) {
 			Test: "TestShorterLeaseSurvivesAnElection", Fix: "peer.soughtAt > c.leaderSeenAt || ", Without: ""},
 		{Fault: "a new group forgets a longer lease", File: dir + "group.go", Violation: "runs twice",
 			Test: "TestNewGroupAwaitsLongerLease", Fix: "g.longest = max(g.longest, q.Lease)", Without: ""},
+		{Fault: "a delayed renewal shortens a lease", File: dir + "ledger.go", Violation: "runs twice",
+			Test: "TestDelayedShortRenewal", Fix: "duration = max(duration, r.Lease)", Without: ""},
+		{Fault: "a short lease is judged as a long one", File: dir + "duration.go", Violation: "has to stop",
+			Test: "TestUpgradeKeepsTheLease", Fix: "wanted > c.duration &&", Without: "false &&"},
+		{Fault: "a returning owner waits for a heartbeat", File: dir + "members.go", Violation: "has to stop",
+			Test: "TestDefaultLeaseSurvivesBadLinks", Fix: "c.remindOfLeader(m.From)", Without: ""},
 	})
 }

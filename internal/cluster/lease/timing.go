@@ -36,7 +36,7 @@ type pace struct{ period, soughtAt time.Duration }
 // leader always uses that peer's tick period. Any other node uses it only if the peer has looked for a leader since this
 // node last saw one. The tick period has no effect on when a lease ends.
 func (c *Core) ticks(n float64) time.Duration {
-	period := TickPeriod(c.cfg.Lease)
+	period := TickPeriod(c.duration)
 	for _, peer := range c.fasterPeers {
 		if peer.soughtAt > c.leaderSeenAt || c.group != nil && c.group.isLeader() {
 			period = min(period, peer.period)
@@ -57,7 +57,10 @@ func (c *Core) recordPace(nick string, lease time.Duration) {
 	}
 }
 
-func (c *Core) leaderTimeout() time.Duration { return silentTicks * TickPeriod(c.cfg.Lease) }
+// LeaderTimeout returns the silence after which a node looks for another leader.
+func LeaderTimeout(lease time.Duration) time.Duration { return silentTicks * TickPeriod(lease) }
+
+func (c *Core) leaderTimeout() time.Duration { return LeaderTimeout(c.duration) }
 
 // Tick advances the Raft clock if a tick is due, and looks for a group if this node has no leader.
 func (c *Core) Tick(now Time) {
@@ -75,7 +78,8 @@ func (c *Core) Tick(now Time) {
 	if g := c.group; g != nil {
 		wasLeader := g.isLeader()
 		// The vote was split. Speed up the next election, because the lease owners have little time left.
-		if g.node.BasicStatus().RaftState == raft.StateCandidate {
+		// Without a refusal, the votes may still be on their way across a slow link.
+		if status := g.node.BasicStatus(); status.RaftState == raft.StateCandidate && status.GetTerm() == g.splitTerm {
 			ticks = 2
 			c.nextTick = now.Mono + c.tickJitter()
 		}
@@ -101,6 +105,16 @@ func (c *Core) onLeaderMessage() {
 	c.leaderSeenAt = c.now.Mono
 	c.foundingTicks = 0
 	c.enterIdle(c.leaderSeenAt + c.tickJitter())
+}
+
+// remindOfLeader sends a heartbeat to a member that looks for the leader. After a dropout, its leases may not last
+// until the next regular one. The heartbeat has no commit index, so it is valid whatever the member's log contains.
+func (c *Core) remindOfLeader(nick string) {
+	g, hello := c.group, c.hellos[nick]
+	if hello.group == g.number && hello.ID == g.Members[nick].ID {
+		status := g.node.BasicStatus()
+		c.sendRaft(&pb.Message{Type: new(pb.MsgHeartbeat), From: &g.id, To: &hello.ID, Term: new(status.GetTerm())})
+	}
 }
 
 func (c *Core) tickJitter() time.Duration { return time.Duration(c.cfg.Random() % uint64(c.ticks(1))) }
@@ -139,8 +153,9 @@ func (c *Core) leaveIdle() {
 // nextRenewal returns the time at which this node next renews its leases, all of them in one request.
 func (c *Core) nextRenewal() time.Duration {
 	at := time.Duration(math.MaxInt64)
+	duration := c.wantedDuration()
 	for _, h := range c.held {
-		at = min(at, h.Until-c.cfg.Lease+time.Duration(float64(c.cfg.Lease)/renewalsPerLease))
+		at = min(at, h.Until-duration+time.Duration(float64(duration)/renewalsPerLease))
 	}
 	return at
 }

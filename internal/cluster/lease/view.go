@@ -7,6 +7,8 @@ import (
 
 // View is an immutable snapshot of the lease state that one node knows.
 type View struct {
+	// Duration is the lease duration that is in effect on the node.
+	Duration time.Duration
 	// Majority is true if the node is the leader or has recently received a message from the leader.
 	Majority bool
 	// LeaderSeenAt is the last time at which the node was the leader or received a message from the leader.
@@ -44,6 +46,7 @@ type Owner struct {
 // View returns a snapshot of the current lease state.
 func (c *Core) View() *View {
 	v := &View{
+		Duration:     c.duration,
 		Majority:     c.hasMajority(),
 		LeaderSeenAt: c.leaderSeenAt,
 		Held:         maps.Clone(c.held),
@@ -60,7 +63,7 @@ func (c *Core) View() *View {
 	v.IsLeader = g.isLeader()
 	v.Joined = true
 	if g.Wait > 0 {
-		v.GrantsAt = safeExpiry(*g.since, g.Wait)
+		v.GrantsAt = c.grantsAt()
 	}
 	if v.Majority || v.Voters == nil {
 		v.Voters = g.voters()

@@ -63,6 +63,10 @@ type host struct {
 	name   string
 	voters []string
 	lease  time.Duration
+	// isUpgraded is true if lease is the default of the current release.
+	isUpgraded bool
+	// delay is added to each message from or to the host.
+	delay time.Duration
 	// rate is the speed of the host's clock relative to real time.
 	rate float64
 	// wall is the host's Unix time at the start of the simulation.
@@ -172,13 +176,15 @@ func (w *world) boot(h *host) {
 		}
 	}
 	core := New(Config{
-		Self:   h.name,
-		Voters: h.voters,
-		All:    w.names(),
-		Lease:  h.lease,
-		Random: w.rand.Uint64,
+		Self:      h.name,
+		Voters:    h.voters,
+		All:       w.names(),
+		Lease:     h.lease,
+		IsDefault: h.isUpgraded,
+		Random:    w.rand.Uint64,
 	}, h.disk, kept, w.time(h))
 	h.core, h.thaws = core, 0
+	w.shareReleases(h)
 	for name, due := range h.wants {
 		core.Acquire(name, due)
 	}
@@ -224,7 +230,7 @@ func (w *world) applyEffects(h *host) {
 	for _, m := range e.Send {
 		to := w.hosts[m.To[1]-'1']
 		for copies := 1 + w.rand.IntN(50)/49; copies > 0 && !to.deaf[h.name] && w.rand.IntN(100) >= w.loss; copies-- {
-			delay := w.upTo(5 * time.Millisecond)
+			delay := h.delay + to.delay + w.upTo(5*time.Millisecond)
 			if w.loss > 0 && w.rand.IntN(30) == 0 {
 				delay = w.upTo(2 * w.lease)
 			}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
+	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -106,17 +107,19 @@ func (p *Part) Inherited(ns process.Namespec) *child.Grant {
 	return &child.Grant{Folder: folder, Token: token, LastOwner: p.lastOwner(ns.String(), token)}
 }
 
-// lateRenewal is how long a lease renewal may be in transit. Only a renewal that arrives more than this after a
+// lateRenewal returns how long a lease renewal may be in transit. Only a renewal that arrives more than this after a
 // claim proves that the owner is alive. The Master may order a start before this node has noticed the loss of
 // the owner, and would not repeat the order after a rejection.
-const lateRenewal = time.Second
+func (p *Part) lateRenewal() time.Duration {
+	return max(time.Second, lease.LeaderTimeout(p.duration()))
+}
 
 // computeGrant decides whether a process may run, must wait, or is rejected. The caller must hold p.mu.
 func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 	v, now := p.view.Load(), fence.Now()
 	// A stop for a lost lease does not wait for requests.
-	g.StopTime = min(c.Spec.StopTimeout()-c.Spec.RequestTimeout, p.deps.Config.Supvisors.LeaseStopTime())
-	stop := g.StopTime + fence.Margin + lease.TickPeriod(p.lease)
+	g.StopTime = min(c.Spec.StopTimeout()-c.Spec.RequestTimeout, config.LeaseStopTime(p.duration()))
+	stop := g.StopTime + fence.Margin + lease.TickPeriod(p.duration())
 	if c.Due != 0 && c.PID == 0 && p.LocalOwnership(c.Spec).Job.Stopped {
 		g.Refusal = "the job is stopped"
 		return g
@@ -136,9 +139,9 @@ func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 	}
 	owner := v.Owners[name]
 	switch {
-	case owner.Until-owner.Lease > c.requestedAt+lateRenewal && p.describeLiveOwner(v, c.Spec.Namespec()) != "":
+	case owner.Until-owner.Lease > c.requestedAt+p.lateRenewal() && p.describeLiveOwner(v, c.Spec.Namespec()) != "":
 		g.Refusal = p.describeLiveOwner(v, c.Spec.Namespec())
-	case c.seized, c.inGrace && now-c.requestedAt < 2*p.lease+majorityWait:
+	case c.seized, c.inGrace && now-c.requestedAt < 2*p.duration()+majorityWait:
 	case c.problem != "":
 		g.Missing = "a lease that can be kept (" + c.problem + ")"
 	case v.Majority && isRunOver(v, name, c.Due):

@@ -33,7 +33,7 @@ func newTestDriver(t *testing.T, dir string) *driver {
 		State:   folder,
 		Cluster: &clusternode.Cluster{Log: &supervisor.ActivityLog{Logger: logger}},
 	}
-	p := &Part{deps: deps, lease: testLease, claims: map[string]*claim{}, histories: openHistoryStore(deps)}
+	p := &Part{deps: deps, claims: map[string]*claim{}, histories: openHistoryStore(deps)}
 	p.policy.Store(&policy{})
 	t.Cleanup(func() { _ = p.Close() })
 	return &driver{Part: p, folders: folders{deps: deps, path: dir}}

@@ -107,7 +107,7 @@ func (w *watchdog) Exited(syscall.WaitStatus) {
 
 func (p *Part) startWatchdog(folder fence.Folder, tripwire *fence.Tripwire) (w *watchdog, err error) {
 	w = &watchdog{wakeLoop: p.wakeLoop}
-	ctx, cancel := context.WithTimeout(context.Background(), p.lease/10)
+	ctx, cancel := context.WithTimeout(context.Background(), p.duration()/10)
 	defer cancel()
 	w.child, err = p.deps.children.Spawn(ctx, child.Command{
 		Path:    child.Self(),

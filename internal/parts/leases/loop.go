@@ -39,12 +39,11 @@ type driver struct {
 func (p *Part) loop(ctx context.Context) {
 	deps := p.deps
 	d := &driver{
-		Part:      p,
-		folders:   openFolders(deps),
-		senders:   senders{Part: p, queues: map[string]chan lease.Message{}},
-		jobs:      jobs{seen: map[process.Namespec]bool{}},
-		partition: partition{lease: p.lease},
-		saves:     make(chan lease.Saved, 1),
+		Part:    p,
+		folders: openFolders(deps),
+		senders: senders{Part: p, queues: map[string]chan lease.Message{}},
+		jobs:    jobs{seen: map[process.Namespec]bool{}},
+		saves:   make(chan lease.Saved, 1),
 	}
 	d.saved = p.loadSaved()
 	saved := make(chan struct{})
@@ -88,7 +87,13 @@ func (p *Part) loop(ctx context.Context) {
 // startCore creates a new lease core that starts out holding the given leases.
 func (d *driver) startCore(held map[string]lease.Held) {
 	c := d.deps.Cluster
-	cfg := lease.Config{Self: c.Nick(), Lease: d.lease, Random: rand.Uint64}
+	options := d.deps.Config.Supvisors
+	cfg := lease.Config{
+		Self:      c.Nick(),
+		Lease:     options.LeaseDuration(),
+		IsDefault: options.OwnershipLease == 0,
+		Random:    rand.Uint64,
+	}
 	for _, i := range c.Options.Instances {
 		if !c.Options.Discovery {
 			cfg.All = append(cfg.All, i.Nick)
@@ -98,6 +103,7 @@ func (d *driver) startCore(held map[string]lease.Held) {
 	d.voters = nil
 	d.core.Synced(d.synced)
 	d.followVoters()
+	d.followMembers()
 }
 
 // step applies an event to the lease core and carries out the effects. After a panic, for example in Raft, the
@@ -119,7 +125,7 @@ func (d *driver) step(event func()) {
 				}
 			}
 			d.startCore(held)
-			d.alarm.Set(fence.Now() + lease.TickPeriod(d.lease))
+			d.alarm.Set(fence.Now() + lease.TickPeriod(d.duration()))
 		}
 	}()
 	d.followPartition()
@@ -127,8 +133,9 @@ func (d *driver) step(event func()) {
 	if d.isYielding.Load() || d.deps.supervisor.State() != supervisor.Running {
 		d.core.Resign()
 	}
-	if fence.Now()-d.votersCheckedAt >= lease.TickPeriod(d.lease) {
+	if fence.Now()-d.votersCheckedAt >= lease.TickPeriod(d.duration()) {
 		d.followVoters()
+		d.followMembers()
 		d.senders.dropForgotten(d.deps.Cluster.View())
 	}
 	d.syncClaims()

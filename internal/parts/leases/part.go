@@ -27,7 +27,6 @@ const resignTime = 300 * time.Millisecond
 type Part struct {
 	base.Idle
 	deps   *Deps
-	lease  time.Duration
 	policy atomic.Pointer[policy]
 	// awake is closed by wake when a QUORUM rule is loaded, a process claims a lease, or a lease message arrives.
 	awake chan struct{}
@@ -69,7 +68,7 @@ type policy struct {
 func (p *Part) Open() error {
 	deps := p.deps
 	c := deps.Cluster
-	p.lease, p.claims = deps.Config.Supvisors.OwnershipLease, map[string]*claim{}
+	p.claims = map[string]*claim{}
 	p.awake = make(chan struct{})
 	p.wakeups = make(chan struct{}, 1)
 	p.running, p.stop = context.WithCancel(context.Background())

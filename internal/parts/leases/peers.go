@@ -23,6 +23,8 @@ const (
 	// linkRetry is how long to wait before trying again to open a persistent link to a node that did not
 	// support it.
 	linkRetry = time.Minute
+	// postTimeout limits a request to messagesPath.
+	postTimeout = lease.FormerDefault
 )
 
 // nickOf returns the nickname of the node that sent a request, or "" if the node is unknown or another node
@@ -124,9 +126,10 @@ func hasNick(view *cluster.View, nick string) bool {
 }
 
 func (s *senders) serve(nick string, queue chan lease.Message) {
-	to := route{node: s.deps.Cluster, timeout: min(s.lease/5, 2*time.Second)}
+	to := route{node: s.deps.Cluster}
 	defer to.close()
 	for m := range queue {
+		to.ackTimeout = min(s.duration()/5, 2*time.Second)
 		batch := []lease.Message{m}
 		for len(queue) > 0 {
 			batch = append(batch, <-queue)
@@ -142,7 +145,7 @@ func (s *senders) serve(nick string, queue chan lease.Message) {
 // route is the connection to one node. It ignores send errors, because Raft recovers from lost messages.
 type route struct {
 	node          *clusternode.Cluster
-	timeout       time.Duration
+	ackTimeout    time.Duration
 	identifier    string
 	link          *gossip.Link
 	linkRefusedAt time.Time // linkRefusedAt is when the node last turned out not to support links.
@@ -159,7 +162,7 @@ func (r *route) send(identifier string, batch []lease.Message) {
 	r.close()
 	if time.Since(r.linkRefusedAt) > linkRetry {
 		var err error
-		r.link, err = r.node.OpenLink(identifier, linkPath, r.timeout)
+		r.link, err = r.node.OpenLink(identifier, linkPath, r.ackTimeout)
 		if err == nil {
 			r.identifier = identifier
 			_ = r.link.Send(encoded...)
@@ -170,7 +173,7 @@ func (r *route) send(identifier string, batch []lease.Message) {
 		r.linkRefusedAt = time.Now()
 	}
 	body, _ := json.Marshal(batch) // Marshal cannot fail: messages contain only strings and numbers.
-	ctx, cancel := context.WithTimeout(context.Background(), r.timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), postTimeout)
 	defer cancel()
 	_ = r.node.Post(ctx, identifier, messagesPath, body)
 }

@@ -24,7 +24,7 @@ func (p *Part) checkRejoined(c *claim, now time.Duration) (g child.Grant, isHeld
 		g.Refusal = "a user has stopped it while this node was cut off"
 		return g, true
 	}
-	if c.folder == "" || p.gossipsWithMajority() || now-c.lastCutOffAt >= rejoinLeases*p.lease {
+	if c.folder == "" || p.gossipsWithMajority() || now-c.lastCutOffAt >= rejoinLeases*p.duration() {
 		return g, false
 	}
 	g.Missing = "the current state from the other nodes"
@@ -47,6 +47,7 @@ func (d *driver) mayBeStale(c *claim) bool {
 // leader erases the evidence that this daemon was paused.
 func (d *driver) followPartition() {
 	if v := d.view.Load(); v != nil {
+		d.partition.lease = v.Duration
 		d.partition.observe(v, d.deps.Cluster.View(), d.Voters(), fence.Now(), time.Now())
 	}
 }

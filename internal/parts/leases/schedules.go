@@ -16,7 +16,7 @@ import (
 func (p *Part) StopJobs(ctx context.Context, names []process.Namespec) error {
 	requests := p.requestSchedules(names, true)
 	// One lease duration is long enough for the voters to elect a leader.
-	ctx, cancel := context.WithTimeout(ctx, p.lease)
+	ctx, cancel := context.WithTimeout(ctx, p.duration())
 	defer cancel()
 	for p.NoMajority() == "" && ctx.Err() == nil {
 		stepDone := p.nextStep()

@@ -27,9 +27,9 @@ func (p *Part) NoMajority() string {
 	if v == nil || v.Majority || !p.usesLeases() {
 		return ""
 	}
-	timeout := p.lease / 2
+	timeout := p.duration() / 2
 	if !v.Joined && v.Obstacle != lease.Unconfirmed {
-		timeout = majorityWait
+		timeout = majorityWait + lease.LeaderTimeout(p.duration()) // A new core counts its leader as that long silent.
 	}
 	if fence.Now()-v.LeaderSeenAt < timeout {
 		return ""

@@ -158,9 +158,9 @@ func (p *Part) RetireVoter(ctx context.Context, nick string) error {
 	if identity := p.deps.Identity; identity != nil {
 		identity.SetRemoved(ctx, nick, true)
 	}
-	ctx, cancel := context.WithTimeout(ctx, p.lease+retireTimeout)
+	ctx, cancel := context.WithTimeout(ctx, p.duration()+retireTimeout)
 	defer cancel()
-	ticker := time.NewTicker(lease.TickPeriod(p.lease))
+	ticker := time.NewTicker(lease.TickPeriod(p.duration()))
 	defer ticker.Stop()
 	configured, _ := p.configuredVoters()
 	for isVoter() && len(configured) > 0 && !slices.Contains(configured, nick) && ctx.Err() == nil {

@@ -40,7 +40,7 @@ func (d *driver) maintainLease(name string, c *claim, held lease.Held) error {
 	if err := c.folder.Extend(held.Token, held.Until); err != nil {
 		return err
 	}
-	if held.Until/d.lease != c.held.Until/d.lease { // Prune the folder once per lease duration.
+	if held.Until/d.duration() != c.held.Until/d.duration() { // Prune the folder once per lease duration.
 		c.folder.Prune()
 	}
 	c.held = held
@@ -85,7 +85,7 @@ func (d *driver) ensureWatchdog(c *claim) error {
 	if c.watchdog != nil && !c.watchdog.ended.Load() {
 		return nil
 	}
-	if c.watchdogStartedAt == 0 || now-c.watchdogStartedAt >= lease.TickPeriod(d.lease) {
+	if c.watchdogStartedAt == 0 || now-c.watchdogStartedAt >= lease.TickPeriod(d.duration()) {
 		c.watchdogStartedAt = now
 		c.watchdog, c.watchdogErr = d.startWatchdog(c.folder, c.tripwire)
 	}

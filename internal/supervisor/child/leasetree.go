@@ -1,6 +1,7 @@
 package child
 
 import (
+	"syscall"
 	"time"
 
 	"github.com/supvisors/supvisors/internal/process"
@@ -39,6 +40,13 @@ func (a *Actor) fitStopIntoLease() {
 		h.isShortened = true
 		h.timer.Reset(limit)
 	}
+}
+
+// wasFenced reports whether the end of the lease explains the exit of the child.
+func (a *Actor) wasFenced(status syscall.WaitStatus) bool {
+	// A shell may report the death of its command before it is killed itself.
+	wasKilled := status.Signal() == syscall.SIGKILL || status.ExitStatus() == 128+int(syscall.SIGKILL)
+	return wasKilled && a.lease != nil && a.lease.Folder.HasEnded(a.lease.Token)
 }
 
 // rememberLease retains the lease in g for the commands that run while that lease is expiring.

@@ -302,7 +302,7 @@ func withLogs(info process.Info, spec *process.Spec) process.Info {
 
 // reportExit reads the remaining output of the child and then reports its exit to the state machine.
 func (a *Actor) reportExit(status syscall.WaitStatus) {
-	exit := process.ChildExited{Status: status, Why: a.session.finish()}
+	exit := process.ChildExited{Status: status, Why: a.session.finish(), IsFenced: a.wasFenced(status)}
 	a.reportReadyLine()
 	// Ago is omitted during a stop, which lasts until the descendants have exited too. The exit time is also
 	// unknown if the child was reaped before an in-place upgrade.

@@ -81,6 +81,12 @@ func (f Folder) Lease() (token int64, until time.Duration, err error) {
 	return token, time.Duration(seconds)*time.Second + time.Duration(milliseconds)*time.Millisecond, err
 }
 
+// HasEnded reports whether no process may run any more under the lease with the given token.
+func (f Folder) HasEnded(token int64) bool {
+	current, until, err := f.Lease()
+	return err != nil || current != token || until-Margin <= Now()
+}
+
 // A Guard describes the processes and addresses that must be removed when a lease expires.
 type Guard struct {
 	Folder Folder `json:"folder"`
@@ -107,7 +113,7 @@ func (g Guard) Register(pid int) error {
 	if err := replaceFile(filepath.Join(g.Folder.path(guardedFolder), strconv.Itoa(pid)), data); err != nil {
 		return err
 	}
-	if token, until, err := g.Folder.Lease(); err != nil || token != g.Token || until-Margin <= Now() {
+	if g.Folder.HasEnded(g.Token) {
 		return errors.New("the lease has ended")
 	}
 	return nil

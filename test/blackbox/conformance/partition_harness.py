@@ -228,6 +228,10 @@ class Host(Node):
                 shutil.copytree(os.path.join(self.dir, name), os.path.join(self.dir, name[:-4]))
 
 
+# The options for the quick failover of a LAN. A test gets the default of an option by setting it to None.
+QUICK = {"node_timeout": 3, "ownership_lease": 5}
+
+
 class Net(Cluster):
     """As Cluster, for up to nine nodes; daemon has more lines of [supervisord]. What the program under test does not accept in a
     configuration or in rules fails at once, with its words."""
@@ -256,7 +260,7 @@ class Net(Cluster):
                     node,
                     programs,
                     rules,
-                    dict({"conciliation_strategy": "SENICIDE"}, **options or {}),
+                    dict({"conciliation_strategy": "SENICIDE", **QUICK}, **options or {}),
                     (node_options or {}).get(node.nick, {}),
                     http,
                 )
@@ -411,7 +415,7 @@ def alone(name, **options):
 
 
 class NetCase(ClusterCase):
-    LEASE = 5
+    LEASE = QUICK["ownership_lease"]
 
     def net(self, programs, *elements, lease=None, options=None, **more):
         """A cluster for this case, with these programs and rules."""

@@ -15,7 +15,7 @@ import (
 // startLeased starts a daemon with a program under QUORUM, and checks that the program survives several lease renewals.
 func startLeased(t *testing.T) (d *daemontest.Daemon, pid int) {
 	t.Helper()
-	h := newHost(t, clusterOfOne+"rules_files=@DIR@/rules.xml\n"+reporter("a", "$SUPVISORS_FENCING_TOKEN",
+	h := newHost(t, clusterOfOne+"ownership_lease=5\nrules_files=@DIR@/rules.xml\n"+reporter("a", "$SUPVISORS_FENCING_TOKEN",
 		"autostart=false"))
 	h.Write("rules.xml", `<root><application name="a"><partition_policy>QUORUM</partition_policy></application></root>`)
 	d = h.Start()

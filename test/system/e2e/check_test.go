@@ -112,11 +112,11 @@ func TestCheckOfQuorum(t *testing.T) {
 		{"", "", "warning: " + section + "one is the only voter"},
 		{"core_identifiers=two,127.0.0.1:@PORT@,one\n", "", "warning: " + section + "the number of voters is even .one, two."},
 		{"join=192.0.2.1\n", "", "error: " + section + "the partition_policy QUORUM needs voters"},
-		{three, "stopwaitsecs=2\n", ""},
-		{three, "stopwaitsecs=3\n", "warning: conf:[0-9]+: .program:web. stopwaitsecs: 3 s is longer than .* has 2 s"},
-		{three, "pre_stop=/bin/sleep 2\n", "warning: conf:[0-9]+: .program:web. pre_stop: .* killed after 1 s"},
+		{three, "stopwaitsecs=6\n", ""},
+		{three, "stopwaitsecs=7\n", "warning: conf:[0-9]+: .program:web. stopwaitsecs: 7 s is longer than .* has 6 s"},
+		{three, "pre_stop=/bin/sleep 2\n", "warning: conf:[0-9]+: .program:web. pre_stop: .* killed after 3 s"},
 		{three, "pre_stop=/bin/true\nhook_timeout=1\n", ""},
-		{three + "ownership_lease=10\n", "stopwaitsecs=4\n", ""},
+		{three + "ownership_lease=20\n", "stopwaitsecs=8\n", ""},
 		{three + "ownership_lease=61\n", "", "error: .*ownership_lease"},
 	} {
 		h := checkPlace(t, test.options, `<root><application name="app"><partition_policy>QUORUM</partition_policy></application></root>`)

@@ -17,7 +17,7 @@ func startPolicyCluster(t *testing.T, n int, policy, options string) *daemontest
 			<partition_policy>`+policy+`</partition_policy><programs><program name="db"><start_sequence>1</start_sequence>
 			<running_failure_strategy>RESTART_PROCESS</running_failure_strategy></program></programs></application></root>`)
 		node.Write("conf", daemontest.BaseConfig+"[rpcinterface:supvisors]\n"+
-			"supervisor.rpcinterface_factory=supvisors.plugin:make_supvisors_rpcinterface\n"+
+			"supervisor.rpcinterface_factory=supvisors.plugin:make_supvisors_rpcinterface\nownership_lease=5\n"+
 			"supvisors_list="+c.List()+"\nrules_files=@DIR@/rules.xml\nsynchro_options=STRICT,TIMEOUT\nsynchro_timeout=15\n"+
 			"[program:db]\ndirectory=@DIR@\nautostart=false\nstartsecs=0\n"+options)
 		c.Start(i)

@@ -33,7 +33,7 @@ func startOwner(t *testing.T, voters int, leftovers string, programs map[string]
 	c := daemontest.NewCluster(t, voters)
 	conf := strings.Replace(basics, "[supervisord]\n", "[supervisord]\nleftovers="+leftovers+"\n", 1) +
 		"username=u\npassword=p\n[rpcinterface:supvisors]\nrules_files=@DIR@/rules.xml\nsynchro_options=LIST\n" +
-		"supvisors_list=" + c.List() + "\n"
+		"ownership_lease=5\nsupvisors_list=" + c.List() + "\n"
 	rules := ""
 	for name, options := range programs {
 		conf += fmt.Sprintf("[program:%[1]s]\ncommand=/bin/sh @DIR@/stay %[1]s\nautostart=false\nstartsecs=0\n%s\n",

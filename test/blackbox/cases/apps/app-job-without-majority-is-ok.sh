@@ -3,7 +3,8 @@
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=2
-bare
+members ownership_lease=5 </dev/null
+form
 printf '%s\n' '[app:shop]' '[program:report]' 'command=./bin/web job' 'schedule=*/3 * * * * *' | app v1
 must 0 ship 1 v1
 soon seen job report || untried "the job does not run"

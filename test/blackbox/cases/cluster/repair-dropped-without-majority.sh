@@ -6,7 +6,7 @@ port=33570 nodes=3
 rules '<application name="shop"><start_sequence>1</start_sequence><running_failure_strategy>RESTART_PROCESS</running_failure_strategy><programs>
 <program name="db"><start_sequence>1</start_sequence><required>true</required><identifiers>n3,n1</identifiers><partition_policy>QUORUM</partition_policy></program>
 <program name="worker"><start_sequence>2</start_sequence><identifiers>n3,n1</identifiers></program></programs></application>'
-for i in 1 2 3; do node $i "rules_files=$d/rules.xml" <<X
+for i in 1 2 3; do node $i "rules_files=$d/rules.xml"$'\nownership_lease=5' <<X
 [group:shop]
 programs=db,worker
 [program:db]

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib.bash"
 . "$(dirname "$0")/../apps.bash"
 nodes=3 count=12
-members <<X
+members $'node_timeout=3\nownership_lease=5' <<X
 [group:shop]
 programs=db
 [program:db]
@@ -29,6 +29,10 @@ while [ $((round++)) -lt 2 ]; do
 	complete
 	await "apps is not what runs" honest "$n"
 	once db
+	if [ ! "$CONTROL" ] && [ "$round" = 1 ]; then
+		ends_with 0 'lease was lost.*ownership_lease' sv "$n" history -n 1000
+		! sv "$n" crashes | grep -q db_ || wrong "a lost lease counts as a crash"
+	fi
 	kept "$before" || wrong "n$n came back in round $round, and healthy owners were stopped: $(events 'down|begin' | cut -d' ' -f2-4 | paste -sd,)"
 done
 right "a node came back $((round - 1)) times, and the owners kept running"

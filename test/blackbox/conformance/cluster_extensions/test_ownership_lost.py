@@ -26,7 +26,8 @@ class Lost(NetCase):
         self.assertEqual([new.pid], [run.pid for run in net.running("radar")])
 
     def test_cut_off_it_has_its_time_to_stop(self):
-        net, old = self.radar(stop=4, stopwaitsecs=6, lease=15)
+        net, old = self.radar(stop=4, stopwaitsecs=6, options={"node_timeout": None, "ownership_lease": None})
+        self.lease = 15
         self.assertTaken(net, old, net.cut(["n2"]))
         old = net.runs("radar")[0]
         self.assertIsNotNone(old.told, "SIGTERM came")
