@@ -39,7 +39,9 @@ type group struct {
 	longest time.Duration
 	// lastResponse holds, for each Raft ID, when that member last responded to this node as the leader.
 	lastResponse map[uint64]time.Duration
-	// splitTerm is the last term in which a voter has refused to vote for this node.
+	// campaignedAt is when this node last asked for votes.
+	campaignedAt time.Duration
+	// splitTerm is the last term in which a voter has refused its vote within a tick.
 	splitTerm uint64
 	// isStable is true if no member needs to be added or changed.
 	isStable bool
@@ -167,6 +169,9 @@ func (c *Core) processReady() {
 		if ready.SoftState != nil {
 			// Proposals that were sent to the previous leader are lost, so repeat them at once.
 			c.proposeNow = c.proposeNow || ready.Lead != raft.None
+			if ready.RaftState == raft.StateCandidate {
+				g.campaignedAt = c.now.Mono
+			}
 			if ready.Lead == raft.None || ready.Lead == g.id {
 				c.leaveIdle()
 			}

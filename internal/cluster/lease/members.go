@@ -123,7 +123,7 @@ func (c *Core) deliver(m Message) {
 			c.onLeaderMessage()
 		}
 	case pb.MsgVoteResp:
-		if inner.GetReject() {
+		if inner.GetReject() && c.now.Mono-g.campaignedAt < c.ticks(1) {
 			g.splitTerm = inner.GetTerm()
 		}
 	case pb.MsgAppResp, pb.MsgHeartbeatResp:

@@ -78,7 +78,7 @@ func (c *Core) Tick(now Time) {
 	if g := c.group; g != nil {
 		wasLeader := g.isLeader()
 		// The vote was split. Speed up the next election, because the lease owners have little time left.
-		// Without a refusal, the votes may still be on their way across a slow link.
+		// On a slow link, such haste would discard the votes on their way, or split the next vote too.
 		if status := g.node.BasicStatus(); status.RaftState == raft.StateCandidate && status.GetTerm() == g.splitTerm {
 			ticks = 2
 			c.nextTick = now.Mono + c.tickJitter()
