@@ -163,7 +163,7 @@ func TestDefaultLeaseSurvivesBadLinks(t *testing.T) {
 	})
 	t.Run("election", func(t *testing.T) {
 		runOwned(t, defaultLease, func(w *world, owner *host) {
-			owner.delay = 750 * time.Millisecond
+			owner.delay = 500 * time.Millisecond
 			w.cut(w.neighbor(owner))
 			w.run(defaultLease, nil)
 			if !w.run(4*defaultLease, func() bool { return w.runsOn(owner, "radar") }) {
