@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/node"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -195,7 +196,7 @@ const forcedSurveyTimeout = 3 * time.Second
 func (o *operations) checkDrainKeepsData(ctx context.Context, isForced bool) (warnings []string, err error) {
 	if isForced {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, forcedSurveyTimeout)
+		ctx, cancel = transit.WithTimeout(ctx, forcedSurveyTimeout)
 		defer cancel()
 	}
 	v := o.cluster.View()

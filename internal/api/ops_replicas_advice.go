@@ -6,6 +6,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history/crash"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -15,7 +16,7 @@ const crashReportTimeout = 5 * time.Second
 // adviseOnConflict returns a sentence to append to the failure of a spare, or of a replica beside its spare. failed is
 // that process, and r is a replica on the same node. The result is "" unless the crash report shows a conflict.
 func (o *operations) adviseOnConflict(ctx context.Context, r cluster.ReplicaView, failed *cluster.ProcessInfo) string {
-	ctx, cancel := context.WithTimeout(ctx, crashReportTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, crashReportTimeout)
 	defer cancel()
 	t := target{name: r.Nick}
 	if r.Identifier != replicaView(o.scheduler).Self.Identifier {

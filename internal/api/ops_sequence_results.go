@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -18,7 +19,7 @@ const spawnErrorTimeout = 5 * time.Second
 
 // sequenceEvents converts the outcomes of a sequence into the results that Supervisor's methods would have given.
 func (o *operations) sequenceEvents(ctx context.Context, result cluster.SequenceResult) []ops.Event {
-	ctx, cancel := context.WithTimeout(ctx, spawnErrorTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, spawnErrorTimeout)
 	defer cancel()
 	events := []ops.Event{}
 	for _, outcome := range result.Stops {

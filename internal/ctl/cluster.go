@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -26,7 +27,7 @@ func (c *control) hasSupvisors(ctx context.Context) bool {
 		return true
 	}
 	if c.serverHasSupvisors == nil {
-		ctx, cancel := context.WithTimeout(ctx, helpTimeout)
+		ctx, cancel := transit.WithTimeout(ctx, helpTimeout)
 		defer cancel()
 		known := c.call(ctx, "supvisors.get_api_version", nil) == nil
 		c.serverHasSupvisors = &known

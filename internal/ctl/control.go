@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -310,7 +311,7 @@ func (c *control) dispatch(ctx context.Context, in *invocation) error {
 	}
 	_, isAnswered := errors.AsType[*rpc.Fault](err)
 	if cmd.addAdvice != nil && !c.hidesAdvice && (err == nil || isAnswered) {
-		ctx, cancel := context.WithTimeout(ctx, suggestionTimeout)
+		ctx, cancel := transit.WithTimeout(ctx, suggestionTimeout)
 		defer cancel()
 		cmd.addAdvice(ctx, c, in)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/view"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -63,7 +64,7 @@ func (c *control) labelOutages(ctx context.Context, problems []ops.Problem) []op
 	if !slices.ContainsFunc(problems, view.MayUnderstate) {
 		return problems
 	}
-	ctx, cancel := context.WithTimeout(ctx, suggestionTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, suggestionTimeout)
 	defer cancel()
 	apps, _ := fetch[[]ops.App](ctx, c, "ops.apps") // After an error, the problems keep their wording.
 	for _, app := range apps {

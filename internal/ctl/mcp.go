@@ -14,6 +14,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/mcp"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -71,7 +72,7 @@ func serveMCP(ctx context.Context, c *control, in *invocation) error {
 	signal.Notify(brokenPipe, syscall.SIGPIPE)
 	defer signal.Stop(brokenPipe)
 
-	probeCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	probeCtx, cancel := transit.WithTimeout(ctx, 2*time.Second)
 	err := c.forAssistant(io.Discard).call(probeCtx, "supvisors.get_api_version", nil)
 	// An unreachable daemon may still belong to a cluster, so only UnknownMethod hides the Supvisors commands.
 	isStandalone := isFault(err, rpc.UnknownMethod)

@@ -8,13 +8,15 @@ import (
 	"sync/atomic"
 
 	"github.com/supvisors/supvisors/internal/api/ops"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // A node that is cut off still takes commands, so the success of a command does not mean that all members know of it.
 // After each command that has changed the cluster, the client therefore names the members that lack the change.
 
-// reachTimeout limits the query for those members. The daemon waits ops.SurveyTimeout for a silent member.
-const reachTimeout = 3 * ops.SurveyTimeout
+// reachTimeout limits the query for those members. The daemon waits ops.SurveyTimeout for a silent member, and
+// longer for a distant one.
+const reachTimeout = 3*ops.SurveyTimeout + transit.MaxExtension
 
 // absentStates lists the states in the result of ops.nodes with which a member takes no commands.
 var absentStates = []string{"STOPPED", "FAILED", "ISOLATED", "UNKNOWN"}

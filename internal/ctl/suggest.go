@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cmdline"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -46,7 +47,7 @@ func (c *control) suggestNames(ctx context.Context, in *invocation) {
 	if len(words) == 0 || c.hidesAdvice && in.family != familyNative {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, suggestionTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, suggestionTimeout)
 	defer cancel()
 	known := c.listNames(ctx, kind)
 	for _, word := range words {

@@ -10,6 +10,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/ctl/console"
 	"github.com/supvisors/supvisors/internal/ctl/view"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // This file fetches the data that package view lays out on a terminal.
@@ -53,7 +54,7 @@ func (c *control) describeApps(ctx context.Context, list []ops.App, programs ope
 	if nodes == nil {
 		return apps, nil
 	}
-	limited, cancel := context.WithTimeout(ctx, ops.SurveyTimeout)
+	limited, cancel := transit.WithTimeout(ctx, ops.SurveyTimeout)
 	defer cancel()
 	rows, _ := fetchStatusRows(limited, c, listOption("nodes", nodes)) // The page shows missing usage as unknown.
 	for _, row := range rows {

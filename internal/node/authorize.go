@@ -8,14 +8,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 // AuthorizePath is the URL path at which a node reports whether it would allow a caller to perform an action.
 const AuthorizePath = "/cluster/authorize"
 
-// authorizeTimeout bounds the wait for a peer's decision. A frozen peer delays a request by this much.
-const authorizeTimeout = time.Second
+// authorizeTimeout bounds the wait for a peer's decision. A frozen peer delays a request by this much. The time
+// suffices to notice that a kept connection has become slow or stale.
+const authorizeTimeout = 1500 * time.Millisecond
 
 // Authorize asks a peer whether the caller in ctx may perform an action there. It returns the peer's FORBIDDEN
 // fault if the peer refuses. It returns nil if the peer does not respond or runs a release without this route:
@@ -29,7 +31,7 @@ func (n *Node) Authorize(ctx context.Context, identifier string, action any) err
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, authorizeTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, authorizeTimeout)
 	defer cancel()
 	resp, err := n.sendSigned(ctx, n.client, http.MethodPost, identifier, path, body)
 	if err != nil {

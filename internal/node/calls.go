@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -15,8 +17,9 @@ import (
 // dashboard used it, which explains the name.
 const CallPath = "/cluster/dashboard/call"
 
-// callHeaderTimeout is how long a peer may take to send the response headers of a call.
-const callHeaderTimeout = 5 * time.Second
+// suspectTimeout is how long a suspected peer may take to send the response headers of a call. Other peers get
+// transit.Patience.
+const suspectTimeout = 5 * time.Second
 
 const (
 	// maxCall and maxCallResponse limit the size in bytes of a call between nodes and of its response.
@@ -38,7 +41,17 @@ func (n *Node) Call(ctx context.Context, identifier, method string, args ...any)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	timeout := time.AfterFunc(callHeaderTimeout, cancel)
+	ctx, timeout := transit.AfterFunc(ctx, transit.Patience, cancel)
+	ctx, earlyTimeout := transit.AfterFunc(ctx, suspectTimeout, func() {
+		if n.isResponsive(identifier) {
+			return
+		}
+		wasWaiting := timeout.Stop()
+		if wasWaiting {
+			cancel()
+		}
+	})
+	defer earlyTimeout.Stop()
 	resp, err := n.Request(ctx, http.MethodPost, identifier, CallPath, body)
 	if !timeout.Stop() {
 		err = errors.New("it does not respond")
@@ -58,6 +71,12 @@ func (n *Node) Call(ctx context.Context, identifier, method string, args ...any)
 		return nil, err
 	}
 	return rpc.DecodeReply(response)
+}
+
+// isResponsive reports whether a peer is running, and has not fallen silent.
+func (n *Node) isResponsive(identifier string) bool {
+	peer := n.View().Instance(identifier)
+	return peer != nil && peer.State == cluster.InstanceRunning && !peer.IsSuspected
 }
 
 // CallHandler returns the handler for RPC calls from peers. It sends the response headers before it calls the

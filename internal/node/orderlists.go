@@ -8,9 +8,9 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // This file sends several orders in one request, which saves a round trip per order on slow networks. The peer
@@ -88,7 +88,7 @@ func (n *Node) deliverOrderList(
 ) (answered int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	timeout := time.AfterFunc(orderTimeout, cancel)
+	ctx, timeout := transit.AfterFunc(ctx, orderTimeout, cancel)
 	defer func() {
 		if !timeout.Stop() {
 			err = errors.New("it does not respond")
@@ -117,7 +117,7 @@ func (n *Node) deliverOrderList(
 		} else if err != nil {
 			return i, err
 		}
-		timeout.Reset(orderTimeout)
+		timeout.Restart()
 		if refused.Text == "" {
 			onResult(o, nil)
 		} else {

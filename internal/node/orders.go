@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/legacy/rpcorder"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -107,7 +108,7 @@ func (n *Node) deliverDecision(id uint64, a orderDecision) {
 // deliverOrder sends one order to a peer and waits for the result. The error is a refusal if the peer rejected
 // the order or failed to execute it.
 func (n *Node) deliverOrder(ctx context.Context, o cluster.Order) error {
-	ctx, cancel := context.WithTimeout(ctx, orderTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, orderTimeout)
 	defer cancel()
 	if n.member(o.To).Meta.Orders < singleOrders {
 		return n.deliverOldOrder(ctx, o)

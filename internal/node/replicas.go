@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // Replicas is the part of this node's process manager that holds replicas. Its methods must be safe for concurrent
@@ -99,7 +100,7 @@ func (n *Node) executeReplicaOrder(ctx context.Context, o cluster.Order) error {
 	if replicas == nil {
 		return errors.New("the node runs no replicas")
 	}
-	ctx, cancel := context.WithTimeout(ctx, orderTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, orderTimeout)
 	defer cancel()
 	switch o.Action {
 	case cluster.AddReplica:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // causeTimeout limits the wait for the problems of a replica, which all nodes contribute to.
@@ -29,7 +30,7 @@ func findFailing(before, now []Replica) (Replica, bool) {
 
 // quoteCause emits the evidence and the next command of a replica's problem, and reports whether it has found any.
 func (o *operation) quoteCause(ctx context.Context, r Replica) bool {
-	ctx, cancel := context.WithTimeout(ctx, causeTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, causeTimeout)
 	defer cancel()
 	var why ops.Why[any]
 	if err := o.runner.Call(ctx, o.node, "ops.why", &why, r.Namespec()); err != nil {

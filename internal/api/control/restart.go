@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -303,7 +304,7 @@ const explainTimeout = 2 * time.Second
 // explainStart asks the holder of a STARTING replica what it waits for, because no other node knows the last answer of
 // its check. It returns "" if the holder gives no explanation.
 func (o *operation) explainStart(ctx context.Context, r Replica) string {
-	ctx, cancel := context.WithTimeout(ctx, explainTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, explainTimeout)
 	defer cancel()
 	node := r.Node
 	if r.IsLocal() {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -38,7 +39,7 @@ type HostInfo struct {
 // Survey runs fetch, which asks the node for its HostInfo, and records a failure in n. A node that does not respond
 // gets the state UNKNOWN, because the cluster takes longer to notice a loss.
 func (n *Node) Survey(ctx context.Context, fetch func(context.Context) error) {
-	ctx, cancel := context.WithTimeout(ctx, SurveyTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, SurveyTimeout)
 	defer cancel()
 	err := fetch(ctx)
 	if fault, ok := errors.AsType[*rpc.Fault](err); ok {

@@ -18,17 +18,18 @@ import (
 
 	"github.com/supvisors/supvisors/internal/ctl/contexts"
 	"github.com/supvisors/supvisors/internal/login"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
 const (
-	// nodeTimeout is how long a node may take to show that it is alive.
+	// nodeTimeout is how long a node may take to show that it is alive, if the client can try another node.
 	nodeTimeout = 3 * time.Second
 	// maxDirectorySize limits the response of ops.directory, in bytes.
 	maxDirectorySize = 8 << 20
 )
 
-var errSilent = fmt.Errorf("no response within %v", nodeTimeout)
+var errSilent = errors.New("no response")
 
 // UnavailableError means that no node could take a request. The request had no effect.
 type UnavailableError struct {
@@ -164,7 +165,11 @@ func (c *Cluster) chooseAddress(ctx context.Context, failed failures) (string, e
 		if address == "" || failed[address] != nil {
 			continue
 		}
-		nodes, err := c.probe(ctx, address)
+		timeout := nodeTimeout
+		if c.isLastChoice(address, failed) {
+			timeout = transit.Patience
+		}
+		nodes, err := c.probe(ctx, address, timeout)
 		if ctx.Err() != nil {
 			return "", ctx.Err()
 		}
@@ -183,6 +188,13 @@ func (c *Cluster) chooseAddress(ctx context.Context, failed failures) (string, e
 		return address, nil
 	}
 	return "", failed.asError()
+}
+
+// isLastChoice reports whether all other addresses have failed.
+func (c *Cluster) isLastChoice(address string, failed failures) bool {
+	return !slices.ContainsFunc(c.addressesIn(c.Context()), func(other string) bool {
+		return other != address && failed[other] == nil
+	})
 }
 
 // addressesIn returns the addresses of a context that may get requests.
@@ -211,13 +223,13 @@ func (c *Cluster) learn(change func()) {
 }
 
 // probe checks that the node at an address is usable, and returns the nodes that it knows. It learns the revoked keys.
-func (c *Cluster) probe(ctx context.Context, address string) ([]login.Node, error) {
-	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
+func (c *Cluster) probe(ctx context.Context, address string, timeout time.Duration) ([]login.Node, error) {
+	ctx, cancel := transit.WithTimeout(ctx, timeout)
 	defer cancel()
 	directory, state, err := c.fetchDirectory(ctx, address)
 	if err != nil {
 		if network, ok := errors.AsType[net.Error](err); ok && network.Timeout() {
-			return nil, errSilent
+			return nil, fmt.Errorf("%w within %v", errSilent, timeout)
 		}
 		return nil, err
 	}
@@ -264,7 +276,7 @@ func (c *Cluster) fetchDirectory(ctx context.Context, address string) (login.Dir
 	if response.StatusCode != http.StatusOK {
 		return directory, nil, readError(response)
 	}
-	data, err := io.ReadAll(response.Body)
+	data, err := io.ReadAll(transit.WatchBody(ctx, response.Body))
 	if err != nil {
 		return directory, nil, err
 	}

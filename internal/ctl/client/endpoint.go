@@ -15,7 +15,7 @@ import (
 	"github.com/supvisors/supvisors/rpc"
 )
 
-// dialTimeout limits the time to connect to a server without a context.
+// dialTimeout limits the time to connect to a server, and separately the time for the TLS handshake.
 const dialTimeout = 10 * time.Second
 
 // Endpoint is the address of a server and the credentials for it. It is safe for concurrent use.
@@ -178,7 +178,7 @@ func (e Endpoint) roundTrip(r *http.Request) (*http.Response, error) {
 	// Supervisor holds a log stream back if the request has "Connection: close". On routes that it lacks, it does not
 	// read the body, which would spoil the connection.
 	mayReuse := r.URL.Path == rpc.Path || r.URL.Path == "/mainlogtail" || strings.HasPrefix(r.URL.Path, "/logtail/")
-	response, err := e.Transport.send(destination{base: base, tlsConfig: e.tlsConfig, timeout: dialTimeout}, r, mayReuse)
+	response, err := e.Transport.send(destination{base: base, tlsConfig: e.tlsConfig}, r, mayReuse)
 	if err != nil {
 		return nil, &url.Error{Op: r.Method, URL: r.URL.String(), Err: err}
 	}

@@ -11,18 +11,8 @@ import (
 	"net/http/httptrace"
 	"sync"
 	"sync/atomic"
-	"time"
 
-	"github.com/supvisors/supvisors/internal/wakeup"
 	"github.com/supvisors/supvisors/rpc"
-)
-
-const (
-	// heartbeatInterval is the time between two probes of a node while a request to it is open.
-	heartbeatInterval = 2 * time.Second
-	// maxMissesOfAction is the number of heartbeats in a row that a node may miss during a request that changes
-	// something. Giving up loses the result, so the client waits longer than for a request that reads.
-	maxMissesOfAction = 3
 )
 
 // ErrInterrupted means that the node failed during an upload or a stream. The caller may begin again, and then
@@ -60,7 +50,7 @@ func (c *Cluster) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err != nil {
 			return nil, err
 		}
-		a := attempt{cluster: c, address: address, isRead: isReadRequest(r)}
+		a := attempt{cluster: c, address: address, isRead: isReadRequest(r), isLastChoice: c.isLastChoice(address, failed)}
 		response, err := a.send(r)
 		if err == nil && response.StatusCode != http.StatusServiceUnavailable {
 			return response, nil
@@ -94,7 +84,12 @@ type attempt struct {
 	cluster       *Cluster
 	address       string
 	isRead        bool
+	isLastChoice  bool
 	hasConnection atomic.Bool
+	// isStreaming is true once the caller has the response, and reads its body.
+	isStreaming atomic.Bool
+	// transferred counts the bytes of the upload and the response.
+	transferred atomic.Int64
 	// body is nil unless the request has a body that can be read only once.
 	body *trackedBody
 }
@@ -110,11 +105,14 @@ func (a *attempt) send(original *http.Request) (response *http.Response, err err
 		r.Body, err = r.GetBody()
 	} else if r.Body != nil && r.Body != http.NoBody {
 		a.body = &trackedBody{from: r.Body, remaining: r.ContentLength}
-		r.Body = a.body
+		r.Body = countedBody{ReadCloser: a.body, total: &a.transferred}
 	}
 	if err == nil {
 		go a.watchNode(ctx, cancel)
 		response, err = a.cluster.sendTo(a.address, r, a.isRead)
+	}
+	if err == nil && response.StatusCode != http.StatusSwitchingProtocols {
+		response.Body = countedBody{ReadCloser: response.Body, total: &a.transferred}
 	}
 	switch {
 	case err != nil:
@@ -129,6 +127,7 @@ func (a *attempt) send(original *http.Request) (response *http.Response, err err
 		response.Body.Close()
 		response.Body = io.NopCloser(bytes.NewReader(data))
 	default:
+		a.isStreaming.Store(true)
 		response.Body = &streamBody{ReadCloser: response.Body, attempt: a, cancel: cancel}
 		return response, nil
 	}
@@ -137,26 +136,6 @@ func (a *attempt) send(original *http.Request) (response *http.Response, err err
 	}
 	cancel(nil)
 	return response, err
-}
-
-// watchNode cancels the attempt if the node stops responding. A timeout cannot do that, because a healthy node may take
-// any time for a stop or a stream.
-func (a *attempt) watchNode(ctx context.Context, cancel context.CancelCauseFunc) {
-	for misses := 0; ; {
-		if !wakeup.Sleep(ctx, heartbeatInterval) {
-			return
-		}
-		_, err := a.cluster.probe(ctx, a.address)
-		if errors.Is(err, errSilent) {
-			misses++
-		} else {
-			misses = 0
-		}
-		if misses >= maxMissesOfAction || a.isRead && (misses > 0 || errors.Is(err, errRevoked)) {
-			cancel(err)
-			return
-		}
-	}
 }
 
 // streamBody is the body of a response whose node is watched until Close.

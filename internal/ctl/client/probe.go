@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -13,7 +14,7 @@ import (
 // demands a login or presents an unknown certificate counts as a daemon. A server that returns an ordinary web page
 // does not.
 func IsDaemonAt(ctx context.Context, url, caCerts string) bool {
-	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	e := Endpoint{URL: url, CACerts: caCerts, Transport: &Transport{}}
 	defer e.Transport.CloseIdleConnections()

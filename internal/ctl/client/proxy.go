@@ -35,7 +35,6 @@ func CheckAddress(address string) error {
 // destinationOf returns how to reach an address of the context.
 func (c *Cluster) destinationOf(address string) (to destination, err error) {
 	known := c.Context()
-	to.timeout = nodeTimeout
 	to.base.URL = url.URL{Scheme: "https", Host: address}
 	if contexts.IsURL(address) {
 		to.base, err = parseBaseURL(address)

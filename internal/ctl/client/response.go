@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -67,7 +68,7 @@ func (e Endpoint) verifyServer(ctx context.Context) error {
 	if _, ok := e.Transport.verified.Load(e.URL); ok {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	err := e.CallXML(ctx, "supervisor.getVersion", nil)
 	if errors.Is(err, errNotXMLRPC) || errors.Is(err, ErrForeignResponse) {

@@ -8,7 +8,10 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // refusalTimeout is how long a failed write waits for the response that may explain it.
@@ -21,8 +24,6 @@ type destination struct {
 	proxy *url.URL
 	// tlsConfig is called only for a new pool of connections. A nil result means Go's defaults.
 	tlsConfig func() (*tls.Config, error)
-	// timeout limits the time to connect, and separately the time for the TLS handshake.
-	timeout time.Duration
 }
 
 // Transport carries all requests of the client, and keeps the idle connections. It follows no redirect. The zero value
@@ -30,6 +31,8 @@ type destination struct {
 type Transport struct {
 	// verified has as its keys the URLs of the endpoints that need no further check by verifyServer.
 	verified sync.Map
+	// roundTrip is the time.Duration that the latest connection took to open.
+	roundTrip atomic.Int64
 
 	mu    sync.Mutex
 	pools map[poolKey]*http.Transport
@@ -48,6 +51,7 @@ func (t *Transport) send(to destination, r *http.Request, mayReuse bool) (*http.
 		return nil, err
 	}
 	r.URL = to.base.resolve(r.URL)
+	transit.NoteRoundTrip(r.Context(), time.Duration(t.roundTrip.Load()))
 	return pool.RoundTrip(r)
 }
 
@@ -62,12 +66,20 @@ func (t *Transport) poolFor(to destination, mayReuse bool) (*http.Transport, err
 	if err != nil {
 		return nil, err
 	}
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		began := time.Now()
+		conn, err := to.dial(ctx, network, address)
+		if err == nil {
+			t.roundTrip.Store(int64(time.Since(began)))
+		}
+		return conn, err
+	}
 	pool := &http.Transport{
 		Proxy:                  http.ProxyURL(to.proxy),
 		OnProxyConnectResponse: checkTunnel,
-		DialContext:            to.dial,
+		DialContext:            dial,
 		TLSClientConfig:        tlsConfig,
-		TLSHandshakeTimeout:    to.timeout,
+		TLSHandshakeTimeout:    dialTimeout,
 		DisableKeepAlives:      !mayReuse,
 		DisableCompression:     true, // A proxy that compresses a stream holds its lines back.
 		MaxIdleConnsPerHost:    4,
@@ -76,7 +88,7 @@ func (t *Transport) poolFor(to destination, mayReuse bool) (*http.Transport, err
 	}
 	if to.proxy != nil && to.proxy.Scheme == "https" {
 		// The system's authorities vouch for the proxy, and tlsConfig applies only inside the tunnel.
-		pool.DialTLSContext = (&tls.Dialer{NetDialer: &net.Dialer{Timeout: to.timeout}}).DialContext
+		pool.DialTLSContext = (&tls.Dialer{NetDialer: &net.Dialer{Timeout: dialTimeout}}).DialContext
 	}
 	if t.pools == nil {
 		t.pools = map[poolKey]*http.Transport{}
@@ -105,7 +117,7 @@ func (d destination) dial(ctx context.Context, network, address string) (net.Con
 	if d.base.socket != "" {
 		network, address = "unix", d.base.socket
 	}
-	conn, err := (&net.Dialer{Timeout: d.timeout}).DialContext(ctx, network, address)
+	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // compareTimeout limits the request for a peer's checksum.
@@ -51,7 +52,7 @@ func (k *Manager) agreesWith(ctx context.Context, identifier string) bool {
 	if k.FetchChecksum == nil || !k.isRunning(identifier) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, compareTimeout)
 	defer cancel()
 	theirs, err := k.FetchChecksum(ctx, identifier)
 	return err == nil && theirs == k.Checksum()

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
@@ -28,8 +29,8 @@ const (
 const (
 	maxMessage = 16 << 20 // The limit is in bytes.
 	// callTimeout limits a whole call to another node, and dialTimeout limits the TCP connect.
-	callTimeout = 5 * time.Second
-	dialTimeout = 2 * time.Second
+	callTimeout = transit.Patience
+	dialTimeout = 5 * time.Second
 	// gossipFanout is the number of peers to which a node forwards a change. Those peers forward it in turn.
 	gossipFanout = 3
 )
@@ -48,7 +49,7 @@ func post(ctx context.Context, settings *tls.Config, address, path string, m any
 func postWithin(
 	ctx context.Context, timeout time.Duration, settings *tls.Config, address, path string, body []byte,
 ) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := transit.WithTimeout(ctx, timeout)
 	defer cancel()
 	transport := &http.Transport{
 		DialContext:       (&net.Dialer{Timeout: dialTimeout}).DialContext,

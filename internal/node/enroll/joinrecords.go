@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // RecordOrigin publishes who has made a join token, which [Manager.RequestJoinToken] has just returned.
@@ -120,7 +121,7 @@ func (k *Manager) checkUnrevoked(secret string) error {
 
 // syncBriefly is like syncAll, for a client that waits.
 func (k *Manager) syncBriefly(ctx context.Context, members []certs.Member) map[string]error {
-	ctx, cancel := context.WithTimeout(ctx, joinSyncTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, joinSyncTimeout)
 	defer cancel()
 	return k.syncEach(ctx, members, k.syncPeer)
 }

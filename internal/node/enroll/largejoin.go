@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // An exchange costs a TLS handshake and two copies of the list of members. A large cluster avoids those exchanges of
@@ -62,7 +63,7 @@ func (k *Manager) syncPeer(ctx context.Context, peer certs.Member) error {
 // syncOverKeptConn exchanges the shared state with a running peer. It reports whether the exchange succeeded and the
 // peer lists this node correctly. Only Sync interprets failures, because a reused connection may present an old certificate.
 func (k *Manager) syncOverKeptConn(ctx context.Context, identifier string) bool {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	body, _ := json.Marshal(message{Shared: k.shared.Load()}) // The state is also stored as JSON, so Marshal cannot fail.
 	data, err := postThrough(ctx, k.KeptConns, identifier, Path, body)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // probeTimeout limits the check whether an existing node is running. The joining host waits during the check.
@@ -49,7 +50,7 @@ const (
 
 // respondsWithKey reports whether the node with the given key accepts a connection at address.
 func (k *Manager) respondsWithKey(ctx context.Context, address, key string) bool {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	dialer := tls.Dialer{Config: k.Node.Client()}
 	conn, err := dialer.DialContext(ctx, "tcp", address)

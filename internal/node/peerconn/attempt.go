@@ -1,20 +1,24 @@
 package peerconn
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
 	"net/http/httptrace"
 	"sync/atomic"
-	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // ackTimeout is how long the peer's kernel may take to acknowledge the start of a request on a kept connection. The
-// kernel does so even if the daemon is busy, so load causes no new connections.
-const ackTimeout = time.Second
+// kernel does so even if the daemon is busy, so load causes no new connections. A slow link adds ackRoundTrips round
+// trips, which leave time to send a lost packet again.
+const (
+	ackTimeout    = time.Second
+	ackRoundTrips = 4
+)
 
 // An attempt watches one request that may travel over a kept connection.
 type attempt struct {
@@ -28,10 +32,14 @@ type attempt struct {
 // prepare returns a copy of r that reports to a. Its body is held back until the peer asks for it, which shows that
 // the connection works.
 func (a *attempt) prepare(r *http.Request) *http.Request {
-	trace := &httptrace.ClientTrace{GotConn: a.gotConn, GotFirstResponseByte: a.gotResponse}
-	r = r.Clone(httptrace.WithClientTrace(r.Context(), trace))
+	ctx := r.Context()
+	trace := &httptrace.ClientTrace{
+		GotConn:              func(info httptrace.GotConnInfo) { a.gotConn(ctx, info) },
+		GotFirstResponseByte: a.gotResponse,
+	}
+	r = r.Clone(httptrace.WithClientTrace(ctx, trace))
 	if r.ContentLength > 0 {
-		a.body = &heldBody{ReadCloser: r.Body}
+		a.body = &heldBody{ReadCloser: transit.WatchBody(ctx, r.Body)}
 		r.Body = a.body
 		r.GetBody = nil
 		r.Header.Set("Expect", "100-continue")
@@ -40,13 +48,15 @@ func (a *attempt) prepare(r *http.Request) *http.Request {
 }
 
 // gotConn runs before the request is written. It makes a stale connection fail early.
-func (a *attempt) gotConn(info httptrace.GotConnInfo) {
+func (a *attempt) gotConn(ctx context.Context, info httptrace.GotConnInfo) {
 	if !info.Reused {
 		a.kept.Store(nil)
 		return
 	}
 	a.kept.Store(&info.Conn)
-	setAckTimeout(info.Conn, ackTimeout)
+	roundTrip := readRoundTrip(info.Conn)
+	transit.NoteRoundTrip(ctx, roundTrip)
+	setAckTimeout(info.Conn, ackTimeout+ackRoundTrips*roundTrip)
 	secure, isTLS := info.Conn.(*tls.Conn)
 	if isTLS && a.tls.VerifyConnection != nil && a.tls.VerifyConnection(secure.ConnectionState()) != nil {
 		secure.NetConn().Close()
@@ -66,19 +76,4 @@ func (a *attempt) gotResponse() {
 // withdraw reports whether a failed request had a kept connection, and has not sent its body and never will.
 func (a *attempt) withdraw() bool {
 	return a.kept.Load() != nil && a.body != nil && a.body.decide(errWithdrawn) == errWithdrawn
-}
-
-// setAckTimeout sets how long sent data may stay unacknowledged. Zero means the default of the system. Errors are
-// ignored, because they mean that the connection is closed, which the request notices.
-func setAckTimeout(conn net.Conn, timeout time.Duration) {
-	switch conn := conn.(type) {
-	case interface{ NetConn() net.Conn }:
-		setAckTimeout(conn.NetConn(), timeout)
-	case syscall.Conn:
-		if raw, err := conn.SyscallConn(); err == nil {
-			_ = raw.Control(func(fd uintptr) {
-				_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
-			})
-		}
-	}
 }

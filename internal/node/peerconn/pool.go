@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/listener"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 const (
@@ -47,7 +48,7 @@ func (p *Pool) RoundTrip(r *http.Request) (*http.Response, error) {
 			// The connections may have presented a certificate that this node has renewed since.
 			p.Retire(peer)
 		}
-		resp.Body = &drainingBody{body: resp.Body}
+		resp.Body = &drainingBody{body: transit.WatchBody(r.Context(), resp.Body)}
 		return resp, nil
 	}
 	if r.Context().Err() != nil || !try.withdraw() {
@@ -71,7 +72,11 @@ func mayReuse(r *http.Request) bool {
 func (p *Pool) sendOnNewConn(r *http.Request) (*http.Response, error) {
 	t := p.newTransport()
 	t.DisableKeepAlives = true
-	return t.RoundTrip(r)
+	resp, err := t.RoundTrip(r)
+	if err == nil && resp.StatusCode != http.StatusSwitchingProtocols {
+		resp.Body = transit.WatchBody(r.Context(), resp.Body)
+	}
+	return resp, err
 }
 
 // Retire closes the idle connections to a peer. Those that carry a request are closed when it ends.

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/recent"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -26,7 +27,7 @@ const (
 	maxTokens  = 4 << 20
 	// shareTimeout limits one request that sends tokens to a peer. maxShareWait limits how long a client that
 	// changes a token waits for those requests.
-	shareTimeout, maxShareWait = 5 * time.Second, time.Second
+	shareTimeout, maxShareWait = transit.Patience, time.Second
 )
 
 type tokenList struct {
@@ -84,7 +85,7 @@ func (a *Part) Run(ctx context.Context) {
 		sentAsMaster.Store(i.Identifier, isMaster)
 		if _, isStale := a.stalePeers.LoadAndDelete(i.Identifier); fresh || isStale || isNewMaster {
 			if all := a.deps.gate.Tokens.All(); len(all) > 0 {
-				go a.syncPeer(i.Identifier, all)
+				go a.syncPeer(context.WithoutCancel(ctx), i.Identifier, all)
 			}
 		}
 	})
@@ -99,8 +100,8 @@ func (a *Part) isMaster() bool {
 func (a *Part) Close() error { return nil }
 
 // syncPeer sends all tokens to a peer. On failure it marks the peer, so that Run tries again.
-func (a *Part) syncPeer(identifier string, all []auth.Token) {
-	err := a.sendTokens(identifier, a.shareable(all))
+func (a *Part) syncPeer(ctx context.Context, identifier string, all []auth.Token) {
+	err := a.sendTokens(ctx, identifier, a.shareable(all))
 	// A peer that runs an earlier release has no endpoint for tokens.
 	if status, ok := errors.AsType[*rpc.StatusError](err); ok && status.Code == http.StatusNotFound {
 		return
@@ -112,9 +113,9 @@ func (a *Part) syncPeer(identifier string, all []auth.Token) {
 }
 
 // sendTokens sends a list of any length to a peer, in requests that stay below maxTokens.
-func (a *Part) sendTokens(identifier string, tokens []auth.Token) error {
+func (a *Part) sendTokens(ctx context.Context, identifier string, tokens []auth.Token) error {
 	for _, batch := range auth.Batches(tokens) {
-		ctx, cancel := context.WithTimeout(context.Background(), shareTimeout)
+		ctx, cancel := transit.WithTimeout(ctx, shareTimeout)
 		err := a.deps.cluster.PostJSON(ctx, identifier, tokensPath, tokenList{Tokens: batch})
 		cancel()
 		if err != nil {
@@ -133,11 +134,13 @@ func (a *Part) shareable(all []auth.Token) []auth.Token {
 	return slices.DeleteFunc(slices.Clone(all), func(t auth.Token) bool { return t.Sum != "" })
 }
 
-// share sends the tokens to all running peers, and waits at most maxShareWait for the requests to finish.
+// share sends the tokens to all running peers, and waits briefly for the requests to finish.
 func (a *Part) share(all []auth.Token) {
+	waiting, cancel := transit.WithTimeout(context.Background(), maxShareWait)
+	defer cancel()
 	var requests sync.WaitGroup
 	for _, identifier := range a.deps.topology.RunningPeers() {
-		requests.Go(func() { a.syncPeer(identifier, all) })
+		requests.Go(func() { a.syncPeer(context.WithoutCancel(waiting), identifier, all) })
 	}
 	done := make(chan struct{})
 	go func() {
@@ -146,7 +149,7 @@ func (a *Part) share(all []auth.Token) {
 	}()
 	select {
 	case <-done:
-	case <-time.After(maxShareWait):
+	case <-waiting.Done():
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/survey"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // This file keeps drain and rebalance from moving an app that is not sticky away from the files that it has written.
@@ -18,7 +19,7 @@ func (p *Part) CheckDeparture(ctx context.Context, app, node string, isForced bo
 		return nil, nil
 	}
 	// The node sends the request with its own identity, because the user does not need permission to access the data.
-	ctx, cancel := context.WithTimeout(caller.With(ctx, caller.Caller{}), fullSurvey)
+	ctx, cancel := transit.WithTimeout(caller.With(ctx, caller.Caller{}), fullSurvey)
 	defer cancel()
 	var r response
 	result := make(chan error, 1)

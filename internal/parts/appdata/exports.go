@@ -9,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // A lastExport describes a datadir.Export without relying on the clock of its node.
@@ -51,7 +52,7 @@ func (e lastExport) describe() (state string, age int64) {
 // ConfirmSave implements api.AppData.
 func (p *Part) ConfirmSave(ctx context.Context, app, node string, taken time.Time) error {
 	node = cmp.Or(p.local.Scheduler.View().DataPlacement(app).Node, node) // The data may have moved during the download.
-	ctx, cancel := context.WithTimeout(ctx, fullSurvey)
+	ctx, cancel := transit.WithTimeout(ctx, fullSurvey)
 	defer cancel()
 	_, err := p.local.peers.call(ctx, node, call{request: request{Op: opConfirmSave, App: app, Taken: taken}})
 	if err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 	"github.com/supvisors/supvisors/internal/snapshot"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // This file takes the snapshots before the commands of a deploy, and says how to return to them.
@@ -250,7 +251,7 @@ func (p *Part) AdviseOnMigration(ctx context.Context, r *rollout.Rollout) []stri
 	if r.DataNode == "" || !r.Phase.Ended() || (r.Phase == rollout.Done) != r.ReusesVersion {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(caller.With(ctx, caller.Caller{}), 2*quickSurvey)
+	ctx, cancel := transit.WithTimeout(caller.With(ctx, caller.Caller{}), 2*quickSurvey)
 	defer cancel()
 	ended := endedRollout{Deploy: r.ID.StartedAt, To: r.To.Number, IsRollback: r.ReusesVersion}
 	ended.HasMigrated, ended.WasCutShort = r.Times.PrepareOnce > 0, r.FailedNode != r.DataNode

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 	"github.com/supvisors/supvisors/internal/snapshot"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -122,7 +123,7 @@ func (p peers) collectStates(ctx context.Context, app string) []keptState {
 	nicks := slices.DeleteFunc(listKeepingNodes(p.scheduler.View()), func(nick string) bool {
 		return !caller.From(ctx).MayUseNode(nick)
 	})
-	ctx, cancel := context.WithTimeout(caller.With(ctx, caller.Caller{}), fullSurvey)
+	ctx, cancel := transit.WithTimeout(caller.With(ctx, caller.Caller{}), fullSurvey)
 	defer cancel()
 	found := make([][]keptState, len(nicks))
 	var calls sync.WaitGroup

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
 	"github.com/supvisors/supvisors/internal/snapshot"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // A node has this long to report its status: for a summary, and for a command.
@@ -87,7 +88,7 @@ func serveMeasure(ctx context.Context, k *keeper, _ call) (r response, err error
 
 // askStatus asks in the name of the node, because a user may be limited to some nodes.
 func (p peers) askStatus(ctx context.Context, nick, app string, timeout time.Duration) (status, error) {
-	ctx, cancel := context.WithTimeout(caller.With(ctx, caller.Caller{}), timeout)
+	ctx, cancel := transit.WithTimeout(caller.With(ctx, caller.Caller{}), timeout)
 	defer cancel()
 	r, err := p.call(ctx, nick, call{request: request{Op: opStatus, App: app}})
 	return r.Status, err

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/auditchain"
 	"github.com/supvisors/supvisors/internal/history/auditlog"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
@@ -189,7 +190,7 @@ func (p *Part) sendSeal(ctx context.Context, v *cluster.View, sent map[string]in
 		if i == v.Self || i.State != cluster.InstanceRunning || sent[i.Identifier] >= seal.ID {
 			continue
 		}
-		sendCtx, cancel := context.WithTimeout(ctx, peerTimeout)
+		sendCtx, cancel := transit.WithTimeout(ctx, peerTimeout)
 		if p.deps.Cluster.PostJSON(sendCtx, i.Identifier, sealsPath, seal) == nil {
 			sent[i.Identifier] = seal.ID
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/auditchain"
 	"github.com/supvisors/supvisors/internal/timespec"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 const (
@@ -25,7 +26,7 @@ const (
 )
 
 const (
-	peerTimeout  = 5 * time.Second
+	peerTimeout  = transit.Patience
 	maxSealBytes = 16 << 10
 )
 
@@ -133,7 +134,7 @@ func (p *Part) serveSeals(w http.ResponseWriter, r *http.Request) {
 
 // getFromPeer sends a GET request to another node and returns the response body.
 func (p *Part) getFromPeer(ctx context.Context, identifier, path string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	resp, err := p.deps.Cluster.Request(ctx, http.MethodGet, identifier, path, nil)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/recent"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rest/device"
 )
 
@@ -141,7 +142,7 @@ func (d *Device) refreshUUIDs(identifiers []string) {
 	if d.cfg.Call == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(d.operations.Context(), uuidTimeout)
+	ctx, cancel := transit.WithTimeout(d.operations.Context(), uuidTimeout)
 	defer cancel()
 	var all sync.WaitGroup
 	for identifier := range d.peers() {

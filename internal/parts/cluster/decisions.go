@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
@@ -17,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // decisionsPath is the URL path at which the Master receives history records from other nodes.
@@ -24,7 +24,7 @@ const decisionsPath = "/cluster/decisions"
 
 const (
 	decisionQueue   = 1024
-	decisionTimeout = 5 * time.Second
+	decisionTimeout = transit.Patience
 	maxDecision     = 64 << 10
 )
 
@@ -116,7 +116,7 @@ func (d *decisions) forwardToMaster(ctx context.Context, r history.Record) {
 	c := d.deps.Cluster
 	v := c.View()
 	if m := v.Master(); m != nil && m != v.Self {
-		ctx, cancel := context.WithTimeout(ctx, decisionTimeout)
+		ctx, cancel := transit.WithTimeout(ctx, decisionTimeout)
 		defer cancel()
 		if c.PostJSON(ctx, m.Identifier, decisionsPath, r) == nil {
 			return

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/process/pattern"
 	"github.com/supvisors/supvisors/internal/supervisor/output"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -54,7 +55,7 @@ func (d *Dashboard) serveRuns(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	runs := runsOf(list)
-	ctx, cancel := context.WithTimeout(r.Context(), linesTimeout)
+	ctx, cancel := transit.WithTimeout(r.Context(), linesTimeout)
 	defer cancel()
 	var reading sync.WaitGroup
 	for i := range runs {

@@ -2,7 +2,6 @@ package dashboard
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
 	"net/http"
@@ -14,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/history/usage"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -53,7 +53,7 @@ func (d *Dashboard) serveUsage(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusNotFound, "no usage is recorded, because history=false is set in [supervisord]")
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), usageTimeout)
+	ctx, cancel := transit.WithTimeout(r.Context(), usageTimeout)
 	defer cancel()
 	h, err := d.cfg.Usage.Read(ctx, names, time.Duration(min(seconds, 1e6))*time.Second)
 	if err != nil {

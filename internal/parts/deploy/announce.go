@@ -1,8 +1,6 @@
 package deploy
 
 import (
-	"context"
-
 	"github.com/supvisors/supvisors/internal/api"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
@@ -11,6 +9,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/history/crash"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // announceResults starts a goroutine that records the end of each roll-out in the history, which triggers
@@ -52,7 +51,7 @@ func (d *driver) shareAlarm(record history.Record) {
 	c := d.peerClient
 	for _, nick := range c.members(c.view()).up {
 		d.spawn(func() {
-			ctx, cancel := context.WithTimeout(d.ctx, peerTimeout)
+			ctx, cancel := transit.WithTimeout(d.ctx, peerTimeout)
 			defer cancel()
 			if err := c.cluster.PostJSON(ctx, c.identifier(nick), clusternode.AlarmPath, record); err != nil {
 				d.deps.Log.Info("cannot pass the alarm of a roll-out to another node", "node", nick, "error", err)

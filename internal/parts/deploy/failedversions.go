@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/state/disk"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 const (
@@ -106,7 +107,7 @@ func (a *apps) recordFailed(r *rollout.Rollout) []failedVersion {
 
 // collectFailed merges the lists of the nodes. Older daemons have none.
 func (a *apps) collectFailed(ctx context.Context, name string) []failedVersion {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	now := a.rollouts.snapshot()
 	nodes := slices.DeleteFunc(append([]string{a.local.NodeName}, a.peers.members(a.peers.view()).up...),

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -124,7 +125,7 @@ func (p *Part) awaitProgress(ctx context.Context, subject rollout.Subject, seria
 func (p *Part) collectOutput(
 	ctx context.Context, r rollout.Rollout, cursor outputCursor,
 ) ([]ops.OutputLine, outputCursor) {
-	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, outputTimeout)
 	defer cancel()
 	nodes := p.outputNodes(r, cursor)
 	responses := make([]outputResponse, len(nodes))

@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // judges lists all that can reject a new replica, apart from the health of its process. Deploys, rollbacks, spares,
@@ -100,7 +101,7 @@ func (d *driver) setGateTerms(ctx context.Context, g *pageGate, spec *process.Sp
 		g.Old = before
 		g.askOld = func(context.Context) rollout.PageSeries { return before }
 	case status.Succession == cluster.MatchSibling:
-		ctx, cancel := context.WithTimeout(ctx, rollout.ShortPageWait)
+		ctx, cancel := transit.WithTimeout(ctx, rollout.ShortPageWait)
 		defer cancel()
 		g.Old = rollout.SeriesOfServing(g.askSiblings(ctx))
 		g.askOld = func(context.Context) rollout.PageSeries { return rollout.PageSeries{} }

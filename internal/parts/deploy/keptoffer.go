@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/daemon/base"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
@@ -83,7 +84,7 @@ func (k *keptCopier) handOver(ctx context.Context, offer keptOffer) error {
 
 // sendOffer returns an error if no running peer has one of the versions, unless they all decline it.
 func (k *keptCopier) sendOffer(ctx context.Context, offer keptOffer) error {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	d := k.driver
 	peers := slices.DeleteFunc(d.members(d.view()).up, func(node string) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/parts/deploy/appdir"
 	"github.com/supvisors/supvisors/internal/survey"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // This file refuses a deploy whose nodes options move a program away from the files that it has written.
@@ -86,7 +87,7 @@ func (t *draftOrder) checkLeftData(programs []*cluster.ProgramView) {
 // warnOfDataOnSickNodes names the written files on the nodes that a roll-out leaves out, and whose replicas it moves. It
 // refuses nothing, because one sick host must not block a fix.
 func (d *driver) warnOfDataOnSickNodes(ctx context.Context, t *draftOrder) {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	for _, node := range t.Sick {
 		if d.holdsReplica(node, t.Subject.Name()) && !t.IsRemoval() {

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // This file finds the pages with which the gate compares a new replica: those of its siblings, and its own from before
@@ -50,7 +51,7 @@ func findSiblings(v *cluster.View, spec *process.Spec, exceptVersion int) []clus
 
 // askSiblings returns the first good response of some of the siblings, or nil.
 func (o *oldPages) askSiblings(ctx context.Context, spec *process.Spec, siblings []cluster.ReplicaView) *rollout.PageResponse {
-	ctx, cancel := context.WithTimeout(ctx, pageTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, pageTimeout)
 	defer cancel()
 	rand.Shuffle(len(siblings), func(i, j int) { siblings[i], siblings[j] = siblings[j], siblings[i] })
 	siblings = siblings[:min(len(siblings), maxAskedSiblings)]
@@ -123,7 +124,7 @@ func (d *driver) askFinalPage(ctx context.Context, name process.Namespec, origin
 	if node == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	response, err := callNode(ctx, d.oldPages.peers, node.Nick, finalPagePath, d.finalPages.recall, pageQuery{Replica: name})
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/domain"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/probe"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
@@ -111,7 +112,7 @@ func (o *oldPages) recall(ctx context.Context, r *rollout.Rollout, id pageID) ro
 // recallFromEarlierNodes asks the nodes that precede this one in the roll-out, latest first, for the old version's
 // responses. It returns the first series that it finds.
 func (o *oldPages) recallFromEarlierNodes(ctx context.Context, r *rollout.Rollout, id pageID) rollout.PageSeries {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	turn := max(slices.Index(r.Nodes, o.deps.NodeName), 0)
 	for _, nick := range slices.Backward(r.Nodes[:turn]) {
@@ -169,7 +170,7 @@ func (o *oldPages) ask(ctx context.Context, r *rollout.Rollout, id pageID, serie
 
 // askNode returns nil if the node is unreachable or too old, or no longer runs the replica.
 func (o *oldPages) askNode(ctx context.Context, nick string, q pageQuery) *rollout.PageResponse {
-	ctx, cancel := context.WithTimeout(ctx, pageTimeout+peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, pageTimeout+peerTimeout)
 	defer cancel()
 	response, err := callNode(ctx, o.peers, nick, pagePath, o.askLocal, q)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/base"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/node"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // These are the HTTP endpoints that nodes call on each other. Only requests are signed in full, so a node
@@ -38,7 +39,7 @@ const (
 
 const (
 	// peerTimeout is how long a node may take to accept an update or to return its status.
-	peerTimeout = 5 * time.Second
+	peerTimeout = transit.Patience
 	// maxResponseBytes limits the size of a response from another node.
 	maxResponseBytes = 32 << 20
 	// The delay between attempts to send an update doubles from firstRetry up to lastRetry.

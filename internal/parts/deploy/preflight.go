@@ -17,6 +17,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -283,7 +284,7 @@ func (d *driver) submitToMaster(ctx context.Context, q beginRequest) (rollout.Ro
 	if master == "" {
 		return rollout.Rollout{}, failedFault("the cluster has no Master; supervisorctl sstate says why")
 	}
-	response, cancel := context.WithTimeout(rpc.Whole(ctx), masterWait+peerTimeout)
+	response, cancel := transit.WithTimeout(rpc.Whole(ctx), masterWait+peerTimeout)
 	defer cancel()
 	clock := d.deps.Scheduler.CommandClock()
 	q.Clock = clock.Next(time.Now().UnixMicro())

@@ -7,6 +7,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // soak monitors the processes of a new version for the roll-out's soak time. Before and after that, it renders
@@ -74,7 +75,7 @@ func restoreReaders(ctx context.Context, k subjectKind, name string, trial *supe
 // waits ends after peerTimeout.
 func (d *driver) awaitEndpointsKnown(ctx context.Context, r *rollout.Rollout) {
 	d.awaitProcessesKnown(ctx, r.Nodes, r.Scope)
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	scope := newNameSet(r.Scope)
 	d.waitWhile(ctx, func(v *cluster.View) bool { return hasStartingEndpoint(v, scope) })

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // A large archive spreads along a tree, so that its source need not send every copy. A node's parent in the tree is its
@@ -89,7 +90,7 @@ func (c contentClient) awaitRelay(ctx context.Context, node string, id contentID
 	ctx, cancel := context.WithTimeout(ctx, maxRelayWait)
 	defer cancel()
 	for pause, begin := firstRetry, time.Now(); ; pause = min(2*pause, maxRelayPause) {
-		attempt, cancel := context.WithTimeout(ctx, peerTimeout)
+		attempt, cancel := transit.WithTimeout(ctx, peerTimeout)
 		answer, err := c.getPresence(attempt, node, id)
 		cancel()
 		switch {

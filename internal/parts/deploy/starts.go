@@ -13,6 +13,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
 	"github.com/supvisors/supvisors/internal/daemon/clusternode"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // startTimeout is how long a roll-out waits for the Master to start managed processes.
@@ -209,7 +210,7 @@ func (d *driver) awaitProcessesKnown(ctx context.Context, nodes, scope []string)
 	if !d.canHavePeers() || len(scope) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	down := d.members(d.view()).down
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(down, node) })

@@ -11,6 +11,7 @@ import (
 	"github.com/supvisors/supvisors/internal/caller"
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // nodeStatus describes the sets and releases that one node has installed.
@@ -103,7 +104,7 @@ func (d *driver) collectStatus(ctx context.Context) clusterStatus { return d.col
 // result has only this node's copies of their roll-outs.
 func (d *driver) collectStatusFor(ctx context.Context, name string) clusterStatus {
 	q := statusRequest{App: name}
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	c := clusterStatus{members: d.members(d.view())}
 	self := d.deps.NodeName

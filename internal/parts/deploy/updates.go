@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/node/gossip"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/rpc"
 )
 
@@ -124,7 +124,7 @@ func (d *driver) deliver(m rollout.Message) error {
 	if m.Update.IsPartial() {
 		path = partialPath
 	}
-	ctx, cancel := context.WithTimeout(d.ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(d.ctx, peerTimeout)
 	defer cancel()
 	if err := d.deps.Cluster.PostJSON(ctx, d.identifier(m.To), path, m.Update); err != nil {
 		return err

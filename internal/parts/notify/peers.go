@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/config"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
@@ -135,7 +136,7 @@ func (p *Part) takeTurn(ctx context.Context, receiver string) report {
 
 // askForTurn is one attempt of takeTurn. isDecided is false if it has timed out.
 func (p *Part) askForTurn(ctx context.Context, receiver string) (r report, isDecided bool) {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	all := p.nodes()
 	for _, nick := range all.running() {
@@ -152,7 +153,7 @@ func (p *Part) askForTurn(ctx context.Context, receiver string) (r report, isDec
 // askAll sends a request to all running nodes. It returns their reports, and the nicks of the nodes that run an earlier
 // release.
 func (p *Part) askAll(ctx context.Context, q peerRequest) (reports []report, outdated []string) {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	ctx, cancel := transit.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	all := p.nodes()
 	nicks := all.running()

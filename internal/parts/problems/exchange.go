@@ -12,6 +12,7 @@ import (
 	"github.com/supvisors/supvisors/internal/api/doctor"
 	"github.com/supvisors/supvisors/internal/build"
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 var errNotMerger = errors.New("this node does not merge the problems of the cluster")
@@ -169,7 +170,7 @@ func (e *exchange) fetch(ctx context.Context, identifier string, q request, time
 	}
 	e.mu.Unlock()
 
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := transit.WithTimeout(ctx, timeout)
 	defer cancel()
 	r, err := e.network.send(ctx, identifier, q)
 	lifetime := maxAge
@@ -259,7 +260,7 @@ func (e *exchange) announce(ctx context.Context, t topic, now response) {
 		}
 		e.subscriptions[c] = subscription{expires: s.expires}
 		go func() {
-			ctx, cancel := context.WithTimeout(ctx, background.reportTimeout())
+			ctx, cancel := transit.WithTimeout(ctx, background.reportTimeout())
 			defer cancel()
 			// If the request fails, the peer's cache still expires after maxAge.
 			_, _ = e.network.send(ctx, c.identifier, request{Topic: topicChanged})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 const (
@@ -79,7 +80,7 @@ func (p *prober) update(v *cluster.View) map[string]*probe {
 		if test == nil || !test.heardAt.Equal(i.TickAt) {
 			test = &probe{heardAt: i.TickAt}
 			test.run = func() *error {
-				ctx, cancel := context.WithTimeout(p.ctx, probeTimeout)
+				ctx, cancel := transit.WithTimeout(p.ctx, probeTimeout)
 				defer cancel()
 				return new(p.check(ctx, i.Identifier))
 			}

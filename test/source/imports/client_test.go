@@ -41,6 +41,7 @@ var clientDependencies = []string{
 	"internal/secret",
 	"internal/snapshot/datafile",
 	"internal/timespec",
+	"internal/transit",
 	"internal/wakeup",
 	"rpc",
 	"rules",

@@ -32,6 +32,7 @@ var imports = []subsystem{
 	{"internal/timespec", nil},
 	{"internal/recent", nil},
 	{"internal/wakeup", nil},
+	{"internal/transit", nil},
 	{"internal/cmdline", nil},
 	{"internal/git", nil},
 	{"internal/hostport", nil},
@@ -87,6 +88,7 @@ var leaves = []string{
 	"internal/build", "internal/caller", "internal/safepath", "internal/secret", "internal/state/disk", "internal/wakeup",
 	"internal/cmdline", "internal/timespec", "internal/hostport", "internal/login", "internal/posix", "internal/recent",
 	"internal/ingress/domain", "internal/ingress/route", "internal/git", "internal/cluster/rollout/progress",
+	"internal/transit",
 }
 
 // shared lists the helper packages in internal/parts. Apart from these, a part never imports another part.
