@@ -9,6 +9,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/node/certs"
 	"github.com/supvisors/supvisors/internal/node/enroll"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // requestKeyFile is in the state folder from before a join request until its certificate is installed. It has a line
@@ -25,7 +26,7 @@ func (h *host) requestCertificate(token certs.Token, attempt string) (enroll.Adm
 	if len(h.newcomer.Apps.Names) > 0 {
 		timeout += enroll.AppCheckTimeout
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := transit.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	newcomer := h.newcomer
 	newcomer.Key = key

@@ -175,8 +175,13 @@ func (h *host) checkInCluster(ctx context.Context, minNodes int) error {
 	}
 	nodes = slices.DeleteFunc(nodes, func(n node) bool { return n.State != "RUNNING" })
 	if len(nodes) < minNodes {
-		return fmt.Errorf("it sees no other node; all nodes must reach each other's ports (this node uses port %d). "+
-			"If this node was removed, run supervisorctl undrain %s here", h.newcomer.Port, h.newcomer.Nick)
+		return fmt.Errorf("it sees no other node; all nodes must reach each other's ports. %s. "+
+			"If this node was removed, run supervisorctl undrain %s here", h.adviseOnPort(), h.newcomer.Nick)
+	}
+	if minNodes > 1 {
+		if err := h.checkReached(ctx); err != nil {
+			return err
+		}
 	}
 	// With other synchro_options, the election may wait for hosts that can only join after this command.
 	if !slices.Equal(h.next.Supvisors.SynchroOptions, []rules.SyncOption{rules.SyncList, rules.SyncTimeout}) {

@@ -108,7 +108,7 @@ func (c *command) join(text string) error {
 	if err != nil {
 		return err
 	}
-	const nodes = 2 // This node must see another one.
+	const nodes = 2 // This node and another one must hear each other.
 	isEnrolled := isSameCluster && !hasMissedRotation && h.edit == nil
 	if c.restart && isEnrolled && h.checkInCluster(context.Background(), nodes) == nil {
 		fmt.Fprintf(c.out, "%s is a node of the cluster already: nothing was changed.\n", h.newcomer.Nick)

@@ -1,0 +1,66 @@
+package join
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/supvisors/supvisors/internal/node/certs"
+	"github.com/supvisors/supvisors/rpc"
+)
+
+// A nodeView has the states of all nodes as one node has last reported them.
+type nodeView struct {
+	Identifier string  `xmlrpc:"identifier"`
+	States     rpc.Map `xmlrpc:"instance_states"`
+}
+
+func (v nodeView) hears(identifier string) bool {
+	state, _ := v.States.Get(identifier)
+	return state == "RUNNING"
+}
+
+// checkReached returns an error unless a member has reached the daemon's port. Behind NAT or a firewall, a node hears
+// all members although none of them hears it.
+func (h *host) checkReached(ctx context.Context) error {
+	var own nodeView
+	if err := call(ctx, h.next, "supvisors.get_supvisors_state", &own); err != nil {
+		return err
+	}
+	var all []nodeView
+	if err := call(ctx, h.next, "supvisors.get_all_instances_state_modes", &all); err != nil {
+		return err
+	}
+	if !isReached(own, all) {
+		return fmt.Errorf("no member has reached it. %s", h.adviseOnPort())
+	}
+	return nil
+}
+
+// isReached reports whether a node and another one hear each other. The view of an unheard node may be outdated.
+func isReached(own nodeView, all []nodeView) bool {
+	return slices.ContainsFunc(all, func(peer nodeView) bool {
+		return peer.Identifier != own.Identifier && own.hears(peer.Identifier) && peer.hears(own.Identifier)
+	})
+}
+
+func (h *host) adviseOnPort() string {
+	return fmt.Sprintf("Let the other nodes connect to %s: open TCP port %d in the firewall, or forward it if this host "+
+		"is behind NAT", h.enrolledAddress(), h.newcomer.Port)
+}
+
+// enrolledAddress returns the address that the cluster has recorded for this node, or else the node's identifier.
+func (h *host) enrolledAddress() string {
+	var shared certs.Shared
+	if data, err := os.ReadFile(h.statePath(certs.SharedFile)); err == nil {
+		_ = json.Unmarshal(data, &shared) // A damaged file lists no node.
+	}
+	for _, member := range shared.Nodes {
+		if member.Identifier == h.newcomer.Identifier && member.Address != "" {
+			return member.Address
+		}
+	}
+	return h.newcomer.Identifier
+}
