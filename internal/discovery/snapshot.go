@@ -16,6 +16,9 @@ type Snapshot struct {
 	// Unheard holds the sorted nicknames of the peers that this node cannot reach, and that are not known to be
 	// down.
 	Unheard []string
+	// Suspected holds the nicknames of the peers that are silent, but not lost yet. Services keeps their endpoints,
+	// because a change of a template reloads or restarts a program.
+	Suspected []string
 	// Doubtful holds the services that the unreachable peers offered when this node last had contact with them.
 	Doubtful map[string]bool
 	// HasStrangers is true if the cluster may contain a peer that has never sent its state to this node. Such a
@@ -37,7 +40,16 @@ func (s *Snapshot) IsUnknown(service string) bool {
 	return len(s.Services[service]) == 0 && s.MayLack(service)
 }
 
-// Equal reports whether two snapshots lead to the same answers about services.
+// PreferResponsive returns the endpoints that are not on suspected peers, or all if that leaves none.
+func (s *Snapshot) PreferResponsive(endpoints []Endpoint) []Endpoint {
+	isSuspected := func(e Endpoint) bool { return slices.Contains(s.Suspected, e.Node) }
+	if responsive := slices.DeleteFunc(slices.Clone(endpoints), isSuspected); len(responsive) > 0 {
+		return responsive
+	}
+	return endpoints
+}
+
+// Equal reports whether two snapshots lead to the same answers about services. It ignores Suspected.
 func (s *Snapshot) Equal(other *Snapshot) bool {
 	return maps.EqualFunc(s.Services, other.Services, slices.Equal) && slices.Equal(s.Unheard, other.Unheard) &&
 		maps.Equal(s.Doubtful, other.Doubtful) && s.HasStrangers == other.HasStrangers
@@ -70,8 +82,8 @@ func (s *Snapshot) markUnresponsive(nick string) {
 	}
 }
 
-// findUnresponsive sets s.Unheard and s.HasStrangers from the cluster view. A node that has withdrawn from its
-// cluster expects no peers.
+// findUnresponsive sets s.Unheard, s.Suspected and s.HasStrangers from the cluster view. A node that has withdrawn
+// from its cluster expects no peers.
 func (s *Snapshot) findUnresponsive(v *cluster.View) {
 	if v.Self.Availability >= cluster.Withdrawn {
 		return
@@ -80,6 +92,9 @@ func (s *Snapshot) findUnresponsive(v *cluster.View) {
 	for _, n := range v.Instances {
 		if n != v.Self && isConnected(n) {
 			witnesses = append(witnesses, n)
+		}
+		if n.IsSuspected {
+			s.Suspected = append(s.Suspected, n.Nick)
 		}
 	}
 	for _, n := range v.Instances {

@@ -30,6 +30,11 @@ type attempt struct {
 	flowing  *flowingBody // nil unless the body flows through
 	// mayReuse is true if the request may use a kept connection.
 	mayReuse bool
+	// isLastChoice is true if the replica was chosen although it seems to be unreachable.
+	isLastChoice bool
+	// isMovable is true while the request would go to another replica if the attempt were canceled. Only the
+	// goroutine of the request changes it, with the balancer's lock held.
+	isMovable bool
 
 	conn     *conn // nil until the transport has a connection
 	isReused bool
@@ -93,6 +98,9 @@ func (a *attempt) send(out *http.Request) *failure {
 
 func (a *attempt) roundTrip(out *http.Request) *failure {
 	response, err := a.transmit(out)
+	if a.isMovable {
+		a.exchange.proxy.balancer.pin(a)
+	}
 	a.waited = a.timer.elapsed()
 	a.timer.stop()
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,9 +12,10 @@ import (
 
 // These are the reasons for which the balancer cancels an attempt.
 var (
-	errNodeLost = errors.New("the node is lost")
-	errStopping = errors.New("the replica is stopping")
-	errClosed   = errors.New("the ingress is closing")
+	errNodeLost   = errors.New("the node is lost")
+	errNodeSilent = errors.New("the node does not respond")
+	errStopping   = errors.New("the replica is stopping")
+	errClosed     = errors.New("the ingress is closing")
 )
 
 // The balancer chooses replicas, and knows which attempts are open at each.
@@ -69,11 +71,30 @@ func (b *balancer) setRoutes(next *routes) {
 		}
 	}
 	for a := range b.attempts {
-		if peer := next.peers[a.replica.Node]; !a.replica.isLocal() && peer != nil && peer.IsLost {
+		switch peer := next.peers[a.replica.Node]; {
+		case a.replica.isLocal(), peer == nil:
+		case peer.IsLost:
 			a.cancel(errNodeLost)
+		case peer.IsSuspected && a.isMovable && hasGoodReplica(a.exchange.locate(next)):
+			a.cancel(errNodeSilent)
 		}
 	}
 	close(previous.replaced)
+}
+
+// hasGoodReplica reports whether a location, which may be nil, has a replica that is likely to respond. The caller must
+// hold the balancer's lock.
+func hasGoodReplica(l *location) bool {
+	return l != nil && slices.ContainsFunc(l.replicas, func(r *replica) bool {
+		return r.IsHealthy && !r.isSuspected() && !r.load.isRetired && r.load.isReachable(time.Now())
+	})
+}
+
+// pin keeps an attempt at its replica from now on, even if the node falls silent.
+func (b *balancer) pin(a *attempt) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	a.isMovable = false
 }
 
 // begin opens an attempt at the best of the replicas that are allowed. It returns nil if there is none.
@@ -98,6 +119,8 @@ func (b *balancer) begin(x *exchange, replicas []*replica, isAllowed func(*repli
 	// replica has processed that request. So only repeatable requests reuse connections to local replicas. Connections
 	// to another node's ingress are safe to reuse, because that ingress announces when it closes them.
 	a.mayReuse = !best.isLocal() || x.isRepeatable() && !now.Before(best.load.noReuseUntil)
+	a.isLastChoice = best.isSuspected() || !best.load.isReachable(now)
+	a.isMovable = !best.isLocal() && x.isRepeatable() && !x.hasUsedRetry
 	b.attempts[a] = awaitingResponse
 	return a
 }
@@ -105,6 +128,7 @@ func (b *balancer) begin(x *exchange, replicas []*replica, isAllowed func(*repli
 // compareReplicas orders replicas from the first choice to the last.
 func compareReplicas(a, b *replica, now time.Time) int {
 	return cmp.Or(
+		trueFirst(!a.isSuspected(), !b.isSuspected()),
 		trueFirst(a.load.isReachable(now), b.load.isReachable(now)),
 		trueFirst(a.IsHealthy, b.IsHealthy),
 		cmp.Compare(a.load.open, b.load.open),

@@ -42,6 +42,8 @@ type exchange struct {
 	answered *attempt // the attempt whose response the client gets
 	status   int
 	bytes    int64
+	// hasUsedRetry is true once the request is being repeated after a broken connection.
+	hasUsedRetry bool
 }
 
 func (p *Proxy) beginExchange(w http.ResponseWriter, r *http.Request) *exchange {

@@ -25,7 +25,7 @@ const (
 
 	maxResponseHead = 256 << 10
 
-	// connectTimeout includes the TLS handshake of a hop.
+	// connectTimeout includes the TLS handshake of a hop, for which a slow link extends it.
 	connectTimeout = 2 * time.Second
 	// unreachablePeriod is how long a replica is the last choice after a connection to it has failed.
 	unreachablePeriod = 5 * time.Second

@@ -23,6 +23,7 @@ func (x *exchange) sendWithRetry(out *http.Request) (*attempt, *failure) {
 	if f != nil && f.kind == broken {
 		first := x.replica
 		brokenLoad = first.load
+		x.hasUsedRetry = true
 		second, secondFailure := x.sendAgain(out, func(r *replica) bool { return r.load != brokenLoad })
 		if secondFailure != nil && secondFailure.isUnsent() {
 			x.replica = first
@@ -34,7 +35,7 @@ func (x *exchange) sendWithRetry(out *http.Request) (*attempt, *failure) {
 		first, now := a.replica, time.Now()
 		second, secondFailure := x.sendAgain(out, func(r *replica) bool {
 			isServing := (r.IsHealthy || !first.IsHealthy) && r.load.isReachable(now) && r.load != brokenLoad
-			return r.Version != first.Version && isServing
+			return r.Version != first.Version && isServing && !r.isSuspected()
 		})
 		if secondFailure == nil {
 			a.end()

@@ -1,8 +1,10 @@
 package proxy
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -83,6 +85,46 @@ func TestLostNode(t *testing.T) {
 		check(w, "GET", <-get, "near")
 		check(w, "POST", <-post, "502")
 		check(w, "later", w.getMany(2), "near near")
+	})
+}
+
+func TestSuspectedNodeIsAvoided(t *testing.T) {
+	inBubble(t, func(w *world) {
+		w.home = w.n2
+		w.addReplica(w.shop, "far", w.site)
+		get, post := w.start(w.request("GET", "shop.test/hang", nil)), w.start(w.upload("shop.test/slow", 1))
+		w.home, w.n2.peer.IsSuspected = w.n1, true
+		w.addReplica(w.shop, "near", nil)
+		check(w, "GET", <-get, "near")
+		check(w, "POST", <-post, "slow")
+		check(w, "later", w.getMany(2), "near near")
+	})
+}
+
+func TestSuspectedNodeServesIfNoOtherCan(t *testing.T) {
+	inBubble(t, func(w *world) {
+		w.home = w.n2
+		w.addReplica(w.shop, "far", w.site)
+		get := w.start(w.request("GET", "shop.test/slow", nil))
+		w.n2.peer.IsSuspected = true
+		w.publish()
+		check(w, "open request", <-get, "slow")
+		check(w, "later", w.get("shop.test"), "0 bytes")
+	})
+}
+
+func TestOnlyReplicaIsReachedOverASlowLink(t *testing.T) {
+	inBubble(t, func(w *world) {
+		w.home = w.n2
+		w.addReplica(w.shop, "far", nil)
+		w.n1.dialTCP = func(ctx context.Context, network, address string) (net.Conn, error) {
+			time.Sleep(2 * connectTimeout)
+			if err := ctx.Err(); err != nil {
+				return nil, err
+			}
+			return w.dial(ctx, network, address)
+		}
+		check(w, "answer", w.get("shop.test"), "far")
 	})
 }
 

@@ -184,6 +184,8 @@ func (rs *routes) find(res resource) *location {
 
 func (r *replica) isLocal() bool { return r.peer == nil }
 
+func (r *replica) isSuspected() bool { return !r.isLocal() && r.peer.IsSuspected }
+
 func (r *replica) serves(res resource) bool {
 	return slices.ContainsFunc(r.Entries, func(e domain.Entry) bool {
 		return (e.Name == res.name || e.Name == domain.WildcardOf(res.name)) && res.isBelow(e.Path)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/ingress/route"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 // earlyResponseWait is how long a failed write waits for the response that may explain it.
@@ -54,14 +55,15 @@ func forbidResend(r *http.Request) (*url.URL, error) {
 
 // dial connects to the replica of the attempt in ctx, or to the ingress of its node.
 func (p *Proxy) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
-	defer cancel()
 	var c net.Conn
 	var err error
-	if r := attemptOf(ctx).replica; r.isLocal() {
-		c, err = p.dialTCP(ctx, network, address)
-	} else {
-		c, err = p.dialPeer(ctx, r.peer)
+	switch a := attemptOf(ctx); {
+	case a.replica.isLocal():
+		c, err = p.dialWithin(ctx, connectTimeout, network, address)
+	case a.isLastChoice: // No better replica is waiting, so giving up early would gain nothing.
+		c, err = p.dialPeer(ctx, transit.Patience, a.replica.peer)
+	default:
+		c, err = p.dialPeer(ctx, connectTimeout, a.replica.peer)
 	}
 	if err != nil {
 		return nil, err
@@ -69,8 +71,16 @@ func (p *Proxy) dial(ctx context.Context, network, address string) (net.Conn, er
 	return &conn{Conn: c, closed: make(chan struct{})}, nil
 }
 
-func (p *Proxy) dialPeer(ctx context.Context, peer *route.Peer) (net.Conn, error) {
-	c, err := p.dialTCP(ctx, "tcp", peer.Address)
+func (p *Proxy) dialWithin(ctx context.Context, timeout time.Duration, network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return p.dialTCP(ctx, network, address)
+}
+
+func (p *Proxy) dialPeer(ctx context.Context, timeout time.Duration, peer *route.Peer) (net.Conn, error) {
+	ctx, cancel := transit.WithTimeout(ctx, timeout)
+	defer cancel()
+	c, err := p.dialWithin(ctx, timeout, "tcp", peer.Address)
 	if err != nil {
 		return nil, err
 	}

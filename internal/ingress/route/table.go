@@ -46,6 +46,8 @@ type Peer struct {
 	Key     ed25519.PublicKey `json:"key"`
 	// IsLost ends the requests that this ingress has sent to the node, and takes its replicas out of service.
 	IsLost bool `json:"lost,omitempty"`
+	// IsSuspected makes the replicas of a node the last choice, because it is silent but not lost yet.
+	IsSuspected bool `json:"suspected,omitempty"`
 }
 
 // Program is a program that has a domain.

@@ -16,13 +16,13 @@ const (
 // An outage has the times of the hops that have failed since a peer was last reached.
 type outage struct{ first, last time.Time }
 
-// outages has an entry for each peer that is not lost.
+// outages has an entry for each peer that is neither lost nor suspected.
 type outages map[string]outage
 
 func (o outages) withPeers(peers []route.Peer) outages {
 	next := outages{}
 	for _, peer := range peers {
-		if !peer.IsLost {
+		if !peer.IsLost && !peer.IsSuspected {
 			next[peer.Node] = o[peer.Node]
 		}
 	}

@@ -128,10 +128,12 @@ func (z *zone) lookUp(reply *dns.Msg, q dns.Question, labels []string, s *discov
 		return true
 	case len(labels) == 1:
 		endpoints, exists = s.Services[labels[0]]
+		endpoints = s.PreferResponsive(endpoints)
 		exists = exists || labels[0] == "dns" // The name dns exists because it is the parent of ns.dns.
 		reply.Answer = addressRecords(q, endpoints)
 	case len(labels) == 2 && labels[1] == "_tcp" && labels[0][0] == '_':
 		endpoints, exists = s.Services[labels[0][1:]]
+		endpoints = s.PreferResponsive(endpoints)
 	case len(labels) == 2:
 		for _, e := range s.Services[labels[1]] {
 			if endpointLabel(e) == labels[0] {

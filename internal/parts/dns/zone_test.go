@@ -193,3 +193,15 @@ func TestMissingAdditionalRecordsAreNoTruncation(t *testing.T) {
 		t.Errorf("got\n%s\nwant 8 answers, fewer additional records and no TC", reply)
 	}
 }
+
+func TestSuspectedNodeIsTheLastChoice(t *testing.T) {
+	near, silent := discovery.Endpoint{Address: "10.0.0.1", Node: "n1"}, discovery.Endpoint{Address: "10.0.0.2", Node: "n2"}
+	services := discovery.Services{"web": {near, silent}, "db": {silent}}
+	address := serveSnapshot(t, &discovery.Snapshot{Services: services, Suspected: []string{"n2"}})
+	for name, want := range map[string]string{"web.in.test.": near.Address, "db.in.test.": silent.Address} {
+		reply := exchange(t, "udp", address, new(dns.Msg).SetQuestion(name, dns.TypeA))
+		if got := values(reply.Answer); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}

@@ -110,6 +110,11 @@ func isConnected(v *cluster.View, node *cluster.InstanceView) bool {
 	return node == v.Self || node.State == cluster.InstanceRunning || node.State == cluster.InstanceChecked
 }
 
+// isResponsive reports whether a node is connected, and has not fallen silent.
+func isResponsive(v *cluster.View, node *cluster.InstanceView) bool {
+	return isConnected(v, node) && !node.IsSuspected
+}
+
 func isMember(v *cluster.View, node *cluster.InstanceView) bool {
 	hasLeft := node.Availability >= cluster.Withdrawn || slices.Contains(v.Self.Modes.Left, node.Identifier)
 	return !hasLeft && node.State != cluster.InstanceIsolated && node.NickOwner == ""
@@ -125,10 +130,11 @@ func (c clusterState) peers(addressOf func(identifier string) string) (peers []r
 			peers = append(peers, route.Peer{Node: node.Nick, IsLost: true})
 		case isMember(c.View, node) && isMember(c.View, c.Self):
 			peers = append(peers, route.Peer{
-				Node:    node.Nick,
-				Address: addressOf(node.Identifier),
-				Key:     node.Ingress.PublicKey,
-				IsLost:  !isConnected(c.View, node) && node.State != cluster.InstanceChecking,
+				Node:        node.Nick,
+				Address:     addressOf(node.Identifier),
+				Key:         node.Ingress.PublicKey,
+				IsLost:      !isConnected(c.View, node) && node.State != cluster.InstanceChecking,
+				IsSuspected: node.IsSuspected,
 			})
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/settings"
 	"github.com/supvisors/supvisors/internal/supervisor"
+	"github.com/supvisors/supvisors/internal/transit"
 	"github.com/supvisors/supvisors/internal/wakeup"
 )
 
@@ -81,7 +82,7 @@ func (c *confirmer) awaitAll(ctx context.Context) {
 	if isUnchanged || c.deps.Supervisor.State() != supervisor.Running {
 		return
 	}
-	limited, cancel := context.WithTimeout(ctx, confirmTimeout)
+	limited, cancel := transit.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	var peers sync.WaitGroup
 	for _, node := range state.Instances {

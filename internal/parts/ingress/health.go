@@ -71,11 +71,11 @@ func addNames(names map[string]bool, p route.Program) {
 	}
 }
 
-// reachedNicks returns the nicks of the local node and of the peers to which it is connected.
+// reachedNicks returns the nicks of the local node and of the peers that respond to it.
 func (c clusterState) reachedNicks() map[string]bool {
 	reached := map[string]bool{}
 	for _, node := range c.Instances {
-		if isConnected(c.View, node) {
+		if isResponsive(c.View, node) {
 			reached[node.Nick] = true
 		}
 	}
@@ -90,7 +90,7 @@ func (c clusterState) isMinority() bool {
 			continue
 		}
 		members++
-		if isConnected(c.View, node) {
+		if isResponsive(c.View, node) {
 			reached++
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/supvisors/supvisors/internal/ingress/route"
 	"github.com/supvisors/supvisors/internal/ingress/traffic"
 	"github.com/supvisors/supvisors/internal/process"
+	"github.com/supvisors/supvisors/internal/transit"
 )
 
 const (
@@ -67,7 +68,7 @@ func (t Traffic) askNodes(ctx context.Context, q trafficQuery) (nodes []*nodeTra
 	if q.FrontPage != nil {
 		timeout += frontPageTimeout
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := transit.WithTimeout(ctx, timeout)
 	defer cancel()
 	view := t.deps.Scheduler.View()
 	var all sync.WaitGroup
