@@ -22,6 +22,7 @@ jobs:
           - race
           - faults
           - nemesis
+          - links
           - steady
           - pairs
           - apps

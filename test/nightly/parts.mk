@@ -10,7 +10,7 @@ MINUTES ?= 20
 APPS ?= django node ruby php go
 RELEASES ?= 73eea01c f4466b3b 6b3611c5
 
-PARTS = long race sim sim-new planted fuzz faults nemesis steady pairs apps stacks ansible peer upgrade packages systemd platforms \
+PARTS = long race sim sim-new planted fuzz faults nemesis links steady pairs apps stacks ansible peer upgrade packages systemd platforms \
 	windows cross-client bench vulncheck
 .PHONY: all $(PARTS)
 
@@ -42,6 +42,9 @@ faults:
 
 nemesis:
 	test/nightly/nemesis/run
+
+links:
+	test/nightly/links/run
 
 steady:
 	$(BUILT) python3 -B test/blackbox/conformance/steady.py $(MINUTES)

@@ -5,7 +5,7 @@ RUFF ?= ruff
 MYPY ?= mypy
 SHFMT = $(LINTER) mvdan.cc/sh/v3/cmd/shfmt
 ACTIONLINT = $(LINTER) github.com/rhysd/actionlint/cmd/actionlint
-TYPED_HARNESS = $(patsubst %,test/blackbox/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts network on_call pairs probes recipe_backup recipe_ci recipe_databases recipe_page recipe_wildcard steady visits waiting) test/nightly/nemesis/run $(wildcard test/nightly/nemesis/*.py)
+TYPED_HARNESS = $(patsubst %,test/blackbox/conformance/%.py,app_ansible app_init app_lifecycle app_requests children example_apps hosts link_figures link_lab link_table network on_call pairs probes recipe_backup recipe_ci recipe_databases recipe_page recipe_wildcard slow_links steady visits waiting) test/nightly/nemesis/run $(wildcard test/nightly/nemesis/*.py)
 SCRIPTS = $(wildcard .ci/* test/blackbox/cases/*.bash test/blackbox/cases/*/*.sh test/nightly/fuzz/run test/nightly/systemd/* test/nightly/windows/run test/nightly/windows/wine test/nightly/platforms/run test/nightly/platforms/*.sh internal/ctl/scaffold/phpserver/*.sh)
 
 .PHONY: all go scripts workflows format
@@ -31,6 +31,7 @@ scripts:
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/blackbox/runner $(patsubst %,test/bench/bench_%.py,apps build data deploy nodes)
 	$(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls test/bench/bench_lines.py
 	$(MYPY) --strict --cache-dir bin/cache/mypy $(TYPED_HARNESS)
+	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/links/run
 	$(MYPY) --strict --cache-dir bin/cache/mypy test/nightly/stacks/run $(wildcard test/nightly/stacks/*.py)
 	MYPYPATH=test/blackbox/conformance $(MYPY) --strict --cache-dir bin/cache/mypy --follow-imports=silent --allow-untyped-calls test/nightly/peer
 	@echo shellcheck; shellcheck $(SCRIPTS)

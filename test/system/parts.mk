@@ -17,7 +17,7 @@ browser:
 
 # Package e2e takes longest, so it starts first. The demo belongs to make test. The suite for other platforms must also pass on this one.
 daemons:
-	$(RUN_TESTS) -- $(TEST_FLAGS) -timeout 30m -skip '^TestDemo$$' ./test/system/e2e ./test/system/... ./test/nightly/platforms
+	$(RUN_TESTS) -- $(TEST_FLAGS) -timeout 30m -skip '^TestDemo$$' ./test/system/e2e ./test/system/... ./test/nightly/platforms ./test/blackbox/wire
 
 upgrade:
 	UPGRADE='$(RELEASES)' $(RUN_TESTS) -- -count=1 -timeout 30m ./test/system/upgrade

@@ -30,8 +30,8 @@ TIMEOUTS = "node_timeout=20\nownership_lease=20\n"
 class Site:
     """Hosts that form a cluster, serve DNS, and send their alerts to one webhook."""
 
-    def __init__(self, *numbers: int) -> None:
-        self.hosts = [Host(number) for number in numbers]
+    def __init__(self, *numbers: int, disk_mb: int = 48) -> None:
+        self.hosts = [Host(number, disk_mb) for number in numbers]
         self.alerts: list[dict[str, Any]] = []  # the member "problem" of each event
         self.token = ""
         port = _serve_webhook(self.alerts)

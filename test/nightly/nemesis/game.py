@@ -17,8 +17,9 @@ from world import World
 from hosts import Host, say
 
 LINK_FAULTS = {"link", "one-way link"}
+WIRE_FAULTS = {"slow link", "deaf"}  # These need /dev/net/tun.
 # During these faults, the host that is hit takes commands too.
-MILD_FAULTS = {"cut", "split", "sick split", "clock", *LINK_FAULTS}
+MILD_FAULTS = {"cut", "split", "sick split", "clock", *LINK_FAULTS, *WIRE_FAULTS}
 
 
 class Game:
@@ -46,7 +47,7 @@ class Game:
         first = self.draw_command(others if fault == "freeze" else world.hosts, tag + "a")
         second = self.draw_command(world.hosts if fault in MILD_FAULTS else others, tag + "b")
         delay = self.dice.uniform(0, 9 if first.kind in ("deploy", "rollback", "restart", "rotate") else 1)
-        pause = self.dice.choice([0, 6, 20] if fault in LINK_FAULTS else [0, 2, 6])
+        pause = self.dice.choice([0, 6, 20] if fault in LINK_FAULTS | WIRE_FAULTS else [0, 2, 6])
 
         if fault == "reinstall":  # The only live copy of the ledger must not be on the disk that is lost.
             world.evacuate(target.host)
@@ -54,7 +55,7 @@ class Game:
                 c._replace(kind="deploy ledger") if c.kind == "move ledger" else c for c in (first, second)
             )
         say(f"  {fault} of {target.host}{f' to {target.peer}' if fault in LINK_FAULTS else ''} after {delay:.1f} s")
-        operator.must_end = fault in LINK_FAULTS
+        operator.must_end = fault in LINK_FAULTS | WIRE_FAULTS
         with futures.ThreadPoolExecutor(1) as pool:
             pending = pool.submit(operator.execute, first)
             time.sleep(delay)

@@ -4,13 +4,14 @@ import os
 import sys
 
 from episodes import EPISODES
-from game import Game
+from game import WIRE_FAULTS, Game
 from strikes import FAULTS
 from violation import Violation
 from world import World
 
 from hosts import FOLDER, right, say, sh, wrong
 from probes import picture
+from slow_links import has_tap_devices
 
 
 def play(game: Game, rounds: int, faults: list[str], has_database: bool) -> None:
@@ -21,6 +22,9 @@ def play(game: Game, rounds: int, faults: list[str], has_database: bool) -> None
     for number in range(1, rounds + 1):
         fault = faults[(number - 1) % len(faults)]
         say(f"round {number}: {fault}")
+        if fault in WIRE_FAULTS and not has_tap_devices():
+            say("  skipped: needs /dev/net/tun")
+            continue
         try:
             with game.scripts.accompany_round():
                 if fault in EPISODES:

@@ -3,6 +3,10 @@
 While one link is cut, the invariant "health" of visitors.py holds, and this one:
 
     orderly    No command leaves a replica stopped that should run.
+
+While a link is slow, this one holds:
+
+    calm       No node counts another as lost.
 """
 
 import contextlib
@@ -20,9 +24,12 @@ from world import World
 
 from hosts import Host, cut, heal, need, say, sh, soon, switch, whole
 from probes import crash, flag, live, picture
+from slow_links import DEAF, Link, Wire
 from waiting import PATIENCE
 
 FLAPPING_PERIOD = 600  # docs/reference/doctor-checks.md promises that doctor reports repeated restarts for so long.
+
+SLOW_LINK = Link(round_trip_ms=600, loss_percent=1, kbit_per_second=4000, queue_ms=1500)
 
 
 class Target(NamedTuple):
@@ -124,6 +131,30 @@ def link(world: World, target: Target) -> Iterator[None]:
     target.peer.machine.silence(target.host.machine)
     with one_way_link(world, target):
         yield
+
+
+@contextlib.contextmanager
+def slow_link(world: World, target: Target) -> Iterator[None]:
+    """A host is behind a satellite link."""
+    log_sizes = {host: len(host.log()) for host in world.hosts}
+    with contextlib.closing(Wire(switch, target.host.machine, SLOW_LINK)):
+        yield
+    for host, size in log_sizes.items():
+        if "node left" in host.log()[size:]:
+            raise Violation(f"calm: {host} has lost a node")
+
+
+@contextlib.contextmanager
+def deaf(world: World, target: Target) -> Iterator[None]:
+    """A host hears nobody, although the others hear it. They must go on without it.
+
+    Unlike one_way_link, this fault lets acknowledgements pass, so the connections of one direction keep working.
+    """
+    others = world.without(target.host)
+    with contextlib.closing(Wire(switch, target.host.machine, DEAF)):
+        yield
+        expect(lambda: all(host.sees(len(others)) for host in others), f"recovered: {others} wait for the deaf host")
+        expect(lambda: web_replicas(others), f"recovered: {others} run no web server")
 
 
 def check_orderly(world: World) -> None:
@@ -237,6 +268,8 @@ FAULTS: dict[str, Fault] = {
     "sick split": sick_split,
     "link": link,
     "one-way link": one_way_link,
+    "slow link": slow_link,
+    "deaf": deaf,
     "kill": kill,
     "freeze": freeze,
     "shutdown": shutdown,
