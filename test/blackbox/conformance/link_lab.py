@@ -67,7 +67,10 @@ class Lab(Site):
         for host in self.hosts:
             use_cubic(host.machine, f"{SUBNET}.0/24")
         self.wire = Wire(switch, self.remote.machine, link)
-        {"join": self.form, "list": self._form_by_list}[formed_by](options)
+        if formed_by == "list":
+            self._form_by_list(options)
+        else:
+            self.form(options)
         need((self.find_master() is self.remote) == (role == "master"), f"{self.remote} has not become the {role}")
 
     def _form_by_list(self, options: str) -> None:

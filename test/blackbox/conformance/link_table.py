@@ -6,6 +6,7 @@ test/nightly/links/run plays all rows. LOGS=FOLDER keeps the daemons' logs.
 """
 
 import contextlib
+import json
 import os
 import shutil
 import sys
@@ -14,7 +15,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple, NoReturn
 
-from hosts import FOLDER, ROLLOUT_PATIENCE, right, say, wait, wrong
+from hosts import FOLDER, ROLLOUT_PATIENCE, need, right, say, soon, wait, wrong
 from link_lab import JOB, Lab, Watch
 from on_call import LAPTOP
 from probes import app, live
@@ -64,15 +65,14 @@ def store_data(lab: Lab, name: str, options: str = "") -> bytes:
 
 
 def copy_data(lab: Lab) -> None:
-    data = store_data(lab, "copied", "copy_every=10")
+    # A period far below the time of the transfer would rightly raise an alert about the age of the copy.
+    data = store_data(lab, "copied", "copy_every=40")
 
     def has_arrived() -> bool:
-        with contextlib.suppress(FileNotFoundError):  # A node renames its copy when it is complete.
-            files = (file for host in lab.others for file in Path(host.disk, "srv/copied").rglob("blob"))
-            return any(file.stat().st_size == len(data) and file.read_bytes() == data for file in files)
-        return False
+        (status,) = json.loads(lab.others[0].must("data copied -o json"))
+        return any(state["kind"] == "copy" and state["size"] == len(data) for state in status["states"])
 
-    wait(has_arrived, "the copy", ROLLOUT_PATIENCE)
+    need(soon(ROLLOUT_PATIENCE, has_arrived, pause=5), "the copy does not arrive")
 
 
 def move_data(lab: Lab) -> None:
