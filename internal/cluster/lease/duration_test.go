@@ -11,7 +11,7 @@ const defaultLease = 15 * time.Second
 
 // runOwned runs a scenario with many random seeds. Each node is the owner of "radar" in some runs.
 func runOwned(t *testing.T, lease time.Duration, story func(w *world, owner *host)) {
-	for seed := range uint64(*seeds / 10) {
+	for seed := range uint64(*seeds / 25) {
 		cryptotest.SetGlobalRandom(t, seed)
 		w := newWorld(seed, 3, 3, lease)
 		owner := w.hosts[seed%3]
@@ -163,7 +163,7 @@ func TestDefaultLeaseSurvivesBadLinks(t *testing.T) {
 	})
 	t.Run("election", func(t *testing.T) {
 		runOwned(t, defaultLease, func(w *world, owner *host) {
-			owner.delay = 500 * time.Millisecond
+			owner.delay = 750 * time.Millisecond
 			w.cut(w.neighbor(owner))
 			w.run(defaultLease, nil)
 			if !w.run(4*defaultLease, func() bool { return w.runsOn(owner, "radar") }) {

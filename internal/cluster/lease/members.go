@@ -265,7 +265,7 @@ func (c *Core) seekGroup() {
 		wait += ticksForResponses
 	}
 	for _, nick := range present {
-		if number := c.hellos[nick].group; number != 0 {
+		if number := c.groupOf(nick); number != 0 {
 			groups[number]++
 			if groups[number] == majority {
 				wait += ticksForElection
@@ -276,6 +276,16 @@ func (c *Core) seekGroup() {
 	if c.foundingTicks > wait {
 		c.foundGroup(voters, present)
 	}
+}
+
+// groupOf returns the number of the group that the sender of a hello belongs to or is invited to, or 0. On a slow
+// link, hellos from before the invitation keep arriving, and must not make this node found yet another group.
+func (c *Core) groupOf(nick string) uint64 {
+	hello := c.hellos[nick]
+	if g := c.group; g != nil && g.since == nil && g.Members[nick].ID == hello.Spare {
+		return g.number
+	}
+	return hello.group
 }
 
 // isMajority reports whether more than half of the voters are present. It also returns true if voters is nil.
