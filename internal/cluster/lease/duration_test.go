@@ -150,7 +150,7 @@ func TestDefaultLeaseSurvivesBadLinks(t *testing.T) {
 	t.Run("dropout", func(t *testing.T) {
 		runOwned(t, defaultLease, func(w *world, owner *host) {
 			w.cut(owner)
-			w.requireLeaseKept(owner, 5200*time.Millisecond) // This is 4 s, and the time to connect again.
+			w.requireLeaseKept(owner, 5800*time.Millisecond) // This is 4 s, and the time to connect again.
 			w.cut()
 			w.requireLeaseKept(owner, defaultLease)
 		})

@@ -226,6 +226,6 @@ func TestPlanted(t *testing.T) {
 		{Fault: "a short lease is judged as a long one", File: dir + "duration.go", Violation: "has to stop",
 			Test: "TestUpgradeKeepsTheLease", Fix: "wanted > c.duration &&", Without: "false &&"},
 		{Fault: "a returning owner waits for a heartbeat", File: dir + "members.go", Violation: "has to stop",
-			Test: "TestDefaultLeaseSurvivesBadLinks", Fix: "c.remindOfLeader(m.From)", Without: ""},
+			Test: "TestDefaultLeaseSurvivesBadLinks/dropout", Fix: "c.remindOfLeader(m.From)", Without: ""},
 	})
 }
