@@ -175,7 +175,7 @@ func (h *host) checkInCluster(ctx context.Context, minNodes int) error {
 	}
 	nodes = slices.DeleteFunc(nodes, func(n node) bool { return n.State != "RUNNING" })
 	if len(nodes) < minNodes {
-		return fmt.Errorf("it sees no other node; all nodes must reach each other's ports. %s. "+
+		return fmt.Errorf("no member has reached it, or it reaches none. %s. "+
 			"If this node was removed, run supervisorctl undrain %s here", h.adviseOnPort(), h.newcomer.Nick)
 	}
 	if minNodes > 1 {
