@@ -11,7 +11,6 @@ import (
 	"github.com/supvisors/supvisors/internal/api/ops"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/rpc"
-	"github.com/supvisors/supvisors/rules"
 )
 
 // startProcesses is the command start_process. It prints the results in the order of the names, as Supvisors does.
@@ -150,7 +149,7 @@ func (s *processStarter) isSequenced(name string) bool { return s.managed[name].
 func (s *processStarter) completeSequence(ctx context.Context, group string, missing []string, rejection error) error {
 	request := ops.SequenceRequest{
 		Verb:      ops.Start,
-		Strategy:  rules.StartingStrategy(s.in.strategy).String(),
+		Strategy:  startingStrategies[s.in.strategy],
 		Completes: true,
 	}
 	var replicas []string

@@ -21,12 +21,8 @@ const (
 	ackTimeout = 7 * time.Second
 )
 
-// Dialer returns a dial function for connections between nodes. Such a connection fails when sent data stays
-// unacknowledged for the given timeout.
-func Dialer(timeout time.Duration) func(ctx context.Context, network, addr string) (net.Conn, error) {
-	return newDialer(dialTimeout, timeout)
-}
-
+// newDialer returns a dial function for connections between nodes. Such a connection fails when sent data stays
+// unacknowledged for userTimeout.
 func newDialer(
 	connectTimeout, userTimeout time.Duration,
 ) func(ctx context.Context, network, addr string) (net.Conn, error) {

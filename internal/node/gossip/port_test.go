@@ -154,7 +154,7 @@ func benchmarkFanOut(b *testing.B, peers int) {
 	ready.Add(peers)
 	for i := range peers {
 		reports := make(chan followerReport, streamBuffer)
-		cfg := Config{Keyring: NewKeyring("secret", fmt.Sprint("peer", i)), Dial: Dialer(ackTimeout)}
+		cfg := Config{Keyring: NewKeyring("secret", fmt.Sprint("peer", i)), Dial: newDialer(dialTimeout, ackTimeout)}
 		followers.Go(func() { newFollower(&cfg, "a:1", ln.Addr().String(), "", 0, reports).run(ctx) })
 		followers.Go(func() {
 			for {

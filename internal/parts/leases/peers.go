@@ -134,8 +134,12 @@ func (s *senders) serve(nick string, queue chan lease.Message) {
 		for len(queue) > 0 {
 			batch = append(batch, <-queue)
 		}
-		for _, i := range to.node.View().Instances {
-			if i.Nick == nick && i.NickOwner == "" {
+		view := to.node.View()
+		for _, i := range view.Instances {
+			// A deaf node is the other side of a split. If it heard the leader, it would count on a majority that never
+			// receives its requests.
+			isDeaf := slices.Contains(view.Self.Modes.Deaf, i.Identifier)
+			if i.Nick == nick && i.NickOwner == "" && !isDeaf {
 				to.send(i.Identifier, batch)
 			}
 		}
