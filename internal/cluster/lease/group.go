@@ -39,6 +39,10 @@ type group struct {
 	longest time.Duration
 	// lastResponse holds, for each Raft ID, when that member last responded to this node as the leader.
 	lastResponse map[uint64]time.Duration
+	// campaignedAt is when this node last asked for votes.
+	campaignedAt time.Duration
+	// splitTerm is the last term in which a voter has refused its vote within a tick.
+	splitTerm uint64
 	// isStable is true if no member needs to be added or changed.
 	isStable bool
 }
@@ -165,6 +169,9 @@ func (c *Core) processReady() {
 		if ready.SoftState != nil {
 			// Proposals that were sent to the previous leader are lost, so repeat them at once.
 			c.proposeNow = c.proposeNow || ready.Lead != raft.None
+			if ready.RaftState == raft.StateCandidate {
+				g.campaignedAt = c.now.Mono
+			}
 			if ready.Lead == raft.None || ready.Lead == g.id {
 				c.leaveIdle()
 			}
@@ -261,7 +268,7 @@ func (c *Core) observeLedger() {
 		c.proposeNow = true
 	}
 	token := g.Floor
-	longest := max(c.cfg.Lease, g.Wait, g.longest)
+	longest := max(c.wantedDuration(), g.Wait, g.longest)
 	for name, r := range g.Records {
 		token = max(token, r.Token)
 		longest = max(longest, r.Lease)

@@ -123,7 +123,7 @@ var spoilers = []struct {
 	}},
 }
 
-// TestBadLines has a cluster work in a bad network. A silence of 2 s, which ends a node by default, is nothing there: TCP sends what is lost
+// TestBadLines has a cluster work in a bad network. A silence of 2 s, which ends a node with node_timeout=2, is nothing there: TCP sends what is lost
 // for the fourth time by then. So nodes come and go, until the network is good again. With the inactivity_ticks that such a network wants
 // the cluster rests in spite of it, and takes nodes back.
 func TestBadLines(t *testing.T) {
@@ -133,6 +133,9 @@ func TestBadLines(t *testing.T) {
 				t.Parallel()
 				n, p := newHub(t, 3)
 				p.options = fmt.Sprintf("inactivity_ticks=%d", ticks)
+				if ticks == 2 {
+					p.options = "node_timeout=2"
+				}
 				w := newWorld(t, 3, p)
 				w.timeout = 4 * timeout // whatever is said has to be said again and again
 				_, plain, _ := w.three()
