@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/secret"
 	"github.com/supvisors/supvisors/rules"
 )
@@ -96,10 +97,6 @@ const defaultLease = 15 * time.Second
 // LeaseDuration returns ownership_lease or its default.
 func (v *Supvisors) LeaseDuration() time.Duration { return cmp.Or(v.OwnershipLease, defaultLease) }
 
-// LeaseStopTime returns the longest time that stopping a process may take within an ownership lease. It covers
-// pre_stop, stop_command and stopwaitsecs together.
-func LeaseStopTime(lease time.Duration) time.Duration { return lease * 2 / 5 }
-
 // SupvisorsLog configures the log for cluster messages.
 type SupvisorsLog struct {
 	// Own is true if the cluster has a separate log. With logfile=AUTO it is false, and the daemon's log is
@@ -154,4 +151,16 @@ func (l EventLink) String() string { return nameOf(eventLinks, l) }
 // ParseEventLink parses the value of the event_link option, ignoring case.
 func ParseEventLink(s string) (EventLink, error) {
 	return parseEnum[EventLink]("event_link", eventLinks, s)
+}
+
+// StopTimeWithoutLease returns how long a process may take to stop when its lease cannot be renewed, including
+// its pre_stop command. A longer stop has to begin earlier. So unless the user has chosen the lease or the time to
+// stop, the process gets only a short time, which leaves the rest of the lease for renewals on a slow link.
+func (v *Supvisors) StopTimeWithoutLease(spec *process.Spec, lease time.Duration) time.Duration {
+	const defaultStopWaitSecs, shortStop = 10, 2 * time.Second
+	hasDefaultWait := spec.StopWaitSecs == defaultStopWaitSecs || spec.AppDefaults.HasLongStopWait
+	if v.OwnershipLease == 0 && hasDefaultWait && spec.Hooks[process.PreStop] == "" {
+		return shortStop
+	}
+	return lease * 2 / 5
 }

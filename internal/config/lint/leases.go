@@ -74,7 +74,7 @@ func (c *leaseChecker) checkGroup(group config.Group) {
 
 // checkStop warns if the end of the lease would cut the stop of a process short, or would leave its work running.
 func (c *leaseChecker) checkStop(spec *process.Spec) {
-	limit := config.LeaseStopTime(c.cfg.Supvisors.LeaseDuration())
+	limit := c.cfg.Supvisors.StopTimeWithoutLease(spec, c.cfg.Supvisors.LeaseDuration())
 	if _, isSet := c.locate(spec, "stopwaitsecs"); isSet && process.Seconds(spec.StopWaitSecs) > limit {
 		c.warn(spec, "stopwaitsecs", "%d s is longer than the lease allows. If the node cannot renew it, the "+
 			"program has %g s to stop. Lower stopwaitsecs, or raise ownership_lease.", spec.StopWaitSecs, limit.Seconds())

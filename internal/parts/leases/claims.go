@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster/lease"
-	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor/child"
 	"github.com/supvisors/supvisors/internal/supervisor/fence"
@@ -117,8 +116,9 @@ func (p *Part) lateRenewal() time.Duration {
 // computeGrant decides whether a process may run, must wait, or is rejected. The caller must hold p.mu.
 func (p *Part) computeGrant(name string, c *claim) (g child.Grant) {
 	v, now := p.view.Load(), fence.Now()
+	limit := p.deps.Config.Supvisors.StopTimeWithoutLease(c.Spec, p.duration())
 	// A stop for a lost lease does not wait for requests.
-	g.StopTime = min(c.Spec.StopTimeout()-c.Spec.RequestTimeout, config.LeaseStopTime(p.duration()))
+	g.StopTime = min(c.Spec.StopTimeout()-c.Spec.RequestTimeout, limit)
 	stop := g.StopTime + fence.Margin + lease.TickPeriod(p.duration())
 	if c.Due != 0 && c.PID == 0 && p.LocalOwnership(c.Spec).Job.Stopped {
 		g.Refusal = "the job is stopped"

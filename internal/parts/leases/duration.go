@@ -15,6 +15,15 @@ func (p *Part) duration() time.Duration {
 	return p.deps.Config.Supvisors.LeaseDuration()
 }
 
+// cutOffTimeout returns the silence of the leader after which this node assumes that it was cut off. With the default
+// timeouts, a dropout of a few seconds stays below it, and the peers lose the node only later.
+func (p *Part) cutOffTimeout() time.Duration {
+	if options := p.deps.Config.Supvisors; options.OwnershipLease == 0 && options.NodeTimeout == 0 {
+		return p.duration() * 3 / 5
+	}
+	return p.duration() / 2
+}
+
 // followMembers passes the members of the cluster and their releases to the core.
 func (d *driver) followMembers() {
 	members := map[string]lease.Release{}

@@ -15,6 +15,8 @@ import (
 // stopped or removed.
 type partition struct {
 	lease time.Duration
+	// cutOffTimeout is the result of Part.cutOffTimeout.
+	cutOffTimeout time.Duration
 	// hadMajority is false during startup, when the daemon has a separate wait for the other nodes.
 	hadMajority bool
 	// cutOffAt is the last time at which the node was cut off. It is zero once the node has caught up.
@@ -36,7 +38,7 @@ type partition struct {
 func (p *partition) observe(v *lease.View, view *cluster.View, voters []string, mono time.Duration, now time.Time) {
 	p.hadMajority = p.hadMajority || v.Majority
 	// A busy or suspended node may never notice that gossip has ended, although the others consider it lost.
-	isLeaderSilent := p.hadMajority && mono-v.LeaderSeenAt >= p.lease/2
+	isLeaderSilent := p.hadMajority && mono-v.LeaderSeenAt >= p.cutOffTimeout
 	isMinority := v.Joined && !v.Majority && !hasHeardMajority(view, voters, time.Time{})
 	if isLeaderSilent || isMinority {
 		p.cutOffAt = now

@@ -26,6 +26,7 @@ var reportJob = process.Namespec{Group: "shop", Process: "report"}
 func newPartitionTest(t *testing.T) *partitionTest {
 	program := &cluster.ProgramView{Name: reportJob}
 	pt := &partitionTest{T: t, partition: partition{lease: 5 * time.Second}, raft: lease.View{Joined: true}}
+	pt.cutOffTimeout = pt.lease / 2
 	pt.view = &cluster.View{Programs: []*cluster.ProgramView{program}}
 	for _, nick := range []string{"n1", "n2", "n3"} {
 		id := cluster.Identity{Identifier: nick, Nick: nick}

@@ -48,6 +48,7 @@ func (d *driver) mayBeStale(c *claim) bool {
 func (d *driver) followPartition() {
 	if v := d.view.Load(); v != nil {
 		d.partition.lease = v.Duration
+		d.partition.cutOffTimeout = d.cutOffTimeout()
 		d.partition.observe(v, d.deps.Cluster.View(), d.Voters(), fence.Now(), time.Now())
 	}
 }

@@ -27,7 +27,7 @@ func (p *Part) NoMajority() string {
 	if v == nil || v.Majority || !p.usesLeases() {
 		return ""
 	}
-	timeout := p.duration() / 2
+	timeout := p.cutOffTimeout()
 	if !v.Joined && v.Obstacle != lease.Unconfirmed {
 		timeout = majorityWait + lease.LeaderTimeout(p.duration()) // A new core counts its leader as that long silent.
 	}

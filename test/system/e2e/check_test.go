@@ -114,6 +114,7 @@ func TestCheckOfQuorum(t *testing.T) {
 		{"join=192.0.2.1\n", "", "error: " + section + "the partition_policy QUORUM needs voters"},
 		{three, "stopwaitsecs=6\n", ""},
 		{three, "stopwaitsecs=7\n", "warning: conf:[0-9]+: .program:web. stopwaitsecs: 7 s is longer than .* has 6 s"},
+		{three, "stopwaitsecs=10\n", "warning: conf:[0-9]+: .program:web. stopwaitsecs: 10 s is longer than .* has 2 s"},
 		{three, "pre_stop=/bin/sleep 2\n", "warning: conf:[0-9]+: .program:web. pre_stop: .* killed after 3 s"},
 		{three, "pre_stop=/bin/true\nhook_timeout=1\n", ""},
 		{three + "ownership_lease=20\n", "stopwaitsecs=8\n", ""},
