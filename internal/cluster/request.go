@@ -264,15 +264,30 @@ func (c *Core) requestStopApplication(r StopApplication, cause Cause) (*pendingR
 	if !app.isUp() && !slices.ContainsFunc(app.procs, (*proc).isRestarting) {
 		return nil, nil, fault(NotRunning, "failed to stop %s", r.Name)
 	}
+	isUnconfirmed := watchStops(app.procs)
 	c.stopApplication(app, false, cause)
 	c.runJobs()
 	return c.replyOrWait(r.Wait, app, func() (any, error) {
 		// Check the real states too, because a stop that timed out is displayed as STOPPED.
-		if app.state != ApplicationStopped || app.isUp() {
+		if app.state != ApplicationStopped || app.isUp() || slices.ContainsFunc(app.procs, isUnconfirmed) {
 			return nil, fault(StillRunning, "%s", r.Name)
 		}
 		return true, nil
 	})
+}
+
+// watchStops remembers where the processes are up. The returned function reports whether such a node has fallen silent
+// and was lost before it confirmed the stop of a process, which may therefore still run.
+func watchStops(procs []*proc) (isUnconfirmed func(*proc) bool) {
+	before := map[*proc][]*node{}
+	for _, p := range procs {
+		before[p] = p.upNodes()
+	}
+	return func(p *proc) bool {
+		return slices.ContainsFunc(before[p], func(n *node) bool {
+			return n.isSuspected && p.infos[n] != nil && p.infos[n].SpawnErrKind == process.SpawnErrNodeLost
+		})
+	}
 }
 
 func (c *Core) requestRestartApplication(r RestartApplication, cause Cause) (*pendingRequest, any, error) {
@@ -398,6 +413,7 @@ func (c *Core) requestStopProcesses(r StopProcesses, cause Cause) (*pendingReque
 	c.recordProcessRequest(matching(procs, func(p *proc) bool {
 		return on == nil || !slices.ContainsFunc(p.upNodes(), func(n *node) bool { return !slices.Contains(on, n) })
 	}), IntentStop, cause)
+	isUnconfirmed := watchStops(procs)
 	for _, p := range procs {
 		// As in Supvisors, a process that is already stopping is skipped, unless its node would restart it.
 		if p.state.IsRunning() || p.isRestarting() {
@@ -409,7 +425,9 @@ func (c *Core) requestStopProcesses(r StopProcesses, cause Cause) (*pendingReque
 		return nil, nil, fault(NotRunning, "%s already stopped", r.Namespec)
 	}
 	return c.replyOrWait(r.Wait, procs[0].app, func() (any, error) {
-		return true, processErrors(StillRunning, procs, func(p *proc) bool { return on == nil && p.state.IsRunning() })
+		return true, processErrors(StillRunning, procs, func(p *proc) bool {
+			return on == nil && (p.state.IsRunning() || isUnconfirmed(p))
+		})
 	})
 }
 

@@ -475,3 +475,20 @@ func TestShutdownReachesAllPeers(t *testing.T) {
 		})
 	}
 }
+
+// A silent node may still run the process, so its loss does not make the stop a success.
+func TestStopOnSilentNodeFails(t *testing.T) {
+	for want, request := range map[string]Request{
+		"STILL_RUNNING: shop":                   StopApplication{Name: "shop", Wait: true},
+		"STILL_RUNNING: processes=['shop:web']": StopProcesses{Namespec: "shop:web", Wait: true},
+	} {
+		l := operation(t, shopRules, nil, "shop:db", "shop:web")
+		l.process("n3", "shop:web", process.Starting, process.Running)
+		l.ask(request)
+		l.step(PeerSuspected{Identifier: "n3", IsSuspected: true})
+		l.step(PeerLeft{Identifier: "n3", Reason: "it does not respond"})
+		if got := l.answer(l.asked); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
