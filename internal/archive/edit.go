@@ -32,6 +32,8 @@ type Inspection struct {
 	Content  []byte
 	Mode     fs.FileMode
 	Modified time.Time
+	// LFSPointers has the paths of the files that are pointers of Git LFS.
+	LFSPointers []string
 }
 
 // Inspect measures an archive, and reads at most maxBytes of the file that Unpack would put at the top of the new
@@ -57,6 +59,8 @@ func Inspect(ctx context.Context, archive *os.File, name string, maxBytes int64)
 			file := File{Mode: e.mode, Modified: e.modified}
 			file.Content, err = io.ReadAll(io.LimitReader(e.content, maxBytes))
 			candidates[at] = file
+		} else if e.mayBeLFSPointer() {
+			result.LFSPointers, err = appendIfLFSPointer(result.LFSPointers, at, e.content)
 		}
 		return err
 	})

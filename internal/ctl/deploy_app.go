@@ -25,6 +25,7 @@ func (u *upload) prepareApp(ctx context.Context, app *appFile) (size archive.Siz
 	if u.folder == "" {
 		size = u.archiveSize
 		u.warnOfFolderOptions(header)
+		err = refuseLFSPointers(u.archivePointers, "exclude them from the archive")
 	} else {
 		size, err = u.readAppFolder(ctx, app)
 	}
@@ -78,7 +79,7 @@ func (u *upload) readAppFile(ctx context.Context, paths []string) (*appFile, err
 	if err != nil {
 		return nil, err
 	}
-	u.archiveSize = found.Size
+	u.archiveSize, u.archivePointers = found.Size, found.LFSPointers
 	app.file.Name, app.file.Content = found.Path, app.Text
 	if paths == nil && bytes.Equal(app.Text, found.Content) {
 		u.shouldRepack = isWorthRepacking(found.Size, app.MaxBytes)

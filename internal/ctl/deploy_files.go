@@ -68,6 +68,7 @@ func (u *upload) selectAppFiles(
 			"or with ! before it if the app needs it", listPaths(missedByCase))
 	}
 	u.warnOfEmptySubmodules(emptySubmodules)
+	u.warnOfMissingFiles(repository.FindMissing(), exclude)
 	u.warnings = append(u.warnings, scaffold.CheckPHPServer(u.folder, files, appFile.Content)...)
 	switch header.Gitignore {
 	case config.WarnOfIgnored:
@@ -97,7 +98,8 @@ func (u *upload) selectAppFiles(
 			u.warnf("exclude: %s brings back no file: build the files first, or write their whole path", negation)
 		}
 	}
-	return folder, nil
+	pointers := repository.OmitPlainFiles(ctx, folder.FindLFSPointers())
+	return folder, refuseLFSPointers(pointers, "name them in exclude of [app:"+header.Name+"]")
 }
 
 // findConversions asks Git how the checkout differs from what it would store. A failure is only a warning.
@@ -108,15 +110,6 @@ func (u *upload) findConversions(ctx context.Context, repository gitrepo.Files) 
 			"would store them: %v", err)
 	}
 	return conversions
-}
-
-// warnOfEmptySubmodules warns about submodules that are not checked out. The uploaded version lacks their files,
-// although Git reports no uncommitted changes.
-func (u *upload) warnOfEmptySubmodules(names []string) {
-	if len(names) > 0 {
-		u.warnf("the version lacks the files of these empty submodules: %s; run git submodule update --init --recursive",
-			listPaths(names))
-	}
 }
 
 // warnOfLocalFiles names the uploaded files that probably belong only on the user's machine.

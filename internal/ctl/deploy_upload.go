@@ -44,6 +44,8 @@ type upload struct {
 	pack func(io.Writer) error
 	// archiveSize is the unpacked size of the file of an app.
 	archiveSize archive.Size
+	// archivePointers lists the Git LFS pointers in that file.
+	archivePointers []string
 	// shouldRepack is true if file is converted for a daemon that knows deltas.
 	shouldRepack bool
 	// sentBytes is the size of the latest request's body, and wasDelta is true if that body was a delta.
@@ -143,6 +145,11 @@ func (u *upload) prepareRelease(ctx context.Context, name string, mayRepeat bool
 		}
 		u.setPacker(func(to io.Writer) error { return folder.Pack(to) })
 		u.warnOfEmptySubmodules(repository.EmptySubmodules)
+		u.warnOfMissingFiles(repository.FindMissing(), nil)
+		pointers := repository.OmitPlainFiles(ctx, folder.FindLFSPointers())
+		if err := refuseLFSPointers(pointers, "pack an archive and exclude them from it"); err != nil {
+			return err
+		}
 	}
 	if mayRepeat {
 		return u.spool()
