@@ -129,11 +129,31 @@ func (d *draft) dropDevServer() {
 		d.procfile = slices.Delete(d.procfile, web, web+1)
 		d.hasDroppedWeb = true
 	}
+	d.reportDevTools()
+}
+
+func (d *draft) reportDevTools() {
 	for _, line := range d.procfile {
 		if line.kind != onRequest && startsDevServer(d.project, line.command) {
 			d.addTask("Change the command of %s, which starts a tool for development.", line.name)
 		}
 	}
+}
+
+// runOnlyLine makes the Procfile's only line, apart from a release step, permanent if the app has no other program.
+func (d *draft) runOnlyLine() {
+	hasProposal := slices.ContainsFunc(d.programs, func(p program) bool { return p.command != skeletonCommand })
+	if hasProposal || d.hasProcfilePrograms() || d.hasDroppedWeb {
+		return
+	}
+	isOnRequest := func(p program) bool { return p.kind == onRequest }
+	first := slices.IndexFunc(d.procfile, isOnRequest)
+	if first < 0 || slices.ContainsFunc(d.procfile[first+1:], isOnRequest) {
+		return
+	}
+	d.procfile[first].kind = permanent
+	d.programs = nil // The line replaces the skeleton.
+	d.reportDevTools()
 }
 
 func hasFixedPort(command string) bool {

@@ -16,6 +16,7 @@ const (
 	createVenv      = "python3 -m venv .venv"
 	gunicornCommand = "gunicorn --bind 127.0.0.1:$PORT --threads 4"
 	daphneCommand   = "daphne --bind 127.0.0.1 --port $PORT --proxy-headers"
+	pythonCommands  = "python3?|gunicorn|uvicorn|hypercorn|daphne|waitress|flask|celery"
 )
 
 var (
@@ -118,6 +119,17 @@ func (d *draft) preparePython(packages ...string) string {
 	d.requireTools(packages...)
 	d.assume("The hosts have the app's Python packages, because the project has no requirements.txt.")
 	return "python3"
+}
+
+// unbufferPython makes the lines that Python prints reach the log at once. Python would hold them back, and lose them
+// if it is killed.
+func (d *draft) unbufferPython() {
+	// A line of the Procfile may also start Python through a script.
+	hasPythonCode := d.project.has(pythonManifests...) || d.project.has("*.py", "*/*.py")
+	mayStartPython := d.procfileMentions(pythonCommands+"|py") || len(d.procfile) > 0 && hasPythonCode
+	if mayStartPython || slices.Contains(d.report.HostTools, "python3") {
+		d.environment = append(d.environment, `PYTHONUNBUFFERED="1"`)
+	}
 }
 
 // proposePythonServer proposes the program web, and installs its server unless the project depends on that.

@@ -55,6 +55,8 @@ func Create(ctx context.Context, o Options) (Report, error) {
 		return Report{}, err
 	}
 	d.addStacks()
+	d.unbufferPython()
+	d.runOnlyLine()
 	d.completePrograms()
 	d.restoreBuildResults()
 	d.protectLocalFiles()

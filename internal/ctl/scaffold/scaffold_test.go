@@ -93,6 +93,21 @@ func (test projectTest) allFiles() files {
 
 var projects = map[string]projectTest{
 	"unknown": {local: files{".env": ""}, has: []string{"exit 1", "shell=true", "gitignore=true"}, says: "skeleton"},
+	"only line": {
+		uploaded: files{"Procfile": "bot: python3 bot.py"},
+		has:      []string{"[program:bot]", `PYTHONUNBUFFERED="1"`}, lacks: []string{"replicas=0", "[program:web]"},
+	},
+	"only line, with Composer and a release step": {
+		uploaded: files{"Procfile": "release: ./migrate\nbot: php bot.php", "composer.json": "{}"},
+		lacks:    []string{"replicas=0", "[program:web]", "PYTHON"},
+	},
+	"only line, with Node": {
+		uploaded: files{"Procfile": "bot: node bot.js", "package.json": "{}"},
+		lacks:    []string{"replicas=0", "[program:web]"},
+	},
+	"only a release step":       {uploaded: files{"Procfile": "release: ./migrate"}, says: "skeleton"},
+	"two unknown lines":         {uploaded: files{"Procfile": "bot: ./bot\nseed: ./seed"}, says: "skeleton"},
+	"Python without a Procfile": {uploaded: files{"manage.py": managePy}, has: []string{`PYTHONUNBUFFERED="1"`}},
 	"Procfile from Windows": {
 		uploaded: files{"Procfile": "\ufeff# note\r\nweb: old\r\nrelease: ./migrate\r\n\r\nweb:serve ${PORT:-5000}\r\n" +
 			"mail.out: send $PORT\r\nconsole: irb\r\n"},

@@ -30,7 +30,7 @@ var stacks = []stack{
 		name:      "Django",
 		recognize: isDjangoProject,
 		manifests: pythonManifests,
-		commands:  "python3?|gunicorn|uvicorn|hypercorn|daphne|waitress|flask|celery",
+		commands:  pythonCommands,
 		install:   installPythonPackages,
 		configure: configureDjango,
 	},
