@@ -74,7 +74,6 @@ type Shared struct {
 	Forwarder *logfile.Forwarder
 
 	latches latch.Pool
-	pacer   pacer
 	changes atomic.Uint64
 	// announcements holds the changes that actors have reported, and have yet to publish.
 	announcements announcements

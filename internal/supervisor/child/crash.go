@@ -63,7 +63,6 @@ func (a *Actor) reportCrash(e process.Crashed) {
 // LastLines returns the last lines that the latest child has written.
 func (a *Actor) LastLines(ctx context.Context) (lines []string, err error) {
 	err = a.call(ctx, func() error {
-		a.session.readPaused()
 		lines = a.tail.lines()
 		return nil
 	})

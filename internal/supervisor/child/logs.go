@@ -142,7 +142,6 @@ func (a *Actor) rotate(spec *process.Spec, file *logfile.Writer) {
 // RotateLogs rotates the log files, even if the process is not running. It does not block.
 func (a *Actor) RotateLogs() {
 	a.mailbox.post(func() error {
-		a.session.readPaused()
 		spec := a.machine.Spec()
 		for stream, to := range logSpecs(spec) {
 			if l := a.logs[stream]; l != nil {
@@ -241,7 +240,6 @@ func (a *Actor) ClearLogs(ctx context.Context) error {
 func (a *Actor) changeLogFiles(ctx context.Context, change func(*target) error, also func() error) error {
 	var results []chan error
 	err := a.call(ctx, func() error {
-		a.session.readPaused()
 		for _, l := range a.logs {
 			for _, t := range l.files() {
 				result := make(chan error, 1)

@@ -31,11 +31,6 @@ type output struct {
 	// hookTail receives the output of a pre_start command. It is nil for other output.
 	hookTail *tail
 
-	// isUrgent is true if the output leads to events or answers them, so that the stream must not be paced.
-	isUrgent  bool
-	rate      readRate
-	bytesRead int64
-
 	// readsUntilWiden counts down the large reads until the pipe is enlarged. If it is 0, the pipe keeps its
 	// size.
 	readsUntilWiden uint8
@@ -49,7 +44,6 @@ func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec
 	if spec.CaptureBytes > 0 && !(listener && stream == Stdout) {
 		o.capture = &capture{max: int(min(spec.CaptureBytes, math.MaxInt)), plain: o.write, captured: o.captured}
 	}
-	o.isUrgent = listener || spec.EventsEnabled || o.capture != nil
 	if !listener && takesWideReads(to, spec) {
 		o.readsUntilWiden = widenAfter
 	}
@@ -62,7 +56,6 @@ func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec
 // consume processes a chunk of output. It does not retain data.
 func (o *output) consume(data []byte) {
 	defer o.actor.recoverPanic(o, func() {})
-	o.bytesRead += int64(len(data))
 	o.countRead(len(data))
 	if o.actor.cfg.Hooks.Raw != nil && !o.isHook {
 		o.actor.cfg.Hooks.Raw(o.stream, data)

@@ -41,17 +41,12 @@ type session struct {
 	exited chan struct{}
 	// pendingIO has the bit 1<<Stream set for each ready stream, and exitBit set for an unhandled exit.
 	pendingIO atomic.Uint32
-	// pausedStreams has the bit 1<<Stream set for each stream that the pacer has paused.
-	pausedStreams atomic.Uint32
-	status        syscall.WaitStatus
+	status    syscall.WaitStatus
 	// exitedAt is when the child was reaped. Like status, it is set before exited is closed.
 	exitedAt time.Time
 }
 
-const (
-	outputBits = 1<<Stdout | 1<<Stderr
-	exitBit    = 1 << 3
-)
+const exitBit = 1 << 3
 
 // newSession returns a session that reads all output streams except the discarded ones.
 func newSession(a *Actor, spec *process.Spec, to logs, discard [3]bool) *session {
@@ -64,12 +59,8 @@ func newSession(a *Actor, spec *process.Spec, to logs, discard [3]bool) *session
 	return s
 }
 
-// Ready implements Sink. It ignores a paused stream, which is read when its pause ends.
-func (s *session) Ready(stream Stream) {
-	if s.pausedStreams.Load()&(1<<stream) == 0 {
-		s.post(1 << stream)
-	}
-}
+// Ready implements Sink.
+func (s *session) Ready(stream Stream) { s.post(1 << stream) }
 
 // Exited implements Sink.
 func (s *session) Exited(status syscall.WaitStatus) {
@@ -121,10 +112,7 @@ func (s *session) pump() (ended bool) {
 	if pending&(1<<Stdin) != 0 {
 		s.flushStdin()
 	}
-	if ready := pending & outputBits &^ s.pausedStreams.Load(); ready != 0 {
-		s.readPaused() // An error on stderr must follow the older lines of a paused stdout.
-		s.readStreams(ready)
-	}
+	s.readStreams(pending)
 	return pending&exitBit != 0
 }
 
@@ -147,11 +135,7 @@ func (s *session) read(stream Stream, budget int) (more bool) {
 	if out == nil {
 		return false
 	}
-	before := out.bytesRead
 	more, err := s.child.Read(stream, budget, out.consume)
-	if err == nil && out.bytesRead > before {
-		out.pace(int(out.bytesRead - before))
-	}
 	if err != nil {
 		out.end()
 		s.child.Close(stream)
@@ -179,8 +163,6 @@ func (s *session) finish() (reason string) {
 	s.hasExited = true
 	s.stdin = nil
 	s.child.Close(Stdin)
-	s.readPaused()
-	s.pausedStreams.Store(0)
 	for _, stream := range []Stream{Stdout, Stderr} {
 		if s.read(stream, drainBudget) {
 			s.post(1 << stream)
@@ -213,7 +195,6 @@ func (s *session) close() {
 	if s == nil {
 		return
 	}
-	s.readPaused()
 	for _, out := range s.outputs {
 		// A stream is still open here if a grandchild holds the pipe.
 		if out != nil {

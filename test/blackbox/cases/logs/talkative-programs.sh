@@ -1,5 +1,5 @@
 #!/bin/bash
-# A program writes numbered lines one at a time, so the daemon paces its reads. No line should be lost in a rotation, an
+# A program writes numbered lines one at a time. No line should be lost in a rotation, an
 # upgrade in place or the exit, neither in a file nor on /dev/stdout.
 # race
 . "$(dirname "$0")/../lib.bash"
