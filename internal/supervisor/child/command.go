@@ -172,7 +172,12 @@ func (s *Shared) completeCommand(
 	cmd.Env = buildEnvironment(inherited, spec, append(files, folders...), append(secrets, extraEnv...))
 	cmd.app = spec.App.Name
 	cmd.ownsPipes = spec.IsInApp()
-	if isReal && spec.IsInApp() && !slices.ContainsFunc(buildEnvironment(nil, spec, files, secrets), isHomeVariable) {
+	if !isReal || !spec.IsInApp() {
+		return nil
+	}
+	own := buildEnvironment(nil, spec, files, secrets)
+	cmd.provideUserName(slices.Concat(own, extraEnv))
+	if !slices.ContainsFunc(own, isHomeVariable) {
 		waitFor("HOME")
 		if err := cmd.provideHome(spec.App, spec.Protection.Protect); err != nil {
 			warn("'" + spec.Name + "' " + err.Error())

@@ -137,6 +137,9 @@ func (o Once) completeCommand(cmd *Command) error {
 			return strings.HasPrefix(other, name+"=")
 		}), variable)
 	}
+	if o.app.Name != "" {
+		cmd.provideUserName(o.Env)
+	}
 	if needsHome {
 		// The command may not need a HOME, so it runs despite an error.
 		if err := cmd.provideHome(o.app, o.isProtected); err != nil && o.Output != nil {

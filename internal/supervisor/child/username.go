@@ -1,0 +1,25 @@
+package child
+
+import (
+	"os/user"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/supvisors/supvisors/internal/posix"
+)
+
+// provideUserName sets USER and LOGNAME for a command of an app, except those among the app's own variables. Like HOME,
+// they are not part of a process.Spec, because a changed Spec restarts its process.
+func (c *Command) provideUserName(own []string) {
+	account, err := user.LookupId(strconv.Itoa(posix.EffectiveUID(c.UID)))
+	if err != nil {
+		return // The user of a container may have no name.
+	}
+	for _, prefix := range []string{"USER=", "LOGNAME="} {
+		matches := func(variable string) bool { return strings.HasPrefix(variable, prefix) }
+		if !slices.ContainsFunc(own, matches) {
+			c.Env = append(slices.DeleteFunc(c.Env, matches), prefix+account.Username)
+		}
+	}
+}
