@@ -66,7 +66,12 @@ func (a account) isNamedInACL(access Access, file *unix.Stat_t, path string) boo
 // AddReaders gives users the same read and search rights as the group of an open file or folder. It keeps the
 // other ACL entries, but removes a named entry for the owner, so that a chown ends the owner's access. The error is
 // [errors.ErrUnsupported] if the file cannot have such an ACL.
-func AddReaders(f *os.File, uids []int) error {
+func AddReaders(f *os.File, uids []int) error { return addReaders(f, uids, false) }
+
+// AddLastingReaders is like AddReaders, but an owner who is among the users can still read after a chown.
+func AddLastingReaders(f *os.File, uids []int) error { return addReaders(f, uids, true) }
+
+func addReaders(f *os.File, uids []int, namesOwner bool) error {
 	fd := int(f.Fd())
 	var file unix.Stat_t
 	if err := fstat(fd, &file); err != nil {
@@ -83,7 +88,9 @@ func AddReaders(f *os.File, uids []int) error {
 			entries = append(entries, aclEntry{Tag: aclUser, Perm: mode >> 3 & uint16(Read|search), ID: uint32(uid)})
 		}
 	}
-	entries = slices.DeleteFunc(entries, func(e aclEntry) bool { return e.Tag == aclUser && e.ID == file.Uid })
+	if !namesOwner {
+		entries = slices.DeleteFunc(entries, func(e aclEntry) bool { return e.Tag == aclUser && e.ID == file.Uid })
+	}
 	slices.SortFunc(entries, compareACLEntries)
 	if slices.Equal(entries, before) {
 		return nil

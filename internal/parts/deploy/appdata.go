@@ -149,6 +149,7 @@ func (p *Part) AdoptData(name string) error {
 	if !isHere {
 		return nil
 	}
+	p.apps.closeStateFolders(name)
 	return p.apps.inPathOf(&app, func(dir appdir.Dir) error {
 		return errors.Join(p.apps.newSwitch(dir, 0).AdoptShared(p.ctx, p.apps.listLaterVersions(app)), dir.AdmitUsers())
 	})

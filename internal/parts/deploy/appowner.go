@@ -61,6 +61,7 @@ func (a *apps) claimPath(dir appdir.Dir, t rollout.Task) error {
 			return dir.RepairOwners()
 		}
 		a.repairOwners(dir.Name)
+		a.closeStateFolders(dir.Name, dir.App.Users...)
 		return a.admitNewUser(dir.App, dir.Prepare)
 	}
 	if err := errors.Join(dir.Unlock(), a.unlockStateFolders(dir)); err != nil {
@@ -103,6 +104,7 @@ func (a *apps) transferPath(name string, before *config.Config) error {
 	if !isHere || !canChangeOwners() {
 		return nil
 	}
+	a.createStateFolders(name)
 	return a.inPathOf(&app, func(dir appdir.Dir) error {
 		old, wasHere := before.App(name)
 		if !wasHere || old.UID == app.UID || old.Path != app.Path {
@@ -136,7 +138,7 @@ func (a *apps) settleOwners(t rollout.Task, isHeld bool) {
 	}
 	uses := findStateUses(loaded)
 	for _, folder := range records.StateFolders() {
-		if !slices.ContainsFunc(uses, func(u stateUse) bool { return strings.HasPrefix(u.folder+"/", folder+"/") }) {
+		if !slices.ContainsFunc(uses, func(u stateUse) bool { return isInFolder(u.folder, folder) }) {
 			err = errors.Join(err, stateFolder(folder).Lock())
 		}
 	}
@@ -149,11 +151,18 @@ type stateUse struct {
 	uid         int
 }
 
+func (u stateUse) overlaps(folder string) bool {
+	return isInFolder(u.folder, folder) || isInFolder(folder, u.folder)
+}
+
+// isInFolder reports whether a path is a folder, or lies below it.
+func isInFolder(path, folder string) bool { return strings.HasPrefix(path+"/", folder+"/") }
+
 func findStateUses(cfg *config.Config) (uses []stateUse) {
 	for _, group := range cfg.Groups {
 		for _, spec := range group.SpecsToCheck() {
 			for _, folder := range spec.Protection.State {
-				uses = append(uses, stateUse{app: spec.App.Name, folder: folder, uid: spec.UID})
+				uses = append(uses, stateUse{app: spec.App.Name, folder: folder, uid: max(0, spec.UID)})
 			}
 		}
 	}
@@ -183,6 +192,7 @@ func (a *apps) unlockStateFolders(dir appdir.Dir) (err error) {
 }
 
 // claimStateFolders gives each state_directory of a loaded app to its program's user, unless several users share it.
+// It then closes them to other users.
 func (a *apps) claimStateFolders(name string) (err error) {
 	uses := findStateUses(a.local.Supervisor.Loaded())
 	for _, use := range uses {
@@ -195,5 +205,6 @@ func (a *apps) claimStateFolders(name string) (err error) {
 			err = errors.Join(err, folder.GiveTo(use.uid))
 		}
 	}
+	a.closeStateFolders(name)
 	return err
 }

@@ -95,7 +95,6 @@ func (a *apps) planPath(
 			return err
 		}
 	}
-	found.Warnings = append(found.Warnings, a.warnAboutClashes(cfg, name)...)
 	found.Warnings = append(found.Warnings, a.warnOfIdleSnapshots(app)...)
 	found.LocalData = findLocalData(cfg, name)
 	found.AbsentShared = a.findAbsentShared(app.Release)
@@ -115,6 +114,10 @@ func (a *apps) planPath(
 		if err := a.data.Locate(ctx, app); err != nil {
 			return err
 		}
+	}
+	a.planStateFolders(app, cfg, found)
+	if len(found.Errors) == 0 { // The warning about a refused folder would offer to share it.
+		found.Warnings = append(found.Warnings, a.warnAboutClashes(cfg, name)...)
 	}
 	if step := planAppSection(a.local.NodeName, old, app); wasHere && len(step.Options) > 0 {
 		found.Steps = append(found.Steps, step)

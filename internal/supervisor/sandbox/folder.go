@@ -73,18 +73,34 @@ func (k *Manager) makeFolders(spec *process.Spec, kind folderKind, names []strin
 	}
 	changing.Lock()
 	defer changing.Unlock()
+	var readers *Readers
+	if kind == stateFolders && spec.IsInApp() && ThisSystem().Root {
+		readers = &Readers{UIDs: []int{max(0, spec.App.UID)}}
+	}
 	for _, name := range names {
 		if err == nil {
-			err = makeFolder(parent, name, uid, gid)
+			err = makeFolder(parent, name, uid, gid, readers)
 		}
 		paths = append(paths, filepath.Join(parent, name))
 	}
 	return paths, err
 }
 
+// MakeStateFolder creates a missing state_directory of a root daemon, with the mode that a plain program gets.
+func MakeStateFolder(name string, uid int) error {
+	if _, err := os.Lstat(filepath.Join(stateFolders.rootParent, name)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	gid, err := ini.GIDOf(uid)
+	if err != nil {
+		return err
+	}
+	return makeFolder(stateFolders.rootParent, name, uid, gid, nil)
+}
+
 // makeFolder creates a directory owned by a user. That user may own the first element of name, so symbolic
-// links below that element must not lead out of it.
-func makeFolder(parent, name string, uid, gid int) error {
+// links below that element must not lead out of it. A new directory is open to all users if readers is nil.
+func makeFolder(parent, name string, uid, gid int, readers *Readers) error {
 	first, rest, _ := strings.Cut(name, "/")
 	top := filepath.Join(parent, first)
 	made := safepath.MkdirAll(parent, 0o755) == nil &&
@@ -101,14 +117,19 @@ func makeFolder(parent, name string, uid, gid int) error {
 	path := "."
 	for element := range strings.FieldsFuncSeq(rest, func(r rune) bool { return r == '/' }) {
 		path += "/" + element
-		if root.Mkdir(path, 0o755) == nil {
+		made = root.Mkdir(path, 0o755) == nil
+		if made {
 			err = errors.Join(err, changeFolder(root, path, setMode))
 		}
 	}
 	if refused := safepath.Check(filepath.Join(parent, name)+"/.", safepath.Write); refused != nil {
 		return refused
 	}
-	return errors.Join(err, changeFolder(root, path, func(dir *os.File) error { return dir.Chown(uid, gid) }))
+	err = errors.Join(err, changeFolder(root, path, func(dir *os.File) error { return dir.Chown(uid, gid) }))
+	if made && readers != nil {
+		err = errors.Join(err, changeFolder(root, path, readers.CloseToOthers))
+	}
+	return err
 }
 
 // changeFolder calls change with an open folder, so that it cannot hit a file that a user has put in its place. It

@@ -17,14 +17,14 @@ func TestMakeFolderWithPlantedLink(t *testing.T) {
 	for name, plant := range map[string]func() error{
 		"hard link": func() error { return os.Link("etc/file", "web/data") },
 		"symbolic link": func() error {
-			return errors.Join(os.Symlink("../etc", "web/data"), os.Lchown("web/data", uid, uid))
+			return errors.Join(os.Symlink("../etc", "web/data"), os.Lchown("web/data", uid, uid, nil))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			parent := t.TempDir()
 			t.Chdir(parent)
 			err := errors.Join(os.Mkdir("etc", 0o755), os.WriteFile("etc/file", nil, 0o600),
-				makeFolder(parent, "web", uid, uid), plant())
+				makeFolder(parent, "web", uid, uid, nil), plant())
 			if err != nil {
 				t.Fatal(err)
 			}

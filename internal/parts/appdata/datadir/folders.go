@@ -61,7 +61,7 @@ func openData(path string, creates bool) (dir *os.File, err error) {
 		return nil, fs.ErrNotExist
 	}
 	if creates {
-		_ = safepath.MkdirAll(path, 0o755) // The open reports a folder that is still missing.
+		_ = safepath.MkdirAll(path, openMode) // The open reports a folder that is still missing.
 	}
 	err = safepath.At(path, func(parent int, name string) error {
 		var stat unix.Stat_t

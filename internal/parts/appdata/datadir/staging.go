@@ -3,7 +3,6 @@ package datadir
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"net/url"
 	"os"
@@ -170,12 +169,8 @@ func (d *Dir) installFolder(p place, staged *os.File) error {
 	if len(taken) > 0 {
 		err = d.moveAside(p, "set-aside-leftovers", taken)
 	}
-	if err == nil && p.name != Shared && len(names) > 0 { // PostgreSQL insists on the mode of its folder.
-		var info fs.FileInfo
-		info, err = staged.Stat()
-		if err == nil {
-			err = copyAccess(info, p.data)
-		}
+	if err == nil && p.name != Shared && len(names) > 0 {
+		err = adoptAccess(staged, p.data)
 	}
 	if err != nil {
 		return err

@@ -10,16 +10,13 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/supvisors/supvisors/internal/config/ini"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/safepath"
+	"github.com/supvisors/supvisors/internal/supervisor/sandbox"
 )
 
 // This file keeps other users out of the data and the configuration in an app's path. The code stays readable, because
 // the daemon cannot know which files a web server needs.
-
-// webServerUsers are the accounts of the distributions' web servers, which reach uploads and sockets in sharedFolder.
-var webServerUsers = []string{"www-data", "nginx", "apache", "caddy", "haproxy", "http", "lighttpd", "wwwrun"}
 
 // privatePatterns match the files that are private even if no option names them.
 var privatePatterns = []string{".env", ".env.*", ".git"}
@@ -44,12 +41,7 @@ func (d Dir) dataReaders() (uids []int) {
 	if d.App != nil {
 		uids = slices.Clone(d.App.Users)
 	}
-	for _, name := range webServerUsers {
-		if uid, err := ini.UID(name); err == nil {
-			uids = append(uids, uid)
-		}
-	}
-	return uids
+	return append(uids, sandbox.FindWebServers()...)
 }
 
 // closeDataFolder restricts access to sharedFolder or UnsharedFolder.
