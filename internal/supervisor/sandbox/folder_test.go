@@ -17,7 +17,7 @@ func TestMakeFolderWithPlantedLink(t *testing.T) {
 	for name, plant := range map[string]func() error{
 		"hard link": func() error { return os.Link("etc/file", "web/data") },
 		"symbolic link": func() error {
-			return errors.Join(os.Symlink("../etc", "web/data"), os.Lchown("web/data", uid, uid, nil))
+			return errors.Join(os.Symlink("../etc", "web/data"), os.Lchown("web/data", uid, uid))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -28,7 +28,7 @@ func TestMakeFolderWithPlantedLink(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := makeFolder(parent, "web/data", uid, uid); err == nil {
+			if err := makeFolder(parent, "web/data", uid, uid, nil); err == nil {
 				t.Error("got no error, want one")
 			}
 			for path, want := range map[string]uint32{"etc": 0, "etc/file": 0, "web": uid} {

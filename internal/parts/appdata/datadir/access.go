@@ -18,11 +18,12 @@ func adoptAccess(staged, data *os.File) (err error) {
 		return err
 	}
 	mode := to.Mode & 0o777
-	if mode == openMode && int(to.Uid) == os.Geteuid() {
+	isAsCreated := mode == closedMode || mode == openMode && int(to.Uid) == os.Geteuid()
+	if isAsCreated && os.Geteuid() == 0 { // Other daemons keep the directory in their private state folder.
 		mode = closedMode
 	}
 	mustBePrivate := from.Mode&0o077 == 0 || exists(staged, postgresFile) // PostgreSQL insists on its mode.
-	if mode == closedMode || mustBePrivate {
+	if isAsCreated || mustBePrivate {
 		mode &= from.Mode
 	}
 	if os.Geteuid() == 0 {
