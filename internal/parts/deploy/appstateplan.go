@@ -37,8 +37,8 @@ func (a *apps) planStateFolders(app config.App, cfg *config.Config, found *prefl
 			found.Errors = append(found.Errors, fmt.Sprintf("state_directory=%s would take %s from %s: "+
 				"give %s a state_directory with another name", use.folder, path, owner, app.Name))
 		case hasLeftFiles:
-			found.Warnings = append(found.Warnings, fmt.Sprintf("%s has files of an undeployed app, which %s takes over: "+
-				"choose another state_directory, unless it should have them", path, app.Name))
+			found.Warnings = append(found.Warnings, fmt.Sprintf("%s has files of an undeployed app, "+
+				"which %s takes over: choose another state_directory, unless it should have them", path, app.Name))
 		default:
 			continue
 		}

@@ -27,7 +27,7 @@ X
 	ship 1 "$1"
 }
 file=/var/lib/shop/list
-is_closed() { ! can nobody cat $file && can www-data cat $file; }
+is_closed() { ! can nobody cat "$file" && can www-data cat "$file"; }
 bare
 must 0 deploy shop shop
 await "the program has the wrong USER or LOGNAME" grep -qx 'sv-shop own' $file
