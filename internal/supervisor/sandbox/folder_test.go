@@ -24,11 +24,11 @@ func TestMakeFolderWithPlantedLink(t *testing.T) {
 			parent := t.TempDir()
 			t.Chdir(parent)
 			err := errors.Join(os.Mkdir("etc", 0o755), os.WriteFile("etc/file", nil, 0o600),
-				makeFolder(parent, "web", uid, uid), plant())
+				makeFolder(parent, "web", uid, uid, nil), plant())
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := makeFolder(parent, "web/data", uid, uid); err == nil {
+			if err := makeFolder(parent, "web/data", uid, uid, nil); err == nil {
 				t.Error("got no error, want one")
 			}
 			for path, want := range map[string]uint32{"etc": 0, "etc/file": 0, "web": uid} {
