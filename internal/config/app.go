@@ -73,6 +73,8 @@ type App struct {
 	Snapshots int
 	// IsSpread is true if a program has several replicas, replicas=all, or its own nodes option.
 	IsSpread bool
+	// DoubledPrograms lists the programs that need max_per_node=1 if only one process may use the data.
+	DoubledPrograms []DoubledProgram
 	// StateDirectories lists the folders of the programs that are data, besides AppSharedFolder. None contains another.
 	StateDirectories []StateDirectory
 	// NeedsAccount is true for a draft whose AppAccount does not exist yet. UID and GID are then placeholders.
@@ -118,7 +120,8 @@ func (a *App) options(*section) []option {
 			"refuse or warn: what a command does if it would leave a written file behind; a database always causes a refusal",
 			&a.WrittenFiles, parseWrittenFilesMode).open(),
 		newOption("sticky", "auto",
-			"whether the app runs only on the node that has its data; with auto, a SQLite database makes it so",
+			"whether the app runs only on the node that has its data; with auto, a SQLite database makes it so, "+
+				"and with written_files=refuse any written file in its data or HOME",
 			&a.Sticky, parseStickyMode),
 		newOption("copy_every", "1h", "how often the data of a sticky app is copied to another node; at least 10 s",
 			&a.CopyEvery, parseCopyPeriod).withoutDefault(),

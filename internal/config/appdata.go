@@ -79,11 +79,23 @@ type StateDirectory struct {
 	UID int
 }
 
-// addProgramData fills in StateDirectories from the app's groups, and sets IsSpread if a program has several replicas.
+// A DoubledProgram has one replica, which shares the app's data with a spare during each deploy.
+type DoubledProgram struct{ Name, Command string }
+
+// DoublesInDeploys reports whether the program is a DoubledProgram. A static program writes nothing.
+func (t *ReplicaTemplate) DoublesInDeploys() bool {
+	return t.AllowsSpare() && t.MaxPerNode != 1 && t.Count == 1 && !t.First.IsStatic()
+}
+
+// addProgramData fills in StateDirectories and DoubledPrograms from the app's groups, and sets IsSpread if a program
+// has several replicas.
 func (a *App) addProgramData(groups []Group) {
 	for _, g := range groups {
 		for _, t := range g.Replicated {
 			a.IsSpread = a.IsSpread || t.Count > 1 || t.IsOnAllNodes
+			if t.DoublesInDeploys() {
+				a.DoubledPrograms = append(a.DoubledPrograms, DoubledProgram{Name: t.Program, Command: t.First.Command})
+			}
 		}
 		if g.Kind == EventListener { // Listeners run on all of the app's nodes.
 			continue
@@ -111,3 +123,9 @@ func (a *App) OverlapsState(folder string) bool {
 
 // MayBecomeSticky reports whether a SQLite database makes the app sticky, as far as its file decides that.
 func (a *App) MayBecomeSticky() bool { return a.Sticky == StickyAuto && !a.IsSpread }
+
+// SticksToFiles is like MayBecomeSticky for any written file in the app's data or HOME.
+func (a *App) SticksToFiles() bool { return a.MayBecomeSticky() && a.WrittenFiles == RefuseWritten }
+
+// DeclaresData reports whether the app has a shared path or a state directory.
+func (a *App) DeclaresData() bool { return len(a.Shared) > 0 || len(a.StateDirectories) > 0 }

@@ -88,6 +88,12 @@ func (s Survey) advise(c Command, a Action, f Finding) string {
 	return remedy
 }
 
+// AdviseReturn returns a clause that says how a sticky app gets back the data that it has left on a node.
+func AdviseReturn(app, node string) string {
+	return fmt.Sprintf("run supervisorctl data move %s %s, and then the data restore that it prints for %[2]s, "+
+		"which sets the newer data aside", app, node)
+}
+
 // maxListed limits the findings that a message names.
 const maxListed = 20
 

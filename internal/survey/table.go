@@ -24,6 +24,8 @@ const (
 	// Spare is the note, printed by a deploy, that two processes will share files which are not declared in the app
 	// file.
 	Spare
+	// Failover is the search for the data that an app has left, or would leave, on a node that it no longer runs on.
+	Failover
 )
 
 // An Action is what a command does about a finding.
@@ -55,7 +57,8 @@ var table = map[Command]map[Place]rule{
 	DataMove: {InVersion: refuse, InHome: refuse, InPath: refuse, BehindLink: refuse},
 	DataSave: {InVersion: warn, InHome: warn, InPath: warn, BehindLink: warn},
 	Doctor:   {InVersion: warnGuarded, InHome: warnGuarded, InPath: warnGuarded, BehindLink: warnGuarded},
-	Auto:     {InData: refuseOnly},
+	Auto:     {InData: refuseOnly, InHome: refuseOnly},
+	Failover: {InData: warn},
 	Spare:    {InHome: warnGuarded},
 }
 
@@ -82,8 +85,8 @@ func (s Survey) Decide(c Command, f Finding) Action {
 // isGuarded reports whether a written file can cause a refusal.
 func (s Survey) isGuarded(c Command, f Finding) bool {
 	switch {
-	case c == Auto:
-		return f.Kind == WrittenSQLite
+	case c == Auto && !s.GuardsAllFiles:
+		return f.IsSQLiteData()
 	case s.GuardsAllFiles:
 		return f.Kind != ChangedUpload
 	case c == Drain && s.IsNeverSticky, f.Place == InData && s.HasOtherNodes: // The user has chosen to spread the app.
@@ -91,6 +94,9 @@ func (s Survey) isGuarded(c Command, f Finding) bool {
 	}
 	return f.isDatabase()
 }
+
+// IsSQLiteData reports whether the finding is a written SQLite database in the app's data.
+func (f Finding) IsSQLiteData() bool { return f.Kind == WrittenSQLite && f.Place == InData }
 
 func (f Finding) isDatabase() bool { return f.Kind == WrittenSQLite || f.Kind == WrittenPostgres }
 

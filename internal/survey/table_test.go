@@ -37,7 +37,8 @@ func TestTable(t *testing.T) {
 		{command: Doctor, want: "w-www w-www ----- -----"},
 		{command: Doctor, survey: strict, want: "w-www w-www w-www -----"},
 		{command: Auto, want: "-R--- ----- ----- -----"},
-		{command: Auto, survey: strict, want: "-R--- ----- ----- -----"},
+		{command: Auto, survey: strict, want: "-RR-- -RR-- -RR-- -----"},
+		{command: Failover, want: "-w--- -w--- -w--- -w---"},
 		{command: Spare, want: "--w-- --w-- ----- -----"},
 		{command: Spare, survey: strict, want: "--w-- --w-- --w-- -----"},
 	} {

@@ -72,13 +72,13 @@ func AppsWithoutNode(cfg *config.Config, v *cluster.View) (found []Problem) {
 }
 
 // LocalDataRisk explains what a program of an app loses on another node. It returns "" if the program has no
-// local data.
+// local data, or if that data makes the app sticky.
 func LocalDataRisk(app config.App, program *config.ReplicaTemplate) string {
 	option, paths := "shared", app.Shared
 	if len(paths) == 0 {
 		option, paths = "state_directory", program.First.Protection.State
 	}
-	if len(paths) == 0 {
+	if len(paths) == 0 || app.SticksToFiles() {
 		return ""
 	}
 	return fmt.Sprintf("each node has its own data in %s (%s), and a replica that moves leaves it behind",

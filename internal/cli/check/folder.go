@@ -86,7 +86,7 @@ func noteShared(v config.Variant) []config.Problem {
 	section := "app:" + v.App.Name
 	nodes, isLimited := v.Document.Lookup(section, ini.NodesKey)
 	hasOneNode := isLimited && !strings.ContainsAny(nodes.Text, ", \t\n*?[!")
-	if v.App.Shared == nil || v.App.Sticky == config.StickyAlways || hasOneNode {
+	if v.App.Shared == nil || v.App.Sticky == config.StickyAlways || v.App.SticksToFiles() || hasOneNode {
 		return nil
 	}
 	shared, _ := v.Document.Lookup(section, "shared")

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
@@ -168,61 +167,6 @@ func warnIfNeverSticky(app config.App) []string {
 		return nil
 	}
 	return []string{"after another deploy with sticky=false, " + app.Name + " may run without its data: set sticky=true"}
-}
-
-// The time between two searches for a database grows from firstSearch to lastSearch while an app is left alone.
-const firstSearch, lastSearch = 500 * time.Millisecond, 5 * time.Minute
-
-// A claimer makes an app sticky that runs only on this node and has a database.
-type claimer struct {
-	*keeper
-	lastActivity time.Time
-	// notBefore keeps the searches of large folders to a small share of the time.
-	notBefore time.Time
-}
-
-func (c *claimer) step(ctx context.Context, isActive bool) time.Duration {
-	if isActive {
-		c.lastActivity = time.Now()
-	}
-	app, isHere := c.Supervisor.Loaded().App(c.app)
-	if !isHere || c.bestClaim().Node != "" || app.Sticky != config.StickyAlways && !app.MayBecomeSticky() {
-		return never
-	}
-	if c.rollouts.IsRollingOut(c.app) {
-		c.lastActivity = time.Now()
-		return firstSearch
-	}
-	if wait := time.Until(c.notBefore); wait > 0 {
-		return wait
-	}
-	if reason := c.findReason(ctx, app); reason != "" && c.isSoleHolder() {
-		if err := c.claim(ctx, app, reason); err != nil {
-			c.Env.Log.Error("cannot make an app sticky", "app", c.app, "error", err)
-			c.notBefore = time.Now().Add(time.Minute)
-		}
-	}
-	return min(max(time.Since(c.lastActivity)/4, firstSearch), lastSearch)
-}
-
-func (c *claimer) isSoleHolder() bool {
-	return slices.Equal(listHolders(c.Scheduler.View(), c.app), []string{c.NodeName}) && !c.turns.isChanging()
-}
-
-// findReason returns why the app has to become sticky, or "".
-func (c *claimer) findReason(ctx context.Context, app config.App) string {
-	if app.Sticky == config.StickyAlways {
-		return "it has sticky=true"
-	}
-	if !c.isSoleHolder() || isOnNetwork(foldersOf(app, c.State)) {
-		return ""
-	}
-	begin := time.Now()
-	if c.hasDatabase(ctx) {
-		return "its data has a SQLite database"
-	}
-	c.notBefore = time.Now().Add(min(20*time.Since(begin), lastSearch))
-	return ""
 }
 
 func isOnNetwork(folders datadir.Folders) bool {

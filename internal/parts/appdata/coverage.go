@@ -15,12 +15,6 @@ import (
 
 // This file finds the places in which an app's data folders have too little, or more than the app's own data.
 
-// hasDatabase reports whether the app has written a SQLite database in its data.
-func (k *keeper) hasDatabase(ctx context.Context) bool {
-	found, _ := k.rollouts.Survey(ctx, k.app, survey.Auto) // The files that were found before an error still count.
-	return len(found.Select(survey.Auto, survey.Refuse)) > 0
-}
-
 // describeWritten returns a sentence for the written files about which a command takes an action.
 func (k *keeper) describeWritten(ctx context.Context, c survey.Command, a survey.Action) []string {
 	found, err := k.rollouts.Survey(ctx, k.app, c)

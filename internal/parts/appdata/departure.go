@@ -15,7 +15,11 @@ import (
 // CheckDeparture implements api.AppData.
 func (p *Part) CheckDeparture(ctx context.Context, app, node string, isForced bool) (warnings []string, err error) {
 	v := p.local.Scheduler.View()
-	if v.DataPlacement(app).IsSticky() || !slices.Contains(listKeepingNodes(v), node) {
+	// If files in HOME have made the app sticky, data move is no remedy, so the refusal still has to name them.
+	loaded, _ := p.local.Supervisor.Loaded().App(app)
+	at := v.DataPlacement(app)
+	mayStickToHome := at.Node == node && loaded.SticksToFiles() && !isForced
+	if at.IsSticky() && !mayStickToHome || !slices.Contains(listKeepingNodes(v), node) {
 		return nil, nil
 	}
 	// The node sends the request with its own identity, because the user does not need permission to access the data.
@@ -45,6 +49,9 @@ func serveFindLeft(ctx context.Context, k *keeper, c call) (r response, err erro
 	found.HasOtherNodes = slices.ContainsFunc(listHolders(k.Scheduler.View(), k.app), func(nick string) bool {
 		return nick != k.NodeName
 	})
+	if k.placement().IsSticky() {
+		found.Findings = slices.DeleteFunc(found.Findings, func(f survey.Finding) bool { return f.Place != survey.InHome })
+	}
 	found.IsForced = c.IsForced
 	r.Missing = found.Lines(survey.Drain, survey.Refuse)
 	r.Result.Warnings = found.Lines(survey.Drain, survey.Warn)

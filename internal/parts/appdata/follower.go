@@ -10,6 +10,7 @@ import (
 
 	"github.com/supvisors/supvisors/internal/cluster/sticky"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // checkInterval is the time between two looks at what no event announces, such as a user who removes a folder.
@@ -110,7 +111,9 @@ func (f *follower) hasOwnWrites(ctx context.Context) bool {
 	case r.Mark.Known.Is(r.Handover):
 		return false
 	case r.Mark.Live.IsZero() && !r.Mark.Known.Is(r.Temporary):
-		return f.hasDatabase(ctx) // Every eligible node has the files with which versions seed the data.
+		// Every eligible node has the files with which versions seed the data, and a former data node keeps settings.
+		files := f.findWrittenData(ctx)
+		return slices.ContainsFunc(files, survey.Finding.IsSQLiteData) || len(files) > 0 && len(r.Asides) == 0 && f.hasRun()
 	}
 	s, err := f.peers.askStatus(ctx, r.Mark.Known.Node, f.app, quickSurvey)
 	if err != nil || s.Restored.Node != f.NodeName {

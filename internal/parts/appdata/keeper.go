@@ -15,6 +15,7 @@ import (
 	"github.com/supvisors/supvisors/internal/daemon/actionlog"
 	"github.com/supvisors/supvisors/internal/history"
 	"github.com/supvisors/supvisors/internal/parts/appdata/datadir"
+	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // A keeper is the state that the commands and the background work share for one app on this node.
@@ -25,7 +26,7 @@ type keeper struct {
 	turns turns
 	// users counts the requests and steps that use the keeper. Part.mu guards it.
 	users int
-	// changes runs the follower, and activity runs the claimer and the copier.
+	// changes runs the follower, and activity runs the claimer, the leftFinder and the copier.
 	changes, activity worker
 	// claimMu is held while the node makes or releases the first claim.
 	claimMu sync.Mutex
@@ -57,6 +58,11 @@ type findings struct {
 	asides []datadir.Aside
 	// copiesAhead has the copies on this node that are kept because the data node has returned with older data.
 	copiesAhead []datadir.Copy
+	// unmarked has the written files in this node's data that no claim protects.
+	unmarked []survey.Finding
+	// unmarkedOn has the other nodes that have reported such files, each with the app's option disposable at that time.
+	// The map is replaced, and never changed.
+	unmarkedOn map[string][]string
 }
 
 func newKeeper(local *localNode, app string) *keeper {

@@ -56,13 +56,14 @@ func (p *Part) startKeeper(app string) *keeper {
 		w.wake()
 	}
 	duties, claims, copies := &follower{keeper: k}, &claimer{keeper: k}, &copier{keeper: k}
+	leftFiles := &leftFinder{keeper: k}
 	removeLeftovers := sync.OnceFunc(k.removeLeftovers)
 	start(&k.changes, func(ctx context.Context, isWoken bool) time.Duration {
 		removeLeftovers()
 		return duties.step(ctx, isWoken)
 	})
 	start(&k.activity, func(ctx context.Context, isWoken bool) time.Duration {
-		return min(claims.step(ctx, isWoken), copies.step(ctx))
+		return min(claims.step(ctx, isWoken), leftFiles.step(ctx, isWoken), copies.step(ctx))
 	})
 	return k
 }

@@ -98,7 +98,7 @@ func (m move) run(ctx context.Context) (response, error) {
 		r.Result.Notes = []string{"nothing was copied, because the data was already on " + target}
 	case err == nil:
 		m.awaitSetAside(ctx)
-		r.Result.Notes = m.describeAsideSince(aside)
+		r.Result.Notes = append(m.describeAsideSince(aside), r.Result.Notes...)
 		warnings = append(warnings, m.describeWritten(ctx, survey.DataMove, survey.Warn)...)
 	case r.Error == "":
 		err = fmt.Errorf("%s has the data now, but %s was not seen to start there: %w", target, m.app, err)
@@ -275,6 +275,9 @@ func serveConfirm(ctx context.Context, k *keeper, c call) (r response, err error
 		k.awaitSpread(ctx, c.Claim)
 		app, err := k.loadApp()
 		r.Result.Node = k.NodeName
+		if asides := k.dir.Record().Asides; len(asides) > 0 && asides[len(asides)-1].Successor == c.Claim.ID {
+			r.Result.Notes = k.describeAsideSince("")
+		}
 		r.Result.Size, _ = k.measure(ctx, app) // The move has succeeded even if the size is unknown.
 		return r, err
 	}

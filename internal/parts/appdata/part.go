@@ -138,6 +138,7 @@ func (p *Part) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-p.local.Supervisor.Ending():
+			p.claimBeforeStop()
 			return
 		case v := <-watch.C:
 			if now := p.local.Supervisor.Loaded(); now != loaded {
@@ -146,6 +147,11 @@ func (p *Part) Run(ctx context.Context) {
 			}
 			// A node may return without the copies that it kept.
 			nodesDiffer := !slices.Equal(listKeepingNodes(v), listKeepingNodes(previous))
+			if nodesDiffer {
+				for _, k := range p.allKeepers() {
+					k.activity.wake()
+				}
+			}
 			for _, app := range v.AppsWithDataMarks() {
 				if nodesDiffer || v.DataPlacement(app) != previous.DataPlacement(app) ||
 					!maps.Equal(v.DataMarks(app), previous.DataMarks(app)) {

@@ -26,7 +26,7 @@ func (p *Part) problems() (all []doctor.Problem) {
 	v := p.local.Scheduler.View()
 	for _, k := range p.allKeepers() {
 		isReady := p.local.rollouts.IsReady()
-		found := append(diskProblems(k.app, k.found()), aheadProblems(k)...)
+		found := slices.Concat(diskProblems(k.app, k.found()), aheadProblems(k), leftProblems(v, k))
 		if v.DataPlacement(k.app).IsSticky() && slices.Contains(p.local.rollouts.DeployedApps(), k.app) {
 			found = slices.Concat(found, placementProblems(v, k.app, k.found()), copyProblems(v, k))
 		}

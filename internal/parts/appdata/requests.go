@@ -33,6 +33,7 @@ const (
 	opYield       operation = "yield"
 	opAbandon     operation = "abandon"
 	opFindLeft    operation = "find-left"
+	opNoteFiles   operation = "note-files"
 	opAdvise      operation = "advise"
 	opListStates  operation = "list-states"
 	opExportState operation = "export-state"
@@ -65,6 +66,8 @@ type request struct {
 	// WillConfirm is true if a save counts only after opConfirmSave, in which Taken is the time of the snapshot.
 	WillConfirm bool      `json:"will_confirm,omitempty"`
 	Taken       time.Time `json:"taken,omitzero"`
+	// HasFiles is true in opNoteFiles if Node has written data that no claim protects.
+	HasFiles bool `json:"has_files,omitempty"`
 }
 
 // A response is the last message of a call.
@@ -113,6 +116,7 @@ var handlers = map[operation]struct {
 	opYield:        {access: rpc.Read, serve: serveYield},
 	opAbandon:      {access: rpc.Admin, serve: serveAbandon},
 	opFindLeft:     {access: rpc.Read, serve: serveFindLeft},
+	opNoteFiles:    {access: rpc.Read, serve: serveNoteFiles},
 	opAdvise:       {access: rpc.Read, serve: serveAdvise},
 	opListStates:   {access: rpc.Read, serve: serveListStates},
 	opExportState:  {access: rpc.Act, serve: serveExportState},

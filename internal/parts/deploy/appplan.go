@@ -97,7 +97,9 @@ func (a *apps) planPath(
 	}
 	found.Warnings = append(found.Warnings, a.warnAboutClashes(cfg, name)...)
 	found.Warnings = append(found.Warnings, a.warnOfIdleSnapshots(app)...)
-	found.LocalData = findLocalData(cfg, name)
+	if !a.sticksToFiles(app) {
+		found.LocalData = findLocalData(cfg, name)
+	}
 	found.AbsentShared = a.findAbsentShared(app.Release)
 	found.Data = a.planData(ctx, app, used.Number == 0)
 	found.Keep = &app.Keep

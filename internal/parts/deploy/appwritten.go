@@ -204,16 +204,20 @@ func (a *apps) findSupersededData(ctx context.Context, dir appdir.Dir) []doctor.
 	if node == "" || !dir.HasContent(config.AppLogsFolder) {
 		return nil
 	}
-	written, _ := a.newSwitch(dir, 0).Survey(ctx, survey.Auto) // The files that were found before an error still count.
+	written, _ := a.newSwitch(dir, 0).Survey(ctx, survey.Failover) // The files found before an error still count.
 	paths := survey.Paths(written.Findings, survey.WrittenSQLite)
 	if len(paths) == 0 {
 		return nil
+	}
+	hint := leftDataHint
+	if dir.App != nil {
+		hint += "; to return to that data instead, " + survey.AdviseReturn(dir.Name, a.local.NodeName)
 	}
 	return []doctor.Problem{{
 		Problem: fmt.Sprintf("the app %s has left %s behind, and uses its data on %s",
 			dir.Name, survey.DescribeDatabases(paths), node),
 		Impact:   "the live data may lack what the app has written there",
-		Hint:     leftDataHint,
+		Hint:     hint,
 		Instance: "superseded data",
 	}}
 }

@@ -40,20 +40,30 @@ type dataPreflight struct {
 }
 
 func (a *apps) planData(ctx context.Context, app config.App, isFirst bool) dataPreflight {
-	isOnNetwork := func(item string) bool {
-		return safepath.IsOnNetwork(filepath.Join(app.Path, config.AppSharedFolder, item))
-	}
-	sharesDatabase := app.MayBecomeSticky() && appdir.SharesDatabaseName(app) && !slices.ContainsFunc(app.Shared, isOnNetwork)
+	sharesDatabase := app.MayBecomeSticky() && appdir.SharesDatabaseName(app) && !sharesOverNetwork(app)
 	becomesSticky := sharesDatabase && len(findServiceNodes(a.scheduler.View().ProgramsOf(app.Name))) == 1
+	becomesSticky = becomesSticky || app.DeclaresData() && a.sticksToFiles(app)
 	found := dataPreflight{
 		Sticky:       app.Sticky,
 		BeginsSticky: isFirst && sharesDatabase,
 		HasCopies:    app.CopyEvery > 0 && !becomesSticky,
 	}
-	if isFirst && (found.needsDataNode() || !slices.ContainsFunc(app.Shared, isOnNetwork)) {
+	if isFirst && (found.needsDataNode() || !sharesOverNetwork(app)) {
 		found.LeftBytes = a.measureData(ctx, app)
 	}
 	return found
+}
+
+func sharesOverNetwork(app config.App) bool {
+	return slices.ContainsFunc(app.Shared, func(item string) bool {
+		return safepath.IsOnNetwork(filepath.Join(app.Path, config.AppSharedFolder, item))
+	})
+}
+
+// sticksToFiles reports whether the first written file in its data or HOME makes an app sticky where it runs now.
+func (a *apps) sticksToFiles(app config.App) bool {
+	nodes := findServiceNodes(a.scheduler.View().ProgramsOf(app.Name))
+	return app.SticksToFiles() && len(nodes) <= 1 && !sharesOverNetwork(app)
 }
 
 // describeEndedProtection returns the warnings for the rollback of a sticky app to a version with weaker options. The

@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,10 +9,8 @@ import (
 	"github.com/supvisors/supvisors/internal/cluster"
 	"github.com/supvisors/supvisors/internal/cluster/rollout"
 	"github.com/supvisors/supvisors/internal/cluster/rollout/progress"
-	"github.com/supvisors/supvisors/internal/config"
 	"github.com/supvisors/supvisors/internal/process"
 	"github.com/supvisors/supvisors/internal/supervisor"
-	"github.com/supvisors/supvisors/internal/survey"
 )
 
 // maxListed is how many names or lines one node reports for one purpose. All nodes store and send these reports.
@@ -53,46 +50,6 @@ func (d *driver) isActivated(r *rollout.Rollout, name process.Namespec) bool {
 	}
 	change := r.ChangeOf(p.Spec)
 	return change != nil && change.Activates()
-}
-
-// describeDataSharing returns a note if an app has programs whose spares will use its data, and isDataNews agrees.
-// A static program writes nothing, and several replicas share the data anyway.
-func (d *driver) describeDataSharing(ctx context.Context, r *rollout.Rollout, former config.App) []progress.Note {
-	a, isApp := d.kinds[r.Subject.Kind()].(*apps)
-	if !isApp {
-		return nil
-	}
-	var sections []string
-	for _, t := range d.deps.Supervisor.Loaded().ReplicaTemplates() {
-		hasSpare := t.AllowsSpare() && t.MaxPerNode != 1
-		if t.Name().Group == r.Subject.Name() && hasSpare && t.Count == 1 && !t.First.IsStatic() {
-			sections = append(sections, "[program:"+t.Program+"]")
-		}
-	}
-	if len(sections) == 0 || !a.isDataNews(ctx, r, former) {
-		return nil
-	}
-	return progress.Messages("note: two processes will share the app's data during deploys, so an app that keeps its " +
-		"state in memory loses writes; to prevent that, set max_per_node=1 in " + listNames(sections))
-}
-
-// isDataNews reports whether the user may not know yet that an app has data on this node. The result is true for the
-// app's first sticky version, for the first version that shares files which the app has written, and while the app keeps
-// guarded files in HOME. former is the version that r has replaced.
-func (a *apps) isDataNews(ctx context.Context, r *rollout.Rollout, former config.App) bool {
-	name := r.Subject.Name()
-	if r.DataNode != "" {
-		// sticky=auto and data move can also make an app sticky between two roll-outs.
-		previous, isKnown := a.rollouts.snapshot().replaced[r.Subject]
-		isNewlySticky := r.From.Number == 0 || r.DataGeneration > 0 || isKnown && previous.DataNode == ""
-		return r.DataNode == a.local.NodeName && isNewlySticky
-	}
-	app, _ := a.local.Supervisor.Loaded().App(name)
-	if r.From.Number > 0 && len(former.Shared) == 0 && len(app.Shared) > 0 && a.hasWrittenData(name, nil) {
-		return true
-	}
-	found, _ := a.survey(ctx, name, survey.Spare) // The files that were found before an error still count.
-	return len(found.Select(survey.Spare, survey.Warn)) > 0
 }
 
 // newAction returns an action that has the first maxListed names, and counts the others.

@@ -191,7 +191,7 @@ func (d *driver) runTrial(ctx context.Context, k subjectKind, t rollout.Task) ro
 	d.keepWatching(r, trial)
 	templates := k.writtenTargets(r.Subject.Name())
 	requests := trial.requests.describe(ctx, true)
-	sharing := d.describeDataSharing(ctx, r, former)
+	sharing := d.describeData(ctx, r, former)
 	return rollout.Outcome{
 		Notes:   slices.Concat(d.describeTrial(k, r, result, templates), requests, pages, warnings, sharing),
 		Checked: len(result.Checked) + len(templates),

@@ -34,6 +34,9 @@ type Additions struct {
 	// scripts lists the moves of live data that contains scripts. A script may fail when it is run through a symbolic
 	// link.
 	scripts []dataMove
+	// provided lists the entries that the version in the folder provider has added to folders with other content.
+	provided []string
+	provider string
 }
 
 // Run gives the app's data to the version that takes over.
@@ -42,6 +45,9 @@ func (a *Activation) Run(ctx context.Context) error {
 	scripts := a.scripts
 	a.scripts = nil
 	change := func() error {
+		if err := a.withdrawProvided(ctx); err != nil {
+			return err
+		}
 		if err := a.leaveUnshared(); err != nil {
 			return err
 		}
@@ -164,6 +170,12 @@ func (a *Activation) shareAdded(ctx context.Context) error {
 // linkAdded links the added items in the folder of the coming version, and in the running versions that lack them.
 func (a *Activation) linkAdded(data *liveData, added []string) error {
 	for _, item := range added {
+		// The app may have written its first file since the version was staged.
+		if a.Dir.HasContent(path.Join(sharedFolder, item)) && !data.isLive(a.next(), path.Clean(item)) {
+			if err := data.holdSeeds(a.next(), item); err != nil {
+				return err
+			}
+		}
 		hasSeeded, err := data.link(a.next(), item)
 		if err != nil {
 			return err
@@ -178,7 +190,7 @@ func (a *Activation) linkAdded(data *liveData, added []string) error {
 			}
 		}
 	}
-	return a.Dir.sync(unix.Syncfs)
+	return errors.Join(a.provideHeld(added), a.Dir.sync(unix.Syncfs))
 }
 
 // shareWithEarlier keeps shared data available after a rollback to a version that did not share the data yet. If a

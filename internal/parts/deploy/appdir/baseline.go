@@ -120,7 +120,13 @@ func (d Dir) recordBaseline(ctx context.Context, folder string) error {
 		}
 	}
 	err := d.inFolder(folder, func(top entry) error {
-		return top.forEachFile(ctx, func(file entry) { b.add(file, nil) })
+		return top.forEachFile(ctx, func(file entry) {
+			b.add(file, nil)
+			if name, isSeed := strings.CutPrefix(file.name, seedsFolder+"/"); isSeed {
+				file.name = name // The file will have this name in the shared folder.
+				b.add(file, nil)
+			}
+		})
 	})
 	if err != nil {
 		return err

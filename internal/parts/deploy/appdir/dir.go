@@ -213,6 +213,12 @@ func (d Dir) hasOwnFile(name string) bool {
 	return err == nil && info.Mode().IsRegular() && !d.crossesLink(name)
 }
 
+// hasOwnFolder is like hasOwnFile for a folder.
+func (d Dir) hasOwnFolder(name string) bool {
+	info, err := d.root.Lstat(name)
+	return err == nil && info.IsDir() && !d.crossesLink(name)
+}
+
 // modTime returns the time of a file's last change, or the zero time if the file is missing.
 func (d Dir) modTime(name string) time.Time {
 	info, err := d.root.Stat(name)

@@ -126,7 +126,8 @@ func (d Dir) adviseSharing(items []string) string {
 			shared = append(slices.DeleteFunc(shared, isCovered), item)
 		}
 	}
-	return fmt.Sprintf("set shared=%s in [app:%s] to keep such data", survey.FormatOption(shared), d.Name)
+	return fmt.Sprintf("set shared=%s in [app:%s] to keep such data", survey.FormatOption(shared), d.Name) +
+		d.adviseSingleProcess()
 }
 
 var (

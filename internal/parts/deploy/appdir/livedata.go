@@ -91,13 +91,21 @@ func (l *liveData) stage(folder, item string) error {
 	for _, source := range l.sources {
 		for _, name := range l.findLive(source, path.Clean(item)) {
 			if !l.dir.HasContent(path.Join(sharedFolder, name)) {
+				if err := l.holdSeeds(folder, item); err != nil {
+					return err
+				}
 				return l.dir.replaceByLink(own, path.Join(l.dir.Path, source, item))
 			}
 		}
 	}
 	isLinked := func(folder string) bool { return l.dir.crossesLink(path.Join(folder, item)) }
 	switch {
-	case l.dir.HasContent(shared), l.dir.mountOf(own) != l.dir.mountOf(shared), isLinked(folder), isLinked(l.sources[0]):
+	case l.dir.HasContent(shared):
+		if err := l.holdSeeds(folder, item); err != nil {
+			return err
+		}
+		return l.dir.linkShared(folder, item)
+	case l.dir.mountOf(own) != l.dir.mountOf(shared), isLinked(folder), isLinked(l.sources[0]):
 		return l.dir.linkShared(folder, item)
 	case strings.HasSuffix(item, "/"):
 		return errors.Join(l.dir.makeFolder(own), l.dir.makeFolder(shared))

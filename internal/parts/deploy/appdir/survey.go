@@ -20,7 +20,11 @@ import (
 // Survey lists the written files that can matter to a command. The options of s.Dir.App apply. Without that section,
 // the findings have no advice about options. After an error, the result has the files that were found.
 func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, error) {
-	w := s.newWalker(ctx, c.Examines)
+	app := cmp.Or(s.Dir.App, &config.App{})
+	w := s.newWalker(ctx, func(p survey.Place) bool {
+		isIdle := c == survey.Auto && p == survey.InHome && app.WrittenFiles != config.RefuseWritten
+		return c.Examines(p) && !isIdle
+	})
 	carried := s.Dir.SharedFiles(s.Dir.Shared)
 	var dropped []string
 	if c.SwitchesVersion() {
@@ -52,7 +56,6 @@ func (s Switch) Survey(ctx context.Context, c survey.Command) (survey.Survey, er
 		return nil
 	})
 
-	app := cmp.Or(s.Dir.App, &config.App{})
 	found := survey.Survey{
 		App:            s.Dir.Name,
 		Disposable:     app.Disposable,

@@ -86,7 +86,7 @@ type Forecast struct {
 	Warnings []string
 	// StopsApp is true if data has to move while the app is stopped.
 	StopsApp bool
-	// Filled lists the shared items that have content or get live data, and so take no files from the coming version.
+	// Filled lists the shared paths that have content or get live data, and so take no files from the coming version.
 	Filled []string
 }
 
@@ -101,7 +101,9 @@ func (s Switch) Plan(ctx context.Context) (Forecast, error) {
 	f.Warnings = append(warnings, s.Dir.warnOfNamedVersions(ctx)...)
 	added, data := s.findAdded(ctx)
 	for _, item := range s.Dir.Shared {
-		if s.Dir.HasContent(path.Join(sharedFolder, item)) || slices.Contains(added, item) && len(data.plan(item)) > 0 {
+		if slices.Contains(added, item) {
+			f.Filled = append(f.Filled, s.listOccupied(data, item)...)
+		} else if s.Dir.HasContent(path.Join(sharedFolder, item)) {
 			f.Filled = append(f.Filled, item)
 		}
 	}
@@ -127,12 +129,15 @@ func (s Switch) Plan(ctx context.Context) (Forecast, error) {
 func (s Switch) Stage(ctx context.Context) error {
 	added, data := s.findAdded(ctx)
 	links := s.findReplacedLinks(ctx)
+	isFirstOfApp := s.Dir.App != nil && s.To == 1 && s.From.Folder == "" && !s.Dir.IsRebuilding
 	for _, item := range s.Dir.Shared {
 		stage := s.Dir.linkShared
 		if slices.Contains(added, item) {
 			stage = data.stage
 		} else if slices.Contains(links.names, item) {
 			stage = links.linkNewest
+		} else if isFirstOfApp {
+			stage = s.provideFirst
 		}
 		if err := stage(s.next(), item); err != nil {
 			return fmt.Errorf("shared: %s: %w", item, err)
