@@ -190,6 +190,10 @@ func (s *session) leaveRequests() {
 // maxStartWait is the longest time that client requests are held back while the programs are being started.
 const maxStartWait = time.Second
 
+// A leaver is a part with work that must end before the cluster learns of a shutdown or a restart, and moves the node's
+// programs. That work must have a deadline.
+type leaver interface{ PrepareToLeave() }
+
 // runParts runs the parts and starts the programs. On a shutdown or restart request, it stops the programs and
 // closes the parts. On an upgrade request, it freezes the session instead.
 func (s *session) runParts(ctx context.Context) {
@@ -222,6 +226,11 @@ func (s *session) runParts(ctx context.Context) {
 	}
 	s.Log.SetAsync()
 	p.notify.sendStopping(s)
+	for _, part := range s.parts {
+		if l, ok := part.(leaver); ok {
+			l.PrepareToLeave()
+		}
+	}
 	s.Topology.AnnounceShutdown(s.Supervisor.State() == supervisor.Restarting, s.Supervisor.EndedBy())
 	for _, part := range s.parts {
 		if f, ok := part.(base.Finisher); ok && s.Supervisor.State() == supervisor.Shutdown {

@@ -120,19 +120,23 @@ func (c *claimer) releaseIfDisposable(ctx context.Context, app config.App) error
 	return c.release(ctx)
 }
 
-// claimBeforeStop searches once more when the daemon begins to stop, so that a reboot moves no app away from files
+// PrepareToLeave returns once the other nodes know which apps have files on this node, or after a short timeout.
+func (p *Part) PrepareToLeave() { p.leaving.Do(p.searchBeforeStop) }
+
+// searchBeforeStop searches once more when the daemon begins to stop, so that a reboot overlooks no files
 // that are newer than the last search.
-func (p *Part) claimBeforeStop() {
+func (p *Part) searchBeforeStop() {
 	ctx, cancel := context.WithTimeout(p.local.lifetime, quickSurvey)
 	var searches sync.WaitGroup
 	for _, k := range p.allKeepers() {
-		c := &claimer{keeper: k}
+		claims, leftFiles := &claimer{keeper: k}, &leftFinder{keeper: k}
 		if !hasOtherMembers(k.Scheduler.View()) || p.beginRequest() != nil {
 			break
 		}
 		searches.Go(func() {
 			defer p.work.Done()
-			c.step(ctx, false)
+			claims.step(ctx, false)
+			leftFiles.step(ctx, false)
 		})
 	}
 	go func() { // A disk may hang.

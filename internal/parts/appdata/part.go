@@ -78,6 +78,7 @@ type Part struct {
 	work     sync.WaitGroup
 	upgrades upgradeGate
 	firstApp sync.Once
+	leaving  sync.Once
 
 	// mu guards keepers, and additions to work.
 	mu      sync.Mutex
@@ -138,7 +139,7 @@ func (p *Part) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-p.local.Supervisor.Ending():
-			p.claimBeforeStop()
+			p.PrepareToLeave() // Close would cancel the search.
 			return
 		case v := <-watch.C:
 			if now := p.local.Supervisor.Loaded(); now != loaded {

@@ -24,27 +24,27 @@ func (l *liveData) holdSeeds(folder, item string) error {
 	if !l.dir.hasOwnFolder(own) {
 		return nil
 	}
-	if err := errors.Join(l.dir.makeFolder(path.Dir(held)), l.dir.rename(own, held)); err != nil {
+	if err := l.dropDeleted(folder, path.Clean(item)); err != nil || !l.dir.Exists(own) {
 		return err
 	}
-	return l.dropDeleted(path.Join(folder, seedsFolder), path.Clean(item))
+	return errors.Join(l.dir.makeFolder(path.Dir(held)), l.dir.rename(own, held))
 }
 
 // dropDeleted removes the seeds that would bring back an uploaded file which the app has deleted, such as an installer.
-func (l *liveData) dropDeleted(seeds, name string) (err error) {
-	held, source := path.Join(seeds, name), l.sources[0]
-	if !l.dir.hasOwnFolder(held) {
+func (l *liveData) dropDeleted(folder, name string) (err error) {
+	own, source := path.Join(folder, name), l.sources[0]
+	if !l.dir.hasOwnFolder(own) {
 		if l.shipped(source).HasFile(name) && !l.dir.hasOwn(path.Join(source, name)) {
-			return l.dir.removeAll(held)
+			return l.dir.removeAll(own)
 		}
 		return nil
 	}
-	entries := l.dir.entriesOf(held)
+	entries := l.dir.entriesOf(own)
 	for _, e := range entries {
-		err = errors.Join(err, l.dropDeleted(seeds, path.Join(name, e.Name())))
+		err = errors.Join(err, l.dropDeleted(folder, path.Join(name, e.Name())))
 	}
-	if err == nil && len(entries) > 0 && l.dir.isEmpty(held) {
-		return l.dir.removeAll(held)
+	if err == nil && len(entries) > 0 && l.dir.isEmpty(own) {
+		return l.dir.removeAll(own)
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 #!/bin/bash
 # An app keeps plain files. The refused deploy dictates shared and max_per_node, and the next one says that the app is
 # sticky. The app waits while its host reboots. It stops being sticky once its files are disposable.
+# A file that it writes just before a shutdown also makes it wait.
 # weight: 3
 # needs: root curl ip ss unshare
 . "$(dirname "$0")/../lib.bash"
@@ -8,6 +9,12 @@
 nodes=2
 is_free() { sv 1 data shop | grep -q 'not sticky'; }
 is_waiting() { sv "$(other "$home")" apps | grep -q "shop waits for its data node n$home"; }
+shut_down() {
+	local pid
+	pid=$(daemon "$home")
+	kill "$pid"
+	wait "$pid"
+}
 gates
 form
 own=written_files=refuse
@@ -21,14 +28,15 @@ version v1 '' max_per_node=1
 ends_with 0 'note: the app is sticky .*start.txt.*disposable.*sticky=false' ship 1 v1
 [[ $said != *'leaves it behind'* ]] || wrong "the deploy warns of a failover: $said"
 await "the app does not become sticky" not is_free
-pid=$(daemon "$home")
-kill "$pid"
-wait "$pid"
+shut_down
 await "the app does not wait for its host" is_waiting
 back "$home"
 await "the app does not return to its files" on web "n$home"
-own+=$'\ndisposable=pages/'
+own+=$'\ndisposable=start.txt'
 version v1 '' max_per_node=1
 must 0 ship 1 v1
 await "disposable files keep the app sticky" is_free
+date >"$(seat cwd)/pages/late.txt"
+shut_down
+await "the app leaves a file that is newer than the last search" is_waiting
 right "the app does not start without the files that it needs"
