@@ -36,7 +36,7 @@ own+=$'\ndisposable=start.txt'
 version v1 '' max_per_node=1
 must 0 ship 1 v1
 await "disposable files keep the app sticky" is_free
-date >"$(seat cwd)/pages/late.txt"
+date >"$d/$home/d.apps/shop/shared/pages/late.txt"
 shut_down
 await "the app leaves a file that is newer than the last search" is_waiting
 right "the app does not start without the files that it needs"
