@@ -31,8 +31,9 @@ type output struct {
 	// hookTail receives the output of a pre_start command. It is nil for other output.
 	hookTail *tail
 
-	// readsUntilWiden counts down the large reads until the pipe is enlarged. If it is 0, the pipe keeps its
-	// size.
+	// bytesUntilWiden counts down the bytes until the pipe is enlarged.
+	bytesUntilWiden int
+	// readsUntilWiden counts down the large reads until the read buffer is enlarged. If it is 0, the buffer keeps its size.
 	readsUntilWiden uint8
 }
 
@@ -44,8 +45,11 @@ func newOutput(a *Actor, s *session, stream Stream, to *log, listener bool, spec
 	if spec.CaptureBytes > 0 && !(listener && stream == Stdout) {
 		o.capture = &capture{max: int(min(spec.CaptureBytes, math.MaxInt)), plain: o.write, captured: o.captured}
 	}
+	if !listener {
+		o.bytesUntilWiden = widenAfter
+	}
 	if !listener && takesWideReads(to, spec) {
-		o.readsUntilWiden = widenAfter
+		o.readsUntilWiden = wideReadsAfter
 	}
 	if a.cfg.StripANSI {
 		o.ansi = &stripANSI{}

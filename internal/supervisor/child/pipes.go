@@ -136,7 +136,8 @@ type osChild struct {
 	// fds holds the daemon's ends of the pipes, indexed by Stream. A closed end is -1.
 	fds    [3]int
 	polled [3]bool
-	wide   [3]bool
+	// wide marks the enlarged pipes, and hasWideReads those of them that are read with a large buffer.
+	wide, hasWideReads [3]bool
 	// foreign is set if the process was adopted from a killed daemon and so is not a child of this one.
 	foreign *foreignProcess
 	// parent is the pid of the process that inherits the child's orphans.
@@ -231,7 +232,7 @@ func (c *osChild) Read(stream Stream, budget int, f func([]byte)) (more bool, er
 		return false, io.EOF
 	}
 	buffers := &c.system.buffers
-	if c.wide[stream] {
+	if c.hasWideReads[stream] {
 		buffers = &wideBuffers
 	}
 	buf := buffers.Get().(*[]byte)

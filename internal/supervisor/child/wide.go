@@ -9,25 +9,30 @@ import (
 	"github.com/supvisors/supvisors/internal/process"
 )
 
-// The daemon enlarges the pipe of a child that keeps filling it. Both sides then block less often, and the log
-// needs fewer writes.
+// The daemon enlarges the pipe of a child that writes more than a few lines. A program that does not wait at a full
+// pipe, such as Node, then loses nothing if the daemon is a few milliseconds late. If the child keeps filling the pipe,
+// the daemon also reads more at once, so that the log needs fewer writes.
 const (
 	wideSize = 256 << 10
-	// widenAfter is how many reads must have found the pipe more than half full.
-	widenAfter = 16
-	// maxWide is how many pipes may be enlarged at a time. The kernel counts them against a per-user limit,
+	// widenAfter is how many bytes a stream must have carried before its pipe is enlarged.
+	widenAfter = 4 << 10
+	// maxWide is how many pipes may be enlarged at a time. The kernel counts them against a per-user limit of 64 MiB,
 	// above which new pipes are tiny.
-	maxWide = 16
-	// minWideLog is the smallest maxbytes that allows an enlarged pipe, because a log file can exceed its limit
-	// by one read.
+	maxWide = 64
+	// wideReadsAfter is how many reads must have filled more than half of their buffer before it grows to wideSize.
+	wideReadsAfter = 16
+	// minWideLog is the smallest maxbytes that allows wide reads, because a log file can exceed its limit by one read.
 	minWideLog = 32 * wideSize
 )
 
-// wideBuffers has the read buffers of wide pipes.
+// wideBuffers has the buffers of wide reads.
 var wideBuffers = sync.Pool{New: func() any { return new(make([]byte, wideSize)) }}
 
-// widener is a Child whose pipes can be made wider.
-type widener interface{ widen(Stream) }
+// widener is a Child whose pipes and reads can be made wider.
+type widener interface {
+	widen(Stream)
+	widenReads(Stream)
+}
 
 // takesWideReads reports whether a stream goes only to large regular files. Events and asynchronous writers
 // keep chunks in memory, so their chunks must stay small.
@@ -36,19 +41,26 @@ func takesWideReads(to *log, spec *process.LogSpec) bool {
 	return !queued && len(to.servers) == 0 && !spec.EventsEnabled && (spec.MaxBytes == 0 || spec.MaxBytes >= minWideLog)
 }
 
-// countRead counts large reads, and enlarges the pipe after widenAfter of them.
+// countRead notes a read of size bytes, and widens the pipe or the reads when that is due.
 func (o *output) countRead(size int) {
-	if o.readsUntilWiden == 0 || size <= readSize/2 {
+	child, ok := o.session.child.(widener)
+	if !ok {
 		return
 	}
-	o.readsUntilWiden--
-	if o.readsUntilWiden > 0 {
-		return
+	if o.bytesUntilWiden > 0 {
+		if o.bytesUntilWiden -= size; o.bytesUntilWiden <= 0 {
+			child.widen(o.stream)
+		}
 	}
-	if child, ok := o.session.child.(widener); ok {
-		child.widen(o.stream)
+	if o.readsUntilWiden > 0 && size > readSize/2 {
+		if o.readsUntilWiden--; o.readsUntilWiden == 0 {
+			child.widenReads(o.stream)
+		}
 	}
 }
+
+// widenReads implements widener. It has no effect unless the pipe has been enlarged.
+func (c *osChild) widenReads(stream Stream) { c.hasWideReads[stream] = c.wide[stream] }
 
 // widen implements widener: it enlarges the kernel buffer of the stream's pipe to wideSize. The pipe keeps its
 // size if maxWide pipes are already enlarged, or if the kernel refuses.

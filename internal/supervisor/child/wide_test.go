@@ -56,6 +56,23 @@ func TestBusyChildGetsAWidePipe(t *testing.T) {
 	}
 }
 
+// A burst needs room in the pipe before it begins, even if the log takes only small reads.
+func TestPipeGrowsAfterAFewLines(t *testing.T) {
+	for size, want := range map[int]int32{widenAfter - 1: 0, widenAfter: 1} {
+		var widePipes atomic.Int32
+		b := newBench(t, func(c *Config) {
+			c.Spec.Command = "head -c " + strconv.Itoa(size) + " /dev/zero"
+			c.Spec.Stdout.EventsEnabled = true
+			c.Hooks.Log = func(Stream, int, time.Time, []byte) { widePipes.Store(realSystem().widePipeCount.Load()) }
+		})
+		b.start()
+		b.await(process.Exited)
+		if got := widePipes.Load(); got != want {
+			t.Errorf("after %d bytes, %d pipes are wide, want %d", size, got, want)
+		}
+	}
+}
+
 func TestFewPipesAreWide(t *testing.T) {
 	system := &System{}
 	widen := func() (c *osChild, size int) {
