@@ -12,22 +12,23 @@ exec sleep 1000
 X
 for n in 1 2; do
 	node $n "rules_files=$d/rules.xml" <<-X
-	[program:mount]
-	command=sh -c "sleep 1 && touch $d/mounted"
-	autostart=false
-	autorestart=false
-	startsecs=0
-	[program:db]
-	command=sh $d/db
-	autostart=false
-	[group:store]
-	programs=mount,db
+		[program:mount]
+		command=sh -c "sleep 1 && touch $d/mounted"
+		autostart=false
+		autorestart=false
+		startsecs=0
+		[program:db]
+		command=sh $d/db
+		autostart=false
+		[group:store]
+		programs=mount,db
 	X
 done
 cluster
 soon grep -q mounted "$d/starts" || untried "db does not start"
 
-kill "$node2"; wait "$node2"
+kill "$node2"
+wait "$node2"
 rm "$d/mounted" "$d/starts"
 soon eval 'at 1 instance_status n2 | grep -q STOPPED' || untried "n1 does not notice that n2 is down"
 start 2

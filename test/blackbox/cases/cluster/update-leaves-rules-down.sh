@@ -12,12 +12,12 @@ soon runs || untried "mailer does not start"
 sed -i 's/sleep 1000/sleep 2000/' "$d"/[12]/s.conf
 for n in 1 2; do
 	python3 - $((port + n)) <<-'X' || wrong "the update of n$n fails"
-	import sys, xmlrpc.client
-	node = xmlrpc.client.ServerProxy('http://127.0.0.1:' + sys.argv[1]).supervisor
-	for group in node.reloadConfig()[0][1]:
-	    node.stopProcessGroup(group)
-	    node.removeProcessGroup(group)
-	    node.addProcessGroup(group)
+		import sys, xmlrpc.client
+		node = xmlrpc.client.ServerProxy('http://127.0.0.1:' + sys.argv[1]).supervisor
+		for group in node.reloadConfig()[0][1]:
+		    node.stopProcessGroup(group)
+		    node.removeProcessGroup(group)
+		    node.addProcessGroup(group)
 	X
 done
 soon runs && right "mailer runs again after the update"
